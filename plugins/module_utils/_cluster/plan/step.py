@@ -1,6 +1,6 @@
 # Copyright (c) 2026, kaiwudb.kubernetes contributors
 # SPDX-License-Identifier: Apache-2.0
-"""Defines the steps of a plan. They are data: C(steps/actions.py) has the functions that do them. Pure. PRIVATE to the collection.
+"""Defines the steps of a plan. They are data: C(step_kinds.py) says what each kind does. Pure. PRIVATE to the collection.
 
 A step's id is C(KIND/SUBJECT), such as C(scale_out/kw-3), and stays the same in every run. If a run is interrupted, the next
 one looks at the cluster, plans again, and so finds the steps that are left.

@@ -28,7 +28,7 @@ from ..state.dns import COREDNS_CONFIGMAP
 from ..state.look import list_objects_if_allowed
 from ..state.no_cluster import build_missing_cluster_error, warn_of_same_name_in_other_namespace
 from ..steps import objects, sql_objects
-from ..steps.actions import ACTIONS
+from ..steps.actions import evaluate_step_gates
 from ..steps.remove import check_deletion_protection, check_no_backup_runs
 from ..steps.rollout import upgrade_warnings
 from . import backup_claim, dry_run, missing_rights, storage_class
@@ -280,9 +280,7 @@ def evaluate_first_gates(ctx: Context, plan: Plan) -> Plan:
 
     Raise a Refusal if a gate does not hold and waiting cannot help. Do not raise it if an earlier step may change the result.
     """
-    judged_steps = (
-        (step, ACTIONS[step.kind].evaluate_gates(ctx, step)) for step in plan.steps if not step.kind_properties.harmless
-    )
+    judged_steps = ((step, evaluate_step_gates(ctx, step)) for step in plan.steps if not step.kind_properties.harmless)
     step, gates = next((each for each in judged_steps if each[1]), (None, []))
     if step is None:
         return plan

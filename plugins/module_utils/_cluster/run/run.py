@@ -34,7 +34,7 @@ from ..state import look, sleep
 from ..state.no_cluster import build_missing_cluster_error
 from ..state.run_progress import RunProgress
 from ..steps import objects
-from ..steps.actions import ACTIONS
+from ..steps.actions import run_step_parts
 from ..steps.rollout import rollback
 from ..steps.rollout.restart import list_down_pods, raise_if_pods_are_down
 from . import journal_entries
@@ -274,12 +274,9 @@ def _needs_new_plan(ctx: Context, step: Step, later_steps: t.Sequence[Step]) -> 
 
 def _first_batch(steps: t.Sequence[Step]) -> t.Sequence[Step]:
     """Return the first step of the queue, and those after it that are done at the same time."""
-    kind = steps[0].kind
-    return (
-        list(itertools.takewhile(lambda item: item.kind == kind, steps))
-        if ACTIONS[kind].handles_all_at_once
-        else steps[:1]
-    )
+    if steps[0].kind_properties.all_at_once:
+        return list(itertools.takewhile(lambda step: step.kind == steps[0].kind, steps))
+    return steps[:1]
 
 
 def _do_batch(task: Task, ctx: Context, plan: Plan, batch: t.Sequence[Step]) -> None:
@@ -288,7 +285,7 @@ def _do_batch(task: Task, ctx: Context, plan: Plan, batch: t.Sequence[Step]) -> 
     ctx.raise_if_time_over_or_lock_lost()
     journal_entries.write_step(task, ctx, plan, step)
     log.record_step_start(step.id)
-    ACTIONS[step.kind].run_batch(ctx, batch)
+    run_step_parts(ctx, batch)
     log.record_completed_steps([item.id for item in batch], format_utc)
     if step.kind_properties.refreshes_state:
         ctx.observe()

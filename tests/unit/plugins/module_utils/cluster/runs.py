@@ -18,7 +18,7 @@ from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.run.ru
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.run.task import Task
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.spec.spec import Spec
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.state.observed import Observed
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.steps.actions import ACTIONS
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.steps.actions import run_step_parts
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._common.call import Handover, ModuleCall
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._common.errors import TaskError
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._engine.profiles import PROFILES
@@ -33,7 +33,7 @@ _numbers = itertools.count(1)
 
 def do(ctx: Context, step: Step) -> None:
     """Do one step like a run: check the gates of each of its parts first."""
-    ACTIONS[step.kind].run_batch(ctx, [step])
+    run_step_parts(ctx, [step])
 
 
 class Planned(Task):

@@ -29,7 +29,7 @@ from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.state.
     PodDiagnosis,
     Replacement,
 )
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.steps.actions import ACTIONS
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.steps.actions import PARTS
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._common.errors import TaskError
 from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.factories import NAMES, spec_over
 from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.fakes import Clock
@@ -185,9 +185,9 @@ def test_failed_gate_stops_the_step_before_the_next_write(
     assert world.writes == recorder.writes and bool(world.writes) is later
 
 
-@pytest.mark.parametrize("kind", ACTIONS)
+@pytest.mark.parametrize("kind", PARTS)
 def test_gate_table_contains_every_gate_of_a_step(kind: str, clock: Clock, monkeypatch: pytest.MonkeyPatch) -> None:
-    assert (kind in GATES) is any(part.evaluate_gates for part in ACTIONS[kind].parts)
+    assert (kind in GATES) is any(part.gates for part in PARTS[kind])
     if kind in GATES:
         world, ctx, step = at_step(kind, clock)
         recorder = GateRecorder(world)

@@ -16,6 +16,7 @@ from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.contex
 )
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.plan.plan import Plan
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.plan.step import Step
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.plan.step_kinds import Part
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.run import lock
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.run.lock import LEASE_SECONDS, Lock
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.run.run import MAX_TEMPORARY_ERRORS
@@ -26,7 +27,7 @@ from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.spec i
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.spec.names import AT_WORK
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.state.journal import Journal, Operation
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.state.run_progress import RunProgress
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.steps.actions import ACTIONS, Action, Part
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.steps.actions import PARTS
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._common.call import Handover
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._common.errors import TaskError
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._common.interruption import Interrupted
@@ -181,7 +182,7 @@ def test_run_keeps_its_lock_while_it_retries_after_a_transient_error(
     def made() -> Plan:
         return Plan("kw", tuple(Step("close", "x") for turn in left if turn is None))
 
-    monkeypatch.setitem(ACTIONS, "close", Action(Part(act)))
+    monkeypatch.setitem(PARTS, "close", [Part(act)])
     client.put({"kind": "Namespace", "metadata": {"name": "db"}})
     if passes:
         result = go(client, Planned, REQUIRED, run_id="1", made=made)

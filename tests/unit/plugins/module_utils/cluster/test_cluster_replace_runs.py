@@ -16,7 +16,7 @@ from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.state.
 )
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.state.verdict import Verdict
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.steps import replace
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.steps.actions import ACTIONS
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.steps.actions import evaluate_step_gates
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.steps.volumes import directories
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._common.errors import TaskError
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._kube.errors import KubeError
@@ -557,5 +557,5 @@ def test_volume_on_which_a_new_node_serves_is_not_deleted(
     step = ReplaceStep(
         f"{kind}/kw-2", "", pod="kw-2", lost_node=Replacement("kw-2", (3,), (3,)), loss=PodDiagnosis("store", "x", "w3")
     )
-    judged = {gate.name: gate.holds for gate in ACTIONS[kind].evaluate_gates(ctx, step)}
+    judged = {gate.name: gate.holds for gate in evaluate_step_gates(ctx, step)}
     assert judged["node_dead"] is holds

@@ -14,6 +14,7 @@ import pytest
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.context.context import CallTimeOver, Context
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.plan.plan import Plan
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.plan.step import RestartStep, Step
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.plan.step_kinds import Part
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.run import journal_entries, run
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.run.result import (
     build_plan_result,
@@ -27,7 +28,7 @@ from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.spec.a
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.spec.spec import Spec
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.state.journal import Journal, Operation
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.state.observed import Observed
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.steps.actions import Action, Part
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.steps.actions import PARTS
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.steps.close import end_interrupted_operation
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.steps.rollout import rollback
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.steps.rollout.rollback import (
@@ -398,7 +399,7 @@ def test_call_that_ends_during_its_first_step_reports_a_change(monkeypatch: pyte
         raise CallTimeOver
 
     part = Part(ends, ends if waits else None)
-    monkeypatch.setitem(run.ACTIONS, "upgrade", Action(part))  # type: ignore[arg-type]
+    monkeypatch.setitem(PARTS, "upgrade", [part])
     ctx = run_on(live())
     assert do_steps(ctx, STEP)["changed"] is not waits
     ctx.call.check = True

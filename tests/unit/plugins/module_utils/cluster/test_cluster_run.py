@@ -14,8 +14,9 @@ from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.contex
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.gates.gate import Gate
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.plan.plan import Plan
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.plan.step import Step
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.plan.step_kinds import Part
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.run import journal_entries, lock, run
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.steps.actions import ACTIONS, Action, Part
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.steps.actions import PARTS
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._common.call import Handover
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._common.errors import Refusal
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._kube.errors import ExecResult, KubeError
@@ -59,7 +60,7 @@ def test_refusal_in_a_later_call_mentions_earlier_changes_of_the_run(
     """A call that ended while it waited for the gates has changed nothing."""
     gate = Gate("jobs_running", "1", "0", gate_holds, "It is not so.")
     part = Part(lambda ctx, step: wait_until_done(ctx, judge(LATER), step.id), lambda _ctx, _step: [gate])
-    monkeypatch.setitem(ACTIONS, step.partition("/")[0], Action(part))
+    monkeypatch.setitem(PARTS, step.partition("/")[0], [part])
     client = Client(clock, {"kind": "Namespace", "metadata": {"name": "db"}})
     ended = go(client, Planned, REQUIRED, run_id="r1", seconds=5, again=True, made=lambda: plan_of_steps(step))
     assert ended["in_progress"] and ended["at"] == step and ended["changed"] is changed
@@ -85,7 +86,7 @@ def test_refused_step_mentions_only_changes_of_earlier_steps(
             raise Refusal("no database node answers", "engine_answers")
         done.append(step.id)
 
-    monkeypatch.setitem(ACTIONS, "close", Action(Part(act)))
+    monkeypatch.setitem(PARTS, "close", [Part(act)])
     client = Client(clock, {"kind": "Namespace", "metadata": {"name": "db"}})
     error = failure(go, client, Planned, REQUIRED, made=lambda: plan_of_steps("close", "close"))
     assert error.msg == f"no database node answers. {says}"

@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 # Copyright (c) 2026, kaiwudb.kubernetes contributors
-"""The table of step kinds is complete: each kind in a plan has an entry and an action, and there are no others."""
+"""The table of step kinds is complete: each kind in a plan has an entry, and there are no others."""
 
 from __future__ import annotations
 
@@ -21,7 +21,7 @@ from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.plan.s
     STEP_KINDS,
     summarize_steps,
 )
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.steps.actions import ACTIONS
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.steps.actions import PARTS
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.steps.remove import DELETE_FUNCTIONS
 from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.factories import (
     during,
@@ -34,7 +34,7 @@ CORE = Path(package.__file__ or "").parent
 # Source files that create steps. The page only shows them.
 PLANNING = [*CORE.rglob("plan/**/*.py"), *CORE.rglob("steps/**/*.py"), *(CORE.parent / "_modules").glob("*.py")]
 SOURCE = "\n".join(
-    path.read_text(encoding="utf-8") for path in PLANNING if path.name not in ("step_kinds.py", "actions.py")
+    path.read_text(encoding="utf-8") for path in PLANNING if path.name != "step_kinds.py"
 )
 
 
@@ -62,18 +62,14 @@ def test_code_asks_for_properties_of_a_step_and_not_for_its_kind() -> None:
     assert [text for text in found if not text.startswith("kaiwudb_node_maintenance.py:")] == []
 
 
-def test_every_step_kind_has_an_action() -> None:
-    assert set(ACTIONS) == set(STEP_KINDS)
-
-
 def test_removal_has_an_action_for_each_part() -> None:
     assert {*re.findall(r'"remove/([a-z]+)"', SOURCE), "statefulset", "pods", "claims"} == set(DELETE_FUNCTIONS)
 
 
 def test_disruptive_steps_and_initialize_check_gates_before_their_first_write() -> None:
-    writing = {name: [part for part in action.parts if part.changes_cluster] for name, action in ACTIONS.items()}
-    assert [name for name, kind in STEP_KINDS.items() if kind.disruptive and not writing[name][0].evaluate_gates] == []
-    assert writing["initialize"][0].evaluate_gates
+    writing = {name: [part for part in parts if part.changes_cluster] for name, parts in PARTS.items()}
+    assert [name for name, kind in STEP_KINDS.items() if kind.disruptive and not writing[name][0].gates] == []
+    assert writing["initialize"][0].gates
 
 
 @pytest.mark.parametrize("kind", STEP_KINDS.values(), ids=STEP_KINDS)
