@@ -40,7 +40,7 @@ class ClusterTask(Task):
         super().__init__(requested)
         self.volumes_only = volumes_only
         self.may_create = volumes_only or "create" in requested.get("operations", BY_NAME["operations"].default)
-        self.writes_journal = self.continues_rollback = self.returns_differences = not volumes_only
+        self.writes_journal = self.continues_rollback = self.returns_differences = self.grows_volumes = not volumes_only
         if volumes_only:  # only the pods that create the volumes' directories need an image
             self.required_options = ("image",) if requested.get("local_pv_prepare", "pod") == "pod" else ()
 
@@ -60,7 +60,7 @@ class RemovalTask(ClusterTask):
 
     def __init__(self, requested: Options, *, volumes_only: bool = False) -> None:
         super().__init__(requested, volumes_only=volumes_only)
-        self.writes_journal = self.continues_rollback = self.returns_differences = False
+        self.writes_journal = self.continues_rollback = self.returns_differences = self.grows_volumes = False
         self.keeps_lock, self.may_create = volumes_only, True
 
     def options_in_force(self, observed: Observed) -> dict[str, t.Any] | None:

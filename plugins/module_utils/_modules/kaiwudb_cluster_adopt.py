@@ -52,6 +52,7 @@ class AdoptTask(Task):
     """
 
     may_create = True  # before the adoption, no object has the collection's labels
+    grows_volumes = True
 
     def __init__(self, requested: Options, client: Client) -> None:
         super().__init__(requested)

@@ -69,6 +69,7 @@ class Context:
         # Returns who has taken the lock; "" while this run holds it.
         self.find_lock_taker: t.Callable[[], str] = lambda: ""
         self.resumed_rollback_id = ""  # id of the earlier run whose rollback this one completes
+        self.growth_warnings: tuple[str, ...] = ()  # why nearly full volumes cannot grow
         self.has_next_call = False  # whether another call follows, for which the lock is kept
         self.run_progress = RunProgress()  # what the run is doing, for others who look at the cluster
         # Resource version from which the next watch of the pods starts; "" if they must be listed first.

@@ -32,7 +32,6 @@ from ..steps.actions import evaluate_step_gates
 from ..steps.remove import check_deletion_protection, check_no_backup_runs
 from ..steps.rollout import upgrade_warnings
 from . import backup_claim, dry_run, missing_rights, storage_class
-from .growth import request_larger_volumes
 
 if t.TYPE_CHECKING:
     from ..._common.types import Object
@@ -101,7 +100,6 @@ def plan_deployment(ctx: Context, *, is_first: bool = False, volumes_only: bool 
             ctx.observed = replace(
                 ctx.observed, journal=rollout.correct_held_version(ctx.observed.journal, held_version)
             )
-    ctx.spec, cannot_grow = (ctx.spec, ()) if volumes_only else request_larger_volumes(ctx)
     spec, observed, creates_cluster = ctx.spec, ctx.observed, is_new_cluster(ctx.observed)
     make.refuse_changed_storage(spec, observed)
     if observed.namespace is not None and not is_namespace_usable(observed.namespace):
@@ -139,7 +137,7 @@ def plan_deployment(ctx: Context, *, is_first: bool = False, volumes_only: bool 
             warnings += _list_new_cluster_warnings(ctx, nodes)
         elif has_unknown_options(observed):
             warnings.append(new_cluster.warn_of_lost_options(spec))
-    warnings += cannot_grow
+    warnings += ctx.growth_warnings
     if is_first and spec.strict:
         kept_options.refuse_earlier_options(plan.kept)
     if is_first and not volumes_only:

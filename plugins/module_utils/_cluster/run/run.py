@@ -2,11 +2,11 @@
 # SPDX-License-Identifier: Apache-2.0
 """The sequence of every run. PRIVATE to the collection.
 
-1. Read the cluster, and combine the given options with those in force.
+1. Read the cluster, and combine the given options with those in force. Only a rollback changes them later.
 2. Make a plan. Refuse what must not be done, while nothing is changed. Check mode ends here.
-3. Take the cluster's lock, then read and plan again, because another run may have ended meanwhile.
-4. For each step: write it into the journal, check its gates, do it, and wait until it has taken effect.
-5. After a temporary error, read and plan again, as the next run would.
+3. Take the cluster's lock.
+4. Read and plan again, because another run may have ended meanwhile. Return here after a temporary error.
+5. For each step: write it into the journal, check its gates, do it, and wait until it has taken effect.
 6. Write into the journal how the operation ended.
 """
 
@@ -39,6 +39,7 @@ from ..steps.rollout import rollback
 from ..steps.rollout.restart import list_down_pods, raise_if_pods_are_down
 from . import journal_entries
 from .differences import build_differences
+from .growth import request_larger_volumes
 from .lock import Lock, hold_lock
 from .planning import is_namespace_usable
 from .result import build_plan_result, build_run_result, range_state_of
@@ -60,27 +61,33 @@ def run_task(task: Task, client: Client, call: ModuleCall) -> Result:
 
     If another call is to continue the run, the result has C(handover), which that call needs.
     """
-    log, result = call.handover, {}
+    handover, result = call.handover, {}
     if call.only_releases_lock:
         Lock(client, task.names, call.lock_holder).release()
         return {}
     try:
         with convert_errors(), contextlib.closing(_prepare_context_with_retries(task, client, call)) as ctx:
-            result = task.complete_result(ctx, _plan_and_do(task, ctx))
+            plan = _make_first_plan(task, ctx)
+            is_preview = call.check or not plan.steps
+            outcome = _build_preview_result(task, ctx, plan) if is_preview else _apply_with_lock(task, ctx, plan)
+            result = task.complete_result(ctx, outcome)
             return result
     except TaskError as error:
-        if log.changed:
+        if handover.changed:
             error.facts["changed"] = True
-        if log.first:
+        if handover.first:
             error.facts.update(
-                steps=log.steps, plan=log.first["plan"], progress=log.lines, warnings=log.first["warnings"]
+                steps=handover.steps, plan=handover.first["plan"], progress=handover.lines, warnings=handover.first["warnings"]
             )
         raise
     finally:
         # An earlier call has kept the lock, but this one has ended before it took it again: it was refused, or had
         # nothing to do.
-        if log.locked and "handover" not in result:
+        if handover.locked and "handover" not in result:
             Lock(client, task.names, call.lock_holder).release()
+
+
+# ---- 1. read the cluster and determine the options
 
 
 def _prepare_context_with_retries(task: Task, client: Client, call: ModuleCall) -> Context:
@@ -137,47 +144,65 @@ def _prepare_context(task: Task, client: Client, call: ModuleCall) -> Context:
             raise sleep.build_stopped_refusal(ctx.observed)
         ctx.observed = look.read_database_nodes(ctx.engine, ctx.observed)
         ctx.observed = replace(ctx.observed, emptied=list_pods_without_data(ctx))
+    if task.grows_volumes:
+        ctx.spec, ctx.growth_warnings = request_larger_volumes(ctx)
     return ctx
 
 
-def _plan_and_do(task: Task, ctx: Context) -> Result:
-    """Make the first plan and, unless there is nothing to change, do it while holding the cluster's lock."""
-    log = ctx.handover
-    plan = task.plan(ctx, is_first=not log.first)
-    log.first = log.first or build_plan_result(plan)
+# ---- 2. plan
+
+
+def _make_first_plan(task: Task, ctx: Context) -> Plan:
+    """Return the first plan of this call. The run's result shows that of its first call."""
+    handover = ctx.handover
+    plan = task.plan(ctx, is_first=not handover.first)
+    handover.first = handover.first or build_plan_result(plan)
     _mark_interrupted_step_done(ctx, plan)
-    if ctx.call.check or not plan.steps:
-        for line in warn_of_terminating_volumes(ctx.observed):
-            ctx.report_progress(line)
-        result = build_run_result(ctx, plan)
-        if ctx.call.check and task.returns_differences:
-            result["differences"] = build_differences(
-                plan, ctx.observed, lambda: objects.build_statefulset(ctx, ctx.spec)
-            )
-        return result
+    return plan
+
+
+def _build_preview_result(task: Task, ctx: Context, plan: Plan) -> Result:
+    """Return the result of a run that does no step, because it is in check mode or its plan is empty."""
+    for line in warn_of_terminating_volumes(ctx.observed):
+        ctx.report_progress(line)
+    result = build_run_result(ctx, plan)
+    if ctx.call.check and task.returns_differences:
+        result["differences"] = build_differences(plan, ctx.observed, lambda: objects.build_statefulset(ctx, ctx.spec))
+    return result
+
+
+# ---- 3. lock
+
+
+def _apply_with_lock(task: Task, ctx: Context, plan: Plan) -> Result:
+    """Make the planned changes while holding the cluster's lock. A plan that only waits needs no lock."""
+    handover = ctx.handover
     if not plan.has_writing_steps:
         return _do_steps(task, ctx, plan)
     if ctx.observed.namespace is None and not task.is_removal:
         # The lock needs the namespace, so this step comes first, without the lock.
-        log.record_step_start(plan.steps[0].id)
+        handover.record_step_start(plan.steps[0].id)
         objects.create_object(ctx, plan.steps[0])
-        log.record_completed_steps([plan.steps[0].id], format_utc)
-        log.changed = True
+        handover.record_completed_steps([plan.steps[0].id], format_utc)
+        handover.changed = True
         ctx.observe()
         # Now also check what needs the namespace: rights in it, and dry runs.
         task.plan(ctx, is_first=True)
     if ctx.observed.namespace is None or (task.is_removal and not is_namespace_usable(ctx.observed.namespace)):
-        return _plan_and_do_with_retries(task, ctx)  # there is no namespace for a lock, or it is being deleted
+        return _replan_and_apply(task, ctx)  # there is no namespace for a lock, or it is being deleted
     with hold_lock(ctx):
-        result = _plan_and_do_with_retries(task, ctx)
+        result = _replan_and_apply(task, ctx)
     if task.is_removal and not task.keeps_lock and not result["in_progress"]:
         ctx.client.delete("Lease", ctx.names.lock, ctx.names.namespace)
     return result
 
 
-def _plan_and_do_with_retries(task: Task, ctx: Context) -> Result:
-    """Read the cluster, make a plan and do it. Begin again after a temporary error."""
-    log, error_count, done_before, first_error_at = ctx.handover, 0, -1, 0.0
+# ---- 4. plan again
+
+
+def _replan_and_apply(task: Task, ctx: Context) -> Result:
+    """Read the cluster, make a new plan and do its steps. Begin again after a temporary error."""
+    handover, error_count, done_before, first_error_at = ctx.handover, 0, -1, 0.0
     while True:
         try:
             with convert_errors():
@@ -192,8 +217,8 @@ def _plan_and_do_with_retries(task: Task, ctx: Context) -> Result:
                     ctx.deadline = time.monotonic() + ctx.call.seconds
                 return _do_steps(task, ctx, plan)
         except TaskError as error:
-            error_count = error_count + 1 if len(set(log.steps)) == done_before else 1
-            done_before = len(set(log.steps))  # a step that is repeated counts once
+            error_count = error_count + 1 if len(set(handover.steps)) == done_before else 1
+            done_before = len(set(handover.steps))  # a step that is repeated counts once
             first_error_at = time.monotonic() if error_count == 1 else first_error_at
             is_busy = (
                 error.reason in BUSY_DATABASE_REASONS and time.monotonic() - first_error_at < ctx.spec.wait_timeout
@@ -209,9 +234,12 @@ def _plan_and_do_with_retries(task: Task, ctx: Context) -> Result:
 
 def _mark_interrupted_step_done(ctx: Context, plan: Plan) -> None:
     """Count an interrupted step as done if it is not planned any more."""
-    log = ctx.handover
-    if log.at and log.at["id"] not in {step.id for step in (*plan.steps, *plan.remaining)}.union(log.steps):
-        log.record_completed_steps([log.at["id"]], format_utc)
+    handover = ctx.handover
+    if handover.at and handover.at["id"] not in {step.id for step in (*plan.steps, *plan.remaining)}.union(handover.steps):
+        handover.record_completed_steps([handover.at["id"]], format_utc)
+
+
+# ---- 5. do the steps
 
 
 def _do_steps(task: Task, ctx: Context, plan: Plan) -> Result:
@@ -221,7 +249,7 @@ def _do_steps(task: Task, ctx: Context, plan: Plan) -> Result:
     """
     queue, rollback_cause = list(plan.steps), rollback.read_current_rollback(ctx)
     while queue:
-        batch = _first_batch(queue)
+        batch = _select_next_batch(queue)
         step, queue = batch[0], queue[len(batch) :]
         later = tuple(item.id for item in queue if not item.kind_properties.only_records)
         pods = ", ".join(step.batch) if isinstance(step, RestartStep) else ""
@@ -272,7 +300,7 @@ def _needs_new_plan(ctx: Context, step: Step, later_steps: t.Sequence[Step]) -> 
     )
 
 
-def _first_batch(steps: t.Sequence[Step]) -> t.Sequence[Step]:
+def _select_next_batch(steps: t.Sequence[Step]) -> t.Sequence[Step]:
     """Return the first step of the queue, and those after it that are done at the same time."""
     if steps[0].kind_properties.all_at_once:
         return list(itertools.takewhile(lambda step: step.kind == steps[0].kind, steps))
@@ -281,14 +309,38 @@ def _first_batch(steps: t.Sequence[Step]) -> t.Sequence[Step]:
 
 def _do_batch(task: Task, ctx: Context, plan: Plan, batch: t.Sequence[Step]) -> None:
     """Do one step, or several of the same kind at once."""
-    step, log = batch[0], ctx.handover
+    step, handover = batch[0], ctx.handover
     ctx.raise_if_time_over_or_lock_lost()
     journal_entries.write_step(task, ctx, plan, step)
-    log.record_step_start(step.id)
+    handover.record_step_start(step.id)
     run_step_parts(ctx, batch)
-    log.record_completed_steps([item.id for item in batch], format_utc)
+    handover.record_completed_steps([item.id for item in batch], format_utc)
     if step.kind_properties.refreshes_state:
         ctx.observe()
+
+
+def _report_restart_progress(ctx: Context, step: Step, remaining_steps: t.Sequence[Step]) -> None:
+    """Report progress after a pod restart: how many pods are done, and about how long the others will take."""
+    remaining_restarts = [item for item in remaining_steps if item.kind == step.kind]
+    count = sum(len(item.batch) or 1 for item in remaining_restarts if isinstance(item, RestartStep))
+    if not step.kind_properties.restarts_pods or not count:
+        return
+    completed = [*ctx.observed.journal.operation.steps, *ctx.handover.times]
+    # A step without gates only waited for a pod that an interrupted run had restarted, so its time does not count.
+    seconds = [item["seconds"] for item in completed if kind_of_step(item["step"]) == step.kind and item.get("gates")]
+    if any(kind_of_step(item["step"]) == "setting" for item in completed):
+        # The first restart also waited until a new setting had been in force for long enough.
+        seconds = seconds[1:]
+    total = min(ctx.observed.replicas, ctx.spec.replicas)
+    time_left = (
+        f"   about {format_rounded_duration(len(remaining_restarts) * sum(seconds) / len(seconds))} left"
+        if seconds
+        else ""
+    )
+    ctx.report_progress(f"{total - count} of {total} pods done{time_left}")
+
+
+# ---- 6. end
 
 
 def _build_unfinished_result(ctx: Context, plan: Plan, step: Step) -> Result:
@@ -330,24 +382,3 @@ def _finish_run(task: Task, ctx: Context, plan: Plan, rollback_cause: t.Mapping[
     if any(step.kind_properties.restarts_pods for step in plan.steps):
         raise_if_pods_are_down(ctx)
     return build_run_result(ctx, plan, range_state=range_state)
-
-
-def _report_restart_progress(ctx: Context, step: Step, remaining_steps: t.Sequence[Step]) -> None:
-    """Report progress after a pod restart: how many pods are done, and about how long the others will take."""
-    remaining_restarts = [item for item in remaining_steps if item.kind == step.kind]
-    count = sum(len(item.batch) or 1 for item in remaining_restarts if isinstance(item, RestartStep))
-    if not step.kind_properties.restarts_pods or not count:
-        return
-    completed = [*ctx.observed.journal.operation.steps, *ctx.handover.times]
-    # A step without gates only waited for a pod that an interrupted run had restarted, so its time does not count.
-    seconds = [item["seconds"] for item in completed if kind_of_step(item["step"]) == step.kind and item.get("gates")]
-    if any(kind_of_step(item["step"]) == "setting" for item in completed):
-        # The first restart also waited until a new setting had been in force for long enough.
-        seconds = seconds[1:]
-    total = min(ctx.observed.replicas, ctx.spec.replicas)
-    time_left = (
-        f"   about {format_rounded_duration(len(remaining_restarts) * sum(seconds) / len(seconds))} left"
-        if seconds
-        else ""
-    )
-    ctx.report_progress(f"{total - count} of {total} pods done{time_left}")

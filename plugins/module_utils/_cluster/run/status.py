@@ -27,6 +27,7 @@ from ..state.no_cluster import explain_missing_cluster
 from ..state.not_serving import describe_kube_node_problem, describe_pod_trouble
 from ..state.volumes import kube_node_of
 from . import figures, lock, memory_maps, planning
+from .growth import request_larger_volumes
 from .result import range_state_of, summarize_cluster, summarize_ranges
 from .status_lines import format_kept_data, format_status_lines
 
@@ -213,6 +214,7 @@ def plan_for_inventory(ctx: Context, requested: Options) -> Result:
         inventory_ctx.spec = planning.complete_options(
             ctx.client, resolve_spec(all_options, ctx.observed.options_in_force), ctx.observed
         )
+        inventory_ctx.spec, inventory_ctx.growth_warnings = request_larger_volumes(inventory_ctx)
         plan = planning.plan_deployment(inventory_ctx).to_module_result()
         # If only the name was given, nobody knows which options the inventory has.
         return plan if requested.keys() - {"name", "namespace"} else {**plan, "kept": []}

@@ -33,6 +33,7 @@ class Task:
     writes_journal = True  # whether the operation is written into the journal
     accepts_stopped = False  # whether it can work on a stopped cluster
     continues_rollback = False  # whether it continues a rollback for which an earlier run had no time
+    grows_volumes = False  # whether it enlarges volumes that are nearly full
     returns_differences = False  # whether check mode returns C(differences)
 
     def __init__(self, requested: Options) -> None:
