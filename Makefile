@@ -5,6 +5,7 @@
 #   make demo                       the article's whole job on the kind cluster
 #   make faults                     kills, misoperations and faults in every row, under a workload; ends with its figures (about three hours on two cores)
 #   make thorough                   every test of what the modules do on the cluster, also those too long for make test (two to three hours)
+#   make random-faults              60 random faults in the source, one at a time: how many do the unit tests notice? SEED=1 repeats a run (20 minutes)
 #   make molecule SCENARIO=deploy   one scenario; without SCENARIO all of them
 #   make bench                      times and costs as ratios of one run beside their targets; ROWS="settled fleet" chooses (tests/bench/README.md)
 #   make lab-up / lab-images        the kind cluster / the database's images in it
@@ -24,7 +25,7 @@ SCENARIO ?= deploy article_bini prepare_ssh
 run = tests/lab/env/run
 stages = lint typing units units-official sanity sanity-slow sanity-newer engine conformance modules modules-newer behaviour behaviour-nodes harness backup
 
-.PHONY: test bench demo crowd devices docs snapshot thorough faults faults-quick molecule lab-up lab-images install clean $(stages)
+.PHONY: test bench demo crowd devices docs snapshot thorough faults faults-quick random-faults molecule lab-up lab-images install clean $(stages)
 .DEFAULT_GOAL := test
 .NOTPARALLEL:
 
@@ -58,6 +59,9 @@ faults: lab-up lab-images install
 
 faults-quick: lab-up lab-images install
 	@$(run) faults
+
+random-faults:
+	@"$$(tests/lab/env/venv newer)/bin/python" tests/tools/random_faults.py $(if $(SEED),--seed $(SEED))
 
 lab-up:
 	@tests/lab/kind/up
