@@ -17,10 +17,7 @@ class Timer(dict[str, float]):
     """The Unix time since which a condition has been true without a break, for each subject, such as a pod."""
 
     def measure_seconds(self, subject: str = "", is_true_now: bool = True) -> float:
-        """Return for how many seconds the condition has been true of the subject. Call this at every check.
-
-        C(is_true_now) says whether the condition is true now; if not, the result is 0.
-        """
+        """Return for how many seconds a condition has been true without a break. Call this at every check of it."""
         if not is_true_now:
             self.pop(subject, None)
             return 0.0
@@ -65,7 +62,7 @@ class Handover:
 
     @classmethod
     def from_dict(cls, data: t.Mapping[str, t.Any] | None) -> Handover:
-        """Restore the state; without data it is that of a new run. Unknown fields are ignored."""
+        """Restore a run's state from the result of C(to_dict). Without data, return the state of a new run."""
         values = {item.name: data[item.name] for item in fields(cls) if data and item.name in data}
         timers = {name: Timer(since) for name, since in values.pop("timers", {}).items()}
         return cls(**values, timers=Timers(**timers))

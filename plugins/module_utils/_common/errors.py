@@ -41,11 +41,10 @@ class TaskError(Exception):
         return self.msg
 
     def add_remedy(self, sentence: str) -> None:
-        """Add a sentence to the remedy."""
         self.remedy = " ".join(filter(None, (self.remedy, sentence)))
 
     def result(self) -> dict[str, t.Any]:
-        """Return the module's result. All failures have the same fields, so that playbooks can rely on them."""
+        """Return the module's result for this failure. All failures have the same fields, for playbooks to use."""
         return {"msg": self.msg, "reason": self.reason, "step": None, "node": None, "resumable": True, **self.facts}
 
 

@@ -38,7 +38,7 @@ class _SignalState:
 
 @contextlib.contextmanager
 def delay_signals() -> t.Iterator[None]:
-    """Delay the first signal until the end of the block, so that a request which changes something gets its answer."""
+    """Postpone SIGINT and SIGTERM until the end of the block, so that a write completes. A second signal ends it."""
     if threading.current_thread() is not threading.main_thread():
         yield
         return
@@ -52,7 +52,7 @@ def delay_signals() -> t.Iterator[None]:
 
 
 def _handle_signal(number: int, _frame: object) -> None:
-    """Raise Interrupted, but during a write only for a second signal, and not again during the cleanup."""
+    """Raise Interrupted. During a write, postpone the first signal; during the cleanup, ignore all signals."""
     if time.monotonic() - _SignalState.ended_at < CLEANUP_SECONDS:  # programs that stop a job often send two signals
         return
     if _SignalState.open_writes and not _SignalState.delayed_signal:  # a second signal ends the run even during a write
@@ -71,7 +71,9 @@ def cleanup_deadline() -> float:
     return _SignalState.ended_at + CLEANUP_SECONDS if _SignalState.ended_at > float("-inf") else float("inf")
 
 
-def _watch_caller(parent_pid: int, output_descriptor: int | None, block_ended: threading.Event) -> None:
+def _terminate_when_caller_is_gone(
+    parent_pid: int, output_descriptor: int | None, block_ended: threading.Event
+) -> None:
     """Send SIGTERM to this process when its parent has died or nobody reads its output any more."""
     listener = select.poll()
     if output_descriptor is not None:
@@ -84,14 +86,12 @@ def _watch_caller(parent_pid: int, output_descriptor: int | None, block_ended: t
 
 @contextlib.contextmanager
 def interrupt_on_signal(parent_pid: int | None = None, output_descriptor: int | None = None) -> t.Iterator[None]:
-    """Raise Interrupted inside the block when a signal arrives, or when the caller has died.
-
-    In other threads than the main thread, it does nothing.
+    """Raise Interrupted inside the block when a signal arrives or the caller has died. Only works in the main thread.
 
     Args:
-        parent_pid: the process id of the parent. If it is given, the end of that process stops the block.
-        output_descriptor: a file descriptor for output, only used with C(parent_pid). When its reader closes it, the
-            block stops, too. The parent alone is not enough: it may be a shell or SSH server that outlives the caller.
+        parent_pid: if it is given, the end of this process interrupts the block.
+        output_descriptor: with C(parent_pid), the block is also interrupted when the reader closes this file
+            descriptor. The parent alone is not enough: it may be a shell or SSH server that outlives the caller.
     """
     if threading.current_thread() is not threading.main_thread():
         yield
@@ -99,7 +99,8 @@ def interrupt_on_signal(parent_pid: int | None = None, output_descriptor: int | 
     block_ended, _SignalState.ended_at = threading.Event(), float("-inf")
     old_handlers = {number: signal.signal(number, _handle_signal) for number in SIGNALS}
     if parent_pid is not None:
-        threading.Thread(target=_watch_caller, args=(parent_pid, output_descriptor, block_ended), daemon=True).start()
+        arguments = (parent_pid, output_descriptor, block_ended)
+        threading.Thread(target=_terminate_when_caller_is_gone, args=arguments, daemon=True).start()
     try:
         yield
     finally:

@@ -18,14 +18,14 @@ _MAX_THREADS = 8
 
 def run_parallel(function: t.Callable[[T], V], items: t.Iterable[T]) -> dict[T, V]:
     """Call a function for all items in parallel and return the results by item. Stop at the first exception."""
-    queue = list(items)
+    tasks = list(items)
     results: dict[T, V] = {}
 
-    def work(item: T) -> None:
+    def call_and_store(item: T) -> None:
         results[item] = function(item)
 
-    TaskQueue(queue).run(min(_MAX_THREADS, len(queue)), lambda _number: nullcontext(work), lambda: None)
-    return {item: results[item] for item in queue}
+    TaskQueue(tasks).run(min(_MAX_THREADS, len(tasks)), lambda _number: nullcontext(call_and_store), lambda: None)
+    return {item: results[item] for item in tasks}
 
 
 class TaskQueue(t.Generic[T]):
@@ -47,7 +47,6 @@ class TaskQueue(t.Generic[T]):
         """Run all tasks in several threads, and return when they are done. Stop at the first exception and raise it.
 
         Args:
-            thread_count: the number of threads.
             open_worker: gets a thread's number, and returns a context manager that yields the function for doing a task.
             call_every_second: is called about once a second in the caller's thread.
         """
@@ -69,7 +68,7 @@ class TaskQueue(t.Generic[T]):
             raise self._error
 
     def add_first(self, task: T) -> None:
-        """Add a task in front of all others."""
+        """Put a task at the front of the queue, so that it runs next."""
         with self._changed:
             self._tasks.appendleft(task)
             self._changed.notify_all()
@@ -77,7 +76,7 @@ class TaskQueue(t.Generic[T]):
     def _run_worker(self, open_worker: t.Callable[[int], Worker[T]], number: int) -> None:
         try:
             with open_worker(number) as run_task:
-                while (task := self._next_task()) is not None:
+                while (task := self._wait_for_next_task()) is not None:
                     run_task(task)
                     with self._changed:
                         self._running -= 1
@@ -89,7 +88,7 @@ class TaskQueue(t.Generic[T]):
                 self._changed.notify_all()
             self.ended.set()
 
-    def _next_task(self) -> T | None:
+    def _wait_for_next_task(self) -> T | None:
         """Wait for a task and return it; None if there will be no more tasks."""
         with self._changed:
             while not self._tasks and self._running and not self._error:  # a running task may still add tasks

@@ -19,10 +19,8 @@ _NOT_LOCAL = re.compile(
 def parse_local_path(option: str, value: object, advice: str = "write a path on this machine") -> str:
     """Return the absolute path of a file or directory to write, with C(~) and environment variables expanded.
 
-    A slash at the end is kept, because it marks a directory.
-
-    Raise InputError for URLs, Windows paths and the like. Used as a local path, C(s3://x) would create a
-    directory C(./s3:).
+    A slash at the end is kept, because it marks a directory. Raise InputError for URLs, Windows paths and the like:
+    used as a local path, C(s3://x) would create a directory C(./s3:).
     """
     typed = str(value).strip()
     path = os.path.expanduser(os.path.expandvars(typed))
@@ -36,12 +34,12 @@ def refuse_unwritable_path(option: str, path: str) -> None:
     """Raise InputError if no file can be created at this absolute path."""
     directory = os.path.dirname(path)
     if not os.path.isdir(directory):
-        raise InputError(option, f"there is no directory {directory}")
+        raise InputError(option, f"there is no directory {directory}; create it, or choose another path")
     if not os.access(directory, os.W_OK):
-        raise InputError(option, f"directory {directory} cannot be written to")
+        raise InputError(option, f"directory {directory} cannot be written to; choose another path")
 
 
 def parse_file_path(option: str, value: object, default_name: str) -> str:
-    """Return the absolute path of a file to write. If the user gave a directory, it is the file C(default_name) in there."""
+    """Return the absolute path of a file to write. If the value is a directory, append C(default_name)."""
     path = parse_local_path(option, value)
     return os.path.join(path, default_name) if os.path.isdir(path) or path.endswith("/") else path

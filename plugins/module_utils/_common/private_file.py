@@ -29,9 +29,9 @@ def write_private_file(path: str, data: bytes, option: str = "dest") -> None:
 
 @contextmanager
 def hold_file_lock(path: str) -> t.Iterator[None]:
-    """Wait for the lock of a file and hold it, against other processes that use this function.
+    """Lock the file for the duration of the block, after waiting for other processes that have locked it.
 
-    The lock is another file beside it. If that cannot be created, raise InputError for the option C(dest).
+    The lock is a hidden file beside it. If that cannot be created, raise InputError for the option C(dest).
     """
     lock_file = os.path.join(os.path.dirname(path), f".{os.path.basename(path)}.lock")
     while True:
@@ -52,7 +52,7 @@ def hold_file_lock(path: str) -> t.Iterator[None]:
 
 
 def _is_same_file(handle: int, path: str) -> bool:
-    """Return whether the path still leads to the open file."""
+    """Return whether the path still refers to the file that is open as C(handle)."""
     try:
         return os.path.samestat(os.fstat(handle), os.stat(path))
     except FileNotFoundError:

@@ -19,10 +19,10 @@ _QUANTITY = re.compile(r"([+-]?\d+(?:\.\d*)?|[+-]?\.\d+)(?:([eE][+-]?\d+)|([numk
 
 
 def parse_quantity(text: object) -> Decimal:
-    """Return a quantity as a number, or raise ValueError."""
+    """Parse a Kubernetes quantity such as C(500m) or C(1Gi) as a number. Raise ValueError for anything else."""
     match = _QUANTITY.fullmatch(str(text))
     if not match:
-        raise ValueError(f"{text!r} is not a quantity")
+        raise ValueError(f"{text!r} is not a quantity such as 500m or 2Gi")
     number, exponent, suffix = match.groups()
     return Decimal(number + exponent) if exponent else Decimal(number) * _SUFFIX[suffix or ""]
 

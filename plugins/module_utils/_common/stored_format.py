@@ -28,32 +28,22 @@ def parse_json_dict(text: str | None) -> dict[str, t.Any]:
 
 
 def select_valid_fields(dataclass_type: type, stored: t.Mapping[str, t.Any]) -> dict[str, t.Any]:
-    """Return the stored values that have the type of the dataclass's field.
+    """Return those stored values that belong to a field of the dataclass and have that field's type.
 
     Tuples and nested dataclasses are left out; the caller has to read them.
     """
     types = {item.name: str(item.type).partition(" |")[0].partition("[")[0] for item in fields(dataclass_type)}
-    return {
-        name: stored[name]
-        for name, type_name in types.items()
-        if isinstance(stored.get(name), _TYPES.get(type_name, ()))
-    }
+    return {name: stored[name] for name, kind in types.items() if isinstance(stored.get(name), _TYPES.get(kind, ()))}
 
 
 def read_format_number(stored: t.Mapping[str, t.Any], newest_format: int, data_name: str) -> int:
-    """Return the format number of stored data, by default 1. Raise Refusal if only a newer release can read it.
-
-    Args:
-        newest_format: the format number that this release writes.
-        data_name: a name for the data, with which the message begins.
-    """
-    value = stored.get(FORMAT_KEY)
-    number = value if isinstance(value, int) else 1
+    """Return the format number of stored data, by default 1. Raise Refusal if it is above C(newest_format)."""
+    number = stored.get(FORMAT_KEY)
+    if not isinstance(number, int):
+        return 1
     if number > newest_format:
-        why = (
-            f"{data_name} has format {number}, but this release of the collection only reads formats up to "
-            f"{newest_format}: a newer release has written it"
-        )
+        limit = f"this release of the collection only reads formats up to {newest_format}"
+        why = f"{data_name} has format {number}, but {limit}: a newer release has written it"
         advice = "Update the collection (ansible-galaxy collection install --upgrade kaiwudb.kubernetes)."
         raise Refusal(why, "format", advice, resumable=False)
     return number

@@ -18,9 +18,7 @@ def format_table(
     max_width: int = MAX_CELL_WIDTH,
     right_aligned: t.Collection[int] = (),
 ) -> list[str]:
-    """Format a table as lines. Without rows there is no line, not even a header.
-
-    Columns that are empty in all rows are left out.
+    """Return the lines of a table with aligned columns, without empty columns. Without rows, return no lines.
 
     Args:
         header: titles of the columns; may be empty.
@@ -51,13 +49,13 @@ def display_width(text: str) -> int:
 
 
 def pad_text(text: str, column_width: int, align_right: bool = False) -> str:
-    """Pad the text with spaces until it is C(column_width) terminal columns wide. C(align_right) aligns it to the right."""
+    """Pad the text with spaces to C(column_width) terminal columns."""
     spaces = " " * (column_width - display_width(text))
     return spaces + text if align_right else text + spaces
 
 
 def shorten_text(text: str, max_width: int) -> str:
-    """Shorten the text to C(max_width) terminal columns if it is longer. Then it ends with an ellipsis."""
+    """Cut the text off with an ellipsis if it is wider than C(max_width) terminal columns."""
     if display_width(text) <= max_width:
         return text
     kept = text[:max_width]

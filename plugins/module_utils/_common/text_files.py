@@ -30,15 +30,15 @@ def decode_text(data: bytes) -> str:
         text = data[len(mark) :].decode(encoding)
     except UnicodeDecodeError as error:
         valid = data[len(mark) : len(mark) + error.start].decode(encoding)
-        position = f"line {valid.count(chr(10)) + 1}, column {len(valid) - valid.rfind(chr(10))}"
-        raise ValueError(f"is not {encoding.upper()} at {position}, but {_explain_undecodable(data)}") from None
+        line, column, guess = valid.count("\n") + 1, len(valid) - valid.rfind("\n"), _guess_format_with_advice(data)
+        raise ValueError(f"is not {encoding.upper()} at line {line}, column {column}, but {guess}") from None
     if not mark and "\0" in text[:200]:
-        raise ValueError(f"is not a text in UTF-8, but {_explain_undecodable(data)}")
+        raise ValueError(f"is not a text in UTF-8, but {_guess_format_with_advice(data)}")
     return text if "\n" in text else text.replace("\r", "\n")
 
 
-def _explain_undecodable(data: bytes) -> str:
-    """Explain why data is not UTF-8 text: its probable format, and how to convert it."""
+def _guess_format_with_advice(data: bytes) -> str:
+    """Return the probable format of data that is not UTF-8 text, with advice on how to convert it."""
     if data[:2] in (b"\x30\x80", b"\x30\x82"):
         return "binary, probably DER or PKCS #12; export it as PEM (Base64)"
     beginning = data[:2000]
@@ -63,7 +63,6 @@ def read_text_file(path: str, max_bytes: int) -> str:
     with open(path, "rb") as file:
         size = os.fstat(file.fileno()).st_size
         if size > max_bytes:
-            raise ValueError(
-                f"has {size // 10**6} MB, and at most {max_bytes // 10**6} MB are allowed; divide it into several files"
-            )
+            megabytes, max_megabytes = size // 10**6, max_bytes // 10**6
+            raise ValueError(f"has {megabytes} MB, but the limit is {max_megabytes} MB; divide it into several files")
         return decode_text(file.read())

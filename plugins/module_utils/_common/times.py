@@ -27,7 +27,7 @@ def format_lease_time(unix_seconds: float | None = None) -> str:
 
 
 def format_rounded_duration(seconds: float) -> str:
-    """Round a duration to one unit: C(40 s), C(4 min), C(2 h), C(9 days)."""
+    """Format a duration, rounded to one unit: C(40 s), C(4 min), C(2 h), C(9 days)."""
     if seconds < 90:
         return f"{max(1, round(seconds))} s"
     if seconds < 5400:
@@ -104,7 +104,7 @@ def parse_time(value: object) -> datetime:
 
 @lru_cache(4096)
 def to_unix_time(value: object) -> float | None:
-    """Parse a time of the journal, Kubernetes or the database and return it as Unix time; None if it is not a time."""
+    """Convert a timestamp, such as C(2026-12-21T06:30:00Z), to Unix time; None if the value is not a timestamp."""
     try:
         return parse_time(value).timestamp()
     except ValueError:
@@ -112,7 +112,7 @@ def to_unix_time(value: object) -> float | None:
 
 
 def _add_time_zone(local: datetime, zone: str) -> datetime:
-    """Add a time zone to a datetime that has none. Raise ValueError if the zone is unknown or its clocks change then.
+    """Add a time zone to a naive datetime. Raise ValueError if the zone is unknown or the time is ambiguous in it.
 
     C(zone) is C(Z), C(UTC), C(GMT), C(+08:00), C(+0800), C(+08) or a name such as C(Asia/Shanghai).
     """
@@ -121,7 +121,7 @@ def _add_time_zone(local: datetime, zone: str) -> datetime:
     if zone[0] in "+-":
         hours, minutes = int(zone[1:3]), int(zone[3:].strip(":") or 0)
         if hours > 14 or minutes > 59:
-            raise ValueError(f"there is no time zone {zone}")
+            raise ValueError(f"there is no time zone {zone}; the largest offset is 14 hours")
         offset = timedelta(hours=hours, minutes=minutes)
         return local.replace(tzinfo=timezone(-offset if zone[0] == "-" else offset))
     from zoneinfo import ZoneInfo
@@ -136,6 +136,6 @@ def _add_time_zone(local: datetime, zone: str) -> datetime:
 
 
 def find_time_zone(value: object) -> tzinfo | None:
-    """Return the time zone that a time names, or None."""
+    """Return the time zone at the end of a typed time, such as C(+08:00); None if it has none."""
     match = _TIME_PATTERN.fullmatch(str(value).strip())
     return _add_time_zone(datetime(2000, 1, 1), match[9]).tzinfo if match and match[9] else None

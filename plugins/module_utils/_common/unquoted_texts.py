@@ -16,22 +16,18 @@ class TextFromNumber(str):
 
 
 def parse_text(option: str, value: t.Any) -> str:
-    """Return an option's value as text; None becomes an empty text. A number becomes TextFromNumber.
+    """Return an option's value as text, "" for None. Raise InputError for a boolean, a list or a dictionary.
 
-    Raise InputError for a boolean, a list or a dictionary.
-
-    C(refuse_unquoted_number) refuses TextFromNumber before such a value is used. The digits 0 to 7 are normal texts, because YAML does
-    not change them.
+    A number becomes a TextFromNumber, which C(refuse_unquoted_number) refuses before it is used. The numbers 0 to 7
+    become plain texts, because YAML does not change them.
     """
     if value is None:
         return ""
     if isinstance(value, bool):
-        raise InputError(
-            option,
-            f"is {str(value).lower()}, because YAML reads words such as yes and off as booleans; write it in quotes",
-        )
+        cause = "because YAML reads words such as yes and off as booleans"
+        raise InputError(option, f"is {str(value).lower()}, {cause}; write it in quotes")
     if isinstance(value, (t.Mapping, list, tuple)):
-        raise InputError(option, "is a list or a dictionary; allowed is a single text")
+        raise InputError(option, "is a list or a dictionary; give a single text")
     plain = isinstance(value, str) or (isinstance(value, int) and 0 <= value <= 7)
     typed = str(value) if plain else TextFromNumber(value)
     if "\0" in typed:
@@ -40,15 +36,12 @@ def parse_text(option: str, value: t.Any) -> str:
 
 
 def refuse_unquoted_number(option: str, value: t.Any) -> str:
-    """Return the text that the user typed. Raise InputError if YAML may have changed it.
+    """Return the value as text. Raise InputError if YAML has read it as a number, which may have changed its digits.
 
-    Call this only for a value that differs from the one in use.
+    Call this only for new values, so that a value which is already in use stays valid.
     """
     typed = value if isinstance(value, TextFromNumber) else parse_text(option, value)
     if isinstance(typed, TextFromNumber):
-        raise InputError(
-            option,
-            "is a number, but must be a text. YAML drops zeros at the beginning and end of numbers, so write "
-            "it in quotes",
-        )
+        cause = "YAML drops zeros at the beginning and end of numbers"
+        raise InputError(option, f"is a number, but must be a text. {cause}, so write it in quotes")
     return typed

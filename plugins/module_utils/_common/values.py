@@ -28,7 +28,7 @@ def parse_boolean(option: str, value: t.Any) -> bool:
 
 
 def parse_integer(value: t.Any) -> int | None:
-    """Parse a whole number; None if the value is something else. Unlike int(), refuse C(3_0)."""
+    """Parse a whole number; None for anything else, also for C(3_0), which int() would accept."""
     word = str(value).strip()
     return int(word) if re.fullmatch("[+-]?[0-9]{1,18}", word) else None
 
@@ -39,11 +39,13 @@ def parse_seconds(value: t.Any) -> float | None:
     A number without a unit means seconds.
     """
     number = parse_integer(value)
-    return times.parse_duration(value) if number is None else float(number) if number >= 0 else None
+    if number is None:
+        return times.parse_duration(value)
+    return float(number) if number >= 0 else None
 
 
 def parse_number_or_duration(value: t.Any, unit_seconds: int = 1) -> int | None:
-    """Parse a whole number, or a duration, which is converted to units of C(unit_seconds): C(5m) is 300 with units of a second.
+    """Parse a whole number, or a duration that is converted to a number of units: C(5m) is 300 if a unit is 1 second.
 
     Return None for other values, and if the duration is not a whole number of units.
     """
@@ -61,7 +63,7 @@ def parse_byte_size(value: t.Any) -> int | None:
     return int(number) if number == int(number) else None
 
 
-def _split_arguments(typed: str) -> t.Iterator[str]:
+def _split_command_line_arguments(typed: str) -> t.Iterator[str]:
     """Split command-line arguments at the commas before and after an option's name, but not inside its value.
 
     C(--vmodule,raft=1,store=2,--x) gives C(--vmodule), C(raft=1,store=2) and C(--x).
@@ -80,7 +82,7 @@ def parse_list(option: str, value: t.Any) -> list[t.Any]:
         except (ValueError, RecursionError):
             word, value = word[1:].removesuffix("]").strip(), None
         if value is None:
-            parts = _split_arguments(word) if word.startswith("-") else word.split(",")
+            parts = _split_command_line_arguments(word) if word.startswith("-") else word.split(",")
             value = [part.strip() for part in parts if part.strip()]
     if not isinstance(value, (list, tuple)):
         raise InputError(option, f"{value!r} is not a list")
@@ -94,7 +96,7 @@ def parse_text_list(option: str, value: t.Any) -> tuple[str, ...]:
 
 
 def parse_list_or_dict(option: str, value: t.Any, expected_type: type) -> t.Any:
-    """Return a value that must be a list or a dictionary. Text is parsed as JSON or YAML, because AWX surveys give text."""
+    """Return the value as the expected list or dict. Text, which AWX surveys give, is parsed as JSON or YAML."""
     if isinstance(value, str):
         try:
             value = json.loads(value)
@@ -118,7 +120,6 @@ def _parse_yaml(option: str, text: str, expected_type: type) -> t.Any:
 
 
 def is_ip_address(text: str) -> bool:
-    """Return whether the text is an IP address."""
     try:
         ip_address(text)
     except ValueError:
@@ -127,7 +128,7 @@ def is_ip_address(text: str) -> bool:
 
 
 def parse_node_path(option: str, value: t.Any) -> str:
-    """Check the absolute path of a directory on a Kubernetes node and remove a slash at its end."""
+    """Return a directory on a Kubernetes node without a final slash. Raise InputError if the path is not valid."""
     path = str(value).strip().rstrip("/")
     if not re.fullmatch(r"(/[A-Za-z0-9._-]+)+", path) or {".", ".."}.intersection(path.split("/")):
         raise InputError(option, f"{value!r} is not a plain absolute path; write it like /var/lib/kaiwudb")

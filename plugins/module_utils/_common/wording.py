@@ -15,7 +15,7 @@ NOTHING_CHANGED = "Nothing was changed."
 
 
 def pluralize(number: int, noun: str) -> str:
-    """Return a number with its noun: C(1 node), C(3 nodes)."""
+    """Return the number followed by the noun in singular or plural: C(1 node), C(3 nodes)."""
     return f"{number} {noun}" + ("" if number == 1 else "s")
 
 

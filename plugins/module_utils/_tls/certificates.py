@@ -20,7 +20,7 @@ from typing import TYPE_CHECKING, TypeVar
 from .._common.errors import TaskError
 from .._common.times import UTC_FORMAT
 
-_MISSING: BaseException | None = None
+_IMPORT_ERROR: BaseException | None = None
 try:
     import cryptography
     from cryptography import x509
@@ -39,7 +39,7 @@ except BaseException as error:
     # A broken installation may raise Rust's PanicException, which is not an Exception. C(require_cryptography) reports it.
     if not isinstance(error, Exception) and type(error).__name__ != "PanicException":
         raise
-    _MISSING = error
+    _IMPORT_ERROR = error
 
 if TYPE_CHECKING:
     from cryptography.hazmat.primitives.asymmetric.types import CertificateIssuerPrivateKeyTypes
@@ -107,30 +107,30 @@ class CertificateError(TaskError):
 
 
 def require_cryptography() -> None:
-    """Raise TaskError with reason library_missing if the library cannot be used."""
-    if _MISSING is None and hasattr(x509.Certificate, "verify_directly_issued_by"):
+    """Raise TaskError (library_missing) if the Python library cryptography is missing, broken or too old."""
+    if _IMPORT_ERROR is not None:
+        import_error = str(_IMPORT_ERROR).strip().partition("\n")[0]
+        problem = f"cannot import it ({import_error})"
+    elif not hasattr(x509.Certificate, "verify_directly_issued_by"):
+        problem = f"has only the old version {cryptography.__version__}"
+    else:
         return
-    needed = f"cryptography in {sys.executable} ({str(_MISSING).strip().partition(chr(10))[0]})"
-    if _MISSING is None:
-        needed = f"a newer cryptography in {sys.executable} than {cryptography.__version__}"
-    raise TaskError(f"A secure cluster's certificates need {needed}; {INSTALL_HINT}", "library_missing")
+    cause = f"A secure cluster needs the library cryptography, but {sys.executable} {problem}"
+    raise TaskError(f"{cause}; run {INSTALL_HINT}", "library_missing")
 
 
 # ---- creating
 
 
 def create_ca(common_name: str, *, days: int, now: datetime) -> CertificateAndKey:
-    """Create a self-signed CA.
-
-    Only the first 64 characters of the common name are used, because a certificate has no space for more.
-    """
+    """Create a self-signed CA. The common name is cut to 64 characters, the limit of X.509."""
     require_cryptography()
     key = ec.generate_private_key(ec.SECP256R1())
-    name = _x509_name(common_name[:64])
+    name = _build_x509_name(common_name[:64])
     certificate = (
-        _certificate_builder(name, name, key.public_key(), now, now + timedelta(days=days))
+        _prepare_certificate_builder(name, name, key.public_key(), now, now + timedelta(days=days))
         .add_extension(x509.BasicConstraints(ca=True, path_length=0), critical=True)
-        .add_extension(_key_usage("key_cert_sign", "crl_sign"), critical=True)
+        .add_extension(_build_key_usage("key_cert_sign", "crl_sign"), critical=True)
         .sign(key, hashes.SHA256())
     )
     return CertificateAndKey(_certificate_to_pem(certificate), _key_to_pem(key))
@@ -147,7 +147,7 @@ def issue_certificate(
     days: int,
     now: datetime,
 ) -> CertificateAndKey:
-    """Create a key and a certificate for it that is signed by a CA. It never expires after the CA.
+    """Create a new key and its certificate, signed by the CA. The certificate does not outlive the CA's.
 
     The certificate gets exactly the given names, because the engine also takes each of them as a database user's name.
     Raise CertificateError if the CA cannot sign.
@@ -162,24 +162,20 @@ def issue_certificate(
         problem = "does not belong to the CA's certificate; give the two that were made together"
         raise CertificateError("key_mismatch", f"The CA's key {problem}.")
     if not signer.is_ca or "certificates" not in signer.usages:
-        raise CertificateError(
-            "not_a_ca", f"The certificate {signer.subject} may not sign others; give the certificate of a CA."
-        )
+        raise CertificateError("not_a_ca", f"{signer.subject} may not sign certificates; give the certificate of a CA.")
     if end <= now:
-        raise CertificateError(
-            "expired", f"The CA {signer.subject} expired on {end.strftime(UTC_FORMAT)}; give a renewed one."
-        )
-    if poor := find_key_problem(signer):
-        raise CertificateError(poor[0], f"The CA's certificate {poor[1]}.")
+        raise CertificateError("expired", f"The CA {signer.subject} expired on {end:{UTC_FORMAT}}; give a renewed one.")
+    if key_problem := find_key_problem(signer):
+        raise CertificateError(key_problem[0], f"The CA's certificate {key_problem[1]}.")
     key = ec.generate_private_key(ec.SECP256R1())
     purposes = [ExtendedKeyUsageOID.SERVER_AUTH] * server + [ExtendedKeyUsageOID.CLIENT_AUTH] * client
     names = [*map(x509.DNSName, dns), *(x509.IPAddress(ip_address(ip)) for ip in ips)]
     builder = (
-        _certificate_builder(_x509_name(common_name), signer.x509.subject, key.public_key(), now, end)
+        _prepare_certificate_builder(_build_x509_name(common_name), signer.x509.subject, key.public_key(), now, end)
         .add_extension(x509.BasicConstraints(ca=False, path_length=None), critical=True)
-        .add_extension(_key_usage("digital_signature"), critical=True)
+        .add_extension(_build_key_usage("digital_signature"), critical=True)
         .add_extension(x509.ExtendedKeyUsage(purposes), critical=False)
-        .add_extension(_issuer_key_identifier(signer.x509), critical=False)
+        .add_extension(_build_authority_key_identifier(signer.x509), critical=False)
     )
     if names:
         builder = builder.add_extension(x509.SubjectAlternativeName(names), critical=False)
@@ -189,21 +185,19 @@ def issue_certificate(
 
 
 def join_certificates(*pems: str) -> str:
-    """Join the certificates of several texts without duplicates. Raise CertificateError if a text has no valid certificate."""
-    return "".join(
-        _certificate_to_pem(facts.x509)
-        for facts in dict.fromkeys(facts for pem in pems for facts in parse_certificates(pem))
-    )
+    """Join several PEM texts into one bundle without duplicates. Raise CertificateError if a text is not valid."""
+    certificates = dict.fromkeys(facts for pem in pems for facts in parse_certificates(pem))
+    return "".join(_certificate_to_pem(facts.x509) for facts in certificates)
 
 
-def _x509_name(common_name: str) -> x509.Name:
+def _build_x509_name(common_name: str) -> x509.Name:
     return x509.Name([x509.NameAttribute(NameOID.COMMON_NAME, common_name)])
 
 
-def _certificate_builder(
+def _prepare_certificate_builder(
     subject: x509.Name, issuer: x509.Name, key: ec.EllipticCurvePublicKey, now: datetime, end: datetime
 ) -> x509.CertificateBuilder:
-    """Return a builder for a certificate that is valid from C(BACKDATED_BY) before C(now)."""
+    """Return a builder with the fields that all certificates share. Validity begins a day before C(now)."""
     return (
         x509.CertificateBuilder()
         .subject_name(subject)
@@ -216,19 +210,15 @@ def _certificate_builder(
     )
 
 
-def _key_usage(*allowed: str) -> x509.KeyUsage:
+def _build_key_usage(*allowed: str) -> x509.KeyUsage:
     every = ["digital_signature", "content_commitment", "key_encipherment", "data_encipherment", "key_agreement"]
     every += ["key_cert_sign", "crl_sign", "encipher_only", "decipher_only"]
     return x509.KeyUsage(**{usage: usage in allowed for usage in every})
 
 
-def _issuer_key_identifier(issuer: x509.Certificate) -> x509.AuthorityKeyIdentifier:
-    """Return the extension by which clients find the right one of two CAs with the same name.
-
-    There are two while a CA is being replaced.
-    """
-    identifier = _find_extension(issuer, x509.SubjectKeyIdentifier)
-    if identifier:
+def _build_authority_key_identifier(issuer: x509.Certificate) -> x509.AuthorityKeyIdentifier:
+    """Return the extension that identifies the issuer by its key. During a rotation, two CAs have the same name."""
+    if identifier := _find_extension(issuer, x509.SubjectKeyIdentifier):
         return x509.AuthorityKeyIdentifier.from_issuer_subject_key_identifier(identifier)
     return x509.AuthorityKeyIdentifier.from_issuer_public_key(issuer.public_key())  # type: ignore[arg-type]
 
@@ -253,11 +243,9 @@ def parse_certificates(pem: str, name: str = "The text") -> list[CertificateFact
     certificates = []
     for kind, block in _split_pem_blocks(pem, name):
         if kind != "CERTIFICATE":
-            raise CertificateError(
-                "wrong_kind", f"{name} has a {kind}, but only certificates are allowed there; remove it."
-            )
+            raise CertificateError("wrong_kind", f"{name} has a {kind}, but may only hold certificates; remove it.")
         try:
-            certificates.append(_read_certificate_facts(x509.load_pem_x509_certificate(block.encode())))
+            certificates.append(_build_certificate_facts(x509.load_pem_x509_certificate(block.encode())))
         except Exception as error:  # the library raises many types
             problem = f"that cannot be read ({' '.join(str(error).split())}); copy or issue it again"
             raise CertificateError("unreadable", f"{name} holds a certificate {problem}.") from error
@@ -276,9 +264,7 @@ def parse_private_key(pem: str, name: str) -> CertificateIssuerPrivateKeyTypes:
     if not keys:
         raise CertificateError("wrong_kind", f"{name} has a {blocks[0][0]}, but no private key; give the key.")
     if len(keys) > 1:
-        raise CertificateError(
-            "several_keys", f"{name} has {len(keys)} private keys; leave only the one of the certificate."
-        )
+        raise CertificateError("several_keys", f"{name} has {len(keys)} private keys; keep only the certificate's.")
     kind, block = keys[0]
     if kind.startswith("ENCRYPTED") or "\nProc-Type: 4,ENCRYPTED" in block:
         problem = "is encrypted, and the database has no way to ask for its password; decrypt it with openssl pkey"
@@ -326,10 +312,8 @@ def find_key_problem(certificate: CertificateFacts) -> tuple[str, str] | None:
     """
     kind, _space, size = certificate.key.partition(" ")
     if kind == "RSA" and int(size) < 2048:
-        problem = (
-            f"has an RSA key of {size} bits, which clients refuse; issue it with at least 2048 bits, or with EC P-256"
-        )
-        return "short_key", problem
+        problem = f"has an RSA key of {size} bits, which clients refuse"
+        return "short_key", f"{problem}; issue it with at least 2048 bits, or with EC P-256"
     if kind != "RSA" and certificate.key not in ("EC secp256r1", "EC secp384r1", "EC secp521r1"):
         problem = f"has a key of type {certificate.key}, which not every node and client can use"
         return "key_type", f"{problem}; issue it with EC P-256 or RSA"
@@ -353,19 +337,19 @@ def _split_pem_blocks(text: str, name: str) -> list[tuple[str, str]]:
             blocks.append((kind, "\n".join((*lines, ""))))
             kind = ""
     if len(blocks) != text.count("-----BEGIN "):
-        rule = "each line -----BEGIN … and -----END … stands alone, without spaces before it"
-        raise CertificateError("damaged_pem", f"{name} is incomplete or wrongly joined: {rule}.")
+        advice = "put each -----BEGIN … and -----END … on a line of its own, without spaces before it"
+        raise CertificateError("damaged_pem", f"{name} is incomplete or wrongly joined; {advice}.")
     if not text.strip():
         raise CertificateError("missing", f"{name} is missing or empty; give it.")
     if not blocks:
         is_encoded_twice = text.lstrip().startswith("LS0tLS1CRUdJTi")
-        hint = "it was encoded in base64 twice" if is_encoded_twice else "convert other formats with openssl"
+        hint = "it is still in base64, so decode it" if is_encoded_twice else "convert other formats with openssl"
         raise CertificateError("not_pem", f"{name} is not in PEM format, which begins with -----BEGIN …; {hint}.")
     return blocks
 
 
-def _read_certificate_facts(certificate: x509.Certificate) -> CertificateFacts:
-    """Read the content of a certificate. Let through the library's exceptions about malformed certificates."""
+def _build_certificate_facts(certificate: x509.Certificate) -> CertificateFacts:
+    """Extract the facts of a certificate. If it is malformed, the library's exception is passed on."""
     names = _find_extension(certificate, x509.SubjectAlternativeName)
     basic = _find_extension(certificate, x509.BasicConstraints)
     purposes = _find_extension(certificate, x509.ExtendedKeyUsage)
@@ -384,25 +368,24 @@ def _read_certificate_facts(certificate: x509.Certificate) -> CertificateFacts:
     }
     common_names = certificate.subject.get_attributes_for_oid(NameOID.COMMON_NAME)
     hash_algorithm = certificate.signature_hash_algorithm
+    # Certificates of version 1, the default of `openssl x509 -req`, have no extensions. Accept them as roots.
+    is_version_1_root = certificate.version is x509.Version.v1 and certificate.subject == certificate.issuer
     return CertificateFacts(
         fingerprint=sha256(certificate.public_bytes(Encoding.DER)).hexdigest(),
         subject=certificate.subject.rfc4514_string(),
         issuer=certificate.issuer.rfc4514_string(),
-        not_before=_read_utc_time(certificate, "not_valid_before"),
-        not_after=_read_utc_time(certificate, "not_valid_after"),
+        not_before=_get_utc_time(certificate, "not_valid_before"),
+        not_after=_get_utc_time(certificate, "not_valid_after"),
         common_name=str(common_names[-1].value) if common_names else "",
         dns=tuple(names.get_values_for_type(x509.DNSName)) if names else (),
         ips=tuple(map(str, names.get_values_for_type(x509.IPAddress))) if names else (),
-        key=_key_type(certificate),
+        key=_describe_public_key(certificate),
         signature_hash=hash_algorithm.name if hash_algorithm else "",
-        # Certificates of version 1, the default of `openssl x509 -req`, have no extensions. Accept them as roots.
-        is_ca=basic.ca
-        if basic
-        else certificate.version is x509.Version.v1 and certificate.subject == certificate.issuer,
+        is_ca=basic.ca if basic else is_version_1_root,
         path_length=basic.path_length if basic else None,
         usages=frozenset(usage for usage, allowed in usages.items() if allowed),
-        permitted=_format_subtree_names(constraints.permitted_subtrees) if constraints else (),
-        excluded=_format_subtree_names(constraints.excluded_subtrees) if constraints else (),
+        permitted=_list_domains_and_networks(constraints.permitted_subtrees) if constraints else (),
+        excluded=_list_domains_and_networks(constraints.excluded_subtrees) if constraints else (),
         x509=certificate,
     )
 
@@ -414,14 +397,14 @@ def _find_extension(certificate: x509.Certificate, kind: type[E]) -> E | None:
         return None
 
 
-def _read_utc_time(certificate: x509.Certificate, attribute: str) -> datetime:
-    """Return a time of the certificate in UTC. Before release 42 the library has only times without a time zone."""
+def _get_utc_time(certificate: x509.Certificate, attribute: str) -> datetime:
+    """Return the certificate's start or end of validity in UTC. Before release 42 the library gives no time zone."""
     aware: datetime | None = getattr(certificate, f"{attribute}_utc", None)
     return aware or getattr(certificate, attribute).replace(tzinfo=timezone.utc)
 
 
-def _key_type(certificate: x509.Certificate) -> str:
-    """Return type and size of the certificate's public key, as in C(CertificateFacts.key)."""
+def _describe_public_key(certificate: x509.Certificate) -> str:
+    """Return the type and size of the certificate's public key, such as C(RSA 2048) or C(EC secp256r1)."""
     try:
         key = certificate.public_key()
     except (UnsupportedAlgorithm, ValueError):  # such as SM2
@@ -433,6 +416,6 @@ def _key_type(certificate: x509.Certificate) -> str:
     return "Ed25519" if isinstance(key, ed25519.Ed25519PublicKey) else UNKNOWN
 
 
-def _format_subtree_names(subtrees: Iterable[x509.GeneralName] | None) -> tuple[str, ...]:
-    """Return the domains and networks among name constraints. Other kinds of names are left out."""
+def _list_domains_and_networks(subtrees: Iterable[x509.GeneralName] | None) -> tuple[str, ...]:
+    """Return the domains and IP networks in a CA's name constraints. Other kinds of names are left out."""
     return tuple(str(name.value) for name in subtrees or () if isinstance(name, (x509.DNSName, x509.IPAddress)))

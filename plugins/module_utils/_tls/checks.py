@@ -14,6 +14,7 @@ from collections.abc import Callable, Collection, Iterator, Mapping, Sequence
 from contextlib import suppress
 from dataclasses import dataclass
 from datetime import datetime
+from functools import partial
 from ipaddress import ip_address, ip_network
 
 from .._common.times import UTC_FORMAT
@@ -52,53 +53,47 @@ def find_certificate_faults(
     label, and may also be one of the names.
     """
     all_faults: list[CertificateFault] = []
-    read: dict[str, list[CertificateFacts]] = {}
-    for key in (CA, f"{NODE}.crt", f"{ROOT}.crt"):
+    certificates_by_file: dict[str, list[CertificateFacts]] = {}
+    for file_name in (CA, f"{NODE}.crt", f"{ROOT}.crt"):
         try:
-            read[key] = parse_certificates(files.get(key, ""), key)
+            certificates_by_file[file_name] = parse_certificates(files.get(file_name, ""), file_name)
         except CertificateError as error:
-            all_faults.append(CertificateFault(key, error.fault, error.msg))
+            all_faults.append(CertificateFault(file_name, error.fault, error.msg))
         else:
-            all_faults += _find_strength_faults(key, read[key])
-    authorities = read.get(CA, [])
+            all_faults += _find_weak_crypto_faults(file_name, certificates_by_file[file_name])
+    authorities = certificates_by_file.get(CA, [])
     if authorities and not any(authority.is_ca for authority in authorities):
-        text = (
-            f"{CA} has {authorities[0].subject}, which is not a CA; give the certificate of the CA that "
-            "signed the others."
-        )
+        text = f"{CA} has {authorities[0].subject}, which is not a CA; give the CA that signed the other certificates."
         all_faults.append(CertificateFault(CA, "not_a_ca", text))
         authorities = []
     for entry, user in ((NODE, "node"), (ROOT, "root")):
-        key, chain = f"{entry}.crt", read.get(f"{entry}.crt")
-        all_faults += _find_private_key_faults(f"{entry}.key", files, key, chain)
+        file_name, chain = f"{entry}.crt", certificates_by_file.get(f"{entry}.crt")
+        all_faults += _find_private_key_faults(f"{entry}.key", files, file_name, chain)
         if not chain:
             continue
-        all_faults += _find_leaf_faults(key, chain[0], user, _PURPOSES[entry], now)
+        all_faults += _find_leaf_faults(file_name, chain[0], user, _PURPOSES[entry], now)
         if entry == NODE:
-            all_faults += _find_name_faults(key, chain[0], node_names)
+            all_faults += _find_missing_name_faults(file_name, chain[0], node_names)
         if authorities:
-            all_faults += _find_chain_faults(key, chain, authorities, _PURPOSES[entry], now)
+            all_faults += _find_chain_faults(file_name, chain, authorities, _PURPOSES[entry], now)
     return list(dict.fromkeys(all_faults))
 
 
-def _find_strength_faults(file_name: str, certificates: Sequence[CertificateFacts]) -> Iterator[CertificateFault]:
+def _find_weak_crypto_faults(file_name: str, certificates: Sequence[CertificateFacts]) -> Iterator[CertificateFault]:
     """Yield a fault for each certificate whose key or signature is too weak or of an unsuitable type."""
     for certificate in certificates:
         if problem := find_key_problem(certificate):
             yield CertificateFault(file_name, problem[0], f"{file_name}: {certificate.subject} {problem[1]}.")
         # The signature of a root certificate is never verified.
         if certificate.signature_hash in WEAK_HASHES and not certificate.is_root:
-            text = (
-                f"{file_name}: {certificate.subject} is signed with {certificate.signature_hash.upper()}, which nodes "
-                "refuse; issue it with SHA-256."
-            )
-            yield CertificateFault(file_name, "weak_signature", text)
+            weakness = f"is signed with {certificate.signature_hash.upper()}, which nodes refuse; issue it with SHA-256"
+            yield CertificateFault(file_name, "weak_signature", f"{file_name}: {certificate.subject} {weakness}.")
 
 
 def _find_private_key_faults(
     file_name: str, files: Mapping[str, str], certificate_file: str, chain: Sequence[CertificateFacts] | None
 ) -> Iterator[CertificateFault]:
-    """Check that a key file can be read and belongs to the first certificate of the chain."""
+    """Yield a fault if the key file cannot be read, or does not belong to the first certificate of the chain."""
     try:
         parsed_key = parse_private_key(files.get(file_name, ""), file_name)
     except CertificateError as error:
@@ -114,7 +109,7 @@ def _find_private_key_faults(
 def _find_leaf_faults(
     file_name: str, leaf: CertificateFacts, user: str, purposes: Sequence[str], now: datetime
 ) -> Iterator[CertificateFault]:
-    """Check a node's or user's own certificate: its validity period, database user and allowed purposes."""
+    """Yield the faults in a node's or user's own certificate: in its validity period, database user and purposes."""
     if problem := _find_validity_problem(leaf, now):
         yield CertificateFault(file_name, problem[0], f"{file_name} {problem[1]}.")
     if user not in leaf.users:
@@ -124,22 +119,21 @@ def _find_leaf_faults(
         yield CertificateFault(file_name, "wrong_user", text)
     for purpose in purposes:
         if purpose not in leaf.usages:
-            text = f"{file_name} may not be used as a {purpose}'s certificate; issue it with the extended key usage {purpose}Auth."
+            text = f"{file_name} is not a {purpose} certificate; issue it with the extended key usage {purpose}Auth."
             yield CertificateFault(file_name, f"not_for_{purpose}", text)
     if "server" in purposes and "signature" not in leaf.usages:  # Go does not check this
-        text = f"{file_name} may not sign, and psql and Java refuse such a server; issue it with the key usage digitalSignature."
+        text = f"{file_name} lacks the key usage digitalSignature, which psql and Java need; issue it with that usage."
         yield CertificateFault(file_name, "key_usage", text)
 
 
-def _find_name_faults(file_name: str, leaf: CertificateFacts, names: Sequence[str]) -> Iterator[CertificateFault]:
+def _find_missing_name_faults(
+    file_name: str, leaf: CertificateFacts, names: Sequence[str]
+) -> Iterator[CertificateFault]:
     """Yield a fault if the certificate is not valid for all of these host names and addresses."""
     missing = [name for name in names if not _is_valid_for_name(leaf, name)]
     if missing and not leaf.names:
-        text = (
-            f"{file_name} only has a common name, which clients ignore; issue it with the subject alternative names "
-            f"{', '.join(missing)}."
-        )
-        yield CertificateFault(file_name, "no_names", text)
+        advice = f"issue it with the subject alternative names {', '.join(missing)}"
+        yield CertificateFault(file_name, "no_names", f"{file_name} has no names that clients check; {advice}.")
     elif missing:
         text = f"{file_name} is not valid for {', '.join(missing)}; issue it with these names too."
         yield CertificateFault(file_name, "name_missing", text)
@@ -152,14 +146,11 @@ def _find_chain_faults(
     purposes: Collection[str],
     now: datetime,
 ) -> Iterator[CertificateFault]:
-    """Find a valid certificate chain from the leaf to a root CA. If there is none, yield the reasons."""
+    """Yield the reasons why no valid certificate chain leads from the leaf to a root CA; nothing if one does."""
     leaf = chain[0]
     candidates = list(dict.fromkeys((*chain[1:], *authorities)))
     roots = {authority for authority in authorities if authority.is_root}
-
-    def find_problem(issuer: CertificateFacts, cas_below: int) -> tuple[str, str] | None:
-        return _find_issuer_problem(issuer, cas_below, leaf, purposes, now)
-
+    find_problem = partial(_find_issuer_problem, leaf=leaf, purposes=purposes, now=now)
     if _find_certificate_chain(leaf, candidates, roots, lambda issuer, cas_below: not find_problem(issuer, cas_below)):
         return
     if path := _find_certificate_chain(leaf, candidates, roots):
@@ -168,17 +159,12 @@ def _find_chain_faults(
                 file = CA if issuer in authorities else file_name
                 yield CertificateFault(file, problem[0], f"{file}: the CA {issuer.subject} {problem[1]}.")
     elif path := _find_certificate_chain(leaf, candidates, set(authorities)):
-        text = (
-            f"{CA} ends with {path[-1].subject}, which is not a root CA, and psql refuses that; add the "
-            f"certificate of {path[-1].issuer}."
-        )
-        yield CertificateFault(CA, "root_missing", text)
+        cause = f"{CA} ends with {path[-1].subject}, which is not a root CA, and psql refuses that"
+        yield CertificateFault(CA, "root_missing", f"{cause}; add the certificate of {path[-1].issuer}.")
     else:
-        text = (
-            f"{file_name} was signed by {leaf.issuer}, which does not lead to a CA in {CA}. Add its CA to {CA}, or "
-            f"the missing intermediate certificates behind the first one in {file_name}."
-        )
-        yield CertificateFault(file_name, "unknown_ca", text)
+        cause = f"{file_name} was signed by {leaf.issuer}, which does not lead to a CA in {CA}"
+        advice = f"Add its CA to {CA}, or append the missing intermediate certificates to {file_name}"
+        yield CertificateFault(file_name, "unknown_ca", f"{cause}. {advice}.")
 
 
 def _find_certificate_chain(
@@ -208,22 +194,22 @@ def _find_certificate_chain(
 def _find_issuer_problem(
     issuer: CertificateFacts, cas_below: int, leaf: CertificateFacts, purposes: Collection[str], now: datetime
 ) -> tuple[str, str] | None:
-    """Return why a certificate may not be in the leaf's chain, as (reason code, message), or None.
+    """Return why a CA may not be in the leaf's certificate chain, as (reason code, message); None if it may.
 
     C(cas_below) is the number of CAs between the issuer and the leaf.
     """
     if not issuer.is_ca or "certificates" not in issuer.usages:
-        return "not_a_ca", "may not sign certificates; issue it again by a CA"
+        return "not_a_ca", "may not sign certificates; use another CA"
     if out_of_date := _find_validity_problem(issuer, now):
         return out_of_date
     if issuer.path_length is not None and issuer.path_length < cas_below:
         problem = f"allows {issuer.path_length} CAs below it, not {cas_below}"
-        return "ca_limits", f"{problem}; issue it by a CA nearer to the root"
+        return "ca_limits", f"{problem}; use a CA nearer to the root"
     if forbidden := [purpose for purpose in purposes if purpose not in issuer.usages]:
         purposes_named = " and ".join(f"{purpose}Auth" for purpose in forbidden)
-        return "ca_limits", f"may not sign for {purposes_named}; issue it by another CA"
+        return "ca_limits", f"may not sign for {purposes_named}; use another CA"
     if forbidden := [name for name in leaf.names if not _may_sign_for_name(issuer, name, name in leaf.ips)]:
-        return "ca_limits", f"may not sign for the names {', '.join(forbidden)}; issue it by another CA"
+        return "ca_limits", f"may not sign for the names {', '.join(forbidden)}; use another CA"
     return None
 
 
@@ -252,7 +238,7 @@ def _is_valid_for_name(leaf: CertificateFacts, name: str) -> bool:
 def _may_sign_for_name(issuer: CertificateFacts, name: str, is_address: bool) -> bool:
     """Return whether the CA's name constraints allow a host name or IP address."""
 
-    def is_within(limit: str) -> bool:
+    def is_name_within(limit: str) -> bool:
         if is_address:
             return ip_address(name) in ip_network(limit)
         return f".{name.lower()}".endswith(f".{limit.lower().lstrip('.')}")
@@ -260,4 +246,4 @@ def _may_sign_for_name(issuer: CertificateFacts, name: str, is_address: bool) ->
     permitted, excluded = (
         [limit for limit in limits if ("/" in limit) == is_address] for limits in (issuer.permitted, issuer.excluded)
     )
-    return (not permitted or any(map(is_within, permitted))) and not any(map(is_within, excluded))
+    return (not permitted or any(map(is_name_within, permitted))) and not any(map(is_name_within, excluded))

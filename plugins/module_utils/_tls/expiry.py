@@ -28,7 +28,7 @@ def expiry_times(files: Mapping[str, str]) -> dict[str, datetime]:
 
 
 def renewal_reason(files: Mapping[str, str], now: datetime) -> str:
-    """Return why a certificate has to be renewed: less than a third of its lifetime is left. Otherwise return ""."""
+    """Return which certificate must be renewed and when it expires; "" if all have a third of their lifetime left."""
     for entry in (NODE, ROOT):
         leaf = parse_certificates(files[f"{entry}.crt"], entry)[0]
         if leaf.not_after - now < (leaf.not_after - leaf.not_before) / 3:
@@ -37,16 +37,16 @@ def renewal_reason(files: Mapping[str, str], now: datetime) -> str:
 
 
 def days_until_expiry(files: Mapping[str, str], now: datetime) -> int | None:
-    """Return the days until the earliest certificate expires; negative if it has, None if no certificate is readable."""
+    """Return the days until the first certificate expires: negative if it has expired, None if none is readable."""
     ends = expiry_times(files)
     return (min(ends.values()) - now) // timedelta(days=1) if ends else None
 
 
 def ca_replacement_time(files: Mapping[str, str], trusted_since: datetime | None, now: datetime) -> datetime:
-    """Return the time from which a run replaces these certificates by those of a new CA.
+    """Return the time from which a run replaces these certificates by ones that the new CA has signed.
 
-    That is when they would be renewed anyway, but not before applications had a week to trust the new CA. That week
-    begins at C(trusted_since), when all pods trusted the new CA; None if they do not yet.
+    That is when they are due for renewal, but not before applications had a week to trust the new CA. The week begins
+    at C(trusted_since), when all pods trusted the new CA; that is None if they do not yet.
     """
     dates = []
     for entry in (NODE, ROOT):
@@ -59,6 +59,6 @@ def ca_replacement_time(files: Mapping[str, str], trusted_since: datetime | None
 
 
 def needs_new_ca(ca_certificate: str, now: datetime) -> bool:
-    """Return whether a CA that the collection has made needs a successor: less than a fifth of its lifetime is left."""
+    """Return whether the generated CA must be replaced, because less than a fifth of its lifetime is left."""
     signer = parse_certificates(ca_certificate)[0]
     return signer.not_after - now < (signer.not_after - signer.not_before) / 5

@@ -91,7 +91,7 @@ def test_private_key_is_not_in_the_repr() -> None:
 def test_missing_cryptography_library_is_reported_with_the_command_to_install_it(
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:
-    monkeypatch.setattr(certificates, "_MISSING", ImportError("No module named 'cryptography'"))
+    monkeypatch.setattr(certificates, "_IMPORT_ERROR", ImportError("No module named 'cryptography'"))
     with fails_with("library_missing", certificates.INSTALL_HINT):
         create_ca("kw", days=1, now=NOW)
 

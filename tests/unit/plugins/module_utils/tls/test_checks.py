@@ -12,7 +12,7 @@ from typing import Any
 import pytest
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._tls.certificates import (
     CertificateAndKey,
-    _key_usage,
+    _build_key_usage,
     create_ca,
     issue_certificate,
     join_certificates,
@@ -171,7 +171,7 @@ def test_each_fault_of_a_certificate_file_is_reported_once(key: str, reason: str
         ("node.crt", "not_for_server", lambda: issue_node(CA, server=False)),
         ("node.crt", "not_for_client", lambda: issue_node(CA, client=False)),
         ("client.root.crt", "not_for_client", lambda: issue_root(CA, server=True, client=False)),
-        ("node.crt", "key_usage", lambda: sign(CA, extensions=(SANS, _key_usage("key_agreement")))),
+        ("node.crt", "key_usage", lambda: sign(CA, extensions=(SANS, _build_key_usage("key_agreement")))),
         ("node.crt", "unknown_ca", lambda: issue_node(OTHER_CA)),
         ("client.root.crt", "unknown_ca", lambda: issue_root(OTHER_CA)),
         ("node.crt", "unknown_ca", lambda: sign()),
@@ -190,7 +190,7 @@ def test_each_fault_of_a_certificate_is_reported_once(
     ("reason", "ca"),
     [
         ("expired", lambda: create_ca_with(None, "ca", end=NOW - timedelta(seconds=1))),
-        ("not_a_ca", lambda: create_ca_with(None, "ca", _key_usage("digital_signature"))),
+        ("not_a_ca", lambda: create_ca_with(None, "ca", _build_key_usage("digital_signature"))),
         ("ca_limits", lambda: create_ca_with(None, "ca", x509.ExtendedKeyUsage(BOTH[1:]))),
         ("ca_limits", lambda: create_ca_with(None, "ca", x509.NameConstraints([x509.DNSName("corp.example")], None))),
         (
