@@ -37,7 +37,7 @@ options:
     description:
       - The C(SELECT), with C(AS) for every column. The first two must be C(first(ts)) and C(last(ts)), the last part of C(GROUP BY) a C(time_bucket) or
         another window.
-      - Another query computes again what the source still has. If its windows differ, give it another O(table).
+      - If the query changes, the stream is created again and recomputes the rows that the source still has. If its windows differ, give it another O(table).
       - Needed with O(state=present).
     type: str
   options:

@@ -13,7 +13,7 @@ from __future__ import annotations
 
 import contextlib
 import time
-from collections.abc import Callable, Mapping, Sequence
+from collections.abc import Callable, Iterator, Mapping, Sequence
 from dataclasses import KW_ONLY, dataclass, field, replace
 from typing import TYPE_CHECKING, TypeVar
 
@@ -33,16 +33,13 @@ _STREAM_MARGIN = 5.0  # seconds by which the exec stream's timeout is longer tha
 
 
 def build_pod_runner(client: Client, namespace: str, container: str | Callable[[str], str]) -> RunInPod:
-    """Return a function that runs commands in pods.
+    """Return a function that runs a command in a pod. C(container) is a name, or a function that gives it for a pod."""
 
-    C(container) is the container's name, or a function that returns it for a pod.
-    """
-
-    def run(pod: str, argv: Sequence[str], timeout: float) -> ExecResult:
+    def run_in_pod(pod: str, argv: Sequence[str], timeout: float) -> ExecResult:
         name = container if isinstance(container, str) else container(pod)
         return client.exec(namespace, pod, name, argv, timeout=timeout)
 
-    return run
+    return run_in_pod
 
 
 @dataclass(eq=False)
@@ -82,33 +79,32 @@ class Engine:
         schema = self.profile.virtual_schema
         liveness, nodes = f"{schema}.gossip_liveness", f"{schema}.gossip_nodes"
         # The engine's command `node status` joins these tables (cli/node.go). Their columns depend on the release.
-        rows = self._query_session(
+        rows = self._run_queries_over_session(
             f"SELECT *, extract(epoch FROM now()) AS now FROM {liveness}",  # noqa: S608 - our own words
             f"SELECT * FROM {nodes}",  # noqa: S608
         )
         if rows is not None:
-            return self._parse_or_raise(lambda: parse.build_node_rows(*rows), "node status")
+            with self._convert_output_errors("node status"):
+                return parse.build_node_rows(*rows)
         arguments = ["node", "status", "--decommission", "--format=csv"]
-        return self._query(
-            arguments, pods, lambda text: parse.parse_node_status(parse.parse_csv_rows(text)), "node status"
-        )
+        return self._run_and_parse_output(arguments, pods, parse.parse_node_status, "node status")
 
     def run_queries(self, *statements: str, pod: str | None = None) -> list[list[Row]]:
-        """Run queries and return the rows of each; all values are texts. If C(pod) is given, only this pod is asked.
+        """Run several queries and return the rows of each, with all values as text. If C(pod) is given, ask only that.
 
-        Without a SQL session this needs only one command.
+        Without a SQL session, one command in a pod runs them all.
         """
-        answers = self._query_session(*statements) if pod is None else None
+        answers = self._run_queries_over_session(*statements) if pod is None else None
         if answers is not None:
             return answers
-        arguments = [
-            word for text in statements for word in (f"--execute={_add_limit_all(text)}", f"--execute={parse.NEXT}")
-        ]
-        arguments = ["sql", "--format=csv", *arguments[:-1]]
+        separated = [text for statement in statements for text in (_add_limit_all(statement), parse.NEXT)][:-1]
+        arguments = ["sql", "--format=csv", *(f"--execute={text}" for text in separated)]
         pods = None if pod is None else [pod]
-        return self._query(arguments, pods, lambda text: parse.parse_results(text, len(statements)), "sql")
+        return self._run_and_parse_output(
+            arguments, pods, lambda text: parse.parse_csv_results(text, len(statements)), "sql"
+        )
 
-    def _query_session(self, *statements: str) -> list[list[Row]] | None:
+    def _run_queries_over_session(self, *statements: str) -> list[list[Row]] | None:
         """Run queries over the SQL session; return None if there is no session."""
         if self.query_session is None:
             return None
@@ -123,7 +119,7 @@ class Engine:
         return self.run_queries(statement, pod=pod)[0]
 
     def setting(self, name: str) -> str:
-        """Return a cluster setting in the engine's format; "" if it does not exist."""
+        """Return the value of a cluster setting as the engine prints it; "" if it has none."""
         rows = self.run_query(f"SHOW CLUSTER SETTING {name}")
         return str(next(iter(rows[0].values()), "") or "") if rows else ""
 
@@ -144,9 +140,8 @@ class Engine:
         arguments = ["sql", "--format=csv"]
         arguments += [f"--database={database}"] if database else []
         arguments += [f"--user={user}"] if user else []
-        return self._run_command(
-            [*arguments, f"--execute={statement}"], None, timeout=timeout, repeatable=repeatable
-        ).stdout
+        arguments.append(f"--execute={statement}")
+        return self._run_in_any_pod(arguments, None, timeout=timeout, repeatable=repeatable).stdout
 
     def cluster_id(self, pod: str | None = None) -> str:
         """Return the cluster's UUID. If C(pod) is given, only this pod is asked."""
@@ -154,18 +149,20 @@ class Engine:
         rows = self.run_query(f"SELECT value FROM {table} WHERE field = 'ClusterID'", pod=pod)  # noqa: S608 - our own words
         value = rows[0].get("value") if rows else None
         if not value:
-            raise EngineError("output", "no cluster id in node_build_info", pod or "", "sql")
+            raise EngineError(
+                "output", "the database did not return its cluster id (table node_build_info)", pod or "", "sql"
+            )
         return value
 
     # ---- queries and commands for one certain pod
 
     def node_id(self, pod: str) -> int:
-        """Return the database's node id of a pod."""
+        """Return the id of the database node that runs in this pod."""
         rows = self.run_query("SHOW node_id", pod=pod)
         try:
             return int(str(rows[0]["node_id"]))
         except (LookupError, ValueError):
-            raise EngineError("output", f"SHOW node_id answered {rows!r}", pod, "sql") from None
+            raise EngineError("output", f"the answer to SHOW node_id has no node id: {rows!r}", pod, "sql") from None
 
     def init(self, pod: str) -> tuple[InitOutcome, str]:
         """Initialise the cluster, and return the outcome and the engine's message.
@@ -174,9 +171,9 @@ class Engine:
         lost or the container has just ended, the outcome is ``not_ready``. Then check whether the cluster is initialised.
         """
         try:
-            result = self._exec_in_pod(pod, self._build_command_line(["init"]), self._adaptive_timeout.seconds)
+            result = self._exec_with_time_limit(pod, self._build_command_line(["init"]), self._adaptive_timeout.seconds)
         except KubeError as error:
-            if error.is_outcome_unknown or _find_pod_failure(error) == "pod_gone":
+            if error.is_outcome_unknown or _classify_pod_failure(error) == "pod_gone":
                 return "not_ready", str(error)
             raise
         outcome, failure = parse.parse_init_outcome(result), find_command_error(result)
@@ -186,19 +183,19 @@ class Engine:
 
     def reload_certificates(self, pod: str, files: Mapping[str, str]) -> bool:
         """Make a node load these certificates without a restart. Return False if its pod does not have them yet."""
-        result = self._run_in_pod(
-            pod, start_command.build_reload_command(files), "reload", self._adaptive_timeout.seconds
-        )
+        argv = start_command.build_reload_command(files)
+        result = self._run_in_pod_unchecked(pod, argv, "reload", self._adaptive_timeout.seconds)
         if result.rc not in (0, start_command.CERTIFICATES_LATE):
-            raise EngineError("certificates", result.stderr.strip() or f"exit code {result.rc}", pod, "reload")
+            cause = result.stderr.strip() or f"reloading the certificates failed with exit code {result.rc}"
+            raise EngineError("certificates", cause, pod, "reload")
         return result.rc == 0
 
     # ---- decommissioning; these commands may be repeated
 
     def read_decommission_state(self, node_id: int) -> tuple[bool, int]:
-        """Return whether a node is being decommissioned, and how many replicas it has according to the ranges' lists.
+        """Return whether a node is being decommissioned, and how many ranges list it as holding a replica.
 
-        The lists do not contain replicas that are just being copied to the node, so 0 does not mean that it is empty.
+        Replicas that are still being copied to the node are not listed, so 0 does not mean that it is empty.
         C(decommission) counts those, too.
         """
         schema, number = self.profile.virtual_schema, int(node_id)
@@ -211,19 +208,20 @@ class Engine:
 
     def decommission(self, node_ids: Sequence[int], *, pods: Sequence[str] | None = None) -> DecommissionReport:
         """Begin to decommission nodes, without waiting for the end. Repeat the call to see how many replicas are left."""
-        result = self._run_node_command("decommission", node_ids, pods, "--wait=none")
-        return self._parse_or_raise(lambda: parse.parse_decommission_report(result.stdout), "node decommission")
+        result = self._run_node_subcommand("decommission", node_ids, pods, "--wait=none")
+        with self._convert_output_errors("node decommission"):
+            return parse.parse_decommission_report(result.stdout)
 
     def recommission(self, node_ids: Sequence[int]) -> None:
         """Undo the decommissioning of nodes, so that they get replicas again."""
-        self._run_node_command("recommission", node_ids)
+        self._run_node_subcommand("recommission", node_ids)
 
-    def _run_node_command(
+    def _run_node_subcommand(
         self, verb: str, node_ids: Sequence[int], pods: Sequence[str] | None = None, *flags: str
     ) -> ExecResult:
         if not node_ids:
-            raise ValueError("no node id")
-        return self._run_command(["node", verb, *map(str, node_ids), *flags, "--format=csv"], pods)
+            raise ValueError(f"node {verb} was called with no node id")
+        return self._run_in_any_pod(["node", verb, *map(str, node_ids), *flags, "--format=csv"], pods)
 
     # ---- running commands
 
@@ -233,15 +231,10 @@ class Engine:
         at = next((index for index, word in enumerate(arguments) if word.startswith("--execute=")), len(arguments))
         certs_dir = self.certs_dir() if callable(self.certs_dir) else self.certs_dir
         security = f"--certs-dir={certs_dir}" if certs_dir else "--insecure"
-        return [
-            self.binary or self.profile.binary,
-            *arguments[:at],
-            security,
-            f"--host=localhost:{self.sql_port or self.profile.sql_port}",
-            *arguments[at:],
-        ]
+        host = f"--host=localhost:{self.sql_port or self.profile.sql_port}"
+        return [self.binary or self.profile.binary, *arguments[:at], security, host, *arguments[at:]]
 
-    def _run_command(
+    def _run_in_any_pod(
         self,
         arguments: Sequence[str],
         pods: Sequence[str] | None,
@@ -249,83 +242,79 @@ class Engine:
         timeout: float | None = None,
         repeatable: bool = True,
     ) -> ExecResult:
-        """Run a command in a pod. If the pod or its node failed, and not the command itself, try the next pod.
+        """Run a command in the first pod that answers. If a pod fails, and not the command itself, try the next one.
 
-        Without C(repeatable), do that only if the command has certainly not run.
+        A command that is not C(repeatable) goes to the next pod only if it has certainly not run.
         """
         deadline = time.monotonic() + max(self.total_timeout, self._adaptive_timeout.seconds)
         command = " ".join(word for word in arguments[:2] if not word.startswith("-") and not word.isdigit())
         last_error: EngineError | None = None
-        pods_to_try = self._order_pods(pods)
+        pods_to_try = self._list_pods_to_try(pods)
         for attempt, pod in enumerate(pods_to_try * (2 if repeatable else 1)):
             # Try all pods a second time only if the last failure was a lost connection.
             is_second_round = attempt >= len(pods_to_try)
-            if last_error is not None and (
-                time.monotonic() >= deadline or (is_second_round and last_error.reason != "cut")
-            ):
+            if last_error and (time.monotonic() >= deadline or (is_second_round and last_error.reason != "cut")):
                 break
             try:
                 began = time.monotonic()
                 seconds = timeout or self._adaptive_timeout.seconds
-                result = self._run_or_raise(pod, self._build_command_line(arguments), command, seconds)
+                result = self._run_in_pod_or_raise(pod, self._build_command_line(arguments), command, seconds)
             except EngineError as error:
                 last_error = error
                 if error.reason == "timeout" and not timeout:
-                    self._adaptive_timeout.note_timeout()
-                # With these two reasons nothing was done. After all others, the command may have succeeded.
-                if error.reason not in RETRY_IN_OTHER_POD or not (
-                    repeatable or error.reason in ("unreachable", "draining")
-                ):
+                    self._adaptive_timeout.double_after_timeout()
+                may_have_run = error.reason not in ("unreachable", "draining")
+                if error.reason not in RETRY_IN_OTHER_POD or (may_have_run and not repeatable):
                     raise
                 continue
             self._last_answering_pod = pod
-            self._adaptive_timeout.note_answer(time.monotonic() - began)
+            self._adaptive_timeout.reset_if_answer_was_quick(time.monotonic() - began)
             return result
         raise last_error or EngineError("no_pod", "no database pod is running", "", command)
 
-    def _order_pods(self, pods: Sequence[str] | None) -> list[str]:
+    def _list_pods_to_try(self, pods: Sequence[str] | None) -> list[str]:
         """Return the pods to try, first the one that answered last."""
-        ordered = list(pods if pods is not None else self.pods() if callable(self.pods) else self.pods)
-        if self._last_answering_pod in ordered:
-            ordered.remove(self._last_answering_pod)
-            ordered.insert(0, self._last_answering_pod)
-        return ordered
+        if pods is None:
+            pods = self.pods() if callable(self.pods) else self.pods
+        return sorted(pods, key=lambda pod: pod != self._last_answering_pod)
 
-    def _run_or_raise(self, pod: str, argv: Sequence[str], command: str, timeout: float) -> ExecResult:
-        """Run a command in a pod. Raise EngineError unless it succeeds."""
-        result = self._run_in_pod(pod, argv, command, timeout)
+    def _run_in_pod_or_raise(self, pod: str, argv: Sequence[str], command: str, timeout: float) -> ExecResult:
+        """Run a command in this pod. Raise EngineError unless it succeeds."""
+        result = self._run_in_pod_unchecked(pod, argv, command, timeout)
         failure = find_command_error(result)
         if failure is None:
             return result
         text = f"{failure.text} ({timeout:.0f} s)" if was_killed(result.rc) else failure.text
         raise replace(failure, text=text, pod=pod, command=command)
 
-    def _run_in_pod(self, pod: str, argv: Sequence[str], command: str, timeout: float) -> ExecResult:
-        """Run a command in a pod, whatever its exit code is. Raise EngineError if only this pod cannot run it."""
+    def _run_in_pod_unchecked(self, pod: str, argv: Sequence[str], command: str, timeout: float) -> ExecResult:
+        """Run a command in this pod, without checking its exit code. Raise EngineError if the pod cannot be reached."""
         try:
-            return self._exec_in_pod(pod, argv, timeout)
+            return self._exec_with_time_limit(pod, argv, timeout)
         except KubeError as error:
-            reason = _find_pod_failure(error)
+            reason = _classify_pod_failure(error)
             if reason is None:
                 raise
             raise EngineError(reason, error.message, pod, command) from error
 
-    def _exec_in_pod(self, pod: str, argv: Sequence[str], timeout: float) -> ExecResult:
+    def _exec_with_time_limit(self, pod: str, argv: Sequence[str], timeout: float) -> ExecResult:
         seconds = max(1, round(timeout))
         return self.run(pod, ["timeout", "-s", "KILL", str(seconds), *argv], seconds + _STREAM_MARGIN)
 
-    def _query(
+    def _run_and_parse_output(
         self, arguments: list[str], pods: Sequence[str] | None, parse_output: Callable[[str], T], command: str
     ) -> T:
-        """Run a query and parse its output. Retry once, because the output of a command in a pod can be lost or cut (seen on a busy machine)."""
+        """Run a command and parse its output. Retry once, because on a busy machine the output can be lost or cut."""
         with contextlib.suppress(parse.OutputError):
-            return parse_output(self._run_command(arguments, pods).stdout)
-        return self._parse_or_raise(lambda: parse_output(self._run_command(arguments, pods).stdout), command)
+            return parse_output(self._run_in_any_pod(arguments, pods).stdout)
+        with self._convert_output_errors(command):
+            return parse_output(self._run_in_any_pod(arguments, pods).stdout)
 
-    def _parse_or_raise(self, reader: Callable[[], T], command: str) -> T:
-        """Call C(reader), and convert its OutputError into an EngineError."""
+    @contextlib.contextmanager
+    def _convert_output_errors(self, command: str) -> Iterator[None]:
+        """Convert an OutputError in the block into an EngineError."""
         try:
-            return reader()
+            yield
         except parse.OutputError as error:
             raise EngineError("output", str(error), self._last_answering_pod or "", command) from error
 
@@ -333,14 +322,14 @@ class Engine:
 def _add_limit_all(statement: str) -> str:
     """Add C(LIMIT ALL) to a query, so that the cluster setting C(sql.auto_limit.quantity) does not cut off its result.
 
-    Up to KWDB 3.0 the setting also applies to system views. C(_sql/statements.add_limit_all) does the same for sessions, where texts of users stand in a
-    statement. It needs the parser of C(_sql), which lies above this package; the queries here are the collection's own.
+    Up to KWDB 3.0 the setting also applies to system views. Unlike C(_sql/statements.add_limit_all), this needs no
+    parser, because these queries contain no texts of users.
     """
     return statement if " LIMIT " in statement or not statement.startswith("SELECT") else f"{statement} LIMIT ALL"
 
 
-def _find_pod_failure(error: KubeError) -> str | None:
-    """Return the EngineError's reason if only this pod failed; None if the failure concerns all pods."""
+def _classify_pod_failure(error: KubeError) -> str | None:
+    """Return a reason for EngineError if the API error concerns only one pod; None if it concerns all pods."""
     if error.reason == EXEC_FAILED:
         return "binary_missing" if "executable file not found" in error.message else "pod_gone"
     if error.reason in (EXEC_CUT, EXEC_TIMEOUT):

@@ -83,7 +83,7 @@ class NoSession(Exception):
 
 
 def was_killed(rc: int) -> bool:
-    """Return whether ``timeout -s KILL`` has ended the command: 137, or 124 with older versions of busybox."""
+    """Return whether the exit code shows that ``timeout -s KILL`` killed the command: 137, or 124 with old busybox."""
     return rc in (124, 137)
 
 
@@ -92,24 +92,26 @@ def find_command_error(result: ExecResult) -> EngineError | None:
     if result.rc == 0:
         return None
     text = f"{result.stderr}\n{result.stdout}"
-    message, sqlstate = _find_message(text), _find_field(text, "SQLSTATE")
+    message, sqlstate = _find_error_or_warning(text), _find_labelled_value(text, "SQLSTATE")
     if was_killed(result.rc):
         warning = f". Its last warning: {message}" if message else ""
-        return EngineError("timeout", f"no answer within the time limit, so the command was ended{warning}")
-    known = next((reason for reason, parts in _MESSAGES_BY_REASON.items() if any(part in text for part in parts)), "")
-    other = "sql" if sqlstate or 'Failed running "sql"' in text else "refused"
+        return EngineError(
+            "timeout", f"the database did not answer within the time limit, so the command was ended{warning}"
+        )
+    known_reasons = (reason for reason, parts in _MESSAGES_BY_REASON.items() if any(part in text for part in parts))
+    fallback_reason = "sql" if sqlstate or 'Failed running "sql"' in text else "refused"
     # Some SQL errors, such as 57014 (statement timeout), have a reason of their own. They keep their SQLSTATE.
     return EngineError(
-        known or other,
-        message or _last_line(text),
+        next(known_reasons, fallback_reason),
+        message or _find_last_meaningful_line(text),
         sqlstate=sqlstate,
-        detail=_find_field(text, "DETAIL"),
-        hint=_find_field(text, "HINT"),
+        detail=_find_labelled_value(text, "DETAIL"),
+        hint=_find_labelled_value(text, "HINT"),
     )
 
 
-def _find_message(text: str) -> str:
-    """Return the message after ERROR: and, if there is one, its cause after the next empty line; else a warning, or ""."""
+def _find_error_or_warning(text: str) -> str:
+    """Return the message after C(ERROR:), with the cause of a failed connection; else the last warning, or ""."""
     match = re.search(r"^ERROR: (.*)$", text, re.MULTILINE)
     if match:
         cause = re.search(r"^ERROR: cannot dial server\.\n(?:.+\n)*\n(.+)$", text, re.MULTILINE)
@@ -123,28 +125,27 @@ _FATAL = re.compile(
     r"^(?:F\d{6} [\d:.]+ \d+ \S+ +|panic: |fatal error: |ERROR: )(.+?)(?=^ERROR: |^goroutine |^Failed running |\Z)",
     re.MULTILINE | re.DOTALL,
 )
-_LINES = 20  # how many lines of a log are shown to the user
+_SHOWN_LOG_LINES = 20  # how many lines of a log are shown to the user
 
 
 def find_crash_cause(log: str) -> tuple[str, list[str]]:
-    """Return why a container ended, in one sentence, and the lines of its log that begin there.
+    """Return the fatal error in a container's log as one sentence, and the lines of the log from there on.
 
-    The last line of the log is not enough: it is C(Failed running "start") or the end of a stack trace. It is used only
-    if nothing else is found.
+    Without one, return the log's end. Usually that is only C(Failed running "start") or the end of a stack trace.
     """
     match = _FATAL.search(log)
     if match is None:
-        return _last_line(log), log.strip().splitlines()[-_LINES:]
-    return " ".join(match[1].split()), log[match.start() :].strip().splitlines()[:_LINES]
+        return _find_last_meaningful_line(log), log.strip().splitlines()[-_SHOWN_LOG_LINES:]
+    return " ".join(match[1].split()), log[match.start() :].strip().splitlines()[:_SHOWN_LOG_LINES]
 
 
-def _last_line(text: str) -> str:
-    """Return the last line that says something: neither an empty one nor C(Failed running …)."""
+def _find_last_meaningful_line(text: str) -> str:
+    """Return the last line that is neither empty nor C(Failed running …)."""
     lines = [line.strip() for line in text.splitlines() if line.strip() and not line.startswith("Failed running")]
     return lines[-1] if lines else "no output"
 
 
-def _find_field(text: str, name: str) -> str | None:
-    """Return the rest of the line that begins with C(name) and a colon."""
+def _find_labelled_value(text: str, name: str) -> str | None:
+    """Return the value in the line C(NAME: value), such as C(SQLSTATE: 42601); None if there is no such line."""
     match = re.search(rf"^{name}: (.*)$", text, re.MULTILINE)
     return match[1].strip() if match else None

@@ -11,7 +11,7 @@ from __future__ import annotations
 import csv
 import io
 import re
-from collections.abc import Iterable, Mapping
+from collections.abc import Iterable
 from dataclasses import dataclass
 from typing import Literal, NamedTuple, TypeAlias
 
@@ -31,19 +31,17 @@ class OutputError(ValueError):
 
 
 def parse_csv_rows(text: str) -> list[Row]:
-    """Parse the rows of one result. Raise OutputError if a row has another number of values than the header."""
+    """Parse CSV with a header as one dictionary per row. Raise OutputError if a row has too few or too many values."""
     lines = list(csv.reader(io.StringIO(text)))
-    if not lines:
-        return []
-    return _parse_rows(lines[0], [line for line in lines[1:] if line])
+    return _build_rows(lines[0], [line for line in lines[1:] if line]) if lines else []
 
 
 # Separates the results if one command runs several statements. No other query has a column with this name.
 NEXT = "SELECT 1 AS kaiwudb_kubernetes_next"
 
 
-def parse_results(text: str, count: int) -> list[list[Row]]:
-    """Parse the results of several statements with C(NEXT) between them. Raise OutputError if one is missing."""
+def parse_csv_results(text: str, count: int) -> list[list[Row]]:
+    """Split the CSV output of C(count) statements into the rows of each. Raise OutputError if a result is missing."""
     results: list[list[list[str]]] = [[]]
     lines = csv.reader(io.StringIO(text))
     for line in lines:
@@ -53,20 +51,19 @@ def parse_results(text: str, count: int) -> list[list[Row]]:
         elif line:
             results[-1].append(line)
     if len(results) != count or not all(results):
-        raise OutputError(f"{len(results)} results of {count} statements")
-    return [_parse_rows(result[0], result[1:]) for result in results]
+        raise OutputError(f"the output has the results of {len(results)} of {count} statements")
+    return [_build_rows(result[0], result[1:]) for result in results]
 
 
 def parse_csv_header(text: str) -> list[str]:
-    """Return the column names of a result."""
     return next(csv.reader(io.StringIO(text)), [])
 
 
-def _parse_rows(header: list[str], lines: Iterable[list[str]]) -> list[Row]:
+def _build_rows(header: list[str], lines: Iterable[list[str]]) -> list[Row]:
     rows = []
     for line in lines:
         if len(line) != len(header):
-            raise OutputError(f"{len(line)} values for the {len(header)} columns {','.join(header)}")
+            raise OutputError(f"a row has {len(line)} values for the {len(header)} columns {','.join(header)}")
         rows.append({key: None if value == "NULL" else value for key, value in zip(header, line, strict=True)})
     return rows
 
@@ -99,7 +96,7 @@ class NodeRow:
         return bool(self.is_decommissioning) and not self.is_live and not self.gossiped_replicas
 
 
-def _parse_int(row: Mapping[str, str | None], column: str) -> int | None:
+def _parse_int_column(row: Row, column: str) -> int | None:
     value = row.get(column)
     try:
         return None if value is None or value == "" else int(value)
@@ -107,14 +104,14 @@ def _parse_int(row: Mapping[str, str | None], column: str) -> int | None:
         raise OutputError(f"column {column}: {value!r} is not a number") from None
 
 
-def _parse_required_int(row: Mapping[str, str | None], column: str) -> int:
-    number = _parse_int(row, column)
+def _parse_required_int_column(row: Row, column: str) -> int:
+    number = _parse_int_column(row, column)
     if number is None:
-        raise OutputError(f"no column {column} in {','.join(row)}")
+        raise OutputError(f"the output has no value for {column}; its columns are {','.join(row)}")
     return number
 
 
-def _parse_bool(row: Mapping[str, str | None], column: str) -> bool | None:
+def _parse_bool_column(row: Row, column: str) -> bool | None:
     value = row.get(column)
     if value in (None, ""):
         return None
@@ -123,51 +120,49 @@ def _parse_bool(row: Mapping[str, str | None], column: str) -> bool | None:
     return value == "true"
 
 
-def parse_node_status(rows: Iterable[Mapping[str, str | None]]) -> list[NodeRow]:
-    """Convert the rows of ``node status``. Raise OutputError if a value has the wrong type or the id is missing."""
-    return [
-        NodeRow(
-            id=_parse_required_int(row, "id"),
-            address=row.get("address") or None,
-            build=row.get("build") or None,
-            started_at=row.get("started_at") or None,
-            locality=row.get("locality") or None,
-            start_mode=row.get("start_mode") or None,
-            is_available=_parse_bool(row, "is_available"),
-            is_live=_parse_bool(row, "is_live"),
-            gossiped_replicas=_parse_int(row, "gossiped_replicas"),
-            is_decommissioning=_parse_bool(row, "is_decommissioning"),
-            is_draining=_parse_bool(row, "is_draining"),
-        )
-        for row in rows
-    ]
+def parse_node_status(stdout: str) -> list[NodeRow]:
+    """Parse the output of ``node status``. Raise OutputError if a value has the wrong type or the id is missing."""
+    return [_build_node_row(row) for row in parse_csv_rows(stdout)]
+
+
+def _build_node_row(row: Row) -> NodeRow:
+    return NodeRow(
+        id=_parse_required_int_column(row, "id"),
+        address=row.get("address") or None,
+        build=row.get("build") or None,
+        started_at=row.get("started_at") or None,
+        locality=row.get("locality") or None,
+        start_mode=row.get("start_mode") or None,
+        is_available=_parse_bool_column(row, "is_available"),
+        is_live=_parse_bool_column(row, "is_live"),
+        gossiped_replicas=_parse_int_column(row, "gossiped_replicas"),
+        is_decommissioning=_parse_bool_column(row, "is_decommissioning"),
+        is_draining=_parse_bool_column(row, "is_draining"),
+    )
 
 
 def build_node_rows(liveness: Iterable[Row], nodes: Iterable[Row]) -> list[NodeRow]:
-    """Build the result of C(node status --decommission) from the two views that this command reads (cli/node.go).
+    """Return the status of all nodes from the rows of C(gossip_liveness) and C(gossip_nodes), like C(node status).
 
-    The rows of C(gossip_liveness) need an additional column C(now) with the server's Unix time. C(gossip_nodes) does not
-    have all nodes.
+    The liveness rows need a column C(now) with the server's Unix time. C(gossip_nodes) does not have all nodes.
     """
     by_id = {row["node_id"]: row for row in nodes}
-    merged: list[Row] = []
+    merged = []
     for row in liveness:
         node = by_id.get(row["node_id"], {})
         expires = float((row["expiration"] or "0").partition(",")[0])
         available = expires > float(row["now"] or 0) and row.get("upgrading") != "true"
-        merged.append(
-            {
-                **node,
-                "id": row["node_id"],
-                "build": node.get("build_tag"),
-                "is_available": str(available).lower(),
-                "is_live": node.get("is_live") or "false",
-                "gossiped_replicas": node.get("ranges"),
-                "is_decommissioning": row.get("decommissioning"),
-                "is_draining": row.get("draining"),
-            }
-        )
-    return sorted(parse_node_status(merged), key=lambda node: node.id)
+        status_columns = {
+            "id": row["node_id"],
+            "build": node.get("build_tag"),
+            "is_available": str(available).lower(),
+            "is_live": node.get("is_live") or "false",
+            "gossiped_replicas": node.get("ranges"),
+            "is_decommissioning": row.get("decommissioning"),
+            "is_draining": row.get("draining"),
+        }
+        merged.append(_build_node_row(node | status_columns))
+    return sorted(merged, key=lambda node: node.id)
 
 
 class DecommissionReport(NamedTuple):
@@ -186,16 +181,18 @@ def parse_decommission_report(stdout: str) -> DecommissionReport:
     lines = [line for line in csv.reader(io.StringIO(table)) if line]
     headers = [index for index, line in enumerate(lines) if line[0] == "id"]
     if not headers:
-        raise OutputError(f"no table in {stdout[:200]!r}")
-    rows = _parse_rows(lines[headers[-1]], lines[headers[-1] + 1 :])
-    return DecommissionReport(sum(_parse_required_int(row, "replicas") for row in rows), DECOMMISSIONED in stdout)
+        raise OutputError(f"the output has no table: {stdout[:200]!r}")
+    rows = _build_rows(lines[headers[-1]], lines[headers[-1] + 1 :])
+    return DecommissionReport(
+        sum(_parse_required_int_column(row, "replicas") for row in rows), DECOMMISSIONED in stdout
+    )
 
 
 InitOutcome = Literal["initialized", "already", "not_ready", "refused"]
 
 
 def parse_init_outcome(result: ExecResult) -> InitOutcome:
-    """Parse the outcome of the command ``init``. If it was killed, the node was not ready, because then it retries for ever."""
+    """Classify the result of the command ``init``. Being killed means not ready, because ``init`` then never ends."""
     text = f"{result.stdout}\n{result.stderr}"
     if any(message in text for message in ALREADY_INITIALIZED):
         return "already"
@@ -220,6 +217,6 @@ def parse_version_output(stdout: str) -> str | None:
 
 
 def find_command_tag(stdout: str) -> str | None:
-    """Return the output if it is a command tag, such as ``CREATE TABLE`` or ``INSERT 3``; None if it is a table."""
+    """Return the output if it is a command tag, such as ``CREATE TABLE`` or ``INSERT 3``; otherwise None."""
     text = stdout.strip()
     return text if re.fullmatch(r"[A-Z]+(?: [A-Z]+)*(?: \d+)?", text) else None

@@ -29,7 +29,7 @@ class RequiredSetting(NamedTuple):
     seconds: int
 
     def is_met_by(self, value: str) -> bool:
-        """Return whether the setting has the needed value. Some releases write C(0s) as C(00:00:00)."""
+        """Return whether C(value) is the required value of the setting. Some releases write C(0s) as C(00:00:00)."""
         return value in (self.value, "00:00:00" if self.value == "0s" else self.value)
 
 
@@ -182,8 +182,7 @@ def parse_version(text: str | None) -> Version | None:
 
 def parse_image_version(image: str) -> Version | None:
     """Parse the version in an image's tag, such as ``kwdb/kwdb:3.2.1`` or ``bini:release2.0``; None if it has none."""
-    name = image.partition("@")[0]
-    tag = name.rpartition("/")[2].partition(":")[2]
+    _repository, _colon, tag = image.partition("@")[0].rpartition("/")[2].partition(":")
     return parse_version(tag)
 
 
@@ -197,7 +196,7 @@ def choose_profile(image: str) -> Profile:
 
 
 def check_version_change(profile: Profile, source: Version | None, target: Version | None) -> VersionChangeVerdict:
-    """Check whether a running cluster can be changed from version ``source`` to ``target`` while it serves.
+    """Return whether and how a running cluster can be upgraded or downgraded from version C(source) to C(target).
 
     If one of the versions is unknown, the change is allowed.
     """
@@ -209,9 +208,8 @@ def check_version_change(profile: Profile, source: Version | None, target: Versi
         if rule.source[0] <= source < rule.source[1] and rule.target[0] <= target < rule.target[1]:
             return VersionChangeVerdict(rule.allowed, rule.why, rule.needs)
     if target < source:
-        return VersionChangeVerdict(
-            True, "older than the running version, which is only possible to undo an upgrade", downgrade=True
-        )
+        why = "older than the running version, which is only possible to undo an upgrade"
+        return VersionChangeVerdict(True, why, downgrade=True)
     return VersionChangeVerdict(True, "supported")
 
 
@@ -222,13 +220,15 @@ def is_same_release(one: Version, other: Version) -> bool:
 
 
 def newest_cluster_version(profile: Profile, version: Version | None) -> str:
-    """Return the highest cluster version of a release, such as ``20.1-3``; "" if unknown."""
+    """Return the highest value of the cluster setting C(version) that a release supports, such as C(20.1-3), or ""."""
     supported = [name for since, name in profile.cluster_versions if version is not None and version >= since]
     return supported[-1] if supported else ""
 
 
-def _select_changes(changes: Iterable[Change], older: Version | None, newer: Version | None) -> list[Change]:
-    """Return the changes that releases after C(older) made, up to C(newer); none if one of them is unknown."""
+def _list_changes_between_releases(
+    changes: Iterable[Change], older: Version | None, newer: Version | None
+) -> list[Change]:
+    """Return the changes that came after release C(older), up to C(newer); none if one of the two is unknown."""
     if older is None or newer is None or is_same_release(older, newer):
         return []
     return [change for change in changes if older < change.since <= newer]
@@ -236,22 +236,22 @@ def _select_changes(changes: Iterable[Change], older: Version | None, newer: Ver
 
 def unreadable_column_types(profile: Profile, source: Version | None, target: Version | None) -> list[ColumnType]:
     """Return the column types that version ``source`` has and version ``target`` cannot read."""
-    return _select_changes(profile.column_types, target, source)
+    return _list_changes_between_releases(profile.column_types, target, source)
 
 
 def unreadable_series_formats(profile: Profile, source: Version | None, target: Version | None) -> list[SeriesFormat]:
     """Return the file formats of time series that version ``source`` may have written and ``target`` cannot read."""
-    return _select_changes(profile.series_formats, target, source)
+    return _list_changes_between_releases(profile.series_formats, target, source)
 
 
 def changed_setting_values(
     profile: Profile, source: Version | None, target: Version | None
 ) -> list[ChangedSettingValue]:
     """Return the values of cluster settings whose meaning changes with an upgrade."""
-    return _select_changes(profile.new_meanings, source, target)
+    return _list_changes_between_releases(profile.new_meanings, source, target)
 
 
 def is_older_cluster_version(one: str, other: str) -> bool:
-    """Return whether the first cluster version is lower than the other, such as ``20.1`` and ``20.1-3``."""
+    """Return whether the first cluster version is lower than the other, as C(20.1) is lower than C(20.1-3)."""
     first, second = (list(map(int, re.findall(r"\d+", version))) for version in (one, other))
     return first < second

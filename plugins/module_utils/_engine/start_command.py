@@ -43,15 +43,11 @@ _RELOAD = (
 
 
 def database_container(template: Mapping[str, Any]) -> dict[str, Any]:
-    """Return the database's container of a pod or pod template: named kaiwudb, else with the volume, else the first."""
+    """Return the container that runs the database: the one named kaiwudb, else with the data volume, else the first."""
     containers: Sequence[dict[str, Any]] = template["spec"]["containers"]
     named = [item for item in containers if item["name"] == "kaiwudb"]
-    stores = (
-        item
-        for item in containers
-        if any(mount["name"] == CLAIM_TEMPLATE_NAME for mount in item.get("volumeMounts") or ())
-    )
-    return next(iter([*named, *stores]), containers[0])
+    mounts = [(item, mount["name"]) for item in containers for mount in item.get("volumeMounts") or ()]
+    return [*named, *(item for item, volume in mounts if volume == CLAIM_TEMPLATE_NAME), *containers][0]
 
 
 def build_start_command(
@@ -78,9 +74,7 @@ def build_start_command(
         advertise: host[:port] by which other nodes connect to this one. It may contain ``$(POD_NAME)``.
         join: host:port of the first nodes.
         certs_dir: None means ``--insecure``.
-        cache: a size, or a part of the memory, such as ``.25``.
-        max_sql_memory: the same.
-        extra: further arguments.
+        cache, max_sql_memory: a size, or a fraction of the memory, such as ``.25``.
     """
     sql = sql_port or profile.sql_port
     host, _colon, port = advertise.partition(":")
@@ -100,21 +94,22 @@ def build_start_command(
 def wrap_start_command(
     command: Sequence[str], *, add_locality: bool, copy_certificates: bool, own_region: bool = False
 ) -> list[str]:
-    """Put a shell script in front of the start command if the pod has to prepare something. It also deletes old log files.
+    """Wrap the start command in a shell script if the pod must prepare something. The script also deletes old logs.
 
-    C(add_locality) says whether to add the pod's locality from its file in TOPOLOGY, and C(own_region) whether the pod also
-    is a region of its own in this locality. C(copy_certificates) says whether to copy the certificates to CERTS_DIR.
+    Args:
+        add_locality: add the pod's locality from its file in TOPOLOGY.
+        copy_certificates: copy the certificates to CERTS_DIR.
+        own_region: make the pod a region of its own within its locality.
     """
     locality = _ADD_LOCALITY.replace("=$where", f"=$where{OWN_REGION}") if own_region else _ADD_LOCALITY
     preparation = (_COPY_CERTIFICATES if copy_certificates else "") + (locality if add_locality else "")
     # "exec" replaces the shell by the engine, so that the engine gets SIGTERM.
-    return (
-        ["/bin/sh", "-c", f'{preparation}{_DELETE_OLD_LOGS}exec "$@"', "sh", *command] if preparation else list(command)
-    )
+    script = f'{preparation}{_DELETE_OLD_LOGS}exec "$@"'
+    return ["/bin/sh", "-c", script, "sh", *command] if preparation else list(command)
 
 
 def script_without_log_deletion(script: str) -> str:
-    """Return the script of a start command as earlier releases of the collection wrote it, which did not delete log files."""
+    """Return the start script without the part that deletes old log files, as earlier releases wrote it."""
     return script.replace(_DELETE_OLD_LOGS, "")
 
 
@@ -139,9 +134,9 @@ _SUBCOMMANDS = {"start", START_SINGLE_REPLICA, *(profile.start_single for profil
 
 
 def parse_start_settings(container: Mapping[str, Any]) -> StartSettings:
-    """Parse the start command of any container, with or without a shell script around it."""
-    shell_words, at = _split_command(container)
-    program = shell_words[at - 1] if at else ""
+    """Return the binary and the TLS settings in a container's start command, which a shell script may wrap."""
+    shell_words, subcommand_index = _split_into_shell_words(container)
+    program = shell_words[subcommand_index - 1] if subcommand_index else ""
     binary = None if program.rpartition("/")[2] in ("", "sh", "bash", "exec") else program
     flags = dict(reversed(_parse_flags(shell_words)))  # if a flag is repeated, the first one counts
     insecure = flags.get("insecure", "false").lower() not in ("false", "f", "0")
@@ -166,7 +161,7 @@ _SWITCHES = ("insecure", "logtostderr", "background")  # the next word is not th
 _WORD = re.compile(r"""(?:\$\([^)]*\)|"[^"]*"|'[^']*'|[^\s"'$;]|\$)+|;""")
 
 
-def _split_command(container: Mapping[str, Any]) -> tuple[list[str], int | None]:
+def _split_into_shell_words(container: Mapping[str, Any]) -> tuple[list[str], int | None]:
     """Split a container's command and arguments into words, like a shell.
 
     Return the words, and the index of the database's subcommand, such as C(start); None if there is none.
@@ -187,9 +182,10 @@ def _parse_flags(shell_words: Sequence[str]) -> list[Flag]:
 
 
 def parse_start_command(container: Mapping[str, Any]) -> StartCommand | None:
-    """Return the subcommand and flags with which any container starts the database; None if they are unknown, as with a script."""
-    shell_words, at = _split_command(container)
-    if at is None:
+    """Return the subcommand and flags with which a container starts the database; None if a script file hides them."""
+    shell_words, subcommand_index = _split_into_shell_words(container)
+    if subcommand_index is None:
         return None
-    arguments = itertools.takewhile(lambda word: word not in (";", "&&", "||", "|", "&"), shell_words[at + 1 :])
-    return StartCommand(shell_words[at], tuple(_parse_flags(list(arguments))))
+    following = shell_words[subcommand_index + 1 :]
+    arguments = itertools.takewhile(lambda word: word not in (";", "&&", "||", "|", "&"), following)
+    return StartCommand(shell_words[subcommand_index], tuple(_parse_flags(list(arguments))))

@@ -11,11 +11,11 @@ class AdaptiveTimeout:
     """The current timeout in seconds. It doubles after each timeout, and is reset after a quick answer."""
 
     def __init__(self, seconds: float) -> None:
-        self.seconds = self._first = seconds
+        self.seconds = self._initial = seconds
 
-    def note_timeout(self) -> None:
-        self.seconds = min(2 * self.seconds, max(self._first, MAX_TIMEOUT))
+    def double_after_timeout(self) -> None:
+        self.seconds = min(2 * self.seconds, max(self._initial, MAX_TIMEOUT))
 
-    def note_answer(self, seconds: float) -> None:
-        if seconds < self._first / 2:
-            self.seconds = self._first
+    def reset_if_answer_was_quick(self, seconds: float) -> None:
+        if seconds < self._initial / 2:
+            self.seconds = self._initial

@@ -12,7 +12,7 @@ from .._sql.objects.declared import DeclaredObjects
 from .sql_objects import build_sql_object_module
 
 
-def _declare_setting(given: dict[str, t.Any]) -> DeclaredObjects:
+def _parse_setting_options(given: dict[str, t.Any]) -> DeclaredObjects:
     if given["value"] is None and not given["reset"]:
         raise InputError("value", "must be given; to go back to the default use reset=true")
     return DeclaredObjects(settings=(settings.parse_setting(given["setting"], given["value"]),))
@@ -24,6 +24,6 @@ MODULE = build_sql_object_module(
         "value": {"type": "str"},
         "reset": {"type": "bool", "default": False},
     },
-    _declare_setting,
+    _parse_setting_options,
     mutually_exclusive=[("value", "reset")],
 )

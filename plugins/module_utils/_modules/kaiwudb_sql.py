@@ -9,7 +9,7 @@ from __future__ import annotations
 
 import json
 from collections.abc import Mapping
-from contextlib import AbstractContextManager
+from contextlib import AbstractContextManager, nullcontext
 from typing import Any
 
 from ansible.module_utils.basic import AnsibleModule
@@ -30,7 +30,7 @@ from .._sql.login import open_logged_in_session
 from .._sql.pods import DatabasePod, list_database_pods
 from .._sql.psycopg_session import import_psycopg
 from .._sql.run import StatementReport, StatementRequest, run_statements
-from .._sql.script import build_input_error, read_statements
+from .._sql.script import read_statements
 from .._sql.session import Login, Outcome, Session
 from .._sql.statements import split_statements
 from .module import CLUSTER_ARGUMENTS, ArgumentSpec, Module, Result
@@ -64,40 +64,32 @@ ARGUMENTS: ArgumentSpec = {
 }
 
 
-def build_request(params: dict[str, Any], check_mode: bool) -> StatementRequest:
-    """Return the statements to run. Raise SqlError (input) if an option is not valid."""
+def build_statement_request(params: dict[str, Any], check_mode: bool) -> StatementRequest:
+    """Return the statements that the module's options ask for. Raise SqlError (input) if an option is not valid."""
     if params["query"] is None and params["src"] is None:
-        raise build_input_error(
-            f"{user_option_name('query')}: must be given, or a file with statements in {user_option_name('src')}"
-        )
+        raise _build_input_error("query", f"must be given, or a file with statements in {user_option_name('src')}")
     statements = read_statements(params["query"], params["src"])
     arguments = params["positional_args"] if params["positional_args"] is not None else params["named_args"]
     if arguments is not None and len(statements) != 1:
-        raise build_input_error(f"arguments need exactly one statement, but there are {len(statements)}")
-    if params["transport"] == "exec":
-        for option in ("positional_args", "named_args", "password", "tls", "single_transaction"):
-            if params[option]:
-                raise build_input_error(
-                    f"{user_option_name(option)} needs transport: wire; the database's command line does not support it"
-                )
+        raise SqlError("input", f"arguments need exactly one statement, but there are {len(statements)}")
+    for option in ("positional_args", "named_args", "password", "tls", "single_transaction"):
+        if params[option] and params["transport"] == "exec":
+            raise _build_input_error(option, "needs transport: wire; the database's command line does not support it")
     for option, minimum in (("statement_timeout", 0), ("connect_timeout", 1), ("max_rows", 0)):
         if params[option] < minimum:
-            raise build_input_error(
-                f"{user_option_name(option)}: {params[option]} is too small; allowed are {minimum} and more"
-            )
-    if params["single_transaction"]:
-        for statement in statements:
-            if statement.is_transaction_control or statement.sets_cluster_setting:
-                description = f"statement {statement.number} ({statement.keyword})"
-                raise build_input_error(
-                    f"{user_option_name('single_transaction')}: {description} cannot run in a transaction"
-                )
+            raise _build_input_error(option, f"{params[option]} is too small; use {minimum} or more")
+    for statement in statements:
+        if params["single_transaction"] and (statement.is_transaction_control or statement.sets_cluster_setting):
+            problem = f"statement {statement.number} ({statement.keyword}) cannot run in a transaction"
+            raise _build_input_error("single_transaction", f"{problem}; run it in a task of its own")
     unless = split_statements(params["unless"] or "", 0)
     if len(unless) > 1:
-        raise build_input_error(f"{user_option_name('unless')}: must be one query")
-    return StatementRequest(
-        statements, arguments, unless[0] if unless else None, params["single_transaction"], check_mode
-    )
+        raise _build_input_error("unless", "must be one query")
+    return StatementRequest(statements, arguments, next(iter(unless), None), params["single_transaction"], check_mode)
+
+
+def _build_input_error(option: str, problem: str) -> SqlError:
+    return SqlError("input", f"{user_option_name(option)}: {problem}")
 
 
 def build_login(params: dict[str, Any]) -> Login:
@@ -117,13 +109,9 @@ def build_login(params: dict[str, Any]) -> Login:
 def list_running_pods(
     client: Client, names: Names, pod: str | None = None, password: str | None = None
 ) -> list[DatabasePod]:
-    """Return the running pods of the cluster, ready ones first.
+    """Return the cluster's running pods, ready ones first; only one if C(pod) is its name or ordinal.
 
-    Raise SqlError (no_pod) if none runs, SqlError (security) if there is a password but the cluster is insecure, and
-    TaskError if there is no cluster.
-
-    Args:
-        pod: name or ordinal of the only pod to return.
+    Raise SqlError if none runs, or if a password is given for an insecure cluster, and TaskError without a cluster.
     """
     pods, _version = client.list("Pod", names.namespace, labels=names.pod_selector)
     pods_to_ask = list_database_pods(pods, pod)
@@ -139,14 +127,14 @@ def list_running_pods(
     return pods_to_ask
 
 
-def run_in_cluster(client: Client, params: dict[str, Any], request: StatementRequest) -> StatementReport:
-    """Run the statements in a pod of the cluster, over the network or with the database's command line."""
+def run_statements_in_cluster(client: Client, params: dict[str, Any], request: StatementRequest) -> StatementReport:
+    """Run the statements in a pod of the cluster, over a SQL connection or with the database's command line."""
     login, names = build_login(params), Names(params["name"], params["namespace"])
-    pods, limit = list_running_pods(client, names, params["pod"], login.password), params["statement_timeout"]
+    pods, timeout = list_running_pods(client, names, params["pod"], login.password), params["statement_timeout"]
 
     def open_session(target: DatabasePod) -> AbstractContextManager[Session]:
         if params["transport"] == "wire":
-            return open_logged_in_session(client, names, target, login, statement_timeout=limit)
+            return open_logged_in_session(client, names, target, login, statement_timeout=timeout)
         engine = Engine(
             PROFILES["kwdb"],  # the pod's own command names binary, port and certificates
             build_pod_runner(client, names.namespace, target.container),
@@ -155,13 +143,12 @@ def run_in_cluster(client: Client, params: dict[str, Any], request: StatementReq
             binary=target.binary,
             sql_port=target.port,
         )
-        return CommandLineSession(engine, login, statement_timeout=limit)
+        return nullcontext(CommandLineSession(engine, login, statement_timeout=timeout))
 
     return run_statements(open_session, pods, request)
 
 
 def outcome_to_dict(outcome: Outcome) -> Result:
-    """Return what a statement did, in the form that module results show."""
     return {
         "statement": outcome.number,
         "tag": outcome.tag,
@@ -170,8 +157,7 @@ def outcome_to_dict(outcome: Outcome) -> Result:
     }
 
 
-def build_result(report: StatementReport, params: dict[str, Any], check_mode: bool) -> Result:
-    """Return the module's result."""
+def build_module_result(report: StatementReport, params: dict[str, Any], check_mode: bool) -> Result:
     last, max_rows = report.last_result_with_rows, params["max_rows"]
     rows = (last and last.rows) or []
     several = sum(outcome.rows is not None for outcome in report.outcomes) > 1
@@ -180,7 +166,8 @@ def build_result(report: StatementReport, params: dict[str, Any], check_mode: bo
         for outcome in report.outcomes
     ]
     shown = last or (report.outcomes[-1] if report.outcomes else None)
-    result: Result = {
+    return {
+        "msg": f"{report.pod}: {summarize_outcomes(report, check_mode)}",
         "changed": report.changed,
         "pod": report.pod,
         "rows": rows[:max_rows],
@@ -189,20 +176,16 @@ def build_result(report: StatementReport, params: dict[str, Any], check_mode: bo
         "truncated": len(rows) > max_rows,
         "results": results,
         "skipped_by_unless": report.skipped,
+        **({"unjudged": report.unjudged} if check_mode else {}),
     }
-    if check_mode:
-        result["unjudged"] = report.unjudged
-    result["msg"] = f"{report.pod}: {format_outcomes(report, check_mode)}"
-    return result
 
 
-def format_outcomes(report: StatementReport, check_mode: bool) -> str:
-    """Return what the statements did, in a few words."""
+def summarize_outcomes(report: StatementReport, check_mode: bool) -> str:
+    """Summarize what the statements did for the module's message, such as C(CREATE TABLE, 3 rows)."""
     if report.skipped:
         return "nothing was run, because unless returned a row"
-    parts = []
-    for outcome in report.outcomes[:5]:
-        parts.append(pluralize(outcome.count, "row") if outcome.rows is not None else outcome.tag or "done")
+    first_five = report.outcomes[:5]
+    parts = [(item.tag or "done") if item.rows is None else pluralize(item.count, "row") for item in first_five]
     if len(report.outcomes) > 5:
         parts.append(f"and {len(report.outcomes) - 5} more")
     if check_mode:
@@ -210,21 +193,17 @@ def format_outcomes(report: StatementReport, check_mode: bool) -> str:
     return ", ".join(parts) or "done"
 
 
-def _suggest_quotes(error: SqlError, params: Mapping[str, Any]) -> str:
-    """Return a hint for a query of one word with a syntax error; "" for other errors.
-
-    On a shell's command line, missing quotes cut off the rest.
-    """
+def _explain_missing_shell_quotes(error: SqlError, params: Mapping[str, Any]) -> str:
+    """Return a hint if a syntax error is in a query of one word, because the shell has cut off the rest; else ""."""
     query = str(params["query"] or "").strip()
-    is_cut_off = error.reason == "syntax" and query and len(query.split()) == 1
-    return f". Only {query!r} has arrived: are the inner quotes missing?" if is_cut_off else ""
+    is_cut_off = error.reason == "syntax" and len(query.split()) == 1
+    return f". The query is only {query!r}: are the inner quotes missing on the command line?" if is_cut_off else ""
 
 
-def _hide_arguments(module: AnsibleModule) -> set[str]:
+def _hide_statement_arguments(module: AnsibleModule) -> set[str]:
     """Remove the statement's arguments, which may be passwords, from the parameters that Ansible shows.
 
-    Return their texts. C(no_log) is switched off for them, because it would also replace these texts by asterisks in
-    each returned row.
+    Return their texts. C(no_log) is switched off for them, because it would also mask them in each returned row.
     """
     positional, named = module.params["positional_args"], module.params["named_args"]
     texts = set(nested_texts([positional or [], list((named or {}).values())]))
@@ -236,27 +215,27 @@ def _hide_arguments(module: AnsibleModule) -> set[str]:
 
 def run_module(module: AnsibleModule, _call: ModuleCall) -> Result:
     params = dict(module.params)
-    arguments = _hide_arguments(module)
+    arguments = _hide_statement_arguments(module)
     if params["result_file"]:
         params["result_file"] = parse_local_path("result_file", params["result_file"])
         refuse_unwritable_path("result_file", params["result_file"])  # before any statement runs
     try:
-        request = build_request(params, module.check_mode)
+        request = build_statement_request(params, module.check_mode)
         if params["transport"] == "wire":
             import_psycopg()
         client = Client(connection_options_of(module))
-        report = run_in_cluster(client, params, request)
+        report = run_statements_in_cluster(client, params, request)
     except SqlError as error:
         # The database's message may repeat arguments, so hide them. Short ones would also hide parts of other words.
         module.no_log_values.update(text for text in arguments if len(text) > 5)
-        raise error.to_task_error(_suggest_quotes(error, params)) from error
-    result = build_result(report, params, module.check_mode) | {"server": client.server}
+        raise error.to_task_error(_explain_missing_shell_quotes(error, params)) from error
+    result = build_module_result(report, params, module.check_mode) | {"server": client.server}
     if params["result_file"] and report.last_result_with_rows and not module.check_mode:
         lines = "".join(f"{json.dumps(row, ensure_ascii=False)}\n" for row in report.last_result_with_rows.rows or [])
         write_private_file(params["result_file"], lines.encode(), "result_file")
         result["result_file"] = params["result_file"]
     elif result["truncated"]:
-        module.warn(f"{result['rowcount']} rows, but only {params['max_rows']} are returned; result_file gets all")
+        module.warn(f"only {params['max_rows']} of {result['rowcount']} rows are returned; set result_file to get all")
     return result
 
 

@@ -1,6 +1,6 @@
 # Copyright (c) 2026, kaiwudb.kubernetes contributors
 # SPDX-License-Identifier: Apache-2.0
-"""M(kaiwudb.kubernetes.kaiwudb_stream): one stream. PRIVATE to the collection."""
+"""Module C(kaiwudb_stream) creates, changes or drops a stream. PRIVATE to the collection."""
 
 from __future__ import annotations
 

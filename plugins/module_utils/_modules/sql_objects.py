@@ -15,7 +15,7 @@ from .._common.wording import pluralize
 from .._kube.client import Client
 from .._kube.connection_options import AUTH_ARGS, connection_options_of, nested_texts
 from .._kube.masking import is_harmless_variable
-from .._sql.login import admin_session
+from .._sql.login import open_admin_session
 from .._sql.objects import users
 from .._sql.objects.change import Change, format_diff, refuse_unconfirmed_deletion
 from .._sql.objects.declared import DeclaredObjects
@@ -41,23 +41,23 @@ LOGIN_ARGUMENTS: ArgumentSpec = {
 
 
 def build_sql_object_module(
-    arguments: t.Mapping[str, t.Any], declare: t.Callable[[dict[str, t.Any]], DeclaredObjects], **rules: t.Any
+    arguments: t.Mapping[str, t.Any], parse_options: t.Callable[[dict[str, t.Any]], DeclaredObjects], **rules: t.Any
 ) -> Module:
     """Return a module that changes users, databases, grants, settings, streams or zones.
 
     Args:
-        declare: returns what the module's arguments declare, or raises TaskError if a value is not allowed.
+        parse_options: converts the module's options to declared objects, or raises TaskError if a value is not allowed.
         rules: further arguments of AnsibleModule.
     """
 
     def run_module(module: AnsibleModule, _call: ModuleCall) -> Result:
-        declared = declare({name: module.params[name] for name in arguments if name != "confirm"})
+        declared = parse_options({name: module.params[name] for name in arguments if name != "confirm"})
         module.no_log_values.update(
             setting.value for setting in declared.settings if setting.is_secret and setting.value
         )
         client = Client(connection_options_of(module))
         import_psycopg()
-        return _apply_changes(client, module.params, declared, module.check_mode) | {"server": client.server}
+        return _plan_and_apply_changes(client, module.params, declared, module.check_mode) | {"server": client.server}
 
     return Module({**AUTH_ARGS, **LOGIN_ARGUMENTS, **arguments}, run_module, rules=rules)
 
@@ -67,22 +67,22 @@ def build_admin_login(params: t.Mapping[str, t.Any]) -> Login:
     return Login(database="system", user=params["login_user"] or "root", password=params["login_password"])
 
 
-def _apply_changes(
+def _plan_and_apply_changes(
     client: Client, params: t.Mapping[str, t.Any], declared: DeclaredObjects, check_mode: bool
 ) -> Result:
-    """Make the changes that the declared objects need, unless in check mode. Return the result."""
+    """Bring the objects to their declared state, except in check mode, and return the module's result."""
     login = build_admin_login(params)
     secret = login.password or next((user.password for user in declared.users if user.password), None)
     names = Names(params["name"], params["namespace"])
-    with admin_session(client, names, list_running_pods(client, names, password=secret), login) as session:
+    with open_admin_session(client, names, list_running_pods(client, names, password=secret), login) as session:
         changes = declared.plan_changes(session.rows_as_text)
         refuse_unconfirmed_deletion(changes, params.get("confirm"), params["name"])
         for change in () if check_mode else changes:
             session.apply_change(change)
-    return _build_result(changes, session.pod, check_mode)
+    return _build_module_result(changes, session.pod, check_mode)
 
 
-def _build_result(changes: t.Sequence[Change], pod: str, check_mode: bool) -> Result:
+def _build_module_result(changes: t.Sequence[Change], pod: str, check_mode: bool) -> Result:
     titles = [change.title for change in changes]
     more = f", and {pluralize(len(titles) - 3, 'more change')}" if titles[3:] else ""
     summary = f"{'would: ' if check_mode else ''}{'; '.join(titles[:3])}{more}" if titles else "nothing to do"
@@ -111,5 +111,6 @@ def limit_no_log_to_secrets(module: AnsibleModule) -> None:
         named = module.params.get(option)
         if isinstance(named, dict):
             values += [(is_public(str(name), value), value) for name, value in named.items()]
-    shown, hidden = (set(nested_texts([value for public, value in values if public is side])) for side in (True, False))
+    shown = set(nested_texts([value for public, value in values if public]))
+    hidden = set(nested_texts([value for public, value in values if not public]))
     module.no_log_values = set(module.no_log_values) - (shown - hidden)

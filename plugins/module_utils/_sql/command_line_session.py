@@ -21,46 +21,35 @@ _SQL_REASONS = {
     "pod_gone": "connection",
     "cut": "connection",
 }
-_NO_LIMIT = 24 * 3600  # each call in a container must have a limit
+_LONGEST_TIMEOUT = 24 * 3600  # seconds; replaces "no limit", because each command in a pod needs one
 
 
 @dataclass
 class CommandLineSession:
-    """A session that starts a process for each statement, in the first pod that answers."""
+    """A session that runs each statement as a separate command in a pod."""
 
     engine: Engine
     login: Login
     statement_timeout: int = 0  # seconds; 0 means no limit
 
-    def __enter__(self) -> CommandLineSession:
-        return self
-
-    def __exit__(self, *_exc: object) -> None:
-        return None
-
     def run(self, statement: Statement, arguments: Arguments) -> Outcome:
-        return self._run_text(statement, arguments, statement.text, statement.is_read_only)
+        return self._run_in_pod(statement, arguments, statement.text, repeatable=statement.is_read_only)
 
     def run_read_only(self, statement: Statement, arguments: Arguments) -> Outcome:
         # Without the newline, a comment at the end of the statement would hide the ROLLBACK.
-        return self._run_text(statement, arguments, f"BEGIN READ ONLY; {statement.text}\n; ROLLBACK", True)
+        return self._run_in_pod(statement, arguments, f"BEGIN READ ONLY; {statement.text}\n; ROLLBACK", repeatable=True)
 
     def begin(self) -> None:
-        """Raise SqlError (unsupported), as C(commit) and C(rollback) do."""
-        raise _unsupported_error("hold a transaction open over several statements")
+        raise _build_unsupported_error("hold a transaction open over several statements")
 
-    def commit(self) -> None:
-        self.begin()
+    commit = rollback = begin
 
-    def rollback(self) -> None:
-        self.begin()
-
-    def _run_text(self, statement: Statement, arguments: Arguments, text: str, repeatable: bool) -> Outcome:
-        """Run C(text), which contains the statement, and return the outcome of the statement."""
+    def _run_in_pod(self, statement: Statement, arguments: Arguments, text: str, *, repeatable: bool) -> Outcome:
+        """Run the statement, which C(text) may wrap in a transaction. If it is C(repeatable), it may be sent twice."""
         if arguments:
-            raise _unsupported_error("bind arguments", statement.number)
+            raise _build_unsupported_error("bind arguments", statement.number)
+        database, user, seconds = self.login.database, self.login.user, self.statement_timeout or _LONGEST_TIMEOUT
         try:
-            database, user, seconds = self.login.database, self.login.user, self.statement_timeout or _NO_LIMIT
             output = self.engine.sql(text, database=database, user=user, timeout=seconds, repeatable=repeatable)
             return _parse_outcome(statement, output)
         except parse.OutputError as error:
@@ -80,8 +69,10 @@ class CommandLineSession:
             ) from error
 
 
-def _unsupported_error(action: str, statement: int | None = None) -> SqlError:
-    return SqlError("unsupported", f"{user_option_name('transport')}: exec cannot {action}", statement=statement)
+def _build_unsupported_error(action: str, statement: int | None = None) -> SqlError:
+    return SqlError(
+        "unsupported", f"{user_option_name('transport')}: exec cannot {action}; use wire", statement=statement
+    )
 
 
 def _parse_outcome(statement: Statement, output: str) -> Outcome:
@@ -92,4 +83,4 @@ def _parse_outcome(statement: Statement, output: str) -> Outcome:
         return Outcome(statement.number, tag, int(words[-1]) if words and words[-1].isdigit() else 0)
     rows = parse.parse_csv_rows(output)
     columns = list(rows[0]) if rows else parse.parse_csv_header(output)
-    return Outcome(statement.number, None, len(rows), [(name, "text") for name in columns], [dict(row) for row in rows])
+    return Outcome(statement.number, None, len(rows), [(name, "text") for name in columns], rows)

@@ -20,21 +20,20 @@ from .._engine.timeouts import AdaptiveTimeout
 from .._kube.client import Client
 from .._kube.errors import KubeError
 from .errors import SqlError
-from .login import login_with_certificates
+from .login import add_certificate_files_to_login
 from .pods import list_database_pods
 from .psycopg_session import WireSession
 from .session import Login
-from .statements import Statement
 
 STATEMENT_TIMEOUT = 8  # timeout in seconds; a healthy node answers within one
-# Errors after which another pod is tried, with the reason codes that the command line has for them.
-_TRY_NEXT_POD = {"connection": "cut", "draining": "draining", "timeout": "timeout", "statement_timeout": "timeout"}
+# Reasons of SqlError after which another pod is tried -> the reason that EngineError has for the same failure.
+_RETRIED_REASONS = {"connection": "cut", "draining": "draining", "timeout": "timeout", "statement_timeout": "timeout"}
 
 
 class QueryRunner:
     """A callable that runs a statement and returns its rows, with all values as text.
 
-    A statement may run twice, so it must be idempotent. Raises NoSession, or the same EngineError as the command line.
+    A statement may run twice, so it must be idempotent. A call raises NoSession or EngineError.
     """
 
     def __init__(
@@ -44,7 +43,7 @@ class QueryRunner:
         pods: Callable[[], Sequence[Mapping[str, Any]]],
         files: Callable[[], Mapping[str, str]] = dict,
     ) -> None:
-        """Prepare a session; the first query opens it.
+        """Store where to connect; the connection is only opened by the first query.
 
         Args:
             pods: returns the pods that may serve SQL, the best one first.
@@ -53,22 +52,22 @@ class QueryRunner:
         self._client, self._namespace, self._pods, self._files = client, namespace, pods, files
         self._session: WireSession | None = None
         self._pod = ""
-        self._patience = AdaptiveTimeout(STATEMENT_TIMEOUT)
+        self._timeout = AdaptiveTimeout(STATEMENT_TIMEOUT)
 
     def __call__(self, statement: str, arguments: Sequence[str] | None = None, *, may_retry: bool = True) -> list[Row]:
         session, began = self._session or self._open_session(), time.monotonic()
         try:
-            outcome = session.run(Statement(0, statement), arguments)
+            outcome = session.run_internal_sql(statement, arguments)
         except SqlError as error:
-            reason = _TRY_NEXT_POD.get(error.reason, "sql")
+            reason = _RETRIED_REASONS.get(error.reason, "sql")
             if reason == "timeout":
-                self._patience.note_timeout()
+                self._timeout.double_after_timeout()
             if reason != "sql":
                 self.close()
                 if may_retry:
                     return self(statement, arguments, may_retry=False)
             raise EngineError(reason, error.message, error.pod or self._pod, "sql", error.sqlstate) from error
-        self._patience.note_answer(time.monotonic() - began)
+        self._timeout.reset_if_answer_was_quick(time.monotonic() - began)
         return outcome.text_rows
 
     def _open_session(self) -> WireSession:
@@ -79,10 +78,9 @@ class QueryRunner:
             if not target.insecure and not files:
                 raise NoSession("root's certificate cannot be read")
             try:
-                with login_with_certificates(Login(database="system", connect_timeout=5), files) as login:
-                    session = WireSession(
-                        self._client, self._namespace, target, login, statement_timeout=round(self._patience.seconds)
-                    )
+                with add_certificate_files_to_login(Login(database="system", connect_timeout=5), files) as login:
+                    seconds = round(self._timeout.seconds)
+                    session = WireSession(self._client, self._namespace, target, login, statement_timeout=seconds)
                     self._session = session.__enter__()
             except (SqlError, KubeError) as error:
                 cause = str(error)

@@ -37,10 +37,11 @@ _REASONS = {
     "53": "resources",
     "0A": "unsupported",
 }
+POD_UNAVAILABLE = ("connection", "draining")  # reasons with which another pod may succeed
 
 
 def reason_code_of(sqlstate: str | None, message: str = "") -> str:
-    """Return the reason code for an SQLSTATE, or ``sql`` if the table has none."""
+    """Return the collection's reason code for a database error, such as C(syntax); C(sql) for unknown errors."""
     state = sqlstate or ""
     if reason := _REASONS.get(state) or _REASONS.get(state[:2]):
         return reason
@@ -70,15 +71,13 @@ class SqlError(Exception):
         self.may_have_run = self.may_have_run or self.reason == "outcome_unknown"
 
     def __str__(self) -> str:
-        where = f"statement {self.statement}" if self.statement else ""
-        if where and self.line and self.line > 1:
-            where += f" (line {self.line})"
-        state = f" (SQLSTATE {self.sqlstate})" if self.sqlstate else ""
-        unknown = ". The answer was lost, so the statement may have taken effect" if self.may_have_run else ""
-        return f"{where}{': ' if where else ''}{self.message}{state}{unknown}"
+        line = f" (line {self.line})" if self.line and self.line > 1 else ""
+        position = f"statement {self.statement}{line}: " if self.statement else ""
+        sqlstate = f" (SQLSTATE {self.sqlstate})" if self.sqlstate else ""
+        warning = ". The answer was lost, so the statement may have taken effect" if self.may_have_run else ""
+        return f"{position}{self.message}{sqlstate}{warning}"
 
-    def to_task_error(self, suffix: str = "") -> TaskError:
-        """Return this error as a TaskError, with `suffix` appended to the message."""
+    def to_task_error(self, message_suffix: str = "") -> TaskError:
         names = ("sqlstate", "statement", "detail", "hint", "pod", "may_have_run")
         facts = {name: getattr(self, name) for name in names}
-        return TaskError(f"{self}{suffix}", self.reason, error=self.message, **facts)
+        return TaskError(f"{self}{message_suffix}", self.reason, error=self.message, **facts)

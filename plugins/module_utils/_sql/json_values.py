@@ -29,15 +29,13 @@ def to_json_value(value: Any) -> Any:
 
 def format_csv_value(value: Any) -> str | None:
     """Return a value as the command line prints it in CSV: C(true), C({1,2,3}), C(2026-01-01 19:04:05)."""
-    if value is None:
-        return None
     if isinstance(value, str):
         return re.sub(r"^(\d+-\d\d-\d\d)T(?=\d\d:)", r"\1 ", value)  # the session returns times in ISO 8601
     if isinstance(value, bool):
         return "true" if value else "false"
     if isinstance(value, (list, tuple)):
         return "{" + ",".join(format_csv_value(item) or "NULL" for item in value) + "}"
-    return str(value)
+    return None if value is None else str(value)
 
 
 def to_iso_time(text: str) -> str:
@@ -47,11 +45,11 @@ def to_iso_time(text: str) -> str:
 
 
 def format_time_like_cast(text: str) -> str:
-    """Return a timestamp as the cast C(::STRING) writes it in a session in UTC (seen on KWDB 3.2.1, also for years BC)."""
+    """Format a timestamp as the engine's cast C(::STRING) does in UTC (seen on KWDB 3.2.1, also for years BC)."""
     if text.endswith(" BC"):
-        year, _dash, day = text[:-3].partition("-")
-        before = int(year) - 1  # 1 BC is the year 0
-        text = f"{'-' if before else ''}{before:04}-{day}"
+        year, _dash, rest = text[:-3].partition("-")
+        years_before_zero = int(year) - 1  # 1 BC is the year 0
+        text = f"{'-' if years_before_zero else ''}{years_before_zero:04}-{rest}"
     return text if text.endswith("+00:00") else f"{text}+00:00"
 
 
@@ -69,16 +67,16 @@ def make_names_unique(names: Iterable[str]) -> list[str]:
 
 
 def format_argument(value: Any) -> str | None:
-    """Convert a statement's argument to text without a type, so that the server infers the type. Lists become arrays, dictionaries JSON.
+    """Convert a statement's argument to text, from which the server infers the type.
 
-    Typed numbers would fail, because the engine does not accept an integer for a decimal.
+    Lists become arrays, dictionaries JSON. Typed numbers would fail: the engine accepts no integer for a decimal.
     """
     if value is None or isinstance(value, str):
         return value
     if isinstance(value, bool):
         return "true" if value else "false"
     if isinstance(value, (list, tuple)):
-        return "{" + ",".join(_format_element(item) for item in value) + "}"
+        return "{" + ",".join(_format_array_element(item) for item in value) + "}"
     if isinstance(value, dict):
         return json.dumps(value)
     if isinstance(value, (bytes, bytearray)):
@@ -86,7 +84,7 @@ def format_argument(value: Any) -> str | None:
     return str(value)
 
 
-def _format_element(value: Any) -> str:
+def _format_array_element(value: Any) -> str:
     text = format_argument(value)
     if text is None:
         return "NULL"

@@ -6,21 +6,21 @@ from __future__ import annotations
 
 import os
 from collections.abc import Iterator, Mapping, Sequence
-from contextlib import ExitStack, contextmanager
+from contextlib import AbstractContextManager, ExitStack, contextmanager, nullcontext
 from dataclasses import replace
 from tempfile import TemporaryDirectory
 from typing import Any, Protocol
 
 from .._kube.client import Client
 from .._kube.secrets import decode_secret
-from .errors import SqlError
+from .errors import POD_UNAVAILABLE, SqlError
 from .pods import DatabasePod
 from .psycopg_session import WireSession
 from .run import PODS_TO_TRY
 from .session import Login
 
 _ADMIN_TIMEOUT = 300  # statement timeout in seconds; DROP and GRANT wait for other schema changes
-_FILES = {"tls_ca": "ca.crt", "tls_cert": "client.root.crt", "tls_key": "client.root.key"}
+_CERTIFICATE_FILES = {"tls_ca": "ca.crt", "tls_cert": "client.root.crt", "tls_key": "client.root.key"}
 
 
 class ClusterNames(Protocol):
@@ -31,22 +31,19 @@ class ClusterNames(Protocol):
 
     @property
     def certificates(self) -> str:
-        """The name of the Secret."""
+        """The name of the Secret that holds the cluster's certificates."""
 
 
 @contextmanager
-def login_with_certificates(login: Login, files: Mapping[str, str]) -> Iterator[Login]:
-    """Write the certificates to temporary files for libpq, and yield the login with their paths.
+def add_certificate_files_to_login(login: Login, files: Mapping[str, str]) -> Iterator[Login]:
+    """Write the certificates to private temporary files for libpq, and yield the login with their paths.
 
-    Only the current user can read the files. They are deleted at the end of the block, so connect inside it.
-    Users other than root get only the CA certificate.
-
-    Args:
-        files: the certificates and keys, by their file names in the Secret.
+    The files are deleted at the end of the block, so connect inside it. Users other than root get only the CA's
+    certificate. C(files) has the certificates and keys by their file names in the Secret.
     """
     with TemporaryDirectory(prefix="kaiwudb-") as directory:
         paths: dict[str, Any] = {}
-        for option, name in _FILES.items():
+        for option, name in _CERTIFICATE_FILES.items():
             if getattr(login, option) is None and files.get(name) and (option == "tls_ca" or login.user == "root"):
                 paths[option] = os.path.join(directory, name)
                 handle = os.open(paths[option], os.O_WRONLY | os.O_CREAT | os.O_EXCL, 0o600)
@@ -58,63 +55,50 @@ def login_with_certificates(login: Login, files: Mapping[str, str]) -> Iterator[
 
 
 @contextmanager
-def login_with_cluster_certificates(
-    client: Client, names: ClusterNames, target: DatabasePod, login: Login
-) -> Iterator[Login]:
-    """Yield the login, completed with the certificates of a secure cluster. Connect inside the block.
-
-    With the cluster's CA, the client verifies the server before it sends a password. Raise SqlError if root has neither certificate nor password, and
-    KubeError if the Secret cannot be read.
-    """
-    if target.insecure or login.tls_cert:
-        yield login
-        return
-    files = decode_secret(client.get("Secret", names.certificates, names.namespace))
-    if not files and login.user == "root" and not login.password:
-        why = f"root of a secure cluster logs in with a certificate, but Secret {names.certificates} does not exist"
-        raise SqlError("login", f"{why}; give tls, or user and password")
-    with login_with_certificates(login, files) as ready:
-        yield ready
-
-
-@contextmanager
 def open_logged_in_session(
     client: Client, names: ClusterNames, target: DatabasePod, login: Login, *, statement_timeout: int = 0
 ) -> Iterator[WireSession]:
     """Yield a SQL session with the pod. Raise SqlError or KubeError if the login fails.
 
-    Args:
-        statement_timeout: in seconds. 0 means no limit.
+    In a secure cluster, the client verifies the server with the cluster's CA before it sends a password.
     """
     with ExitStack() as stack:
-        with login_with_cluster_certificates(client, names, target, login) as ready:  # afterwards its files are deleted
-            session = stack.enter_context(
-                WireSession(client, names.namespace, target, ready, statement_timeout=statement_timeout)
-            )
+        with _add_cluster_certificates(client, names, target, login) as completed:  # afterwards its files are deleted
+            session = WireSession(client, names.namespace, target, completed, statement_timeout=statement_timeout)
+            stack.enter_context(session)
         yield session
 
 
+def _add_cluster_certificates(
+    client: Client, names: ClusterNames, target: DatabasePod, login: Login
+) -> AbstractContextManager[Login]:
+    """Return a context manager for the login, with the certificates from the cluster's Secret if it needs them."""
+    if target.insecure or login.tls_cert:
+        return nullcontext(login)
+    files = decode_secret(client.get("Secret", names.certificates, names.namespace))
+    if not files and login.user == "root" and not login.password:
+        why = f"root of a secure cluster logs in with a certificate, but Secret {names.certificates} does not exist"
+        raise SqlError("login", f"{why}; set the option tls, or user and password")
+    return add_certificate_files_to_login(login, files)
+
+
 @contextmanager
-def admin_session(
+def open_admin_session(
     client: Client, names: ClusterNames, pods: Sequence[DatabasePod], login: Login | None = None
 ) -> Iterator[WireSession]:
-    """Yield a session with the first pod that can be reached. It reads and changes users, databases, grants, settings and zones.
+    """Yield a session for managing users, databases and the like, with the first pod that can be reached.
 
-    Raise SqlError or KubeError if there is none.
-
-    Args:
-        login: root's by default.
+    The default login is root's. Raise SqlError or KubeError if no session is possible.
     """
     last_error = SqlError("no_pod", "no database pod is running")
     login = login or Login(database="system")
     for target in pods[:PODS_TO_TRY]:
+        opening = open_logged_in_session(client, names, target, login, statement_timeout=_ADMIN_TIMEOUT)
         with ExitStack() as stack:
             try:
-                session = stack.enter_context(
-                    open_logged_in_session(client, names, target, login, statement_timeout=_ADMIN_TIMEOUT)
-                )
+                session = stack.enter_context(opening)
             except SqlError as error:
-                if error.reason not in ("connection", "draining"):
+                if error.reason not in POD_UNAVAILABLE:
                     raise
                 last_error = error
                 continue

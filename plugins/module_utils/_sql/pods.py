@@ -30,11 +30,10 @@ class DatabasePod:
 def list_database_pods(pods: Sequence[Mapping[str, Any]], requested_pod: str | None = None) -> list[DatabasePod]:
     """Return the running database pods, ready ones first, then by name.
 
-    Args:
-        requested_pod: name or ordinal of the only pod to return. All by default.
+    If C(requested_pod) is a pod's name or ordinal, return only that pod.
     """
     running = [
-        _parse_database_pod(pod)
+        _build_database_pod(pod)
         for pod in pods
         if (pod.get("status") or {}).get("phase") == "Running" and not pod["metadata"].get("deletionTimestamp")
     ]
@@ -42,22 +41,20 @@ def list_database_pods(pods: Sequence[Mapping[str, Any]], requested_pod: str | N
     return sorted(chosen, key=lambda target: (not target.ready, target.pod))
 
 
-def _parse_database_pod(pod: Mapping[str, Any]) -> DatabasePod:
+def _build_database_pod(pod: Mapping[str, Any]) -> DatabasePod:
     meta, container = pod["metadata"], start_command.database_container(pod)
-    started = start_command.parse_start_settings(container)
+    start_settings = start_command.parse_start_settings(container)
     ports = {item.get("name"): int(item["containerPort"]) for item in container.get("ports") or []}
     subdomain = pod["spec"].get("subdomain")
+    conditions = pod["status"].get("conditions") or []
     return DatabasePod(
         pod=meta["name"],
         port=ports.get("sql", 26257),
-        insecure=started.insecure,
-        ready=any(
-            item.get("type") == "Ready" and item.get("status") == "True"
-            for item in pod["status"].get("conditions") or []
-        ),
+        insecure=start_settings.insecure,
+        ready=any(item.get("type") == "Ready" and item.get("status") == "True" for item in conditions),
         container=str(container["name"]),
-        binary=started.binary,
-        certs_dir=started.certs_dir,
+        binary=start_settings.binary,
+        certs_dir=start_settings.certs_dir,
         tls_name=f"{meta['name']}.{subdomain}.{meta.get('namespace', '')}.svc" if subdomain else meta["name"],
         http_port=ports.get("http"),
         uid=str(meta.get("uid")),

@@ -7,6 +7,7 @@ from __future__ import annotations
 import os
 import re
 import socket
+import sys
 import threading
 from collections.abc import Iterator, Mapping
 from contextlib import ExitStack, contextmanager, suppress
@@ -35,17 +36,13 @@ _TIME_TYPES = ("date", "timestamp", "timestamptz")
 
 def import_psycopg() -> Any:
     """Import psycopg 3. Raise SqlError with reason library_missing if that fails."""
-    import sys
-
     try:
         import psycopg
     except ImportError as error:
         # psycopg without its C library raises ImportError too, with a long explanation.
-        text = str(error).strip().splitlines()[0]
-        raise SqlError(
-            "library_missing",
-            f"{user_option_name('transport')}: wire needs psycopg 3 in {sys.executable} ({text}); {INSTALL_HINT}",
-        ) from error
+        cause = str(error).strip().splitlines()[0]
+        problem = f"{user_option_name('transport')}: wire needs psycopg 3 in {sys.executable} ({cause})"
+        raise SqlError("library_missing", f"{problem}; {INSTALL_HINT}") from error
     return psycopg
 
 
@@ -58,17 +55,12 @@ class WireSession:
     def __init__(
         self, client: Client, namespace: str, target: DatabasePod, login: Login, *, statement_timeout: int = 0
     ) -> None:
-        """Prepare a session; the connection is made on entering the context.
-
-        Args:
-            statement_timeout: seconds after which the server cancels a statement. 0 means no limit.
-        """
+        """Prepare a session, which connects on entering the C(with) block. A timeout of 0 seconds means no limit."""
         self.pod = target.pod
         self._client = client
         self._namespace = namespace
         self._target = target
         self._login = login
-        self._stack = ExitStack()
         self._psycopg = import_psycopg()
         self._timed_out = False
         self._statement_timeout = statement_timeout
@@ -77,84 +69,87 @@ class WireSession:
         # Without TLS, use a Unix socket that only this user can open. With TLS, use TCP: libpq supports TLS only there,
         # and the server authenticates the client.
         bind = None if self._target.insecure else ("127.0.0.1", 0)
-        self._relay = self._client.port_forward(self._namespace, self._target.pod, self._target.port, bind=bind)
-        try:
-            host, port = self._stack.enter_context(self._relay)
-            self._connection = self._connect(host, port)
-        except BaseException:
-            self._stack.close()
-            raise
-        self._stack.callback(self._close)
-        for convert, type_names in ((str, _TEXT_TYPES), (to_iso_time, _TIME_TYPES)):
-            for name in type_names:
-                self._connection.adapters.register_loader(name, _build_loader_class(self._psycopg, convert))
-        if self._statement_timeout:
-            self._run_command(f"SET statement_timeout = '{self._statement_timeout}s'")
+        self._relay = self._client.port_forward(self._namespace, self.pod, self._target.port, bind=bind)
+        with ExitStack() as stack:
+            self._connection = self._connect(*stack.enter_context(self._relay))
+            stack.callback(self._close_connection)
+            for convert, type_names in ((str, _TEXT_TYPES), (to_iso_time, _TIME_TYPES)):
+                for name in type_names:
+                    self._connection.adapters.register_loader(name, _build_text_loader_class(self._psycopg, convert))
+            if self._statement_timeout:
+                self.run_internal_sql(f"SET statement_timeout = '{self._statement_timeout}s'")
+            self._stack = stack.pop_all()
         return self
 
     def __exit__(self, *_exc: object) -> None:
         self._stack.close()
 
     def run(self, statement: Statement, arguments: Arguments) -> Outcome:
-        with self._convert_errors_with_timeout(statement), self._connection.cursor() as cursor:
-            cursor.execute(_sql_to_send(statement), _convert_arguments(arguments))
-            return self._read_outcome(statement, cursor)
+        with self._watch_for_errors_and_timeout(statement), self._connection.cursor() as cursor:
+            cursor.execute(_lift_row_limit_if_internal(statement), _format_arguments(arguments))
+            results = [self._read_current_result(statement, cursor)]
+            while cursor.nextset():
+                results.append(self._read_current_result(statement, cursor))
+        # A procedure's first result is empty and has no command tag.
+        first, *others = [result for result in results if result.tag] or results[:1]
+        return replace(first, further=tuple(others))
+
+    def run_internal_sql(self, text: str, arguments: Arguments = None) -> Outcome:
+        """Run a statement that the collection has written, not a user. The cluster's row limit does not apply."""
+        return self.run(Statement(0, text), arguments)
 
     def rows_as_text(self, query: str) -> list[dict[str, str | None]]:
-        """Run a query of the collection, and return all values as text."""
-        return self.run(Statement(0, query), None).text_rows
+        """Run a query and return its rows, with every value as text."""
+        return self.run_internal_sql(query).text_rows
 
     def apply_change(self, change: Change) -> None:
-        self.run(Statement(0, change.statement), change.arguments or None)
+        self.run_internal_sql(change.statement, change.arguments or None)
 
     def stream_text_rows(self, statement: Statement) -> Iterator[tuple[str | None, ...]]:
         """Yield the rows of a result one by one, without keeping them in memory. Values are the text that the server sends."""
         text_loader = self._psycopg.types.string.TextLoader
-        with self._convert_errors_with_timeout(statement), self._connection.cursor() as cursor:
+        with self._watch_for_errors_and_timeout(statement), self._connection.cursor() as cursor:
             for type_info in self._connection.adapters.types:
                 cursor.adapters.register_loader(type_info.oid, text_loader)
             # libpq before version 17 cannot fetch chunks, only single rows, which is slower.
             capabilities = getattr(self._psycopg, "capabilities", None)
             options = {"size": _CHUNK_SIZE} if capabilities and capabilities.has_stream_chunked() else {}
-            yield from cursor.stream(_sql_to_send(statement), **options)
+            yield from cursor.stream(_lift_row_limit_if_internal(statement), **options)
 
     @contextmanager
-    def _convert_errors_with_timeout(self, statement: Statement) -> Iterator[None]:
-        """Convert errors in the block to SqlError, and close the connection if the server no longer answers.
+    def _watch_for_errors_and_timeout(self, statement: Statement) -> Iterator[None]:
+        """Convert psycopg's errors in the block to SqlError, and close the connection if the server stops answering.
 
-        A server that still answers enforces the statement timeout itself, before this limit.
+        A server that still answers enforces the statement timeout itself, some seconds earlier.
         """
-        watchdog = threading.Timer(self._statement_timeout + _WATCHDOG_MARGIN, self._close_from_watchdog)
+        watchdog = threading.Timer(self._statement_timeout + _WATCHDOG_MARGIN, self._cut_connection_after_timeout)
         watchdog.daemon = True
         if self._statement_timeout:
             watchdog.start()
         try:
             yield
         except self._psycopg.Error as error:
-            raise self._make_statement_error(error, statement) from None
+            raise self._build_statement_error(error, statement) from None
         finally:
             watchdog.cancel()
 
     def run_read_only(self, statement: Statement, arguments: Arguments) -> Outcome:
-        self._run_command("BEGIN READ ONLY")
+        self.run_internal_sql("BEGIN READ ONLY")
         try:
             return self.run(statement, arguments)
         finally:
             self.rollback()
 
     def begin(self) -> None:
-        self._run_command("BEGIN")
+        self.run_internal_sql("BEGIN")
 
     def commit(self) -> None:
-        self._run_command("COMMIT")
+        self.run_internal_sql("COMMIT")
 
     def rollback(self) -> None:
         """Roll the transaction back; do nothing if the connection is lost."""
         if not self._connection.broken:
-            self._run_command("ROLLBACK")
-
-    def _run_command(self, text: str) -> None:
-        self.run(Statement(0, text), None)
+            self.run_internal_sql("ROLLBACK")
 
     def _connect(self, host: str, port: int) -> Any:
         login = self._login
@@ -180,39 +175,30 @@ class WireSession:
             files = {"sslrootcert": login.tls_ca, "sslcert": login.tls_cert, "sslkey": login.tls_key}
             options |= {key: value for key, value in files.items() if value}
         if any("\0" in str(value) for value in options.values()):  # libpq would cut the options off there
-            raise SqlError("login", "user, database or password contains a NUL character", pod=self._target.pod)
-        _delete_libpq_variables()
+            raise SqlError("login", "user, database or password contains a NUL character; remove it", pod=self.pod)
+        _unset_libpq_environment_variables()
         try:
-            return _build_connection_class(self._psycopg).connect(**options)
+            return _build_connection_class_without_cancel(self._psycopg).connect(**options)
         except (self._psycopg.Error, UnicodeError) as error:
-            raise self._make_login_error(_format_error_line(error)) from None
+            raise self._build_login_error(_format_error_in_one_line(error)) from None
 
-    def _make_login_error(self, text: str) -> SqlError:
+    def _build_login_error(self, text: str) -> SqlError:
         """Return the SqlError for a failed login. psycopg gives only a text, with the server's message after FATAL or ERROR."""
-        match = re.search(r"(?:FATAL|ERROR): +(.*)", text)
-        if match:
+        if match := re.search(r"(?:FATAL|ERROR): +(.*)", text):
             message = match[1]
             reason = reason_code_of(None, message)
             if reason == "sql":
                 reason = "not_found" if "does not exist" in message and "role" not in message else "login"
-            return SqlError(reason, f"{self._target.pod} refuses the login: {message}", pod=self._target.pod)
+            return SqlError(reason, f"{self.pod} refuses the login: {message}", pod=self.pod)
         relay_error = self._relay.error.message if self._relay.error else ""
         if "connection refused" in relay_error:
-            message = f"nothing listens on port {self._target.port} of {self._target.pod} (connection refused)"
+            message = f"nothing listens on port {self._target.port} of {self.pod} (connection refused)"
         else:
             cause = relay_error or re.sub(r"^.*? failed: (?=\S)", "", re.sub(r"^connection failed: ", "", text))
-            message = f"no SQL connection to {self._target.pod}: {cause}"
-        return SqlError("connection", message, pod=self._target.pod)
+            message = f"no SQL connection to {self.pod}: {cause}"
+        return SqlError("connection", message, pod=self.pod)
 
-    def _read_outcome(self, statement: Statement, cursor: Any) -> Outcome:
-        results = [self._read_result(statement, cursor)]
-        while cursor.nextset():
-            results.append(self._read_result(statement, cursor))
-        # A procedure's first result is empty and has no command tag.
-        first, *others = [result for result in results if result.tag] or results[:1]
-        return replace(first, further=tuple(others))
-
-    def _read_result(self, statement: Statement, cursor: Any) -> Outcome:
+    def _read_current_result(self, statement: Statement, cursor: Any) -> Outcome:
         tag = cursor.statusmessage
         if cursor.description is None:
             return Outcome(statement.number, tag, max(cursor.rowcount, 0))
@@ -221,19 +207,19 @@ class WireSession:
         rows = [dict(zip(names, map(to_json_value, row), strict=True)) for row in cursor]
         return Outcome(statement.number, tag, len(rows), list(zip(names, types, strict=True)), rows)
 
-    def _make_statement_error(self, error: Any, statement: Statement) -> SqlError:
-        text, diag, sqlstate = _format_error_line(error), getattr(error, "diag", None), getattr(error, "sqlstate", None)
-        facts: dict[str, Any] = {
-            "statement": statement.number or None,
-            "line": statement.line,
-            "pod": self._target.pod,
-        }
+    def _build_statement_error(self, error: Any, statement: Statement) -> SqlError:
+        text, diag, sqlstate = (
+            _format_error_in_one_line(error),
+            getattr(error, "diag", None),
+            getattr(error, "sqlstate", None),
+        )
+        facts: dict[str, Any] = {"statement": statement.number or None, "line": statement.line, "pod": self.pod}
         if self._timed_out:
             message = "no answer in time, so the connection was closed"
             return SqlError("timeout", message, may_have_run=not statement.is_read_only, **facts)
         if sqlstate is None and self._connection.broken:
             cause = f" ({self._relay.error.message})" if self._relay.error else ""
-            message = mask_text(f"the connection to {self._target.pod} was lost{cause}")
+            message = mask_text(f"the connection to {self.pod} was lost{cause}")
             return SqlError("connection", message, may_have_run=not statement.is_read_only, **facts)
         return SqlError(
             reason_code_of(sqlstate, text),
@@ -245,24 +231,24 @@ class WireSession:
             **facts,
         )
 
-    def _close_from_watchdog(self) -> None:
-        """Close the connection. The watchdog calls this in its own thread while libpq waits for an answer."""
+    def _cut_connection_after_timeout(self) -> None:
+        """Cut the connection from the watchdog's thread, so that libpq stops waiting for an answer."""
         self._timed_out = True
         self._relay.cut()
         with suppress(OSError, self._psycopg.Error), socket.socket(fileno=os.dup(self._connection.fileno())) as copy:
             copy.shutdown(socket.SHUT_RDWR)  # a scheduled backup has no relay
 
-    def _close(self) -> None:
+    def _close_connection(self) -> None:
         with suppress(self._psycopg.Error):  # the server may be gone
             self._connection.close()
 
 
-def _sql_to_send(statement: Statement) -> str:
-    """Return the SQL to send. The collection's own statements (number 0) return all rows, whatever limit the cluster sets."""
+def _lift_row_limit_if_internal(statement: Statement) -> str:
+    """Return the statement's text. A query of the collection itself gets C(LIMIT ALL), so that no rows are missing."""
     return statement.text if statement.number else add_limit_all(statement.text)
 
 
-def _build_connection_class(psycopg: Any) -> Any:
+def _build_connection_class_without_cancel(psycopg: Any) -> Any:
     """Return a subclass of psycopg's Connection that never sends a cancel request.
 
     The engine does not support them (KWDB 3.2.1, kwbase/pkg/sql/pgwire/server.go). psycopg would send one after each error in the middle of a result,
@@ -277,7 +263,7 @@ def _build_connection_class(psycopg: Any) -> Any:
     return Connection
 
 
-def _delete_libpq_variables() -> None:
+def _unset_libpq_environment_variables() -> None:
     """Delete the variables from which libpq takes defaults, such as PGOPTIONS.
 
     They are not restored, because another thread may open a session at any moment.
@@ -287,15 +273,13 @@ def _delete_libpq_variables() -> None:
             os.environ.pop(name, None)
 
 
-def _convert_arguments(arguments: Arguments) -> Any:
-    if arguments is None:
-        return None
+def _format_arguments(arguments: Arguments) -> Any:
     if isinstance(arguments, Mapping):
         return {key: format_argument(value) for key, value in arguments.items()}
-    return [format_argument(value) for value in arguments]
+    return None if arguments is None else [format_argument(value) for value in arguments]
 
 
-def _build_loader_class(psycopg: Any, convert: Any) -> Any:
+def _build_text_loader_class(psycopg: Any, convert: Any) -> Any:
     """Return a psycopg loader class that applies `convert` to the text of a value."""
 
     class TextLoader(psycopg.adapt.Loader):  # type: ignore[misc]
@@ -312,6 +296,5 @@ def _find_type_name(connection: Any, oid: int) -> str:
     return info.name if info.oid == oid else f"{info.name}[]"
 
 
-def _format_error_line(error: Any) -> str:
-    """Return psycopg's message in one line."""
+def _format_error_in_one_line(error: Any) -> str:
     return " ".join(str(error).split()) or type(error).__name__

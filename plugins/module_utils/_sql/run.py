@@ -11,14 +11,13 @@ from functools import partial
 
 from .._common.wording import user_option_name
 from .._kube.errors import KubeError
-from .errors import SqlError
+from .errors import POD_UNAVAILABLE, SqlError
 from .pods import DatabasePod
 from .session import Arguments, Outcome, Session
 from .statements import Statement, is_changing_command
 
 SERIALIZATION_RETRIES = 3
 PODS_TO_TRY = 3
-_TRY_NEXT_POD = ("connection", "draining")
 
 
 @dataclass(frozen=True)
@@ -45,7 +44,6 @@ class StatementReport:
 
     @property
     def last_result_with_rows(self) -> Outcome | None:
-        """The last result that has rows."""
         return next((item for item in reversed(self.outcomes) if item.rows is not None), None)
 
 
@@ -63,11 +61,11 @@ def run_statements(
         report = StatementReport(pod=target.pod)
         try:
             with open_session(target) as session:
-                _run_request(session, request, report)
+                _run_request_in_session(session, request, report)
             return report
         except SqlError as error:
             error.pod = error.pod or target.pod
-            if error.reason not in _TRY_NEXT_POD or error.may_have_run or report.outcomes:
+            if error.reason not in POD_UNAVAILABLE or error.may_have_run or report.outcomes:
                 raise
             last_error = error
         except KubeError as error:
@@ -77,22 +75,24 @@ def run_statements(
     raise last_error
 
 
-def _run_request(session: Session, request: StatementRequest, report: StatementReport) -> None:
-    """Run the statements, unless C(request.unless) returns a row; in check mode only try them. Fill the report."""
-    if request.unless is not None and _finds_existing_rows(session, request.unless):
+def _run_request_in_session(session: Session, request: StatementRequest, report: StatementReport) -> None:
+    """Run the statements and record their outcomes in the report. Skip them if the query C(unless) returns a row."""
+    if request.unless is not None and _unless_query_returns_rows(session, request.unless):
         report.skipped = True
         return
     if request.check:
         for statement in request.statements:
-            _try_statement_read_only(session, statement, request.arguments, report)
+            _try_statement_for_check_mode(session, statement, request.arguments, report)
     elif request.single_transaction:
-        _run_with_retries(partial(_run_in_transaction, session, request, report))
+        _retry_after_serialization_failures(partial(_run_in_transaction, session, request, report))
     else:
         for statement in request.statements:
-            _run_with_retries(partial(_run_statement, session, statement, request.arguments, report))
+            _retry_after_serialization_failures(
+                partial(_run_and_record_statement, session, statement, request.arguments, report)
+            )
 
 
-def _finds_existing_rows(session: Session, unless: Statement) -> bool:
+def _unless_query_returns_rows(session: Session, unless: Statement) -> bool:
     try:
         return bool(session.run_read_only(unless, None).rows)
     except SqlError as error:
@@ -103,16 +103,14 @@ def _finds_existing_rows(session: Session, unless: Statement) -> bool:
         raise
 
 
-def _run_statement(session: Session, statement: Statement, arguments: Arguments, report: StatementReport) -> None:
+def _run_and_record_statement(
+    session: Session, statement: Statement, arguments: Arguments, report: StatementReport
+) -> None:
     outcome = session.run(statement, arguments)
     report.outcomes += [outcome, *outcome.further]
     # With transport exec there is no tag beside rows. Then the statement's keyword decides.
-    changed = (
-        is_changing_command(outcome.tag)
-        if outcome.tag
-        else not statement.is_read_only and statement.keyword != "EXPLAIN"
-    )
-    report.changed = report.changed or changed
+    may_write = not statement.is_read_only and statement.keyword != "EXPLAIN"
+    report.changed |= is_changing_command(outcome.tag) if outcome.tag else may_write
 
 
 def _run_in_transaction(session: Session, request: StatementRequest, report: StatementReport) -> None:
@@ -122,7 +120,7 @@ def _run_in_transaction(session: Session, request: StatementRequest, report: Sta
     session.begin()
     try:
         for statement in request.statements:
-            _run_statement(session, statement, request.arguments, report)
+            _run_and_record_statement(session, statement, request.arguments, report)
     except SqlError as error:
         report.outcomes.clear()
         error.may_have_run = False  # without COMMIT the server rolls everything back
@@ -133,8 +131,8 @@ def _run_in_transaction(session: Session, request: StatementRequest, report: Sta
     session.commit()
 
 
-def _run_with_retries(action: Callable[[], None]) -> None:
-    """Run the action, and repeat it after serialization failures, which change nothing."""
+def _retry_after_serialization_failures(action: Callable[[], None]) -> None:
+    """Run the action, and repeat it if it conflicts with another transaction; such an attempt has no effect."""
     for _attempt in range(SERIALIZATION_RETRIES):
         try:
             return action()
@@ -144,7 +142,7 @@ def _run_with_retries(action: Callable[[], None]) -> None:
     return action()
 
 
-def _try_statement_read_only(
+def _try_statement_for_check_mode(
     session: Session, statement: Statement, arguments: Arguments, report: StatementReport
 ) -> None:
     """Run the statement in a read-only transaction, for check mode. The server refuses it if it would write.
@@ -171,4 +169,4 @@ def _try_statement_read_only(
     else:
         report.outcomes.append(outcome)
         # The engine allows CREATE USER and similar statements in a read-only transaction (seen on 3.2.1), and rolls them back.
-        report.changed = report.changed or is_changing_command(" ".join(statement.words))
+        report.changed |= is_changing_command(" ".join(statement.words))

@@ -9,47 +9,38 @@ from typing import Any
 from .._common import text_files
 from .._common.wording import user_option_name
 from .errors import SqlError
-from .statements import SplitError, Statement, refuse_non_sql, split_statements
+from .statements import SplitError, Statement, refuse_client_commands_and_lookalikes, split_statements
 
 # Size limit of a file in bytes; the engine accepts no larger message (kwbase/pkg/sql/pgwire/pgwirebase/encoding.go).
 MAX_FILE_BYTES = 1 << 27
 
 
-def build_input_error(message: str) -> SqlError:
-    return SqlError("input", message)
-
-
 def read_statements(query: Any, src: str | None) -> list[Statement]:
-    """Return all statements, numbered from 1. Raise SqlError (input) if there are none or they cannot be read.
+    """Return the statements of the file C(src), or else of C(query), which is a text or a list of texts.
 
-    Args:
-        query: a text or a list of texts. Ignored if there is a file.
-        src: path of a SQL file.
+    They are numbered from 1. Raise SqlError (input) if there are none or they cannot be read.
     """
-    if src:
-        try:
-            texts = [text_files.read_text_file(src, MAX_FILE_BYTES)]
-        except OSError as error:
-            raise build_input_error(
-                f"{user_option_name('src')}: {src} cannot be read: {error.strerror or error}"
-            ) from error
-        except ValueError as error:
-            raise build_input_error(f"{user_option_name('src')}: {src} {error}") from error
-    else:
-        texts = query if isinstance(query, list) else [query]
+    source = src or user_option_name("query")
+    texts = [_read_sql_file(src)] if src else query if isinstance(query, list) else [query]
     all_statements: list[Statement] = []
     for text in texts:
         if not isinstance(text, str):
-            raise build_input_error(
-                f"{user_option_name('query')}: must be a text or a list of texts, not {type(text).__name__}"
-            )
+            raise SqlError("input", f"{source}: must be a text or a list of texts, not {type(text).__name__}")
         try:
             statements = split_statements(text, len(all_statements) + 1)
             for statement in statements:
-                refuse_non_sql(statement)
+                refuse_client_commands_and_lookalikes(statement)
         except SplitError as error:
-            raise build_input_error(f"{src or user_option_name('query')}: {error}") from error
+            raise SqlError("input", f"{source}: {error}") from error
         all_statements += statements
     if not all_statements:
-        raise build_input_error(f"{src or user_option_name('query')}: has no statement")
+        raise SqlError("input", f"{source}: has no statement")
     return all_statements
+
+
+def _read_sql_file(path: str) -> str:
+    try:
+        return text_files.read_text_file(path, MAX_FILE_BYTES)
+    except (OSError, ValueError) as error:
+        problem = f"cannot be read: {error.strerror or error}" if isinstance(error, OSError) else error
+        raise SqlError("input", f"{user_option_name('src')}: {path} {problem}") from error

@@ -11,6 +11,8 @@ from typing import Any, Protocol, TypeAlias
 from .json_values import format_csv_value
 from .statements import Statement
 
+Arguments: TypeAlias = "Sequence[Any] | Mapping[str, Any] | None"
+
 
 @dataclass(frozen=True)
 class Login:
@@ -40,19 +42,12 @@ class Outcome:
 
     @property
     def text_rows(self) -> list[dict[str, str | None]]:
-        """The rows with all values as text, as the command line prints them."""
+        """The result's rows with every value converted to text, in the notation of the engine's command line."""
         return [{name: format_csv_value(value) for name, value in row.items()} for row in self.rows or []]
 
 
-Arguments: TypeAlias = "Sequence[Any] | Mapping[str, Any] | None"
-
-
 class Session(Protocol):
-    """A SQL session with one server, as a context manager. Every method may raise SqlError or KubeError."""
-
-    def __enter__(self) -> Session: ...
-
-    def __exit__(self, *exc: object) -> None: ...
+    """A SQL session with one server. Every method may raise SqlError or KubeError."""
 
     def run(self, statement: Statement, arguments: Arguments) -> Outcome:
         """Run the statement, in the open transaction if there is one."""

@@ -69,7 +69,7 @@ class Statement:
 
     @cached_property
     def words(self) -> tuple[str, ...]:
-        """The first three words in capitals, without comments and brackets."""
+        """The statement's first three words in upper case, ignoring comments and opening parentheses."""
         words_found: list[str] = []
         for kind, start, end in tokenize(self.text):
             if kind == "word":
@@ -94,31 +94,27 @@ class Statement:
 
     @property
     def has_side_effects(self) -> bool:
-        """Whether it has effects that a read-only transaction does not prevent."""
+        """Whether the statement has effects that a read-only transaction does not prevent, as CANCEL JOB has."""
         return self.keyword in _NOT_ROLLED_BACK or self.sets_cluster_setting
 
     @property
     def is_read_only(self) -> bool:
-        """Whether it only reads, so that it may be sent twice."""
-        return self.keyword in ("SELECT", "SHOW", "VALUES", "TABLE") and not self._has_returning
+        """Whether the statement only reads, so that it may be sent twice."""
+        return self.keyword in ("SELECT", "SHOW", "VALUES", "TABLE") and not self._has_returning_clause
 
     @property
-    def _has_returning(self) -> bool:
+    def _has_returning_clause(self) -> bool:
         return bool(re.search(r"\bRETURNING\b", self.text, re.IGNORECASE))
 
     @property
     def returns_rows(self) -> bool:
-        """Whether the statement returns rows, according to its keywords. Only transport exec needs this, because its output does not tell."""
-        return self.keyword in _READS or self._has_returning
+        """Whether the statement returns rows, judged by its keywords. The command line's output does not show that."""
+        return self.keyword in _READS or self._has_returning_clause
 
 
 @lru_cache(maxsize=8)
 def _compile_token_pattern(delimiter: str) -> re.Pattern[str]:
-    """Return the regular expression for a token.
-
-    Args:
-        delimiter: the delimiter that ends a statement like a semicolon does. Empty for none.
-    """
+    """Return the regular expression for one token. C(delimiter), if not empty, ends a statement like a semicolon."""
     token = _TOKEN.replace("0-9$]", "0-9]") if "$" in delimiter else _TOKEN  # otherwise END$$ would be one word
     return re.compile(f"(?P<mark>{re.escape(delimiter)})|{token}" if delimiter else token, re.VERBOSE | re.DOTALL)
 
@@ -130,32 +126,32 @@ def tokenize(text: str, position: int = 0, delimiter: str = "") -> t.Iterator[To
         for match in expression.finditer(text, position):
             kind, start, position = t.cast(str, match.lastgroup), match.start(), match.end()
             if kind == "opening":
-                kind, position = _find_quoted_token(text, start, match[0])
+                kind, position = _scan_quoted_token(text, start, match[0])
                 yield Token(kind, start, position)
                 break  # search again after the closing quote
             yield Token(kind, start, position)
 
 
-def _find_quoted_token(text: str, start: int, opening: str) -> tuple[str, int]:
-    """Return kind and end of a token that begins with a quote, C(/*) or C($$)."""
+def _scan_quoted_token(text: str, start: int, opening: str) -> tuple[str, int]:
+    """Return the kind and the end position of the string, quoted name or block comment that begins at C(start)."""
     inside = start + len(opening)
     if opening[0] == "/":
-        kind, what, end = "blank", "comment", _find_comment_end(text, inside)
+        kind, description, end = "blank", "comment", _find_comment_end(text, inside)
     elif opening[0] == "$":
         position = text.find(opening, inside)
-        kind, what, end = "dollar", f"text after {opening}", position + len(opening) if position >= 0 else -1
+        kind, description, end = "dollar", f"text after {opening}", position + len(opening) if position >= 0 else -1
     else:
-        kind, what = ("name", "name in quotes") if opening == '"' else ("string", "string")
+        kind, description = ("name", "name in quotes") if opening == '"' else ("string", "string")
         quotes = _QUOTES["\\" if len(opening) == 2 else opening]
         end = next((match.end() for match in quotes.finditer(text, inside) if match[0] == opening[-1]), -1)
     if end < 0:
         line = text.count("\n", 0, start) + 1
-        raise SplitError(f"line {line}: this {what} has no end")
+        raise SplitError(f"line {line}: this {description} is not closed")
     return kind, end
 
 
 def _find_comment_end(text: str, inside: int) -> int:
-    """Return the end of a comment, which may contain others, or -1 if it is not closed."""
+    """Return the position after a block comment, which may contain nested ones; -1 if it is not closed."""
     depth = 1
     for match in re.compile(r"/\*|\*/").finditer(text, inside):
         depth += 1 if match[0] == "/*" else -1
@@ -169,22 +165,19 @@ def split_statements(text: str, first_number: int = 1) -> list[Statement]:
 
     As in the engine (KWDB 3.2.1, scanOneStmt in kwbase/pkg/sql/parser/parse.go), a semicolon between BEGIN and END of a procedure or trigger does not
     end the statement.
-
-    Args:
-        first_number: number of the first statement.
     """
     statements: list[Statement] = []
     line, counted = 1, 0  # the number of the line at the position C(counted)
     start: int | None = 0
-    mark = ""
+    delimiter = ""
     while start is not None:
-        end, after, new_mark = _find_statement_end(text, start, mark)
+        end, next_start, next_delimiter = _find_statement_end(text, start, delimiter)
         statement = text[start:end].strip(_BLANKS + _INVISIBLE) if end > start else ""
         if statement:
             begin = text.index(statement[0], start)
             line, counted = line + text.count("\n", counted, begin), begin
             statements.append(Statement(first_number + len(statements), statement, line))
-        start, mark = after, new_mark
+        start, delimiter = next_start, next_delimiter
     return statements
 
 
@@ -194,21 +187,21 @@ def _find_statement_end(text: str, start: int, delimiter: str) -> tuple[int, int
     Return its end, the start of the next statement (None if there is none), and the delimiter in force there. The end is -1 if the statement is empty.
     """
     has_content = False  # whether there is more than blanks and comments
-    before, routine, depth = "", False, 0
+    previous_word, is_routine, depth = "", False, 0
     for kind, begin, end in tokenize(text, start, delimiter):
         if kind == "mark" or (kind == "sign" and depth == 0 and text[begin] == ";"):
             return (begin if has_content else -1), end, delimiter
         if kind == "word":
             word = text[begin:end].upper() if end - begin <= len("ENDHANDLER") else ""
-            line = None if has_content or word != "DELIMITER" else _DELIMITER.match(text, begin)
-            if line:
-                return -1, line.end(), "" if line[1] == ";" else line[1]
-            routine = routine or (before == "CREATE" and word in ("PROCEDURE", "TRIGGER"))
-            if routine:
+            delimiter_line = None if has_content or word != "DELIMITER" else _DELIMITER.match(text, begin)
+            if delimiter_line:
+                return -1, delimiter_line.end(), "" if delimiter_line[1] == ";" else delimiter_line[1]
+            is_routine = is_routine or (previous_word == "CREATE" and word in ("PROCEDURE", "TRIGGER"))
+            if is_routine:
                 depth += 1 if word in ("BEGIN", "CASE") else -1 if depth and word in ("END", "ENDHANDLER") else 0
-            before = word
+            previous_word = word
         elif kind != "blank":
-            before = ""
+            previous_word = ""
         has_content = has_content or kind != "blank"
     return (len(text) if has_content else -1), None, delimiter
 
@@ -229,8 +222,8 @@ def add_limit_all(query: str) -> str:
     return f"{query} LIMIT ALL"
 
 
-def refuse_non_sql(statement: Statement) -> None:
-    """Raise SplitError for a client's command such as C(\\d), and for a character outside of quotes that only looks like a blank or semicolon."""
+def refuse_client_commands_and_lookalikes(statement: Statement) -> None:
+    """Raise SplitError for a psql command such as C(\\d), or a character that only looks like a space or semicolon."""
     text = statement.text
     if text[0] == "\\":
         command = text.split(None, 1)[0]
@@ -239,12 +232,11 @@ def refuse_non_sql(statement: Statement) -> None:
     if not _LOOKALIKE.search(text):
         return
     for kind, start, end in tokenize(text):
-        match = _LOOKALIKE.search(text, start, end) if kind in ("word", "number", "sign") else None
-        if match:
+        if kind in ("word", "number", "sign") and (match := _LOOKALIKE.search(text, start, end)):
             before = text[: match.start()]
             name = unicodedata.name(match[0], "control character").lower()
-            meant = "semicolon" if match[0] in _SEMICOLONS else "blank"
-            problem = f"this is not a {meant}, but {name} (U+{ord(match[0]):04X}); type a {meant} there"
+            meant = "semicolon" if match[0] in _SEMICOLONS else "space"
+            problem = f"{name} (U+{ord(match[0]):04X}) only looks like a {meant}; replace it by a plain {meant}"
             line, column = statement.line + before.count("\n"), len(before) - before.rfind("\n")
             raise SplitError(f"line {line}, column {column}: {problem}")
 

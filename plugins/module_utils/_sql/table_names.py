@@ -30,7 +30,7 @@ _SEQUENCE_FUNCTIONS = frozenset({"CURRVAL", "NEXTVAL", "SETVAL"})
 
 
 def rename_tables(text: str, rename: RenameTable) -> str:
-    """Return the statements with the names that C(rename) gives their tables. Raise SplitError if a quote or comment is not closed."""
+    """Return the SQL text with each table name replaced by C(rename(name)). Raise SplitError for an unclosed quote."""
     return _TableRenamer(text, rename).replace_table_names()
 
 
@@ -53,13 +53,13 @@ class _Word(t.NamedTuple):
     text: str  # in capitals; empty for strings and names in quotes
 
 
-class _Brackets:
-    """What is known about the part of a statement between two brackets."""
+class _Scope:
+    """The parser's state within one pair of parentheses."""
 
-    def __init__(self, expects: bool = False) -> None:
-        self.expects = expects  # whether the next name is a table's
-        self.lists_tables = expects  # whether the name after a comma is a table's, too
-        self.selects = False  # whether FROM belongs to a query, and not to extract(day FROM time)
+    def __init__(self, expects_table: bool = False) -> None:
+        self.expects_table = expects_table  # whether the next name is a table's
+        self.lists_tables = expects_table  # whether the name after a comma is a table's, too
+        self.is_query = False  # whether FROM belongs to a query, and not to extract(day FROM time)
 
 
 class _TableRenamer:
@@ -75,102 +75,96 @@ class _TableRenamer:
         first_words = {word.text for word in self.words[:6]}
         self.is_routine = bool(first_words & {"PROCEDURE", "TRIGGER"})
         # Whether the next ON is followed by a table, as in CREATE INDEX … ON items. A later ON begins a condition.
-        self.expects_on = bool(first_words & {"INDEX", "TRIGGER"})
+        self.table_follows_on = bool(first_words & {"INDEX", "TRIGGER"})
         self.output: list[str] = []
         self.copied = 0  # up to this position, the text is in C(output)
 
     def replace_table_names(self) -> str:
-        brackets, position = [_Brackets()], 0
+        scopes, position = [_Scope()], 0
         while position < len(self.words):
-            word, current_brackets = self.words[position], brackets[-1]
-            parts = self._read_name(position)
-            if parts and (
-                len(parts) > 1 or word.kind == "name" or (current_brackets.expects and not self._is_keyword(word))
-            ):
-                self._replace_name(parts, current_brackets, self._text_at(position - 1))
+            word, scope = self.words[position], scopes[-1]
+            parts = self._collect_dotted_name(position)
+            is_expected_table = scope.expects_table and word.text not in _BETWEEN | _END_OF_TABLES
+            if parts and (len(parts) > 1 or word.kind == "name" or is_expected_table):
+                self._replace_table_name(parts, scope, self._get_word_at(position - 1))
                 position += 2 * len(parts) - 1
                 continue
             if word.text == "(":
-                brackets.append(_Brackets(current_brackets.expects))
-            elif word.text == ")" and len(brackets) > 1:
-                brackets.pop()
+                scopes.append(_Scope(scope.expects_table))
+            elif word.text == ")" and len(scopes) > 1:
+                scopes.pop()
             elif word.text == ";":
-                brackets = [_Brackets()]
+                scopes = [_Scope()]
             elif word.text == ",":
-                current_brackets.expects = current_brackets.lists_tables
+                scope.expects_table = scope.lists_tables
             elif word.kind == "word":
-                self._read_keyword(position, current_brackets)
+                self._note_whether_table_follows(position, scope)
             elif word.kind == "string":
-                if self._text_at(position - 1) == "(" and self._text_at(position - 2) in _SEQUENCE_FUNCTIONS:
-                    self._replace_name_in_string(word)
+                if self._get_word_at(position - 1) == "(" and self._get_word_at(position - 2) in _SEQUENCE_FUNCTIONS:
+                    self._replace_sequence_name_in_string(word)
             elif word.kind == "dollar" and self.is_routine:
-                self._replace_in_body(word)
+                self._replace_names_in_procedure_body(word)
             position += 1
         return "".join([*self.output, self.text[self.copied :]])
 
-    def _text_at(self, position: int) -> str:
+    def _get_word_at(self, position: int) -> str:
         return self.words[position].text if 0 <= position < len(self.words) else ""
 
-    def _read_name(self, position: int) -> list[_Word]:
-        """Return the words from a position on that dots join to one name."""
+    def _collect_dotted_name(self, position: int) -> list[_Word]:
+        """Return the parts of the name that begins at this position, such as C(shop), C(public) and C(items)."""
         words: list[_Word] = []
         while position < len(self.words) and (
-            self.words[position].kind in ("word", "name") or (words and self._text_at(position) == "*")
+            self.words[position].kind in ("word", "name") or (words and self._get_word_at(position) == "*")
         ):
             words.append(self.words[position])
-            if self._text_at(position + 1) != ".":
+            if self._get_word_at(position + 1) != ".":
                 break
             position += 2
         return words
 
-    @staticmethod
-    def _is_keyword(word: _Word) -> bool:
-        return word.text in _BETWEEN or word.text in _END_OF_TABLES
-
-    def _read_keyword(self, position: int, brackets: _Brackets) -> None:
-        """Note whether the name of a table may follow this keyword."""
-        word, before = self._text_at(position), self._text_at(position - 1)
+    def _note_whether_table_follows(self, position: int, scope: _Scope) -> None:
+        word, before = self._get_word_at(position), self._get_word_at(position - 1)
         if word in _BEFORE_A_TABLE:
             has_other_meaning = (word == "UPDATE" and before in ("AFTER", "BEFORE", "FOR", "ON", "OR")) or (
-                word == "FROM" and (before == "DISTINCT" or not brackets.selects)
+                word == "FROM" and (before == "DISTINCT" or not scope.is_query)
             )
             if not has_other_meaning:
-                brackets.expects, brackets.lists_tables = True, brackets.lists_tables or word == "FROM"
-        elif word == "ON" and self.expects_on:
-            brackets.expects, self.expects_on = True, False
+                scope.expects_table, scope.lists_tables = True, scope.lists_tables or word == "FROM"
+        elif word == "ON" and self.table_follows_on:
+            scope.expects_table, self.table_follows_on = True, False
         elif (word, before) in _BEFORE_A_PART:
-            brackets.expects = True
+            scope.expects_table = True
         elif word in _END_OF_TABLES or word == "DELETE":
-            brackets.expects, brackets.lists_tables = False, brackets.lists_tables and word == "ON"
-            brackets.selects = brackets.selects or word in ("SELECT", "DELETE")
+            scope.expects_table, scope.lists_tables = False, scope.lists_tables and word == "ON"
+            scope.is_query = scope.is_query or word in ("SELECT", "DELETE")
 
-    def _replace_name(self, parts: list[_Word], brackets: _Brackets, before: str) -> None:
-        """Replace a table's name. If the name is a column's, replace only the table's part of it."""
-        size = len(parts)
-        if not brackets.expects or before == "COLUMN":
-            size = size - 1 if size > 2 or before == "COLUMN" else 0
-        brackets.expects = False
-        old_name = tuple(self._unquote(word) for word in parts[:size])
+    def _replace_table_name(self, parts: list[_Word], scope: _Scope, previous_word: str) -> None:
+        """Replace a table's name. In a column's name, such as C(shop.items.price), replace only the table part."""
+        table_parts = len(parts)
+        if not scope.expects_table or previous_word == "COLUMN":
+            table_parts = table_parts - 1 if table_parts > 2 or previous_word == "COLUMN" else 0
+        scope.expects_table = False
+        old_name = tuple(self._unquote_name(word) for word in parts[:table_parts])
         for word, old, new in zip(parts, old_name, self.rename(old_name) if old_name else (), strict=False):
             if new != old:
                 self._replace_word(word, quote_identifier(new))
 
-    def _unquote(self, word: _Word) -> str:
+    def _unquote_name(self, word: _Word) -> str:
         text = self.text[word.start : word.end]
         return text[1:-1].replace('""', '"') if word.kind == "name" else text.lower()
 
-    def _replace_name_in_string(self, word: _Word) -> None:
+    def _replace_sequence_name_in_string(self, word: _Word) -> None:
         old = self.text[word.start + 1 : word.end - 1].replace("''", "'")
         new = rename_tables(f"TABLE {old}", self.rename)[6:]
         if new != old:
             self._replace_word(word, quote_literal(new))
 
-    def _replace_in_body(self, word: _Word) -> None:
-        """Replace names in a text between C($$) if it is the body of a procedure. Otherwise it is a string, and is not changed."""
+    def _replace_names_in_procedure_body(self, word: _Word) -> None:
+        """Replace table names in a text between C($$) if it begins with BEGIN. Any other such text is a string."""
         text = self.text[word.start : word.end]
         mark = text[: text.index("$", 1) + 1]
         body = text[len(mark) : -len(mark)]
-        if body.split(None, 1)[:1] and body.split(None, 1)[0].upper() == "BEGIN":
+        if body.upper().split(None, 1)[:1] == ["BEGIN"]:
             self._replace_word(word, f"{mark}{rename_tables(body, self.rename)}{mark}")
 
     def _replace_word(self, word: _Word, text: str) -> None:

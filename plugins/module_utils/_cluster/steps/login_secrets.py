@@ -14,7 +14,6 @@ from ..spec.certificates import CA
 from ..spec.names import MANAGED_BY, MANAGER, OPENS, annotations_of
 
 if t.TYPE_CHECKING:
-    from ..._common.types import Object
     from ..._sql.objects.declared import DeclaredObjects
     from ..._sql.objects.users import User
     from ..context.context import Context
@@ -22,31 +21,27 @@ if t.TYPE_CHECKING:
 
 
 def list_login_secret_changes(ctx: Context, declared: DeclaredObjects) -> list[Change]:
-    """Return a change without an SQL statement for each Secret that is missing or differs."""
-    return [
-        Change(
-            f"user/{user.name}/secret",
-            f"Secret {name} with the login data of user {user.name}",
-            "",
-            diff={f"Secret/{name}": shown},
-        )
-        for user, name, shown in _list_outdated_secrets(ctx, declared)
-    ]
+    """Return an entry for the plan for each user's login Secret that is missing or outdated."""
+    changes = []
+    for user, name, before_and_after in _list_outdated_secrets(ctx, declared):
+        title = f"Secret {name} with the login data of user {user.name}"
+        changes.append(Change(f"user/{user.name}/secret", title, "", diff={f"Secret/{name}": before_and_after}))
+    return changes
 
 
 def update_login_secrets(ctx: Context, declared: DeclaredObjects) -> None:
-    """Create or update the Secrets that are missing or differ."""
-    for user, name, _shown in _list_outdated_secrets(ctx, declared):
+    """Create or update the users' login Secrets that are missing or outdated."""
+    for user, secret_name, _before_and_after in _list_outdated_secrets(ctx, declared):
         ctx.client.apply(_build_login_secret(ctx, user))
-        ctx.report_progress(f"{user.name} logs in with Secret {name}")
+        ctx.report_progress(f"wrote the login data of user {user.name} to Secret {secret_name}")
 
 
 def _list_outdated_secrets(
     ctx: Context, declared: DeclaredObjects
 ) -> t.Iterator[tuple[User, str, tuple[str | None, str]]]:
-    """Yield each user whose Secret is missing or differs, with the Secret's full name and its entry in a diff.
+    """Yield (user, NAMESPACE/NAME of the Secret, texts for the diff) for each login Secret that is missing or outdated.
 
-    Raise Refusal if a Secret was not made for this cluster.
+    Raise Refusal if a Secret of that name exists, but was not made for this cluster.
     """
     for user in declared.users:
         if not (user.present and user.secret):
@@ -56,34 +51,25 @@ def _list_outdated_secrets(
         live = ctx.client.get("Secret", name, namespace) if ctx.observed.namespace is not None else None
         if live is None:
             yield user, f"{namespace}/{name}", (None, "created")
-            continue
-        _refuse_foreign_secret(ctx, user, live)
-        if diff.find_differences({"data": secret["data"]}, live):
+        elif annotations_of(live).get(OPENS) != secret["metadata"]["annotations"][OPENS]:
+            cause = f"Secret {namespace}/{name} for user {user.name} exists, but does not belong to {ctx.names.name}"
+            raise Refusal(cause, "foreign_object", "Choose another name, or delete that Secret.", resumable=False)
+        elif diff.find_differences({"data": secret["data"]}, live):
             yield user, f"{namespace}/{name}", ("(not shown)", "(hidden, changed)")
 
 
 def _build_login_secret(ctx: Context, user: User) -> Manifest:
-    """Return the user's Secret. It has the same keys as the Secret for applications."""
+    """Return the Secret with the user's connection data. Raise InputError if the password is not known."""
     namespace, name = user.secret or ("", "")
     if ctx.spec.is_secure and not user.password:
-        cause = f"{user.name} exists already, and its password is not known; give password or password_secret"
+        cause = f"user {user.name} exists, but its password is not known; give password or password_secret"
         raise InputError("users", cause)
-    address = replace(
-        manifests.build_app_connection(ctx.spec), user=user.name, password=user.password or "", dbname=user.database
-    )
+    app_connection = manifests.build_app_connection(ctx.spec)
+    connection = replace(app_connection, user=user.name, password=user.password or "", dbname=user.database)
     ca = ctx.certificate_files().get(CA) if ctx.spec.is_secure else None
-    secret = manifests.build_secret(ctx.spec, name, address.secret_entries() | ({"ca.crt": ca} if ca else {}))
+    secret = manifests.build_secret(ctx.spec, name, connection.secret_entries() | ({"ca.crt": ca} if ca else {}))
     secret["metadata"].setdefault("annotations", {})[OPENS] = f"{ctx.names.namespace}/{ctx.names.name}"
     if namespace and namespace != ctx.names.namespace:
-        # Leave out the cluster's labels: a cluster of the same name in that namespace would take the Secret for its
-        # own.
+        # With the cluster's labels, a cluster of the same name in that namespace would take the Secret for its own.
         secret["metadata"].update(namespace=namespace, labels={MANAGED_BY: MANAGER})
     return secret
-
-
-def _refuse_foreign_secret(ctx: Context, user: User, existing_secret: Object) -> None:
-    """Raise a Refusal if the Secret was not made for this cluster."""
-    if annotations_of(existing_secret).get(OPENS) != f"{ctx.names.namespace}/{ctx.names.name}":
-        name = f"{existing_secret['metadata']['namespace']}/{existing_secret['metadata']['name']}"
-        cause = f"Secret {name} for user {user.name} exists already, and does not belong to {ctx.names.name}"
-        raise Refusal(cause, "foreign_object", "Choose another name, or delete it.", resumable=False)

@@ -14,10 +14,9 @@ import typing as t
 from dataclasses import replace
 
 from ..._common.errors import InputError, Refusal, TaskError
-from ..._common.wording import pluralize
 from ..._kube.secrets import decode_secret, find_unreadable_values
 from ..._sql.errors import SqlError
-from ..._sql.login import admin_session
+from ..._sql.login import open_admin_session
 from ..._sql.objects import declared, password_hashes, streams, users
 from ..._sql.objects.change import refuse_unconfirmed_deletion
 from ..._sql.pods import list_database_pods
@@ -41,19 +40,14 @@ def list_sql_changes(ctx: Context) -> list[Change]:
     desired = declared.parse_declared_objects(ctx.spec.values)
     if desired == declared.DeclaredObjects() or (ctx.observed.initialized and ctx.observed.nodes is None):
         return []
-    ask = _build_query_function(ctx)
-    complete = _complete_declared_objects(ctx, desired, ask)[0]
-    changes = complete.plan_changes(ask, _users_of_earlier_steps(ctx))
+    changes, desired, _new_passwords = _plan_changes(ctx, _build_cached_query_function(ctx))
     if changes:
         try:
             import_psycopg()
         except SqlError as error:
-            raise Refusal(
-                f"psycopg is missing, which is needed for users, databases, grants, settings and zones: {error}",
-                error.reason,
-                resumable=False,
-            ) from error
-    return [*changes, *login_secrets.list_login_secret_changes(ctx, complete)]
+            cause = f"psycopg is missing, which is needed for users, databases, grants, settings and zones: {error}"
+            raise Refusal(cause, error.reason, resumable=False) from error
+    return [*changes, *login_secrets.list_login_secret_changes(ctx, desired)]
 
 
 def warn_of_waiting_streams(ctx: Context) -> tuple[str, ...]:
@@ -61,38 +55,30 @@ def warn_of_waiting_streams(ctx: Context) -> tuple[str, ...]:
     desired = declared.parse_declared_objects(ctx.spec.values).streams
     if not desired or (ctx.observed.initialized and ctx.observed.nodes is None):
         return ()
-    missing_tables = streams.find_blocked_streams(desired, _build_query_function(ctx))
-    return tuple(
-        f"stream {name} waits for {tables}: create it, then run deploy again."
-        for name, tables in missing_tables.items()
-    )
+    missing_tables = streams.find_missing_tables_by_stream(desired, _build_cached_query_function(ctx))
+    advice = "create these tables, then run deploy again"
+    return tuple(f"stream {name} waits for {tables}: {advice}." for name, tables in missing_tables.items())
 
 
-def _build_query_function(ctx: Context) -> RunQuery:
-    """Return a function that runs a query on the database and returns the rows. It runs each query only once.
-
-    For a cluster that does not exist yet, it answers as a new cluster would.
-    """
+def _build_cached_query_function(ctx: Context) -> RunQuery:
+    """Return a function that runs a query once and returns its rows. Before the cluster exists, it simulates one."""
     if not ctx.observed.initialized:
         return declared.answer_as_new_cluster
     return functools.cache(lambda statement: ctx.engine.run_queries(statement)[0])
 
 
 def apply_sql_changes(ctx: Context, steps: t.Sequence[Step]) -> None:
-    """Bring all SQL objects to their declared state. Compare them again, because the plan may be older than the database."""
+    """Bring all SQL objects to their declared state. Plan again first, because the database may have changed."""
     current_step = steps[0].id
     try:
-        with admin_session(ctx.client, ctx.names, list_database_pods(list(ctx.refresh_pods().values()))) as session:
-            ask = functools.cache(session.rows_as_text)
-            desired, new_passwords = _complete_declared_objects(
-                ctx, declared.parse_declared_objects(ctx.spec.values), ask
-            )
-            changes = desired.plan_changes(ask, _users_of_earlier_steps(ctx))
+        pods = list_database_pods(list(ctx.refresh_pods().values()))
+        with open_admin_session(ctx.client, ctx.names, pods) as session:
+            changes, desired, new_passwords = _plan_changes(ctx, functools.cache(session.rows_as_text))
             refuse_unconfirmed_deletion(changes, ctx.spec.confirm, ctx.spec.name)
             if new_passwords:
                 # Store new passwords before the users are created. If a password were lost, nobody could log in.
-                kept = {**ctx.observed.secret_texts(ctx.names.users), **new_passwords}
-                ctx.client.apply(manifests.build_secret(ctx.spec, ctx.names.users, kept))
+                stored_passwords = {**ctx.observed.secret_texts(ctx.names.users), **new_passwords}
+                ctx.client.apply(manifests.build_secret(ctx.spec, ctx.names.users, stored_passwords))
                 ctx.refresh_objects()
             for change in changes:
                 ctx.raise_if_lock_lost()
@@ -104,68 +90,63 @@ def apply_sql_changes(ctx: Context, steps: t.Sequence[Step]) -> None:
         remedy = "Earlier steps were done. Correct the cause, or wait until the database answers, and run again."
         raise TaskError(f"{current_step}: {error}", error.reason, remedy, step=current_step) from error
     if new_passwords:
-        ctx.report_progress(
-            f"{pluralize(len(new_passwords), 'password')} created, in Secret {ctx.names.users}: {', '.join(sorted(new_passwords))}"
-        )
+        user_names, secret_name = ", ".join(sorted(new_passwords)), ctx.names.users
+        ctx.report_progress(f"generated a password for {user_names} and stored it in Secret {secret_name}")
 
 
-def _users_of_earlier_steps(ctx: Context) -> tuple[str, ...]:
-    """Return the database users that an earlier step of the run creates: in a secure cluster, the one for applications."""
-    return (APP_USER,) if ctx.spec.is_secure else ()
+def _plan_changes(ctx: Context, run_query: RunQuery) -> tuple[list[Change], declared.DeclaredObjects, dict[str, str]]:
+    """Return the SQL changes, the declared objects with their passwords, and the newly generated passwords by user.
 
-
-def _complete_declared_objects(
-    ctx: Context, desired: declared.DeclaredObjects, ask: RunQuery
-) -> tuple[declared.DeclaredObjects, dict[str, str]]:
-    """Return the declared objects with their passwords, and the passwords that were generated now, by user.
-
-    Other passwords come from Secrets. Raise TaskError if such a Secret is missing. Left out are streams that wait for a
-    table, and a setting that a maintenance has changed.
+    Streams that wait for a table are left out.
     """
-    # A maintenance has changed this setting, and restores it at its end.
-    if ctx.observed.journal.window:
+    desired = declared.parse_declared_objects(ctx.spec.values).without_streams_that_lack_tables(run_query)
+    if ctx.observed.journal.window:  # a maintenance has changed this setting, and restores it at its end
         desired = replace(desired, settings=tuple(item for item in desired.settings if item.name != STORE_DEAD_SETTING))
-    desired = desired.without_blocked_streams(ask)
-    by_user, new_passwords = {}, {}
-    kept = ctx.observed.secret_texts(ctx.names.users)
-    for user in desired.users:
-        given = user.password is not None or user.password_secret
-        if given and not ctx.spec.is_secure:
-            raise InputError(
-                "users", f"{user.name} has a password, but an insecure cluster does not check passwords; leave it out"
-            )
-        if given and user.name == APP_USER:
-            patch = f"""kubectl -n {ctx.names.namespace} patch secret {ctx.names.app} -p '{{"stringData":{{"password":"NEW"}}}}'"""
-            raise InputError(
-                "users",
-                f"the password of {APP_USER} is in Secret {ctx.names.app}; leave it out. To change it: {patch}, then deploy",
-            )
+    passwords, new_passwords = _read_or_generate_passwords(ctx, desired.users, run_query)
+    desired = desired.with_passwords(passwords | new_passwords)
+    users_of_earlier_steps = (APP_USER,) if ctx.spec.is_secure else ()
+    return desired.plan_changes(run_query, users_of_earlier_steps), desired, new_passwords
+
+
+def _read_or_generate_passwords(
+    ctx: Context, declared_users: t.Sequence[users.User], run_query: RunQuery
+) -> tuple[dict[str, str], dict[str, str]]:
+    """Return the passwords that were read from Secrets, and those that were generated for new users, both by user."""
+    passwords, new_passwords = {}, {}
+    stored_passwords = ctx.observed.secret_texts(ctx.names.users)
+    for user in declared_users:
+        has_password = user.password is not None or user.password_secret
+        if has_password and not ctx.spec.is_secure:
+            raise InputError("users", f"{user.name} has a password, but an insecure cluster checks none; leave it out")
+        if has_password and user.name == APP_USER:
+            namespace, secret_name = ctx.names.namespace, ctx.names.app
+            patch = f"""kubectl -n {namespace} patch secret {secret_name} -p '{{"stringData":{{"password":"NEW"}}}}'"""
+            problem = f"the password of the built-in user app comes from Secret {secret_name}; leave it out here"
+            raise InputError("users", f"{problem}. To change it, run {patch}, then deploy")
         if user.password_secret:
-            by_user[user.name] = _read_password(ctx, user, users.read_password_hashes(ask).get(user.name, ""))
+            stored_hash = users.read_password_hashes(run_query).get(user.name, "")
+            passwords[user.name] = _read_password_from_secret(ctx, user, stored_hash)
         elif user.needs_generated_password and ctx.spec.is_secure and user.name != APP_USER:
-            if user.name in kept:
-                by_user[user.name] = kept[user.name]
-            elif user.name not in users.read_password_hashes(ask):  # an existing user may already have a password
-                by_user[user.name] = new_passwords[user.name] = secrets.token_urlsafe(24)
-    return desired.with_passwords(by_user), new_passwords
+            if user.name in stored_passwords:
+                passwords[user.name] = stored_passwords[user.name]
+            elif user.name not in users.read_password_hashes(run_query):  # an existing user may already have a password
+                new_passwords[user.name] = secrets.token_urlsafe(24)
+    return passwords, new_passwords
 
 
-def _read_password(ctx: Context, user: users.User, stored_hash: str) -> str:
-    """Return the user's password from its Secret. C(stored_hash) is the hash of the present password in the database."""
-    name, key = user.password_secret or ("", "")
-    secret = ctx.client.get("Secret", name, ctx.names.namespace)
-    if cause := find_unreadable_values(secret).get(key):
-        raise InputError("users", f"{user.name}: {key} in Secret {name} {cause}")
+def _read_password_from_secret(ctx: Context, user: users.User, stored_hash: str) -> str:
+    """Return the password in the user's C(password_secret). C(stored_hash) is the hash that the database has now."""
+    namespace, (secret_name, key) = ctx.names.namespace, user.password_secret or ("", "")
+    secret = ctx.client.get("Secret", secret_name, namespace)
+    if decoding_problem := find_unreadable_values(secret).get(key):
+        raise InputError("users", f"{user.name}: {key} in Secret {secret_name} {decoding_problem}")
     password = password_hashes.strip_final_newline(decode_secret(secret).get(key, ""), stored_hash)
-    if len(password.encode()) > password_hashes.MAX_PASSWORD_BYTES and not password_hashes.is_hash_of_password(
-        password, stored_hash
-    ):
-        cause = f"has more than {password_hashes.MAX_PASSWORD_BYTES} bytes, and the database ignores the rest. Make it shorter"
-        raise InputError("users", f"{user.name}: the password in Secret {name} {cause}")
+    max_bytes = password_hashes.MAX_PASSWORD_BYTES
+    if len(password.encode()) > max_bytes and not password_hashes.is_hash_of_password(password, stored_hash):
+        problem = f"has more than {max_bytes} bytes, and the database would ignore the rest; choose a shorter one"
+        raise InputError("users", f"{user.name}: the password in Secret {secret_name} {problem}")
     if not password:
-        place = f"Secret {name} in namespace {ctx.names.namespace}"
-        remedy = f"Create it: kubectl -n {ctx.names.namespace} create secret generic {name} --from-literal={key}=…"
-        raise Refusal(
-            f"{place} has no key {key}, which should have the password", "secret_missing", remedy, resumable=False
-        )
+        cause = f"Secret {secret_name} in namespace {namespace} has no key {key} with the password of {user.name}"
+        remedy = f"Create it: kubectl -n {namespace} create secret generic {secret_name} --from-literal={key}=…"
+        raise Refusal(cause, "secret_missing", remedy, resumable=False)
     return password

@@ -32,7 +32,7 @@ class Change:
 
 
 def quote_identifier(*names: str) -> str:
-    """Quote a name for SQL. Several names are the parts of one name, and are joined by dots."""
+    """Quote a name for SQL. Several arguments are joined by dots: C("shop"."items")."""
     return ".".join('"' + name.replace('"', '""') + '"' for name in names)
 
 
@@ -41,7 +41,7 @@ def quote_identifiers(names: Iterable[str]) -> str:
 
 
 def quote_literal(text: str) -> str:
-    """Quote a string for SQL, where the grammar allows no argument. Backslashes need no escape."""
+    """Quote a text as an SQL string, for places where no placeholder is allowed. Backslashes need no escape."""
     return "'" + text.replace("'", "''") + "'"
 
 
@@ -61,14 +61,10 @@ def format_diff(changes: Iterable[Change]) -> dict[str, str]:
 
 
 def refuse_unconfirmed_deletion(changes: Iterable[Change], confirm: str | None, cluster: str) -> None:
-    """Raise Refusal if a change deletes values and nobody has confirmed that.
-
-    Args:
-        confirm: option C(confirm). It names the database, or the cluster for all of its databases.
-    """
+    """Raise Refusal if a change would delete data, unless C(confirm) is the name of its database or of the cluster."""
     for change in changes:
         if change.deletes_in and confirm not in (change.deletes_in, cluster):
             names = " or ".join(dict.fromkeys(repr(name) for name in (change.deletes_in, cluster)))
-            remedy = f"{change.hint} To confirm this, give {names}.".strip()
-            why = f"{user_option_name('confirm')}: {change.title}"
+            remedy = f"{change.hint} To confirm this, set it to {names}.".lstrip()
+            why = f"{user_option_name('confirm')}: this change deletes data: {change.title}"
             raise Refusal(why, "invalid_option", remedy, option="confirm", resumable=False)

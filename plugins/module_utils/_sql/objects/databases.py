@@ -4,6 +4,7 @@
 
 from __future__ import annotations
 
+import math
 import re
 from collections.abc import Sequence
 from dataclasses import dataclass, replace
@@ -13,12 +14,12 @@ from ..._common import times
 from ..._common.errors import Refusal, TaskError
 from ..._common.unquoted_texts import refuse_unquoted_number
 from ..._common.wording import pluralize
-from .change import Change, RunQuery, quote_identifier, quote_literal
+from .change import Change, Row, RunQuery, quote_identifier, quote_literal
 from .entry import OptionReader
 
 OPTIONS = ("name", "state", "engine", "retentions", "partition_interval", "comment", "drop_tables")
-_SERIES = "TIME SERIES"
-_LONGEST = 1000 * 365 * 86400  # seconds
+_TIME_SERIES = "TIME SERIES"
+_MAX_SECONDS = 1000 * 365 * 86400
 # How long each table keeps its values. A table copies the retention of its database when it is created (KWDB sql/create_table.go). SHOW RETENTIONS does not
 # show it.
 TABLE_RETENTIONS_QUERY = """SELECT database_name, schema_name, name, lifetime, retentions FROM kwdb_internal.kwdb_retention AS r
@@ -40,42 +41,37 @@ class Database:
 
 
 def parse_database(given: Any, location: str = "", name_option: str = "name") -> Database:
-    """Parse the declaration of a database. Raise InputError if a value is not valid.
-
-    Args:
-        name_option: the option with the database's name: C(name) in an inventory, C(db) in the module.
-    """
+    """Parse the declaration of a database. Raise InputError if a value is not valid."""
     entry = OptionReader(given, location, OPTIONS, name_option)
     database = entry.get_required_name(name_option)
     series = entry.get_choice("engine", ("relational", "time_series")) == "time_series"
     present = entry.is_declared_present()
     if database == "system":
-        raise entry.input_error(name_option, "system belongs to the database itself; allowed are other names")
+        raise entry.build_input_error(name_option, "system is the name of a built-in database; choose another name")
     if series and not database.isascii():
-        allowed = "allowed are letters without accents, digits and signs"
-        raise entry.input_error(name_option, f"{database!r} is not allowed for time series; {allowed}")
-    keeps, interval = _parse_seconds(entry, "retentions", 0), _parse_seconds(entry, "partition_interval", 86400)
-    if not series and (keeps, interval) != (None, None):
-        option = "retentions" if keeps is not None else "partition_interval"
-        raise entry.input_error(option, "is for time series only; allowed with engine=time_series")
-    typed = re.fullmatch(r"0*([1-9]\d*) ?m", (entry.get_text("retentions") or "").strip().lower(), re.ASCII)
-    hint = f"m means minutes; {typed[1]} months are {typed[1]}mon." if typed else ""
-    return Database(
-        database, present, series, keeps, interval, entry.get_text("comment"), entry.get_boolean("drop_tables"), hint
-    )
+        raise entry.build_input_error(name_option, f"{database!r} is not allowed for time series; use only ASCII")
+    retention = _parse_duration_option(entry, "retentions", 0)
+    interval = _parse_duration_option(entry, "partition_interval", 86400)
+    if not series and (retention, interval) != (None, None):
+        option = "retentions" if retention is not None else "partition_interval"
+        raise entry.build_input_error(option, "is for time series only; set engine=time_series, or leave it out")
+    minutes = re.fullmatch(r"0*([1-9]\d*) ?m", (entry.get_text("retentions") or "").strip().lower(), re.ASCII)
+    hint = f"m means minutes; {minutes[1]} months are {minutes[1]}mon." if minutes else ""
+    comment, drop_tables = entry.get_text("comment"), entry.get_boolean("drop_tables")
+    return Database(database, present, series, retention, interval, comment, drop_tables, hint)
 
 
-def _parse_seconds(entry: OptionReader, name: str, minimum: int) -> int | None:
-    """Return an option's duration in seconds; None if it is not given. It must be a multiple of C(minimum) if not 0."""
+def _parse_duration_option(entry: OptionReader, name: str, minimum: int) -> int | None:
+    """Return an option's duration in seconds, or None. Unless C(minimum) is 0, it must be a multiple of C(minimum)."""
     text = entry.get_text(name)
     if text is None:
         return None
-    age = 0.0 if text.strip() == "0" else times.parse_duration(text)
-    seconds = int(age) if age is not None and age == int(age) else -1
-    if not minimum <= seconds <= _LONGEST or seconds % (minimum or 1):
+    duration = 0.0 if text.strip() == "0" else times.parse_duration(text)
+    seconds = int(duration) if duration is not None and duration == int(duration) else -1
+    if not minimum <= seconds <= _MAX_SECONDS or seconds % (minimum or 1):
         units = "d, w, mon or y" if minimum else "s, m, h, d, w, mon or y, or 0 for ever"
-        allowed = f"durations up to 1000 years, as a whole number with {units}, such as 30d"
-        raise entry.input_error(name, f"{text!r} is not allowed; allowed are {allowed}")
+        advice = f"write a duration of up to 1000 years, such as 30d: a whole number with {units}"
+        raise entry.build_input_error(name, f"{text!r} is not allowed; {advice}")
     return seconds
 
 
@@ -83,22 +79,22 @@ def plan_database_changes(desired: Sequence[Database], run_query: RunQuery) -> l
     """Return the changes that these databases need. Raise Refusal if one cannot be changed, or would be dropped with its tables."""
     if not desired:
         return []
-    live = {row["database_name"]: row for row in run_query("SHOW DATABASES WITH COMMENT")}
-    steps: list[Change] = []
+    existing = {row["database_name"]: row for row in run_query("SHOW DATABASES WITH COMMENT")}
+    changes: list[Change] = []
     for database in desired:
-        row = live.get(database.name)
+        row = existing.get(database.name)
         if row is None:
-            steps += [_build_creation(database)] if database.present else []
+            changes += [_plan_creation(database)] if database.present else []
         elif database.present:
-            steps += _plan_alteration(database, row["engine_type"] == _SERIES, row["comment"] or "", run_query)
+            changes += _plan_alteration(database, row, run_query)
         else:
-            steps.append(_build_drop(database, run_query))
-    return steps
+            changes.append(_plan_drop(database, run_query))
+    return changes
 
 
-def _build_creation(database: Database) -> Change:
+def _plan_creation(database: Database) -> Change:
     refuse_unquoted_number("databases.name", database.name)
-    name, what = quote_identifier(database.name), f"database/{database.name}"
+    name, change_id = quote_identifier(database.name), f"database/{database.name}"
     words = [f"CREATE {'TS ' if database.series else ''}DATABASE {name}"]
     words += [f"RETENTIONS {database.retentions}s"] if database.retentions else []
     words += [f"PARTITION INTERVAL {database.interval // 86400}d"] if database.interval else []
@@ -107,87 +103,85 @@ def _build_creation(database: Database) -> Change:
     if database.series:
         title += f" for time series: {_describe_retention(database.retentions or 0)}"
         title += f" ({database.hint.rstrip('.')})" if database.hint else ""
-    return Change(what, title, " ".join(words), diff={what: (None, "created")})
+    return Change(change_id, title, " ".join(words), diff={change_id: (None, "created")})
 
 
-def _plan_alteration(
-    database: Database, is_time_series: bool, current_comment: str, run_query: RunQuery
-) -> list[Change]:
+def _plan_alteration(database: Database, existing: Row, run_query: RunQuery) -> list[Change]:
     """Return the changes that an existing database needs. Raise Refusal if one of them is not possible."""
-    name, what, steps = quote_identifier(database.name), f"database/{database.name}", []
-    if database.series and not is_time_series:
+    name, change_id, changes = quote_identifier(database.name), f"database/{database.name}", []
+    if database.series and existing["engine_type"] != _TIME_SERIES:
         raise _build_unchangeable_refusal(database, "is relational and cannot store time series")
     if database.retentions is not None or database.interval is not None:
         text = run_query(f"SHOW CREATE DATABASE {name}")[0]["create_statement"]
-        keeps, interval = (_parse_statement_duration(text, word) for word in ("retentions", "partition interval"))
+        interval = _find_duration_in_create_statement(text, "partition interval")
         if database.interval not in (None, interval):
-            raise _build_unchangeable_refusal(
-                database, f"has partition_interval={interval // 86400}d, which cannot be changed"
-            )
+            problem = f"has partition_interval={interval // 86400}d, which cannot be changed"
+            raise _build_unchangeable_refusal(database, problem)
         if database.retentions is not None:
-            steps += _plan_retention_change(database, database.retentions, keeps, run_query)
+            retention = _find_duration_in_create_statement(text, "retentions")
+            changes += _plan_retention_change(database, database.retentions, retention, run_query)
+    current_comment = existing["comment"] or ""
     if database.comment not in (None, current_comment):
         statement = f"COMMENT ON DATABASE {name} IS {quote_literal(database.comment or '')}"
-        diff = {f"{what} comment": (current_comment or None, database.comment)}
-        steps.append(Change(f"{what}/comment", f"change the comment of database {database.name}", statement, diff=diff))
-    return steps
+        diff = {f"{change_id} comment": (current_comment or None, database.comment)}
+        title = f"change the comment of database {database.name}"
+        changes.append(Change(f"{change_id}/comment", title, statement, diff=diff))
+    return changes
 
 
 def _plan_retention_change(database: Database, desired: int, existing: int, run_query: RunQuery) -> list[Change]:
-    """Return the changes that make a database and its tables keep their values for C(desired) seconds instead of C(existing).
+    """Return the changes that set the retention of a database and its tables from C(existing) to C(desired) seconds.
 
-    The database comes last: if a run ends in between, the next one still finds the tables that have its old value. A table with a value of its own
-    keeps it. A table without one may still delete rows earlier than its database, if somebody has changed only the database. It is changed, too.
+    The database comes last, so that after an interruption the next run still finds the tables with its old value.
+    A table with a retention of its own keeps it. A table without one is also changed if it deletes rows earlier than
+    C(desired), which happens if somebody has changed only the database.
     """
-    steps, stay = [], []
+    changes, exceptions = [], []
     for table in run_query(TABLE_RETENTIONS_QUERY):
         if table["database_name"] != database.name:
             continue
-        keeps = int(table["lifetime"] or 0)
-        follows = keeps == existing or (table["retentions"] is None and _keeps_longer(desired, keeps))
-        if follows and keeps != desired:
+        current = int(table["lifetime"] or 0)
+        if current == desired:
+            continue
+        if current == existing or (table["retentions"] is None and _is_longer_retention(desired, current)):
             names = [table[column] for column in ("database_name", "schema_name", "name")]
-            title = f"table {names[0]}.{names[2]}: {_describe_retention(desired)}, {_describe_old_retention(keeps)}"
+            title = f"table {names[0]}.{names[2]}: {_describe_retention_change(current, desired)}"
             target = f"TABLE {quote_identifier(*names)}"
-            steps.append(_build_retention_change(f"table/{'.'.join(names)}", title, target, desired, keeps))
-        elif not follows and keeps != desired:
-            stay.append(f"{table['name']} ({times.format_exact_duration(keeps) if keeps else 'for ever'})")
+            changes.append(_build_retention_change(f"table/{'.'.join(names)}", title, target, desired, current))
+        else:
+            exceptions.append(f"{table['name']} ({times.format_exact_duration(current) if current else 'for ever'})")
     if desired != existing:
-        title = f"database {database.name}: {_describe_retention(desired)}, {_describe_old_retention(existing)}"
-        title += f"; tables with a value of their own keep it: {', '.join(stay)}" if stay else ""
+        title = f"database {database.name}: {_describe_retention_change(existing, desired)}"
+        title += f"; tables with a value of their own keep it: {', '.join(exceptions)}" if exceptions else ""
         target = f"TS DATABASE {quote_identifier(database.name)}"
         change = _build_retention_change(f"database/{database.name}", title, target, desired, existing)
-        deletes_in = database.name if _keeps_longer(existing, desired) else ""
-        steps.append(replace(change, deletes_in=deletes_in, hint=database.hint))
-    return steps
+        deletes_in = database.name if _is_longer_retention(existing, desired) else ""
+        changes.append(replace(change, deletes_in=deletes_in, hint=database.hint))
+    return changes
 
 
-def _build_retention_change(what: str, title: str, target: str, desired: int, existing: int) -> Change:
-    diff = {f"{what} retentions": (f"{existing}s", f"{desired}s")}
-    return Change(f"{what}/retentions", title, f"ALTER {target} SET RETENTIONS = {desired}s", diff=diff)
+def _build_retention_change(change_id: str, title: str, target: str, desired: int, existing: int) -> Change:
+    diff = {f"{change_id} retentions": (f"{existing}s", f"{desired}s")}
+    return Change(f"{change_id}/retentions", title, f"ALTER {target} SET RETENTIONS = {desired}s", diff=diff)
 
 
-def _keeps_longer(retention: int, other_retention: int) -> bool:
-    """Return whether values are kept longer with one retention than with the other. 0 keeps them for ever."""
-    return retention != other_retention and (retention == 0 or 0 < other_retention < retention)
+def _is_longer_retention(retention: int, other_retention: int) -> bool:
+    """Return whether the first retention keeps data longer than the other. 0 means for ever."""
+    return (retention or math.inf) > (other_retention or math.inf)
 
 
 def _describe_retention(seconds: int) -> str:
-    """Describe how long values will be kept."""
     duration = times.format_exact_duration(seconds)
     return f"values older than {duration} are deleted" if seconds else "values are kept for ever"
 
 
-def _describe_old_retention(seconds: int) -> str:
-    """Describe how long values were kept before a change."""
-    return f"was {times.format_exact_duration(seconds)}" if seconds else "were kept for ever"
+def _describe_retention_change(old_seconds: int, new_seconds: int) -> str:
+    before = f"was {times.format_exact_duration(old_seconds)}" if old_seconds else "were kept for ever"
+    return f"{_describe_retention(new_seconds)}, {before}"
 
 
-def _parse_statement_duration(statement: str, keyword: str) -> int:
-    """Return a duration in seconds from the database's CREATE statement; 0 if it has none.
-
-    It looks like C(retentions 864000s) or C(partition interval 10d).
-    """
+def _find_duration_in_create_statement(statement: str, keyword: str) -> int:
+    """Return the duration after a keyword in seconds, as in C(partition interval 10d); 0 if it is missing."""
     match = re.search(rf"\b{keyword} (\d+[a-z]+)", statement, re.IGNORECASE)
     return int(times.parse_duration(match[1]) or 0) if match else 0
 
@@ -197,16 +191,17 @@ def _build_unchangeable_refusal(database: Database, explanation: str) -> TaskErr
     return Refusal(f"database {database.name} {explanation}", "database_fixed", advice, resumable=False)
 
 
-def _build_drop(database: Database, run_query: RunQuery) -> Change:
+def _plan_drop(database: Database, run_query: RunQuery) -> Change:
     """Return the change that drops a database. Raise Refusal if it has tables and C(drop_tables) is not set."""
-    name, what = quote_identifier(database.name), f"database/{database.name}"
+    name, change_id = quote_identifier(database.name), f"database/{database.name}"
     tables = len(run_query(f"SHOW TABLES FROM {name}"))
-    shown = pluralize(tables, "table")
+    counted_tables = pluralize(tables, "table")
     if tables and not database.drop_tables:
-        why = f"database {database.name} has {shown}, and state=absent would drop them with all their rows"
+        why = f"database {database.name} has {counted_tables}, and state=absent would drop them with all their rows"
         advice = "To confirm this, set drop_tables to true."
         raise Refusal(why, "database_not_empty", advice, resumable=False)
     # Without RESTRICT, the engine would also drop tables that were created since the check above.
     statement = f"DROP DATABASE {name} {'CASCADE' if database.drop_tables else 'RESTRICT'}"
-    title = f"drop database {database.name}" + (f" with {shown}" if tables else "")
-    return Change(what, title, statement, diff={what: (f"present, {shown}" if tables else "present", None)})
+    title = f"drop database {database.name}" + (f" with {counted_tables}" if tables else "")
+    before = f"present, {counted_tables}" if tables else "present"
+    return Change(change_id, title, statement, diff={change_id: (before, None)})

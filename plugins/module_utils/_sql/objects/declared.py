@@ -35,13 +35,10 @@ class DeclaredObjects:
     streams: tuple[Stream, ...] = ()
 
     def plan_changes(self, run_query: RunQuery, users_to_create: Collection[str] = ()) -> list[Change]:
-        """Return the changes that are needed, in an order in which each can be done.
+        """Return the changes that bring the database to the declared state, in the order in which to apply them.
 
-        Raise Refusal if one is not possible. Objects are dropped last. Users are dropped before databases, because
-        their privileges on a database must be revoked while it exists.
-
-        Args:
-            users_to_create: users that the caller creates first.
+        Raise Refusal if one is not possible. Objects are dropped last; users before databases, because their privileges
+        on a database must be revoked while it exists. C(users_to_create) count as existing: the caller creates them.
         """
         refuse_unknown_references(self, run_query, users_to_create)
         wanted_databases = [database for database in self.databases if database.present]
@@ -59,19 +56,18 @@ class DeclaredObjects:
             *databases.plan_database_changes(dropped_databases, run_query),
         ]
 
-    def without_blocked_streams(self, run_query: RunQuery) -> DeclaredObjects:
-        """Return a copy without the streams whose tables do not exist yet."""
-        late = streams.find_blocked_streams(self.streams, run_query)
-        return replace(self, streams=tuple(stream for stream in self.streams if stream.name not in late))
+    def without_streams_that_lack_tables(self, run_query: RunQuery) -> DeclaredObjects:
+        blocked = streams.find_missing_tables_by_stream(self.streams, run_query)
+        return replace(self, streams=tuple(stream for stream in self.streams if stream.name not in blocked))
 
     def with_passwords(self, passwords_by_user: Mapping[str, str]) -> DeclaredObjects:
-        """Return a copy with these passwords. Other users keep theirs."""
+        """Return a copy in which these users have these passwords. All other users stay as they are."""
         users = (replace(user, password=passwords_by_user.get(user.name, user.password)) for user in self.users)
         return replace(self, users=tuple(users))
 
 
 def answer_as_new_cluster(statement: str) -> list[Row]:
-    """Return the rows with which a new cluster would answer the queries of this package. Used to plan before the cluster exists."""
+    """Return the rows that a new, empty cluster would return for this query, to plan before the cluster exists."""
     if "system.users" in statement:
         return [{"username": name, "hashedPassword": None} for name in ("admin", "root")]
     if statement.startswith("SHOW DATABASES"):
@@ -81,14 +77,10 @@ def answer_as_new_cluster(statement: str) -> list[Row]:
 
 
 def parse_declared_objects(given: Mapping[str, Any]) -> DeclaredObjects:
-    """Parse what an inventory declares. Raise InputError if a value is not valid.
-
-    Args:
-        given: the lists C(users), C(databases), C(grants), C(zones) and C(streams), and the dictionary C(settings).
-    """
+    """Parse the options users, databases, grants, settings, zones and streams. Raise InputError if one is not valid."""
     setting_values = given.get("settings") or {}
     if not isinstance(setting_values, Mapping):
-        raise InputError("settings", "must be a dictionary of names to values")
+        raise InputError("settings", "must be a dictionary of setting names and their values")
     declared = DeclaredObjects(
         _parse_declared_list(given, "users", users.parse_user),
         _parse_declared_list(given, "databases", databases.parse_database),
@@ -99,12 +91,12 @@ def parse_declared_objects(given: Mapping[str, Any]) -> DeclaredObjects:
     )
     _refuse_duplicates("users", [user.name for user in declared.users])
     _refuse_duplicates("databases", [database.name for database in declared.databases])
-    _refuse_duplicates("zones", [zone.key for zone in declared.zones])
+    _refuse_duplicates("zones", [zone.engine_name for zone in declared.zones])
     _refuse_duplicates("streams", [stream.name for stream in declared.streams])
     dropped = {database.name for database in declared.databases if not database.present}
     for grant in declared.grants:
         if grant.present and grant.database in dropped:
-            raise InputError("grants", f"database {grant.database} is declared absent; allowed are grants on others")
+            raise InputError("grants", f"database {grant.database} is declared absent; remove the grants on it")
     return declared
 
 
@@ -118,4 +110,4 @@ def _parse_declared_list(given: Mapping[str, Any], option: str, parse_item: Call
 def _refuse_duplicates(option: str, names: list[str]) -> None:
     for name, count in Counter(names).items():
         if count > 1:
-            raise InputError(option, f"{name} is declared {count} times; allowed is once")
+            raise InputError(option, f"{name} is declared {count} times; keep only one entry")

@@ -37,35 +37,37 @@ class Grant:
     exclusive: bool = False  # whether all other privileges there are revoked
 
 
-def parse_grant(values: Any, location: str = "") -> Grant:
+def parse_grant(given: Any, location: str = "") -> Grant:
     """Parse the declaration of privileges. Raise InputError if a value is not valid."""
-    entry = OptionReader(values, location, OPTIONS)
+    entry = OptionReader(given, location, OPTIONS)
     roles = tuple(entry.parse_user_name("roles", role) for role in entry.get_text_list("roles") or ())
     if not roles:
-        raise entry.input_error("roles", "must be given: names of users or roles")
+        raise entry.build_input_error("roles", "must be given: names of users or roles")
     if not {"root", "admin"}.isdisjoint(roles):
-        raise entry.input_error("roles", "root and admin already have all privileges; allowed are others")
+        raise entry.build_input_error("roles", "root and admin already have all privileges; leave them out")
     privileges = frozenset(privilege.upper() for privilege in entry.get_text_list("privs") or ())
     if not privileges or not privileges <= {"ALL", *PRIVILEGES}:
-        given = ", ".join(sorted(privileges)) or "nothing"
-        raise entry.input_error("privs", f"{given} is not allowed; allowed are ALL, {', '.join(PRIVILEGES)}")
-    kind, objects = entry.get_choice("type", ("both", "database", "table")), entry.get_text_list("objs")
-    if objects is not None and kind == "database":
-        raise entry.input_error("objs", "lists tables, but type=database changes none; use type=table")
-    named = None if objects is None else tuple(_parse_table(entry, name) for name in objects)
+        typed = ", ".join(sorted(privileges)) or "an empty list"
+        raise entry.build_input_error("privs", f"{typed} is not allowed; use ALL, or some of {', '.join(PRIVILEGES)}")
+    kind, table_names = entry.get_choice("type", ("both", "database", "table")), entry.get_text_list("objs")
+    if table_names is not None and kind == "database":
+        raise entry.build_input_error(
+            "objs", "lists tables, but type=database does not apply to tables; use type=table"
+        )
+    tables = None if table_names is None else tuple(_parse_schema_and_table(entry, name) for name in table_names)
     return Grant(
         roles,
         entry.get_required_name("database"),
         frozenset(PRIVILEGES) if "ALL" in privileges else privileges,
-        kind != "table" and objects is None,
-        () if kind == "database" else named,
+        kind != "table" and table_names is None,
+        () if kind == "database" else tables,
         entry.is_declared_present(),
         entry.get_boolean("exclusive"),
     )
 
 
-def _parse_table(entry: OptionReader, text: str) -> tuple[str, str]:
-    """Return schema and name of a table, with the schema C(public) by default."""
+def _parse_schema_and_table(entry: OptionReader, text: str) -> tuple[str, str]:
+    """Split C(SCHEMA.TABLE) into its two names. The default schema is C(public)."""
     schema, dot, name = text.partition(".")
     return entry.validate_name("objs", schema if dot else "public"), entry.validate_name("objs", name if dot else text)
 
@@ -90,41 +92,42 @@ def plan_grant_changes(desired: Sequence[Grant], run_query: RunQuery) -> list[Ch
             privilege = row["privilege_type"]
             held = current.setdefault(place, {}).setdefault(row["grantee"], set())
             held.update(PRIVILEGES if privilege == "ALL" else [privilege])
-    steps: dict[str, Change] = {}
+    changes: dict[str, Change] = {}
     for grant in desired:
         for table in (grant.tables or ()) if grant.present and grant.database in existing else ():
-            names = {".".join(known[1:]) for known in _list_tables(current, grant.database)}
+            names = {".".join(known[1:]) for known in _list_tables_of_database(current, grant.database)}
             refuse_unknown_name("table", ".".join(table), names, f"grant on database {grant.database}")
         for role in grant.roles:
-            steps |= {change.id: change for change in _plan_role_changes(grant, role, current)}
-    return list(steps.values())
+            changes |= {change.id: change for change in _plan_role_changes(grant, role, current)}
+    return list(changes.values())
 
 
-def _list_tables(current: Privileges, database: str) -> list[Place]:
-    """Return the tables of a database."""
+def _list_tables_of_database(current: Privileges, database: str) -> list[Place]:
     return sorted(place for place in current if place[0] == database and len(place) > 1)
 
 
 def _plan_role_changes(grant: Grant, role: str, current: Privileges) -> list[Change]:
-    """Return the changes that one role needs. Update the current privileges, so that the next declared grant continues from there."""
+    """Return the GRANT and REVOKE changes for one role. Update C(current), so that later grants build on them."""
     places: list[Place] = [(grant.database,)] if grant.on_database else []
     if grant.tables is None:
-        places += _list_tables(current, grant.database)
+        places += _list_tables_of_database(current, grant.database)
     else:
         places += [(grant.database, *table) for table in grant.tables]
     places_by_change: dict[tuple[bool, str, tuple[str, ...]], list[Place]] = {}
     for place in places:
-        for verb, words in _compare_privileges(grant, current.setdefault(place, {}).setdefault(role, set())):
-            places_by_change.setdefault((len(place) > 1, verb, words), []).append(place)
+        for verb, privileges in _diff_and_update_privileges(
+            grant, current.setdefault(place, {}).setdefault(role, set())
+        ):
+            places_by_change.setdefault((len(place) > 1, verb, privileges), []).append(place)
     return [
-        _build_change(verb, words, role, members[first : first + _MAX_TABLES])
-        for (_is_table, verb, words), members in places_by_change.items()
+        _build_grant_or_revoke(verb, privileges, role, members[first : first + _MAX_TABLES])
+        for (_is_table, verb, privileges), members in places_by_change.items()
         for first in range(0, len(members), _MAX_TABLES)
     ]
 
 
-def _compare_privileges(grant: Grant, current: set[str]) -> list[tuple[str, tuple[str, ...]]]:
-    """Return the privileges to grant and to revoke, as (GRANT or REVOKE, privileges). Update C(current) to the result."""
+def _diff_and_update_privileges(grant: Grant, current: set[str]) -> list[tuple[str, tuple[str, ...]]]:
+    """Return pairs of GRANT or REVOKE and the privileges that need it. Change C(current) as if they were applied."""
     others = set() if grant.present and grant.exclusive else current - grant.privileges
     wanted = others | grant.privileges if grant.present else others
     missing, excess = wanted - current, current - wanted
@@ -133,16 +136,15 @@ def _compare_privileges(grant: Grant, current: set[str]) -> list[tuple[str, tupl
     return [(verb, tuple(word for word in PRIVILEGES if word in words)) for verb, words in changes if words]
 
 
-def _build_change(verb: str, words: tuple[str, ...], role: str, places: Sequence[Place]) -> Change:
-    """Return the change that grants or revokes privileges on a database or on some of its tables."""
+def _build_grant_or_revoke(verb: str, privileges: tuple[str, ...], role: str, places: Sequence[Place]) -> Change:
     first, kind = ".".join(places[0]), "table" if len(places[0]) > 1 else "database"
     shown = f"{pluralize(len(places), kind)} of {places[0][0]}" if len(places) > 1 else f"{kind} {first}"
     target = f"{kind.upper()} {', '.join(quote_identifier(*place) for place in places)}"
-    privileges = "ALL" if len(words) == len(PRIVILEGES) else ", ".join(words)
+    listed = "ALL" if len(privileges) == len(PRIVILEGES) else ", ".join(privileges)
     is_grant = verb == "GRANT"
     return Change(
-        f"grant/{role}/{first}/{verb.lower()}/{privileges.replace(', ', '-').lower()}",
-        f"{role} {'gets' if is_grant else 'loses'} {privileges} on {shown}",
-        f"{verb} {privileges} ON {target} {'TO' if is_grant else 'FROM'} {quote_identifier(role)}",
-        diff={f"grant/{role} {privileges} on {shown}": (None, "granted") if is_grant else ("granted", None)},
+        f"grant/{role}/{first}/{verb.lower()}/{listed.replace(', ', '-').lower()}",
+        f"{role} {'gets' if is_grant else 'loses'} {listed} on {shown}",
+        f"{verb} {listed} ON {target} {'TO' if is_grant else 'FROM'} {quote_identifier(role)}",
+        diff={f"grant/{role} {listed} on {shown}": (None, "granted") if is_grant else ("granted", None)},
     )

@@ -17,45 +17,35 @@ if t.TYPE_CHECKING:
 
 
 def refuse_unknown_name(kind: str, name: str, existing: Collection[object], location: str) -> None:
-    """Raise Refusal if the name does not exist.
+    """Raise Refusal if C(name) is not among the C(existing) names, and suggest similar ones.
 
-    Args:
-        kind: what has the name, such as C(database).
-        existing: all names of this kind.
-        location: the declaration that contains the name, for the message.
+    The message begins with C(location), the declaration that has the name. C(kind) is a word such as C(database).
     """
     if name in existing:
         return
     names = sorted(map(str, existing))
     candidates = get_close_matches(name, names, cutoff=0.7) or names
     more = f" and {len(candidates) - 10} more" if candidates[10:] else ""
-    remedy = f"Correct the name. There are: {', '.join(candidates[:10]) or 'none'}{more}."
+    remedy = f"Correct the name. Existing names: {', '.join(candidates[:10]) or 'none'}{more}."
     raise Refusal(f"{location}: {kind} {name} does not exist", "not_found", remedy, resumable=False)
 
 
 def refuse_unknown_references(declared: DeclaredObjects, run_query: RunQuery, users_to_create: Collection[str]) -> None:
-    """Raise Refusal if a grant, a membership or a zone configuration names a user, role or database that neither exists nor is declared.
-
-    Args:
-        users_to_create: users that the run creates first.
-    """
+    """Raise Refusal if a grant, membership or zone names a user or database that neither exists nor will be created."""
     grants = [grant for grant in declared.grants if grant.present]
     wanted_users = [user for user in declared.users if user.present]
-    named = [(role, f"grant on database {grant.database}") for grant in grants for role in grant.roles]
-    named += [(role, f"member_of of user {user.name}") for user in wanted_users for role in user.member_of or ()]
-    if named:
+    used_roles = [(role, f"grant on database {grant.database}") for grant in grants for role in grant.roles]
+    used_roles += [(role, f"member_of of user {user.name}") for user in wanted_users for role in user.member_of or ()]
+    if used_roles:
         declared_names = {user.name for user in wanted_users}
         existing = {*users.read_password_hashes(run_query), *users_to_create, *declared_names, "public"}
-        for role, where in named:
-            refuse_unknown_name("user or role", role, existing, where)
-    uses = [(grant.database, f"grant to {', '.join(grant.roles)}") for grant in grants]
-    uses += [
-        (zone.target[1], f"zone of {zone.target_name}")
-        for zone in declared.zones
-        if zone.present and zone.target[0] != "RANGE"
-    ]
-    if uses:
+        for role, location in used_roles:
+            refuse_unknown_name("user or role", role, existing, location)
+    used_databases = [(grant.database, f"grant to {', '.join(grant.roles)}") for grant in grants]
+    zones = [zone for zone in declared.zones if zone.present and zone.target[0] != "RANGE"]
+    used_databases += [(zone.target[1], f"zone of {zone.target_name}") for zone in zones]
+    if used_databases:
         databases = {row["database_name"] for row in run_query("SHOW DATABASES")}
         databases |= {database.name for database in declared.databases if database.present}
-        for name, where in uses:
-            refuse_unknown_name("database", name, databases, where)
+        for name, location in used_databases:
+            refuse_unknown_name("database", name, databases, location)

@@ -13,12 +13,11 @@ import sys
 
 from ..._common.errors import Refusal
 
-MAX_PASSWORD_BYTES = 72  # bytes; the engine ignores the rest, so a password with another end would also log in
-INSTALL_HINT = "pip install bcrypt"
+MAX_PASSWORD_BYTES = 72  # the engine ignores the rest, so a password with another end would also log in
 
 
 def decode_password_hash(value: str | None) -> str:
-    """Decode the column C(hashedPassword) of C(system.users). Depending on the kind of session, it is hexadecimal or Base64. Empty if there is none."""
+    """Decode the column C(hashedPassword) of C(system.users) from hexadecimal or Base64; "" if there is no hash."""
     text = value or ""
     if text.startswith("\\x"):
         return bytes.fromhex(text[2:]).decode("ascii", "replace")
@@ -28,20 +27,16 @@ def decode_password_hash(value: str | None) -> str:
 
 
 def strip_final_newline(text: str, stored_hash: str) -> str:
-    """Return a password without the newline at the end of its file or vault block.
+    """Remove the newline at the end of a password, which comes from its file or vault block.
 
-    If the stored hash is that of the password with the newline, keep it: an earlier release did not remove it.
+    Keep it if the stored hash matches the password with the newline: an earlier release did not remove it.
     """
     plain = text.rstrip("\r\n")
     return text if plain == text or is_hash_of_password(text, stored_hash) else plain
 
 
 def is_hash_of_password(password: str, stored_hash: str) -> bool:
-    """Return whether the hash is that of the password. Raise Refusal (library_missing) if this machine has no bcrypt library.
-
-    Args:
-        stored_hash: the hash that C(decode_password_hash) returns.
-    """
+    """Return whether the password matches the bcrypt hash. Raise Refusal if this machine has no bcrypt library."""
     if not stored_hash:
         return False
     # The engine appends the hash of an empty text, because of an old mistake that it must keep (kwbase/pkg/security/password.go).
@@ -66,4 +61,4 @@ def _hash_with_libcrypt(hashed_text: bytes, stored_hash: str) -> str:
         if hashed and hashed.startswith(b"$2"):
             return str(hashed.decode("ascii"))
     why = f"the library bcrypt is needed to compare passwords, and {sys.executable} does not have it"
-    raise Refusal(why, "library_missing", INSTALL_HINT, resumable=False)
+    raise Refusal(why, "library_missing", "Install it: pip install bcrypt", resumable=False)

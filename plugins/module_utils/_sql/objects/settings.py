@@ -21,9 +21,8 @@ RESERVED_SETTINGS = {
     "cluster.preserve_downgrade_option": "is set during an upgrade, and reset by playbook finalize",
 }
 _SECRET = re.compile(r"secret|password|passphrase|token|credential|license|(^|[._])key($|[._])")
-_BOOLEANS = dict.fromkeys(("true", "yes", "on", "t", "y"), True) | dict.fromkeys(
-    ("false", "no", "off", "f", "n"), False
-)
+_BOOLEANS = dict.fromkeys(("true", "yes", "on", "t", "y"), True)
+_BOOLEANS |= dict.fromkeys(("false", "no", "off", "f", "n"), False)
 _BYTES = re.compile(r"(-?)([0-9]+(?:\.[0-9]+)?)\s*([kmgtpe]?)(i?)b?")
 
 
@@ -40,51 +39,49 @@ class Setting:
 
 
 def is_secret_setting(name: str) -> bool:
-    """Return whether the name of a setting shows that its value is a secret."""
+    """Return whether the setting's name suggests a secret value, such as a password or a token."""
     return bool(_SECRET.search(name.lower()))
 
 
 def parse_setting(name: Any, value: Any, location: str = "setting") -> Setting:
     """Parse the declaration of a cluster setting. Raise InputError if its name or value is not valid."""
-    text = str(name).strip().lower()
-    if not re.fullmatch(r"[a-z][a-z0-9_]*(\.[a-z0-9_]+)*", text) or len(text) > 200:
-        raise InputError(
-            location, f"{text[:80]!r} is not the name of a cluster setting; SHOW ALL CLUSTER SETTINGS lists them"
-        )
-    if text in RESERVED_SETTINGS:
-        raise InputError(location, f"{text} {RESERVED_SETTINGS[text]}; allowed are other settings")
+    name = str(name).strip().lower()
+    if not re.fullmatch(r"[a-z][a-z0-9_]*(\.[a-z0-9_]+)*", name) or len(name) > 200:
+        raise InputError(location, f"{name[:80]!r} is not a setting's name; SHOW ALL CLUSTER SETTINGS lists them")
+    if when_it_changes := RESERVED_SETTINGS.get(name):
+        raise InputError(location, f"{name} is managed by the collection: it {when_it_changes}; leave it out")
     if isinstance(value, (dict, list, tuple)) or "\0" in str(value):
-        raise InputError(location, f"{text} must be a text, a number or a boolean")
+        raise InputError(location, f"the value of {name} must be a text, a number or a boolean")
     given = None if value is None else str(value)
     # Ansible converts booleans to True and False.
-    return Setting(text, given.lower() if given in ("True", "False") else given)
+    return Setting(name, given.lower() if given in ("True", "False") else given)
 
 
 def plan_setting_changes(desired: Sequence[Setting], run_query: RunQuery) -> list[Change]:
-    """Return the changes that these settings need. Raise Refusal if the engine does not know a setting to change.
+    """Return the changes that these settings need. Raise Refusal if the engine does not know one of them.
 
-    If a setting has its default, a declared value is stored even if it is the same, because a later release may have another default.
+    A declared value is stored even if it equals the default, because a later release may have another default.
     """
     if not desired:
         return []
-    live = {row["name"]: row for row in run_query('SELECT name, value, "valueType" FROM system.settings')}
-    steps = []
+    stored_rows = {row["name"]: row for row in run_query('SELECT name, value, "valueType" FROM system.settings')}
+    changes = []
     for setting in desired:
-        row = live.get(setting.name)
+        row = stored_rows.get(setting.name)
         if row is None:
-            steps += [] if setting.value is None else [_build_change(setting, None)]
+            changes += [] if setting.value is None else [_build_set_or_reset(setting, None)]
             continue
         stored = row["value"] or ""
         if setting.value is None or not _is_same_value(setting, stored, row["valueType"] or "s", run_query):
-            steps.append(_build_change(setting, stored))
-    if steps and (rows := run_query("SHOW ALL CLUSTER SETTINGS")):  # a cluster that is only planned returns no rows
+            changes.append(_build_set_or_reset(setting, stored))
+    if changes and (rows := run_query("SHOW ALL CLUSTER SETTINGS")):  # a cluster that is only planned returns no rows
         known = {row["variable"] for row in rows}
-        for change in steps:
+        for change in changes:
             refuse_unknown_name("setting", change.id.partition("/")[2], known, "settings")
-    return steps
+    return changes
 
 
-def _build_change(setting: Setting, stored: str | None) -> Change:
+def _build_set_or_reset(setting: Setting, stored: str | None) -> Change:
     name, value = setting.name, setting.value
     arguments: tuple[str, ...] = ()
     before, after = (stored and "(set)", value and "(another one)") if setting.is_secret else (stored, value)
@@ -101,10 +98,7 @@ def _build_change(setting: Setting, stored: str | None) -> Change:
 def _is_same_value(setting: Setting, stored: str, type_letter: str, run_query: RunQuery) -> bool:
     """Return whether the declared and the stored value mean the same, such as C(5m) and C(300s).
 
-    Return False if the declared value cannot be parsed: the engine then refuses it.
-
-    Args:
-        type_letter: the engine's letter for the setting's type.
+    A declared value that cannot be parsed counts as different: the engine then refuses it.
     """
     value = setting.value or ""
     if type_letter == "e" and not value.isdigit():  # stored as a number, shown by its name

@@ -17,10 +17,8 @@ from dataclasses import dataclass, field
 
 from ..._common.errors import InputError, Refusal
 from ..table_names import TableName, list_table_names
-from .change import Change, Row, RunQuery, quote_identifier, quote_literal
+from .change import Change, Diff, Row, RunQuery, quote_identifier, quote_literal
 from .entry import OptionReader, add_default_schema
-
-Differences = Mapping[str, "tuple[str | None, str | None]"]  # by option, its value before and after
 
 OPTIONS = ("name", "state", "table", "query", "options")
 _HISTORY = "process_history"
@@ -30,8 +28,8 @@ STREAM_OPTIONS = (
     "enable", "max_delay", "sync_time", _HISTORY, "ignore_expired", "ignore_update", "max_retries", "checkpoint_interval", "heartbeat_interval",
     "recalculate_delay_rounds", "buffer_size",
 )  # fmt: skip
-_STREAMS = "SELECT name, target_table_name, options, query, status FROM kwdb_internal.kwdb_streams"
-_TABLES = "SELECT database_name, schema_name, name FROM kwdb_internal.tables WHERE state = 'PUBLIC' LIMIT ALL"
+_STREAMS_QUERY = "SELECT name, target_table_name, options, query, status FROM kwdb_internal.kwdb_streams"
+_TABLES_QUERY = "SELECT database_name, schema_name, name FROM kwdb_internal.tables WHERE state = 'PUBLIC' LIMIT ALL"
 
 
 @dataclass(frozen=True)
@@ -45,7 +43,7 @@ class Stream:
     options: Mapping[str, str] = field(default_factory=dict, hash=False)  # by the engine's words
 
     @property
-    def enable(self) -> str:
+    def enable_option(self) -> str:
         return self.options.get("enable", "on")
 
     @property
@@ -59,40 +57,36 @@ class Stream:
 
 
 def parse_stream(given: t.Any, location: str = "", name_option: str = "name") -> Stream:
-    """Parse the declaration of a stream. Raise InputError if a value is not valid.
-
-    Args:
-        name_option: the option with the stream's name: C(name) in an inventory, C(stream) in the module.
-    """
+    """Parse the declaration of a stream. Raise InputError if a value is not valid."""
     entry = OptionReader(given, location, OPTIONS, name_option)
     stream = entry.get_required_name(name_option)
     if not entry.is_declared_present():
         return Stream(stream, False)
     query = (entry.get_text("query") or "").strip().rstrip(";").strip()
     if not query.lower().startswith("select"):
-        raise entry.input_error("query", f"{query[:60]!r} cannot be used; allowed is a SELECT from a time series")
+        raise entry.build_input_error("query", f"{query[:60]!r} must be a SELECT from a time-series table")
     sources = list_table_names(query)
     if len(sources) != 1 or len(sources[0]) < 2:
-        raise entry.input_error("query", "must read from one table; allowed is FROM DATABASE.TABLE")
+        raise entry.build_input_error("query", "must read from exactly one table; write FROM DATABASE.TABLE")
     return Stream(stream, True, entry.get_table_name(), query, {**_DEFAULTS, **_parse_stream_options(entry)})
 
 
 def _parse_stream_options(entry: OptionReader) -> dict[str, str]:
     given = entry.get_value("options") or {}
     if not isinstance(given, Mapping):
-        raise entry.input_error("options", "must be a dictionary such as {sync_time: 5m}")
+        raise entry.build_input_error("options", "must be a dictionary such as {sync_time: 5m}")
     unknown = [str(name) for name in given if name not in STREAM_OPTIONS]
     if unknown:
-        raise entry.input_error("options", f"{unknown[0]} is not known; allowed are {', '.join(STREAM_OPTIONS)}")
+        raise entry.build_input_error("options", f"{unknown[0]} is not known; use some of {', '.join(STREAM_OPTIONS)}")
     words = {True: "on", False: "off"}  # as YAML reads them
     return {name: str(words[value] if isinstance(value, bool) else value).lower() for name, value in given.items()}
 
 
-def find_blocked_streams(desired: Sequence[Stream], run_query: RunQuery) -> dict[str, str]:
-    """Return the missing tables of each stream that cannot be created yet, as text by stream name."""
+def find_missing_tables_by_stream(desired: Sequence[Stream], run_query: RunQuery) -> dict[str, str]:
+    """Return the names of the missing tables, joined by commas, for each stream that lacks some."""
     if not any(stream.present for stream in desired):
         return {}
-    existing = {(row["database_name"], row["schema_name"], row["name"]) for row in run_query(_TABLES)}
+    existing = {(row["database_name"], row["schema_name"], row["name"]) for row in run_query(_TABLES_QUERY)}
     missing = {stream.name: stream.find_missing_tables(existing) for stream in desired}
     return {name: ", ".join(names) for name, names in missing.items() if names}
 
@@ -104,77 +98,77 @@ def plan_stream_changes(desired: Sequence[Stream], run_query: RunQuery) -> list[
     """
     if not desired:
         return []
-    for name, missing in find_blocked_streams(desired, run_query).items():
-        why = f"stream {name} needs {missing}, which does not exist"
-        raise Refusal(why, "not_found", "Create it first.", resumable=False)
-    live = {row["name"]: row for row in run_query(_STREAMS)}
-    steps: list[Change] = []
+    for name, missing_tables in find_missing_tables_by_stream(desired, run_query).items():
+        why = f"stream {name} needs tables that do not exist: {missing_tables}"
+        raise Refusal(why, "not_found", "Create them first.", resumable=False)
+    existing = {row["name"]: row for row in run_query(_STREAMS_QUERY)}
+    changes: list[Change] = []
     for stream in desired:
-        row = live.get(stream.name)
+        row = existing.get(stream.name)
         if stream.present:
             query = _normalize_stream_query(stream, run_query)
-            steps += _plan_alteration(stream, query, row) if row else _plan_creation(stream, {"": (None, query)})
+            changes += _plan_alteration(stream, query, row) if row else _plan_creation(stream, {"": (None, query)})
         elif row:
-            steps.append(_build_drop(stream, "", {"": ("present", None)}))
-    return steps
+            changes.append(_build_drop(stream, "", {"": ("present", None)}))
+    return changes
 
 
 def _plan_alteration(stream: Stream, query: str, row: Row) -> list[Change]:
-    """Return the changes that an existing stream needs. Drop it and create it again if it cannot be changed."""
+    """Return the changes that an existing stream needs. If it cannot be altered, they drop and recreate it."""
     stored: dict[str, str] = json.loads(row["options"] or "{}")
     before = {
         **{name: stored.get(name, "") for name in stream.options},
         "table": str(row["target_table_name"]),
-        "query": _remove_engine_additions(str(row["query"])),
+        "query": _remove_clauses_added_by_engine(str(row["query"])),
         # A stream that failed has stopped, whatever its options say.
         "enable": "on" if row["status"] == "Enable" else "off",
     }
-    after = {**stream.options, "table": ".".join(stream.table), "query": query, "enable": stream.enable}
-    differing = {name: (before[name], value) for name, value in after.items() if before[name] != value}
-    if differing.keys() - {"enable"} and (before["enable"] == "on" or {"table", "query"} & differing.keys()):
-        why = f" to change its {', '.join(differing)}; it then computes again what the source still has"
-        return [_build_drop(stream, why, differing), *_plan_creation(stream, {})]
-    last = sorted(differing, key=lambda name: name == "enable")  # a stopped stream takes all options
-    return [_build_option_change(stream, name, after[name], {name: differing[name]}) for name in last]
+    after = {**stream.options, "table": ".".join(stream.table), "query": query, "enable": stream.enable_option}
+    differences = {name: (before[name], value) for name, value in after.items() if before[name] != value}
+    if differences.keys() - {"enable"} and (before["enable"] == "on" or {"table", "query"} & differences.keys()):
+        why = f" to change its {', '.join(differences)}; it then recomputes what its source still has"
+        return [_build_drop(stream, why, differences), *_plan_creation(stream, {})]
+    enable_last = sorted(differences, key=lambda name: name == "enable")  # a stopped stream takes all options
+    return [_build_option_change(stream, name, after[name], {name: differences[name]}) for name in enable_last]
 
 
-def _plan_creation(stream: Stream, differing: Differences) -> list[Change]:
+def _plan_creation(stream: Stream, differences: Diff) -> list[Change]:
     """Return the changes that create a stopped stream, set it to process existing rows, and start it."""
-    first = {**stream.options, "enable": "off", _HISTORY: "off"}
-    options = ", ".join(f"{name} = {quote_literal(value)}" for name, value in first.items())
-    sql = f"CREATE STREAM {stream.quoted_name} INTO {quote_identifier(*stream.table)} WITH OPTIONS ({options}) AS {stream.query}"
-    then = {_HISTORY: stream.options[_HISTORY], "enable": stream.enable}
+    initial_options = {**stream.options, "enable": "off", _HISTORY: "off"}
+    options = ", ".join(f"{name} = {quote_literal(value)}" for name, value in initial_options.items())
+    table, title = quote_identifier(*stream.table), f"create stream {stream.name} into {'.'.join(stream.table)}"
+    sql = f"CREATE STREAM {stream.quoted_name} INTO {table} WITH OPTIONS ({options}) AS {stream.query}"
+    later_options = {_HISTORY: stream.options[_HISTORY], "enable": stream.enable_option}
     return [
-        _build_change(stream, "", f"create stream {stream.name} into {'.'.join(stream.table)}", sql, differing),
-        *(_build_option_change(stream, name, value, {}) for name, value in then.items() if value == "on"),
+        _build_stream_change(stream, "", title, sql, differences),
+        *(_build_option_change(stream, name, value, {}) for name, value in later_options.items() if value == "on"),
     ]
 
 
-def _build_drop(stream: Stream, explanation: str, differing: Differences) -> Change:
-    return _build_change(
-        stream, "drop", f"drop stream {stream.name}{explanation}", f"DROP STREAM {stream.quoted_name}", differing
-    )
+def _build_drop(stream: Stream, explanation: str, differences: Diff) -> Change:
+    title = f"drop stream {stream.name}{explanation}"
+    return _build_stream_change(stream, "drop", title, f"DROP STREAM {stream.quoted_name}", differences)
 
 
-def _build_option_change(stream: Stream, name: str, value: str, differing: Differences) -> Change:
+def _build_option_change(stream: Stream, name: str, value: str, differences: Diff) -> Change:
     sql = f"ALTER STREAM {stream.quoted_name} SET OPTIONS ({name} = {quote_literal(value)})"
-    return _build_change(stream, name, f"stream {stream.name}: {name} = {value}", sql, differing)
+    return _build_stream_change(stream, name, f"stream {stream.name}: {name} = {value}", sql, differences)
 
 
-def _build_change(stream: Stream, part: str, title: str, sql: str, differing: Differences) -> Change:
-    what = f"stream/{stream.name}"
-    diff = {f"{what} {name}".strip(): sides for name, sides in differing.items()}
-    return Change(f"{what}/{part}".rstrip("/"), title, sql, diff=diff)
+def _build_stream_change(stream: Stream, part: str, title: str, sql: str, differences: Diff) -> Change:
+    change_id = f"stream/{stream.name}"
+    diff = {f"{change_id} {name}".strip(): sides for name, sides in differences.items()}
+    return Change(f"{change_id}/{part}".rstrip("/"), title, sql, diff=diff)
 
 
 def _normalize_stream_query(stream: Stream, run_query: RunQuery) -> str:
     """Ask the engine to parse the declared query, and return it in the engine's notation. Raise InputError if it has an error."""
     rows = {row["field"]: row["message"] for row in run_query(f"SHOW SYNTAX {quote_literal(stream.query)}")}
     if "error" in rows:
-        raise InputError("query", f"of stream {stream.name}: {rows['error']}")
-    return _remove_engine_additions(rows["sql"])
+        raise InputError("query", f"the query of stream {stream.name} has an error: {rows['error']}")
+    return _remove_clauses_added_by_engine(rows["sql"])
 
 
-def _remove_engine_additions(query: str) -> str:
-    """Remove from a query what the engine adds: the schema C(public), and the condition 1 = 1."""
+def _remove_clauses_added_by_engine(query: str) -> str:
+    """Remove what the engine adds when it stores a query: the schema C(public), and the condition 1 = 1."""
     return re.sub(r" WHERE 1 = 1(?= GROUP BY |$)", "", re.sub(r"( FROM [^ .]+)\.public\.", r"\1.", query, count=1))

@@ -17,18 +17,9 @@ from .change import Change, RunQuery, quote_identifier, quote_identifiers
 from .entry import OptionReader
 
 OPTIONS = (
-    "name",
-    "state",
-    "role",
-    "password",
-    "password_secret",
-    "secret",
-    "database",
-    "role_attr_flags",
-    "expires",
-    "member_of",
-    "exclusive",
-)
+    "name", "state", "role", "password", "password_secret", "secret", "database", "role_attr_flags", "expires",
+    "member_of", "exclusive",
+)  # fmt: skip
 FLAGS = ("LOGIN", "NOLOGIN", "CREATEROLE", "NOCREATEROLE")
 NEVER = "infinity"
 
@@ -62,26 +53,20 @@ class User:
 
 
 def parse_user(given: Any, location: str = "", name_option: str = "name") -> User:
-    """Parse the declaration of a user or role. Raise InputError if a value is not valid.
-
-    Args:
-        name_option: the option with the user's name: C(name) in an inventory, C(user) in the module.
-    """
+    """Parse the declaration of a user or role. Raise InputError if a value is not valid."""
     entry = OptionReader(given, location, OPTIONS, name_option)
     user = entry.parse_user_name(name_option, entry.get_text(name_option) or "")
     if user in ("root", "admin", "public"):
-        why = "belongs to the database itself"
-        if user == "root":
-            why = "logs in with a certificate; a password would also allow logins without TLS"
-        raise entry.input_error(name_option, f"{user} {why}; allowed are other names")
+        danger = ", and a password would allow it to log in without TLS" if user == "root" else ""
+        raise entry.build_input_error(name_option, f"{user} is built into the database{danger}; choose another name")
     password = entry.get_text("password")
     if password is not None and len(password.encode("utf-8", "replace")) > password_hashes.MAX_PASSWORD_BYTES:
         problem = f"is longer than {password_hashes.MAX_PASSWORD_BYTES} bytes, and the database would ignore the rest"
-        raise entry.input_error("password", f"{problem}; allowed are shorter ones")
+        raise entry.build_input_error("password", f"{problem}; choose a shorter one")
     flags = tuple(dict.fromkeys(flag.upper() for flag in entry.get_text_list("role_attr_flags") or ()))
     if not set(flags) <= set(FLAGS) or any(f"NO{flag}" in flags for flag in flags):
-        allowed = "allowed are LOGIN or NOLOGIN, CREATEROLE or NOCREATEROLE"
-        raise entry.input_error("role_attr_flags", f"{', '.join(flags)} is not allowed; {allowed}")
+        advice = "use LOGIN or NOLOGIN, and CREATEROLE or NOCREATEROLE"
+        raise entry.build_input_error("role_attr_flags", f"{', '.join(flags)} is not allowed; {advice}")
     groups = entry.get_text_list("member_of")
     return User(
         user,
@@ -92,36 +77,34 @@ def parse_user(given: Any, location: str = "", name_option: str = "name") -> Use
         _parse_login_secret(entry),
         entry.get_text("database") or "defaultdb",
         flags,
-        _parse_expiry(entry),
+        _parse_password_expiry(entry),
         None if groups is None else tuple(entry.parse_user_name("member_of", group) for group in groups),
         entry.get_boolean("exclusive"),
     )
 
 
 def _parse_password_secret(entry: OptionReader, password: str | None) -> tuple[str, str] | None:
-    """Return the name of the Secret with the password, and the key in it; None if the user gave no Secret."""
+    """Parse the option C(password_secret) as (name of the Secret, key in it); None if it is not given."""
     text = entry.get_text("password_secret")
     if text is None:
         return None
     name, _slash, key = text.partition("/")
     if password is not None:
-        raise entry.input_error("password_secret", "is not allowed together with password; allowed is one of them")
+        raise entry.build_input_error("password_secret", "is not allowed together with password; remove one of them")
     if not re.fullmatch(r"[a-z0-9][a-z0-9.-]{0,252}", name) or not re.fullmatch(r"[A-Za-z0-9._-]{1,253}", key):
-        allowed = "allowed is NAME/KEY of a Secret in the cluster's namespace"
-        raise entry.input_error("password_secret", f"{text[:80]!r} is not allowed; {allowed}")
+        advice = "write NAME/KEY of a Secret in the cluster's namespace"
+        raise entry.build_input_error("password_secret", f"{text[:80]!r} is not allowed; {advice}")
     return name, key
 
 
 def _parse_login_secret(entry: OptionReader) -> tuple[str, str] | None:
-    """Return namespace and name of the Secret for applications. The namespace is empty if the user gave none."""
+    """Parse the option C(secret) as (namespace, name); None if it is not given. The namespace may be empty."""
     text = entry.get_text("secret")
     if text is None:
         return None
     namespace, _slash, name = text.rpartition("/")
     if not re.fullmatch(r"(?:[a-z0-9][a-z0-9-]{0,62}/)?[a-z0-9][a-z0-9.-]{0,252}", text):
-        raise entry.input_error(
-            "secret", f"{text[:80]!r} is not allowed; allowed are NAME and NAMESPACE/NAME of a Secret"
-        )
+        raise entry.build_input_error("secret", f"{text[:80]!r} is not a Secret's name; write NAME or NAMESPACE/NAME")
     return namespace, name
 
 
@@ -131,7 +114,7 @@ def read_password_hashes(run_query: RunQuery) -> dict[str, str]:
     return {row["username"]: password_hashes.decode_password_hash(row["hashedPassword"]) for row in rows}
 
 
-def _parse_expiry(entry: OptionReader) -> str | None:
+def _parse_password_expiry(entry: OptionReader) -> str | None:
     text = entry.get_text("expires")
     if text is None:
         return None
@@ -140,107 +123,103 @@ def _parse_expiry(entry: OptionReader) -> str | None:
     try:
         return parse_time(text).isoformat(" ")  # as the engine keeps it
     except ValueError as error:
-        raise entry.input_error("expires", f"{error}; or {NEVER}") from None
+        raise entry.build_input_error("expires", f"{error}; or write {NEVER}") from None
 
 
 def plan_user_changes(desired: Sequence[User], run_query: RunQuery) -> list[Change]:
-    """Return the changes that these users need. First users and roles are created or changed, then memberships, then others are dropped."""
+    """Return the changes that these users and roles need: first CREATE and ALTER, then memberships, then DROP."""
     if not desired:
         return []
     hashes = read_password_hashes(run_query)
     options: dict[str, dict[str, str | None]] = {}
     for row in run_query("SELECT username, option, value FROM system.role_options"):
         options.setdefault(row["username"], {})[row["option"]] = row["value"]
-    joined: dict[str, set[str]] = {}
+    roles_by_member: dict[str, set[str]] = {}
     if any(user.member_of is not None for user in desired):
         for row in run_query("SHOW GRANTS ON ROLE"):
-            joined.setdefault(row["member"], set()).add(row["role_name"])
-    steps: list[Change] = []
+            roles_by_member.setdefault(row["member"], set()).add(row["role_name"])
+    changes: list[Change] = []
     # Create roles first, because users may become their members.
     for user in sorted(desired, key=lambda user: not user.role):
         if user.present:
-            steps += _plan_creation_or_alteration(user, hashes.get(user.name), options.get(user.name, {}))
+            changes += _plan_creation_or_alteration(user, hashes.get(user.name), options.get(user.name, {}))
     for user in desired:
         if user.present and user.member_of is not None:
-            steps += _plan_membership_changes(user, joined.get(user.name, set()))
+            changes += _plan_membership_changes(user, roles_by_member.get(user.name, set()))
     for user in desired:
         if not user.present and user.name in hashes:
-            steps += _plan_drop(user, run_query)
-    return steps
+            changes += _plan_drop(user, run_query)
+    return changes
 
 
 def _plan_creation_or_alteration(user: User, stored_hash: str | None, options: dict[str, str | None]) -> list[Change]:
     """Return the change that creates or alters a user, if one is needed.
 
-    Args:
-        stored_hash: hash of the password. None if the user does not exist.
-        options: the user's rows in C(system.role_options).
+    C(stored_hash) is None if the user does not exist. C(options) has the user's rows of C(system.role_options).
     """
-    new, what = stored_hash is None, f"{user.kind}/{user.name}"
-    if new:
+    is_new, change_id = stored_hash is None, f"{user.kind}/{user.name}"
+    if is_new:
         refuse_unquoted_number("users.name", user.name)
-    words: list[str] = []
+    clauses: list[str] = []
     arguments = [user.name]
-    diff: dict[str, tuple[str | None, str | None]] = {what: (None, "created")} if new else {}
+    diff: dict[str, tuple[str | None, str | None]] = {change_id: (None, "created")} if is_new else {}
     password = None if user.password is None else password_hashes.strip_final_newline(user.password, stored_hash or "")
-    if password is not None and (new or not password_hashes.is_hash_of_password(password, stored_hash or "")):
-        words.append("PASSWORD %s")
+    if password is not None and (is_new or not password_hashes.is_hash_of_password(password, stored_hash or "")):
+        clauses.append("PASSWORD %s")
         arguments.append(refuse_unquoted_number(f"users.{user.name}.password", password))
-        diff[f"{what} password"] = ("(set)" if stored_hash else None, "(another one)" if stored_hash else "(set)")
+        diff[f"{change_id} password"] = ("(set)" if stored_hash else None, "(another one)" if stored_hash else "(set)")
     for flag in user.flags:
-        word = flag.removeprefix("NO")
+        option = flag.removeprefix("NO")
         # The engine stores only the options that differ from the default: NOLOGIN and CREATEROLE.
-        on = word in options if word == "CREATEROLE" else "NOLOGIN" not in options
-        if new or on is (flag != word):
-            words.append(flag)
-            diff[f"{what} {word.lower()}"] = (None if new else str(on).lower(), str(flag == word).lower())
+        is_enabled = option in options if option == "CREATEROLE" else "NOLOGIN" not in options
+        if is_new or is_enabled != (flag == option):
+            clauses.append(flag)
+            before = None if is_new else str(is_enabled).lower()
+            diff[f"{change_id} {option.lower()}"] = (before, str(flag == option).lower())
     until = options.get("VALID UNTIL")
-    live = parse_time(until).isoformat(" ") if until else NEVER
-    if user.expires is not None and user.expires != live:
-        words.append("VALID UNTIL NULL" if user.expires == NEVER else "VALID UNTIL %s")
+    current_expiry = parse_time(until).isoformat(" ") if until else NEVER
+    if user.expires is not None and user.expires != current_expiry:
+        clauses.append("VALID UNTIL NULL" if user.expires == NEVER else "VALID UNTIL %s")
         arguments += [] if user.expires == NEVER else [user.expires]
-        diff[f"{what} expires"] = (None if new else live, user.expires)
+        diff[f"{change_id} expires"] = (None if is_new else current_expiry, user.expires)
     if not diff:
         return []
-    words = [f"{'CREATE' if new else 'ALTER'} {user.kind.upper()} %s", *(["WITH", *words] if words else [])]
-    differs = ", ".join(key.split()[-1] for key in diff)
-    title = f"create {user.kind} {user.name}" if new else f"{user.kind} {user.name}: {differs}"
-    return [Change(what, title, " ".join(words), tuple(arguments), diff)]
+    clauses = [f"{'CREATE' if is_new else 'ALTER'} {user.kind.upper()} %s", *(["WITH", *clauses] if clauses else [])]
+    changed_options = ", ".join(key.split()[-1] for key in diff)
+    title = f"create {user.kind} {user.name}" if is_new else f"{user.kind} {user.name}: {changed_options}"
+    return [Change(change_id, title, " ".join(clauses), tuple(arguments), diff)]
 
 
 def _plan_membership_changes(user: User, current_roles: set[str]) -> list[Change]:
     wanted = set(user.member_of or ())
     joins, leaves = sorted(wanted - current_roles), sorted(current_roles - wanted) if user.exclusive else []
-    who, what = quote_identifier(user.name), f"{user.kind}/{user.name}"
+    quoted_user, change_id = quote_identifier(user.name), f"{user.kind}/{user.name}"
     after = ", ".join(sorted(current_roles.union(joins).difference(leaves)))
-    diff = {f"{what} member_of": (", ".join(sorted(current_roles)) or None, after or None)}
+    diff = {f"{change_id} member_of": (", ".join(sorted(current_roles)) or None, after or None)}
     return [
-        Change(f"{what}/{verb}", f"{user.name} {verb} {', '.join(roles)}", statement, diff=diff)
+        Change(f"{change_id}/{verb}", f"{user.name} {verb} {', '.join(roles)}", statement, diff=diff)
         for verb, roles, statement in (
-            ("joins", joins, f"GRANT {quote_identifiers(joins)} TO {who}"),
-            ("leaves", leaves, f"REVOKE {quote_identifiers(leaves)} FROM {who}"),
+            ("joins", joins, f"GRANT {quote_identifiers(joins)} TO {quoted_user}"),
+            ("leaves", leaves, f"REVOKE {quote_identifiers(leaves)} FROM {quoted_user}"),
         )
         if roles
     ]
 
 
 def _plan_drop(user: User, run_query: RunQuery) -> list[Change]:
-    """Return the changes that drop a user. First its privileges are revoked, because the engine does not drop a user who has any."""
-    who, what, steps = quote_identifier(user.name), f"{user.kind}/{user.name}", []
+    """Return the changes that revoke a user's privileges and drop it. The engine drops no user who has privileges."""
+    quoted_user, change_id, changes = quote_identifier(user.name), f"{user.kind}/{user.name}", []
     databases = [row["database_name"] for row in run_query("SHOW DATABASES")]
-    on = {
-        row["database_name"] for row in run_query(f"SHOW GRANTS ON DATABASE {quote_identifiers(databases)} FOR {who}")
-    }
-    if on:
-        title = f"revoke the privileges of {user.name} on {', '.join(sorted(on))}"
-        statement = f"REVOKE ALL ON DATABASE {quote_identifiers(sorted(on))} FROM {who}"
-        steps.append(Change(f"{what}/databases", title, statement))
-    every = ", ".join(f"{quote_identifier(name)}.*" for name in databases)
-    rows = run_query(f"SHOW GRANTS ON TABLE {every} FOR {who}")
-    tables = sorted({(row["database_name"], row["schema_name"], row["table_name"]) for row in rows})
-    if tables:
+    rows = run_query(f"SHOW GRANTS ON DATABASE {quote_identifiers(databases)} FOR {quoted_user}")
+    if granted_databases := sorted({row["database_name"] for row in rows}):
+        title = f"revoke the privileges of {user.name} on {', '.join(granted_databases)}"
+        statement = f"REVOKE ALL ON DATABASE {quote_identifiers(granted_databases)} FROM {quoted_user}"
+        changes.append(Change(f"{change_id}/databases", title, statement))
+    all_tables = ", ".join(f"{quote_identifier(name)}.*" for name in databases)
+    rows = run_query(f"SHOW GRANTS ON TABLE {all_tables} FOR {quoted_user}")
+    if tables := sorted({(row["database_name"], row["schema_name"], row["table_name"]) for row in rows}):
         title = f"revoke the privileges of {user.name} on {pluralize(len(tables), 'table')}"
-        statement = f"REVOKE ALL ON TABLE {', '.join(quote_identifier(*table) for table in tables)} FROM {who}"
-        steps.append(Change(f"{what}/tables", title, statement))
-    statement, diff = f"DROP {user.kind.upper()} %s", {what: ("present", None)}
-    return [*steps, Change(what, f"drop {user.kind} {user.name}", statement, (user.name,), diff)]
+        statement = f"REVOKE ALL ON TABLE {', '.join(quote_identifier(*name) for name in tables)} FROM {quoted_user}"
+        changes.append(Change(f"{change_id}/tables", title, statement))
+    statement, diff = f"DROP {user.kind.upper()} %s", {change_id: ("present", None)}
+    return [*changes, Change(change_id, f"drop {user.kind} {user.name}", statement, (user.name,), diff)]

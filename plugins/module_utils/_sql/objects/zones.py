@@ -47,8 +47,8 @@ class Zone:
         return f"{self.target[0]} {quote_identifier(*self.target[1:])}"
 
     @property
-    def key(self) -> str:
-        """The zone's name in C(kwdb_internal.zones), without quotes."""
+    def engine_name(self) -> str:
+        """The zone's name as the engine lists it in C(kwdb_internal.zones), without quotes: C(DATABASE shop)."""
         return f"{self.target[0]} {self.target_name}".replace('"', "")
 
 
@@ -57,7 +57,7 @@ def parse_zone(given: Any, location: str = "") -> Zone:
     entry = OptionReader(given, location, OPTIONS)
     targets = [name for name in TARGETS if entry.get_value(name) is not None]
     if len(targets) != 1:
-        raise entry.input_error("database", "give exactly one of database, table and range")
+        raise entry.build_input_error("database", "give exactly one of database, table and range")
     kind, name = targets[0], entry.get_required_name(targets[0])
     if kind == "range":
         entry.get_choice("range", RANGES)
@@ -65,40 +65,34 @@ def parse_zone(given: Any, location: str = "") -> Zone:
     numbers = {option: entry.get_number(option, least, read) for option, (least, read) in NUMBERS.items()}
     present = entry.is_declared_present()
     if numbers["num_replicas"] == 2:
-        why = "a majority would always need both"
-        raise entry.input_error("num_replicas", f"2 is not allowed: {why}; allowed are 1, 3 and more")
+        raise entry.build_input_error("num_replicas", "2 replicas survive no failure; use 1, or 3 or more")
     least, most = numbers["range_min_bytes"], numbers["range_max_bytes"]
     if least and most and least >= most:
-        raise entry.input_error(
-            "range_min_bytes", f"{least} is not allowed; allowed is less than range_max_bytes ({most})"
-        )
+        raise entry.build_input_error("range_min_bytes", f"{least} must be less than range_max_bytes ({most})")
     constraints = _parse_constraints(entry)
     if present and constraints is None and not any(numbers.values()):
         advice = f"give one of {', '.join(NUMBERS)} and constraints, or state=absent"
-        raise entry.input_error("num_replicas", f"there is nothing to set; {advice}")
+        raise entry.build_input_error("num_replicas", f"there is nothing to set; {advice}")
     if not present and (kind, name) == ("range", "default"):
-        raise entry.input_error("state", "the range default cannot be removed; allowed is present")
+        raise entry.build_input_error("state", "the zone of the range default cannot be removed; use present")
     words = {option.replace("gc_", "gc."): number for option, number in numbers.items() if number is not None}
     return Zone((kind.upper(), *parts), present, words, constraints)
 
 
 def _parse_constraints(entry: OptionReader) -> Any:
-    """Return a list of constraints, or numbers of replicas by constraint; None if the user gave none."""
+    """Parse the option C(constraints) as a list, or as numbers of replicas by constraint; None if it is not given."""
     value = entry.get_value("constraints")
-    if isinstance(value, str):
-        is_dictionary = value.lstrip().startswith("{")  # C(-e) and surveys pass JSON as text
-        option = entry.option_path("constraints")
-        value = (
-            values.parse_list_or_dict(option, value, dict) if is_dictionary else values.parse_text_list(option, value)
-        )
     if value is None:
         return None
+    if isinstance(value, str):  # C(-e) and surveys pass JSON as text
+        option, is_dict = entry.format_option_path("constraints"), value.lstrip().startswith("{")
+        value = values.parse_list_or_dict(option, value, dict) if is_dict else values.parse_text_list(option, value)
     counts = {key: values.parse_integer(count) for key, count in value.items()} if isinstance(value, Mapping) else None
     keys = value if isinstance(value, (Mapping, list, tuple)) else [""]
     words = [word.strip() for key in keys for word in str(key).split(",")]
     if not all(map(_CONSTRAINT.fullmatch, words)) or any(not count or count < 1 for count in (counts or {}).values()):
-        allowed = 'a list such as ["+region=east"], or replicas for each such as {"+region=east": 2}'
-        raise entry.input_error("constraints", f"is not allowed; allowed are {allowed}")
+        advice = 'write a list such as ["+region=east"], or numbers of replicas such as {"+region=east": 2}'
+        raise entry.build_input_error("constraints", f"{value!r} is not allowed; {advice}")
     return words if counts is None else {"".join(str(key).split()): count for key, count in counts.items()}
 
 
@@ -112,37 +106,38 @@ def plan_zone_changes(desired: Sequence[Zone], run_query: RunQuery) -> list[Chan
     import yaml
 
     rows = run_query("SELECT target, raw_config_yaml FROM kwdb_internal.zones")
-    live = {str(row["target"]).replace('"', ""): yaml.safe_load(row["raw_config_yaml"] or "") or {} for row in rows}
-    steps: list[Change] = []
+    existing = {str(row["target"]).replace('"', ""): yaml.safe_load(row["raw_config_yaml"] or "") or {} for row in rows}
+    changes: list[Change] = []
     for zone in desired:
-        what, shown = f"zone/{zone.target_name}", f"{zone.target[0].lower()} {zone.target_name}"
-        own = live.get(zone.key)
+        change_id, label = f"zone/{zone.target_name}", f"{zone.target[0].lower()} {zone.target_name}"
+        own = existing.get(zone.engine_name)
         if zone.present:
-            steps += _plan_zone_configuration(zone, own or {}, what, shown)
+            changes += _plan_zone_configuration(zone, own or {}, change_id, label)
         elif own is not None:
-            title, statement = f"{shown} inherits its zone again", f"ALTER {zone.sql_target} CONFIGURE ZONE DISCARD"
-            steps.append(Change(what, title, statement, diff={what: ("present", None)}))
-    return steps
+            title, statement = f"{label} inherits its zone again", f"ALTER {zone.sql_target} CONFIGURE ZONE DISCARD"
+            changes.append(Change(change_id, title, statement, diff={change_id: ("present", None)}))
+    return changes
 
 
-def _plan_zone_configuration(zone: Zone, existing: Mapping[str, Any], what: str, shown: str) -> list[Change]:
-    steps = []
+def _plan_zone_configuration(zone: Zone, existing: Mapping[str, Any], change_id: str, label: str) -> list[Change]:
+    changes = []
     before = {**existing, "gc.ttlseconds": (existing.get("gc") or {}).get("ttlseconds")}
     numbers = {word: number for word, number in zone.numbers.items() if before.get(word) != number}
     if numbers:
         words = ", ".join(f"{word} = {number}" for word, number in numbers.items())
-        diff = {f"{what} {word}": (_format_json(before.get(word)), str(number)) for word, number in numbers.items()}
-        steps.append(
-            Change(what, f"{shown}: {words}", f"ALTER {zone.sql_target} CONFIGURE ZONE USING {words}", diff=diff)
-        )
+        diff = {
+            f"{change_id} {word}": (_to_json_or_none(before.get(word)), str(number)) for word, number in numbers.items()
+        }
+        statement = f"ALTER {zone.sql_target} CONFIGURE ZONE USING {words}"
+        changes.append(Change(change_id, f"{label}: {words}", statement, diff=diff))
     if zone.constraints is not None and zone.constraints != (existing.get("constraints") or type(zone.constraints)()):
         # The engine accepts constraints only as YAML, to which JSON belongs. The rest of the zone does not change.
         wanted = json.dumps(zone.constraints, ensure_ascii=False)
         statement = f"ALTER {zone.sql_target} CONFIGURE ZONE = " + quote_literal(f'{{"constraints": {wanted}}}')
-        diff = {f"{what} constraints": (_format_json(existing.get("constraints")), wanted)}
-        steps.append(Change(f"{what}/constraints", f"{shown}: change the constraints", statement, diff=diff))
-    return steps
+        diff = {f"{change_id} constraints": (_to_json_or_none(existing.get("constraints")), wanted)}
+        changes.append(Change(f"{change_id}/constraints", f"{label}: change the constraints", statement, diff=diff))
+    return changes
 
 
-def _format_json(value: Any) -> str | None:
+def _to_json_or_none(value: Any) -> str | None:
     return None if value in (None, [], {}) else json.dumps(value, ensure_ascii=False)

@@ -52,7 +52,7 @@ class Users(World):
 @pytest.fixture
 def world(clock: Clock, monkeypatch: pytest.MonkeyPatch) -> Users:
     made = Users(clock)
-    monkeypatch.setattr(sql_objects, "admin_session", lambda *_where: nullcontext(made))
+    monkeypatch.setattr(sql_objects, "open_admin_session", lambda *_where: nullcontext(made))
     return made
 
 
@@ -93,5 +93,5 @@ def test_login_secret_is_refused_if_the_password_is_unknown() -> None:
 
 @pytest.mark.parametrize("name", ["a/b/c", "Upper", "a b", "/x"])
 def test_login_secret_with_an_invalid_name_is_refused(name: str) -> None:
-    with refused("invalid_option", "NAMESPACE/NAME"):
+    with refused("invalid_option", repr(name)):
         parse_declared_objects({"users": [{"name": "writer", "secret": name}]})

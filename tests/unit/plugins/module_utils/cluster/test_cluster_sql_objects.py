@@ -72,7 +72,7 @@ class SqlObjectsWorld(World):
 @pytest.fixture
 def world(clock: Clock, monkeypatch: pytest.MonkeyPatch) -> World:
     made = SqlObjectsWorld(clock)
-    monkeypatch.setattr(sql_objects, "admin_session", lambda *_where: nullcontext(made))
+    monkeypatch.setattr(sql_objects, "open_admin_session", lambda *_where: nullcontext(made))
     return made
 
 
@@ -129,7 +129,7 @@ def test_module_kaiwudb_db_also_refuses_shorter_retention_without_confirmation(
     world: SqlObjectsWorld, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     world.kept, world.pod = {"plant": 31536000}, "kw-0"  # type: ignore[attr-defined]
-    monkeypatch.setattr(module_of_sql_objects, "admin_session", lambda *_where: nullcontext(world))
+    monkeypatch.setattr(module_of_sql_objects, "open_admin_session", lambda *_where: nullcontext(world))
     monkeypatch.setattr(module_of_sql_objects, "list_running_pods", lambda *_where, **_how: [])
     monkeypatch.setattr(module_of_sql_objects, "Client", lambda _connection: SimpleNamespace(server="https://fake"))
     monkeypatch.setattr(module_of_sql_objects, "connection_options_of", lambda _module: None)

@@ -23,7 +23,7 @@ def recorded(name: str) -> ExecResult:
 
 
 def status(name: str) -> list[parse.NodeRow]:
-    return parse.parse_node_status(parse.parse_csv_rows(recorded(name).stdout))
+    return parse.parse_node_status(recorded(name).stdout)
 
 
 def test_node_status_is_parsed_by_column_name() -> None:
@@ -37,7 +37,7 @@ def test_node_status_is_parsed_by_column_name() -> None:
 
 
 def test_node_status_with_null_and_missing_columns_is_parsed() -> None:
-    left = parse.parse_node_status(parse.parse_csv_rows("id,address,is_available,is_live\n4,NULL,false,NULL\n"))[0]
+    left = parse.parse_node_status("id,address,is_available,is_live\n4,NULL,false,NULL\n")[0]
     assert left == parse.NodeRow(id=4, is_available=False)
 
 
@@ -91,13 +91,13 @@ def test_node_without_gossip_has_only_its_liveness() -> None:
 def test_output_with_several_results_is_split() -> None:
     """One has no rows, one has a value with two lines, and one has a row that looks empty."""
     text = 'a,b\n1,"two\nlines"\n{0}\n1\nc\n{0}\n1\nd\n""\n'.format(parse.NEXT.split()[-1])
-    assert parse.parse_results(text, 3) == [[{"a": "1", "b": "two\nlines"}], [], [{"d": ""}]]
+    assert parse.parse_csv_results(text, 3) == [[{"a": "1", "b": "two\nlines"}], [], [{"d": ""}]]
 
 
 @pytest.mark.parametrize(("text", "count"), [("a\n1\n", 2), ("", 1), ("a\nkaiwudb_kubernetes_next\n1\n", 2)])
 def test_output_with_too_few_results_is_an_error(text: str, count: int) -> None:
     with pytest.raises(parse.OutputError, match=f"of {count} statements"):
-        parse.parse_results(text, count)
+        parse.parse_csv_results(text, count)
 
 
 @pytest.mark.parametrize(
@@ -105,7 +105,7 @@ def test_output_with_too_few_results_is_an_error(text: str, count: int) -> None:
 )
 def test_unexpected_node_status_is_an_error(text: str) -> None:
     with pytest.raises(parse.OutputError):
-        parse.parse_node_status(parse.parse_csv_rows(text))
+        parse.parse_node_status(text)
 
 
 def test_csv_values_are_parsed() -> None:

@@ -15,7 +15,6 @@ from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._sql.errors imp
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._sql.json_values import format_csv_value
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._sql.pods import DatabasePod
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._sql.session import Login, Outcome
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._sql.statements import Statement
 from ansible_collections.kaiwudb.kubernetes.tests.unit.failures import fails_with
 from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.sql.pods import pod
 
@@ -38,7 +37,9 @@ class Server:
             raise answer
         return answer
 
-    def session(self, _client: Any, namespace: str, target: DatabasePod, login: Login, *, statement_timeout: int) -> Session:
+    def session(
+        self, _client: Any, namespace: str, target: DatabasePod, login: Login, *, statement_timeout: int
+    ) -> Session:
         assert (namespace, login.database, login.user) == ("db", "system", "root")
         self.log.append(f"open {target.pod}")
         self.logins.append((login.tls_mode, statement_timeout))
@@ -56,8 +57,8 @@ class Session:
     def __exit__(self, *_exc: object) -> None:
         self.server.log.append(f"close {self.pod}")
 
-    def run(self, statement: Statement, _arguments: object) -> Outcome:
-        self.server.log.append(f"{self.pod} {statement.text}")
+    def run_internal_sql(self, text: str, _arguments: object) -> Outcome:
+        self.server.log.append(f"{self.pod} {text}")
         rows = self.server.take(self.server.answers, self.pod, [{"a": 1}])
         return Outcome(0, "SELECT", len(rows), [], rows)
 

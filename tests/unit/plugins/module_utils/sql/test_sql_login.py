@@ -8,7 +8,7 @@ import stat
 from pathlib import Path
 
 import pytest
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._sql.login import login_with_certificates
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._sql.login import add_certificate_files_to_login
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._sql.session import Login
 
 FILES = {"ca.crt": "CA", "client.root.crt": "CERT", "client.root.key": "KEY", "node.key": "SECRET"}
@@ -23,7 +23,7 @@ FILES = {"ca.crt": "CA", "client.root.crt": "CERT", "client.root.key": "KEY", "n
     ],
 )
 def test_login_verifies_the_server_and_only_root_gets_its_key(login: Login, written: dict[str, str]) -> None:
-    with login_with_certificates(login, FILES) as completed:
+    with add_certificate_files_to_login(login, FILES) as completed:
         options = ("tls_ca", "tls_cert", "tls_key")
         paths = {name: Path(path) for name in options if (path := getattr(completed, name)) != getattr(login, name)}
         assert {name: path.read_text() for name, path in paths.items()} == written

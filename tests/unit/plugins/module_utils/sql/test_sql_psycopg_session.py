@@ -158,7 +158,7 @@ def test_statement_with_a_syntax_error_is_masked(server: Server, statement: str,
         message_detail=f"source SQL:\n{statement}\n               ^",
         message_hint=None,
     )
-    found = session._make_statement_error(SimpleNamespace(diag=diag, sqlstate="42601"), Statement(1, statement))
+    found = session._build_statement_error(SimpleNamespace(diag=diag, sqlstate="42601"), Statement(1, statement))
     assert (found.message, found.detail) == (f'at or near "{shown}": syntax error', "source SQL:\n(masked)")
 
 
@@ -168,7 +168,7 @@ def test_only_a_write_may_have_run_after_a_lost_connection(server: Server, text:
     session = session_with(server)
     session._connection, session._relay = SimpleNamespace(broken=True), SimpleNamespace(error=None)
     for session._timed_out, reason in ((False, "connection"), (True, "timeout")):
-        found = session._make_statement_error(SimpleNamespace(sqlstate=None), Statement(1, text))
+        found = session._build_statement_error(SimpleNamespace(sqlstate=None), Statement(1, text))
         assert (found.reason, found.may_have_run) == (reason, may_have_run)
 
 

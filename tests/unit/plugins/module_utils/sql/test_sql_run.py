@@ -10,7 +10,7 @@ from typing import Any
 import pytest
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._engine.errors import EngineError
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._kube.errors import KubeError
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._modules.kaiwudb_sql import build_request
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._modules.kaiwudb_sql import build_statement_request
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._sql.command_line_session import CommandLineSession
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._sql.errors import SqlError, reason_code_of
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._sql.pods import DatabasePod, list_database_pods
@@ -96,7 +96,11 @@ def test_statements_run_in_order_on_one_pod() -> None:
 
 def test_statements_that_only_read_report_no_change() -> None:
     report = run(Server(SELECT=[[{"a": 1}]], SHOW="SHOW"), "SELECT 1; SHOW DATABASES")
-    assert not report.changed and report.last_result_with_rows is not None and report.last_result_with_rows.rows == [{"a": 1}]
+    assert (
+        not report.changed
+        and report.last_result_with_rows is not None
+        and report.last_result_with_rows.rows == [{"a": 1}]
+    )
 
 
 @pytest.mark.parametrize(
@@ -312,5 +316,5 @@ def test_sql_over_exec_refuses_transactions_and_arguments(ask: Callable[[Command
 def test_missing_query_is_refused_with_the_names_of_its_variables(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setenv("KAIWUDB_OPTION_VARIABLES", '{"query": "kaiwudb_query", "src": "kaiwudb_sql_file"}')
     with fails_with("input", "kaiwudb_query") as error:
-        build_request({"query": None, "src": None}, check_mode=False)
+        build_statement_request({"query": None, "src": None}, check_mode=False)
     assert "kaiwudb_sql_file" in str(error.value)

@@ -15,7 +15,7 @@ from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._sql.statements
     Statement,
     add_limit_all,
     is_changing_command,
-    refuse_non_sql,
+    refuse_client_commands_and_lookalikes,
     split_statements,
 )
 
@@ -99,12 +99,12 @@ def test_lookalike_character_or_client_command_is_refused_with_its_position(
 ) -> None:
     with pytest.raises(SplitError) as error:
         for statement in split_statements(text):
-            refuse_non_sql(statement)
+            refuse_client_commands_and_lookalikes(statement)
     assert position in str(error.value) and character in str(error.value)
 
 
 def test_full_width_characters_in_quotes_are_allowed() -> None:
-    refuse_non_sql(split_statements("select 'a；\xa0b', \"价格　元\", 价格（元） -- ；\xa0")[0])
+    refuse_client_commands_and_lookalikes(split_statements("select 'a；\xa0b', \"价格　元\", 价格（元） -- ；\xa0")[0])
 
 
 def test_statements_have_their_number_and_line() -> None:
