@@ -46,9 +46,9 @@ def select_contexts(kubeconfigs: t.Sequence[str], patterns: t.Sequence[str]) -> 
     default = os.environ.get("K8S_AUTH_KUBECONFIG")
     files = {path: read_kubeconfig(path or default) for path in kubeconfigs or [""]}
     contexts = [
-        KubeContext(path, name, namespace, kubeconfig)
+        KubeContext(path, name, str(entry.get("namespace") or ""), kubeconfig)
         for path, kubeconfig in files.items()
-        for name, namespace in kubeconfig.namespaces.items()
+        for name, entry in kubeconfig.contexts.items()
     ]
     for pattern in patterns:
         if not any(fnmatchcase(context.name, pattern) for context in contexts):

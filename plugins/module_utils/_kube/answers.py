@@ -25,7 +25,7 @@ def last_event_time(event: Object) -> str:
 
 
 def rbac_verbs_for_streams(server_version: Mapping[str, Any]) -> tuple[str, ...]:
-    """Return the RBAC verbs that exec and port-forward need with this result of C(Client.server_version).
+    """Return the RBAC verbs that exec and port-forward need on this version of Kubernetes.
 
     A WebSocket begins as a GET request. Kubernetes 1.35 and later also check the verb create.
     """
@@ -38,7 +38,6 @@ def parse_server_version(server_version: Mapping[str, Any]) -> tuple[int, int]:
 
 
 def build_selector_query(labels: Mapping[str, str] | None, fields: Mapping[str, str] | None) -> dict[str, Any]:
-    """Return the query parameters that select objects by labels and fields."""
     given = {"labelSelector": labels, "fieldSelector": fields}
     return {key: ",".join(f"{k}={v}" for k, v in selector.items()) for key, selector in given.items() if selector}
 
@@ -64,14 +63,14 @@ def read_response_lines(response: Any, deadline: float) -> Iterator[bytes]:
         yield from (line for line in complete if line.strip())
 
 
-def error_from_status(status: Object, code: int, request: Request, pause: float = 0.0) -> KubeError:
-    """Return the error that a Status object describes. C(code) is the HTTP status, in case the object has none."""
+def build_error_from_status(status: Object, code: int, request: Request, pause: float = 0.0) -> KubeError:
+    """Convert a Kubernetes Status object into a KubeError. C(code) is the HTTP status, used if the object has none."""
     reason, message = str(status.get("reason") or "Unknown"), str(status.get("message") or "no message")
     return KubeError(int(status.get("code") or code), reason, message, *request, pause=pause)
 
 
-def error_from_response(response: Any, request: Request) -> KubeError:
-    """Return the error of an HTTP response, which may contain a Status object or any text."""
+def build_error_from_response(response: Any, request: Request) -> KubeError:
+    """Convert a failed HTTP response into a KubeError. Its body may be a Kubernetes Status object or any text."""
     data = bytes(response.data or b"")
     try:
         status = json.loads(data)
@@ -79,8 +78,8 @@ def error_from_response(response: Any, request: Request) -> KubeError:
         status = {}
     if not isinstance(status, dict) or status.get("kind") != "Status":
         text = data[:200].decode("utf-8", "replace").strip()
-        status = {"reason": response.reason or "Unknown", "message": text or f"HTTP {response.status}"}
-    return error_from_status(status, response.status, request, _parse_retry_after(response))
+        status = {"reason": response.reason, "message": text or f"HTTP {response.status}"}
+    return build_error_from_status(status, response.status, request, _parse_retry_after(response))
 
 
 def may_retry_succeed(failure: KubeError) -> bool:
@@ -103,10 +102,10 @@ def _parse_retry_after(response: Any) -> float:
         return 0.0
 
 
-def explain_failure(error: Exception, shown_server: str, timeout: float) -> tuple[str, str, bool]:
-    """Explain an exception of urllib3: a reason code, a message, and whether the server cannot have got the request.
+def classify_connection_error(error: Exception, server: str, timeout: float) -> tuple[str, str, bool]:
+    """Return reason code and message for an exception of urllib3, and whether the request was certainly not sent.
 
-    C(shown_server) names the server and the proxy. C(timeout) is the timeout of the request.
+    C(server) and C(timeout) are only used in the message.
     """
     import urllib3
 
@@ -116,13 +115,13 @@ def explain_failure(error: Exception, shown_server: str, timeout: float) -> tupl
         cause = error.reason
     unsent = isinstance(cause, (ex.NewConnectionError, ex.ConnectTimeoutError, ex.ProxyError))
     if _is_tls_failure(cause):
-        return errors.TLS, f"TLS to {shown_server} failed: {cause}", unsent
+        return errors.TLS, f"TLS to {server} failed: {cause}", unsent
     if isinstance(cause, ex.TimeoutError) and not unsent:
-        return errors.TIMEOUT, f"{shown_server} did not answer within {timeout:.0f} s", unsent
+        return errors.TIMEOUT, f"{server} did not answer within {timeout:.0f} s", unsent
     if isinstance(cause, ValueError) and not isinstance(cause, ex.HTTPError):
         # Do not show the message of the exception: it may quote a header with a credential.
-        return errors.CONNECTION, f"the request cannot be sent to {shown_server} ({type(cause).__name__})", False
-    return errors.CONNECTION, f"{shown_server} cannot be reached: {_short_message(cause)}", unsent
+        return errors.CONNECTION, f"the request cannot be sent to {server} ({type(cause).__name__})", False
+    return errors.CONNECTION, f"{server} cannot be reached: {_format_innermost_error(cause)}", unsent
 
 
 def _is_tls_failure(cause: BaseException) -> bool:
@@ -135,7 +134,7 @@ def _is_tls_failure(cause: BaseException) -> bool:
     return not any(isinstance(item, errors.CONNECTION_LOST_ERRORS) for item in (cause, *cause.args))
 
 
-def _short_message(cause: BaseException) -> str:
+def _format_innermost_error(cause: BaseException) -> str:
     """Return the innermost message of urllib3's nested errors, without the connection object at its beginning."""
     inner = getattr(cause, "original_error", None)  # exists in a ProxyError
     return re.sub(r"^(<[\w.]+ object at 0x\w+>|\w+\(host=.*?\)): ", "", str(inner or cause))

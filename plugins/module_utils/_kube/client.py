@@ -19,13 +19,13 @@ from urllib.parse import urlencode
 from . import answers, stream
 from .connection import build_connection_from_options
 from .errors import ExecResult, KubeError, suppress_http_status
-from .resources import KINDS, rest_path
+from .resources import KINDS, build_rest_path
 from .retries import RequestSender
 
 Object = dict[str, Any]
 Objects = list[Object]  # a name of its own, because `list` is a method inside the class
 FIELD_MANAGER = "kaiwudb.kubernetes"
-PAGE = 500
+PAGE = 500  # objects in one answer to a list request
 
 
 class Client:
@@ -46,7 +46,7 @@ class Client:
         Args:
             connection: the options of ``connection_options.AUTH_ARGS`` by name. Options may be missing.
             retry_seconds: for how long requests are retried while the server cannot be reached.
-            first_retry_seconds: the same as long as the server has never answered.
+            first_retry_seconds: replaces retry_seconds until the server has answered for the first time.
             answer_seconds: timeout for connecting, and for each read of the answer. The defaults are
                 ``retries.CONNECT_TIMEOUT`` and ``retries.READ_TIMEOUT``.
         """
@@ -65,7 +65,7 @@ class Client:
     def get(self, kind: str, name: str, namespace: str | None = None) -> Object | None:
         """Return the object, or None if it or its namespace does not exist."""
         with suppress_http_status(404):
-            return self._request_object("get", kind, name, namespace)
+            return self._send_and_parse_json("get", kind, name, namespace)
         return None
 
     def list(
@@ -83,7 +83,7 @@ class Client:
         query: dict[str, Any] = answers.build_selector_query(labels, fields) | {"limit": PAGE}
         while True:
             try:
-                page = self._request_object("list", kind, None, namespace, query=query)
+                page = self._send_and_parse_json("list", kind, None, namespace, query=query)
             except KubeError as error:
                 if error.status != 410 or "continue" not in query:
                     raise
@@ -125,7 +125,9 @@ class Client:
             for line in answers.read_response_lines(response, deadline):
                 event = json.loads(line)
                 if event.get("type") == "ERROR":
-                    raise answers.error_from_status(event.get("object") or {}, 0, ("watch", kind, None, namespace))
+                    raise answers.build_error_from_status(
+                        event.get("object") or {}, 0, ("watch", kind, None, namespace)
+                    )
                 yield event["type"], event["object"]
         finally:
             response.close()  # otherwise urllib3 would read the rest of the stream to reuse the connection
@@ -154,7 +156,7 @@ class Client:
         spec = {"resourceAttributes": {key: value for key, value in action.items() if value}}
         kind = "SelfSubjectAccessReview"
         body = {"apiVersion": KINDS[kind].api_version, "kind": kind, "spec": spec}
-        answer = self._request_object("create", kind, None, None, body=body)  # a read, because it stores nothing
+        answer = self._send_and_parse_json("create", kind, None, None, body=body)  # a read, because it stores nothing
         return bool(answer.get("status", {}).get("allowed"))
 
     def server_version(self) -> dict[str, Any]:
@@ -163,7 +165,7 @@ class Client:
         return dict(json.loads(response.data))
 
     def kubeconfig_cluster_entry(self) -> dict[str, Any]:
-        """Return this API server as a kubeconfig's entry C(clusters[].cluster)."""
+        """Return URL, TLS settings and proxy of this API server in the form of a kubeconfig's C(clusters[].cluster)."""
         tls = self.connection.tls
         entry = {
             "server": self.server,
@@ -180,7 +182,7 @@ class Client:
         """Create a token for a ServiceAccount. The server may choose a shorter lifetime than C(seconds)."""
         spec = {"expirationSeconds": seconds}
         body = {"apiVersion": "authentication.k8s.io/v1", "kind": "TokenRequest", "spec": spec}
-        answer = self._request_object(
+        answer = self._send_and_parse_json(
             "create", "ServiceAccount", account, namespace, subresource="token", body=body, count="writes"
         )
         return str(answer["status"]["token"])
@@ -191,18 +193,20 @@ class Client:
         The field manager is ``kaiwudb.kubernetes``. It takes over fields that other managers own.
         """
         how: dict[str, Any] = {"content_type": "application/apply-patch+yaml", "retry": "always"}
-        return self._send_change("patch", *_kind_name_namespace(obj), obj, dry_run, query={"force": "true"}, **how)
+        return self._send_write_request(
+            "patch", *_get_kind_name_namespace(obj), obj, dry_run, query={"force": "true"}, **how
+        )
 
     def create(self, obj: Object, *, dry_run: bool = False) -> Object:
         """Create an object. Raise KubeError with reason AlreadyExists if it exists."""
-        return self._send_change("create", *_kind_name_namespace(obj), obj, dry_run)
+        return self._send_write_request("create", *_get_kind_name_namespace(obj), obj, dry_run)
 
     def replace(self, obj: Object) -> Object:
         """Replace a whole object (HTTP PUT).
 
         If the object has a metadata.resourceVersion that is no longer current, raise KubeError with reason Conflict.
         """
-        return self._send_change("update", *_kind_name_namespace(obj), obj, False)
+        return self._send_write_request("update", *_get_kind_name_namespace(obj), obj, False)
 
     def patch(
         self,
@@ -222,7 +226,7 @@ class Client:
         """
         how: dict[str, Any] = {"content_type": f"application/{type}-patch+json", "subresource": subresource}
         try:
-            return self._send_change("patch", kind, name, namespace, body, dry_run, **how)
+            return self._send_write_request("patch", kind, name, namespace, body, dry_run, **how)
         except KubeError as error:
             # The server does not tell a failed "test" from an invalid patch.
             if type == "json" and error.status == 422 and any(item.get("op") == "test" for item in body):
@@ -253,7 +257,7 @@ class Client:
             body["preconditions"] = {"uid": uid}
         with suppress_http_status(404):
             retry = "always" if uid else "unsent"
-            self._request_object("delete", kind, name, namespace, body=body, retry=retry, count="writes")
+            self._send_and_parse_json("delete", kind, name, namespace, body=body, retry=retry, count="writes")
             return True
         return False
 
@@ -268,7 +272,7 @@ class Client:
             "metadata": {"name": pod, "namespace": namespace},
             "deleteOptions": {"preconditions": {"uid": uid}},
         }
-        self._request_object("create", "Pod", pod, namespace, subresource="eviction", body=body, count="writes")
+        self._send_and_parse_json("create", "Pod", pod, namespace, subresource="eviction", body=body, count="writes")
 
     # ---- streams into pods
 
@@ -280,11 +284,11 @@ class Client:
         ExecTimeout, or a reason of the API server.
         """
 
-        def run() -> ExecResult:
+        def exec_once() -> ExecResult:
             self.counts["execs"] += 1
             return stream.run_in_container(self._sender.transport, (pod, namespace), container, command, timeout)
 
-        return self._sender.call_with_retries(run, "unsent")
+        return self._sender.call_with_retries(exec_once, "unsent")
 
     def port_forward(
         self, namespace: str, pod: str, port: int, *, bind: tuple[str, int] | None = ("127.0.0.1", 0)
@@ -308,7 +312,7 @@ class Client:
 
     # ---- requests by kind and name
 
-    def _send_change(
+    def _send_write_request(
         self,
         verb: str,
         kind: str,
@@ -318,15 +322,16 @@ class Client:
         dry_run: bool,
         *,
         query: Mapping[str, str] | None = None,
-        retry: str = "unsent",
         **more: Any,
     ) -> Object:
-        """Send a request that changes an object, or a dry run of it, with the collection's field manager."""
+        """Send a create, update or patch under the collection's field manager, and return the resulting object."""
         query = {"fieldManager": FIELD_MANAGER, **(query or {}), **({"dryRun": "All"} if dry_run else {})}
-        more |= {"body": body, "retry": retry, "count": "dry_runs" if dry_run else "writes"}
-        return self._request_object(verb, kind, name, namespace, query=query, **more)
+        more = {"body": body, "retry": "unsent", "count": "dry_runs" if dry_run else "writes", **more}
+        return self._send_and_parse_json(verb, kind, name, namespace, query=query, **more)
 
-    def _request_object(self, verb: str, kind: str, name: str | None, namespace: str | None, **more: Any) -> Object:
+    def _send_and_parse_json(
+        self, verb: str, kind: str, name: str | None, namespace: str | None, **more: Any
+    ) -> Object:
         return dict(json.loads(self._send_request(verb, kind, name, namespace, **more).data))
 
     def _send_request(
@@ -342,10 +347,9 @@ class Client:
     ) -> Any:
         """Send a request and return urllib3's response."""
         # A new object is posted to the path of its kind. Its name is then only used in error messages.
-        url = rest_path(kind, None if verb == "create" and not subresource else name, namespace, subresource)
+        url = build_rest_path(kind, None if verb == "create" and not subresource else name, namespace, subresource)
         return self._sender.send(url + (f"?{urlencode(query)}" if query else ""), (verb, kind, name, namespace), **more)
 
 
-def _kind_name_namespace(obj: Object) -> tuple[str, str | None, str | None]:
-    """Return an object's kind, name and namespace."""
+def _get_kind_name_namespace(obj: Object) -> tuple[str, str | None, str | None]:
     return obj["kind"], obj["metadata"].get("name"), obj["metadata"].get("namespace")

@@ -20,8 +20,14 @@ from urllib.parse import urlsplit
 from .._common.text_files import decode_text
 from .._common.wording import user_option_name
 from . import errors, proxies
-from .credentials import Identity, build_identity, refuse_token_and_password
-from .kubeconfig import KubeconfigEntry, config_error, convert_to_config_error, read_kubeconfig, require_existing_file
+from .credentials import Identity, build_identity, refuse_both_token_and_password
+from .kubeconfig import (
+    KubeconfigEntry,
+    build_config_error,
+    read_kubeconfig,
+    report_as_invalid_kubeconfig,
+    require_existing_file,
+)
 from .masking import mask_text
 
 _SERVICE_ACCOUNT_DIRECTORY = "/var/run/secrets/kubernetes.io/serviceaccount"
@@ -61,8 +67,8 @@ class Connection:
     contexts: tuple[str, ...] = ()
 
     @property
-    def shown_server(self) -> str:
-        """Server and proxy for messages, without the proxy's password."""
+    def server_and_proxy_text(self) -> str:
+        """The server's URL and the proxy's address as messages show them, without the proxy's password."""
         proxy = self.proxy.rpartition("@")[2].rpartition("://")[2]
         return self.server + (f" (through the proxy {proxy})" if proxy else "")
 
@@ -80,53 +86,30 @@ def build_connection_from_options(options: Mapping[str, Any]) -> Connection:
     if options.get("in_cluster"):
         source = "the pod's service account (in_cluster)"
         if options.get("kubeconfig") or host or options.get("context"):
-            raise config_error(
-                f"{user_option_name('in_cluster')}: true does not work together with kubeconfig, context or host"
-            )
-        cluster, user = _read_service_account(source)
+            problem = "true does not work together with kubeconfig, context or host; remove one of them"
+            raise build_config_error(f"{user_option_name('in_cluster')}: {problem}")
+        cluster, user = _read_in_cluster_config(source)
     elif options.get("kubeconfig") or options.get("context") or not host:
         kubeconfig = read_kubeconfig(options.get("kubeconfig"))
         context, cluster, user = kubeconfig.resolve_context(options.get("context"))
         contexts, source = tuple(kubeconfig.contexts), kubeconfig.source
-    with convert_to_config_error(source):
-        cluster, user = _override_cluster(cluster, options), _override_user(user, options)
-        connection = _build_connection(cluster, user, source, options, context, contexts)
+    with report_as_invalid_kubeconfig(source):
+        cluster, user = _apply_options_to_cluster(cluster, options), _apply_options_to_user(user, options)
+        if not cluster.get("server"):
+            raise build_config_error(f"{source} cannot be used: the cluster of context {context} has no server")
+        server = _parse_server_url(str(cluster["server"]), source)
+        if not server.startswith("https") and not options.get("api_key"):
+            # Like kubectl, send a kubeconfig's credentials only over TLS, but check them anyway. Impersonation is kept.
+            refuse_both_token_and_password(user, source, "token")
+            user = {key: value for key, value in user.items() if key not in _LOGIN_FIELDS}
+        identity = build_identity(user, cluster, "api_key" if options.get("api_key") else source)
+        tls, proxy = _read_kubeconfig_tls_settings(cluster, user, source), _choose_proxy(server, cluster, options)
     expected = options.get("expect_server")
-    if expected and normalize_url(expected) != normalize_url(connection.server):
-        place = f"{connection.server}{f' (context {context})' if context else ''}"
-        why = f"the connection leads to {place}, but {user_option_name('expect_server')} allows only {expected}"
-        raise config_error(why, errors.WRONG_SERVER)
-    return connection
-
-
-def _build_connection(
-    cluster: KubeconfigEntry,
-    user: KubeconfigEntry,
-    source: str,
-    options: Mapping[str, Any],
-    context: str | None,
-    contexts: tuple[str, ...],
-) -> Connection:
-    """Create the Connection from a kubeconfig's cluster and user, which the options have already overridden.
-
-    C(source) says in error messages where cluster and user come from.
-    """
-    if not cluster.get("server"):
-        raise config_error(f"{source} cannot be used: the cluster of context {context} has no server")
-    server = _parse_server_url(str(cluster["server"]), source)
-    if not server.startswith("https") and not options.get("api_key"):
-        # Like kubectl, send credentials of a kubeconfig only over TLS, but check them anyway. Impersonation is kept.
-        refuse_token_and_password(user, source, "token")
-        user = {key: value for key, value in user.items() if key not in _LOGIN_FIELDS}
-    return Connection(
-        server,
-        build_identity(user, cluster, "api_key" if options.get("api_key") else source),
-        _read_kubeconfig_tls_settings(cluster, user, source),
-        _choose_proxy(server, cluster, options),
-        str(cluster.get("proxy-url") or ""),
-        context,
-        contexts,
-    )
+    if expected and normalize_url(expected) != normalize_url(server):
+        place = f"{server} (context {context})" if context else server
+        problem = f"the connection leads to {place}, but {user_option_name('expect_server')} allows only {expected}"
+        raise build_config_error(problem, errors.WRONG_SERVER)
+    return Connection(server, identity, tls, proxy, str(cluster.get("proxy-url") or ""), context, contexts)
 
 
 def normalize_url(url: str) -> str:
@@ -137,18 +120,18 @@ def normalize_url(url: str) -> str:
     return re.sub(r"^(https://[^/]*):443(?=/|$)", r"\1", re.sub(r"^(http://[^/]*):80(?=/|$)", r"\1", text))
 
 
-def _read_service_account(source: str) -> tuple[KubeconfigEntry, KubeconfigEntry]:
+def _read_in_cluster_config(source: str) -> tuple[KubeconfigEntry, KubeconfigEntry]:
     """Return the pod's own API server and service account in the form of a kubeconfig's cluster and user."""
     host, port = (os.environ.get(f"KUBERNETES_SERVICE_{part}") for part in ("HOST", "PORT"))
     if not host or not port or not os.path.isfile(f"{_SERVICE_ACCOUNT_DIRECTORY}/token"):
-        raise config_error(f"{source} cannot be used: Ansible does not run in a pod with a service account")
+        raise build_config_error(f"{source} cannot be used: Ansible does not run in a pod with a service account")
     address = f"[{host}]" if ":" in host else host
     server = {"server": f"https://{address}:{port}", "certificate-authority": f"{_SERVICE_ACCOUNT_DIRECTORY}/ca.crt"}
     return server, {"tokenFile": f"{_SERVICE_ACCOUNT_DIRECTORY}/token"}
 
 
-def _override_cluster(cluster: KubeconfigEntry, options: Mapping[str, Any]) -> KubeconfigEntry:
-    """Return a kubeconfig's cluster after the options have overridden it, like kubectl's C(--server)."""
+def _apply_options_to_cluster(cluster: KubeconfigEntry, options: Mapping[str, Any]) -> KubeconfigEntry:
+    """Return a copy of a kubeconfig's cluster entry, overridden by the options host, ca_cert and validate_certs."""
     entry = dict(cluster)
     if options.get("host"):
         entry |= {"server": proxies.add_default_scheme(str(options["host"]), "https"), "tls-server-name": None}
@@ -160,8 +143,8 @@ def _override_cluster(cluster: KubeconfigEntry, options: Mapping[str, Any]) -> K
     return entry
 
 
-def _override_user(user: KubeconfigEntry, options: Mapping[str, Any]) -> KubeconfigEntry:
-    """Return a kubeconfig's user after the options have overridden its credentials. Impersonation is kept."""
+def _apply_options_to_user(user: KubeconfigEntry, options: Mapping[str, Any]) -> KubeconfigEntry:
+    """Return a copy of a kubeconfig's user entry, overridden by the options api_key, client_cert and client_key."""
     entry = dict(user)
     if options.get("api_key"):
         entry |= {**dict.fromkeys(_LOGIN_FIELDS), "token": str(options["api_key"])}
@@ -172,7 +155,7 @@ def _override_user(user: KubeconfigEntry, options: Mapping[str, Any]) -> Kubecon
 
 
 def _parse_server_url(text: str, source: str) -> str:
-    """Check the server's URL. If it has no scheme, add http, like kubectl."""
+    """Return the server's URL without a query; its default scheme is http. Raise KubeError if it is not valid."""
     url = proxies.add_default_scheme(text, "http").rstrip("/")
     try:
         parts = urlsplit(url)
@@ -181,10 +164,10 @@ def _parse_server_url(text: str, source: str) -> str:
         usable = False
     if re.match(r"\w+://[^/]*@", url):
         why = f"give {user_option_name('api_key')}, or a user in the kubeconfig"
-        raise config_error(f"{source}: the server's URL must not have a user or password; {why}")
+        raise build_config_error(f"{source}: the server's URL must not have a user or password; {why}")
     if not usable or not url.isprintable() or " " in url:
-        shown = f"{mask_text(url)!r} is not the URL of a server"
-        raise config_error(f"{source}: {shown}; it looks like https://kubernetes.example:6443")
+        problem = f"{mask_text(url)!r} is not the URL of a server; write it like https://kubernetes.example:6443"
+        raise build_config_error(f"{source}: {problem}")
     return url.partition("?")[0]
 
 
@@ -207,7 +190,7 @@ def _read_kubeconfig_tls_settings(cluster: KubeconfigEntry, user: KubeconfigEntr
     if certificate and "PRIVATE KEY" not in certificate:  # one file may contain certificate and key
         key = _read_pem(user, "client-key", source)
         if not key:
-            raise config_error(f"{source}: there is a client certificate, but no key for it")
+            raise build_config_error(f"{source}: there is a client certificate, but no key for it; give its key, too")
         certificate = f"{certificate}\n{key}"
     return TlsSettings(
         verify=not skipped,
@@ -221,15 +204,15 @@ def _read_pem(entry: KubeconfigEntry, key: str, source: str) -> str:
     """Return PEM data from a kubeconfig's entry: from C(KEY-data) or the file in C(KEY); "" if it has neither."""
     data, path = entry.get(f"{key}-data"), entry.get(key)
     try:
-        content = base64.b64decode(str(data), validate=False) if data else b""
+        content = base64.b64decode(str(data)) if data else b""
         if path and not data:
             with open(str(path), "rb") as file:
                 content = file.read()
     except OSError as error:
-        raise config_error(f"{key}: {path} cannot be read: {error.strerror or error}") from None
+        raise build_config_error(f"{key}: {path} cannot be read: {error.strerror or error}") from None
     except ValueError:  # do not show its message, which may quote the key
-        raise config_error(f"{source}: {key}-data is not in base64") from None
+        raise build_config_error(f"{source}: {key}-data is not in base64") from None
     try:
         return decode_text(content)
     except ValueError as error:
-        raise config_error(f"{source}: {key}-data {error}" if data else f"{key}: {path} {error}") from None
+        raise build_config_error(f"{source}: {key}-data {error}" if data else f"{key}: {path} {error}") from None

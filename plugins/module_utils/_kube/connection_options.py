@@ -13,11 +13,11 @@ from typing import Any
 
 from ansible.module_utils.basic import AnsibleModule, env_fallback
 
-from .kubeconfig import is_file_content
+from .kubeconfig import is_content_instead_of_path
 from .masking import mask_secrets
 
 
-def _option_spec(kind: str, variable: str, *aliases: str, **more: Any) -> dict[str, Any]:
+def _build_env_option(kind: str, variable: str, *aliases: str, **more: Any) -> dict[str, Any]:
     """Return the argument spec of an option whose default is the environment variable K8S_AUTH_C(variable)."""
     fallback = {"fallback": (env_fallback, [f"K8S_AUTH_{variable}"])}
     return {"type": kind, **({"aliases": list(aliases)} if aliases else {}), **more, **fallback}
@@ -25,15 +25,15 @@ def _option_spec(kind: str, variable: str, *aliases: str, **more: Any) -> dict[s
 
 AUTH_ARGS: dict[str, dict[str, Any]] = {
     # no_log keeps a kubeconfig's content out of the system log. connection_options_of() limits what results hide.
-    "kubeconfig": _option_spec("raw", "KUBECONFIG", no_log=True),
-    "context": _option_spec("str", "CONTEXT"),
-    "host": _option_spec("str", "HOST"),
-    "api_key": _option_spec("str", "API_KEY", no_log=True),
-    "ca_cert": _option_spec("path", "SSL_CA_CERT", "ssl_ca_cert"),
-    "client_cert": _option_spec("path", "CERT_FILE", "cert_file"),
-    "client_key": _option_spec("path", "KEY_FILE", "key_file", no_log=False),
-    "validate_certs": _option_spec("bool", "VERIFY_SSL", "verify_ssl"),
-    "proxy": _option_spec("str", "PROXY"),
+    "kubeconfig": _build_env_option("raw", "KUBECONFIG", no_log=True),
+    "context": _build_env_option("str", "CONTEXT"),
+    "host": _build_env_option("str", "HOST"),
+    "api_key": _build_env_option("str", "API_KEY", no_log=True),
+    "ca_cert": _build_env_option("path", "SSL_CA_CERT", "ssl_ca_cert"),
+    "client_cert": _build_env_option("path", "CERT_FILE", "cert_file"),
+    "client_key": _build_env_option("path", "KEY_FILE", "key_file", no_log=False),
+    "validate_certs": _build_env_option("bool", "VERIFY_SSL", "verify_ssl"),
+    "proxy": _build_env_option("str", "PROXY"),
     "in_cluster": {"type": "bool", "default": False},
     "expect_server": {"type": "str"},
 }
@@ -57,8 +57,8 @@ def nested_texts(value: Any) -> Iterator[str]:
         yield str(value)
 
 
-def find_url_logins(url: Any) -> set[str]:
-    """Return the login in a URL, C(user:password), as a set; it is empty if the URL has none.
+def find_credentials_in_url(url: Any) -> set[str]:
+    """Return the C(user:password) part of a URL as a set of one text, or an empty set if the URL has none.
 
     Results hide it as a whole, because the password alone may be a common word.
     """
@@ -76,7 +76,7 @@ def find_kubeconfig_secrets(kubeconfig: Any) -> set[str]:
         elif key == "args" and isinstance(item, list):  # arguments of a credential plugin (exec)
             secrets |= {str(word) for word, shown in zip(item, mask_secrets(item), strict=True) if word != shown}
         elif isinstance(item, str):
-            secrets |= find_url_logins(item)
+            secrets |= find_credentials_in_url(item)
         else:
             secrets |= find_kubeconfig_secrets(item)
     return secrets
@@ -92,10 +92,10 @@ def connection_options_of(module: AnsibleModule, options: dict[str, Any] | None 
     """
     options = module.params if options is None else options
     kubeconfig = options.get("kubeconfig")
-    if kubeconfig and not (isinstance(kubeconfig, str) and is_file_content(kubeconfig)):
+    if kubeconfig and not (isinstance(kubeconfig, str) and is_content_instead_of_path(kubeconfig)):
         secrets = find_kubeconfig_secrets(kubeconfig)
         module.no_log_values.difference_update(set(nested_texts(kubeconfig)) - secrets)
         module.no_log_values.update(secrets)
     for option in ("host", "proxy"):
-        module.no_log_values.update(find_url_logins(options.get(option)))
+        module.no_log_values.update(find_credentials_in_url(options.get(option)))
     return {key: options.get(key) for key in AUTH_ARGS}

@@ -60,7 +60,7 @@ class KubeError(Exception):
 
     @property
     def is_outcome_unknown(self) -> bool:
-        """Whether the server may or may not have done the request. Read the state again before the next write."""
+        """Whether it is unknown if the request took effect, because its answer was lost."""
         return not self.unsent and self.status == 0 and self.reason in (CONNECTION, TIMEOUT, EXEC_CUT, EXEC_TIMEOUT)
 
     @property
@@ -69,7 +69,7 @@ class KubeError(Exception):
         return self.status == 403 and " cannot " in self.message
 
     def __str__(self) -> str:
-        target = " ".join(x for x in (self.kind, self.name or "") if x)
+        target = " ".join(filter(None, (self.kind, self.name)))
         where = f" in namespace {self.namespace}" if self.namespace else ""
         if "system:anonymous" in self.message:
             return (

@@ -24,7 +24,7 @@ from .libraries import import_library
 KubeconfigEntry = Mapping[str, Any]
 GIVEN_KUBECONFIG = "the given kubeconfig"
 # Fields with a path, which is relative to the kubeconfig file.
-_PATHS = ("certificate-authority", "client-certificate", "client-key", "tokenFile")
+_PATH_FIELDS = ("certificate-authority", "client-certificate", "client-key", "tokenFile")
 
 
 @dataclass(frozen=True)
@@ -46,11 +46,6 @@ class Kubeconfig:
     # Name -> credentials.
     users: Mapping[str, KubeconfigEntry] = field(repr=False)
 
-    @property
-    def namespaces(self) -> dict[str, str]:
-        """The default namespace of each context; "" if it has none."""
-        return {name: str(entry.get("namespace") or "") for name, entry in self.contexts.items()}
-
     def resolve_context(self, context: str | None) -> tuple[str, KubeconfigEntry, KubeconfigEntry]:
         """Return the name, cluster and user of a context, by default the current one.
 
@@ -58,45 +53,45 @@ class Kubeconfig:
         """
         name = context or self.current
         if name not in self.contexts:
-            why = f"{self.source} has no current-context; give a context"
-            if name:
-                why = f"there is no context {name!r} in {self.source}"
-            raise config_error(f"{why}; it has {', '.join(self.contexts) or 'none'}")
+            problem = f"there is no context {name!r} in {self.source}"
+            if not name:
+                problem = f"{self.source} has no current-context, so give a context"
+            raise build_config_error(f"{problem}; it has {', '.join(self.contexts) or 'none'}")
         entry = self.contexts[name]
         cluster, user = (str(entry.get(key) or "") for key in ("cluster", "user"))
         return name, self.clusters.get(cluster, {}), self.users.get(user, {})
 
 
-def config_error(message: str, reason: str = errors.CONFIG) -> KubeError:
+def build_config_error(message: str, reason: str = errors.CONFIG) -> KubeError:
     """Return the KubeError for wrong connection options or a wrong kubeconfig."""
     return KubeError(0, reason, message)
 
 
 @contextlib.contextmanager
-def convert_to_config_error(source: str) -> Iterator[None]:
-    """Convert exceptions about wrong types in a kubeconfig into KubeError, without their message, which may quote a secret."""
+def report_as_invalid_kubeconfig(source: str) -> Iterator[None]:
+    """Convert a TypeError or the like in the block into a KubeError. Drop its message, which may quote a secret."""
     try:
         yield
     except (TypeError, ValueError, AttributeError, LookupError) as error:
-        raise config_error(f"{source} is not a valid kubeconfig ({type(error).__name__})") from None
+        raise build_config_error(f"{source} is not a valid kubeconfig ({type(error).__name__})") from None
 
 
-def is_file_content(text: str) -> bool:
-    """Return whether the text is the content of a file instead of its path."""
+def is_content_instead_of_path(text: str) -> bool:
     return "\n" in text or "{" in text
 
 
-def expand_path(path: str) -> str:
+def _expand_path(path: str) -> str:
     return os.path.expanduser(os.path.expandvars(path))
 
 
 def require_existing_file(option: str, path: str) -> str:
     """Return the expanded path of an option's file. Raise KubeError if the file does not exist."""
-    if is_file_content(path):  # do not show it: it may be a private key
-        raise config_error(f"{option}: must be a path, but this is the content of such a file")
-    if not os.path.exists(expand_path(path)):
-        raise config_error(f"{option}: there is no file {expand_path(path)}")
-    return expand_path(path)
+    if is_content_instead_of_path(path):  # do not show it: it may be a private key
+        raise build_config_error(f"{option}: must be a path, but this is the content of such a file")
+    path = _expand_path(path)
+    if not os.path.exists(path):
+        raise build_config_error(f"{option}: there is no file {path}")
+    return path
 
 
 def read_kubeconfig(kubeconfig: Any = None) -> Kubeconfig:
@@ -107,51 +102,49 @@ def read_kubeconfig(kubeconfig: Any = None) -> Kubeconfig:
     if isinstance(kubeconfig, Kubeconfig):
         return kubeconfig
     if isinstance(kubeconfig, Mapping):
-        return _merge_documents([_parse_kubeconfig(kubeconfig, GIVEN_KUBECONFIG, "")], GIVEN_KUBECONFIG)
-    files = _list_given_files(kubeconfig) if kubeconfig else _list_default_files()
-    return _merge_documents([_read_kubeconfig_file(path) for path in files], os.pathsep.join(files))
+        return _merge_kubeconfigs([_parse_kubeconfig(kubeconfig, GIVEN_KUBECONFIG, "")], GIVEN_KUBECONFIG)
+    files = _find_given_kubeconfig_files(kubeconfig) if kubeconfig else _find_default_kubeconfig_files()
+    return _merge_kubeconfigs([_read_kubeconfig_file(path) for path in files], os.pathsep.join(files))
 
 
-def _list_given_files(kubeconfig: Any) -> list[str]:
-    """Return the files of the option. If it names several, ignore those that do not exist."""
+def _find_given_kubeconfig_files(kubeconfig: Any) -> list[str]:
+    """Return the files that the option C(kubeconfig) names. If it names several, ignore those that do not exist."""
     if not isinstance(kubeconfig, str):
-        raise config_error(f"{user_option_name('kubeconfig')}: must be a path or a dictionary")
-    paths = [expand_path(path) for path in _split_paths(kubeconfig)]
+        raise build_config_error(f"{user_option_name('kubeconfig')}: must be a path or a dictionary")
+    paths = [_expand_path(path) for path in _split_path_list(kubeconfig)]
     existing_paths = [path for path in paths if os.path.exists(path)]
-    if is_file_content(kubeconfig) or os.path.exists(expand_path(kubeconfig)) or not existing_paths:
+    if is_content_instead_of_path(kubeconfig) or os.path.exists(_expand_path(kubeconfig)) or not existing_paths:
         return [require_existing_file("kubeconfig", kubeconfig)]
     return existing_paths
 
 
-def _list_default_files() -> list[str]:
+def _find_default_kubeconfig_files() -> list[str]:
     """Return the files that kubectl would read. If there are none, also expand C(~) in KUBECONFIG, unlike kubectl."""
-    default = os.environ.get("KUBECONFIG") or expand_path("~/.kube/config")
-    paths = _split_paths(default)
+    default = os.environ.get("KUBECONFIG") or _expand_path("~/.kube/config")
+    paths = _split_path_list(default)
     existing_paths = [path for path in paths if os.path.exists(path)]
-    existing_paths = existing_paths or [path for path in map(expand_path, paths) if os.path.exists(path)]
+    existing_paths = existing_paths or [path for path in map(_expand_path, paths) if os.path.exists(path)]
     if not existing_paths:
-        raise config_error(
+        raise build_config_error(
             f"no kubeconfig: neither kubeconfig nor host is given, and {default} does not exist. "
             f"Give kubeconfig (or K8S_AUTH_KUBECONFIG), or {user_option_name('in_cluster')}: true inside a pod"
         )
     return existing_paths
 
 
-def _split_paths(paths: str) -> list[str]:
+def _split_path_list(paths: str) -> list[str]:
     return list(dict.fromkeys(path for path in paths.split(os.pathsep) if path))
 
 
 def _read_kubeconfig_file(path: str) -> dict[str, Any]:
-    yaml = import_library("yaml")
+    yaml, option = import_library("yaml"), user_option_name("kubeconfig")
     try:
         with open(path, "rb") as file:
             text = decode_text(file.read())
     except OSError as error:
-        raise config_error(
-            f"{user_option_name('kubeconfig')}: {path} cannot be read: {error.strerror or error}"
-        ) from None
+        raise build_config_error(f"{option}: {path} cannot be read: {error.strerror or error}") from None
     except ValueError as error:
-        raise config_error(f"{user_option_name('kubeconfig')}: {path} {error}") from None
+        raise build_config_error(f"{option}: {path} {error}") from None
     try:
         # The C loader is ten times as fast, but not every PyYAML has it.
         content = yaml.load(text, Loader=getattr(yaml, "CSafeLoader", yaml.SafeLoader))
@@ -159,7 +152,7 @@ def _read_kubeconfig_file(path: str) -> dict[str, Any]:
         # Do not show its message, which may quote a token from the file.
         mark = getattr(error, "problem_mark", None)
         where = f", line {mark.line + 1}" if mark else ""
-        raise config_error(f"{path} is not a valid kubeconfig ({type(error).__name__}{where})") from None
+        raise build_config_error(f"{path} is not a valid kubeconfig ({type(error).__name__}{where})") from None
     return _parse_kubeconfig({} if content is None else content, path, os.path.dirname(os.path.abspath(path)))
 
 
@@ -169,27 +162,28 @@ def _parse_kubeconfig(content: Any, source: str, directory: str) -> dict[str, An
     Paths in the kubeconfig are relative to C(directory).
     """
     if not isinstance(content, Mapping):
-        raise config_error(f"{source} is not a valid kubeconfig: it is not a dictionary")
+        raise build_config_error(f"{source} is not a valid kubeconfig: it is not a dictionary")
     sections: dict[str, Any] = {"current-context": str(content.get("current-context") or "")}
-    with convert_to_config_error(source):
+    with report_as_invalid_kubeconfig(source):
         for section, field_name in (("contexts", "context"), ("clusters", "cluster"), ("users", "user")):
             entries = sections[section] = {}
             for item in content.get(section) or ():
                 entry = item.get(field_name) or {} if isinstance(item, Mapping) and "name" in item else None
                 if not isinstance(entry, Mapping):
                     why = f"an entry of {section} has no name or no {field_name}"
-                    raise config_error(f"{source} is not a valid kubeconfig: {why}")
+                    raise build_config_error(f"{source} is not a valid kubeconfig: {why}")
                 name = str(item["name"])
                 if name in entries:
-                    raise config_error(f"{source} is not a valid kubeconfig: {section} has {name} twice")
-                entries[name] = _resolve_paths(entry, directory)
+                    raise build_config_error(f"{source} is not a valid kubeconfig: {section} has {name} twice")
+                entries[name] = _make_paths_absolute(entry, directory)
     return sections
 
 
-def _resolve_paths(entry: KubeconfigEntry, directory: str) -> KubeconfigEntry:
-    """Make the paths of an entry absolute. A credential plugin without a slash in its name is searched in PATH."""
+def _make_paths_absolute(entry: KubeconfigEntry, directory: str) -> KubeconfigEntry:
+    """Return the entry with its paths joined to C(directory). A command without a slash stays, to be found in PATH."""
     resolved = {
-        key: os.path.join(directory, str(value)) if key in _PATHS and value else value for key, value in entry.items()
+        key: os.path.join(directory, str(value)) if key in _PATH_FIELDS and value else value
+        for key, value in entry.items()
     }
     plugin = resolved.get("exec")
     if isinstance(plugin, Mapping) and "/" in str(plugin.get("command") or ""):
@@ -197,7 +191,7 @@ def _resolve_paths(entry: KubeconfigEntry, directory: str) -> KubeconfigEntry:
     return resolved
 
 
-def _merge_documents(documents: Sequence[Mapping[str, Any]], source: str) -> Kubeconfig:
+def _merge_kubeconfigs(documents: Sequence[Mapping[str, Any]], source: str) -> Kubeconfig:
     """Merge kubeconfig files. If several define the same name, take the whole entry from the first of them."""
     current = next((document["current-context"] for document in documents if document["current-context"]), "")
     sections: dict[str, dict[str, KubeconfigEntry]] = {"contexts": {}, "clusters": {}, "users": {}}

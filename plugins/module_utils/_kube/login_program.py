@@ -15,7 +15,7 @@ from collections.abc import Mapping
 from typing import Any
 from urllib.parse import urlsplit, urlunsplit
 
-from .kubeconfig import KubeconfigEntry, config_error
+from .kubeconfig import KubeconfigEntry, build_config_error
 from .masking import mask_text
 
 _TIMEOUT = 300  # long enough for a login in the browser
@@ -25,17 +25,17 @@ _CLUSTER_FIELDS = ("server", "tls-server-name", "insecure-skip-tls-verify", "cer
 
 
 def run_credential_plugin(plugin: Mapping[str, Any], cluster: KubeconfigEntry) -> dict[str, Any]:
-    """Run the plugin and return the C(status) of the ExecCredential that it prints.
+    """Run a kubeconfig's login program, and return the credentials that it prints: the C(status) of an ExecCredential.
 
     The status has a token, or clientCertificateData and clientKeyData. C(plugin) is the user's entry C(exec). If the
     plugin fails, raise KubeError with reason ConfigInvalid; its message contains no credential.
     """
     command, version = str(plugin.get("command") or ""), str(plugin.get("apiVersion") or "")
     if not command or not version:
-        raise config_error("the kubeconfig's user has a program (exec) without command or apiVersion")
+        raise build_config_error("the kubeconfig's user has a program (exec) without command or apiVersion")
     program = f"{command} (exec in the kubeconfig)"
     if plugin.get("interactiveMode") == "Always":
-        raise config_error(
+        raise build_config_error(
             f"{program} needs a terminal (interactiveMode: Always), which Ansible does not have; use another login"
         )
     spec: dict[str, Any] = {"interactive": False}
@@ -53,18 +53,20 @@ def run_credential_plugin(plugin: Mapping[str, Any], cluster: KubeconfigEntry) -
             check=False,
         )
     except subprocess.TimeoutExpired:
-        raise config_error(f"{program} gave no credentials within {_TIMEOUT} s") from None
+        raise build_config_error(f"{program} gave no credentials within {_TIMEOUT} s") from None
     except (OSError, ValueError) as error:
         hint = str(plugin.get("installHint") or "").strip()
         why = getattr(error, "strerror", None) or type(error).__name__
-        raise config_error(f"{program} cannot be started: {why}" + (f". {hint}" if hint else "")) from None
+        raise build_config_error(f"{program} cannot be started: {why}" + (f". {hint}" if hint else "")) from None
     if done.returncode:
         output = mask_text(done.stderr.decode("utf-8", "replace").strip()[-500:])
-        raise config_error(f"{program} failed with exit code {done.returncode}" + (f": {output}" if output else ""))
-    return _parse_status(done.stdout, program, version)
+        raise build_config_error(
+            f"{program} failed with exit code {done.returncode}" + (f": {output}" if output else "")
+        )
+    return _parse_exec_credential(done.stdout, program, version)
 
 
-def _parse_status(output: bytes, program: str, version: str) -> dict[str, Any]:
+def _parse_exec_credential(output: bytes, program: str, version: str) -> dict[str, Any]:
     try:
         answer = json.loads(output)
         status = answer.get("status")
@@ -72,9 +74,11 @@ def _parse_status(output: bytes, program: str, version: str) -> dict[str, Any]:
     except (ValueError, AttributeError):  # do not show its message, which would quote the credentials
         usable = False
     if not usable:
-        raise config_error(f"{program} printed neither a token nor a certificate")
+        raise build_config_error(f"{program} printed neither a token nor a certificate")
     if answer.get("apiVersion") != version:
-        raise config_error(f"{program} uses apiVersion {answer.get('apiVersion')}, but the kubeconfig has {version}")
+        raise build_config_error(
+            f"{program} uses apiVersion {answer.get('apiVersion')}, but the kubeconfig has {version}"
+        )
     return dict(status)
 
 

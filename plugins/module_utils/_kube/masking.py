@@ -26,10 +26,10 @@ _WORDS = (
     r"pass(?:word|wd|phrase|code)|pwd|secret|token|credential|authorization|cookie|"
     r"(?:api|access|private|client|encryption|signing|account|master|store|ssl|tls|license)[_.-]?key"
 )
-_NAMES = re.compile(rf"{_WORDS}|(?:^|[_.-])(?:auth|pass|pw)$|[a-z0-9][_.-]key$", re.IGNORECASE)
+_SECRET_FIELD = re.compile(rf"{_WORDS}|(?:^|[_.-])(?:auth|pass|pw)$|[a-z0-9][_.-]key$", re.IGNORECASE)
 
 # Fields whose value is the name of a Secret.
-_SECRET_NAMES = frozenset({"secretName", "certificates_secret", "image_pull_secrets"})
+_FIELDS_THAT_NAME_A_SECRET = frozenset({"secretName", "certificates_secret", "image_pull_secrets"})
 # Fields of Kubernetes objects that refer to a secret -> their harmless subfields. With any other subfield they are masked.
 _REFERENCES = {
     "secret": {"secretName", "name", "items", "defaultMode", "optional"},
@@ -42,7 +42,7 @@ _REFERENCES = {
 _QUOTED = r"""(?:"(?:[^"\\]|\\.)*"|\\+".*?\\+"|'(?:[^'\\]|\\.|'')*')"""  # the second form is JSON inside of JSON
 _HEAD, _END = "-----BEGIN [A-Z0-9 ]{0,20}PRIVATE KEY-----", "-----END [A-Z0-9 ]{0,20}PRIVATE KEY-----"
 # Secrets of several lines: a complete private key, one whose beginning or end a log has cut off, and a YAML block.
-_KEYS = tuple(
+_PRIVATE_KEY_PATTERNS = tuple(
     re.compile(pattern, re.DOTALL)
     for pattern in (
         rf"{_HEAD}.{{0,16000}}?{_END}",
@@ -85,13 +85,13 @@ _RANDOM = re.compile(r"(?=[^a-z]*[a-z])(?=[^A-Z]*[A-Z])(?=\D*\d)[\w+/=~-]{20,}|[
 
 def is_secret_name(name: str) -> bool:
     """Return whether the name of a field or variable suggests that its value is a secret."""
-    return name not in _SECRET_NAMES and bool(_NAMES.search(name))
+    return name not in _FIELDS_THAT_NAME_A_SECRET and bool(_SECRET_FIELD.search(name))
 
 
 def mask_text(text: str) -> str:
     """Mask everything in a text that looks like a secret: private keys, tokens, passwords in URLs, C(password=…)."""
     if "PRIVATE KEY-----" in text:
-        for pattern in _KEYS:
+        for pattern in _PRIVATE_KEY_PATTERNS:
             text = pattern.sub(MASK, text)
     if _IS_BLOCK.search(text):
         text = _BLOCK.sub(rf"\g<1>  {MASK}\n", text)
@@ -131,7 +131,7 @@ def mask_secrets(value: t.Any, field_name: str = "") -> t.Any:
         return value
     if is_secret_name(field_name):
         return MASK
-    return _mask_string(value) if isinstance(value, str) else value
+    return _mask_text_or_json(value) if isinstance(value, str) else value
 
 
 def is_harmless_variable(name: str, value: t.Any) -> bool:
@@ -144,10 +144,8 @@ def mask_env_secrets(options: t.Mapping[str, t.Any]) -> dict[str, t.Any]:
     variables = options.get("env")
     if not isinstance(variables, t.Mapping):
         return dict(options)
-    return {
-        **options,
-        "env": {name: value if is_harmless_variable(name, value) else MASK for name, value in variables.items()},
-    }
+    masked = {name: value if is_harmless_variable(name, value) else MASK for name, value in variables.items()}
+    return {**options, "env": masked}
 
 
 def restore_env_secrets(options: t.Mapping[str, t.Any], env: t.Mapping[str, t.Any]) -> dict[str, t.Any]:
@@ -163,7 +161,10 @@ def restore_env_secrets(options: t.Mapping[str, t.Any], env: t.Mapping[str, t.An
 
 
 def mask_diff(current: t.Any, desired: t.Any, field_name: str = "") -> tuple[t.Any, t.Any]:
-    """Mask both sides of a diff, but still show that a secret changes. C(field_name) is the field that contains the values."""
+    """Mask the secrets on both sides of a diff. A secret that changes gets another mask, so that the change shows.
+
+    C(field_name) is the field that contains the values.
+    """
     before, after = mask_secrets(current, field_name), mask_secrets(desired, field_name)
     if isinstance(before, dict) and isinstance(after, dict):
         changed_secrets = {
@@ -186,33 +187,27 @@ def _mask_mapping(value: t.Mapping[str, t.Any], field_name: str) -> t.Any:
     # Environment variables, headers of probes and the like have the form {name: NAME, value: VALUE}.
     value_name = next((value[key] for key in ("name", "key") if isinstance(value.get(key), str)), "")
     if value_name and isinstance(value.get("value"), (str, int, float)):
-        text = str(value["value"])
-        masked_items["value"] = (
-            MASK if is_secret_name(value_name) or _RANDOM.fullmatch(text) else mask_secrets(value["value"])
-        )
+        is_secret = is_secret_name(value_name) or _RANDOM.fullmatch(str(value["value"]))
+        masked_items["value"] = MASK if is_secret else mask_secrets(value["value"])
     return masked_items
 
 
 def _mask_sequence(value: t.Sequence[t.Any], field_name: str) -> list[t.Any]:
-    if is_secret_name(field_name) and not (
-        field_name in _REFERENCES and all(isinstance(item, t.Mapping) for item in value)
-    ):
+    is_reference = field_name in _REFERENCES
+    if is_secret_name(field_name) and not (is_reference and all(isinstance(item, t.Mapping) for item in value)):
         return [MASK] * len(value)
     masked_items, previous = [], ""
     for item in value:
         # In a command line the secret may follow its option as the next argument.
         follows_option = previous.startswith("-") and "=" not in previous and is_secret_name(previous)
-        masked_items.append(
-            MASK
-            if follows_option and isinstance(item, str)
-            else mask_secrets(item, field_name if field_name in _REFERENCES else "")
-        )
+        is_secret = follows_option and isinstance(item, str)
+        masked_items.append(MASK if is_secret else mask_secrets(item, field_name if is_reference else ""))
         previous = item if isinstance(item, str) else ""
     return masked_items
 
 
-def _mask_string(text: str) -> str:
-    """Mask the secrets in a text, also in JSON: an annotation may contain a whole object."""
+def _mask_text_or_json(text: str) -> str:
+    """Mask the secrets in a text. If it is JSON, as an annotation may be, mask the object that it contains."""
     if text.lstrip()[:1] in ("{", "["):
         try:
             return json.dumps(mask_secrets(json.loads(text)), ensure_ascii=False)
@@ -259,31 +254,29 @@ class Masker:
     """Masks the given secrets, and everything that looks like one."""
 
     def __init__(self, secrets: t.Iterable[str]) -> None:
-        forms = {form for secret in secrets for form in _written_forms(secret)}
+        forms = {form for secret in secrets for form in _list_encodings_of_secret(secret)}
         self._forms = sorted(forms, key=len, reverse=True)  # a short form may be a part of a longer one
 
     def mask_text(self, text: str) -> str:
-        """Mask the secrets in a text, such as a log."""
-        return mask_text(self._mask_known(text))
+        return mask_text(self._replace_known_secrets(text))
 
     def mask_data(self, value: t.Any) -> t.Any:
-        """Mask the secrets in an object."""
-        return self._mask_known_in_object(mask_secrets(value))
+        """Return a copy of nested dictionaries and lists in which the secrets are masked."""
+        return self._replace_known_secrets(mask_secrets(value))
 
-    def _mask_known(self, text: str) -> str:
-        for form in self._forms:
-            text = text.replace(form, MASK)
-        return text
-
-    def _mask_known_in_object(self, value: t.Any) -> t.Any:
+    def _replace_known_secrets(self, value: t.Any) -> t.Any:
+        replace = self._replace_known_secrets
         if isinstance(value, dict):
-            return {self._mask_known(key): self._mask_known_in_object(item) for key, item in value.items()}
+            return {replace(key): replace(item) for key, item in value.items()}
         if isinstance(value, list):
-            return [self._mask_known_in_object(item) for item in value]
-        return self._mask_known(value) if isinstance(value, str) else value
+            return [replace(item) for item in value]
+        if isinstance(value, str):
+            for form in self._forms:
+                value = value.replace(form, MASK)
+        return value
 
 
-def _written_forms(secret: str) -> set[str]:
+def _list_encodings_of_secret(secret: str) -> set[str]:
     """Return the forms in which a secret may appear: as it is, in JSON, in base64, and in a URL."""
     plain, escaped = json.dumps(secret, ensure_ascii=False)[1:-1], json.dumps(secret)[1:-1]
     return {secret, plain, escaped, base64.b64encode(secret.encode()).decode(), quote(secret), quote(secret, safe="")}

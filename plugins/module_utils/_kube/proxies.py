@@ -11,7 +11,7 @@ import ipaddress
 import os
 from urllib.parse import urlsplit
 
-from .kubeconfig import config_error
+from .kubeconfig import build_config_error
 
 _SCHEMES = ("http", "https", "socks5", "socks5h", "socks4", "socks4a")
 _PORTS = {"http": "80", "https": "443"}
@@ -40,7 +40,7 @@ def is_exempt_from_proxy(server: str) -> bool:
 
 
 def parse_proxy_url(source: str, text: str) -> str:
-    """Check a proxy's URL. If it has no scheme, add http.
+    """Return a proxy's URL; its default scheme is http. Raise KubeError if it is not valid.
 
     The error message names only the C(source) of the URL, because the URL may contain a password.
     """
@@ -53,7 +53,8 @@ def parse_proxy_url(source: str, text: str) -> str:
     except ValueError:  # do not show its message, which quotes the URL
         usable = False
     if not usable:
-        raise config_error(f"{source}: this is not the address of a proxy; it looks like http://proxy.example:3128")
+        problem = "this is not the address of a proxy; write it like http://proxy.example:3128"
+        raise build_config_error(f"{source}: {problem}")
     return url
 
 
@@ -78,7 +79,6 @@ def _parse_ip(text: str) -> ipaddress.IPv4Address | ipaddress.IPv6Address | None
 
 
 def _matches_no_proxy_entry(entry: str, host: str, port: str) -> bool:
-    """Return whether an entry of NO_PROXY matches the host and port."""
     address = _parse_ip(host)
     if "/" in entry:
         try:
@@ -95,7 +95,7 @@ def _matches_no_proxy_entry(entry: str, host: str, port: str) -> bool:
 
 
 def _split_name_and_port(entry: str) -> tuple[str, str]:
-    """Split an entry into name and port, which may be "". An IPv6 address has brackets only if a port follows."""
+    """Split an entry of NO_PROXY into host name and port ("" for none). IPv6 has brackets only if a port follows."""
     if entry.startswith("[") and "]:" in entry:
         name, _end, port = entry[1:].partition("]:")
         return name, port

@@ -65,7 +65,9 @@ KINDS: dict[str, ObjectKind] = {
 }
 
 
-def rest_path(kind: str, name: str | None = None, namespace: str | None = None, subresource: str | None = None) -> str:
+def build_rest_path(
+    kind: str, name: str | None = None, namespace: str | None = None, subresource: str | None = None
+) -> str:
     """Return the REST path of an object. Without a name, return the path of all objects of that kind.
 
     Raise KeyError if the kind is not in the table, and ValueError if a namespaced object has no namespace.

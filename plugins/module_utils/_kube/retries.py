@@ -49,7 +49,7 @@ class RequestSender:
         self._answer_seconds = answer_seconds or READ_TIMEOUT
 
     def call_with_retries(self, action: Callable[[], T], retry: Retry) -> T:
-        """Call C(action), which sends one request, and return its result. Retry it if it fails and a retry is useful."""
+        """Call C(action), which sends one request, and return its result. Retry temporary failures, with backoff."""
         seconds = self._retry_seconds if self._answered else self._first_retry_seconds
         # A run that a signal has ended must not wait long for a server that cannot be reached.
         deadline = min(time.monotonic() + seconds, interruption.cleanup_deadline())
@@ -108,11 +108,11 @@ class RequestSender:
                 with signal_guard():
                     response = self.transport.request(_METHODS.get(request[0], "GET"), url, headers, **how)
             except (urllib3.exceptions.HTTPError, OSError, ValueError) as error:
-                shown_server = self.transport.connection.shown_server
-                reason, text, unsent = answers.explain_failure(error, shown_server, self._answer_seconds)
+                server = self.transport.connection.server_and_proxy_text
+                reason, text, unsent = answers.classify_connection_error(error, server, self._answer_seconds)
                 raise KubeError(0, reason, text, *request, unsent=unsent) from None
             if response.status >= 300:
-                raise answers.error_from_response(response, request)
+                raise answers.build_error_from_response(response, request)
             return response
 
         return self.call_with_retries(send_once, retry)

@@ -13,16 +13,16 @@ from .._common.text_files import decode_text
 
 def decode_secret(secret: Mapping[str, Any] | None) -> dict[str, str]:
     """Return a Secret's values as texts by key. Binary values are left out; C(find_unreadable_values) returns those."""
-    return _decode_values(secret)[0]
+    return _decode_texts_and_list_problems(secret)[0]
 
 
 def find_unreadable_values(secret: Mapping[str, Any] | None) -> dict[str, str]:
-    """Return the keys of values that are not texts, with the end of a sentence that says why: C(is not UTF-8 …)."""
-    return _decode_values(secret)[1]
+    """Return, by key, why a Secret's value cannot be decoded as text, such as C(is not UTF-8 …)."""
+    return _decode_texts_and_list_problems(secret)[1]
 
 
-def _decode_values(secret: Mapping[str, Any] | None) -> tuple[dict[str, str], dict[str, str]]:
-    """Return by key the texts of a Secret, and for its other values why they are not texts."""
+def _decode_texts_and_list_problems(secret: Mapping[str, Any] | None) -> tuple[dict[str, str], dict[str, str]]:
+    """Decode a Secret's values. Return two dictionaries by key: the texts, and the errors of the other values."""
     texts_by_key, problems = {}, {}
     for key, value in ((secret or {}).get("data") or {}).items():
         try:

@@ -30,7 +30,7 @@ from urllib.parse import urlencode
 from . import answers, errors
 from .errors import ExecResult, KubeError
 from .libraries import import_library
-from .resources import rest_path
+from .resources import build_rest_path
 from .transport import Transport
 
 CONNECT_TIMEOUT = 10.0
@@ -39,42 +39,36 @@ _STDOUT, _STDERR, _STATUS = 1, 2, 3  # channels
 _V4 = "v4.channel.k8s.io"
 _CHUNK = 65536
 
-PodAndNamespace = tuple[str, str]  # pod and namespace, for messages
+PodAndNamespace = tuple[str, str]
 
 
 # ---- exec
 
 
 def run_in_container(
-    transport: Transport,
-    pod_and_namespace: PodAndNamespace,
-    container: str,
-    command: Sequence[str],
-    timeout: float,
+    transport: Transport, pod: PodAndNamespace, container: str, command: Sequence[str], timeout: float
 ) -> ExecResult:
     """Run a command in a container; see ``Client.exec``."""
     deadline = time.monotonic() + timeout
     query = [("container", container), ("stdout", "true"), ("stderr", "true"), *(("command", word) for word in command)]
-    ws = _connect_websocket(transport, pod_and_namespace, "exec", query, f"v5.channel.k8s.io,{_V4}", timeout)
+    ws = _connect_websocket(transport, pod, "exec", query, f"v5.channel.k8s.io,{_V4}", timeout)
     try:
-        channels = _read_channels(ws, deadline, pod_and_namespace, timeout)
+        channels = _read_exec_output(ws, deadline, pod, timeout)
     finally:
         _close_websocket(ws)
-    rc = parse_exit_code(channels[_STATUS], pod_and_namespace)
+    rc = parse_exit_code(channels[_STATUS], pod)
     return ExecResult(rc, channels[_STDOUT].decode("utf-8", "replace"), channels[_STDERR].decode("utf-8", "replace"))
 
 
-def _read_channels(
-    ws: Any, deadline: float, pod_and_namespace: PodAndNamespace, timeout: float
-) -> dict[int, bytearray]:
-    """Read the stream until the server closes it, and return the bytes of each channel."""
+def _read_exec_output(ws: Any, deadline: float, pod: PodAndNamespace, timeout: float) -> dict[int, bytearray]:
+    """Read an exec stream until the server closes it. Return the bytes of stdout, stderr and the status, by channel."""
     import websocket
 
     channels = {_STDOUT: bytearray(), _STDERR: bytearray(), _STATUS: bytearray()}
     while True:
         left = deadline - time.monotonic()
         if left <= 0:
-            raise _pod_error(errors.EXEC_TIMEOUT, f"no exit code within {timeout:.0f} s", pod_and_namespace)
+            raise _build_pod_error(errors.EXEC_TIMEOUT, f"no exit code within {timeout:.0f} s", pod)
         ws.sock.settimeout(left)
         try:
             opcode, frame = ws.recv_data_frame(True)
@@ -83,50 +77,47 @@ def _read_channels(
         except (websocket.WebSocketException, OSError) as error:
             if channels[_STATUS]:
                 return channels
-            raise _pod_error(errors.EXEC_CUT, f"the stream was cut: {error}", pod_and_namespace) from error
+            raise _build_pod_error(errors.EXEC_CUT, f"the stream was cut: {error}", pod) from error
         if opcode == websocket.ABNF.OPCODE_CLOSE:
             return channels
-        if opcode in (websocket.ABNF.OPCODE_BINARY, websocket.ABNF.OPCODE_TEXT) and frame.data:
-            data = bytes(frame.data)
-            if data[0] in channels:
-                channels[data[0]] += data[1:]
+        data = bytes(frame.data)  # the first byte is the channel
+        if opcode in (websocket.ABNF.OPCODE_BINARY, websocket.ABNF.OPCODE_TEXT) and data and data[0] in channels:
+            channels[data[0]] += data[1:]
 
 
-def parse_exit_code(status: bytes | bytearray, pod_and_namespace: PodAndNamespace) -> int:
+def parse_exit_code(status: bytes | bytearray, pod: PodAndNamespace) -> int:
     """Parse the exit code from the status channel, a ``Status`` object in JSON. Raise KubeError if it has none."""
     if not status:
-        raise _pod_error(errors.EXEC_CUT, "the stream ended without an exit code", pod_and_namespace)
+        raise _build_pod_error(errors.EXEC_CUT, "the stream ended without an exit code", pod)
     try:
         answer = json.loads(bytes(status))
     except ValueError:
-        raise _pod_error(
-            errors.EXEC_FAILED, bytes(status[:300]).decode("utf-8", "replace"), pod_and_namespace
-        ) from None
+        raise _build_pod_error(errors.EXEC_FAILED, bytes(status[:300]).decode("utf-8", "replace"), pod) from None
     if answer.get("status") == "Success":
         return 0
     for cause in (answer.get("details") or {}).get("causes") or []:
         if cause.get("reason") == "ExitCode":
             return int(cause["message"])
-    raise _pod_error(errors.EXEC_FAILED, str(answer.get("message") or "unknown"), pod_and_namespace)
+    raise _build_pod_error(errors.EXEC_FAILED, str(answer.get("message") or "unknown"), pod)
 
 
 # ---- port-forward
 
 
-def open_port_websocket(transport: Transport, pod_and_namespace: PodAndNamespace, port: int) -> Any:
+def open_port_websocket(transport: Transport, pod: PodAndNamespace, port: int) -> Any:
     """Open a WebSocket to a port of a pod and read its two start frames. Channel 0 has data, channel 1 errors."""
     import websocket
 
-    ws = _connect_websocket(transport, pod_and_namespace, "portforward", [("ports", port)], _V4, CONNECT_TIMEOUT)
+    ws = _connect_websocket(transport, pod, "portforward", [("ports", port)], _V4, CONNECT_TIMEOUT)
     try:
         expected = struct.pack("<H", port)
         for _channel in (0, 1):
             opcode, frame = ws.recv_data_frame(True)
             if opcode != websocket.ABNF.OPCODE_BINARY or bytes(frame.data)[1:] != expected:
-                raise _pod_error(errors.CONNECTION, "port-forward: unexpected answer", pod_and_namespace)
+                raise _build_pod_error(errors.CONNECTION, "port-forward got an unexpected answer", pod)
     except (websocket.WebSocketException, OSError) as error:
         _close_websocket(ws)
-        raise _pod_error(errors.CONNECTION, f"port-forward was cut: {error}", pod_and_namespace) from error
+        raise _build_pod_error(errors.CONNECTION, f"port-forward was cut: {error}", pod) from error
     except KubeError:
         _close_websocket(ws)
         raise
@@ -144,7 +135,7 @@ class PodSocket(io.RawIOBase):
 
     def readinto(self, buffer: Any) -> int:
         while not self._unread:
-            data = _receive_data(self._ws)
+            data = _receive_forwarded_data(self._ws)
             if data is None:
                 return 0
             self._unread += data
@@ -180,7 +171,7 @@ class PodSocket(io.RawIOBase):
             _close_websocket(self._ws)
 
 
-def _receive_data(ws: Any) -> bytes | None:
+def _receive_forwarded_data(ws: Any) -> bytes | None:
     """Return the data of the next frame; None if the pod has closed the stream.
 
     Raise ConnectionError with the message from the error channel, if there is one.
@@ -221,7 +212,7 @@ class _SocketReader(io.RawIOBase):
 class PortForwarder:
     """Forwards local connections to a pod; see ``Client.port_forward``."""
 
-    dial: Callable[[], Any]  # opens a WebSocket for each connection
+    open_websocket: Callable[[], Any]  # called for each connection
     port: int
     bind: tuple[str, int] | None
     # The last failure of a forwarded connection. Its client only sees that the connection has ended.
@@ -231,12 +222,12 @@ class PortForwarder:
 
     def __enter__(self) -> tuple[str, int]:
         # Open the first stream now, so that a missing pod or permission is reported here. The first client gets it.
-        self._ready: Any = self.dial()
+        self._first_websocket: Any = self.open_websocket()
         try:
             address = self._listen()
         except BaseException:
-            _close_websocket(self._ready)
-            self._clean_up()
+            _close_websocket(self._first_websocket)
+            self._release_local_resources()
             raise
         self._start_thread(self._accept_connections)
         return address
@@ -251,9 +242,9 @@ class PortForwarder:
         for thread in list(self._threads):
             thread.join(2)
         self._listener.close()
-        if self._ready is not None:
-            _close_websocket(self._ready)
-        self._clean_up()
+        if self._first_websocket is not None:
+            _close_websocket(self._first_websocket)
+        self._release_local_resources()
 
     def _listen(self) -> tuple[str, int]:
         # All threads select() on _stopped. It becomes readable when cut() closes _stop.
@@ -270,7 +261,7 @@ class PortForwarder:
         self._listener = socket.create_server(path, family=socket.AF_UNIX)
         return self._directory, self.port
 
-    def _clean_up(self) -> None:
+    def _release_local_resources(self) -> None:
         self._stop.close()
         self._stopped.close()
         if self._directory:
@@ -290,10 +281,10 @@ class PortForwarder:
             self._start_thread(self._forward_connection, local)
 
     def _forward_connection(self, local: socket.socket) -> None:
-        ws, self._ready = self._ready, None
+        ws, self._first_websocket = self._first_websocket, None
         try:
-            ws = ws or self.dial()
-            failure = copy_both_ways(local, ws, self._stopped)
+            ws = ws or self.open_websocket()
+            failure = relay_until_closed(local, ws, self._stopped)
             if failure:
                 self.error = KubeError(0, errors.CONNECTION, failure)
         except KubeError as error:
@@ -304,7 +295,7 @@ class PortForwarder:
                 _close_websocket(ws)
 
 
-def copy_both_ways(local: socket.socket, ws: Any, stopped: socket.socket) -> str | None:
+def relay_until_closed(local: socket.socket, ws: Any, stopped: socket.socket) -> str | None:
     """Copy data in both directions until one side closes its connection or C(stopped) becomes readable.
 
     Return why the connection failed, such as the message from the pod's error channel; None if a side closed it. All
@@ -331,7 +322,7 @@ def copy_both_ways(local: socket.socket, ws: Any, stopped: socket.socket) -> str
             if writable:
                 del for_client[: local.send(for_client)]
             if remote_open and (pending or ws.sock in readable):
-                received = _receive_data(ws)
+                received = _receive_forwarded_data(ws)
                 remote_open = received is not None
                 for_client += received or b""
             if local in readable:
@@ -362,7 +353,7 @@ def _has_buffered_data(sock: Any) -> bool:
 
 def _connect_websocket(
     transport: Transport,
-    pod_and_namespace: PodAndNamespace,
+    pod: PodAndNamespace,
     action: str,
     query: Sequence[tuple[str, object]],
     protocols: str,
@@ -370,13 +361,13 @@ def _connect_websocket(
 ) -> Any:
     """Open a WebSocket for an action on a pod: C(exec) or C(portforward)."""
     websocket = import_library("websocket")
-    server, path = transport.connection.server.replace("http", "ws", 1), rest_path("Pod", *pod_and_namespace, action)
-    headers = [f"{name}: {value}" for name, value in transport.headers()]
+    server, path = transport.connection.server.replace("http", "ws", 1), build_rest_path("Pod", *pod, action)
+    headers = [f"{name}: {value}" for name, value in transport.fetch_auth_headers()]
     seconds = min(CONNECT_TIMEOUT, max(timeout, 1.0))
-    with _convert_connection_errors(transport, seconds, pod_and_namespace, sent=False):
+    with _convert_connection_errors(transport, seconds, pod, sent=False):
         sock = transport.open_socket(seconds)
     ws: Any = websocket.WebSocket(enable_multithread=False)
-    with _convert_connection_errors(transport, seconds, pod_and_namespace, sent=True):
+    with _convert_connection_errors(transport, seconds, pod, sent=True):
         try:
             ws.connect(
                 f"{server}{path}?{urlencode(query)}",
@@ -387,17 +378,16 @@ def _connect_websocket(
                 redirect_limit=0,  # a redirect would send the credentials to another server
             )
         except websocket.WebSocketBadStatusException as error:
-            status = int(getattr(error, "status_code", 0) or 0)
-            raise _handshake_error(status, getattr(error, "resp_body", None), action, pod_and_namespace) from None
+            raise _build_handshake_error(error.status_code, getattr(error, "resp_body", None), action, pod) from None
         if ws.getstatus() != 101:
             ws.shutdown()
-            raise _handshake_error(ws.getstatus(), None, action, pod_and_namespace)
+            raise _build_handshake_error(ws.getstatus(), None, action, pod)
     return ws
 
 
 @contextlib.contextmanager
 def _convert_connection_errors(
-    transport: Transport, seconds: float, pod_and_namespace: PodAndNamespace, *, sent: bool
+    transport: Transport, seconds: float, pod: PodAndNamespace, *, sent: bool
 ) -> Iterator[None]:
     """Convert connection errors into KubeError. C(sent) says whether the server may have received the request."""
     import urllib3
@@ -406,16 +396,16 @@ def _convert_connection_errors(
     try:
         yield
     except (urllib3.exceptions.HTTPError, websocket.WebSocketException, OSError, ValueError) as error:
-        reason, text, _unsent = answers.explain_failure(error, transport.connection.shown_server, seconds)
-        raise _pod_error(reason, text, pod_and_namespace, unsent=not sent and reason != errors.TLS) from None
+        server = transport.connection.server_and_proxy_text
+        reason, text, _unsent = answers.classify_connection_error(error, server, seconds)
+        raise _build_pod_error(reason, text, pod, unsent=not sent and reason != errors.TLS) from None
 
 
 # If a kubelet does not answer, the API server repeats its URL with the whole command.
 _COMMAND = re.compile(r'(?<=\w)\?[\w-]+=[^\s"]+')
 
 
-def _handshake_error(status: int, body: Any, action: str, pod_and_namespace: PodAndNamespace) -> KubeError:
-    pod, namespace = pod_and_namespace
+def _build_handshake_error(status: int, body: Any, action: str, pod: PodAndNamespace) -> KubeError:
     reason = {403: "Forbidden", 404: "NotFound", 401: "Unauthorized", 400: "BadRequest"}.get(status, "Unknown")
     message = f"HTTP {status}"
     raw = body if isinstance(body, bytes) else b""
@@ -429,7 +419,7 @@ def _handshake_error(status: int, body: Any, action: str, pod_and_namespace: Pod
     match = re.search(r" cannot (\w+) resource", message)
     verb = (match[1] if match else "get") if status == 403 else action
     kind = f"pods/{action}" if status == 403 else "Pod"
-    return KubeError(status, reason, message, verb, kind, pod, namespace, pause=1.0 if status == 429 else 0.0)
+    return KubeError(status, reason, message, verb, kind, *pod, pause=1.0 if status == 429 else 0.0)
 
 
 def _close_websocket(ws: Any) -> None:
@@ -439,6 +429,6 @@ def _close_websocket(ws: Any) -> None:
         ws.shutdown()
 
 
-def _pod_error(reason: str, message: str, pod_and_namespace: PodAndNamespace, *, unsent: bool = False) -> KubeError:
-    pod, namespace = pod_and_namespace
-    return KubeError(0, reason, f"pod {pod} in namespace {namespace}: {message}", unsent=unsent)
+def _build_pod_error(reason: str, message: str, pod: PodAndNamespace, *, unsent: bool = False) -> KubeError:
+    name, namespace = pod
+    return KubeError(0, reason, f"pod {name} in namespace {namespace}: {message}", unsent=unsent)

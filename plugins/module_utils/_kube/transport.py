@@ -13,7 +13,7 @@ from urllib.parse import unquote, urlsplit
 from .._common.wording import user_option_name
 from .connection import Connection, TlsSettings
 from .credentials import Credentials, Headers
-from .kubeconfig import config_error
+from .kubeconfig import build_config_error
 from .libraries import import_library
 
 _CERTIFICATE = re.compile(r"-----BEGIN CERTIFICATE-----[^-]+-----END CERTIFICATE-----")
@@ -35,15 +35,15 @@ class Transport:
     def close(self) -> None:
         self._manager.clear()
 
-    def headers(self) -> Headers:
-        """Return the headers with the user's credentials for the next request."""
+    def fetch_auth_headers(self) -> Headers:
+        """Return the headers that authenticate the next request. If the client certificate has changed, load it."""
         identity = self.connection.identity
         credentials = identity.current_credentials()
         if credentials.certificate != self._credentials.certificate:
             _load_client_certificate(self._tls, credentials.certificate)
             self.close()  # open connections use the old certificate
         self._credentials = credentials
-        return identity.headers(credentials)
+        return identity.build_auth_headers(credentials)
 
     def renew_credentials(self) -> bool:
         """Fetch new credentials after the API server has refused the current ones. Return whether they differ."""
@@ -53,13 +53,13 @@ class Transport:
         """Send a request and return urllib3's response, whatever its status is. C(path) follows the server's URL."""
         # This path of the class exists in urllib3 1 and 2.
         all_headers = import_library("urllib3._collections").HTTPHeaderDict(headers)
-        for name, value in self.headers():
+        for name, value in self.fetch_auth_headers():
             # http.client encodes headers as Latin-1. This way their bytes are UTF-8.
             all_headers.add(name, value.encode().decode("latin-1"))
         server = self.connection.server
         pool = self._manager.connection_from_url(server)
         # An HTTP proxy needs the whole URL, unless the request goes through a tunnel.
-        base = server if self._is_plain_proxy(pool) else urlsplit(server).path
+        base = server if self._uses_proxy_without_tls(pool) else urlsplit(server).path
         # Not request(): it would join repeated headers, and two groups would become one.
         options = {"retries": False, "redirect": False, "assert_same_host": False}
         return pool.request_encode_url(method, base + path, headers=all_headers, **options, **more)
@@ -69,7 +69,7 @@ class Transport:
         pool = self._manager.connection_from_url(self.connection.server)
         connection = pool._new_conn()  # urllib3 has no public method for this
         connection.timeout = timeout
-        if self._is_plain_proxy(pool):
+        if self._uses_proxy_without_tls(pool):
             target = urlsplit(self.connection.server)
             connection.set_tunnel(target.hostname, target.port or 80, pool.proxy_headers)
         elif pool.proxy:
@@ -79,8 +79,7 @@ class Transport:
         connection.sock.settimeout(timeout)
         return connection.sock
 
-    def _is_plain_proxy(self, pool: Any) -> bool:
-        """Return whether requests go unencrypted through an HTTP proxy, which then reads them."""
+    def _uses_proxy_without_tls(self, pool: Any) -> bool:
         return bool(pool.proxy) and not self.connection.server.startswith("https")
 
 
@@ -99,7 +98,7 @@ def _build_tls_context(tls: TlsSettings, *, for_proxy: bool = False) -> ssl.SSLC
             # Pass only the certificates: comments between them may contain non-ASCII characters.
             context.load_verify_locations(cadata="\n".join(_CERTIFICATE.findall(tls.authorities)))
         except (ssl.SSLError, ValueError):
-            raise config_error(
+            raise build_config_error(
                 f"{user_option_name('ca_cert')}, or the kubeconfig's certificate-authority, has no certificate in PEM"
             ) from None
     if tls.certificate and not for_proxy:
@@ -118,7 +117,7 @@ def _load_client_certificate(context: ssl.SSLContext, certificate: str) -> None:
             context.load_cert_chain(file.name, password=lambda: "")  # otherwise OpenSSL asks for it at the terminal
         except (ssl.SSLError, ValueError) as error:
             why = getattr(error, "reason", None) or type(error).__name__
-            raise config_error(f"the client certificate and its key cannot be used: {why}") from None
+            raise build_config_error(f"the client certificate and its key cannot be used: {why}") from None
 
 
 def _build_pool_manager(connection: Connection, context: ssl.SSLContext) -> Any:

@@ -17,7 +17,7 @@ from urllib.parse import parse_qs, urlsplit
 
 import pytest
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._common import interruption
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._kube.answers import explain_failure
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._kube.answers import classify_connection_error
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._kube.client import Client
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._kube.connection import Connection, TlsSettings
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._kube.credentials import Credentials, Identity
@@ -92,6 +92,14 @@ def api() -> Iterator[Api]:
     yield made
     made.server.shutdown()
     made.server.server_close()
+
+
+@pytest.fixture
+def refusing_url() -> Iterator[str]:
+    """Return the URL of a port that refuses connections. It is bound, so that no other program can listen there."""
+    with socket.socket() as reserved:
+        reserved.bind(("127.0.0.1", 0))
+        yield f"http://127.0.0.1:{reserved.getsockname()[1]}"
 
 
 def test_get_sends_the_token_and_counts_a_read(api: Api) -> None:
@@ -276,10 +284,9 @@ def test_request_fails_when_its_time_for_retries_is_over(api: Api) -> None:
     assert len(api.requests) < 6
 
 
-def test_unreachable_server_is_reported_after_retries() -> None:
+def test_unreachable_server_is_reported_after_retries(refusing_url: str) -> None:
     """This holds for requests and streams."""
-    with socket.create_server(("127.0.0.1", 0)) as taken:
-        client = Client({"host": f"http://127.0.0.1:{taken.getsockname()[1]}"}, first_retry_seconds=0.5)
+    client = Client({"host": refusing_url}, first_retry_seconds=0.5)
     for ask in (lambda: client.get("Pod", "a", "db"), lambda: run_true(client)):
         with fails_with("ConnectionFailed", "Connection refused", unsent=True) as caught:
             ask()
@@ -334,7 +341,7 @@ def test_forbidden_request_is_reported_with_the_missing_right(
     ],
 )
 def test_lost_tls_connection_is_not_reported_as_a_certificate_error(cause: ssl.SSLError, reason: str) -> None:
-    assert explain_failure(urllib3.exceptions.SSLError(cause), "https://k", 30)[0] == reason
+    assert classify_connection_error(urllib3.exceptions.SSLError(cause), "https://k", 30)[0] == reason
 
 
 def test_lost_exec_connection_is_not_reported_as_a_certificate_error() -> None:
@@ -451,9 +458,9 @@ def test_signal_during_a_request_waits_only_for_writes(api: Api, monkeypatch: py
     assert [method for method, *_more in api.requests] == ["POST"]
 
 
-def test_ending_run_does_not_wait_for_an_unreachable_server() -> None:
+def test_ending_run_does_not_wait_for_an_unreachable_server(refusing_url: str) -> None:
     """It could not release its lock anyway."""
-    client = Client({"host": "http://127.0.0.1:1", "api_key": "x"}, retry_seconds=60, first_retry_seconds=60)
+    client = Client({"host": refusing_url}, retry_seconds=60, first_retry_seconds=60)
     with interruption.interrupt_on_signal():
         began = time.monotonic()
         with pytest.raises(interruption.Interrupted):

@@ -156,13 +156,13 @@ def test_servers_on_this_machine_need_no_proxy(monkeypatch: pytest.MonkeyPatch) 
 
 
 def test_api_paths_are_built_for_each_kind() -> None:
-    assert resources.rest_path("Pod", "a", "db", "exec") == "/api/v1/namespaces/db/pods/a/exec"
-    assert resources.rest_path("StatefulSet") == "/apis/apps/v1/statefulsets"
-    assert resources.rest_path("CronJob", None, "db") == "/apis/batch/v1/namespaces/db/cronjobs"
-    assert resources.rest_path("Node", "n", "db") == "/api/v1/nodes/n"
-    assert resources.rest_path("Lease", "a/b", "db").endswith("/leases/a%2Fb")
+    assert resources.build_rest_path("Pod", "a", "db", "exec") == "/api/v1/namespaces/db/pods/a/exec"
+    assert resources.build_rest_path("StatefulSet") == "/apis/apps/v1/statefulsets"
+    assert resources.build_rest_path("CronJob", None, "db") == "/apis/batch/v1/namespaces/db/cronjobs"
+    assert resources.build_rest_path("Node", "n", "db") == "/api/v1/nodes/n"
+    assert resources.build_rest_path("Lease", "a/b", "db").endswith("/leases/a%2Fb")
     with pytest.raises(ValueError, match="needs a namespace"):
-        resources.rest_path("Pod", "a")
+        resources.build_rest_path("Pod", "a")
 
 
 @pytest.mark.parametrize("verify", [True, False])

@@ -134,7 +134,7 @@ def test_stopped_port_forward_ends_without_an_error() -> None:
     stop.close()
     stopped.close()
     with local, client:
-        assert stream.copy_both_ways(local, EchoSocket(), stopped) is None
+        assert stream.relay_until_closed(local, EchoSocket(), stopped) is None
 
 
 def test_refused_port_forward_is_reported_at_once() -> None:
@@ -148,9 +148,9 @@ def test_refused_port_forward_is_reported_at_once() -> None:
 def test_error_channel_of_a_port_forward_is_not_data() -> None:
     frames = [(websocket.ABNF.OPCODE_BINARY, Frame(data)) for data in (b"\0abc", b"\1", b"\1connection refused")]
     scripted = type("Scripted", (), {"recv_data_frame": lambda *_how: frames.pop(0)})()
-    assert (stream._receive_data(scripted), stream._receive_data(scripted)) == (b"abc", b"")
+    assert (stream._receive_forwarded_data(scripted), stream._receive_forwarded_data(scripted)) == (b"abc", b"")
     with pytest.raises(ConnectionError, match="connection refused"):
-        stream._receive_data(scripted)
+        stream._receive_forwarded_data(scripted)
 
 
 def test_error_of_an_unreachable_kubelet_does_not_repeat_the_command_line() -> None:
@@ -158,7 +158,7 @@ def test_error_of_an_unreachable_kubelet_does_not_repeat_the_command_line() -> N
         'error sending request: Post "https://172.18.0.4:10250/exec/db/kw-1/kaiwudb?command=timeout&command=%2Fbin%2Fsh&error=1": '
         "dial tcp 172.18.0.4:10250: connect: connection refused"
     )
-    error = stream._handshake_error(500, json.dumps({"message": message}).encode(), "exec", ("kw-1", "db"))
+    error = stream._build_handshake_error(500, json.dumps({"message": message}).encode(), "exec", ("kw-1", "db"))
     assert error.message == (
         'error sending request: Post "https://172.18.0.4:10250/exec/db/kw-1/kaiwudb": dial tcp 172.18.0.4:10250: connect: connection refused'
     )
@@ -166,5 +166,5 @@ def test_error_of_an_unreachable_kubelet_does_not_repeat_the_command_line() -> N
 
 def test_refused_exec_has_the_reason_of_its_http_status() -> None:
     reasons = {400: "BadRequest", 401: "Unauthorized", 403: "Forbidden", 404: "NotFound", 502: "Unknown"}
-    found = {status: stream._handshake_error(status, b"", "exec", ("kw-1", "db")).reason for status in reasons}
+    found = {status: stream._build_handshake_error(status, b"", "exec", ("kw-1", "db")).reason for status in reasons}
     assert found == reasons
