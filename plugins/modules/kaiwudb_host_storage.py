@@ -30,7 +30,7 @@ attributes:
   idempotent:
     support: full
 requirements:
-  - Python 3.8 or later, C(lsblk), C(blkid), C(wipefs), C(findmnt), C(findfs) and C(mount) of util-linux, C(mkfs.ext4) or C(mkfs.xfs) on the node
+  - Python 3.10 or later, C(lsblk), C(blkid), C(wipefs), C(findmnt), C(findfs) and C(mount) of util-linux, C(mkfs.ext4) or C(mkfs.xfs) on the node
   - root
 options:
   path:
@@ -180,7 +180,7 @@ host:
       description: Whether the clock is synchronised. V(null) if this is unknown.
       type: bool
     max_map_count:
-      description: The value of C(vm.max_map_count) before the run.
+      description: The value of C(vm.max_map_count) after the run.
       type: int
 reason:
   description: Code of the failure, such as V(device_signature), V(device_in_use), V(device_missing), V(too_small) or V(clock).

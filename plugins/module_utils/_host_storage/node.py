@@ -48,45 +48,41 @@ class Node:
 
     def __init__(self, run_command: RunCommand, replace_file: t.Callable[[str, str], None]) -> None:
         self._run_command = run_command
-        self._move = replace_file
+        self._replace_file = replace_file
 
     def read_state(self, spec: StorageSpec) -> HostState:
         """Read the node's state without changing anything. Raise TaskError if a tool fails."""
-        text = _read_file(FSTAB)
+        text = _read_file_or_empty(FSTAB)
         if "\0" in text:
-            raise TaskError(
-                f"{FSTAB} is not UTF-8 but most likely UTF-16, so this node mounts nothing by it. Save it as UTF-8 and run again.",
-                "fstab",
-                resumable=False,
-            )
+            problem = f"{FSTAB} is not UTF-8 but most likely UTF-16, so this node cannot mount the disks in it"
+            raise TaskError(problem, "fstab", "Save it as UTF-8 and run again.", resumable=False)
         device = None if spec.device is None else self._read_device(spec.device)
-        intent = parse.find_noted_fstab_entry(text, spec.path)
-        entries = (*parse.parse_fstab(text), *([intent] if intent else ()))
-        sources = {} if device is None else {entry.source: self._find_device(entry.source) for entry in entries}
+        planned = parse.find_planned_fstab_entry(text, spec.path)
+        entries = (*parse.parse_fstab(text), *([planned] if planned else ()))
+        sources = (
+            {} if device is None else {entry.source: self._resolve_fstab_source(entry.source) for entry in entries}
+        )
         return HostState(
-            mounts=parse.parse_mountinfo(_read_file("/proc/self/mountinfo")),
+            mounts=parse.parse_mountinfo(_read_file_or_empty("/proc/self/mountinfo")),
             fstab=text,
             path=_read_path_state(spec.path),
-            real=os.path.realpath(spec.path),
+            real_path=os.path.realpath(spec.path),
             free=_read_free_bytes(spec.path),
             device=device,
             children={
                 name: _read_path_state(f"{spec.path}/{name}", ARCHIVE_DIRECTORY)
-                for name in (*spec.directories, *spec.new)
+                for name in (*spec.directories, *spec.new_directories)
             },
             sources=sources,
             tools=tuple(name for name in ("mkfs.ext4", "mkfs.xfs") if _find_program(name)),
-            thp=parse.parse_huge_pages(_read_file(HUGE_PAGES)),
+            huge_pages=parse.parse_huge_pages_setting(_read_file_or_empty(HUGE_PAGES)),
             synchronised=is_clock_synchronised(),
-            maps=int(_read_file(MAX_MAP_COUNT) or 0) or None,
+            max_map_count=int(_read_file_or_empty(MAX_MAP_COUNT) or 0) or None,
         )
 
     @contextlib.contextmanager
     def hold_node_lock(self) -> t.Iterator[None]:
-        """Lock the node against other runs, which would also find the device empty and use it.
-
-        Raise TaskError if another run has the lock.
-        """
+        """Hold a file lock, so that two runs cannot format the same device. Raise TaskError if another run has it."""
         with open(LOCK, "w", encoding="utf-8") as file:
             try:
                 fcntl.flock(file, fcntl.LOCK_EX | fcntl.LOCK_NB)
@@ -99,15 +95,12 @@ class Node:
         """Do one step of the plan. Raise TaskError if it fails."""
         path = step.changed_object
         if step.kind in ("intent", "fstab"):
-            self._write_fstab(
-                parse.replace_fstab_entry(
-                    _read_file(FSTAB), require_not_none(step.entry), as_intent=step.kind == "intent"
-                )
-            )
+            entry, fstab = require_not_none(step.entry), _read_file_or_empty(FSTAB)
+            self._write_fstab(parse.replace_fstab_entry(fstab, entry, as_comment=step.kind == "intent"))
         elif step.kind == "filesystem":
             self._make_filesystem(step, spec)
         elif step.kind == "mount":
-            self._mount(step, spec)
+            self._mount_path(step, spec)
         elif step.kind == "directory":
             os.makedirs(path, mode=0o755, exist_ok=True)
             os.chmod(path, 0o755)  # noqa: S103 - kubelet and database need access, whatever the umask is
@@ -129,46 +122,44 @@ class Node:
 
         Raise TaskError if the program is missing, or if its exit code is not one of the allowed ones.
         """
-        program = _find_program(args[0])
+        program_name = args[0]
+        program = _find_program(program_name)
         if program is None:
             advice = "Install it (util-linux, e2fsprogs, xfsprogs) and run again."
-            raise TaskError(f"{args[0]} is not on this node", "no_tool", advice)
-        code, out, err = self._run_command([program, *args[1:]], **options)
-        if code not in allowed_exit_codes:
-            raise TaskError(f"{' '.join(args)} failed ({code}): {(err or out).strip()}", "command_failed")
-        return code, out
+            raise TaskError(f"the program {program_name} is not on this node", "no_tool", advice)
+        exit_code, out, err = self._run_command([program, *args[1:]], **options)
+        if exit_code not in allowed_exit_codes:
+            command, output = " ".join(args), (err or out).strip()
+            raise TaskError(f"{command} failed ({exit_code}): {output}", "command_failed")
+        return exit_code, out
 
-    def _read_device(self, name: str) -> Device | None:
-        """Return the state of a block device; None if the path does not exist.
-
-        Raise TaskError if it is something else.
-        """
-        node = os.path.realpath(name)
-        if (kind := _is_block_device(node)) is None:
+    def _read_device(self, device_path: str) -> Device | None:
+        """Return the state of a block device; None if the path does not exist. Raise TaskError for any other file."""
+        path = os.path.realpath(device_path)
+        if (is_block_device := _is_block_device(path)) is None:
             return None
-        if not kind:
-            raise build_refusal(
-                "device", "device_kind", f"{name} is not a block device", "Look at lsblk, and correct the name."
-            )
-        _code, listed = self._run_program("lsblk", "--json", "--bytes", "--output", "NAME,MAJ:MIN,TYPE,SIZE,RO", node)
+        if not is_block_device:
+            problem = f"{device_path} is not a block device"
+            raise build_refusal("device", "device_kind", problem, "Look at lsblk, and correct the name.")
+        _code, listed = self._run_program("lsblk", "--json", "--bytes", "--output", "NAME,MAJ:MIN,TYPE,SIZE,RO", path)
         # --probe reads the device itself, because blkid's cache may be old. Exit code 2: nothing found; 8: ambiguous.
-        code, probed = self._run_program("blkid", "--probe", "--output", "export", node, allowed_exit_codes=(0, 2, 8))
-        _code, wiped = self._run_program("wipefs", "--no-act", "--parsable", node)
+        code, probed = self._run_program("blkid", "--probe", "--output", "export", path, allowed_exit_codes=(0, 2, 8))
+        _code, wiped = self._run_program("wipefs", "--no-act", "--parsable", path)
         block, signatures = parse.parse_lsblk(listed), parse.parse_blkid(probed)
         holders = f"/sys/dev/block/{block.number}/holders"
         return Device(
-            node=node,
+            real_path=path,
             block=block,
             signatures=parse.parse_wipefs(wiped),
             fstype=signatures.get("TYPE", ""),
             uuid=signatures.get("UUID", ""),
             ambiguous=code == 8,
             holders=tuple(sorted(os.listdir(holders))) if os.path.isdir(holders) else (),
-            swap=node in [os.path.realpath(swap) for swap in parse.parse_swaps(_read_file("/proc/swaps"))],
-            busy=_is_device_busy(node),
+            swap=path in map(os.path.realpath, parse.parse_swaps(_read_file_or_empty("/proc/swaps"))),
+            busy=_is_device_busy(path),
         )
 
-    def _find_device(self, source: str) -> str | None:
+    def _resolve_fstab_source(self, source: str) -> str | None:
         """Return the device to which a source in fstab refers, such as C(UUID=…); None if it does not exist."""
         if source.startswith("/dev/"):
             return os.path.realpath(source) if os.path.exists(source) else None
@@ -185,14 +176,13 @@ class Node:
                 file.write(text)
                 file.flush()
                 os.fsync(file.fileno())
-            before, after = self._count_fstab_errors(FSTAB), self._count_fstab_errors(new)
-            if after > before:
+            if self._count_fstab_errors(FSTAB) < self._count_fstab_errors(new):
                 problem = "findmnt cannot read the new line for /etc/fstab, so the file was not changed"
                 advice = f"Correct {user_option_name('mount_options')} or {user_option_name('path')}, and run again."
                 raise TaskError(problem, "fstab", advice)
             if not os.path.exists(FSTAB):
                 os.chmod(new, 0o644)
-            self._move(new, FSTAB)
+            self._replace_file(new, FSTAB)
         finally:
             if os.path.exists(new):
                 os.unlink(new)
@@ -204,28 +194,28 @@ class Node:
         if not os.path.exists(path):
             return 0
         _code, out, err = self._run_command(["findmnt", "--verify", "--tab-file", path])
-        return parse.parse_error_count(out + err)
+        return parse.parse_findmnt_error_count(out + err)
 
     def _make_filesystem(self, step: HostStep, spec: StorageSpec) -> None:
         """Create the filesystem. Raise TaskError if the device has changed since the plan was made.
 
         mkfs.ext4 would not notice that: without a terminal it overwrites existing data.
         """
-        entry, device, name = require_not_none(step.entry), require_not_none(step.device), require_not_none(spec.device)
-        if self._read_device(name) != device:
-            problem = f"{name} has changed during this run, so it was not touched."
-            raise TaskError(f"{user_option_name('device')}: {problem}", "device_changed")
+        entry, device = require_not_none(step.entry), require_not_none(step.device)
+        if self._read_device(require_not_none(spec.device)) != device:
+            problem = f"{user_option_name('device')}: {spec.device} has changed during this run, so it was not touched"
+            raise TaskError(problem, "device_changed", "Find out which program uses it, and run again.")
         uuid = entry.source.partition("=")[2]
         uuid_arguments = ["-m", f"uuid={uuid}"] if entry.fstype == "xfs" else ["-U", uuid]
-        self._run_program(f"mkfs.{entry.fstype}", "-q", *uuid_arguments, device.node, data="n\n")
+        self._run_program(f"mkfs.{entry.fstype}", "-q", *uuid_arguments, device.real_path, data="n\n")
 
-    def _mount(self, step: HostStep, spec: StorageSpec) -> None:
-        """Mount the path by its line in fstab, which also tests that line. systemd may already have mounted it."""
+    def _mount_path(self, step: HostStep, spec: StorageSpec) -> None:
+        """Run C(mount PATH), which uses the line in fstab. It is no error if systemd has just mounted the device."""
         device = require_not_none(step.device)
         try:
             self._run_program("mount", spec.path)
         except TaskError:
-            mounts = parse.parse_mountinfo(_read_file("/proc/self/mountinfo"))
+            mounts = parse.parse_mountinfo(_read_file_or_empty("/proc/self/mountinfo"))
             if not any(mount.target == spec.path and mount.number == device.block.number for mount in mounts):
                 raise
 
@@ -243,8 +233,7 @@ def is_clock_synchronised() -> bool | None:
     return not struct.unpack_from("i", buffer, 5 * ctypes.sizeof(ctypes.c_long))[0] & _UNSYNCHRONISED
 
 
-def _read_file(path: str) -> str:
-    """Read a file; return "" if it does not exist."""
+def _read_file_or_empty(path: str) -> str:
     try:
         with open(path, encoding="utf-8", errors="surrogateescape", newline="") as file:
             return file.read()
@@ -275,7 +264,7 @@ def _read_path_state(path: str, *ignored_names: str) -> PathState | None:
 
 
 def _read_free_bytes(path: str) -> int:
-    """Return the free bytes of the filesystem that has the path, or will have it."""
+    """Return the free bytes of the filesystem at the path, or at its nearest parent if it does not exist yet."""
     while not os.path.exists(path):
         path = os.path.dirname(path)
     return shutil.disk_usage(path).free

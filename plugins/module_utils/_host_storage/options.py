@@ -15,23 +15,9 @@ from .._common.errors import InputError
 SYSTEM_DIRECTORIES = ("/", "/home", "/opt", "/srv", "/mnt", "/media", "/var", "/var/lib", "/var/log")
 # Directories that must not contain the path either.
 FORBIDDEN_PARENTS = (
-    "/bin",
-    "/boot",
-    "/dev",
-    "/etc",
-    "/lib",
-    "/lib64",
-    "/proc",
-    "/root",
-    "/run",
-    "/sbin",
-    "/sys",
-    "/tmp",  # noqa: S108
-    "/usr",
-    "/var/lib/kubelet",
-    "/var/run",
-    "/var/tmp",  # noqa: S108
-)
+    "/bin", "/boot", "/dev", "/etc", "/lib", "/lib64", "/proc", "/root", "/run", "/sbin", "/sys",
+    "/tmp", "/usr", "/var/lib/kubelet", "/var/run", "/var/tmp",  # noqa: S108
+)  # fmt: skip
 
 
 @dataclass(frozen=True)
@@ -47,57 +33,54 @@ class StorageSpec:
     mode: int | None = None
     min_free: int | None = None  # bytes
     directories: tuple[str, ...] = ()  # directories to create in the path
-    new: tuple[str, ...] = ()  # the same, but it is an error if they are not empty
-    thp: str = "warn"  # what to do if transparent huge pages are on: C(warn), C(fail) or C(ignore)
+    new_directories: tuple[str, ...] = ()  # the same, but it is an error if they are not empty
+    huge_pages: str = "warn"  # what to do if transparent huge pages are on: C(warn), C(fail) or C(ignore)
     clock: str = "warn"  # the same if the clock is not synchronised
-    maps: int | None = None  # minimum of vm.max_map_count
+    max_map_count: int | None = None  # minimum of vm.max_map_count
 
 
-def parse_bytes(option: str, text: str | None) -> int | None:
+def parse_bytes(option: str, size: str | None) -> int | None:
     """Convert a Kubernetes quantity to bytes; None if it is not set. Raise InputError if it is not valid."""
-    if not text:
+    if not size:
         return None
     try:
-        number = quantities.parse_quantity(text)
+        number = quantities.parse_quantity(size)
     except ValueError as error:
-        raise InputError(option, f"{error}; allowed is a Kubernetes quantity, such as 500Gi") from None
+        raise InputError(option, f"{error}; give a size such as 500Gi") from None
     if number < 0:
-        raise InputError(option, f"{text} is negative; allowed is a Kubernetes quantity, such as 500Gi")
+        raise InputError(option, f"{size} is negative; give a size such as 500Gi")
     return int(number)
 
 
-def parse_optional_file_mode(text: str | None) -> int | None:
+def parse_optional_file_mode(mode: str | None) -> int | None:
     """Parse a file mode such as C(0750); None if it is not set. Raise InputError if it is not valid."""
-    if not text:
+    if not mode:
         return None
-    if not re.fullmatch(r"0[0-7]{3}", text):
-        raise InputError("mode", f"{text!r} is not a mode; allowed are four octal digits in quotes, such as '0750'")
-    return int(text, 8)
+    if not re.fullmatch(r"0[0-7]{3}", mode):
+        raise InputError("mode", f"{mode!r} is not a file mode; write four octal digits in quotes, such as '0750'")
+    return int(mode, 8)
 
 
 def refuse_invalid_spec(spec: StorageSpec) -> None:
-    """Raise InputError if an option has a value that is wrong on every node."""
+    """Raise InputError for an invalid option. These checks do not depend on the state of the node."""
     path = spec.path
     if not path.startswith("/") or posixpath.normpath(path) != path or path.startswith("//"):
-        allowed = "allowed is an absolute path without . and .., and without / at its end"
-        raise InputError("path", f"{path!r} is not allowed; {allowed}")
-    if path in SYSTEM_DIRECTORIES or any(path == top or path.startswith(top + "/") for top in FORBIDDEN_PARENTS):
-        allowed = "allowed is a separate directory, such as /data/kaiwudb"
-        raise InputError("path", f"{path} belongs to the system; {allowed}")
+        advice = "give an absolute path without . and .., and without / at its end"
+        raise InputError("path", f"{path!r} is not allowed; {advice}")
+    if path in SYSTEM_DIRECTORIES or any(f"{path}/".startswith(f"{parent}/") for parent in FORBIDDEN_PARENTS):
+        raise InputError("path", f"{path} belongs to the system; choose a separate directory, such as /data/kaiwudb")
     if spec.device is not None and not spec.device.startswith("/dev/"):
-        allowed = "allowed is a path such as /dev/disk/by-id/…, or /dev/sdb"
-        raise InputError("device", f"{spec.device!r} is not a device; {allowed}")
-    if spec.maps is not None and not 65530 <= spec.maps < 2**31:  # the kernel's default and maximum
-        raise InputError("max_map_count", f"{spec.maps} is not allowed; allowed are 65530 to 2147483647")
-    for option, names in (("directories", spec.directories), ("new_directories", spec.new)):
-        for name in names:
-            if not re.fullmatch(r"[A-Za-z0-9][A-Za-z0-9._-]*", name):
-                allowed = "allowed are names of letters, digits, '.', '-' and '_'"
-                raise InputError(option, f"{name!r} is not allowed; {allowed}")
+        raise InputError("device", f"{spec.device!r} is not a device; give a path like /dev/disk/by-id/… or /dev/sdb")
+    if spec.max_map_count is not None and not 65530 <= spec.max_map_count < 2**31:  # the kernel's default and maximum
+        raise InputError("max_map_count", f"{spec.max_map_count} is not allowed; allowed are 65530 to 2147483647")
+    for option, directories in (("directories", spec.directories), ("new_directories", spec.new_directories)):
+        for directory in directories:
+            if not re.fullmatch(r"[A-Za-z0-9][A-Za-z0-9._-]*", directory):
+                advice = "begin with a letter or digit, and use only letters, digits, '.', '-' and '_'"
+                raise InputError(option, f"{directory!r} is not allowed as the name of a directory; {advice}")
     for option in spec.mount_options or ():
         if not re.fullmatch(r"[^\s,#]+", option):
-            allowed = "allowed are options of mount(8), such as noatime"
-            raise InputError("mount_options", f"{option!r} is not allowed; {allowed}")
+            raise InputError("mount_options", f"{option!r} is not allowed; give options of mount(8), such as noatime")
         if option in ("noauto", "ro", "user", "users", "bind", "loop"):
-            why = "the volumes must be writable after a restart"
-            raise InputError("mount_options", f"{option} is not allowed: {why}")
+            why = "the disk must be mounted and writable after a reboot"
+            raise InputError("mount_options", f"{option} is not allowed, because {why}; leave it out")

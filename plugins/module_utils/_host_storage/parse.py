@@ -61,7 +61,8 @@ class FstabEntry:
     passno: int = 0
 
     def format_line(self) -> str:
-        return f"{_escape_octal(self.source)} {_escape_octal(self.target)} {self.fstype} {','.join(self.options)} {self.dump} {self.passno}"
+        source, target = _escape_octal(self.source), _escape_octal(self.target)
+        return f"{source} {target} {self.fstype} {','.join(self.options)} {self.dump} {self.passno}"
 
 
 def _unescape_octal(text: str) -> str:
@@ -74,7 +75,7 @@ def _escape_octal(text: str) -> str:
 
 
 def parse_mountinfo(text: str) -> tuple[Mount, ...]:
-    """Return all mounts of C(/proc/self/mountinfo) in its order. If several have the same target, the last one hides the others."""
+    """Parse C(/proc/self/mountinfo) and keep its order: of several mounts at one path, the last is visible."""
     mounts = []
     for line in text.split("\n"):
         head, _dash, tail = line.partition(" - ")
@@ -96,28 +97,24 @@ def parse_lsblk(text: str) -> BlockDevice:
         raise ValueError("lsblk shows no device")
     device = devices[0]
 
-    def list_children(parent: t.Mapping[str, t.Any]) -> t.Iterator[str]:
+    def list_descendant_devices(parent: t.Mapping[str, t.Any]) -> t.Iterator[str]:
         for child in parent.get("children") or []:
             yield f"{child['name']} ({child['type']})"
-            yield from list_children(child)
+            yield from list_descendant_devices(child)
 
     return BlockDevice(
         str(device["maj:min"]).strip(),
         str(device["type"]),
         int(device["size"]),  # older versions of lsblk write numbers as text
         device["ro"] in (True, 1, "1"),
-        tuple(list_children(device)),
+        tuple(list_descendant_devices(device)),
     )
 
 
 def parse_blkid(text: str) -> dict[str, str]:
     """Parse the output of C(blkid --probe --output export DEVICE). It is empty if blkid found nothing."""
-    fields = {}
-    for line in text.splitlines():
-        key, equals, value = line.partition("=")
-        if equals:
-            fields[key] = re.sub(r"\\(.)", r"\1", value)
-    return fields
+    pairs = (line.partition("=") for line in text.splitlines())
+    return {key: re.sub(r"\\(.)", r"\1", value) for key, equals, value in pairs if equals}
 
 
 def parse_wipefs(text: str) -> tuple[DiskSignature, ...]:
@@ -153,22 +150,16 @@ def _parse_fstab_line(line: str) -> FstabEntry | None:
     fields = re.findall(r"[^ \t\r]+", line)  # like mount(8); str.split() would also split at other characters
     if len(fields) < 4 or fields[0].startswith("#"):
         return None
-    numbers = [int(field) if field.isdigit() else 0 for field in (*fields[4:6], "0", "0")][:2]
-    target = _unescape_octal(fields[1])
-    return FstabEntry(
-        _unescape_octal(fields[0]),
-        target.rstrip("/") or target,
-        fields[2],
-        tuple(fields[3].split(",")),
-        *numbers,
-    )
+    dump, passno = [int(field) if field.isdigit() else 0 for field in (*fields[4:], "0", "0")][:2]
+    source, target = _unescape_octal(fields[0]), _unescape_octal(fields[1])
+    return FstabEntry(source, target.rstrip("/") or target, fields[2], tuple(fields[3].split(",")), dump, passno)
 
 
 INTENT_PREFIX = "# kaiwudb_host_storage makes: "
 
 
-def find_noted_fstab_entry(text: str, path: str) -> FstabEntry | None:
-    """Return the fstab entry that an earlier run has noted as a comment before it made the filesystem for C(path)."""
+def find_planned_fstab_entry(text: str, path: str) -> FstabEntry | None:
+    """Return the entry for C(path) that a run wrote into fstab as a comment before it created the filesystem."""
     for line in text.split("\n"):
         entry = _parse_fstab_line(line.removeprefix(INTENT_PREFIX)) if line.startswith(INTENT_PREFIX) else None
         if entry is not None and entry.target == path:
@@ -176,12 +167,12 @@ def find_noted_fstab_entry(text: str, path: str) -> FstabEntry | None:
     return None
 
 
-def replace_fstab_entry(text: str, entry: FstabEntry, *, as_intent: bool = False) -> str:
+def replace_fstab_entry(text: str, entry: FstabEntry, *, as_comment: bool = False) -> str:
     """Return the text of an fstab with C(entry) instead of the lines for the same path, or else at the end.
 
-    C(as_intent) writes the entry as a comment, which C(find_noted_fstab_entry) finds.
+    C(as_comment) writes the entry as a comment, which C(find_planned_fstab_entry) finds.
     """
-    new_line = (INTENT_PREFIX if as_intent else "") + entry.format_line()
+    new_line = (INTENT_PREFIX if as_comment else "") + entry.format_line()
     lines = text.removesuffix("\n").split("\n") if text else []
     old_entries = [_parse_fstab_line(line.removeprefix(INTENT_PREFIX)) for line in lines]
     replaced = [number for number, old in enumerate(old_entries) if old is not None and old.target == entry.target]
@@ -190,13 +181,13 @@ def replace_fstab_entry(text: str, entry: FstabEntry, *, as_intent: bool = False
     return "\n".join(kept) + "\n"
 
 
-def parse_huge_pages(text: str) -> str:
+def parse_huge_pages_setting(text: str) -> str:
     """Return the current setting in C(/sys/kernel/mm/transparent_hugepage/enabled), such as C(madvise); "" for none."""
     match = re.search(r"\[(\w+)\]", text)
     return match[1] if match else ""
 
 
-def parse_error_count(text: str) -> int:
+def parse_findmnt_error_count(text: str) -> int:
     """Return how many parse errors C(findmnt --verify) reports."""
     match = re.search(r"(\d+) parse errors?", text)
     return int(match[1]) if match else 0

@@ -24,8 +24,6 @@ from .state import Device, HostState, PathState
 DEFAULT_FILESYSTEM = "ext4"
 DEFAULT_MOUNT_OPTIONS = ("noatime",)
 FILESYSTEM_PACKAGES = {"ext4": "e2fsprogs", "xfs": "xfsprogs"}
-
-
 # The smallest device in bytes. mkfs.xfs needs 300 MiB since xfsprogs 5.19.
 MIN_DEVICE_BYTES = {"ext4": 16 * 1024**2, "xfs": 300 * 1024**2}
 VOLATILE_FILESYSTEMS = ("tmpfs", "ramfs")
@@ -34,7 +32,7 @@ T = t.TypeVar("T")
 
 
 def require_not_none(value: T | None) -> T:
-    """Return a value that cannot be None here. This tells the type checker so."""
+    """Return the value, or raise AssertionError if it is None. This narrows its type for the type checker."""
     if value is None:
         raise AssertionError("the plan does not name what it needs")
     return value
@@ -66,7 +64,7 @@ class HostPlan:
 
 
 def build_refusal(option: str, reason: str, problem: str, advice: str) -> TaskError:
-    """Return the error for an option that does not fit this node."""
+    """Return a TaskError, not resumable, for an option whose value conflicts with the state of this node."""
     return TaskError(f"{user_option_name(option)}: {problem}", reason, advice, option=option, resumable=False)
 
 
@@ -83,7 +81,7 @@ def find_mount_containing(mounts: t.Sequence[Mount], path: str) -> Mount | None:
 
 
 def plan_storage(spec: StorageSpec, observed: HostState, new_uuid: str) -> HostPlan:
-    """Return the plan that brings the node to the desired state. Raise TaskError if data or other users are in the way.
+    """Return the steps that prepare the node's disk. Raise TaskError if they could hide or destroy existing data.
 
     A new filesystem gets the UUID C(new_uuid). If an existing one must be mounted first, the plan has no steps for the
     content of the path; make another plan after the mount.
@@ -92,60 +90,59 @@ def plan_storage(spec: StorageSpec, observed: HostState, new_uuid: str) -> HostP
     _refuse_non_directory(spec, observed)
     find_mount = find_mount_containing if spec.device is None else find_mount_at
     mount = find_mount(observed.mounts, spec.path)
-    lines = [entry for entry in parse.parse_fstab(observed.fstab) if entry.target == spec.path]
-    if len(lines) > 1:
-        problem = f"/etc/fstab has {len(lines)} lines for {spec.path}"
+    entries = [entry for entry in parse.parse_fstab(observed.fstab) if entry.target == spec.path]
+    if (count := len(entries)) > 1:
+        problem = f"/etc/fstab has {count} lines for {spec.path}"
         raise build_refusal("path", "fstab", problem, "Keep only one of them and run again.")
-    line = lines[0] if lines else None
-    _refuse_missing_mount(spec, observed)
+    existing_entry = entries[0] if entries else None
+    _refuse_path_on_unmounted_disk(spec, observed)
     steps = [HostStep("directory", spec.path, "absent", "directory 0:0 0755")] if observed.path is None else []
-    # is_new: the plan makes the filesystem. is_unmounted: it exists, but its content cannot be read before it is mounted.
+    # is_new: the plan makes the filesystem. is_unmounted: it exists, but its content cannot be read before the mount.
     is_new = is_unmounted = False
-    capacity = observed.free
+    capacity, device = observed.free, observed.device
     if spec.device is None:
         warnings += _check_existing_filesystem(spec, mount)
+    elif device is None:
+        problem = f"there is no block device {spec.device} on this node"
+        advice = "Look at lsblk and /dev/disk/by-id, and correct the name."
+        raise build_refusal("device", "device_missing", problem, advice)
+    elif mount is not None:
+        _refuse_wrong_mount_at_path(spec, mount, device)
+        _refuse_conflicting_fstab_entry(spec, observed, device, existing_entry)
+        steps += _plan_fstab_steps(spec, observed, device, mount.fstype, existing_entry)
     else:
-        device = _require_existing_device(spec, observed.device)
-        if mount is not None:
-            _refuse_other_mount(spec, mount, device)
-            steps += _plan_fstab_steps(spec, observed, device, mount.fstype, line)
-        else:
-            _refuse_used_device(spec, observed, device)
-            is_unmounted, entry = _find_filesystem_and_entry(spec, observed, device, line, new_uuid)
-            _refuse_hiding_files(spec, observed)
-            is_new, capacity = not is_unmounted, device.block.size
-            steps += _plan_mount_steps(spec, observed, device, entry, is_unmounted, line)
+        steps += _plan_format_and_mount_steps(spec, observed, device, existing_entry, new_uuid)
+        is_new, is_unmounted, capacity = not device.has_signature, device.has_signature, device.block.size
     if not is_unmounted:  # otherwise the plan is made again after the mount
         root = PathState("directory") if is_new or observed.path is None else observed.path
         steps += _plan_ownership_steps(spec, "ownership", spec.path, root)
         steps += _plan_directory_steps(spec, {} if is_new else observed.children)
     warnings += _check_free_space(spec, capacity, steps, is_unmounted)
-    if spec.maps and observed.maps is not None and observed.maps < spec.maps:
-        steps.append(HostStep("max_map_count", "vm.max_map_count", str(observed.maps), str(spec.maps)))
+    current, minimum = observed.max_map_count, spec.max_map_count
+    if minimum and current is not None and current < minimum:
+        steps.append(HostStep("max_map_count", "vm.max_map_count", str(current), str(minimum)))
     return HostPlan(tuple(steps), tuple(warnings), mount)
 
 
 def _check_huge_pages_and_clock(spec: StorageSpec, observed: HostState) -> list[str]:
     """Check transparent huge pages and the clock. Return warnings, or raise TaskError if the spec says C(fail)."""
-    pages = build_refusal(
-        "transparent_hugepages",
-        "huge_pages",
-        "they are 'always' on this node, which costs the database memory and causes pauses",
-        "Set them to madvise (/sys/kernel/mm/transparent_hugepage/enabled, and transparent_hugepage=madvise on the kernel's command line).",
-    )
-    finding = (
-        "does not report whether this node's clock is"
-        if observed.synchronised is None
-        else "says that this node's clock is not"
-    )
-    clock = build_refusal(
-        "clock",
-        "clock",
-        f"the kernel {finding} synchronised; a database node ends itself if its clock is wrong by 400 ms",
-        "Run chronyd (with rtcsync), systemd-timesyncd or ntpd. If something else keeps the time, set clock to ignore.",
-    )
-    failures = [(spec.thp, pages)] if observed.thp == "always" else []
-    failures += [] if observed.synchronised else [(spec.clock, clock)]
+    failures = []
+    if observed.huge_pages == "always":
+        problem = "they are 'always' on this node; transparent huge pages cost the database memory and cause pauses"
+        advice = (
+            "Set them to madvise (/sys/kernel/mm/transparent_hugepage/enabled, and transparent_hugepage=madvise on "
+            "the kernel's command line)."
+        )
+        failures.append((spec.huge_pages, build_refusal("transparent_hugepages", "huge_pages", problem, advice)))
+    if not observed.synchronised:
+        problem = "the kernel says that this node's clock is not synchronised"
+        if observed.synchronised is None:
+            problem = "the kernel does not report whether this node's clock is synchronised"
+        advice = (
+            "A database node stops if its clock is wrong by 400 ms. Run chronyd (with rtcsync), systemd-timesyncd or "
+            f"ntpd. If something else keeps the time, set {user_option_name('clock')} to ignore."
+        )
+        failures.append((spec.clock, build_refusal("clock", "clock", problem, advice)))
     for reaction, failure in failures:
         if reaction == "fail":
             raise failure
@@ -157,161 +154,135 @@ def _refuse_non_directory(spec: StorageSpec, observed: HostState) -> None:
     if observed.path is not None and observed.path.kind != "directory":
         problem = f"{spec.path} is a {observed.path.kind}, not a directory"
         raise build_refusal("path", "path_kind", problem, "Choose another path, or move it away.")
-    if observed.real != spec.path:
-        problem = f"{spec.path} is a link to {observed.real}"
-        raise build_refusal("path", "path_kind", problem, f"Give {observed.real} itself.")
+    if observed.real_path != spec.path:
+        problem = f"{spec.path} is a link to {observed.real_path}"
+        raise build_refusal("path", "path_kind", problem, f"Use {observed.real_path} as the path.")
 
 
-def _refuse_missing_mount(spec: StorageSpec, observed: HostState) -> None:
-    """Refuse if a disk is not mounted that fstab mounts at the path or above it. New files would land on another disk."""
+def _refuse_path_on_unmounted_disk(spec: StorageSpec, observed: HostState) -> None:
+    """Refuse if fstab lists a disk for the path or one of its parents, but that disk is not mounted."""
     for entry in parse.parse_fstab(observed.fstab):
         is_path = entry.target == spec.path
         is_above = spec.path.startswith(entry.target + "/") and "noauto" not in entry.options
         # If the spec names a device, this run mounts it at the path.
         if ((is_path and spec.device is None) or is_above) and find_mount_at(observed.mounts, entry.target) is None:
             problem = f"/etc/fstab mounts {entry.source} at {entry.target}, but nothing is mounted there"
-            problem += ", so new files would be hidden or lost later"
-            advice = "Bring the disk back (mount it), or remove that line from fstab."
+            advice = "New files would land on another disk. Mount the disk, or remove that line from fstab."
             raise build_refusal("path", "not_mounted", problem, advice)
 
 
 def _check_existing_filesystem(spec: StorageSpec, mount: Mount | None) -> list[str]:
-    """Check the path's existing filesystem if the spec names no device.
-
-    Refuse one in memory or of another type, and return warnings.
-    """
-    target, fstype = (mount.target, mount.fstype) if mount else ("?", "")
-    if fstype in VOLATILE_FILESYSTEMS:
-        problem = f"{spec.path} is on {target}, a {fstype}, which loses its files at a restart"
+    """Refuse a filesystem that is in memory or has the wrong type. Return a warning for a network filesystem."""
+    mount_point, found_fstype = (mount.target, mount.fstype) if mount else ("?", "unknown")
+    if found_fstype in VOLATILE_FILESYSTEMS:
+        problem = f"{spec.path} is on {mount_point}, a {found_fstype}, which loses its files at a restart"
         raise build_refusal("path", "volatile", problem, "Choose a path on a disk.")
-    if spec.fstype and fstype != spec.fstype:
-        problem = f"{spec.path} is on {target}, which is {fstype or 'unknown'}, not {spec.fstype}"
+    if spec.fstype and found_fstype != spec.fstype:
+        problem = f"{spec.path} is on {mount_point}, whose filesystem is {found_fstype}, not {spec.fstype}"
         advice = "Give the device to mount there, or leave fstype out."
         raise build_refusal("fstype", "other_filesystem", problem, advice)
-    warning = f"path: {spec.path} is on {fstype}; the database's guide advises against NFS, CIFS and Ceph."
-    return [warning] if fstype in REMOTE_FILESYSTEMS else []
+    warning = f"path: {spec.path} is on {found_fstype}; the database's guide advises against NFS, CIFS and Ceph."
+    return [warning] if found_fstype in REMOTE_FILESYSTEMS else []
 
 
-def _require_existing_device(spec: StorageSpec, device: Device | None) -> Device:
-    if device is None:
-        problem = f"there is no block device {spec.device} on this node"
-        advice = "Look at lsblk and /dev/disk/by-id, and correct the name."
-        raise build_refusal("device", "device_missing", problem, advice)
-    return device
-
-
-def _refuse_other_mount(spec: StorageSpec, mount: Mount, device: Device) -> None:
+def _refuse_wrong_mount_at_path(spec: StorageSpec, mount: Mount, device: Device) -> None:
     """Refuse if the mount at the path is not the device, or has another type of filesystem than the spec."""
     if mount.number != device.block.number:
-        problem = f"{spec.path} is mounted from {mount.source} ({mount.fstype}), not from {spec.device} ({device.node})"
-        raise build_refusal("path", "other_mount", problem, "Correct device, or choose another path.")
-    _refuse_other_filesystem(spec, f"is mounted at {spec.path} with", mount.fstype)
+        wanted = f"{spec.device} ({device.real_path})"
+        problem = f"{spec.path} is mounted from {mount.source} ({mount.fstype}), not from {wanted}"
+        raise build_refusal("path", "other_mount", problem, "Correct the device, or choose another path.")
+    if spec.fstype and (found_fstype := mount.fstype) != spec.fstype:
+        problem = f"{spec.device} is mounted at {spec.path} with {found_fstype}, not {spec.fstype}"
+        advice = f"Set fstype to {found_fstype}, or leave it out: an existing filesystem is never replaced."
+        raise build_refusal("fstype", "other_filesystem", problem, advice)
 
 
-def _refuse_other_filesystem(spec: StorageSpec, verb: str, fstype: str) -> None:
-    """Refuse if the device has another type of filesystem than the spec.
-
-    C(verb) is for the message, such as C(holds).
-    """
-    if spec.fstype and fstype != spec.fstype:
-        problem = f"{spec.device} {verb} {fstype}, not {spec.fstype}, and an existing filesystem is never replaced"
-        raise build_refusal("fstype", "other_filesystem", problem, f"Set fstype to {fstype}, or leave it out.")
-
-
-def _refuse_used_device(spec: StorageSpec, observed: HostState, device: Device) -> None:
+def _refuse_device_in_use(spec: StorageSpec, observed: HostState, device: Device) -> None:
     """Refuse a device that is already in use or read-only."""
-    targets = [mount.target for mount in observed.mounts if mount.number == device.block.number]
-    reason, advice = "device_in_use", "Choose an unused device."
-    if targets:
-        problem = f"is mounted at {targets[0]}, not at {spec.path}"
-        reason, advice = "device_mounted", f"Choose another device, or {targets[0]} as path."
-    elif device.swap:
-        problem, advice = "is used as swap", "Choose another device, or free it by hand (swapoff)."
-    elif device.block.parts:
-        problem, advice = f"has {', '.join(device.block.parts)}", "Choose an unused device, or one of them."
-    elif device.holders:
-        problem = f"is used by {', '.join(device.holders)}"
-    elif device.busy:
-        problem = "is in use by a program or another mount namespace"
-    elif device.block.read_only:
-        problem, reason, advice = "is read-only", "device_read_only", "Choose a writable device."
-    else:
-        return
-    name = spec.device if spec.device == device.node else f"{spec.device} ({device.node})"
-    raise build_refusal("device", reason, f"{name} {problem}", advice)
+    name = spec.device if spec.device == device.real_path else f"{spec.device} ({device.real_path})"
+    if mount := next((mount for mount in observed.mounts if mount.number == device.block.number), None):
+        problem = f"{name} is mounted at {mount.target}, not at {spec.path}"
+        raise build_refusal("device", "device_mounted", problem, f"Choose another device, or {mount.target} as path.")
+    if device.swap:
+        advice = "Choose another device, or free it by hand (swapoff)."
+        raise build_refusal("device", "device_in_use", f"{name} is used as swap", advice)
+    if partitions := ", ".join(device.block.parts):
+        advice = "Choose an unused device, or one of them."
+        raise build_refusal("device", "device_in_use", f"{name} has {partitions}", advice)
+    if device.holders or device.busy:
+        users = ", ".join(device.holders) or "a program or another mount namespace"
+        raise build_refusal("device", "device_in_use", f"{name} is used by {users}", "Choose an unused device.")
+    if device.block.read_only:
+        raise build_refusal("device", "device_read_only", f"{name} is read-only", "Choose a writable device.")
 
 
-def _find_filesystem_and_entry(
+def _entry_refers_to_device(entry: FstabEntry, observed: HostState, device: Device) -> bool:
+    return entry.source == f"UUID={device.uuid}" or observed.sources.get(entry.source) == device.real_path
+
+
+def _require_entry_of_existing_filesystem(
+    spec: StorageSpec, observed: HostState, device: Device, existing_entry: FstabEntry | None
+) -> FstabEntry:
+    """Return the fstab entry that assigns the device's filesystem to the path. Refuse a device with other content."""
+    entry = existing_entry or parse.find_planned_fstab_entry(observed.fstab, spec.path)
+    signature_types = {signature.type for signature in device.signatures}
+    has_only_filesystem = device.fstype and not device.ambiguous and signature_types <= {device.fstype}
+    if entry is None or not _entry_refers_to_device(entry, observed, device) or not has_only_filesystem:
+        signatures = ", ".join(str(each) for each in device.signatures) or device.fstype or "more than one format"
+        problem = f"{spec.device} ({device.real_path}) is not empty, it has the signature of {signatures}"
+        advice = (
+            f"Choose an empty device. If this is the disk of {spec.path}, mount it there yourself and run "
+            "again. If nobody needs its content, erase it yourself (wipefs --all)."
+        )
+        raise build_refusal("device", "device_signature", problem, advice)
+    if spec.fstype and (found_fstype := device.fstype) != spec.fstype:
+        problem = f"{spec.device} holds {found_fstype}, not {spec.fstype}"
+        advice = f"Set fstype to {found_fstype}, or leave it out: an existing filesystem is never replaced."
+        raise build_refusal("fstype", "other_filesystem", problem, advice)
+    return entry
+
+
+def _choose_entry_for_new_filesystem(
     spec: StorageSpec, observed: HostState, device: Device, existing_entry: FstabEntry | None, new_uuid: str
-) -> tuple[bool, FstabEntry]:
-    """Return whether the device already has the filesystem for this path, and its present or future fstab entry.
-
-    Refuse a device that has anything else on it, or on which the filesystem cannot be made.
-    """
-    _refuse_conflicting_entry(spec, observed, device, existing_entry)
-    name = f"{spec.device} ({device.node})"
-    noted = existing_entry or parse.find_noted_fstab_entry(observed.fstab, spec.path)
-    if device.signatures or device.fstype or device.ambiguous:
-        belongs_to_path = noted is not None and (
-            noted.source == f"UUID={device.uuid}" or observed.sources.get(noted.source) == device.node
-        )
-        has_only_filesystem = (
-            device.fstype != ""
-            and not device.ambiguous
-            and {signature.type for signature in device.signatures} <= {device.fstype}
-        )
-        if noted is None or not belongs_to_path or not has_only_filesystem:
-            content = ", ".join(map(str, device.signatures)) or device.fstype or "more than one signature"
-            advice = (
-                f"Choose an empty device. If this is the disk of {spec.path}, mount it there yourself and run "
-                "again. If nobody needs its content, erase it yourself (wipefs --all)."
-            )
-            problem = f"{name} is not empty, it has the signature of {content}"
-            raise build_refusal("device", "device_signature", problem, advice)
-        _refuse_other_filesystem(spec, "holds", device.fstype)
-        return True, noted
+) -> FstabEntry:
+    """Return the fstab entry that an empty device will get. Refuse if the filesystem cannot be created on it."""
+    name, fstype = f"{spec.device} ({device.real_path})", spec.fstype or DEFAULT_FILESYSTEM
     if existing_entry is not None:
-        problem = (
-            f"/etc/fstab mounts {existing_entry.source} at {spec.path}, but {name} is empty, so it is another disk"
-        )
+        problem = f"/etc/fstab mounts {existing_entry.source} at {spec.path}, but {name} is another disk: it is empty"
         advice = "If it replaces the old one, remove that line from fstab and run again."
         raise build_refusal("path", "fstab", problem, advice)
-    fstype = spec.fstype or DEFAULT_FILESYSTEM
     if f"mkfs.{fstype}" not in observed.tools:
-        problem, advice = f"mkfs.{fstype} is not on this node", f"Install the package {FILESYSTEM_PACKAGES[fstype]}."
-        raise build_refusal("fstype", "no_tool", problem, advice)
+        package = FILESYSTEM_PACKAGES[fstype]
+        raise build_refusal("fstype", "no_tool", f"mkfs.{fstype} is not on this node", f"Install {package} there.")
     if device.block.size < MIN_DEVICE_BYTES[fstype]:
-        size, least = (quantities.format_bytes(count) for count in (device.block.size, MIN_DEVICE_BYTES[fstype]))
-        problem = f"{name} has {size}; {fstype} needs {least}"
+        size, minimum = (quantities.format_bytes(count) for count in (device.block.size, MIN_DEVICE_BYTES[fstype]))
+        problem = f"{name} has {size}; {fstype} needs {minimum} or more"
         raise build_refusal("device", "device_too_small", problem, "Choose a larger device.")
-    # Do not use the noted UUID if an earlier run has already given it to another device: it would no longer be unique.
-    is_reusable = noted is not None and observed.sources.get(noted.source) in (None, device.node)
-    return False, _build_fstab_entry(spec, noted.source if noted and is_reusable else f"UUID={new_uuid}", fstype, None)
+    # Keep the UUID that a killed run has planned, unless that run gave it to another device.
+    planned = parse.find_planned_fstab_entry(observed.fstab, spec.path)
+    if planned and observed.sources.get(planned.source) in (None, device.real_path):
+        return _build_fstab_entry(spec, planned.source, fstype, None)
+    return _build_fstab_entry(spec, f"UUID={new_uuid}", fstype, None)
 
 
-def _refuse_conflicting_entry(
+def _refuse_conflicting_fstab_entry(
     spec: StorageSpec, observed: HostState, device: Device, existing_entry: FstabEntry | None
 ) -> None:
     """Refuse if fstab mounts the device at another path, or another device at this path."""
     for entry in parse.parse_fstab(observed.fstab):
-        is_device = entry.source == f"UUID={device.uuid}" or observed.sources.get(entry.source) == device.node
-        if is_device and entry.target != spec.path:
+        if entry.target != spec.path and _entry_refers_to_device(entry, observed, device):
             problem = f"/etc/fstab mounts {spec.device} ({entry.source}) at {entry.target}, not at {spec.path}"
             raise build_refusal("device", "fstab", problem, f"Choose another device, or {entry.target} as path.")
-    if existing_entry is not None and observed.sources.get(existing_entry.source) not in (None, device.node):
-        other, wanted = (
-            f"{existing_entry.source} ({observed.sources[existing_entry.source]})",
-            f"{spec.device} ({device.node})",
-        )
-        problem = f"/etc/fstab mounts {other} at {spec.path}, not {wanted}"
-        raise build_refusal("path", "fstab", problem, "Correct device, or choose another path.")
+    if existing_entry and (other_device := observed.sources.get(existing_entry.source)) not in (None, device.real_path):
+        wanted = f"{spec.device} ({device.real_path})"
+        problem = f"/etc/fstab mounts {existing_entry.source} ({other_device}) at {spec.path}, not {wanted}"
+        raise build_refusal("path", "fstab", problem, "Correct the device, or choose another path.")
 
 
-def _refuse_hiding_files(spec: StorageSpec, observed: HostState) -> None:
-    """Refuse if the mount would hide existing files."""
+def _refuse_mount_over_files(spec: StorageSpec, observed: HostState) -> None:
     if observed.path is not None and not observed.path.empty:
         problem = f"{spec.path} is not empty, and a mount of {spec.device} there would hide its content"
-        raise build_refusal("path", "path_not_empty", problem, "Move it away, or choose another path.")
+        raise build_refusal("path", "path_not_empty", problem, "Move the content away, or choose another path.")
 
 
 def _build_fstab_entry(spec: StorageSpec, source: str, fstype: str, existing: FstabEntry | None) -> FstabEntry:
@@ -338,67 +309,50 @@ def _plan_fstab_steps(
     spec: StorageSpec, observed: HostState, device: Device, fstype: str, existing_entry: FstabEntry | None
 ) -> list[HostStep]:
     """Return the step that adds or corrects the fstab line of an existing filesystem, if one is needed."""
-    _refuse_conflicting_entry(spec, observed, device, existing_entry)
-    name = f"{spec.device} ({device.node})"
-    if (
-        existing_entry is not None
-        and observed.sources.get(existing_entry.source) is None
-        and existing_entry.source != f"UUID={device.uuid}"
-    ):
-        problem = (
-            f"/etc/fstab mounts {existing_entry.source} at {spec.path}, but that device does not exist, and {name} is "
-            "mounted instead"
-        )
-        raise build_refusal("path", "fstab", problem, "Remove that line from fstab and run again.")
-    source = (
-        existing_entry.source
-        if existing_entry and not _is_unstable_device_name(existing_entry.source)
-        else f"UUID={device.uuid}"
-    )
+    name, source = f"{spec.device} ({device.real_path})", f"UUID={device.uuid}"
+    if existing_entry and existing_entry.source != source:
+        if observed.sources.get(existing_entry.source) is None:
+            problem = f"/etc/fstab mounts {existing_entry.source} at {spec.path}, but that device does not exist"
+            advice = f"{name} is mounted there instead. Remove that line from fstab and run again."
+            raise build_refusal("path", "fstab", problem, advice)
+        if not _is_unstable_device_name(existing_entry.source):
+            source = existing_entry.source
     if source == "UUID=":
-        problem = f"{name} has no UUID to mount it by"
+        problem = f"{name} has no UUID by which fstab could mount it"
         raise build_refusal("device", "fstab", problem, "Add its line to /etc/fstab by hand.")
-    entry = _build_fstab_entry(
-        spec, source, fstype, existing_entry or parse.find_noted_fstab_entry(observed.fstab, spec.path)
-    )
+    old_entry = existing_entry or parse.find_planned_fstab_entry(observed.fstab, spec.path)
+    entry = _build_fstab_entry(spec, source, fstype, old_entry)
     if existing_entry == entry:
         return []
-    return [
-        HostStep(
-            "fstab",
-            f"/etc/fstab: {spec.path}",
-            existing_entry.format_line() if existing_entry else "absent",
-            entry.format_line(),
-            entry=entry,
-        )
-    ]
+    before = existing_entry.format_line() if existing_entry else "absent"
+    return [HostStep("fstab", f"/etc/fstab: {spec.path}", before, entry.format_line(), entry)]
 
 
-def _plan_mount_steps(
-    spec: StorageSpec,
-    observed: HostState,
-    device: Device,
-    entry: FstabEntry,
-    has_filesystem: bool,
-    existing_entry: FstabEntry | None,
+def _plan_format_and_mount_steps(
+    spec: StorageSpec, observed: HostState, device: Device, existing_entry: FstabEntry | None, new_uuid: str
 ) -> list[HostStep]:
-    """Return the steps that mount a device which is not mounted yet.
+    """Return the steps that mount an unmounted device. Refuse a device or a path that is used otherwise.
 
     They note the UUID, make the filesystem, write fstab, and mount. The first three are left out if they are done.
     """
-    what = f"/etc/fstab: {spec.path}"
-    if has_filesystem:
+    _refuse_device_in_use(spec, observed, device)
+    _refuse_conflicting_fstab_entry(spec, observed, device, existing_entry)
+    if device.has_signature:
+        entry = _require_entry_of_existing_filesystem(spec, observed, device, existing_entry)
+        _refuse_mount_over_files(spec, observed)
         steps = _plan_fstab_steps(spec, observed, device, device.fstype, existing_entry)
     else:
-        after = f"{entry.fstype} {entry.source}"
+        entry = _choose_entry_for_new_filesystem(spec, observed, device, existing_entry, new_uuid)
+        _refuse_mount_over_files(spec, observed)
+        fstab, filesystem = f"/etc/fstab: {spec.path}", f"{entry.fstype} {entry.source}"
         steps = [
-            HostStep("intent", what, "absent", f"{parse.INTENT_PREFIX.strip('# ')} {entry.format_line()}", entry),
-            HostStep("filesystem", f"filesystem of {device.node}", "empty", after, entry, device),
-            HostStep("fstab", what, "absent", entry.format_line(), entry),
+            HostStep("intent", fstab, "absent", f"{parse.INTENT_PREFIX.strip('# ')} {entry.format_line()}", entry),
+            HostStep("filesystem", f"filesystem of {device.real_path}", "empty", filesystem, entry, device),
+            HostStep("fstab", fstab, "absent", entry.format_line(), entry),
         ]
-        if parse.find_noted_fstab_entry(observed.fstab, spec.path) == entry:
+        if parse.find_planned_fstab_entry(observed.fstab, spec.path) == entry:
             steps = steps[1:]
-    mounted = f"{device.node} {entry.source}"
+    mounted = f"{device.real_path} {entry.source}"
     return [*steps, HostStep("mount", f"mount at {spec.path}", "nothing", mounted, device=device)]
 
 
@@ -418,33 +372,32 @@ def _plan_ownership_steps(spec: StorageSpec, step_id: str, path: str, state: Pat
 def _plan_directory_steps(spec: StorageSpec, children: t.Mapping[str, PathState | None]) -> list[HostStep]:
     """Return the steps that create the volumes' directories and set their owner and mode.
 
-    Refuse new ones that have files. Existing files in them are never changed.
+    Refuse a directory for a new volume if it is not empty. Existing files are never changed.
     """
     steps = []
-    for name in dict.fromkeys((*spec.directories, *spec.new)):
+    for name in dict.fromkeys((*spec.directories, *spec.new_directories)):
         path, state = f"{spec.path}/{name}", children.get(name)
         if state is None:
             steps.append(HostStep(f"directory/{name}", path, "absent", "directory 0:0 0755"))
             state = PathState("directory")
         elif state.kind != "directory":
-            raise build_refusal(
-                "directories", "path_kind", f"{path} is a {state.kind}, not a directory", "Move it away."
-            )
-        elif name in spec.new and not state.empty:
-            problem = f"{path} is not empty, and a new volume would give its content to the database"
-            advice = "Find out whose it is, and move it away."
+            problem = f"{path} is a {state.kind}, not a directory"
+            raise build_refusal("directories", "path_kind", problem, "Move it away.")
+        elif name in spec.new_directories and not state.empty:
+            problem = f"{path} is not empty, so a new database node would start with the old data in it"
+            advice = "Find out whose data it is, and move it away."
             raise build_refusal("new_directories", "directory_not_empty", problem, advice)
         steps += _plan_ownership_steps(spec, f"ownership/{name}", path, state)
     return steps
 
 
 def _check_free_space(spec: StorageSpec, capacity: int, steps: t.Sequence[HostStep], is_unmounted: bool) -> list[str]:
-    """Refuse if there is too little space for new directories. On a disk that is already in use, only return a warning."""
+    """Refuse if the free space is below C(min_free) and the steps create something. Otherwise return a warning."""
     if spec.min_free is None or is_unmounted or capacity >= spec.min_free:
         return []
-    size, least = (quantities.format_bytes(count) for count in (capacity, spec.min_free))
-    problem = f"{spec.path} has {size} free, less than {least}"
+    size, minimum = (quantities.format_bytes(count) for count in (capacity, spec.min_free))
+    problem = f"{spec.path} has {size} free, less than {minimum}"
     if any(step.kind in ("directory", "filesystem", "mount") for step in steps):
-        advice = "Choose a larger device, free space, or lower min_free."
+        advice = "Choose a larger device, delete files, or lower min_free."
         raise build_refusal("min_free", "too_small", problem, advice)
     return [f"{user_option_name('min_free')}: {problem}."]

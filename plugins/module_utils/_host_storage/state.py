@@ -14,7 +14,7 @@ from .parse import BlockDevice, DiskSignature, Mount
 class Device:
     """A block device."""
 
-    node: str  # its path after all links are resolved, such as C(/dev/sdb)
+    real_path: str  # its path after all links are resolved, such as C(/dev/sdb)
     block: BlockDevice
     signatures: tuple[DiskSignature, ...] = ()
     fstype: str = ""  # type of its filesystem; "" for none
@@ -23,6 +23,11 @@ class Device:
     holders: tuple[str, ...] = ()  # devices that use it, such as C(dm-0)
     swap: bool = False  # whether it is used as swap
     busy: bool = False  # whether it is in use, also in other mount namespaces
+
+    @property
+    def has_signature(self) -> bool:
+        """Whether the device is not empty: it has a filesystem, a partition table or the like."""
+        return bool(self.signatures or self.fstype or self.ambiguous)
 
 
 @dataclass(frozen=True)
@@ -47,7 +52,7 @@ class HostState:
     mounts: tuple[Mount, ...]
     fstab: str  # the text of /etc/fstab
     path: PathState | None  # None if the path does not exist
-    real: str  # the path after all links are resolved
+    real_path: str  # the path after all links are resolved
     free: int  # free bytes of the path's filesystem
     device: Device | None  # None if the device does not exist or the spec has none
     # Directory in the path -> its state; None if it does not exist.
@@ -55,6 +60,6 @@ class HostState:
     # Source in fstab, such as C(UUID=…) -> its device; None if it does not exist.
     sources: t.Mapping[str, str | None]
     tools: tuple[str, ...]  # installed programs of mkfs.ext4 and mkfs.xfs
-    thp: str  # setting of transparent huge pages, such as C(madvise)
+    huge_pages: str  # setting of transparent huge pages, such as C(madvise)
     synchronised: bool | None  # whether the clock is synchronised; None if this is unknown
-    maps: int | None  # vm.max_map_count; None if this is unknown
+    max_map_count: int | None  # vm.max_map_count; None if this is unknown

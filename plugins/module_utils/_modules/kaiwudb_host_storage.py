@@ -20,7 +20,7 @@ from .._host_storage.options import StorageSpec, parse_bytes, parse_optional_fil
 from .._host_storage.plan import HostStep, plan_storage
 from .module import Module, Result
 
-HINTS = {"type": "str", "choices": ["warn", "fail", "ignore"], "default": "warn"}
+REACTION = {"type": "str", "choices": ["warn", "fail", "ignore"], "default": "warn"}
 ARGUMENTS: dict[str, t.Any] = {
     "path": {"type": "str", "default": "/var/lib/kaiwudb"},
     "device": {"type": "str"},
@@ -32,22 +32,16 @@ ARGUMENTS: dict[str, t.Any] = {
     "min_free": {"type": "str"},
     "directories": {"type": "list", "elements": "str", "default": []},
     "new_directories": {"type": "list", "elements": "str", "default": []},
-    "transparent_hugepages": HINTS,
-    "clock": HINTS,
+    "transparent_hugepages": REACTION,
+    "clock": REACTION,
     "max_map_count": {"type": "int"},
 }
 # The second pass does what is only visible after a mount. The third one confirms that nothing is left to do.
 MAX_PASSES = 3
 
 
-def parse_account_id(option: str, name: str | None, look_up: t.Callable[[str], int]) -> int | None:
-    """Return the numeric id of a user or group; None without a name. Raise InputError if the name does not exist.
-
-    Args:
-        option: C(owner) or C(group).
-        name: its name or number.
-        look_up: looks the name up.
-    """
+def resolve_user_or_group_id(option: str, name: str | None, look_up: t.Callable[[str], int]) -> int | None:
+    """Return the id of a user or group, given by name or number; None if not given. Raise InputError if unknown."""
     if not name:
         return None
     if (number := values.parse_integer(name)) is not None and number >= 0:
@@ -55,7 +49,7 @@ def parse_account_id(option: str, name: str | None, look_up: t.Callable[[str], i
     try:
         return look_up(name)
     except (KeyError, ValueError):  # ValueError: the text cannot be a name
-        problem = f"there is no {option} {name!r} on this node; allowed is an existing name, or a number"
+        problem = f"there is no {option} {name!r} on this node; give an existing name, or a numeric id"
         raise InputError(option, problem) from None
 
 
@@ -67,22 +61,22 @@ def parse_storage_spec(params: dict[str, t.Any]) -> StorageSpec:
         device=params["device"] or None,
         fstype=params["fstype"],
         mount_options=tuple(option.strip() for option in options) if options else None,
-        owner=parse_account_id("owner", params["owner"], lambda name: pwd.getpwnam(name).pw_uid),
-        group=parse_account_id("group", params["group"], lambda name: grp.getgrnam(name).gr_gid),
+        owner=resolve_user_or_group_id("owner", params["owner"], lambda name: pwd.getpwnam(name).pw_uid),
+        group=resolve_user_or_group_id("group", params["group"], lambda name: grp.getgrnam(name).gr_gid),
         mode=parse_optional_file_mode(params["mode"]),
         min_free=parse_bytes("min_free", params["min_free"]),
         directories=tuple(params["directories"]),
-        new=tuple(params["new_directories"]),
-        thp=params["transparent_hugepages"],
+        new_directories=tuple(params["new_directories"]),
+        huge_pages=params["transparent_hugepages"],
         clock=params["clock"],
-        maps=params["max_map_count"],
+        max_map_count=params["max_map_count"],
     )
     refuse_invalid_spec(spec)
     return spec
 
 
 def prepare_disk(node: Node, spec: StorageSpec, check_mode: bool) -> Result:
-    """Prepare the disk: look, plan and do the steps, until none is left. In check mode only look and plan.
+    """Read the node's state, plan, and do the steps, until no step is left. In check mode only read and plan.
 
     A TaskError lists the steps that were done before it.
     """
@@ -102,12 +96,12 @@ def prepare_disk(node: Node, spec: StorageSpec, check_mode: bool) -> Result:
             raise TaskError(problem, "not_settled", "Find out which program undoes it.")
     except (TaskError, OSError) as error:
         failed = error if isinstance(error, TaskError) else TaskError(str(error), "system")
-        facts = {**failed.facts, "changed": bool(done), "steps": [step.id for step in done]}
+        done_steps = [step.id for step in done]
+        facts = {**failed.facts, "changed": bool(done), "steps": done_steps}
         if not done:
             raise Refusal(failed.msg, failed.reason, **facts) from error
-        raise TaskError(
-            failed.msg, failed.reason, f"These steps were done before: {', '.join(facts['steps'])}.", **facts
-        ) from error
+        remedy = f"These steps were done before: {', '.join(done_steps)}."
+        raise TaskError(failed.msg, failed.reason, remedy, **facts) from error
     steps, mount = list(plan.steps) if check_mode else done, plan.mount
     names = ", ".join(step.id for step in steps)
     return {
@@ -123,9 +117,9 @@ def prepare_disk(node: Node, spec: StorageSpec, check_mode: bool) -> Result:
             "free": observed.free,
         },
         "host": {
-            "transparent_hugepages": observed.thp,
+            "transparent_hugepages": observed.huge_pages,
             "clock_synchronised": observed.synchronised,
-            "max_map_count": observed.maps,
+            "max_map_count": observed.max_map_count,
         },
         "warnings": list(plan.warnings),
         "diff": {

@@ -31,7 +31,7 @@ ARGUMENTS: ArgumentSpec = {
 }
 
 
-def find_running_pod(pods: list[dict[str, Any]], port_name: str) -> tuple[str, int] | None:
+def find_pod_and_port_number(pods: list[dict[str, Any]], port_name: str) -> tuple[str, int] | None:
     """Return name and port number of a running pod, preferably one that is ready. Return None if none has this port."""
     ports = [(pod.pod, pod.port if port_name == "sql" else pod.http_port) for pod in list_database_pods(pods)]
     return next(((pod, number) for pod, number in ports if number), None)
@@ -41,8 +41,7 @@ def choose_local_port(address: str, port: int) -> int:
     """Return the port to listen on. If it is the default port and in use, return 0, which means any free port."""
     if port != DEFAULT_PORT:
         return port
-    family = socket.AF_INET6 if ":" in address else socket.AF_INET
-    with socket.socket(family) as probe:
+    with socket.socket() as probe:
         probe.setsockopt(socket.SOL_SOCKET, socket.SO_REUSEADDR, 1)
         try:
             probe.bind((address, port))
@@ -55,11 +54,11 @@ def run_module(module: AnsibleModule, call: ModuleCall) -> Result:
     params, client = module.params, Client(connection_options_of(module))
     names = Names(params["name"], params["namespace"])
     pods, _version = client.list("Pod", names.namespace, labels=names.pod_selector)
-    chosen = find_running_pod(pods, params["port"])
+    chosen = find_pod_and_port_number(pods, params["port"])
     if chosen is None:
         refuse_missing_or_stopped_cluster(client, names)
-        where = f"{names.name} in namespace {names.namespace}"
-        raise TaskError(f"no running pod of {where} has a port called {params['port']}", "no_pod")
+        problem = f"no running pod of {names.name} in namespace {names.namespace} has a port called {params['port']}"
+        raise TaskError(problem, "no_pod", "Playbook status shows the state of the pods.")
     pod, number = chosen
     result: Result = {"changed": False, "pod": pod, "server": client.server}
     if module.check_mode:
@@ -73,7 +72,8 @@ def run_module(module: AnsibleModule, call: ModuleCall) -> Result:
             call.show(f"{scheme}{shown} leads to {pod} for {seconds} s")
             time.sleep(seconds)
     except OSError as error:
-        problem = f"cannot listen on {address}:{params['local_port']}: {error.strerror or error}"
+        cause = error.strerror or error
+        problem = f"cannot listen on {address}:{params['local_port']}: {cause}"
         raise TaskError(problem, "address", "Set local_port to a free port, or to 0 for any.") from error
     return {**result, "address": shown, "msg": f"{scheme}{shown} led to {pod} for {seconds} s"}
 

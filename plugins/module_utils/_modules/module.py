@@ -52,28 +52,24 @@ class Module:
     long: bool = False  # whether a run may be divided into several short calls
 
     def run(self, module_class: type[AnsibleModule] = AnsibleModule, show: Show = lambda _line: None) -> t.NoReturn:
-        """Run the module, and exit with its result or error.
-
-        Args:
-            show: shows a line to the user while the module runs.
-        """
+        """Run the module, and exit with its result or error. C(show) prints a line of progress for the user."""
         spec = {**self.arguments, **(REMOTE_CALL if self.long else {})}
         module = module_class(argument_spec=spec, supports_check_mode=True, **self.rules)
         # Hide private keys that were typed into an option for a path or a certificate.
         module.no_log_values.update(text for text in nested_texts(module.params) if "PRIVATE KEY" in text)
         try:
             refuse_missing_names({name: module.params[name] for name, facts in spec.items() if facts.get("required")})
-            result = self.work(module, _read_call_parameters(module, show))
+            result = self.work(module, _build_module_call(module, show))
         except (TaskError, EngineError, KubeError, SqlError) as error:
             failure = error.to_task_error() if isinstance(error, SqlError) else convert_to_task_error(error)
             # Short modules do one thing, which has failed, so their message need not say that nothing was changed.
             plain_message = {} if self.long else {"msg": str(error)}
             result = {**failure.result(), **plain_message}
-            _show_warnings(module, result)
+            _pop_and_show_warnings(module, result)
             module.fail_json(**result)
         if not module._diff:
             result.pop("diff", None)
-        _show_warnings(module, result)
+        _pop_and_show_warnings(module, result)
         module.exit_json(**result)
         raise AssertionError("exit_json ends the process")
 
@@ -86,18 +82,17 @@ class Module:
             sys.exit(128 + ended.number)  # pylint: disable=ansible-bad-function
 
 
-def _show_warnings(module: AnsibleModule, result: Result) -> None:
-    """Show the warnings in a result, and remove them from it."""
+def _pop_and_show_warnings(module: AnsibleModule, result: Result) -> None:
     for text in result.pop("warnings", ()):
         module.warn(text)
 
 
-def _read_call_parameters(module: AnsibleModule, show: Show) -> ModuleCall:
+def _build_module_call(module: AnsibleModule, show: Show) -> ModuleCall:
     remote_call = module.params.get("remote_call") or {}
     # A value that is no time is refused later, together with the other options.
     limit = values.parse_seconds(module.params.get("max_runtime")) or None
     return ModuleCall(
-        who=describe_caller(),
+        who=describe_awx_job_or_user(),
         run_id=remote_call.get("run_id") or f"{os.getpid()}-{time.time():.0f}",
         check=module.check_mode,
         seconds=remote_call.get("seconds", limit),
@@ -108,7 +103,7 @@ def _read_call_parameters(module: AnsibleModule, show: Show) -> ModuleCall:
     )
 
 
-def describe_caller() -> str:
+def describe_awx_job_or_user() -> str:
     """Return the name of the AWX job, or of the user and machine, for the lock and the journal."""
     job = os.environ.get("AWX_JOB_ID") or os.environ.get("JOB_ID")
     host = socket.gethostname()

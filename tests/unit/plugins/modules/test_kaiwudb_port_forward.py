@@ -9,7 +9,7 @@ import socket
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._modules.kaiwudb_port_forward import (
     DEFAULT_PORT,
     choose_local_port,
-    find_running_pod,
+    find_pod_and_port_number,
 )
 from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.sql.pods import pod
 
@@ -17,8 +17,8 @@ from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.sql.
 def test_forward_goes_to_the_named_port_of_a_ready_pod():
     ports = [{"name": "sql", "containerPort": 26257}, {"name": "http", "containerPort": 8081}]
     pods = [pod("kw-0", ready=False, ports=ports), pod("kw-1", ports=ports)]
-    assert find_running_pod(pods, "http") == ("kw-1", 8081) and find_running_pod(pods, "sql") == ("kw-1", 26257)
-    assert find_running_pod([], "http") is None
+    assert find_pod_and_port_number(pods, "http") == ("kw-1", 8081) and find_pod_and_port_number(pods, "sql") == ("kw-1", 26257)
+    assert find_pod_and_port_number([], "http") is None
 
 
 def test_only_the_default_port_is_replaced_if_it_is_in_use():

@@ -72,9 +72,9 @@ def test_holder_of_the_lock_is_the_awx_job_or_the_user(monkeypatch: pytest.Monke
     for name in ("AWX_JOB_ID", "JOB_ID"):
         monkeypatch.delenv(name, raising=False)
     monkeypatch.setattr(module.getpass, "getuser", lambda: "ann")
-    assert module.describe_caller() == "ann on awx-7"
+    assert module.describe_awx_job_or_user() == "ann on awx-7"
     monkeypatch.setenv("JOB_ID", "4711")
-    assert module.describe_caller() == "awx-job-4711 on awx-7"
+    assert module.describe_awx_job_or_user() == "awx-job-4711 on awx-7"
 
 
 def test_missing_required_option_is_refused_before_any_request() -> None:

@@ -42,7 +42,7 @@ class Machine:
         self.maps, self.sysctl = tmp_path / "data" / "max_map_count", tmp_path / "sysctl.d" / "kaiwudb.conf"
         self.maps.parent.mkdir()
         self.maps.write_text("65530\n")
-        read, is_block = node._read_file, node._is_block_device
+        read, is_block = node._read_file_or_empty, node._is_block_device
         replacements: dict[str, Any] = {
             "FSTAB": str(self.fstab),
             "LOCK": str(tmp_path / "lock"),
@@ -52,7 +52,7 @@ class Machine:
             "_find_program": lambda name: name,
             "_is_device_busy": lambda _node: self.mounted,
             "is_clock_synchronised": lambda: True,
-            "_read_file": lambda path: self.mountinfo() if path == "/proc/self/mountinfo" else read(path),
+            "_read_file_or_empty": lambda path: self.mountinfo() if path == "/proc/self/mountinfo" else read(path),
             "_is_block_device": lambda path: path == "/dev/sdz" or is_block(path),
         }
         for name, value in replacements.items():
@@ -93,7 +93,7 @@ class Machine:
         raise AssertionError(args)
 
     def work(self, check_mode: bool = False, **options: Any) -> dict[str, Any]:
-        wish = StorageSpec(str(self.path), device="/dev/sdz", thp="ignore", **options)
+        wish = StorageSpec(str(self.path), device="/dev/sdz", huge_pages="ignore", **options)
         try:
             return module.prepare_disk(self.node, wish, check_mode)
         except TaskError as error:
@@ -145,7 +145,7 @@ def test_next_run_completes_a_killed_node_preparation(machine: Machine, moment: 
         machine.work()
     assert sorted(path.name for path in machine.fstab.parent.iterdir()) == ["data", "fstab"]
     machine.dies_at = ""
-    intended = parse.find_noted_fstab_entry(machine.fstab.read_text(), str(machine.path))
+    intended = parse.find_planned_fstab_entry(machine.fstab.read_text(), str(machine.path))
     result = machine.work()
     assert not result.get("failed") and result["steps"][-1] == "mount"
     if moment == "mkfs.ext4":
@@ -164,7 +164,7 @@ def test_next_run_keeps_the_filesystem_of_a_killed_one(machine: Machine) -> None
 
 def test_uuid_in_an_fstab_comment_is_traced_to_its_device(machine: Machine) -> None:
     intended = parse.FstabEntry(f"UUID={UUID}", str(machine.path), "ext4", ("noatime", "nofail"), 0, 2)
-    machine.fstab.write_text(parse.replace_fstab_entry(machine.fstab.read_text(), intended, as_intent=True))
+    machine.fstab.write_text(parse.replace_fstab_entry(machine.fstab.read_text(), intended, as_comment=True))
     wish = StorageSpec(str(machine.path), device="/dev/sdz")
     assert machine.node.read_state(wish).sources == {"UUID=SYS": None, f"UUID={UUID}": None}
     machine.made = UUID
@@ -240,10 +240,10 @@ def test_warnings_of_the_node_preparation_are_in_the_result(machine: Machine, mo
 
 def test_limit_of_memory_maps_is_raised_now_and_after_a_reboot(machine: Machine) -> None:
     assert machine.work()["host"]["max_map_count"] == 65530 and not machine.sysctl.exists()
-    assert machine.work(maps=10_000_000)["steps"] == ["max_map_count"]
+    assert machine.work(max_map_count=10_000_000)["steps"] == ["max_map_count"]
     assert (machine.maps.read_text(), machine.sysctl.read_text()) == ("10000000", "vm.max_map_count = 10000000\n")
-    assert machine.work(maps=10_000_000)["steps"] == machine.work(maps=262144)["steps"] == []
-    assert machine.work(maps=20_000_000)["steps"] == ["max_map_count"] and machine.maps.read_text() == "20000000"
+    assert machine.work(max_map_count=10_000_000)["steps"] == machine.work(max_map_count=262144)["steps"] == []
+    assert machine.work(max_map_count=20_000_000)["steps"] == ["max_map_count"] and machine.maps.read_text() == "20000000"
 
 
 @pytest.mark.parametrize("encoding", ["utf-16", "utf-16-le"])

@@ -150,17 +150,17 @@ def test_fstab_with_special_blanks_and_line_ends_is_kept() -> None:
 
 def test_fstab_line_is_a_comment_until_the_filesystem_exists() -> None:
     entry = FstabEntry("UUID=3", "/data", "ext4", ("nofail",), 0, 2)
-    with_intent = parse.replace_fstab_entry(FSTAB, entry, as_intent=True)
+    with_intent = parse.replace_fstab_entry(FSTAB, entry, as_comment=True)
     assert with_intent == FSTAB + "# kaiwudb_host_storage makes: UUID=3 /data ext4 nofail 0 2\n"
     assert parse.parse_fstab(with_intent) == parse.parse_fstab(FSTAB)
-    assert parse.find_noted_fstab_entry(with_intent, "/data") == entry
-    assert parse.find_noted_fstab_entry(with_intent, "/other") is None
-    assert parse.find_noted_fstab_entry(FSTAB, "/data") is None
+    assert parse.find_planned_fstab_entry(with_intent, "/data") == entry
+    assert parse.find_planned_fstab_entry(with_intent, "/other") is None
+    assert parse.find_planned_fstab_entry(FSTAB, "/data") is None
     assert parse.replace_fstab_entry(with_intent, entry) == FSTAB + entry.format_line() + "\n"
 
 
 def test_current_setting_of_huge_pages_is_read() -> None:
-    assert parse.parse_huge_pages("always [madvise] never\n") == "madvise" and parse.parse_huge_pages("") == ""
+    assert parse.parse_huge_pages_setting("always [madvise] never\n") == "madvise" and parse.parse_huge_pages_setting("") == ""
 
 
 def test_parse_errors_of_findmnt_are_counted() -> None:
@@ -168,6 +168,6 @@ def test_parse_errors_of_findmnt_are_counted() -> None:
         "findmnt: /tmp/fstab: parse error at line 2 -- ignored\n/data\n   [E] unreachable on boot required source: UUID=1\n\n"
         "1 parse error, 1 error, 0 warnings\n"
     )
-    assert parse.parse_error_count(text) == 1
-    assert parse.parse_error_count("\n0 parse errors, 1 error, 0 warnings\n") == 0
-    assert parse.parse_error_count("Success, no errors or warnings detected\n") == 0
+    assert parse.parse_findmnt_error_count(text) == 1
+    assert parse.parse_findmnt_error_count("\n0 parse errors, 1 error, 0 warnings\n") == 0
+    assert parse.parse_findmnt_error_count("Success, no errors or warnings detected\n") == 0

@@ -50,15 +50,15 @@ def host_state(**facts: Any) -> HostState:
         "mounts": (ROOT,),
         "fstab": SYSTEM,
         "path": None,
-        "real": PATH,
+        "real_path": PATH,
         "free": 50 * GIB,
         "device": BLANK,
         "children": {},
         "sources": {"UUID=SYS": "/dev/vda"},
         "tools": ("mkfs.ext4", "mkfs.xfs"),
-        "thp": "madvise",
+        "huge_pages": "madvise",
         "synchronised": True,
-        "maps": None,
+        "max_map_count": None,
     }
     return HostState(**{**usual, **facts})
 
@@ -108,11 +108,11 @@ def test_filesystem_and_mount_options_are_respected() -> None:
 
 
 def test_ownership_of_a_new_filesystem_is_changed_if_requested() -> None:
-    found = step_ids(disk_spec(owner=1000, mode=0o750, new=("db.kw-0",)), host_state())
+    found = step_ids(disk_spec(owner=1000, mode=0o750, new_directories=("db.kw-0",)), host_state())
     assert found[5:] == ["ownership", "directory/db.kw-0", "ownership/db.kw-0"]
     assert step_ids(disk_spec(owner=0, group=0, mode=0o755), host_state())[5:] == []
     hidden = host_state(path=replace(EMPTY, uid=1000), children={"a": EMPTY})  # the mount hides the old directory
-    assert step_ids(disk_spec(owner=1000, new=("a",)), hidden)[4:] == ["ownership", "directory/a", "ownership/a"]
+    assert step_ids(disk_spec(owner=1000, new_directories=("a",)), hidden)[4:] == ["ownership", "directory/a", "ownership/a"]
 
 
 def test_prepared_node_needs_no_step() -> None:
@@ -272,7 +272,7 @@ def test_mount_over_a_directory_with_files_is_refused() -> None:
 
 def test_path_that_is_no_directory_is_refused() -> None:
     check_refusal(disk_spec(), host_state(path=PathState("file")), "path_kind", "path")
-    check_refusal(directory_spec(), host_state(real="/mnt/big"), "path_kind", "path", "/mnt/big")
+    check_refusal(directory_spec(), host_state(real_path="/mnt/big"), "path_kind", "path", "/mnt/big")
 
 
 def test_path_whose_disk_is_not_mounted_is_refused() -> None:
@@ -284,7 +284,7 @@ def test_path_below_an_unmounted_disk_is_refused() -> None:
     above = "UUID=BIG /data/ ext4 noatime,nofail 0 2\n"
     big = Mount("/data", "/dev/sdc", "ext4", "8:32")
     for wanted, there in (
-        (directory_spec(new=("db.kw-0",)), host_state()),
+        (directory_spec(new_directories=("db.kw-0",)), host_state()),
         (disk_spec(), host_state()),
         (disk_spec(), prepared_state()),
     ):
@@ -329,10 +329,10 @@ def test_path_on_a_network_or_memory_filesystem_is_reported() -> None:
 
 def test_directory_of_a_new_volume_must_be_empty() -> None:
     full = prepared_state(children={"a": replace(EMPTY, empty=False)})
-    check_refusal(disk_spec(new=("a",)), full, "directory_not_empty", "new_directories")
+    check_refusal(disk_spec(new_directories=("a",)), full, "directory_not_empty", "new_directories")
     assert step_ids(disk_spec(directories=("a",)), full) == []
-    check_refusal(disk_spec(directories=("a",), new=("a",)), full, "directory_not_empty", "new_directories")
-    assert step_ids(disk_spec(new=("a",)), prepared_state(children={"a": EMPTY})) == []
+    check_refusal(disk_spec(directories=("a",), new_directories=("a",)), full, "directory_not_empty", "new_directories")
+    assert step_ids(disk_spec(new_directories=("a",)), prepared_state(children={"a": EMPTY})) == []
     linked = prepared_state(children={"a": PathState("link")})
     check_refusal(disk_spec(directories=("a",)), linked, "path_kind", "directories")
 
@@ -340,7 +340,7 @@ def test_directory_of_a_new_volume_must_be_empty() -> None:
 def test_too_little_space_is_refused_before_and_reported_after_preparation() -> None:
     check_refusal(disk_spec(min_free=200 * GIB), host_state(), "too_small", "min_free", "100.0 GiB free")
     assert step_ids(disk_spec(min_free=100 * GIB), host_state())[0] == "directory"
-    check_refusal(disk_spec(min_free=60 * GIB, new=("a",)), prepared_state(), "too_small", "min_free")
+    check_refusal(disk_spec(min_free=60 * GIB, new_directories=("a",)), prepared_state(), "too_small", "min_free")
     plan = plan_storage(disk_spec(min_free=60 * GIB, owner=3), prepared_state(), "NEW")
     assert [step.id for step in plan.steps] == ["ownership"]
     assert plan.warnings[0].startswith("min_free: ") and "50.0 GiB" in plan.warnings[0]
@@ -351,7 +351,7 @@ def test_too_little_space_is_refused_before_and_reported_after_preparation() -> 
 @pytest.mark.parametrize(
     ("option", "facts", "reason", "name"),
     [
-        ("thp", {"thp": "always"}, "huge_pages", "transparent_hugepages"),
+        ("huge_pages", {"huge_pages": "always"}, "huge_pages", "transparent_hugepages"),
         ("clock", {"synchronised": False}, "clock", "clock"),
         ("clock", {"synchronised": None}, "clock", "clock"),
     ],
@@ -375,8 +375,8 @@ def test_huge_pages_and_clock_cause_a_warning_or_an_error_as_requested(
         *(({"path": path}, "path") for path in ("data", "/data/", "/data/../etc", "/", "//data", "/var/lib", "/etc/x", "/tmp/x", "/var/lib/kubelet/x")),
         ({"device": "sdb"}, "device"),
         *(({"directories": (name,)}, "directories") for name in ("", "..", "a/b", ".x", "a b")),
-        ({"new": ("a/b",)}, "new_directories"),
-        *(({"maps": number}, "max_map_count") for number in (-1, 0, 1000, 2**31)),
+        ({"new_directories": ("a/b",)}, "new_directories"),
+        *(({"max_map_count": number}, "max_map_count") for number in (-1, 0, 1000, 2**31)),
         *(({"mount_options": (word,)}, "mount_options") for word in ("", "a b", "noauto", "ro", "a#b")),
     ],
 )  # fmt: skip
@@ -388,7 +388,7 @@ def test_invalid_host_storage_options_are_refused_with_allowed_values(options: d
 def test_valid_host_storage_options_are_accepted() -> None:
     options = ("noatime", "x-systemd.device-timeout=5s")
     for path in ("/data", "/var/lib/kaiwudb", "/mnt/disk1", "/tmpfs"):
-        refuse_invalid_spec(disk_spec(path=path, directories=("db.kw-0",), new=("a_b",), mount_options=options))
+        refuse_invalid_spec(disk_spec(path=path, directories=("db.kw-0",), new_directories=("a_b",), mount_options=options))
 
 
 def test_quantities_and_file_modes_are_parsed() -> None:
