@@ -37,9 +37,9 @@ _value:
 
 import typing as t
 
-from ansible_collections.kaiwudb.kubernetes.plugins.plugin_utils.drift import compare_with_inventory
+from ansible_collections.kaiwudb.kubernetes.plugins.plugin_utils.drift import build_drift_report
 
 
 class FilterModule:
     def filters(self) -> dict[str, t.Callable[..., t.Any]]:
-        return {"drift": compare_with_inventory}
+        return {"drift": build_drift_report}

@@ -34,9 +34,9 @@ _value:
 
 import typing as t
 
-from ansible_collections.kaiwudb.kubernetes.plugins.plugin_utils.waves import find_prometheus_objection
+from ansible_collections.kaiwudb.kubernetes.plugins.plugin_utils.waves import explain_why_query_stops_rollout
 
 
 class FilterModule:
     def filters(self) -> dict[str, t.Callable[..., t.Any]]:
-        return {"objection": find_prometheus_objection}
+        return {"objection": explain_why_query_stops_rollout}

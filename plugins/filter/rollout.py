@@ -44,9 +44,9 @@ _value:
 
 import typing as t
 
-from ansible_collections.kaiwudb.kubernetes.plugins.plugin_utils.waves import format_rollout_summary
+from ansible_collections.kaiwudb.kubernetes.plugins.plugin_utils.waves import build_rollout_summary
 
 
 class FilterModule:
     def filters(self) -> dict[str, t.Callable[..., t.Any]]:
-        return {"rollout": format_rollout_summary}
+        return {"rollout": build_rollout_summary}

@@ -56,7 +56,7 @@ from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._common.errors 
 def propose_cluster_size(
     devices: t.Any, every: t.Any = "1s", values: t.Any = 1, retention: t.Any = "365d"
 ) -> dict[str, t.Any]:
-    """Return the proposal in C(lines), or in C(failure) which argument is not valid."""
+    """Return inventory lines with a cluster size for this load (C(lines)), or an error message (C(failure))."""
     try:
         return {"lines": format_size_proposal(parse_load(devices, every, values, retention)), "failure": ""}
     except InputError as error:

@@ -148,7 +148,7 @@ class InventoryModule(BaseInventoryPlugin, Constructable, Cacheable):  # type: i
         options = sorted(self.get_options())
         for name in config:
             if name not in options:
-                raise AnsibleParserError(f"{name}: there is no such option; there are {', '.join(options)}")
+                raise AnsibleParserError(f"{name}: there is no such option; the options are {', '.join(options)}")
 
     def _find_clusters(
         self, kube_contexts: list[KubeContext], path: str, cache: bool
@@ -158,12 +158,11 @@ class InventoryModule(BaseInventoryPlugin, Constructable, Cacheable):  # type: i
         A cluster that two contexts can reach is returned once.
         """
         caching = self.get_option("cache")
-        keys = {context: self._make_cache_key(path, context) for context in kube_contexts} if caching else {}
+        keys = {context: self._build_cache_key(path, context) for context in kube_contexts} if caching else {}
         answers = {context: self._cache[key] for context, key in keys.items() if cache and key in self._cache}
         not_cached = [context for context in kube_contexts if context not in answers]
-        for context, answer in contexts.query_contexts(
-            not_cached, self._query_clusters, self.get_option("timeout")
-        ).items():
+        new_answers = contexts.query_contexts_in_parallel(not_cached, self._query_clusters, self.get_option("timeout"))
+        for context, answer in new_answers.items():
             if isinstance(answer, Exception):
                 self.display.warning(
                     f"{context} cannot be read, so its KaiwuDB clusters are missing from the inventory: {answer}"
@@ -178,17 +177,17 @@ class InventoryModule(BaseInventoryPlugin, Constructable, Cacheable):  # type: i
                 clusters.setdefault(cluster["uid"], (context, cluster))
         return list(clusters.values())
 
-    def _make_cache_key(self, path: str, context: KubeContext) -> str:
-        """Return the context's own cache key, so that contexts that did not answer are queried again.
+    def _build_cache_key(self, path: str, context: KubeContext) -> str:
+        """Return the key under which the clusters of one context are cached.
 
         Ansible's own key is too short to be unique for a thousand contexts.
         """
-        parts = [context.files.source if context.files else "", context.name, *self.get_option("namespaces")]
+        parts = [context.content.source if context.content else "", context.name, *self.get_option("namespaces")]
         return f"{self.get_cache_key(path)}_{sha256(repr(parts).encode()).hexdigest()[:16]}"
 
     def _query_clusters(self, context: KubeContext) -> list[Cluster]:
         seconds = self.get_option("timeout") + 1  # ends the request soon after nobody waits for it any more
-        connection = {"kubeconfig": context.files, "context": context.name}
+        connection = {"kubeconfig": context.content, "context": context.name}
         client = Client(connection, first_retry_seconds=0, answer_seconds=seconds)
         try:
             return cluster_list.list_clusters(client, self.get_option("namespaces"), context.namespace)
@@ -198,7 +197,7 @@ class InventoryModule(BaseInventoryPlugin, Constructable, Cacheable):  # type: i
     def _add_hosts(self, clusters: list[tuple[KubeContext, Cluster]]) -> None:
         self.inventory.add_group(GROUP)
         strict = self.get_option("strict")
-        hosts = contexts.unique_host_names(clusters, self.get_option("full_names"))
+        hosts = contexts.choose_unique_host_names(clusters, self.get_option("full_names"))
         for host, (context, cluster) in zip(hosts, clusters, strict=True):
             variables = {
                 "kaiwudb_name": cluster["name"],

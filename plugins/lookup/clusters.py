@@ -67,8 +67,8 @@ NAMESPACE = "kaiwudb_namespace"
 class LookupModule(LookupBase):  # type: ignore[misc]  # Ansible ships no types
     def run(self, terms: list[t.Any], variables: dict[str, t.Any] | None = None, **_options: t.Any) -> list[str]:
         short_failures.patch_default_callback()  # here, because every playbook of the collection uses this lookup
-        all_variables = variables or {}
-        groups = all_variables.get("groups", {})
+        play_vars = variables or {}
+        groups = play_vars.get("groups", {})
         patterns = [str(term) for term in self._flatten(terms) if term]
         if context.CLIARGS.get("syntax"):  # nothing runs, and there may be no inventory
             return patterns or [GROUP if groups.get(GROUP) else "all"]
@@ -76,19 +76,18 @@ class LookupModule(LookupBase):  # type: ignore[misc]  # Ansible ships no types
             _refuse_unmatched_patterns(patterns, groups, self._loader)
             return patterns
         sources = context.CLIARGS.get("inventory") or ()
-        for line in inventory_files.list_ignored_variable_files(
+        for line in inventory_files.explain_ignored_variable_files(
             sources, self._loader.get_basedir(), groups, groups.get("all", ())
         ):
             Display().warning(line)
         candidates = [name for name in groups.get("all", ()) if name not in groups.get(NODES, ())]
         if groups.get(GROUP):
-            _warn_of_hosts_outside_group(
-                self._select_with_namespace([name for name in candidates if name not in groups[GROUP]], all_variables)
-            )
+            outside = [name for name in candidates if name not in groups[GROUP]]
+            _warn_of_hosts_outside_group(self._select_hosts_with_namespace(outside, play_vars))
             return [GROUP]
-        hosts = candidates if all_variables.get(NAMESPACE) else self._select_with_namespace(candidates, all_variables)
+        hosts = candidates if play_vars.get(NAMESPACE) else self._select_hosts_with_namespace(candidates, play_vars)
         if not hosts:
-            if problems := inventory_files.list_unreadable_inventories(sources):
+            if problems := inventory_files.explain_unreadable_inventories(sources):
                 raise AnsibleError(f"The inventory cannot be read: {'; '.join(problems)}. Nothing was run.")
             raise AnsibleError(
                 f"No host of this run is a KaiwuDB cluster. Put your clusters into the group {GROUP} of the "
@@ -97,7 +96,7 @@ class LookupModule(LookupBase):  # type: ignore[misc]  # Ansible ships no types
             )
         return hosts
 
-    def _select_with_namespace(self, hosts: list[str], variables: t.Mapping[str, t.Any]) -> list[str]:
+    def _select_hosts_with_namespace(self, hosts: list[str], variables: t.Mapping[str, t.Any]) -> list[str]:
         """Return the hosts that have a value for C(kaiwudb_namespace)."""
         if not hosts:
             return []
@@ -131,11 +130,8 @@ def _refuse_unmatched_patterns(
 
 
 def _warn_of_hosts_outside_group(hosts: t.Sequence[str]) -> None:
-    """Warn of hosts that are not in the group C(kaiwudb), although they look like clusters.
-
-    The first release treated them as clusters.
-    """
-    if hosts:
+    """Warn of hosts that have a C(kaiwudb_namespace), but are left out because they are not in the group C(kaiwudb)."""
+    if hosts:  # the first release treated them as clusters
         Display().warning(
             f"{', '.join(hosts[:5])}{' and others' if hosts[5:] else ''} {'have' if hosts[1:] else 'has'} a "
             f"{NAMESPACE}, but {'are' if hosts[1:] else 'is'} left out: only hosts of the group {GROUP} are "

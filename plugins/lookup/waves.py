@@ -59,19 +59,20 @@ class LookupModule(LookupBase):  # type: ignore[misc]  # Ansible ships no types
         sizes: list[list[waves.Wave]] = []
         try:
             for _host, variables_of in read_inventory_hosts(self._loader):
-                rollout = self._select_rollout_variables(variables_of)
+                rollout = self._render_rollout_variables(variables_of)
                 waves.refuse_invalid_variables(rollout, os.getcwd())
                 if rollout.get(NAME) and (size := waves.parse_wave_sizes(rollout[NAME])) not in sizes:
                     sizes.append(size)
             if sizes[1:]:
-                problem = f"{sizes[0]} for one host and {sizes[1]} for another"
-                raise ValueError(f"{NAME}: {problem}; allowed is one list for all")
+                first_list, other_list = sizes[:2]
+                problem = f"one host has {first_list}, and another has {other_list}"
+                raise ValueError(f"{NAME}: {problem}; give all hosts the same list")
         except ValueError as error:
             raise AnsibleError(Refusal(str(error), "invalid_option").msg) from None
         return ["100%"] if context.CLIARGS.get("check") else sizes[0] if sizes else list(waves.WAVES)
 
-    def _select_rollout_variables(self, variables: t.Mapping[str, t.Any]) -> dict[str, t.Any]:
-        """Return the host's variables that concern the rollout."""
+    def _render_rollout_variables(self, variables: t.Mapping[str, t.Any]) -> dict[str, t.Any]:
+        """Return a host's rollout variables, such as C(kaiwudb_waves), with their templates rendered."""
         given = {name: variables[name] for name in waves.ROLLOUT_VARIABLES if name in variables}
         templar = Templar(self._loader, variables=dict(variables)) if "{{" in str(given) else None
         return {name: templar.template(value) if templar else value for name, value in given.items()}

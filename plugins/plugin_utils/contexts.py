@@ -28,7 +28,7 @@ class KubeContext:
     kubeconfig: str  # path as the user typed it; empty for the default kubeconfig
     name: str
     namespace: str = ""  # the context's default namespace, if it has one
-    files: Kubeconfig | None = field(default=None, repr=False, compare=False)
+    content: Kubeconfig | None = field(default=None, repr=False, compare=False)  # of the kubeconfig
 
     def __str__(self) -> str:
         return f"context {self.name}" + (f" of {self.kubeconfig}" if self.kubeconfig else "")
@@ -42,7 +42,7 @@ def select_contexts(kubeconfigs: t.Sequence[str], patterns: t.Sequence[str]) -> 
     """
     for path in kubeconfigs:
         if not os.path.isfile(path):
-            raise InputError("kubeconfigs", f"there is no file {path}")
+            raise InputError("kubeconfigs", f"there is no file {path}; correct the path")
     default = os.environ.get("K8S_AUTH_KUBECONFIG")
     files = {path: read_kubeconfig(path or default) for path in kubeconfigs or [""]}
     contexts = [
@@ -53,23 +53,19 @@ def select_contexts(kubeconfigs: t.Sequence[str], patterns: t.Sequence[str]) -> 
     for pattern in patterns:
         if not any(fnmatchcase(context.name, pattern) for context in contexts):
             names = ", ".join(dict.fromkeys(context.name for context in contexts))
-            raise InputError("contexts", f"no context is called {pattern}; there are {names or 'none'}")
+            raise InputError("contexts", f"no context is called {pattern}; the existing ones are: {names or 'none'}")
     chosen = patterns or ["*"]
     return [context for context in contexts if any(fnmatchcase(context.name, pattern) for pattern in chosen)]
 
 
-def query_contexts(
+def query_contexts_in_parallel(
     contexts: t.Sequence[KubeContext], query: t.Callable[[KubeContext], T], timeout_seconds: float
 ) -> dict[KubeContext, T | Exception]:
-    """Query all contexts at the same time. Return the answer of each, or the exception.
-
-    Args:
-        timeout_seconds: time limit of each context.
-    """
+    """Call C(query) for each context in its own thread. Return by context the answer, or the exception or timeout."""
     answers: dict[KubeContext, T | Exception] = {}
     starts: dict[KubeContext, float] = {}
 
-    def query_context(context: KubeContext) -> None:
+    def query_and_store_answer(context: KubeContext) -> None:
         starts[context] = time.monotonic()
         try:
             answers[context] = query(context)
@@ -78,7 +74,9 @@ def query_contexts(
 
     # Not a thread pool: at exit, Python would wait for its threads, and one may hang in a program that fetches
     # credentials.
-    threads = {context: threading.Thread(target=query_context, args=(context,), daemon=True) for context in contexts}
+    threads = {
+        context: threading.Thread(target=query_and_store_answer, args=(context,), daemon=True) for context in contexts
+    }
     for thread in threads.values():
         thread.start()
     for context, thread in threads.items():
@@ -87,11 +85,11 @@ def query_contexts(
     return {context: answers.get(context, timeout) for context in contexts}
 
 
-def unique_host_names(clusters: t.Sequence[tuple[KubeContext, Cluster]], always_full: bool = False) -> list[str]:
+def choose_unique_host_names(clusters: t.Sequence[tuple[KubeContext, Cluster]], always_full: bool = False) -> list[str]:
     """Return a unique host name for each cluster.
 
-    It is the cluster's name. If several clusters have this name, it also has as few other parts as needed: the
-    namespace, the context and the file name of the kubeconfig.
+    A host is named like its cluster. Clusters with the same name get as few suffixes as needed to differ: namespace,
+    context, and the file name of the kubeconfig.
 
     Args:
         always_full: always add namespace and context, so that new clusters do not change the names of others.
@@ -106,7 +104,7 @@ def unique_host_names(clusters: t.Sequence[tuple[KubeContext, Cluster]], always_
         namesakes = [number for number, other in enumerate(names) if other == name]
         for subset in [(0, 1), (0, 1, 2)] if always_full else subsets:
             longer = {
-                number: ".".join([name, *(_replace_special_characters(parts[number][part]) for part in subset)])
+                number: ".".join([name, *(_sanitize_host_name_part(parts[number][part]) for part in subset)])
                 for number in namesakes
             }
             if len(set(longer.values())) == len(namesakes):
@@ -118,6 +116,6 @@ def unique_host_names(clusters: t.Sequence[tuple[KubeContext, Cluster]], always_
     return unique_names
 
 
-def _replace_special_characters(text: str) -> str:
+def _sanitize_host_name_part(text: str) -> str:
     """Replace characters that have a meaning in Ansible's patterns of hosts, such as colons, commas and brackets."""
     return re.sub(r"[^\w.@-]+", "_", text)

@@ -52,8 +52,8 @@ _KINDS_BY_ENDING = {
 } | {("Secret", end): "certificates" for end in ("-certificates", "-ca")}
 
 
-def compare_with_inventory(results: t.Mapping[str, Result]) -> dict[str, t.Any]:
-    """Compare clusters with their inventory.
+def build_drift_report(results: t.Mapping[str, Result]) -> dict[str, t.Any]:
+    """Return how the clusters differ from their inventory, as data and as a table.
 
     Return C(clusters) with C(kinds), C(differences) and C(unknown) for each host, where C(unknown) is the reason why it
     could not be compared. C(differ) and C(unknown) are lists of hosts. C(lines) is a table of all clusters, after all
@@ -63,17 +63,16 @@ def compare_with_inventory(results: t.Mapping[str, Result]) -> dict[str, t.Any]:
         results: by host, from check mode with all operations allowed. An empty result means that the host was not
             reached.
     """
-    clusters = {host: _compare_cluster(result) for host, result in results.items()}
+    clusters = {host: _summarize_cluster_drift(result) for host, result in results.items()}
     differ = [host for host, host_drift in clusters.items() if host_drift["differences"]]
     unknown = [host for host, host_drift in clusters.items() if host_drift["unknown"]]
     rows = [
         [
             "" if number else host,
             row["kind"],
-            _describe_subject(row),
-            _format_table_cell(row["live"]),
-            _format_table_cell(row["wanted"]),
-            _describe_author(row),
+            _describe_object_and_field(row),
+            *("-" if row[side] is None else str(row[side]) for side in ("live", "wanted")),
+            _describe_who_changed(row),
         ]
         for host in differ
         for number, row in enumerate(clusters[host]["differences"])
@@ -94,7 +93,7 @@ def _format_diff(host: str, result: Result) -> list[str]:
     Ansible itself would show none, because the task changes nothing.
     """
     lines = [
-        f"{sign}{_describe_subject(row)}: {row[side]}"
+        f"{sign}{_describe_object_and_field(row)}: {row[side]}"
         for row in (result.get("differences") or () if "diff" in result else ())
         for sign, side in (("-", "live"), ("+", "wanted"))
         if row[side] is not None
@@ -102,37 +101,38 @@ def _format_diff(host: str, result: Result) -> list[str]:
     return [f"--- {host}, live", f"+++ {host}, inventory", *lines, ""] if lines else []
 
 
-def _compare_cluster(result: Result) -> dict[str, t.Any]:
-    """Return kinds and list of a cluster's differences, or why they are unknown."""
+def _summarize_cluster_drift(result: Result) -> dict[str, t.Any]:
+    """Return a cluster's C(differences) and their C(kinds), or in C(unknown) why it could not be compared."""
     rows: list[Difference] = []
     unknown = ""
     reason = result.get("reason")  # of a failure, even if the playbook ignores it
     if reason == "paused":  # the failure contains the first step that a run would do
-        rows = [_build_difference_of_step(str(result.get("step") or ""), "paused")]
+        rows = [_convert_step_to_difference(str(result.get("step") or ""), "paused")]
     elif reason == "stopped":  # on purpose; it is compared again when it runs
         pass
     elif "plan" not in result or reason or result.get("failed"):
         unknown = str(result.get("msg") or "it was not reached")
     else:
-        rows = [{"kind": _find_difference_kind(row), **row} for row in result.get("differences") or ()]
+        rows = [{"kind": _find_drift_kind_of_difference(row), **row} for row in result.get("differences") or ()]
         subjects = {row["kind"] for row in rows} | {row["what"] for row in rows}
         plan = result["plan"]
         for step in (*plan["steps"], *plan["remaining"]):
-            kind, subject = _find_kind_of_step(step["id"]), step["id"].partition("/")[2]
+            kind, subject = _find_drift_kind_of_step(step["id"]), step["id"].partition("/")[2]
             if kind and subjects.isdisjoint((kind, subject)):
-                rows.append(_build_difference_of_step(step["id"], step["title"]))
+                rows.append(_convert_step_to_difference(step["id"], step["title"]))
         for row in plan.get("kept") or ():
             by = {"by": row["who"], "at": row["since"]} if row.get("since") else {}
             rows.append(
                 {"kind": "kept", "what": "", "field": row["option"], "live": row["value"], "wanted": None, **by}
             )
-        if _is_new_cluster(rows):
+        if any(row["field"] == "spec.replicas" and row["kind"] == "nodes" and row["live"] is None for row in rows):
+            # There is no StatefulSet yet.
             rows = [{"kind": "missing", "what": "the cluster", "field": "", "live": None, "wanted": "created"}]
     return {"kinds": list(dict.fromkeys(row["kind"] for row in rows)), "differences": rows, "unknown": unknown}
 
 
-def _find_difference_kind(row: Difference) -> str:
-    """Return the kind of a difference, such as nodes or certificates."""
+def _find_drift_kind_of_difference(row: Difference) -> str:
+    """Return the category under which the drift table lists a difference, such as nodes or certificates."""
     thing, _slash, name = str(row["what"]).partition("/")
     if thing == "StatefulSet":
         return _KINDS_BY_FIELD.get(row["field"], "template")
@@ -140,34 +140,31 @@ def _find_difference_kind(row: Difference) -> str:
     return next(kinds, KINDS_BY_OBJECT.get(thing, thing))
 
 
-def _find_kind_of_step(step: str) -> str:
-    """Return the kind of difference that a step removes; "" if the step does not depend on the inventory."""
+def _find_drift_kind_of_step(step: str) -> str:
+    """Return the category of drift that a planned step corrects; "" if the step corrects no drift."""
     kind, _slash, subject = step.partition("/")
     if kind == "repair" and subject.startswith("StatefulSet/"):  # it only stores the options in the StatefulSet
         return ""
     if kind in ("create", "repair", "delete", "sql"):
-        return _find_difference_kind({"what": subject, "field": ""})
+        return _find_drift_kind_of_difference({"what": subject, "field": ""})
     return STEP_KINDS[kind].corrected_drift if kind in STEP_KINDS else ""
 
 
-def _build_difference_of_step(step: str, title: str) -> Difference:
-    """Return the difference that a step removes, if nothing else is known about the difference."""
-    return {"kind": _find_kind_of_step(step) or "other", "what": step, "field": title, "live": None, "wanted": None}
+def _convert_step_to_difference(step: str, title: str) -> Difference:
+    """Return a row of the drift table that names only a planned step, without live and wanted values."""
+    return {
+        "kind": _find_drift_kind_of_step(step) or "other",
+        "what": step,
+        "field": title,
+        "live": None,
+        "wanted": None,
+    }
 
 
-def _is_new_cluster(rows: t.Iterable[Difference]) -> bool:
-    """Return whether the cluster has no StatefulSet yet."""
-    return any(row["kind"] == "nodes" and row["live"] is None and row["field"] == "spec.replicas" for row in rows)
-
-
-def _describe_subject(row: Difference) -> str:
+def _describe_object_and_field(row: Difference) -> str:
     return f"{row['what']} {row['field']}".strip()
 
 
-def _format_table_cell(value: t.Any) -> str:
-    return "-" if value is None else str(value)
-
-
-def _describe_author(row: Difference) -> str:
+def _describe_who_changed(row: Difference) -> str:
     """Return who changed the value in the cluster, and when, if that is known."""
     return f"{row['by']} {row['at']}".strip() if row.get("by") else ""

@@ -70,10 +70,7 @@ def run_in_process(module: Module, arguments: t.Mapping[str, t.Any], show: t.Cal
 
 
 def to_json_types(value: t.Any) -> t.Any:
-    """Convert a value as JSON does on its way to a module.
-
-    This removes Ansible's own types for templates and vaults.
-    """
+    """Convert a value to plain JSON types, without Ansible's subclasses for templates and vaults."""
     if value is None:
         return None
     for kind in (bool, int, float):
@@ -87,7 +84,7 @@ def to_json_types(value: t.Any) -> t.Any:
 
 
 def _clear_warnings() -> None:
-    """Delete the module's warnings from the process. Otherwise the next item of a loop would repeat them."""
+    """Clear Ansible's global lists of warnings. Otherwise the next item of a loop would repeat them."""
     for name in ("_global_warnings", "_global_deprecations"):
         messages = getattr(warnings, name, None)
         if hasattr(messages, "clear"):
@@ -95,7 +92,7 @@ def _clear_warnings() -> None:
 
 
 @contextlib.contextmanager
-def temporary_environment(new_variables: t.Mapping[str, t.Any]) -> t.Iterator[None]:
+def use_temporary_environment(new_variables: t.Mapping[str, t.Any]) -> t.Iterator[None]:
     """Set environment variables during the block. Afterwards restore all of them, and the working directory."""
     variables, directory = dict(os.environ), os.getcwd()
     os.environ.update({str(name): str(value) for name, value in new_variables.items()})

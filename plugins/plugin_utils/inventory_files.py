@@ -32,24 +32,24 @@ class _Loader(yaml.SafeLoader):
 _Loader.add_multi_constructor("!", lambda _loader, _tag, _node: None)
 
 
-def list_unreadable_inventories(sources: t.Iterable[str]) -> list[str]:
+def explain_unreadable_inventories(sources: t.Iterable[str]) -> list[str]:
     """Return a message for each inventory that does not exist or that Ansible cannot read."""
     messages = []
-    for path in _select_files(sources):
-        if path.is_file() and not _is_text(_read_file(path)):
+    for path in _select_path_sources(sources):
+        if path.is_file() and not _is_utf8_without_bom(_read_bytes_or_empty(path)):
             messages.append(f"{_shorten_path(path)} must be saved as UTF-8, without a byte order mark (BOM)")
-        elif path.is_file() and not os.access(path, os.X_OK) and (problem := _find_syntax_error(path)):
+        elif path.is_file() and not os.access(path, os.X_OK) and (problem := _describe_syntax_error(path)):
             messages.append(f"{_shorten_path(path)}{problem}")
         elif not path.exists():
             messages.append(f"{_shorten_path(path)} does not exist")
     return messages
 
 
-def _find_syntax_error(path: Path) -> str:
+def _describe_syntax_error(path: Path) -> str:
     """Return line and description of the first error in an inventory file, or an empty text."""
-    text = _read_file(path).decode()
+    text = _read_bytes_or_empty(path).decode()
     if path.suffix not in (".yml", ".yaml", ".json"):
-        return _find_ini_error(path, text)
+        return _describe_ini_error(path, text)
     try:
         yaml.load(text, Loader=_Loader)  # noqa: S506 - it builds no objects
     except yaml.MarkedYAMLError as error:
@@ -58,8 +58,8 @@ def _find_syntax_error(path: Path) -> str:
         lines = text.splitlines()
         for number in range(max(0, line - 1), min(line + 1, len(lines))):
             if found := _FULL_WIDTH.search(lines[number]):
-                intended = _INTENDED[found[0]]
-                return f", line {number + 1}, character {found.start() + 1}: {found[0]!r} is a full-width character. Write {intended!r}"
+                problem = f"{found[0]!r} is a full-width character. Write {_INTENDED[found[0]]!r}"
+                return f", line {number + 1}, character {found.start() + 1}: {problem}"
         hint = ". Put a value with a colon into quotes" if "mapping values" in str(error.problem) else ""
         hint = ". Write spaces instead of the tab" if "'\\t'" in str(error.problem) else hint
         return f", line {line + 1}, character {column + 1}: {error.problem}{hint}"
@@ -68,7 +68,7 @@ def _find_syntax_error(path: Path) -> str:
     return ""
 
 
-def _find_ini_error(path: Path, text: str) -> str:
+def _describe_ini_error(path: Path, text: str) -> str:
     """Return the first error in an inventory in Ansible's INI format, with Ansible's own message."""
     from ansible.errors import AnsibleError
     from ansible.inventory.data import InventoryData
@@ -85,37 +85,37 @@ def _find_ini_error(path: Path, text: str) -> str:
     return ""
 
 
-def _select_files(sources: t.Iterable[str]) -> list[Path]:
+def _select_path_sources(sources: t.Iterable[str]) -> list[Path]:
     """Return the inventories that are files or directories, without lists of hosts such as C(-i orders,)."""
     return [Path(source) for source in sources if "," not in source]
 
 
-def _read_file(path: Path) -> bytes:
-    """Return the content of a file, or nothing if it cannot be read: a hint must not fail the run."""
-    with suppress(OSError), path.open("rb") as file:
+def _read_bytes_or_empty(path: Path) -> bytes:
+    with suppress(OSError), path.open("rb") as file:  # a hint must not fail the run
         return file.read(_MAX_SIZE)
     return b""
 
 
-def _is_text(data: bytes) -> bool:
-    """Return whether Ansible can read the data: as UTF-8 without a byte order mark."""
+def _is_utf8_without_bom(data: bytes) -> bool:
     try:
         return "\0" not in data.decode() and not data.startswith(codecs.BOM_UTF8)
     except UnicodeDecodeError:
         return False
 
 
-def list_ignored_variable_files(
+def explain_ignored_variable_files(
     sources: t.Iterable[str], playbook_directory: str, groups: t.Collection[str], hosts: t.Collection[str]
 ) -> list[str]:
-    """Return a message for each file in group_vars and host_vars whose variables of the collection reach no host.
+    """Return a message for each file in group_vars or host_vars that sets C(kaiwudb_*) variables, but is not used.
 
     Args:
         sources: the inventories.
         playbook_directory: directory of the playbook. Ansible reads group_vars and host_vars there and beside the
             inventories.
     """
-    inventory_directories = [path if path.is_dir() else path.parent for path in _select_files(sources) if path.exists()]
+    inventory_directories = [
+        path if path.is_dir() else path.parent for path in _select_path_sources(sources) if path.exists()
+    ]
     searched = {Path(playbook_directory).resolve(), *(path.resolve() for path in inventory_directories)}
     messages = []
     for directory in sorted({*searched, Path.cwd()}) if inventory_directories else ():
@@ -128,19 +128,19 @@ def list_ignored_variable_files(
             for path, (name, ending) in files.items():
                 may_be_mistyped = name not in names and unmatched <= _MAX_UNMATCHED
                 near = difflib.get_close_matches(name, names, 1, 0.8) if may_be_mistyped else []
-                if directory not in searched and (name in names or near) and _sets_collection_variables(path):
-                    expected = _shorten_path(inventory_directories[0] / kind)
-                    messages.append(
-                        f"{_shorten_path(path)} is not read: Ansible looks beside the inventory, in {expected}"
-                    )
-                elif directory in searched and ending == ".txt" and _sets_collection_variables(path):
-                    messages.append(f"{_shorten_path(path)} is not read: its name must end with .yml")
-                elif directory in searched and ending in _ENDINGS and near and _is_probably_mistyped(path, name):
-                    messages.append(f"{_shorten_path(path)} applies to no host; did you mean {near[0]}{ending}?")
+                shown = _shorten_path(path)
+                if directory not in searched:
+                    if (name in names or near) and _sets_collection_variables(path):
+                        expected = _shorten_path(inventory_directories[0] / kind)
+                        messages.append(f"{shown} is not read: Ansible looks beside the inventory, in {expected}")
+                elif ending == ".txt" and _sets_collection_variables(path):
+                    messages.append(f"{shown} is not read: its name must end with .yml")
+                elif ending in _ENDINGS and near and _has_mistyped_file_name(path, name):
+                    messages.append(f"{shown} applies to no host; did you mean {near[0]}{ending}?")
     return messages
 
 
-def _is_probably_mistyped(path: Path, name: str) -> bool:
+def _has_mistyped_file_name(path: Path, name: str) -> bool:
     """Return whether a file in group_vars or host_vars probably has a mistyped name.
 
     That is so if the file sets variables of the collection, and no inventory beside group_vars mentions C(name). All
@@ -148,15 +148,15 @@ def _is_probably_mistyped(path: Path, name: str) -> bool:
     """
     inventories = (each for each in path.parents[1].iterdir() if each.is_file())
     word = re.compile(rb"(?<![\w.-])" + re.escape(name.encode()) + rb"(?![\w.-])")
-    return _sets_collection_variables(path) and not any(word.search(_read_file(each)) for each in inventories)
+    return _sets_collection_variables(path) and not any(word.search(_read_bytes_or_empty(each)) for each in inventories)
 
 
 def _sets_collection_variables(path: Path) -> bool:
     """Return whether the file, or a file in the directory, sets a variable of the collection."""
     files = [each for each in path.rglob("*") if each.is_file()] if path.is_dir() else [path]
-    return any(b"kaiwudb_" in _read_file(each).replace(b"\0", b"") for each in files)
+    return any(b"kaiwudb_" in _read_bytes_or_empty(each).replace(b"\0", b"") for each in files)
 
 
 def _shorten_path(path: Path) -> str:
-    """Return the path as the user would type it in the current directory."""
+    """Return the path relative to the current directory if it is below it; otherwise unchanged."""
     return os.path.relpath(path) if path.is_relative_to(Path.cwd()) else str(path)

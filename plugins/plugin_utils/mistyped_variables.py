@@ -14,31 +14,22 @@ from ansible_collections.kaiwudb.kubernetes.plugins.plugin_utils.known_variables
 
 PREFIX = "kaiwudb_"
 OUTPUT_FILES = (f"{PREFIX}adopt_file", f"{PREFIX}report_file")  # paths that a playbook writes at its end
-SYNONYMS = ((f"{PREFIX}pause", f"{PREFIX}paused"),)  # one is for the playbook pause, the other for inventories
+# kaiwudb_pause is for the playbook pause, kaiwudb_paused for inventories.
+_OTHER_PAUSE_VARIABLE = {"kaiwudb_pause": "kaiwudb_paused", "kaiwudb_paused": "kaiwudb_pause"}
 
 
-def find_unread_synonyms(extra: t.Mapping[str, t.Any], variables: t.Collection[str]) -> list[str]:
-    """Return a message for each variable that this playbook does not read, if it reads one with the same meaning.
-
-    Args:
-        extra: variables given by C(-e). Empty ones, as surveys send them, are ignored.
-        variables: names of the variables that the playbook reads.
-    """
-    return [
-        f"{other}: this playbook uses {name} instead; write -e {name}=…"
-        for name, other in (*SYNONYMS, *(pair[::-1] for pair in SYNONYMS))
-        if name in variables and extra.get(other) not in (None, "") and name not in extra
-    ]
+def explain_wrong_pause_variable(extra_vars: t.Mapping[str, t.Any], expected: str) -> list[str]:
+    """Return a message if C(-e) sets kaiwudb_paused although the playbook reads kaiwudb_pause, or the reverse."""
+    other = _OTHER_PAUSE_VARIABLE.get(expected, "")
+    if expected in extra_vars or extra_vars.get(other) in (None, ""):  # surveys send empty texts
+        return []
+    return [f"{other}: this playbook uses {expected} instead; write -e {expected}=…"]
 
 
-def find_truncated_values(extra: t.Iterable[t.Any]) -> list[str]:
-    """Return a message for each variable whose value C(-e) has cut off at a space.
-
-    Args:
-        extra: the arguments of C(-e).
-    """
+def explain_values_cut_at_a_space(extra_var_arguments: t.Iterable[t.Any]) -> list[str]:
+    """Return a message for each C(-e name=value) of which Ansible drops a part, because it has an unquoted space."""
     messages = []
-    for text in extra:
+    for text in extra_var_arguments:
         words = [] if not isinstance(text, str) or text[:1] in ("@", "{", "[") else split_args(text)
         name, kept, lost = "", "", ""
         for word in [*words, "="]:
@@ -48,15 +39,13 @@ def find_truncated_values(extra: t.Iterable[t.Any]) -> list[str]:
             if lost and name.startswith(PREFIX):
                 whole = f"{kept}{lost}"
                 whole = whole if whole[0] in "[{" else json.dumps(whole, ensure_ascii=False)
-                messages.append(
-                    f'{name}: -e ends a value at a space, so {lost.strip()!r} is lost. Write -e \'{{"{name}": '
-                    f"{whole}}}'"
-                )
+                advice = f"Write -e '{{\"{name}\": {whole}}}'"
+                messages.append(f"{name}: -e ends a value at a space, so {lost.strip()!r} is lost. {advice}")
             (name, _equals, kept), lost = word.partition("="), ""
     return messages
 
 
-def find_unknown_variables(variables: t.Iterable[str]) -> list[str]:
+def explain_unknown_variables(variables: t.Iterable[str]) -> list[str]:
     """Return a message for each variable that has the collection's prefix, but is unknown to it."""
     messages, names = [], {name.removeprefix(PREFIX): name for name in KNOWN}
     for name in sorted(name for name in variables if name.startswith(PREFIX) and name not in KNOWN):
@@ -66,7 +55,7 @@ def find_unknown_variables(variables: t.Iterable[str]) -> list[str]:
     return messages
 
 
-def find_misspelt_prefixes(variables: t.Collection[str]) -> list[str]:
+def explain_misspelt_prefixes(variables: t.Collection[str]) -> list[str]:
     """Return a message for each variable that resembles one of the collection's, but has a mistake in the prefix.
 
     There is no message if the correct variable is set, too.

@@ -41,7 +41,7 @@ if t.TYPE_CHECKING:
 Result = dict[str, t.Any]
 # Durations in seconds of the calls of one run over a remote connection. The first ones are short, because progress only
 # shows after a call. Later ones are longer, because each call starts the module again.
-CALLS = (5.0, 10.0, 20.0, 30.0)
+CALL_SECONDS = (5.0, 10.0, 20.0, 30.0)
 AWX = ("JOB_ID", "AWX_JOB_ID")  # environment variables of its jobs
 
 
@@ -59,20 +59,20 @@ class ModuleAction(ActionBase):  # type: ignore[misc]  # Ansible ships no types
         host = str(self._variables.get("inventory_hostname") or "")
         # The inventory host, unless it is only the machine on which the play runs.
         self._host = "" if host in constants.LOCALHOST else host
-        given = self._read_variables()
-        if self._names:
+        given = self._collect_module_arguments()
+        if self._variable_names:
             # With this variable, messages name the variables that the user typed.
             self._task.environment = [
                 *(self._task.environment or ()),
-                {wording.OPTION_VARIABLES: json.dumps(self._names)},
+                {wording.OPTION_VARIABLES: json.dumps(self._variable_names)},
             ]
-        for line in typed_arguments.find_unquoted_values(self.MODULE.arguments, given, self._names):
+        for line in typed_arguments.explain_unquoted_values(self.MODULE.arguments, given, self._variable_names):
             self._display.warning(line)
         arguments = typed_arguments.normalize_arguments(self.MODULE.arguments, given)
-        self._task.args = self._make_play_arguments() | arguments
+        self._task.args = self._build_inventory_arguments() | arguments
         try:
             with interruption.interrupt_on_signal(os.getppid()):
-                self._check_variables()
+                self._refuse_or_warn_of_bad_variables()
                 result.update(self._run_module())
         except Refusal as refusal:
             result.update(failed=True, changed=False, **refusal.result())
@@ -83,25 +83,22 @@ class ModuleAction(ActionBase):  # type: ignore[misc]  # Ansible ships no types
         if result.get("failed"):
             screen.hide_task_source(self._task)
         elif result.get("changed") and "operations" in self.MODULE.arguments and not self._task.check_mode:
-            result["inventory"] = self._find_unsaved_variables()
+            result["inventory"] = self._find_extra_vars_to_save()
         return result
 
-    def _read_variables(self) -> Result:
-        """Return the task's arguments and the options that it reads from variables.
-
-        Remember which variable sets which option.
-        """
-        written = option_variables.find_arguments(self._task.get_ds(), self._task.action)
+    def _collect_module_arguments(self) -> Result:
+        """Return the task's arguments plus the options that C(kaiwudb_*) variables set. Record the variables' names."""
+        written = option_variables.find_written_arguments(self._task.get_ds(), self._task.action)
         reads = self._task.vars.get(option_variables.READS, ())
         read = option_variables.find_variables_to_read(self.MODULE.arguments, reads, written)
-        self._names = option_variables.variables_by_option(written, read)
+        self._variable_names = option_variables.map_options_to_variables(written, read)
         # These options ignore module_defaults, which are for the tasks of users.
         given = {name: value for name, value in self._task.args.items() if name not in read}
-        return given | option_variables.read_options(read, self._variables, self._templar)
+        return given | option_variables.read_options_from_variables(read, self._variables, self._templar)
 
-    def _find_unsaved_variables(self) -> Result:
+    def _find_extra_vars_to_save(self) -> Result:
         """Return the variables given by C(-e) that have another value in the inventory; {} if it is not known."""
-        given = load_extra_vars(self._loader) if self._names else {}
+        given = load_extra_vars(self._loader) if self._variable_names else {}
         if not given:
             return {}
         # Imported here, because most runs do not need it.
@@ -110,26 +107,24 @@ class ModuleAction(ActionBase):  # type: ignore[misc]  # Ansible ships no types
         # This is only a hint, so no error may fail the task, such as one in a template of the inventory.
         with suppress(Exception):
             inventory = unsaved_extra_vars.read_inventory_variables(self._variables)
-            names = [name for name in self._names.values() if name in given and name in inventory]
+            names = [name for name in self._variable_names.values() if name in given and name in inventory]
             saved = {name: self._templar.template(inventory[name]) for name in names}
-            return unsaved_extra_vars.list_unsaved_variables(given, saved, self._names)
+            return unsaved_extra_vars.diff_extra_vars_with_inventory(given, saved, self._variable_names)
         return {}
 
-    def _make_play_arguments(self) -> Result:
-        """Return inventory and host, for modules that show commands with them."""
-        inventory = format_inventory(context.CLIARGS.get("inventory") or ())
+    def _build_inventory_arguments(self) -> Result:
+        """Return the arguments C(inventory) and C(inventory_host), if the module has them to suggest commands."""
+        inventory = format_inventory_arguments(context.CLIARGS.get("inventory") or ())
         play = {"inventory": inventory, "inventory_host": self._host}
         return {name: value for name, value in play.items() if value and name in self.MODULE.arguments}
 
-    def _check_variables(self) -> None:
-        """Raise Refusal for invalid values, and with C(kaiwudb_strict) for unknown variables.
-
-        Otherwise only warn of unknown variables.
-        """
-        problems = mistyped_variables.find_truncated_values(context.CLIARGS.get("extra_vars") or ())
-        problems += typed_arguments.find_invalid_values(self.MODULE.arguments, self._task.args, self._names)
-        if "paused" in self.MODULE.arguments and "paused" in self._names:
-            problems += mistyped_variables.find_unread_synonyms(load_extra_vars(self._loader), [self._names["paused"]])
+    def _refuse_or_warn_of_bad_variables(self) -> None:
+        """Raise Refusal for invalid values. Warn of unknown variables, or refuse them with C(kaiwudb_strict)."""
+        problems = mistyped_variables.explain_values_cut_at_a_space(context.CLIARGS.get("extra_vars") or ())
+        problems += typed_arguments.explain_invalid_values(self.MODULE.arguments, self._task.args, self._variable_names)
+        if "paused" in self.MODULE.arguments and "paused" in self._variable_names:
+            extra_vars = load_extra_vars(self._loader)
+            problems += mistyped_variables.explain_wrong_pause_variable(extra_vars, self._variable_names["paused"])
         for name in mistyped_variables.OUTPUT_FILES:
             if path := self._templar.template(self._variables.get(name) or ""):
                 try:
@@ -138,19 +133,18 @@ class ModuleAction(ActionBase):  # type: ignore[misc]  # Ansible ships no types
                     problems.append(error.msg)
         if problems:
             raise Refusal("; ".join(problems), "invalid_option", resumable=False)
-        unknown = mistyped_variables.find_unknown_variables(self._variables) if self._names else []
+        if not self._variable_names:  # a user's own task
+            return
+        unknown = mistyped_variables.explain_unknown_variables(self._variables)
         strict = self._templar.template(self._variables.get("kaiwudb_strict") or False) if unknown else False
         if values.parse_boolean("kaiwudb_strict", strict):
-            raise Refusal(
-                "; ".join(unknown),
-                "unknown_variable",
-                "Correct the name, or remove the variable: kaiwudb_strict=true allows only known variables.",
-            )
-        for line in [*unknown, *(mistyped_variables.find_misspelt_prefixes(self._variables) if self._names else ())]:
+            remedy = "Correct the name, or remove the variable: kaiwudb_strict=true allows only known variables."
+            raise Refusal("; ".join(unknown), "unknown_variable", remedy)
+        for line in [*unknown, *mistyped_variables.explain_misspelt_prefixes(self._variables)]:
             self._display.warning(line)
 
     def _run_module(self) -> Result:
-        """Run the module in this process if possible, else as a module, and return its result."""
+        """Run the module in this process if possible, else in a process of its own, and return its result."""
         if self._task.async_val:
             return dict(self._execute_module(task_vars=self._variables, wrap_async=self._task.async_val))
         if self._can_run_in_process():
@@ -159,7 +153,7 @@ class ModuleAction(ActionBase):  # type: ignore[misc]  # Ansible ships no types
             return dict(self._execute_module(task_vars=self._variables))
         run_id = uuid.uuid4().hex[:8]
         try:
-            return self._run_in_calls(run_id)
+            return self._run_in_several_calls(run_id)
         except BaseException as error:
             if not isinstance(error, Exception):  # a signal, or the task's own timeout
                 # If this happens between two calls, no module runs that could release the cluster's lock.
@@ -184,7 +178,7 @@ class ModuleAction(ActionBase):  # type: ignore[misc]  # Ansible ships no types
         if self._task.delegate_to:
             variables = variables.get("ansible_delegated_vars", {}).get(self._task.delegate_to, {})
         python = constants.config.get_config_value("INTERPRETER_PYTHON", variables=variables)
-        return is_this_python(str(self._templar.template(python)).strip())
+        return is_current_interpreter(str(self._templar.template(python)).strip())
 
     def _run_in_process(self) -> Result:
         arguments, environment = dict(self._task.args), {}
@@ -192,18 +186,18 @@ class ModuleAction(ActionBase):  # type: ignore[misc]  # Ansible ships no types
         self._compute_environment_string(environment)
         host = self._variables.get("inventory_hostname")
         self._display.vvv("runs in Ansible's own process: same machine, user and Python", host=host)
-        with in_process.temporary_environment(environment):
+        with in_process.use_temporary_environment(environment):
             answer = in_process.run_in_process(self.MODULE, arguments, self._show)
-        self._show_plan(answer)
+        self._show_plan_in_check_mode(answer)
         return answer
 
     # ---- as a module
 
-    def _run_in_calls(self, run_id: str) -> Result:
-        """Run the module in several short calls, because it can only show its progress at the end of a call."""
+    def _run_in_several_calls(self, run_id: str) -> Result:
+        """Call the remote module again and again until the run is complete, and print its progress after each call."""
         start, handover, shown = time.monotonic(), None, 0
         limit = values.parse_seconds(self._task.args.get("max_runtime")) or 0.0  # the module refuses an invalid value
-        for seconds in itertools.chain(CALLS, itertools.repeat(CALLS[-1])):
+        for seconds in itertools.chain(CALL_SECONDS, itertools.repeat(CALL_SECONDS[-1])):
             left = limit - (time.monotonic() - start) if limit else float("inf")
             call = {
                 "run_id": run_id,
@@ -214,7 +208,7 @@ class ModuleAction(ActionBase):  # type: ignore[misc]  # Ansible ships no types
             arguments = {**self._task.args, "remote_call": call}
             answer = dict(self._execute_module(module_args=arguments, task_vars=self._variables))
             if handover is None:  # this was the first call
-                self._show_plan(answer)
+                self._show_plan_in_check_mode(answer)
             handover = answer.pop("handover", None)
             lines = answer.get("progress") or []
             for line in lines[shown:]:
@@ -226,26 +220,24 @@ class ModuleAction(ActionBase):  # type: ignore[misc]  # Ansible ships no types
 
     # ---- output
 
-    def _label(self) -> str:
-        """Return the name before each line about a cluster: the inventory host, or else the cluster's name."""
+    def _choose_line_prefix(self) -> str:
+        """Return the name with which printed lines begin: the inventory host, or else the cluster's name."""
         return self._host or str(self._task.args.get("name") or "")
 
     def _show(self, line: str) -> None:
         if not self._task.no_log:
-            screen.print_immediately(f"{self._label()}    {line}")
+            screen.print_immediately(f"{self._choose_line_prefix()}    {line}")
 
-    def _show_plan(self, answer: Result) -> None:
-        """Print the plan in check mode, unless the playbook shows it itself.
-
-        It is one text, so that lines of other clusters do not come between.
-        """
+    def _show_plan_in_check_mode(self, answer: Result) -> None:
+        """Print the plan, unless the playbook does. It is printed in one piece, so that clusters do not interleave."""
         lines = answer.get("plan_lines") if self._variables.get("__kaiwudb_shows_plans", True) else None
         if self._task.check_mode and lines and not self._task.no_log:
             name = self._task.args.get("name") or (answer.get("cluster") or {}).get("name")
-            screen.print_immediately("\n".join([f"{self._label()}: {lines[0].removeprefix(f'{name}: ')}", *lines[1:]]))
+            plan = "\n".join(lines).removeprefix(f"{name}: ")
+            screen.print_immediately(f"{self._choose_line_prefix()}: {plan}")
 
 
-def format_inventory(sources: t.Iterable[str]) -> str:
+def format_inventory_arguments(sources: t.Iterable[str]) -> str:
     """Return the arguments of C(-i) as the user would type them here, not with Ansible's absolute paths.
 
     Return nothing in AWX, whose inventory files do not exist after the job.
@@ -256,7 +248,7 @@ def format_inventory(sources: t.Iterable[str]) -> str:
     return " -i ".join(quote(source.removeprefix(here)) for source in sources)
 
 
-def is_this_python(wanted: str) -> bool:
+def is_current_interpreter(wanted: str) -> bool:
     """Return whether this process runs with the wanted interpreter.
 
     Paths are compared, because virtual environments may share a binary.

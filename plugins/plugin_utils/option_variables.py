@@ -33,14 +33,9 @@ BACKUP = {name: f"{PREFIX}backup_{name}" for name in backup_schedule.OPTIONS} | 
 _VARIABLE = re.compile(rf"(?<!\w){PREFIX}\w+")
 
 
-def find_arguments(source: t.Any, action: str) -> Values:
-    """Return the arguments that a task has in its file.
-
-    Args:
-        source: the task as its file has it.
-        action: name of the module.
-    """
-    for key, value in source.items() if isinstance(source, t.Mapping) else ():
+def find_written_arguments(task_yaml: t.Any, action: str) -> Values:
+    """Return the module's arguments as they are written in a task's YAML, before templates are rendered."""
+    for key, value in task_yaml.items() if isinstance(task_yaml, t.Mapping) else ():
         if isinstance(value, t.Mapping) and str(key).rpartition(".")[2] == action.rpartition(".")[2]:
             return value
     return {}
@@ -49,12 +44,12 @@ def find_arguments(source: t.Any, action: str) -> Values:
 def find_variables_to_read(
     arguments: t.Mapping[str, t.Mapping[str, t.Any]], reads: t.Collection[str], written: t.Container[str]
 ) -> dict[str, str]:
-    """Return the variable of each option that a task reads itself.
+    """Return, by option, the C(kaiwudb_*) variable from which the action plugin has to read it.
 
     Args:
         arguments: the module's argument spec.
         reads: the value of C(__kaiwudb_reads).
-        written: options that the task has in its file. They have precedence.
+        written: options that are written in the task. They have precedence.
     """
     patterns = [*reads, *(AUTH_ARGS if "connection" in reads else ())]
     names = [name for option, kind in arguments.items() for name in (option, *kind.get("aliases", ()))]
@@ -64,12 +59,12 @@ def find_variables_to_read(
     return {name: variable for name, variable in found.items() if variable in KNOWN and name not in written}
 
 
-def variables_by_option(written: Values, read: t.Mapping[str, str]) -> dict[str, str]:
-    """Return the variable C(kaiwudb_…) behind each option, or nothing if the task uses no such variable.
+def map_options_to_variables(written: Values, read: t.Mapping[str, str]) -> dict[str, str]:
+    """Return, by option, the C(kaiwudb_*) variable that messages name instead; {} if the task uses no such variable.
 
     Args:
-        written: the arguments that the task has in its file.
-        read: the variables that it reads itself.
+        written: the arguments that are written in the task.
+        read: the result of C(find_variables_to_read).
     """
     matches = {option: _VARIABLE.search(value) for option, value in written.items() if isinstance(value, str)}
     used = {**read, **{option: name[0] for option, name in matches.items() if name}}
@@ -78,33 +73,26 @@ def variables_by_option(written: Values, read: t.Mapping[str, str]) -> dict[str,
     return {option: name for option, name in others.items() if option not in written} | used
 
 
-def read_options(read: t.Mapping[str, str], variables: Values, templar: t.Any) -> dict[str, t.Any]:
-    """Return the values of the options whose variables are set.
-
-    Args:
-        read: the variable of each option.
-        variables: all variables of the task.
-    """
-    values = read_option_values(
-        {option: name for option, name in read.items() if option != "backup_options"}, variables, templar
-    )
+def read_options_from_variables(read: t.Mapping[str, str], variables: Values, templar: t.Any) -> dict[str, t.Any]:
+    """Return the values of the options whose variables are set. C(read) names the variable of each option."""
+    plain_options = {option: name for option, name in read.items() if option != "backup_options"}
+    values = _render_defined_variables(plain_options, variables, templar)
     if "backup_options" in read and "backup_schedule" in values:
-        values["backup_options"] = read_option_values(BACKUP, variables, templar)
-    return {option: value for option, value in values.items() if _is_given(option, value)}
+        values["backup_options"] = _render_defined_variables(BACKUP, variables, templar)
+    return {option: value for option, value in values.items() if _counts_as_given(option, value)}
 
 
-def _is_given(option: str, value: t.Any) -> bool:
-    """Return whether a value counts as given.
-
-    Surveys send empty texts; the options of a cluster have own rules for them.
-    """
+def _counts_as_given(option: str, value: t.Any) -> bool:
+    """Return whether to pass a value to the module. An empty one, as surveys send, counts only for cluster options."""
     if AUTH_ARGS.get(option, {}).get("type") == "bool":
         return value not in ("", None)
     return bool(value) or option in BY_NAME
 
 
-def read_option_values(variable_by_option: t.Mapping[str, str], variables: Values, templar: t.Any) -> dict[str, t.Any]:
-    """Return the values of variables that are defined, by option."""
+def _render_defined_variables(
+    variable_by_option: t.Mapping[str, str], variables: Values, templar: t.Any
+) -> dict[str, t.Any]:
+    """Render the variable of each option, and return the values by option. Undefined variables are left out."""
     values: dict[str, t.Any] = {}
     for option, name in variable_by_option.items():
         if name in variables:

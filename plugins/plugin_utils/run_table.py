@@ -27,17 +27,14 @@ def format_run_summary(results: t.Mapping[str, Result], asked: str) -> list[str]
     return [
         *format_table(HEAD, [[host, asked, *format_result_cells(result)] for host, result in reached.items()]),
         *_repeat_error_messages(reached),
-        *_explain_connection(reached),
+        *_explain_how_to_connect(reached),
         *_explain_how_to_continue_rollout(reached),
-        *advise_on_inventory(reached),
+        *format_inventory_advice(reached),
     ]
 
 
 def _repeat_error_messages(results: t.Mapping[str, Result]) -> list[str]:
-    """Return the error messages again if there are several clusters.
-
-    The original messages may be far above the table.
-    """
+    """Return the failed clusters' error messages, to print below the table. Return none if there is one cluster."""
     failed = {
         host: str(result["msg"]) for host, result in results.items() if result.get("failed") and result.get("msg")
     }
@@ -53,11 +50,12 @@ def _explain_how_to_continue_rollout(results: t.Mapping[str, Result]) -> list[st
         return []
     return [
         "",
-        "Held: the other nodes still run as before. To continue, run the same command without kaiwudb_pause_after. To undo it, run it with the old value.",
+        "Held: the other nodes still run as before. To continue, run the same command without kaiwudb_pause_after. "
+        "To undo it, run it with the old value.",
     ]
 
 
-def _explain_connection(results: t.Mapping[str, Result]) -> list[str]:
+def _explain_how_to_connect(results: t.Mapping[str, Result]) -> list[str]:
     """Return how to connect to clusters that were created in this run."""
     new = {host: result for host, result in results.items() if "initialize" in (result.get("steps") or ())}
     shells = [f"    {result['sql_shell']}" for result in new.values() if result.get("sql_shell")]
@@ -70,8 +68,8 @@ def _explain_connection(results: t.Mapping[str, Result]) -> list[str]:
     return ["", "A SQL shell:", *shells, following]
 
 
-def advise_on_inventory(results: t.Mapping[str, Result]) -> list[str]:
-    """Return the values that the user should write into the inventory, once for all clusters with the same ones."""
+def format_inventory_advice(results: t.Mapping[str, Result]) -> list[str]:
+    """Return lines that ask the user to save values of C(-e) in the inventory. Equal advice is given once."""
     hosts: dict[tuple[str, ...], list[str]] = {}
     for host, result in results.items():
         if result.get("inventory") and not result.get("held"):  # it may still be undone
@@ -79,11 +77,8 @@ def advise_on_inventory(results: t.Mapping[str, Result]) -> list[str]:
     advice = []
     for lines, names in hosts.items():
         whose = "" if len(names) == len(results) else f" of {', '.join(names)}"
-        advice += [
-            "",
-            f"Now write this into the inventory{whose}. Otherwise the next run uses the old value again:",
-            *lines,
-        ]
+        heading = f"Now write this into the inventory{whose}. Otherwise the next run uses the old value again:"
+        advice += ["", heading, *lines]
     return advice
 
 

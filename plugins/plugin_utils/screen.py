@@ -31,7 +31,7 @@ def print_immediately(text: str) -> None:
 
 
 def _is_output_closed() -> bool:
-    """Return whether the reader of the output has ended, as with C(| head).
+    """Return whether standard output is a broken pipe, as after C(| head).
 
     If a worker printed a line then, Ansible would wait forever.
     """
@@ -43,7 +43,7 @@ def _is_output_closed() -> bool:
 
 
 def hide_task_source(task: t.Any) -> None:
-    """Hide the source of a failed task of the collection, which ansible-core 2.19 and later print below the error.
+    """Stop ansible-core 2.19 and later from printing a failed task's YAML, if the task belongs to this collection.
 
     The source of the user's own tasks is still shown. This changes only the worker's copy of the task.
     """

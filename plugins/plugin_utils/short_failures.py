@@ -20,11 +20,7 @@ _PRINT_WHOLE_RESULT = Default.v2_runner_on_failed
 
 
 def print_failure(callback: t.Any, result: t.Any, ignore_errors: bool = False) -> None:
-    """Print a failed task as Ansible's default callback does.
-
-    If it is a module of the collection, print only the message. With C(-v), the whole result is printed. C(register)
-    always gets the whole result.
-    """
+    """Print a failed task: only the message for a module of the collection, else or with C(-v) the whole result."""
     try:
         is_shown = _print_message_only(callback, result, ignore_errors)
     except AttributeError:  # another release of Ansible has other names, and a failure must never be hidden
@@ -34,10 +30,7 @@ def print_failure(callback: t.Any, result: t.Any, ignore_errors: bool = False) -
 
 
 def _print_message_only(callback: t.Any, result: t.Any, ignore_errors: bool) -> bool:
-    """Print only the message of a failure.
-
-    Return False if the task is not the collection's or everything is to be printed.
-    """
+    """Print a failure's message and return True. For foreign tasks, loops and C(-v), print nothing and return False."""
     task, host, failure = (
         getattr(result, name, None) or getattr(result, f"_{name}") for name in ("task", "host", "result")
     )

@@ -28,34 +28,30 @@ _NUMERIC = re.compile(r"(?:int|float|dec|num|real|double|oid)", re.IGNORECASE)  
 
 
 def format_sql_result(result: Result) -> list[str]:
-    """Return the lines to show: for each statement its rows, or what it did.
+    """Format a result of kaiwudb_sql as lines: for each statement a table of its rows, or its tag, such as INSERT 0 1.
 
-    Equal results in a row are shown once, with their number.
+    Consecutive equal results are shown once, with their count.
     """
     results = result.get("results") or []
     if not results:
         return [str(result["msg"])]
     lines: list[str] = []
-    for answer_lines, equal_results in itertools.groupby(_format_statement(result, entry) for entry in results):
+    for answer_lines, equal_results in itertools.groupby(_format_statement_result(result, entry) for entry in results):
         count = len(list(equal_results))
         last = f"{answer_lines[-1]}, {count:,} times" if count > 1 else answer_lines[-1]
         lines += ["", *answer_lines[:-1], last]
     return lines[1:]
 
 
-def _format_statement(result: Result, entry: Result) -> list[str]:
-    """Return the lines for one statement. C(entry) is its part of the result."""
+def _format_statement_result(result: Result, entry: Result) -> list[str]:
+    """Return a statement's rows as a table, or else its tag. C(entry) is its item in C(result["results"])."""
     # If only one statement returned rows, they are not in its entry, but in the result itself.
     rows = entry.get("rows", result["rows"] if entry["columns"] else None)
     return [str(entry["tag"] or "done")] if rows is None else _format_rows(entry["columns"], rows, entry["rowcount"])
 
 
 def _format_rows(columns: t.Sequence[t.Mapping[str, t.Any]], rows: Rows, count: int) -> list[str]:
-    """Return the lines for the rows of a statement.
-
-    Args:
-        count: the number of all rows, of which the result may have only the first.
-    """
+    """Return rows as a table, or vertically if they are too wide. C(count) includes rows that were not fetched."""
     names = [column["name"] for column in columns]
     cells = [[_format_cell(row.get(name)) for name in names] for row in rows[:MAX_ROWS]]
     numbers = [index for index, column in enumerate(columns) if _NUMERIC.match(str(column["type"]))]
@@ -84,10 +80,7 @@ def _format_rows_vertically(names: t.Sequence[str], rows: t.Sequence[t.Sequence[
 
 
 def _format_cell(value: t.Any) -> str:
-    """Return a value as text.
-
-    Blank texts and the text NULL get quotes, so that they differ from no text and no value.
-    """
+    """Return a value as text. None becomes NULL; a blank string and the string NULL are put in quotes."""
     if value is None:
         return "NULL"
     if isinstance(value, str):

@@ -44,14 +44,16 @@ def format_status(results: t.Mapping[str, Result], details: t.Any, now: datetime
         return lines[1:]
     time = format_utc(now.timestamp())
     language = Translator("en", time)
-    clusters = {host: _to_page_cluster(host, result, time) for host, result in reached.items()}
+    clusters = {host: _build_page_cluster_data(host, result, time) for host, result in reached.items()}
     states = {host: health.state_of(cluster) for host, cluster in clusters.items()}
     hosts = sorted(reached, key=lambda host: health.STATES_BY_URGENCY.index(states[host]))
     rows = []
     for host in hosts:
         cluster, result = clusters[host], reached[host]
-        cells = _format_cells(cluster, result, language) if result.get("exists") else [""] * 7
-        rows.append([host, language(f"sign_{states[host]}"), *cells, _format_note(cluster, result, language)])
+        cells = _format_detail_cells(cluster, result, language) if result.get("exists") else [""] * 7
+        rows.append(
+            [host, language(f"sign_{states[host]}"), *cells, _describe_cluster_problem(cluster, result, language)]
+        )
     healthy = sum(state in health.CALM_STATES for state in states.values())
     return [
         *format_table(HEAD, rows),
@@ -68,44 +70,39 @@ def _format_error(result: Result) -> str:
     return " ".join(str(result.get("msg") or "unknown").split())
 
 
-def _to_page_cluster(host: str, result: Result, now: str) -> ClusterData:
-    """Return the data of the cluster in the web page's format.
-
-    Args:
-        now: the current time, in the journal's format.
-    """
-    read, work = None, None
+def _build_page_cluster_data(host: str, result: Result, now: str) -> ClusterData:
+    """Convert a result of kaiwudb_cluster_info into the web page's format, so that the page's rules can judge it."""
+    cluster_report, work = None, None
     if "exists" in result:
-        summary = result["cluster"]
-        read = report.build_report(
-            result, {}, {}, created_at=now, names=Names(summary["name"], summary["namespace"]), server=""
-        )
+        names = Names(result["cluster"]["name"], result["cluster"]["namespace"])
+        cluster_report = report.build_report(result, {}, {}, created_at=now, names=names, server="")
         work = build_current_operation(result["journal"], result["nodes"], now=to_unix_time(now) or 0.0)
-    trouble = "" if read else _format_error(result)
-    return {"host": host, "seen": "", "trouble": trouble, "report": read, "work": work, "insight": None}
+    trouble = "" if cluster_report else _format_error(result)
+    return {"host": host, "seen": "", "trouble": trouble, "report": cluster_report, "work": work, "insight": None}
 
 
-def _format_cells(cluster: ClusterData, result: Result, language: Translator) -> list[str]:
-    """Return the cells of an existing cluster between its state and its note."""
-    summary, read, work = result["cluster"], cluster["report"] or {}, cluster["work"]
+def _format_detail_cells(cluster: ClusterData, result: Result, language: Translator) -> list[str]:
+    """Return a cluster's cells for the columns version, nodes, data, under way, backup, certificates and drift."""
+    summary, cluster_report, work = result["cluster"], cluster["report"] or {}, cluster["work"]
     days, step = summary["certificate_days"], health.find_current_step(work)
-    served, at = health.data_availability_of(read), step["id"].partition("/")[2] if step else ""
+    served, pod = health.data_availability_of(cluster_report), step["id"].partition("/")[2] if step else ""
     live, stopped = summary["nodes_live"], summary.get("stopped")
     if live is None:
         live = 0 if stopped else "?"
+    operation = f"{language.translate_operation(work['name'])} {pod}".strip() if work else ""
     drift = pluralize(len(result["drift"]), "step") if result["drift"] and not work else ""
     return [
-        health.format_version(read),
+        health.format_version(cluster_report),
         f"{live}/{summary['replicas']}",
         language(served) if served else "kept" if stopped else "?",
-        f"{language.translate_operation(work['name'])} {at}".strip() if work else "paused" if summary["paused"] else "",
+        operation or ("paused" if summary["paused"] else ""),
         health.format_last_backup(result["backup"], language) or "none",
         summary["security"] if days is None else pluralize(days, "day") if days >= 0 else "ended",
         "unknown" if (result.get("plan") or {}).get("unknown") else drift,
     ]
 
 
-def _format_note(cluster: ClusterData, result: Result, language: Translator) -> str:
+def _describe_cluster_problem(cluster: ClusterData, result: Result, language: Translator) -> str:
     """Return the cluster's problem; "" if it has none.
 
     If the cluster does not exist, return where it was searched and which clusters exist.

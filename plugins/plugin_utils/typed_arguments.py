@@ -40,13 +40,13 @@ def normalize_arguments(arguments: Spec, given: Values) -> dict[str, t.Any]:
 
     Texts become lists, and numbers lose their units. Blanks around values are removed.
     """
-    return {name: _normalize(name, arguments.get(name, {}), value) for name, value in given.items()}
+    return {name: _normalize_argument(name, arguments.get(name, {}), value) for name, value in given.items()}
 
 
-def _normalize(name: str, kind: Kind, value: t.Any) -> t.Any:
+def _normalize_argument(name: str, kind: Kind, value: t.Any) -> t.Any:
     if isinstance(value, (str, list)) and kind.get("type") == "list" and kind.get("elements") == "str":
         return [item.strip() if isinstance(item, str) else item for item in values.parse_list(name, value)]
-    if kind.get("type") == "dict" and not kind.get("options") and not kind.get("no_log") and _is_list_of_names(value):
+    if kind.get("type") == "dict" and not kind.get("options") and not kind.get("no_log") and _is_typed_as_list(value):
         pairs = [str(each).partition("=") for each in values.parse_list(name, value)]
         return {old.strip(): new.strip() for old, _equals, new in pairs}
     if not isinstance(value, str) or name in _EXACT:
@@ -55,16 +55,15 @@ def _normalize(name: str, kind: Kind, value: t.Any) -> t.Any:
         return None
     if kind.get("no_log"):  # if the secret were a blank, Ansible would hide every blank of the result
         return value if value.strip() else ""
-    if name in _UNITS or name.endswith("_bytes"):
-        number = (
-            values.parse_number_or_duration(value, _UNITS[name]) if name in _UNITS else values.parse_byte_size(value)
-        )
-        return value if number is None else str(number)
+    if name in _UNITS:
+        return value if (number := values.parse_number_or_duration(value, _UNITS[name])) is None else str(number)
+    if name.endswith("_bytes"):
+        return value if (number := values.parse_byte_size(value)) is None else str(number)
     return value.strip() if kind.get("type", "str") in ("str", "path") else value
 
 
-def _is_list_of_names(value: t.Any) -> bool:
-    """Return whether a dictionary of old to new names was typed as a list, such as C(shop.a=shop.b, shop.c).
+def _is_typed_as_list(value: t.Any) -> bool:
+    """Return whether the value of a dictionary option was typed as a list, such as C(shop.a=shop.b, shop.c).
 
     JSON and C(a=b c=d) do not count, because Ansible itself converts them to a dictionary.
     """
@@ -76,7 +75,7 @@ def _is_list_of_names(value: t.Any) -> bool:
     return isinstance(value, list) and all(isinstance(item, str) for item in value)
 
 
-def find_invalid_values(arguments: Spec, given: Values, names: t.Mapping[str, str]) -> list[str]:
+def explain_invalid_values(arguments: Spec, given: Values, names: t.Mapping[str, str]) -> list[str]:
     """Return a message for each value that its option does not allow.
 
     Args:
@@ -85,20 +84,17 @@ def find_invalid_values(arguments: Spec, given: Values, names: t.Mapping[str, st
     """
     messages = []
     for name, value in given.items():
-        problem = "" if value is None or value == "" else _find_problem(arguments.get(name, {}), value)
+        problem = "" if value is None or value == "" else _explain_invalid_value(arguments.get(name, {}), value)
         messages += [f"{names.get(name, name)}: {problem}"] if problem else []
     return messages
 
 
-def _find_problem(kind: Kind, value: t.Any) -> str:
-    """Return why the option does not allow the value.
-
-    Return an empty text if it does, or if the module itself checks that.
-    """
+def _explain_invalid_value(kind: Kind, value: t.Any) -> str:
+    """Return why a value does not fit an option's type or choices; "" if it fits."""
     word, choices, options = str(value).strip(), kind.get("choices"), kind.get("options")
     items = value if isinstance(value, list) else [value]
     if any(isinstance(item, str) and "\0" in item for item in items):  # it would cut off Ansible's log of the task
-        return "has a NUL character"
+        return "has a NUL character; remove it"
     if kind.get("type") == "int" and not isinstance(value, int) and not re.fullmatch(r"[+-]?[0-9]{1,18}(\.0*)?", word):
         return f"{word[:80]!r} is not a whole number"
     if kind.get("type") == "bool" and not isinstance(value, (int, float)):
@@ -114,13 +110,10 @@ def _find_problem(kind: Kind, value: t.Any) -> str:
     return ""
 
 
-def find_unquoted_values(arguments: Spec, given: Values, names: t.Mapping[str, str]) -> list[str]:
+def explain_unquoted_values(arguments: Spec, given: Values, names: t.Mapping[str, str]) -> list[str]:
     """Return a message for each password or name that YAML has read as a number or boolean, because it has no quotes.
 
-    Ansible would convert it back to a text without a warning, but not always to the same one.
-
-    Args:
-        names: the variable behind each option.
+    Ansible would silently convert it back to a text, but not always to the same one.
     """
     messages = []
     for name, value in given.items():

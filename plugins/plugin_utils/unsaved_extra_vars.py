@@ -19,7 +19,7 @@ Variables = t.Mapping[str, t.Any]
 OPTIONS = tuple(name for name in DESCRIBING if name not in ("name", "namespace", "profile"))
 
 
-def list_unsaved_variables(
+def diff_extra_vars_with_inventory(
     extra_vars: Variables, inventory: Variables, variable_by_option: t.Mapping[str, str]
 ) -> dict[str, dict[str, t.Any]]:
     """Return the variables whose value in C(-e) differs from the inventory, with both values (C(wanted), C(inventory)).
@@ -38,38 +38,35 @@ def list_unsaved_variables(
         }
         for option, name in variable_by_option.items()
         if option in OPTIONS and extra_vars.get(name) not in (None, "")
-        if (saved := inventory.get(name)) not in (None, "") and _format_text(saved) != _format_text(extra_vars[name])
+        if (saved := inventory.get(name)) not in (None, "") and _format_value(saved) != _format_value(extra_vars[name])
     }
 
 
 def format_inventory_lines(differences: t.Mapping[str, Variables]) -> list[str]:
     """Return the variables as lines to copy into an inventory."""
     return [
-        f"    {_format_yaml(name, item['wanted'])}  # instead of {_format_text(item['inventory'])}"
+        f"    {name}: {_format_as_one_line_yaml(item['wanted'])}  # instead of {_format_value(item['inventory'])}"
         for name, item in differences.items()
     ]
 
 
-def read_inventory_variables(variables: Variables) -> Variables:
+def read_inventory_variables(task_vars: Variables) -> Variables:
     """Return a host's variables without those of C(-e), and without rendering templates.
 
     Ansible has no function for that. So this removes the extra variables from the worker's copy of the variable manager
     for a moment.
-
-    Args:
-        variables: the variables of the task.
     """
-    hosts = variables["hostvars"]
+    hosts = task_vars["hostvars"]
     manager = hosts._variable_manager  # pylint: disable=protected-access
     extra, manager._extra_vars = manager._extra_vars, {}
     try:
-        return t.cast("Variables", hosts.raw_get(variables["inventory_hostname"]))
+        return t.cast("Variables", hosts.raw_get(task_vars["inventory_hostname"]))
     finally:
         manager._extra_vars = extra
 
 
 def _parse_extra_var_value(value: t.Any) -> t.Any:
-    """Parse a number or boolean, because C(-e) turns them into texts."""
+    """Convert a text from C(-e) into an integer or boolean if it is one. Return any other value unchanged."""
     if not isinstance(value, str):
         return value
     try:
@@ -79,11 +76,11 @@ def _parse_extra_var_value(value: t.Any) -> t.Any:
     return read if isinstance(read, (bool, int)) else value
 
 
-def _format_text(value: t.Any) -> str:
+def _format_value(value: t.Any) -> str:
     return value.strip() if isinstance(value, str) else json.dumps(value, default=str, ensure_ascii=False)
 
 
-def _format_yaml(name: str, value: t.Any) -> str:
+def _format_as_one_line_yaml(value: t.Any) -> str:
     plain = json.loads(json.dumps(value, default=str))  # YAML does not know Ansible's own types of text
-    text = yaml.safe_dump(plain, allow_unicode=True, default_flow_style=True, width=10**6).removesuffix("...\n")
-    return f"{name}: {text.strip()}"
+    text: str = yaml.safe_dump(plain, allow_unicode=True, default_flow_style=True, width=10**6)
+    return text.removesuffix("...\n").strip()

@@ -16,7 +16,7 @@ from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._common.tables 
 from ansible_collections.kaiwudb.kubernetes.plugins.plugin_utils import freeze
 from ansible_collections.kaiwudb.kubernetes.plugins.plugin_utils.run_table import (
     Result,
-    advise_on_inventory,
+    format_inventory_advice,
     format_result_cells,
 )
 
@@ -36,53 +36,46 @@ _UNFINISHED = ("failed", "skipped", "in_progress")
 
 
 def parse_wave_sizes(value: t.Any) -> list[Wave]:
-    """Parse the sizes of waves. Without a value, return the default.
-
-    Raise ValueError, with the allowed values in its message.
-    """
+    """Parse C(kaiwudb_waves); return the default if it is empty. Raise ValueError if it is not valid."""
     if value in (None, "", []):
         return list(WAVES)
     typed = values.parse_list("waves", value) if isinstance(value, (str, list, tuple)) else [value]
-    return [_parse_wave(item) for item in typed]
+    return [_parse_wave_size(item) for item in typed]
 
 
-def _parse_wave(item: t.Any) -> Wave:
+def _parse_wave_size(item: t.Any) -> Wave:
     """Parse the size of a wave: a number of clusters, or a percentage."""
-    text = str(item).strip().strip("'\"")
-    if re.fullmatch(r"[1-9]\d*", text):
-        return int(text)
-    if re.fullmatch(r"([1-9]\d?|100)%", text):
-        return text
-    raise ValueError('allowed is a list of numbers of clusters and percentages, such as [1, "10%", "50%", "100%"]')
+    size = str(item).strip().strip("'\"")
+    if re.fullmatch(r"[1-9]\d*", size):
+        return int(size)
+    if re.fullmatch(r"([1-9]\d?|100)%", size):
+        return size
+    raise ValueError(f'{size} is not a number of clusters or a percentage; write a list like [1, "10%", "100%"]')
 
 
 def refuse_invalid_variables(variables: t.Mapping[str, t.Any], directory: str) -> None:
-    """Raise ValueError for the first invalid variable, with its name and the allowed values.
-
-    Args:
-        variables: the variables of one host.
-        directory: where relative paths begin.
-    """
+    """Raise ValueError for a host's first invalid rollout variable. Relative paths begin at C(directory)."""
     for name, parse in (("kaiwudb_waves", parse_wave_sizes), ("kaiwudb_freeze", freeze.parse_windows)):
         try:
             parse(variables.get(name))
         except ValueError as error:
             raise ValueError(f"{name}: {error}") from error
     for name in ("kaiwudb_soak", "kaiwudb_wave_soak"):
-        seconds = values.parse_number_or_duration(text) if (text := _read_text_variable(variables, name)) else 0
+        soak_time = _get_variable_as_text(variables, name)
+        seconds = values.parse_number_or_duration(soak_time) if soak_time else 0
         if seconds is None or seconds < 0:
-            raise ValueError(f"{name}: {text} is not a whole number of seconds; allowed are such as 0, 300 and 5m")
-    query, url, tasks = (
-        _read_text_variable(variables, f"kaiwudb_{name}") for name in ("wave_query", "prometheus_url", "wave_tasks")
+            raise ValueError(f"{name}: {soak_time} is not a whole number of seconds; write it like 0, 300 or 5m")
+    query, url, tasks_file = (
+        _get_variable_as_text(variables, f"kaiwudb_{name}") for name in ("wave_query", "prometheus_url", "wave_tasks")
     )
     if query and not re.match(r"https?://[^/]", url):
-        allowed = "with kaiwudb_wave_query allowed is an address such as http://prometheus.example.com:9090"
-        raise ValueError(f"kaiwudb_prometheus_url: {url or 'missing'}; {allowed}")
-    if tasks and not os.path.isfile(os.path.join(directory, tasks)):
-        raise ValueError(f"kaiwudb_wave_tasks: {tasks} is not a file in {directory}; allowed is a file of tasks")
+        advice = "kaiwudb_wave_query needs one such as http://prometheus.example.com:9090"
+        raise ValueError(f"kaiwudb_prometheus_url: {url!r} is not a URL; {advice}")
+    if tasks_file and not os.path.isfile(os.path.join(directory, tasks_file)):
+        raise ValueError(f"kaiwudb_wave_tasks: {tasks_file} is not a file in {directory}; correct the path")
 
 
-def _read_text_variable(variables: t.Mapping[str, t.Any], name: str) -> str:
+def _get_variable_as_text(variables: t.Mapping[str, t.Any], name: str) -> str:
     value = variables.get(name)
     return "" if value is None else str(value).strip()
 
@@ -99,8 +92,8 @@ def assign_waves(hosts: t.Sequence[str], serial: t.Sequence[Wave]) -> dict[str, 
     return wave_of
 
 
-def find_prometheus_objection(answer: t.Mapping[str, t.Any]) -> str:
-    """Return why the next wave must not begin according to an instant query of Prometheus, or an empty text if it may.
+def explain_why_query_stops_rollout(answer: t.Mapping[str, t.Any]) -> str:
+    """Return the problems in the answer to a Prometheus query, which stop the next wave; "" if there are none.
 
     Each row of the answer is a problem, as in an alert. If the answer is one number, as for C(scalar(…) < bool 5), 0 is
     a problem.
@@ -116,12 +109,8 @@ def find_prometheus_objection(answer: t.Mapping[str, t.Any]) -> str:
     return f"{len(rows)} rows: {'; '.join(rows[:3])}{' …' if rows[3:] else ''}" if rows else ""
 
 
-def format_rollout_summary(
-    results: t.Mapping[str, Result], failures: t.Sequence[str], waves: t.Any
-) -> dict[str, t.Any]:
-    """Return the table of a rollout.
-
-    C(lines) is the table, C(stopped) the list of incomplete hosts, and C(over) says whether this was the last wave.
+def build_rollout_summary(results: t.Mapping[str, Result], failures: t.Sequence[str], waves: t.Any) -> dict[str, t.Any]:
+    """Return a rollout's table (C(lines)), its incomplete hosts (C(stopped)), and whether it has ended (C(over)).
 
     Args:
         results: by host, in the order of the rollout. Empty if the host's wave has not begun.
@@ -141,7 +130,7 @@ def format_rollout_summary(
     table = format_table(["wave", "cluster", "did", "nodes", "ranges", "took", "note"], rows)
     stopped = [host for host, result in results.items() if any(result.get(key) for key in _UNFINISHED)]
     is_over = any(failures) or all(results.values())
-    return {"lines": table + advise_on_inventory(results), "stopped": stopped, "over": is_over}
+    return {"lines": table + format_inventory_advice(results), "stopped": stopped, "over": is_over}
 
 
 def find_clusters_to_leave_out(cluster_infos: t.Mapping[str, Result], limit: str = "") -> dict[str, t.Any]:
@@ -153,7 +142,7 @@ def find_clusters_to_leave_out(cluster_infos: t.Mapping[str, Result], limit: str
         cluster_infos: results of M(kaiwudb.kubernetes.kaiwudb_cluster_info) by host.
         limit: the run's C(--limit). The suggested command keeps it, so that it reaches no other clusters.
     """
-    reasons = {host: obstacle for host, look in cluster_infos.items() if (obstacle := _find_rollout_obstacle(look))}
+    reasons = {host: obstacle for host, info in cluster_infos.items() if (obstacle := _find_rollout_obstacle(info))}
     others = ("," if "," in limit else ":").join(filter(None, (limit, *(f"!{host}" for host in reasons))))
     advice = (
         f"To change only the others, use --limit '{others}', or -e kaiwudb_max_fail_percentage=100, which "
@@ -161,7 +150,7 @@ def find_clusters_to_leave_out(cluster_infos: t.Mapping[str, Result], limit: str
     )
     lines = format_table((), list(reasons.items())) + [advice] * (0 < len(reasons) < len(cluster_infos))
     stopped = {
-        host: since for host, look in cluster_infos.items() if (since := (look.get("cluster") or {}).get("stopped"))
+        host: since for host, info in cluster_infos.items() if (since := (info.get("cluster") or {}).get("stopped"))
     }
     stopped_lines = [
         f"{host} is left out: stopped since {since}. To start it, run playbook start."

@@ -169,7 +169,7 @@ def test_contexts_that_do_not_answer_end_at_the_timeout():
         return place.name
 
     began = time.monotonic()
-    answers = contexts.query_contexts([*silent, KubeContext("", "eu"), KubeContext("", "wrong")], question, 1.0)
+    answers = contexts.query_contexts_in_parallel([*silent, KubeContext("", "eu"), KubeContext("", "wrong")], question, 1.0)
     over.set()
     assert time.monotonic() - began < 10
     assert answers[KubeContext("", "eu")] == "eu" and isinstance(answers[KubeContext("", "wrong")], KubeError)
@@ -203,7 +203,7 @@ def names(*found: tuple[str, str, str, str], full: bool = False) -> list[str]:
         (KubeContext(file, context), {"name": name, "namespace": namespace, "uid": f"{number}0000000-1"})
         for number, (name, namespace, context, file) in enumerate(found)
     ]
-    return contexts.unique_host_names(clusters, full)
+    return contexts.choose_unique_host_names(clusters, full)
 
 
 def test_host_names_are_unique_and_short():

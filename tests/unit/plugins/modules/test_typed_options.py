@@ -15,7 +15,7 @@ from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._kube.connectio
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._modules import kaiwudb_host_storage
 from ansible_collections.kaiwudb.kubernetes.plugins.plugin_utils import in_process
 from ansible_collections.kaiwudb.kubernetes.plugins.plugin_utils.typed_arguments import (
-    find_invalid_values,
+    explain_invalid_values,
     normalize_arguments,
 )
 from ansible_collections.kaiwudb.kubernetes.tests.unit.typed import NONSENSE
@@ -67,7 +67,7 @@ def run_module_with(name: str, option: str, value: Any) -> dict[str, Any]:
     base = {"name": "kw", "namespace": "db", "location": "backups", "dest": "file"} | NEEDED.get(name, {})
     given = {key: each for key, each in base.items() if key in module.arguments} | {option: value}
     arguments = normalize_arguments(module.arguments, given)
-    if said := find_invalid_values(module.arguments, arguments, {}):
+    if said := explain_invalid_values(module.arguments, arguments, {}):
         return {"failed": True, "msg": said[0]}
     return in_process.run_in_process(module, arguments | {"_ansible_check_mode": True}, lambda _line: None)
 

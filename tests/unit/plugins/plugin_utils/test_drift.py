@@ -11,7 +11,7 @@ import pytest
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.plan.step_kinds import STEP_KINDS
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._kube import masking
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._kube.resources import KINDS
-from ansible_collections.kaiwudb.kubernetes.plugins.plugin_utils.drift import KINDS_BY_OBJECT, compare_with_inventory
+from ansible_collections.kaiwudb.kubernetes.plugins.plugin_utils.drift import KINDS_BY_OBJECT, build_drift_report
 from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.factories import OLD
 from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.runs import go
 from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.world import World, stop_clocks
@@ -32,18 +32,18 @@ def world(monkeypatch: pytest.MonkeyPatch) -> World:
 def compare(world: World, **asked: Any) -> dict[str, Any]:
     """Return how the cluster differs from the inventory with these options."""
     result = go(world, asked=ASKED | asked, check=True)
-    return dict(compare_with_inventory({"kw": result})["clusters"]["kw"])
+    return dict(build_drift_report({"kw": result})["clusters"]["kw"])
 
 
 def test_cluster_that_matches_the_inventory_has_no_drift(world: World) -> None:
-    found = compare_with_inventory({"kw": go(world, asked=ASKED, check=True)})
+    found = build_drift_report({"kw": go(world, asked=ASKED, check=True)})
     assert found["lines"] == ["1 of 1 clusters are as the inventory says"]
     assert found["differ"] == found["unknown"] == []
 
 
 def test_drift_shows_whole_differences_if_diff_is_enabled(world: World) -> None:
     result = go(world, asked=ASKED | {"image": "kwdb/kwdb:3.2.2"}, check=True)
-    lines = compare_with_inventory({"kw": result})["lines"]
+    lines = build_drift_report({"kw": result})["lines"]
     assert lines[:5] == [
         "--- kw, live",
         "+++ kw, inventory",
@@ -52,7 +52,7 @@ def test_drift_shows_whole_differences_if_diff_is_enabled(world: World) -> None:
         "",
     ]
     del result["diff"]  # as the module does it without --diff
-    assert compare_with_inventory({"kw": result})["lines"] == lines[5:]
+    assert build_drift_report({"kw": result})["lines"] == lines[5:]
 
 
 @pytest.mark.parametrize(
@@ -75,7 +75,7 @@ def test_drift_names_who_changed_the_cluster_by_hand(world: World) -> None:
         world[name]["spec"]["selector"] = {"wrong": "label"}
         world[name]["metadata"]["managedFields"] = entries
     world["Pod/kw-1"]["spec"]["containers"][0]["image"] = "elsewhere/kwdb:3.2.1"
-    found = compare_with_inventory(
+    found = build_drift_report(
         {"kw": go(world, asked=ASKED, check=True), "other": go(World(world.clock), asked=ASKED, check=True)}
     )
     rows = {(row["kind"], row["what"]): row.get("by") for row in found["clusters"]["kw"]["differences"]}
@@ -154,13 +154,13 @@ def test_different_password_is_drift_without_its_value(world: World) -> None:
 
 
 def test_cluster_that_cannot_be_compared_is_unknown() -> None:
-    found = compare_with_inventory({"a": {"failed": True, "msg": "no way there", "reason": "unreachable"}, "b": {}})
+    found = build_drift_report({"a": {"failed": True, "msg": "no way there", "reason": "unreachable"}, "b": {}})
     assert found["unknown"] == ["a", "b"] and "a: could not be compared: no way there" in found["lines"]
 
 
 def test_stopped_cluster_is_neither_different_nor_unknown() -> None:
     msg = "a was stopped at 2026-12-22T20:00:00Z by ann. Nothing was changed. To start it, run playbook start."
-    found = compare_with_inventory({"a": {"failed": True, "msg": msg, "reason": "stopped"}})
+    found = build_drift_report({"a": {"failed": True, "msg": msg, "reason": "stopped"}})
     assert found["unknown"] == found["differ"] == []
     assert found["lines"] == [f"a: not compared: {msg}", "0 of 1 clusters are as the inventory says"]
 
@@ -181,7 +181,7 @@ NEW = {"what": "StatefulSet/a", "field": "spec.replicas", "live": None, "wanted"
 def test_paused_change_kept_option_or_missing_cluster_is_one_difference(
     result: dict[str, Any], kind: str, word: str
 ) -> None:
-    found = compare_with_inventory({"a": result})
+    found = build_drift_report({"a": result})
     assert found["clusters"]["a"]["kinds"] == [kind] and len(found["clusters"]["a"]["differences"]) == 1
     assert found["differ"] == ["a"] and word in found["lines"][1]
 
@@ -206,5 +206,5 @@ def test_missing_object_is_drift_of_the_feature_that_it_belongs_to() -> None:
         "ConfigMap/kw-dashboard": "monitoring", "ConfigMap/kw-backups": "topology",
     }  # fmt: skip
     steps = [{"id": f"create/{what}", "title": ""} for what in kinds]
-    found = [compare_with_inventory({"a": {"plan": {"steps": [step], "remaining": []}}}) for step in steps]
+    found = [build_drift_report({"a": {"plan": {"steps": [step], "remaining": []}}}) for step in steps]
     assert [each["clusters"]["a"]["kinds"] for each in found] == [[kind] for kind in kinds.values()]

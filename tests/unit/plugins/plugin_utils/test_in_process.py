@@ -99,7 +99,7 @@ def test_environment_and_directory_are_restored_after_the_task(tmp_path: Path, m
     directory = os.getcwd()
     for failure in (None, RuntimeError("no"), SystemExit(1)):
         try:
-            with in_process.temporary_environment({"KEPT": "now", "NEW": 1}):
+            with in_process.use_temporary_environment({"KEPT": "now", "NEW": 1}):
                 assert (os.environ["KEPT"], os.environ["NEW"]) == ("now", "1")
                 os.environ["MORE"] = "left by the module"
                 os.chdir(tmp_path)

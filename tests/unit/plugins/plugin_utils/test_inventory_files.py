@@ -9,8 +9,8 @@ from pathlib import Path
 
 import pytest
 from ansible_collections.kaiwudb.kubernetes.plugins.plugin_utils.inventory_files import (
-    list_ignored_variable_files,
-    list_unreadable_inventories,
+    explain_ignored_variable_files,
+    explain_unreadable_inventories,
 )
 
 
@@ -41,7 +41,7 @@ def test_ignored_file_with_variables_is_reported(
     (tmp_path / "inventories/test.yml").write_text("kaiwudb: {hosts: {orders2: }}")
 
     def look() -> list[str]:
-        return list_ignored_variable_files(
+        return explain_ignored_variable_files(
             [str(tmp_path / "inventories/prod.yml")], "/collection/playbooks", ["all", "kaiwudb"], ["orders"]
         )
 
@@ -56,10 +56,10 @@ def test_unreadable_files_do_not_fail_the_run(tmp_path: Path) -> None:
     (tmp_path / "prod.yml").touch()
     (tmp_path / "group_vars/.#kaiwudb.yml").symlink_to("somebody@machine.1234:1")
     hosts = ",".join(f"orders-{number}.example.com" for number in range(50))
-    assert not list_ignored_variable_files(
+    assert not explain_ignored_variable_files(
         [str(tmp_path / "prod.yml"), hosts], "/collection/playbooks", ["kaiwudb"], []
     )
-    assert not list_unreadable_inventories([hosts])
+    assert not explain_unreadable_inventories([hosts])
 
 
 def test_many_unmatched_files_are_not_reported(tmp_path: Path) -> None:
@@ -71,7 +71,7 @@ def test_many_unmatched_files_are_not_reported(tmp_path: Path) -> None:
         for number in range(files):
             (tmp_path / f"host_vars/orders-{number}-test.yml").write_text("kaiwudb_cache: .1\n")
         hosts = [f"orders-{number}-prod" for number in range(files)] + ["orders-0-tests"]
-        return len(list_ignored_variable_files([str(tmp_path / "prod.yml")], "/collection/playbooks", [], hosts))
+        return len(explain_ignored_variable_files([str(tmp_path / "prod.yml")], "/collection/playbooks", [], hosts))
 
     assert (hints(1), hints(20)) == (1, 0)
 
@@ -93,5 +93,5 @@ def test_unreadable_inventory_is_reported_with_line_and_character(
 ) -> None:
     monkeypatch.chdir(tmp_path)
     (tmp_path / name).write_text(text)
-    found = list_unreadable_inventories([str(tmp_path / name)])
+    found = explain_unreadable_inventories([str(tmp_path / name)])
     assert bool(found) is bool(hint) and all(re.match(hint, line) for line in found), found

@@ -6,17 +6,17 @@ from __future__ import annotations
 
 import pytest
 from ansible_collections.kaiwudb.kubernetes.plugins.plugin_utils.mistyped_variables import (
-    find_misspelt_prefixes,
-    find_truncated_values,
-    find_unknown_variables,
-    find_unread_synonyms,
+    explain_misspelt_prefixes,
+    explain_unknown_variables,
+    explain_values_cut_at_a_space,
+    explain_wrong_pause_variable,
 )
 
 
 def test_unknown_variable_is_reported_with_the_nearest_known_one() -> None:
-    [message] = find_unknown_variables(["kaiwudb_replica", "kaiwudb_replicas", "other", "kaiwudb_result"])
+    [message] = explain_unknown_variables(["kaiwudb_replica", "kaiwudb_replicas", "other", "kaiwudb_result"])
     assert "kaiwudb_replica;" in message and message.endswith(" kaiwudb_replicas?")
-    [message] = find_unknown_variables(["kaiwudb_xyzzy"])
+    [message] = explain_unknown_variables(["kaiwudb_xyzzy"])
     assert message.endswith(" kaiwudb_xyzzy")
 
 
@@ -25,10 +25,10 @@ def test_unknown_variable_is_reported_with_the_nearest_known_one() -> None:
 )
 def test_misspelt_prefix_of_a_variable_is_reported(name: str) -> None:
     others = ["kube_context", "kafka_replicas", "k8s_namespace", "kubeconfig", "kaiwudb_image", "replicas"]
-    [message] = find_misspelt_prefixes([name, *others])
+    [message] = explain_misspelt_prefixes([name, *others])
     assert message.startswith(f"{name} ") and message.endswith(" kaiwudb_replicas?")
     # With both, it is the user's own variable, from which the other one is made.
-    assert find_misspelt_prefixes([name, "kaiwudb_replicas"]) == []
+    assert explain_misspelt_prefixes([name, "kaiwudb_replicas"]) == []
 
 
 @pytest.mark.parametrize(
@@ -41,19 +41,19 @@ def test_misspelt_prefix_of_a_variable_is_reported(name: str) -> None:
     ],
 )
 def test_value_that_ansible_cuts_off_at_a_space_is_reported(typed: str, right: str) -> None:
-    [message] = find_truncated_values([typed])
+    [message] = explain_values_cut_at_a_space([typed])
     assert message.endswith(f" {right}")
 
 
 def test_complete_values_are_not_reported() -> None:
     whole = ["kaiwudb_as_of='2026-12-21 14:30' kaiwudb_name=kw", '{"kaiwudb_name": "a b"}', "@file with blanks"]
-    assert find_truncated_values([*whole, "mine=1 2", ""]) == []
+    assert explain_values_cut_at_a_space([*whole, "mine=1 2", ""]) == []
 
 
 def test_variable_that_the_playbook_does_not_read_is_reported_with_its_synonym() -> None:
     for typed, read in (("kaiwudb_paused", "kaiwudb_pause"), ("kaiwudb_pause", "kaiwudb_paused")):
-        [message] = find_unread_synonyms({typed: "true"}, [read])
+        [message] = explain_wrong_pause_variable({typed: "true"}, read)
         assert message.startswith(f"{typed}: ") and message.endswith(f"-e {read}=…")
-    assert find_unread_synonyms({"kaiwudb_paused": 1, "kaiwudb_pause": 1}, ["kaiwudb_pause"]) == []
-    assert find_unread_synonyms({}, ["kaiwudb_pause"]) == []
-    assert find_unread_synonyms({"kaiwudb_paused": ""}, ["kaiwudb_pause"]) == []
+    assert explain_wrong_pause_variable({"kaiwudb_paused": 1, "kaiwudb_pause": 1}, "kaiwudb_pause") == []
+    assert explain_wrong_pause_variable({}, "kaiwudb_pause") == []
+    assert explain_wrong_pause_variable({"kaiwudb_paused": ""}, "kaiwudb_pause") == []

@@ -30,7 +30,7 @@ from ansible_collections.kaiwudb.kubernetes.plugins.plugin_utils import module_a
 from ansible_collections.kaiwudb.kubernetes.plugins.plugin_utils.module_action import (
     ModuleAction,
     Result,
-    is_this_python,
+    is_current_interpreter,
 )
 
 PLUGINS = Path(module_action.__file__).parents[1]
@@ -210,10 +210,10 @@ def test_interpreter_is_compared_by_its_path(tmp_path: Path, monkeypatch: pytest
         (tmp_path / name).symlink_to(sys.executable)
     (tmp_path / "here" / "python3").symlink_to("python3.11")
     monkeypatch.setattr(sys, "executable", str(tmp_path / "here" / "python3.11"))
-    assert is_this_python(f"{tmp_path}/here/python3.11") and is_this_python(f"{tmp_path}/here/python3")
-    assert not is_this_python(f"{tmp_path}/there/python3") and not is_this_python(f"{tmp_path}/here/python")
+    assert is_current_interpreter(f"{tmp_path}/here/python3.11") and is_current_interpreter(f"{tmp_path}/here/python3")
+    assert not is_current_interpreter(f"{tmp_path}/there/python3") and not is_current_interpreter(f"{tmp_path}/here/python")
     monkeypatch.setenv("PATH", f"{tmp_path}/here:{tmp_path}/there")
-    assert is_this_python("python3")
+    assert is_current_interpreter("python3")
 
 
 def test_signal_ends_the_module_and_then_the_worker(local: CreateAction, monkeypatch: pytest.MonkeyPatch) -> None:
@@ -335,13 +335,13 @@ def test_undefined_variable_in_the_inventory_does_not_fail_a_complete_run(
         raise errors.AnsibleUndefinedVariable("'nowhere' is undefined")
 
     made = remote([DONE])
-    made._names, made._loader, made._variables = {"image": "kaiwudb_image"}, None, {}
+    made._variable_names, made._loader, made._variables = {"image": "kaiwudb_image"}, None, {}
     made._templar = SimpleNamespace(template=undefined)
     monkeypatch.setattr(module_action, "load_extra_vars", lambda _loader: {"kaiwudb_image": "kwdb/kwdb:3.2.2"})
     monkeypatch.setattr(
         unsaved_extra_vars, "read_inventory_variables", lambda _variables: {"kaiwudb_image": "{{ nowhere }}"}
     )
-    assert made._find_unsaved_variables() == {}
+    assert made._find_extra_vars_to_save() == {}
 
 
 @pytest.mark.parametrize(

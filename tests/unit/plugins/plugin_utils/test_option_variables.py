@@ -20,10 +20,10 @@ from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._modules import
 )
 from ansible_collections.kaiwudb.kubernetes.plugins.plugin_utils.known_variables import KNOWN
 from ansible_collections.kaiwudb.kubernetes.plugins.plugin_utils.option_variables import (
-    find_arguments,
     find_variables_to_read,
-    read_options,
-    variables_by_option,
+    find_written_arguments,
+    map_options_to_variables,
+    read_options_from_variables,
 )
 
 try:
@@ -58,21 +58,21 @@ def trusted(value: Any) -> Any:
 def read(variables: dict[str, Any], reads: tuple[str, ...] = ("*",), written: tuple[str, ...] = ()) -> dict[str, Any]:
     """Return the options of kaiwudb_cluster that a task reads from these variables."""
     known = trusted(variables) | OMIT
-    return read_options(
+    return read_options_from_variables(
         find_variables_to_read(CLUSTER, reads, written), known, Templar(loader=DataLoader(), variables=known)
     )
 
 
 def test_option_is_traced_to_its_variable() -> None:
-    written = find_arguments(TASK, "kaiwudb.kubernetes.kaiwudb_cluster")
-    found = variables_by_option(written, {})
+    written = find_written_arguments(TASK, "kaiwudb.kubernetes.kaiwudb_cluster")
+    found = map_options_to_variables(written, {})
     assert VARIABLES.items() <= found.items() and not {"image", "namespace"} & found.keys()
     assert found["forget"] == "kaiwudb_forget"  # which this task does not have
-    assert find_arguments(TASK, "kaiwudb.kubernetes.kaiwudb_sql") == find_arguments(None, "x") == {}
+    assert find_written_arguments(TASK, "kaiwudb.kubernetes.kaiwudb_sql") == find_written_arguments(None, "x") == {}
 
 
 def test_task_of_a_user_reads_no_variables() -> None:
-    assert find_variables_to_read(CLUSTER, (), {}) == variables_by_option({"image": "i"}, {}) == {}
+    assert find_variables_to_read(CLUSTER, (), {}) == map_options_to_variables({"image": "i"}, {}) == {}
 
 
 def test_task_reads_only_the_options_that_it_names() -> None:

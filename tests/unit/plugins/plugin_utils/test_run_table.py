@@ -14,8 +14,8 @@ from ansible_collections.kaiwudb.kubernetes.plugins.plugin_utils.run_table impor
     format_run_summary,
 )
 from ansible_collections.kaiwudb.kubernetes.plugins.plugin_utils.unsaved_extra_vars import (
+    diff_extra_vars_with_inventory,
     format_inventory_lines,
-    list_unsaved_variables,
 )
 from ansible_collections.kaiwudb.kubernetes.tests.unit.ansible_playbook import run_playbook
 
@@ -70,10 +70,10 @@ def test_only_changed_options_of_the_cluster_are_suggested_for_the_inventory() -
     given = {"kaiwudb_image": "a:2", "kaiwudb_replicas": "4", "kaiwudb_confirm": "orders"}
     given |= {"kaiwudb_memory": "8Gi", "kaiwudb_namespace": "x"}
     in_inventory = {"kaiwudb_image": "a:1", "kaiwudb_replicas": 4, "kaiwudb_confirm": "no", "kaiwudb_namespace": "y"}
-    assert list_unsaved_variables(given, in_inventory, typed) == {
+    assert diff_extra_vars_with_inventory(given, in_inventory, typed) == {
         "kaiwudb_image": {"wanted": "a:2", "inventory": "a:1"}
     }
-    assert list_unsaved_variables({"kaiwudb_replicas": "5"}, in_inventory, typed) == {
+    assert diff_extra_vars_with_inventory({"kaiwudb_replicas": "5"}, in_inventory, typed) == {
         "kaiwudb_replicas": {"wanted": 5, "inventory": 4}
     }
 

@@ -8,8 +8,8 @@ from typing import Any
 
 import pytest
 from ansible_collections.kaiwudb.kubernetes.plugins.plugin_utils.typed_arguments import (
-    find_invalid_values,
-    find_unquoted_values,
+    explain_invalid_values,
+    explain_unquoted_values,
     normalize_arguments,
 )
 
@@ -64,7 +64,7 @@ def test_arguments_are_converted_from_texts_with_blanks_and_units() -> None:
     ],
 )
 def test_invalid_value_is_reported_with_its_variable(kind: dict[str, Any], value: Any, named: str) -> None:
-    [message] = find_invalid_values({"a": kind}, {"a": value}, {"a": "kaiwudb_a"})
+    [message] = explain_invalid_values({"a": kind}, {"a": value}, {"a": "kaiwudb_a"})
     assert message.startswith("kaiwudb_a: ") and named in message
 
 
@@ -82,14 +82,14 @@ def test_valid_values_are_not_reported() -> None:
         dict.fromkeys(kinds),
         dict.fromkeys(kinds, ""),
     ):
-        assert find_invalid_values(kinds, given, {}) == []
+        assert explain_invalid_values(kinds, given, {}) == []
 
 
 def test_unquoted_password_is_reported_without_its_value() -> None:
     arguments = {"password": {"type": "str", "no_log": True}, "database": {"type": "str"}, "replicas": {"type": "str"}}
-    messages = find_unquoted_values(
+    messages = explain_unquoted_values(
         arguments, {"password": 42798, "database": True, "replicas": 3}, {"password": "kaiwudb_password"}
     )
     assert [line.partition(":")[0] for line in messages] == ["kaiwudb_password", "database"]
     assert "42798" not in messages[0] and messages[0].endswith("write it in quotes")
-    assert find_unquoted_values(arguments, {"password": "00123456", "database": "shop", "replicas": 3}, {}) == []
+    assert explain_unquoted_values(arguments, {"password": "00123456", "database": "shop", "replicas": 3}, {}) == []

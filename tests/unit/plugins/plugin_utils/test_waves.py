@@ -13,9 +13,9 @@ from ansible_collections.kaiwudb.kubernetes.plugins.plugin_utils.freeze import f
 from ansible_collections.kaiwudb.kubernetes.plugins.plugin_utils.waves import (
     WAVES,
     assign_waves,
+    build_rollout_summary,
+    explain_why_query_stops_rollout,
     find_clusters_to_leave_out,
-    find_prometheus_objection,
-    format_rollout_summary,
     parse_wave_sizes,
     refuse_invalid_variables,
 )
@@ -58,8 +58,8 @@ def test_freeze_ends_at_the_end_of_its_last_window(windows: Any, now: str, until
     [{"from": "2026-12-24", "to": "2026-12-23"}], [{"from": "christmas", "to": "2026-12-23"}], [{"days": "sat", "until": "sun"}],
     [{"hours": "00:00-24:00"}],
 ])  # fmt: skip
-def test_invalid_freeze_window_is_refused_with_allowed_values(windows: Any) -> None:
-    with pytest.raises(ValueError, match=r"allowed|write it like"):
+def test_invalid_freeze_window_is_refused_with_advice(windows: Any) -> None:
+    with pytest.raises(ValueError, match=r"; (write|leave) "):
         find_freeze_end(windows, at("2026-12-24T12:00"))
 
 
@@ -124,24 +124,24 @@ def test_hosts_are_assigned_to_the_same_waves_as_by_ansibles_serial(count: int, 
 
 def test_answer_of_prometheus_with_rows_or_zero_stops_the_rollout() -> None:
     def objection(kind: str, result: Any) -> str:
-        return find_prometheus_objection({"status": "success", "data": {"resultType": kind, "result": result}})
+        return explain_why_query_stops_rollout({"status": "success", "data": {"resultType": kind, "result": result}})
 
     assert objection("vector", []) == objection("scalar", [1, "1"]) == ""
     assert objection("vector", [{"metric": {"job": "a"}, "value": [1, "3"]}]) == '1 rows: {"job": "a"} 3'
     assert objection("scalar", [1, "0"]) and objection("scalar", [1, "NaN"]) and objection("matrix", [])
-    assert find_prometheus_objection({}) and find_prometheus_objection({"error": "parse error"})
+    assert explain_why_query_stops_rollout({}) and explain_why_query_stops_rollout({"error": "parse error"})
 
 
 def test_table_of_a_stopped_rollout_shows_each_wave() -> None:
     done = {"did": "upgrade ×3", "took": "2 min 1 s", "cluster": {"nodes_live": 3, "replicas": 3, "ranges": "whole"}}
     results = {"a": done, "b": {"failed": True, "msg": "no"}, "c": {"did": "nothing to do"}, "d": {}}
-    found = format_rollout_summary(results, ["", "no image", "", ""], [1, 2, "100%"])
+    found = build_rollout_summary(results, ["", "no image", "", ""], [1, 2, "100%"])
     assert found["over"] and found["stopped"] == ["b"]
     assert [line.split("  ")[0] for line in found["lines"]] == ["wave", "1", "2", "2", "3"]
     assert "no image" in found["lines"][2] and "nothing to do" in found["lines"][3] and "not begun" in found["lines"][4]
-    assert not format_rollout_summary({"a": done, "b": {}}, ["", ""], [1])["over"]
-    assert format_rollout_summary({"a": done, "b": done}, ["", ""], [1])["over"]
-    assert "not begun  frozen" in format_rollout_summary({"a": {"skipped": True}}, ["frozen"], [1])["lines"][1]
+    assert not build_rollout_summary({"a": done, "b": {}}, ["", ""], [1])["over"]
+    assert build_rollout_summary({"a": done, "b": done}, ["", ""], [1])["over"]
+    assert "not begun  frozen" in build_rollout_summary({"a": {"skipped": True}}, ["frozen"], [1])["lines"][1]
 
 
 # ---- before the first wave
