@@ -28,5 +28,5 @@ class ActionModule(ModuleAction):
         return super()._run_in_process()
 
     def _show(self, line: str) -> None:
-        """Print a line without the name of a cluster, because it already contains the names."""
+        """Print a line without the usual prefix of the host's name, because the page is about many clusters."""
         Display().display(line)

@@ -201,7 +201,7 @@ jobs:
   type: list
   elements: dict
 stores:
-  description: Disk space of each database node in bytes, also of nodes that have left. V(null) if no node answers.
+  description: Disk space of each database node in bytes, also of nodes that have left. Empty if no node answers.
   returned: when the cluster exists
   type: list
   elements: dict
@@ -221,7 +221,7 @@ disks:
       description: Free space on all disks.
       type: int
     percent:
-      description: How much of the fullest disk is in use, whoever uses it.
+      description: Percentage of the fullest disk that is in use, also by other programs.
       type: int
     growth_a_day:
       description: Bytes that time series add each day on all disks. V(null) if it is not known.
@@ -233,16 +233,16 @@ disks:
       description: Days until RV(disks.full_at).
       type: int
     levels_at:
-      description: When the growth ends, because as much is deleted as comes (UTC). V(null) if that is not so.
+      description: When the growth ends, because as many rows expire as are added (UTC). V(null) if it does not end.
       type: str
     levels_at_percent:
-      description: How much of the fullest disk is in use then.
+      description: Percentage of the fullest disk that is in use at RV(disks.levels_at).
       type: int
   sample: {capacity: 1610612736000, available: 1288490188800, percent: 21, growth_a_day: 12884901888, full_at: "2027-03-03T04:12:09Z", days_left: 70,
     levels_at: null, levels_at_percent: null}
 time_series:
   description: >-
-    Tables of time series. All questions about them together take ten seconds at most; what was not answered by then is V(null). Empty in a check with
+    Tables of time series. All queries about them together take ten seconds at most; what was not answered by then is V(null). Empty in a check with
     O(healthy_for).
   returned: success
   type: list
@@ -261,7 +261,7 @@ time_series:
       description: Number of rows.
       type: int
     rows_a_second:
-      description: Rows of the last minute, for each second.
+      description: New rows per second, as the average of the last minute.
       type: float
     size:
       description: Bytes on the disks of all nodes. V(null) before KWDB 3.1.
@@ -310,7 +310,7 @@ drift:
   type: list
   elements: str
 status:
-  description: The same as lines to read.
+  description: The state of the cluster as lines of text.
   returned: success
   type: list
   elements: str

@@ -7,9 +7,11 @@ PRIVATE to the collection.
 
 from __future__ import annotations
 
+from functools import partial
+
 from ansible.module_utils.basic import AnsibleModule
 
-from .._cluster.page.health import format_problems
+from .._cluster.page.health import describe_cluster_problems
 from .._cluster.run import status
 from .._cluster.run.watch import ensure_stays_healthy
 from .._cluster.spec.allowed_values import parse_requested_options
@@ -28,19 +30,13 @@ def run_module(module: AnsibleModule, call: ModuleCall) -> Result:
     seconds, silence_limits = module.params["healthy_for"], parse_silence_limits(module.params["max_silence"])
     if seconds is None:
         result = status.read_cluster_info(client, requested, call, silence_limits)
-        result["problems"] = format_problems(result)
+        result["problems"] = describe_cluster_problems(result)
     else:
-        result = dict(
-            ensure_stays_healthy(lambda: status.read_cluster_info(client, requested, call), seconds, call.show)
-        )
-    return {
-        "changed": False,
-        **result,
-        "server": client.server,
-        "context": client.context,
-        "requests": dict(client.counts),
-    }
+        read_info = partial(status.read_cluster_info, client, requested, call)
+        result = dict(ensure_stays_healthy(read_info, seconds, call.show))
+    connection = {"server": client.server, "context": client.context, "requests": dict(client.counts)}
+    return {"changed": False, **result, **connection}
 
 
-_OWN = {"healthy_for": {"type": "int"}, "max_silence": {"type": "raw"}}
-MODULE = Module({**AUTH_ARGS, **argument_spec(*DESCRIBING), **_OWN}, run_module)
+_OWN_ARGUMENTS = {"healthy_for": {"type": "int"}, "max_silence": {"type": "raw"}}
+MODULE = Module({**AUTH_ARGS, **argument_spec(*DESCRIBING), **_OWN_ARGUMENTS}, run_module)

@@ -16,8 +16,9 @@ from ansible.module_utils.basic import AnsibleModule
 from ansible.module_utils.common.arg_spec import ArgumentSpecValidator
 
 from .._cluster.live import server
-from .._cluster.live.admin_ui import has_admin_ui
-from .._cluster.live.fleet import Fleet, StateNews, WatchedCluster
+from .._cluster.live.admin_ui import detect_admin_ui
+from .._cluster.live.fleet import Fleet, StateChanges, WatchedCluster
+from .._cluster.page.document import render_document
 from .._cluster.spec.allowed_values import parse_requested_options
 from .._cluster.spec.names import Names
 from .._cluster.state.series import parse_silence_limits
@@ -51,23 +52,17 @@ _RATE_SECONDS = 5.0  # seconds after the first answers, in which rates are measu
 
 
 def _merge_connection_options(module: AnsibleModule, given: dict[str, t.Any], host: str) -> dict[str, t.Any]:
-    """Return the connection options of one cluster: its own, and those of the module for the others.
+    """Return the module's connection options, overridden by those given for one cluster.
 
-    From now on, C(no_log) hides only the secrets among them.
+    Also stop C(no_log) from hiding the given values that are not secret.
     """
     checked = ArgumentSpecValidator(AUTH_ARGS).validate(given)
-    if checked.error_messages:
-        raise InputError(
-            "clusters", f"the connection options of {host} are not valid: {'; '.join(checked.error_messages)}"
-        )
-    options = {
-        **connection_options_of(module),
-        **{key: checked.validated_parameters[key] for key in given if key in AUTH_ARGS},
-    }
-    hidden = {str(options["api_key"])} if options["api_key"] else set()
-    module.no_log_values.difference_update(
-        set(nested_texts(given)) - hidden - find_kubeconfig_secrets(options["kubeconfig"])
-    )
+    if problems := "; ".join(checked.error_messages):
+        raise InputError("clusters", f"the connection options of {host} are not valid: {problems}")
+    own_options = {key: checked.validated_parameters[key] for key in given if key in AUTH_ARGS}
+    options = {**connection_options_of(module), **own_options}
+    secrets = find_kubeconfig_secrets(options["kubeconfig"]) | {str(options["api_key"] or "")}
+    module.no_log_values.difference_update(set(nested_texts(given)) - secrets)
     return connection_options_of(module, options)
 
 
@@ -82,24 +77,22 @@ def parse_watched_clusters(module: AnsibleModule) -> list[WatchedCluster]:
         except InputError as error:
             raise InputError(f"clusters[{number}] ({host})", error.msg) from None
         names = Names(requested["name"], requested["namespace"])
-        clusters.append(
-            WatchedCluster(host, names, _merge_connection_options(module, item["connection"], host), silence_limits)
-        )
+        connection = _merge_connection_options(module, item["connection"], host)
+        clusters.append(WatchedCluster(host, names, connection, silence_limits))
     hosts = [cluster.host for cluster in clusters]
-    duplicates = sorted({host for host in hosts if hosts.count(host) > 1})
-    if duplicates:
-        raise InputError("clusters", f"{', '.join(duplicates)} is in the list twice; give each its own inventory_host")
+    if duplicates := ", ".join(sorted({host for host in hosts if hosts.count(host) > 1})):
+        raise InputError("clusters", f"several clusters are called {duplicates}. Give each its own inventory_host")
     return clusters
 
 
 def run_module(module: AnsibleModule, call: ModuleCall) -> Result:
     params = module.params
     for option, minimum, maximum in (("port", 0, 65535), ("seconds", 1, 65535**2)):
-        if params[option] is not None and not minimum <= params[option] <= maximum:
-            raise InputError(option, f"{params[option]} is not allowed; allowed are {minimum} and more")
+        if (number := params[option]) is not None and not minimum <= number <= maximum:
+            raise InputError(option, f"{number} is out of range. Write a number from {minimum} to {maximum}")
     clusters = parse_watched_clusters(module)
     with ThreadPoolExecutor(max_workers=64) as pool:
-        have_admin_ui = list(pool.map(has_admin_ui, clusters))
+        have_admin_ui = list(pool.map(detect_admin_ui, clusters))
     shown = [
         cluster
         for cluster, item, has_own_page in zip(clusters, params["clusters"], have_admin_ui, strict=True)
@@ -113,22 +106,21 @@ def run_module(module: AnsibleModule, call: ModuleCall) -> Result:
     is_served = params["seconds"] is not None if params["serve"] is None else params["serve"]
     if module.check_mode:
         return {**result, "msg": f"would {'serve' if is_served else 'write'} the page of {count}"}
+    fleet = Fleet(shown, call, live=is_served, inventory=params["inventory"])
     if is_served:
-        fleet = Fleet(shown, call, inventory=params["inventory"])
         return {**result, **_serve_page(fleet, call, params["port"], params["seconds"], count)}
-    fleet = Fleet(shown, call, live=False, inventory=params["inventory"])
-    return {**result, **_write_page(fleet, params["dest"], count)}
+    return {**result, **_write_page_to_file(fleet, params["dest"], count)}
 
 
 def _serve_page(fleet: Fleet, call: ModuleCall, port: int | None, seconds: int | None, cluster_count: str) -> Result:
-    """Serve the page until the time is over or the user interrupts it, and show what happens in the clusters."""
-    news = StateNews()
+    """Serve the page until the time is over or the user interrupts it. Print a line when a cluster's state changes."""
+    news = StateChanges()
     try:
-        page = server.start_listening(fleet.render_page, port)
+        page = server.create_page_server(fleet.render_page, port)
     except OSError as error:
-        problem = f"cannot listen on {server.ADDRESS}:{port}: {error.strerror or error}"
-        raise TaskError(problem, "address", "Set port (kaiwudb_ui_port) to a free one, or leave it out.") from error
-    page.start()
+        problem = f"cannot listen on {server.ADDRESS}:{port}: {error.strerror}"
+        raise TaskError(problem, "address", "Set port (kaiwudb_ui_port) to a free port, or leave it out.") from error
+    page.serve_in_background()
     fleet.start()
     duration = f"for {format_rounded_duration(seconds)}" if seconds else "Ctrl-C ends it"
     call.show(f"{page.url}   {cluster_count}, read only; {duration}")
@@ -138,7 +130,7 @@ def _serve_page(fleet: Fleet, call: ModuleCall, port: int | None, seconds: int |
         while (remaining := end - time.monotonic()) > 0:
             time.sleep(min(remaining, _NEWS_INTERVAL))
             for host, watcher in fleet.watchers.items():
-                if line := news.format_news(watcher.build_cluster_data()):
+                if line := news.format_if_state_changed(watcher.build_cluster_data()):
                     call.show(f"{host.ljust(width)}   {line}")
     finally:
         page.shutdown()
@@ -147,17 +139,17 @@ def _serve_page(fleet: Fleet, call: ModuleCall, port: int | None, seconds: int |
     return {"msg": f"the page of {cluster_count} was open for {format_rounded_duration(seconds or 0)}"}
 
 
-def _write_page(fleet: Fleet, dest: str, cluster_count: str) -> Result:
+def _write_page_to_file(fleet: Fleet, dest: str, cluster_count: str) -> Result:
     """Write the page to a file as soon as all clusters have answered, or after half a minute."""
     now = format_utc()
     path = parse_file_path("dest", dest, f"kaiwudb-clusters-{re.sub('[-:]', '', now)}.html")
     fleet.start()
-    start = time.monotonic()
+    deadline = time.monotonic() + _ANSWER_TIMEOUT
     try:
-        while len(fleet.ready_hosts()) < len(fleet.watchers) and time.monotonic() - start < _ANSWER_TIMEOUT:
+        while not all(watcher.is_ready_to_show for watcher in fleet.watchers.values()) and time.monotonic() < deadline:
             time.sleep(0.1)
         time.sleep(_RATE_SECONDS)  # a rate needs two readings
-        write_private_file(path, fleet.render_file().encode())
+        write_private_file(path, render_document(fleet.build_page_data()).encode())
     finally:
         fleet.stop()
     return {"changed": True, "dest": path, "msg": f"wrote {path}: {cluster_count} as of {now}. Open it in a browser."}

@@ -48,42 +48,22 @@ _ENDINGS = {"bundle": ("support", ".tar.gz"), "report": ("report", ".html")}
 _RETRY_SECONDS = 3.0  # short, because a missing answer only leaves out one file
 
 
-def default_file_name(names: Names, content: str, created_at: str) -> str:
-    """Return the default name of the file: it contains namespace, cluster and time."""
-    label, ending = _ENDINGS[content]
-    return f"{names.namespace}.{names.name}-{label}-{re.sub('[-:]', '', created_at)}{ending}"
-
-
-def choose_destination(params: t.Mapping[str, t.Any], names: Names, content: str, created_at: str) -> tuple[str, Write]:
+def choose_destination(params: t.Mapping[str, t.Any], names: Names, created_at: str) -> tuple[str, Write]:
     """Return path or URL of the file, and the function that writes it. Raise InputError if it cannot be written."""
-    dest = str(params["dest"]).strip()
+    dest, (label, ending) = str(params["dest"]).strip(), _ENDINGS[params["content"]]
+    default_name = f"{names.namespace}.{names.name}-{label}-{re.sub('[-:]', '', created_at)}{ending}"
     if not re.match("s3://", dest, re.IGNORECASE):
-        path = choose_path(dest, names, content, created_at)
+        path = parse_file_path("dest", dest, default_name)
+        refuse_unwritable_path("dest", path)
         return path, partial(write_private_file, path)
     named = re.fullmatch(r"(.+)/([^/]+\.(?:html|json|gz))", dest)
-    folder, name = named.groups() if named else (dest, default_file_name(names, content, created_at))
+    folder, name = named.groups() if named else (dest, default_name)
     bucket = open_destination({**params, "dest": folder}, "dest")
     return f"{bucket.url}/{name}", lambda data: bucket.write_file(name, io.BytesIO(data))
 
 
-def choose_path(dest: str, names: Names, content: str, created_at: str) -> str:
-    """Return the path of the file, with the default name if C(dest) is a directory.
-
-    Raise InputError if it cannot be written.
-    """
-    path = parse_file_path("dest", dest, default_file_name(names, content, created_at))
-    refuse_unwritable_path("dest", path)
-    return path
-
-
 def build_archive(top_directory: str, files: t.Mapping[str, str], modified_at: float) -> bytes:
-    """Return a .tar.gz archive of the texts.
-
-    Args:
-        top_directory: the directory in the archive.
-        files: texts by path below that directory.
-        modified_at: modification time of the files, in seconds since the epoch.
-    """
+    """Return a .tar.gz archive of the texts in C(files), whose keys are their paths below C(top_directory)."""
     content = io.BytesIO()
     with tarfile.open(fileobj=content, mode="w:gz") as archive:
         for path, text in files.items():
@@ -99,9 +79,9 @@ def run_module(module: AnsibleModule, call: ModuleCall) -> Result:
     requested = parse_requested_options({key: params[key] for key in ("name", "namespace")})
     names, created_at, content = Names(requested["name"], requested["namespace"]), format_utc(now), params["content"]
     for option in ("log_lines", "max_runtime"):
-        if params[option] < 0:
-            raise InputError(option, f"{params[option]} is too small; allowed are 0 and more")
-    path, write = choose_destination(params, names, content, created_at)
+        if (number := params[option]) < 0:
+            raise InputError(option, f"{number} is negative. Write 0 or more")
+    path, write = choose_destination(params, names, created_at)
     client = Client(connection_options_of(module), retry_seconds=_RETRY_SECONDS, first_retry_seconds=_RETRY_SECONDS)
     lines = params["log_lines"] if content == "bundle" else 0
     origin = {"inventory": params["inventory"], "host": params["inventory_host"]}
@@ -116,15 +96,15 @@ def run_module(module: AnsibleModule, call: ModuleCall) -> Result:
     if not module.check_mode:
         top = os.path.basename(path).split(".tar")[0]
         write(build_archive(top, files, now) if content == "bundle" else files[name].encode())
-    line = f"{'would write' if module.check_mode else 'wrote'} {path}"
-    lacking = f"; could not be read: {', '.join(bundle.missing)}" if bundle.missing else ""
+    action = f"{'would write' if module.check_mode else 'wrote'} {path}"
+    unreadable = f"; could not be read: {', '.join(bundle.missing)}" if bundle.missing else ""
     return {
         "changed": True,
         "dest": path,
         "headline": bundle.headline,
         "files": sorted(files),
         "missing": bundle.missing,
-        "msg": f"{names.name}: {line} ({pluralize(len(files), 'file')}){lacking}",
+        "msg": f"{names.name}: {action} ({pluralize(len(files), 'file')}){unreadable}",
         "diff": {"before": "", "after": "".join(f"{name}\n" for name in sorted(files))},
         "server": client.server,
     }

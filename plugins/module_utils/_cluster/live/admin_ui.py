@@ -11,7 +11,7 @@ import typing as t
 from ..._engine.profiles import PROFILES, choose_profile
 from ..._kube.client import Client
 from ..._kube.errors import KubeError
-from ..spec.names import OPTIONS
+from ..spec.names import OPTIONS, annotations_of
 from ..state.pods import database_container
 
 if t.TYPE_CHECKING:
@@ -21,11 +21,8 @@ if t.TYPE_CHECKING:
 _ANSWER_TIMEOUT = 3.0  # seconds for an answer; short, because the page waits for all clusters
 
 
-def has_admin_ui(cluster: WatchedCluster) -> bool:
-    """Return whether the cluster's database has an Admin UI.
-
-    Return False if the API server does not answer; the page shows the reason.
-    """
+def detect_admin_ui(cluster: WatchedCluster) -> bool:
+    """Ask the API server whether the cluster's database has an Admin UI. Return False if it does not answer."""
     try:
         with contextlib.closing(
             Client(cluster.connection, retry_seconds=0, first_retry_seconds=0, answer_seconds=_ANSWER_TIMEOUT)
@@ -37,10 +34,8 @@ def has_admin_ui(cluster: WatchedCluster) -> bool:
 
 
 def supports_admin_ui(statefulset: Object) -> bool:
-    """Return whether the database of this StatefulSet has an Admin UI. Pure."""
     try:
-        noted = json.loads((statefulset["metadata"].get("annotations") or {}).get(OPTIONS) or "{}")
-        profile = PROFILES[noted["engine"]]
-    except (ValueError, KeyError, TypeError):
+        profile = PROFILES[json.loads(annotations_of(statefulset)[OPTIONS])["engine"]]
+    except (ValueError, KeyError, TypeError):  # the collection has not created this cluster
         profile = choose_profile(str(database_container(statefulset["spec"]["template"])["image"]))
     return profile.has_admin_ui

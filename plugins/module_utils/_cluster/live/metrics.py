@@ -90,55 +90,48 @@ class Point(t.NamedTuple):
     clock: float | None
 
 
-def build_point(before: MetricsRound, now: MetricsRound) -> Point:
-    """Compute the charts' values from two rounds of metrics: rates are the growth from the first to the second."""
-    at, nodes = round(now[0], 1), now[1].values()
+def compute_chart_point(before: MetricsRound, now: MetricsRound) -> Point:
+    """Compute the newest value of each chart from two successive readings of all nodes' metrics."""
+    samples = now[1].values()
+    knows_client_errors = all(sample.client_errors is not None for sample in (*before[1].values(), *samples))
     return Point(
-        at,
-        _counter_rate(before, now, "statements"),
-        _counter_rate(before, now, "client_errors")
-        if _has_error_counts(before, now)
-        else _counter_rate(before, now, "errors"),
-        _highest_latency(before, now),
-        sum(item.connections for item in nodes) if nodes else None,
-        round(max(item.clock for item in nodes), 3) if nodes else None,
+        round(now[0], 1),
+        _compute_rate_per_second(before, now, "statements"),
+        _compute_rate_per_second(before, now, "client_errors" if knows_client_errors else "errors"),
+        _compute_slowest_node_latency(before, now),
+        sum(sample.connections for sample in samples) if samples else None,
+        round(max(sample.clock for sample in samples), 3) if samples else None,
     )
 
 
-def build_metric_lines(points: t.Sequence[Point]) -> MetricLines:
-    """Convert points to one list of values for each chart."""
+def group_points_by_chart(points: t.Sequence[Point]) -> MetricLines:
     return t.cast("MetricLines", {name: [getattr(item, name) for item in points] for name in Point._fields})
 
 
-def count_ranges(newest_round: MetricsRound) -> tuple[float, ...]:
-    """Return the number of ranges, of those without a majority, and of those with too few replicas.
+def sum_range_counts(newest_round: MetricsRound) -> tuple[float, ...]:
+    """Return three sums over the nodes that answered: all ranges, unavailable and under-replicated ones.
 
-    Only ranges that are led by a node that answered are counted. If none answered, return ().
+    Return () if no node answered.
     """
     return tuple(map(sum, zip(*(item.ranges for item in newest_round[1].values()), strict=True)))
 
 
-def _counter_rate(before: MetricsRound, now: MetricsRound, name: str) -> float | None:
+def _compute_rate_per_second(before: MetricsRound, now: MetricsRound, counter: str) -> float | None:
     """Return the growth of a counter per second, summed over all nodes. Return None if no node answered both times."""
     rates = []
     for pod, sample in now[1].items():
         if (last := before[1].get(pod)) is None or sample.at <= last.at:
             continue
-        now_count, before_count = getattr(sample, name), getattr(last, name)
-        anew = _has_restarted(last, sample) or now_count < before_count  # some counters are reset every hour
-        rates.append((now_count - (0.0 if anew else before_count)) / (sample.at - last.at))
+        now_count, before_count = getattr(sample, counter), getattr(last, counter)
+        was_reset = _has_restarted(last, sample) or now_count < before_count  # some counters are reset every hour
+        rates.append((now_count - (0.0 if was_reset else before_count)) / (sample.at - last.at))
     return round(sum(rates), 2) if rates else None
 
 
-def _has_error_counts(before: MetricsRound, now: MetricsRound) -> bool:
-    """Return whether the number of errors sent to clients is known for every node in both rounds."""
-    return all(sample.client_errors is not None for samples in (before[1], now[1]) for sample in samples.values())
-
-
-def _highest_latency(before: MetricsRound, now: MetricsRound) -> float | None:
+def _compute_slowest_node_latency(before: MetricsRound, now: MetricsRound) -> float | None:
     """Return the latency of the slowest node in milliseconds, or None if no statement ended."""
     latencies = [
-        _latency_percentile(sample.latency, {} if _has_restarted(last, sample) else last.latency)
+        _compute_p99_latency(sample.latency, {} if _has_restarted(last, sample) else last.latency)
         for pod, sample in now[1].items()
         if (last := before[1].get(pod)) is not None
     ]
@@ -153,18 +146,18 @@ def _has_restarted(before: Sample, now: Sample) -> bool:
     return now.uptime < before.uptime or now.statements < before.statements
 
 
-def _latency_percentile(now: t.Mapping[float, float], before: t.Mapping[float, float]) -> float | None:
-    """Return the 99th percentile of the latency between two samples, in milliseconds; None if no statement ended.
+def _compute_p99_latency(now: t.Mapping[float, float], before: t.Mapping[float, float]) -> float | None:
+    """Return the 99th percentile of the latency between two histograms, in milliseconds; None if no statement ended.
 
-    Samples have no entries for empty buckets of the histogram.
+    The histograms may have different buckets, because nodes omit empty ones.
     """
     total = max(now.values(), default=0.0) - max(before.values(), default=0.0)
     if total <= 0:
         return None
     earlier_bounds, highest_finite = sorted(before), 0.0
     for bound, count in sorted(now.items()):
-        place = bisect_right(earlier_bounds, bound)
-        earlier_count = before[earlier_bounds[place - 1]] if place else 0.0
+        index = bisect_right(earlier_bounds, bound)
+        earlier_count = before[earlier_bounds[index - 1]] if index else 0.0
         highest_finite = bound if bound != float("inf") else highest_finite
         if count - earlier_count >= _PERCENTILE * total:
             return round(highest_finite / 1e6, 3)

@@ -26,8 +26,7 @@ _ANSWER_TIMEOUT = 4.0  # timeout of a request in seconds
 _RETRY_DELAY = 20.0  # seconds until a node that did not answer is asked again
 
 
-def find_metrics_targets(pods: t.Sequence[Object]) -> list[DatabasePod]:
-    """Return the pods that serve metrics. Pure."""
+def list_pods_serving_metrics(pods: t.Sequence[Object]) -> list[DatabasePod]:
     return [target for target in list_database_pods(pods) if target.ready and target.http_port]
 
 
@@ -57,7 +56,7 @@ class MetricsReader:
             if self._retry_times.get(target, 0.0) > time.monotonic():
                 continue
             try:
-                sample = self._read_sample(target)
+                sample = self._read_node_metrics(target)
             except (OSError, http.client.HTTPException, KubeError) as error:
                 self.last_error = f"{target.pod}: {error}"
                 self._retry_times[target] = time.monotonic() + _RETRY_DELAY
@@ -73,10 +72,10 @@ class MetricsReader:
             connection.close()
         self._connections.clear()
 
-    def _read_sample(self, target: DatabasePod) -> metrics.Sample | None:
+    def _read_node_metrics(self, target: DatabasePod) -> metrics.Sample | None:
         is_reused = target in self._connections
         if not is_reused:
-            self._connections[target] = self._connect(target)
+            self._connections[target] = self._open_http_connection(target)
         connection = self._connections[target]
         try:
             connection.request("GET", PATH)
@@ -85,24 +84,24 @@ class MetricsReader:
             # A proxy may have closed an idle connection, so a failure of an old one is retried with a new one.
             self._connections.pop(target).close()
             if is_reused:
-                return self._read_sample(target)
+                return self._read_node_metrics(target)
             raise
         text = answer.read().decode("utf-8", "replace")
         return metrics.parse_metrics(text, time.time()) if answer.status == 200 else None
 
-    def _connect(self, target: DatabasePod) -> http.client.HTTPConnection:
-        opened: t.Any = self._client.connect_to_port(self._namespace, target.pod, target.http_port or 0)
-        opened.settimeout(_ANSWER_TIMEOUT)
+    def _open_http_connection(self, target: DatabasePod) -> http.client.HTTPConnection:
+        stream: t.Any = self._client.connect_to_port(self._namespace, target.pod, target.http_port or 0)
+        stream.settimeout(_ANSWER_TIMEOUT)
         if not target.insecure:
             from urllib3.util.ssltransport import SSLTransport
 
             # No certificate check is needed: the API server connects to the right pod, and no password is sent.
             context = ssl.SSLContext(ssl.PROTOCOL_TLS_CLIENT)
             context.check_hostname, context.verify_mode = False, ssl.CERT_NONE
-            opened = SSLTransport(opened, context, server_hostname="localhost")
+            stream = SSLTransport(stream, context, server_hostname="localhost")
             # SSLTransport.makefile() needs a real socket.
-            opened.makefile = lambda *_mode, **_how: buffered_reader(opened)
+            stream.makefile = lambda *_mode, **_how: buffered_reader(stream)
         connection = http.client.HTTPConnection("localhost")
-        connection.sock = opened
+        connection.sock = stream
         connection.auto_open = 0
         return connection

@@ -20,51 +20,49 @@ if t.TYPE_CHECKING:
     from . import metrics
 
 
-class NodeAnswers:
+class NodeStatistics:
     """The errors and slow statements of all nodes.
 
-    `errors` are counts by SQLSTATE, with the last answer of nodes that no longer answer. `statements` is None until a
-    node has answered; C(last_error) says why none did.
-
-    `schema` is the name of the engine's virtual schema. C(read_certificates) returns the certificate files of a secure cluster
-    by name.
+    If a node stops answering, its last error counts are kept. `statements` is None until a node has answered;
+    C(last_error) says why none did. `schema` is the name of the engine's virtual schema.
     """
 
     def __init__(
         self, client: Client, namespace: str, schema: str, read_certificates: t.Callable[[], t.Mapping[str, str]]
     ) -> None:
-        self._nodes, self._schema = NodeSessions(client, namespace, read_certificates), schema
+        self._sessions, self._schema = NodeSessions(client, namespace, read_certificates), schema
         self._schedule = QuerySchedule(30)
-        self._codes: dict[str, failed_statements.ErrorCounts] = {}
+        self._counts_by_pod: dict[str, failed_statements.ErrorCounts] = {}
         self.statements: tuple[Row, ...] | None = None
         self.last_error = ""
 
     @property
-    def errors(self) -> tuple[tuple[str, int], ...]:
-        return tuple(failed_statements.sum_error_counts(self._codes))
+    def error_counts_by_sqlstate(self) -> tuple[tuple[str, int], ...]:
+        return failed_statements.sum_error_counts(self._counts_by_pod)
 
-    def add_error_counts(
+    def query_and_add_error_counts(
         self, newest_round: metrics.MetricsRound, pods: t.Mapping[str, Object]
     ) -> metrics.MetricsRound:
         """Ask each node how many errors it has sent to clients, and return the samples with these numbers."""
-        answers = self._nodes.query_each_node(failed_statements.ERROR_COUNTS_QUERY.format(self._schema), pods)
-        codes = {pod: failed_statements.parse_error_counts(rows) for pod, rows in answers.items()}
-        self._codes = {pod: known for pod, known in {**self._codes, **codes}.items() if pod in pods}
-        client_errors = {pod: float(sum(counts.values())) for pod, counts in codes.items()}
+        answers = self._sessions.query_each_node(failed_statements.ERROR_COUNTS_QUERY.format(self._schema), pods)
+        new_counts = {pod: failed_statements.parse_error_counts(rows) for pod, rows in answers.items()}
+        self._counts_by_pod = {
+            pod: counts for pod, counts in {**self._counts_by_pod, **new_counts}.items() if pod in pods
+        }
+        client_errors = {pod: float(sum(counts.values())) for pod, counts in new_counts.items()}
         return newest_round[0], {
             pod: replace(sample, client_errors=client_errors.get(pod)) for pod, sample in newest_round[1].items()
         }
 
-    def read_slow_statements(self, pods: t.Mapping[str, Object]) -> None:
-        """Read slow statements from all nodes, if that is due."""
+    def refresh_slow_statements_if_due(self, pods: t.Mapping[str, Object]) -> None:
         began = time.monotonic()
         if not self._schedule.is_due(began):
             return
-        answers = self._nodes.query_each_node(database.STATEMENTS.format(self._schema), pods)
-        self._schedule.note_answer(began, time.monotonic())
+        answers = self._sessions.query_each_node(database.SLOW_STATEMENTS_QUERY.format(self._schema), pods)
+        self._schedule.schedule_next_query(began, time.monotonic())
         if answers:
             self.statements = tuple(row for rows in answers.values() for row in rows)
-        self.last_error = "" if answers else self._nodes.last_error
+        self.last_error = "" if answers else self._sessions.last_error
 
     def close(self) -> None:
-        self._nodes.close()
+        self._sessions.close()

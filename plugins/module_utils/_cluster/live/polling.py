@@ -21,13 +21,10 @@ class QuerySchedule:
     def is_due(self, now: float) -> bool:
         return now >= self._next_query
 
-    def note_answer(self, began: float, now: float) -> None:
-        self._pause_end = now + min(_PAUSE_FACTOR * (now - began), self._max_pause)
-        self._next_query = max(self._pause_end, now + self.min_interval)
+    def schedule_next_query(self, asked_at: float, answered_at: float) -> None:
+        self._pause_end = answered_at + min(_PAUSE_FACTOR * (answered_at - asked_at), self._max_pause)
+        self._next_query = max(self._pause_end, answered_at + self.min_interval)
 
-    def repeat_within(self, now: float, seconds: float) -> None:
-        """Make the query due after so many seconds at the latest, because something has changed.
-
-        If the last answer was slow, the pause after it is still kept.
-        """
+    def make_due_within(self, now: float, seconds: float) -> None:
+        """Make the query due within so many seconds. The pause that follows a slow answer is not shortened."""
         self._next_query = max(self._pause_end, min(self._next_query, now + seconds))

@@ -11,11 +11,11 @@ from __future__ import annotations
 
 import hashlib
 import secrets
-import socket
 import threading
 import typing as t
 from http import HTTPStatus
 from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
+from socketserver import TCPServer
 from urllib.parse import parse_qs, unquote, urlsplit
 
 from ..page.document import LIVE_POLICY
@@ -35,15 +35,11 @@ _HEADERS = {
 
 
 class PageRequest(t.NamedTuple):
-    """What a browser requests.
+    """The page that a browser requests."""
 
-    `cluster` is the inventory host of one cluster, or empty for all. `part` says whether only the part that the page renews is
-    requested.
-    """
-
-    cluster: str
+    cluster: str  # inventory host of one cluster; empty for the overview
     language: str
-    part: bool
+    is_refresh: bool  # whether only the content of the element `main` is requested
 
 
 class PageServer(ThreadingHTTPServer):
@@ -53,7 +49,7 @@ class PageServer(ThreadingHTTPServer):
     another program uses `port`.
     """
 
-    daemon_threads = True
+    daemon_threads, allow_reuse_port = True, False
     request_queue_size = 64
 
     def __init__(self, render_page: t.Callable[[PageRequest], str | None], port: int) -> None:
@@ -66,24 +62,18 @@ class PageServer(ThreadingHTTPServer):
         return f"http://{ADDRESS}:{self.server_port}/{self.secret}/"
 
     def server_bind(self) -> None:
-        socket.socket.setsockopt(self.socket, socket.SOL_SOCKET, socket.SO_REUSEADDR, 1)
-        self.socket.bind(self.server_address)
-        self.server_address = self.socket.getsockname()
-        # The standard method would query DNS for the name.
+        TCPServer.server_bind(self)  # the method of HTTPServer would also query DNS for the name
         self.server_name, self.server_port = ADDRESS, self.server_address[1]
 
-    def start(self) -> None:
+    def serve_in_background(self) -> None:
         threading.Thread(target=self.serve_forever, daemon=True, name="kaiwudb-page").start()
 
     def handle_error(self, request: t.Any, client_address: t.Any) -> None:
         """Ignore errors of a connection, such as a browser that was closed. The standard method would print them."""
 
 
-def start_listening(render_page: t.Callable[[PageRequest], str | None], port: int | None) -> PageServer:
-    """Create the page's server on the requested port. It answers once its method C(start) is called.
-
-    If `port` is None, use DEFAULT_PORT, or any free port if another program uses that.
-    """
+def create_page_server(render_page: t.Callable[[PageRequest], str | None], port: int | None) -> PageServer:
+    """Create the page's server and bind its port. The default is DEFAULT_PORT, or any free port if that is taken."""
     if port is not None:
         return PageServer(render_page, port)
     try:
@@ -117,16 +107,16 @@ class _Handler(BaseHTTPRequestHandler):
 
     do_HEAD = do_GET
 
-    def _refuse_method(self) -> None:
+    def _answer_method_not_allowed(self) -> None:
         self.close_connection = True  # the body of the request is not read
         self._send_answer(HTTPStatus.METHOD_NOT_ALLOWED)
 
-    do_POST = do_PUT = do_PATCH = do_DELETE = do_OPTIONS = do_TRACE = do_CONNECT = _refuse_method
+    do_POST = do_PUT = do_PATCH = do_DELETE = do_OPTIONS = do_TRACE = do_CONNECT = _answer_method_not_allowed
 
     def _parse_page_request(self) -> PageRequest | HTTPStatus:
-        """Return what the request asks for, or the HTTP status that refuses it.
+        """Return the requested page, or the HTTP error status for a request that is refused.
 
-        Without the secret the answer is the same for all paths, so that it does not reveal which hosts exist.
+        Without the secret, all paths get the same status, so that the answer does not reveal which clusters exist.
         """
         hosts = [f"{name}:{self.server.server_port}" for name in (ADDRESS, "localhost")]
         if self.headers.get_all("Host") not in [[host] for host in hosts]:
@@ -139,25 +129,26 @@ class _Handler(BaseHTTPRequestHandler):
         secret, slash, cluster = parts.path.removeprefix("/").partition("/")
         if not slash or not secrets.compare_digest(secret.encode("utf-8", "replace"), self.server.secret.encode()):
             return HTTPStatus.NOT_FOUND
-        wanted = query.get("lang", [self.headers.get("Accept-Language") or ""])[0]
-        return PageRequest(
-            unquote(cluster), "zh" if wanted.lower().startswith("zh") else "en", query.get("part") == ["main"]
-        )
+        preferred = query.get("lang", [self.headers.get("Accept-Language", "")])[0]
+        language = "zh" if preferred.lower().startswith("zh") else "en"
+        return PageRequest(unquote(cluster), language, query.get("part") == ["main"])
 
     def _send_answer(self, status: HTTPStatus, body: bytes = b"", etag: str = "") -> None:
-        body = body or (b"" if status in (HTTPStatus.OK, HTTPStatus.NOT_MODIFIED) else f"{status.phrase}\n".encode())
+        has_body = status != HTTPStatus.NOT_MODIFIED
+        body = body if status == HTTPStatus.OK else f"{status.phrase}\n".encode()
+        headers = {
+            **_HEADERS,
+            "ETag": etag,
+            "Allow": "GET, HEAD" if status == HTTPStatus.METHOD_NOT_ALLOWED else "",
+            "Content-Type": f"text/{'html' if status == HTTPStatus.OK else 'plain'}; charset=utf-8",
+            "Content-Length": str(len(body)) if has_body else "",
+        }
         self.send_response(status)
-        for name, value in _HEADERS.items():
-            self.send_header(name, value)
-        if etag:
-            self.send_header("ETag", etag)
-        if status == HTTPStatus.METHOD_NOT_ALLOWED:
-            self.send_header("Allow", "GET, HEAD")
-        self.send_header("Content-Type", f"text/{'html' if status == HTTPStatus.OK else 'plain'}; charset=utf-8")
-        if status != HTTPStatus.NOT_MODIFIED:
-            self.send_header("Content-Length", str(len(body)))
+        for name, value in headers.items():
+            if value:
+                self.send_header(name, value)
         self.end_headers()
-        if self.command != "HEAD" and status != HTTPStatus.NOT_MODIFIED:
+        if has_body and self.command != "HEAD":
             self.wfile.write(body)
 
     def log_message(self, format: str, *args: t.Any) -> None:

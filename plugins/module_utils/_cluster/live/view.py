@@ -15,8 +15,6 @@ from ..._common.times import format_utc
 from ..._engine.profiles import PROFILES
 from ..context.context import Context
 from ..page import report
-from ..page.attention import UNKNOWN, build_sentence
-from ..page.language import Translator
 from ..page.operation_data import build_current_operation
 from ..run import status
 from ..run.figures import Figures
@@ -82,7 +80,7 @@ class ClusterSnapshot:
     statements: tuple[Row, ...] | None = None
     missing: t.Mapping[str, str] = field(default_factory=dict)
 
-    def build_observed(self) -> Observed:
+    def build_observed_state(self) -> Observed:
         """Combine Kubernetes' objects and the database's nodes into one observed state."""
         if self.objects is None:
             raise AssertionError("Kubernetes has not been looked at yet")
@@ -90,7 +88,7 @@ class ClusterSnapshot:
         return replace(self.objects, nodes=engine.nodes, engine_silence=engine.silence, ids=engine.ids)
 
 
-def build_page_parts(
+def build_report_operation_and_statistics(
     snapshot: ClusterSnapshot,
     client: Client,
     names: Names,
@@ -99,22 +97,22 @@ def build_page_parts(
     now: float,
     limits: SilenceLimits,
 ) -> tuple[dict[str, t.Any], CurrentOperation | None, Insight | None]:
-    """Return the report on a cluster, the operation under way, and the information from its database.
+    """Return what the page shows of a cluster: its report, the operation under way, and its database statistics.
 
-    `now` is in seconds since 1970. `limits` says for how long tables may receive nothing.
+    `now` is a Unix time. `limits` says for how long tables of time series may receive no rows.
     """
-    made = format_utc(now)
+    created_at = format_utc(now)
     build_report = partial(
-        report.build_report, missing=snapshot.missing, created_at=made, names=names, server=client.server
+        report.build_report, missing=snapshot.missing, created_at=created_at, names=names, server=client.server
     )
     if snapshot.spec is None:
         return build_report({"exists": False}, {}), None, None
     ctx = Context(client, snapshot.spec, PROFILES[snapshot.spec.engine], call)
-    ctx.observed = snapshot.build_observed()
+    ctx.observed = snapshot.build_observed_state()
     engine = snapshot.engine or EngineAnswers()
     zones = zones_by_kube_node(snapshot.kube_nodes)
     figures = Figures(engine.series, snapshot.errors, snapshot.points[-1].errors if snapshot.points else None, limits)
-    status_result = status.build_cluster_info(
+    cluster_info = status.build_cluster_info(
         ctx,
         engine.health,
         zones,
@@ -124,37 +122,32 @@ def build_page_parts(
         database_figures=figures,
     )
     pods: t.Sequence[t.Any] = tuple(ctx.observed.pods.values())
-    report_data = build_report(status_result, {"Pod": pods, "Node": snapshot.kube_nodes, "Event": snapshot.events})
+    report_data = build_report(cluster_info, {"Pod": pods, "Node": snapshot.kube_nodes, "Event": snapshot.events})
     if engine.denied:  # a missing permission says nothing about the database's state
-        verdict = [build_sentence("unread")]
-        headline = Translator("en", made).translate_and_join(verdict)
-        report_data |= {"state": UNKNOWN, "verdict": verdict, "headline": headline}
-    under_way = build_current_operation(status_result["journal"], report_data["nodes"], snapshot.run_progress, now=now)
+        report_data |= report.build_verdict(None)
+    under_way = build_current_operation(cluster_info["journal"], report_data["nodes"], snapshot.run_progress, now=now)
     return (
         mask.mask_data(report_data),
-        mask.mask_data(under_way) if under_way else None,
-        _build_insight(snapshot, ctx.observed, figures, mask),
+        mask.mask_data(under_way),
+        _build_database_statistics(snapshot, ctx.observed, figures, mask),
     )
 
 
-def _build_insight(snapshot: ClusterSnapshot, observed: Observed, figures: Figures, mask: Masker) -> Insight | None:
-    """Return the information from the database, or None if neither metrics nor SQL are available."""
-    engine = snapshot.engine or EngineAnswers()
+def _build_database_statistics(
+    snapshot: ClusterSnapshot, observed: Observed, figures: Figures, mask: Masker
+) -> Insight | None:
+    """Return the data for charts, tables, statements and jobs; None if neither metrics nor SQL could be read."""
+    engine, statements = snapshot.engine or EngineAnswers(), snapshot.statements
     if all(item.connections is None for item in snapshot.points) and engine.health is None:
         return None
-    # Dropped tables still have ranges, so wait for the list of existing tables.
-    tables, more = (
-        database.build_tables(engine.sizes, engine.health, observed, figures)
-        if figures.series_report.queried_at
-        else (None, 0)
-    )
+    tables, more = None, 0
+    if figures.series_report.queried_at:  # dropped tables still have ranges, so wait for the list of existing tables
+        tables, more = database.build_table_summaries(engine.sizes, engine.health, observed, figures)
     return {
-        "lines": metrics.build_metric_lines(snapshot.points),
+        "lines": metrics.group_points_by_chart(snapshot.points),
         "tables": tables,
         "more_tables": more,
-        "statements": None
-        if snapshot.statements is None
-        else database.build_slow_statements(snapshot.statements, mask.mask_text),
-        "jobs": None if engine.jobs is None else database.build_jobs(engine.jobs, mask.mask_text),
+        "statements": None if statements is None else database.list_slowest_statements(statements, mask.mask_text),
+        "jobs": None if engine.jobs is None else database.build_job_entries(engine.jobs, mask.mask_text),
         "causes": list(snapshot.errors),
     }

@@ -4,7 +4,6 @@
 
 from __future__ import annotations
 
-import re
 import typing as t
 from shlex import quote
 
@@ -21,8 +20,6 @@ GOOD, WARNING, BAD, UNKNOWN, HINT = "good", "warning", "bad", "unknown", "hint"
 STOPPED = "stopped"  # playbook stop has stopped the cluster, so nothing is wrong
 _MAX_NAMED_TABLES = 5  # silent tables that are listed by name
 _DISK_WARNING_DAYS = 30  # days before the disks are full: time enough to buy one
-# The result of kaiwudb_cluster_info has these two only in the lines of its text.
-_STATUS_LINE = re.compile(r"  (CA|volume) +(.+)")
 _PLAYBOOKS = {
     "create": "deploy",
     "initialize": "deploy",
@@ -41,7 +38,7 @@ _PLAYBOOKS = {
 
 
 def build_sentence(code: str, **figures: object) -> Sentence:
-    """Return a sentence as its code in words.py and the values to fill in."""
+    """Return a sentence for later translation: its code in words.py and the values to fill in."""
     return {"code": code, "figures": figures}
 
 
@@ -54,12 +51,12 @@ def find_concerns(cluster_info: ClusterInfo, nodes: t.Sequence[Data]) -> list[Co
     if cluster.get("stopped"):
         return [build_concern(HINT, "asleep", "start")]
     concerns = [
-        *_find_range_concerns(ranges),
+        *_find_stuck_range_concerns(ranges),
         *_find_node_concerns(nodes, is_majority_lost=bool(ranges.get("unavailable"))),
         *_find_restart_concerns(nodes),
         *_find_unfinished_changes(cluster_info),
-        *_find_silent_tables(cluster_info.get("time_series") or ()),
-        *_find_disk_concerns(cluster_info.get("disks") or {}, nodes),
+        *_find_silent_table_concerns(cluster_info.get("time_series") or ()),
+        *_find_disk_forecast_concerns(cluster_info.get("disks") or {}, nodes),
         *_find_backup_concerns(cluster_info.get("backup") or {}),
         *_find_certificate_concerns(cluster),
     ]
@@ -70,12 +67,15 @@ def find_concerns(cluster_info: ClusterInfo, nodes: t.Sequence[Data]) -> list[Co
 
 
 def build_concern(state: str, code: str, remedy: str = "", about: str = "", **figures: object) -> Concern:
-    """Return something that needs attention. C(code) and C(figures) are those of its sentence, see C(Concern)."""
+    """Return a problem or hint. C(remedy) is the playbook that solves it, and C(about) the pod or table that has it.
+
+    C(code) selects its text in words.py, and C(figures) are the values to fill in.
+    """
     return t.cast("Concern", {"state": state, "about": about, "remedy": remedy, **build_sentence(code, **figures)})
 
 
-def _find_range_concerns(ranges: Data) -> t.Iterator[Concern]:
-    """Yield the reasons why the database cannot copy ranges."""
+def _find_stuck_range_concerns(ranges: Data) -> t.Iterator[Concern]:
+    """Yield a warning for each cause that keeps the database from replicating ranges."""
     for item in ranges.get("stuck") or ():
         tables = ", ".join(item["tables"][:5]) + (" …" if item["tables"][5:] else "")
         figures = {"tables": tables, "setting": item["setting"], "value": item["value"]}
@@ -85,7 +85,7 @@ def _find_range_concerns(ranges: Data) -> t.Iterator[Concern]:
 def _find_node_concerns(nodes: t.Sequence[Data], *, is_majority_lost: bool) -> t.Iterator[Concern]:
     """Yield the problems of nodes and their disks.
 
-    C(is_majority_lost) says whether ranges have no majority. Then nodes must come back first, and no playbook can replace one.
+    If the majority is lost, no remedy is offered for a node, because no playbook can replace it in that state.
     """
     by_address = {node["address"]: node for node in nodes if node["pod"] and node["address"]}
     for node in nodes:
@@ -95,16 +95,14 @@ def _find_node_concerns(nodes: t.Sequence[Data], *, is_majority_lost: bool) -> t
             remedy = f"replace_node -e kaiwudb_node={quote(successor['pod'])}"
             yield build_concern(WARNING, "store_lost", remedy, successor["pod"], id=node["id"])
         elif condition:
-            remedy = "" if is_majority_lost else _find_node_remedy(node)
+            remedy = "" if is_majority_lost else _suggest_playbook_for_lost_node(node)
             yield build_concern(WARNING, condition["code"], remedy, name, **condition["figures"])
-        if (node["disk_percent"] or 0) >= MAX_FILL_PERCENT:
-            yield build_concern(
-                WARNING, "disk_full", _format_scale_out_remedy(nodes), name, percent=node["disk_percent"]
-            )
+        if (percent := node["disk_percent"]) and percent >= MAX_FILL_PERCENT:
+            yield build_concern(WARNING, "disk_full", _suggest_scale_out_playbook(nodes), name, percent=percent)
 
 
-def _format_scale_out_remedy(nodes: t.Sequence[Data]) -> str:
-    """Return the playbook that adds a node, with its options. One of them is --check, which only shows the plan."""
+def _suggest_scale_out_playbook(nodes: t.Sequence[Data]) -> str:
+    """Return playbook and options that show the plan for adding one node."""
     return f"scale -e kaiwudb_replicas={sum(bool(node['pod']) for node in nodes) + 1} --check"
 
 
@@ -115,10 +113,10 @@ def _find_restart_concerns(nodes: t.Sequence[Data]) -> t.Iterator[Concern]:
         yield build_concern(HINT, "restarted", "support_bundle", ", ".join(restarts), count=sum(restarts.values()))
 
 
-def _find_node_remedy(node: Data) -> str:
-    """Return the playbook for a node that does not come back by itself, with its options; "" for any other node.
+def _suggest_playbook_for_lost_node(node: Data) -> str:
+    """Return playbook and options that show the plan for replacing or removing a lost node; "" for any other node.
 
-    One of them is --check, which only shows the plan, because the node may still come back.
+    They include --check, because the node may still come back.
     """
     if node["state"] == BAD and node["id"]:
         return f"replace_node -e kaiwudb_node={quote(node['pod'])} --check"
@@ -128,7 +126,7 @@ def _find_node_remedy(node: Data) -> str:
 
 
 def _find_unfinished_changes(cluster_info: ClusterInfo) -> t.Iterator[Concern]:
-    """Yield what somebody has begun and not finished: frozen changes, a held version, maintenance, a replacement, an old CA."""
+    """Yield a concern for each change that was begun and not finished, such as a pause or a maintenance."""
     journal = cluster_info.get("journal") or {}
     if why := (cluster_info.get("cluster") or {}).get("paused"):
         yield build_concern(HINT, "paused", "pause -e kaiwudb_pause=false", why=why)
@@ -142,33 +140,28 @@ def _find_unfinished_changes(cluster_info: ClusterInfo) -> t.Iterator[Concern]:
     for pod, lost in sorted((journal.get("replacing") or {}).items()):
         remedy = f"replace_node -e kaiwudb_node={quote(pod)}"
         yield build_concern(WARNING, "replacing", remedy, pod, since=lost.get("since"), who=lost.get("who"))
-    for line in cluster_info.get("status") or ():
-        if match := _STATUS_LINE.match(line):
-            yield (
-                build_concern(HINT, "ca_before", "finalize")
-                if match[1] == "CA"
-                else build_concern(HINT, "volume", text=match[2])
-            )
+    for line in cluster_info.get("status", ()):  # the result has these two facts only in its text
+        if line.startswith("  CA "):
+            yield build_concern(HINT, "ca_before", "finalize")
+        elif line.startswith("  volume "):
+            yield build_concern(HINT, "volume", text=line.removeprefix("  volume ").lstrip())
 
 
-def _find_silent_tables(tables: t.Sequence[Data]) -> t.Iterator[Concern]:
-    """Yield the tables that receive no more data: the first ones by name, the others as a number."""
+def _find_silent_table_concerns(tables: t.Sequence[Data]) -> t.Iterator[Concern]:
+    """Yield a warning for each of the first tables that receive no rows, and one with the number of the others."""
     silent = [item for item in tables if item["silent"]]
     for item in silent[:_MAX_NAMED_TABLES]:
-        name = f"{item['database']}.{item['table']}"
-        yield build_concern(
-            WARNING, "table_silent" if item["newest"] else "table_empty", "", name, since=item["newest"]
-        )
+        code = "table_silent" if item["newest"] else "table_empty"
+        yield build_concern(WARNING, code, about=f"{item['database']}.{item['table']}", since=item["newest"])
     if silent[_MAX_NAMED_TABLES:]:
         yield build_concern(WARNING, "tables_silent", tables=len(silent) - _MAX_NAMED_TABLES)
 
 
-def _find_disk_concerns(disks: Data, nodes: t.Sequence[Data]) -> t.Iterator[Concern]:
+def _find_disk_forecast_concerns(disks: Data, nodes: t.Sequence[Data]) -> t.Iterator[Concern]:
     days = disks.get("days_left")
     if days is not None and days < _DISK_WARNING_DAYS:
-        yield build_concern(
-            WARNING, "disks_fill", _format_scale_out_remedy(nodes), days=days, day=disks["full_at"][:10]
-        )
+        remedy = _suggest_scale_out_playbook(nodes)
+        yield build_concern(WARNING, "disks_fill", remedy, days=days, day=disks["full_at"][:10])
 
 
 def _find_backup_concerns(backup: Data) -> t.Iterator[Concern]:
@@ -190,17 +183,14 @@ def _find_certificate_concerns(cluster: Data) -> t.Iterator[Concern]:
         yield build_concern(WARNING, "certificates_end", "deploy", days=days)
 
 
-def playbook_to_continue(operation: Operation, replicas: int | None) -> str:
-    """Return the playbook that continues an operation, with its options.
-
-    It is empty if the journal does not tell enough. `replicas` is the present number of replicas.
-    """
+def suggest_playbook_to_continue(operation: Operation, current_replicas: int | None) -> str:
+    """Return playbook and options that continue an interrupted operation; "" if the journal does not tell enough."""
     playbook = _PLAYBOOKS.get(operation.name, "")
     if operation.name == "upgrade" and operation.image:
         return f"{playbook} -e kaiwudb_image={quote(operation.image)}"
     if operation.name in ("scale_out", "scale_in") and operation.replicas is not None:
-        leave = (replicas or 0) - operation.replicas
-        confirm = f" -e kaiwudb_confirm={leave}" if leave > 0 else ""
+        leaving = (current_replicas or 0) - operation.replicas
+        confirm = f" -e kaiwudb_confirm={leaving}" if leaving > 0 else ""
         return f"{playbook} -e kaiwudb_replicas={operation.replicas}{confirm}"
     if operation.name in ("decommission", "recommission", "replace_node"):
         state = " -e kaiwudb_node_state=active" if operation.name == "recommission" else ""

@@ -8,7 +8,7 @@ import time
 import typing as t
 from html import escape
 
-from .html import Html, join_html, section, tag
+from .html import Html, join_html, render_section, tag
 from .language import format_number
 
 if t.TYPE_CHECKING:
@@ -22,80 +22,80 @@ _UNITS: dict[ChartName, str] = {"statements": "", "latency": " ms", "errors": ""
 
 
 def render_all_charts(metric_lines: MetricLines, translator: Translator, *, with_tooltips: bool) -> Html:
-    """Return the section with all charts. C(with_tooltips) says whether every single value has a tooltip."""
     charts = (_render_chart(name, metric_lines, translator, with_tooltips=with_tooltips) for name in _UNITS)
-    title = translator("last_minutes", span=_seconds_covered(metric_lines))
-    return section(translator, "lines", tag("div", *charts, class_="charts"), title=title)
+    title = translator("last_minutes", span=_measure_time_span(metric_lines))
+    return render_section(translator, "lines", tag("div", *charts, class_="charts"), title=title)
 
 
-def render_main_charts(metric_lines: MetricLines, translator: Translator) -> Html:
-    """Return the charts of statements and latency, without tooltips."""
+def render_statement_and_latency_charts(metric_lines: MetricLines, translator: Translator) -> Html:
     names: tuple[ChartName, ...] = ("statements", "latency")
-    return tag(
-        "div", *(_render_chart(name, metric_lines, translator, with_tooltips=False) for name in names), class_="charts"
-    )
+    charts = (_render_chart(name, metric_lines, translator, with_tooltips=False) for name in names)
+    return tag("div", *charts, class_="charts")
 
 
 def render_sparkline(values: Values, moments: t.Sequence[float]) -> Html:
     """Return a small chart without numbers, as high as a table row."""
-    return _render_svg(_render_line(values, moments), class_="spark", aria_hidden="true")
+    return _wrap_in_svg(_render_line_path(values, moments), class_="spark", aria_hidden="true")
 
 
-def _seconds_covered(metric_lines: MetricLines) -> float:
-    """Return the seconds from the first value to the last."""
+def _measure_time_span(metric_lines: MetricLines) -> float:
     return metric_lines["at"][-1] - metric_lines["at"][0]
 
 
 def _render_chart(name: ChartName, metric_lines: MetricLines, translator: Translator, *, with_tooltips: bool) -> Html:
-    """Return one chart with its newest value. C(with_tooltips) says whether every single value has a tooltip."""
+    """Return one chart, with its newest and its highest value in the caption."""
     title, values, moments, unit = translator(name), metric_lines[name], metric_lines["at"], _UNITS[name]
-    silent, quiet = translator("no_answer"), translator("nothing_ran")
+    no_answer, nothing_ran = translator("no_answer"), translator("nothing_ran")
     texts = []
     for value, statements in zip(values, metric_lines["statements"], strict=True):
         # Nodes that answer have no latency if no statement ended.
-        nothing = quiet if name == "latency" and statements is not None else silent
-        texts.append(nothing if value is None else f"{format_number(value)}{unit}")
-    now = texts[-1] if texts else silent
+        gap_text = nothing_ran if name == "latency" and statements is not None else no_answer
+        texts.append(gap_text if value is None else f"{format_number(value)}{unit}")
+    newest = texts[-1] if texts else no_answer
     label, highest = title, "–"
     if numbers := [value for value in values if value is not None]:
         most, least = f"{format_number(max(numbers))}{unit}", format_number(min(numbers))
-        label = translator("line", name=title, now=now, least=least, most=most, span=_seconds_covered(metric_lines))
+        label = translator(
+            "line", name=title, now=newest, least=least, most=most, span=_measure_time_span(metric_lines)
+        )
         highest = translator("most", value=most)
-    caption = tag("figcaption", tag("span", title), tag("strong", now), tag("small", highest))
+    caption = tag("figcaption", tag("span", title), tag("strong", newest), tag("small", highest))
     tooltips = _render_tooltips(texts, moments) if with_tooltips else None
-    drawing = join_html((_render_line(values, moments), tooltips))
-    return tag("figure", caption, _render_svg(drawing, class_="chart", role="img", aria_label=label))
+    drawing = join_html((_render_line_path(values, moments), tooltips))
+    return tag("figure", caption, _wrap_in_svg(drawing, class_="chart", role="img", aria_label=label))
 
 
-def _x_position(moment: float, moments: t.Sequence[float]) -> float:
+def _compute_x_position(moment: float, moments: t.Sequence[float]) -> float:
     return _WIDTH * (moment - moments[0]) / ((moments[-1] - moments[0]) or 1.0)
 
 
-def _render_line(values: Values, moments: t.Sequence[float]) -> Html:
+def _render_line_path(values: Values, moments: t.Sequence[float]) -> Html:
     """Return the line of a chart, with a gap where no node answered. A value between two gaps is a dot."""
     # A little above the highest value, so that a steady line runs near the top, and a line of zeros at the bottom.
     upper_limit = max((value for value in values if value is not None), default=0.0) * 1.08 or 1.0
-    drawn, within = [], False
+    segments, continues = [], False
     for moment, value in zip(moments, values, strict=True):
         if value is None:
-            within = False
+            continues = False
             continue
         y = _HEIGHT - 1 - (_HEIGHT - 3) * max(0.0, value) / upper_limit
-        drawn.append(f"{'L' if within else 'M'}{_x_position(moment, moments):.1f} {y:.1f}" + ("" if within else "h.1"))
-        within = True
-    return Html(f'<path d="{"".join(drawn)}"/>')
+        segments.append(
+            f"{'L' if continues else 'M'}{_compute_x_position(moment, moments):.1f} {y:.1f}"
+            + ("" if continues else "h.1")
+        )
+        continues = True
+    return Html(f'<path d="{"".join(segments)}"/>')
 
 
-def _render_tooltips(titles: t.Sequence[str], moments: t.Sequence[float]) -> Html:
+def _render_tooltips(texts: t.Sequence[str], moments: t.Sequence[float]) -> Html:
     """Return an invisible rectangle for each value, whose tooltip shows the time and the value."""
-    width = _WIDTH / max(1, len(moments) - 1)
-    places = (
-        f'<rect x="{_x_position(moment, moments) - width / 2:.1f}" width="{width:.1f}" height="{_HEIGHT}"><title>'
-        f"{time.strftime('%H:%M:%S', time.gmtime(moment))} UTC  {escape(text)}</title></rect>"
-        for moment, text in zip(moments, titles, strict=True)
-    )
-    return Html("".join(places))
+    width, rectangles = _WIDTH / max(1, len(moments) - 1), []
+    for moment, text in zip(moments, texts, strict=True):
+        left = _compute_x_position(moment, moments) - width / 2
+        title = f"<title>{time.strftime('%H:%M:%S', time.gmtime(moment))} UTC  {escape(text)}</title>"
+        rectangles.append(f'<rect x="{left:.1f}" width="{width:.1f}" height="{_HEIGHT}">{title}</rect>')
+    return Html("".join(rectangles))
 
 
-def _render_svg(inside: Html, **attributes: str) -> Html:
+def _wrap_in_svg(inside: Html, **attributes: str) -> Html:
     return tag("svg", inside, viewBox=f"0 0 {_WIDTH} {_HEIGHT}", preserveAspectRatio="none", **attributes)

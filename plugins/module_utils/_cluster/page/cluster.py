@@ -16,61 +16,51 @@ from .health import (
     find_unexpected_concerns,
     format_last_backup,
     format_version,
-    mark_expected_outages,
-    render_state_sign,
+    mark_nodes_stopped_by_step,
+    render_state_icon,
     state_of,
 )
-from .html import Html, join_html, section, tag
+from .html import Html, join_html, render_section, tag
 from .language import format_exact_time, format_number
-from .operations import render_current_operation, render_history
-from .places import render_nodes, render_places
+from .operations import render_current_operation, render_past_operations
+from .places import render_node_table, render_zones
 
 if t.TYPE_CHECKING:
     from .language import Translator
     from .model import ClusterData, Concern, PageData
 
 Data = t.Mapping[str, t.Any]
-_MIN_CLUSTERS_WITHOUT_TOOLTIPS = (
-    6  # from so many clusters on, a saved page has no tooltips in its charts: they would take ten megabytes
-)
+_MIN_CLUSTERS_WITHOUT_TOOLTIPS = 6  # in a saved page of many clusters, the charts' tooltips would take megabytes
 
 
-def render_cluster(page: PageData, cluster: ClusterData, translator: Translator) -> Html:
+def render_cluster_view(page: PageData, cluster: ClusterData, translator: Translator) -> Html:
     """Return the view of one cluster in five groups, which a wide screen shows side by side.
 
     Sections without data are left out.
     """
-    report, insight, work = mark_expected_outages(cluster) or {}, cluster["insight"], cluster["work"]
+    report, insight, work = mark_nodes_stopped_by_step(cluster) or {}, cluster["insight"], cluster["work"]
     operations = [item for item in report.get("operations", ()) if item["until"] or not work]
     with_tooltips = page["live"] or len(page["clusters"]) < _MIN_CLUSTERS_WITHOUT_TOOLTIPS
+    lines = insight["lines"] if insight else None
     groups = {
         "now": (
             _render_concerns("attention", page, cluster, translator),
             render_current_operation(work, translator) if work else None,
-            charts.render_all_charts(insight["lines"], translator, with_tooltips=with_tooltips)
-            if insight and insight["lines"]["at"]
-            else None,
+            charts.render_all_charts(lines, translator, with_tooltips=with_tooltips) if lines and lines["at"] else None,
         ),
         "where": (
-            render_places(report, translator) if report.get("zones") else None,
-            render_nodes(report, translator) if report.get("nodes") else None,
+            render_section(translator, "places", render_zones(report, translator)) if report.get("zones") else None,
+            render_node_table(report, translator) if report.get("nodes") else None,
         ),
-        "data": (
-            database.render_tables(insight, translator),
-            database.render_error_causes(insight, translator),
-            database.render_slow_statements(insight, translator),
-            database.render_jobs(insight, translator),
-        )
-        if insight
-        else (),
+        "data": tuple(render(insight, translator) for render in database.SECTIONS) if insight else (),
         "care": (
             _render_concerns("hints", page, cluster, translator),
             _render_backups(report["backups"], translator) if report.get("backups") else None,
             _render_certificates(report["cluster"], translator) if report and report["cluster"]["security"] else None,
         ),
         "past": (
-            render_history(operations, translator, unfold_newest=not page["live"]) if operations else None,
-            _render_events(report["events"], translator) if report.get("events") else None,
+            render_past_operations(operations, translator, unfold_newest=not page["live"]) if operations else None,
+            _render_warning_events(report["events"], translator) if report.get("events") else None,
             _render_unreadable_parts(report["missing"], translator) if report.get("missing") else None,
         ),
     }
@@ -84,11 +74,8 @@ def render_cluster(page: PageData, cluster: ClusterData, translator: Translator)
 def _render_header(cluster: ClusterData, translator: Translator) -> Html:
     report, state, trouble, place = cluster["report"], state_of(cluster), cluster["trouble"], None
     if report:
-        verdict = (
-            translator("from_then", since=cluster["seen"])
-            if trouble
-            else translator.translate_and_join(report["verdict"])
-        )
+        outdated = translator("from_then", since=cluster["seen"])
+        verdict = outdated if trouble else translator.translate_and_join(report["verdict"])
         name = report["cluster"]["name"]
         namespace = translator("namespace", namespace=report["cluster"]["namespace"])
         place = tag("small", namespace if name == cluster["host"] else f"{name} · {namespace}")
@@ -98,7 +85,7 @@ def _render_header(cluster: ClusterData, translator: Translator) -> Html:
     return tag(
         "header",
         tag("h1", cluster["host"], " ", place),
-        tag("p", render_state_sign(state, translator), verdict, class_=f"verdict {state}", role="status"),
+        tag("p", render_state_icon(state, translator), verdict, class_=f"verdict {state}", role="status"),
         _render_summary(report, translator) if report else None,
         class_="head",
         data_title=f"{sign}{cluster['host']} · KaiwuDB",
@@ -108,37 +95,30 @@ def _render_header(cluster: ClusterData, translator: Translator) -> Html:
 def _render_summary(report: Data, translator: Translator) -> Html:
     summary, backups = report["cluster"], report["backups"] or {}
     live, total, days = summary["nodes_live"], report["total_ranges"], summary["certificate_days"]
-    served = data_availability_of(report)
+    availability = data_availability_of(report)
     facts = {
         "version": format_version(report),
         "nodes_live": None if live is None else f"{live} / {summary['replicas']}",
-        "data": translator(served) if served else None,
+        "data": translator(availability) if availability else None,
         "ranges": None if total is None else format_number(total),
-        "disks": _format_disks(report.get("disks"), translator),
+        "disks": _format_disk_usage(report["disks"], translator) if report["disks"] else None,
         "certificates": None if days is None else translator("days_left", days=days),
         "last_backup": format_last_backup(backups, translator),
         "proven": translator.format_age(backups["proved"]) if backups.get("proved") else None,
     }
-    return _render_facts(facts, translator, kind="facts")
+    return _render_definition_list(facts, translator, css_class="facts")
 
 
-def _format_disks(disks: Data | None, translator: Translator) -> str | None:
-    """Return how full the fullest disk is, and the forecast for it."""
-    if not disks:
-        return None
-    future = "disks_full" if disks["full_at"] else "disks_level" if disks["levels_at"] else "disks_now"
-    return translator(
-        future,
-        percent=disks["percent"],
-        full=str(disks["full_at"])[:10],
-        level=disks["levels_at_percent"],
-    )
+def _format_disk_usage(disks: Data, translator: Translator) -> str:
+    """Return how full the fullest disk is, and when it will be full or stop growing."""
+    code = "disks_full" if disks["full_at"] else "disks_level" if disks["levels_at"] else "disks_now"
+    return translator(code, percent=disks["percent"], full=str(disks["full_at"])[:10], level=disks["levels_at_percent"])
 
 
-def _render_facts(facts: t.Mapping[str, object], translator: Translator, kind: str = "told") -> Html:
-    """Return a list of facts, each with its title. C(facts) has them by the title's code; empty ones are left out."""
+def _render_definition_list(facts: t.Mapping[str, object], translator: Translator, css_class: str = "told") -> Html:
+    """Return the facts that are not empty, each with its title. The keys of C(facts) are codes in words.py."""
     shown = (tag("div", tag("dt", translator(title)), tag("dd", fact)) for title, fact in facts.items() if fact)
-    return tag("dl", *shown, class_=kind)
+    return tag("dl", *shown, class_=css_class)
 
 
 # ---- what needs attention
@@ -147,49 +127,40 @@ def _render_facts(facts: t.Mapping[str, object], translator: Translator, kind: s
 def _render_concerns(
     title: t.Literal["attention", "hints"], page: PageData, cluster: ClusterData, translator: Translator
 ) -> Html | None:
-    """Return the section with all problems or all hints, each with the command that solves it. Return None if there is none."""
+    """Return the section with all problems or all hints, each with the command that solves it; None if it is empty."""
     concerns = [item for item in find_unexpected_concerns(cluster) if (item["state"] == HINT) is (title == "hints")]
     if not concerns:
         return None
     lines = (_render_concern(item, page, cluster, translator) for item in concerns)
-    return section(translator, title, tag("ul", *lines, class_="concerns"))
+    return render_section(translator, title, tag("ul", *lines, class_="concerns"))
 
 
 def _render_concern(concern: Concern, page: PageData, cluster: ClusterData, translator: Translator) -> Html:
-    command = None
+    state, command = concern["state"], None
     if concern["remedy"]:
         # With an element for each word, a narrow screen breaks no line after an option's dashes.
-        words = (tag("span", word) for word in build_command(page, cluster, concern["remedy"]).split(" "))
+        words = (tag("span", word) for word in _format_playbook_command(page, cluster, concern["remedy"]).split(" "))
         copy = tag("button", translator("copy"), type="button", data_copied=translator("copied"))
         command = tag("div", tag("code", Html(" ".join(words))), copy if page["live"] else None, class_="command")
-    return tag(
-        "li",
-        tag("span", "·", class_="sign", aria_hidden="true")
-        if concern["state"] == HINT
-        else render_state_sign(concern["state"], translator),
-        tag(
-            "p",
-            join_html((tag("strong", concern["about"]), " ")) if concern["about"] else None,
-            translator.translate_sentence(concern),
-        ),
-        command,
-        class_=concern["state"],
-    )
+    bullet = tag("span", "·", class_="sign", aria_hidden="true")
+    about = (tag("strong", concern["about"]), " ") if concern["about"] else ()
+    text = tag("p", *about, translator.translate_sentence(concern))
+    return tag("li", bullet if state == HINT else render_state_icon(state, translator), text, command, class_=state)
 
 
-def build_command(page: PageData, cluster: ClusterData, remedy: str) -> str:
-    """Return the complete command for a remedy, which is a playbook with its options."""
+def _format_playbook_command(page: PageData, cluster: ClusterData, remedy: str) -> str:
+    """Return the complete ansible-playbook command for a remedy, which is the name of a playbook with its options."""
     playbook, _space, options = remedy.partition(" ")
     inventory = page["inventory"] or "inventory.yml"
     line = f"ansible-playbook -i {inventory} kaiwudb.kubernetes.{playbook} --limit {quote(cluster['host'])} {options}"
     return line.rstrip()
 
 
-# ---- care
+# ---- backups and certificates
 
 
-def _render_backups(data: Data, translator: Translator) -> Html:
-    last, proved = data["last"], data["proved"]
+def _render_backups(backups: Data, translator: Translator) -> Html:
+    last, proved = backups["last"], backups["proved"]
     newest: object = translator("none_known")
     if last:
         details = (
@@ -203,10 +174,12 @@ def _render_backups(data: Data, translator: Translator) -> Html:
     facts = {
         "newest": newest,
         "proven": translator.render_age(proved) if proved else translator("never") if last else None,
-        "schedule": data["schedule"] or translator("none"),
-        "running": f"{translator('since', since=data['running'])} {data['waits']}" if data["running"] else None,
+        "schedule": backups["schedule"] or translator("none"),
+        "running": f"{translator('since', since=backups['running'])} {backups['waits']}"
+        if backups["running"]
+        else None,
     }
-    return section(translator, "backups", _render_facts(facts, translator))
+    return render_section(translator, "backups", _render_definition_list(facts, translator))
 
 
 def _render_certificates(summary: Data, translator: Translator) -> Html:
@@ -215,29 +188,21 @@ def _render_certificates(summary: Data, translator: Translator) -> Html:
         "security": translator(f"by_{summary['security']}"),
         "certificates": None if days is None else translator("days_left", days=days),
     }
-    return section(translator, "certificates", _render_facts(facts, translator))
+    return render_section(translator, "certificates", _render_definition_list(facts, translator))
 
 
 # ---- what went wrong
 
 
-def _render_events(events: t.Sequence[Data], translator: Translator) -> Html:
-    lines = (
-        tag(
-            "li",
-            tag("strong", f"{event['about']} {event['reason']}"),
-            tag(
-                "span",
-                translator("event" if event["at"] else "event_once", count=event["count"], at=event["at"]),
-                class_="dim",
-            ),
-            tag("p", event["message"]),
-        )
-        for event in events
-    )
-    return section(translator, "events", tag("ul", *lines))
+def _render_warning_events(events: t.Sequence[Data], translator: Translator) -> Html:
+    lines = []
+    for event in events:
+        title = tag("strong", f"{event['about']} {event['reason']}")
+        how_often = translator("event" if event["at"] else "event_once", count=event["count"], at=event["at"])
+        lines.append(tag("li", title, tag("span", how_often, class_="dim"), tag("p", event["message"])))
+    return render_section(translator, "events", tag("ul", *lines))
 
 
 def _render_unreadable_parts(missing: t.Mapping[str, str], translator: Translator) -> Html:
     lines = (tag("li", tag("strong", what), tag("p", why)) for what, why in missing.items())
-    return section(translator, "missing", tag("ul", *lines))
+    return render_section(translator, "missing", tag("ul", *lines))

@@ -8,7 +8,7 @@ import typing as t
 
 from ..._common.quantities import format_bytes
 from ..state.failed_statements import ERROR_LABELS
-from .html import Html, join_html, section, table, tag
+from .html import Html, join_html, render_section, render_table, tag
 from .language import format_exact_time, format_number
 
 if t.TYPE_CHECKING:
@@ -19,35 +19,36 @@ _MAX_CAUSES = 6
 _MAX_UNFOLDED_TABLES = 8  # tables that are not folded; tables with missing replicas never are
 
 
-def render_tables(insight: Insight, translator: Translator) -> Html | None:
+def render_tables_section(insight: Insight, translator: Translator) -> Html | None:
     rows, more = insight["tables"], insight["more_tables"]
     if rows is None:
         return None
-    wrong = sum(bool(item["unavailable"] or item["underreplicated"]) for item in rows)
-    first = max(_MAX_UNFOLDED_TABLES, wrong)
-    further = None
-    if others := rows[first:]:
+    lacking_replicas = sum(bool(item["unavailable"] or item["underreplicated"]) for item in rows)
+    unfolded = max(_MAX_UNFOLDED_TABLES, lacking_replicas)
+    folded = None
+    if others := rows[unfolded:]:
         title = tag("summary", translator("further_tables", count=len(others)))
-        further = tag("details", title, _render_table_list(others, translator), data_key="further_tables")
+        folded = tag("details", title, _render_database_tables(others, translator), data_key="further_tables")
     not_listed = tag("p", translator("more_tables", count=more), class_="dim") if more else None
-    return section(translator, "tables", _render_table_list(rows[:first], translator), further, not_listed)
+    return render_section(
+        translator, "tables", _render_database_tables(rows[:unfolded], translator), folded, not_listed
+    )
 
 
-def _render_table_list(rows: t.Sequence[Table], translator: Translator) -> Html:
+def _render_database_tables(rows: t.Sequence[Table], translator: Translator) -> Html:
     has_series = any(item["newest"] is not None for item in rows)
-    of_series = ("#newest_value", "#rows_a_second") if has_series else ()
-    titles = ("table", *of_series, "#size", "#-ranges", "state")
-    cells = [_table_cells(item, translator, has_series_columns=has_series) for item in rows]
-    return table(translator, titles, cells, name="tables")
+    series_titles = ("#newest_value", "#rows_a_second") if has_series else ()
+    titles = ("table", *series_titles, "#size", "#-ranges", "state")
+    cells = [_render_table_row_cells(item, translator, has_series_columns=has_series) for item in rows]
+    return render_table(translator, titles, cells, name="tables")
 
 
-def _table_cells(item: Table, translator: Translator, *, has_series_columns: bool) -> tuple[object, ...]:
-    """Return the cells of a table's row. C(has_series_columns) says whether there are columns for time series."""
+def _render_table_row_cells(item: Table, translator: Translator, *, has_series_columns: bool) -> tuple[object, ...]:
     state: object = translator("whole")
     newest: object = translator("never") if item["newest"] == "" else ""
     if item["newest"] and item["age"] is not None:
         newest = tag("time", translator.format_time_ago(item["age"]), title=f"{format_exact_time(item['newest'])} UTC")
-    of_series = (newest, "" if item["rate"] is None else format_number(item["rate"])) if has_series_columns else ()
+    series_cells = (newest, "" if item["rate"] is None else format_number(item["rate"])) if has_series_columns else ()
     if item["unavailable"]:
         state = tag("span", translator("table_unavailable", count=item["unavailable"]), class_="said bad")
     elif item["underreplicated"]:
@@ -56,23 +57,21 @@ def _table_cells(item: Table, translator: Translator, *, has_series_columns: boo
         state = tag("span", translator("table_receives_nothing"), class_="said warning")
     name = tag("span", tag("span", item["database"], ".", class_="dim"), item["name"])
     size = "–" if item["size"] is None else format_bytes(item["size"])
-    return name, *of_series, size, format_number(item["ranges"]), state
+    return name, *series_cells, size, format_number(item["ranges"]), state
 
 
-def render_error_causes(insight: Insight, translator: Translator) -> Html | None:
-    """Return the section about causes of failed statements, the most frequent first."""
-    if not insight["causes"]:
-        return None
-    rows = [
-        (
-            join_html((translator(f"sqlstate_{code}"), " ", tag("span", code, class_="dim")))
-            if code in ERROR_LABELS
-            else code,
-            format_number(count),
+def render_failed_statement_causes(insight: Insight, translator: Translator) -> Html | None:
+    rows = []
+    for code, count in insight["causes"][:_MAX_CAUSES]:
+        cause = (
+            (translator(f"sqlstate_{code}"), " ", tag("span", code, class_="dim")) if code in ERROR_LABELS else [code]
         )
-        for code, count in insight["causes"][:_MAX_CAUSES]
-    ]
-    return section(translator, "causes", table(translator, ("cause", "#times"), rows, name="causes"))
+        rows.append((join_html(cause), format_number(count)))
+    return (
+        render_section(translator, "causes", render_table(translator, ("cause", "#times"), rows, name="causes"))
+        if rows
+        else None
+    )
 
 
 def render_slow_statements(insight: Insight, translator: Translator) -> Html | None:
@@ -82,9 +81,8 @@ def render_slow_statements(insight: Insight, translator: Translator) -> Html | N
         (tag("code", item["text"]), item["database"], format_number(item["count"]), f"{format_number(item['mean'])} ms")
         for item in insight["statements"]
     ]
-    return section(
-        translator, "slow", table(translator, ("statement", "database", "#times", "#mean"), rows, name="slow")
-    )
+    titles = ("statement", "database", "#times", "#mean")
+    return render_section(translator, "slow", render_table(translator, titles, rows, name="slow"))
 
 
 def render_jobs(insight: Insight, translator: Translator) -> Html | None:
@@ -98,4 +96,14 @@ def render_jobs(insight: Insight, translator: Translator) -> Html | None:
         )
         for item in insight["jobs"]
     ]
-    return section(translator, "jobs", table(translator, ("job", "#done", "begun"), rows, name="jobs", empty="no_jobs"))
+    return render_section(
+        translator, "jobs", render_table(translator, ("job", "#done", "begun"), rows, name="jobs", empty="no_jobs")
+    )
+
+
+SECTIONS = (
+    render_tables_section,
+    render_failed_statement_causes,
+    render_slow_statements,
+    render_jobs,
+)  # in the order of the page

@@ -14,8 +14,8 @@ import hashlib
 import typing as t
 from urllib.parse import quote
 
-from .cluster import render_cluster
-from .html import Html, join_html, tag
+from .cluster import render_cluster_view
+from .html import Html, tag
 from .language import Translator, format_exact_time
 from .overview import render_overview
 from .script import SCRIPT
@@ -41,7 +41,11 @@ def render_document(page: PageData, *, language: str = "en", cluster: str = "") 
     live = page["live"]
     hosts = [item["host"] for item in page["clusters"]]
     shown_host = cluster or (hosts[0] if len(hosts) == 1 and not live else "")
-    body = _render_live_body(page, translator, shown_host) if live else _render_saved_body(page, translator, shown_host)
+    body = (
+        _render_served_page_body(page, translator, shown_host)
+        if live
+        else _render_saved_file_body(page, translator, shown_host)
+    )
     head = tag(
         "head",
         tag("meta", charset="utf-8"),
@@ -56,87 +60,73 @@ def render_document(page: PageData, *, language: str = "en", cluster: str = "") 
 
 
 def render_main_part(page: PageData, *, language: str, cluster: str) -> Html:
-    """Return the HTML inside the element `main`, which the served page fetches again to renew itself."""
+    """Return the content of the HTML element `main`. The served page fetches it every second to refresh itself."""
     translator = Translator(language, page["made"])
-    return _render_view(page, translator, cluster, lambda host: f"./{quote(host, safe='')}?lang={translator.code}")
+    return _render_overview_or_cluster(
+        page, translator, cluster, lambda host: f"./{quote(host, safe='')}?lang={translator.code}"
+    )
 
 
-def _render_view(page: PageData, translator: Translator, cluster: str, link_to: t.Callable[[str], str]) -> Html:
+def _render_overview_or_cluster(
+    page: PageData, translator: Translator, cluster: str, link_to: t.Callable[[str], str]
+) -> Html:
     if not cluster:
         return render_overview(page, translator, link_to)
     [shown] = [item for item in page["clusters"] if item["host"] == cluster]
-    return render_cluster(page, shown, translator)
+    return render_cluster_view(page, shown, translator)
 
 
-def _render_live_body(page: PageData, translator: Translator, shown_host: str) -> Html:
+def _render_served_page_body(page: PageData, translator: Translator, shown_host: str) -> Html:
     languages = (
         tag("a", name, href=f"?lang={code}", lang=code, aria_current="true" if code == translator.code else None)
         for code, name in LANGUAGES.items()
     )
-    back = (
-        tag("a", "← ", translator("all_clusters"), href=f"./?lang={translator.code}")
-        if shown_host
-        else tag("span", "KaiwuDB")
-    )
-    gone = tag("strong", translator("gone"), " ", tag("time"))
+    back = tag("a", "← ", translator("all_clusters"), href=f"./?lang={translator.code}")
+    no_answer = tag("strong", translator("gone"), " ", tag("time"))
     return tag(
         "body",
         tag("a", translator("skip"), href="#main", class_="skip"),
         tag(
             "div",
-            tag("nav", back, aria_label=translator("all_clusters")),
+            tag("nav", back if shown_host else tag("span", "KaiwuDB"), aria_label=translator("all_clusters")),
             tag("span", translator("live_page"), class_="live"),
             tag("nav", *languages, aria_label=translator("language"), class_="languages"),
             class_="top",
         ),
-        tag("p", gone, " ", translator("gone_help"), id="gone", role="alert", hidden="hidden"),
+        tag("p", no_answer, " ", translator("gone_help"), id="gone", role="alert", hidden="hidden"),
         tag("main", render_main_part(page, language=translator.code, cluster=shown_host), id="main"),
         tag("script", Html(SCRIPT)),
     )
 
 
-def _render_saved_body(page: PageData, translator: Translator, shown_host: str) -> Html:
-    """Return the body of a saved file, which contains every view in both languages.
+def _render_saved_file_body(page: PageData, translator: Translator, shown_host: str) -> Html:
+    """Return the body of a saved file, which contains the overview and all clusters in both languages.
 
-    The reader chooses without a script: the language by a button, the cluster by the fragment of the address.
+    It needs no script: a radio button selects the language, and the URL's fragment selects the cluster.
     """
-    hosts = [item["host"] for item in page["clusters"]]
-    views = [shown_host] if shown_host else ["", *hosts]
-    anchors = {host: f"c{number}" for number, host in enumerate(hosts, 1)}
-    order = sorted(LANGUAGES, key=lambda code: code != translator.code)  # a browser without :has() shows both
-    choice = []
+    anchors = {item["host"]: f"c{number}" for number, item in enumerate(page["clusters"], 1)}
+    # The chosen language comes first, because a browser without :has() shows both.
+    translators = [translator, *(Translator(code, page["made"]) for code in LANGUAGES if code != translator.code)]
+    buttons, views = [], []
     for code, name in LANGUAGES.items():
         checked = "checked" if code == translator.code else None
         button = tag("input", type="radio", name="language", value=code, checked=checked)
-        choice.append(tag("label", button, name, lang=code))
-    shown = (
-        tag(
-            "div",
-            *(
-                _render_saved_view(page, Translator(code, page["made"]), host, anchors, is_only_view=bool(shown_host))
-                for code in order
-            ),
-            id=anchors.get(host, "all"),
-            class_="view" if host and not shown_host else "view first",
+        buttons.append(tag("label", button, name, lang=code))
+    for host in [shown_host] if shown_host else ["", *anchors]:
+        versions = (
+            _render_view_in_one_language(page, each, host, anchors, is_only_view=bool(shown_host))
+            for each in translators
         )
-        for host in views
-    )
-    return tag(
-        "body",
-        tag(
-            "div",
-            tag("span", "KaiwuDB"),
-            tag("fieldset", tag("legend", translator("language"), class_="unseen"), *choice, class_="languages"),
-            class_="top",
-        ),
-        tag("main", *shown),
-    )
+        css_class = "view first" if host == shown_host else "view"
+        views.append(tag("div", *versions, id=anchors.get(host, "all"), class_=css_class))
+    choice = tag("fieldset", tag("legend", translator("language"), class_="unseen"), *buttons, class_="languages")
+    return tag("body", tag("div", tag("span", "KaiwuDB"), choice, class_="top"), tag("main", *views))
 
 
-def _render_saved_view(
+def _render_view_in_one_language(
     page: PageData, translator: Translator, host: str, anchors: t.Mapping[str, str], *, is_only_view: bool
 ) -> Html:
     back = tag("p", tag("a", "← ", translator("all_clusters"), href="#all")) if host and not is_only_view else None
-    made = tag("footer", translator("made_fleet", at=format_exact_time(page["made"]))) if not host else None
-    view = _render_view(page, translator, host, lambda name: f"#{anchors[name]}")
-    return tag("div", join_html((back, view, made)), lang=translator.code, class_="words")
+    footer = tag("footer", translator("made_fleet", at=format_exact_time(page["made"]))) if not host else None
+    view = _render_overview_or_cluster(page, translator, host, lambda name: f"#{anchors[name]}")
+    return tag("div", back, view, footer, lang=translator.code, class_="words")

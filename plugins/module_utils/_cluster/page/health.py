@@ -11,7 +11,7 @@ from ..._common.times import format_utc, to_unix_time
 from ..spec.names import Names
 from . import report
 from .attention import BAD, GOOD, HINT, STOPPED, UNKNOWN, WARNING, build_concern
-from .html import Html, render_sign
+from .html import Html, render_labelled_icon
 from .language import Translator
 from .operation_data import build_current_operation
 
@@ -29,27 +29,24 @@ _CODES_WITH_COLUMNS = ("live", "data_whole", "all_whole", "one_whole")
 _TEMPORARY_CODES = ("not_ready", "not_ready_why", "not_live", "draining", "leaving")
 
 
-def render_state_sign(state: str, translator: Translator) -> Html:
-    return render_sign(SIGNS[state], translator(f"sign_{state}"), state)
+def render_state_icon(state: str, translator: Translator) -> Html:
+    return render_labelled_icon(SIGNS[state], translator(f"sign_{state}"), state)
 
 
 def find_current_step(work: CurrentOperation | None) -> StepProgress | None:
     return next((step for step in work["steps"] if step["state"] == "now"), None) if work else None
 
 
-def _current_step_targets(cluster: ClusterData) -> str:
-    """Return the id of the current step, which contains the name of its pod or node, and the pods that it restarts together.
-
-    Empty if no run is at work.
-    """
+def _format_current_step_and_pods(cluster: ClusterData) -> str:
+    """Return the id of the current step, followed by the pods that it restarts; "" if no run is active."""
     work = cluster["work"]
     step = find_current_step(work)
     return f"{step['id']} {work['pods']}".strip() if step and work and not work["stopped"] else ""
 
 
 def find_unexpected_concerns(cluster: ClusterData) -> list[Concern]:
-    """Return what needs attention, the worst first, without the intended effects of the current step."""
-    report, work, step_targets = cluster["report"] or {}, cluster["work"], _current_step_targets(cluster)
+    """Return the cluster's problems and hints, the worst first, except pods that the current step stops on purpose."""
+    report, work, step_targets = cluster["report"] or {}, cluster["work"], _format_current_step_and_pods(cluster)
     concerns: list[Concern] = []
     if cluster["trouble"]:
         code = "unreachable_since" if cluster["seen"] else "unreachable"
@@ -58,12 +55,14 @@ def find_unexpected_concerns(cluster: ClusterData) -> list[Concern]:
         remedy = next((item["remedy"] for item in report.get("operations", ()) if not item["until"]), "")
         concerns.append(build_concern(WARNING, "interrupted", remedy, work=work["name"], change=work["change"]))
     return concerns + [
-        item for item in report.get("attention", ()) if not _is_effect_of_step(item, item["about"], step_targets)
+        item
+        for item in report.get("attention", ())
+        if not _is_caused_by_current_step(item, item["about"], step_targets)
     ]
 
 
-def _format_problems(cluster: ClusterData, translator: Translator) -> list[str]:
-    """Return what needs attention as sentences, the worst first, without hints."""
+def _translate_problems(cluster: ClusterData, translator: Translator) -> list[str]:
+    """Return the cluster's problems as sentences, the worst first, without hints."""
     return [
         f"{item['about']} {translator.translate_sentence(item)}".strip()
         for item in find_unexpected_concerns(cluster)
@@ -71,24 +70,24 @@ def _format_problems(cluster: ClusterData, translator: Translator) -> list[str]:
     ]
 
 
-def format_problems(cluster_info: ClusterInfo) -> list[str]:
+def describe_cluster_problems(cluster_info: ClusterInfo) -> list[str]:
     """Return a cluster's problems as sentences, the worst first, from the result of kaiwudb_cluster_info."""
-    summary, made = cluster_info["cluster"], format_utc()
+    summary, now = cluster_info["cluster"], format_utc()
     report_data = report.build_report(
-        cluster_info, {}, {}, created_at=made, names=Names(summary["name"], summary["namespace"]), server=""
+        cluster_info, {}, {}, created_at=now, names=Names(summary["name"], summary["namespace"]), server=""
     )
-    work = build_current_operation(cluster_info["journal"], cluster_info["nodes"], now=to_unix_time(made) or 0.0)
+    work = build_current_operation(cluster_info["journal"], cluster_info["nodes"], now=to_unix_time(now) or 0.0)
     cluster: ClusterData = {"host": "", "seen": "", "trouble": "", "report": report_data, "work": work, "insight": None}
-    translator, problems = Translator("en", made), []
+    translator, problems = Translator("en", now), []
     if state_of(cluster) not in CALM_STATES and report_data["state"] != GOOD:
         problems.append(translator.translate_and_join(report_data["verdict"]))
-    return problems + _format_problems(cluster, translator)
+    return problems + _translate_problems(cluster, translator)
 
 
-def _is_effect_of_step(condition: Sentence | None, pod: str, step_targets: str) -> bool:
-    """Return whether a node is in this condition only because the current step works on it.
+def _is_caused_by_current_step(condition: Sentence | None, pod: str, step_targets: str) -> bool:
+    """Return whether the pod is in this condition only because the current step works on it.
 
-    C(pod) is the node's pod. C(step_targets) has the id of the step and the pods that it restarts.
+    C(step_targets) contains the id of the step and the pods that it restarts.
     """
     if condition is None or condition["code"] not in _TEMPORARY_CODES:
         return False
@@ -96,27 +95,24 @@ def _is_effect_of_step(condition: Sentence | None, pod: str, step_targets: str) 
 
 
 def format_state_line(cluster: ClusterData, translator: Translator) -> str:
-    """Return the cluster's state in one line, problems first, for the page and the playbook status.
+    """Return the cluster's state in one line for a table of clusters: its worst problem and the number of others.
 
-    Live nodes and data are left out, because they have columns of their own.
+    Live nodes and the state of the data are left out, because they have columns of their own.
     """
-    report, problems = cluster["report"], _format_problems(cluster, translator)
+    report, problems = cluster["report"], _translate_problems(cluster, translator)
     if cluster["trouble"]:
         return problems[0]
     if report is None:
         return translator("not_yet")
-    verdict = translator.translate_and_join(
-        part for part in report["verdict"] if part["code"] not in _CODES_WITH_COLUMNS
-    )
+    verdict = [part for part in report["verdict"] if part["code"] not in _CODES_WITH_COLUMNS]
     more = translator("and_more", count=len(problems) - 1) if problems[1:] else ""
-    sentence = " · ".join(filter(None, (verdict, *problems[:1], more)))
-    if sentence:
+    if sentence := " · ".join(filter(None, (translator.translate_and_join(verdict), *problems[:1], more))):
         return sentence
     return translator("sign_good") if state_of(cluster) == GOOD else translator.translate_and_join(report["verdict"])
 
 
 def data_availability_of(report: Report) -> str:
-    """Return the code of the text that says whether applications can use all data; "" if that is not known."""
+    """Return whether applications can use all data, as a code in words.py; "" if that is not known."""
     ranges = report.get("cluster", {}).get("ranges")
     return {None: "", "whole": "data_all", "unavailable": "data_lacking"}.get(ranges, "data_served")
 
@@ -126,32 +122,28 @@ def format_last_backup(backups: t.Mapping[str, t.Any] | None, translator: Transl
     last = (backups or {}).get("last")
     if not last:
         return None
-    return (
-        translator("in_part", at=last["at"])
-        if last.get("databases") or last.get("tables")
-        else translator.format_age(last["at"])
-    )
+    is_partial = last.get("databases") or last.get("tables")
+    return translator("in_part", at=last["at"]) if is_partial else translator.format_age(last["at"])
 
 
-def format_release(build: object) -> str:
-    """Return the version of a build: `3.2.1` for `V3.2.1`."""
+def strip_version_prefix(build: object) -> str:
     return str(build).removeprefix("V")
 
 
 def format_version(report: Report) -> str:
     """Return the version that the nodes run, or several during an upgrade: `3.2.1, 3.2.2`."""
-    builds = sorted({format_release(node["build"]) for node in report["nodes"] if node["build"]})
+    builds = sorted({strip_version_prefix(node["build"]) for node in report["nodes"] if node["build"]})
     return ", ".join(builds) or str(report["cluster"]["version"] or report["cluster"]["image"] or "")
 
 
-def mark_expected_outages(cluster: ClusterData) -> Report | None:
-    """Return the report, in which nodes that the current step stopped on purpose count as being changed, not as broken."""
-    report, step_targets = cluster["report"], _current_step_targets(cluster)
+def mark_nodes_stopped_by_step(cluster: ClusterData) -> Report | None:
+    """Return the cluster's report with the state C(work) for each node that the current step has stopped on purpose."""
+    report, step_targets = cluster["report"], _format_current_step_and_pods(cluster)
     if not report or not step_targets:
         return report
     nodes = [
         {**node, "state": WORK}
-        if node["pod"] and _is_effect_of_step(node["condition"], node["pod"], step_targets)
+        if node["pod"] and _is_caused_by_current_step(node["condition"], node["pod"], step_targets)
         else node
         for node in report["nodes"]
     ]
@@ -159,10 +151,10 @@ def mark_expected_outages(cluster: ClusterData) -> Report | None:
 
 
 def state_of(cluster: ClusterData) -> str:
-    """Return the state of a cluster, one of C(STATES_BY_URGENCY)."""
+    """Return a cluster's state, such as C(good) or C(bad), from its health, its concerns and the operation on it."""
     if cluster["trouble"] or cluster["report"] is None:
         return UNKNOWN
-    state, step_targets = str(cluster["report"]["state"]), _current_step_targets(cluster)
+    state, step_targets = str(cluster["report"]["state"]), _format_current_step_and_pods(cluster)
     if state in (UNKNOWN, STOPPED):
         return state
     if step_targets.startswith(("start/", "full_stop/")):

@@ -10,7 +10,7 @@ from html import escape
 if t.TYPE_CHECKING:
     from .language import Translator
 
-_EMPTY = ("meta", "link", "input", "br")  # elements without content and end tag
+_VOID_ELEMENTS = ("meta", "link", "input")  # elements without content and end tag
 
 
 class Html(str):
@@ -27,7 +27,7 @@ def tag(element: str, /, *inside: object, **attributes: object) -> Html:
         for key, value in attributes.items()
         if value is not None and value != ""
     )
-    return Html(f"<{element}{shown}>{join_html(inside)}" + ("" if element in _EMPTY else f"</{element}>"))
+    return Html(f"<{element}{shown}>{join_html(inside)}" + ("" if element in _VOID_ELEMENTS else f"</{element}>"))
 
 
 def join_html(parts: t.Iterable[object]) -> Html:
@@ -35,13 +35,13 @@ def join_html(parts: t.Iterable[object]) -> Html:
     return Html("".join([part if isinstance(part, Html) else escape(str(part)) for part in parts if part is not None]))
 
 
-def render_sign(sign: str, label: str, kind: str = "") -> Html:
-    """Return a sign, with a text for screen readers. `kind` is an additional CSS class."""
-    seen = tag("span", sign, class_=f"sign {kind}".strip(), aria_hidden="true")
-    return join_html((seen, tag("span", label, " ", class_="unseen")))
+def render_labelled_icon(sign: str, label: str, css_class: str = "") -> Html:
+    """Return a symbol such as ✓, followed by a label that only screen readers present."""
+    symbol = tag("span", sign, class_=f"sign {css_class}".strip(), aria_hidden="true")
+    return join_html((symbol, tag("span", label, " ", class_="unseen")))
 
 
-def table(
+def render_table(
     translator: Translator,
     titles: t.Sequence[str],
     rows: t.Collection[t.Sequence[object]],
@@ -49,11 +49,10 @@ def table(
     name: str,
     empty: str = "none_yet",
 ) -> Html:
-    """Return a table whose first column names each row, or the text C(empty) if there are no rows.
+    """Return an HTML table whose first column names each row. Without rows, return the text C(empty).
 
-    C(titles), C(empty) and C(name), the label for screen readers, are codes in words.py. The code of a title can follow `#`
-    for a column of figures, `-` for one that narrow screens leave out, and `~` for one whose content is also shown
-    elsewhere. On a phone each row is a card, in which data-label names the field.
+    C(titles), C(empty) and C(name), the label for screen readers, are codes in words.py. A title can have prefixes:
+    `#` marks a column of numbers, `-` one that narrow screens hide, and `~` one whose content is also shown elsewhere.
     """
     if not rows:
         return tag("p", translator(empty), class_="dim")
@@ -62,20 +61,16 @@ def table(
     for title in titles:
         code = title.lstrip("#-~")
         columns.append((translator(code), " ".join(marks[mark] for mark in title.removesuffix(code))))
-    head = (tag("th", title, scope="col", class_=kind) for title, kind in columns)
+    head = (tag("th", title, scope="col", class_=css_class) for title, css_class in columns)
     lines = []
     for first, *others in rows:
         cells = zip(others, columns[1:], strict=True)
-        shown = (tag("td", cell, data_label=title, class_=kind) for cell, (title, kind) in cells)
+        shown = (tag("td", cell, data_label=title, class_=css_class) for cell, (title, css_class) in cells)
         lines.append(tag("tr", tag("th", first, scope="row"), *shown))
     return tag("table", tag("thead", tag("tr", *head)), tag("tbody", *lines), aria_label=translator(name))
 
 
-def section(translator: Translator, kind: str, *inside: object, title: str = "") -> Html:
-    """Return a section of the page with its heading.
-
-    C(kind) is its CSS class, by which the page's script recognises it. By default it is also the code of the title in
-    words.py.
-    """
-    title = title or translator(kind)
-    return tag("section", tag("h2", title), *inside, class_=kind, aria_label=title, data_key=kind)
+def render_section(translator: Translator, css_class: str, *inside: object, title: str = "") -> Html:
+    """Return a section of the page with its heading. Without a C(title), C(css_class) is its code in words.py."""
+    title = title or translator(css_class)
+    return tag("section", tag("h2", title), *inside, class_=css_class, aria_label=title, data_key=css_class)

@@ -5,10 +5,8 @@
 from __future__ import annotations
 
 import typing as t
-from datetime import datetime, timezone
 
-from ..._common.quantities import format_bytes
-from ..._common.times import to_unix_time
+from ..._common.times import format_utc, to_unix_time
 from ..._common.wording import pluralize
 from ..plan.step_kinds import STEP_KINDS
 from .html import Html, tag
@@ -32,36 +30,28 @@ class Translator:
         self._now = to_unix_time(now) or 0.0
 
     def __call__(self, code: str, **figures: object) -> str:
-        """Return the text for this code. `figures` are the values to fill in."""
-        words = WORDS[code][self._column]
-        return (
-            words.format_map({name: _SentenceValue(value, self) for name, value in figures.items()})
-            if figures
-            else words
-        )
+        """Return the text with this code in words.py, with the values C(figures) filled in."""
+        text = WORDS[code][self._column]
+        return text.format_map({name: _SentenceValue(value, self) for name, value in figures.items()})
 
     def translate_sentence(self, sentence: Sentence) -> str:
-        """Return the text of a sentence that is stored as its code and values."""
         return self(sentence["code"], **sentence["figures"])
 
     def translate_and_join(self, sentences: t.Iterable[Sentence]) -> str:
         return ("; " if self.code == "en" else "；").join(map(self.translate_sentence, sentences))
 
     def translate_operation(self, name: str, change: str = "") -> str:
-        """Return the name of an operation, followed by its change.
-
-        An operation without a translation keeps its name in the journal.
-        """
+        """Return the translated name of an operation, followed by its change: `upgrade 3.2.1 → 3.2.2`."""
         code = f"work_{name}"
         return f"{self(code) if code in WORDS else name.replace('_', ' ')} {change}".strip()
 
-    def describe_step(self, step: str, node: int | None = None) -> str:
-        """Return what a step does, from its id in the plan. `node` is the node ID of its pod in the database."""
-        kind, _slash, about = step.partition("/")
-        on = about.replace("/", " ") + (f" ({self('node', id=node)})" if node else "")
-        known = STEP_KINDS.get(kind)
-        words = (known.english, known.chinese)[self._column] if known else f"{kind} {{on}}"
-        return words.format(on=on).strip()
+    def describe_step(self, step_id: str, node_id: int | None = None) -> str:
+        """Return in words what a step does: `upgrade orders-2 (node 3)` for the id `upgrade/orders-2`."""
+        kind, _slash, subject = step_id.partition("/")
+        target = subject.replace("/", " ") + (f" ({self('node', id=node_id)})" if node_id else "")
+        step_kind = STEP_KINDS.get(kind)
+        words = (step_kind.english, step_kind.chinese)[self._column] if step_kind else f"{kind} {{on}}"
+        return words.format(on=target).strip()
 
     def format_rounded_duration(self, seconds: float) -> str:
         """Return a rounded duration: `40 s`, `4 min`, `2 h`, `9 days`."""
@@ -86,22 +76,16 @@ class Translator:
         return " ".join(f"{number}{unit}" for number, unit in parts if number)
 
     def format_age(self, moment: object) -> str:
-        """Return how long ago a time was when the page was made: `5 h ago`.
-
-        Text that is not a time is returned unchanged.
-        """
+        """Return how long ago a time was: `5 h ago`. Text that is not a time is returned unchanged."""
         at = to_unix_time(moment)
-        if at is None:
-            return str(moment)
-        return self.format_time_ago(self._now - at)
+        return str(moment) if at is None else self.format_time_ago(self._now - at)
 
     def format_time_ago(self, seconds: float) -> str:
         """Return a duration as a time in the past: `5 h ago`."""
-        span = self.format_rounded_duration(max(0.0, seconds))
+        span = self.format_rounded_duration(seconds)
         return f"{span} ago" if self.code == "en" else f"{span}前"
 
     def render_age(self, moment: object) -> Html:
-        """Return the age of a moment, with the exact time as tooltip."""
         return tag("time", self.format_age(moment), title=f"{format_exact_time(moment)} UTC")
 
 
@@ -109,31 +93,29 @@ class _SentenceValue:
     """A value in a sentence, formatted as its placeholder in the text says."""
 
     def __init__(self, value: object, translator: Translator) -> None:
-        self.value, self.language = value, translator
+        self.value, self.translator = value, translator
 
-    def __format__(self, how: str) -> str:
+    def __format__(self, format_spec: str) -> str:
         value = self.value
-        if how == "ago":
-            return self.language.format_age(value)
-        if how == "work":
-            return self.language.translate_operation(str(value))
-        if not how or not isinstance(value, (int, float)):
+        if format_spec == "ago":
+            return self.translator.format_age(value)
+        if format_spec == "work":
+            return self.translator.translate_operation(str(value))
+        if not format_spec or not isinstance(value, (int, float)):
             return "?" if value is None else str(value)
-        if how == "span":
-            return self.language.format_rounded_duration(value)
-        if how == "number":
+        if format_spec == "span":
+            return self.translator.format_rounded_duration(value)
+        if format_spec == "number":
             return format_number(value)
-        if how == "size":
-            return format_bytes(value)
-        return pluralize(int(value), how)
+        return pluralize(int(value), format_spec)
 
 
 def format_number(value: float) -> str:
-    """Format a number with as many digits as a reader needs: `12,480`, `214`, `3.2`, `0`."""
+    """Format a number with thousands separators, and with one decimal below 20: `12,480`, `3.2`, `0`."""
     return f"{value:,.0f}" if value >= 20 or value == int(value) else f"{value:.1f}"
 
 
 def format_exact_time(text: object) -> str:
     """Format a time for a reader, in UTC. Text that is not a time is returned unchanged."""
     at = to_unix_time(text)
-    return str(text) if at is None else datetime.fromtimestamp(at, timezone.utc).strftime("%Y-%m-%d %H:%M:%S")
+    return str(text) if at is None else format_utc(at, "%Y-%m-%d %H:%M:%S")

@@ -7,7 +7,7 @@ from __future__ import annotations
 import typing as t
 
 from .attention import GOOD
-from .charts import render_main_charts, render_sparkline
+from .charts import render_sparkline, render_statement_and_latency_charts
 from .health import (
     CALM_STATES,
     STATES_BY_URGENCY,
@@ -17,13 +17,13 @@ from .health import (
     format_last_backup,
     format_state_line,
     format_version,
-    mark_expected_outages,
-    render_state_sign,
+    mark_nodes_stopped_by_step,
+    render_state_icon,
     state_of,
 )
 from .html import Html, join_html, tag
 from .language import format_number
-from .operations import render_progress
+from .operations import render_progress_bar
 from .places import render_zones
 
 if t.TYPE_CHECKING:
@@ -36,22 +36,21 @@ _MIN_FOR_COLUMNS = 24  # from so many clusters on, a wide screen lists the healt
 
 
 def render_overview(page: PageData, translator: Translator, link_to: t.Callable[[str], str]) -> Html:
-    """Return the overview of all clusters. C(link_to) returns the link to the page of one cluster, by its inventory host."""
+    """Return the overview of all clusters. C(link_to) returns the URL of a cluster's own page, given its host."""
     clusters = sorted(
         ((state_of(cluster), cluster) for cluster in page["clusters"]),
         key=lambda item: (STATES_BY_URGENCY.index(item[0]), item[1]["host"]),
     )
     rows = [(state, _render_cluster_row(state, cluster, translator, link_to)) for state, cluster in clusters]
     tables = (
-        _render_healthy_in_columns(rows, translator)
+        _render_unhealthy_and_healthy_tables(rows, translator)
         if len(rows) >= _MIN_FOR_COLUMNS
-        else [_render_table([row for _state, row in rows], translator, "fleet")]
+        else [_render_cluster_table([row for _state, row in rows], translator, "fleet")]
     )
     panels = None
     if len(rows) <= _MAX_PANELS:
-        panels = tag(
-            "div", *(_render_panel(cluster, translator, link_to) for _state, cluster in clusters), class_="panels"
-        )
+        each_panel = (_render_cluster_panel(cluster, translator, link_to) for _state, cluster in clusters)
+        panels = tag("div", *each_panel, class_="panels")
     return join_html((_render_header([state for state, _cluster in clusters], translator), *tables, panels))
 
 
@@ -72,33 +71,35 @@ def _render_header(states: t.Sequence[str], translator: Translator) -> Html:
     )
 
 
-def _render_healthy_in_columns(rows: t.Sequence[tuple[str, Html]], translator: Translator) -> t.Iterator[Html]:
-    """Yield a table of the healthy clusters, which a wide screen shows in columns, and before it a table of the others."""
-    others, well = ([row for state, row in rows if (state == GOOD) is good] for good in (False, True))
+def _render_unhealthy_and_healthy_tables(
+    rows: t.Sequence[tuple[str, Html]], translator: Translator
+) -> t.Iterator[Html]:
+    """Yield a table of the clusters that are not healthy, then one of the healthy ones, which has several columns."""
+    others, healthy = ([row for state, row in rows if (state == GOOD) is good] for good in (False, True))
     if others:
-        yield _render_table(others, translator, "fleet")
-    if well:
+        yield _render_cluster_table(others, translator, "fleet")
+    if healthy:
         titles = tag("p", *(tag("span", translator(name)) for name in _COLUMNS if name != "state"))
         yield tag("div", *[titles] * 4, class_="titles", aria_hidden="true")
-        yield _render_table(well, translator, "fleet well")
+        yield _render_cluster_table(healthy, translator, "fleet well")
 
 
-def _render_table(rows: t.Sequence[Html], translator: Translator, kind: str) -> Html:
+def _render_cluster_table(rows: t.Sequence[Html], translator: Translator, css_class: str) -> Html:
     """Return a table with explicit ARIA roles, because screen readers do not recognise a table with a grid layout."""
     head = tag("tr", *(tag("th", translator(name), scope="col", role="columnheader") for name in _COLUMNS), role="row")
     parts = tag("thead", head, role="rowgroup"), tag("tbody", *rows, role="rowgroup")
-    return tag("table", *parts, role="table", aria_label=translator("clusters"), class_=kind, data_key=kind)
+    return tag("table", *parts, role="table", aria_label=translator("clusters"), class_=css_class, data_key=css_class)
 
 
-def _render_panel(cluster: ClusterData, translator: Translator, link_to: t.Callable[[str], str]) -> Html | None:
+def _render_cluster_panel(cluster: ClusterData, translator: Translator, link_to: t.Callable[[str], str]) -> Html | None:
     """Return a panel with the cluster's charts and zones, or None if there is no report yet."""
-    report, insight = mark_expected_outages(cluster), cluster["insight"]
+    report, insight = mark_nodes_stopped_by_step(cluster), cluster["insight"]
     if not report:
         return None
     return tag(
         "section",
         tag("h2", tag("a", cluster["host"], href=link_to(cluster["host"]))),
-        render_main_charts(insight["lines"], translator) if insight else None,
+        render_statement_and_latency_charts(insight["lines"], translator) if insight else None,
         render_zones(report, translator),
         aria_label=cluster["host"],
         data_key=cluster["host"],
@@ -110,49 +111,37 @@ def _render_cluster_row(
 ) -> Html:
     report, insight = cluster["report"] or {}, cluster["insight"]
     summary = report.get("cluster") or {}
-    live, served = summary.get("nodes_live"), data_availability_of(report)
+    live, availability = summary.get("nodes_live"), data_availability_of(report)
     latency = statements = None
     if insight and (moments := insight["lines"]["at"]):
         history, latency = insight["lines"]["statements"], insight["lines"]["latency"][-1]
         if history[-1] is not None:
             statements = join_html((render_sparkline(history, moments), format_number(history[-1])))
     cells = {
-        "state": _render_state(state, cluster, translator),
+        "state": _render_state_cell(state, cluster, translator),
         "version": format_version(report) if report else None,
         "nodes": None if live is None else f"{live}/{summary['replicas']}",
-        "data": translator(served) if served else None,
+        "data": translator(availability) if availability else None,
         "statements_short": statements,
         "latency_short": None if latency is None else f"{format_number(latency)} ms",
         "backup": format_last_backup(report.get("backups"), translator),
     }
     name = tag("a", cluster["host"], href=link_to(cluster["host"]))
-    head = tag("th", render_state_sign(state, translator), name, scope="row", role="rowheader")
-    shown = (
-        tag(
-            "td",
-            "–" if value is None else value,
-            role="cell",
-            data_label=translator(title),
-            class_=f"{title} none" if value is None else title,
-        )
-        for title, value in cells.items()
-    )
+    head = tag("th", render_state_icon(state, translator), name, scope="row", role="rowheader")
+    shown = []
+    for title, value in cells.items():
+        content, css_class = ("–", f"{title} none") if value is None else (value, title)
+        shown.append(tag("td", content, role="cell", data_label=translator(title), class_=css_class))
     return tag("tr", head, *shown, role="row", class_=state, data_key=cluster["host"])
 
 
-def _render_state(state: str, cluster: ClusterData, translator: Translator) -> Html:
-    """Return the cluster's state in one line, with the operation under way."""
-    work = cluster["work"]
+def _render_state_cell(state: str, cluster: ClusterData, translator: Translator) -> Html:
+    """Return the cluster's state in one line, with the progress of the operation under way."""
+    work, state_line = cluster["work"], tag("span", format_state_line(cluster, translator))
     if not work or work["stopped"]:
-        return tag("span", format_state_line(cluster, translator))
-    step = find_current_step(work)
-    moving = tag(
-        "span",
-        tag("b", translator.translate_operation(work["name"], work["change"])),
-        render_progress(work, translator),
-        tag("span", step["waits"] or translator.describe_step(step["id"], step["node"]), class_="dim")
-        if step
-        else None,
-        class_="moving",
-    )
-    return moving if state == WORK else join_html((tag("span", format_state_line(cluster, translator)), moving))
+        return state_line
+    name, activity = tag("b", translator.translate_operation(work["name"], work["change"])), None
+    if step := find_current_step(work):
+        activity = tag("span", step["waits"] or translator.describe_step(step["id"], step["node"]), class_="dim")
+    progress = tag("span", name, render_progress_bar(work, translator), activity, class_="moving")
+    return progress if state == WORK else join_html((state_line, progress))

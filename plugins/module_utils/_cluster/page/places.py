@@ -7,8 +7,8 @@ from __future__ import annotations
 import typing as t
 
 from ..state.engine_health import MAX_FILL_PERCENT
-from .health import format_release, render_state_sign
-from .html import Html, section, table, tag
+from .health import render_state_icon, strip_version_prefix
+from .html import Html, render_section, render_table, tag
 from .language import format_number
 
 if t.TYPE_CHECKING:
@@ -16,24 +16,20 @@ if t.TYPE_CHECKING:
     from .model import Report
 
 Data = t.Mapping[str, t.Any]
-# Title for html.table(), and field of the node.
-_COLUMNS = (
-    ("pod", "pod"),
-    ("#node_id", "id"),
-    ("machine", "kubernetes_node"),
-    ("-zone_short", "zone"),
-    ("build", "build"),
-    ("#replicas", "replicas"),
-    ("-volume_name", "volume"),
-    ("#volume_size", "size"),
-    ("#disk", "disk_percent"),
-    ("started", "started_at"),
-    ("~note", "note"),
-)
-
-
-def render_places(report: Report, translator: Translator) -> Html:
-    return section(translator, "places", render_zones(report, translator))
+# The title of each column for html.render_table(), by field of the node.
+_COLUMNS = {
+    "pod": "pod",
+    "id": "#node_id",
+    "kubernetes_node": "machine",
+    "zone": "-zone_short",
+    "build": "build",
+    "replicas": "#replicas",
+    "volume": "-volume_name",
+    "size": "#volume_size",
+    "disk_percent": "#disk",
+    "started_at": "started",
+    "note": "~note",
+}
 
 
 def render_zones(report: Report, translator: Translator) -> Html:
@@ -42,42 +38,47 @@ def render_zones(report: Report, translator: Translator) -> Html:
 
 
 def _render_zone(zone: Data, nodes: t.Mapping[str, Data], translator: Translator) -> Html:
-    machines = zone["kubernetes_nodes"]
+    kube_nodes = zone["kubernetes_nodes"]
     return tag(
         "div",
         tag("h3", translator("zone", name=zone["name"])) if zone["name"] else None,
-        tag("ul", *(_render_kube_node(machine, nodes, translator) for machine in machines), class_="machines"),
+        tag("ul", *(_render_kube_node(kube_node, nodes, translator) for kube_node in kube_nodes), class_="machines"),
         class_="zone",
-        style=f"--machines:{len(machines)}",
+        style=f"--machines:{len(kube_nodes)}",
     )
 
 
 def _render_kube_node(kube_node: Data, nodes: t.Mapping[str, Data], translator: Translator) -> Html:
-    wrong = ", ".join(map(translator, kube_node["wrong"]))
+    problems = ", ".join(map(translator, kube_node["wrong"]))
     return tag(
         "li",
-        tag("h4", tag("span", kube_node["name"] or translator("no_machine")), " ", tag("em", wrong) if wrong else None),
+        tag(
+            "h4",
+            tag("span", kube_node["name"] or translator("no_machine")),
+            " ",
+            tag("em", problems) if problems else None,
+        ),
         *(_render_pod(nodes[name], translator) for name in kube_node["pods"]),
         *(tag("p", translator("unused_volume", name=name), class_="dim") for name in kube_node["unused_volumes"]),
-        class_="wrong" if wrong else None,
+        class_="wrong" if problems else None,
     )
 
 
 def _render_pod(node: Data, translator: Translator) -> Html:
     percent, usage, bar = node["disk_percent"], None, None
     if percent is not None:
-        of = tag("span", " ", translator("disk_of", size=node["disk_size"]), class_="of")
-        usage = tag("small", translator("disk_used", percent=percent), of)
+        disk_size = tag("span", " ", translator("disk_of", size=node["disk_size"]), class_="of")
+        usage = tag("small", translator("disk_used", percent=percent), disk_size)
         used = tag("i", style=f"width:{min(100, max(1, percent))}%")
         bar = tag("span", used, class_="bar full" if percent >= MAX_FILL_PERCENT else "bar")
     elif node["size"]:  # not known how full: the database has not answered
         usage = tag("small", translator("volume_of", size=node["size"]))
     return tag(
         "div",
-        tag("strong", render_state_sign(node["state"], translator), node["pod"] or translator("node", id=node["id"])),
+        tag("strong", render_state_icon(node["state"], translator), node["pod"] or translator("node", id=node["id"])),
         " ",
         tag("span", translator("node", id=node["id"]), class_="dim") if node["id"] and node["pod"] else None,
-        _render_condition(node, translator, "p"),
+        _render_node_problem(node, translator, "p"),
         bar,
         " ",
         usage,
@@ -85,31 +86,33 @@ def _render_pod(node: Data, translator: Translator) -> Html:
     )
 
 
-def _render_condition(node: Data, translator: Translator, element: str) -> Html | None:
+def _render_node_problem(node: Data, translator: Translator, element: str) -> Html | None:
     """Return what is wrong with a node as an HTML element; None if nothing is."""
     if not node["condition"]:
         return None
     return tag(element, translator.translate_sentence(node["condition"]), class_=f"said {node['state']}")
 
 
-def render_nodes(report: Report, translator: Translator) -> Html:
-    """Return the table of nodes, without empty columns."""
-    items = report["nodes"]
-    columns = [item for item in _COLUMNS if any(node[item[1]] not in (None, "") for node in items) or item[1] == "pod"]
-    rows = [[_render_node_cell(node, key, translator) for _title, key in columns] for node in items]
-    return section(translator, "nodes", table(translator, [title for title, _key in columns], rows, name="nodes"))
+def render_node_table(report: Report, translator: Translator) -> Html:
+    """Return the section with the table of database nodes. Columns without any value are left out."""
+    nodes = report["nodes"]
+    keys = [key for key in _COLUMNS if key == "pod" or any(node[key] not in (None, "") for node in nodes)]
+    rows = [[_render_node_cell(node, key, translator) for key in keys] for node in nodes]
+    return render_section(
+        translator, "nodes", render_table(translator, [_COLUMNS[key] for key in keys], rows, name="nodes")
+    )
 
 
 def _render_node_cell(node: Data, key: str, translator: Translator) -> object:
     value = node[key]
     if key == "pod":
-        return tag("span", render_state_sign(node["state"], translator), value or translator("node", id=node["id"]))
+        return tag("span", render_state_icon(node["state"], translator), value or translator("node", id=node["id"]))
     if key == "note":
-        return _render_condition(node, translator, "span") or ""
+        return _render_node_problem(node, translator, "span") or ""
     if value is None:
         return "–"
     if key == "build":
-        return format_release(value)
+        return strip_version_prefix(value)
     if key == "started_at":
         return translator.render_age(value)
     if key == "disk_percent":

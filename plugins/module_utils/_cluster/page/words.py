@@ -11,7 +11,7 @@ from ..state.failed_statements import ERROR_LABELS
 
 LANGUAGES = {"en": "English", "zh": "中文"}
 
-# By code: English, Chinese. Braces hold values, with their format after a colon: ago, span, number, size or work (see language.py). Any other
+# By code: English, Chinese. Braces hold values, with their format after a colon: ago, span, number or work (see language.py). Any other
 # word is an English noun that is counted: {nodes:node} becomes "1 node" or "3 nodes".
 WORDS: dict[str, tuple[str, str]] = {
     # headlines: the state of a cluster
@@ -72,19 +72,19 @@ WORDS: dict[str, tuple[str, str]] = {
     ),
     "window": ("{node} is in maintenance, begun {since:ago} by {who}", "{node} 于 {since:ago}进入维护，操作者 {who}"),
     "replacing": (
-        "its replacement is not complete, begun {since:ago} by {who}",
+        "has an incomplete replacement, begun {since:ago} by {who}",
         "替换尚未完成，{who} 于 {since:ago}开始",
     ),
     "ca_before": ("the previous CA is still trusted", "旧 CA 仍受信任"),
     "volume": ("volume: {text}", "卷：{text}"),
-    "table_empty": ("has no value yet", "还没有数据"),
+    "table_empty": ("has no rows yet", "还没有数据"),
     "table_silent": ("receives nothing; its newest value is from {since:ago}", "没有收到数据，最新值是 {since:ago}的"),
     "tables_silent": ("{tables} more tables receive nothing", "另有 {tables} 张表没有收到数据"),
     "disks_fill": ("the disks are full in {days:day}, on {day}", "磁盘将在 {days} 天后（{day}）写满"),
     "backup_overdue": ("a new backup is {late:span} overdue", "新的备份已逾期 {late:span}"),
     "backup_failed": ("the last backup failed {since:ago}: {why}", "最近一次备份于 {since:ago}失败：{why}"),
     "no_backup": (
-        "no backup is known here; those of an earlier cluster may still be where they were put",
+        "this cluster has no record of a backup; backups of an earlier cluster may still exist at their destination",
         "这里没有备份记录；先前集群的备份可能仍在原处",
     ),
     "insecure": ("insecure: neither TLS nor passwords", "不安全：没有 TLS，也没有密码"),
@@ -119,8 +119,8 @@ WORDS: dict[str, tuple[str, str]] = {
     "backup": ("Backup", "备份"),
     "data": ("Data", "数据"),
     "data_all": ("whole", "完整"),
-    "data_served": ("all served", "全部可用"),
-    "data_lacking": ("not all served", "部分不可用"),
+    "data_served": ("all available", "全部可用"),
+    "data_lacking": ("partly unavailable", "部分不可用"),
     "progress": ("{done} of {steps:step}", "{steps} 步中的 {done} 步"),
     # meaning of the signs, for screen readers
     "sign_good": ("healthy", "正常"),
@@ -148,7 +148,7 @@ WORDS: dict[str, tuple[str, str]] = {
     "newest": ("Newest", "最新"),
     "proven": ("Verified by a restore", "经恢复验证"),
     "schedule": ("Schedule", "计划"),
-    "running": ("Being made", "正在备份"),
+    "running": ("In progress", "正在备份"),
     "since": ("begun {since:ago}", "{since:ago}开始"),
     "in_part": ("{at:ago}, in part", "{at:ago}，仅部分"),
     "some_databases": ("only some databases: {databases:number}", "仅部分数据库：{databases:number} 个"),
@@ -175,7 +175,7 @@ WORDS: dict[str, tuple[str, str]] = {
     "latency": ("Latency (p99)", "延迟（p99）"),
     "connections": ("Connections", "连接数"),
     "clock": ("Clock offset", "时钟偏差"),
-    "most": ("most {value}", "最高 {value}"),
+    "most": ("highest {value}", "最高 {value}"),
     "line": (
         "{name}: now {now}, between {least} and {most} in the last {span:span}",
         "{name}：当前 {now}，最近 {span:span}在 {least} 到 {most} 之间",
@@ -240,7 +240,7 @@ WORDS: dict[str, tuple[str, str]] = {
     "outcome_held": ("held", "已暂停"),
     "outcome_interrupted": ("interrupted", "已中断"),
     "outcome_now": ("under way:", "进行中："),
-    "events": ("Warnings of Kubernetes", "Kubernetes 警告"),
+    "events": ("Kubernetes warnings", "Kubernetes 警告"),
     "event_once": ("{count} ×", "{count} 次"),
     "event": ("{count} ×, last {at:ago}", "{count} 次，最近一次在 {at:ago}"),
     "missing": ("Could not be read", "未能获取"),
@@ -252,12 +252,12 @@ WORDS: dict[str, tuple[str, str]] = {
         "以下内容停留在当时。playbook 还在运行吗？",
     ),
     "made": (
-        "Made {at} UTC by kaiwudb.kubernetes from {server}. What looks like a secret is masked.",
+        "Created {at} UTC by kaiwudb.kubernetes from {server}. Anything that looks like a secret is masked.",
         "由 kaiwudb.kubernetes 于 {at} UTC 生成，来源 {server}。疑似机密的内容已脱敏。",
     ),
-    "made_fleet": ("Made {at} UTC by kaiwudb.kubernetes.", "由 kaiwudb.kubernetes 于 {at} UTC 生成。"),
+    "made_fleet": ("Created {at} UTC by kaiwudb.kubernetes.", "由 kaiwudb.kubernetes 于 {at} UTC 生成。"),
     "language": ("Language", "语言"),
-    "skip": ("To the content", "跳到正文"),
+    "skip": ("Skip to the content", "跳到正文"),
     # operations, by their names in the journal
     "work_create": ("create", "创建"),
     "work_initialize": ("initialize", "初始化"),

@@ -1,6 +1,6 @@
 # Copyright (c) 2026, kaiwudb.kubernetes contributors
 # SPDX-License-Identifier: Apache-2.0
-"""Judges the condition of a cluster, for the status, the table of all clusters, the live page, waves and soaking. Pure. PRIVATE to the collection."""
+"""The one verdict on a cluster's health, for the status, the table of all clusters, the live page, waves and soaking. Pure. PRIVATE to the collection."""
 
 from __future__ import annotations
 
@@ -26,7 +26,7 @@ _STATES = {
 
 @dataclass(frozen=True)
 class Condition:
-    """The condition of a cluster. C(code) names its worst problem; C(_STATES) has all codes."""
+    """The health of a cluster. C(code) names its worst problem; C(_STATES) has all codes."""
 
     code: str
     live: int | None = None  # live nodes that are not leaving; None if no node answers
@@ -36,11 +36,12 @@ class Condition:
 
     @property
     def state(self) -> str:
+        """How serious the condition is: C(good), C(warning), C(bad), C(stopped) or C(unknown)."""
         return _STATES[self.code]
 
     @property
     def explanation(self) -> str:
-        """What is wrong, as part of a sentence; "" if nothing is."""
+        """What is wrong with the cluster, as a clause for a message; "" if nothing is."""
         if self.state in ("good", "stopped"):
             return ""
         # These pods are the reason why replicas are missing.
@@ -59,7 +60,7 @@ class Condition:
 
 
 def condition_of(cluster_info: ClusterInfo) -> Condition:
-    """Return the condition of a cluster, from the result of C(kaiwudb_cluster_info)."""
+    """Judge the health of a cluster by its nodes and ranges in the result of C(kaiwudb_cluster_info)."""
     if not cluster_info["exists"]:
         return Condition("absent")
     cluster, ranges = cluster_info["cluster"], cluster_info.get("ranges") or {}

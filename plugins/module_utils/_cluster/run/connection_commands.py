@@ -17,46 +17,42 @@ if t.TYPE_CHECKING:
     from ..spec.spec import Spec
     from ..state.observed import Observed
 
+_WHILE_FORWARDING = "while the command above forwards the ports"
 
-def sql_shell_command(ctx: Context) -> str:
+
+def format_sql_shell_command(ctx: Context) -> str:
     """Return the command that opens an SQL shell in a pod, if possible in one that is ready."""
     spec, pod = ctx.spec, next(iter(ctx.observed.ready_pods), ctx.observed.names.pod_name(0))
     port = "" if spec.sql_port == ctx.profile.sql_port else f" --host=localhost:{spec.sql_port}"
     login = f"--certs-dir={CERTS_DIR}" if spec.is_secure else "--insecure"
-    return f"{_kubectl_command(ctx)} exec -it {pod} -- {spec.binary or ctx.profile.binary} sql {login}{port}"
+    return f"{_format_kubectl_prefix(ctx)} exec -it {pod} -- {spec.binary or ctx.profile.binary} sql {login}{port}"
 
 
 def format_connection_commands(ctx: Context) -> list[str]:
-    """Return the commands and addresses, each below a line that says what it is for.
-
-    Each has a line of its own, so that a triple click selects it.
-    """
-    spec, names, kubectl = ctx.spec, ctx.observed.names, _kubectl_command(ctx)
-    local_connection = replace(manifests.build_app_connection(spec), host="localhost")
-    password = ""
-    if spec.is_secure:
-        # Without double quotes, because output as JSON would put a backslash before each. An assignment does not need
-        # them.
-        password = f"PGPASSWORD=$({kubectl} get secret {names.app} -o jsonpath='{{.data.password}}' | base64 --decode) PGSSLMODE={local_connection.sslmode} "
+    """Return the status lines with commands and addresses for connecting to the cluster, each below its purpose."""
+    spec, names, kubectl = ctx.spec, ctx.observed.names, _format_kubectl_prefix(ctx)
+    local = replace(manifests.build_app_connection(spec), host="localhost")
+    get_uri, get_password = (
+        f"{kubectl} get secret {names.app} -o jsonpath='{{.data.{key}}}' | base64 --decode"
+        for key in ("uri", "password")
+    )
+    # Without double quotes, because output as JSON would put a backslash before each.
+    login = f"PGPASSWORD=$({get_password}) PGSSLMODE={local.sslmode} " if spec.is_secure else ""
+    forward = f"{kubectl} port-forward service/{names.public} {spec.sql_port} {spec.http_port}"
     commands = {
-        "SQL shell": sql_shell_command(ctx),
-        "address for applications": f"{kubectl} get secret {names.app} -o jsonpath='{{.data.uri}}' | base64 --decode"
-        if names.app in ctx.observed.objects["Secret"]
-        else "",
-        "forward the ports to this machine": f"{kubectl} port-forward service/{names.public} {spec.sql_port} {spec.http_port}",
-        "psql, while the command above forwards the ports": (
-            f"{password}psql -h {local_connection.host} -p {local_connection.port} -U "
-            f"{local_connection.user} {local_connection.dbname}"
-        ),
-        "JDBC, while the command above forwards the ports": local_connection.jdbc_uri(),
+        "SQL shell": format_sql_shell_command(ctx),
+        "address for applications": get_uri if names.app in ctx.observed.objects["Secret"] else "",
+        "forward the ports to this machine": forward,
+        f"psql, {_WHILE_FORWARDING}": f"{login}psql -h {local.host} -p {local.port} -U {local.user} {local.dbname}",
+        f"JDBC, {_WHILE_FORWARDING}": local.jdbc_uri(),
         "from outside Kubernetes": _format_outside_address(ctx),
     }
-    return [line for purpose, command in commands.items() if command for line in (f"  {purpose}", f"    {command}")] + [
-        _format_http_address(ctx)
-    ]
+    # Each command has a line of its own, so that a triple click selects it.
+    lines = [line for purpose, command in commands.items() if command for line in (f"  {purpose}", f"    {command}")]
+    return [*lines, _format_http_address(ctx)]
 
 
-def _kubectl_command(ctx: Context) -> str:
+def _format_kubectl_prefix(ctx: Context) -> str:
     context = f"--context {quote(ctx.client.context)} " if ctx.client.context else ""
     return f"kubectl {context}-n {ctx.spec.namespace}"
 
@@ -67,8 +63,8 @@ def _format_outside_address(ctx: Context) -> str:
     if address is None:
         return ""
     host, port = address
-    shown = f"[{host}]" if ":" in host else host
-    connection = replace(manifests.build_app_connection(ctx.spec), host=shown, port=port)
+    url_host = f"[{host}]" if ":" in host else host
+    connection = replace(manifests.build_app_connection(ctx.spec), host=url_host, port=port)
     if not ctx.spec.is_secure:
         return connection.uri
     if host in ctx.spec.outside_hosts:
@@ -77,16 +73,18 @@ def _format_outside_address(ctx: Context) -> str:
 
 
 def find_outside_address(spec: Spec, observed: Observed) -> tuple[str, int] | None:
-    """Return host and port for clients outside Kubernetes; None without such a Service, or while its load balancer has no address."""
+    """Return host and port for clients outside Kubernetes; None if no such Service exists or it has no address."""
     service = observed.objects["Service"].get(observed.names.outside)
     if service is None:
         return None
     [port] = service["spec"]["ports"]
-    balanced = service["spec"]["type"] == "LoadBalancer"
+    is_load_balancer = service["spec"]["type"] == "LoadBalancer"
     ingress = service.get("status", {}).get("loadBalancer", {}).get("ingress") or ()
-    given = [item.get("hostname") or item["ip"] for item in ingress] if balanced else observed.kube_node_addresses()
-    hosts = [*spec.outside_hosts, *given]
-    return (hosts[0], port["port" if balanced else "nodePort"]) if hosts else None
+    service_hosts = (
+        [item.get("hostname") or item["ip"] for item in ingress] if is_load_balancer else observed.kube_node_addresses()
+    )
+    hosts = [*spec.outside_hosts, *service_hosts]
+    return (hosts[0], port["port" if is_load_balancer else "nodePort"]) if hosts else None
 
 
 def _format_http_address(ctx: Context) -> str:
@@ -94,7 +92,7 @@ def _format_http_address(ctx: Context) -> str:
     service = ctx.observed.objects["Service"].get(ctx.observed.names.ui)
     scheme = "https" if ctx.spec.is_secure else "http"
     path, note = ("", "") if ctx.profile.has_admin_ui else ("/health", "this build has no Admin UI")
-    address, condition = f"localhost:{ctx.spec.http_port}", "while the command above forwards the ports"
+    address, condition = f"localhost:{ctx.spec.http_port}", _WHILE_FORWARDING
     if service:
         node = next(iter(ctx.observed.kube_node_addresses()), "NODE")
         address = f"{f'[{node}]' if ':' in node else node}:{service['spec']['ports'][0].get('nodePort')}"

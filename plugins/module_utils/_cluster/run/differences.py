@@ -27,44 +27,42 @@ _RESTART_ANNOTATION = "kubectl.kubernetes.io/restartedAt"
 def build_differences(
     plan: Plan, observed: Observed, build_statefulset: t.Callable[[], Object]
 ) -> list[dict[str, t.Any]]:
-    """Return a row for each change that the plan would make, and for each template field that somebody else has edited.
+    """Return a row for each change that the plan would make, and for each field of the pod template that others edited.
 
     A row has the keys "what" (an object, or something inside the database), "field", "live" and "wanted". If somebody
-    else was the last to change it, the row also has "by" and "at".
-
-    C(build_statefulset) returns the StatefulSet for the options. It is only called if somebody else has edited the template.
+    else changed it last, it also has "by" and "at". C(build_statefulset) returns the wanted StatefulSet.
     """
     changes, last_editors = dict(plan.changes), {}
-    if observed.statefulset is not None and _field_entries_of_others(observed.statefulset):
+    if observed.statefulset is not None and _list_other_template_owners(observed.statefulset):
         template = build_statefulset()["spec"]["template"]
-        for field, (by, *values) in find_edited_fields(template, observed.statefulset).items():
+        for field, (editor, *values) in _find_fields_edited_by_others(template, observed.statefulset).items():
             path = f"StatefulSet/{observed.names.name} {field}"
-            changes[path], last_editors[path] = tuple(values), by
+            changes[path], last_editors[path] = tuple(values), editor
     rows = []
     for path, (live, desired) in sorted(changes.items()):
         object_name, _space, field = path.partition(" ")
         kind, _slash, name = object_name.partition("/")
         # The name of an environment variable comes before the last part of the path: …env.DB_PASSWORD.value
         live, desired = masking.mask_diff(live, desired, field.removesuffix(".value").rpartition(".")[2])
-        by = last_editors.get(path) or last_editor_of(
-            observed.objects.get(kind, {}).get(name), field.rpartition(".")[2]
-        )
-        rows.append({"what": object_name, "field": field, "live": live, "wanted": desired, **by})
+        live_object = observed.objects.get(kind, {}).get(name)
+        editor = last_editors.get(path) or _find_last_other_editor(live_object, field.rpartition(".")[2])
+        rows.append({"what": object_name, "field": field, "live": live, "wanted": desired, **editor})
     return rows
 
 
-def find_edited_fields(template: Object, statefulset: Object) -> dict[str, tuple[dict[str, str], t.Any, t.Any]]:
-    """Return the fields of the pod template that somebody else has set and that do not match the options.
+def _find_fields_edited_by_others(
+    template: Object, statefulset: Object
+) -> dict[str, tuple[dict[str, str], t.Any, t.Any]]:
+    """Return editor, live value and wanted value of each field of the pod template that others have changed, by path.
 
-    The result has for each path who changed it (as C(last_editor_of) returns it), the live value and the wanted value. Runs only
-    correct such a field when they write the whole template, as for a restart. The image is left out, because the plan
-    handles it. Fields that somebody has removed cannot be found.
+    Runs only correct such a field when they write the whole template, as for a restart. The image is left out, because
+    the plan handles it. Fields that somebody has removed cannot be found.
     """
     return {
         path: ({"by": str(entry["manager"]), "at": str(entry.get("time") or "")}, *values)
-        for entry in _field_entries_of_others(statefulset)
+        for entry in _list_other_template_owners(statefulset)
         for path, values in _compare_owned_fields(
-            _owned_template_fields(entry), template, statefulset["spec"]["template"], "template"
+            _extract_owned_template_fields(entry), template, statefulset["spec"]["template"], "template"
         ).items()
         if not path.endswith(".image")
     }
@@ -89,23 +87,16 @@ def _compare_owned_fields(fields: Object, desired: t.Any, live: t.Any, path: str
         if live_value is None or name == _RESTART_ANNOTATION:
             continue
         if set(nested_fields) - {"."} and (desired_value is not None or entry_type == "f"):
-            changes.update(
-                _compare_owned_fields(
-                    nested_fields, {} if desired_value is None else desired_value, live_value, f"{path}.{name}"
-                )
-            )
+            changes |= _compare_owned_fields(nested_fields, desired_value or {}, live_value, f"{path}.{name}")
         elif desired_value is None:
-            changes[f"{path}.{name}"] = (_mask_value(live_value), None)
+            changes[f"{path}.{name}"] = (_mask_secrets_in_value(live_value), None)
         else:
-            changes.update(diff.find_differences({name: desired_value}, {name: live_value}, path))
+            changes |= diff.find_differences({name: desired_value}, {name: live_value}, path)
     return changes
 
 
-def _mask_value(added: t.Any) -> t.Any:
-    """Mask secrets in the value, and return it.
-
-    For an environment variable, only return its value: the path already has its name.
-    """
+def _mask_secrets_in_value(added: t.Any) -> t.Any:
+    """Return the value with its secrets masked. Of an environment variable, return only its value, without its name."""
     value = masking.mask_secrets(added)
     return value["value"] if isinstance(value, dict) and set(value) == {"name", "value"} else value
 
@@ -116,28 +107,21 @@ def _find_list_item(items: t.Any, identity: t.Mapping[str, t.Any]) -> t.Any:
     return next((item for item in objects if identity.items() <= item.items()), None)
 
 
-def _field_entries_of_others(statefulset: Object) -> list[Object]:
-    """Return the entries of C(managedFields) that show who else owns fields of the pod template.
-
-    The collection and Kubernetes' own controllers do not count.
-    """
+def _list_other_template_owners(statefulset: Object) -> list[Object]:
+    """Return the C(managedFields) entries of the pod template that are not from the collection or from Kubernetes."""
     entries = statefulset["metadata"].get("managedFields") or ()
-    return [
-        entry
-        for entry in entries
-        if entry.get("manager") not in (MANAGER, *_CONTROLLERS) and _owned_template_fields(entry)
-    ]
+    others = (entry for entry in entries if entry.get("manager") not in (MANAGER, *_CONTROLLERS))
+    return [entry for entry in others if _extract_owned_template_fields(entry)]
 
 
-def _owned_template_fields(entry: Object) -> Object:
+def _extract_owned_template_fields(entry: Object) -> Object:
     return ((entry.get("fieldsV1") or {}).get("f:spec") or {}).get("f:template") or {}
 
 
-def last_editor_of(obj: Object | None, field: str = "") -> dict[str, str]:
-    """Return who has changed the object last, with the key "by", and when (UTC), with the key "at".
+def _find_last_other_editor(obj: Object | None, field: str) -> dict[str, str]:
+    """Return who changed the object last ("by") and when ("at"); {} if it was the collection or is unknown.
 
-    Return {} if it was the collection, or if it is unknown. C(field) is the name of a field: if somebody owns a field
-    of this name, only its owners count.
+    If somebody owns a field with the name C(field), only its owners count.
     """
     entries = [
         entry

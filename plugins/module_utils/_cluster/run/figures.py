@@ -8,7 +8,6 @@ import time
 import typing as t
 from contextlib import closing
 from dataclasses import dataclass, field
-from types import MappingProxyType
 
 from ..._common.quantities import format_bytes
 from ..._common.tables import UNLIMITED_WIDTH, format_table
@@ -33,68 +32,68 @@ _MAX_CAUSES = 3
 
 @dataclass(frozen=True)
 class Figures:
-    """What the database last reported about time series and failed statements.
-
-    C(series_report) has the sizes, rows and newest values of time series. C(errors) has the number of statements that have failed
-    lately, by SQLSTATE. C(failing) is the number that fail each second now; None if it is unknown.
-    """
+    """The database's statistics about time series and failed statements."""
 
     series_report: series.SeriesReport = field(default_factory=series.SeriesReport)
-    errors: tuple[tuple[str, int], ...] = ()
-    failing: float | None = None
-    limits: SilenceLimits = field(default_factory=lambda: MappingProxyType({}))
+    error_counts: tuple[tuple[str, int], ...] = ()  # statements that have failed lately, by SQLSTATE
+    failures_per_second: float | None = None
+    silence_limits: SilenceLimits = field(default_factory=dict)
 
     @property
-    def silent_series(self) -> list[series.SeriesTable]:
-        return series.find_silent_tables(self.series_report.series, self.limits, self.series_report.queried_at)
+    def tables_without_new_rows(self) -> list[series.SeriesTable]:
+        report = self.series_report
+        return series.find_silent_tables(report.series, self.silence_limits, report.queried_at)
 
 
-def read_figures(ctx: Context, health: EngineHealth | None, limits: SilenceLimits) -> Figures:
+def read_series_and_error_statistics(
+    ctx: Context, health: EngineHealth | None, silence_limits: SilenceLimits
+) -> Figures:
     """Read failed statements and the growth of time series from the database. This takes at least a second.
 
     If some ranges have no majority, nothing is queried, because the answer might never come.
     """
     if health is None or ctx.observed.nodes is None or health.replication(ctx.observed).unavailable:
-        return Figures(limits=limits)
+        return Figures()
     pods = {name: ctx.observed.pods[name] for name in ctx.observed.ready_pods}
-    question = failed_statements.ERROR_COUNTS_QUERY.format(ctx.engine.profile.virtual_schema)
+    query = failed_statements.ERROR_COUNTS_QUERY.format(ctx.engine.profile.virtual_schema)
 
     def read_error_counts() -> dict[str, failed_statements.ErrorCounts]:
-        return {
-            pod: failed_statements.parse_error_counts(rows)
-            for pod, rows in nodes.query_each_node(question, pods, _MAX_READ_SECONDS).items()
-        }
+        answers = sessions.query_each_node(query, pods, _MAX_READ_SECONDS)
+        return {pod: failed_statements.parse_error_counts(rows) for pod, rows in answers.items()}
 
-    with closing(NodeSessions(ctx.client, ctx.names.namespace, ctx.certificate_files)) as nodes:
+    with closing(NodeSessions(ctx.client, ctx.names.namespace, ctx.certificate_files)) as sessions:
         before, began = read_error_counts(), time.monotonic()
-        found = series.query_series_tables(ctx.engine, _MAX_READ_SECONDS)
-        time.sleep(max(0.0, 1.0 - (time.monotonic() - began)) if before else 0.0)
-        now, seconds = read_error_counts(), time.monotonic() - began
-    total = tuple(failed_statements.sum_error_counts({**before, **now}))
-    return Figures(found, total, failed_statements.failures_per_second(before, now, seconds), limits)
+        report = series.query_series_tables(ctx.engine, _MAX_READ_SECONDS)
+        if before:  # the rate of failures is measured over at least a second
+            time.sleep(max(0.0, began + 1.0 - time.monotonic()))
+        after, seconds = read_error_counts(), time.monotonic() - began
+    total = failed_statements.sum_error_counts({**before, **after})
+    return Figures(report, total, failed_statements.compute_failures_per_second(before, after, seconds), silence_limits)
 
 
-def forecast_disks(figures: Figures, health: EngineHealth | None, observed: Observed) -> growth.DiskForecast | None:
+def forecast_disks_of_live_nodes(
+    figures: Figures, health: EngineHealth | None, observed: Observed
+) -> growth.DiskForecast | None:
     live = {node.id for node in observed.live_nodes()}
     return None if health is None else growth.forecast_disks(health.stores, live, figures.series_report.series)
 
 
-def build_figures_result(figures: Figures, disks: growth.DiskForecast | None, now: float) -> dict[str, t.Any]:
-    """Return the numbers on disks, time series and failed statements in the format of C(kaiwudb_cluster_info)."""
-    silent = {item.name for item in figures.silent_series}
+def build_statistics_result(figures: Figures, disks: growth.DiskForecast | None, now: float) -> dict[str, t.Any]:
+    """Return the keys C(disks), C(time_series) and C(errors) of the result of C(kaiwudb_cluster_info)."""
+    silent = {item.name for item in figures.tables_without_new_rows}
     return {
-        "disks": None if disks is None else disks.to_dict(now, format_utc),
+        "disks": None if disks is None else disks.to_dict(now),
         "time_series": [{**item.to_dict(), "silent": item.name in silent} for item in figures.series_report.series],
-        "errors": {"by_sqlstate": dict(figures.errors), "a_second": figures.failing},
+        "errors": {"by_sqlstate": dict(figures.error_counts), "a_second": figures.failures_per_second},
     }
 
 
-def format_figures(figures: Figures, disks: growth.DiskForecast | None, now: float) -> list[str]:
-    """Return the figures as lines of the status. C(now) is in seconds since 1970."""
-    return [*_format_disks(disks, now), *_format_time_series(figures), *_format_failed_statements(figures)]
+def format_statistics_lines(figures: Figures, disks: growth.DiskForecast | None, now: float) -> list[str]:
+    """Return the status lines about disks, time series and failed statements."""
+    return [*_format_disk_forecast(disks, now), *_format_time_series(figures), *_format_failed_statements(figures)]
 
 
-def _format_disks(disks: growth.DiskForecast | None, now: float) -> list[str]:
+def _format_disk_forecast(disks: growth.DiskForecast | None, now: float) -> list[str]:
     if disks is None:
         return []
     text = f"  disks    {disks.used_percent} % used"
@@ -112,18 +111,18 @@ def _format_disks(disks: growth.DiskForecast | None, now: float) -> list[str]:
 
 
 def _format_time_series(figures: Figures) -> list[str]:
-    found, at = figures.series_report.series, figures.series_report.queried_at
-    if not found:
+    tables, queried_at = figures.series_report.series, figures.series_report.queried_at
+    if not tables:
         return []
-    silent = figures.silent_series
+    silent = figures.tables_without_new_rows
     others = sorted(
-        (item for item in found if item not in silent),
+        (item for item in tables if item not in silent),
         key=lambda item: (-(item.rate or 0), -(item.newest or 0), item.name),
     )
     rows = [
         (
             item.name,
-            "none yet" if item.empty else _format_newest_value_age(item, at),
+            "none yet" if item.empty else _format_newest_value_age(item, queried_at),
             "?" if item.rate is None else f"{item.rate:,.{1 if 0 < item.rate < 10 else 0}f}",
             "?" if item.rows is None else f"{item.rows:,}",
             "?" if item.size is None else format_bytes(item.size),
@@ -134,23 +133,21 @@ def _format_time_series(figures: Figures) -> list[str]:
     ]
     head = ("time series", "newest value", "rows/s", "rows", "on all disks", "kept", "")
     lines = format_table(head, rows, max_width=UNLIMITED_WIDTH, right_aligned=(2, 3, 4))
-    if more := len(found) - len(rows):
-        rate = sum(item.rate or 0 for item in found)
+    if more := len(tables) - len(rows):
+        rate = sum(item.rate or 0 for item in tables)
         lines.append(f"and {pluralize(more, 'more table')}; {rate:,.0f} rows/s in all")
     return [f"  {line}" for line in lines]
 
 
 def _format_newest_value_age(item: series.SeriesTable, now: float) -> str:
-    return "?" if item.newest is None else f"{format_rounded_duration(max(0.0, now - item.newest))} ago"
+    return "?" if item.newest is None else f"{format_rounded_duration(now - item.newest)} ago"
 
 
 def _format_failed_statements(figures: Figures) -> list[str]:
-    total = sum(count for _code, count in figures.errors)
-    if not total:
+    counts, rate = figures.error_counts, figures.failures_per_second
+    if not counts:
         return []
-    causes = ", ".join(
-        f"{ERROR_LABELS.get(code, ('SQLSTATE',))[0]} ({code}) {count:,}" for code, count in figures.errors[:_MAX_CAUSES]
-    )
-    more = ", …" if figures.errors[_MAX_CAUSES:] else ""
-    now = f", {figures.failing:,.1f} A SECOND NOW" if figures.failing else ""
-    return [f"  errors   {total:,} statements failed lately{now}: {causes}{more}"]
+    causes = [f"{ERROR_LABELS.get(code, ('SQLSTATE',))[0]} ({code}) {count:,}" for code, count in counts]
+    listed = ", ".join(causes[:_MAX_CAUSES]) + (", …" if causes[_MAX_CAUSES:] else "")
+    total, now = sum(count for _code, count in counts), f", {rate:,.1f} A SECOND NOW" if rate else ""
+    return [f"  errors   {total:,} statements failed lately{now}: {listed}"]

@@ -15,29 +15,26 @@ if t.TYPE_CHECKING:
     from ..context.context import Context
 
 _READ_COMMAND = ["timeout", "-s", "KILL", "5", "sh", "-c", "cat /proc/sys/vm/max_map_count; wc -l < /proc/1/maps"]
-# From this share of the limit, the user is warned.
-_WARN_SHARE = 0.5
+_WARN_SHARE = 0.5  # share of the limit from which the user is warned
 
 
-def warn_of_memory_maps(ctx: Context) -> list[str]:
-    """Return a status line that warns of too many memory maps; [] if there are few, or if their number is not known.
+def read_memory_map_warning(ctx: Context) -> list[str]:
+    """Read a pod's number of memory maps. Return a status line with a warning if it is near the limit, otherwise [].
 
-    This checks only one pod, because all nodes open the same tables.
+    One pod is enough, because all nodes open the same tables.
     """
     pod = next(iter(ctx.observed.ready_pods), "")
     if not pod or not ctx.profile.has_brpc:  # older engines have no such files
         return []
     try:
-        output = ctx.client.exec(
-            ctx.names.namespace, pod, ctx.database_container_name(pod), _READ_COMMAND, timeout=10.0
-        ).stdout
-        limit, used = map(int, output.split())
+        answer = ctx.client.exec(ctx.names.namespace, pod, ctx.database_container_name(pod), _READ_COMMAND, timeout=10)
+        limit, used = map(int, answer.stdout.split())
     except (KubeError, ValueError):
         return []
     if used < limit * _WARN_SHARE:
         return []
     kube_node = ctx.observed.pods[pod]["spec"].get("nodeName")
     return [
-        f"  memory   {pod} uses {used:,} of the {limit:,} memory maps that {kube_node} allows; at the limit it fails. On each Kubernetes node run: "
-        "sysctl -w vm.max_map_count=10000000"
+        f"  memory   {pod} uses {used:,} of the {limit:,} memory maps that {kube_node} allows. The database fails at "
+        "this limit. To raise it, run on each Kubernetes node: sysctl -w vm.max_map_count=10000000"
     ]

@@ -11,7 +11,7 @@ from ..._common.times import format_duration
 from ..._tls import expiry
 from ..plan.step_kinds import STEP_KINDS, kind_of_step, summarize_steps
 from ..state.stuck_ranges import find_stuck_ranges
-from .connection_commands import sql_shell_command
+from .connection_commands import format_sql_shell_command
 
 if t.TYPE_CHECKING:
     from ..context.context import Context
@@ -39,34 +39,34 @@ def build_run_result(
 ) -> Result:
     """Return the module's result.
 
-    C(plan) is the newest plan. C(current_step) is the step at which this call of the module has ended before the run is
-    complete; None if the run is complete. C(range_state) is the state of the ranges, from C(range_state_of).
+    C(plan) is the newest plan. C(current_step) is the step at which the time ran out; None if the run is complete.
     """
-    log, check = ctx.handover, ctx.call.check
-    steps = [step.id for step in plan.steps] if check else log.steps
-    if not log.first["plan"]["steps"]:
+    handover, is_check_mode = ctx.handover, ctx.call.check
+    steps = [step.id for step in plan.steps] if is_check_mode else handover.steps
+    if not handover.first["plan"]["steps"]:
         summary = "nothing to do"
     elif steps:
-        summary = ("would: " if check else "") + summarize_steps(steps)
+        summary = ("would: " if is_check_mode else "") + summarize_steps(steps)
     else:
         summary = "waiting"
-    counts = {key: log.requests.get(key, 0) + count for key, count in ctx.client.counts.items()}
-    seconds = round(time.time() - log.began, 1)
+    counts = {key: handover.requests.get(key, 0) + count for key, count in ctx.client.counts.items()}
+    seconds = round(time.time() - handover.began, 1)
+    unfinished = f"; the time ran out during {current_step.id}. Run again to continue." if current_step else ""
     return {
-        **log.first,
-        "warnings": list(dict.fromkeys((*log.first["warnings"], *plan.warnings))),  # some are known only later
-        "changed": any(STEP_KINDS[kind_of_step(step)].writes for step in steps) or (log.changed and not check),
+        **handover.first,
+        "warnings": list(dict.fromkeys((*handover.first["warnings"], *plan.warnings))),  # some are known only later
+        "changed": any(STEP_KINDS[kind_of_step(step)].writes for step in steps)
+        or (handover.changed and not is_check_mode),
         "steps": steps,
         "in_progress": current_step is not None,
         "held": current_step is None and plan.held,
         "at": current_step.id if current_step else None,
-        "progress": log.lines,
+        "progress": handover.lines,
         "figures": ctx.measurements,
         "did": summary,
-        "msg": f"{ctx.spec.name}: {summary}"
-        + (f"; the time is over during {current_step.id}. Run again to continue." if current_step else ""),
+        "msg": f"{ctx.spec.name}: {summary}{unfinished}",
         "cluster": summarize_cluster(ctx, range_state),
-        "sql_shell": sql_shell_command(ctx) if ctx.observed.initialized else None,
+        "sql_shell": format_sql_shell_command(ctx) if ctx.observed.initialized else None,
         "server": ctx.client.server,
         "context": ctx.client.context,
         "requests": counts,
@@ -86,37 +86,32 @@ def range_state_of(health: EngineHealth | None, observed: Observed) -> str | Non
     ranges = health.replication(observed)
     if ranges.unavailable:
         return "unavailable"
-    if ranges.underreplicated:
-        are_all_nodes_live = len(observed.live_nodes()) == len(observed.member_nodes()) >= observed.replicas
-        return (
-            "spreading"
-            if are_all_nodes_live and not find_stuck_ranges(health, observed, ranges.underreplicated)
-            else "under-replicated"
-        )
-    return "whole"
+    if not ranges.underreplicated:
+        return "whole"
+    are_all_nodes_live = len(observed.live_nodes()) == len(observed.member_nodes()) >= observed.replicas
+    is_spreading = are_all_nodes_live and not find_stuck_ranges(health, observed, ranges.underreplicated)
+    return "spreading" if is_spreading else "under-replicated"
 
 
 def summarize_ranges(health: EngineHealth | None, observed: Observed) -> Result | None:
-    """Return the number of ranges, the ids of those that lack replicas, and what prevents some from being copied.
-
-    Return None if this is unknown.
-    """
+    """Return the number of ranges, the ids of those that lack replicas, and why some are stuck; None if unknown."""
     if health is None:
         return None
-    whole = health.replication(observed)
+    ranges = health.replication(observed)
     return {
-        "total": whole.total,
-        "unavailable": [item.id for item in whole.unavailable],
-        "underreplicated": [item.id for item in whole.underreplicated],
-        "stuck": [item.to_dict() for item in find_stuck_ranges(health, observed, whole.underreplicated)],
+        "total": ranges.total,
+        "unavailable": [item.id for item in ranges.unavailable],
+        "underreplicated": [item.id for item in ranges.underreplicated],
+        "stuck": [item.to_dict() for item in find_stuck_ranges(health, observed, ranges.underreplicated)],
     }
 
 
 def summarize_cluster(ctx: Context, range_state: str | None) -> Result:
-    """Return the most important facts about the cluster, without secrets. C(range_state) comes from C(range_state_of)."""
+    """Return the key C(cluster) of a module's result: size, version, security and health, without secrets."""
     observed = ctx.observed
     live = observed.live_nodes() if observed.nodes is not None else None
     ui = observed.objects["Service"].get(observed.names.ui)
+    days_left = expiry.days_until_expiry(ctx.certificate_files(), observed.at) if ctx.spec.is_secure else None
     return {
         "name": ctx.spec.name,
         "namespace": ctx.spec.namespace,
@@ -128,9 +123,7 @@ def summarize_cluster(ctx: Context, range_state: str | None) -> Result:
         "initialized": observed.initialized,
         "cluster_id": observed.cluster_id,
         "security": ctx.spec.security,
-        "certificate_days": expiry.days_until_expiry(ctx.certificate_files(), observed.at)
-        if ctx.spec.is_secure
-        else None,
+        "certificate_days": days_left,
         "ui_node_port": ui["spec"]["ports"][0].get("nodePort") if ui else None,
         "ranges": range_state,
         "ranges_whole": None if range_state is None else range_state == "whole",
@@ -138,13 +131,13 @@ def summarize_cluster(ctx: Context, range_state: str | None) -> Result:
 
 
 def format_current_operation(observed: Observed) -> str:
-    """Return a description of the current operation, for the message to a run that is refused because of it."""
+    """Return name, step and progress of the operation under way, for the message to a run that it blocks."""
     operation = observed.journal.operation
     name_and_step = " ".join(filter(None, (operation.name, operation.step)))
-    return ", ".join(filter(None, (name_and_step, format_moving_replicas(operation))))
+    return ", ".join(filter(None, (name_and_step, format_replicas_left_to_move(operation))))
 
 
-def format_moving_replicas(operation: Operation) -> str:
-    """Return how many replicas still have to leave a node; "" if no node is leaving."""
+def format_replicas_left_to_move(operation: Operation) -> str:
+    """Return how many replicas still have to move off a leaving node, as text; "" if no node is leaving."""
     moving = operation.moving
     return f"{moving['left']} of {moving['first']} replicas left" if {"left", "first"} <= set(moving) else ""

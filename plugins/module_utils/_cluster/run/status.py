@@ -29,7 +29,7 @@ from ..state.volumes import kube_node_of
 from . import figures, lock, memory_maps, planning
 from .growth import request_larger_volumes
 from .result import range_state_of, summarize_cluster, summarize_ranges
-from .status_lines import format_kept_data, format_status_lines
+from .status_lines import format_data_kept_after_removal, format_status_lines
 
 if t.TYPE_CHECKING:
     from ..._common.call import ModuleCall
@@ -48,14 +48,15 @@ NO_PLAN: Result = {"steps": [], "remaining": [], "gates": [], "kept": []}
 def read_cluster_info(
     client: Client, requested: Options, call: ModuleCall, limits: SilenceLimits | None = None
 ) -> Result:
-    """Return the result of C(kaiwudb_cluster_info). It is no error if the cluster does not exist.
+    """Read a cluster and return the result of C(kaiwudb_cluster_info), also if the cluster does not exist.
 
-    C(limits) says for how long tables of time series may receive nothing; None to leave out these figures.
+    C(limits) says for how long tables of time series may receive no rows. If it is None, time series and failed
+    statements are not queried.
     """
     names = Names(requested["name"], requested["namespace"])
     observed = look.read_cluster_objects(client, names, needs_volumes=None)
     if observed.statefulset is None:
-        kept = format_kept_data(observed)
+        kept = format_data_kept_after_removal(observed)
         return {
             "exists": False,
             "nodes": [],
@@ -64,7 +65,7 @@ def read_cluster_info(
             "ranges": None,
             "journal": None,
             "backup": None,
-            **figures.build_figures_result(figures.Figures(), None, 0.0),
+            **figures.build_statistics_result(figures.Figures(), None, 0.0),
             "cluster": {"name": names.name, "namespace": names.namespace},
             "plan": None,
             "drift": [],
@@ -77,12 +78,11 @@ def read_cluster_info(
 
 
 def _read_existing_cluster_info(ctx: Context, requested: Options, limits: SilenceLimits | None) -> Result:
-    """Return the result for a cluster that exists. C(requested) has the options of its inventory."""
     client = ctx.client
     ctx.observe()
     health = ctx.health() if ctx.observed.nodes is not None else None
     zones = zones_by_kube_node(list_kube_nodes(client))
-    plan_result = plan_for_inventory(ctx, requested)
+    plan_result = plan_run_with_inventory_options(ctx, requested)
     has_active_run = not ctx.observed.journal.operation or lock.may_have_active_run(client, ctx.names)
     schedule = backups.find_schedule_cronjob(ctx.observed, ctx.spec)
     cluster_info = build_cluster_info(
@@ -92,29 +92,31 @@ def _read_existing_cluster_info(ctx: Context, requested: Options, limits: Silenc
         plan_result,
         backups.read_backup_state(client, ctx.names, schedule, ctx.observed.at.timestamp()),
         has_active_run=has_active_run,
-        database_figures=figures.Figures() if limits is None else figures.read_figures(ctx, health, limits),
-        pod_problems=_find_pod_problems(ctx),
+        database_figures=figures.Figures()
+        if limits is None
+        else figures.read_series_and_error_statistics(ctx, health, limits),
+        pod_problems=_read_pod_start_problems(ctx),
     )
-    return {**cluster_info, "status": [*cluster_info["status"], *memory_maps.warn_of_memory_maps(ctx)]}
+    return {**cluster_info, "status": [*cluster_info["status"], *memory_maps.read_memory_map_warning(ctx)]}
 
 
-def _find_pod_problems(ctx: Context) -> dict[str, str]:
-    """Return for each pod why it does not start, if only its logs or events say so and they may be read."""
-    found = {}
+def _read_pod_start_problems(ctx: Context) -> dict[str, str]:
+    """Read from logs and events why pods do not start. Return the reasons by pod, as far as they may be read."""
+    problems = {}
     for name in ctx.observed.expected_pods():
         with contextlib.suppress(KubeError):
-            found[name] = _find_pod_problem(ctx, name, ctx.observed.pods.get(name))
-    return found
+            problems[name] = _read_pod_start_problem(ctx, name, ctx.observed.pods.get(name))
+    return problems
 
 
-def _find_pod_problem(ctx: Context, pod_name: str, pod: Object | None) -> str:
+def _read_pod_start_problem(ctx: Context, pod_name: str, pod: Object | None) -> str:
     """Return why a pod is missing, has crashed or waits for its volume; "" if this is unknown."""
     if pod is None:
         return stuck_pods.read_creation_error(ctx, pod_name)
-    never = pods.find_start_failure(pod)
-    if pods.is_pod_ready(pod) or (never and never.never != "container_crash"):
+    failure = pods.find_start_failure(pod)
+    if pods.is_pod_ready(pod) or (failure and failure.never != "container_crash"):
         return ""
-    if never or pods.restart_count_of(pod):
+    if failure or pods.restart_count_of(pod):
         return _read_crash_reason(ctx, pod_name)
     if pods.was_ever_started(pod) or not pod["spec"].get("nodeName"):
         return ""
@@ -123,7 +125,7 @@ def _find_pod_problem(ctx: Context, pod_name: str, pod: Object | None) -> str:
 
 
 def _read_crash_reason(ctx: Context, pod: str) -> str:
-    """Return the reason that the database itself has logged for the end of its container; "" if there is none."""
+    """Return why the database in this pod crashed, according to its last log; "" if the log does not say."""
     text = stuck_pods.read_last_log(ctx, pod)
     if NO_SPACE in text:
         return growth.explain_full_volume(ctx.spec, ctx.observed)
@@ -143,29 +145,25 @@ def build_cluster_info(
 ) -> Result:
     """Build the result of C(kaiwudb_cluster_info) from what was last read, without any further request.
 
-    C(zones) has the zone of each Kubernetes node, and C(pod_problems) for each pod why it does not start. C(plan_result) is the
-    result of C(plan_for_inventory). C(has_active_run) says whether a run is working on the operation in the journal. C(database_figures) has the
-    figures about disks, time series and failed statements.
+    Args:
+        zones: the zone of each Kubernetes node.
+        plan_result: what a run with the inventory's options would do.
+        has_active_run: whether a run is working on the operation in the journal.
+        pod_problems: for each pod, why it does not start.
     """
     observed, journal, now = ctx.observed, ctx.observed.journal, ctx.observed.at.timestamp()
     if observed.stopped_since:
         backup = replace(backup, overdue=0)  # nothing has been written since
-    disks = figures.forecast_disks(database_figures, health, observed)
+    disks = figures.forecast_disks_of_live_nodes(database_figures, health, observed)
     nodes = build_node_entries(observed, zones, health, pod_problems)
     drift = [step["id"] for step in plan_result["remaining" if observed.paused_by else "steps"]]
     comparison_error = plan_result.get("unknown")
-    lines = [
-        *format_status_lines(
-            ctx,
-            nodes,
-            health,
-            [f"could not be compared: {comparison_error}"] if comparison_error else drift,
-            has_active_run=has_active_run,
-            backup=backup,
-            data_lines=figures.format_figures(database_figures, disks, now),
-        ),
-        *(f"  {line}" for line in kept_options.format_earlier_options(plan_result["kept"])),
-    ]
+    shown_drift = [f"could not be compared: {comparison_error}"] if comparison_error else drift
+    data_lines = figures.format_statistics_lines(database_figures, disks, now)
+    lines = format_status_lines(
+        ctx, nodes, health, shown_drift, has_active_run=has_active_run, backup=backup, data_lines=data_lines
+    )
+    lines += [f"  {line}" for line in kept_options.format_earlier_options(plan_result["kept"])]
     return {
         "exists": True,
         "cluster": {
@@ -180,7 +178,7 @@ def build_cluster_info(
         "ranges": summarize_ranges(health, observed),
         "jobs": [{"id": job.id, "type": job.kind} for job in health.jobs] if health else [],
         "stores": list(map(asdict, health.stores)) if health else [],
-        **figures.build_figures_result(database_figures, disks, now),
+        **figures.build_statistics_result(database_figures, disks, now),
         "journal": {
             "cluster_id": journal.cluster_id,
             "initialized": dict(journal.initialized),
@@ -197,23 +195,21 @@ def build_cluster_info(
     }
 
 
-def plan_for_inventory(ctx: Context, requested: Options) -> Result:
-    """Return the plan of a run that is allowed everything and gets the inventory's options.
+def plan_run_with_inventory_options(ctx: Context, requested: Options) -> Result:
+    """Return what a run with the inventory's options would do, as the C(plan) of a module's result.
 
-    If there can be no plan, it has no steps, and C(headline) says why.
+    If no plan is possible, the result has no steps, and its C(headline) says why.
     """
     if ctx.observed.stopped_since:
         return {"headline": sleep.build_stopped_refusal(ctx.observed).msg, **NO_PLAN}
     all_options = {**requested, "confirm": ctx.spec.name, **({"paused": True} if ctx.observed.paused_by else {})}
     if requested.get("backup_schedule") and not backup_schedule.is_backup_location_known(ctx.observed):
-        # The status does not know where backups are stored. With empty options, it can still say that a schedule is
-        # missing.
+        # The status does not know where backups are stored, but can still say that a schedule is missing.
         all_options["backup_options"] = {}
     inventory_ctx = copy(ctx)  # a second context with the inventory's options, which uses the same SQL session
     try:
-        inventory_ctx.spec = planning.complete_options(
-            ctx.client, resolve_spec(all_options, ctx.observed.options_in_force), ctx.observed
-        )
+        spec = resolve_spec(all_options, ctx.observed.options_in_force)
+        inventory_ctx.spec = planning.complete_options(ctx.client, spec, ctx.observed)
         inventory_ctx.spec, inventory_ctx.growth_warnings = request_larger_volumes(inventory_ctx)
         plan = planning.plan_deployment(inventory_ctx).to_module_result()
         # If only the name was given, nobody knows which options the inventory has.
@@ -230,31 +226,16 @@ def list_kube_nodes(client: Client) -> t.Sequence[Object]:
 
 
 def _has_node_left(row: NodeRow, health: EngineHealth | None) -> bool:
-    """Return whether the node has left for good.
-
-    For a dead node, this depends on the ranges. Its own last report about its replicas stays as it was for ever.
-    """
-    return row.has_left or (
-        bool(row.is_decommissioning)
-        and not row.is_live
-        and health is not None
-        and not may_hold_replicas(health, row.id)
-    )
+    """Return whether the database node is decommissioned and holds no replicas any more."""
+    # A dead node's own count of its replicas is never updated, so the ranges decide.
+    is_dead_and_leaving = bool(row.is_decommissioning) and not row.is_live
+    return row.has_left or (is_dead_and_leaving and health is not None and not may_hold_replicas(health, row.id))
 
 
 # Fields of pods. They are None for a database node without a pod.
 _POD_FIELDS = (
-    "pod",
-    "ordinal",
-    "kubernetes_node",
-    "zone",
-    "volume",
-    "size",
-    "image",
-    "waits_for",
-    "restarts",
-    "trouble",
-)
+    "pod", "ordinal", "kubernetes_node", "zone", "volume", "size", "image", "waits_for", "restarts", "trouble",
+)  # fmt: skip
 
 
 def build_node_entries(
@@ -263,7 +244,7 @@ def build_node_entries(
     health: EngineHealth | None = None,
     pod_problems: t.Mapping[str, str] = MappingProxyType({}),
 ) -> list[Result]:
-    """Return an entry for each expected pod, and then one for each database node without a pod that has not left.
+    """Return the C(nodes) of the module's result: each expected pod, then each database node that has no pod.
 
     C(zones) has the zone of each Kubernetes node, C(pod_problems) for each pod why it does not start.
     """
@@ -288,20 +269,18 @@ def build_node_entries(
                 "waits_for": describe_kube_node_problem(observed, name) or None,
                 "restarts": pods.restart_count_of(pod) if pod else 0,
                 "trouble": describe_pod_trouble(observed, name, pod_problems.get(name, "")) or None,
-                **_database_fields_of(row),
+                **_extract_database_node_fields(row),
             }
         )
     ids_with_pod = {entry["id"] for entry in entries}
-    rows_without_pod = [
-        row for row in observed.nodes or () if row.id not in ids_with_pod and not _has_node_left(row, health)
-    ]
     return entries + [
-        {**dict.fromkeys(_POD_FIELDS), "id": row.id, "ready": False, **_database_fields_of(row)}
-        for row in rows_without_pod
+        {**dict.fromkeys(_POD_FIELDS), "id": row.id, "ready": False, **_extract_database_node_fields(row)}
+        for row in observed.nodes or ()
+        if row.id not in ids_with_pod and not _has_node_left(row, health)
     ]
 
 
-def _database_fields_of(row: NodeRow | None) -> Result:
+def _extract_database_node_fields(row: NodeRow | None) -> Result:
     """Return what the database reports about a node; None for each field that it does not report."""
     texts = {name: getattr(row, name, None) for name in ("address", "build", "started_at", "locality")}
     states = {name: getattr(row, f"is_{name}", None) for name in ("live", "available", "decommissioning", "draining")}
@@ -310,7 +289,7 @@ def _database_fields_of(row: NodeRow | None) -> Result:
 
 def _build_volume_entry(volume: Object) -> Result:
     meta, spec = volume["metadata"], volume["spec"]
-    mark = store_identity.read_noted_identity(volume)
+    identity = store_identity.read_noted_identity(volume)
     return {
         "name": meta["name"],
         "ordinal": ordinal_in_name(meta["name"]),
@@ -319,8 +298,8 @@ def _build_volume_entry(volume: Object) -> Result:
         "path": spec.get("local", {}).get("path"),
         "claim": spec.get("claimRef", {}).get("name"),
         "phase": volume.get("status", {}).get("phase"),
-        "cluster_id": mark.cluster_id if mark else None,
-        "store": f"node {mark.node_id}" if mark and mark.node_id is not None else None,
-        "fingerprint": asdict(mark) if mark else None,
+        "cluster_id": identity.cluster_id if identity else None,
+        "store": f"node {identity.node_id}" if identity and identity.node_id is not None else None,
+        "fingerprint": asdict(identity) if identity else None,
         "retired": annotations_of(volume).get(RETIRED),
     }

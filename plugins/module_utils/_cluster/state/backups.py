@@ -63,8 +63,7 @@ class BackupState:
 def find_schedule_cronjob(observed: Observed, spec: Spec) -> Object | None:
     """Return the CronJob of the backup schedule; None if there is none.
 
-    If this account may not read CronJobs, return the one that the collection would create. C(spec) contains the options
-    in force.
+    If this account may not read CronJobs, return the one that the collection would create for C(spec).
     """
     if observed.schedule_denied:
         return next((item for item in backup_schedule.build_backup_objects(spec) if item["kind"] == "CronJob"), None)
@@ -72,32 +71,31 @@ def find_schedule_cronjob(observed: Observed, spec: Spec) -> Object | None:
 
 
 def read_backup_state(client: Client, names: Names, cronjob: Object | None, now: float) -> BackupState:
-    """Read the state of the backups from their Lease and from the pods of the schedule. Ignore what cannot be read.
-
-    C(cronjob) is the schedule's CronJob; None if there is none.
-    """
+    """Read the state of the backups from their Lease and from the pods of the CronJob. Ignore what cannot be read."""
     lease, pods, refused_job = None, [], None
     with suppress(KubeError):  # without the right to read these, all else is still reported
         lease = client.get("Lease", names.backup, names.namespace)
         if cronjob:
             pods = client.list("Pod", names.namespace, labels=names.backup_selector)[0]
-            refused_job = None if any(map(_is_pending_or_running, pods)) else _find_refused_job(client, names)
+            refused_job = (
+                None if any(map(_is_pending_or_running, pods)) else _read_job_whose_pod_is_refused(client, names)
+            )
     return build_backup_state(lease, cronjob, pods, now, refused_job)
 
 
-def _find_refused_job(client: Client, names: Names) -> tuple[str, str] | None:
-    """Return since when a Job has had no pod, and why the API server refuses to create one; None if there is no such Job.
+def _read_job_whose_pod_is_refused(client: Client, names: Names) -> tuple[str, str] | None:
+    """Return creation time and error of a backup Job whose pod the API server refuses; None if there is none.
 
-    The reason, such as a quota, a LimitRange or an admission policy, is only in the Job's events.
+    The error, such as a quota or an admission policy, is only in the Job's events.
     """
     for job in client.list("Job", names.namespace, labels=names.backup_selector)[0]:
         status, meta = job.get("status") or {}, job["metadata"]
         ended = any(item["type"] in ("Complete", "Failed") for item in status.get("conditions") or ())
         if not ended and not status.get("active"):
             events = client.events(names.namespace, meta["name"])
-            said = [str(event.get("message", "")) for event in events if event.get("reason") == "FailedCreate"]
-            if said:
-                return str(meta.get("creationTimestamp") or ""), said[-1].rpartition("Error creating: ")[2]
+            messages = [str(event.get("message", "")) for event in events if event.get("reason") == "FailedCreate"]
+            if messages:
+                return str(meta.get("creationTimestamp") or ""), messages[-1].rpartition("Error creating: ")[2]
     return None
 
 
@@ -115,21 +113,27 @@ def build_backup_state(
     """
     notes = annotations_of(lease)
     at, due = (to_unix_time((lease or {}).get("spec", {}).get(key)) for key in ("acquireTime", "renewTime"))
-    part = stored_format.parse_json_dict(notes.get(EXCERPT))
-    by_hand = None if at is None else _read_backup({**part, "at": format_utc(at), "where": notes.get(BACKUP, "")})
+    manual_extent = stored_format.parse_json_dict(notes.get(EXCERPT))
+    manual = (
+        None
+        if at is None
+        else _build_newest_backup({**manual_extent, "at": format_utc(at), "where": notes.get(BACKUP, "")})
+    )
     proved = notes.get(PROVED, "")
     if cronjob is None:
-        return BackupState("", by_hand, proved, overdue=max(0.0, now - due) if due else 0)
+        return BackupState("", manual, proved, overdue=max(0.0, now - due) if due else 0)
     spec, status = cronjob["spec"], cronjob.get("status") or {}
-    done = status.get("lastSuccessfulTime") or ""
-    scheduled_part = stored_format.parse_json_dict(annotations_of(cronjob).get(EXCERPT))
-    scheduled = _read_backup({**scheduled_part, "at": done}) if done else None
-    ended = sorted(filter(None, map(_find_backup_end, pods)), key=lambda item: item[0])
+    succeeded_at = status.get("lastSuccessfulTime") or ""
+    scheduled_extent = stored_format.parse_json_dict(annotations_of(cronjob).get(EXCERPT))
+    scheduled = _build_newest_backup({**scheduled_extent, "at": succeeded_at}) if succeeded_at else None
+    ended = sorted(filter(None, map(_find_end_time_and_report, pods)), key=lambda item: item[0])
     if reports := [report for _when, report in ended if "at" in report]:
-        scheduled = _read_backup(reports[-1])  # the pods' messages say more than the CronJob
-    if part and scheduled and not scheduled_part:  # a scheduled backup of everything counts more than one of a part
-        by_hand = None
-    last = max(filter(None, (by_hand, scheduled)), key=lambda item: item.at, default=None)
+        scheduled = _build_newest_backup(reports[-1])  # the pods' messages say more than the CronJob
+    if (
+        manual_extent and scheduled and not scheduled_extent
+    ):  # a scheduled backup of everything counts more than one of a part
+        manual = None
+    last = max(filter(None, (manual, scheduled)), key=lambda item: item.at, default=None)
     failed, report = ended[-1] if ended and "at" not in ended[-1][1] else ("", {})
     if not failed and not status.get("active"):
         failed = str(status.get("lastScheduleTime") or "")
@@ -137,28 +141,28 @@ def build_backup_state(
     running, waits = refused_job or ("", "")
     # A running pod counts more than a pending one.
     if pod := max(filter(_is_pending_or_running, pods), key=lambda item: item["status"]["phase"], default=None):
-        running, waits = str(pod["metadata"].get("creationTimestamp") or ""), _explain_waiting(pod)
-    limit = cron.longest_interval_seconds(spec["schedule"]) * 1.25 + 3600
+        running, waits = str(pod["metadata"].get("creationTimestamp") or ""), _explain_why_pod_waits(pod)
+    max_age = cron.longest_interval_seconds(spec["schedule"]) * 1.25 + 3600
     since = last.at if last else cronjob["metadata"].get("creationTimestamp") or format_utc(now)
     return BackupState(
         f"{spec['schedule']} {spec.get('timeZone') or 'UTC'}",
         last,
         proved,
-        failed if failed > done else "",
-        why if failed > done else "",
+        failed if failed > succeeded_at else "",
+        why if failed > succeeded_at else "",
         running,
         waits,
-        max(0.0, now - (to_unix_time(since) or now) - limit, now - due if due and scheduled_part else 0.0),
+        max(0.0, now - (to_unix_time(since) or now) - max_age, now - due if due and scheduled_extent else 0.0),
     )
 
 
-def _read_backup(stored: t.Mapping[str, t.Any]) -> NewestBackup:
-    """Read a backup from an annotation or from the final message of its pod. Invalid values are ignored."""
+def _build_newest_backup(stored: t.Mapping[str, t.Any]) -> NewestBackup:
+    """Return the backup that an annotation or a pod's final message describes. Invalid values are ignored."""
     return NewestBackup(**stored_format.select_valid_fields(NewestBackup, stored))
 
 
 def has_current_full_backup(lease: Object | None, now: float) -> bool:
-    """Return whether the newest backup by an Ansible task contains everything, and the next one is not due yet."""
+    """Return whether the Lease records a backup of all data that is not overdue yet."""
     due = to_unix_time((lease or {}).get("spec", {}).get("renewTime"))
     return EXCERPT not in annotations_of(lease) and due is not None and due > now
 
@@ -171,21 +175,21 @@ def format_backup_state(backups: BackupState, now: float) -> list[str]:
 
     if backups == BackupState():
         return []
-    last, by = backups.last, f"; schedule {backups.schedule}" if backups.schedule else ""
+    last, schedule = backups.last, f"; schedule {backups.schedule}" if backups.schedule else ""
     parts = ((last.databases, "database"), (last.tables, "table")) if last else ()
-    some = "".join(f", only {pluralize(number, what)}" for number, what in parts if number)
+    extent = "".join(f", only {pluralize(number, what)}" for number, what in parts if number)
     size = f", {last.rows:,} rows, {format_bytes(last.size or 0)}" if last and last.rows is not None else ""
     where = f", in {last.where}" if last and last.where else ""
-    line = f"the newest is {format_age(last.at)} old{some}{size}{where}" if last else "there is none yet"
+    line = f"the newest is {format_age(last.at)} old{extent}{size}{where}" if last else "there is none yet"
     line += f"; one was verified {format_age(backups.proved)} ago" if backups.proved else ""
     line += f"; A NEW ONE IS {format_rounded_duration(backups.overdue)} OVERDUE" if backups.overdue else ""
-    rows = [f"  backup   {line}{by}"]
+    lines = [f"  backup   {line}{schedule}"]
     if backups.failed:
-        rows.append(f"  backup   THE LAST ONE FAILED {format_age(backups.failed)} ago: {backups.why}")
+        lines.append(f"  backup   THE LAST ONE FAILED {format_age(backups.failed)} ago: {backups.why}")
     if backups.running:
         state, why = ("waiting", f": {backups.waits}") if backups.waits else ("running", "")
-        rows.append(f"  backup   one has been {state} for {format_age(backups.running)}{why}")
-    return rows
+        lines.append(f"  backup   one has been {state} for {format_age(backups.running)}{why}")
+    return lines
 
 
 def _is_pending_or_running(pod: Object) -> bool:
@@ -194,13 +198,13 @@ def _is_pending_or_running(pod: Object) -> bool:
 
 def is_making_backup(pod: Object) -> bool:
     """Return whether a pod is making a backup. Its other containers may still run after the backup has ended."""
-    return pod.get("status", {}).get("phase") == "Running" and _find_backup_end(pod) is None
+    return pod.get("status", {}).get("phase") == "Running" and _find_end_time_and_report(pod) is None
 
 
-def _find_backup_end(pod: Object) -> tuple[str, dict[str, t.Any]] | None:
-    """Return when the pod's backup ended, and its final message; None if it has not ended.
+def _find_end_time_and_report(pod: Object) -> tuple[str, dict[str, t.Any]] | None:
+    """Return when the pod's backup ended, and its report; None if it has not ended.
 
-    The message of a failed backup has the key C(failed).
+    The report of a failed backup has the key C(failed).
     """
     statuses = pod.get("status", {}).get("containerStatuses") or ()
     own = [item for item in statuses if item.get("name") == CONTAINER] or statuses[:1]
@@ -208,24 +212,24 @@ def _find_backup_end(pod: Object) -> tuple[str, dict[str, t.Any]] | None:
     if end is None:
         return None
     text = str(end.get("message") or "").strip()
-    word = stored_format.parse_json_dict(text)
-    if not word or (end.get("exitCode") and "failed" not in word):
-        word = {"failed": text.splitlines()[-1] if text else end.get("reason") or "no output"}
-    return str(end.get("finishedAt") or ""), word
+    report = stored_format.parse_json_dict(text)
+    if not report or (end.get("exitCode") and "failed" not in report):
+        report = {"failed": text.splitlines()[-1] if text else end.get("reason") or "no output"}
+    return str(end.get("finishedAt") or ""), report
 
 
-def _explain_waiting(pod: Object) -> str:
+def _explain_why_pod_waits(pod: Object) -> str:
     """Return why the pod has not started yet, or why it still runs after its backup; "" if Kubernetes gives no reason."""
     statuses = pod.get("status", {}).get("containerStatuses") or ()
-    if _find_backup_end(pod):
+    if _find_end_time_and_report(pod):
         others = ", ".join(item["name"] for item in statuses if "running" in item.get("state", {}))
         return (
-            f"the backup has ended, but container {others or 'unknown'} of pod {pod['metadata'].get('name', '')} still runs and blocks the next "
-            "backup. Exclude this container with kaiwudb_pod_annotations or kaiwudb_pod_labels"
+            f"the backup has ended, but container {others or 'unknown'} of pod {pod['metadata']['name']} still runs "
+            "and blocks the next backup. Exclude this container with kaiwudb_pod_annotations or kaiwudb_pod_labels"
         )
     reasons = [item.get("state", {}).get("waiting") or {} for item in statuses]
     scheduled = find_condition(pod, "PodScheduled")
     reasons += [scheduled] if scheduled.get("status") == "False" else []
-    telling = (item for item in reasons if item.get("reason") not in (None, "ContainerCreating", "PodInitializing"))
-    reason = next(telling, {})
+    problems = (item for item in reasons if item.get("reason") not in (None, "ContainerCreating", "PodInitializing"))
+    reason = next(problems, {})
     return ": ".join(filter(None, (reason.get("reason"), reason.get("message"))))

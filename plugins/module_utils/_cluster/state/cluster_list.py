@@ -26,25 +26,22 @@ HEALTH_STATES = ("ready", "degraded", "down", "stopped", "new")
 
 
 def list_clusters(client: Client, namespaces: t.Sequence[str] = (), own_namespace: str = "") -> list[dict[str, t.Any]]:
-    """Return an entry for each cluster, ordered by namespace and name. Raise KubeError if a request fails.
+    """Return C(uid), C(name), C(namespace) and the state (C(live)) of each cluster, ordered by namespace and name.
 
-    An entry has the keys C(uid), C(name), C(namespace) and C(live).
-
-    C(namespaces) are the namespaces to search; by default all. C(own_namespace) is the context's namespace. Only this one is
-    searched if the account may not list objects in all namespaces.
+    By default all namespaces are searched. If this account may not do that, only C(own_namespace) is.
     """
 
-    def list_in_scopes(scopes: t.Sequence[str | None]) -> list[list[Object]]:
+    def list_statefulsets_and_configmaps(scopes: t.Sequence[str | None]) -> list[list[Object]]:
         kinds = ("StatefulSet", "ConfigMap")
         return [[item for scope in scopes for item in client.list(kind, scope, labels=LABELS)[0]] for kind in kinds]
 
     try:
-        sets, maps = list_in_scopes(namespaces or [None])
+        statefulsets, configmaps = list_statefulsets_and_configmaps(namespaces or [None])
     except KubeError as error:
         if namespaces or not own_namespace or error.status != 403:
             raise
-        sets, maps = list_in_scopes([own_namespace])
-    return build_cluster_entries(sets, maps, datetime.now(timezone.utc))
+        statefulsets, configmaps = list_statefulsets_and_configmaps([own_namespace])
+    return build_cluster_entries(statefulsets, configmaps, datetime.now(timezone.utc))
 
 
 def build_cluster_entries(
@@ -52,49 +49,44 @@ def build_cluster_entries(
 ) -> list[dict[str, t.Any]]:
     """Return the entries of the clusters to which these StatefulSets and ConfigMaps belong."""
     journals = {}
-    clusters = {_namespace_and_name(item): item for item in statefulsets if INSTANCE in item["metadata"]["labels"]}
+    clusters = {_namespace_and_name_of(item): item for item in statefulsets if INSTANCE in item["metadata"]["labels"]}
     for item in configmaps:
-        journal = journals[_namespace_and_name(item)] = _read_journal(item)
+        journal = journals[_namespace_and_name_of(item)] = _parse_journal_or_empty(item)
         # A run is recreating the StatefulSet with larger claims, or was killed while it did so. Meanwhile the
         # ConfigMap's uid identifies the cluster.
         if journal.recreate:
             meta = {key: item["metadata"].get(key) for key in ("namespace", "uid")}
             recreated = {**journal.recreate, "metadata": {**journal.recreate["metadata"], **meta}}
-            clusters.setdefault(_namespace_and_name(recreated), recreated)
-    return [
-        {
-            "uid": item["metadata"]["uid"],
-            "name": name,
-            "namespace": namespace,
-            "live": _remove_braces(
-                _describe_state(item, journals.get((namespace, Names(name, namespace).journal), Journal()), now)
-            ),
-        }
-        for (namespace, name), item in sorted(clusters.items())
-    ]
+            clusters.setdefault(_namespace_and_name_of(recreated), recreated)
+    entries = []
+    for (namespace, name), statefulset in sorted(clusters.items()):
+        journal = journals.get((namespace, Names(name, namespace).journal), Journal())
+        state = _remove_jinja_braces(_build_cluster_state(statefulset, journal, now))
+        entries.append({"uid": statefulset["metadata"]["uid"], "name": name, "namespace": namespace, "live": state})
+    return entries
 
 
-def _read_journal(item: Object) -> Journal:
-    """Return the cluster's journal, or an empty one if only a newer release can read it, so that the cluster is still listed."""
+def _parse_journal_or_empty(configmap: Object) -> Journal:
+    """Return the journal in a ConfigMap; an empty one if it is in the format of a newer release."""
     try:
-        return Journal.read(item)
+        return Journal.read(configmap)
     except TaskError:
         return Journal()
 
 
-def _namespace_and_name(item: Object) -> tuple[str, str]:
+def _namespace_and_name_of(item: Object) -> tuple[str, str]:
     return item["metadata"]["namespace"], item["metadata"]["name"]
 
 
-def _describe_state(statefulset: Object, journal: Journal, now: datetime) -> dict[str, t.Any]:
-    """Return the state of one cluster, as far as its objects tell it."""
+def _build_cluster_state(statefulset: Object, journal: Journal, now: datetime) -> dict[str, t.Any]:
+    """Return the state of one cluster for the inventory, without asking its database."""
     meta, status = statefulset["metadata"], statefulset.get("status") or {}
     names = Names(meta["name"], meta["namespace"])
     observed = Observed(names, None, defaultdict(dict, StatefulSet={names.name: statefulset}), journal)
     ready, operation = int(status.get("readyReplicas") or 0), journal.operation
     version = parse_image_version(observed.image or "")
     return {
-        "health": _judge_health(ready, observed),
+        "health": _judge_health_by_ready_pods(ready, observed),
         "replicas": observed.replicas,
         "ready": ready,
         "image": observed.image,
@@ -104,13 +96,13 @@ def _describe_state(statefulset: Object, journal: Journal, now: datetime) -> dic
         "stopped": observed.stopped_since or None,
         "storage_size": claim_template_size(statefulset),
         "security": observed.stored_options.get("security"),
-        "certificate_days": _days_until(journal.certificates.get("until"), now),
-        "labels": _user_labels(statefulset),
+        "certificate_days": _count_days_until(journal.certificates.get("until"), now),
+        "labels": _select_user_labels(statefulset),
     }
 
 
-def _judge_health(ready: int, observed: Observed) -> str:
-    """Return one of C(HEALTH_STATES), by the number of ready pods. Only the database knows whether all data is available."""
+def _judge_health_by_ready_pods(ready: int, observed: Observed) -> str:
+    """Return one of C(HEALTH_STATES), judged only by the number of ready pods."""
     if ready and ready >= observed.replicas:
         return "ready"
     if ready:
@@ -120,27 +112,25 @@ def _judge_health(ready: int, observed: Observed) -> str:
     return "down" if observed.journal.initialized else "new"
 
 
-def _days_until(until: t.Any, now: datetime) -> int | None:
+def _count_days_until(until: t.Any, now: datetime) -> int | None:
     """Return the whole days until a time in the journal, negative after it; None if there is no such time."""
     moment = to_unix_time(str(until))
     return None if moment is None else int((moment - now.timestamp()) // 86400)
 
 
-def _user_labels(statefulset: Object) -> dict[str, str]:
+def _select_user_labels(statefulset: Object) -> dict[str, str]:
     """Return the labels that users gave to the cluster or its pods."""
-    pods = statefulset["spec"]["template"]["metadata"].get("labels") or {}
-    every = {**pods, **(statefulset["metadata"].get("labels") or {})}
-    return {
-        key: value for key, value in sorted(every.items()) if not key.startswith(("app.kubernetes.io/", f"{MANAGER}/"))
-    }
+    pod_labels = statefulset["spec"]["template"]["metadata"].get("labels") or {}
+    labels = sorted({**pod_labels, **statefulset["metadata"]["labels"]}.items())
+    return {key: value for key, value in labels if not key.startswith(("app.kubernetes.io/", f"{MANAGER}/"))}
 
 
-def _remove_braces(value: t.Any) -> t.Any:
-    """Return a text, or a dictionary with its texts, without braces. Other values, also lists, are returned as they are.
+def _remove_jinja_braces(value: t.Any) -> t.Any:
+    """Remove { and } from a text, or from the texts in a dictionary. Return other values unchanged.
 
     Otherwise somebody who may edit one namespace could write a Jinja template into an image name or annotation, and
     Ansible would execute it on the control node.
     """
     if isinstance(value, str):
         return value.replace("{", "").replace("}", "")
-    return {key: _remove_braces(item) for key, item in value.items()} if isinstance(value, dict) else value
+    return {key: _remove_jinja_braces(item) for key, item in value.items()} if isinstance(value, dict) else value

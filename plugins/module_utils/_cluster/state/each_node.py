@@ -41,7 +41,7 @@ class NodeSessions:
 
         They are not queried again for a minute. After C(time_limit) seconds, no further node is queried.
         """
-        self._pods, end, self.last_error = pods, time.monotonic() + time_limit, ""
+        self._pods, deadline, self.last_error = pods, time.monotonic() + time_limit, ""
         for name in self._sessions.keys() - pods.keys():
             self._sessions.pop(name).close()
         answers = {}
@@ -50,12 +50,11 @@ class NodeSessions:
             silent_until, error_text = self._silent_pods.get(name, (0.0, ""))
             if now < silent_until:
                 self.last_error = error_text
-            if now >= end or now < silent_until:
+            if now >= deadline or now < silent_until:
                 continue
             if name not in self._sessions:
-                self._sessions[name] = QueryRunner(
-                    self._client, self._namespace, partial(self._list_known_pod, name), self._files
-                )
+                list_pods = partial(self._get_single_pod_as_list, name)
+                self._sessions[name] = QueryRunner(self._client, self._namespace, list_pods, self._files)
             try:
                 answers[name] = self._sessions[name](query)
             except (EngineError, NoSession, KubeError) as error:
@@ -65,10 +64,11 @@ class NodeSessions:
                     self._silent_pods[name] = time.monotonic() + _RETRY_AFTER, str(error)
         return answers
 
-    def _list_known_pod(self, name: str) -> list[Object]:
+    def _get_single_pod_as_list(self, name: str) -> list[Object]:
+        """Return a list with only this pod, so that its session never fails over to another node."""
         return [self._pods[name]]
 
     def close(self) -> None:
-        for node in self._sessions.values():
-            node.close()
+        for session in self._sessions.values():
+            session.close()
         self._sessions.clear()

@@ -40,27 +40,29 @@ ERROR_LABELS = {
 
 def parse_error_counts(rows: t.Iterable[t.Mapping[str, str | None]]) -> ErrorCounts:
     """Return one node's error counts by SQLSTATE, from the rows of C(ERROR_COUNTS_QUERY)."""
-    found = {(row.get("feature_name") or "").partition(".")[2]: int(float(row.get("usage_count") or 0)) for row in rows}
-    return {code: count for code, count in found.items() if code and count}
+    counts = {
+        (row.get("feature_name") or "").partition(".")[2]: int(float(row.get("usage_count") or 0)) for row in rows
+    }
+    return {code: count for code, count in counts.items() if code and count}
 
 
-def sum_error_counts(counts_by_node: t.Mapping[str, ErrorCounts]) -> list[tuple[str, int]]:
+def sum_error_counts(counts_by_node: t.Mapping[str, ErrorCounts]) -> tuple[tuple[str, int], ...]:
     """Add up the error counts of all nodes. Return pairs of SQLSTATE and count, the most frequent error first."""
     counts: Counter[str] = Counter()
     for codes in counts_by_node.values():
         counts.update(codes)
-    return sorted(counts.items(), key=lambda item: (-item[1], item[0]))
+    return tuple(sorted(counts.items(), key=lambda item: (-item[1], item[0])))
 
 
-def failures_per_second(
+def compute_failures_per_second(
     previous: t.Mapping[str, ErrorCounts], current: t.Mapping[str, ErrorCounts], seconds: float
 ) -> float | None:
-    """Return the failed statements per second between two answers; None if no node answered both times.
+    """Return the failed statements per second between two readings; None if no node answered both times.
 
     A node whose counts were reset in between adds nothing.
     """
-    both = previous.keys() & current.keys()
-    if not both or seconds <= 0:
+    answered_twice = previous.keys() & current.keys()
+    if not answered_twice or seconds <= 0:
         return None
-    grown = (sum(current[name].values()) - sum(previous[name].values()) for name in both)
-    return round(sum(max(0, count) for count in grown) / seconds, 2)
+    increases = (sum(current[name].values()) - sum(previous[name].values()) for name in answered_twice)
+    return round(sum(max(0, count) for count in increases) / seconds, 2)

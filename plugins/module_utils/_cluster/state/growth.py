@@ -10,6 +10,7 @@ from __future__ import annotations
 import typing as t
 from dataclasses import dataclass, replace
 
+from ..._common.times import format_utc
 from .series import DAY
 
 if t.TYPE_CHECKING:
@@ -31,16 +32,16 @@ class DiskForecast:
     seconds_until_stable: float | None = None  # until retention ends the growth; None: it does not
     stable_percent: int | None = None  # per cent of the fullest disk that are used then
 
-    def to_dict(self, now: float, format_time: t.Callable[[float], str]) -> dict[str, t.Any]:
-        """Return the fields for the result of C(kaiwudb_cluster_info). C(format_time) formats a Unix time."""
+    def to_dict(self, now: float) -> dict[str, t.Any]:
+        """Return the key C(disks) of the result of C(kaiwudb_cluster_info)."""
         return {
             "capacity": self.capacity,
             "available": self.available,
             "percent": self.used_percent,
             "growth_a_day": self.growth_per_day,
-            "full_at": None if self.seconds_until_full is None else format_time(now + self.seconds_until_full),
+            "full_at": None if self.seconds_until_full is None else format_utc(now + self.seconds_until_full),
             "days_left": None if self.seconds_until_full is None else int(self.seconds_until_full // DAY),
-            "levels_at": None if self.seconds_until_stable is None else format_time(now + self.seconds_until_stable),
+            "levels_at": None if self.seconds_until_stable is None else format_utc(now + self.seconds_until_stable),
             "levels_at_percent": self.stable_percent,
         }
 
@@ -52,30 +53,32 @@ def forecast_disks(
 
     C(live_node_ids) are the ids of the live nodes that stay in the cluster.
     """
-    known = [store for store in stores if store.node in live_node_ids and store.capacity]
-    if not known:
+    live_stores = [store for store in stores if store.node in live_node_ids and store.capacity]
+    if not live_stores:
         return None
-    fullest = min(known, key=lambda store: store.available / store.capacity)
+    fullest = min(live_stores, key=lambda store: store.available / store.capacity)
     used = fullest.capacity - fullest.available
-    capacity, available = sum(store.capacity for store in known), sum(store.available for store in known)
+    capacity, available = sum(store.capacity for store in live_stores), sum(store.available for store in live_stores)
     forecast = DiskForecast(capacity, available, _calculate_percentage(used, fullest.capacity))
     growing = _estimate_table_growth(series)
     if growing is None:
         return forecast
     # For each growing table: bytes per second on one disk, and the seconds until it stops growing.
-    shares = [(speed / len(known), left) for speed, left in growing if left > 0]
-    forecast = replace(forecast, growth_per_day=round(sum(speed for speed, _left in shares) * len(known) * DAY))
-    if not shares:
+    growth_per_disk = [(speed / len(live_stores), left) for speed, left in growing if left > 0]
+    forecast = replace(
+        forecast, growth_per_day=round(sum(speed for speed, _left in growth_per_disk) * len(live_stores) * DAY)
+    )
+    if not growth_per_disk:
         return forecast
-    grown, before = 0.0, 0.0
-    for end in sorted({left for _speed, left in shares}):
-        speed = sum(speed for speed, left in shares if left >= end)
-        if grown + speed * (end - before) >= fullest.available:
-            full = before + (fullest.available - grown) / speed
-            return replace(forecast, seconds_until_full=full if full < MAX_FORECAST else None)
-        grown, before = grown + speed * (end - before), end
+    grown, elapsed = 0.0, 0.0
+    for end in sorted({left for _speed, left in growth_per_disk}):
+        speed = sum(speed for speed, left in growth_per_disk if left >= end)
+        if grown + speed * (end - elapsed) >= fullest.available:
+            until_full = elapsed + (fullest.available - grown) / speed
+            return replace(forecast, seconds_until_full=until_full if until_full < MAX_FORECAST else None)
+        grown, elapsed = grown + speed * (end - elapsed), end
     return replace(
-        forecast, seconds_until_stable=before, stable_percent=_calculate_percentage(used + grown, fullest.capacity)
+        forecast, seconds_until_stable=elapsed, stable_percent=_calculate_percentage(used + grown, fullest.capacity)
     )
 
 
@@ -84,10 +87,10 @@ def _calculate_percentage(used: float, capacity: int) -> int:
 
 
 def _estimate_table_growth(series: t.Sequence[SeriesTable]) -> list[tuple[float, float]] | None:
-    """Return for each table that receives rows its bytes per second on all disks, and the seconds until it stops growing.
+    """Return bytes per second and seconds of remaining growth for each table that receives rows.
 
-    A table stops growing when as many rows expire as are added; the seconds are infinite if none expire. Return None if
-    it is not known which tables receive rows, or how large a row is.
+    The growth ends when as many rows expire as are added; without retention the seconds are infinite. Return None if it
+    is not known which tables receive rows, or how large a row is.
     """
     written = [item for item in series if item.rate]
     measured = [item for item in written if item.rows and item.size]
@@ -95,10 +98,10 @@ def _estimate_table_growth(series: t.Sequence[SeriesTable]) -> list[tuple[float,
         return [] if series and all(item.rate is not None for item in series) else None
     if not measured:
         return None
-    usual = sum(item.size or 0 for item in measured) / sum(item.rows or 0 for item in measured)
-    found = []
+    mean_row_size = sum(item.size or 0 for item in measured) / sum(item.rows or 0 for item in measured)
+    estimates = []
     for item in written:
         rate, rows = item.rate or 0.0, item.rows or 0
-        row = item.size / rows if item.size and rows else usual
-        found.append((rate * row, item.kept - rows / rate if item.kept else float("inf")))
-    return found
+        row_size = item.size / rows if item.size and rows else mean_row_size
+        estimates.append((rate * row_size, item.kept - rows / rate if item.kept else float("inf")))
+    return estimates

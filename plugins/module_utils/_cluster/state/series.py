@@ -90,15 +90,15 @@ class SeriesReport(t.NamedTuple):
 
 
 _NOTHING_MEASURED = SeriesReport()
+QueryNumbers = t.Callable[[str, str, float], list[float] | None]  # C(query_numbers) in C(query_series_tables)
 
 
 def query_series_tables(
     engine: Engine, time_limit: float = QUERY_TIME_LIMIT, previous: SeriesReport = _NOTHING_MEASURED
 ) -> SeriesReport:
-    """Query the newest values, rows per second and sizes of all time series tables, within C(time_limit).
+    """Query the newest values, rows per second and sizes of all time series tables, within C(time_limit) seconds.
 
-    C(previous) is the previous result. It provides figures that are missing this time, and the history of tables that
-    still receive nothing.
+    Figures that change slowly, or that the database does not return in time, are taken from the C(previous) report.
     """
     now = time.time()
     try:
@@ -107,21 +107,18 @@ def query_series_tables(
         return SeriesReport(now)
     began = time.monotonic()
 
-    def query_numbers(question: str, key: str, share: float = 1.0) -> list[float] | None:
-        """Return the numbers in one column; None if the database does not answer, or if too little time is left.
-
-        C(share) is the part of C(time_limit) that may have passed. After that, the query is skipped.
-        """
-        if time.monotonic() - began >= time_limit * share:
+    def query_numbers(query: str, column: str, time_share: float) -> list[float] | None:
+        """Return the numbers in one column; None if the query fails, or if this share of the time limit has passed."""
+        if time.monotonic() - began >= time_limit * time_share:
             return None
         try:
-            rows = engine.run_queries(question)[0]
+            rows = engine.run_queries(query)[0]
         except EngineError:
             return None  # the table was dropped a moment ago, or this release cannot tell it
-        return [float(row[key] or 0) for row in rows if row.get(key) is not None]
+        return [float(text) for row in rows if (text := row.get(column)) is not None]
 
     names = frozenset((row.get("database_name") or "", row.get("name") or "") for row in tables)
-    found = []
+    series = []
     for row in tables:
         if not (column := row.get("column_name")) or row.get("lifetime") is None:
             continue
@@ -129,30 +126,30 @@ def query_series_tables(
         item = SeriesTable(row["database_name"] or "", row["name"] or "", kept, time_column=column)
         last_row = f"extract(epoch FROM last_row({quote_identifier(column)}))"
         newest = query_numbers(f"SELECT {last_row} AS newest FROM {_quote_table_name(item)}", "newest", 0.5)  # noqa: S608 - our own words
-        found.append(replace(item, newest=newest[0] if newest else None, empty=newest == []))
+        series.append(replace(item, newest=newest[0] if newest else None, empty=newest == []))
     # Tables that may have stopped receiving rows come first, because a slow database answers only some queries.
-    found.sort(key=lambda item: (not HOUR < now - (item.newest or 0.0) < DAY, -(item.newest or 0.0)))
+    series.sort(key=lambda item: (not HOUR < now - (item.newest or 0.0) < DAY, -(item.newest or 0.0)))
     steady = {(item.name, item.newest) for item in previous.series if item.steady}
-    found = [
+    series = [
         replace(item, rate=0.0, steady=True)
         if (item.name, item.newest) in steady
-        else _add_row_rate(item, query_numbers, now)
-        for item in found
+        else _query_row_rate(item, query_numbers, now)
+        for item in series
     ]
-    found.sort(key=lambda item: -(item.rate or 0))  # growing tables first, in case the time runs out
+    series.sort(key=lambda item: -(item.rate or 0))  # growing tables first, in case the time runs out
     previous_tables = {item.name: item for item in previous.series}
     must_measure = now - previous.measured_at > _MEASURE_AGAIN_AFTER
     completed = []
-    for item in found:
+    for item in series:
         last = previous_tables.get(item.name)
         if must_measure or last is None or last.rows is None or last.size is None:
-            item = _add_rows_and_size(item, query_numbers)
-        completed.append(_fill_missing_figures(item, last))
+            item = _query_rows_and_size(item, query_numbers)
+        completed.append(_fill_gaps_from_previous(item, last))
     return SeriesReport(now, tuple(completed), names, now if must_measure else previous.measured_at)
 
 
-def _fill_missing_figures(item: SeriesTable, previous: SeriesTable | None) -> SeriesTable:
-    """Fill in missing figures of a table from the previous result.
+def _fill_gaps_from_previous(item: SeriesTable, previous: SeriesTable | None) -> SeriesTable:
+    """Return the table with its missing rate, rows and size taken from the previous report.
 
     The newest value is not taken from there, because an old one would look as if the table received nothing.
     """
@@ -166,41 +163,35 @@ def _quote_table_name(item: SeriesTable) -> str:
     return quote_identifier(item.database, "public", item.table)
 
 
-class QueryNumbers(t.Protocol):
-    """The type of the function C(query_numbers) in C(query_series_tables)."""
+def _query_row_rate(item: SeriesTable, query_numbers: QueryNumbers, now: float) -> SeriesTable:
+    """Query the rows per second of a table, and return a copy of it with this rate.
 
-    def __call__(self, question: str, key: str, share: float = 1.0) -> list[float] | None: ...
-
-
-def _add_row_rate(item: SeriesTable, query_numbers: QueryNumbers, now: float) -> SeriesTable:
-    """Query the rows per second of a table, and return the table with this figure.
-
-    If it stopped receiving rows within the last day, also find out whether it received some throughout the day before
-    that.
+    If its rows stopped within the last day, also query whether they had arrived steadily during the day before.
     """
-    at, table = quote_identifier(item.time_column), _quote_table_name(item)
+    column, table = quote_identifier(item.time_column), _quote_table_name(item)
     if item.newest is None:
         return replace(item, rate=0.0) if item.empty else item
-    silent = now - item.newest
-    if silent < _RECENT_SECONDS:
-        since = f"{at} > now() - '{_COUNT_FROM}s'::INTERVAL AND {at} <= now() - '{_COUNT_TO}s'::INTERVAL"
-        count = query_numbers(f"SELECT count(*) AS count FROM {table} WHERE {since}", "count", 0.8)  # noqa: S608
+    silence = now - item.newest
+    if silence < _RECENT_SECONDS:
+        last_minute = f"{column} > now() - '{_COUNT_FROM}s'::INTERVAL AND {column} <= now() - '{_COUNT_TO}s'::INTERVAL"
+        count = query_numbers(f"SELECT count(*) AS count FROM {table} WHERE {last_minute}", "count", 0.8)  # noqa: S608
         return replace(item, rate=round(count[0] / (_COUNT_FROM - _COUNT_TO), 2) if count else None)
-    steady = HOUR < silent < DAY
+    steady = HOUR < silence < DAY
     for hour in range(0, 24, 4) if steady else ():  # every fourth hour, to notice a pause of one shift
-        span = f"{at} > '{format_utc(item.newest - (hour + 1) * HOUR)}' AND {at} <= '{format_utc(item.newest - hour * HOUR)}'"
-        one = f"SELECT count(*) AS count FROM (SELECT 1 AS one FROM {table} WHERE {span} LIMIT 1)"  # noqa: S608
-        count = query_numbers(one, "count", 0.8)
+        end = item.newest - hour * HOUR
+        span = f"{column} > '{format_utc(end - HOUR)}' AND {column} <= '{format_utc(end)}'"
+        any_row = f"SELECT count(*) AS count FROM (SELECT 1 AS one FROM {table} WHERE {span} LIMIT 1)"  # noqa: S608
+        count = query_numbers(any_row, "count", 0.8)
         if not count or not count[0]:
             return replace(item, rate=0.0, steady=False if count else None)
     return replace(item, rate=0.0, steady=steady)
 
 
-def _add_rows_and_size(item: SeriesTable, query_numbers: QueryNumbers) -> SeriesTable:
-    """Query the number of rows and the size of a table, and return the table with these. What the database does not tell is None."""
-    rows = query_numbers(f"SELECT count(*) AS count FROM {_quote_table_name(item)}", "count")  # noqa: S608
-    distribution = f"[SHOW DISTRIBUTION FROM TABLE {_quote_table_name(item)}]"
-    sizes = query_numbers(f"SELECT sum(block_size) AS size FROM {distribution} WHERE level = 'total'", "size")  # noqa: S608
+def _query_rows_and_size(item: SeriesTable, query_numbers: QueryNumbers) -> SeriesTable:
+    """Query the number of rows and the size of a table, and return a copy of it with these; None for no answer."""
+    rows = query_numbers(f"SELECT count(*) AS count FROM {_quote_table_name(item)}", "count", 1.0)  # noqa: S608
+    totals = f"[SHOW DISTRIBUTION FROM TABLE {_quote_table_name(item)}] WHERE level = 'total'"
+    sizes = query_numbers(f"SELECT sum(block_size) AS size FROM {totals}", "size", 1.0)  # noqa: S608
     return replace(item, rows=int(rows[0]) if rows else None, size=int(sizes[0]) if sizes else None)
 
 
@@ -210,27 +201,26 @@ SilenceLimits = t.Mapping[str, float]
 
 
 def parse_silence_limits(value: t.Any) -> dict[str, float]:
-    """Parse the option C(max_silence). Return for how many seconds each table may receive no rows.
+    """Parse the option C(max_silence) into the seconds that tables may be without new rows, by pattern of names.
 
-    The option is a duration for all tables, such as C(10m), or a dictionary, such as C({plant.meters: 10m, "lab.*":
-    never}). The result has 0 for never. Raise InputError for a value that is no duration.
+    The option is one duration for all tables, such as C(10m), or a dictionary such as C({"lab.*": never}).
+    C(never) becomes 0.
     """
     given = value if isinstance(value, dict) else {"*": value} if value not in (None, "") else {}
-    found = {}
+    limits = {}
     for name, text in given.items():
         seconds = 0.0 if str(text).strip().lower() in ("never", "none", "off", "false", "0") else parse_duration(text)
         if seconds is None:
             raise InputError("max_silence", f"{text!r} is not a duration. Write for example 10m, 2h, 1d or never")
-        found[str(name)] = seconds
-    return found
+        limits[str(name)] = seconds
+    return limits
 
 
 def find_silent_tables(series: t.Iterable[SeriesTable], silence_limits: SilenceLimits, now: float) -> list[SeriesTable]:
     """Return the tables that have received no rows for too long, the longest silence first.
 
-    C(silence_limits) has seconds by pattern of table names; 0 means never. The longest matching pattern counts. A table
-    without a limit of its own is reported if it had received rows throughout a day, and then none for an hour. After a
-    day of silence, it is no longer reported.
+    C(silence_limits) has seconds by pattern of table names; 0 means no limit, and the longest matching pattern counts.
+    A table that no pattern matches is silent if it received rows steadily and then none for one to 24 hours.
     """
 
     patterns = sorted(silence_limits, key=len, reverse=True)

@@ -22,10 +22,9 @@ Object = dict[str, t.Any]
 class TolerantClient:
     """A replacement for Client in functions that only read. Objects that cannot be read count as missing."""
 
-    def __init__(self, client: Client, seconds: float) -> None:
-        """Send no more requests after this number of seconds."""
+    def __init__(self, client: Client, time_limit: float) -> None:
         self._client = client
-        self._deadline = time.monotonic() + seconds
+        self._deadline = time.monotonic() + time_limit
         self._connection_error: KubeError | None = None
         self._answers: dict[tuple[t.Any, ...], t.Any] = {}
         self.missing: dict[str, str] = {}  # what could not be read -> the reason
@@ -34,13 +33,13 @@ class TolerantClient:
         self.first_error: KubeError | None = None
 
     def __getattr__(self, name: str) -> t.Any:
-        """Return any other attribute of the client, such as server, context or port_forward."""
+        """Return the wrapped client's attribute, such as server, context or port_forward."""
         return getattr(self._client, name)
 
     def send_request(self, request: Callable[[], T]) -> T:
         """Send a request and return the answer, or raise KubeError.
 
-        If the time is over or the server was given up, the request is not sent.
+        After the time limit, or once the server was unreachable or rejected the credentials, raise without sending.
         """
         if self._connection_error is not None:
             raise self._connection_error
@@ -57,7 +56,7 @@ class TolerantClient:
         self.has_answered = True
         return answer
 
-    def note_missing(self, item: str, cause: object) -> None:
+    def record_unreadable(self, item: str, cause: object) -> None:
         """Record why C(item) could not be read. A reason that was recorded earlier stays."""
         self.missing.setdefault(item, " ".join(str(cause).split()))
 
@@ -66,14 +65,14 @@ class TolerantClient:
     def get(self, kind: str, name: str, namespace: str | None = None) -> Object | None:
         """Return an object; None if it does not exist or cannot be read.
 
-        For a Node, Secret or Lease that cannot be read, raise KubeError with status 403. A Namespace is then {}.
+        Exceptions: an unreadable Node, Secret or Lease raises KubeError 403, and an unreadable Namespace is {}.
         """
         key = (kind, name, namespace)
         if key not in self._answers:
             try:
                 self._answers[key] = self.send_request(lambda: self._client.get(kind, name, namespace))
             except KubeError as error:
-                self.note_missing(kind, error)
+                self.record_unreadable(kind, error)
                 if kind == "Namespace":
                     return {}  # the lists of objects will show whether it exists
                 # Callers handle a missing permission for these kinds themselves.
@@ -92,7 +91,7 @@ class TolerantClient:
         labels: Mapping[str, str] | None = None,
         fields: Mapping[str, str] | None = None,
     ) -> tuple[t.Any, str]:
-        """Return the objects of a kind; none if they cannot be read. Raise KubeError if the kind does not exist."""
+        """List objects; the list is empty if they cannot be read. Raise KubeError if the API server lacks this kind."""
         key = (kind, namespace, str(labels), str(fields))
         if key not in self._answers:
             try:
@@ -102,16 +101,13 @@ class TolerantClient:
             except KubeError as error:
                 if error.status == 404:  # the API server does not know this kind, which is an answer
                     raise
-                self.note_missing(kind, error)
+                self.record_unreadable(kind, error)
                 self._answers[key] = ([], "")
         answer: tuple[t.Any, str] = self._answers[key]
         return answer
 
     def exec(self, namespace: str, pod: str, container: str, command: Sequence[str], *, timeout: float) -> ExecResult:
-        """Run a command in a pod.
-
-        If this account may not do that, raise the error of a pod that does not answer, which callers already handle.
-        """
+        """Run a command in a pod. Turn a 403 into a 503, so that callers treat the pod as one that does not answer."""
         try:
             return self.send_request(lambda: self._client.exec(namespace, pod, container, command, timeout=timeout))
         except KubeError as error:

@@ -13,7 +13,7 @@ from types import SimpleNamespace
 from typing import Any
 
 import pytest
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.page.health import format_problems
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.page.health import describe_cluster_problems
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.run import figures
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.state import failed_statements, growth, series
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.state.engine_health import Store
@@ -208,13 +208,13 @@ def test_failed_statements_are_counted_by_error_code_over_all_nodes() -> None:
         {"feature_name": "errorcodes.23502", "usage_count": "2"},
     ]
     node = failed_statements.parse_error_counts(rows)
-    assert failed_statements.sum_error_counts({"kw-0": node, "kw-1": {"23502": 1}}) == [("42703", 441), ("23502", 3)]
+    assert failed_statements.sum_error_counts({"kw-0": node, "kw-1": {"23502": 1}}) == (("42703", 441), ("23502", 3))
     before = {"kw-0": {"42703": 191}, "kw-1": {"42703": 9000}, "kw-2": {}}
     now = {"kw-0": node, "kw-1": {"42703": 3}}  # kw-1 has restarted
-    assert failed_statements.failures_per_second(before, now, 11.0) == 22.91
-    assert failed_statements.failures_per_second(before, now, 1.0) == 252.0
-    assert failed_statements.failures_per_second(before, now, 0.0) is None
-    assert failed_statements.failures_per_second({}, {"kw-0": node}, 25.0) is None
+    assert failed_statements.compute_failures_per_second(before, now, 11.0) == 22.91
+    assert failed_statements.compute_failures_per_second(before, now, 1.0) == 252.0
+    assert failed_statements.compute_failures_per_second(before, now, 0.0) is None
+    assert failed_statements.compute_failures_per_second({}, {"kw-0": node}, 25.0) is None
 
 
 # ---- status output
@@ -224,14 +224,14 @@ def test_status_shows_disks_time_series_and_errors() -> None:
     states = SeriesTable("plant", "states", 30 * DAY, NOW - 2 * HOUR, rate=0.0, rows=450, size=42086, steady=True)
     seen = figures.Figures(series.SeriesReport(NOW, (METERS, states)), (("42703", 441), ("XX000", 2)), 17.6)
     disks = growth.forecast_disks(stores(400, 300, 400), {1, 2, 3}, [METERS, states])
-    assert figures.format_figures(seen, disks, NOW) == [
+    assert figures.format_statistics_lines(seen, disks, NOW) == [
         "  disks    40 % used, time series add 10.9 GiB a day: full on 2027-03-15 at this pace",
         "  time series   newest value  rows/s        rows  on all disks  kept",
         "  plant.states  2 h ago            0         450      41.1 KiB  30 days   RECEIVES NOTHING",
         "  plant.meters  1 s ago        3,000  30,000,000       1.3 GiB  for ever",
         "  errors   443 statements failed lately, 17.6 A SECOND NOW: no such column (42703) 441, internal error (XX000) 2",
     ]
-    result = figures.build_figures_result(seen, disks, NOW)
+    result = figures.build_statistics_result(seen, disks, NOW)
     meters, silent = result["time_series"]
     assert (meters["table"], meters["newest"], meters["kept_for"], meters["silent"]) == ("meters", "2026-12-23T00:19:59Z", None, False)
     assert silent == {
@@ -239,13 +239,13 @@ def test_status_shows_disks_time_series_and_errors() -> None:
         "size": 42086, "kept_for": 30 * DAY, "silent": True,
     }  # fmt: skip
     assert result["disks"]["full_at"][:10] == "2027-03-15" and result["disks"]["days_left"] == 82
-    (problem,) = format_problems(pages.info(**result))
+    (problem,) = describe_cluster_problems(pages.info(**result))
     assert "plant.states" in problem
-    assert format_problems(pages.info()) == []
+    assert describe_cluster_problems(pages.info()) == []
 
 
 def test_status_of_a_cluster_without_time_series_omits_them() -> None:
-    assert figures.format_figures(figures.Figures(), growth.forecast_disks(stores(400), {1}, []), NOW) == [
+    assert figures.format_statistics_lines(figures.Figures(), growth.forecast_disks(stores(400), {1}, []), NOW) == [
         "  disks    20 % used"
     ]
-    assert figures.format_figures(figures.Figures(), None, NOW) == []
+    assert figures.format_statistics_lines(figures.Figures(), None, NOW) == []

@@ -25,7 +25,7 @@ from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.live i
 )
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.live.fleet import (
     Fleet,
-    StateNews,
+    StateChanges,
     WatchedCluster,
 )
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.live.polling import QuerySchedule
@@ -95,7 +95,7 @@ def sample(at: float, statements: float, uptime: float = 0.0, **more: float) -> 
 
 
 def metric_lines(rounds: list[metrics.MetricsRound]) -> Any:
-    return metrics.build_metric_lines([metrics.build_point(before, now) for before, now in pairwise(rounds)])
+    return metrics.group_points_by_chart([metrics.compute_chart_point(before, now) for before, now in pairwise(rounds)])
 
 
 def test_rates_and_connections_are_summed_over_all_nodes():
@@ -140,14 +140,14 @@ def test_latency_is_that_of_the_slowest_node_since_the_last_reading():
 def test_slow_database_is_queried_less_often():
     pace = QuerySchedule(3)
     assert pace.is_due(100.0)
-    pace.note_answer(100.0, 100.001)
+    pace.schedule_next_query(100.0, 100.001)
     assert not pace.is_due(102.9) and pace.is_due(103.1)
-    pace.repeat_within(101.0, 0.5)
+    pace.make_due_within(101.0, 0.5)
     assert pace.is_due(101.5)
-    pace.note_answer(200.0, 200.1)
-    pace.repeat_within(201.0, 1.0)
+    pace.schedule_next_query(200.0, 200.1)
+    pace.make_due_within(201.0, 1.0)
     assert not pace.is_due(209.0) and pace.is_due(210.2)
-    pace.note_answer(300.0, 330.0)
+    pace.schedule_next_query(300.0, 330.0)
     assert pace.is_due(451.0)
 
 
@@ -187,7 +187,7 @@ def test_live_page_shows_done_current_and_next_steps_of_an_operation():
 def test_live_page_lists_the_largest_tables_first():
     sizes = [{"database_name": "shop", "table_name": "orders", "size": "75"}]
     sizes.append({**sizes[0], "table_name": "a.b", "size": "900"})
-    found, more = database.build_tables(sizes, None, observed(), Figures())
+    found, more = database.build_table_summaries(sizes, None, observed(), Figures())
     assert [(item["name"], item["size"], item["ranges"]) for item in found] == [("a.b", 900, 0), ("orders", 75, 0)]
     assert more == 0
 
@@ -199,7 +199,7 @@ def test_live_page_counts_the_ranges_of_a_table_that_lack_replicas(replicas, una
     """Nodes 3 and 5 are dead."""
     rows = [row(number, number - 1, is_live=number not in (3, 5)) for number in range(1, 6)]
     health = EngineHealth((Range(1, "shop.orders", frozenset(replicas), 3),), (), ())
-    (table,) = database.build_tables(None, health, live(5, nodes=rows), Figures())[0]
+    (table,) = database.build_table_summaries(None, health, live(5, nodes=rows), Figures())[0]
     assert (table["ranges"], table["unavailable"], table["underreplicated"]) == (1, unavailable, underreplicated)
 
 
@@ -214,14 +214,14 @@ def test_live_page_omits_dropped_tables_and_shows_the_size_of_time_series_on_dis
     meters = SeriesTable("plant", "meters", newest=AT - 1, rate=3000.0, rows=1_000_000, size=17_000_000)
     states = SeriesTable("plant", "states", newest=AT - 7200, rate=0.0, steady=True)
     look = SeriesReport(AT, (meters, states), frozenset(("plant", name) for name in names if name != "dropped"))
-    found, more = database.build_tables(sizes, EngineHealth(ranges, (), ()), observed(), Figures(look))
+    found, more = database.build_table_summaries(sizes, EngineHealth(ranges, (), ()), observed(), Figures(look))
     rows = [(item["name"], item["size"], item["newest"], item["rate"], item["silent"]) for item in found]
     assert more == 0 and rows == [
         ("states", 45800000, format_utc(AT - 7200), 0.0, True),
         ("orders", 45800000, None, None, False),
         ("meters", 17_000_000 // 3, format_utc(AT - 1), 3000.0, False),
     ]
-    assert database.build_tables(None, EngineHealth(ranges, (), ()), observed(), Figures())[0][0]["size"] is None
+    assert database.build_table_summaries(None, EngineHealth(ranges, (), ()), observed(), Figures())[0][0]["size"] is None
 
 
 def test_live_page_lists_tables_only_if_it_can_omit_dropped_ones():
@@ -232,7 +232,7 @@ def test_live_page_lists_tables_only_if_it_can_omit_dropped_ones():
         seen = view.ClusterSnapshot(
             objects=observed(), engine=replace(engine, series=SeriesReport(at, (), frozenset()))
         )
-        found = view._build_insight(seen, seen.build_observed(), Figures(SeriesReport(at, (), frozenset())), Masker(()))
+        found = view._build_database_statistics(seen, seen.build_observed_state(), Figures(SeriesReport(at, (), frozenset())), Masker(()))
         assert found is not None and found["tables"] == tables
 
 
@@ -299,19 +299,19 @@ def test_statements_and_errors_are_collected_from_all_nodes(monkeypatch: pytest.
 
     monkeypatch.setattr(QueryRunner, "__call__", answer)
     pods = {name: {"metadata": {"name": name}} for name in ("kw-0", "kw-1", "kw-2")}
-    nodes = node_answers.NodeAnswers(Any, "db", "kwdb_internal", dict)  # type: ignore[arg-type]
+    nodes = node_answers.NodeStatistics(Any, "db", "kwdb_internal", dict)  # type: ignore[arg-type]
     samples = {name: sample(10, 1) for name in pods}
-    assert {name: item.client_errors for name, item in nodes.add_error_counts((10.0, samples), pods)[1].items()} == {
+    assert {name: item.client_errors for name, item in nodes.query_and_add_error_counts((10.0, samples), pods)[1].items()} == {
         "kw-0": 5.0, "kw-1": 5.0, "kw-2": None,
     }  # fmt: skip
-    nodes.read_slow_statements(pods)
+    nodes.refresh_slow_statements_if_due(pods)
     assert [row["key"] for row in nodes.statements or ()] == ["SELECT kw-0", "SELECT kw-1"] and not nodes.last_error
-    assert nodes.errors == (("42703", 10),) and asked.count(("kw-2", True)) == 1 and ("kw-2", False) not in asked
-    nodes.add_error_counts((20.0, {}), {"kw-0": pods["kw-0"]})
-    assert nodes.errors == (("42703", 5),)
-    silent = node_answers.NodeAnswers(Any, "db", "kwdb_internal", dict)  # type: ignore[arg-type]
-    silent.add_error_counts((10.0, {}), {"kw-2": pods["kw-2"]})
-    silent.read_slow_statements({"kw-2": pods["kw-2"]})
+    assert nodes.error_counts_by_sqlstate == (("42703", 10),) and asked.count(("kw-2", True)) == 1 and ("kw-2", False) not in asked
+    nodes.query_and_add_error_counts((20.0, {}), {"kw-0": pods["kw-0"]})
+    assert nodes.error_counts_by_sqlstate == (("42703", 5),)
+    silent = node_answers.NodeStatistics(Any, "db", "kwdb_internal", dict)  # type: ignore[arg-type]
+    silent.query_and_add_error_counts((10.0, {}), {"kw-2": pods["kw-2"]})
+    silent.refresh_slow_statements_if_due({"kw-2": pods["kw-2"]})
     assert (silent.statements, silent.last_error) == (None, "no pod serves") and asked.count(("kw-2", True)) == 2
 
 
@@ -319,7 +319,7 @@ def test_equal_statements_are_merged_and_passwords_are_hidden():
     row = {"key": "SELECT _", "database": "shop", "count": "3", "service_lat_avg": "0.010"}
     other = {**row, "key": "ALTER USER a WITH PASSWORD 'hunter2'", "service_lat_avg": "0.001"}
     rows = [row, {**row, "count": "1", "service_lat_avg": "0.050"}, other]
-    found = database.build_slow_statements(rows, Masker(()).mask_text)
+    found = database.list_slowest_statements(rows, Masker(()).mask_text)
     assert found[0] == {"text": "SELECT _", "database": "shop", "count": 4, "mean": 20.0}
     assert "hunter2" not in found[1]["text"]
 
@@ -336,14 +336,14 @@ def test_search_for_an_admin_ui_closes_its_connection(monkeypatch: pytest.Monkey
     client.fail = {("get", "StatefulSet"): problem} if problem else {}
     monkeypatch.setattr(client, "close", lambda: closed.append(client), raising=False)
     monkeypatch.setattr(admin_ui, "Client", lambda *_where, **_patience: client)
-    assert admin_ui.has_admin_ui(WatchedCluster("eu", NAMES, {})) is (problem is None) and closed == [client]
+    assert admin_ui.detect_admin_ui(WatchedCluster("eu", NAMES, {})) is (problem is None) and closed == [client]
 
 
 # ---- terminal output
 
 
 def test_terminal_shows_a_line_only_when_the_cluster_state_changes():
-    news = StateNews()
+    news = StateChanges()
     whole = pages.cluster("eu")
     down = pages.cluster("eu", pages.info(down=4, away=False))
     away = pages.cluster("eu", trouble="connection refused", seen="")
@@ -365,7 +365,7 @@ def test_terminal_shows_a_line_only_when_the_cluster_state_changes():
         (upgraded, ""),
         (whole, well),
     ):
-        assert news.format_news(cluster) == line
+        assert news.format_if_state_changed(cluster) == line
 
 
 # ---- access to the page
@@ -376,10 +376,10 @@ def page() -> Iterator[server.PageServer]:
     def render(asked: server.PageRequest) -> str | None:
         if asked.cluster == "nobody":
             return None
-        return f"{asked.language} {asked.cluster or 'all'} {'part' if asked.part else 'whole'}"
+        return f"{asked.language} {asked.cluster or 'all'} {'part' if asked.is_refresh else 'whole'}"
 
-    made = server.start_listening(render, 0)
-    made.start()
+    made = server.create_page_server(render, 0)
+    made.serve_in_background()
     yield made
     made.shutdown()
     made.server_close()
@@ -421,7 +421,7 @@ def test_page_refuses_wrong_addresses_hosts_and_methods(page: server.PageServer)
 def test_server_listens_only_on_loopback_and_avoids_a_port_in_use(page: server.PageServer):
     assert page.socket.getsockname()[0] == "127.0.0.1"
     with pytest.raises(OSError, match="in use"):
-        server.start_listening(lambda _asked: "", page.server_port)
+        server.create_page_server(lambda _asked: "", page.server_port)
     with socket.socket() as other:
         other.setsockopt(socket.SOL_SOCKET, socket.SO_REUSEADDR, 1)
         try:
@@ -430,7 +430,7 @@ def test_server_listens_only_on_loopback_and_avoids_a_port_in_use(page: server.P
             pass  # another program uses the port, which is what the test needs
         else:
             other.listen()
-        found = server.start_listening(lambda _asked: "", None)
+        found = server.create_page_server(lambda _asked: "", None)
         assert found.server_port != server.DEFAULT_PORT
         found.server_close()
 
@@ -469,6 +469,7 @@ def test_unreachable_clusters_do_not_delay_others(monkeypatch: pytest.MonkeyPatc
     monkeypatch.setattr(watcher, "Client", Kubernetes)
     hosts = {f"kw-{number}": "dead" if number % 5 == 0 else "there" for number in range(100)}
     fleet = Fleet([WatchedCluster(host, Names("kw", "db"), {"host": how}) for host, how in hosts.items()], ModuleCall())
+    fleet.ready_hosts = lambda: [host for host, each in fleet.watchers.items() if each.is_ready_to_show]
     fleet.start()
     try:
         wait_for(lambda: len(fleet.ready_hosts()) == 80)
@@ -504,7 +505,7 @@ def test_run_that_starts_or_ends_between_two_reads_is_not_shown_as_interrupted(
     world: World, eu: watcher.Watcher, monkeypatch: pytest.MonkeyPatch
 ):
     """The journal and the Lease are two objects, which are read at different times."""
-    eu._watch_objects()
+    eu._poll_kubernetes()
     noted = world[f"ConfigMap/{NAMES.journal}"]
     still = world.journal
     begun = replace(still, operation=Operation("upgrade", "ann", "2026-12-21T10:00:00Z", "upgrade/kw-2"))
@@ -518,44 +519,44 @@ def test_run_that_starts_or_ends_between_two_reads_is_not_shown_as_interrupted(
         shown.append(eu._snapshot)
 
     monkeypatch.setattr(eu, "_update_snapshot", noting)
-    eu._watch_objects()
+    eu._poll_kubernetes()
     assert [seen.is_run_active for seen in shown if seen.objects and seen.objects.journal.operation]
     assert all(seen.is_run_active for seen in shown if seen.objects and seen.objects.journal.operation)
     # The run ends after its journal was read, and releases the lock.
     world._put(manifests.build_lock_lease(NAMES, "", format_lease_time(), 20))
     world._put({**noted, "data": still.to_configmap_data()})
-    eu._read_run_progress(eu._client)  # type: ignore[arg-type]
+    eu._refresh_run_progress(eu._client)  # type: ignore[arg-type]
     assert eu._snapshot.is_run_active
     world._put({**noted, "data": begun.to_configmap_data()})
-    eu._read_run_progress(eu._client)  # type: ignore[arg-type]
+    eu._refresh_run_progress(eu._client)  # type: ignore[arg-type]
     assert not eu._snapshot.is_run_active
 
 
 def test_page_shows_only_pods_of_the_cluster_itself(world: World, eu: watcher.Watcher):
     """Another tool may give its pods the same instance and component."""
-    eu._watch_objects()
+    eu._poll_kubernetes()
     pods = world.list("Pod", "db", labels=NAMES.pod_selector)[0]
     foreign = {**pods[0], "metadata": {"name": "theirs-0", "labels": NAMES.pod_selector, "resourceVersion": "x"}}
-    eu._show_changes(world, [*pods, foreign], world[f"ConfigMap/{NAMES.journal}"])  # type: ignore[arg-type]
+    eu._update_changed_pods_and_journal(world, [*pods, foreign], world[f"ConfigMap/{NAMES.journal}"])  # type: ignore[arg-type]
     assert eu._snapshot.objects is not None and sorted(eu._snapshot.objects.pods) == ["kw-0", "kw-1", "kw-2"]
 
 
 def test_new_cluster_does_not_show_data_of_a_removed_one_with_the_same_name(world: World, eu: watcher.Watcher):
-    eu._watch_objects()
+    eu._poll_kubernetes()
     points = (metrics.Point(1.0, 2.0, 0.0, 1.0, 3.0, 0.0),)
     eu._update_snapshot(engine=view.EngineAnswers(silence="of then"), points=points)
     world.objects = {key: item for key, item in world.objects.items() if key[0] == "Node"}
     eu._needs_full_read = True
-    eu._watch_objects()
-    assert eu._snapshot.spec is None and eu._watch_database() == 0.5
+    eu._poll_kubernetes()
+    assert eu._snapshot.spec is None and eu._poll_database() == 0.5
     assert eu._snapshot.engine is None and eu._snapshot.points == () and eu.is_ready_to_show
 
 
 def test_page_shows_the_last_error_until_the_next_successful_read(eu: watcher.Watcher):
-    eu._note_failure(eu._watch_objects, OSError("connection refused"))
+    eu._record_task_failure(eu._poll_kubernetes, OSError("connection refused"))
     failed = eu.build_cluster_data()
     assert (failed["trouble"], failed["seen"]) == ("connection refused", "")
-    assert eu._watch_objects() == 1.0
+    assert eu._poll_kubernetes() == 1.0
     recovered = eu.build_cluster_data()
     assert recovered["trouble"] == "" and recovered["seen"]
 
@@ -566,8 +567,8 @@ def test_kubeconfig_is_read_again_after_its_token_was_refused(
     made, closed = [], []
     monkeypatch.setattr(watcher, "Client", lambda *_where, **_patience: made.append(world) or world)
     monkeypatch.setattr(world, "close", lambda: closed.append(world), raising=False)
-    eu._watch_objects()
+    eu._poll_kubernetes()
     for status, clients in ((503, 1), (401, 2)):
-        eu._note_failure(eu._watch_objects, KubeError(status, "", "no"))
-        eu._watch_objects()
+        eu._record_task_failure(eu._poll_kubernetes, KubeError(status, "", "no"))
+        eu._poll_kubernetes()
         assert (len(made), len(closed)) == (clients, clients - 1)

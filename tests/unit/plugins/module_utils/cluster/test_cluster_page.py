@@ -171,7 +171,7 @@ def test_state_of_a_cluster_shows_the_worst_problem_and_the_number_of_others() -
     for store in found["stores"][:2]:
         store["available"] = 1024**3  # of 500 GiB
     cluster, translator = pages.cluster("eu", found), Translator("en")
-    problems = health._format_problems(cluster, translator)
+    problems = health._translate_problems(cluster, translator)
     line = health.format_state_line(cluster, translator)
     assert len(problems) > 2 and line.endswith(f"{problems[0]} · and {len(problems) - 1} more")
 
@@ -185,7 +185,7 @@ def test_pod_stopped_by_the_current_step_is_not_shown_as_a_problem() -> None:
     ):
         cluster = pages.cluster("eu", pages.info(down=down, away=away), work=pages.upgrade())
         assert (health.state_of(cluster), [item["about"] for item in health.find_unexpected_concerns(cluster)]) == (state, about)
-        eased = health.mark_expected_outages(cluster)
+        eased = health.mark_nodes_stopped_by_step(cluster)
         assert eased and eased["nodes"][down]["state"] == ("work" if state == "work" else "bad")
 
 

@@ -12,7 +12,9 @@ import pytest
 import yaml
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.run import status
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.run.result import range_state_of
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.run.status_lines import format_kept_data
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.run.status_lines import (
+    format_data_kept_after_removal,
+)
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.spec import manifests, names, volume_manifests
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.state import backups, store_identity
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.state.journal import Journal, Operation
@@ -81,7 +83,7 @@ def test_figures_of_time_series_are_read_only_on_request(
     world: World, monkeypatch: pytest.MonkeyPatch, limits: Any
 ) -> None:
     asked: list[Any] = []
-    monkeypatch.setattr(status.figures, "read_figures", lambda *what: asked.append(what[2]) or status.figures.Figures())
+    monkeypatch.setattr(status.figures, "read_series_and_error_statistics", lambda *what: asked.append(what[2]) or status.figures.Figures())
     status.read_cluster_info(world, KW, ModuleCall(), limits)  # type: ignore[arg-type]
     assert asked == ([] if limits is None else [{}])
 
@@ -232,8 +234,8 @@ def test_status_shows_the_newest_backup_and_whether_the_next_is_overdue(
 
 
 def test_status_of_a_removed_cluster_names_its_kept_volumes() -> None:
-    assert format_kept_data(observed()) == []
-    (line,) = format_kept_data(observed(volume(0), volume(1)))
+    assert format_data_kept_after_removal(observed()) == []
+    (line,) = format_data_kept_after_removal(observed(volume(0), volume(1)))
     assert "db.kw-0, db.kw-1" in line
     client = Client(Clock())
     client.put({"kind": "PersistentVolume", **volume(0)})

@@ -157,7 +157,8 @@ def test_support_bundle_is_created_if_nodes_are_down(world: WorldWithSecrets) ->
     world.node_dies("w1")
     world.node_dies("w2", gone=True)
     bundle = create_bundle(world)
-    assert bundle.report_data["state"] == report.BAD and "kw-0" in str(bundle.report_data["warnings"])
+    data = json.loads(bundle.files["report.json"])
+    assert data["state"] == report.BAD and "kw-0" in str(data["warnings"])
     for name in ("w3", "w4"):
         world.node_dies(name)
     bundle = create_bundle(world)
@@ -185,7 +186,7 @@ def test_support_bundle_has_a_report_even_if_the_cluster_is_missing(world: World
 
 def test_support_bundle_goes_to_a_file_or_an_existing_directory(tmp_path: Any) -> None:
     def place(dest: str) -> str:
-        return kaiwudb_support_bundle.choose_path(dest, NAMES, "bundle", MADE)
+        return kaiwudb_support_bundle.choose_destination({"dest": dest, "content": "bundle"}, NAMES, MADE)[0]
 
     assert place(str(tmp_path)) == f"{tmp_path}/db.kw-support-20261123T100000Z.tar.gz"
     assert place(f"{tmp_path}/x.tar.gz") == f"{tmp_path}/x.tar.gz"
@@ -209,6 +210,6 @@ def test_report_can_be_written_to_an_s3_bucket(monkeypatch: pytest.MonkeyPatch) 
         " s3://backups": "s3://backups/db.kw-report-20261123T100000Z.html",
         "s3://backups/today/kw.json": "s3://backups/today/kw.json",
     }.items():
-        told, write = kaiwudb_support_bundle.choose_destination({"dest": dest}, NAMES, "report", MADE)
+        told, write = kaiwudb_support_bundle.choose_destination({"dest": dest, "content": "report"}, NAMES, MADE)
         write(b"all well")
         assert told == place and stored.pop(place) == b"all well"

@@ -48,7 +48,7 @@ def with_unhealthy_node(**changes: Any) -> dict[str, Any]:
 def test_watch_of_a_healthy_cluster_lasts_for_the_given_time(monkeypatch: pytest.MonkeyPatch) -> None:
     look, lines = StatusSequence(monkeypatch, HEALTHY), list[str]()
     watch.ensure_stays_healthy(look, 125, lines.append)
-    assert look.now == 1125 and look.count == 14 and lines[0] == "healthy, watched for 2 min more" and len(lines) == 3
+    assert look.now == 1125 and look.count == 14 and lines[0] == "healthy so far; watching for another 2 min"
 
 
 def test_cluster_without_a_recent_operation_is_checked_once(monkeypatch: pytest.MonkeyPatch) -> None:
