@@ -64,6 +64,19 @@ def test_pure_file_imports_no_library_for_network_or_processes() -> None:
     ] == []
 
 
+def test_dataclasses_are_frozen_except_in_files_that_do_input_and_output() -> None:
+    """Check mode and the real run could disagree if options, observations or plans were changed in place."""
+    mutable = {
+        path.name
+        for path in UTILS.parent.rglob("*.py")
+        if re.search(r"(?m)^@dataclass(?!.*frozen=True)", path.read_text(encoding="utf-8"))
+    }
+    assert mutable <= {
+        "call.py", "command_line_session.py", "engine.py", "errors.py", "reading.py", "run.py", "stream.py",
+        "unchanged_slices.py",
+    }  # fmt: skip
+
+
 def test_module_kaiwudb_sql_does_not_import_certificate_code() -> None:
     """Each task runs in its own process and pays for its imports, and cryptography is slow to import."""
     first = UTILS / "_modules" / "kaiwudb_sql.py"

@@ -10,11 +10,13 @@ from __future__ import annotations
 import json
 import re
 from dataclasses import replace
+from importlib import import_module
 from pathlib import Path
 
 import pytest
 import yaml
 from ansible.module_utils.common.arg_spec import ArgumentSpecValidator
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils import _modules
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.spec import options
 from ansible_collections.kaiwudb.kubernetes.tests.tools import interface
 
@@ -36,6 +38,32 @@ def test_every_breaking_change_since_an_earlier_release_is_declared(release, now
     If the change is intended, add it to breaking_changes in a changelog fragment. See "A release" in CONTRIBUTING.md.
     """
     assert interface.unexcused(release, now) == []
+
+
+# Options whose values Ansible must never print. Those of HARMLESS only have a name that Ansible would warn about.
+SECRET = {
+    "api_key", "backup_options", "ca_key", "connection", "env", "kubeconfig", "login_password", "named_args", "password",
+    "positional_args", "s3_secret_key", "s3_session_token", "settings", "users",
+}  # fmt: skip
+HARMLESS = {"certificates_secret", "client_key", "image_pull_secrets", "s3_access_key", "s3_kms_key"}
+
+
+def flatten(arguments, prefix=""):
+    for name, facts in arguments.items():
+        yield prefix + name, facts
+        yield from flatten(facts.get("options", {}), f"{prefix}{name}.")
+
+
+@pytest.mark.parametrize("name", sorted(path.stem for path in ROOT.glob("plugins/module_utils/_modules/kaiwudb_*.py")))
+def test_module_has_the_documented_defaults_and_hides_its_secrets(name, now):
+    """The interface of a release is read from the documentation, so the code has to agree with it."""
+    module = import_module(f"{_modules.__name__}.{name}").MODULE
+    assert (f"module {name} option remote_call" in now) is module.long
+    for option, facts in flatten(module.arguments):
+        documented, last_name = now[f"module {name} option {option}"], option.rpartition(".")[2]
+        for fact in ("default", "required"):
+            assert (facts.get(fact) or None) == (documented.get(fact) or None), (option, fact)
+        assert facts.get("no_log") is (last_name in SECRET if last_name in SECRET | HARMLESS else None), option
 
 
 def test_next_release_has_a_higher_version_than_all_earlier_ones():

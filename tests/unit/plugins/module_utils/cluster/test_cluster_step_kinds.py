@@ -21,6 +21,7 @@ from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.plan.s
     STEP_KINDS,
     summarize_steps,
 )
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.run import missing_rights
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.steps.actions import PARTS
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.steps.remove import DELETE_FUNCTIONS
 from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.factories import (
@@ -79,8 +80,41 @@ def test_properties_of_a_step_kind_are_consistent(kind: step_kinds.StepKind) -> 
     assert kind.without_copies in ("", "loss", "outage")
     assert not kind.included_in or kind.included_in in STEP_KINDS
     assert not kind.restarts_pods or kind.resumes == "template"
-    assert kind.writes or kind.waits or kind.name == "answer"  # which waits for an address, not for pods
     assert Step(f"{kind.name}/kw-1", "").kind_properties is kind
+
+
+# For each property that is usually false, the kinds that have it. test_docs.py compares C(disruptive) with the manual.
+KINDS_BY_PROPERTY = {
+    "all_at_once": "sql volume free",
+    "harmless": "create repair delete resume certificates issuance account sql schedule record template expand remember "
+    "spread prepull setting preserve extend cordon restore label adopt",
+    "refreshes_state": "start issuance security reclaim recover template expand rebind renew initialize remember scale_out "
+    "scale_in recommission upgrade reconfigure revert full_stop decommission_lost release_volume join drained evict return adopt",
+    "waits": "settle start security reclaim rebind renew initialize remember scale_out scale_in upgrade reconfigure full_stop",
+    "restarts_pods": "upgrade reconfigure",
+    "volumes": "volume reuse free",
+    "discards_volume": "renew release_volume",
+    "replaces_claim": "reclaim rebind",
+    "changes_plan": "issuance",
+    "only_records": "close",
+}
+
+
+@pytest.mark.parametrize(("name", "kinds"), KINDS_BY_PROPERTY.items(), ids=KINDS_BY_PROPERTY)
+def test_only_the_listed_kinds_have_a_property(name: str, kinds: str) -> None:
+    """A wrong property lets a run skip a gate or act on an old state, which only rare sequences of steps would show."""
+    assert {kind.name for kind in STEP_KINDS.values() if getattr(kind, name)} == set(kinds.split())
+
+
+def test_only_waiting_steps_and_parts_count_as_no_change() -> None:
+    assert [name for name, kind in STEP_KINDS.items() if not kind.writes] == ["settle", "answer"]
+    waiting_parts = [name for name, parts in PARTS.items() for part in parts if not part.changes_cluster]
+    assert waiting_parts == ["issuance", "initialize"]
+
+
+def test_rights_are_checked_in_the_namespace_except_for_nodes_and_volumes() -> None:
+    for _verb, resource, _group, is_namespaced in missing_rights.rights_of_all_steps():
+        assert is_namespaced is (resource not in ("nodes", "persistentvolumes")), resource
 
 
 def test_interrupted_step_of_an_unknown_kind_is_dropped() -> None:
