@@ -30,9 +30,7 @@ from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.clus
 WRITER = {"name": "writer", "secret": "devices/plant-writer", "database": "plant"}
 
 
-class Users(World):
-    """A world whose database has users."""
-
+class WorldWithUsers(World):
     users = ("root",)
 
     def rows_as_text(self, statement: str) -> list[Row]:
@@ -50,13 +48,13 @@ class Users(World):
 
 
 @pytest.fixture
-def world(clock: Clock, monkeypatch: pytest.MonkeyPatch) -> Users:
-    made = Users(clock)
+def world(clock: Clock, monkeypatch: pytest.MonkeyPatch) -> WorldWithUsers:
+    made = WorldWithUsers(clock)
     monkeypatch.setattr(sql_objects, "open_admin_session", lambda *_where: nullcontext(made))
     return made
 
 
-def test_login_secret_is_created_and_needs_no_further_step(world: Users) -> None:
+def test_login_secret_is_created_only_once(world: WorldWithUsers) -> None:
     asked = {"users": [WRITER]}
     assert go(world, asked=asked, check=True)["steps"] == ["sql/user/writer", "sql/user/writer/secret"]
     assert go(world, asked=asked)["changed"]
@@ -67,28 +65,28 @@ def test_login_secret_is_created_and_needs_no_further_step(world: Users) -> None
     assert not go(world, asked=asked)["changed"]
 
 
-def test_existing_secret_of_another_owner_is_refused_as_login_secret(world: Users) -> None:
+def test_login_secret_does_not_overwrite_a_foreign_secret(world: WorldWithUsers) -> None:
     theirs = {"apiVersion": "v1", "kind": "Secret", "metadata": {"name": "plant-writer", "namespace": "devices"}}
     world.apply(theirs)
     error = failure(go, world, asked={"users": [WRITER]})
     assert (error.reason, world.users) == ("foreign_object", ("root",))
 
 
-def secure_login(password: str | None) -> tuple[Any, DeclaredObjects]:
+def build_secure_context_and_users(password: str | None) -> tuple[Any, DeclaredObjects]:
     of = spec(security="generated")
     wanted = parse_declared_objects({"users": [{**WRITER, "secret": "plant-writer"}]})
     return context(Client(Clock()), live(of=of), of), wanted.with_passwords({"writer": password} if password else {})
 
 
 def test_login_secret_of_a_secure_cluster_requires_tls() -> None:
-    ctx, wanted = secure_login("p@ss")
+    ctx, wanted = build_secure_context_and_users("p@ss")
     made = decode_secret(login_secrets._build_login_secret(ctx, wanted.users[0]))
     assert made["uri"] == "postgresql://writer:p%40ss@kw-public.db.svc.cluster.local:26257/plant?sslmode=require"
 
 
 def test_login_secret_is_refused_if_the_password_is_unknown() -> None:
     with pytest.raises(InputError, match="give password or password_secret"):
-        login_secrets.list_login_secret_changes(*secure_login(None))
+        login_secrets.list_login_secret_changes(*build_secure_context_and_users(None))
 
 
 @pytest.mark.parametrize("name", ["a/b/c", "Upper", "a b", "/x"])

@@ -36,15 +36,15 @@ class SqlObjectsWorld(World):
 
     def __init__(self, clock: Any) -> None:
         super().__init__(clock)
-        self.databases, self.stored, self.done = ["defaultdb"], dict[str, str](), list[str]()
-        self.kept = dict[str, int]()  # retention times of time series databases
+        self.databases, self.stored, self.statements = ["defaultdb"], dict[str, str](), list[str]()
+        self.retentions = dict[str, int]()  # retention times of time series databases
 
     def rows_as_text(self, statement: str) -> list[Row]:
         if statement.startswith("SHOW DATABASES"):
-            names = {**dict.fromkeys(self.databases, "RELATIONAL"), **dict.fromkeys(self.kept, "TIME SERIES")}
+            names = {**dict.fromkeys(self.databases, "RELATIONAL"), **dict.fromkeys(self.retentions, "TIME SERIES")}
             return [{"database_name": name, "engine_type": kind, "comment": "NULL"} for name, kind in names.items()]
         if shown := re.match('SHOW CREATE DATABASE "(.*)"', statement):
-            return [{"create_statement": f"CREATE TS DATABASE {shown[1]} retentions {self.kept[shown[1]]}s"}]
+            return [{"create_statement": f"CREATE TS DATABASE {shown[1]} retentions {self.retentions[shown[1]]}s"}]
         if "kwdb_retention" in statement:
             return []
         if statement == "SHOW ALL CLUSTER SETTINGS":
@@ -53,13 +53,13 @@ class SqlObjectsWorld(World):
         return [{"name": name, "value": value, "valueType": "b"} for name, value in self.stored.items()]
 
     def apply_change(self, change: Change) -> None:
-        self.done.append(change.statement)
+        self.statements.append(change.statement)
         if made := re.match('CREATE DATABASE "(.*)"', change.statement):
             self.databases.append(made[1])
         elif put := re.match("SET CLUSTER SETTING (.*) = '(.*)'", change.statement):
             self.stored[put[1]] = put[2]
         elif keeps := re.match('ALTER TS DATABASE "(.*)" SET RETENTIONS = (.*)s', change.statement):
-            self.kept[keeps[1]] = int(keeps[2])
+            self.retentions[keeps[1]] = int(keeps[2])
 
     def _sql(self, statement: str, number: int) -> str:
         if re.search("DATABASE|system.settings|kwdb_retention|ALL CLUSTER", statement):
@@ -78,12 +78,12 @@ def world(clock: Clock, monkeypatch: pytest.MonkeyPatch) -> World:
 
 def test_missing_database_and_setting_are_created_once(world: SqlObjectsWorld) -> None:
     would = go(world, asked=ASKED, check=True)
-    assert would["steps"] == ["sql/setting/audit.enabled", "sql/database/shop"] and not world.done
+    assert would["steps"] == ["sql/setting/audit.enabled", "sql/database/shop"] and not world.statements
     assert would["diff"]["after"] == "database/shop: created\nsetting/audit.enabled: true\n"
     result = go(world, asked=ASKED)
     assert result["changed"] and "database shop" in str(result["progress"])
-    assert world.done == ["SET CLUSTER SETTING audit.enabled = 'true'", 'CREATE DATABASE "shop"']
-    assert not go(world, asked=ASKED)["changed"] and len(world.done) == 2
+    assert world.statements == ["SET CLUSTER SETTING audit.enabled = 'true'", 'CREATE DATABASE "shop"']
+    assert not go(world, asked=ASKED)["changed"] and len(world.statements) == 2
 
 
 def test_unknown_setting_is_refused_also_in_check_mode(world: SqlObjectsWorld) -> None:
@@ -93,11 +93,11 @@ def test_unknown_setting_is_refused_also_in_check_mode(world: SqlObjectsWorld) -
 
 
 def test_error_names_the_sql_change_that_failed(world: SqlObjectsWorld, monkeypatch: pytest.MonkeyPatch) -> None:
-    def fails(change: Change) -> None:
+    def fail_to_create_database(change: Change) -> None:
         if change.id == "database/shop":
             raise SqlError("resources", "disk full")
 
-    monkeypatch.setattr(world, "apply_change", fails)
+    monkeypatch.setattr(world, "apply_change", fail_to_create_database)
     error = failure(go, world, asked=ASKED)
     assert error.msg.startswith("sql/database/shop: disk full") and error.facts["step"] == "sql/database/shop"
 
@@ -116,19 +116,19 @@ SHORTER = {
 
 def test_shorter_retention_is_refused_without_confirmation(world: SqlObjectsWorld) -> None:
     """The run is refused before any other change, also in check mode."""
-    world.kept = {"plant": 31536000}
+    world.retentions = {"plant": 31536000}
     for check in (True, False):
         with pytest.raises(Refusal, match=r"12 minutes .*1 year"):
             go(world, asked=SHORTER, check=check)
-    assert not world.done
-    assert go(world, asked={**SHORTER, "confirm": "plant"})["changed"] and world.kept == {"plant": 720}
+    assert not world.statements
+    assert go(world, asked={**SHORTER, "confirm": "plant"})["changed"] and world.retentions == {"plant": 720}
     assert not go(world, asked=SHORTER)["changed"]
 
 
 def test_module_kaiwudb_db_also_refuses_shorter_retention_without_confirmation(
     world: SqlObjectsWorld, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    world.kept, world.pod = {"plant": 31536000}, "kw-0"  # type: ignore[attr-defined]
+    world.retentions, world.pod = {"plant": 31536000}, "kw-0"  # type: ignore[attr-defined]
     monkeypatch.setattr(module_of_sql_objects, "open_admin_session", lambda *_where: nullcontext(world))
     monkeypatch.setattr(module_of_sql_objects, "list_running_pods", lambda *_where, **_how: [])
     monkeypatch.setattr(module_of_sql_objects, "Client", lambda _connection: SimpleNamespace(server="https://fake"))
@@ -137,11 +137,11 @@ def test_module_kaiwudb_db_also_refuses_shorter_retention_without_confirmation(
     refused = in_process.run_in_process(kaiwudb_db.MODULE, asked, print)
     assert refused["failed"] and refused["reason"] == "invalid_option" and "'plant'" in refused["msg"]
     confirmed = in_process.run_in_process(kaiwudb_db.MODULE, {**asked, "confirm": "plant"}, print)
-    assert confirmed["changed"] and world.kept == {"plant": 720}
+    assert confirmed["changed"] and world.retentions == {"plant": 720}
 
 
 def test_shorter_retention_needs_no_confirmation_if_the_run_may_only_scale_out(world: SqlObjectsWorld) -> None:
-    world.kept = {"plant": 31536000}
+    world.retentions = {"plant": 31536000}
     result = go(world, asked={**SHORTER, "operations": ("scale_out",)})
     assert "sql/database/plant/retentions" in result["remaining"]
 
@@ -168,10 +168,10 @@ def test_user_password_is_read_from_a_secret_and_checked(clock: Clock, password:
         assert (change.title, change.diff["user/plant password"]) == ("create user plant", (None, "(set)"))
 
 
-def test_result_hides_secrets_but_not_other_values_of_the_same_option() -> None:
+def test_module_result_masks_passwords_but_not_user_names_or_plain_settings() -> None:
     """Ansible would otherwise hide every text in an option that has no_log."""
 
-    def work(module: AnsibleModule, _call: ModuleCall) -> dict[str, Any]:
+    def return_message_with_secrets(module: AnsibleModule, _call: ModuleCall) -> dict[str, Any]:
         limit_no_log_to_secrets(module)
         return {"msg": "report and app join readers; s3cret geheim 4f1c pr0xy true UTC {password: in a text}"}
 
@@ -180,7 +180,7 @@ def test_result_hides_secrets_but_not_other_values_of_the_same_option() -> None:
         "users": [{"name": "report", "member_of": ["readers"], "password": "s3cret", "pasword": "geheim"}, "app", "{password: in a text}"],
         "settings": {"cluster.secret": "4f1c", "audit.enabled": "true"}, "env": {"PROXY_PASSWORD": "pr0xy", "TZ": "UTC"},
     }  # fmt: skip
-    result = in_process.run_in_process(Module(MODULE.arguments, work), arguments, print)
+    result = in_process.run_in_process(Module(MODULE.arguments, return_message_with_secrets), arguments, print)
     assert result["msg"] == "report and app join readers; ******** ******** ******** ******** true UTC ********"
     assert not any(secret in str(result) for secret in ("s3cret", "geheim", "4f1c", "pr0xy"))
 

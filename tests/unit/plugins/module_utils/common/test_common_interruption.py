@@ -59,12 +59,12 @@ def test_second_signal_interrupts_a_write() -> None:
 def test_signal_is_not_delayed_by_a_write_of_another_thread() -> None:
     begun, over = threading.Event(), threading.Event()
 
-    def write() -> None:
+    def write_until_released() -> None:
         with interrupt_on_signal(), delay_signals():
             begun.set()
             over.wait(10)
 
-    thread = threading.Thread(target=write)
+    thread = threading.Thread(target=write_until_released)
     thread.start()
     try:
         assert begun.wait(10)
@@ -76,7 +76,7 @@ def test_signal_is_not_delayed_by_a_write_of_another_thread() -> None:
         thread.join()
 
 
-WORK = """
+SCRIPT = """
 import os, time
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._common.interruption import Interrupted, interrupt_on_signal
 try:
@@ -88,10 +88,9 @@ except Interrupted as ended:
 """
 
 
-def at_work(work: str) -> subprocess.Popen[str]:
-    """Start this work below a shell that waits for it."""
+def start_script_below_a_shell(script: str) -> subprocess.Popen[str]:
     shell = subprocess.Popen(
-        ["sh", "-c", '"$0" -c "$1"; :', sys.executable, work],
+        ["sh", "-c", '"$0" -c "$1"; :', sys.executable, script],
         stdout=subprocess.PIPE,
         text=True,
         env=os.environ | {"PYTHONPATH": os.pathsep.join(path for path in sys.path if path)},
@@ -102,7 +101,7 @@ def at_work(work: str) -> subprocess.Popen[str]:
 
 def test_module_process_ends_when_its_parent_is_killed() -> None:
     """If a job is killed, nobody sends a signal to the processes that it has started."""
-    with at_work(WORK) as shell:
+    with start_script_below_a_shell(SCRIPT) as shell:
         assert shell.stdout is not None
         shell.kill()
         killed = time.monotonic()
@@ -113,10 +112,10 @@ def test_module_process_ends_when_its_parent_is_killed() -> None:
 def test_module_process_ends_when_its_output_is_closed(tmp_path: Path) -> None:
     """If a play is stopped, the shell between Ansible and the module keeps running."""
     output = tmp_path / "said"
-    work = WORK.replace("os.getppid()", "os.getppid(), output_descriptor=1").replace(
+    script = SCRIPT.replace("os.getppid()", "os.getppid(), output_descriptor=1").replace(
         "print(ended)", f"open({str(output)!r}, 'w').write(str(ended))"
     )
-    with at_work(work) as shell:
+    with start_script_below_a_shell(script) as shell:
         assert shell.stdout is not None
         shell.stdout.close()
         closed = time.monotonic()

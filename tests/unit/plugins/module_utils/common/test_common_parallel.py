@@ -5,23 +5,22 @@
 from __future__ import annotations
 
 import threading
+from contextlib import nullcontext
 
 import pytest
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._common.parallel import TaskQueue, run_parallel
 
 
 def test_task_queue_runs_added_tasks_and_stops_at_the_first_failure() -> None:
-    from contextlib import nullcontext
-
     done: list[int] = []
-    spread = TaskQueue([3])
+    queue = TaskQueue([3])
 
     def count_down(number: int) -> None:
         done.append(number)
         if number:
-            spread.add_first(number - 1)
+            queue.add_first(number - 1)
 
-    spread.run(4, lambda _number: nullcontext(count_down), lambda: None)
+    queue.run(4, lambda _number: nullcontext(count_down), lambda: None)
     assert done == [3, 2, 1, 0]
 
     def fail(number: int) -> None:
@@ -34,8 +33,11 @@ def test_task_queue_runs_added_tasks_and_stops_at_the_first_failure() -> None:
 def test_run_parallel_starts_all_calls_together_and_keeps_their_order() -> None:
     both = threading.Barrier(2, timeout=10)
 
-    def meet(number: int) -> int:
+    def wait_for_other_thread(number: int) -> int:
         both.wait()
         return number * 10
 
-    assert list(run_parallel(meet, [2, 1]).items()) == [(2, 20), (1, 10)] and run_parallel(meet, []) == {}
+    assert (
+        list(run_parallel(wait_for_other_thread, [2, 1]).items()) == [(2, 20), (1, 10)]
+        and run_parallel(wait_for_other_thread, []) == {}
+    )

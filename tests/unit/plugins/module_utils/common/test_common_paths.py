@@ -14,7 +14,7 @@ from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._common.paths i
 from ansible_collections.kaiwudb.kubernetes.tests.unit.failures import refuses_option
 
 
-def test_path_is_expanded_and_stripped(monkeypatch: pytest.MonkeyPatch) -> None:
+def test_path_becomes_absolute_with_home_and_variables_expanded(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setenv("HOME", "/home/dba")
     typed = {
         "/backup ": "/backup",

@@ -13,16 +13,16 @@ from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._common.private
 from ansible_collections.kaiwudb.kubernetes.tests.unit.failures import refuses_option
 
 
-def test_parallel_writers_of_a_file_lose_nothing(tmp_path):
+def test_parallel_writers_with_the_file_lock_lose_no_update(tmp_path):
     path = tmp_path / "numbers"
     path.write_text("")
 
-    def add(number):
+    def append_number(number):
         with hold_file_lock(str(path)):
             write_private_file(str(path), f"{path.read_text()}{number}\n".encode())
 
     with ThreadPoolExecutor(16) as pool:
-        list(pool.map(add, range(200)))
+        list(pool.map(append_number, range(200)))
     assert sorted(map(int, path.read_text().split())) == list(range(200))
     assert [item.name for item in tmp_path.iterdir()] == ["numbers"]
 

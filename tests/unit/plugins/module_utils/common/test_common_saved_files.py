@@ -41,7 +41,7 @@ BACKUP: dict[str, Any] = {
 }  # fmt: skip
 
 
-def connected(**options: Any) -> Any:
+def read_connection(**options: Any) -> Any:
     found = connection.build_connection_from_options(options)
     return (
         found.server,
@@ -51,7 +51,7 @@ def connected(**options: Any) -> Any:
     )
 
 
-def manifest(file: Path) -> Any:
+def read_backup_manifest(file: Path) -> Any:
     folder = file.parent / "kw-0a1b2c3d" / "20261222T000000Z-1a2b"
     folder.mkdir(parents=True, exist_ok=True)
     (folder / "manifest.json").write_bytes(file.read_bytes())
@@ -61,22 +61,22 @@ def manifest(file: Path) -> Any:
     return found.backups
 
 
-def secret(file: Path) -> str:
+def read_as_secret_value(file: Path) -> str:
     found = {"data": {"file": b64encode(file.read_bytes()).decode()}}
     if why := secrets.find_unreadable_values(found):
         raise ValueError(why["file"])
     return secrets.decode_secret(found)["file"]
 
 
-def of_a_pod(file: Path) -> Any:
-    """Return the files that are mounted in the pod of a scheduled backup."""
+def read_mounted_certificate(file: Path) -> Any:
+    """Read the file as the certificate that is mounted in the pod of a scheduled backup."""
     (file.parent / "certificates").mkdir(exist_ok=True)
     (file.parent / "certificates" / "ca.crt").write_bytes(file.read_bytes())
     found = scheduled.InClusterClient("db").get("Secret", "any")
     return parse_certificates(secrets.decode_secret(found).get("ca.crt", ""), "ca.crt")
 
 
-def bucket_ca(file: Path) -> Any:
+def read_bucket_ca(file: Path) -> Any:
     options = {"location": "/backups", "s3_ca_cert": str(file)}
     asked = {"backup_schedule": "daily", "backup_claim": "backups", "backup_options": options}
     return parse_certificates(backups.prepare_options_for_backup_pods(asked)["backup_options"]["s3_ca"])
@@ -85,37 +85,37 @@ def bucket_ca(file: Path) -> Any:
 # Of each kind a text, and what reads its file.
 KINDS: dict[str, tuple[str, Callable[[Path], Any]]] = {
     "SQL": ("SELECT 1;\nSELECT 'é; 书';\n", lambda file: [each.text for each in kaiwudb_sql.read_statements(None, str(file))]),
-    "kubeconfig": (yaml.safe_dump(KUBECONFIG), lambda file: connected(kubeconfig=str(file))),
-    "kubeconfig as JSON": (json.dumps(KUBECONFIG, indent=1) + "\n", lambda file: connected(kubeconfig=str(file))),
-    "CA of an API server": (CA, lambda file: connected(host="https://a", api_key="a", ca_cert=str(file))),
+    "kubeconfig": (yaml.safe_dump(KUBECONFIG), lambda file: read_connection(kubeconfig=str(file))),
+    "kubeconfig as JSON": (json.dumps(KUBECONFIG, indent=1) + "\n", lambda file: read_connection(kubeconfig=str(file))),
+    "CA of an API server": (CA, lambda file: read_connection(host="https://a", api_key="a", ca_cert=str(file))),
     "token": ("abc.def\n", lambda file: credentials.build_token_file_reader(str(file))().authorization),
-    "certificate in a Secret": (CA, lambda file: parse_certificates(secret(file))),
-    "password in a Secret": ("S3cret!\n", lambda file: password_hashes.strip_final_newline(secret(file), "").rstrip()),
-    "certificate of a backup's pod": (CA, of_a_pod),
-    "CA of a bucket": (CA, bucket_ca),
-    "manifest of a backup": (json.dumps(BACKUP, indent=1) + "\n", manifest),
+    "certificate in a Secret": (CA, lambda file: parse_certificates(read_as_secret_value(file))),
+    "password in a Secret": ("S3cret!\n", lambda file: password_hashes.strip_final_newline(read_as_secret_value(file), "").rstrip()),
+    "certificate of a backup's pod": (CA, read_mounted_certificate),
+    "CA of a bucket": (CA, read_bucket_ca),
+    "manifest of a backup": (json.dumps(BACKUP, indent=1) + "\n", read_backup_manifest),
 }  # fmt: skip
 REFUSALS = (TaskError, KubeError, SqlError)
 
 
-def read(kind: str, content: bytes, folder: Path) -> Any:
+def write_and_read_as(kind: str, content: bytes, folder: Path) -> Any:
     file = folder / "file"
     file.write_bytes(content)
     return KINDS[kind][1](file)
 
 
 @pytest.fixture(autouse=True)
-def mounted(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+def mount_certificates_in_tmp_path(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(scheduled, "CERTIFICATES", tmp_path / "certificates")
 
 
 @pytest.mark.parametrize("kind", KINDS)
-def test_file_has_the_same_content_in_each_encoding(kind: str, tmp_path: Path) -> None:
+def test_file_is_read_the_same_in_utf8_utf16_and_with_any_line_ends(kind: str, tmp_path: Path) -> None:
     text = KINDS[kind][0]
-    wanted = read(kind, text.encode(), tmp_path)
+    wanted = write_and_read_as(kind, text.encode(), tmp_path)
     assert wanted
     for form, content in saved(text).items():
-        found = read(kind, content, tmp_path)
+        found = write_and_read_as(kind, content, tmp_path)
         if kind == "SQL":  # within a statement line ends stay as they are
             found = [each.replace("\r", "").replace(" \n", "\n") for each in found]
         assert found == wanted, form
@@ -127,10 +127,10 @@ def test_file_without_a_known_encoding_is_refused(kind: str, tmp_path: Path) -> 
         if (kind, form) == ("manifest of a backup", "UTF-16 without a byte order mark"):
             continue  # its first characters tell, for it is JSON
         with pytest.raises((*REFUSALS, ValueError), match=r"probably|binary|damaged"):
-            read(kind, content, tmp_path)
+            write_and_read_as(kind, content, tmp_path)
 
 
-def damage(kind: str, seeds: range, folder: Path) -> None:
+def check_damaged_files_cause_no_crash(kind: str, seeds: range, folder: Path) -> None:
     """Read files with a missing end, a changed byte or a repeated line. They must be accepted, or refused with a message."""
     forms = list(saved(KINDS[kind][0]).values())
     for seed in seeds:
@@ -143,7 +143,7 @@ def damage(kind: str, seeds: range, folder: Path) -> None:
             )
             content[place : place + draw.choice((0, 1, 1, 40, 10**6))] = change
         try:
-            read(kind, bytes(content), folder)
+            write_and_read_as(kind, bytes(content), folder)
         except REFUSALS:
             pass
         except ValueError as error:
@@ -152,10 +152,10 @@ def damage(kind: str, seeds: range, folder: Path) -> None:
 
 @pytest.mark.parametrize("kind", KINDS)
 def test_damaged_file_is_refused_without_a_crash(kind: str, tmp_path: Path) -> None:
-    damage(kind, range(40), tmp_path)
+    check_damaged_files_cause_no_crash(kind, range(40), tmp_path)
 
 
 @pytest.mark.thorough
 @pytest.mark.parametrize("kind", KINDS)
 def test_many_damaged_files_are_refused_without_a_crash(kind: str, tmp_path: Path) -> None:
-    damage(kind, range(40, 4_000), tmp_path)
+    check_damaged_files_cause_no_crash(kind, range(40, 4_000), tmp_path)

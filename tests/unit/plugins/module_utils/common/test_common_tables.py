@@ -24,7 +24,7 @@ def test_empty_column_of_a_table_is_omitted() -> None:
     assert lines == ["cluster  note", "a", "b        held"]
 
 
-def test_table_without_a_head_has_only_rows() -> None:
+def test_table_without_a_header_has_only_rows() -> None:
     assert format_table((), [(9, "x", "one"), (10, "longer", "two")], right_aligned=(0,)) == [
         " 9  x       one",
         "10  longer  two",

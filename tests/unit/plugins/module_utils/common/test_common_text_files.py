@@ -8,7 +8,6 @@ from pathlib import Path
 
 import pytest
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._common.text_files import decode_text, read_text_file
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._sql.objects import password_hashes
 
 TEXT = "-- 订单 é\r\nSELECT 'a\n';\n"
 
@@ -44,11 +43,3 @@ def test_too_large_file_is_refused_before_it_is_read(tmp_path: Path) -> None:
     (tmp_path / "a.sql").write_bytes(b"x" * 2_000_001)
     with pytest.raises(ValueError, match="2 MB"):
         read_text_file(str(tmp_path / "a.sql"), 10**6)
-
-
-def test_newline_at_the_end_of_a_password_file_is_ignored(monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setattr(password_hashes, "is_hash_of_password", lambda password, stored: password == stored)
-    assert password_hashes.strip_final_newline("S3cret!\r\n", "") == "S3cret!"
-    # An earlier release has created the user with the newline.
-    assert password_hashes.strip_final_newline("S3cret!\n", "S3cret!\n") == "S3cret!\n"
-    assert password_hashes.strip_final_newline(" S3cret! ", "") == " S3cret! "

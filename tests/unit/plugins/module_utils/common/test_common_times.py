@@ -26,7 +26,7 @@ def test_time_is_parsed_in_all_usual_forms(typed: object) -> None:
     assert parse_time(typed).isoformat() == MEANT
 
 
-def test_date_without_a_time_means_its_beginning() -> None:
+def test_date_without_a_time_means_midnight_utc() -> None:
     assert parse_time("2026-12-21") == parse_time(date(2026, 12, 21)) == datetime(2026, 12, 21, tzinfo=timezone.utc)
 
 

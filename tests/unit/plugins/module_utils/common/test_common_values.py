@@ -13,8 +13,6 @@ from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._common.unquote
     parse_text,
     refuse_unquoted_number,
 )
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._sql.objects import declared, users
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._sql.objects.change import Row
 from ansible_collections.kaiwudb.kubernetes.tests.unit.failures import refuses_option
 
 
@@ -50,40 +48,3 @@ def test_unquoted_number_is_refused_as_a_text() -> None:
         with refuses_option("x", "in quotes"):
             refuse_unquoted_number("x", yaml.safe_load(typed))
     assert refuse_unquoted_number("x", "00123456") == "00123456"
-
-
-def ask(statement: str) -> list[Row]:
-    if "system.users" in statement:
-        return [{"username": "old", "hashedPassword": "$the hash of 123456"}]
-    if statement.startswith("SHOW DATABASES"):
-        return [{"database_name": "2024", "engine_type": "RELATIONAL", "comment": None}]
-    return []
-
-
-@pytest.mark.parametrize(
-    ("entry", "option"),
-    [
-        ("users: [{name: old, password: 654321}]", "users.old.password"),
-        ("users: [{name: new, password: 00123456}]", "users.new.password"),
-        ("users: [{name: 0123}]", "users.name"),
-        ("databases: [{name: 0123}]", "databases.name"),
-        ("databases: [{name: on}]", "databases[0].name"),
-    ],
-)
-def test_unquoted_number_is_refused_for_new_names_and_passwords(
-    entry: str, option: str, monkeypatch: pytest.MonkeyPatch
-) -> None:
-    """Existing objects with such a declaration stay valid."""
-    monkeypatch.setattr(users.password_hashes, "is_hash_of_password", lambda password, stored: password in stored)
-    known = yaml.safe_load("{users: [{name: old, password: 123456}], databases: [{name: 2024}]}")
-    assert declared.parse_declared_objects(known).plan_changes(ask) == []
-    with refuses_option(option, "in quotes") as error:
-        declared.parse_declared_objects(yaml.safe_load(entry)).plan_changes(ask)
-    assert "654321" not in str(error.value) and "42798" not in str(error.value)
-
-
-def test_newline_at_the_end_of_a_vault_block_is_ignored(monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setattr(users.password_hashes, "is_hash_of_password", lambda password, stored: password in stored)
-    (change,) = declared.parse_declared_objects({"users": [{"name": "new", "password": "S3cret!\n"}]}).plan_changes(ask)
-    assert change.arguments == ("new", "S3cret!")
-    assert declared.parse_declared_objects({"users": [{"name": "old", "password": "123456\n"}]}).plan_changes(ask) == []

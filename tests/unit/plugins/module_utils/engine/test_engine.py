@@ -24,7 +24,7 @@ DIAL = "ERROR: cannot dial server.\nIs the server running?\n\ndial tcp: connecti
 Answer: TypeAlias = "ExecResult | KubeError"
 
 
-class Pods:
+class FakePods:
     """Pods with one or more answers each; the last one repeats. All calls are recorded."""
 
     def __init__(self, **answers: Answer | list[Answer]) -> None:
@@ -46,17 +46,17 @@ class Pods:
         return [pod for pod, _argv, _timeout in self.calls]
 
 
-def engine(pods: Pods, **options: object) -> Engine:
+def build_engine(pods: FakePods, **options: object) -> Engine:
     return Engine(PROFILES["kwdb"], pods, list(pods.answers), **options)  # type: ignore[arg-type]
 
 
-def ok(stdout: str) -> ExecResult:
+def succeed_with(stdout: str) -> ExecResult:
     return ExecResult(0, stdout, "")
 
 
 def test_engine_command_has_a_time_limit_inside_the_container() -> None:
-    pods = Pods(kw_0=ok(STATUS))
-    assert engine(pods, timeout=7).node_status()[0].id == 1
+    pods = FakePods(kw_0=succeed_with(STATUS))
+    assert build_engine(pods, timeout=7).node_status()[0].id == 1
     _pod, argv, timeout = pods.calls[0]
     assert argv == [
         *("timeout", "-s", "KILL", "7", "/kaiwudb/bin/kwbase", "node", "status", "--decommission", "--format=csv"),
@@ -66,8 +66,8 @@ def test_engine_command_has_a_time_limit_inside_the_container() -> None:
 
 
 def test_engine_command_uses_certificates_binary_and_port_of_the_pod() -> None:
-    pods = Pods(kw_0=ok(STATUS))
-    engine(pods, certs_dir="/certs", binary="/opt/bini", sql_port=1).node_status()
+    pods = FakePods(kw_0=succeed_with(STATUS))
+    build_engine(pods, certs_dir="/certs", binary="/opt/bini", sql_port=1).node_status()
     argv = pods.calls[0][1]
     assert argv[4] == "/opt/bini" and "--certs-dir=/certs" in argv and "--host=localhost:1" in argv
     assert "--insecure" not in argv
@@ -86,8 +86,8 @@ def test_engine_command_uses_certificates_binary_and_port_of_the_pod() -> None:
     ],
 )
 def test_next_pod_is_tried_if_the_first_fails(failure: Answer) -> None:
-    pods = Pods(kw_0=failure, kw_1=ok(STATUS))
-    run = engine(pods)
+    pods = FakePods(kw_0=failure, kw_1=succeed_with(STATUS))
+    run = build_engine(pods)
     assert run.node_status()[0].id == 1
     assert pods.called_pods == ["kw-0", "kw-1"]
     run.node_status()
@@ -98,22 +98,22 @@ def test_next_pod_is_tried_if_the_first_fails(failure: Answer) -> None:
     "failure", [KubeError(403, "Forbidden", "no"), KubeError(0, "ConnectionFailed", "refused", unsent=True)]
 )
 def test_api_error_that_affects_every_pod_is_not_retried(failure: KubeError) -> None:
-    pods = Pods(kw_0=failure, kw_1=ok(STATUS))
+    pods = FakePods(kw_0=failure, kw_1=succeed_with(STATUS))
     with pytest.raises(KubeError):
-        engine(pods).node_status()
+        build_engine(pods).node_status()
     assert pods.called_pods == ["kw-0"]
 
 
 def test_refused_engine_command_is_not_retried() -> None:
-    pods = Pods(kw_0=ExecResult(1, "", "ERROR: node 9 doesn't exist\nFailed running\n"), kw_1=ok(STATUS))
+    pods = FakePods(kw_0=ExecResult(1, "", "ERROR: node 9 doesn't exist\nFailed running\n"), kw_1=succeed_with(STATUS))
     with fails_with("unknown_node", pod="kw-0", command="node decommission"):
-        engine(pods).decommission([9])
+        build_engine(pods).decommission([9])
     assert pods.called_pods == ["kw-0"]
 
 
 def test_timeout_doubles_while_the_database_is_slow() -> None:
-    pods = Pods(kw_0=[KILLED, KILLED, KILLED, ok(STATUS)])
-    busy = engine(pods, timeout=8.0)
+    pods = FakePods(kw_0=[KILLED, KILLED, KILLED, succeed_with(STATUS)])
+    busy = build_engine(pods, timeout=8.0)
     for _turn in range(3):
         with pytest.raises(EngineError, match="timeout"):
             busy.node_status()
@@ -124,22 +124,22 @@ def test_timeout_doubles_while_the_database_is_slow() -> None:
 
 @pytest.mark.parametrize(("failure", "reason"), [(KILLED, "timeout"), (CUT, "cut")])
 def test_write_that_may_have_run_is_not_repeated(failure: Answer, reason: str) -> None:
-    pods = Pods(kw_0=failure, kw_1=ok("INSERT 1\n"))
+    pods = FakePods(kw_0=failure, kw_1=succeed_with("INSERT 1\n"))
     with fails_with(reason):
-        engine(pods).sql("INSERT INTO t VALUES (1)")
+        build_engine(pods).sql("INSERT INTO t VALUES (1)")
     assert pods.called_pods == ["kw-0"]
-    assert engine(pods).sql("SET CLUSTER SETTING a = 1", repeatable=True) == "INSERT 1\n"
+    assert build_engine(pods).sql("SET CLUSTER SETTING a = 1", repeatable=True) == "INSERT 1\n"
 
 
 @pytest.mark.parametrize(
     ("pods", "called_pods"),
     [
-        (Pods(kw_0=[CUT, ok(STATUS)]), ["kw-0", "kw-0"]),
-        (Pods(kw_0=[CUT, ok(STATUS)], kw_1=CUT), ["kw-0", "kw-1", "kw-0"]),
+        (FakePods(kw_0=[CUT, succeed_with(STATUS)]), ["kw-0", "kw-0"]),
+        (FakePods(kw_0=[CUT, succeed_with(STATUS)], kw_1=CUT), ["kw-0", "kw-1", "kw-0"]),
     ],
 )
-def test_query_that_was_cut_off_everywhere_is_repeated_once(pods: Pods, called_pods: list[str]) -> None:
-    assert engine(pods).node_status()[0].id == 1 and pods.called_pods == called_pods
+def test_query_is_repeated_once_if_the_connection_to_every_pod_was_lost(pods: FakePods, called_pods: list[str]) -> None:
+    assert build_engine(pods).node_status()[0].id == 1 and pods.called_pods == called_pods
 
 
 @pytest.mark.parametrize(
@@ -147,9 +147,9 @@ def test_query_that_was_cut_off_everywhere_is_repeated_once(pods: Pods, called_p
     [(CUT, ["kw-0", "kw-1", "kw-0", "kw-1"]), (ExecResult(1, "", DIAL), ["kw-0", "kw-1"]), (KILLED, ["kw-0", "kw-1"])],
 )
 def test_query_that_fails_everywhere_ends_with_an_error(failure: Answer, called_pods: list[str]) -> None:
-    pods = Pods(kw_0=failure, kw_1=failure)
+    pods = FakePods(kw_0=failure, kw_1=failure)
     with pytest.raises(EngineError):
-        engine(pods).node_status()
+        build_engine(pods).node_status()
     assert pods.called_pods == called_pods
 
 
@@ -163,9 +163,9 @@ def test_query_that_fails_everywhere_ends_with_an_error(failure: Answer, called_
         KubeError(0, "ExecFailed", 'unable to upgrade connection: container not found ("kaiwudb")'),
     ],
 )
-def test_uncertain_init_is_not_sent_to_another_pod(failure: Answer) -> None:
-    pods = Pods(kw_0=failure, kw_1=ok(""))
-    assert engine(pods).init("kw-0")[0] == "not_ready" and pods.called_pods == ["kw-0"]
+def test_init_with_unknown_outcome_is_not_sent_to_another_pod(failure: Answer) -> None:
+    pods = FakePods(kw_0=failure, kw_1=succeed_with(""))
+    assert build_engine(pods).init("kw-0")[0] == "not_ready" and pods.called_pods == ["kw-0"]
 
 
 @pytest.mark.parametrize(
@@ -175,32 +175,32 @@ def test_uncertain_init_is_not_sent_to_another_pod(failure: Answer) -> None:
         (ExecResult(127, "", "timeout: failed to run command '/x': No such file or directory\n"), "binary_missing"),
     ],
 )
-def test_init_that_cannot_succeed_later_is_an_error(failure: Answer, reason: str) -> None:
+def test_init_fails_if_exec_is_forbidden_or_the_binary_is_missing(failure: Answer, reason: str) -> None:
     with fails_with(reason):
-        engine(Pods(kw_0=failure)).init("kw-0")
+        build_engine(FakePods(kw_0=failure)).init("kw-0")
 
 
-def test_write_that_was_not_accepted_goes_to_the_next_pod() -> None:
-    pods = Pods(kw_0=ExecResult(1, "", DIAL), kw_1=ok("INSERT 1\n"))
-    assert engine(pods).sql("INSERT INTO t VALUES (1)") == "INSERT 1\n"
+def test_write_goes_to_the_next_pod_if_the_first_refused_the_connection() -> None:
+    pods = FakePods(kw_0=ExecResult(1, "", DIAL), kw_1=succeed_with("INSERT 1\n"))
+    assert build_engine(pods).sql("INSERT INTO t VALUES (1)") == "INSERT 1\n"
     assert pods.calls[1][1][-1] == "--execute=INSERT INTO t VALUES (1)"
 
 
 def test_query_without_a_running_pod_fails() -> None:
     with fails_with("no_pod"):
-        Engine(PROFILES["kwdb"], Pods(), list).node_status()
+        Engine(PROFILES["kwdb"], FakePods(), list).node_status()
 
 
-def test_decommission_returns_before_it_is_complete() -> None:
-    pods = Pods(kw_0=ok(TABLE))
-    report = engine(pods).decommission([4])
+def test_decommission_does_not_wait_and_reports_remaining_replicas() -> None:
+    pods = FakePods(kw_0=succeed_with(TABLE))
+    report = build_engine(pods).decommission([4])
     assert report.replicas == 7 and not report.done
     assert pods.calls[0][1][5:9] == ["node", "decommission", "4", "--wait=none"]
 
 
 def test_decommission_without_a_node_id_is_refused() -> None:
     with pytest.raises(ValueError, match="no node id"):
-        engine(Pods(kw_0=ok(TABLE))).decommission([])
+        build_engine(FakePods(kw_0=succeed_with(TABLE))).decommission([])
 
 
 @pytest.mark.parametrize(
@@ -213,36 +213,40 @@ def test_decommission_without_a_node_id_is_refused() -> None:
         (lambda e: e.setting("version"), "version\n", ""),
     ],
 )
-def test_queries_return_single_values_and_rows(query: Callable[[Engine], object], stdout: str, answer: object) -> None:
-    assert query(engine(Pods(kw_0=ok(stdout)))) == answer
+def test_node_id_cluster_id_setting_and_rows_are_read_from_csv(
+    query: Callable[[Engine], object], stdout: str, answer: object
+) -> None:
+    assert query(build_engine(FakePods(kw_0=succeed_with(stdout)))) == answer
 
 
 @pytest.mark.parametrize("query", [lambda e: e.node_id("kw-0"), lambda e: e.cluster_id(), lambda e: e.node_status()])
 def test_unreadable_output_is_an_error(query: Callable[[Engine], object]) -> None:
     with fails_with("output"):
-        query(engine(Pods(kw_0=ok("x\ny\n"))))
+        query(build_engine(FakePods(kw_0=succeed_with("x\ny\n"))))
 
 
 def test_query_whose_output_was_lost_is_repeated_once() -> None:
     """A busy machine can lose the output of a command in a pod, although the command succeeds."""
-    assert engine(Pods(kw_0=[ok(""), ok("node_id\n3\n")])).node_id("kw-0") == 3
-    assert engine(Pods(kw_0=[ok(""), ok("a\n1\n")])).run_queries("SELECT a") == [[{"a": "1"}]]
-    status = Pods(kw_0=[ok("id,address\n1"), ok(STATUS)])
-    assert engine(status).node_status()[0].id == 1 and len(status.calls) == 2
+    assert build_engine(FakePods(kw_0=[succeed_with(""), succeed_with("node_id\n3\n")])).node_id("kw-0") == 3
+    assert build_engine(FakePods(kw_0=[succeed_with(""), succeed_with("a\n1\n")])).run_queries("SELECT a") == [
+        [{"a": "1"}]
+    ]
+    status = FakePods(kw_0=[succeed_with("id,address\n1"), succeed_with(STATUS)])
+    assert build_engine(status).node_status()[0].id == 1 and len(status.calls) == 2
 
 
-# ---- several questions at once, and over a SQL session
+# ---- several queries at once, and over a SQL session
 
 
 def test_several_queries_are_sent_in_one_call() -> None:
-    pods = Pods(kw_0=ok("a\n1\n2\nkaiwudb_kubernetes_next\n1\nb\n"))
-    assert engine(pods).run_queries("SELECT a", "SELECT b") == [[{"a": "1"}, {"a": "2"}], []]
+    pods = FakePods(kw_0=succeed_with("a\n1\n2\nkaiwudb_kubernetes_next\n1\nb\n"))
+    assert build_engine(pods).run_queries("SELECT a", "SELECT b") == [[{"a": "1"}, {"a": "2"}], []]
     (call,) = pods.calls
     whole = ["--execute=SELECT a LIMIT ALL", f"--execute={parse.NEXT}", "--execute=SELECT b LIMIT ALL"]
     assert call[1][-3:] == whole
 
 
-class Session:
+class FakeSession:
     """SQL queries with one answer for each table. Without answers, no session is possible."""
 
     def __init__(self, **answers: list[parse.Row]) -> None:
@@ -256,13 +260,13 @@ class Session:
 
 
 def test_queries_over_a_session_start_no_process_in_a_pod() -> None:
-    pods = Pods(kw_0=ok(""))
-    session = Session(
+    pods = FakePods(kw_0=succeed_with(""))
+    session = FakeSession(
         gossip_liveness=[{"node_id": "4", "expiration": "9.5,0", "now": "9.1", "decommissioning": "true"}],
         gossip_nodes=[{"node_id": "4", "is_live": "true", "ranges": "7"}],
         ranges_no_leases=[{"range_id": "1"}, {"range_id": "2"}],
     )
-    run = engine(pods, query_session=session)
+    run = build_engine(pods, query_session=session)
     (node,) = run.node_status()
     assert (node.id, node.is_available, node.gossiped_replicas, node.is_decommissioning) == (4, True, 7, True)
     assert run.read_decommission_state(4) == (True, 2)
@@ -271,23 +275,23 @@ def test_queries_over_a_session_start_no_process_in_a_pod() -> None:
 
 
 def test_command_line_is_used_if_no_session_is_possible() -> None:
-    session = Session()
-    run = engine(Pods(kw_0=ok(STATUS)), query_session=session)
+    session = FakeSession()
+    run = build_engine(FakePods(kw_0=succeed_with(STATUS)), query_session=session)
     assert [run.node_status()[0].id, run.node_status()[0].id] == [1, 1] and session.queries == 1
 
 
 def test_query_for_one_pod_does_not_use_the_session() -> None:
-    pods, session = Pods(kw_0=ok("node_id\n3\n")), Session(node_id=[{"node_id": "1"}])
-    assert engine(pods, query_session=session).node_id("kw-0") == 3 and session.queries == 0
+    pods, session = FakePods(kw_0=succeed_with("node_id\n3\n")), FakeSession(node_id=[{"node_id": "1"}])
+    assert build_engine(pods, query_session=session).node_id("kw-0") == 3 and session.queries == 0
 
 
 @pytest.mark.parametrize(
-    ("stdout", "held"),
+    ("stdout", "state"),
     [
         ("decommissioning\ntrue\nkaiwudb_kubernetes_next\n1\nrange_id\n7\n8\n", (True, 2)),
         ("decommissioning\nfalse\nkaiwudb_kubernetes_next\n1\nrange_id\n", (False, 0)),
         ("decommissioning\nkaiwudb_kubernetes_next\n1\nrange_id\n", (False, 0)),
     ],
 )
-def test_replicas_of_a_decommissioning_node_are_counted(stdout: str, held: tuple[bool, int]) -> None:
-    assert engine(Pods(kw_0=ok(stdout))).read_decommission_state(4) == held
+def test_replicas_of_a_decommissioning_node_are_counted(stdout: str, state: tuple[bool, int]) -> None:
+    assert build_engine(FakePods(kw_0=succeed_with(stdout))).read_decommission_state(4) == state

@@ -21,7 +21,7 @@ def test_version_and_profile_follow_from_the_image(image: str, version: tuple[in
     assert profiles.choose_profile(image).name == profile
 
 
-def test_version_is_parsed_from_a_build() -> None:
+def test_version_is_parsed_from_a_build_tag() -> None:
     assert profiles.parse_version("V3.2.1-28-ga5c90efc1") == (3, 2, 1)
     assert profiles.parse_version("20.1-3") == (20, 1)
     assert profiles.parse_version("unknown") is None and profiles.parse_version(None) is None
@@ -48,7 +48,7 @@ SYNC = (("ts.raft_log.sync_period", "0s", 300),)
         (None, (3, 2, 1), True, False, ()), ((3, 2, 1), None, True, False, ()), (None, None, True, False, ()),
     ],
 )  # fmt: skip
-def test_upgrade_path_between_versions_is_checked(
+def test_version_change_is_allowed_refused_or_needs_a_setting(
     profile: str,
     source: tuple[int, ...] | None,
     target: tuple[int, ...] | None,
@@ -75,7 +75,9 @@ def test_upgrade_rules_apply_only_to_their_own_product() -> None:
         ((3, 2), (3, 3, 0), False), ((2,), (2, 0, 4), True), ((2, 0), (2, 0), True),
     ],
 )  # fmt: skip
-def test_releases_are_compared_by_their_common_parts(one: tuple[int, ...], other: tuple[int, ...], same: bool) -> None:
+def test_versions_are_the_same_release_if_the_numbers_that_both_have_are_equal(
+    one: tuple[int, ...], other: tuple[int, ...], same: bool
+) -> None:
     assert profiles.is_same_release(one, other) is same
 
 
@@ -120,7 +122,7 @@ def test_cluster_versions_are_compared_by_number(one: str, other: str, older: bo
         ((3, 2, 2), (3, 2, 1), []), ((3, 2, 1), (3, 2, 1), []), ((3, 1, 0), (3, 2, 1), []), (None, (3, 1, 0), []), ((3, 2, 1), None, []),
     ],
 )  # fmt: skip
-def test_downgrade_lists_releases_with_unreadable_time_series(
+def test_downgrade_lists_time_series_formats_that_the_older_release_cannot_read(
     source: tuple[int, ...] | None, target: tuple[int, ...] | None, since: list[tuple[int, ...]]
 ) -> None:
     assert [each.since for each in profiles.unreadable_series_formats(PROFILES["kwdb"], source, target)] == since

@@ -74,7 +74,9 @@ def test_start_command_has_chosen_ports_certificates_and_extra_arguments() -> No
 @pytest.mark.parametrize("zoned", [False, True])
 @pytest.mark.parametrize("single_node", [False, True])
 @pytest.mark.parametrize("profile", PROFILES)
-def test_start_command_can_be_read_back(profile: str, single_node: bool, zoned: bool, binary: str | None) -> None:
+def test_binary_and_tls_settings_are_parsed_from_a_generated_start_command(
+    profile: str, single_node: bool, zoned: bool, binary: str | None
+) -> None:
     """If a pod must know its zone, the command begins with a shell."""
     for certs_dir in (None, "/certs"):
         command = build_start_command(
@@ -169,7 +171,7 @@ def test_flags_and_quotes_of_a_start_command_are_read_as_by_a_shell(text: str, s
         {"args": ["start", "--insecure", '--advertise-host="$(hostname -f)"', "--cache=25%", "--join=a,b"]},
     ],
 )
-def test_start_command_of_another_tool_is_read_flag_by_flag(container: dict[str, list[str]]) -> None:
+def test_flags_are_parsed_from_a_start_command_that_another_tool_wrote(container: dict[str, list[str]]) -> None:
     read_back = parse_start_command(container)
     assert read_back is not None and read_back.subcommand == "start"
     assert read_back.flags == (

@@ -12,7 +12,6 @@ from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._kube.errors im
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._sql import engine_queries
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._sql.engine_queries import QueryRunner
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._sql.errors import SqlError
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._sql.json_values import format_csv_value
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._sql.pods import DatabasePod
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._sql.session import Login, Outcome
 from ansible_collections.kaiwudb.kubernetes.tests.unit.failures import fails_with
@@ -30,20 +29,20 @@ class Server:
         self.log: list[str] = []
         self.logins: list[tuple[str, int]] = []  # TLS mode and statement timeout of each session
 
-    def take(self, script: dict[str, list[Any]], pod: str, default: Any) -> Any:
+    def take_next_answer(self, script: dict[str, list[Any]], pod: str, default: Any) -> Any:
         turns = script.get(pod, [default])
         answer = turns.pop(0) if len(turns) > 1 else turns[0]
         if isinstance(answer, Exception):
             raise answer
         return answer
 
-    def session(
+    def open_session(
         self, _client: Any, namespace: str, target: DatabasePod, login: Login, *, statement_timeout: int
     ) -> Session:
         assert (namespace, login.database, login.user) == ("db", "system", "root")
         self.log.append(f"open {target.pod}")
         self.logins.append((login.tls_mode, statement_timeout))
-        self.take(self.opening, target.pod, None)
+        self.take_next_answer(self.opening, target.pod, None)
         return Session(self, target.pod)
 
 
@@ -59,24 +58,24 @@ class Session:
 
     def run_internal_sql(self, text: str, _arguments: object) -> Outcome:
         self.server.log.append(f"{self.pod} {text}")
-        rows = self.server.take(self.server.answers, self.pod, [{"a": 1}])
+        rows = self.server.take_next_answer(self.server.answers, self.pod, [{"a": 1}])
         return Outcome(0, "SELECT", len(rows), [], rows)
 
 
 @pytest.fixture
 def server(monkeypatch: pytest.MonkeyPatch) -> Server:
     made = Server()
-    monkeypatch.setattr(engine_queries, "WireSession", made.session)
+    monkeypatch.setattr(engine_queries, "WireSession", made.open_session)
     return made
 
 
-def runner_with(pods: int, **container: Any) -> QueryRunner:
-    """Return what runs queries on this number of pods. `container` overrides fields of their containers."""
+def build_runner(pods: int, **container: Any) -> QueryRunner:
+    """Return a QueryRunner for this number of pods. `container` overrides fields of their containers."""
     return QueryRunner(None, "db", lambda: [pod(f"kw-{ordinal}", **container) for ordinal in range(pods)])  # type: ignore[arg-type]
 
 
 def test_all_queries_use_one_session(server: Server) -> None:
-    query = runner_with(2)
+    query = build_runner(2)
     assert server.log == []
     assert query("SELECT 1") == query("SELECT 2") == [{"a": "1"}]
     query.close()
@@ -87,19 +86,19 @@ def test_all_queries_use_one_session(server: Server) -> None:
 @pytest.mark.parametrize("reason", ["connection", "draining", "timeout", "statement_timeout"])
 def test_lost_session_is_reopened_at_another_pod(server: Server, reason: str) -> None:
     server.answers["kw-0"] = [SqlError(reason, "no")]
-    query = runner_with(2)
+    query = build_runner(2)
     assert query("SELECT 1") == [{"a": "1"}]
     assert server.log == ["open kw-0", "kw-0 SELECT 1", "close kw-0", "open kw-1", "kw-1 SELECT 1"]
 
 
 def test_lost_session_is_reopened_at_the_only_pod(server: Server) -> None:
     server.answers["kw-0"] = [LOST, [{"a": 2}]]
-    assert runner_with(1)("SELECT 1") == [{"a": "2"}]
+    assert build_runner(1)("SELECT 1") == [{"a": "2"}]
 
 
-def test_next_session_waits_longer_after_a_timeout_until_a_quick_answer(server: Server) -> None:
+def test_statement_timeout_doubles_after_a_timeout_and_resets_after_a_quick_answer(server: Server) -> None:
     server.answers = {"kw-0": [SqlError("statement_timeout", "too long"), []], "kw-1": [[], LOST]}
-    query = runner_with(2)
+    query = build_runner(2)
     assert query("SELECT 1") == query("SELECT 2") == []
     first = engine_queries.STATEMENT_TIMEOUT
     assert [timeout for _mode, timeout in server.logins] == [first, 2 * first, first]
@@ -114,15 +113,15 @@ def test_session_of_a_secure_cluster_verifies_the_server(server: Server) -> None
 @pytest.mark.parametrize(
     ("failure", "reason"), [(LOST, "cut"), (SqlError("statement_timeout", "too long", sqlstate="57014"), "timeout")]
 )
-def test_failure_at_all_pods_has_the_reason_of_the_command_line(server: Server, failure: SqlError, reason: str) -> None:
+def test_query_that_fails_at_two_pods_raises_an_engine_error(server: Server, failure: SqlError, reason: str) -> None:
     server.answers = {"kw-0": [failure], "kw-1": [failure]}
     with fails_with(reason, pod="kw-1", command="sql"):
-        runner_with(3)("SELECT 1")
+        build_runner(3)("SELECT 1")
 
 
 def test_statement_with_a_syntax_error_is_not_sent_to_another_pod(server: Server) -> None:
     server.answers["kw-0"] = [SqlError("syntax", "at or near", sqlstate="42601"), [{"a": 1}]]
-    query = runner_with(2)
+    query = build_runner(2)
     with fails_with("sql", sqlstate="42601"):
         query("selec 1")
     assert query("SELECT 1") and server.log == ["open kw-0", "kw-0 selec 1", "kw-0 SELECT 1"]
@@ -131,30 +130,18 @@ def test_statement_with_a_syntax_error_is_not_sent_to_another_pod(server: Server
 @pytest.mark.parametrize("failure", [SqlError("login", "no"), KubeError(404, "NotFound", "gone")])
 def test_pod_that_refuses_the_session_is_skipped(server: Server, failure: Exception) -> None:
     server.opening["kw-0"] = [failure]
-    assert runner_with(2)("SELECT 1") and server.log[:2] == ["open kw-0", "open kw-1"]
+    assert build_runner(2)("SELECT 1") and server.log[:2] == ["open kw-0", "open kw-1"]
 
 
-def test_no_session_is_reported_if_two_pods_refuse_it(server: Server) -> None:
+def test_no_session_is_raised_without_pods_or_certificates_or_if_two_pods_refuse(server: Server) -> None:
     with pytest.raises(NoSession, match="no pod serves"):
-        runner_with(0)("SELECT 1")
+        build_runner(0)("SELECT 1")
     with pytest.raises(NoSession, match="certificate"):
-        runner_with(1, command=["kwbase", "start", "--certs-dir=/certs"])("SELECT 1")
+        build_runner(1, command=["kwbase", "start", "--certs-dir=/certs"])("SELECT 1")
     assert server.log == []
     for failure in (SqlError("library_missing", "needs psycopg 3"), KubeError(403, "Forbidden", "may not forward")):
         server.opening = {"kw-0": [failure], "kw-1": [failure]}
         with pytest.raises(NoSession) as caught:
-            runner_with(3)("SELECT 1")
+            build_runner(3)("SELECT 1")
         assert str(caught.value) == str(failure)
     assert server.log == ["open kw-0", "open kw-1"] * 2
-
-
-@pytest.mark.parametrize(
-    ("value", "text"),
-    [
-        (None, None), ("x", "x"), ("", ""), (True, "true"), (False, "false"), (7, "7"), (1.5, "1.5"),
-        ([1, 2, 3], "{1,2,3}"), ([], "{}"), ([1, None], "{1,NULL}"),
-        ("2026-11-23T03:11:55.563748", "2026-11-23 03:11:55.563748"), ("2026-11-23Today", "2026-11-23Today"),
-    ],
-)  # fmt: skip
-def test_query_values_have_the_same_text_as_over_the_command_line(value: object, text: str | None) -> None:
-    assert format_csv_value(value) == text

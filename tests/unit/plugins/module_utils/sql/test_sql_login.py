@@ -22,7 +22,9 @@ FILES = {"ca.crt": "CA", "client.root.crt": "CERT", "client.root.key": "KEY", "n
         (Login(tls_ca="/own"), {"tls_cert": "CERT", "tls_key": "KEY"}),
     ],
 )
-def test_login_verifies_the_server_and_only_root_gets_its_key(login: Login, written: dict[str, str]) -> None:
+def test_every_login_gets_the_ca_and_only_root_gets_the_client_certificate(
+    login: Login, written: dict[str, str]
+) -> None:
     with add_certificate_files_to_login(login, FILES) as completed:
         options = ("tls_ca", "tls_cert", "tls_key")
         paths = {name: Path(path) for name in options if (path := getattr(completed, name)) != getattr(login, name)}

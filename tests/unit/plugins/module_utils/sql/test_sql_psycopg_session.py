@@ -34,23 +34,23 @@ TARGET = DatabasePod("kw-0", 26257, False, True, "db", None, "/certs", "kw-0.db"
 NOW = datetime.now(timezone.utc)
 
 
-def message(kind: bytes, *parts: bytes) -> bytes:
+def encode_message(kind: bytes, *parts: bytes) -> bytes:
     """Return a message of PostgreSQL's protocol."""
     content = b"".join(parts)
     return kind + (len(content) + 4).to_bytes(4, "big") + content
 
 
-def column(name: bytes) -> bytes:
+def encode_column(name: bytes) -> bytes:
     """Return the description of a result with one column of type INT4."""
-    return message(b"T", b"\0\1", name, b"\0", struct.pack(">IHIhih", 0, 0, 23, 4, -1, 0))
+    return encode_message(b"T", b"\0\1", name, b"\0", struct.pack(">IHIhih", 0, 0, 23, 4, -1, 0))
 
 
-def row(value: bytes) -> bytes:
-    return message(b"D", b"\0\1", len(value).to_bytes(4, "big"), value)
+def encode_row(value: bytes) -> bytes:
+    return encode_message(b"D", b"\0\1", len(value).to_bytes(4, "big"), value)
 
 
-READY = message(b"Z", b"I")
-WELCOME = message(b"R", b"\0\0\0\0") + message(b"K", b"\0\0\0\1\0\0\0\2") + READY
+READY = encode_message(b"Z", b"I")
+WELCOME = encode_message(b"R", b"\0\0\0\0") + encode_message(b"K", b"\0\0\0\1\0\0\0\2") + READY
 
 
 class Server:
@@ -84,15 +84,15 @@ class Server:
                         secure.sendall(self.answer)
                         secure.recv(1000)
                     else:
-                        secure.sendall(message(b"E", b"SFATAL\0C28P01\0Mnobody may\0\0"))
+                        secure.sendall(encode_message(b"E", b"SFATAL\0C28P01\0Mnobody may\0\0"))
 
     @contextlib.contextmanager
-    def _relay(self) -> Iterator[Any]:
+    def _yield_address(self) -> Iterator[Any]:
         yield self._listener.getsockname()
 
     def port_forward(self, *_args: Any, **_more: Any) -> Any:
         """Return the server's address like the client's method of this name."""
-        relay = self._relay()
+        relay = self._yield_address()
         relay.error = None  # type: ignore[attr-defined]
         return relay
 
@@ -102,12 +102,12 @@ def server(tmp_path: Path) -> Server:
     return Server(tmp_path, create_ca("ours", days=2, now=NOW))
 
 
-def session_with(server: Server, **login: Any) -> WireSession:
+def build_session(server: Server, **login: Any) -> WireSession:
     return WireSession(server, "db", TARGET, Login(**login))  # type: ignore[arg-type]
 
 
-def refusal(server: Server, **login: Any) -> SqlError:
-    with pytest.raises(SqlError) as caught, session_with(server, **login):
+def catch_login_error(server: Server, **login: Any) -> SqlError:
+    with pytest.raises(SqlError) as caught, build_session(server, **login):
         pass
     return caught.value
 
@@ -130,14 +130,14 @@ def test_connection_ignores_libpq_files_and_variables_of_the_machine(
     monkeypatch.setenv("HOME", str(home.parent))
     monkeypatch.setenv("PGSERVICE", "nowhere")
     monkeypatch.setenv("PGOPTIONS", "-c search_path=elsewhere")
-    assert refusal(server, password="x").reason == "login"
+    assert catch_login_error(server, password="x").reason == "login"
     certificate, startup_message = server.logins[0]
     assert not certificate and b"user\0root\0" in startup_message and b"elsewhere" not in startup_message
 
 
 @pytest.mark.parametrize("password", ["hunter2\0x", "hunter2\udcff"])
 def test_password_with_invalid_characters_is_not_in_the_error(server: Server, password: str) -> None:
-    assert "hunter2" not in str(refusal(server, password=password))
+    assert "hunter2" not in str(catch_login_error(server, password=password))
     assert server.logins == []
 
 
@@ -150,8 +150,8 @@ def test_password_with_invalid_characters_is_not_in_the_error(server: Server, pa
         ("SELEC 'hunter2'", "selec", "selec"),
     ],
 )
-def test_statement_with_a_syntax_error_is_masked(server: Server, statement: str, near: str, shown: str) -> None:
-    session = session_with(server)
+def test_password_is_masked_in_a_syntax_error(server: Server, statement: str, near: str, shown: str) -> None:
+    session = build_session(server)
     session._connection = SimpleNamespace(broken=False)
     diag = SimpleNamespace(
         message_primary=f'at or near "{near}": syntax error',
@@ -165,7 +165,7 @@ def test_statement_with_a_syntax_error_is_masked(server: Server, statement: str,
 @pytest.mark.parametrize(("text", "may_have_run"), [("INSERT INTO t VALUES (1)", True), ("SELECT 1", False)])
 def test_only_a_write_may_have_run_after_a_lost_connection(server: Server, text: str, may_have_run: bool) -> None:
     """Otherwise the write would be repeated at another pod."""
-    session = session_with(server)
+    session = build_session(server)
     session._connection, session._relay = SimpleNamespace(broken=True), SimpleNamespace(error=None)
     for session._timed_out, reason in ((False, "connection"), (True, "timeout")):
         found = session._build_statement_error(SimpleNamespace(sqlstate=None), Statement(1, text))
@@ -175,10 +175,10 @@ def test_only_a_write_may_have_run_after_a_lost_connection(server: Server, text:
 def test_procedure_returns_several_results(server: Server) -> None:
     """KWDB 3.2.1 sends an empty result first."""
     server.answer = b"".join(
-        [message(b"T", b"\0\0"), column(b"a"), row(b"1"), message(b"C", b"CALL PROCEDURE result1 0\0"),
-         column(b"b"), row(b"2"), row(b"3"), message(b"C", b"CALL PROCEDURE\0"), READY]
+        [encode_message(b"T", b"\0\0"), encode_column(b"a"), encode_row(b"1"), encode_message(b"C", b"CALL PROCEDURE result1 0\0"),
+         encode_column(b"b"), encode_row(b"2"), encode_row(b"3"), encode_message(b"C", b"CALL PROCEDURE\0"), READY]
     )  # fmt: skip
-    with session_with(server) as session:
+    with build_session(server) as session:
         found = session.run(Statement(1, "CALL p()"), None)
     assert [found.rows, *(each.rows for each in found.further)] == [[{"a": 1}], [{"b": 2}, {"b": 3}]]
 
@@ -187,9 +187,11 @@ def test_error_within_a_result_sends_no_cancel_request(
     server: Server, tmp_path: Path, caplog: pytest.LogCaptureFixture
 ) -> None:
     """The engine does not support it, and the certificate files for another connection are deleted."""
-    wrong = message(b"E", b"SERROR\0C22012\0Mdivision by zero\0\0")
-    server.answer = b"".join([message(b"1"), message(b"2"), column(b"a"), row(b"1"), wrong, READY])
-    with session_with(server, tls_ca=str(tmp_path / "ca.pem")) as session:
+    wrong = encode_message(b"E", b"SERROR\0C22012\0Mdivision by zero\0\0")
+    server.answer = b"".join(
+        [encode_message(b"1"), encode_message(b"2"), encode_column(b"a"), encode_row(b"1"), wrong, READY]
+    )
+    with build_session(server, tls_ca=str(tmp_path / "ca.pem")) as session:
         (tmp_path / "ca.pem").unlink()
         with pytest.raises(SqlError, match="division by zero"):
             list(session.stream_text_rows(Statement(1, "SELECT a FROM t")))
@@ -197,8 +199,8 @@ def test_error_within_a_result_sends_no_cancel_request(
 
 
 @pytest.mark.parametrize(("number", "limited"), [(0, b"t LIMIT ALL\0"), (1, b"t\0")])
-def test_only_own_queries_ignore_the_row_limit_of_the_cluster(server: Server, number: int, limited: bytes) -> None:
-    server.answer = column(b"a") + row(b"1") + message(b"C", b"SELECT 1\0") + READY
-    with session_with(server) as session:
+def test_only_queries_of_the_collection_get_limit_all(server: Server, number: int, limited: bytes) -> None:
+    server.answer = encode_column(b"a") + encode_row(b"1") + encode_message(b"C", b"SELECT 1\0") + READY
+    with build_session(server) as session:
         session.run(Statement(number, "SELECT a FROM t"), None)
     assert b"SELECT a FROM " + limited in server.statement

@@ -4,30 +4,26 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable, Sequence
+from collections.abc import Sequence
 from typing import Any
 
 import pytest
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._engine.errors import EngineError
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._kube.errors import KubeError
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._modules.kaiwudb_sql import build_statement_request
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._sql.command_line_session import CommandLineSession
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._sql.errors import SqlError, reason_code_of
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._sql.pods import DatabasePod, list_database_pods
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._sql.pods import DatabasePod
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._sql.run import (
     StatementReport,
     StatementRequest,
     run_statements,
 )
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._sql.session import Login, Outcome
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._sql.session import Outcome
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._sql.statements import Statement, split_statements
 from ansible_collections.kaiwudb.kubernetes.tests.unit.failures import fails_with
-from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.sql.pods import pod
 
 READ_ONLY = SqlError("read_only", "cannot execute INSERT in a read-only transaction", sqlstate="25006")
 
 
-def target(name: str) -> DatabasePod:
+def build_target(name: str) -> DatabasePod:
     return DatabasePod(name, 26257, True, True, "kaiwudb", None, None, name)
 
 
@@ -39,7 +35,7 @@ class Server:
         self.log: list[str] = []
 
     def __call__(self, where: DatabasePod) -> Server:
-        self.take(where.pod.replace("-", "_"))
+        self.take_next_answer(where.pod.replace("-", "_"))
         self.log.append(where.pod)
         return self
 
@@ -51,24 +47,23 @@ class Server:
 
     def run(self, statement: Statement, _arguments: Any) -> Outcome:
         self.log.append(statement.text)
-        return self.answer(statement)
+        return self.build_outcome(statement)
 
     def run_read_only(self, statement: Statement, _arguments: Any) -> Outcome:
-        self.log.append(f"judge {statement.text}")
-        return self.answer(statement)
+        self.log.append(f"read-only {statement.text}")
+        return self.build_outcome(statement)
 
     def begin(self) -> None:
         self.log.append("BEGIN")
 
     def commit(self) -> None:
         self.log.append("COMMIT")
-        self.take("COMMIT")
+        self.take_next_answer("COMMIT")
 
     def rollback(self) -> None:
         self.log.append("ROLLBACK")
 
-    def take(self, key: str) -> Any:
-        """Return the next answer, or raise it if it is an error."""
+    def take_next_answer(self, key: str) -> Any:
         answer = self.answers.get(key)
         if isinstance(answer, list):
             answer = answer.pop(0) if len(answer) > 1 else answer[0]
@@ -76,26 +71,28 @@ class Server:
             raise answer
         return answer
 
-    def answer(self, statement: Statement) -> Outcome:
-        answer = self.take(statement.keyword)
+    def build_outcome(self, statement: Statement) -> Outcome:
+        answer = self.take_next_answer(statement.keyword)
         if isinstance(answer, list):
             return Outcome(statement.number, f"SELECT {len(answer)}", len(answer), [("a", "int8")], answer)
         return Outcome(statement.number, answer or statement.keyword, 1)
 
 
-def run(server: Server, text: str, pods: Sequence[str] = ("kw-0", "kw-1"), **options: Any) -> StatementReport:
-    return run_statements(server, [target(pod) for pod in pods], StatementRequest(split_statements(text), **options))
+def run_script(server: Server, text: str, pods: Sequence[str] = ("kw-0", "kw-1"), **options: Any) -> StatementReport:
+    return run_statements(
+        server, [build_target(pod) for pod in pods], StatementRequest(split_statements(text), **options)
+    )
 
 
 def test_statements_run_in_order_on_one_pod() -> None:
     server = Server(INSERT="INSERT 0 1")
-    report = run(server, "CREATE TABLE t (a int); INSERT INTO t VALUES (1)")
+    report = run_script(server, "CREATE TABLE t (a int); INSERT INTO t VALUES (1)")
     assert server.log == ["kw-0", "CREATE TABLE t (a int)", "INSERT INTO t VALUES (1)", "closed"]
     assert report.changed and report.pod == "kw-0" and [item.number for item in report.outcomes] == [1, 2]
 
 
 def test_statements_that_only_read_report_no_change() -> None:
-    report = run(Server(SELECT=[[{"a": 1}]], SHOW="SHOW"), "SELECT 1; SHOW DATABASES")
+    report = run_script(Server(SELECT=[[{"a": 1}]], SHOW="SHOW"), "SELECT 1; SHOW DATABASES")
     assert (
         not report.changed
         and report.last_result_with_rows is not None
@@ -108,7 +105,7 @@ def test_statements_that_only_read_report_no_change() -> None:
 )
 def test_next_pod_is_tried_if_no_statement_ran(failure: Exception) -> None:
     server = Server(kw_0=failure)
-    assert run(server, "INSERT INTO t VALUES (1)").pod == "kw-1"
+    assert run_script(server, "INSERT INTO t VALUES (1)").pod == "kw-1"
     assert server.log[0] == "kw-1"
 
 
@@ -116,7 +113,7 @@ def test_next_pod_is_tried_if_no_statement_ran(failure: Exception) -> None:
 def test_login_and_permission_errors_are_not_retried_at_another_pod(failure: Exception) -> None:
     server = Server(kw_0=failure)
     with pytest.raises(type(failure)):
-        run(server, "SELECT 1")
+        run_script(server, "SELECT 1")
     assert server.log == []
 
 
@@ -130,191 +127,108 @@ def test_login_and_permission_errors_are_not_retried_at_another_pod(failure: Exc
 def test_statement_that_may_have_run_is_not_repeated(failure: SqlError, reason: str) -> None:
     server = Server(INSERT=failure)
     with fails_with(reason, may_have_run=True, pod="kw-0"):
-        run(server, "INSERT INTO t VALUES (1)")
+        run_script(server, "INSERT INTO t VALUES (1)")
     assert server.log == ["kw-0", "INSERT INTO t VALUES (1)", "closed"]
 
 
 def test_no_other_pod_is_tried_after_a_statement_succeeded() -> None:
     server = Server(INSERT=["INSERT 0 1", SqlError("draining", "server is shutting down")])
     with pytest.raises(SqlError):
-        run(server, "INSERT INTO t VALUES (1); INSERT INTO t VALUES (2)")
+        run_script(server, "INSERT INTO t VALUES (1); INSERT INTO t VALUES (2)")
     assert "kw-1" not in server.log
 
 
 def test_at_most_three_pods_are_tried() -> None:
     gone = {f"kw_{i}": SqlError("connection", "refused", pod=f"kw-{i}") for i in range(5)}
     with fails_with("connection", pod="kw-2"):
-        run(Server(**gone), "SELECT 1", [f"kw-{i}" for i in range(5)])
+        run_script(Server(**gone), "SELECT 1", [f"kw-{i}" for i in range(5)])
 
 
 def test_statement_without_a_running_pod_fails() -> None:
     with fails_with("no_pod"):
-        run(Server(), "SELECT 1", [])
+        run_script(Server(), "SELECT 1", [])
 
 
 def test_statement_is_repeated_after_a_serialization_failure() -> None:
     busy = SqlError("serialization", "restart transaction", sqlstate="40001")
     server = Server(UPDATE=[busy, busy, "UPDATE 1"])
-    assert run(server, "UPDATE t SET a = 1").changed
+    assert run_script(server, "UPDATE t SET a = 1").changed
     assert server.log.count("UPDATE t SET a = 1") == 3
     with pytest.raises(SqlError):
-        run(Server(UPDATE=[busy]), "UPDATE t SET a = 1")
+        run_script(Server(UPDATE=[busy]), "UPDATE t SET a = 1")
 
 
-def question(text: str = "SELECT 1") -> Statement:
+def parse_query(text: str = "SELECT 1") -> Statement:
     return split_statements(text, 0)[0]
 
 
 def test_statements_are_skipped_if_unless_returns_a_row() -> None:
     server = Server(SELECT=[[{"a": 1}]])
-    report = run(server, "INSERT INTO t VALUES (1)", unless=question())
-    assert report.skipped and not report.changed and server.log == ["kw-0", "judge SELECT 1", "closed"]
-    report = run(Server(SELECT=[[]], INSERT="INSERT 0 1"), "INSERT INTO t VALUES (1)", unless=question())
+    report = run_script(server, "INSERT INTO t VALUES (1)", unless=parse_query())
+    assert report.skipped and not report.changed and server.log == ["kw-0", "read-only SELECT 1", "closed"]
+    report = run_script(Server(SELECT=[[]], INSERT="INSERT 0 1"), "INSERT INTO t VALUES (1)", unless=parse_query())
     assert not report.skipped and report.changed
 
 
 def test_unless_query_that_writes_is_refused() -> None:
     with fails_with("unless"):
-        run(Server(DELETE=READ_ONLY), "SELECT 1", unless=question("DELETE FROM t RETURNING a"))
+        run_script(Server(DELETE=READ_ONLY), "SELECT 1", unless=parse_query("DELETE FROM t RETURNING a"))
 
 
 def test_single_transaction_commits_all_statements_together() -> None:
     server = Server(INSERT="INSERT 0 1")
-    assert run(server, "INSERT INTO t VALUES (1); INSERT INTO t VALUES (2)", single_transaction=True).changed
+    assert run_script(server, "INSERT INTO t VALUES (1); INSERT INTO t VALUES (2)", single_transaction=True).changed
     assert server.log == ["kw-0", "BEGIN", "INSERT INTO t VALUES (1)", "INSERT INTO t VALUES (2)", "COMMIT", "closed"]
 
 
 def test_single_transaction_rolls_back_after_an_error() -> None:
     server = Server(INSERT=["INSERT 0 1", SqlError("constraint", "duplicate")])
     with pytest.raises(SqlError):
-        run(server, "INSERT INTO t VALUES (1); INSERT INTO t VALUES (1)", single_transaction=True)
+        run_script(server, "INSERT INTO t VALUES (1); INSERT INTO t VALUES (1)", single_transaction=True)
     assert server.log[-2:] == ["ROLLBACK", "closed"] and "COMMIT" not in server.log
 
 
 def test_single_transaction_is_repeated_whole_after_a_serialization_failure() -> None:
     server = Server(INSERT=["INSERT 0 1"], COMMIT=[SqlError("serialization", "again"), None])
-    report = run(server, "INSERT INTO t VALUES (1)", single_transaction=True)
+    report = run_script(server, "INSERT INTO t VALUES (1)", single_transaction=True)
     assert len(report.outcomes) == 1 and server.log.count("BEGIN") == 2
 
 
-def test_single_transaction_lost_before_commit_runs_at_the_next_pod() -> None:
+def test_single_transaction_runs_at_the_next_pod_if_the_connection_is_lost_before_commit() -> None:
     server = Server(INSERT=[SqlError("connection", "lost", may_have_run=True), "INSERT 0 1"])
-    assert run(server, "INSERT INTO t VALUES (1)", single_transaction=True).pod == "kw-1"
+    assert run_script(server, "INSERT INTO t VALUES (1)", single_transaction=True).pod == "kw-1"
 
 
 def test_single_transaction_may_have_run_if_its_commit_was_lost() -> None:
     server = Server(INSERT="INSERT 0 1", COMMIT=SqlError("connection", "lost", may_have_run=True))
     with fails_with("connection", may_have_run=True):
-        run(server, "INSERT INTO t VALUES (1)", single_transaction=True)
+        run_script(server, "INSERT INTO t VALUES (1)", single_transaction=True)
     assert "kw-1" not in server.log
 
 
 def test_check_mode_runs_statements_in_a_read_only_transaction() -> None:
     server = Server(INSERT=READ_ONLY, SELECT=[[{"a": 1}]])
-    report = run(server, "BEGIN; INSERT INTO t VALUES (1); SELECT 1; COMMIT", check=True)
+    report = run_script(server, "BEGIN; INSERT INTO t VALUES (1); SELECT 1; COMMIT", check=True)
     assert report.changed and report.unjudged == []
-    assert server.log == ["kw-0", "judge INSERT INTO t VALUES (1)", "judge SELECT 1", "closed"]
+    assert server.log == ["kw-0", "read-only INSERT INTO t VALUES (1)", "read-only SELECT 1", "closed"]
 
 
 def test_check_mode_reports_whether_statements_would_change_something() -> None:
-    assert not run(Server(SELECT=[[{"a": 1}]]), "SELECT 1", check=True).changed
+    assert not run_script(Server(SELECT=[[{"a": 1}]]), "SELECT 1", check=True).changed
     # The engine makes users in a transaction that only reads.
-    assert run(Server(CREATE="CREATE ROLE"), "CREATE USER a", check=True).changed
+    assert run_script(Server(CREATE="CREATE ROLE"), "CREATE USER a", check=True).changed
 
 
-def test_check_mode_does_not_send_statements_with_lasting_effects() -> None:
+def test_check_mode_does_not_send_statements_that_cannot_be_rolled_back() -> None:
     server = Server()
-    report = run(server, "SET CLUSTER SETTING a = 1; CANCEL JOB 1", check=True)
+    report = run_script(server, "SET CLUSTER SETTING a = 1; CANCEL JOB 1", check=True)
     assert report.changed and report.unjudged == [1, 2] and server.log == ["kw-0", "closed"]
 
 
 def test_check_mode_lists_statements_that_depend_on_earlier_ones() -> None:
     missing = SqlError("not_found", "relation does not exist", sqlstate="42P01")
     server = Server(CREATE=READ_ONLY, INSERT=missing)
-    report = run(server, "CREATE TABLE t (a int); INSERT INTO t VALUES (1)", check=True)
+    report = run_script(server, "CREATE TABLE t (a int); INSERT INTO t VALUES (1)", check=True)
     assert report.changed and report.unjudged == [2]
     with pytest.raises(SqlError):
-        run(Server(INSERT=missing), "INSERT INTO t VALUES (1)", check=True)
-
-
-def test_ready_pods_are_tried_first() -> None:
-    leaving = pod("kw-3")
-    leaving["metadata"]["deletionTimestamp"] = "now"
-    new = {"metadata": {"name": "kw-4"}, "spec": {"containers": []}}
-    found = list_database_pods([pod("kw-0", ready=False), pod("kw-1"), pod("kw-2", phase="Pending"), leaving, new])
-    assert [(item.pod, item.ready) for item in found] == [("kw-1", True), ("kw-0", False)]
-    assert found[0].insecure and found[0].binary == "/kaiwudb/bin/kwbase" and found[0].container == "kaiwudb"
-    assert found[0].tls_name == "kw-1.kw.db.svc"
-
-
-@pytest.mark.parametrize(("chosen", "found"), [("1", ["kw-1"]), ("kw-0", ["kw-0"]), ("7", [])])
-def test_only_the_chosen_pod_gets_sql_statements(chosen: str, found: list[str]) -> None:
-    assert [item.pod for item in list_database_pods([pod("kw-0"), pod("kw-1")], chosen)] == found
-
-
-def test_binary_port_and_certificates_are_read_from_the_pod() -> None:
-    command = ["/x/kwbase", "start", "--certs-dir=/certs"]
-    found = list_database_pods([pod("kw-0", command=command, ports=[{"name": "sql", "containerPort": 5}])])[0]
-    assert (found.binary, found.insecure, found.certs_dir, found.port) == ("/x/kwbase", False, "/certs", 5)
-
-
-class Cli:
-    def __init__(self, answer: str | EngineError) -> None:
-        self.answer = answer
-        self.sent: list[tuple[str, dict[str, Any]]] = []
-
-    def sql(self, text: str, **options: Any) -> str:
-        self.sent.append((text, options))
-        if isinstance(self.answer, EngineError):
-            raise self.answer
-        return self.answer
-
-
-def shell(cli: Cli) -> CommandLineSession:
-    return CommandLineSession(cli, Login(database="bank"), statement_timeout=9)  # type: ignore[arg-type]
-
-
-def test_sql_over_exec_returns_rows_and_counts() -> None:
-    cli = Cli("a,b\n1,NULL\n")
-    found = shell(cli).run(question("SELECT 1"), None)
-    assert found.rows == [{"a": "1", "b": None}] and found.columns == [("a", "text"), ("b", "text")]
-    assert cli.sent[0][1] == {"database": "bank", "user": "root", "timeout": 9.0, "repeatable": True}
-    empty = shell(Cli("a,b\n")).run(question("SELECT a, b FROM t"), None)
-    assert empty.rows == [] and empty.columns == found.columns
-    changed = [shell(Cli(tag)).run(question("INSERT INTO t VALUES (1)"), None).count for tag in ("INSERT 3\n", "OK\n")]
-    assert changed == [3, 0]
-
-
-def test_sql_over_exec_checks_a_statement_in_a_read_only_transaction() -> None:
-    cli = Cli("a\n1\n")
-    shell(cli).run_read_only(question("SELECT 1 -- one"), None)
-    assert cli.sent[0][0] == "BEGIN READ ONLY; SELECT 1 -- one\n; ROLLBACK" and cli.sent[0][1]["repeatable"]
-
-
-@pytest.mark.parametrize(
-    ("error", "reason", "may_have_run"),
-    [
-        (EngineError("sql", "exists", "kw-0", "sql", "42710"), "exists", False),
-        (EngineError("unreachable", "cannot dial server.", "kw-0", "sql"), "connection", False),
-        (EngineError("timeout", "no answer", "kw-0", "sql"), "statement_timeout", True),
-        (EngineError("cut", "cut", "kw-0", "sql"), "connection", True),
-    ],
-)
-def test_sql_over_exec_has_the_reasons_of_sql_errors(error: EngineError, reason: str, may_have_run: bool) -> None:
-    with fails_with(reason, may_have_run=may_have_run, pod="kw-0"):
-        shell(Cli(error)).run(question("INSERT INTO t VALUES (1)"), None)
-
-
-@pytest.mark.parametrize(
-    "ask", [lambda s: s.begin(), lambda s: s.commit(), lambda s: s.rollback(), lambda s: s.run(question(), [1])]
-)
-def test_sql_over_exec_refuses_transactions_and_arguments(ask: Callable[[CommandLineSession], object]) -> None:
-    with fails_with("unsupported"):
-        ask(shell(Cli("")))
-
-
-def test_missing_query_is_refused_with_the_names_of_its_variables(monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setenv("KAIWUDB_OPTION_VARIABLES", '{"query": "kaiwudb_query", "src": "kaiwudb_sql_file"}')
-    with fails_with("input", "kaiwudb_query") as error:
-        build_statement_request({"query": None, "src": None}, check_mode=False)
-    assert "kaiwudb_sql_file" in str(error.value)
+        run_script(Server(INSERT=missing), "INSERT INTO t VALUES (1)", check=True)

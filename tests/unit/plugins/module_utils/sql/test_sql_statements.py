@@ -1,15 +1,12 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 # Copyright (c) 2026, kaiwudb.kubernetes contributors
-"""Splitting of scripts into statements, kinds of statements, and conversion of values."""
+"""Splitting of scripts into statements, and the kinds of statements."""
 
 from __future__ import annotations
 
-import json
 import tracemalloc
-from typing import Any
 
 import pytest
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._sql import errors, json_values
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._sql.statements import (
     SplitError,
     Statement,
@@ -107,7 +104,7 @@ def test_full_width_characters_in_quotes_are_allowed() -> None:
     refuse_client_commands_and_lookalikes(split_statements("select 'a；\xa0b', \"价格　元\", 价格（元） -- ；\xa0")[0])
 
 
-def test_statements_have_their_number_and_line() -> None:
+def test_split_statements_know_their_number_and_first_line() -> None:
     found = split_statements("\n-- first\nselect 1;\n\nselect\n2; select 3", first_number=4)
     assert [(item.number, item.line) for item in found] == [(4, 2), (5, 5), (6, 6)]
 
@@ -121,22 +118,29 @@ def test_unclosed_quote_or_comment_is_refused_with_its_line(text: str, line: int
         split_statements(text)
 
 
-def sort(text: str) -> Statement:
+def parse_statement(text: str) -> Statement:
     return split_statements(text)[0]
 
 
-def test_kind_of_a_statement_is_found_by_its_words() -> None:
-    assert sort("-- c\n(select 1)").keyword == "SELECT"
-    assert sort("begin").is_transaction_control and sort("Rollback to x").is_transaction_control
+def test_statement_is_classified_by_its_keywords() -> None:
+    assert parse_statement("-- c\n(select 1)").keyword == "SELECT"
+    assert parse_statement("begin").is_transaction_control and parse_statement("Rollback to x").is_transaction_control
     assert (
-        sort("set cluster setting a = 1").sets_cluster_setting and sort("reset cluster setting a").sets_cluster_setting
+        parse_statement("set cluster setting a = 1").sets_cluster_setting
+        and parse_statement("reset cluster setting a").sets_cluster_setting
     )
-    assert not sort("set statement_timeout = 1").sets_cluster_setting
-    assert sort("cancel job 1").has_side_effects and not sort("insert into t values (1)").has_side_effects
-    assert sort("select 1").is_read_only and not sort("with x as (insert into t values (1)) select 1").is_read_only
-    assert not sort("insert into t values (1) returning a").is_read_only
-    assert sort("insert into t values (1) Returning a").returns_rows
-    assert not sort("insert into t values (1)").returns_rows
+    assert not parse_statement("set statement_timeout = 1").sets_cluster_setting
+    assert (
+        parse_statement("cancel job 1").has_side_effects
+        and not parse_statement("insert into t values (1)").has_side_effects
+    )
+    assert (
+        parse_statement("select 1").is_read_only
+        and not parse_statement("with x as (insert into t values (1)) select 1").is_read_only
+    )
+    assert not parse_statement("insert into t values (1) returning a").is_read_only
+    assert parse_statement("insert into t values (1) Returning a").returns_rows
+    assert not parse_statement("insert into t values (1)").returns_rows
 
 
 @pytest.mark.parametrize(("tag", "changed"), [
@@ -146,70 +150,6 @@ def test_kind_of_a_statement_is_found_by_its_words() -> None:
 ])  # fmt: skip
 def test_command_tag_shows_whether_a_statement_changed_data(tag: str | None, changed: bool) -> None:
     assert is_changing_command(tag) is changed
-
-
-@pytest.mark.parametrize(("value", "expected"), [
-    (None, None), ("NULL", "NULL"), (2**70, 2**70), (1.5, 1.5), (float("nan"), "nan"), (b"\x00\xff", "AP8="),
-    ([1, None, [b"a"]], [1, None, ["YQ=="]]), ({"k": (1, 2)}, {"k": [1, 2]}),
-])  # fmt: skip
-def test_values_are_converted_to_json_types(value: Any, expected: Any) -> None:
-    assert json_values.to_json_value(value) == expected
-    json.dumps(json_values.to_json_value(value), allow_nan=False)
-
-
-@pytest.mark.parametrize(("value", "expected"), [
-    (None, None), ("it's", "it's"), (True, "true"), (5, "5"), (1.25, "1.25"), ([1, None, 'a,"b\\'], '{"1",NULL,"a,\\"b\\\\"}'),
-    ([[1, 2], [3, 4]], '{{"1","2"},{"3","4"}}'), ({"a": [1]}, '{"a": [1]}'), (b"\x00\xff", "\\x00ff"),
-])  # fmt: skip
-def test_arguments_are_converted_to_text(value: Any, expected: str | None) -> None:
-    assert json_values.format_argument(value) == expected
-
-
-def test_times_are_converted_to_iso_8601() -> None:
-    assert json_values.to_iso_time("2026-01-01 19:04:05.678+00:00") == "2026-01-01T19:04:05.678+00:00"
-    assert json_values.to_iso_time("2026-01-01 19:04:05+08") == "2026-01-01T19:04:05+08:00"
-    assert json_values.to_iso_time("2026-01-01") == "2026-01-01" and json_values.to_iso_time("infinity") == "infinity"
-
-
-@pytest.mark.parametrize(
-    ("sent", "expected"),
-    [
-        ("2026-12-19 01:02:03.5", "2026-12-19 01:02:03.5+00:00"),
-        ("2026-12-19 01:02:03+00:00", "2026-12-19 01:02:03+00:00"),
-        ("0044-03-15 12:00:00 BC", "-0043-03-15 12:00:00+00:00"),
-        ("0001-12-31 00:00:00+00:00 BC", "0000-12-31 00:00:00+00:00"),
-        ("4714-11-24 00:00:00 BC", "-4713-11-24 00:00:00+00:00"),
-    ],
-)
-def test_time_is_formatted_like_a_cast_to_string_in_the_engine(sent: str, expected: str) -> None:
-    assert json_values.format_time_like_cast(sent) == expected
-
-
-def test_duplicate_column_names_get_a_number() -> None:
-    assert json_values.make_names_unique(["a", "b", "a", "a_2", "a"]) == ["a", "b", "a_2", "a_2_", "a_3"]
-
-
-@pytest.mark.parametrize(
-    ("sqlstate", "message", "reason"),
-    [
-        ("42601", "", "syntax"),
-        ("42P01", "", "not_found"),
-        ("23505", "", "constraint"),
-        ("25006", "", "read_only"),
-        ("57P01", "", "draining"),
-        ("99999", "", "sql"),
-        (None, "SET CLUSTER SETTING cannot be used inside a transaction", "not_in_transaction"),
-        (None, "server is not accepting clients", "draining"),
-        (None, "x", "sql"),
-    ],
-)
-def test_sqlstate_has_a_reason_code(sqlstate: str | None, message: str, reason: str) -> None:
-    assert errors.reason_code_of(sqlstate, message) == reason
-
-
-def test_error_message_has_statement_line_and_sqlstate() -> None:
-    error = errors.SqlError("syntax", "at or near", sqlstate="42601", statement=2, line=7, may_have_run=True)
-    assert str(error).startswith("statement 2 (line 7): at or near (SQLSTATE 42601)")
 
 
 @pytest.mark.parametrize(

@@ -14,8 +14,7 @@ from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._sql.table_name
 )
 
 
-def to_old(name: TableName) -> TableName:
-    """Rename the database shop to old, as a restore does."""
+def rename_shop_to_old(name: TableName) -> TableName:
     return ("old", *name[1:]) if len(name) > 1 and name[0] == "shop" else name
 
 
@@ -41,12 +40,13 @@ def to_old(name: TableName) -> TableName:
     ],
 )
 def test_names_of_tables_change_but_strings_and_comments_stay(text: str) -> None:
-    assert rename_tables(text.replace("{}", "shop"), to_old) == text.replace("{}", '"old"')
+    assert rename_tables(text.replace("{}", "shop"), rename_shop_to_old) == text.replace("{}", '"old"')
 
 
 def test_unquoted_names_are_compared_in_lower_case() -> None:
     assert (
-        rename_tables('SELECT 1 FROM SHOP.a, "SHOP".a, "shop".a', to_old) == 'SELECT 1 FROM "old".a, "SHOP".a, "old".a'
+        rename_tables('SELECT 1 FROM SHOP.a, "SHOP".a, "shop".a', rename_shop_to_old)
+        == 'SELECT 1 FROM "old".a, "SHOP".a, "old".a'
     )
     assert (
         rename_tables("""SELECT nextval('"it''s".a')""", lambda name: ("x", *name[1:])) == """SELECT nextval('"x".a')"""
@@ -65,4 +65,4 @@ def test_strings_that_contain_table_names_stay_unchanged() -> None:
     for _turn in range(2000):
         constant = "'" + "".join(chance.choice(parts) for _part in range(chance.randint(1, 8))) + "'"
         text = f"CREATE VIEW v AS SELECT {constant} FROM %s.public.items WHERE a = {constant}"
-        assert rename_tables(text.replace("%s", "shop"), to_old) == text.replace("%s", '"old"')
+        assert rename_tables(text.replace("%s", "shop"), rename_shop_to_old) == text.replace("%s", '"old"')

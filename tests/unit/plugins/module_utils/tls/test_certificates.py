@@ -69,7 +69,7 @@ def test_ca_with_a_foreign_key_or_without_the_right_to_sign_is_refused() -> None
         issue_node(other)
 
 
-def test_bundle_contains_each_certificate_once() -> None:
+def test_joined_certificates_have_no_duplicates() -> None:
     other = create_ca("kw", days=1, now=NOW)
     joined = join_certificates(
         CA.certificate.strip(), f"a comment\n{other.certificate}", CA.certificate + other.certificate
@@ -100,13 +100,13 @@ class PanicException(BaseException):
     """The exception of the library's Rust part if it is broken."""
 
 
-class Broken(ModuleType):
+class BrokenModule(ModuleType):
     def __getattr__(self, name: str) -> None:
         raise PanicException("Python API call failed")
 
 
-def test_broken_cryptography_library_fails_only_secure_clusters(monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setitem(sys.modules, "cryptography", Broken("cryptography"))
+def test_broken_cryptography_library_is_reported_on_use_and_not_on_import(monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setitem(sys.modules, "cryptography", BrokenModule("cryptography"))
     spec = importlib.util.spec_from_file_location(certificates.__name__, certificates.__file__)
     assert spec is not None and spec.loader is not None
     again = importlib.util.module_from_spec(spec)

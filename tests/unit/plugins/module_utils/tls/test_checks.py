@@ -71,16 +71,20 @@ def issue_root(ca: CertificateAndKey, common_name: str = "root", **changes: Any)
     return issue_certificate(ca, common_name, **{"server": False, "client": True, "days": 365, "now": NOW, **changes})
 
 
-def name_files(name: str, pair: CertificateAndKey) -> Files:
+def pair_to_files(name: str, pair: CertificateAndKey) -> Files:
     return {f"{name}.crt": pair.certificate, f"{name}.key": pair.key}
 
 
 CA = create_ca("kw", days=3650, now=NOW)
 OTHER_CA = create_ca("kw", days=3650, now=NOW)  # of the same name, as after its replacement
-SOUND = {"ca.crt": CA.certificate, **name_files("node", issue_node(CA)), **name_files("client.root", issue_root(CA))}
+VALID = {
+    "ca.crt": CA.certificate,
+    **pair_to_files("node", issue_node(CA)),
+    **pair_to_files("client.root", issue_root(CA)),
+}
 
 
-def sign(
+def sign_unchecked(
     by: CertificateAndKey | None = None,
     common_name: str = "node",
     *,
@@ -88,7 +92,7 @@ def sign(
     end: datetime = NOW + 365 * DAY,
     extensions: Sequence[x509.ExtensionType] = (SANS,),
 ) -> CertificateAndKey:
-    """Sign a certificate that `issue` would not create. Without `by` it signs itself."""
+    """Sign a certificate that `issue_certificate` would not create. Without `by` it signs itself."""
     key = key or ec.generate_private_key(ec.SECP256R1())
     name = x509.Name([x509.NameAttribute(NameOID.COMMON_NAME, common_name)])
     issuer = x509.load_pem_x509_certificate(by.certificate.encode()).subject if by else name
@@ -108,17 +112,17 @@ def encode_key(key: Any, form: PrivateFormat = PrivateFormat.PKCS8, password: by
 def create_ca_with(
     by: CertificateAndKey | None, common_name: str, *more: x509.ExtensionType, length: int | None = None, **how: Any
 ) -> CertificateAndKey:
-    return sign(by, common_name, extensions=(x509.BasicConstraints(True, length), *more), **how)
+    return sign_unchecked(by, common_name, extensions=(x509.BasicConstraints(True, length), *more), **how)
 
 
 def issue_files(ca: CertificateAndKey, trusted: str) -> Files:
-    """Return files with certificates of any CA, even of one that `issue` refuses."""
+    """Return files with certificates of any CA, even of one that `issue_certificate` refuses."""
     intermediate = "" if ca.certificate in trusted else ca.certificate
-    leaves = {"node": sign(ca), "client.root": sign(ca, "root", extensions=())}
+    leaves = {"node": sign_unchecked(ca), "client.root": sign_unchecked(ca, "root", extensions=())}
     return {"ca.crt": trusted} | {
         key: text + intermediate * key.endswith(".crt")
         for name, pair in leaves.items()
-        for key, text in name_files(name, pair).items()
+        for key, text in pair_to_files(name, pair).items()
     }
 
 
@@ -127,7 +131,7 @@ def list_faults(files: Files) -> list[tuple[str, str]]:
 
 
 def encrypt_node_key(form: PrivateFormat) -> str:
-    return encode_key(load_pem_private_key(SOUND["node.key"].encode(), None), form, b"secret")
+    return encode_key(load_pem_private_key(VALID["node.key"].encode(), None), form, b"secret")
 
 
 @pytest.mark.parametrize(
@@ -138,24 +142,24 @@ def encrypt_node_key(form: PrivateFormat) -> str:
         ("ca.crt", "missing", ""),
         ("client.root.crt", "missing", ""),
         ("node.crt", "not_pem", "LS0tLS1CRUdJTiBDRVJUSUZJQ0FURS0tLS0t"),
-        ("node.crt", "damaged_pem", SOUND["node.crt"][:-30]),
+        ("node.crt", "damaged_pem", VALID["node.crt"][:-30]),
         ("ca.crt", "damaged_pem", CA.certificate.strip() + OTHER_CA.certificate),
         ("ca.crt", "damaged_pem", CA.certificate + "  " + CA.certificate.replace("\n", "\n  ")),
-        ("node.crt", "unreadable", SOUND["node.crt"].replace("MII", "AAA")),
-        ("node.key", "unreadable", SOUND["node.key"].replace("MIG", "AAA")),
-        ("node.crt", "wrong_kind", SOUND["node.crt"] + SOUND["node.key"]),
-        ("node.key", "wrong_kind", SOUND["node.crt"]),
+        ("node.crt", "unreadable", VALID["node.crt"].replace("MII", "AAA")),
+        ("node.key", "unreadable", VALID["node.key"].replace("MIG", "AAA")),
+        ("node.crt", "wrong_kind", VALID["node.crt"] + VALID["node.key"]),
+        ("node.key", "wrong_kind", VALID["node.crt"]),
         ("node.key", "encrypted_key", encrypt_node_key(PrivateFormat.PKCS8)),
         ("node.key", "encrypted_key", encrypt_node_key(PrivateFormat.TraditionalOpenSSL)),
-        ("node.key", "several_keys", SOUND["node.key"] + SOUND["client.root.key"]),
-        ("node.key", "key_mismatch", SOUND["client.root.key"]),
-        ("client.root.key", "key_mismatch", SOUND["node.key"]),
-        ("ca.crt", "not_a_ca", SOUND["client.root.crt"]),
+        ("node.key", "several_keys", VALID["node.key"] + VALID["client.root.key"]),
+        ("node.key", "key_mismatch", VALID["client.root.key"]),
+        ("client.root.key", "key_mismatch", VALID["node.key"]),
+        ("ca.crt", "not_a_ca", VALID["client.root.crt"]),
     ],
     ids=lambda value: value[:15],
 )
-def test_each_fault_of_a_certificate_file_is_reported_once(key: str, reason: str, text: str) -> None:
-    assert list_faults(SOUND | {key: text}) == [(key, reason)]
+def test_missing_or_damaged_file_is_reported_with_its_reason(key: str, reason: str, text: str) -> None:
+    assert list_faults(VALID | {key: text}) == [(key, reason)]
 
 
 @pytest.mark.parametrize(
@@ -171,19 +175,19 @@ def test_each_fault_of_a_certificate_file_is_reported_once(key: str, reason: str
         ("node.crt", "not_for_server", lambda: issue_node(CA, server=False)),
         ("node.crt", "not_for_client", lambda: issue_node(CA, client=False)),
         ("client.root.crt", "not_for_client", lambda: issue_root(CA, server=True, client=False)),
-        ("node.crt", "key_usage", lambda: sign(CA, extensions=(SANS, _build_key_usage("key_agreement")))),
+        ("node.crt", "key_usage", lambda: sign_unchecked(CA, extensions=(SANS, _build_key_usage("key_agreement")))),
         ("node.crt", "unknown_ca", lambda: issue_node(OTHER_CA)),
         ("client.root.crt", "unknown_ca", lambda: issue_root(OTHER_CA)),
-        ("node.crt", "unknown_ca", lambda: sign()),
-        ("node.crt", "short_key", lambda: sign(CA, key=rsa.generate_private_key(65537, 1024))),
-        ("node.crt", "key_type", lambda: sign(CA, key=ed25519.Ed25519PrivateKey.generate())),
-        ("node.crt", "key_type", lambda: sign(CA, key=ec.generate_private_key(ec.SECP256K1()))),
+        ("node.crt", "unknown_ca", lambda: sign_unchecked()),
+        ("node.crt", "short_key", lambda: sign_unchecked(CA, key=rsa.generate_private_key(65537, 1024))),
+        ("node.crt", "key_type", lambda: sign_unchecked(CA, key=ed25519.Ed25519PrivateKey.generate())),
+        ("node.crt", "key_type", lambda: sign_unchecked(CA, key=ec.generate_private_key(ec.SECP256K1()))),
     ],
 )
-def test_each_fault_of_a_certificate_is_reported_once(
+def test_unsuitable_leaf_certificate_is_reported_with_its_reason(
     key: str, reason: str, certificate: Callable[[], CertificateAndKey]
 ) -> None:
-    assert list_faults(SOUND | name_files(key.removesuffix(".crt"), certificate())) == [(key, reason)]
+    assert list_faults(VALID | pair_to_files(key.removesuffix(".crt"), certificate())) == [(key, reason)]
 
 
 @pytest.mark.parametrize(
@@ -201,7 +205,7 @@ def test_each_fault_of_a_certificate_is_reported_once(
         ("key_type", lambda: create_ca_with(None, "ca", key=ed25519.Ed25519PrivateKey.generate())),
     ],
 )
-def test_each_fault_of_a_ca_is_reported_once(reason: str, ca: Callable[[], CertificateAndKey]) -> None:
+def test_unsuitable_ca_is_reported_with_its_reason(reason: str, ca: Callable[[], CertificateAndKey]) -> None:
     made = ca()
     assert list_faults(issue_files(made, made.certificate)) == [("ca.crt", reason)]
 
@@ -220,44 +224,44 @@ def test_certificate_chain_must_end_at_a_root() -> None:
     assert list_faults(issue_files(low, both)) == [("ca.crt", "ca_limits")]
 
 
-def test_own_ca_is_found_anywhere_in_its_bundle() -> None:
+def test_signing_ca_may_come_before_or_after_its_root_in_the_file() -> None:
     top = create_ca_with(None, "top")
     below = create_ca_with(top, "below")
     for text in (top.certificate + below.certificate, below.certificate + top.certificate):
         ca = CertificateAndKey(text, below.key)
-        files = {"ca.crt": top.certificate, **name_files("node", issue_node(ca))}
-        assert list_faults(files | name_files("client.root", issue_root(ca))) == []
+        files = {"ca.crt": top.certificate, **pair_to_files("node", issue_node(ca))}
+        assert list_faults(files | pair_to_files("client.root", issue_root(ca))) == []
 
 
 def test_certificates_of_old_and_new_ca_are_valid_during_a_rotation() -> None:
     """This also holds if the old CA has expired."""
     old = create_ca_with(None, "kw", end=NOW - DAY)
-    files = SOUND | {"ca.crt": join_certificates(old.certificate, CA.certificate, OTHER_CA.certificate)}
-    assert list_faults(files) == list_faults(files | name_files("node", issue_node(OTHER_CA))) == []
+    files = VALID | {"ca.crt": join_certificates(old.certificate, CA.certificate, OTHER_CA.certificate)}
+    assert list_faults(files) == list_faults(files | pair_to_files("node", issue_node(OTHER_CA))) == []
     assert expiry_times(files) == {"ca.crt": NOW - DAY, "node.crt": NOW + 365 * DAY, "client.root.crt": NOW + 365 * DAY}
-    assert (days_until_expiry(files, NOW), days_until_expiry(SOUND, NOW), days_until_expiry({}, NOW)) == (-1, 365, None)
+    assert (days_until_expiry(files, NOW), days_until_expiry(VALID, NOW), days_until_expiry({}, NOW)) == (-1, 365, None)
 
 
 @pytest.mark.parametrize(
     "pair",
     [
         lambda: issue_node(CA, "databases", dns=("node", *DNS)),  # as cert-manager makes it
-        lambda: sign(CA),  # no extended key usage: anything
-        lambda: sign(CA, key=rsa.generate_private_key(65537, 2048)),
-        lambda: sign(CA, key=ec.generate_private_key(ec.SECP384R1())),
+        lambda: sign_unchecked(CA),  # no extended key usage: anything
+        lambda: sign_unchecked(CA, key=rsa.generate_private_key(65537, 2048)),
+        lambda: sign_unchecked(CA, key=ec.generate_private_key(ec.SECP384R1())),
     ],
 )
 def test_valid_certificates_have_no_faults(pair: Callable[[], CertificateAndKey]) -> None:
     made = pair()
-    assert list_faults(SOUND | name_files("node", made)) == []
+    assert list_faults(VALID | pair_to_files("node", made)) == []
     old_form = encode_key(load_pem_private_key(made.key.encode(), None), PrivateFormat.TraditionalOpenSSL)
-    files = SOUND | name_files("node", CertificateAndKey(made.certificate, old_form))
+    files = VALID | pair_to_files("node", CertificateAndKey(made.certificate, old_form))
     assert list_faults({key: f"said by openssl\n{text}".replace("\n", "\r\n") for key, text in files.items()}) == []
 
 
 def test_faults_of_openssl_version_1_certificates_are_reported() -> None:
     """`openssl x509 -req -sha1` makes certificates of version 1 without names. This is allowed for a root only."""
-    files = SOUND | {"ca.crt": OPENSSL_ROOT, "node.crt": OPENSSL_LEAF}
+    files = VALID | {"ca.crt": OPENSSL_ROOT, "node.crt": OPENSSL_LEAF}
     found = [fault for fault in find_certificate_faults(files, NAMES, NOW + DAY) if fault.key != "client.root.crt"]
     assert [(fault.key, fault.reason) for fault in found] == [
         ("node.crt", "weak_signature"),
@@ -273,23 +277,23 @@ def test_faults_of_openssl_version_1_certificates_are_reported() -> None:
         "-----BEGIN CERTIFICATE-----\n-----END CERTIFICATE-----\n" * 3,
         "-----BEGIN PRIVATE KEY-----\nAAAA\n-----END PRIVATE KEY-----",
         "\x00\udcff\N{SNOWMAN}",
-        SOUND["node.crt"].replace("M", "\N{SNOWMAN}"),
-        SOUND["node.key"].replace("M", "\N{SNOWMAN}"),
+        VALID["node.crt"].replace("M", "\N{SNOWMAN}"),
+        VALID["node.key"].replace("M", "\N{SNOWMAN}"),
     ],
 )
 def test_malformed_certificate_is_reported_without_a_crash(text: str) -> None:
-    for key in SOUND:
-        assert key in {fault.key for fault in find_certificate_faults(SOUND | {key: text}, NAMES, NOW)}
+    for key in VALID:
+        assert key in {fault.key for fault in find_certificate_faults(VALID | {key: text}, NAMES, NOW)}
     assert expiry_times({"node.crt": text}) == {}
 
 
-def test_descriptions_of_faults_are_sentences_without_keys() -> None:
+def test_fault_messages_name_the_file_and_contain_no_private_key() -> None:
     swapped = {
-        "ca.crt": SOUND["node.key"],
-        "node.crt": SOUND["client.root.key"],
+        "ca.crt": VALID["node.key"],
+        "node.crt": VALID["client.root.key"],
         "node.key": encrypt_node_key(PrivateFormat.PKCS8),
     }
-    for fault in find_certificate_faults(SOUND | swapped, NAMES, NOW):
+    for fault in find_certificate_faults(VALID | swapped, NAMES, NOW):
         assert fault.text.startswith(fault.key)
         assert fault.text.endswith(".")
         assert "MI" not in fault.text

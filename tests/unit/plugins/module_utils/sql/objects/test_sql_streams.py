@@ -21,15 +21,19 @@ HOURLY = {"name": "hourly", "table": "history.hourly", "query": QUERY}
 TABLES = [("plant", "m"), ("history", "hourly"), ("history", "daily")]
 
 
-def row(query: str = STORED, table: str = "history.public.hourly", status: str = "Enable", **options: str) -> Row:
+def build_stream_row(
+    query: str = STORED, table: str = "history.public.hourly", status: str = "Enable", **options: str
+) -> Row:
     stored = json.dumps({**OPTIONS, **options})
     return {"name": "hourly", "target_table_name": table, "options": stored, "query": query, "status": status}
 
 
-def made(given: Any = None, *live: Row, tables: Any = TABLES, syntax: str = SYNTAX, error: str = "") -> list[str]:
+def plan_statements(
+    given: Any = None, *live: Row, tables: Any = TABLES, syntax: str = SYNTAX, error: str = ""
+) -> list[str]:
     """Return the statements that change the existing streams to the declared one."""
 
-    def ask(statement: str) -> list[Row]:
+    def run_query(statement: str) -> list[Row]:
         if "kwdb_streams" in statement:
             return list(live)
         if statement.startswith("SHOW SYNTAX"):
@@ -37,22 +41,22 @@ def made(given: Any = None, *live: Row, tables: Any = TABLES, syntax: str = SYNT
         return [{"database_name": database, "schema_name": "public", "name": name} for database, name in tables]
 
     wanted = declared.parse_declared_objects({"streams": [{**HOURLY, **(given or {})}]})
-    return [change.statement for change in wanted.plan_changes(ask)]
+    return [change.statement for change in wanted.plan_changes(run_query)]
 
 
 START = "ALTER STREAM \"hourly\" SET OPTIONS (enable = 'on')"
 
 
 def test_new_stream_also_processes_existing_rows() -> None:
-    create, history, start = made()
+    create, history, start = plan_statements()
     assert create.startswith('CREATE STREAM "hourly" INTO "history"."public"."hourly" WITH OPTIONS (')
     assert "process_history = 'off'" in create and "enable = 'off'" in create and create.endswith(f") AS {QUERY}")
     assert (history, start) == ("ALTER STREAM \"hourly\" SET OPTIONS (process_history = 'on')", START)
 
 
 def test_equivalent_stream_query_and_options_change_nothing() -> None:
-    assert made(None, row()) == []
-    assert made({"options": {"sync_time": "1M", "enable": True}}, row()) == []
+    assert plan_statements(None, build_stream_row()) == []
+    assert plan_statements({"options": {"sync_time": "1M", "enable": True}}, build_stream_row()) == []
 
 
 @pytest.mark.parametrize(
@@ -60,26 +64,28 @@ def test_equivalent_stream_query_and_options_change_nothing() -> None:
 )
 def test_changed_stream_is_dropped_and_created_again(given: dict[str, Any]) -> None:
     syntax = SYNTAX.replace("avg", "max") if "query" in given else SYNTAX
-    drop, create, *_more, start = made(given, row(), syntax=syntax)
+    drop, create, *_more, start = plan_statements(given, build_stream_row(), syntax=syntax)
     assert (drop, start) == ('DROP STREAM "hourly"', START) and create.startswith("CREATE STREAM")
 
 
 def test_stream_that_failed_or_was_left_by_a_killed_run_is_enabled_again() -> None:
     """After max_retries the engine stops a stream: its status says so, its options do not."""
-    assert made(None, row(status="Disable")) == [START]
-    assert made(None, row(status="Disable", process_history="off", enable="off")) == [
+    assert plan_statements(None, build_stream_row(status="Disable")) == [START]
+    assert plan_statements(None, build_stream_row(status="Disable", process_history="off", enable="off")) == [
         "ALTER STREAM \"hourly\" SET OPTIONS (process_history = 'on')", START]  # fmt: skip
-    assert made({"options": {"enable": False}}, row()) == ["ALTER STREAM \"hourly\" SET OPTIONS (enable = 'off')"]
+    assert plan_statements({"options": {"enable": False}}, build_stream_row()) == [
+        "ALTER STREAM \"hourly\" SET OPTIONS (enable = 'off')"
+    ]
 
 
 def test_only_an_existing_stream_is_dropped() -> None:
     gone = {"state": "absent", "table": None, "query": None}
-    assert made(gone, row()) == ['DROP STREAM "hourly"'] and made(gone) == []
+    assert plan_statements(gone, build_stream_row()) == ['DROP STREAM "hourly"'] and plan_statements(gone) == []
 
 
 def test_stream_with_a_missing_table_is_refused() -> None:
     with fails_with("not_found", "history.hourly"):
-        made(tables=TABLES[:1])
+        plan_statements(tables=TABLES[:1])
 
 
 def test_deploy_leaves_out_streams_whose_tables_are_missing() -> None:
@@ -101,4 +107,4 @@ def test_invalid_stream_option_is_refused(given: dict[str, Any], option: str) ->
 
 def test_syntax_error_in_a_stream_query_is_found_before_any_change() -> None:
     with refuses_option("query", "syntax error"):
-        made(error='at or near "from": syntax error')
+        plan_statements(error='at or near "from": syntax error')

@@ -1,0 +1,23 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+# Copyright (c) 2026, kaiwudb.kubernetes contributors
+"""The message and the result fields of failures."""
+
+from __future__ import annotations
+
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._common.errors import Refusal, TaskError
+
+
+def test_error_message_has_cause_resulting_state_and_remedy() -> None:
+    assert TaskError("the pod is gone.", "x").msg == "the pod is gone."
+    assert TaskError("the pod is gone", "x", "Run again.").msg == "the pod is gone. Run again."
+    refusal = Refusal("the pod is gone.", "x", "Run again.")
+    assert str(refusal) == refusal.result()["msg"] == "the pod is gone. Nothing was changed. Run again."
+    refusal = Refusal("it is full", "x", untouched="It was not touched.", changed=True)
+    assert refusal.msg == "it is full. It was not touched."
+
+
+def test_advice_is_appended_to_the_remedy() -> None:
+    refusal = Refusal("it is full", "x")
+    for sentence in ("Make room.", "Or wait."):
+        refusal.add_remedy(sentence)
+    assert refusal.msg == "it is full. Nothing was changed. Make room. Or wait."

@@ -1,0 +1,20 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+# Copyright (c) 2026, kaiwudb.kubernetes contributors
+"""Results of the engine's commands, recorded in tests/unit/fixtures."""
+
+from __future__ import annotations
+
+import re
+from pathlib import Path
+
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._kube.errors import ExecResult
+
+FIXTURES = Path(__file__).resolve().parents[3] / "fixtures"
+
+
+def read_recorded_result(name: str) -> ExecResult:
+    """Return the result of a recorded command of the engine."""
+    text = (FIXTURES / f"{name}.txt").read_text()
+    match = re.fullmatch(r"\$ .*?\n# exit code (\d+)\n# stdout\n(.*?)# stderr\n?(.*)", text, re.DOTALL)
+    assert match, name
+    return ExecResult(int(match[1]), match[2], match[3])

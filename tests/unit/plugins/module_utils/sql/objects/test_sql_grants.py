@@ -1,0 +1,51 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+# Copyright (c) 2026, kaiwudb.kubernetes contributors
+"""Changes of privileges."""
+
+from __future__ import annotations
+
+from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.sql.objects.recorded_database import (
+    GRANT,
+    plan_changes,
+    plan_statements,
+)
+
+
+def test_grant_is_added_only_to_tables_that_lack_it() -> None:
+    assert plan_statements(grants=[{"roles": ["app"], "database": "shop", "privs": ["SELECT", "insert"]}]) == [
+        'GRANT INSERT ON DATABASE "shop" TO "app"',
+        'GRANT SELECT, INSERT ON TABLE "shop"."public"."orders" TO "app"',
+        'GRANT INSERT ON TABLE "shop"."public"."wares" TO "app"',
+    ]
+
+
+def test_grant_keeps_other_privileges_of_the_user() -> None:
+    (change,) = plan_changes(grants=[{"roles": "app", "database": "shop", "privs": "INSERT", "type": "database"}])
+    assert change.statement == 'GRANT INSERT ON DATABASE "shop" TO "app"'
+    assert change.diff == {"grant/app INSERT on database shop": (None, "granted")}
+
+
+def test_revoking_privileges_on_an_unknown_table_changes_nothing() -> None:
+    assert not plan_changes(grants=[{**GRANT, "objs": "gone", "state": "absent"}])
+
+
+def test_privilege_all_is_compared_as_all_single_privileges() -> None:
+    assert plan_statements(
+        grants=[{"roles": "boss", "database": "shop", "privs": "SELECT", "exclusive": True, "type": "database"}]
+    ) == ['REVOKE CREATE, DROP, GRANT, INSERT, DELETE, UPDATE, ZONECONFIG, EXECUTE ON DATABASE "shop" FROM "boss"']
+    assert plan_statements(
+        grants=[{"roles": "boss", "database": "shop", "privs": "ALL", "state": "absent", "type": "table"}]
+    ) == ['REVOKE ALL ON TABLE "shop"."public"."orders", "shop"."public"."wares" FROM "boss"']
+
+
+def test_grants_on_a_database_that_will_be_created_are_planned() -> None:
+    given = {
+        "databases": [{"name": "new"}],
+        "users": [{"name": "bob"}],
+        "grants": [{"roles": "bob", "database": "new", "privs": "ALL"}],
+    }
+    assert plan_statements(**given) == [
+        'CREATE DATABASE "new"',
+        "CREATE USER %s",
+        'GRANT ALL ON DATABASE "new" TO "bob"',
+    ]

@@ -1,0 +1,29 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+# Copyright (c) 2026, kaiwudb.kubernetes contributors
+"""Changes of cluster settings."""
+
+from __future__ import annotations
+
+from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.sql.objects.recorded_database import (
+    plan_changes,
+)
+
+
+def test_only_settings_that_differ_are_written() -> None:
+    given = {
+        "server.time_until_store_dead": "5m",
+        "cluster.secret": "new",
+        "sql.defaults.vectorize": "on",
+        "audit.enabled": None,
+        "new.one": 5,
+    }
+    changes = plan_changes(settings=given)
+    assert [change.statement for change in changes] == [
+        "SET CLUSTER SETTING server.time_until_store_dead = '5m'",
+        "SET CLUSTER SETTING cluster.secret = %s",
+        "SET CLUSTER SETTING sql.defaults.vectorize = 'on'",
+        "RESET CLUSTER SETTING audit.enabled",
+        "SET CLUSTER SETTING new.one = '5'",
+    ]
+    assert changes[0].diff == {"setting/server.time_until_store_dead": ("45m0s", "5m")}
+    assert changes[1].diff == {"setting/cluster.secret": ("(set)", "(another one)")}

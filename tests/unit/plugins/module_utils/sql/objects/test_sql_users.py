@@ -1,0 +1,110 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+# Copyright (c) 2026, kaiwudb.kubernetes contributors
+"""Changes of users and roles, with their passwords and memberships."""
+
+from __future__ import annotations
+
+from base64 import b64encode
+
+import pytest
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._sql.objects import (
+    declared,
+    password_hashes,
+)
+from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.sql.objects.recorded_database import (
+    HASH,
+    plan_changes,
+    plan_statements,
+)
+
+
+def test_password_matches_its_stored_hash() -> None:
+    forms = (HASH, "\\x" + HASH.encode().hex(), b64encode(HASH.encode()).decode())
+    assert [password_hashes.decode_password_hash(form) for form in (*forms, None)] == [HASH, HASH, HASH, ""]
+    assert password_hashes.is_hash_of_password("correct horse", HASH)
+    assert not any(password_hashes.is_hash_of_password(word, HASH) for word in ("correct hors", "", "Correct horse"))
+    assert not password_hashes.is_hash_of_password("x", "")
+
+
+def test_final_newline_of_a_password_is_removed_unless_the_stored_hash_has_it(
+    monkeypatch: pytest.MonkeyPatch,
+) -> None:
+    app = {"name": "app", "password": "correct horse\n"}
+    assert not plan_changes(users=[app])
+    assert plan_changes(users=[{"name": "new", "password": " a b \r\n"}])[0].arguments == ("new", " a b ")
+    monkeypatch.setattr(password_hashes, "is_hash_of_password", lambda *given: given == (app["password"], HASH))
+    assert not plan_changes(users=[app])
+
+
+def test_password_appears_only_in_the_arguments_of_a_change() -> None:
+    made, changed = plan_changes(
+        users=[
+            {"name": "new", "password": "s3cret'--", "role_attr_flags": "CREATEROLE"},
+            {"name": "app", "password": "s3cret'--"},
+        ]
+    )
+    assert (made.statement, made.arguments) == ("CREATE USER %s WITH PASSWORD %s CREATEROLE", ("new", "s3cret'--"))
+    assert (changed.statement, changed.arguments) == ("ALTER USER %s WITH PASSWORD %s", ("app", "s3cret'--"))
+    assert made.diff == {
+        "user/new": (None, "created"),
+        "user/new password": (None, "(set)"),
+        "user/new createrole": (None, "true"),
+    }
+    assert changed.diff == {"user/app password": ("(set)", "(another one)")}
+    assert "s3cret" not in repr([made, changed]) + repr(
+        declared.parse_declared_objects({"users": [{"name": "a", "password": "s3cret"}]})
+    )
+
+
+def test_with_passwords_replaces_only_the_passwords_of_the_named_users() -> None:
+    given = declared.parse_declared_objects({"users": [{"name": "a", "password": "1"}, {"name": "b", "password": "2"}]})
+    assert [user.password for user in given.with_passwords({"b": "3"}).users] == ["1", "3"]
+
+
+def test_roles_are_created_before_members_and_privileges_revoked_before_users_are_dropped() -> None:
+    given = [
+        {"name": "bob", "member_of": "writers"},
+        {"name": "writers", "role": True},
+        {"name": "app", "state": "absent", "member_of": "boss"},
+    ]
+    assert plan_statements(users=given) == [
+        "CREATE ROLE %s",
+        "CREATE USER %s",
+        'GRANT "writers" TO "bob"',
+        'REVOKE ALL ON DATABASE "shop" FROM "app"',
+        'REVOKE ALL ON TABLE "shop"."public"."wares" FROM "app"',
+        "DROP USER %s",
+    ]
+
+
+def test_title_says_on_how_many_tables_a_dropped_user_loses_its_privileges() -> None:
+    assert (
+        plan_changes(users=[{"name": "app", "state": "absent"}])[1].title == "revoke the privileges of app on 1 table"
+    )
+
+
+def test_login_secret_is_for_defaultdb_unless_a_database_is_given() -> None:
+    users = [{"name": "a"}, {"name": "b", "database": "shop"}]
+    assert [user.database for user in declared.parse_declared_objects({"users": users}).users] == ["defaultdb", "shop"]
+
+
+def test_only_exclusive_membership_removes_other_roles() -> None:
+    (change,) = plan_changes(users=[{"name": "app", "member_of": "boss"}])
+    assert change.statement == 'GRANT "boss" TO "app"'
+    assert change.diff == {"user/app member_of": ("readers", "boss, readers")}
+    assert plan_statements(users=[{"name": "app", "member_of": [], "exclusive": True}]) == [
+        'REVOKE "readers" FROM "app"'
+    ]
+
+
+def test_all_options_of_a_user_change_in_one_statement() -> None:
+    (change,) = plan_changes(users=[{"name": "app", "role_attr_flags": "NOLOGIN,NOCREATEROLE", "expires": "infinity"}])
+    assert (change.statement, change.arguments) == (
+        "ALTER USER %s WITH NOLOGIN NOCREATEROLE VALID UNTIL NULL",
+        ("app",),
+    )
+    assert change.diff == {
+        "user/app login": ("true", "false"),
+        "user/app createrole": ("true", "false"),
+        "user/app expires": ("2030-01-01 00:00:00+00:00", "infinity"),
+    }
