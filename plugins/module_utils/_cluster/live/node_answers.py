@@ -17,7 +17,7 @@ if t.TYPE_CHECKING:
     from ..._common.types import Object
     from ..._engine.parse import Row
     from ..._kube.client import Client
-    from . import metrics
+    from .metrics import MetricsRound
 
 
 class NodeStatistics:
@@ -40,19 +40,14 @@ class NodeStatistics:
     def error_counts_by_sqlstate(self) -> tuple[tuple[str, int], ...]:
         return failed_statements.sum_error_counts(self._counts_by_pod)
 
-    def query_and_add_error_counts(
-        self, newest_round: metrics.MetricsRound, pods: t.Mapping[str, Object]
-    ) -> metrics.MetricsRound:
+    def query_and_add_error_counts(self, newest_round: MetricsRound, pods: t.Mapping[str, Object]) -> MetricsRound:
         """Ask each node how many errors it has sent to clients, and return the samples with these numbers."""
         answers = self._sessions.query_each_node(failed_statements.ERROR_COUNTS_QUERY.format(self._schema), pods)
         new_counts = {pod: failed_statements.parse_error_counts(rows) for pod, rows in answers.items()}
-        self._counts_by_pod = {
-            pod: counts for pod, counts in {**self._counts_by_pod, **new_counts}.items() if pod in pods
-        }
-        client_errors = {pod: float(sum(counts.values())) for pod, counts in new_counts.items()}
-        return newest_round[0], {
-            pod: replace(sample, client_errors=client_errors.get(pod)) for pod, sample in newest_round[1].items()
-        }
+        self._counts_by_pod = {pod: new_counts.get(pod, self._counts_by_pod.get(pod, {})) for pod in pods}
+        totals = {pod: float(sum(counts.values())) for pod, counts in new_counts.items()}
+        read_at, samples = newest_round
+        return read_at, {pod: replace(sample, client_errors=totals.get(pod)) for pod, sample in samples.items()}
 
     def refresh_slow_statements_if_due(self, pods: t.Mapping[str, Object]) -> None:
         began = time.monotonic()

@@ -44,7 +44,7 @@ OpenPage = t.Literal["none", "all", "one"]
 
 _SHORT_PAUSE = 0.5  # seconds until a task that has to wait checks again whether it can start
 _RETRY_DELAY = 5.0  # seconds until a failed task is repeated
-_ANSWER_TIMEOUT = 5.0  # timeout of requests to the API server in seconds
+_CLIENT_TIMEOUTS: dict[str, t.Any] = {"retry_seconds": 2, "first_retry_seconds": 1, "answer_seconds": 5.0}
 _PAUSE_WITHOUT_SESSION = 20.0  # seconds between two rounds of queries if each starts a program in a pod
 _PAUSES_PER_FULL_READ = 20.0  # all objects are read after so many pauses, or earlier if a pod or the journal changes
 _SETTLING_SECONDS = 30.0  # seconds of frequent queries after a pod has changed: by then its node has joined or failed
@@ -54,6 +54,13 @@ _METRICS_PAUSE_PER_NODE = 3.5  # pause between two rounds of metrics in seconds,
 _MAX_POINTS = 150  # moments that the charts show: 26 minutes for a cluster of three nodes
 _METRICS_AFTER_CLOSING = 600.0  # seconds for which metrics are still read after the page was closed, to avoid gaps
 
+# For each query: the shortest interval, and the longest pause after a slow answer, in seconds. "nodes" is answered from
+# memory. It is slow only when a session is opened, which is no reason for a long pause.
+_QUERY_INTERVALS = {
+    "nodes": (3, 5), "ranges": (30, 120), "plan": (30, 120), "series": (30, 300), "sizes": (120, 120), "jobs": (15, 120),
+}  # fmt: skip
+_INCOMPLETE_SERIES_INTERVALS = (30, 60)
+_QUERIES_BY_OPEN_PAGE = {"none": ("nodes",), "all": ("nodes", "ranges", "plan"), "one": tuple(_QUERY_INTERVALS)}
 # Optional information, by the name of its query.
 _OPTIONAL_SOURCES = {"sizes": "sizes of tables", "jobs": "jobs"}
 _STATEMENTS_SOURCE = "slow statements"
@@ -183,17 +190,14 @@ class Watcher:
             if self._client is not None:
                 self._client.close()
             with self._hold_turn_for_heavy_work():
-                self._client = Client(
-                    self._cluster.connection, retry_seconds=2, first_retry_seconds=1, answer_seconds=_ANSWER_TIMEOUT
-                )
+                self._client = Client(self._cluster.connection, **_CLIENT_TIMEOUTS)
             self._has_stale_credentials = False
         client, names = self._client, self.names
         # Read outside a turn, because the server may not answer.
         journal = client.get("ConfigMap", names.journal, names.namespace)
         if self._snapshot.objects is not None:
-            self._update_changed_pods_and_journal(
-                client, client.list("Pod", names.namespace, labels=names.pod_selector)[0], journal
-            )
+            pods = client.list("Pod", names.namespace, labels=names.pod_selector)[0]
+            self._update_changed_pods_and_journal(client, pods, journal)
         if self._needs_full_read or time.monotonic() - self._last_full_read > _PAUSES_PER_FULL_READ * self._fleet.pause:
             self._refresh_all_objects(client)
         if self._snapshot.objects is not None and self._snapshot.objects.journal.operation:
@@ -225,9 +229,7 @@ class Watcher:
             new_journal = Journal.read(journal)
             if new_journal.operation and not objects.journal.operation:
                 self._refresh_run_progress(client)  # before the operation is shown, because it would look interrupted
-            self._update_snapshot(
-                objects=replace(objects, objects={**objects.objects, "Pod": own_pods}, journal=new_journal)
-            )
+            self._update_snapshot(objects=replace(objects.with_replaced_objects(Pod=own_pods), journal=new_journal))
         self._needs_full_read = True
         self._has_changed.set()
 
@@ -237,9 +239,8 @@ class Watcher:
         with self._hold_turn_for_heavy_work():
             objects = look.read_cluster_objects(client, names, needs_volumes=None)
         self._last_full_read = time.monotonic()
-        self._known_versions = _list_resource_versions(
-            objects.pods.values(), objects.objects["ConfigMap"].get(names.journal)
-        )
+        journal = objects.objects["ConfigMap"].get(names.journal)
+        self._known_versions = _list_resource_versions(objects.pods.values(), journal)
         if objects.statefulset is None:
             self._update_snapshot(objects=objects, spec=None)
             return
@@ -252,9 +253,8 @@ class Watcher:
         if now - self._last_slow_read > _SLOW_READ_INTERVAL and self._snapshot.objects is not None:
             self._last_slow_read = now
             slow_parts = self._read_events_backups_and_kube_nodes(client, objects, spec)
-        self._update_snapshot(
-            objects=replace(objects, names=spec.names, sql_port=spec.sql_port), spec=spec, **slow_parts
-        )
+        objects = replace(objects, names=spec.names, sql_port=spec.sql_port)
+        self._update_snapshot(objects=objects, spec=spec, **slow_parts)
         self._has_changed.set()
 
     def _read_events_backups_and_kube_nodes(self, client: Client, objects: t.Any, spec: Spec) -> dict[str, t.Any]:
@@ -280,15 +280,7 @@ class Watcher:
                 self._update_snapshot(engine=None, points=(), errors=(), statements=None, missing={})
             return _SHORT_PAUSE
         spec = snapshot.spec
-        # "nodes" is answered from memory. It is slow only when a session is opened, which is no reason for a long pause.
-        schedules = {
-            "nodes": QuerySchedule(3, 5),
-            "ranges": QuerySchedule(30),
-            "plan": QuerySchedule(30),
-            "series": QuerySchedule(30, 300),
-            "sizes": QuerySchedule(120),
-            "jobs": QuerySchedule(15),
-        }
+        schedules = {name: QuerySchedule(*seconds) for name, seconds in _QUERY_INTERVALS.items()}
         changed_at = time.monotonic()
         with contextlib.closing(Context(client, spec, PROFILES[spec.engine], self._call)) as ctx:
             while not self._is_stopped.is_set() and self._snapshot.spec == spec and self._client is client:
@@ -322,16 +314,10 @@ class Watcher:
         """
         engine, is_first = self._snapshot.engine or view.EngineAnswers(), self._snapshot.engine is None
         schedules["nodes"].min_interval = 1.0 if has_recent_changes else 3.0
-        for_overview = ("nodes", "ranges", "plan")
-        by_open_page = {
-            "none": for_overview[:1] if has_recent_changes else (),
-            "all": for_overview,
-            "one": tuple(schedules),
-        }
-        wanted = (
-            for_overview[:2] if is_first else by_open_page[self._fleet.find_page_open_in_browser(self._cluster.host)]
-        )
-        for name in wanted:
+        open_page = self._fleet.find_page_open_in_browser(self._cluster.host)
+        if open_page == "none" and not (is_first or has_recent_changes):
+            return
+        for name in ("nodes", "ranges") if is_first else _QUERIES_BY_OPEN_PAGE[open_page]:
             began = time.monotonic()
             if not schedules[name].is_due(began):
                 continue
@@ -341,21 +327,19 @@ class Watcher:
                 # Each further try would count as a failed statement on the page.
                 schedules[name].min_interval = _PAUSE_AFTER_REFUSAL
             if name == "series" and not answer.series.is_complete:  # the time was over before all tables were read
-                schedules[name] = QuerySchedule(30, 60)
+                schedules[name] = QuerySchedule(*_INCOMPLETE_SERIES_INTERVALS)
             schedules[name].schedule_next_query(began, time.monotonic())
-            if answer != engine and (name != "nodes" or not is_first or answer.nodes is None):
-                self._update_snapshot(engine=answer)  # nodes without their ranges would look like a problem
+            if answer != engine and not is_first:
+                self._update_snapshot(engine=answer)
             engine = answer
-        if is_first and self._snapshot.engine is None:
+        if is_first:  # only now, because nodes without their ranges would look like a problem
             self._update_snapshot(engine=engine)
 
     def _run_query(self, ctx: Context, engine: view.EngineAnswers, name: str) -> view.EngineAnswers:
         """Run the query with this name, and return a copy of C(engine) that contains its result."""
         if name == "nodes":
-            observed = look.read_database_nodes(ctx.engine, ctx.observed)
-            return replace(
-                engine, nodes=observed.nodes, silence=observed.engine_silence, denied=False, ids=observed.ids
-            )
+            seen = look.read_database_nodes(ctx.engine, ctx.observed)
+            return replace(engine, nodes=seen.nodes, silence=seen.engine_silence, denied=False, ids=seen.ids)
         if engine.nodes is None:
             return engine
         if name == "ranges":
@@ -368,13 +352,11 @@ class Watcher:
             if engine.health is None or engine.health.replication(ctx.observed).unavailable:
                 return engine if engine.series.queried_at else replace(engine, series=series.SeriesReport(time.time()))
             return replace(engine, series=series.query_series_tables(ctx.engine, previous=engine.series))
-        query = {"sizes": database.TABLE_SIZES_QUERY, "jobs": database.JOBS_QUERY}[name].format(
-            ctx.profile.virtual_schema
-        )
+        query = database.TABLE_SIZES_QUERY if name == "sizes" else database.JOBS_QUERY
         rows: t.Any = None
         problem = ""
         try:
-            rows = tuple(ctx.engine.run_queries(query)[0])
+            rows = tuple(ctx.engine.run_queries(query.format(ctx.profile.virtual_schema))[0])
         except EngineError as error:  # not every engine has every view
             problem = str(error)
         self._set_read_error(_OPTIONAL_SOURCES[name], problem)
@@ -389,17 +371,13 @@ class Watcher:
     def _poll_metrics(self) -> float:
         """Read the nodes' metrics again and again while the cluster exists. Return the seconds until the next call."""
         client, snapshot = self._client, self._snapshot
-        if (
-            client is None
-            or snapshot.spec is None
-            or snapshot.engine is None
-            or self._fleet.is_waiting_for_first_reads()
-        ):
+        is_too_early = snapshot.engine is None or self._fleet.is_waiting_for_first_reads()
+        if client is None or snapshot.spec is None or is_too_early:
             return _SHORT_PAUSE
         schema = PROFILES[snapshot.spec.engine].virtual_schema
-        answers = NodeStatistics(client, self.names.namespace, schema, self._get_certificate_files)
+        statistics = NodeStatistics(client, self.names.namespace, schema, self._get_certificate_files)
         reader = metrics_requests.MetricsReader(client, self.names.namespace)
-        with contextlib.closing(reader), contextlib.closing(answers):
+        with contextlib.closing(reader), contextlib.closing(statistics):
             viewed_at, last = time.monotonic(), None
             while self._client is client and self._snapshot.spec is not None and (objects := self._snapshot.objects):
                 open_page = self._fleet.find_page_open_in_browser(self._cluster.host)
@@ -408,17 +386,15 @@ class Watcher:
                 is_idle = time.monotonic() - viewed_at > _METRICS_AFTER_CLOSING
                 targets = metrics_requests.list_pods_serving_metrics(list(objects.pods.values()))
                 pods = {target.pod: objects.pods[target.pod] for target in targets}
-                newest = (
-                    (time.time(), {})
-                    if is_idle
-                    else answers.query_and_add_error_counts(reader.read_metrics(targets), pods)
-                )
+                newest: metrics.MetricsRound = time.time(), {}
+                if not is_idle:
+                    newest = statistics.query_and_add_error_counts(reader.read_metrics(targets), pods)
                 if open_page == "one":
-                    answers.refresh_slow_statements_if_due(pods)
-                    self._set_read_error(_STATEMENTS_SOURCE, answers.last_error)
-                errors = answers.error_counts_by_sqlstate
-                if (errors, answers.statements) != (self._snapshot.errors, self._snapshot.statements):
-                    self._update_snapshot(errors=errors, statements=answers.statements)
+                    statistics.refresh_slow_statements_if_due(pods)
+                    self._set_read_error(_STATEMENTS_SOURCE, statistics.last_error)
+                errors = statistics.error_counts_by_sqlstate
+                if (errors, statistics.statements) != (self._snapshot.errors, self._snapshot.statements):
+                    self._update_snapshot(errors=errors, statements=statistics.statements)
                 if last is not None and (last[1] or not is_idle):
                     points = (*self._snapshot.points, metrics.compute_chart_point(last, newest))
                     self._update_snapshot(points=points[-_MAX_POINTS:])

@@ -23,7 +23,7 @@ _UNITS: dict[ChartName, str] = {"statements": "", "latency": " ms", "errors": ""
 
 def render_all_charts(metric_lines: MetricLines, translator: Translator, *, with_tooltips: bool) -> Html:
     charts = (_render_chart(name, metric_lines, translator, with_tooltips=with_tooltips) for name in _UNITS)
-    title = translator("last_minutes", span=_measure_time_span(metric_lines))
+    title = translator("last_minutes", span=metric_lines["at"][-1] - metric_lines["at"][0])
     return render_section(translator, "lines", tag("div", *charts, class_="charts"), title=title)
 
 
@@ -36,10 +36,6 @@ def render_statement_and_latency_charts(metric_lines: MetricLines, translator: T
 def render_sparkline(values: Values, moments: t.Sequence[float]) -> Html:
     """Return a small chart without numbers, as high as a table row."""
     return _wrap_in_svg(_render_line_path(values, moments), class_="spark", aria_hidden="true")
-
-
-def _measure_time_span(metric_lines: MetricLines) -> float:
-    return metric_lines["at"][-1] - metric_lines["at"][0]
 
 
 def _render_chart(name: ChartName, metric_lines: MetricLines, translator: Translator, *, with_tooltips: bool) -> Html:
@@ -55,9 +51,7 @@ def _render_chart(name: ChartName, metric_lines: MetricLines, translator: Transl
     label, highest = title, "–"
     if numbers := [value for value in values if value is not None]:
         most, least = f"{format_number(max(numbers))}{unit}", format_number(min(numbers))
-        label = translator(
-            "line", name=title, now=newest, least=least, most=most, span=_measure_time_span(metric_lines)
-        )
+        label = translator("line", name=title, now=newest, least=least, most=most, span=moments[-1] - moments[0])
         highest = translator("most", value=most)
     caption = tag("figcaption", tag("span", title), tag("strong", newest), tag("small", highest))
     tooltips = _render_tooltips(texts, moments) if with_tooltips else None
@@ -78,11 +72,8 @@ def _render_line_path(values: Values, moments: t.Sequence[float]) -> Html:
         if value is None:
             continues = False
             continue
-        y = _HEIGHT - 1 - (_HEIGHT - 3) * max(0.0, value) / upper_limit
-        segments.append(
-            f"{'L' if continues else 'M'}{_compute_x_position(moment, moments):.1f} {y:.1f}"
-            + ("" if continues else "h.1")
-        )
+        x, y = _compute_x_position(moment, moments), _HEIGHT - 1 - (_HEIGHT - 3) * max(0.0, value) / upper_limit
+        segments.append(f"L{x:.1f} {y:.1f}" if continues else f"M{x:.1f} {y:.1f}h.1")
         continues = True
     return Html(f'<path d="{"".join(segments)}"/>')
 

@@ -8,7 +8,7 @@ import typing as t
 
 from ..._common.quantities import format_bytes
 from ..state.failed_statements import ERROR_LABELS
-from .html import Html, join_html, render_section, render_table, tag
+from .html import Html, join_html, render_section, render_table, render_table_section, tag
 from .language import format_exact_time, format_number
 
 if t.TYPE_CHECKING:
@@ -30,9 +30,8 @@ def render_tables_section(insight: Insight, translator: Translator) -> Html | No
         title = tag("summary", translator("further_tables", count=len(others)))
         folded = tag("details", title, _render_database_tables(others, translator), data_key="further_tables")
     not_listed = tag("p", translator("more_tables", count=more), class_="dim") if more else None
-    return render_section(
-        translator, "tables", _render_database_tables(rows[:unfolded], translator), folded, not_listed
-    )
+    first_tables = _render_database_tables(rows[:unfolded], translator)
+    return render_section(translator, "tables", first_tables, folded, not_listed)
 
 
 def _render_database_tables(rows: t.Sequence[Table], translator: Translator) -> Html:
@@ -40,7 +39,7 @@ def _render_database_tables(rows: t.Sequence[Table], translator: Translator) -> 
     series_titles = ("#newest_value", "#rows_a_second") if has_series else ()
     titles = ("table", *series_titles, "#size", "#-ranges", "state")
     cells = [_render_table_row_cells(item, translator, has_series_columns=has_series) for item in rows]
-    return render_table(translator, titles, cells, name="tables")
+    return render_table(translator, "tables", titles, cells, "none_yet")
 
 
 def _render_table_row_cells(item: Table, translator: Translator, *, has_series_columns: bool) -> tuple[object, ...]:
@@ -63,15 +62,11 @@ def _render_table_row_cells(item: Table, translator: Translator, *, has_series_c
 def render_failed_statement_causes(insight: Insight, translator: Translator) -> Html | None:
     rows = []
     for code, count in insight["causes"][:_MAX_CAUSES]:
-        cause = (
-            (translator(f"sqlstate_{code}"), " ", tag("span", code, class_="dim")) if code in ERROR_LABELS else [code]
-        )
-        rows.append((join_html(cause), format_number(count)))
-    return (
-        render_section(translator, "causes", render_table(translator, ("cause", "#times"), rows, name="causes"))
-        if rows
-        else None
-    )
+        cause = code
+        if code in ERROR_LABELS:
+            cause = join_html((translator(f"sqlstate_{code}"), " ", tag("span", code, class_="dim")))
+        rows.append((cause, format_number(count)))
+    return render_table_section(translator, "causes", ("cause", "#times"), rows) if rows else None
 
 
 def render_slow_statements(insight: Insight, translator: Translator) -> Html | None:
@@ -81,8 +76,7 @@ def render_slow_statements(insight: Insight, translator: Translator) -> Html | N
         (tag("code", item["text"]), item["database"], format_number(item["count"]), f"{format_number(item['mean'])} ms")
         for item in insight["statements"]
     ]
-    titles = ("statement", "database", "#times", "#mean")
-    return render_section(translator, "slow", render_table(translator, titles, rows, name="slow"))
+    return render_table_section(translator, "slow", ("statement", "database", "#times", "#mean"), rows)
 
 
 def render_jobs(insight: Insight, translator: Translator) -> Html | None:
@@ -96,14 +90,7 @@ def render_jobs(insight: Insight, translator: Translator) -> Html | None:
         )
         for item in insight["jobs"]
     ]
-    return render_section(
-        translator, "jobs", render_table(translator, ("job", "#done", "begun"), rows, name="jobs", empty="no_jobs")
-    )
+    return render_table_section(translator, "jobs", ("job", "#done", "begun"), rows, empty="no_jobs")
 
 
-SECTIONS = (
-    render_tables_section,
-    render_failed_statement_causes,
-    render_slow_statements,
-    render_jobs,
-)  # in the order of the page
+SECTIONS = (render_tables_section, render_failed_statement_causes, render_slow_statements, render_jobs)

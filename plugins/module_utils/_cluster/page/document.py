@@ -41,11 +41,7 @@ def render_document(page: PageData, *, language: str = "en", cluster: str = "") 
     live = page["live"]
     hosts = [item["host"] for item in page["clusters"]]
     shown_host = cluster or (hosts[0] if len(hosts) == 1 and not live else "")
-    body = (
-        _render_served_page_body(page, translator, shown_host)
-        if live
-        else _render_saved_file_body(page, translator, shown_host)
-    )
+    body = (_render_served_page_body if live else _render_saved_file_body)(page, translator, shown_host)
     head = tag(
         "head",
         tag("meta", charset="utf-8"),
@@ -62,12 +58,12 @@ def render_document(page: PageData, *, language: str = "en", cluster: str = "") 
 def render_main_part(page: PageData, *, language: str, cluster: str) -> Html:
     """Return the content of the HTML element `main`. The served page fetches it every second to refresh itself."""
     translator = Translator(language, page["made"])
-    return _render_overview_or_cluster(
+    return _render_cluster_or_all(
         page, translator, cluster, lambda host: f"./{quote(host, safe='')}?lang={translator.code}"
     )
 
 
-def _render_overview_or_cluster(
+def _render_cluster_or_all(
     page: PageData, translator: Translator, cluster: str, link_to: t.Callable[[str], str]
 ) -> Html:
     if not cluster:
@@ -114,8 +110,7 @@ def _render_saved_file_body(page: PageData, translator: Translator, shown_host: 
         buttons.append(tag("label", button, name, lang=code))
     for host in [shown_host] if shown_host else ["", *anchors]:
         versions = (
-            _render_view_in_one_language(page, each, host, anchors, is_only_view=bool(shown_host))
-            for each in translators
+            _render_view_for_file(page, each, host, anchors, is_only_view=bool(shown_host)) for each in translators
         )
         css_class = "view first" if host == shown_host else "view"
         views.append(tag("div", *versions, id=anchors.get(host, "all"), class_=css_class))
@@ -123,10 +118,10 @@ def _render_saved_file_body(page: PageData, translator: Translator, shown_host: 
     return tag("body", tag("div", tag("span", "KaiwuDB"), choice, class_="top"), tag("main", *views))
 
 
-def _render_view_in_one_language(
+def _render_view_for_file(
     page: PageData, translator: Translator, host: str, anchors: t.Mapping[str, str], *, is_only_view: bool
 ) -> Html:
     back = tag("p", tag("a", "← ", translator("all_clusters"), href="#all")) if host and not is_only_view else None
     footer = tag("footer", translator("made_fleet", at=format_exact_time(page["made"]))) if not host else None
-    view = _render_overview_or_cluster(page, translator, host, lambda name: f"#{anchors[name]}")
+    view = _render_cluster_or_all(page, translator, host, lambda name: f"#{anchors[name]}")
     return tag("div", back, view, footer, lang=translator.code, class_="words")

@@ -10,6 +10,7 @@ from html import escape
 if t.TYPE_CHECKING:
     from .language import Translator
 
+Rows = t.Collection[t.Sequence[object]]
 _VOID_ELEMENTS = ("meta", "link", "input")  # elements without content and end tag
 
 
@@ -41,14 +42,7 @@ def render_labelled_icon(sign: str, label: str, css_class: str = "") -> Html:
     return join_html((symbol, tag("span", label, " ", class_="unseen")))
 
 
-def render_table(
-    translator: Translator,
-    titles: t.Sequence[str],
-    rows: t.Collection[t.Sequence[object]],
-    *,
-    name: str,
-    empty: str = "none_yet",
-) -> Html:
+def render_table(translator: Translator, name: str, titles: t.Sequence[str], rows: Rows, empty: str) -> Html:
     """Return an HTML table whose first column names each row. Without rows, return the text C(empty).
 
     C(titles), C(empty) and C(name), the label for screen readers, are codes in words.py. A title can have prefixes:
@@ -74,3 +68,9 @@ def render_section(translator: Translator, css_class: str, *inside: object, titl
     """Return a section of the page with its heading. Without a C(title), C(css_class) is its code in words.py."""
     title = title or translator(css_class)
     return tag("section", tag("h2", title), *inside, class_=css_class, aria_label=title, data_key=css_class)
+
+
+def render_table_section(
+    translator: Translator, name: str, titles: t.Sequence[str], rows: Rows, empty: str = "none_yet"
+) -> Html:
+    return render_section(translator, name, render_table(translator, name, titles, rows, empty))

@@ -79,11 +79,7 @@ def _render_step(step: StepProgress, translator: Translator) -> Html:
 
 def _render_gate(gate: GateResult, translator: Translator) -> Html:
     holds = gate["holds"]
-    sign = (
-        render_labelled_icon("✓", translator("gate_holds"))
-        if holds
-        else render_labelled_icon("…", translator("gate_waits"))
-    )
+    sign = render_labelled_icon("✓" if holds else "…", translator("gate_holds" if holds else "gate_waits"))
     return tag("li", sign, tag("b", gate["name"]), " ", gate["text"], class_=None if holds else "waits")
 
 
@@ -124,12 +120,11 @@ def _format_outcome(operation: Data, translator: Translator) -> str:
 
 def _render_step_timeline(operation: Data, translator: Translator) -> Html:
     """Return the steps of an operation as bars on a common time axis."""
-    begins = [to_unix_time(moment) for moment in (operation["since"], *(step.get("at") for step in operation["steps"]))]
+    steps = operation["steps"]
+    begins = [to_unix_time(moment) for moment in (operation["since"], *(step.get("at") for step in steps))]
     first = min((begin for begin in begins if begin is not None), default=0.0)
     # Each step with the seconds from the beginning of the operation to its own, and its duration.
-    times = [
-        (step, (to_unix_time(step.get("at")) or first) - first, duration_of_step(step)) for step in operation["steps"]
-    ]
+    times = [(step, (to_unix_time(step.get("at")) or first) - first, duration_of_step(step)) for step in steps]
     total = max(1.0, *(begin + length for _step, begin, length in times))
     lines = []
     for step, begin, length in times:

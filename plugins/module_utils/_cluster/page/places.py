@@ -8,7 +8,7 @@ import typing as t
 
 from ..state.engine_health import MAX_FILL_PERCENT
 from .health import render_state_icon, strip_version_prefix
-from .html import Html, render_section, render_table, tag
+from .html import Html, render_table_section, tag
 from .language import format_number
 
 if t.TYPE_CHECKING:
@@ -50,14 +50,10 @@ def _render_zone(zone: Data, nodes: t.Mapping[str, Data], translator: Translator
 
 def _render_kube_node(kube_node: Data, nodes: t.Mapping[str, Data], translator: Translator) -> Html:
     problems = ", ".join(map(translator, kube_node["wrong"]))
+    title = tag("span", kube_node["name"] or translator("no_machine"))
     return tag(
         "li",
-        tag(
-            "h4",
-            tag("span", kube_node["name"] or translator("no_machine")),
-            " ",
-            tag("em", problems) if problems else None,
-        ),
+        tag("h4", title, " ", tag("em", problems) if problems else None),
         *(_render_pod(nodes[name], translator) for name in kube_node["pods"]),
         *(tag("p", translator("unused_volume", name=name), class_="dim") for name in kube_node["unused_volumes"]),
         class_="wrong" if problems else None,
@@ -98,9 +94,7 @@ def render_node_table(report: Report, translator: Translator) -> Html:
     nodes = report["nodes"]
     keys = [key for key in _COLUMNS if key == "pod" or any(node[key] not in (None, "") for node in nodes)]
     rows = [[_render_node_cell(node, key, translator) for key in keys] for node in nodes]
-    return render_section(
-        translator, "nodes", render_table(translator, [_COLUMNS[key] for key in keys], rows, name="nodes")
-    )
+    return render_table_section(translator, "nodes", [_COLUMNS[key] for key in keys], rows)
 
 
 def _render_node_cell(node: Data, key: str, translator: Translator) -> object:

@@ -91,18 +91,16 @@ def build_verdict(cluster_info: ClusterInfo | None) -> dict[str, t.Any]:
 
 
 def _build_condition_sentences(condition: Condition, cluster_info: ClusterInfo) -> list[Sentence]:
-    code = condition.code
+    code, nodes = condition.code, condition.nodes
     if code in ("absent", "uninitialised", "silent"):
         return [build_sentence(code)]
     if code == "stopped":
         return [build_sentence("stopped_since", why=cluster_info["cluster"]["stopped"])]
     if code == "whole":
-        return [
-            build_sentence("all_whole", nodes=condition.nodes) if condition.nodes > 1 else build_sentence("one_whole")
-        ]
+        return [build_sentence("all_whole", nodes=nodes) if nodes > 1 else build_sentence("one_whole")]
     counted = {"ranges": condition.ranges} if code in ("no_majority", "stuck", "few_replicas") else {}
     data = build_sentence("data_whole" if code == "nodes_down" else code, **counted)
-    return [build_sentence("live", live=condition.live, wanted=condition.nodes), data]
+    return [build_sentence("live", live=condition.live, wanted=nodes), data]
 
 
 # ---- nodes
@@ -198,22 +196,18 @@ def _summarize_warning_events(events: t.Sequence[Object], history: t.Iterable[Da
     Warnings during an operation that succeeded are left out, because restarts of pods cause them.
     """
     newest: dict[tuple[str, str], dict[str, t.Any]] = {}
-    successful_spans = [
-        (to_unix_time(item["since"]), to_unix_time(item["until"])) for item in history if item.get("outcome") == "done"
-    ]
+    succeeded = [item for item in history if item.get("outcome") == "done"]
+    spans = [(to_unix_time(item["since"]), to_unix_time(item["until"])) for item in succeeded]
     for event in sorted(events, key=last_event_time):
         at = to_unix_time(last_event_time(event))
-        is_expected = at and any(
-            since and until and since - 1 <= at <= until + _SETTLING_SECONDS for since, until in successful_spans
-        )
-        if event.get("type") != "Warning" or is_expected:
+        expected = at and any(start and end and start - 1 <= at <= end + _SETTLING_SECONDS for start, end in spans)
+        if event.get("type") != "Warning" or expected:
             continue
         about, reason = event["involvedObject"].get("name") or "", event.get("reason") or ""
-        before = newest.pop((about, reason), {"count": 0})
-        count = before["count"] + int((event.get("series") or {}).get("count") or event.get("count") or 1)
-        newest[about, reason] = {
-            "about": about, "reason": reason, "message": event.get("message") or "", "count": count, "at": last_event_time(event),
-        }  # fmt: skip
+        count = int((event.get("series") or {}).get("count") or event.get("count") or 1)
+        count += newest.pop((about, reason), {"count": 0})["count"]
+        entry = {"about": about, "reason": reason, "message": event.get("message") or "", "count": count}
+        newest[about, reason] = {**entry, "at": last_event_time(event)}
     return list(reversed(newest.values()))[:_MAX_EVENTS]
 
 
@@ -230,8 +224,6 @@ def _build_operation_entry(journal_entry: Data, current_replicas: int | None) ->
         "took": operation.took,
         "outcome": operation.outcome or f"under way: {operation.step or 'at its end'}",
         "step": operation.step,  # current step; empty if the operation has ended
-        "remedy": attention.suggest_playbook_to_continue(
-            operation, current_replicas
-        ),  # playbook that continues the operation
+        "remedy": attention.suggest_playbook_to_continue(operation, current_replicas),
         "steps": [dict(step) for step in operation.steps],
     }

@@ -32,10 +32,8 @@ def format_connection_commands(ctx: Context) -> list[str]:
     """Return the status lines with commands and addresses for connecting to the cluster, each below its purpose."""
     spec, names, kubectl = ctx.spec, ctx.observed.names, _format_kubectl_prefix(ctx)
     local = replace(manifests.build_app_connection(spec), host="localhost")
-    get_uri, get_password = (
-        f"{kubectl} get secret {names.app} -o jsonpath='{{.data.{key}}}' | base64 --decode"
-        for key in ("uri", "password")
-    )
+    get_uri = f"{kubectl} get secret {names.app} -o jsonpath='{{.data.uri}}' | base64 --decode"
+    get_password = f"{kubectl} get secret {names.app} -o jsonpath='{{.data.password}}' | base64 --decode"
     # Without double quotes, because output as JSON would put a backslash before each.
     login = f"PGPASSWORD=$({get_password}) PGSSLMODE={local.sslmode} " if spec.is_secure else ""
     forward = f"{kubectl} port-forward service/{names.public} {spec.sql_port} {spec.http_port}"
@@ -78,13 +76,11 @@ def find_outside_address(spec: Spec, observed: Observed) -> tuple[str, int] | No
     if service is None:
         return None
     [port] = service["spec"]["ports"]
-    is_load_balancer = service["spec"]["type"] == "LoadBalancer"
+    is_balanced = service["spec"]["type"] == "LoadBalancer"
     ingress = service.get("status", {}).get("loadBalancer", {}).get("ingress") or ()
-    service_hosts = (
-        [item.get("hostname") or item["ip"] for item in ingress] if is_load_balancer else observed.kube_node_addresses()
-    )
-    hosts = [*spec.outside_hosts, *service_hosts]
-    return (hosts[0], port["port" if is_load_balancer else "nodePort"]) if hosts else None
+    balancers = [item.get("hostname") or item["ip"] for item in ingress]
+    hosts = [*spec.outside_hosts, *(balancers if is_balanced else observed.kube_node_addresses())]
+    return (hosts[0], port["port" if is_balanced else "nodePort"]) if hosts else None
 
 
 def _format_http_address(ctx: Context) -> str:

@@ -118,9 +118,8 @@ def _format_node_note(node: NodeEntry) -> str:
 def _format_operations_and_drift(observed: Observed, drift: str, *, has_active_run: bool) -> str:
     last = _format_past_operation(observed.journal.history[-1]) if observed.journal.history else "nothing"
     current = observed.journal.operation
-    begun = (
-        f"{current.name} at {current.step or 'its end'} since {current.since}, {current.who}" if current else "nothing"
-    )
+    step = current.step or "its end"
+    begun = f"{current.name} at {step} since {current.since}, {current.who}" if current else "nothing"
     running = begun if has_active_run else f"nothing, interrupted: {begun}; run the same playbook again to continue"
     return f"  last     {last}     running  {running}     drift  {drift}"
 

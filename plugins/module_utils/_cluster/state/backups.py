@@ -77,9 +77,8 @@ def read_backup_state(client: Client, names: Names, cronjob: Object | None, now:
         lease = client.get("Lease", names.backup, names.namespace)
         if cronjob:
             pods = client.list("Pod", names.namespace, labels=names.backup_selector)[0]
-            refused_job = (
-                None if any(map(_is_pending_or_running, pods)) else _read_job_whose_pod_is_refused(client, names)
-            )
+            if not any(map(_is_pending_or_running, pods)):
+                refused_job = _read_job_whose_pod_is_refused(client, names)
     return build_backup_state(lease, cronjob, pods, now, refused_job)
 
 
@@ -114,12 +113,9 @@ def build_backup_state(
     notes = annotations_of(lease)
     at, due = (to_unix_time((lease or {}).get("spec", {}).get(key)) for key in ("acquireTime", "renewTime"))
     manual_extent = stored_format.parse_json_dict(notes.get(EXCERPT))
-    manual = (
-        None
-        if at is None
-        else _build_newest_backup({**manual_extent, "at": format_utc(at), "where": notes.get(BACKUP, "")})
-    )
-    proved = notes.get(PROVED, "")
+    manual, proved = None, notes.get(PROVED, "")
+    if at is not None:
+        manual = _build_newest_backup({**manual_extent, "at": format_utc(at), "where": notes.get(BACKUP, "")})
     if cronjob is None:
         return BackupState("", manual, proved, overdue=max(0.0, now - due) if due else 0)
     spec, status = cronjob["spec"], cronjob.get("status") or {}
@@ -129,9 +125,7 @@ def build_backup_state(
     ended = sorted(filter(None, map(_find_end_time_and_report, pods)), key=lambda item: item[0])
     if reports := [report for _when, report in ended if "at" in report]:
         scheduled = _build_newest_backup(reports[-1])  # the pods' messages say more than the CronJob
-    if (
-        manual_extent and scheduled and not scheduled_extent
-    ):  # a scheduled backup of everything counts more than one of a part
+    if manual_extent and scheduled and not scheduled_extent:  # a full backup counts more than a newer partial one
         manual = None
     last = max(filter(None, (manual, scheduled)), key=lambda item: item.at, default=None)
     failed, report = ended[-1] if ended and "at" not in ended[-1][1] else ("", {})

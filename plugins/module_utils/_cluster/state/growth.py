@@ -65,9 +65,8 @@ def forecast_disks(
         return forecast
     # For each growing table: bytes per second on one disk, and the seconds until it stops growing.
     growth_per_disk = [(speed / len(live_stores), left) for speed, left in growing if left > 0]
-    forecast = replace(
-        forecast, growth_per_day=round(sum(speed for speed, _left in growth_per_disk) * len(live_stores) * DAY)
-    )
+    total_speed = sum(speed for speed, _left in growth_per_disk) * len(live_stores)
+    forecast = replace(forecast, growth_per_day=round(total_speed * DAY))
     if not growth_per_disk:
         return forecast
     grown, elapsed = 0.0, 0.0

@@ -160,14 +160,11 @@ def _read_objects(
                 objects[kind] = [single]
     kube_nodes = {pod["spec"].get("nodeName") for pod in objects["Pod"]}
     kube_nodes |= {volume["kubernetes_node"] for volume in (cluster_info or {}).get("volumes", ())}
-    objects["Node"] = [
-        _remove_image_list(node) for node in reader.list("Node")[0] if node["metadata"]["name"] in kube_nodes
-    ]
-    events = reader.list("Event", names.namespace)[0]
+    all_nodes = reader.list("Node")[0]
+    objects["Node"] = [_remove_image_list(node) for node in all_nodes if node["metadata"]["name"] in kube_nodes]
+    events = sorted(reader.list("Event", names.namespace)[0], key=last_event_time)
     object_names = {item["metadata"]["name"] for items in objects.values() for item in items}
-    objects["Event"] = sorted(
-        (item for item in events if is_event_about_cluster(item, names, object_names)), key=last_event_time
-    )
+    objects["Event"] = [item for item in events if is_event_about_cluster(item, names, object_names)]
     return objects
 
 
@@ -198,9 +195,8 @@ def _read_secret_names_and_keys(
     reader: TolerantClient, names: Names, objects: t.Mapping[str, t.Sequence[Object]]
 ) -> list[Object]:
     """Return the names and keys of the cluster's Secrets and of those that its pods refer to."""
-    referenced = {
-        name for item in objects["StatefulSet"] for name in _list_referenced_secrets(item["spec"]["template"]["spec"])
-    }
+    pod_specs = [item["spec"]["template"]["spec"] for item in objects["StatefulSet"]]
+    referenced = {name for pod_spec in pod_specs for name in _list_referenced_secrets(pod_spec)}
     own = {names.app, names.certificates, names.ca, names.users, *cert_manager.cert_manager_secret_names(names)}
     entries: list[Object] = []
     for name in sorted(referenced | own):
