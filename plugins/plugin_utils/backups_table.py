@@ -8,6 +8,7 @@ from __future__ import annotations
 import typing as t
 from datetime import datetime
 
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup.items import format_first_few
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._common.quantities import format_bytes
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._common.tables import format_table
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._common.times import (
@@ -19,26 +20,23 @@ BackupFacts = t.Mapping[str, t.Any]  # a backup as the module returns it
 HEAD = ("backup", "moment (UTC)", "age", "rows", "size", "verified", "")
 
 
-def format_backups_table(backups: t.Sequence[BackupFacts], now: datetime, namesakes: bool = False) -> list[str]:
-    """Return the lines of the table, one for each backup.
+def format_backups_table(backups: t.Sequence[BackupFacts], now: datetime, has_namesakes: bool = False) -> list[str]:
+    """Format the backups that the module returns as a table, and return its lines.
 
-    Args:
-        backups: the backups that the module returns.
-        now: the current time in UTC.
-        namesakes: whether the location also has backups of another cluster with the same name.
+    C(has_namesakes) says whether the location also has backups of another cluster with the same name.
     """
-    ids = {backup["cluster"]["id"]: backup["cluster"]["name"] for backup in backups}
-    is_ambiguous = namesakes or len({*ids.values()}) < len(ids)
-    shows_cluster = is_ambiguous or len(ids) > 1
+    names_by_id = {backup["cluster"]["id"]: backup["cluster"]["name"] for backup in backups}
+    is_ambiguous = has_namesakes or len({*names_by_id.values()}) < len(names_by_id)
+    shows_cluster = is_ambiguous or len(names_by_id) > 1
     head = ("cluster", *HEAD) if shows_cluster else HEAD
     rows = [
-        [_cluster_name(backup["cluster"], is_ambiguous), *_format_row(backup, now)][0 if shows_cluster else 1 :]
+        [_format_cluster_name(backup["cluster"], is_ambiguous), *_format_row(backup, now)][0 if shows_cluster else 1 :]
         for backup in backups
     ]
     return format_table(head, rows)
 
 
-def _cluster_name(cluster: t.Mapping[str, str], is_ambiguous: bool) -> str:
+def _format_cluster_name(cluster: t.Mapping[str, str], is_ambiguous: bool) -> str:
     """Return the name by which a restore finds the cluster's backups.
 
     It includes the id if several clusters have the same name.
@@ -55,16 +53,15 @@ def _format_row(backup: BackupFacts, now: datetime) -> list[str]:
         f"{backup['rows']:,}",
         format_bytes(backup["size"]),
         _format_verification(backup["verified"]),
-        _format_limits(backup),
+        _format_restrictions(backup),
     ]
 
 
-def _format_limits(backup: BackupFacts) -> str:
-    """Return why the backup cannot be restored, or which databases it is limited to."""
+def _format_restrictions(backup: BackupFacts) -> str:
+    """Return a note that the backup is incomplete or has only some databases or tables; else an empty text."""
     if not backup["finished"]:
         return "incomplete: cannot be restored"
-    names = backup["only"]
-    return f"only {', '.join(names[:3])}{f' and {len(names) - 3} more' if names[3:] else ''}" if names else ""
+    return f"only {format_first_few(backup['only'], 3)}" if backup["only"] else ""
 
 
 def _format_verification(verification: BackupFacts | None) -> str:

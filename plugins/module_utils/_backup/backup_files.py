@@ -36,7 +36,7 @@ from .summary import AnyBackup, Summary
 
 SomeBackup = t.TypeVar("SomeBackup", bound=AnyBackup)
 
-_BYTES_PER_READ = 1 << 20  # bytes per read
+_BYTES_PER_READ = 1 << 20
 _TIME_FORMAT = "%Y%m%dT%H%M%SZ"
 REMOVAL_MARKER = "removed.json"  # marks a removed backup, some of whose files other backups still need
 
@@ -60,23 +60,23 @@ class Backup(AnyBackup):
 
     @property
     def rows(self) -> int:
-        """The number of its rows; 0 for an unfinished backup."""
+        """The number of rows in the backup; 0 if it is unfinished."""
         return sum(part.rows for parts in self.parts.values() for part in parts)
 
     @property
-    def files(self) -> list[Part | ChangedRows]:
-        """Its data files, also those in folders of older backups."""
+    def data_files(self) -> list[Part | ChangedRows]:
+        """All data files of the backup, including those that it reuses from older backups."""
         return [file for parts in self.parts.values() for part in parts for file in part.files]
 
     @property
     def size(self) -> int:
-        """Size in bytes of all its data files, also of those in folders of older backups."""
-        return sum(file.size for file in self.files)
+        """The size in bytes of all data files, including reused ones."""
+        return sum(file.size for file in self.data_files)
 
     @property
     def size_of_new_files(self) -> int:
-        """Size in bytes of the files in its own folder, without reused files of older backups."""
-        return sum(file.size for file in self.files if not file.backup)
+        """The size in bytes of the data files that this backup has written itself."""
+        return sum(file.size for file in self.data_files if not file.backup)
 
     @property
     def summary(self) -> Summary:
@@ -88,9 +88,7 @@ class Backup(AnyBackup):
             asked=self.asked,
             finished=self.finished,
             follows=self.follows,
-            lies_with=sorted(
-                {file.backup for part in self._own_and_reusable_parts for file in part.files if file.backup}
-            ),
+            lies_with=sorted({file.backup for part in self._own_and_reusable_parts for file in part.files} - {""}),
             verified=self.verified,
             databases=[database.name for database in self.catalogue.databases],
             tables=sum(item.kind == "table" for item in self.catalogue.items),
@@ -101,12 +99,11 @@ class Backup(AnyBackup):
         )
 
     def path_of_data_file(self, file: Part | ChangedRows) -> str:
-        """Return the path of a data file in the destination."""
-        return f"{self.folder_of_sibling_backup(file.backup or self.name)}/{file.file}"
+        return f"{self.folder_of_other_backup(file.backup or self.name)}/{file.file}"
 
     @property
-    def needed_files(self) -> set[str]:
-        """Paths of all data and checksum files that it uses or may still reuse, also in folders of older backups."""
+    def paths_of_needed_files(self) -> set[str]:
+        """The paths of all data and checksum files that the backup uses or may still reuse."""
         parts = self._own_and_reusable_parts
         return {self.path_of_data_file(file) for part in parts for file in part.files} | {
             path_of_checksum_file(self.path_of_data_file(file))
@@ -117,17 +114,16 @@ class Backup(AnyBackup):
 
     @property
     def _own_and_reusable_parts(self) -> list[Part]:
-        return [part for by_item in (self.parts, self.before) for parts in by_item.values() for part in parts]
+        return [part for by_table in (self.parts, self.before) for parts in by_table.values() for part in parts]
 
     def as_dict(self) -> dict[str, t.Any]:
         """Return the content of C(begun.json) or C(manifest.json)."""
-        return _describe_as_json(
+        return _build_json_content(
             self, at=self.formatted_time, rows=self.rows, size=self.size, added=self.size_of_new_files
         )
 
 
-def _describe_as_json(backup: Backup | Summary, **more_fields: t.Any) -> dict[str, t.Any]:
-    """Return the content of a JSON file that describes a backup."""
+def _build_json_content(backup: Backup | Summary, **more_fields: t.Any) -> dict[str, t.Any]:
     fields = asdict(backup)
     del fields["folder"]
     return {"format": older_formats.FORMAT, **more_fields, **fields}
@@ -141,20 +137,19 @@ def choose_new_folder(
     Args:
         backup_options: The options of the backup, which tell apart two backups that begin in the same second.
     """
-    second = f"{cluster['name']}-{cluster['id'][:8]}/{format_backup_time(timestamp)}-"
-    existing_names = {name.removeprefix(second).partition("/")[0] for name in destination.list_files(second)}
-    first = zlib.crc32(f"{timestamp} {backup_options}".encode())
-    numbers = (f"{(first + step) % 0x10000:04x}" for step in itertools.count())
-    return second + next(number for number in numbers if number not in existing_names)
+    prefix = f"{cluster['name']}-{cluster['id'][:8]}/{format_backup_time(timestamp)}-"
+    used_suffixes = {name.removeprefix(prefix).partition("/")[0] for name in destination.list_files(prefix)}
+    first_number = zlib.crc32(f"{timestamp} {backup_options}".encode())
+    suffixes = (f"{(first_number + step) % 0x10000:04x}" for step in itertools.count())
+    return prefix + next(suffix for suffix in suffixes if suffix not in used_suffixes)
 
 
 def format_backup_time(timestamp: float) -> str:
-    """Format a Unix time as at the beginning of a backup's name: C(20261219T080000Z)."""
+    """Format a Unix time for the name of a backup, such as C(20261219T080000Z)."""
     return time.strftime(_TIME_FORMAT, time.gmtime(timestamp))
 
 
 def parse_backup_time(backup_name: str) -> float:
-    """Return the time in a backup's name as a Unix time."""
     return calendar.timegm(time.strptime(backup_name.partition("-")[0], _TIME_FORMAT))
 
 
@@ -163,7 +158,7 @@ def path_of_checksum_file(data_file: str) -> str:
     return data_file.removesuffix(".csv.gz") + ".marks"
 
 
-def register_started_backup(destination: Destination, backup: Backup) -> None:
+def mark_as_begun(destination: Destination, backup: Backup) -> None:
     """Write C(begun.json), which describes a backup until it is finished."""
     _write_json(destination, f"{backup.folder}/begun.json", backup.as_dict())
 
@@ -175,18 +170,15 @@ def finish_backup(destination: Destination, backup: Backup, parts: dict[int, tup
     return finished_backup
 
 
-def save_verification_result(destination: Destination, backup: Backup, verification: dict[str, t.Any]) -> Backup:
-    """Save the result of a complete restore in the backup's manifest and summary. Return the backup with it.
+def save_verification_result(destination: Destination, backup: Backup, verification: dict[str, t.Any]) -> None:
+    """Save the result of a complete restore in the backup's manifest and summary.
 
     If the backup was removed meanwhile, write nothing. All other fields stay as they were written, so that the release
     which made the backup can still read it.
     """
-    updated = replace(backup, verified=verification)
-    if written := _read_json(
-        destination, f"{backup.folder}/manifest.json"
-    ):  # otherwise the backup was removed meanwhile
-        _write_summary_and_manifest(destination, updated, written | {"verified": verification})
-    return updated
+    verified_backup = replace(backup, verified=verification)
+    if manifest := _read_json(destination, f"{backup.folder}/manifest.json"):
+        _write_summary_and_manifest(destination, verified_backup, manifest | {"verified": verification})
 
 
 def _write_summary_and_manifest(destination: Destination, backup: Backup, data: dict[str, t.Any]) -> None:
@@ -196,13 +188,12 @@ def _write_summary_and_manifest(destination: Destination, backup: Backup, data: 
     summary is ignored.
     """
     manifest = _encode_json(data)
-    summary = _describe_as_json(backup.summary, manifest=len(manifest))
+    summary = _build_json_content(backup.summary, manifest=len(manifest))
     _write_json(destination, f"{backup.folder}/summary.json", summary)
     destination.write_file(f"{backup.folder}/manifest.json", io.BytesIO(manifest))
 
 
 def mark_as_abandoned(destination: Destination, backup: Backup, explanation: str) -> None:
-    """Mark a backup as one that can never be finished."""
     _write_json(destination, f"{backup.folder}/dead.json", {"why": explanation, "at": format_utc()})
 
 
@@ -213,24 +204,20 @@ def mark_as_removed(destination: Destination, backup: AnyBackup) -> None:
 
 
 def read_backup(destination: Destination, folder: str) -> Backup | None:
-    """Load a finished backup from its manifest, or an unfinished one from the file that was written at its beginning.
+    """Read a backup from C(manifest.json), or from C(begun.json) if it is unfinished.
 
-    Return None if there is neither file, or if the file is not from this collection. Raise TaskError if it cannot be
-    read.
+    Return None if there is neither file, or if another program wrote it. Raise TaskError if it cannot be read.
     """
-    for name in ("manifest.json", "begun.json"):
+    for file_name in ("manifest.json", "begun.json"):
         try:
-            if data := _read_json(destination, f"{folder}/{name}"):
-                return (
-                    _parse_backup(folder, older_formats.convert_to_current_format(data)) if "format" in data else None
-                )
+            if data := _read_json(destination, f"{folder}/{file_name}"):
+                return _parse_backup(folder, data) if "format" in data else None
         except TaskError as error:
             raise TaskError(f"backup {folder} cannot be read: {error.msg}", error.reason, resumable=False) from error
         except (ValueError, KeyError, TypeError, AttributeError) as error:
             raise TaskError(
-                f"{folder}/{name} is damaged, for example by an incomplete copy. Copy this file again. If you "
-                "cannot, delete only this file: its backup is then lost, but other backups may need the rest of "
-                "the folder.",
+                f"{folder}/{file_name} is damaged, for example by an incomplete copy. Copy this file again. If you "
+                "cannot, the backup is lost: delete only this file, because other backups may need the other files.",
                 "damaged",
                 resumable=False,
             ) from error
@@ -239,11 +226,12 @@ def read_backup(destination: Destination, folder: str) -> Backup | None:
 
 def _parse_backup(folder: str, data: dict[str, t.Any]) -> Backup:
     """Create a backup from the content of its manifest. Damaged data causes a KeyError, TypeError or similar."""
+    data = older_formats.convert_to_current_format(data)
     if not {"name", "id"} <= data["cluster"].keys():
         raise KeyError("cluster")
     names = ("cluster", "moment", "seconds", "window", "asked", "finished", "follows", "verified")
     parts, before = (
-        {int(number): tuple(map(_parse_part, some_parts)) for number, some_parts in data[name].items()}
+        {int(table_id): tuple(map(_parse_part, table_parts)) for table_id, table_parts in data[name].items()}
         for name in ("parts", "before")
     )
     return Backup(
@@ -268,47 +256,43 @@ def list_backups(destination: Destination, cluster: str = "") -> BackupList:
     Args:
         cluster: List only the backups of this cluster. Either its name, or the name of its folder.
     """
-    files: dict[str, dict[str, int]] = {}
+    sizes_by_folder: dict[str, dict[str, int]] = {}
     for name, size in destination.list_file_sizes(cluster).items():
         folder, _slash, file = name.rpartition("/")
         if folder.count("/") == 1:
-            files.setdefault(folder, {})[file] = size
+            sizes_by_folder.setdefault(folder, {})[file] = size
     folders = [
         folder
-        for folder, sizes in files.items()
+        for folder, sizes in sizes_by_folder.items()
         if sizes.keys() & {"begun.json", "manifest.json"} and REMOVAL_MARKER not in sizes
     ]
 
     def read_summary_or_error(folder: str) -> Summary | str | None:
         """Return the summary of a backup, a message if it cannot be read, or None if the folder has no backup."""
         try:
-            summary = _read_valid_summary(destination, folder, files[folder])
+            summary = _read_valid_summary(destination, folder, sizes_by_folder[folder])
             if summary is None and (backup := read_backup(destination, folder)):
                 summary = backup.summary
-            return replace(summary, window=0) if summary and "dead.json" in files[folder] else summary
+            return replace(summary, window=0) if summary and "dead.json" in sizes_by_folder[folder] else summary
         except TaskError as error:
             if error.reason not in ("damaged", "format"):
                 raise
             return error.msg
 
-    found = BackupList([], {})
+    summaries, unreadable = list[Summary](), dict[str, str]()
     for folder, result in sorted(run_parallel(read_summary_or_error, folders).items()):
         cluster_folder = folder.partition("/")[0]
         if isinstance(result, Summary) and cluster in ("", cluster_folder, result.cluster["name"]):
-            found.backups.append(result)
+            summaries.append(result)
         elif isinstance(result, str) and cluster in ("", cluster_folder, cluster_folder.rpartition("-")[0]):
-            found.unreadable[folder] = result
-    found.backups.sort(key=lambda backup: backup.seconds, reverse=True)
-    return found
+            unreadable[folder] = result
+    return BackupList(sorted(summaries, key=lambda summary: summary.seconds, reverse=True), unreadable)
 
 
 def _read_valid_summary(destination: Destination, folder: str, file_sizes: t.Mapping[str, int]) -> Summary | None:
-    """Load the summary of a backup. Return None if there is none that matches the manifest.
+    """Read C(summary.json) of a backup. Return None if it is missing, damaged or does not match the manifest.
 
-    This happens if an earlier release made the backup, if it is unfinished, or if it was copied incompletely.
-
-    Args:
-        file_sizes: The sizes of the files in the folder, by name.
+    C(file_sizes) has the sizes of the files in the folder, by name.
     """
     if not file_sizes.keys() >= {"summary.json", "manifest.json"}:
         return None
@@ -321,30 +305,24 @@ def _read_valid_summary(destination: Destination, folder: str, file_sizes: t.Map
         return None
 
 
-def find_newest_database_backup(backups: t.Iterable[SomeBackup]) -> SomeBackup | None:
-    """Return the newest backup of whole databases; None if there is none.
-
-    A backup of single tables does not count as a backup of the cluster.
-
-    Args:
-        backups: Finished backups, the newest first.
-    """
+def find_newest_backup_of_whole_databases(backups: t.Iterable[SomeBackup]) -> SomeBackup | None:
+    """Return the first backup that is not limited to single tables. C(backups) must begin with the newest."""
     return next((backup for backup in backups if not backup.asked.get("tables")), None)
 
 
-def find_saved_part(destination: Destination, backup: Backup, slice: Slice) -> Part | None:
-    """Return the part that an interrupted run has already saved for this slice.
+def read_part_of_interrupted_run(destination: Destination, backup: Backup, slice: Slice) -> Part | None:
+    """Return the files that an interrupted run has already saved for this slice; None if they cannot be used.
 
-    Return None if there is none, if it begins at another key (each run divides time series differently), or if it needs
-    files of an older backup that are gone.
+    They cannot be used if they begin at another key (each run divides time series differently), or if they need files
+    of an older backup that are gone.
     """
     try:
         data = _read_json(destination, f"{backup.folder}/{_path_prefix_of_slice(slice)}.json")
         if not data:
             return None
-        after = data.pop("after", None if slice.item.series else slice.after)  # release 1.0 did not save it
+        after = data.pop("after", None if slice.table.series else slice.after)  # release 1.0 did not save it
         part = _parse_part(data)
-        if slice.item.series and not part.mark:
+        if slice.table.series and not part.mark:
             return None  # an earlier release saved all tags with each row
         needs_older = any(file.backup for file in part.files)
         return part if tuple(after or ()) == (slice.after or ()) and (slice.older or not needs_older) else None
@@ -361,7 +339,7 @@ class SavedFile(t.NamedTuple):
 
 
 def save_data_file(destination: Destination, backup: Backup, slice: Slice, content: t.BinaryIO) -> SavedFile:
-    """Write compressed rows to a data file. The file belongs to the backup only after C(save_part_description).
+    """Write compressed rows to a data file. The file belongs to the backup only after C(write_part_metadata).
 
     Its name contains a hash of the content. So two runs that make the same backup at the same time never overwrite each
     other's files.
@@ -373,23 +351,21 @@ def save_data_file(destination: Destination, backup: Backup, slice: Slice, conte
     return saved_file
 
 
-def save_part_description(
+def write_part_metadata(
     destination: Destination, backup: Backup, slice: Slice, part: Part, group_checksums: dict[int, int]
 ) -> Part:
-    """Save the description of a part and the checksums of its row groups, after its data files are complete.
-
-    Return the part.
+    """Write the JSON file and the checksum file that describe the data files of a slice. Return C(part).
 
     Args:
-        group_checksums: The checksum of each group of rows, from which the next backup finds changed rows. For a part with
+        group_checksums: The checksum of each row group, from which the next backup finds changed rows. For a part with
             changes, only the groups that have changed since the first file are saved.
     """
     if part.bits is not None:
         replaced = part.replaced_groups if part.changes else group_checksums
-        marks = {number: mark for number, mark in group_checksums.items() if number in replaced}
+        checksums = {number: checksum for number, checksum in group_checksums.items() if number in replaced}
         destination.write_file(
             f"{backup.folder}/{path_of_checksum_file(part.files[-1].file)}",
-            io.BytesIO(changed_rows.encode_group_checksums(marks)),
+            io.BytesIO(changed_rows.encode_group_checksums(checksums)),
         )
     _write_json(
         destination, f"{backup.folder}/{_path_prefix_of_slice(slice)}.json", asdict(part) | {"after": slice.after}
@@ -409,7 +385,7 @@ def read_group_checksums(destination: Destination, backup: Backup, part: Part) -
 def _read_checksum_file(
     destination: Destination, backup: Backup, data_file: Part | ChangedRows
 ) -> dict[int, int] | None:
-    """Return the checksums of the groups in a single file; None if they are not known."""
+    """Return the row group checksums that belong to a data file; None if their file is missing or damaged."""
     content = destination.open_file(path_of_checksum_file(backup.path_of_data_file(data_file)))
     if content is None:
         return None
@@ -420,34 +396,34 @@ def _read_checksum_file(
             return None
 
 
-def describe_damage(destination: Destination, backup: Backup, part: Part) -> str:
-    """Check the files of a part of a backup, and return what is wrong with them; an empty text if nothing is."""
+def describe_damaged_files(destination: Destination, backup: Backup, part: Part) -> str:
+    """Read the data files of a part, and say which are missing or changed; an empty text if all are intact."""
     return "; ".join(filter(None, (_describe_file_damage(destination, backup, file) for file in part.files)))
 
 
 def _describe_file_damage(destination: Destination, backup: Backup, data_file: Part | ChangedRows) -> str:
     """Return what is wrong with a data file; an empty text if nothing is."""
-    name = f"{data_file.file} of backup {data_file.backup}" if data_file.backup else data_file.file
+    file_name = f"{data_file.file} of backup {data_file.backup}" if data_file.backup else data_file.file
     content = destination.open_file(backup.path_of_data_file(data_file))
     if content is None:
-        return f"{name} is missing"
+        return f"{file_name} is missing"
     with content:
         digest, size = _compute_sha256_and_size(content)
     if size != data_file.size:
-        return f"{name} has {size} bytes instead of {data_file.size}"
-    return "" if digest == data_file.sha256 else f"{name} has changed: its SHA-256 is wrong"
+        return f"{file_name} has {size} bytes instead of {data_file.size}"
+    return "" if digest == data_file.sha256 else f"{file_name} has changed: its SHA-256 is wrong"
 
 
 def _path_prefix_of_slice(slice: Slice) -> str:
     """Return the beginning of the paths of a slice's files, such as C(data/78/000001)."""
-    return f"data/{slice.item.id}/{slice.file_name_prefix}"
+    return f"data/{slice.table.id}/{slice.file_name_prefix}"
 
 
 def _compute_sha256_and_size(content: t.BinaryIO) -> tuple[str, int]:
     digest, size = hashlib.sha256(), 0
-    while piece := content.read(_BYTES_PER_READ):
-        digest.update(piece)
-        size += len(piece)
+    while chunk := content.read(_BYTES_PER_READ):
+        digest.update(chunk)
+        size += len(chunk)
     return digest.hexdigest(), size
 
 
@@ -471,5 +447,4 @@ def _read_json(destination: Destination, name: str) -> dict[str, t.Any] | None:
     if content is None:
         return None
     with content:
-        data: dict[str, t.Any] = json.loads(content.read())
-        return data
+        return t.cast("dict[str, t.Any]", json.load(content))

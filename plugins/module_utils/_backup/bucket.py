@@ -47,10 +47,11 @@ _VIRTUAL_STYLE_REQUIRED = (
     "InvalidPathAccess",
 )
 _ROLE_KEY_PREFIXES = ("ASIA", "STS.")  # prefixes of a role's temporary access keys, at AWS and at Aliyun
-_BYTES_PER_READ = 1 << 20  # bytes per read
-_BYTES_PER_DOWNLOAD_READ = 1 << 16  # bytes per read of a download; few, because an interrupted read is lost
-_TRIES = 5  # attempts without progress before an operation fails
-_CONNECT = 10  # timeout in seconds of each connection attempt
+_BYTES_PER_READ = 1 << 20
+_BYTES_PER_DOWNLOAD_READ = 1 << 16  # few, because an interrupted read is lost
+_MAX_BYTES_IN_MEMORY = 32 << 20  # a larger download is written to a temporary file
+_MAX_ATTEMPTS = 5  # attempts without progress before an operation fails
+_CONNECT_TIMEOUT = 10  # seconds
 
 
 class ObjectStore(t.NamedTuple):
@@ -61,27 +62,25 @@ class ObjectStore(t.NamedTuple):
     style: str | None  # addressing style, C(path) or C(virtual); None: boto3 chooses
 
 
-def parse_store_options(bucket: str, options: t.Mapping[str, t.Any]) -> ObjectStore:
-    """Return the connection settings from the options and the endpoint's host name. Raise InputError if the endpoint is not a URL."""
-    endpoint, region, style = _read_texts(options, "s3_endpoint", "s3_region", "s3_addressing_style")
+def parse_endpoint_options(bucket: str, options: t.Mapping[str, t.Any]) -> ObjectStore:
+    """Return endpoint, region and addressing style. Unless they are given, the last two follow from the endpoint."""
+    endpoint, region, style = _get_stripped_options(options, "s3_endpoint", "s3_region", "s3_addressing_style")
     if endpoint is None:
         return ObjectStore(None, region, style)
     url = urlsplit(endpoint)
     if url.scheme not in ("http", "https") or not url.hostname or url.username:
-        shown = re.sub(r"//.*@", "//…@", endpoint)
-        raise InputError(
-            "s3_endpoint", f"{shown!r} is not allowed; allowed is a URL such as https://minio.example.com:9000"
-        )
+        typed_url = re.sub(r"//.*@", "//…@", endpoint)  # hide a password
+        raise InputError("s3_endpoint", f"{typed_url!r} is not allowed. Write a URL such as https://example.com:9000.")
     host = url.hostname.removeprefix(f"{bucket}.")  # consoles of some stores show the endpoint with the bucket's name
-    for form, virtual in _KNOWN_STORES:
-        if match := re.fullmatch(form, host):
+    for host_pattern, is_virtual in _KNOWN_STORES:
+        if match := re.fullmatch(host_pattern, host):
             endpoint = endpoint.replace(url.hostname, host, 1)
-            return ObjectStore(endpoint, region or match[1], style or ("virtual" if virtual else "path"))
+            return ObjectStore(endpoint, region or match[1], style or ("virtual" if is_virtual else "path"))
     return ObjectStore(endpoint, region or _DEFAULT_REGION, style or "path")
 
 
-def _read_texts(options: t.Mapping[str, t.Any], *names: str) -> t.Iterator[str | None]:
-    """Yield the values of these options without blanks at both ends; None for an option that is not set."""
+def _get_stripped_options(options: t.Mapping[str, t.Any], *names: str) -> t.Iterator[str | None]:
+    """Yield the values of these options without surrounding whitespace; None for an option that is not set."""
     return (str(options.get(name) or "").strip() or None for name in names)
 
 
@@ -109,47 +108,52 @@ class Bucket:
             from botocore.session import get_session
         except ImportError as error:
             raise TaskError(
-                f"s3://: needs boto3 on the machine that runs the module ({error}); pip install boto3. Nothing was written.",
+                f"S3 buckets need the Python library boto3, which is missing on the machine that runs the module "
+                f"({error}). Nothing was written. Run pip install boto3.",
                 "library_missing",
                 resumable=False,
             ) from error
         # The last two come from libraries that boto3 uses, for example for a full disk or an invalid header.
         self._errors = (BotoCoreError, ClientError, Boto3Error, OSError, ValueError)
-        self._cut = (IncompleteReadError, ReadTimeoutError, ResponseStreamingError)
-        access, secret, token = _parse_access_keys(options)
-        self._secrets = [text for text in (secret, token) if text]
-        self._upload = build_upload_arguments(options)
-        self._lacks_token = bool(access and access.startswith(_ROLE_KEY_PREFIXES) and not token)
-        trusted = options.get("s3_ca_cert") or None
-        if trusted and not os.path.exists(trusted):
-            raise InputError("s3_ca_cert", f"there is no file {trusted}")
-        how = parse_store_options(bucket, options)
-        with self._convert_errors("reached"):
-            core = get_session()
-            if how.endpoint and "amazonaws.com" not in how.endpoint:
-                # Other stores do not accept the roles of AWS machines, and outside of AWS the metadata service for roles does not answer.
-                core.set_config_variable("metadata_service_num_attempts", 0)
-            session = boto3.Session(access, secret, token, region_name=how.region, botocore_session=core)
+        self._interruptions = (IncompleteReadError, ReadTimeoutError, ResponseStreamingError)
+        access_key, secret_key, token = _parse_access_keys(options)
+        self._secrets = [text for text in (secret_key, token) if text]
+        self._upload_arguments = _parse_upload_options(options)
+        self._lacks_token = bool(access_key and access_key.startswith(_ROLE_KEY_PREFIXES) and not token)
+        ca_file = options.get("s3_ca_cert") or None
+        if ca_file and not os.path.exists(ca_file):
+            raise InputError("s3_ca_cert", f"there is no file {options['s3_ca_cert']}. Give the path of a PEM file.")
+        store = parse_endpoint_options(bucket, options)
+        with self._raise_failures_as_task_error("reached"):
+            core_session = get_session()
+            if store.endpoint and "amazonaws.com" not in store.endpoint:
+                # Other stores do not accept the roles of AWS machines, and the metadata service would not answer.
+                core_session.set_config_variable("metadata_service_num_attempts", 0)
+            session = boto3.Session(
+                access_key, secret_key, token, region_name=store.region, botocore_session=core_session
+            )
             self._client = session.client(
                 "s3",
-                endpoint_url=how.endpoint,
+                endpoint_url=store.endpoint,
                 region_name=session.region_name or _DEFAULT_REGION,
-                verify=trusted,
-                config=_build_boto_config(how.style),
+                verify=ca_file,
+                config=_build_boto_config(store.style),
             )
         for operation in ("PutObject", "UploadPart"):
-            self._client.meta.events.register(f"before-call.s3.{operation}", _add_md5)
+            self._client.meta.events.register(f"before-call.s3.{operation}", _add_md5_header)
             self._client.meta.events.register(f"before-sign.s3.{operation}", _remove_expect_header)
 
     def write_file(self, name: str, content: t.BinaryIO) -> None:
-        with self._convert_errors("written"):
-            # A browser displays an HTML report only if the store sends this content type.
-            more = {"ContentType": "text/html; charset=utf-8"} if name.endswith(".html") else {}
-            self._client.upload_fileobj(content, self._bucket, self._prefix + name, ExtraArgs=self._upload | more)
+        # A browser displays an HTML report only if the store sends this content type.
+        arguments = self._upload_arguments | (
+            {"ContentType": "text/html; charset=utf-8"} if name.endswith(".html") else {}
+        )
+        with self._raise_failures_as_task_error("written"):
+            self._client.upload_fileobj(content, self._bucket, self._prefix + name, ExtraArgs=arguments)
 
     def open_file(self, name: str) -> t.BinaryIO | None:
-        with self._convert_errors("read"):
-            file = t.cast(t.BinaryIO, tempfile.SpooledTemporaryFile(32 << 20))  # noqa: SIM115  the caller closes it
+        with self._raise_failures_as_task_error("read"):
+            file = t.cast(t.BinaryIO, tempfile.SpooledTemporaryFile(_MAX_BYTES_IN_MEMORY))  # noqa: SIM115
             try:
                 self._download_with_retries(name, file)
             except BaseException as error:
@@ -161,32 +165,29 @@ class Bucket:
             return file
 
     def _download_with_retries(self, name: str, file: t.BinaryIO) -> None:
-        """Download a file.
-
-        After an interruption, continue from there; give up after C(_TRIES) attempts without progress.
-        """
-        furthest = in_vain = 0
+        """Download a file, and resume after interruptions. Give up after C(_MAX_ATTEMPTS) attempts without progress."""
+        most_bytes = failed_attempts = 0
         while True:
             size = file.tell()
-            rest = {"Range": f"bytes={size}-"} if size else {}
+            byte_range = {"Range": f"bytes={size}-"} if size else {}
             try:
-                answer = self._client.get_object(Bucket=self._bucket, Key=self._prefix + name, **rest)
-                if size and answer["ResponseMetadata"]["HTTPStatusCode"] != 206:  # the store sends the whole file again
-                    file.seek(0)
-                while piece := answer["Body"].read(_BYTES_PER_DOWNLOAD_READ):
-                    file.write(piece)
+                response = self._client.get_object(Bucket=self._bucket, Key=self._prefix + name, **byte_range)
+                if size and response["ResponseMetadata"]["HTTPStatusCode"] != 206:
+                    file.seek(0)  # the store sends the whole file again
+                while chunk := response["Body"].read(_BYTES_PER_DOWNLOAD_READ):
+                    file.write(chunk)
                 return
-            except self._cut:
-                in_vain = 0 if file.tell() > furthest else in_vain + 1
-                furthest = max(furthest, file.tell())
-                if in_vain == _TRIES:
+            except self._interruptions:
+                failed_attempts = 0 if file.tell() > most_bytes else failed_attempts + 1
+                most_bytes = max(most_bytes, file.tell())
+                if failed_attempts == _MAX_ATTEMPTS:
                     raise
 
     def list_files(self, prefix: str = "") -> list[str]:
         return sorted(self.list_file_sizes(prefix))
 
     def list_file_sizes(self, prefix: str = "") -> dict[str, int]:
-        with self._convert_errors("read"):
+        with self._raise_failures_as_task_error("read"):
             pages = self._client.get_paginator("list_objects_v2").paginate(
                 Bucket=self._bucket, Prefix=self._prefix + prefix
             )
@@ -194,53 +195,48 @@ class Bucket:
             return {item["Key"][len(self._prefix) :]: item["Size"] for item in files}
 
     def delete_files(self, names: t.Sequence[str]) -> None:
-        with self._convert_errors("written"):
+        with self._raise_failures_as_task_error("written"):
             for name in names:
                 self._client.delete_object(Bucket=self._bucket, Key=self._prefix + name)
 
     @contextmanager
-    def _convert_errors(self, operation: str) -> t.Iterator[None]:
-        """Convert errors of boto3 in the block into a TaskError.
-
-        Args:
-            operation: The failed operation for the message: reached, read or written.
-        """
+    def _raise_failures_as_task_error(self, operation: str) -> t.Iterator[None]:
+        """Convert errors of boto3 in the block into a TaskError. C(operation) is reached, read or written."""
         try:
             yield
         except self._errors as error:
             from botocore.exceptions import NoCredentialsError
 
-            why = str(error) or type(error).__name__
-            if isinstance(error, self._cut):
-                why = f"the download was interrupted several times ({why})"
+            cause = str(error) or type(error).__name__
+            if isinstance(error, self._interruptions):
+                cause = f"the download was interrupted several times ({cause})"
             elif isinstance(error, NoCredentialsError):
-                why = (
+                cause = (
                     f"there are no access keys; give {user_option_name('s3_access_key')} and "
                     f"{user_option_name('s3_secret_key')}, or set them up as for the AWS command line"
                 )
             elif isinstance(error, OSError) and error.errno in (errno.ENOSPC, errno.EDQUOT):
-                why = f"{tempfile.gettempdir()} on this machine has not enough space"
+                cause = f"{tempfile.gettempdir()} on this machine does not have enough space"
             for secret in self._secrets:
-                why = why.replace(secret, "…")
-            advice = _find_remedy(_parse_status_and_error_code(error)[1], operation, self._lacks_token)
-            # Omit the cause, because the message of a library may contain the secret key.
-            raise TaskError(f"{self.url} cannot be {operation}: {why.rstrip('.')}.", "destination", advice) from None
+                cause = cause.replace(secret, "…")
+            advice = _suggest_remedy(_parse_status_and_error_code(error)[1], operation, self._lacks_token)
+            cause = cause.rstrip(".")
+            # Omit the original error, because its message may contain the secret key.
+            raise TaskError(f"{self.url} cannot be {operation}: {cause}.", "destination", advice) from None
 
 
-def build_upload_arguments(options: t.Mapping[str, t.Any]) -> dict[str, str]:
+def _parse_upload_options(options: t.Mapping[str, t.Any]) -> dict[str, str]:
     """Return the boto3 arguments of each upload: encryption and storage class.
 
     Raise InputError if the encryption is unknown or does not fit the key.
     """
-    encryption, key, storage_class = _read_texts(options, "s3_encryption", "s3_kms_key", "s3_storage_class")
+    encryption, key, storage_class = _get_stripped_options(options, "s3_encryption", "s3_kms_key", "s3_storage_class")
     allowed = S3_ARGS["s3_encryption"]["choices"]
     if encryption and encryption not in allowed:
-        raise InputError("s3_encryption", f"{encryption!r} is not allowed; allowed are {', '.join(allowed)}")
+        raise InputError("s3_encryption", f"{encryption!r} is not allowed. Use one of: {', '.join(allowed)}.")
     if key and encryption == "AES256":
-        raise InputError(
-            "s3_kms_key",
-            f"a key needs {user_option_name('s3_encryption')}=aws:kms, but it is AES256. Set aws:kms, or leave the key out.",
-        )
+        remedy = f"Set {user_option_name('s3_encryption')} to aws:kms, or leave the key out."
+        raise InputError("s3_kms_key", f"a KMS key cannot be used with the encryption AES256. {remedy}")
     given = {
         "ServerSideEncryption": encryption or (key and "aws:kms"),
         "SSEKMSKeyId": key,
@@ -249,16 +245,16 @@ def build_upload_arguments(options: t.Mapping[str, t.Any]) -> dict[str, str]:
     return {name: value for name, value in given.items() if value}
 
 
-def _find_remedy(error_code: str, operation: str, lacks_token: bool) -> str:
+def _suggest_remedy(error_code: str, operation: str, lacks_token: bool) -> str:
     """Return advice for an error code of the store; an empty text if there is none."""
     if error_code in _VIRTUAL_STYLE_REQUIRED:
         return f"Set {user_option_name('s3_addressing_style')} to virtual."
     if error_code in ("ExpiredToken", "TokenRefreshRequired"):
         return "Get new keys with a new session token."
     if error_code in ("InvalidToken", "InvalidAccessKeyId") and lacks_token:
-        return f"Keys of a role need their session token as well: set {user_option_name('s3_session_token')}."
+        return f"This temporary access key needs its session token: set {user_option_name('s3_session_token')}."
     if error_code == "InvalidAccessKeyId":
-        return f"For AWS in China set {user_option_name('s3_region')} to cn-north-1 or cn-northwest-1."
+        return f"Check the access key. For AWS in China, set {user_option_name('s3_region')}, such as cn-north-1."
     if error_code == "AccessDenied" and operation == "written":
         encryption = f"{user_option_name('s3_encryption')} or {user_option_name('s3_kms_key')}"
         return f"Check the rights of this key. If the bucket accepts only encrypted files, set {encryption}."
@@ -266,18 +262,17 @@ def _find_remedy(error_code: str, operation: str, lacks_token: bool) -> str:
 
 
 def _parse_access_keys(options: t.Mapping[str, t.Any]) -> tuple[str | None, str | None, str | None]:
-    """Return access key, secret key and session token, without line breaks; all None if no keys are given.
+    """Return access key, secret key and session token; all None if no keys are given.
 
-    The session token may also come from the environment. Raise InputError if only some keys are given, or if one is
-    invalid. The message does not contain the keys.
+    The session token may also come from the environment. Raise InputError if a key is missing or invalid.
     """
     names = ("s3_access_key", "s3_secret_key", "s3_session_token")
-    access, secret, token = _read_texts(options, *names)
-    for name, key, other in zip(names, (access, secret, token), (secret or token, access or token, None), strict=True):
-        if other and not key:
-            raise InputError(name, "is missing; give both keys")
+    access, secret, token = _get_stripped_options(options, *names)
+    for name, key in zip(names, (access, secret, token), strict=True):
+        if not key and name != "s3_session_token" and (access or secret or token):
+            raise InputError(name, "is missing. Give both the access key and the secret key.")
         if key and not re.fullmatch(r"[!-~]+", key):
-            raise InputError(name, "is not a key: it has spaces, line ends or other characters that no key has")
+            raise InputError(name, "contains spaces, line breaks or non-ASCII characters. Copy the key again.")
     if access and os.environ.get("AWS_ACCESS_KEY_ID", access) == access:
         token = token or os.environ.get("AWS_SESSION_TOKEN") or None
     return access, secret, token
@@ -287,12 +282,12 @@ def _build_boto_config(addressing_style: str | None) -> t.Any:
     from botocore.config import Config
 
     common = {
-        "connect_timeout": _CONNECT,
-        "retries": {"max_attempts": _TRIES, "mode": "standard"},
+        "connect_timeout": _CONNECT_TIMEOUT,
+        "retries": {"max_attempts": _MAX_ATTEMPTS, "mode": "standard"},
         "s3": {"addressing_style": addressing_style} if addressing_style else None,
     }
     try:
-        # Otherwise botocore sends uploads in chunks with a checksum at the end (aws-chunked), which many stores refuse or save as content.
+        # Otherwise botocore uploads in the format aws-chunked, which many stores refuse or save as content.
         return Config(
             request_checksum_calculation="when_required", response_checksum_validation="when_required", **common
         )
@@ -300,16 +295,16 @@ def _build_boto_config(addressing_style: str | None) -> t.Any:
         return Config(**common)
 
 
-def _add_md5(params: dict[str, t.Any], **_more: t.Any) -> None:
-    """Add a Content-MD5 header to an upload. Every store supports this checksum, and buckets with object lock require it."""
+def _add_md5_header(params: dict[str, t.Any], **_more: t.Any) -> None:
+    """Add a Content-MD5 header to an upload. Every store supports it, and buckets with object lock require it."""
     body, digest = params["body"], hashlib.md5(usedforsecurity=False)
     if isinstance(body, (bytes, bytearray)):
         digest.update(body)
     else:
-        begin = body.tell()
-        while piece := body.read(_BYTES_PER_READ):
-            digest.update(piece)
-        body.seek(begin)
+        start = body.tell()
+        while chunk := body.read(_BYTES_PER_READ):
+            digest.update(chunk)
+        body.seek(start)
     params["headers"]["Content-MD5"] = base64.b64encode(digest.digest()).decode()
 
 
@@ -319,8 +314,7 @@ def _remove_expect_header(request: t.Any, **_more: t.Any) -> None:
     With it, botocore waits forever for the rest of the store's short answer if that is cut off (awsrequest.py,
     _consume_headers).
     """
-    if "Expect" in request.headers:
-        del request.headers["Expect"]
+    del request.headers["Expect"]  # no error if it is missing
 
 
 def _parse_status_and_error_code(error: BaseException) -> tuple[int, str]:

@@ -6,7 +6,7 @@ from __future__ import annotations
 
 import json
 import re
-from collections.abc import Callable, Mapping, Sequence
+from collections.abc import Callable, Iterable, Mapping, Sequence
 from dataclasses import dataclass, field, fields, replace
 from typing import Any, TypeVar
 
@@ -15,8 +15,8 @@ from .._sql.objects import settings
 from .._sql.objects.change import quote_identifier, quote_identifiers, quote_literal
 from . import functions_and_triggers
 from .functions_and_triggers import StoredProgram
-from .items import Column, Item, Rows, RunQuery, group_rows
-from .table_statements import add_missing_quotes, build_series_statements, has_all_series_clauses
+from .items import Column, Item, Rows, RunQuery, format_first_few, group_rows_by_columns
+from .table_statements import add_missing_quotes, complete_series_create_statement, has_all_series_clauses
 
 T = TypeVar("T")
 
@@ -27,7 +27,7 @@ _DEFAULT = re.compile(
     r"^(\t.*? NULL DEFAULT )('.*')((?: ENCODE \w+)?(?: COMPRESS \w+(?: LEVEL \w+)?)?,?)$", re.MULTILINE
 )
 _MATERIALIZED = re.compile(rf"^(CREATE MATERIALIZED VIEW {_NAME} )\({_NAME}(?:, {_NAME})*\) AS ")
-# Increase this number when the result of C(_read_items) changes. Then no backup reuses items of an earlier one.
+# Increase this when the result of C(_read_tables_views_and_sequences) changes, so that no backup reuses older results.
 _DEFINITIONS_FORMAT = "1"
 # Settings that belong to a single cluster or release, and are not saved.
 _SETTINGS_OF_ONE_CLUSTER = (
@@ -56,24 +56,28 @@ class Catalogue:
     left_out: dict[str, str] = field(default_factory=dict)  # what the backup does not contain, and why
     users: Rows = field(default_factory=list)  # as C(_read_users) returns them
     grants: Rows = field(default_factory=list)  # as C(_read_grants) returns them
-    zones: Rows = field(default_factory=list)  # as C(_read_zones) returns them
-    settings: Rows = field(default_factory=list)  # as C(_read_settings) returns them
+    zones: Rows = field(default_factory=list)  # as C(_read_zone_configurations) returns them
+    settings: Rows = field(default_factory=list)  # as C(_read_cluster_settings) returns them
     programs: tuple[StoredProgram, ...] = ()
     mark: str = ""  # the result of C(_query_checksum_of_definitions); empty if an earlier release made the backup
 
+    @property
+    def left_out_warnings(self) -> list[str]:
+        return [f"not in the backup: {name} ({explanation})" for name, explanation in self.left_out.items()]
+
 
 def parse_catalogue(data: dict[str, Any]) -> Catalogue:
-    """Create a catalogue from the dictionary in a backup, which another release may have written.
+    """Create a Catalogue from its JSON form in a backup, and ignore unknown fields.
 
-    Ignore unknown fields. The catalogue's field C(left_out) also lists what an earlier release did not save.
+    Add to its field C(left_out) what the release that made the backup did not save.
     """
     items = [
-        _build_from_known_fields(
+        _build_dataclass_from_dict(
             Item,
             item
             | {"create": add_missing_quotes(_correct_text_defaults(item["create"], {})), "key": tuple(item["key"])}
             | {key: tuple(map(add_missing_quotes, item[key])) for key in ("alter", "validate")}
-            | {"columns": tuple(_build_from_known_fields(Column, column) for column in item["columns"])},
+            | {"columns": tuple(_build_dataclass_from_dict(Column, column) for column in item["columns"])},
         )
         for item in data["items"]
     ]
@@ -82,19 +86,19 @@ def parse_catalogue(data: dict[str, Any]) -> Catalogue:
         unsaved.append("functions, procedures, triggers, audits, streams and schedules")
     if any(item.series and item.kind == "table" and not has_all_series_clauses(item.create) for item in items):
         unsaved.append("tag indexes, hash points and partitions of time series")
-    why = "an earlier release made this backup, and did not save them"
+    explanation = "an earlier release made this backup, and did not save them"
     fields_read = {
-        "databases": tuple(_build_from_known_fields(SavedDatabase, database) for database in data["databases"]),
+        "databases": tuple(_build_dataclass_from_dict(SavedDatabase, database) for database in data["databases"]),
         "items": tuple(items),
-        "left_out": data["left_out"] | dict.fromkeys(unsaved, why),
+        "left_out": data["left_out"] | dict.fromkeys(unsaved, explanation),
         "programs": functions_and_triggers.parse_stored_programs(data.get("programs", ())),
     }
-    return _build_from_known_fields(Catalogue, data | fields_read)
+    return _build_dataclass_from_dict(Catalogue, data | fields_read)
 
 
-def _build_from_known_fields(dataclass_type: Callable[..., T], values: dict[str, Any]) -> T:
-    """Create a dataclass from those values that it has fields for."""
-    names = {item.name for item in fields(dataclass_type)}  # type: ignore[arg-type]
+def _build_dataclass_from_dict(dataclass_type: Callable[..., T], values: dict[str, Any]) -> T:
+    """Create a dataclass from a dictionary, and ignore keys that it has no field for."""
+    names = {declared.name for declared in fields(dataclass_type)}  # type: ignore[arg-type]
     return dataclass_type(**{name: value for name, value in values.items() if name in names})
 
 
@@ -106,99 +110,103 @@ def read_catalogue(
     is_past_moment: bool = False,
     previous_catalogue: Catalogue = Catalogue(),
 ) -> Catalogue:
-    """Read the catalogue from the database.
+    """Read the definitions of databases, tables, users, privileges, zones and settings from the cluster.
 
-    Raise TaskError (not_found) if a database or table does not exist, and TaskError (schema_change) if a table is being
-    changed.
+    Raise TaskError if a database or table does not exist (not_found), or if a table is being changed (schema_change).
 
     Args:
-        database_names: The names of databases to read; None for all.
+        database_names: None for all databases.
         tables: Read only these tables, written as C(DATABASE.TABLE), and no functions, triggers or other programs.
-        include_passwords: Whether to read password hashes.
-        is_past_moment: Whether the user has chosen a past moment. Time series cannot be read as of the past. So they are left
-            out, or refused with an InputError if C(database_names) or C(tables) names them.
-        previous_catalogue: The catalogue of an earlier backup of the same release. Its items are reused if no definition has
-            changed.
+        is_past_moment: Whether the user has chosen a past moment. Time series cannot be read as of the past. So they
+            are left out, or refused with an InputError if C(database_names) or C(tables) names them.
+        previous_catalogue: That of an earlier backup of the same release. It is reused if no definition has changed.
     """
     rows = run_query("SHOW DATABASES WITH COMMENT")
     existing = {row["database_name"]: row for row in rows if row["database_name"] not in SYSTEM_NAMES}
-    names = list(dict.fromkeys(table.partition(".")[0] for table in tables)) if tables else database_names
-    for name in names or ():
+    selected_names = list(dict.fromkeys(table.partition(".")[0] for table in tables)) if tables else database_names
+    for name in selected_names or ():
         if name not in existing:
             raise _build_not_found_error("database", name, existing)
     left_out: dict[str, str] = {}
     databases: list[SavedDatabase] = []
     items: list[Item] = []
-    mark = _query_checksum_of_definitions(run_query)
+    checksum = _query_checksum_of_definitions(run_query)
     unchanged_databases = (
-        {database.name for database in previous_catalogue.databases} if previous_catalogue.mark == mark else set()
+        {database.name for database in previous_catalogue.databases} if previous_catalogue.mark == checksum else set()
     )
     for name, row in existing.items():
-        if names is not None and name not in names:
+        if selected_names is not None and name not in selected_names:
             continue
-        series = row["engine_type"] == "TIME SERIES"
-        if series and is_past_moment:
-            if names is not None:
-                problem = "has time series, which cannot be read as of the past. Leave this option out, or choose other databases."
-                raise InputError("as_of", f"database {name} {problem}")
+        is_series = row["engine_type"] == "TIME SERIES"
+        if is_series and is_past_moment:
+            if selected_names is not None:
+                problem = f"database {name} has time series, which cannot be read as of the past"
+                raise InputError("as_of", f"{problem}. Leave this option out, or choose other databases.")
             left_out[name] = "time series can only be read as they are now"
             continue
         if name in unchanged_databases:
-            of_database = [
-                _add_sequence_value(run_query, item) for item in previous_catalogue.items if item.database == name
+            database_items = [
+                _add_current_value_if_sequence(run_query, item)
+                for item in previous_catalogue.items
+                if item.database == name
             ]
         else:
-            of_database = _read_items(run_query, name, series)
+            database_items = _read_tables_views_and_sequences(run_query, name, is_series)
         if tables:
-            of_database = _select_tables(of_database, [table for table in tables if table.partition(".")[0] == name])
+            database_items = _select_tables_or_raise(
+                database_items, [table for table in tables if table.partition(".")[0] == name]
+            )
         databases.append(
-            SavedDatabase(name, row["comment"] or "", _read_series_options(run_query, name) if series else "")
+            SavedDatabase(name, row["comment"] or "", _read_time_series_options(run_query, name) if is_series else "")
         )
-        items += of_database
-    saved = {database.name for database in databases}
-    programs = () if tables else functions_and_triggers.read_stored_programs(run_query, sorted(saved), items, left_out)
+        items += database_items
+    saved_names = {database.name for database in databases}
+    programs = (
+        () if tables else functions_and_triggers.read_stored_programs(run_query, sorted(saved_names), items, left_out)
+    )
     return Catalogue(
         tuple(databases),
         tuple(items),
         left_out,
         _read_users(run_query, include_passwords),
-        _read_grants(run_query, saved),
-        _read_zones(run_query),
-        _read_settings(run_query),
+        _read_grants(run_query, saved_names),
+        _read_zone_configurations(run_query),
+        _read_cluster_settings(run_query),
         programs,
-        mark,
+        checksum,
     )
 
 
-def _build_not_found_error(object_kind: str, name: str, existing: Any) -> TaskError:
-    names = ", ".join(sorted(existing)[:10]) or "none"
-    return TaskError(
-        f"there is no {object_kind} {name}; there are: {names}. Nothing was written.", "not_found", resumable=False
+def _build_not_found_error(object_kind: str, name: str, existing: Iterable[str]) -> TaskError:
+    existing_names = format_first_few(sorted(existing), 10) or "none"
+    explanation = (
+        f"there is no {object_kind} {name}. Nothing was written. Check the name; these exist: {existing_names}."
     )
+    return TaskError(explanation, "not_found", resumable=False)
 
 
 def _query_checksum_of_definitions(run_query: RunQuery) -> str:
-    """Return a text that differs after each change of a table, view or sequence, and of their comments.
+    """Return a checksum of the definitions and comments of all tables, views and sequences.
 
-    This is cheaper than reading all definitions. That takes about a second for each database, because the engine also
+    This is cheaper than reading the definitions. That takes about a second for each database, because the engine also
     generates the definitions of 300 tables of its own (KWDB 3.2.1).
     """
     comment = "concat(type::STRING, ' ', object_id::STRING, ' ', sub_id::STRING, ' ', \"comment\")"
     sources = {"system.descriptor": "descriptor::STRING", "system.comments": comment}
-    marks = [
-        run_query(f"SELECT xor_agg(md5({what})::BYTES)::STRING AS mark FROM {table}")[0]["mark"] or ""
-        for table, what in sources.items()
+    checksums = [
+        run_query(f"SELECT xor_agg(md5({expression})::BYTES)::STRING AS mark FROM {table}")[0]["mark"] or ""
+        for table, expression in sources.items()
     ]
-    return " ".join((_DEFINITIONS_FORMAT, *marks))
+    return " ".join((_DEFINITIONS_FORMAT, *checksums))
 
 
-def _read_series_options(run_query: RunQuery, database: str) -> str:
+def _read_time_series_options(run_query: RunQuery, database: str) -> str:
     """Return the retention time and the partition interval of a time series database, as SQL."""
     text = run_query(f"SHOW CREATE DATABASE {quote_identifier(database)}")[0]["create_statement"]
     return " ".join(re.findall(r"(?:retentions|partition interval) \w+", text, re.IGNORECASE))
 
 
-def _read_items(run_query: RunQuery, database: str, is_series: bool) -> list[Item]:
+def _read_tables_views_and_sequences(run_query: RunQuery, database: str, is_series: bool) -> list[Item]:
     """Read the definitions of all tables, views and sequences in a database.
 
     Raise TaskError (schema_change) if one is being changed.
@@ -210,8 +218,8 @@ def _read_items(run_query: RunQuery, database: str, is_series: bool) -> list[Ite
         f" WHERE table_catalog = {quote_literal(database)} AND table_schema NOT LIKE 'pg_temp%'"
         f" AND table_schema NOT IN ({', '.join(map(quote_literal, SYSTEM_NAMES))}) ORDER BY ordinal_position"
     )
-    column_rows = group_rows(rows, "table_schema", "table_name")
-    keys = _read_primary_keys(run_query, quoted_database)
+    column_rows = group_rows_by_columns(rows, "table_schema", "table_name")
+    primary_keys = _read_primary_keys(run_query, quoted_database)
     items = []
     rows = run_query(
         "SELECT schema_name, descriptor_id, descriptor_type, descriptor_name, state, create_nofks, alter_statements, validate_statements "
@@ -220,18 +228,21 @@ def _read_items(run_query: RunQuery, database: str, is_series: bool) -> list[Ite
     )
     descriptors = _read_table_descriptors(run_query, [row["descriptor_id"] for row in rows if is_series])
     for row in rows:
-        its_rows = column_rows.get((row["schema_name"], row["descriptor_name"]), [])
+        item_columns = column_rows.get((row["schema_name"], row["descriptor_name"]), [])
         columns = tuple(
             Column(
-                each["column_name"], each["kwdb_sql_type"], each["is_hidden"] == "YES", each["is_generated"] == "YES"
+                column["column_name"],
+                column["kwdb_sql_type"],
+                column["is_hidden"] == "YES",
+                column["is_generated"] == "YES",
             )
-            for each in its_rows
+            for column in item_columns
         )
-        defaults = {each["column_name"]: each["column_default"] or "" for each in its_rows}
+        defaults = {column["column_name"]: column["column_default"] or "" for column in item_columns}
         text_defaults = {name: default for name, default in defaults.items() if default.startswith("e'")}
-        create = build_create_statement(row, columns, text_defaults)
+        create = correct_create_statement(row, columns, text_defaults)
         if is_series and row["descriptor_type"] == "table":
-            create = build_series_statements(create, descriptors[row["descriptor_id"]])
+            create = complete_series_create_statement(create, descriptors[row["descriptor_id"]])
         item = Item(
             database,
             row["schema_name"],
@@ -242,24 +253,21 @@ def _read_items(run_query: RunQuery, database: str, is_series: bool) -> list[Ite
             tuple(row["alter_statements"] or ()),
             tuple(row["validate_statements"] or ()),
             columns,
-            keys.get(row["descriptor_id"], ()),
+            primary_keys.get(row["descriptor_id"], ()),
             is_series,
         )
         if row["state"] != "PUBLIC":
             raise TaskError(
-                f"a schema change of {item.display_name} is running ({row['state'].lower()}). Nothing was written. Run "
-                "again when it has ended (SHOW JOBS).",
+                f"a schema change of {item.display_name} is running ({row['state'].lower()}). Nothing was written. "
+                "Run again when SHOW JOBS shows that it has ended.",
                 "schema_change",
             )
-        items.append(_add_sequence_value(run_query, item))
-    return (
-        _add_schemas_to_foreign_keys(run_query, database, items)
-        if any(item.schema != "public" for item in items)
-        else items
-    )
+        items.append(_add_current_value_if_sequence(run_query, item))
+    has_other_schemas = any(item.schema != "public" for item in items)
+    return _add_schemas_to_foreign_keys(run_query, database, items) if has_other_schemas else items
 
 
-def _add_sequence_value(run_query: RunQuery, item: Item) -> Item:
+def _add_current_value_if_sequence(run_query: RunQuery, item: Item) -> Item:
     """Return a sequence together with its current value, which the backup saves. Return tables and views unchanged."""
     if item.kind != "sequence":
         return item
@@ -268,7 +276,6 @@ def _add_sequence_value(run_query: RunQuery, item: Item) -> Item:
 
 
 def _read_table_descriptors(run_query: RunQuery, table_ids: Sequence[int]) -> dict[int, dict[str, Any]]:
-    """Return the engine's internal descriptions of these tables, by table id."""
     if not table_ids:
         return {}
     description = "kwdbdb_internal.pb_to_json('kwbase.sql.sqlbase.Descriptor', descriptor)::STRING"
@@ -280,27 +287,31 @@ def _read_table_descriptors(run_query: RunQuery, table_ids: Sequence[int]) -> di
 
 def _add_schemas_to_foreign_keys(run_query: RunQuery, database: str, items: list[Item]) -> list[Item]:
     """Add database and schema of the referenced table to all foreign keys, because the engine omits them."""
-    places = {item.id: item for item in items}
-    keys: dict[int, list[tuple[str, Item]]] = {}
+    items_by_id = {item.id: item for item in items}
+    foreign_keys: dict[int, list[tuple[str, Item]]] = {}
     for row in run_query(
         "SELECT conname, conrelid::INT8 AS its_own, confrelid::INT8 AS other"
         f" FROM {quote_identifier(database)}.pg_catalog.pg_constraint WHERE contype = 'f'"
     ):
-        if other := places.get(row["other"]):
-            keys.setdefault(row["its_own"], []).append((row["conname"], other))
+        if referenced := items_by_id.get(row["other"]):
+            foreign_keys.setdefault(row["its_own"], []).append((row["conname"], referenced))
 
-    def add_schema(statement: str, item: Item) -> str:
-        for name, other in keys.get(item.id, ()):
-            if any(f" ADD CONSTRAINT {each} FOREIGN KEY " in statement for each in (name, quote_identifier(name))):
-                return statement.replace(
-                    ") REFERENCES ", f") REFERENCES {quote_identifier(database, other.schema)}.", 1
-                )
+    def qualify_referenced_table(statement: str, item: Item) -> str:
+        for name, referenced in foreign_keys.get(item.id, ()):
+            if any(
+                f" ADD CONSTRAINT {spelling} FOREIGN KEY " in statement for spelling in (name, quote_identifier(name))
+            ):
+                schema = quote_identifier(database, referenced.schema)
+                return statement.replace(") REFERENCES ", f") REFERENCES {schema}.", 1)
         return statement
 
-    return [replace(item, alter=tuple(add_schema(statement, item) for statement in item.alter)) for item in items]
+    return [
+        replace(item, alter=tuple(qualify_referenced_table(statement, item) for statement in item.alter))
+        for item in items
+    ]
 
 
-def build_create_statement(definition: dict[str, Any], columns: Sequence[Column], defaults: Mapping[str, str]) -> str:
+def correct_create_statement(definition: dict[str, Any], columns: Sequence[Column], defaults: Mapping[str, str]) -> str:
     """Return the statement that creates an item, with mistakes of the engine corrected.
 
     The engine writes text defaults with escape sequences in lower case and without their prefix C(e)
@@ -312,21 +323,23 @@ def build_create_statement(definition: dict[str, Any], columns: Sequence[Column]
         defaults: The correct text defaults with escape sequences, by column.
     """
     text = _correct_text_defaults(definition["create_nofks"], defaults)
-    shown = quote_identifiers(column.name for column in columns if not column.hidden)
-    return _MATERIALIZED.sub(lambda match: f"{match[1]}({shown}) AS ", text, count=1)
+    visible_columns = quote_identifiers(column.name for column in columns if not column.hidden)
+    return _MATERIALIZED.sub(lambda match: f"{match[1]}({visible_columns}) AS ", text, count=1)
 
 
 def _correct_text_defaults(create_statement: str, defaults: Mapping[str, str]) -> str:
-    """Correct the text defaults with escape sequences in a CREATE TABLE, see C(build_create_statement).
+    """Correct the text defaults with escape sequences in a CREATE TABLE, see C(correct_create_statement).
 
     Backups of earlier releases do not have the correct defaults. Then only add the missing prefix C(e).
     """
-    names = {f"\t{each} ": default for name, default in defaults.items() for each in (name, quote_identifier(name))}
+    defaults_by_line_start = {
+        f"\t{spelling} ": default for name, default in defaults.items() for spelling in (name, quote_identifier(name))
+    }
 
     def correct_default(match: re.Match[str]) -> str:
-        before, shown, rest = match.groups()
-        default = next((default for start, default in names.items() if before.startswith(start)), "")
-        return before + (default or ("e" if "\\" in shown else "") + shown) + rest
+        before, printed_default, rest = match.groups()
+        default = next((default for start, default in defaults_by_line_start.items() if before.startswith(start)), "")
+        return before + (default or ("e" if "\\" in printed_default else "") + printed_default) + rest
 
     return _DEFAULT.sub(correct_default, create_statement)
 
@@ -352,13 +365,12 @@ def _read_primary_keys(run_query: RunQuery, quoted_database: str) -> dict[int, t
     ]
     return {
         table: tuple(column["column_name"] for column in columns)
-        for table, columns in group_rows(key_columns, "descriptor_id").items()
+        for table, columns in group_rows_by_columns(key_columns, "descriptor_id").items()
         if all(column["column_direction"] == "ASC" for column in columns)
     }
 
 
-def _select_tables(items: list[Item], tables: Sequence[str]) -> list[Item]:
-    """Return only these tables. Raise TaskError (not_found) if one does not exist."""
+def _select_tables_or_raise(items: list[Item], tables: Sequence[str]) -> list[Item]:
     existing = {item.display_name: item for item in items if item.kind == "table"}
     for table in tables:
         if table not in existing:
@@ -368,8 +380,8 @@ def _select_tables(items: list[Item], tables: Sequence[str]) -> list[Item]:
 
 def _read_users(run_query: RunQuery, include_passwords: bool) -> Rows:
     """Read all users and roles except root and admin, with their options and memberships."""
-    options = group_rows(run_query("SELECT username, option, value FROM system.role_options"), "username")
-    roles = group_rows(run_query("SHOW GRANTS ON ROLE"), "member")
+    options = group_rows_by_columns(run_query("SELECT username, option, value FROM system.role_options"), "username")
+    roles = group_rows_by_columns(run_query("SHOW GRANTS ON ROLE"), "member")
     return [
         {
             "name": row["username"],
@@ -389,21 +401,27 @@ def _read_users(run_query: RunQuery, include_passwords: bool) -> Rows:
 def _read_grants(run_query: RunQuery, databases: set[str]) -> Rows:
     """Read all privileges on these databases, their schemas and tables, except those of root and admin."""
     grants: dict[tuple[str, str, str, str], list[str]] = {}
-    for name in sorted(databases):
-        for kind, target in (("DATABASE", quote_identifier(name)), ("TABLE", f"{quote_identifier(name)}.*")):
+    for database in sorted(databases):
+        for kind, target in (("DATABASE", quote_identifier(database)), ("TABLE", f"{quote_identifier(database)}.*")):
             for row in run_query(f"SHOW GRANTS ON {kind} {target}"):
                 table = row.get("table_name") or ""
                 if row["grantee"] not in ("root", "admin") and row["schema_name"] not in SYSTEM_NAMES:
-                    of_database = not table and row["schema_name"] == "public"  # the engine repeats it for each schema
-                    key = (row["grantee"], name, "" if of_database else row["schema_name"], table)
+                    is_on_database = not table and row["schema_name"] == "public"  # it is listed for each schema
+                    key = (row["grantee"], database, "" if is_on_database else row["schema_name"], table)
                     grants.setdefault(key, []).append(row["privilege_type"])
     return [
-        {"grantee": grantee, "database": name, "schema": schema, "table": table, "privileges": sorted(set(privileges))}
-        for (grantee, name, schema, table), privileges in grants.items()
+        {
+            "grantee": grantee,
+            "database": database,
+            "schema": schema,
+            "table": table,
+            "privileges": sorted(set(privileges)),
+        }
+        for (grantee, database, schema, table), privileges in grants.items()
     ]
 
 
-def _read_zones(run_query: RunQuery) -> Rows:
+def _read_zone_configurations(run_query: RunQuery) -> Rows:
     """Read the zone configurations, as the SQL statements that set them."""
     return [
         {"target": row["target"], "sql": row["raw_config_sql"]}
@@ -412,8 +430,8 @@ def _read_zones(run_query: RunQuery) -> Rows:
     ]
 
 
-def _read_settings(run_query: RunQuery) -> Rows:
-    """Read the cluster settings, without secrets and without those that belong to a single cluster."""
+def _read_cluster_settings(run_query: RunQuery) -> Rows:
+    """Read the cluster settings, except secrets and those that cannot be copied to another cluster."""
     return [
         {"name": row["name"], "value": row["value"]}
         for row in run_query("SELECT name, value FROM system.settings ORDER BY name")

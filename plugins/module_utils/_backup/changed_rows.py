@@ -43,83 +43,76 @@ class SliceChecksums:
 
     @property
     def checksum_of_all_rows(self) -> str:
-        """The checksum of all rows together."""
         return f"{reduce(xor, self.groups.values(), 0):0{2 * _DIGITS}x}"
 
     def find_changed_groups(self, older_checksums: t.Mapping[int, int]) -> list[int]:
         """Return the sorted numbers of all groups that were changed, added or deleted since the older checksums."""
-        return sorted({number for number, _mark in self.groups.items() ^ older_checksums.items()})
+        return sorted({number for number, _checksum in self.groups.items() ^ older_checksums.items()})
 
 
-def has_numeric_first_key_column(item: Item) -> bool:
+def has_integer_first_key_column(table: Item) -> bool:
     """Return whether this is a relational table whose primary key begins with a whole number."""
-    types = {column.name: column.type for column in item.columns}
-    return bool(item.key) and not item.series and _NUMBER.fullmatch(types[item.key[0]]) is not None
+    types = {column.name: column.type for column in table.columns}
+    return bool(table.key) and not table.series and _NUMBER.fullmatch(types[table.key[0]]) is not None
 
 
-def has_groups_of_adjacent_keys(item: Item) -> bool:
-    """Return whether rows are grouped by neighbouring keys, and not by a hash of their keys."""
-    return len(item.key) == 1 and has_numeric_first_key_column(item)
+def has_single_integer_key(table: Item) -> bool:
+    """Return whether the primary key is one integer. Then rows are grouped by their keys, and not by a hash of them."""
+    return len(table.key) == 1 and has_integer_first_key_column(table)
 
 
-def compute_grouping_numbers(item: Item, columns: t.Sequence[t.Sequence[str | None]]) -> t.Iterable[int]:
-    """Return a number for each row. Its first bits are the number of the row's group.
+def convert_keys_to_numbers(table: Item, values_by_column: t.Sequence[t.Sequence[str | None]]) -> t.Iterable[int]:
+    """Convert each row's primary key to a number: the key itself or its CRC-32. Its high bits are the row's group.
 
-    The result is empty for a table without a usable primary key.
-
-    Args:
-        columns: The values of the rows by column, as C(table_csv.convert_rows_to_text) returns them.
+    The result is empty for a table without a usable primary key. C(values_by_column) is the result of
+    C(table_csv.convert_rows_to_text).
     """
-    names = [column.name for column in item.columns]
-    key = [columns[names.index(name)] for name in item.key]
-    if has_groups_of_adjacent_keys(item):
-        return (int(value or 0) for value in key[0])
-    return (zlib.crc32("".join(value or "" for value in values).encode()) for values in zip(*key, strict=True))
+    names = [column.name for column in table.columns]
+    key_columns = [values_by_column[names.index(name)] for name in table.key]
+    if has_single_integer_key(table):
+        return (int(value or 0) for value in key_columns[0])
+    return (zlib.crc32("".join(value or "" for value in values).encode()) for values in zip(*key_columns, strict=True))
 
 
-def choose_ignored_bits(first_number: int, last_number: int, row_count: int) -> int:
-    """Return how many last bits of a row's number to ignore, so that a group has about C(ROWS_PER_GROUP) rows."""
-    return min(
-        max(0, ((last_number - first_number + 1) * ROWS_PER_GROUP // max(row_count, 1)).bit_length() - 1), _MOST_BITS
-    )
+def choose_shift_for_row_groups(first_number: int, last_number: int, row_count: int) -> int:
+    """Return by how many bits to shift key numbers, so that about C(ROWS_PER_GROUP) rows fall into one group."""
+    numbers_per_group = (last_number - first_number + 1) * ROWS_PER_GROUP // row_count
+    return min(max(0, numbers_per_group.bit_length() - 1), _MOST_BITS)
 
 
 class ChecksumCollector:
-    """A collector of row checksums. Add the rows in key order; C(group_checksums) then divides them into groups."""
+    """A collector of row checksums, which combines them into one checksum for each group of rows."""
 
     def __init__(self) -> None:
         self._numbers = array("q")
         self._digests = bytearray()
 
-    def add_rows(self, numbers: t.Iterable[int], digests: t.Iterable[str]) -> None:
-        """Add rows.
+    def add_rows(self, key_numbers: t.Iterable[int], row_checksums: t.Iterable[str]) -> None:
+        """Add the results of C(convert_keys_to_numbers) and C(table_csv.compute_row_checksums) for some rows."""
+        self._numbers.extend(key_numbers)
+        self._digests += "".join(checksum[:_DIGITS] for checksum in row_checksums).encode()
 
-        Args:
-            numbers: The result of C(compute_grouping_numbers).
-            digests: The result of C(table_csv.compute_row_checksums).
-        """
-        self._numbers.extend(numbers)
-        self._digests += "".join(digest[:_DIGITS] for digest in digests).encode()
-
-    def group_checksums(self) -> tuple[SliceChecksums, int | None]:
-        """Return the checksums of all groups, and how many last bits of a row's number the groups ignore; None if all rows are one group."""
+    def compute_group_checksums(self) -> tuple[SliceChecksums, int | None]:
+        """Divide the rows into groups. Return their checksums, and the bit shift (None: all rows are one group)."""
         rows = len(self._digests) // _DIGITS
-        left_out = choose_ignored_bits(min(self._numbers), max(self._numbers), rows) if self._numbers else None
-        numbers = [0] * rows if left_out is None else [number >> left_out for number in self._numbers]
+        shift_bits = (
+            choose_shift_for_row_groups(min(self._numbers), max(self._numbers), rows) if self._numbers else None
+        )
+        numbers = [0] * rows if shift_bits is None else [number >> shift_bits for number in self._numbers]
         groups = dict.fromkeys(numbers, 0)
-        for place, number in enumerate(numbers):
-            groups[number] ^= int.from_bytes(self._digests[place * _DIGITS : (place + 1) * _DIGITS], "big")
-        return SliceChecksums(rows, groups), left_out
+        for index, number in enumerate(numbers):
+            groups[number] ^= int.from_bytes(self._digests[index * _DIGITS : (index + 1) * _DIGITS], "big")
+        return SliceChecksums(rows, groups), shift_bits
 
 
 def parse_group_checksums(rows: t.Iterable[tuple[str | None, ...]]) -> SliceChecksums:
     """Parse the result of the query C(table_csv.build_group_checksums_query)."""
     groups: dict[int, int] = {}
-    count = 0
-    for number, its_rows, mark in rows:
-        groups[int(number or 0)] = int(mark[2 : 2 + 2 * _DIGITS], 16) if mark else 0  # \x3031…
-        count += int(its_rows or 0)
-    return SliceChecksums(count, groups)
+    row_count = 0
+    for number, group_size, checksum in rows:
+        groups[int(number or 0)] = int(checksum[2 : 2 + 2 * _DIGITS], 16) if checksum else 0  # \x3031…
+        row_count += int(group_size or 0)
+    return SliceChecksums(row_count, groups)
 
 
 def encode_group_numbers(groups: t.Sequence[int]) -> str:
@@ -128,42 +121,40 @@ def encode_group_numbers(groups: t.Sequence[int]) -> str:
 
 
 def decode_group_numbers(text: str) -> list[int]:
-    """Decode the numbers of row groups that C(encode_group_numbers) has encoded."""
     return list(accumulate(map(int, text.split())))
 
 
 def encode_group_checksums(group_checksums: t.Mapping[int, int]) -> bytes:
-    """Encode the checksums of row groups for a file."""
     numbers = sorted(group_checksums)
-    steps = (after - before for before, after in zip([-(1 << 63), *numbers], numbers, strict=False))
-    marks = (group_checksums[number].to_bytes(_DIGITS, "big") for number in numbers)
-    return zlib.compress(struct.pack(f"<{len(numbers)}Q", *steps) + b"".join(marks))
+    differences = (after - before for before, after in zip([-(1 << 63), *numbers], numbers, strict=False))
+    checksums = (group_checksums[number].to_bytes(_DIGITS, "big") for number in numbers)
+    return zlib.compress(struct.pack(f"<{len(numbers)}Q", *differences) + b"".join(checksums))
 
 
 def decode_group_checksums(data: bytes) -> dict[int, int]:
-    """Decode the checksums that C(encode_group_checksums) has encoded. Raise ValueError for invalid data."""
+    """Decode the result of C(encode_group_checksums). Raise ValueError if the data is damaged."""
     try:
-        both = zlib.decompress(data)
+        content = zlib.decompress(data)
     except zlib.error as error:
         raise ValueError(str(error)) from error
-    many, more = divmod(len(both), 8 + _DIGITS)
-    if more:
+    count, extra_bytes = divmod(len(content), 8 + _DIGITS)
+    if extra_bytes:
         raise ValueError("cut off")
-    steps, marks = struct.unpack_from(f"<{many}Q", both), both[8 * many :]
-    _start, *numbers = accumulate(steps, initial=-(1 << 63))
+    differences, checksums = struct.unpack_from(f"<{count}Q", content), content[8 * count :]
+    _start, *numbers = accumulate(differences, initial=-(1 << 63))
     return {
-        number: int.from_bytes(marks[place * _DIGITS : (place + 1) * _DIGITS], "big")
-        for place, number in enumerate(numbers)
+        number: int.from_bytes(checksums[index * _DIGITS : (index + 1) * _DIGITS], "big")
+        for index, number in enumerate(numbers)
     }
 
 
-def list_key_ranges_of_groups(groups: t.Sequence[int], ignored_bits: int) -> list[tuple[int, int]]:
-    """Return the first and the last key of each row group. The groups must be sorted; adjacent ones are merged into one range."""
-    keys: list[tuple[int, int]] = []
+def list_key_ranges_of_groups(groups: t.Sequence[int], shift_bits: int) -> list[tuple[int, int]]:
+    """Return the first and the last key of each of the sorted row groups. Merge adjacent groups into one range."""
+    ranges: list[tuple[int, int]] = []
     for number in groups:
-        first, last = number << ignored_bits, ((number + 1) << ignored_bits) - 1
-        if keys and keys[-1][1] == first - 1:
-            keys[-1] = (keys[-1][0], last)
+        first, last = number << shift_bits, ((number + 1) << shift_bits) - 1
+        if ranges and ranges[-1][1] == first - 1:
+            ranges[-1] = (ranges[-1][0], last)
         else:
-            keys.append((first, last))
-    return keys
+            ranges.append((first, last))
+    return ranges

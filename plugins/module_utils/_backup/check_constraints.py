@@ -15,15 +15,12 @@ from .reconnecting_session import REFUSAL_REASONS, RetryingSession
 from .refusals import ignore_failures
 from .restore_plan import RestoredItem
 
-_CHECK = re.compile(
-    r'^\tCONSTRAINT ("(?:[^"]|"")+"|[^\s"]+) (CHECK \(.*\)),?$', re.MULTILINE
-)  # in the engine's CREATE TABLE
+_CHECK = re.compile(r'^\tCONSTRAINT ("(?:[^"]|"")+"|[^\s"]+) (CHECK \(.*\)),?$', re.MULTILINE)  # in CREATE TABLE
 
 
 def drop_check_constraints(session: RetryingSession, table: RestoredItem) -> None:
-    """Drop all CHECK constraints of a table that is being loaded."""
     for name, _check in _CHECK.findall(table.item.create):
-        session.rows(f"ALTER TABLE {table.temporary_sql_name} DROP CONSTRAINT IF EXISTS {name}")
+        session.run_sql(f"ALTER TABLE {table.temporary_sql_name} DROP CONSTRAINT IF EXISTS {name}")
 
 
 def restore_check_constraints(session: RetryingSession, table: RestoredItem) -> None:
@@ -31,7 +28,7 @@ def restore_check_constraints(session: RetryingSession, table: RestoredItem) -> 
     for name, check in _CHECK.findall(table.item.create):
         # A database that does not support adding a constraint has not dropped it either.
         with ignore_failures("exists", "unsupported"):
-            session.rows(f"ALTER TABLE {table.temporary_sql_name} ADD CONSTRAINT {name} {check} NOT VALID")
-        # Also validate an existing one, because an earlier run may have been interrupted before this. For a valid one it is a no-op.
+            session.run_sql(f"ALTER TABLE {table.temporary_sql_name} ADD CONSTRAINT {name} {check} NOT VALID")
+        # Also validate an existing one, because an earlier run may have been interrupted before this.
         with ignore_failures(*REFUSAL_REASONS):
-            session.rows(f"ALTER TABLE {table.temporary_sql_name} VALIDATE CONSTRAINT {name}")
+            session.run_sql(f"ALTER TABLE {table.temporary_sql_name} VALIDATE CONSTRAINT {name}")

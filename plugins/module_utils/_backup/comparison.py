@@ -19,8 +19,8 @@ from .items import Item
 
 Row = t.Sequence["str | None"]
 
-_SHOWN = 3  # most keys in a message
-_SINGLE = re.compile(r"(FLOAT4|REAL)(\[\])?", re.IGNORECASE)
+_MAX_EXAMPLE_KEYS = 3
+_FLOAT4_TYPE = re.compile(r"(FLOAT4|REAL)(\[\])?", re.IGNORECASE)
 _NUMBER = re.compile(r"[-+]?\d+(\.\d+)?(e[-+]?\d+)?", re.IGNORECASE)
 
 
@@ -35,7 +35,7 @@ class Differences:
     tags: int = 0  # devices of a time series whose tags differ
 
     def __add__(self, other: Differences) -> Differences:
-        keys = (self.keys + other.keys)[:_SHOWN]
+        keys = (self.keys + other.keys)[:_MAX_EXAMPLE_KEYS]
         return Differences(
             self.missing + other.missing,
             self.changed + other.changed,
@@ -51,50 +51,48 @@ class Differences:
 
     @property
     def description(self) -> str:
-        """The predicate of a sentence about the table, such as C(lacks 3 rows of the backup); empty if there are no differences."""
-        words = [
-            f"{verb} {pluralize(number, 'row')} {what}"
-            for number, verb, what in (
-                (self.missing, "lacks", "of the backup"),
-                (self.changed, "has", "with other values than in the backup"),
-                (self.added, "has", "that the backup does not have"),
-            )
-            if number
-        ]
-        words += [f"has {pluralize(self.tags, 'device')} with other tags than in the backup"] if self.tags else []
-        return ", ".join(words) + (f" (such as {'; '.join(self.keys)})" if self.keys else "")
+        """The differences as text, such as C(lacks 3 rows of the backup); empty if there are none."""
+        phrases = (
+            (self.missing, f"lacks {pluralize(self.missing, 'row')} of the backup"),
+            (self.changed, f"has {pluralize(self.changed, 'row')} with other values than in the backup"),
+            (self.added, f"has {pluralize(self.added, 'row')} that the backup does not have"),
+            (self.tags, f"has {pluralize(self.tags, 'device')} with other tags than in the backup"),
+        )
+        examples = f" (such as {'; '.join(self.keys)})" if self.keys else ""
+        return ", ".join(phrase for count, phrase in phrases if count) + examples
 
 
-def compare_rows(item: Item, saved_rows: t.Iterable[Row], table_rows: t.Iterable[Row]) -> Differences:
+def compare_rows(table: Item, saved_rows: t.Iterable[Row], table_rows: t.Iterable[Row]) -> Differences:
     """Compare rows of a backup with rows of the table. Both must have the same text format.
 
     In a time series or a table without a usable key, a changed row counts as a missing one and an added one.
-
-    Args:
-        saved_rows: The rows of the backup.
-        table_rows: The rows of the table.
     """
-    names = [column.name for column in item.columns]
-    places = [] if item.series and item.kind == "table" else [names.index(name) for name in item.key]
-    singles = [place for place, column in enumerate(item.columns) if _SINGLE.fullmatch(column.type)]
+    names = [column.name for column in table.columns]
+    key_positions = [] if table.series and table.kind == "table" else [names.index(name) for name in table.key]
+    float4_positions = [
+        position for position, column in enumerate(table.columns) if _FLOAT4_TYPE.fullmatch(column.type)
+    ]
     # By key and hash of a row: how often the backup has it, less how often the table has it.
-    left: Counter[tuple[Row, int]] = Counter()
+    balance: Counter[tuple[Row, int]] = Counter()
 
-    def key_and_hash(row: Row) -> tuple[Row, int]:
-        """Return the primary key of a row, and a hash of its values."""
+    def compute_key_and_hash(row: Row) -> tuple[Row, int]:
         values = list(row)
-        for place in singles:
-            values[place] = _normalize_floats(values[place])
-        number = hash(tuple(values))
-        return (tuple(values[place] for place in places) or (str(number),), number)
+        for position in float4_positions:
+            values[position] = _normalize_floats(values[position])
+        row_hash = hash(tuple(values))
+        return (tuple(values[position] for position in key_positions) or (str(row_hash),), row_hash)
 
-    left.update(map(key_and_hash, saved_rows))
-    left.subtract(map(key_and_hash, table_rows))
-    gone = {key for (key, _values), number in left.items() if number > 0}
-    new = {key for (key, _values), number in left.items() if number < 0}
-    shown = sorted(gone, key=str)[:_SHOWN] if places else []
-    texts = tuple(", ".join(f"{name} {value}" for name, value in zip(item.key, key, strict=True)) for key in shown)
-    return Differences(len(gone - new), len(gone & new), len(new - gone), texts)
+    balance.update(map(compute_key_and_hash, saved_rows))
+    balance.subtract(map(compute_key_and_hash, table_rows))
+    only_saved = {key for (key, _hash), count in balance.items() if count > 0}
+    only_in_table = {key for (key, _hash), count in balance.items() if count < 0}
+    example_keys = sorted(only_saved, key=str)[:_MAX_EXAMPLE_KEYS] if key_positions else []
+    examples = tuple(
+        ", ".join(f"{name} {value}" for name, value in zip(table.key, key, strict=True)) for key in example_keys
+    )
+    return Differences(
+        len(only_saved - only_in_table), len(only_saved & only_in_table), len(only_in_table - only_saved), examples
+    )
 
 
 def _normalize_floats(text: str | None) -> str | None:

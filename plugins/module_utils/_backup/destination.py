@@ -7,6 +7,7 @@ from __future__ import annotations
 import errno
 import os
 import re
+import shutil
 import tempfile
 import typing as t
 from contextlib import contextmanager, suppress
@@ -14,8 +15,6 @@ from contextlib import contextmanager, suppress
 from .._common.errors import TaskError
 from .._common.paths import parse_local_path
 from .bucket import Bucket
-
-_COPY = 1 << 20  # bytes per read
 
 
 class Destination(t.Protocol):
@@ -40,26 +39,20 @@ class Destination(t.Protocol):
 
 
 def open_destination(options: t.Mapping[str, t.Any], location_option: str = "location") -> Destination:
-    """Return the destination that a module's options describe. Raise InputError for an invalid location.
+    """Return the bucket or directory for the location in a module's options. Raise InputError if it is invalid.
 
-    Args:
-        options: The location, which is a path or C(s3://BUCKET/PREFIX), and the options in C(S3_ARGS). The name of a
-            single backup at the end of the location is ignored.
-        location_option: The name of the option with the location.
+    The location is a path or C(s3://BUCKET/PREFIX). The name of a single backup at its end is ignored.
     """
-    place, _backup = split_location(options[location_option])
-    if match := re.fullmatch(r"s3://([a-z0-9][a-z0-9.-]{1,61}[a-z0-9])(?:/+(.+))?", place):
+    url, _backup = split_off_backup_folder(options[location_option])
+    if match := re.fullmatch(r"s3://([a-z0-9][a-z0-9.-]{1,61}[a-z0-9])(?:/+(.+))?", url):
         return Bucket(match[1], match[2] or "", options)
-    return Directory(
-        parse_local_path(location_option, place, "allowed are a directory of this machine and s3://BUCKET/PREFIX")
-    )
+    return Directory(parse_local_path(location_option, url, "write a local directory or s3://BUCKET/PREFIX"))
 
 
-def split_location(location: object) -> tuple[str, str | None]:
-    """Split a location into the place and the name of a single backup there, such as C(orders-1c2d3e4f/20261219T080000Z-5a2b).
+def split_off_backup_folder(location: object) -> tuple[str, str | None]:
+    """Split a location into the bucket or directory, and the backup's folder at its end; None if it has no folder.
 
-    Results show the locations of backups in this form, and users copy them. The second value is None for a location
-    without such a name.
+    Results show locations such as C(/backups/orders-1c2d3e4f/20261219T080000Z-5a2b), and users copy them.
     """
     text = re.sub(r"^s3://", "s3://", str(location or "").strip(), flags=re.IGNORECASE)
     text = text.rstrip("/") or text[:1]
@@ -76,13 +69,12 @@ class Directory:
     def write_file(self, name: str, content: t.BinaryIO) -> None:
         path = os.path.join(self.url, name)
         folder = os.path.dirname(path)
-        with self._convert_errors("written"):
+        with self._raise_failures_as_task_error("written"):
             os.makedirs(folder, 0o700, exist_ok=True)
             handle, temporary = tempfile.mkstemp(prefix=".", dir=folder)
             try:
                 with os.fdopen(handle, "wb") as file:
-                    while piece := content.read(_COPY):
-                        file.write(piece)
+                    shutil.copyfileobj(content, file)
                     file.flush()
                     os.fsync(file.fileno())
                 os.replace(temporary, path)
@@ -97,7 +89,7 @@ class Directory:
                 os.close(handle)
 
     def open_file(self, name: str) -> t.BinaryIO | None:
-        with self._convert_errors("read"):
+        with self._raise_failures_as_task_error("read"):
             try:
                 return open(os.path.join(self.url, name), "rb")
             except FileNotFoundError:
@@ -105,7 +97,7 @@ class Directory:
 
     def list_file_sizes(self, prefix: str = "") -> dict[str, int]:
         sizes = {}
-        with self._convert_errors("read"):
+        with self._raise_failures_as_task_error("read"):
             for name in self.list_files(prefix):
                 with suppress(FileNotFoundError):  # it was deleted meanwhile
                     sizes[name] = os.path.getsize(os.path.join(self.url, name))
@@ -113,14 +105,16 @@ class Directory:
 
     def list_files(self, prefix: str = "") -> list[str]:
         names = []
-        with self._convert_errors("read"):
+        with self._raise_failures_as_task_error("read"):
             for folder, _folders, files in os.walk(os.path.join(self.url, os.path.dirname(prefix))):
-                inside = os.path.relpath(folder, self.url)
-                names += [file if inside == "." else f"{inside}/{file}" for file in files if not file.startswith(".")]
+                subfolder = os.path.relpath(folder, self.url)
+                names += [
+                    file if subfolder == "." else f"{subfolder}/{file}" for file in files if not file.startswith(".")
+                ]
         return sorted(name for name in names if name.startswith(prefix))
 
     def delete_files(self, names: t.Sequence[str]) -> None:
-        with self._convert_errors("written"):
+        with self._raise_failures_as_task_error("written"):
             for name in names:
                 path = os.path.join(self.url, name)
                 with suppress(FileNotFoundError):
@@ -134,15 +128,13 @@ class Directory:
                     folder = os.path.dirname(folder)
 
     @contextmanager
-    def _convert_errors(self, operation: str) -> t.Iterator[None]:
-        """Convert an OSError in the block into a TaskError.
-
-        Args:
-            operation: The failed operation for the message: read or written.
-        """
+    def _raise_failures_as_task_error(self, operation: str) -> t.Iterator[None]:
+        """Convert an OSError in the block into a TaskError. C(operation) is read or written."""
         try:
             yield
         except OSError as error:
-            full = " Make room, and run again to continue." if error.errno in (errno.ENOSPC, errno.EDQUOT) else ""
-            why = os.strerror(error.errno) if error.errno else str(error)
-            raise TaskError(f"{self.url} cannot be {operation}: {why}.{full}", "destination") from error
+            remedy = (
+                " Free some space, and run again to continue." if error.errno in (errno.ENOSPC, errno.EDQUOT) else ""
+            )
+            cause = os.strerror(error.errno) if error.errno else str(error)
+            raise TaskError(f"{self.url} cannot be {operation}: {cause}.{remedy}", "destination") from error

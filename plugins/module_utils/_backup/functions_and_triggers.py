@@ -16,29 +16,18 @@ from dataclasses import dataclass
 from .._sql.errors import SqlError
 from .._sql.objects.change import quote_identifier, quote_literal
 from .._sql.statements import SplitError
-from .._sql.table_names import list_table_names as names_in
-from .items import Item, RunQuery, format_object_name, group_rows
+from .._sql.table_names import list_table_names
+from .items import Item, RunQuery, format_object_name, group_rows_by_columns
 from .reconnecting_session import REFUSAL_REASONS
 
-# In the order in which a restore creates them. Functions come before the tables, which may need them. Programs that write rows by themselves come last.
+# In the order in which a restore creates them. Programs that write rows by themselves come last.
 KINDS = ("function", "procedure", "trigger", "audit", "stream", "schedule")
 
 _ORDER = re.compile(r'( FOR EACH ROW )(?:FOLLOWS|PRECEDES) (?:"(?:[^"]|"")+"|\S+)')
 # Types of function arguments, by the engine's number. Text types also have a length.
-_TYPES = [
-    "TIMESTAMP",
-    "INT2",
-    "INT4",
-    "INT8",
-    "FLOAT4",
-    "FLOAT8",
-    "BOOL",
-    "CHAR",
-    "BYTES",
-    "NCHAR",
-    "VARCHAR",
-    "NVARCHAR",
-]
+_TYPES = (
+    "TIMESTAMP", "INT2", "INT4", "INT8", "FLOAT4", "FLOAT8", "BOOL", "CHAR", "BYTES", "NCHAR", "VARCHAR", "NVARCHAR",
+)  # fmt: skip
 _AFTER_FAILURE = {"RETRY_SCHED": "reschedule", "RETRY_SOON": "retry", "PAUSE_SCHED": "pause"}
 _WHILE_RUNNING = {"WAIT": "wait", "NO_WAIT": "start", "SKIP": "skip"}
 
@@ -58,13 +47,12 @@ class StoredProgram:
 
     @property
     def display_name(self) -> str:
-        """Its name in messages, such as C(procedure shop.pay)."""
+        """The program's name in messages, such as C(procedure shop.pay)."""
         return f"{self.kind} {format_object_name(self.databases[0] if self.databases else '', self.schema, self.name)}"
 
     def is_trigger_of(self, table: Item) -> bool:
-        """Return whether this is a trigger of the table."""
-        its_own = self.databases == (table.database,) and self.schema == table.schema
-        return self.kind == "trigger" and its_own and self.name.startswith(f"{table.name}.")
+        is_same_schema = self.databases == (table.database,) and self.schema == table.schema
+        return self.kind == "trigger" and is_same_schema and self.name.startswith(f"{table.name}.")
 
 
 def parse_stored_programs(rows: t.Iterable[dict[str, t.Any]]) -> tuple[StoredProgram, ...]:
@@ -80,12 +68,9 @@ def parse_stored_programs(rows: t.Iterable[dict[str, t.Any]]) -> tuple[StoredPro
 def read_stored_programs(
     run_query: RunQuery, databases: t.Sequence[str], items: t.Iterable[Item], left_out: dict[str, str]
 ) -> tuple[StoredProgram, ...]:
-    """Read the functions, procedures, triggers, audits, streams and schedules of some databases or the whole cluster.
+    """Read the functions, procedures, triggers, audits, streams and schedules that belong in a backup.
 
-    Args:
-        databases: The databases in the backup.
-        items: The tables, views and sequences in the backup.
-        left_out: Receives the programs that cannot be read, with the reasons.
+    C(databases) and C(items) are the content of the backup. Programs that cannot be read are added to C(left_out).
     """
     rows = run_query("SELECT table_name FROM information_schema.tables WHERE table_schema = 'kwdb_internal'")
     views = {row["table_name"] for row in rows}
@@ -103,12 +88,14 @@ def read_stored_programs(
         programs += _read_streams(run_query, tables)
     elif "kwdb_functions" in views:
         for row in run_query("SELECT function_name FROM kwdb_internal.kwdb_functions"):
-            left_out[f"function {row['function_name']}"] = "releases before 3.0 do not show its text"
+            left_out[f"function {row['function_name']}"] = (
+                "database releases before 3.0 do not show the source code of functions"
+            )
     return (*programs, *_read_audits(run_query, tables), *_read_schedules(run_query, databases, left_out))
 
 
 def list_pipes_and_publications(run_query: RunQuery) -> dict[str, str]:
-    """Return the pipes and publications of a cluster with the reason why no backup contains them.
+    """Return the names of the cluster's pipes and publications, each with a note that backups do not contain it.
 
     Only commercial releases have them (KWDB/docs, pipe-sql.md and pub-sql.md). Other releases answer with an error,
     which also ends the transaction.
@@ -121,9 +108,8 @@ def list_pipes_and_publications(run_query: RunQuery) -> dict[str, str]:
             if error.reason not in REFUSAL_REASONS:
                 raise
             continue
-        left_out |= {
-            f"{kind} {row['name']}": "backups do not contain it; create it again after a restore" for row in rows
-        }
+        for row in rows:
+            left_out[f"{kind} {row['name']}"] = "backups do not contain it; create it again after a restore"
     return left_out
 
 
@@ -132,20 +118,22 @@ def _read_functions(run_query: RunQuery, left_out: dict[str, str]) -> t.Iterator
 
     The engine does not store the names of their arguments. Any names will do, because the Lua code declares its own.
     """
-    about = "kwdbdb_internal.pb_to_json('kwbase.sql.sqlbase.FunctionDescriptor', descriptor)::STRING"
+    descriptor = "kwdbdb_internal.pb_to_json('kwbase.sql.sqlbase.FunctionDescriptor', descriptor)::STRING"
     for row in run_query(
-        f"SELECT name, {about} AS about FROM system.user_defined_routine WHERE routine_type = 2 ORDER BY name"
+        f"SELECT name, {descriptor} AS about FROM system.user_defined_routine WHERE routine_type = 2 ORDER BY name"
     ):
         function = json.loads(row["about"])
-        kinds = function["argumentTypes"] + function["returnType"]
-        if max(kinds) >= len(_TYPES):
+        type_numbers = function["argumentTypes"] + function["returnType"]
+        if max(type_numbers) >= len(_TYPES):
             left_out[f"function {row['name']}"] = "it has a type that this release of the collection does not know"
             continue
-        lengths = zip(kinds, function["typesLength"], strict=True)
-        *given, result = (f"{_TYPES[kind]}({length})" if length else _TYPES[kind] for kind, length in lengths)
-        arguments = ", ".join(f"a{number} {kind}" for number, kind in enumerate(given, 1))
+        lengths = zip(type_numbers, function["typesLength"], strict=True)
+        *argument_types, return_type = (
+            f"{_TYPES[kind]}({length})" if length else _TYPES[kind] for kind, length in lengths
+        )
+        arguments = ", ".join(f"a{number} {kind}" for number, kind in enumerate(argument_types, 1))
         create = (
-            f"CREATE FUNCTION {quote_identifier(row['name'])} ({arguments}) RETURNS {result} LANGUAGE LUA "
+            f"CREATE FUNCTION {quote_identifier(row['name'])} ({arguments}) RETURNS {return_type} LANGUAGE LUA "
             f"BEGIN {quote_literal(function['functionBody'])} END"
         )
         yield StoredProgram("function", row["name"], (), create)
@@ -158,20 +146,20 @@ def _read_procedures(run_query: RunQuery, database: str, comments: t.Mapping[int
         f"SELECT procedure_schema, procedure_name, grantee, privilege_type FROM {quoted_database}.information_schema.procedure_privileges"
         f" WHERE procedure_catalog = {quote_literal(database)}"  # the view contains all databases
     )
-    grants = group_rows(rows, "procedure_schema", "procedure_name")
+    grants = group_rows_by_columns(rows, "procedure_schema", "procedure_name")
     for row in run_query(
         f"SELECT procedure_id, schema_name, procedure_name, procedure_body FROM {quoted_database}.kwdb_internal.kwdb_procedures ORDER BY procedure_id"
     ):
         schema, name = row["schema_name"], row["procedure_name"]
         comment = comments.get(row["procedure_id"])
         then = (f"COMMENT ON PROCEDURE {quote_identifier(name)} IS {quote_literal(comment)}",) if comment else ()
-        allowed = tuple(
+        privileges = tuple(
             (grant["grantee"], grant["privilege_type"])
             for grant in grants.get((schema, name), ())
             if grant["grantee"] not in ("root", "admin")
         )
         yield StoredProgram(
-            "procedure", name, (database,), row["procedure_body"], then=then, schema=schema, grants=allowed
+            "procedure", name, (database,), row["procedure_body"], then=then, schema=schema, grants=privileges
         )
 
 
@@ -201,14 +189,14 @@ def _read_streams(run_query: RunQuery, tables: t.Mapping[int, Item]) -> t.Iterat
         " JOIN kwdb_internal.kwdb_streams AS v ON v.name = s.name ORDER BY s.name"
     ):
         if target := tables.get(row["target"]):
-            name, wanted = quote_identifier(row["name"]), json.loads(row["options"])
+            name, saved_options = quote_identifier(row["name"]), json.loads(row["options"])
             # The engine refuses process_history in CREATE STREAM if the table has rows, but accepts it for a stopped stream.
-            set_afterwards = [option for option in ("process_history", "enable") if wanted.get(option) == "on"]
-            initial_options = {**wanted, **dict.fromkeys(set_afterwards, "off")}
+            set_afterwards = [option for option in ("process_history", "enable") if saved_options.get(option) == "on"]
+            initial_options = {**saved_options, **dict.fromkeys(set_afterwards, "off")}
             options = ", ".join(f"{option} = {quote_literal(value)}" for option, value in initial_options.items())
             create = f"CREATE STREAM {name} INTO {target.sql_name} WITH OPTIONS ({options}) AS {row['query']}"
             then = tuple(f"ALTER STREAM {name} SET OPTIONS ({option} = 'on')" for option in set_afterwards)
-            yield StoredProgram("stream", row["name"], _databases_in_statement(create), create, then=then)
+            yield StoredProgram("stream", row["name"], _list_databases_in_statement(create), create, then=then)
 
 
 def _read_audits(run_query: RunQuery, tables: t.Mapping[int, Item]) -> t.Iterator[StoredProgram]:
@@ -219,38 +207,39 @@ def _read_audits(run_query: RunQuery, tables: t.Mapping[int, Item]) -> t.Iterato
         target = tables.get(row["target_id"])
         if target or not row["target_id"]:
             name = quote_identifier(row["audit_name"])
-            what = " ".join((row["target_type"], *((target.sql_name,) if target else ())))
-            whom = ", ".join(who if who == "ALL" else quote_identifier(who) for who in row["operators"].split(", "))
+            audited_object = row["target_type"] + (f" {target.sql_name}" if target else "")
+            users = ", ".join(
+                user if user == "ALL" else quote_identifier(user) for user in row["operators"].split(", ")
+            )
             then = (f"ALTER AUDIT {name} ENABLE",) if row["enable"] else ()
-            create = f"CREATE AUDIT {name} ON {what} FOR {row['operations']} TO {whom}"
+            create = f"CREATE AUDIT {name} ON {audited_object} FOR {row['operations']} TO {users}"
             yield StoredProgram("audit", row["audit_name"], (target.database,) if target else (), create, then=then)
 
 
 def _read_schedules(
     run_query: RunQuery, databases: t.Sequence[str], left_out: dict[str, str]
 ) -> t.Iterator[StoredProgram]:
-    """Read the schedules that use one of these databases, or none. Omit the engine's own ones, which every cluster has."""
-    about = "kwdbdb_internal.pb_to_json('kwbase.jobs.jobspb.{}', {})::STRING"
+    """Read the users' schedules whose statement names one of these databases, or no database at all."""
+    as_json = "kwdbdb_internal.pb_to_json('kwbase.jobs.jobspb.{}', {})::STRING"
     for row in run_query(
-        f"SELECT schedule_name AS name, schedule_expr AS times, next_run IS NULL AS paused, {about.format('ExecutionArguments', 'execution_args')} AS runs,"
-        f" {about.format('ScheduleDetails', 'schedule_details')} AS rules"
+        f"SELECT schedule_name AS name, schedule_expr AS times, next_run IS NULL AS paused, {as_json.format('ExecutionArguments', 'execution_args')} AS runs,"
+        f" {as_json.format('ScheduleDetails', 'schedule_details')} AS rules"
         " FROM system.scheduled_jobs WHERE executor_type = 'scheduled-sql-executor' ORDER BY name"
     ):
-        runs, rules = json.loads(row["runs"])["args"]["statement"], json.loads(row["rules"])
+        statement, rules = json.loads(row["runs"])["args"]["statement"], json.loads(row["rules"])
         try:
-            needed = _databases_in_statement(runs)
+            used_databases = _list_databases_in_statement(statement)
         except SplitError as error:  # the engine accepts a statement that this parser cannot split
             left_out[f"schedule {row['name']}"] = f"its statement cannot be read: {error}"
             continue
-        if not needed or set(needed) & set(databases):
+        if not used_databases or set(used_databases) & set(databases):
             rest = (
                 f"RECURRING {quote_literal(row['times'])} WITH SCHEDULE OPTIONS on_execution_failure = {quote_literal(_AFTER_FAILURE[rules['onError']])},"
                 f" on_previous_running = {quote_literal(_WHILE_RUNNING[rules['wait']])}"
             )
             then = (f"PAUSE SCHEDULE {quote_identifier(row['name'])}",) if row["paused"] else ()
-            yield StoredProgram("schedule", row["name"], needed, runs, rest, then)
+            yield StoredProgram("schedule", row["name"], used_databases, statement, rest, then)
 
 
-def _databases_in_statement(statement: str) -> tuple[str, ...]:
-    """Return the databases that a statement names."""
-    return tuple(dict.fromkeys(name[0] for name in names_in(statement) if len(name) > 1))
+def _list_databases_in_statement(statement: str) -> tuple[str, ...]:
+    return tuple(dict.fromkeys(name[0] for name in list_table_names(statement) if len(name) > 1))

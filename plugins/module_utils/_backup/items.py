@@ -4,7 +4,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable
+from collections.abc import Callable, Sequence
 from dataclasses import dataclass
 from operator import itemgetter
 from typing import Any
@@ -15,7 +15,7 @@ Rows = list[dict[str, Any]]
 RunQuery = Callable[[str], Rows]  # runs a query as of the backup's moment, and returns typed values
 
 
-def group_rows(rows: Rows, *columns: str) -> dict[Any, Rows]:
+def group_rows_by_columns(rows: Rows, *columns: str) -> dict[Any, Rows]:
     """Group rows by the value of a column, or by the tuple of values of several columns."""
     groups: dict[Any, Rows] = {}
     for row in rows:
@@ -24,8 +24,13 @@ def group_rows(rows: Rows, *columns: str) -> dict[Any, Rows]:
 
 
 def format_object_name(database: str, schema: str, name: str) -> str:
-    """Return the name of a table or the like for messages, such as C(orders.items). The schema is omitted if it is public."""
+    """Return an object's name for messages, such as C(shop.orders). The schema public is omitted."""
     return ".".join(filter(None, (database, "" if schema == "public" else schema, name)))
+
+
+def format_first_few(texts: Sequence[str], count: int, separator: str = ", ") -> str:
+    """Join the first C(count) texts, and say how many were omitted: C(a, b and 3 more)."""
+    return separator.join(texts[:count]) + (f" and {len(texts) - count} more" if texts[count:] else "")
 
 
 @dataclass(frozen=True)
@@ -58,7 +63,6 @@ class Item:
 
     @property
     def display_name(self) -> str:
-        """Its name in messages, see C(format_object_name)."""
         return format_object_name(self.database, self.schema, self.name)
 
     @property
@@ -67,6 +71,6 @@ class Item:
 
 
 def normalize_table_name(typed_name: str) -> str:
-    """Convert the name of a table that a user typed to the form in messages: C(shop.public.orders) becomes C(shop.orders)."""
+    """Remove the schema public from a table name: C(shop.public.orders) becomes C(shop.orders)."""
     database, _dot, name = typed_name.partition(".")
     return f"{database}.{name.removeprefix('public.')}"

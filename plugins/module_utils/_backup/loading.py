@@ -47,13 +47,13 @@ class TablePart(t.NamedTuple):
     after: tuple[str, ...] | None  # the last key before its first row
 
     @property
-    def item(self) -> Item:
-        """The table with only those columns that the backup saves for each row."""
-        return tags.remove_secondary_tags(self.table.item) if self.table.item.series else self.table.item
+    def saved_definition(self) -> Item:
+        """The table with only the columns that are saved for each row: without the secondary tags of a time series."""
+        return tags.remove_secondary_tags(self.table.item)
 
 
 def list_table_parts(backup: Backup, tables: t.Iterable[RestoredItem]) -> list[TablePart]:
-    """Return all parts of these tables that contain rows, and not the tags of devices."""
+    """Return the parts of the backup that contain the rows of these tables. Parts with device tags are omitted."""
     parts = []
     for table in tables:
         after = None
@@ -64,7 +64,7 @@ def list_table_parts(backup: Backup, tables: t.Iterable[RestoredItem]) -> list[T
     return parts
 
 
-def has_same_rows(retrying_session: RetryingSession, table_part: TablePart) -> bool:
+def has_same_rows_as_backup(retrying_session: RetryingSession, table_part: TablePart) -> bool:
     """Return whether the cluster has exactly the rows of a part of the backup, by their checksums.
 
     The result can be False for equal rows if two releases of the database format their values differently.
@@ -72,14 +72,15 @@ def has_same_rows(retrying_session: RetryingSession, table_part: TablePart) -> b
     table, part, after = table_part
     name = table.temporary_sql_name
     if part.mark and table.item.series:
-        return series.read_window_rows(retrying_session, table_part.item, name, after, part.last).checksum == part.mark
+        rows = series.read_rows_of_time_window(retrying_session, table_part.saved_definition, name, after, part.last)
+        return rows.checksum == part.mark
     if part.mark:
         query = Statement(0, table_csv.build_group_checksums_query(table.item, name, after, part.last))
         loaded = retrying_session.run_with_retries(
             lambda session: changed_rows.parse_group_checksums(session.stream_text_rows(query))
         )
         return (loaded.rows, loaded.checksum_of_all_rows) == (part.rows, part.mark)
-    [row] = retrying_session.rows(table_csv.build_checksum_query(table.item, name, after, part.last))
+    [row] = retrying_session.run_sql(table_csv.build_checksum_query(table.item, name, after, part.last))
     return (row["rows"], int(row["sum"])) == (part.rows, part.sum)
 
 
@@ -94,7 +95,7 @@ class TableLoader:
     session_count: int  # number of parallel sessions
     say: t.Callable[[str], None]
     refused: dict[int, list[str]] = field(default_factory=dict)  # by table id: why the database refused some rows
-    required: dict[int, Devices] = field(default_factory=dict)  # by table id: tags that are NOT NULL
+    required_tags: dict[int, Devices] = field(default_factory=dict)  # by table id: tags that are NOT NULL
 
     def insert_rows(self, partly_loaded_tables: t.Container[int]) -> None:
         """Insert the rows of all parts, and the tags of devices. Never replace an existing row.
@@ -104,31 +105,31 @@ class TableLoader:
         Args:
             partly_loaded_tables: The ids of tables that may have some rows already, from an interrupted restore.
         """
-        progress = Progress(self.say, sum(one.part.rows for one in self.parts), "row", "loaded")
+        progress = Progress(self.say, sum(part.rows for _table, part, _after in self.parts), "row", "loaded")
 
         def insert_device_tags(session: RetryingSession, table: RestoredItem) -> None:
-            primary, _others, required = tags.parse_tag_columns(table.item)
+            primary, _secondary, required = tags.parse_tag_columns(table.item)
             item, devices = tags.build_device_table(table.item), list(self._read_device_tags(table))
             if required:
-                places = [item.columns.index(column) for column in required]
-                self.required[table.item.id] = {
-                    tuple(row[: len(primary)]): [row[place] for place in places] for row in devices
+                positions = [item.columns.index(column) for column in required]
+                self.required_tags[table.item.id] = {
+                    tuple(row[: len(primary)]): [row[position] for position in positions] for row in devices
                 }
             for statement, rows in table_csv.build_insert_statements(item, table.temporary_sql_name, devices):
-                self._insert_accepted_rows(session, replace(table, item=item), statement, rows)
+                self._insert_rows_skipping_refused(session, replace(table, item=item), statement, rows)
 
-        def insert_part(session: RetryingSession, table_part: TablePart) -> None:
-            if table_part.table.item.id in partly_loaded_tables and has_same_rows(session, table_part):
-                progress.count_done(table_part.part.rows)
+        def insert_rows_of_part(session: RetryingSession, table_part: TablePart) -> None:
+            if table_part.table.item.id in partly_loaded_tables and has_same_rows_as_backup(session, table_part):
+                progress.add_to_done_count(table_part.part.rows)
                 return
-            item, saved = self._add_required_tags(table_part)
+            item, saved = self._read_rows_with_required_tags(table_part)
             for statement, rows in table_csv.build_insert_statements(item, table_part.table.temporary_sql_name, saved):
-                self._insert_accepted_rows(session, replace(table_part.table, item=item), statement, rows)
-                progress.count_done(len(rows))
+                self._insert_rows_skipping_refused(session, replace(table_part.table, item=item), statement, rows)
+                progress.add_to_done_count(len(rows))
 
         # Insert the tags before the rows, because the database keeps the tags with which a device was first inserted.
-        self._process_in_parallel(self._series_tables, insert_device_tags, progress)
-        self._process_in_parallel(self.parts, insert_part, progress)
+        self._process_in_parallel(self._time_series_tables, insert_device_tags, progress)
+        self._process_in_parallel(self.parts, insert_rows_of_part, progress)
 
     def _process_in_parallel(
         self, tasks: t.Iterable[T], process: t.Callable[[RetryingSession, T], None], progress: Progress
@@ -138,82 +139,90 @@ class TableLoader:
         )
 
     @property
-    def _tables(self) -> dict[int, RestoredItem]:
-        """The tables of all parts, by table id."""
-        return {one.table.item.id: one.table for one in self.parts}
+    def _tables_by_id(self) -> dict[int, RestoredItem]:
+        return {table.item.id: table for table, _part, _after in self.parts}
 
     @property
-    def _series_tables(self) -> list[RestoredItem]:
-        return [table for table in self._tables.values() if table.item.series]
+    def _time_series_tables(self) -> list[RestoredItem]:
+        return [table for table in self._tables_by_id.values() if table.item.series]
 
-    def _add_required_tags(self, table_part: TablePart) -> tuple[Item, t.Iterator[Row]]:
-        """Return the columns and the rows of a part. Add the tags that the database requires in each inserted row."""
-        item, rows = table_part.item, self._read_saved_rows(table_part)
-        devices = self.required.get(item.id)
+    def _read_rows_with_required_tags(self, table_part: TablePart) -> tuple[Item, t.Iterator[Row]]:
+        """Return the columns and the rows of a part, with the NOT NULL tags of its device added to each row."""
+        item, rows = table_part.saved_definition, self._read_saved_rows(table_part)
+        devices = self.required_tags.get(item.id)
         if devices is None:
             return item, rows
-        primary, _others, required = tags.parse_tag_columns(table_part.table.item)
+        primary, _secondary, required = tags.parse_tag_columns(table_part.table.item)
         positions = [item.columns.index(column) for column in primary]
         unknown: list[str | None] = [None] * len(required)
         return replace(item, columns=item.columns + required), (
-            [*row, *devices.get(tuple(row[place] for place in positions), unknown)] for row in rows
+            [*row, *devices.get(tuple(row[position] for position in positions), unknown)] for row in rows
         )
 
-    def _insert_accepted_rows(
+    def _insert_rows_skipping_refused(
         self, session: RetryingSession, table: RestoredItem, statement: str, rows: t.Sequence[Row]
     ) -> None:
         """Insert rows. If the database refuses some of them, insert the others, unless very many are refused."""
-        if not (why := _insert_or_explain(session, table, statement)):
+        if not (error_message := _insert_or_return_error(session, table, statement)):
             return
         reasons = self.refused.setdefault(table.item.id, [])
         if len(rows) == 1 or len(reasons) >= _MOST_REFUSED_ROWS:
-            reasons.append(why)
+            reasons.append(error_message)
             return
         for half in (rows[: len(rows) // 2], rows[len(rows) // 2 :]):
-            for smaller, fewer in table_csv.build_insert_statements(table.item, table.temporary_sql_name, half):
-                self._insert_accepted_rows(session, table, smaller, fewer)
+            for half_statement, half_rows in table_csv.build_insert_statements(
+                table.item, table.temporary_sql_name, half
+            ):
+                self._insert_rows_skipping_refused(session, table, half_statement, half_rows)
 
     def compare_tables(self) -> dict[int, TableComparison]:
         """Compare the rows of the backup with those in the cluster. Return the result for each table, by table id."""
         progress = Progress(self.say, len(self.parts), "part", "compared")
         differences: dict[int, list[Differences]] = {}
 
-        def compare_part(session: RetryingSession, table_part: TablePart) -> None:
+        def compare_rows_of_part(session: RetryingSession, table_part: TablePart) -> None:
             table, part, after = table_part
-            found = Differences()
+            part_differences = Differences()
             # Equal rows may have different checksums, because these depend on the text format of values, which differs
             # between releases. So compare the rows before reporting a difference.
-            if not has_same_rows(session, table_part):
-                found = self._compare_key_range(
-                    session, table, table_part.item, after, part.last, lambda: self._read_saved_rows(table_part)
+            if not has_same_rows_as_backup(session, table_part):
+                part_differences = self._compare_rows_in_key_range(
+                    session,
+                    table,
+                    table_part.saved_definition,
+                    after,
+                    part.last,
+                    lambda: self._read_saved_rows(table_part),
                 )
-            differences.setdefault(table.item.id, []).append(found)
-            progress.count_done()
+            differences.setdefault(table.item.id, []).append(part_differences)
+            progress.add_to_done_count()
 
         def compare_device_tags(session: RetryingSession, table: RestoredItem) -> None:
-            found = self._compare_key_range(
+            devices = self._compare_rows_in_key_range(
                 session, table, tags.build_device_table(table.item), None, None, lambda: self._read_device_tags(table)
             )
-            others = Differences(tags=found.missing + found.changed + found.added, keys=found.keys)
-            differences.setdefault(table.item.id, []).append(others)
+            tag_differences = Differences(tags=devices.missing + devices.changed + devices.added, keys=devices.keys)
+            differences.setdefault(table.item.id, []).append(tag_differences)
 
-        self._process_in_parallel(self.parts, compare_part, progress)
-        self._process_in_parallel(self._series_tables, compare_device_tags, progress)
-        tables = self._tables
+        self._process_in_parallel(self.parts, compare_rows_of_part, progress)
+        self._process_in_parallel(self._time_series_tables, compare_device_tags, progress)
+        tables = self._tables_by_id
         return {
-            number: self._summarize_differences(tables[number], sum(of_parts, Differences()))
-            for number, of_parts in differences.items()
+            table_id: self._build_table_comparison(tables[table_id], sum(of_parts, Differences()))
+            for table_id, of_parts in differences.items()
         }
 
-    def _summarize_differences(self, table: RestoredItem, differences: Differences) -> TableComparison:
-        rows, words = sum(part.rows for part in self.backup.parts[table.item.id]), differences.description
-        if words and (refused := self.refused.get(table.item.id)):
-            words += f": the database refuses them ({refused[0]})"
-        number = rows - differences.missing + differences.added
-        sentence = f"{table.display_name} {words}" if words else ""
-        return TableComparison(table.display_name, rows, number, not words, differences.has_all_saved_rows, sentence)
+    def _build_table_comparison(self, table: RestoredItem, differences: Differences) -> TableComparison:
+        rows, description = sum(part.rows for part in self.backup.parts[table.item.id]), differences.description
+        if description and (refused := self.refused.get(table.item.id)):
+            description += f": the database refuses them ({refused[0]})"
+        rows_in_cluster = rows - differences.missing + differences.added
+        sentence = f"{table.display_name} {description}" if description else ""
+        return TableComparison(
+            table.display_name, rows, rows_in_cluster, not description, differences.has_all_saved_rows, sentence
+        )
 
-    def _compare_key_range(
+    def _compare_rows_in_key_range(
         self,
         retrying_session: RetryingSession,
         table: RestoredItem,
@@ -222,59 +231,52 @@ class TableLoader:
         last: tuple[str, ...] | None,
         read_saved_rows: t.Callable[[], t.Iterable[Row]],
     ) -> Differences:
-        """Compare the rows of the backup in a range of keys with those in the cluster.
-
-        Args:
-            item: The table with the columns to compare.
-            read_saved_rows: A function that returns the rows of the backup.
-        """
+        """Compare the rows of the backup in a range of keys with those in the cluster, in the columns of C(item)."""
         item = replace(item, database=table.database, name=table.temporary_name)
-        [now] = retrying_session.rows("SELECT cluster_logical_timestamp()::STRING AS moment")
+        [now] = retrying_session.run_sql("SELECT cluster_logical_timestamp()::STRING AS moment")
         query = Statement(0, table_csv.build_slice_query(item, now["moment"], after, last))
         return retrying_session.run_with_retries(
             lambda session: comparison.compare_rows(
-                item, read_saved_rows(), _convert_rows_to_text(item, session.stream_text_rows(query))
+                item, read_saved_rows(), _convert_rows_to_backup_format(item, session.stream_text_rows(query))
             )
         )
 
     def _read_saved_rows(self, table_part: TablePart) -> t.Iterator[Row]:
-        return saved_rows.read_rows_of_part(self.destination, self.backup, table_part.item, table_part.part)
+        return saved_rows.read_rows_of_part(self.destination, self.backup, table_part.saved_definition, table_part.part)
 
     def _read_device_tags(self, table: RestoredItem) -> t.Iterator[Row]:
         return saved_rows.read_device_tags(self.destination, self.backup, table.item)
 
 
 def build_comparison_of_refused_table(backup: Backup, table: RestoredItem, explanation: str) -> TableComparison:
-    """Return the result for a table that the database refused to create."""
     rows = sum(part.rows for part in backup.parts[table.item.id])
     return TableComparison(
         table.display_name, rows, 0, False, False, f"{table.display_name} cannot be created ({explanation})"
     )
 
 
-def _insert_or_explain(session: RetryingSession, table: RestoredItem, statement: str) -> str:
+def _insert_or_return_error(session: RetryingSession, table: RestoredItem, statement: str) -> str:
     """Insert rows. Return the reason if the database refuses them, otherwise an empty text.
 
     This may drop the table's CHECK constraints, which C(check_constraints.restore_check_constraints) adds again.
     """
     # Some rows may exist already: an earlier run was interrupted here, a response was lost, or somebody inserted them.
-    anyway, why = f"{statement} ON CONFLICT DO NOTHING", ""
-    for text, older in ((statement, False), (anyway, False), (anyway, True)):
+    tolerant_insert = f"{statement} ON CONFLICT DO NOTHING"
+    for text, drops_checks in ((statement, False), (tolerant_insert, False), (tolerant_insert, True)):
         try:
-            if older:  # some rows may be older than a CHECK constraint that they violate
+            if drops_checks:  # some rows may be older than a CHECK constraint that they violate
                 check_constraints.drop_check_constraints(session, table)
-            session.rows(text)
+            session.run_sql(text)
             return ""
         except TaskError as error:
             if error.reason not in REFUSAL_REASONS:
                 raise
-            why = error.msg
+            error_message = error.msg
             if error.reason != "constraint":
                 break
-    return why
+    return error_message
 
 
-def _convert_rows_to_text(item: Item, values: t.Iterator[tuple[str | None, ...]]) -> t.Iterator[Row]:
-    """Convert rows of the cluster to the text format of a backup."""
+def _convert_rows_to_backup_format(item: Item, values: t.Iterator[tuple[str | None, ...]]) -> t.Iterator[Row]:
     while rows := list(itertools.islice(values, _ROWS_AT_A_TIME)):
         yield from zip(*table_csv.convert_rows_to_text(item, rows), strict=True)

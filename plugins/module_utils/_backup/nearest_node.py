@@ -16,9 +16,9 @@ from .reconnecting_session import RetryingSession
 
 
 def read_node_addresses(session: RetryingSession) -> dict[str, str]:
-    """Return the SQL addresses of the nodes by id; empty if the engine does not report them, because rows can be read at any node."""
+    """Return the SQL address of each node, by node id; empty if the database does not report them."""
     try:
-        rows = session.rows("SELECT node_id, sql_address FROM kwdb_internal.gossip_nodes")
+        rows = session.run_sql("SELECT node_id, sql_address FROM kwdb_internal.gossip_nodes")
     except TaskError:
         return {}
     return {str(row["node_id"]): row["sql_address"] for row in rows}
@@ -27,20 +27,18 @@ def read_node_addresses(session: RetryingSession) -> dict[str, str]:
 def find_node_storing_rows(session: RetryingSession, query: str, node_addresses: t.Mapping[str, str]) -> str | None:
     """Return the address of the node that stores most rows of a query; None if it is not known.
 
-    Args:
-        query: An aggregate query, because only these always run on the nodes that store the rows.
-        node_addresses: The result of C(read_node_addresses).
+    It must be an aggregate query, because only these always run on the nodes that store the rows.
     """
     if not node_addresses:
         return None
     try:
-        [answer] = session.rows(f"EXPLAIN (DISTSQL) {query}")
+        [answer] = session.run_sql(f"EXPLAIN (DISTSQL) {query}")
     except TaskError:
         return None
     plan = json.loads(answer["json"])
     readers = Counter(
-        plan["nodeNames"][work["nodeIdx"]]
-        for work in plan["processors"]
-        if work["core"]["title"].startswith("TableReader")
+        plan["nodeNames"][processor["nodeIdx"]]
+        for processor in plan["processors"]
+        if processor["core"]["title"].startswith("TableReader")
     )
     return node_addresses.get(readers.most_common(1)[0][0]) if readers else None

@@ -19,25 +19,20 @@ class ProgressReporter:
 
     def __init__(self, say: t.Callable[[str], None]) -> None:
         self._say = say
-        self._began = self._last = time.monotonic()
+        self._began = self._last_report = time.monotonic()
 
     def report_if_due(self, text: str, done: float, total: float) -> None:
-        """Report C(text) with the estimated time left.
+        """Report C(text) with the estimated time left, at most once in C(MESSAGE_INTERVAL) seconds.
 
-        Do nothing if the last message or the beginning was less than C(MESSAGE_INTERVAL) seconds ago.
-
-        Args:
-            total: The amount of work; 0 if it is not known.
+        C(total) is 0 if the amount of work is not known.
         """
         now = time.monotonic()
-        if now - self._last < MESSAGE_INTERVAL:
+        if now - self._last_report < MESSAGE_INTERVAL:
             return
-        self._last = now
-        self._say(
-            f"{text}, {format_rounded_duration((now - self._began) * (total / done - 1))} left"
-            if total > done > 0
-            else text
-        )
+        self._last_report = now
+        if total > done > 0:
+            text += f", {format_rounded_duration((now - self._began) * (total / done - 1))} left"
+        self._say(text)
 
 
 class Progress(ProgressReporter):
@@ -48,13 +43,12 @@ class Progress(ProgressReporter):
         self._done, self._total, self._noun, self._verb = 0, total, noun, verb
         self._lock = threading.Lock()
 
-    def count_done(self, number: int = 1) -> None:
-        """Count that many more things as done, without a message."""
+    def add_to_done_count(self, number: int = 1) -> None:
         with self._lock:
             self._done += number
 
     def report_progress(self) -> None:
-        """Report how many things are done, unless C(report_if_due) omits the message."""
+        """Report how many things are done, at most once in C(MESSAGE_INTERVAL) seconds."""
         self.report_if_due(
             f"{self._done} of {pluralize(self._total, self._noun)} {self._verb}", self._done, self._total
         )

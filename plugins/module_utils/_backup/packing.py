@@ -22,7 +22,7 @@ from .._common.errors import Refusal
 from .._common.wording import OPTION_VARIABLES
 
 PACKAGE = "kaiwudb_backup"
-VARIABLES_FILE = "variables.json"  # file in the archive with the result of C(_variable_names_by_option)
+VARIABLES_FILE = "variables.json"  # file in the archive with the result of C(_read_variable_names_of_options)
 _EXCLUDED_PACKAGE = "_modules"  # the only package that imports Ansible, and is left out
 # Libraries by archive. There are two archives, because a ConfigMap can hold only 1 MiB.
 _LIBRARIES = {
@@ -42,25 +42,23 @@ def hash_collection_code() -> str:
     It does not include the libraries. Otherwise two machines with different libraries would replace each other's
     archives again and again.
     """
-    text = sha256()
+    digest = sha256()
     for name, path in _list_module_utils_to_pack():
-        text.update(name.encode() + path.read_bytes())
-    return text.hexdigest()[:16]
+        digest.update(name.encode() + path.read_bytes())
+    return digest.hexdigest()[:16]
 
 
 def build_archive(archive_name: str) -> bytes:
-    """Return a new archive (tar.xz). Raise TaskError if a library is not installed on this machine.
+    """Return a tar.xz archive for the backup pods. Raise Refusal if a library is not installed on this machine.
 
-    Args:
-        archive_name: C(program) for the code and the libraries that every backup needs, C(s3) for the additional libraries for
-            buckets.
+    The archive C(program) has the code and the libraries that every backup needs, C(s3) the libraries for buckets.
     """
     files = _list_module_utils_to_pack() if archive_name == "program" else []
     for library in _LIBRARIES[archive_name]:
         files += _list_library_files(library)
     contents = {target: path.read_bytes() for target, path in files}
     if archive_name == "program":
-        contents[f"{PACKAGE}/{VARIABLES_FILE}"] = json.dumps(_variable_names_by_option()).encode()
+        contents[f"{PACKAGE}/{VARIABLES_FILE}"] = json.dumps(_read_variable_names_of_options()).encode()
     content = io.BytesIO()
     with tarfile.open(fileobj=content, mode="w:xz") as packed:
         for target, data in contents.items():
@@ -70,22 +68,21 @@ def build_archive(archive_name: str) -> bytes:
     return content.getvalue()
 
 
-def _variable_names_by_option() -> dict[str, str]:
-    """Return the Ansible variable that sets each option, so that messages can name it; nothing if the task sets the options itself.
+def _read_variable_names_of_options() -> dict[str, str]:
+    """Return the name of the Ansible variable for each option, such as C(kaiwudb_backup_keep) for C(keep).
 
-    For a scheduled backup, the variable of the option C(keep) is C(kaiwudb_backup_keep).
+    Messages of the backup pods use these names. The result is empty if the task sets the options directly.
     """
-    typed = dict(json.loads(os.environ.get(OPTION_VARIABLES, "{}")))
-    return typed | {name.removeprefix("backup_"): typed[name] for name in typed if name.startswith("backup_")}
+    variables = dict(json.loads(os.environ.get(OPTION_VARIABLES, "{}")))
+    return variables | {
+        name.removeprefix("backup_"): variables[name] for name in variables if name.startswith("backup_")
+    }
 
 
 def _list_module_utils_to_pack() -> list[tuple[str, Path]]:
-    """Return the files of module_utils, each with its name in the archive.
-
-    Include all packages but one, because together they are smaller than a list of the files that are needed.
-    """
-    here = Path(__file__).resolve().parents[1]
-    files = ((path.relative_to(here), path) for path in sorted(here.rglob("*.py")))
+    """Return the Python files of module_utils that the backup pods get, each with its name in the archive."""
+    root = Path(__file__).resolve().parents[1]
+    files = ((path.relative_to(root), path) for path in sorted(root.rglob("*.py")))
     return [(f"{PACKAGE}/{name.as_posix()}", path) for name, path in files if name.parts[0] != _EXCLUDED_PACKAGE]
 
 
@@ -93,19 +90,19 @@ def _list_library_files(library: str) -> list[tuple[str, Path]]:
     """Return the files of a Python library, each with its name in the archive. Raise Refusal if it is not installed."""
     spec = find_spec(library)
     if spec is None or spec.origin is None:
-        wanted = "boto3" if library in _LIBRARIES["s3"] else "psycopg[binary]"
+        package = "boto3" if library in _LIBRARIES["s3"] else "psycopg[binary]"
         raise Refusal(
-            f"Python library {library} is missing on the machine that runs Ansible, from which the backup pods get it",
+            f"scheduled backups need the Python library {library}, which is missing on the machine that runs Ansible",
             "library_missing",
-            f"Run pip install '{wanted}'.",
+            f"Run pip install '{package}'.",
             resumable=False,
         )
     origin = Path(spec.origin)
     if origin.name != "__init__.py":
         return [(origin.name, origin)]
-    named = [(path.relative_to(origin.parents[1]).as_posix(), path) for path in sorted(origin.parent.rglob("*"))]
+    files = [(path.relative_to(origin.parents[1]).as_posix(), path) for path in sorted(origin.parent.rglob("*"))]
     return [
         (target, path)
-        for target, path in named
+        for target, path in files
         if target.endswith(_INCLUDED_SUFFIXES) and not _EXCLUDED_FILES.search(target)
     ]

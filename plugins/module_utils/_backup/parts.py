@@ -44,7 +44,7 @@ class Part:
 
     @property
     def files(self) -> tuple[Part | ChangedRows, ...]:
-        """The part itself, which describes its first file, and the files with later changes."""
+        """The part's data files: the first with all rows (described by the part itself), then those with changes."""
         return (self, *self.changes)
 
     @property
@@ -54,14 +54,13 @@ class Part:
 
     @property
     def has_files(self) -> bool:
-        """Whether its files exist. Otherwise the part only tells where the slice begins and ends."""
-        return self.size >= 0
+        """Whether the part's files exist. If not, the part only tells where the slice begins and ends."""
+        return self.size != UNKNOWN
 
     def copy_for_reuse(self, backup_name: str) -> Part:
-        """Return this part for reuse in a later backup.
+        """Return a copy for a later backup, in which each file names the backup that stores it.
 
-        Args:
-            backup_name: The name of the backup that has the part now.
+        C(backup_name) is the backup that has the part now.
         """
         changes = tuple(replace(change, backup=change.backup or backup_name) for change in self.changes)
         return replace(self, backup=self.backup or backup_name, changes=changes)

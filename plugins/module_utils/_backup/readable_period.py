@@ -15,16 +15,16 @@ from .._sql.errors import SqlError
 from .._sql.objects.change import quote_identifier, quote_literal
 from .._sql.psycopg_session import WireSession
 from .._sql.statements import Statement
-from .as_of import add_decimal_point, format_time_like
+from .as_of import add_decimal_point, format_in_typed_time_zone
 from .reconnecting_session import RetryingSession
 
-_FIRST = 1.0  # seconds before now for the first attempt
-# Factors by which each attempt is further back than the one before. The smaller one finds a table that existed only briefly.
-_STEPS = (1.25, 1.05)
-_EXACT = 0.5  # precision of the result in seconds
+_FIRST_ATTEMPT_SECONDS = 1.0  # seconds before now for the first attempt
+# Each attempt is that many times as long ago as the one before. The second finds a table that existed only briefly.
+_SEARCH_FACTORS = (1.25, 1.05)
+_PRECISION_SECONDS = 0.5
 # Error reasons if the table or the cluster did not exist yet, or if the database has deleted the old rows.
-_UNREADABLE = ("not_found", "sql", "too_old")
-_OLDEST = "system.users"  # as old as the cluster
+_UNREADABLE_REASONS = ("not_found", "sql", "too_old")
+_OLDEST_TABLE = "system.users"  # as old as the cluster
 
 IsReadable = t.Callable[[float], bool]  # whether the table can be read as of a Unix time
 
@@ -37,49 +37,39 @@ class Period(t.NamedTuple):
 
 
 def find_readable_period(is_readable: IsReadable, now: float, seconds_to_search: float) -> Period | None:
-    """Return the latest period in which the table can be read; None if there is none.
-
-    Args:
-        seconds_to_search: How many seconds before C(now) to search.
-    """
-    readable_and_not = next(
-        (pair for step in _STEPS if (pair := _bracket_last_readable_time(is_readable, now, seconds_to_search, step))),
-        None,
-    )
-    if readable_and_not is None:
+    """Return the latest past period as of which the table can be read; None if there is none."""
+    times = _find_readable_and_later_unreadable_time(is_readable, now, seconds_to_search)
+    if times is None:
         return None
-    last = _find_boundary(is_readable, *readable_and_not)
-    first, back = readable_and_not[0], 2 * (now - readable_and_not[0])
-    while back <= seconds_to_search and is_readable(now - back):
-        first, back = now - back, 2 * back
-    return Period(_find_boundary(is_readable, first, now - min(back, seconds_to_search)), last)
+    last = _bisect_readable_boundary(is_readable, *times)
+    first, age = times[0], 2 * (now - times[0])
+    while age <= seconds_to_search and is_readable(now - age):
+        first, age = now - age, 2 * age
+    return Period(_bisect_readable_boundary(is_readable, first, now - min(age, seconds_to_search)), last)
 
 
-def _bracket_last_readable_time(
-    is_readable: IsReadable, now: float, seconds_to_search: float, step: float
+def _find_readable_and_later_unreadable_time(
+    is_readable: IsReadable, now: float, seconds_to_search: float
 ) -> tuple[float, float] | None:
-    """Return a moment at which the table can be read, and a later one at which it cannot, or else C(now). None if no attempt succeeds.
-
-    Args:
-        step: Each attempt is this many times as long ago as the one before.
-    """
-    back, later = _FIRST, now
-    while back <= seconds_to_search:
-        if is_readable(now - back):
-            return now - back, later
-        back, later = back * step, now - back
+    """Search backwards for a time as of which the table can be read. Return it and the time tried before it."""
+    for factor in _SEARCH_FACTORS:
+        age, later_time = _FIRST_ATTEMPT_SECONDS, now
+        while age <= seconds_to_search:
+            if is_readable(now - age):
+                return now - age, later_time
+            age, later_time = age * factor, now - age
     return None
 
 
-def _find_boundary(is_readable: IsReadable, readable_time: float, unreadable_time: float) -> float:
-    """Return the last moment on the way from C(readable_time) to C(unreadable_time) at which the table can be read."""
-    while abs(readable_time - unreadable_time) > _EXACT:
+def _bisect_readable_boundary(is_readable: IsReadable, readable_time: float, unreadable_time: float) -> float:
+    """Return the time closest to C(unreadable_time) as of which the table can still be read, by binary search."""
+    while abs(readable_time - unreadable_time) > _PRECISION_SECONDS:
         middle = (readable_time + unreadable_time) / 2
         readable_time, unreadable_time = (middle, unreadable_time) if is_readable(middle) else (readable_time, middle)
     return readable_time
 
 
-def explain_unreadable_table(
+def add_readable_period_to_error(
     error: TaskError,
     session: RetryingSession,
     tables: t.Sequence[str],
@@ -88,36 +78,33 @@ def explain_unreadable_table(
     now: float,
     kept_seconds: float,
 ) -> TaskError:
-    """Return a better error if a table cannot be read as of a moment: its message names the possible moments.
-
-    Return C(error) itself if it has another cause.
+    """Return an error that names the period in which a table can be read; C(error) itself if it has another cause.
 
     Args:
-        tables: The tables to read; empty for the whole cluster.
-        moment: The moment in the database's format.
-        typed_time: The moment as the user typed it.
+        tables: Empty for the whole cluster.
+        moment: The requested time in the database's format; C(typed_time) is the same as the user typed it.
         kept_seconds: For how many seconds the database keeps old rows.
     """
-    if error.reason not in _UNREADABLE:
+    if error.reason not in _UNREADABLE_REASONS:
         return error
-    for table in tables or (_OLDEST,):
+    for table in tables or (_OLDEST_TABLE,):
         if session.run_with_retries(partial(_is_table_readable, table=table, moment=moment)):
             continue
-        period = _query_readable_period(session, table, now, kept_seconds)
+        period = session.run_with_retries(partial(_query_readable_period, table=table, now=now, seconds=kept_seconds))
         if period is None:
+            duration = format_rounded_duration(kept_seconds)
             return Refusal(
-                f"{table} did not exist in the last {format_rounded_duration(kept_seconds)}, and the cluster has no older rows",
+                f"{table} did not exist in the last {duration}, and the cluster keeps no older data",
                 "not_found",
                 "Check the name, or restore the table from a backup.",
                 resumable=False,
             )
-        first, last = (
-            format_time_like(typed_time, math.ceil(period.first)),
-            format_time_like(typed_time, math.floor(period.last)),
-        )
-        is_dropped = now - period.last > 2 * _FIRST
+        first = format_in_typed_time_zone(typed_time, math.ceil(period.first))
+        last = format_in_typed_time_zone(typed_time, math.floor(period.last))
+        is_dropped = now - period.last > 2 * _FIRST_ATTEMPT_SECONDS
         return Refusal(
-            f"{table if tables else 'the cluster'} cannot be read as of {typed_time}, but as of any time from {first} to {last if is_dropped else 'now'}",
+            f"{table if tables else 'the cluster'} cannot be read as of {typed_time}. It can be read as of any time "
+            f"from {first} to {last if is_dropped else 'now'}",
             error.reason,
             f"To save its last rows, run again with {user_option_name('as_of')}={last}."
             if is_dropped
@@ -129,26 +116,19 @@ def explain_unreadable_table(
     return error
 
 
-def _query_readable_period(
-    retrying_session: RetryingSession, table: str, now: float, kept_seconds: float
-) -> Period | None:
-    def search_readable_period(session: WireSession) -> Period | None:
-        return find_readable_period(
-            lambda at: _is_table_readable(session, table, add_decimal_point(str(int(at * 1e9)))), now, kept_seconds
-        )
-
-    return retrying_session.run_with_retries(search_readable_period)
+def _query_readable_period(session: WireSession, table: str, now: float, seconds: float) -> Period | None:
+    return find_readable_period(
+        lambda time: _is_table_readable(session, table, add_decimal_point(str(int(time * 1e9)))), now, seconds
+    )
 
 
 def _is_table_readable(session: WireSession, table: str, moment: str) -> bool:
-    """Return whether the table can be read as of the moment."""
-    query = (
-        f"SELECT 1 AS one FROM {quote_identifier(*table.split('.'))} AS OF SYSTEM TIME {quote_literal(moment)} LIMIT 1"
-    )
+    sql_name = quote_identifier(*table.split("."))
+    query = f"SELECT 1 AS one FROM {sql_name} AS OF SYSTEM TIME {quote_literal(moment)} LIMIT 1"
     try:
         session.run(Statement(0, query), None)
     except SqlError as failure:
-        if failure.reason in _UNREADABLE:
+        if failure.reason in _UNREADABLE_REASONS:
             return False
         raise
     return True

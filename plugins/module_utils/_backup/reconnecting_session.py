@@ -24,17 +24,10 @@ T = t.TypeVar("T")
 OpenSession = t.Callable[[int, "str | None"], AbstractContextManager[WireSession]]
 
 MOST_SECONDS_OF_RETRIES = 300.0  # seconds without success before giving up; a replaced pod returns sooner
-_PAUSE = 1.0
-_TEMPORARY = (
-    "connection",
-    "draining",
-    "no_pod",
-    "outcome_unknown",
-    "resources",
-    "serialization",
-    "statement_timeout",
-    "timeout",
-)
+_RETRY_PAUSE_SECONDS = 1.0
+_TEMPORARY_REASONS = (
+    "connection", "draining", "no_pod", "outcome_unknown", "resources", "serialization", "statement_timeout", "timeout",
+)  # fmt: skip
 # Error reasons of a statement that would fail again.
 REFUSAL_REASONS = ("constraint", "not_found", "sql", "syntax", "unsupported", "value")
 
@@ -45,11 +38,11 @@ class RetryingSession:
     Use it as a context manager. Every statement may run twice, because a response can be lost.
 
     Args:
-        over: An event that ends all repetitions when it is set.
+        stop: An event that ends all retries when it is set.
     """
 
-    def __init__(self, open_session: OpenSession, number: int = 0, over: threading.Event | None = None) -> None:
-        self._open, self._number, self._over = open_session, number, over or threading.Event()
+    def __init__(self, open_session: OpenSession, number: int = 0, stop: threading.Event | None = None) -> None:
+        self._open, self._number, self._stop = open_session, number, stop or threading.Event()
         self._address: str | None = None
         self._context: AbstractContextManager[WireSession] | None = None
         self._session: WireSession | None = None
@@ -60,16 +53,16 @@ class RetryingSession:
     def __exit__(self, *_exc: object) -> None:
         self._close_session()
 
-    def use_node(self, node_address: str | None) -> None:
-        """Use the node with that address from now on, until a statement fails there. None: stay at the present node."""
+    def switch_to_node(self, node_address: str | None) -> None:
+        """Connect to the node with this address from now on, until a statement fails there. Do nothing for None."""
         if node_address and node_address != self._address:
             self._close_session()
             self._address = node_address
 
     def run_with_retries(self, work: t.Callable[[WireSession], T]) -> T:
-        """Run C(work) with a session, and repeat it after temporary failures.
+        """Call C(work) with a session, and retry it after temporary failures.
 
-        Raise TaskError with the last failure if it is permanent, or if there was no success for C(MOST_SECONDS_OF_RETRIES) seconds.
+        Raise TaskError after a permanent failure, or after C(MOST_SECONDS_OF_RETRIES) seconds without success.
         """
         began = time.monotonic()
         while True:
@@ -77,34 +70,29 @@ class RetryingSession:
                 return work(self._session or self._open_session())
             except (SqlError, KubeError) as error:
                 self._close_session()
-                if (
-                    not _is_temporary(error)
-                    or time.monotonic() - began > MOST_SECONDS_OF_RETRIES
-                    or self._over.wait(_PAUSE)
-                ):
+                is_timed_out = time.monotonic() - began > MOST_SECONDS_OF_RETRIES
+                if not _is_temporary_error(error) or is_timed_out or self._stop.wait(_RETRY_PAUSE_SECONDS):
                     raise _convert_to_task_error(error) from error
                 self._number, self._address = self._number + 1, None
 
-    def rows(self, statement: str) -> list[dict[str, t.Any]]:
+    def run_sql(self, statement: str) -> list[dict[str, t.Any]]:
         """Run any statement, and return the rows of its result as typed values; an empty list if it has none."""
-        return self._query(statement).rows or []
+        return self._execute_statement(statement).rows or []
 
-    def rows_as_text(self, statement: str) -> list[dict[str, str | None]]:
-        """Run a query, and return all values as text."""
-        return self._query(statement).text_rows
+    def query_as_text(self, statement: str) -> list[dict[str, str | None]]:
+        return self._execute_statement(statement).text_rows
 
-    def _query(self, statement: str) -> Outcome:
+    def _execute_statement(self, statement: str) -> Outcome:
         return self.run_with_retries(lambda session: session.run(Statement(0, statement), None))
 
     def run_in_database(self, database: str, schemas: t.Sequence[str], *statements: str) -> None:
-        """Run statements with this default database and search path, which the session keeps."""
+        """Set the session's default database and search path, and run the statements."""
         settings = (f"SET database = {quote_literal(database)}", f"SET search_path = {quote_identifiers(schemas)}")
         self.run_with_retries(
             lambda session: [session.run(Statement(0, text), None) for text in (*settings, *statements)]
         )
 
     def apply_change(self, change: Change) -> None:
-        """Run the statement of a change."""
         self.run_with_retries(lambda session: session.run(Statement(0, change.statement), change.arguments or None))
 
     def _open_session(self) -> WireSession:
@@ -128,30 +116,23 @@ def run_in_parallel_sessions(
     process: t.Callable[[RetryingSession, T], None],
     report_progress: t.Callable[[], None],
 ) -> None:
-    """Process a queue of tasks with several parallel sessions.
-
-    Args:
-        session_count: The number of sessions.
-        report_progress: A function that is called about once a second meanwhile.
-    """
+    """Process a queue of tasks with parallel database sessions. Call C(report_progress) about once a second."""
 
     @contextmanager
-    def open_worker(number: int) -> t.Iterator[t.Callable[[T], None]]:
+    def open_worker_session(number: int) -> t.Iterator[t.Callable[[T], None]]:
         with RetryingSession(open_session, number, queue.ended) as session:
             yield lambda task: process(session, task)
 
-    queue.run(session_count, open_worker, report_progress)
+    queue.run(session_count, open_worker_session, report_progress)
 
 
-def _is_temporary(error: SqlError | KubeError) -> bool:
-    """Return whether an error is temporary."""
+def _is_temporary_error(error: SqlError | KubeError) -> bool:
     if isinstance(error, SqlError):
-        return error.reason in _TEMPORARY
+        return error.reason in _TEMPORARY_REASONS
     return error.status not in (400, 401, 403) and error.reason not in (CONFIG, LIBRARY, TLS, WRONG_SERVER)
 
 
 def _convert_to_task_error(error: SqlError | KubeError) -> TaskError:
-    """Convert an error into a TaskError."""
     if isinstance(error, SqlError):
         failure = error.to_task_error()
         if "GC threshold" in error.message:  # there is no SQLSTATE for old rows that the garbage collection has deleted

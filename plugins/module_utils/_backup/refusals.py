@@ -24,13 +24,13 @@ def ignore_failures(*reasons: str) -> t.Iterator[None]:
 
 
 @contextmanager
-def collect_refusal(
-    left_out: dict[Refused, str], item: Refused, reasons: t.Container[str] = REFUSAL_REASONS
+def catch_and_record_refusal(
+    left_out: dict[Refused, str], key: Refused, reasons: t.Container[str] = REFUSAL_REASONS
 ) -> t.Iterator[None]:
-    """Catch a TaskError in the block if it has one of these reasons, and add its message to C(left_out)."""
+    """Catch a TaskError in the block if it has one of these reasons, and store its message in C(left_out[key])."""
     try:
         yield
     except TaskError as error:
         if error.reason not in reasons:
             raise
-        left_out[item] = error.msg
+        left_out[key] = error.msg

@@ -22,17 +22,18 @@ from .._sql.statements import split_statements
 from .._sql.table_names import TableName, list_table_names, rename_tables
 from . import backup_files, check_constraints, loading, restore_obstacles, users_and_settings
 from .destination import Destination
+from .items import format_first_few
 from .loading import TableComparison, TableLoader
 from .pace import Progress
 from .parts import Part
 from .reconnecting_session import REFUSAL_REASONS, OpenSession, RetryingSession
-from .refusals import collect_refusal, ignore_failures
+from .refusals import catch_and_record_refusal, ignore_failures
 from .restore_obstacles import Leftovers
 from .restore_plan import RestoredItem, RestorePlan, SavedName, replace_database_names
 from .table_statements import remove_unsupported_clauses
 
 Say = t.Callable[[str], None]
-# The retention time of a time series. It is set last, because otherwise the database would delete old rows before they are compared.
+# The retention time of a time series. It is set last, or the database would delete old rows before they are compared.
 _RETENTIONS = re.compile(r"\bretentions (\d+[a-z]+)", re.IGNORECASE)
 _ENABLE_HASHED_INDEXES = "SET experimental_enable_hash_sharded_indexes = on"  # required for indexes with USING HASH
 _SEQUENCE = re.compile(r" INCREMENT (-?\d+) START (-?\d+)")
@@ -47,27 +48,22 @@ class RestoreResult:
 
 
 def refuse_damaged_files(destination: Destination, plan: RestorePlan, thread_count: int, say: Say) -> None:
-    """Read all files that the restore needs, before the first statement. Raise TaskError (damaged) with the names of damaged files."""
+    """Read all files that the restore needs, and raise Refusal (damaged) if one is missing or has changed."""
     parts = [part for table in plan.tables for part in plan.backup.parts[table.item.id]]
     damaged: list[str] = []
     progress = Progress(say, len(parts), "part", "checked")
 
     def check_part_files(part: Part) -> None:
-        if what := backup_files.describe_damage(destination, plan.backup, part):
-            damaged.append(what)
-        progress.count_done()
+        if damage := backup_files.describe_damaged_files(destination, plan.backup, part):
+            damaged.append(damage)
+        progress.add_to_done_count()
 
     TaskQueue(parts).run(thread_count, lambda _number: nullcontext(check_part_files), progress.report_progress)
     if damaged:
         damaged.sort()
-        more = f", and {len(damaged) - 3} more" if damaged[3:] else ""
-        raise Refusal(
-            f"backup {plan.backup.folder} is damaged: {'; '.join(damaged[:3])}{more}",
-            "damaged",
-            "Restore another backup.",
-            damaged=damaged,
-            resumable=False,
-        )
+        damaged_files = format_first_few(damaged, 3, "; ")
+        explanation = f"backup {plan.backup.folder} is damaged: {damaged_files}"
+        raise Refusal(explanation, "damaged", "Restore another backup.", damaged=damaged, resumable=False)
 
 
 def restore_backup(
@@ -87,22 +83,21 @@ def restore_backup(
         accept_differences: Give tables that differ their final names, too, instead of raising TaskError.
     """
     with RetryingSession(open_session) as session:
-        leftovers = restore_obstacles.find_leftovers(session, plan)
+        leftovers = restore_obstacles.check_target_and_find_leftovers(session, plan)
         if leftovers.partly_loaded or leftovers.completed:
-            say("continues an interrupted restore")
-        users_and_settings.set_initial_cluster_setting(session, plan)
-        left_out = users_and_settings.create_stored_programs(session, plan)  # functions, because tables may need them
+            say("continuing an interrupted restore")
+        users_and_settings.restore_setting_needed_before_tables(session, plan)
+        left_out = users_and_settings.create_stored_programs(session, plan, ["function"])  # tables may need them
         refused = _create_databases_and_tables(session, plan, leftovers)
-        made = replace(plan, targets=tuple(target for target in plan.targets if target.item.id not in refused))
-        new = [table for table in made.tables if table.item.id not in leftovers.completed]
-        rows = TableLoader(
-            open_session, destination, plan.backup, loading.list_table_parts(plan.backup, new), session_count, say
-        )
-        rows.insert_rows(leftovers.partly_loaded)
-        compared = rows.compare_tables()
+        created = replace(plan, targets=tuple(target for target in plan.targets if target.item.id not in refused))
+        unfinished_tables = [table for table in created.tables if table.item.id not in leftovers.completed]
+        parts = loading.list_table_parts(plan.backup, unfinished_tables)
+        loader = TableLoader(open_session, destination, plan.backup, parts, session_count, say)
+        loader.insert_rows(leftovers.partly_loaded)
+        compared = loader.compare_tables()
         for table in plan.tables:
-            if why := refused.get(table.item.id):
-                compared[table.item.id] = loading.build_comparison_of_refused_table(plan.backup, table, why)
+            if error_message := refused.get(table.item.id):
+                compared[table.item.id] = loading.build_comparison_of_refused_table(plan.backup, table, error_message)
         # The user must decide what to do with these.
         differing_tables = [
             table
@@ -110,34 +105,27 @@ def restore_backup(
             if not accept_differences and table.item.id in compared and not compared[table.item.id].whole
         ]
         missing = {table.saved_name for table in plan.tables if table in differing_tables or table.item.id in refused}
-        left_out |= _finish_restore(session, made, leftovers, differing_tables, missing, say)
+        left_out |= _finish_restore(session, created, leftovers, differing_tables, missing, say)
     if differing_tables:
-        raise _build_difference_error(differing_tables, compared, refused, left_out)
+        raise _build_tables_differ_error(differing_tables, compared, refused, left_out)
     return RestoreResult(tuple(compared.values()), left_out)
 
 
-def _build_difference_error(
+def _build_tables_differ_error(
     differing_tables: t.Sequence[RestoredItem],
     comparisons: t.Mapping[int, TableComparison],
     refused: t.Container[int],
     left_out: dict[str, str],
 ) -> TaskError:
-    """Return the error for tables that differ from the backup."""
-    differences = "; ".join(comparisons[table.item.id].differences for table in differing_tables[:3])
-    more = f"; and {len(differing_tables) - 3} more" if differing_tables[3:] else ""
-    temporary_names = ", ".join(
-        [table.temporary_sql_name for table in differing_tables if table.item.id not in refused][:3]
-    )
-    until = f" The tables that differ still have temporary names: {temporary_names}." if temporary_names else ""
-    again = (
-        ", which gives them their final names. Or drop them and run again to restore them once more"
-        if temporary_names
-        else ""
-    )
+    differences = format_first_few([comparisons[table.item.id].differences for table in differing_tables], 3, "; ")
+    exceptions = f", except {', '.join(left_out)}" if left_out else ""
+    remedy = f"If the differences are acceptable, run again with {user_option_name('accept_differences')}=true."
+    if loaded := [table.temporary_sql_name for table in differing_tables if table.item.id not in refused]:
+        temporary_names = format_first_few(loaded, 3)
+        remedy += f" Until then these tables keep their temporary names: {temporary_names}."
+        remedy += " To restore them once more, drop them and run again."
     return TaskError(
-        f"some tables differ from the backup: {differences}{more}. Everything else is "
-        f"restored{', except ' if left_out else ''}{', '.join(left_out)}.{until} If the differences are "
-        f"acceptable, run again with {user_option_name('accept_differences')}{again}.",
+        f"some tables differ from the backup: {differences}. Everything else is restored{exceptions}. {remedy}",
         "differs",
         tables=[vars(table) for table in comparisons.values()],
         left_out=left_out,
@@ -150,45 +138,48 @@ def _create_databases_and_tables(session: RetryingSession, plan: RestorePlan, le
     Return why the database refused a table, by table id.
     """
     refused: dict[int, str] = {}
-    [engine] = session.rows("SELECT version() AS version")
+    [engine] = session.run_sql("SELECT version() AS version")
     release = parse_version(engine["version"].partition(" ")[2])
-    series = {database.name: database.series for database in plan.backup.catalogue.databases}
-    comments = {row["database_name"]: row["comment"] for row in session.rows("SHOW DATABASES WITH COMMENT")}
-    for old, name in plan.databases.items():
-        if comments.get(name) != plan.renaming_comment:
-            kind = "TS DATABASE" if series[old] else "DATABASE"
-            options = _RETENTIONS.sub("retentions 0s", series[old])
+    series_options = {database.name: database.series for database in plan.backup.catalogue.databases}
+    comments = {row["database_name"]: row["comment"] for row in session.run_sql("SHOW DATABASES WITH COMMENT")}
+    for saved_name, name in plan.databases.items():
+        if comments.get(name) != plan.comment_while_renaming:
+            kind = "TS DATABASE" if series_options[saved_name] else "DATABASE"
+            options = _RETENTIONS.sub("retentions 0s", series_options[saved_name])
             with ignore_failures("exists"):
-                session.rows(f"CREATE {kind} {quote_identifier(name)} {options}".rstrip())
-            session.rows(f"COMMENT ON DATABASE {quote_identifier(name)} IS {quote_literal(plan.loading_comment)}")
+                session.run_sql(f"CREATE {kind} {quote_identifier(name)} {options}".rstrip())
+            session.run_sql(
+                f"COMMENT ON DATABASE {quote_identifier(name)} IS {quote_literal(plan.comment_while_loading)}"
+            )
     for database, schema in sorted({(target.database, target.item.schema) for target in plan.targets}):
         if schema != "public":
             session.run_in_database(database, ("public",), f"CREATE SCHEMA IF NOT EXISTS {quote_identifier(schema)}")
     for target in plan.targets:
         if target.item.kind == "sequence":
-            _create_item(session, target, replace_database_names(target.item.create, plan.databases))
-            _set_sequence(session, target)
+            _create_object_if_absent(session, target, replace_database_names(target.item.create, plan.databases))
+            _restore_sequence_value(session, target)
         elif target.item.kind == "table" and target.item.id not in leftovers.completed | leftovers.partly_loaded:
-            create = plan.replace_names(split_statements(target.item.create)[0].text, target, leftovers.completed)
+            create = plan.replace_database_and_table_names(
+                split_statements(target.item.create)[0].text, target, leftovers.completed
+            )
             if target.item.series:
                 create = remove_unsupported_clauses(_RETENTIONS.sub("retentions 0s", create), release)
-            with collect_refusal(refused, target.item.id):
-                _create_item(session, target, create)
+            with catch_and_record_refusal(refused, target.item.id):
+                _create_object_if_absent(session, target, create)
     return refused
 
 
-def _create_item(session: RetryingSession, target: RestoredItem, create_statement: str) -> None:
-    """Create a table, view or sequence.
+def _create_object_if_absent(session: RetryingSession, target: RestoredItem, create_statement: str) -> None:
+    """Create a table, view or sequence, and ignore the error that it exists already.
 
-    If it exists already, the response to its creation was lost. Nobody else has created it, because
-    C(restore_obstacles) has checked before that it did not exist.
+    Then the response to an earlier attempt was lost: C(restore_obstacles) has checked before that it did not exist.
     """
     hashed = (_ENABLE_HASHED_INDEXES,) if "USING HASH" in create_statement else ()
     with ignore_failures("exists"):
         session.run_in_database(target.database, (target.item.schema,), *hashed, create_statement)
 
 
-def _set_sequence(session: RetryingSession, target: RestoredItem) -> None:
+def _restore_sequence_value(session: RetryingSession, target: RestoredItem) -> None:
     """Set a sequence to its saved value.
 
     Never set back a sequence that was used after an interrupted restore, because it would return the same numbers
@@ -197,16 +188,16 @@ def _set_sequence(session: RetryingSession, target: RestoredItem) -> None:
     numbers = _SEQUENCE.search(target.item.create)
     if target.item.value is None or numbers is None:
         return
-    step, first = map(int, numbers.groups())
-    [row] = session.rows(f"SELECT last_value, is_called FROM {target.temporary_sql_name}")
+    step, start = map(int, numbers.groups())
+    [row] = session.run_sql(f"SELECT last_value, is_called FROM {target.temporary_sql_name}")
     value, is_called = row["last_value"], row["is_called"]
     if (value, is_called) == (target.item.value, target.item.called):
         return  # also if it was never used: no statement can set a sequence to that state
-    wanted = target.item.value + step * target.item.called
-    is_ahead = (value + step * is_called - wanted) * step > 0
-    if not is_ahead or (value, is_called) == (first, False):
+    next_saved_value = target.item.value + step * target.item.called
+    is_ahead = (value + step * is_called - next_saved_value) * step > 0
+    if not is_ahead or (value, is_called) == (start, False):
         called = "true" if target.item.called else "false"
-        session.rows(f"SELECT setval({quote_literal(target.temporary_sql_name)}, {target.item.value}, {called})")
+        session.run_sql(f"SELECT setval({quote_literal(target.temporary_sql_name)}, {target.item.value}, {called})")
 
 
 def _finish_restore(
@@ -227,26 +218,26 @@ def _finish_restore(
         differing_tables: The tables that keep their temporary names, because they differ from the backup.
         missing: The names in the backup of these tables, and of tables that could not be created.
     """
-    new = [table for table in plan.tables if table.item.id not in leftovers.completed]
-    for table in new:
+    unfinished_tables = [table for table in plan.tables if table.item.id not in leftovers.completed]
+    for table in unfinished_tables:
         check_constraints.restore_check_constraints(session, table)
     left_out = _add_foreign_keys(session, plan, leftovers, say)
     for name in plan.databases.values():
-        session.rows(f"COMMENT ON DATABASE {quote_identifier(name)} IS {quote_literal(plan.renaming_comment)}")
-    _give_final_names(session, [table for table in new if table not in differing_tables])
+        session.run_sql(f"COMMENT ON DATABASE {quote_identifier(name)} IS {quote_literal(plan.comment_while_renaming)}")
+    _rename_tables_to_final_names(session, [table for table in unfinished_tables if table not in differing_tables])
     for table in plan.tables:
         if table not in differing_tables:
             left_out |= _add_indexes_partitions_and_comments(session, table)
-            if table.item.series and (kept := _RETENTIONS.search(table.item.create)):
-                session.rows(f"ALTER TABLE {table.final_sql_name} SET RETENTIONS = {kept[1]}")
+            if table.item.series and (retention := _RETENTIONS.search(table.item.create)):
+                session.run_sql(f"ALTER TABLE {table.final_sql_name} SET RETENTIONS = {retention[1]}")
     for view in plan.targets:
         if view.item.kind == "view" and view.item.id not in leftovers.completed:
             left_out |= _create_view(session, plan, view, missing)
     databases = [database for database in plan.backup.catalogue.databases if database.name in plan.databases]
     for database in databases:
-        if kept := _RETENTIONS.search(database.series):
-            session.rows(
-                f"ALTER TS DATABASE {quote_identifier(plan.databases[database.name])} SET RETENTIONS = {kept[1]}"
+        if retention := _RETENTIONS.search(database.series):
+            session.run_sql(
+                f"ALTER TS DATABASE {quote_identifier(plan.databases[database.name])} SET RETENTIONS = {retention[1]}"
             )
     left_out |= users_and_settings.restore_users_and_settings(
         session, _omit_grants_and_zones_of_missing_tables(plan, missing)
@@ -254,7 +245,7 @@ def _finish_restore(
     for database in databases:
         if database.name not in {table.item.database for table in differing_tables}:
             comment = quote_literal(database.comment) if database.comment else "NULL"
-            session.rows(f"COMMENT ON DATABASE {quote_identifier(plan.databases[database.name])} IS {comment}")
+            session.run_sql(f"COMMENT ON DATABASE {quote_identifier(plan.databases[database.name])} IS {comment}")
     return left_out
 
 
@@ -263,11 +254,11 @@ def _create_view(
 ) -> dict[str, str]:
     """Create a view. If that is not possible, add the view to C(missing), and return its name with the reason."""
     title, left_out = f"view {view.display_name}", dict[str, str]()
-    if missing & {view.find_possible_tables(name)[0] for name in list_table_names(view.item.create)}:
-        left_out[title] = "it needs a table that differs"
+    if missing & {view.resolve_table_name(name)[0] for name in list_table_names(view.item.create)}:
+        left_out[title] = "it uses a table that differs from the backup or was not restored"
     else:
-        with collect_refusal(left_out, title):
-            _create_item(session, view, replace_database_names(view.item.create, plan.databases))
+        with catch_and_record_refusal(left_out, title):
+            _create_object_if_absent(session, view, replace_database_names(view.item.create, plan.databases))
     if left_out:
         missing.add(view.saved_name)
     return left_out
@@ -282,30 +273,33 @@ def _omit_grants_and_zones_of_missing_tables(plan: RestorePlan, missing: t.Colle
 
 
 def _add_foreign_keys(session: RetryingSession, plan: RestorePlan, leftovers: Leftovers, say: Say) -> dict[str, str]:
-    """Add foreign keys, and check all rows against them. Return refused ones and the reasons.
+    """Add the foreign keys, and validate all rows against them. Return the refused ones with the errors.
 
     Rows may violate a foreign key because they did so in the backup, too, or because somebody has changed rows since.
     """
     left_out: dict[str, str] = {}
-    for what in ("alter", "validate"):
+    for phase in ("alter", "validate"):
         for table in plan.tables:
-            statements = getattr(table.item, what)
-            if statements and what == "validate":
-                say(f"checks foreign keys of {table.display_name}")
+            statements = getattr(table.item, phase)
+            if statements and phase == "validate":
+                say(f"checking the foreign keys of {table.display_name}")
             for statement in statements:
                 title = f"foreign key of {table.display_name}: {statement}"
-                with collect_refusal(left_out, title, ("constraint", "not_found")), ignore_failures("exists"):
+                with catch_and_record_refusal(left_out, title, ("constraint", "not_found")), ignore_failures("exists"):
                     # The engine's statement omits the schema of the other table if that is public.
                     schemas = (table.item.schema, "public")
                     session.run_in_database(
-                        table.database, schemas, plan.replace_names(statement, table, leftovers.completed)
+                        table.database,
+                        schemas,
+                        plan.replace_database_and_table_names(statement, table, leftovers.completed),
                     )
     return left_out
 
 
-def _give_final_names(session: RetryingSession, loaded_tables: t.Sequence[RestoredItem]) -> None:
-    """Give complete tables their final names. Raise TaskError (exists) if somebody has created a table with such a name meanwhile."""
-    # Rename tables in public last: the engine refuses a new name that a table in public has, in every schema (pkg/sql/rename_table.go of KWDB 3.2.1).
+def _rename_tables_to_final_names(session: RetryingSession, loaded_tables: t.Sequence[RestoredItem]) -> None:
+    """Rename loaded tables to their final names. Raise TaskError (exists) if somebody has taken such a name."""
+    # Rename tables in public last: in every schema, the engine refuses a new name that a table in public has
+    # (pkg/sql/replace_with_final_name.go of KWDB 3.2.1).
     for table in sorted(loaded_tables, key=lambda table: table.item.schema == "public"):
         statement = f"ALTER TABLE {quote_identifier(table.temporary_name)} RENAME TO {quote_identifier(table.name)}"
         # Either somebody has taken the name, which is reported below, or the response to the first attempt was lost.
@@ -318,27 +312,29 @@ def _give_final_names(session: RetryingSession, loaded_tables: t.Sequence[Restor
     for table in loaded_tables:
         if (table.item.schema, table.temporary_name) in existing[table.database]:
             raise TaskError(
-                f"somebody has created a table {table.display_name} during the restore. It was not touched, and the "
-                f"restored table is called {table.temporary_sql_name}. Rename one of them.",
+                f"somebody has created a table {table.display_name} during the restore. It was not changed, and the "
+                f"restored table keeps its temporary name {table.temporary_sql_name}. Rename one of them.",
                 "exists",
             )
 
 
 def _add_indexes_partitions_and_comments(session: RetryingSession, table: RestoredItem) -> dict[str, str]:
-    """Run the statements after a table's CREATE TABLE: tag indexes, partitions and comments. Return refused ones and the reasons."""
+    """Add a table's tag indexes, partitions and comments. Return the refused statements with their errors."""
 
-    def rename_table(name: TableName) -> TableName:
+    def replace_with_final_name(name: TableName) -> TableName:
         return (table.name,) if name == (table.item.name,) else name
 
     left_out: dict[str, str] = {}
-    place = (table.database, (table.item.schema,))
-    statements = [rename_tables(statement.text, rename_table) for statement in split_statements(table.item.create)[1:]]
+    database_and_schema = (table.database, (table.item.schema,))
+    statements = [
+        rename_tables(statement.text, replace_with_final_name) for statement in split_statements(table.item.create)[1:]
+    ]
     try:
-        session.run_in_database(*place, *statements)
+        session.run_in_database(*database_and_schema, *statements)
     except TaskError as error:
         if error.reason not in ("exists", *REFUSAL_REASONS):
             raise
         for statement in statements:
-            with ignore_failures("exists"), collect_refusal(left_out, f"{table.display_name}: {statement}"):
-                session.run_in_database(*place, statement)
+            with ignore_failures("exists"), catch_and_record_refusal(left_out, f"{table.display_name}: {statement}"):
+                session.run_in_database(*database_and_schema, statement)
     return left_out

@@ -11,14 +11,12 @@ from functools import cached_property
 
 from .._common.errors import Refusal, TaskError
 from .._sql.objects.change import quote_identifier
-from .._sql.table_names import TableName, rename_tables
-from .._sql.table_names import list_table_names as tables_in
+from .._sql.table_names import TableName, list_table_names, rename_tables
 from .backup_files import Backup
-from .items import Item, format_object_name, normalize_table_name
+from .items import Item, format_first_few, format_object_name, normalize_table_name
 
 _NAME = r'(?:"(?:[^"]|"")+"|[^\s.(]+)'  # an SQL identifier
-_LONGEST = 100  # characters of a temporary table name; names of time series can have 128
-
+_MAX_TEMPORARY_NAME_LENGTH = 100  # names of time series can have 128 characters
 
 # The comment of a database during its restore begins with one of these texts. The backup's folder follows.
 LOADING_COMMENT = "kaiwudb.kubernetes restores "
@@ -38,26 +36,24 @@ class RestoredItem:
 
     @property
     def temporary_sql_name(self) -> str:
-        """Its temporary name as SQL."""
         return quote_identifier(self.database, self.item.schema, self.temporary_name)
 
     @property
     def final_sql_name(self) -> str:
-        """Its final name as SQL."""
         return quote_identifier(self.database, self.item.schema, self.name)
 
     @property
     def display_name(self) -> str:
-        """Its new name in messages."""
+        """The restored object's final name, for messages."""
         return format_object_name(self.database, self.item.schema, self.name)
 
     @property
     def saved_name(self) -> SavedName:
-        """Its database, schema and name in the backup."""
+        """The database, schema and name that the object has in the backup."""
         return self.item.database, self.item.schema, self.item.name
 
-    def find_possible_tables(self, name: TableName) -> tuple[SavedName, ...]:
-        """Return the tables that a name in its statements may mean, the most likely one first."""
+    def resolve_table_name(self, name: TableName) -> tuple[SavedName, ...]:
+        """Return the full names that a partly qualified table name in this object's SQL may mean, most likely first."""
         database = name[0] if len(name) > 1 else self.item.database
         schemas = (name[1],) if len(name) > 2 else dict.fromkeys((self.item.schema, "public"))
         return tuple((database, schema, name[-1]) for schema in schemas)
@@ -78,40 +74,38 @@ class RestorePlan:
         return [target for target in self.targets if target.item.kind == "table"]
 
     @property
-    def loading_comment(self) -> str:
-        """The comment of a database while its tables are loaded under temporary names."""
+    def comment_while_loading(self) -> str:
+        """The comment that marks a database while its tables are loaded under temporary names."""
         return f"{LOADING_COMMENT}{self.backup.folder}"
 
     @property
-    def renaming_comment(self) -> str:
-        """The comment of a database while its tables get their final names."""
+    def comment_while_renaming(self) -> str:
+        """The comment that marks a database while its tables get their final names."""
         return f"{RENAMING_COMMENT}{self.backup.folder}"
 
     @cached_property
     def _tables_by_saved_name(self) -> dict[SavedName, RestoredItem]:
         return {target.saved_name: target for target in self.tables}
 
-    def replace_names(self, statement: str, target: RestoredItem, already_renamed: t.Container[int]) -> str:
-        """Replace the names of databases and tables in a statement with those that they have at this point of the restore.
+    def replace_database_and_table_names(
+        self, statement: str, target: RestoredItem, already_renamed: t.Container[int]
+    ) -> str:
+        """Rewrite a statement of the backup with the new database names, and the tables' temporary or final names.
 
-        Args:
-            already_renamed: The ids of tables that have their final names already.
+        C(already_renamed) has the ids of the tables that have their final names already.
         """
 
-        def current_name(name: TableName) -> TableName:
-            meant = target.find_possible_tables(name)
-            # Prefer the table itself, because single tables with the same name may be restored from two schemas into one.
-            table = (
-                target
-                if target.saved_name in meant
-                else next(filter(None, map(self._tables_by_saved_name.get, meant)), None)
-            )
-            last = (
-                name[-1] if table is None else table.name if table.item.id in already_renamed else table.temporary_name
-            )
-            return (*_replace_database_name(name, self.databases)[:-1], last)
+        def convert_to_current_name(name: TableName) -> TableName:
+            candidates = target.resolve_table_name(name)
+            table = next(filter(None, map(self._tables_by_saved_name.get, candidates)), None)
+            if target.saved_name in candidates:  # tables with the same name may be restored from two schemas into one
+                table = target
+            new_name = name[-1]
+            if table:
+                new_name = table.name if table.item.id in already_renamed else table.temporary_name
+            return (*_replace_database_name(name, self.databases)[:-1], new_name)
 
-        return rename_tables(statement, current_name)
+        return rename_tables(statement, convert_to_current_name)
 
 
 def plan_restore(
@@ -120,39 +114,37 @@ def plan_restore(
     tables: t.Mapping[str, str] | None,
     include: t.Sequence[str],
 ) -> RestorePlan:
-    """Plan the restore of some databases, some tables, or everything.
+    """Plan the restore of some databases, some tables, or else everything under the same names.
 
-    Raise TaskError if the backup does not contain a database or table. Without C(databases) and C(tables), restore all
-    databases under their own names.
+    Raise Refusal if the backup does not contain a database or table.
 
     Args:
-        databases: New names by the names in the backup.
-        tables: New names by the names in the backup.
+        databases: New names by the names in the backup; likewise C(tables).
         include: What to restore beside tables, such as C(users).
     """
     items = backup.catalogue.items
     left_out = dict(backup.catalogue.left_out)
     if tables:
-        saved = {item.display_name: item for item in items if item.kind == "table"}
+        saved_tables = {item.display_name: item for item in items if item.kind == "table"}
         targets = []
-        for old, new in tables.items():
-            item = saved.get(normalize_table_name(old))
+        for saved_name, new_name in tables.items():
+            item = saved_tables.get(normalize_table_name(saved_name))
             if item is None:
-                raise _build_not_found_error(backup, "table", old, saved)
+                raise _build_not_found_error(backup, "table", saved_name, saved_tables)
             if item.alter:
-                left_out[f"foreign keys of {old}"] = "single tables are restored without them"
+                left_out[f"foreign keys of {saved_name}"] = "a restore of single tables does not include foreign keys"
             if any(program.is_trigger_of(item) for program in backup.catalogue.programs):
-                left_out[f"triggers of {old}"] = "single tables are restored without them"
-            *place, name = new.split(".", 1 if "." in item.name else 2)
-            database, schema = (*place, *(item.database, item.schema)[len(place) :])
+                left_out[f"triggers of {saved_name}"] = "a restore of single tables does not include triggers"
+            *qualifiers, name = new_name.split(".", 1 if "." in item.name else 2)
+            database, schema = (*qualifiers, *(item.database, item.schema)[len(qualifiers) :])
             item = replace(item, schema=schema, alter=(), validate=())
             targets.append(RestoredItem(item, database, name, _choose_temporary_name(item, name, backup)))
         return RestorePlan(backup, {}, tuple(targets), left_out, ())
-    new_databases = {database.name: database.name for database in backup.catalogue.databases}
-    for old in databases or ():
-        if old not in new_databases:
-            raise _build_not_found_error(backup, "database", old, new_databases)
-    chosen = dict(databases) if databases else new_databases
+    all_databases = {database.name: database.name for database in backup.catalogue.databases}
+    for saved_name in databases or ():
+        if saved_name not in all_databases:
+            raise _build_not_found_error(backup, "database", saved_name, all_databases)
+    chosen = dict(databases) if databases else all_databases
     # Create sequences first, because a column's default may use a sequence that is newer than the table.
     kinds = ("sequence", "table", "view")
     ordered = sorted(
@@ -166,42 +158,42 @@ def plan_restore(
 
 
 def _choose_temporary_name(item: Item, name: str, backup: Backup) -> str:
-    """Return the temporary name of a table. It tells a person which backup the table comes from.
+    """Return the name under which a table is loaded: its own name followed by that of the backup.
 
     Views and sequences have their final names from the beginning.
     """
     if item.kind != "table":
         return name
-    whole = f"{name} {backup.name}"
-    return whole if len(whole) <= _LONGEST else f"{item.id} {backup.name}"
+    temporary_name = f"{name} {backup.name}"
+    return temporary_name if len(temporary_name) <= _MAX_TEMPORARY_NAME_LENGTH else f"{item.id} {backup.name}"
 
 
 def _build_not_found_error(backup: Backup, object_kind: str, name: str, existing: t.Iterable[str]) -> TaskError:
-    return Refusal(
-        f"backup {backup.folder} has no {object_kind} {name}; it has: {', '.join(sorted(existing)[:10]) or 'none'}",
-        "not_found",
-        resumable=False,
-    )
+    existing_names = format_first_few(sorted(existing), 10) or "none"
+    explanation = f"backup {backup.folder} has no {object_kind} {name}; it contains: {existing_names}"
+    return Refusal(explanation, "not_found", resumable=False)
 
 
-def _remove_dangling_foreign_keys(restore_plan: RestorePlan) -> RestorePlan:
+def _remove_dangling_foreign_keys(plan: RestorePlan) -> RestorePlan:
     """Remove foreign keys to tables that are not restored, and add them to C(left_out)."""
-    left_out, targets = dict(restore_plan.left_out), []
-    restored = {target.saved_name for target in restore_plan.targets}
-    for target in restore_plan.targets:
+    left_out, targets = dict(plan.left_out), []
+    restored = {target.saved_name for target in plan.targets}
+    for target in plan.targets:
         kept = []
         for statement in target.item.alter:
             # The first name is that of the table itself.
-            others = [target.find_possible_tables(name) for name in tables_in(statement)[1:2]]
-            if not others or restored.intersection(others[0]):
+            referenced = [target.resolve_table_name(name) for name in list_table_names(statement)[1:2]]
+            if not referenced or restored.intersection(referenced[0]):
                 kept.append(statement)
             else:
-                title = f"foreign key of {target.display_name} to {format_object_name(*others[0][-1])}"
-                left_out[title] = "that table is not restored"
+                title = f"foreign key of {target.display_name} to {format_object_name(*referenced[0][-1])}"
+                left_out[title] = "the referenced table is not restored"
         names = {name for statement in kept if (name := _find_constraint_name(statement))}
-        checks = tuple(statement for statement in target.item.validate if _find_constraint_name(statement) in names)
-        targets.append(replace(target, item=replace(target.item, alter=tuple(kept), validate=checks)))
-    return replace(restore_plan, left_out=left_out, targets=tuple(targets))
+        validations = tuple(
+            statement for statement in target.item.validate if _find_constraint_name(statement) in names
+        )
+        targets.append(replace(target, item=replace(target.item, alter=tuple(kept), validate=validations)))
+    return replace(plan, left_out=left_out, targets=tuple(targets))
 
 
 def _find_constraint_name(statement: str) -> str | None:
@@ -211,16 +203,11 @@ def _find_constraint_name(statement: str) -> str | None:
 
 
 def _remove_quotes(name: str) -> str:
-    """Remove the quotes of an SQL identifier."""
     return name[1:-1].replace('""', '"') if name.startswith('"') else name
 
 
 def replace_database_names(statement: str, databases: t.Mapping[str, str]) -> str:
-    """Replace the names of databases in SQL statements. Do not change text constants, comments and conditions.
-
-    Args:
-        databases: New names by old names.
-    """
+    """Replace the old names of databases in SQL with the new ones, except in text constants and comments."""
     return rename_tables(statement, lambda name: _replace_database_name(name, databases))
 
 
@@ -228,7 +215,7 @@ def _replace_database_name(name: TableName, databases: t.Mapping[str, str]) -> T
     return (databases.get(name[0], name[0]), *name[1:]) if len(name) > 1 else name
 
 
-def find_database_in_zone_target(target_without_kind: str) -> str:
-    """Return the name of the database, without quotes, from a zone configuration's target without the word DATABASE."""
-    match = re.match(_NAME, target_without_kind)
+def parse_first_identifier(text: str) -> str:
+    """Return the SQL identifier at the beginning of a text, without its quotes."""
+    match = re.match(_NAME, text)
     return _remove_quotes(match[0]) if match else ""

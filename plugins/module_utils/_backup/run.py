@@ -36,16 +36,18 @@ class BackupResult(t.NamedTuple):
     backup: Backup  # in check mode the one that would be made
     continued: bool  # whether it completes the backup of an interrupted run
     removed: list[str]  # names of removed older backups
-    wrong: list[str]  # messages about damaged older backups
+    warnings: list[str]  # about damaged older backups
 
 
 def parse_backup_request(params: t.Mapping[str, t.Any]) -> take.BackupRequest:
     """Check the options, and return what to back up. Raise InputError if an option is invalid."""
     for table in params["tables"] or ():
         if not re.fullmatch(r"[^.]+(\.[^.]+){1,2}", table):
-            raise InputError("tables", f"{table!r} is not allowed; allowed are names such as shop.orders")
+            raise InputError(
+                "tables", f"{table!r} is not a full table name. Write DATABASE.TABLE, such as shop.orders."
+            )
     if params["keep"] is not None and params["keep"] < 1:
-        raise InputError("keep", f"{params['keep']} is not allowed; allowed are 1 and more")
+        raise InputError("keep", f"{params['keep']} is not allowed. Keep at least 1 backup.")
     return take.BackupRequest(
         {"name": params["name"], "namespace": params["namespace"]},
         tuple(params["databases"]) if params["databases"] else None,
@@ -57,17 +59,12 @@ def parse_backup_request(params: t.Mapping[str, t.Any]) -> take.BackupRequest:
 
 
 def parse_duration_option(option: str, value: t.Any) -> float | None:
-    """Return the seconds that an option with a duration such as C(7d) means; None if it is not set.
-
-    Raise InputError if it is invalid.
-    """
+    """Convert a duration such as C(7d) to seconds; None if it is not set. Raise InputError if it is invalid."""
     if value in (None, ""):
         return None
     duration = parse_duration(value)
     if duration is None:
-        raise InputError(
-            option, f"{value!r} is not allowed; allowed are a number with m, h, d or w, such as 26h or 30d"
-        )
+        raise InputError(option, f"{value!r} is not a duration. Write a number with m, h, d or w, such as 26h or 30d.")
     return duration
 
 
@@ -79,28 +76,25 @@ def make_backup(
     *,
     check_mode: bool = False,
 ) -> BackupResult:
-    """Make a backup, or complete an interrupted one, and remove old ones. Raise TaskError if that fails.
-
-    Args:
-        check_mode: Whether to write nothing, and only return what would be backed up.
-    """
-    wanted, kept_for = parse_backup_request(params), parse_duration_option("keep_for", params["keep_for"])
+    """Make a backup or complete an interrupted one, then remove old backups. In check mode, only plan it."""
+    request, keep_seconds = parse_backup_request(params), parse_duration_option("keep_for", params["keep_for"])
     with RetryingSession(open_session) as session:
         try:
-            backup, begun = take.plan_backup(session, wanted, destination)
+            backup, is_begun = take.plan_backup(session, request, destination)
         except TaskError as error:
-            if not wanted.as_of:
+            if not request.as_of:
                 raise
-            tables, kept = wanted.tables or (), take.read_gc_ttl_seconds(session.rows)
-            raise readable_period.explain_unreadable_table(
-                error, session, tables, wanted.as_of, params["as_of"], time.time(), kept
+            tables, gc_seconds = request.tables or (), take.read_gc_ttl_seconds(session.run_sql)
+            raise readable_period.add_readable_period_to_error(
+                error, session, tables, request.as_of, params["as_of"], time.time(), gc_seconds
             ) from error
     if check_mode:
-        return BackupResult(backup, begun, [], [])
-    if begun:
-        say(f"continues the backup of {backup.formatted_time}")
-    wrong: list[str] = []
-    session_count = params["parallel"]
-    backup = take.save_planned_backup(open_session, destination, backup, begun, session_count, say, warn=wrong.append)
-    removed = retention.remove_old_backups(destination, backup, params["keep"], kept_for, wrong.append)
-    return BackupResult(backup, begun, removed, wrong)
+        return BackupResult(backup, is_begun, [], [])
+    if is_begun:
+        say(f"continuing the interrupted backup of {backup.formatted_time}")
+    warnings: list[str] = []
+    backup = take.save_planned_backup(
+        open_session, destination, backup, is_begun, params["parallel"], say, warnings.append
+    )
+    removed = retention.remove_old_backups(destination, backup, params["keep"], keep_seconds, warnings.append)
+    return BackupResult(backup, is_begun, removed, warnings)

@@ -19,53 +19,53 @@ from .parts import ChangedRows, Part
 _ROWS_AT_A_TIME = 1000  # rows that are processed at a time
 
 
-def read_rows_of_part(destination: Destination, backup: Backup, item: Item, part: Part) -> t.Iterator[list[str | None]]:
+def read_rows_of_part(
+    destination: Destination, backup: Backup, table: Item, part: Part
+) -> t.Iterator[list[str | None]]:
     """Yield all rows of a part of a backup, in any order.
 
     Rows that changed later are in files of their own, each of which replaces whole groups of rows.
     """
-    later = [set(changed_rows.decode_group_numbers(change.groups)) for change in part.changes]
-    for number, file in enumerate(part.files):
-        replaced = set[int]().union(*later[number:])
-        every_row = _read_rows_of_file(destination, backup, item, file)
+    groups_of_changes = [set(changed_rows.decode_group_numbers(change.groups)) for change in part.changes]
+    for position, file in enumerate(part.files):
+        replaced = set[int]().union(*groups_of_changes[position:])
+        file_rows = _read_rows_of_file(destination, backup, table, file)
         if not replaced:
-            yield from every_row
+            yield from file_rows
             continue
-        while rows := list(islice(every_row, _ROWS_AT_A_TIME)):
-            numbers = changed_rows.compute_grouping_numbers(item, list(zip(*rows, strict=True)))
+        while rows := list(islice(file_rows, _ROWS_AT_A_TIME)):
+            numbers = changed_rows.convert_keys_to_numbers(table, list(zip(*rows, strict=True)))
             yield from (
                 row for row, number in zip(rows, numbers, strict=True) if number >> (part.bits or 0) not in replaced
             )
 
 
-def read_device_tags(destination: Destination, backup: Backup, item: Item) -> t.Iterator[list[str | None]]:
+def read_device_tags(destination: Destination, backup: Backup, table: Item) -> t.Iterator[list[str | None]]:
     """Yield the tags of each device of a time series, in the columns of C(tags.build_device_table)."""
-    parts = backup.parts[item.id]
-    if saved := next((part for part in parts if part.devices is not None), None):
-        yield from _read_rows_of_file(destination, backup, tags.build_device_table(item), saved)
+    parts, device_table = backup.parts[table.id], tags.build_device_table(table)
+    if tag_part := next((part for part in parts if part.devices is not None), None):
+        yield from _read_rows_of_file(destination, backup, device_table, tag_part)
         return
     # Earlier releases saved the tags with each row. The rows that were read last have the present tags.
-    found: dict[tuple[str | None, ...], list[str | None]] = {}
-    keys = len(tags.parse_tag_columns(item).primary)
+    tags_by_device: dict[tuple[str | None, ...], list[str | None]] = {}
     for part in sorted(parts, key=lambda part: part.backup or backup.name):
-        found.update(
-            (tuple(row[:keys]), row)
-            for row in _read_rows_of_file(destination, backup, tags.build_device_table(item), part)
-        )
-    yield from found.values()
+        for row in _read_rows_of_file(destination, backup, device_table, part):
+            tags_by_device[tuple(row[: len(device_table.key)])] = row
+    yield from tags_by_device.values()
 
 
 def _read_rows_of_file(
-    destination: Destination, backup: Backup, item: Item, data_file: Part | ChangedRows
+    destination: Destination, backup: Backup, table: Item, data_file: Part | ChangedRows
 ) -> t.Iterator[list[str | None]]:
-    """Yield the rows of a file, with only those columns that the item has."""
-    content = destination.open_file(backup.path_of_data_file(data_file))
+    """Yield the rows of a file, with only those columns that the table has."""
+    path = backup.path_of_data_file(data_file)
+    content = destination.open_file(path)
     if content is None:
-        raise TaskError(f"{backup.path_of_data_file(data_file)} was deleted after it was checked.", "damaged")
+        raise TaskError(f"the backup file {path} was deleted during the restore. Restore another backup.", "damaged")
     with content, gzip.open(content) as packed, io.TextIOWrapper(packed, "utf-8", newline="\n") as lines:
         rows = table_csv.parse_csv_rows(lines)
-        header, names = next(rows, []), [column.name for column in item.columns]
-        if not item.series or header == names:
+        header, names = next(rows, []), [column.name for column in table.columns]
+        if not table.series or header == names:
             yield from rows
             return
         positions = [header.index(name) for name in names]

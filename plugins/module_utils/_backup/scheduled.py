@@ -38,10 +38,10 @@ SETTINGS, CA_FILE = Path("/settings/settings.json"), Path("/settings/s3-ca.crt")
 CERTIFICATES = Path("/certificates")
 CLAIM = Path("/backups")
 TERMINATION_LOG = Path("/dev/termination-log")
-_LONGEST = 1800  # statement timeout in seconds
-_OLD = 3600  # seconds; after completing an interrupted backup of an older moment, make another one
-_ROOM = 4000  # bytes; Kubernetes truncates longer termination messages
-# Ports and paths that stop the proxies of Istio and Linkerd. While a proxy runs, the pod does not end, and no later backup begins.
+_STATEMENT_TIMEOUT = 1800  # seconds
+_MAX_AGE_OF_CONTINUED = 3600  # seconds; after completing an interrupted backup of an older moment, make another one
+_MAX_MESSAGE_BYTES = 4000  # Kubernetes truncates longer termination messages
+# Ports and paths that stop the proxies of Istio and Linkerd, which would keep the pod running after the backup.
 MESHES = ((15020, "/quitquitquit"), (4191, "/shutdown"))
 
 
@@ -82,67 +82,60 @@ class InClusterClient:
         return {"data": {file.name: b64encode(file.read_bytes()).decode() for file in CERTIFICATES.glob("[!.]*")}}
 
 
-def build_session_opener(cluster: t.Mapping[str, t.Any]) -> OpenSession:
-    """Return a function that opens database sessions from inside the cluster.
-
-    Args:
-        cluster: The pod's settings, which describe its cluster.
-    """
-    inside = InClusterClient(cluster["namespace"])
-    public = f"{cluster['name']}-public.{cluster['namespace']}.svc.{cluster['domain']}"
+def build_session_opener(settings: t.Mapping[str, t.Any]) -> OpenSession:
+    """Return a function that opens database sessions from a backup pod with these settings."""
+    client = InClusterClient(settings["namespace"])
+    service_host = f"{settings['name']}-public.{settings['namespace']}.svc.{settings['domain']}"
 
     def open_session(_number: int, address: str | None) -> AbstractContextManager[WireSession]:
-        host, _colon, port = (address or f"{public}:{cluster['port']}").rpartition(":")
-        target = DatabasePod(host, int(port), not cluster["secure"], True, "", None, None, host)
+        host, _colon, port = (address or f"{service_host}:{settings['port']}").rpartition(":")
+        target = DatabasePod(host, int(port), not settings["secure"], True, "", None, None, host)
         return open_logged_in_session(
-            t.cast("Client", inside), inside, target, Login(database="system"), statement_timeout=_LONGEST
+            t.cast("Client", client), client, target, Login(database="system"), statement_timeout=_STATEMENT_TIMEOUT
         )
 
     return open_session
 
 
-def make_scheduled_backup(cluster: t.Mapping[str, t.Any], say: t.Callable[[str], None]) -> dict[str, t.Any]:
+def make_scheduled_backup(settings: t.Mapping[str, t.Any], say: t.Callable[[str], None]) -> dict[str, t.Any]:
     """Make a backup with the pod's settings. Return the result for the pod's termination message.
 
     If this completes an interrupted backup of more than an hour ago, make another one.
     """
-    params = {**run.DEFAULTS, **cluster["options"], "name": cluster["name"], "namespace": cluster["namespace"]}
+    params = {**run.DEFAULTS, **settings["options"], "name": settings["name"], "namespace": settings["namespace"]}
     if CLAIM.is_dir():
         params["location"] = str(CLAIM)
         if not os.access(CLAIM, os.W_OK):
+            user_id = os.geteuid()
             raise TaskError(
-                f"user {os.geteuid()}, as which the backup pods run, cannot write into PersistentVolumeClaim "
-                f"{cluster['claim']}: make it the owner of the directory there (chown)",
+                f"the backup pods run as user {user_id}, who cannot write to PersistentVolumeClaim "
+                f"{settings['claim']}. Make this user the owner of the volume's directory (chown).",
                 "destination",
             )
     if CA_FILE.exists():
         params["s3_ca_cert"] = str(CA_FILE)
-    place = open_destination(params)
-    done = run.make_backup(place, build_session_opener(cluster), params, say)
-    if done.continued and time.time() - done.backup.seconds > _OLD:
-        say(f"completed the interrupted backup of {done.backup.formatted_time}; now a new one begins")
-        newer = run.make_backup(place, build_session_opener(cluster), params, say)
-        done = newer._replace(removed=done.removed + newer.removed, wrong=done.wrong + newer.wrong)
-    backup = done.backup
-    for line in (
-        *(f"not in the backup: {name} ({why})" for name, why in backup.catalogue.left_out.items()),
-        *done.wrong,
-    ):
+    destination = open_destination(params)
+    result = run.make_backup(destination, build_session_opener(settings), params, say)
+    if result.continued and time.time() - result.backup.seconds > _MAX_AGE_OF_CONTINUED:
+        say(f"completed the interrupted backup of {result.backup.formatted_time}; now a new one begins")
+        second = run.make_backup(destination, build_session_opener(settings), params, say)
+        result = second._replace(removed=result.removed + second.removed, warnings=result.warnings + second.warnings)
+    backup = result.backup
+    for line in (*backup.catalogue.left_out_warnings, *result.warnings):
         say(line)
-    where = f"{cluster.get('claim') or place.url}/{backup.folder}"
     return {
         "name": backup.name,
         "at": backup.formatted_time,
         "rows": backup.rows,
         "size": backup.size,
         **{name: len(backup.asked.get(name) or ()) for name in ("databases", "tables")},  # 0: all
-        "where": where,
-        "removed": len(done.removed),
+        "where": f"{settings.get('claim') or destination.url}/{backup.folder}",
+        "removed": len(result.removed),
     }
 
 
 def end_meshes(meshes: t.Iterable[tuple[int, str]] = MESHES) -> None:
-    """Stop the proxies that a service mesh has added to this pod. The CronJobs of existing clusters call this function by its name."""
+    """Stop the sidecar proxies of a service mesh in this pod. Existing CronJobs call this function by its name."""
     for port, path in meshes:
         proxy = HTTPConnection("127.0.0.1", port, timeout=5)
         with suppress(OSError, HTTPException):  # this pod does not have that proxy
@@ -155,18 +148,20 @@ def main() -> int:
     """Make a backup with the pod's settings, and write the result to the termination message. Return the exit code."""
     with suppress(OSError):  # so that messages name the Ansible variables that set the options
         os.environ[OPTION_VARIABLES] = (Path(__file__).parents[1] / VARIABLES_FILE).read_text(encoding="utf-8")
-    cluster = json.loads(SETTINGS.read_text(encoding="utf-8"))
-    os.environ.update(cluster["options"].pop("env", {}))
+    settings = json.loads(SETTINGS.read_text(encoding="utf-8"))
+    os.environ.update(settings["options"].pop("env", {}))
     signal.signal(signal.SIGTERM, lambda *_signal: sys.exit(143))  # the next pod continues this backup
     try:
-        result = make_scheduled_backup(cluster, lambda line: print(line, flush=True))
+        result = make_scheduled_backup(settings, lambda line: print(line, flush=True))
     except TaskError as error:
         result = {"failed": error.msg, "reason": error.reason}
     text = json.dumps(result, ensure_ascii=False)
     print(text, flush=True)
     with suppress(OSError):
         TERMINATION_LOG.write_text(
-            text if len(text.encode()) <= _ROOM else json.dumps({**result, "failed": result["failed"][: _ROOM // 4]}),
+            text
+            if len(text.encode()) <= _MAX_MESSAGE_BYTES
+            else json.dumps({**result, "failed": result["failed"][: _MAX_MESSAGE_BYTES // 4]}),
             encoding="utf-8",
         )
     return 1 if "failed" in result else 0

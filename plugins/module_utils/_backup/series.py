@@ -30,7 +30,7 @@ from .reconnecting_session import RetryingSession
 from .slices import Slice
 
 # Devices send most values within this time. So the newest rows get a separate window, which the next backup reads again.
-LATE_ROWS_SECONDS = 300  # seconds
+LATE_ROWS_SECONDS = 300
 _ATTEMPTS = 5  # to read as many rows as the database counts
 _ROWS_AT_A_TIME = 1000  # rows that are converted to text at a time
 _MOST_COMPARED_SLICES = 32  # most windows per comparison; the sum of too many would hide a small change
@@ -46,11 +46,10 @@ class SeriesRows(t.NamedTuple):
 
     @property
     def checksum(self) -> str:
-        """A checksum of all rows."""
         return sha256(self.text).hexdigest()
 
     @property
-    def compressed(self) -> bytes:
+    def compressed_csv(self) -> bytes:
         return gzip.compress(self.text, 1, mtime=0)
 
 
@@ -60,38 +59,35 @@ class WindowAggregates(t.NamedTuple):
     rows: int
     first: float  # its first and last timestamp, as Unix times
     last: float
-    values: tuple[AggregateValue, ...]  # in the order of C(table_csv.list_compared_aggregates)
+    values: tuple[AggregateValue, ...]  # in the order of C(table_csv.list_aggregates_to_compare)
 
 
-def query_aggregates(session: RetryingSession, item: Item, after: Key | None, until: Key | None) -> WindowAggregates:
-    """Query the aggregates of a time window."""
-    [row] = session.rows(table_csv.build_aggregates_query(item, after, until))
+def query_aggregates(session: RetryingSession, table: Item, after: Key | None, until: Key | None) -> WindowAggregates:
+    """Query the row count, and sum, minimum and maximum of the columns, in a time window of a time series."""
+    [row] = session.run_sql(table_csv.build_aggregates_query(table, after, until))
     values = tuple(row.values())
     first, last = (parse_time(value).timestamp() if value else math.inf for value in values[1:3])
     return WindowAggregates(values[0], first, last, values)
 
 
 def find_unchanged_slices(session: RetryingSession, adjacent_slices: t.Sequence[Slice]) -> t.Iterator[Slice]:
-    """Yield those slices whose rows are still the same as in the older backup.
+    """Yield the slices of a time series whose aggregates are still the same as in the older backup.
 
     Compare all slices together. If something has changed, compare each half.
-
-    Args:
-        adjacent_slices: Adjacent slices, as C(group_comparable_slices) returns them.
     """
-    item = adjacent_slices[0].item
-    now = query_aggregates(session, item, adjacent_slices[0].after, adjacent_slices[-1].until).values
-    then = [slice.older.seen for slice in adjacent_slices if slice.older]
-    functions = [what for what, _column in table_csv.list_compared_aggregates(item)]
-    if all(map(_is_same_aggregate, functions, now, zip(*then, strict=True))):
+    table = adjacent_slices[0].table
+    current = query_aggregates(session, table, adjacent_slices[0].after, adjacent_slices[-1].until).values
+    saved = [slice.older.seen for slice in adjacent_slices if slice.older]
+    functions = [function for function, _column in table_csv.list_aggregates_to_compare(table)]
+    if all(map(_matches_saved_aggregates, functions, current, zip(*saved, strict=True))):
         yield from adjacent_slices
     elif adjacent_slices[1:]:
         for half in (adjacent_slices[: len(adjacent_slices) // 2], adjacent_slices[len(adjacent_slices) // 2 :]):
             yield from find_unchanged_slices(session, half)
 
 
-def _is_same_aggregate(function: str, current: AggregateValue, saved_values: t.Sequence[AggregateValue]) -> bool:
-    """Return whether an aggregate is still that of all parts together.
+def _matches_saved_aggregates(function: str, current: AggregateValue, saved_values: t.Sequence[AggregateValue]) -> bool:
+    """Return whether the current aggregate of several slices equals the combination of their saved aggregates.
 
     Allow a small difference between sums: their last digits depend on the order of the rows, and the engine rearranges
     its files.
@@ -106,31 +102,23 @@ def _is_same_aggregate(function: str, current: AggregateValue, saved_values: t.S
     return abs(current - math.fsum(known)) <= 1e-12 * math.fsum(map(abs, known))
 
 
-def group_comparable_slices(slices: t.Iterable[Slice], backup_start: float) -> list[list[Slice]]:
-    """Return lists of adjacent slices that can be compared with the older backup by their aggregates.
+def group_adjacent_series_slices(slices: t.Iterable[Slice], backup_start: float) -> list[list[Slice]]:
+    """Group adjacent slices of time series, so that one query can compare each group with the older backup.
 
     Omit the newest rows, because others have certainly been inserted since, and slices that are due to be read again.
-
-    Args:
-        backup_start: When this backup began, as a Unix time.
     """
-    found: list[list[Slice]] = []
+    groups: list[list[Slice]] = []
     for slice in slices:
-        if not slice.item.series or not slice.until or not slice.older or not slice.older.seen:
+        if not slice.table.series or not slice.until or not slice.older or not slice.older.seen:
             continue
         if _is_due_for_rereading(slice.older, backup_start):
             continue
-        before = found[-1][-1] if found else None
-        if (
-            before
-            and before.item == slice.item
-            and before.until == slice.after
-            and len(found[-1]) < _MOST_COMPARED_SLICES
-        ):
-            found[-1].append(slice)
+        group = groups[-1] if groups else []
+        if 0 < len(group) < _MOST_COMPARED_SLICES and (group[-1].table, group[-1].until) == (slice.table, slice.after):
+            group.append(slice)
         else:
-            found.append([slice])
-    return found
+            groups.append([slice])
+    return groups
 
 
 def _is_due_for_rereading(part: Part, backup_start: float) -> bool:
@@ -163,75 +151,69 @@ class WindowEnd(t.NamedTuple):
     remaining_rows: RowEstimate | None = None  # estimate of the rows after the window, if there is one
 
 
-def find_time_window_end(
+def choose_time_window_end(
     session: RetryingSession,
-    item: Item,
+    table: Item,
     after: Key | None,
     until: Key | None,
     backup_start: float,
     remaining_rows: RowEstimate | None = None,
 ) -> WindowEnd:
-    """Find the end of the time window that begins with C(after), so that it has about as many rows as any slice.
+    """Choose where the time window that begins with C(after) ends, so that it has about C(ROWS_PER_SLICE) rows.
 
     Args:
         until: The end of the window in the previous backup.
-        backup_start: When this backup began, as a Unix time.
         remaining_rows: The estimate that this function returned for the window before.
     """
-    aggregates, most, query = None, (2 if until else 1) * table_csv.ROWS_PER_SLICE, until
-    if remaining_rows is None or remaining_rows.rows <= 2 * most:
-        aggregates = query_aggregates(session, item, after, until)
+    aggregates, max_rows, previous_end = None, (2 if until else 1) * table_csv.ROWS_PER_SLICE, until
+    if remaining_rows is None or remaining_rows.rows <= 2 * max_rows:
+        aggregates = query_aggregates(session, table, after, until)
         seconds = (aggregates.last - aggregates.first) * table_csv.ROWS_PER_SLICE / max(1, aggregates.rows)
         remaining_rows = RowEstimate(aggregates.rows, aggregates.first, aggregates.last, seconds)
     if until is None and remaining_rows.rows:
         # All windows end at a whole second. Otherwise one could end where it begins.
         settled = math.floor(min(remaining_rows.last, backup_start)) - LATE_ROWS_SECONDS
         until = (format_utc(settled),) if remaining_rows.first < settled else None
-    if remaining_rows.rows <= most:
-        return WindowEnd(until, aggregates if until == query else None)
+    if remaining_rows.rows <= max_rows:
+        return WindowEnd(until, aggregates if until == previous_end else None)
     seconds = remaining_rows.seconds
     while True:  # rows may be distributed unevenly
-        cut = math.floor(remaining_rows.first) + max(1, math.ceil(seconds))
-        if until and (format_utc(cut),) >= until:
+        end_time = math.floor(remaining_rows.first) + max(1, math.ceil(seconds))
+        if until and (format_utc(end_time),) >= until:
             return WindowEnd(until)
-        within = query_aggregates(session, item, after, (format_utc(cut),))
-        if not within.rows and aggregates is None:  # a gap in the data: the estimate is not usable
-            return find_time_window_end(session, item, after, query, backup_start)
-        if seconds <= 1 or within.rows <= 2 * table_csv.ROWS_PER_SLICE:
-            seconds *= min(4, table_csv.ROWS_PER_SLICE / max(1, within.rows))
+        window = query_aggregates(session, table, after, (format_utc(end_time),))
+        if not window.rows and aggregates is None:  # a gap in the data: the estimate is not usable
+            return choose_time_window_end(session, table, after, previous_end, backup_start)
+        if seconds <= 1 or window.rows <= 2 * table_csv.ROWS_PER_SLICE:
+            seconds *= min(4, table_csv.ROWS_PER_SLICE / max(1, window.rows))
             return WindowEnd(
-                (format_utc(cut),),
-                within,
-                RowEstimate(remaining_rows.rows - within.rows, cut, remaining_rows.last, seconds),
+                (format_utc(end_time),),
+                window,
+                RowEstimate(remaining_rows.rows - window.rows, end_time, remaining_rows.last, seconds),
             )
         seconds /= 2
 
 
-def read_window_rows(
+def read_rows_of_time_window(
     retrying_session: RetryingSession,
-    item: Item,
+    table: Item,
     table_name: str,
     after: Key | None,
     last: Key | None,
     on_progress: t.Callable[[int, int], None] = lambda _rows, _size: None,
 ) -> SeriesRows:
-    """Read the rows of a time window.
+    """Read the rows of a time window as CSV. Call C(on_progress) with the rows and bytes of each batch."""
 
-    Args:
-        table_name: The table's name as SQL.
-        on_progress: A function that is called with the number of rows and bytes whenever some were read.
-    """
+    def read_csv_lines(session: WireSession) -> list[str]:
+        query = Statement(0, table_csv.build_slice_query(table, "", after, last, table_name=table_name))
+        result_rows, lines = session.stream_text_rows(query), list[str]()
+        while rows := list(itertools.islice(result_rows, _ROWS_AT_A_TIME)):
+            lines += table_csv.format_csv_lines(table, table_csv.convert_rows_to_text(table, rows))
+            on_progress(len(rows), len(rows) * len(lines[-1]))
+        return lines
 
-    def read_lines(session: WireSession) -> list[str]:
-        query = Statement(0, table_csv.build_slice_query(item, "", after, last, table_name=table_name))
-        answer, found = session.stream_text_rows(query), list[str]()
-        while rows := list(itertools.islice(answer, _ROWS_AT_A_TIME)):
-            found += table_csv.format_csv_lines(item, table_csv.convert_rows_to_text(item, rows))
-            on_progress(len(rows), len(rows) * len(found[-1]))
-        return found
-
-    found = sorted(retrying_session.run_with_retries(read_lines))
-    return SeriesRows(len(found), "\n".join((table_csv.format_csv_header(item), *found, "")).encode())
+    lines = sorted(retrying_session.run_with_retries(read_csv_lines))
+    return SeriesRows(len(lines), "\n".join((table_csv.format_csv_header(table), *lines, "")).encode())
 
 
 class WindowContent(t.NamedTuple):
@@ -242,25 +224,24 @@ class WindowContent(t.NamedTuple):
     missing: int  # number of rows that the database counts but does not return
 
 
-def read_window_completely(
+def read_time_window_with_retries(
     session: RetryingSession,
-    item: Item,
+    table: Item,
     after: Key | None,
     last: Key | None,
     aggregates: WindowAggregates | None,
     on_progress: t.Callable[[int, int], None],
 ) -> WindowContent:
-    """Read a time window, and repeat this a few times if it has fewer rows than the database counts.
+    """Read a time window, and retry a few times if it returns fewer rows than the database counts.
 
-    Args:
-        aggregates: The aggregates of the window, if they were just queried.
+    C(aggregates) are those of the window if they were just queried.
     """
-    before = aggregates or query_aggregates(session, item, after, last)
+    before = aggregates or query_aggregates(session, table, after, last)
     for attempt in itertools.count(1):
-        rows = read_window_rows(session, item, item.sql_name, after, last, on_progress)
-        now = query_aggregates(session, item, after, last)
-        missing = max(0, min(before.rows, now.rows) - rows.number)
+        rows = read_rows_of_time_window(session, table, table.sql_name, after, last, on_progress)
+        current = query_aggregates(session, table, after, last)
+        missing = max(0, min(before.rows, current.rows) - rows.number)
         if not missing or attempt == _ATTEMPTS:
             break
-        before = now
-    return WindowContent(rows, now.values if now == before and now.rows == rows.number else (), missing)
+        before = current
+    return WindowContent(rows, current.values if current == before and current.rows == rows.number else (), missing)

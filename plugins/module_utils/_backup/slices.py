@@ -26,7 +26,7 @@ _FEWEST_COMBINED = 10  # combine small adjacent slices only if there are at leas
 class Slice:
     """A range of a table's rows, which one session reads at a time."""
 
-    item: Item
+    table: Item
     number: tuple[int, int] = (1, 0)  # its position in the table, and within a slice that had to be divided
     after: tuple[str, ...] | None = None  # the last key before its first row
     until: tuple[str, ...] | None = None  # its last key; None: it ends with the table, or is divided later
@@ -36,54 +36,46 @@ class Slice:
 
     @property
     def file_name_prefix(self) -> str:
-        """The beginning of its file names."""
         slot, piece = self.number
         if self.number == TAGS:
             return "tags"
         return f"{slot:06d}-{piece}" if piece else f"{slot:06d}"
 
-    def remaining_slice(self, last_saved_key: tuple[str, ...], node_address: str | None) -> Slice:
-        """Return the rows of this slice after a key, as another slice."""
+    def build_slice_after_key(self, last_saved_key: tuple[str, ...], node_address: str | None) -> Slice:
+        """Return a new slice with the rows of this one that follow the key."""
         slot, piece = self.number
         number = (slot, piece + 1) if self.until else (slot + 1, 0)
         return replace(self, number=number, after=last_saved_key, older=None, near=node_address)
 
 
-def divide_into_slices(item: Item, previous_parts: t.Sequence[Part]) -> list[Slice]:
-    """Divide a table into the slices of the previous backup; a new table is one slice.
+def divide_into_slices(table: Item, previous_parts: t.Sequence[Part]) -> list[Slice]:
+    """Divide a table into the same slices as in the previous backup; a new table is one slice.
 
-    Long ones are divided further when they are read.
-
-    Args:
-        previous_parts: The parts of the table in the previous backup.
+    Long slices are divided further when they are read.
     """
     slices: list[Slice] = []
     after = None
-    for run in _combine_small_parts(previous_parts) or [[]]:
-        until = run[-1].last if run else None
-        part = run[0] if len(run) == 1 and run[0].has_files else None
-        slices.append(Slice(item, (len(slices) + 1, 0), after, until, part))
+    for group in _combine_small_parts(previous_parts) or [[]]:
+        until = group[-1].last if group else None
+        part = group[0] if len(group) == 1 and group[0].has_files else None
+        slices.append(Slice(table, (len(slices) + 1, 0), after, until, part))
         after = until
     return slices
 
 
-def build_tag_slice(item: Item, previous_parts: t.Sequence[Part]) -> Slice:
-    """Return the slice with the tags of a time series' devices.
-
-    Args:
-        previous_parts: The parts of the time series in the previous backup.
-    """
+def build_device_tags_slice(table: Item, previous_parts: t.Sequence[Part]) -> Slice:
     part = next((part for part in previous_parts if part.devices is not None and part.has_files), None)
-    return Slice(tags.build_device_table(item), TAGS, older=part)
+    return Slice(tags.build_device_table(table), TAGS, older=part)
 
 
 def _combine_small_parts(parts: t.Sequence[Part]) -> list[list[Part]]:
-    """Group the parts of the previous backup, so that each group is read as one slice. Only many small adjacent parts are combined."""
-    combined: list[list[Part]] = []
-    adjacent: list[Part] = []
+    """Return lists of parts that become one slice each: many small adjacent parts together, all others alone."""
+    groups: list[list[Part]] = []
     for part in (part for part in parts if part.devices is None):
-        if adjacent and sum(one.rows for one in adjacent) + part.rows > table_csv.ROWS_PER_SLICE:
-            combined += [adjacent] if len(adjacent) >= _FEWEST_COMBINED else [[one] for one in adjacent]
-            adjacent = []
-        adjacent.append(part)
-    return combined + ([adjacent] if len(adjacent) >= _FEWEST_COMBINED else [[one] for one in adjacent])
+        if not groups or sum(other.rows for other in groups[-1]) + part.rows > table_csv.ROWS_PER_SLICE:
+            groups.append([])
+        groups[-1].append(part)
+    combined: list[list[Part]] = []
+    for group in groups:
+        combined += [group] if len(group) >= _FEWEST_COMBINED else [[part] for part in group]
+    return combined

@@ -25,31 +25,31 @@ class AnyBackup:
 
     @property
     def name(self) -> str:
-        """Its name in the folder of its cluster, such as C(20261219T080000Z-5a2b)."""
+        """The backup's name, such as C(20261219T080000Z-5a2b)."""
         return self.folder.rpartition("/")[2]
 
     @property
     def cluster_folder(self) -> str:
-        """The folder of its cluster, such as C(orders-1c2d3e4f). It differs between clusters with the same name."""
+        """The folder with all backups of the cluster: its name and id, such as C(orders-1c2d3e4f)."""
         return self.folder.partition("/")[0]
 
     @property
-    def selected_names(self) -> list[str]:
-        """The databases or tables that the user has selected; empty: everything."""
+    def selected_databases_or_tables(self) -> list[str]:
+        """The names of the databases or tables that the backup is limited to; empty if it has everything."""
         return self.asked.get("tables") or self.asked.get("databases") or []
 
-    def folder_of_sibling_backup(self, backup_name: str) -> str:
+    def folder_of_other_backup(self, backup_name: str) -> str:
         """Return the folder of another backup of the same cluster."""
-        return f"{self.folder.rpartition('/')[0]}/{backup_name}"
+        return f"{self.cluster_folder}/{backup_name}"
 
     @property
     def formatted_time(self) -> str:
-        """The moment as of which its rows are read, as text in UTC."""
+        """The time as of which the backup reads the rows, as text in UTC."""
         return format_utc(self.seconds)
 
     @property
     def can_be_continued(self) -> bool:
-        """Whether the cluster still has the rows of that moment, so that an unfinished backup can be continued."""
+        """Whether an unfinished backup can still be continued, because the database still has the rows of its time."""
         return time.time() < self.seconds + self.window
 
 

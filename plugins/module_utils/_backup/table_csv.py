@@ -51,13 +51,13 @@ _SEPARATOR, _NULL = "|Qm5vX2kd|", "|N8hZt4wc|"
 _FIELD = re.compile(r'(?:"([^"]*(?:""[^"]*)*)"|([^",\r\n]*))(,|\r?\n|\Z)')
 
 
-def _csv_line_expression(item: Item) -> str:
+def _build_sql_for_csv_line(table: Item) -> str:
     """Return the SQL expression that formats a row as a CSV line. One concat() takes half the time of a chain of ||."""
-    values = ", ',', ".join(map(_csv_field_expression, item.columns))
+    values = ", ',', ".join(map(_build_sql_for_csv_field, table.columns))
     return f"concat({values})"
 
 
-def _csv_field_expression(column: Column) -> str:
+def _build_sql_for_csv_field(column: Column) -> str:
     """Return the SQL expression that formats a column as a field of a CSV line."""
     text = f"{quote_identifier(column.name)}::STRING"
     if not _PLAIN.fullmatch(column.type):
@@ -65,15 +65,15 @@ def _csv_field_expression(column: Column) -> str:
     return f"COALESCE({text}, '')"
 
 
-def format_csv_header(item: Item) -> str:
-    return ",".join('"' + column.name.replace('"', '""') + '"' for column in item.columns)
+def format_csv_header(table: Item) -> str:
+    return ",".join('"' + column.name.replace('"', '""') + '"' for column in table.columns)
 
 
 def build_slice_query(
-    item: Item,
+    table: Item,
     moment: str,
-    after: Sequence[str] | None,
-    last: Sequence[str] | None,
+    after_key: Sequence[str] | None,
+    last_key: Sequence[str] | None,
     condition: str = "",
     table_name: str = "",
 ) -> str:
@@ -82,37 +82,33 @@ def build_slice_query(
     Time series cannot be read as of the past. Their rows are not sorted, which saves the database time.
 
     Args:
-        after: The last key before the first row; for a time series the first timestamp. None: from the beginning.
-        last: The last key; for a time series the first timestamp after the slice. None: to the end.
-        condition: An additional condition, see C(build_group_condition).
-        table_name: The name of the table as SQL, if it differs from the item's.
+        after_key: The key before the first row; for a time series the first timestamp. None: from the beginning.
+        last_key: The key of the last row; for a time series the first timestamp after the slice. None: to the end.
+        table_name: The name of the table as SQL, if it differs from that in C(table).
     """
-    as_of = "" if item.series else f" AS OF SYSTEM TIME {quote_literal(moment)}"
-    order = f" ORDER BY {quote_identifiers(item.key)}" if item.key and not item.series else ""
+    as_of = "" if table.series else f" AS OF SYSTEM TIME {quote_literal(moment)}"
+    order = f" ORDER BY {quote_identifiers(table.key)}" if table.key and not table.series else ""
     values = ", ".join(
         quote_identifier(column.name) + ("" if _SENT_AS_TEXT.fullmatch(column.type) else "::STRING")
-        for column in item.columns
+        for column in table.columns
     )
-    return f"SELECT {values} FROM {_table_expression(item, table_name or item.sql_name)}{as_of}{_build_where_clause(item, after, last, condition)}{order}"
+    source = _build_from_expression(table, table_name or table.sql_name)
+    return f"SELECT {values} FROM {source}{as_of}{_build_where_clause(table, after_key, last_key, condition)}{order}"
 
 
-def _table_expression(item: Item, table_name: str) -> str:
-    """Return the SQL expression that follows FROM in a query for an item's rows.
-
-    Args:
-        table_name: The name of the table as SQL.
-    """
-    return f"[SHOW TAG VALUES FROM {table_name}]" if item.kind == tags.DEVICES_KIND else table_name
+def _build_from_expression(table: Item, table_name: str) -> str:
+    """Return what follows FROM in a query: the table's name, or SHOW TAG VALUES for the tags of devices."""
+    return f"[SHOW TAG VALUES FROM {table_name}]" if table.kind == tags.DEVICES_KIND else table_name
 
 
-def convert_rows_to_text(item: Item, rows: Sequence[tuple[str | None, ...]]) -> list[Sequence[str | None]]:
+def convert_rows_to_text(table: Item, rows: Sequence[tuple[str | None, ...]]) -> list[Sequence[str | None]]:
     """Convert the result of C(build_slice_query) to the texts that a cast to STRING returns.
 
     Return the values by column, because this is faster than row by row.
     """
     return [
         _convert_column_to_text(column.type, values)
-        for column, values in zip(item.columns, zip(*rows, strict=True), strict=True)
+        for column, values in zip(table.columns, zip(*rows, strict=True), strict=True)
     ]
 
 
@@ -121,22 +117,14 @@ def _convert_column_to_text(column_type: str, values: Sequence[str | None]) -> S
     if column_type == "BOOL":
         return [value and _BOOLS[value] for value in values]
     if _TIME.fullmatch(column_type):
-        if (
-            None not in values
-            and (all_of_them := "".join(cast("Sequence[str]", values))).count(_UTC) == len(values)
-            and "BC" not in all_of_them
-        ):
-            return values
-        return [value and format_time_like_cast(value) for value in values]
+        joined = "".join(filter(None, values))  # faster than a look at each value
+        if joined.count(_UTC) != len(values) or "BC" in joined:
+            return [value and format_time_like_cast(value) for value in values]
     return values
 
 
 def format_csv_lines(table: Item, values_by_column: Sequence[Sequence[str | None]]) -> list[str]:
-    """Return the CSV lines of rows, without line breaks at their ends.
-
-    Args:
-        values_by_column: The result of C(convert_rows_to_text).
-    """
+    """Format the result of C(convert_rows_to_text) as CSV lines, without line breaks at their ends."""
     fields = [
         _format_csv_fields(column.type, values) for column, values in zip(table.columns, values_by_column, strict=True)
     ]
@@ -144,18 +132,13 @@ def format_csv_lines(table: Item, values_by_column: Sequence[Sequence[str | None
 
 
 def _format_csv_fields(column_type: str, values: Sequence[str | None]) -> Sequence[str]:
-    """Return the values of one column as fields of CSV lines."""
     if _PLAIN.fullmatch(column_type):
         return [value or "" for value in values] if None in values else cast("Sequence[str]", values)
     return ["" if value is None else '"' + value.replace('"', '""') + '"' for value in values]
 
 
 def compute_row_checksums(table: Item, values_by_column: Sequence[Sequence[str | None]]) -> list[str]:
-    """Return one checksum for each row, for C(changed_rows).
-
-    Args:
-        values_by_column: The result of C(convert_rows_to_text).
-    """
+    """Return the MD5 checksum of each row, the same as the database computes in C(build_group_checksums_query)."""
     nulls = ["" if _PLAIN.fullmatch(column.type) else _NULL for column in table.columns]
     fields = [
         [null if value is None else value for value in values]
@@ -165,213 +148,196 @@ def compute_row_checksums(table: Item, values_by_column: Sequence[Sequence[str |
     return [md5(row.encode(), usedforsecurity=False).hexdigest() for row in rows]
 
 
-def build_group_condition(item: Item, groups: Sequence[int], ignored_bits: int) -> str:
-    """Return the SQL condition that selects the rows of these row groups, which C(changed_rows) has compared.
+def build_condition_for_row_groups(table: Item, groups: Sequence[int], shift_bits: int) -> str:
+    """Return the SQL condition that selects the rows of these row groups.
 
-    If the groups are in a few ranges of keys, the engine finds the rows by the primary key. Otherwise it reads all rows of the
-    slice.
+    If the groups are a few ranges of keys, the engine finds the rows by the primary key. Otherwise it scans the slice.
     """
-    ranges = (
-        changed_rows.list_key_ranges_of_groups(groups, ignored_bits)
-        if changed_rows.has_groups_of_adjacent_keys(item)
-        else []
-    )
-    if not 0 < len(ranges) <= _MOST_RANGES:
-        return f"{_group_number_expression(item, ignored_bits)} IN ({', '.join(map(str, groups))})"
-    column = quote_identifier(item.key[0])
+    ranges = changed_rows.list_key_ranges_of_groups(groups, shift_bits)
+    if not changed_rows.has_single_integer_key(table) or not 0 < len(ranges) <= _MOST_RANGES:
+        return f"{_build_sql_for_group_number(table, shift_bits)} IN ({', '.join(map(str, groups))})"
+    column = quote_identifier(table.key[0])
     return f"({' OR '.join(f'({column} >= {first} AND {column} <= {last})' for first, last in ranges)})"
 
 
-def _group_number_expression(item: Item, ignored_bits: int) -> str:
-    """Return the SQL expression that calculates to which group a row belongs. Backups compare a checksum of each group."""
-    key = quote_identifier(item.key[0])
-    if not changed_rows.has_groups_of_adjacent_keys(item):
-        key = f"crc32ieee(concat({', '.join(f'{quote_identifier(name)}::STRING' for name in item.key)}))"
-    return f"{key} >> {ignored_bits}"
+def _build_sql_for_group_number(table: Item, shift_bits: int) -> str:
+    """Return the SQL expression that computes the number of a row's group from its primary key."""
+    key = quote_identifier(table.key[0])
+    if not changed_rows.has_single_integer_key(table):
+        key = f"crc32ieee(concat({', '.join(f'{quote_identifier(name)}::STRING' for name in table.key)}))"
+    return f"{key} >> {shift_bits}"
 
 
 def _build_where_clause(
-    item: Item, after: Sequence[str] | None, last: Sequence[str] | None, condition: str = ""
+    table: Item, after_key: Sequence[str] | None, last_key: Sequence[str] | None, condition: str = ""
 ) -> str:
     """Return the WHERE clause for a range of keys, see C(build_slice_query)."""
-    signs = (">=", "<") if item.series else (">", "<=")
+    signs = (">=", "<") if table.series else (">", "<=")
     conditions = [
-        f"{_join_as_tuple([quote_identifier(name) for name in item.key])} {sign} {_format_key_as_sql(item, key)}"
-        for sign, key in zip(signs, (after, last), strict=True)
+        f"{_join_as_sql_tuple([quote_identifier(name) for name in table.key])} {sign} {_format_key_as_sql(table, key)}"
+        for sign, key in zip(signs, (after_key, last_key), strict=True)
         if key
     ]
     conditions += [condition] if condition else []
     return f" WHERE {' AND '.join(conditions)}" if conditions else ""
 
 
-def build_slice_end_query(
-    item: Item,
+def build_nth_key_query(
+    table: Item,
     moment: str,
-    after: Sequence[str] | None,
-    last: Sequence[str] | None,
+    after_key: Sequence[str] | None,
+    last_key: Sequence[str] | None,
     row_count: int | None,
 ) -> str:
-    """Return the query for the last key of a slice with that many rows; by default C(ROWS_PER_SLICE).
+    """Return the query for the key of row number C(row_count) in a range of keys; by default C(ROWS_PER_SLICE).
 
-    The query returns nothing if fewer rows are left. It casts only this one key to text, which takes a third of the
-    time.
+    It returns nothing if there are fewer rows. It casts only this one key to text, which takes a third of the time.
     """
-    columns = ", ".join(f"{quote_identifier(name)}::STRING AS k{number}" for number, name in enumerate(item.key))
-    names = quote_identifiers(item.key)
+    columns = ", ".join(f"{quote_identifier(name)}::STRING AS k{number}" for number, name in enumerate(table.key))
+    names = quote_identifiers(table.key)
     last_row = (
-        f"SELECT {names} FROM {item.sql_name}{_build_where_clause(item, after, last)} ORDER BY {names} "
+        f"SELECT {names} FROM {table.sql_name}{_build_where_clause(table, after_key, last_key)} ORDER BY {names} "
         f"LIMIT 1 OFFSET {(row_count or ROWS_PER_SLICE) - 1}"
     )
     return f"SELECT {columns} FROM ({last_row}) AS OF SYSTEM TIME {quote_literal(moment)}"
 
 
-def list_compared_aggregates(item: Item) -> list[tuple[str, str]]:
-    """Return the aggregates of a time series that a backup compares, each with its column.
+def list_aggregates_to_compare(table: Item) -> list[tuple[str, str]]:
+    """Return function and column of each aggregate by which a backup detects changes of a time series.
 
     The engine stores them beside its blocks of rows, so they cost nearly nothing (KWDB 3.2.1).
     """
-    [time] = item.key
-    compared = [("count", time), ("min", time), ("max", time)]
-    for column in item.columns:
-        if column.name != time:
-            of_type = ("sum", "min", "max") if _NUMBER.fullmatch(column.type) else ("count",)
-            compared += [(what, column.name) for what in of_type]
+    [time_column] = table.key
+    compared = [("count", time_column), ("min", time_column), ("max", time_column)]
+    for column in table.columns:
+        if column.name != time_column:
+            functions = ("sum", "min", "max") if _NUMBER.fullmatch(column.type) else ("count",)
+            compared += [(function, column.name) for function in functions]
     return compared
 
 
-def build_aggregates_query(item: Item, after: Sequence[str] | None, last: Sequence[str] | None) -> str:
-    """Return the query for the aggregates of a time series between two timestamps. The first value is the number of rows.
+def build_aggregates_query(table: Item, after_key: Sequence[str] | None, last_key: Sequence[str] | None) -> str:
+    """Return the query for the row count and the other aggregates of a time series between two timestamps.
 
     In all other sums and counts, the value of each device is multiplied by a number that belongs to the device. So they
     change if two devices exchange values. This costs nothing more, because the engine aggregates device by device
     anyway.
     """
-    compared, devices = (
-        list_compared_aggregates(item),
-        [quote_identifier(tag.name) for tag in tags.parse_tag_columns(item).primary],
-    )
+    compared = list_aggregates_to_compare(table)
+    devices = [quote_identifier(tag.name) for tag in tags.parse_tag_columns(table).primary]
     factor = f"1 + crc32ieee(concat({', '.join(f'{name}::STRING' for name in devices)})) % 9973 AS factor"
-    floats = {column.name for column in item.columns if column.type.startswith("FLOAT")}
-    of_device = ", ".join(
-        f"{what}({quote_identifier(name)}) AS a{number}" for number, (what, name) in enumerate(compared)
+    floats = {column.name for column in table.columns if column.type.startswith("FLOAT")}
+    device_aggregates = ", ".join(
+        f"{function}({quote_identifier(name)}) AS a{number}" for number, (function, name) in enumerate(compared)
     )
-    rows = f"SELECT {factor}, {of_device} FROM {item.sql_name}{_build_where_clause(item, after, last)} GROUP BY {', '.join(devices)}"
+    where = _build_where_clause(table, after_key, last_key)
+    rows = f"SELECT {factor}, {device_aggregates} FROM {table.sql_name}{where} GROUP BY {', '.join(devices)}"
     values = ", ".join(
-        f"{what}(a{number}) AS a{number}"
-        if what in ("min", "max")
+        f"{function}(a{number}) AS a{number}"
+        if function in ("min", "max")
         else f"sum(a{number} * factor{'::FLOAT8' if name in floats else ''}) AS a{number}"
-        for number, (what, name) in enumerate(compared[1:], 1)
+        for number, (function, name) in enumerate(compared[1:], 1)
     )
     return f"SELECT COALESCE(sum(a0), 0)::INT8 AS a0, {values} FROM ({rows})"
 
 
-def _join_as_tuple(expressions: Sequence[str]) -> str:
+def _join_as_sql_tuple(expressions: Sequence[str]) -> str:
     """Join SQL expressions to a tuple. Return a single one as it is."""
     return f"({', '.join(expressions)})" if len(expressions) > 1 else expressions[0]
 
 
-def _format_key_as_sql(item: Item, values: Sequence[str]) -> str:
+def _format_key_as_sql(table: Item, values: Sequence[str]) -> str:
     """Return a key as SQL constants with the types of its columns, so that the engine uses the primary key."""
-    types = {column.name: column.type for column in item.columns}
-    return _join_as_tuple(
-        [f"{quote_literal(value)}:::{types[name]}" for name, value in zip(item.key, values, strict=True)]
+    types = {column.name: column.type for column in table.columns}
+    return _join_as_sql_tuple(
+        [f"{quote_literal(value)}:::{types[name]}" for name, value in zip(table.key, values, strict=True)]
     )
 
 
-def build_checksum_query(item: Item, table_name: str, after: Sequence[str] | None, last: Sequence[str] | None) -> str:
-    """Return the query for the number of rows in a slice, and for the sum of their lines' checksums (CRC-32, IEEE).
-
-    Args:
-        table_name: The name of the table as SQL.
-    """
-    total = f"COALESCE(sum(crc32ieee({_csv_line_expression(item)})), 0)::STRING"
-    return f"SELECT count(*) AS rows, {total} AS sum FROM {table_name}{_build_where_clause(item, after, last)}"
+def build_checksum_query(
+    table: Item, table_name: str, after_key: Sequence[str] | None, last_key: Sequence[str] | None
+) -> str:
+    """Return the query for the number of rows in a slice, and the sum of the CRC-32 checksums of their CSV lines."""
+    total = f"COALESCE(sum(crc32ieee({_build_sql_for_csv_line(table)})), 0)::STRING"
+    return f"SELECT count(*) AS rows, {total} AS sum FROM {table_name}{_build_where_clause(table, after_key, last_key)}"
 
 
 def build_group_checksums_query(
-    item: Item,
+    table: Item,
     table_name: str,
-    after: Sequence[str] | None,
-    last: Sequence[str] | None,
-    ignored_bits: int | None = None,
+    after_key: Sequence[str] | None,
+    last_key: Sequence[str] | None,
+    shift_bits: int | None = None,
     moment: str | None = None,
 ) -> str:
-    """Return the query for the groups in a slice: the number, the row count and the checksum of each one.
+    """Return the query for the number, the row count and the checksum of each row group in a slice.
 
-    Checksums of CSV lines would cost the database half as much again.
-
-    Args:
-        table_name: The name of the table as SQL.
-        ignored_bits: How many last bits of a row's number the groups ignore. None: all rows are one group.
-        moment: The moment as of which to read. None: now.
+    Without C(shift_bits) all rows are one group. Without C(moment) it reads the present rows. Checksums of CSV lines
+    would cost the database half as much again.
     """
-    group, by = ("0", "") if ignored_bits is None else (_group_number_expression(item, ignored_bits), " GROUP BY 1")
+    group, group_by = (
+        ("0", "") if shift_bits is None else (_build_sql_for_group_number(table, shift_bits), " GROUP BY 1")
+    )
     as_of = f" AS OF SYSTEM TIME {quote_literal(moment)}" if moment else ""
     texts = f", {quote_literal(_SEPARATOR)}, ".join(
         text if _PLAIN.fullmatch(column.type) else f"COALESCE({text}, {quote_literal(_NULL)})"
-        for column in item.columns
+        for column in table.columns
         for text in [f"{quote_identifier(column.name)}::STRING"]
     )
-    marks = f"SELECT {group}, count(*), xor_agg(md5({texts})::BYTES)"
-    return f"{marks} FROM {_table_expression(item, table_name)}{as_of}{_build_where_clause(item, after, last)}{by}"
+    source, where = _build_from_expression(table, table_name), _build_where_clause(table, after_key, last_key)
+    return f"SELECT {group}, count(*), xor_agg(md5({texts})::BYTES) FROM {source}{as_of}{where}{group_by}"
 
 
 def parse_csv_rows(lines: Iterable[str]) -> Iterator[list[str | None]]:
-    """Parse CSV, and yield its rows, also the header.
+    """Parse CSV lines with their line breaks, and yield the rows, also the header. A value may span several lines.
 
-    An empty field without quotes is None. Raise ValueError if it is damaged.
-
-    Args:
-        lines: The lines with their line breaks. A value may contain several lines.
+    An empty field without quotes is None. Raise ValueError for invalid CSV.
     """
     pending_lines: list[str] = []
     is_quoted = False  # whether the text so far ends inside a quoted value
-    for piece in lines:
-        pending_lines.append(piece)
-        if piece.count('"') % 2:
+    for line in lines:
+        pending_lines.append(line)
+        if line.count('"') % 2:
             is_quoted = not is_quoted
         if not is_quoted:
             yield from _parse_complete_csv_lines("".join(pending_lines))
             pending_lines = []
     if pending_lines:
-        raise ValueError("ends within a value")
+        raise ValueError("the CSV file ends within a value")
 
 
 def _parse_complete_csv_lines(text: str) -> Iterator[list[str | None]]:
-    """Parse complete lines of CSV."""
     row: list[str | None] = []
     position = 0
     while position < len(text):
         match = _FIELD.match(text, position)
         if not match:
-            raise ValueError(f"no CSV: {text[position : position + 40]!r}")
+            excerpt = text[position : position + 40]
+            raise ValueError(f"this is not valid CSV: {excerpt!r}")
         row.append(match[1].replace('""', '"') if match[1] is not None else match[2] or None)
         position = match.end()
         if match[3] != ",":
             yield row
             row = []
     if row:
-        raise ValueError("ends within a value")
+        raise ValueError("the CSV file ends within a value")
 
 
 def build_insert_statements(
-    item: Item, table_name: str, values: Iterable[Sequence[str | None]]
+    table: Item, table_name: str, values: Iterable[Sequence[str | None]]
 ) -> Iterator[tuple[str, list[Sequence[str | None]]]]:
-    """Yield statements that insert rows, each with its rows.
+    """Yield INSERT statements for batches of rows, each together with its rows.
 
     They never replace a row, except in a time series: of two rows with the same timestamp and primary tags, it keeps
     the later one.
-
-    Args:
-        table_name: The name of the table as SQL.
     """
-    stored = [(number, column) for number, column in enumerate(item.columns) if not column.computed]
+    stored = [(number, column) for number, column in enumerate(table.columns) if not column.computed]
     columns = ", ".join(quote_identifier(column.name) for _number, column in stored)
     casts = ", ".join(f"c{number}::{column.type}" for number, column in stored)
     names = ", ".join(f"c{number}" for number, _column in stored)
     head, end = f"INSERT INTO {table_name} ({columns}) SELECT {casts} FROM (VALUES ", f") AS v ({names})"
     bare = [False] * len(stored)  # by column: whether to write values without quotes
-    if item.series:  # takes a fourth of the time of SELECT, and is the only way to insert tags without a row
+    if table.series:  # takes a fourth of the time of SELECT, and is the only way to insert tags without a row
         head, end = f"INSERT INTO {table_name} ({columns}) VALUES ", ""
         bare = [_NUMBER.fullmatch(column.type) is not None for _number, column in stored]
     texts: list[str] = []

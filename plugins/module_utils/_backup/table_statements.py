@@ -12,7 +12,7 @@ from .._sql.objects.change import quote_identifier, quote_identifiers
 from .._sql.statements import split_statements, tokenize
 
 # Clauses of CREATE TABLE, the first release that supports each one, and the first that does not any more (KWDB/KWDB, sql.y of V2.2.2 to V3.2.1).
-_END = r"(?=$|;| WITH HASH\()"  # end of a line, to which C(build_series_statements) may have added a clause
+_END = r"(?=$|;| WITH HASH\()"  # end of a line, to which C(complete_series_create_statement) may have added a clause
 _CLAUSES: tuple[tuple[re.Pattern[str], Version, Version], ...] = (
     (re.compile(rf"^\tpartition interval \w+{_END}", re.MULTILINE), (2,), (3, 1)),
     (re.compile(rf"^\tactivetime \w+(?: DICT ENCODING)?{_END}", re.MULTILINE), (2,), (3, 2)),
@@ -31,12 +31,10 @@ _RANGE = re.compile(r"^(\t+PARTITION )([^\"\n]+)(?= VALUES FROM \()", re.MULTILI
 _BARE_ENCODING = re.compile(r"( ENCODE )(\w+-[\w-]+)(?=[ ,\n])")
 
 
-def build_series_statements(create_statement: str, descriptor: t.Mapping[str, t.Any]) -> str:
-    """Return all statements that create a time series table. The engine's own text lacks its hash points, partitions and tag indexes.
+def complete_series_create_statement(create_statement: str, descriptor: t.Mapping[str, t.Any]) -> str:
+    """Add hash points, partitions and tag indexes, which the engine omits, to the CREATE TABLE of a time series.
 
-    Args:
-        create_statement: The engine's text, which may end with comments.
-        descriptor: The engine's description of the table, from which its EXPORT takes the indexes (KWDB/KWDB, export.go).
+    C(descriptor) is the engine's description of the table, which its EXPORT uses too (KWDB/KWDB, export.go).
     """
     first, *comments = (statement.text for statement in split_statements(create_statement))
     name = quote_identifier(descriptor["name"])
@@ -46,12 +44,12 @@ def build_series_statements(create_statement: str, descriptor: t.Mapping[str, t.
         for index in descriptor.get("indexes") or ()
     ]
     partitions = ", ".join(map(_format_partition, descriptor["primaryIndex"]["partitioning"].get("hashPoint") or ()))
-    divide = [f"ALTER TABLE {name} PARTITION BY HASHPOINT ({partitions})"] if partitions else []
-    return ";\n".join((first, *indexes, *divide, *comments))
+    partitioning = [f"ALTER TABLE {name} PARTITION BY HASHPOINT ({partitions})"] if partitions else []
+    return ";\n".join((first, *indexes, *partitioning, *comments))
 
 
 def has_all_series_clauses(create_statement: str) -> bool:
-    """Return whether C(build_series_statements) made the text, and not an earlier release of the collection."""
+    """Return whether the saved CREATE TABLE of a time series is complete. Earlier releases saved an incomplete one."""
     return " WITH HASH(" in create_statement
 
 
@@ -81,7 +79,7 @@ def add_missing_quotes(create_statement: str) -> str:
 
 
 def remove_unsupported_clauses(create_statement: str, release: Version | None) -> str:
-    """Remove clauses of a time series table that a release does not support. None: the newest release."""
+    """Remove those clauses from the CREATE TABLE of a time series that a database release (None: newest) refuses."""
     for clause, since, until in _CLAUSES:
         if not since <= (release or (98,)) < until:
             create_statement = clause.sub("", create_statement)

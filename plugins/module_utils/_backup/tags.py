@@ -30,36 +30,33 @@ class Tags(t.NamedTuple):
     required: tuple[Column, ...]  # the others that are NOT NULL; the engine refuses a row without them
 
 
-def parse_tag_columns(item: Item) -> Tags:
-    """Return the tags of a time series; none for another table.
-
-    They are parsed from its CREATE TABLE, which backups of all releases have.
-    """
-    block = _BLOCK.search(item.create)
-    if block is None:
+def parse_tag_columns(table: Item) -> Tags:
+    """Return the tag columns that the CREATE TABLE of a time series declares; none for a relational table."""
+    match = _BLOCK.search(table.create)
+    if match is None:
         return Tags((), (), ())
-    every = dict(_TAG.findall(block[1]))
-    primary = re.findall(_NAME, block[2])
+    not_null_by_name = dict(_TAG.findall(match[1]))
+    primary = re.findall(_NAME, match[2])
 
-    def columns_named(names: t.Collection[str]) -> tuple[Column, ...]:
-        return tuple(column for column in item.columns if {column.name, quote_identifier(column.name)} & set(names))
+    def select_columns(names: t.Collection[str]) -> tuple[Column, ...]:
+        return tuple(column for column in table.columns if {column.name, quote_identifier(column.name)} & set(names))
 
-    others = {name: required for name, required in every.items() if name not in primary}
+    secondary = {name: required for name, required in not_null_by_name.items() if name not in primary}
     return Tags(
-        columns_named(primary),
-        columns_named(others),
-        columns_named([name for name, required in others.items() if required]),
+        select_columns(primary),
+        select_columns(secondary),
+        select_columns([name for name, required in secondary.items() if required]),
     )
 
 
-def remove_secondary_tags(item: Item) -> Item:
-    """Return the item without its tags, except the primary ones."""
-    others = parse_tag_columns(item).secondary
-    return replace(item, columns=tuple(column for column in item.columns if column not in others))
+def remove_secondary_tags(table: Item) -> Item:
+    """Return the table without the tag columns that are not primary tags. A relational table stays as it is."""
+    secondary = parse_tag_columns(table).secondary
+    return replace(table, columns=tuple(column for column in table.columns if column not in secondary))
 
 
-def build_device_table(item: Item) -> Item:
-    """Return an item whose rows are the devices of a time series, and whose columns are their tags."""
-    tags = parse_tag_columns(item)
+def build_device_table(table: Item) -> Item:
+    """Return a virtual table with one row for each device of a time series, and the tags as its columns."""
+    tags = parse_tag_columns(table)
     key = tuple(column.name for column in tags.primary)
-    return replace(item, kind=DEVICES_KIND, columns=tags.primary + tags.secondary, key=key)
+    return replace(table, kind=DEVICES_KIND, columns=tags.primary + tags.secondary, key=key)

@@ -24,9 +24,10 @@ from .backup_files import Backup
 from .catalogue import Catalogue, read_catalogue
 from .destination import Destination
 from .functions_and_triggers import list_pipes_and_publications
+from .items import format_first_few
 from .nearest_node import read_node_addresses
 from .pace import ProgressReporter
-from .parts import Part
+from .parts import UNKNOWN, Part
 from .reading import SliceReader
 from .reconnecting_session import OpenSession, RetryingSession, run_in_parallel_sessions
 from .slices import Slice
@@ -47,8 +48,8 @@ class BackupRequest:
     reread: bool = False  # whether to read all rows instead of reusing parts of the last backup
 
     @property
-    def as_options(self) -> dict[str, t.Any]:
-        """The options as JSON. A run continues an unfinished backup only if these options are the same."""
+    def stored_options(self) -> dict[str, t.Any]:
+        """The options that are stored in the backup. An unfinished backup is continued only with the same ones."""
         return {
             "databases": sorted(self.databases) if self.databases else None,
             "tables": sorted(self.tables) if self.tables else None,
@@ -59,14 +60,18 @@ class BackupRequest:
 
 def plan_backup(session: RetryingSession, request: BackupRequest, destination: Destination) -> tuple[Backup, bool]:
     """Plan the next backup without writing anything. Return it, and whether an earlier run has begun it."""
-    [identity] = session.rows("SELECT kwdb_internal.cluster_id()::STRING AS id, version() AS version")
+    [identity] = session.run_sql("SELECT kwdb_internal.cluster_id()::STRING AS id, version() AS version")
     cluster = {**request.cluster, **identity}
     backups = backup_files.list_backups(destination, f"{cluster['name']}-{cluster['id'][:8]}").backups
-    for each in itertools.takewhile(lambda each: not each.finished, backups):
-        same = each.asked == request.as_options and each.can_be_continued and not (request.reread and each.follows)
-        if same and (begun := backup_files.read_backup(destination, each.folder)):
+    for summary in itertools.takewhile(lambda summary: not summary.finished, backups):
+        is_same_request = summary.asked == request.stored_options and not (request.reread and summary.follows)
+        if (
+            is_same_request
+            and summary.can_be_continued
+            and (begun := backup_files.read_backup(destination, summary.folder))
+        ):
             return begun, True
-    older = [] if request.reread else [each for each in backups if each.finished]
+    older = [] if request.reread else [summary for summary in backups if summary.finished]
     return _plan_new_backup(session, destination, request, cluster, older), False
 
 
@@ -79,66 +84,73 @@ def _plan_new_backup(
 ) -> Backup:
     """Plan a new backup: choose its moment, and read the definitions of all tables."""
 
-    def plan_at_one_moment(session: WireSession) -> Backup:
+    def plan_in_one_transaction(session: WireSession) -> Backup:
         def run_query(statement: str) -> list[dict[str, t.Any]]:
             return session.run(Statement(0, statement), None).rows or []
 
-        def query_moment() -> str:
+        def query_current_timestamp() -> str:
             return str(run_query("SELECT cluster_logical_timestamp()::STRING AS moment")[0]["moment"])
 
-        moment = request.as_of or query_moment()
+        moment = request.as_of or query_current_timestamp()
         unsaved = {} if request.tables else list_pipes_and_publications(run_query)
         run_query(f"BEGIN AS OF SYSTEM TIME {quote_literal(moment)}")
         try:
             # Use a fixed moment, because an interval such as C(-2h) means another moment in every statement.
-            moment = query_moment()
+            moment = query_current_timestamp()
             seconds = int(moment.partition(".")[0]) / 1e9
-            folder = backup_files.choose_new_folder(destination, cluster, seconds, request.as_options)
-            backup = Backup(folder, cluster, moment, seconds, _DAY, request.as_options, Catalogue())
-            last = _find_backup_to_reuse(destination, backup, finished_backups)
-            known = last.catalogue if last and last.cluster["version"] == cluster["version"] else Catalogue()
+            folder = backup_files.choose_new_folder(destination, cluster, seconds, request.stored_options)
+            backup = Backup(folder, cluster, moment, seconds, _DAY, request.stored_options, Catalogue())
+            previous = _find_backup_to_reuse(destination, backup, finished_backups)
+            previous_catalogue = (
+                previous.catalogue if previous and previous.cluster["version"] == cluster["version"] else Catalogue()
+            )
             catalogue = read_catalogue(
-                run_query, request.databases, request.tables, request.passwords, request.as_of is not None, known
+                run_query,
+                request.databases,
+                request.tables,
+                request.passwords,
+                request.as_of is not None,
+                previous_catalogue,
             )
         finally:
             session.rollback()
         catalogue.left_out.update(unsaved)
-        return _add_reusable_parts(replace(backup, window=read_gc_ttl_seconds(run_query), catalogue=catalogue), last)
+        return _add_reusable_parts(
+            replace(backup, window=read_gc_ttl_seconds(run_query), catalogue=catalogue), previous
+        )
 
-    return retrying_session.run_with_retries(plan_at_one_moment)
+    return retrying_session.run_with_retries(plan_in_one_transaction)
 
 
 def _find_backup_to_reuse(
     destination: Destination, backup: Backup, finished_backups: t.Sequence[AnyBackup]
 ) -> Backup | None:
-    """Return the backup whose parts a new one may reuse; None if there is none. It is never of a later moment.
+    """Return the newest suitable backup whose files a new one may reuse; None if there is none.
 
-    Args:
-        finished_backups: Finished backups, the newest first.
+    It is never of a later moment than the new one. C(finished_backups) must begin with the newest.
     """
     # C(retention) relies on this: it knows that a damaged backup can only need files of older ones.
-    finished_backups = [each for each in finished_backups if each.seconds <= backup.seconds]
-    same = (each for each in finished_backups if each.selected_names == backup.selected_names)
-    nearest = next(same, None) or backup_files.find_newest_database_backup(finished_backups)
+    finished_backups = [other for other in finished_backups if other.seconds <= backup.seconds]
+    same = (
+        other for other in finished_backups if other.selected_databases_or_tables == backup.selected_databases_or_tables
+    )
+    nearest = next(same, None) or backup_files.find_newest_backup_of_whole_databases(finished_backups)
     return backup_files.read_backup(destination, nearest.folder) if nearest else None
 
 
 def _add_reusable_parts(backup: Backup, previous_backup: Backup | None) -> Backup:
-    """Add the parts that the backup may reuse from C(previous_backup)."""
+    """Return the backup with a list of the previous backup's files that it may reuse."""
     if previous_backup is None:
         return backup
-    items = {item.id: item for item in previous_backup.catalogue.items}
-    before = {
-        item.id: tuple(part.copy_for_reuse(previous_backup.name) for part in previous_backup.parts.get(item.id, ()))
-        for item in backup.catalogue.items
-        # Read a table completely if it was created again or has other columns, and a time series if an earlier release saved all tags with each row.
-        if (each := items.get(item.id))
-        and (each.columns, each.key) == (item.columns, item.key)
-        and (not item.series or any(part.devices is not None for part in previous_backup.parts.get(item.id, ())))
-    }
-    return replace(
-        backup, follows=previous_backup.name, before={number: parts for number, parts in before.items() if parts}
-    )
+    layouts = {item.id: (item.columns, item.key) for item in previous_backup.catalogue.items}
+    reusable = {}
+    for item in backup.catalogue.items:
+        parts = previous_backup.parts.get(item.id, ())
+        # An earlier release saved all tags of a time series with each row.
+        has_old_format = item.series and all(part.devices is None for part in parts)
+        if parts and layouts.get(item.id) == (item.columns, item.key) and not has_old_format:
+            reusable[item.id] = tuple(part.copy_for_reuse(previous_backup.name) for part in parts)
+    return replace(backup, follows=previous_backup.name, before=reusable)
 
 
 def read_gc_ttl_seconds(run_query: t.Callable[[str], list[dict[str, t.Any]]]) -> int:
@@ -149,12 +161,12 @@ def read_gc_ttl_seconds(run_query: t.Callable[[str], list[dict[str, t.Any]]]) ->
     import yaml
 
     rows = run_query("SELECT target, full_config_yaml FROM kwdb_internal.zones")
-    of_data = (
+    user_zones = (
         row for row in rows if not re.match(r"RANGE (?!default)|(DATABASE|TABLE) \"?system\b", row["target"] or "")
     )
-    zones = (yaml.safe_load(row["full_config_yaml"] or "") or {} for row in of_data)
-    kept = [seconds for zone in zones if (seconds := (zone.get("gc") or {}).get("ttlseconds"))]
-    return min(kept, default=_DAY)
+    zones = (yaml.safe_load(row["full_config_yaml"] or "") or {} for row in user_zones)
+    ttl_values = [seconds for zone in zones if (seconds := (zone.get("gc") or {}).get("ttlseconds"))]
+    return min(ttl_values, default=_DAY)
 
 
 def save_planned_backup(
@@ -164,121 +176,109 @@ def save_planned_backup(
     is_begun: bool,
     session_count: int,
     say: t.Callable[[str], None],
-    *,
-    warn: t.Callable[[str], None] | None = None,
+    warn: t.Callable[[str], None],
 ) -> Backup:
-    """Save all rows that the older backup does not have, and return the finished backup. Raise TaskError if that fails.
+    """Save all rows that the older backup does not have, and return the finished backup.
 
-    Args:
-        is_begun: Whether C(begun.json) is written already.
-        session_count: The number of parallel sessions.
-        warn: A function that receives messages about damaged older backups; by default C(say).
+    C(is_begun) says whether C(begun.json) is written already. C(warn) receives messages about damaged older backups.
     """
     if not is_begun:
-        backup_files.register_started_backup(destination, backup)
-    older = _find_reusable_parts(destination, backup, warn or say)
-    tables = [
-        tags.remove_secondary_tags(item) if item.series else item
-        for item in backup.catalogue.items
-        if item.kind == "table"
-    ]
-    unchanged = unchanged_slices.find_written_key_ranges(
+        backup_files.mark_as_begun(destination, backup)
+    older = _find_intact_reusable_parts(destination, backup, warn)
+    tables = [tags.remove_secondary_tags(item) for item in backup.catalogue.items if item.kind == "table"]
+    written_ranges = unchanged_slices.find_written_key_ranges(
         open_session, session_count, backup, [item for item in tables if item.id in older and not item.series]
     )
     parts: dict[int, dict[tuple[int, int], Part]] = {item.id: {} for item in tables}
     changed: list[Slice] = []
     for slice in (slice for item in tables for slice in slices.divide_into_slices(item, older.get(item.id, ()))):
-        if slice.older and unchanged.is_unchanged(slice):
-            parts[slice.item.id][slice.number] = slice.older
+        if slice.older and written_ranges.is_unchanged(slice):
+            parts[slice.table.id][slice.number] = slice.older
         else:
             changed.append(slice)
     queue = TaskQueue[Slice]([])
-    stored = values = 0
+    relational_size = series_rows = 0
     with RetryingSession(open_session) as session:
         if not older:  # otherwise nobody knows how much must be read
-            stored = _estimate_size_of_tables(session, {item.id for item in tables if not item.series})
-            values = sum(series.query_aggregates(session, item, None, None).rows for item in tables if item.series)
-        reading = SliceReader(destination, backup, queue, read_node_addresses(session), parts)
+            relational_size = _estimate_size_of_tables(session, {item.id for item in tables if not item.series})
+            series_rows = sum(series.query_aggregates(session, item, None, None).rows for item in tables if item.series)
+        reader = SliceReader(destination, backup, queue, read_node_addresses(session), parts)
     reporter = ProgressReporter(say)
 
     def report_progress() -> None:
-        total = stored + reading.estimate_series_size(values)
-        whole = f" of about {format_bytes(total)}" if total > reading.size else ""  # the total is only an estimate
+        total = relational_size + reader.estimate_series_size(series_rows)
+        of_total = f" of about {format_bytes(total)}" if total > reader.size else ""  # the total is only an estimate
         reporter.report_if_due(
-            f"{pluralize(reading.rows, 'row')}, {format_bytes(reading.size)}{whole}", reading.size, total
+            f"{pluralize(reader.rows, 'row')}, {format_bytes(reader.size)}{of_total}", reader.size, total
         )
 
     try:
-        if runs := series.group_comparable_slices(changed, backup.seconds):
-            run_in_parallel_sessions(
-                open_session, TaskQueue(runs), session_count, reading.reuse_unchanged_series_parts, report_progress
-            )
-        for slice in reversed(changed):
-            if slice.number not in parts[slice.item.id]:
-                queue.add_first(slice)
-        run_in_parallel_sessions(open_session, queue, session_count, reading.save_slice, report_progress)
-        of_series = [item for item in backup.catalogue.items if item.series and item.kind == "table"]
-        devices = [slices.build_tag_slice(item, older.get(item.id, ())) for item in of_series]
+        groups = TaskQueue(series.group_adjacent_series_slices(changed, backup.seconds))
         run_in_parallel_sessions(
-            open_session, TaskQueue(devices), session_count if devices else 0, reading.save_device_tags, report_progress
+            open_session, groups, session_count, reader.reuse_unchanged_series_parts, report_progress
+        )
+        for slice in reversed(changed):
+            if slice.number not in parts[slice.table.id]:
+                queue.add_first(slice)
+        run_in_parallel_sessions(open_session, queue, session_count, reader.save_slice, report_progress)
+        time_series = [item for item in backup.catalogue.items if item.series and item.kind == "table"]
+        tag_slices = [slices.build_device_tags_slice(item, older.get(item.id, ())) for item in time_series]
+        run_in_parallel_sessions(
+            open_session, TaskQueue(tag_slices), session_count, reader.save_device_tags, report_progress
         )
     except TaskError as error:
         if error.reason != "too_old":
             raise
         backup_files.mark_as_abandoned(destination, backup, error.msg)
         raise TaskError(
-            f"the cluster no longer has the rows of {backup.formatted_time}: {error.msg}. That backup cannot be "
-            "completed. Run again for a new one. If this happens again, use more sessions, or keep old rows "
-            "longer (gc_ttlseconds of the zone default).",
+            f"the cluster no longer has the rows of {backup.formatted_time}, so this backup cannot be completed "
+            f"({error.msg}). Run again for a new backup. If this happens again, raise {user_option_name('parallel')}, "
+            "or keep old rows longer (gc_ttlseconds of the default zone).",
             "too_old",
         ) from error
     backup = replace(
-        backup, parts={number: tuple(by_slice[key] for key in sorted(by_slice)) for number, by_slice in parts.items()}
+        backup,
+        parts={table_id: tuple(by_slice[key] for key in sorted(by_slice)) for table_id, by_slice in parts.items()},
     )
-    for title, missing in reading.missing.items():
-        rows = f"{pluralize(missing, 'row')} of {title}"
+    for table_name, missing in reader.missing.items():
+        rows = f"{pluralize(missing, 'row')} of {table_name}"
         backup.catalogue.left_out[rows] = "the database counts these rows, but a query does not return them"
-    _refuse_wrong_row_counts(destination, backup, unchanged)
-    _refuse_missing_reused_files(destination, backup)
+    _abandon_backup_if_row_counts_differ(destination, backup, written_ranges.rows)
+    _raise_if_reused_files_are_missing(destination, backup)
     return backup_files.finish_backup(destination, backup, backup.parts)
 
 
-def _refuse_wrong_row_counts(
-    destination: Destination, backup: Backup, unchanged: unchanged_slices.WrittenKeyRanges
-) -> None:
-    """Compare the numbers of rows in the backup with those in the database.
-
-    If they are not equal, abandon the backup and raise TaskError (differs).
-    """
+def _abandon_backup_if_row_counts_differ(destination: Destination, backup: Backup, counts: t.Mapping[int, int]) -> None:
+    """Abandon the backup and raise TaskError (differs) if the database counted other numbers of rows, by table id."""
     for item in backup.catalogue.items:
-        rows = sum(part.rows for part in backup.parts.get(item.id, ()))
-        if rows != unchanged.rows.get(item.id, rows):
-            why = f"{item.display_name} has {unchanged.rows[item.id]} rows, and the backup would have {rows}"
-            backup_files.mark_as_abandoned(destination, backup, why)
+        saved_rows = sum(part.rows for part in backup.parts.get(item.id, ()))
+        if saved_rows != (counted_rows := counts.get(item.id, saved_rows)):
+            problem = f"{item.display_name} has {counted_rows} rows, but the backup would have {saved_rows}"
+            backup_files.mark_as_abandoned(destination, backup, problem)
             raise TaskError(
-                f"{why}. The backup was abandoned. Run again with {user_option_name('reread')}=true, which reads "
+                f"{problem}. The backup was abandoned. Run again with {user_option_name('reread')}=true, which reads "
                 "everything from the database, and report this error.",
                 "differs",
             )
 
 
-def _refuse_missing_reused_files(destination: Destination, backup: Backup) -> None:
-    """Check that the files of older backups which this one reuses still exist. Raise TaskError (damaged) otherwise.
+def _raise_if_reused_files_are_missing(destination: Destination, backup: Backup) -> None:
+    """Raise TaskError (damaged) if a reused file of an older backup no longer exists.
 
-    A person, a rule of the bucket or release 1.0 may have deleted them meanwhile.
+    A person, a rule of the bucket or release 1.0 may have deleted it meanwhile.
     """
-    needed = {backup.path_of_data_file(file) for file in backup.files if file.backup}
+    needed = {backup.path_of_data_file(file) for file in backup.data_files if file.backup}
     missing = sorted(needed.difference(destination.list_files(f"{backup.cluster_folder}/"))) if needed else []
     if missing:
+        missing_files = format_first_few(missing, 1)
         raise TaskError(
-            f"{missing[0]}{f' and {len(missing) - 1} more' if missing[1:] else ''} of an older backup disappeared "
-            f"during this backup, and this collection did not delete that. Find out what deletes files in {destination.url}. "
-            "Then run again: the backup continues and reads these rows from the database.",
+            f"{missing_files} of an older backup disappeared during this backup. Find out what deletes files in "
+            f"{destination.url}. Then run again: the backup continues and reads these rows from the database.",
             "damaged",
         )
 
 
-def _find_reusable_parts(
+def _find_intact_reusable_parts(
     destination: Destination, backup: Backup, warn: t.Callable[[str], None]
 ) -> dict[int, tuple[Part, ...]]:
     """Return the parts of the older backup that this one can reuse.
@@ -291,23 +291,25 @@ def _find_reusable_parts(
     if not backup.before:
         return {}
     sizes = destination.list_file_sizes(f"{backup.cluster_folder}/")
-    gone = f"{backup.folder_of_sibling_backup(backup.follows)}/{backup_files.REMOVAL_MARKER}" in sizes
-    wrong: dict[str, list[str]] = {}
+    is_removed = f"{backup.folder_of_other_backup(backup.follows)}/{backup_files.REMOVAL_MARKER}" in sizes
+    damaged_by_backup: dict[str, list[str]] = {}
 
-    def drop_damaged_files(part: Part) -> Part:
-        """Check the files of a part of a backup. If one is missing or incomplete, return the part as one without files."""
-        bad = [file for file in part.files if not gone and sizes.get(backup.path_of_data_file(file)) != file.size]
-        for file in bad:
-            wrong.setdefault(file.backup, []).append(file.file)
-        return replace(part, size=-1) if bad or gone else part
+    def invalidate_part_if_damaged(part: Part) -> Part:
+        """Return the part, marked as having no files if one of them is missing or has the wrong size."""
+        damaged = [
+            file for file in part.files if not is_removed and sizes.get(backup.path_of_data_file(file)) != file.size
+        ]
+        for file in damaged:
+            damaged_by_backup.setdefault(file.backup, []).append(file.file)
+        return replace(part, size=UNKNOWN) if damaged or is_removed else part
 
-    checked_parts = {number: tuple(map(drop_damaged_files, parts)) for number, parts in backup.before.items()}
-    for name, files in sorted(wrong.items()):
+    checked_parts = {
+        table_id: tuple(map(invalidate_part_if_damaged, parts)) for table_id, parts in backup.before.items()
+    }
+    for backup_name, files in sorted(damaged_by_backup.items()):
         warn(
-            f"backup {name} is damaged: {files[0]} is missing or "
-            f"incomplete{f', and {len(files) - 1} more' if files[1:] else ''}. This run reads their rows "
-            "again. The damaged backup, and others that need these files, can no longer be restored "
-            "completely."
+            f"backup {backup_name} has missing or incomplete files: {format_first_few(files, 1)}. This run reads their "
+            "rows again. That backup, and others that need these files, can no longer be restored completely."
         )
     return checked_parts
 
@@ -315,9 +317,9 @@ def _find_reusable_parts(
 def _estimate_size_of_tables(session: RetryingSession, table_ids: set[int]) -> int:
     """Return the size of the tables in bytes, to report the progress; 0 if the cluster does not tell it."""
     try:
-        rows = session.rows("SELECT start_pretty, range_size FROM kwdb_internal.ranges")
+        rows = session.run_sql("SELECT start_pretty, range_size FROM kwdb_internal.ranges")
     except TaskError:
         return 0
     # In some releases only the key of a range, such as /Table/78/1/1000, shows the table that it belongs to.
-    of_table = ((re.match(r"/Table/(\d+)", row["start_pretty"]), row["range_size"] or 0) for row in rows)
-    return sum(size for key, size in of_table if key and int(key[1]) in table_ids)
+    keys_and_sizes = ((re.match(r"/Table/(\d+)", row["start_pretty"]), row["range_size"] or 0) for row in rows)
+    return sum(size for key, size in keys_and_sizes if key and int(key[1]) in table_ids)

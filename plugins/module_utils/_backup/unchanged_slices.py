@@ -49,27 +49,22 @@ class WrittenKeyRanges:
 
     def is_unchanged(self, slice: Slice) -> bool:
         """Return whether nobody has written to the slice since the older backup; False if that is not known."""
-        number = slice.item.id
-        if number not in self.rows or slice.item.series:
+        table_id = slice.table.id
+        if table_id not in self.rows or slice.table.series:
             return False
-        if not changed_rows.has_numeric_first_key_column(slice.item):
-            return not self.spans[number]
+        if not changed_rows.has_integer_first_key_column(slice.table):
+            return not self.spans[table_id]
         first = int(slice.after[0]) if slice.after else -math.inf
         last = int(slice.until[0]) if slice.until else math.inf
-        return not any(low <= last and first <= high for low, high in self.spans[number])
+        return not any(low <= last and first <= high for low, high in self.spans[table_id])
 
 
 def find_written_key_ranges(
     open_session: OpenSession, session_count: int, backup: Backup, tables: t.Sequence[Item]
 ) -> WrittenKeyRanges:
-    """Find out where tables were written to since the previous backup.
+    """Return the key ranges of these tables that were written to since the previous backup, and their row counts.
 
-    Return an empty result if the engine does not report it, or if the previous backup is of a later moment than this
-    one.
-
-    Args:
-        session_count: The number of parallel sessions.
-        tables: The tables that have parts in the previous backup.
+    The result is empty if the engine does not report it, or if the previous backup is of a later moment than this one.
     """
     written = WrittenKeyRanges()
     tables = [item for item in tables if _INTERLEAVED not in item.create.upper()]
@@ -80,23 +75,22 @@ def find_written_key_ranges(
         indexes = _read_primary_indexes(session, {item.database for item in tables}, backup.moment, since)
         tables = [item for item in tables if item.id in indexes]
 
-        def update_written_spans(items: t.Sequence[Item]) -> None:
-            """Find out which keys of these tables may have been written to."""
+        def query_written_key_spans(items: t.Sequence[Item]) -> None:
             ranges = _list_written_ranges(session, since)
             for item in items:
-                written.spans[item.id] = _find_key_spans(ranges, item.id, indexes[item.id][0])
+                written.spans[item.id] = _clip_ranges_to_table(ranges, item.id, indexes[item.id][0])
 
         def count_rows(session: RetryingSession, item: Item) -> None:
             index = quote_identifier(indexes[item.id][1])
             query = (
                 f"SELECT count(*) AS rows FROM {item.sql_name}@{index} AS OF SYSTEM TIME {quote_literal(backup.moment)}"
             )
-            written.rows[item.id] = session.rows(query)[0]["rows"]
+            written.rows[item.id] = session.run_sql(query)[0]["rows"]
 
-        update_written_spans(tables)
+        query_written_key_spans(tables)
         if partly_written := [item for item in tables if not _is_whole_table_covered(written.spans[item.id])]:
             run_in_parallel_sessions(open_session, TaskQueue(partly_written), session_count, count_rows, lambda: None)
-            update_written_spans(partly_written)
+            query_written_key_spans(partly_written)
         return written
     return WrittenKeyRanges()
 
@@ -111,22 +105,22 @@ def _read_primary_indexes(
     return {
         row["descriptor_id"]: (row["index_id"], row["index_name"])
         for database in sorted(databases)
-        for inside in [f"{quote_identifier(database)}.kwdb_internal"]
-        for row in session.rows(
-            f"SELECT descriptor_id, index_id, index_name FROM {inside}.table_indexes JOIN {inside}.tables ON table_id = descriptor_id"
+        for schema in [f"{quote_identifier(database)}.kwdb_internal"]
+        for row in session.run_sql(
+            f"SELECT descriptor_id, index_id, index_name FROM {schema}.table_indexes JOIN {schema}.tables ON table_id = descriptor_id"
             f" AS OF SYSTEM TIME {quote_literal(moment)} WHERE index_type = 'primary' AND mod_time_logical < {since}"
         )
     }
 
 
 def _list_written_ranges(session: RetryingSession, since: int) -> list[tuple[KeyPosition, KeyPosition]]:
-    """Return the first and last key of each range that may have been written to after C(since), in nanoseconds of the epoch.
+    """Return the first and last key of each range that may have been written to after C(since) (Unix nanoseconds).
 
-    These are also ranges with unfinished writes, and those without statistics.
+    This includes ranges with unfinished writes, and those without statistics.
     """
     query = "SELECT start_pretty, end_pretty, kwdb_internal.range_stats(start_key) AS stats FROM kwdb_internal.ranges_no_leases"
     ranges = []
-    for row in session.rows(query):
+    for row in session.run_sql(query):
         stats = row["stats"] or {}
         if stats.get("intent_count") != 0 or stats.get("last_update_nanos", math.inf) >= since:
             ranges.append(
@@ -136,10 +130,9 @@ def _list_written_ranges(session: RetryingSession, since: int) -> list[tuple[Key
 
 
 def _parse_range_key(key: str, unknown_value: float) -> KeyPosition:
-    """Parse a key of the engine, such as C(/Table/78/1/1000).
+    """Parse a range key such as C(/Table/78/1/1000) into table id, index id and first key column.
 
-    Args:
-        unknown_value: The value to use for columns that are not whole numbers.
+    C(unknown_value) stands for a column that is not an integer.
     """
     match = _KEY.match(key)
     if not match:  # the engine's own keys come before all tables
@@ -151,14 +144,15 @@ def _parse_range_key(key: str, unknown_value: float) -> KeyPosition:
     return table, index, first
 
 
-def _find_key_spans(ranges: t.Iterable[tuple[KeyPosition, KeyPosition]], table_id: int, index_id: int) -> list[KeySpan]:
-    """Return which keys of a table are in these ranges."""
+def _clip_ranges_to_table(
+    ranges: t.Iterable[tuple[KeyPosition, KeyPosition]], table_id: int, index_id: int
+) -> list[KeySpan]:
+    """Return the lowest and highest key of the table in each of these ranges that overlaps its index."""
     begin, end = (table_id, index_id, -math.inf), (table_id, index_id, math.inf)
     return [(max(first, begin)[2], min(last, end)[2]) for first, last in ranges if first <= end and last > begin]
 
 
 def _is_whole_table_covered(spans: list[KeySpan]) -> bool:
-    """Return whether the spans cover the whole table."""
     reached = -math.inf
     for first, last in sorted(spans):
         if first > reached:

@@ -24,8 +24,8 @@ from . import functions_and_triggers
 from .functions_and_triggers import KINDS, StoredProgram
 from .items import Item
 from .reconnecting_session import RetryingSession
-from .refusals import collect_refusal, ignore_failures
-from .restore_plan import RestorePlan, find_database_in_zone_target, replace_database_names
+from .refusals import catch_and_record_refusal, ignore_failures
+from .restore_plan import RestorePlan, parse_first_identifier, replace_database_names
 
 _UNQUOTED_TIME = re.compile(r"(?<=^ts_merge\.days = )(\w.*)$")
 INCLUDE = ("users", "grants", "zones", "settings")
@@ -33,33 +33,35 @@ INCLUDE = ("users", "grants", "zones", "settings")
 _BEFORE_TABLES = "ts.raftlog_combine_wal.enabled"
 
 
-def set_initial_cluster_setting(session: RetryingSession, plan: RestorePlan) -> None:
-    """Set the cluster setting that must be set before the first table exists. If the database refuses it, C(restore_users_and_settings) reports that."""
+def restore_setting_needed_before_tables(session: RetryingSession, plan: RestorePlan) -> None:
+    """Restore the one cluster setting that can only be set before the first table exists.
+
+    If the database refuses it, C(restore_users_and_settings) reports that later.
+    """
     _apply_cluster_settings(
         session, [setting for setting in _list_settings_to_restore(plan) if setting.name == _BEFORE_TABLES]
     )
 
 
 def restore_users_and_settings(session: RetryingSession, plan: RestorePlan) -> dict[str, str]:
-    """Restore users, privileges, settings, zones, and all programs except functions.
+    """Restore users, privileges, settings, zones, procedures, triggers and the like. Return what failed, and why.
 
-    Return what could not be restored, and the reasons. Call it after the rows are compared, so that no trigger fires
-    for them. It does not change existing users.
+    Call it after the rows are compared, so that no trigger fires for them. It does not change existing users.
     """
     catalogue = plan.backup.catalogue
-    hashes = users.read_password_hashes(session.rows_as_text)
+    hashes = users.read_password_hashes(session.query_as_text)
     existing = {name for name in hashes if name}
-    new = [user for user in catalogue.users if user["name"] not in existing] if "users" in plan.include else []
+    saved_users = catalogue.users if "users" in plan.include else []
     left_out: dict[str, str] = {}
-    for row in _sort_by_roles(new):
-        with collect_refusal(left_out, f"user {row['name']}"):
+    for row in _sort_roles_before_members([user for user in saved_users if user["name"] not in existing]):
+        with catch_and_record_refusal(left_out, f"user {row['name']}"):
             _create_user(session, row)
             existing.add(row["name"])
     # Before the grants, because a new procedure inherits those of its database.
     left_out |= create_stored_programs(session, plan, KINDS[1:])
     left_out |= {
-        f"password of {user['name']}": "the user existed without one; set it"
-        for user in (catalogue.users if "users" in plan.include else ())
+        f"password of {user['name']}": "the user already existed without a password; set one"
+        for user in saved_users
         if decode_password_hash(user.get("hash")) and not hashes.get(user["name"], "new")
     }
     if "grants" in plan.include:
@@ -67,8 +69,8 @@ def restore_users_and_settings(session: RetryingSession, plan: RestorePlan) -> d
     left_out |= _apply_cluster_settings(session, _list_settings_to_restore(plan))
     for row in catalogue.zones if "zones" in plan.include else ():
         if sql := _build_zone_statement(row, plan.databases):
-            with collect_refusal(left_out, f"zone of {row['target']}"):
-                session.rows(sql)
+            with catch_and_record_refusal(left_out, f"zone of {row['target']}"):
+                session.run_sql(sql)
     return left_out
 
 
@@ -79,39 +81,35 @@ def _list_settings_to_restore(plan: RestorePlan) -> list[Setting]:
 
 
 def _apply_cluster_settings(session: RetryingSession, desired: t.Sequence[Setting]) -> dict[str, str]:
-    """Set cluster settings. Return refused ones and the reasons.
+    """Set cluster settings. Return the refused ones with their errors.
 
     The database may refuse a setting until another one is set, for example one of two limits. So try refused ones again
     as long as others succeed.
     """
     refused: dict[str, str] = {}
-    for change in settings.plan_setting_changes(desired, session.rows_as_text):
-        with collect_refusal(refused, change.id.removeprefix("setting/")):
+    for change in settings.plan_setting_changes(desired, session.query_as_text):
+        with catch_and_record_refusal(refused, change.id.removeprefix("setting/")):
             session.apply_change(change)
     if 0 < len(refused) < len(desired):
         return _apply_cluster_settings(session, [setting for setting in desired if setting.name in refused])
-    return {f"cluster setting {name}": why for name, why in refused.items()}
+    return {f"cluster setting {name}": error_message for name, error_message in refused.items()}
 
 
 def _build_zone_statement(zone: t.Mapping[str, str], databases: t.Mapping[str, str]) -> str:
-    """Return the statement for a zone configuration, with new names of databases; an empty text if its database is not restored."""
+    """Return the SQL that restores a zone configuration; an empty text if its database is not restored."""
     kind, _space, name = zone["target"].partition(" ")
-    sql = make_zone_statement_valid(zone["sql"])
+    sql = correct_zone_statement(zone["sql"])
     if zone["target"] == "RANGE default":
         return sql
     if kind == "DATABASE":
-        renamed = databases.get(find_database_in_zone_target(name))
+        renamed = databases.get(parse_first_identifier(name))
         return sql.replace(zone["target"], f"DATABASE {quote_identifier(renamed)}", 1) if renamed else ""
-    return (
-        replace_database_names(sql, databases)
-        if {table[0] for table in list_table_names(zone["target"])} & set(databases)
-        else ""
-    )
+    is_restored = any(table[0] in databases for table in list_table_names(zone["target"]))
+    return replace_database_names(sql, databases) if is_restored else ""
 
 
-def _sort_by_roles(users: t.Sequence[dict[str, t.Any]]) -> list[dict[str, t.Any]]:
-    """Sort users so that each one follows the roles that it is a member of."""
-    rows = {row["name"]: row for row in users}
+def _sort_roles_before_members(saved_users: t.Sequence[dict[str, t.Any]]) -> list[dict[str, t.Any]]:
+    rows = {row["name"]: row for row in saved_users}
     names = TopologicalSorter({name: row["member_of"] for name, row in rows.items()}).static_order()
     return [rows[name] for name in names if name in rows]
 
@@ -125,7 +123,7 @@ def _create_user(retrying_session: RetryingSession, saved_user: dict[str, t.Any]
     name = saved_user["name"]
     statements: list[tuple[str, tuple[str, ...]]] = [
         (change.statement, change.arguments)
-        for change in users.plan_user_changes((_parse_saved_user(saved_user),), answer_as_new_cluster)
+        for change in users.plan_user_changes((_convert_saved_user(saved_user),), answer_as_new_cluster)
     ]
     if decode_password_hash(saved_user.get("hash")):
         hashed = f'"hashedPassword" = {quote_literal(saved_user["hash"])}::BYTES'
@@ -143,7 +141,7 @@ def _create_user(retrying_session: RetryingSession, saved_user: dict[str, t.Any]
         retrying_session.run_with_retries(run_in_transaction)
 
 
-def make_zone_statement_valid(statement: str) -> str:
+def correct_zone_statement(statement: str) -> str:
     """Correct the engine's statement for a zone configuration, so that the engine accepts it.
 
     The engine writes times without quotes, and empty lists, but refuses both.
@@ -154,25 +152,21 @@ def make_zone_statement_valid(statement: str) -> str:
 
 
 def _grant_privileges(session: RetryingSession, plan: RestorePlan, existing_users: t.Collection[str]) -> dict[str, str]:
-    """Grant privileges. Return refused ones and the reasons.
-
-    Args:
-        existing_users: The names of existing users. Privileges of all others are omitted.
-    """
+    """Grant the backup's privileges to those users who exist. Return the refused grants with their errors."""
     left_out: dict[str, str] = {}
     catalogue = plan.backup.catalogue
     rows = [row for row in catalogue.grants if row["database"] in plan.databases and row["grantee"] in existing_users]
-    of_schemas = [row for row in rows if row["schema"] and not row["table"]]
-    wanted = [_parse_saved_grant(row, plan.databases[row["database"]]) for row in rows if row not in of_schemas]
-    for change in grants.plan_grant_changes(wanted, session.rows_as_text):
-        with collect_refusal(left_out, change.title):
+    schema_grants = [row for row in rows if row["schema"] and not row["table"]]
+    wanted = [_convert_saved_grant(row, plan.databases[row["database"]]) for row in rows if row not in schema_grants]
+    for change in grants.plan_grant_changes(wanted, session.query_as_text):
+        with catch_and_record_refusal(left_out, change.title):
             session.apply_change(change)
 
     def run_grant(database: str, schema: str, statement: str) -> None:
-        with collect_refusal(left_out, statement):
+        with catch_and_record_refusal(left_out, statement):
             session.run_in_database(plan.databases[database], (schema,), statement)
 
-    for row in of_schemas:
+    for row in schema_grants:
         schema, user = quote_identifier(row["schema"]), quote_identifier(row["grantee"])
         run_grant(row["database"], "public", f"GRANT {', '.join(row['privileges'])} ON SCHEMA {schema} TO {user}")
     for program in catalogue.programs:
@@ -183,39 +177,44 @@ def _grant_privileges(session: RetryingSession, plan: RestorePlan, existing_user
     return left_out
 
 
-def create_stored_programs(
-    session: RetryingSession, plan: RestorePlan, kinds: t.Sequence[str] = KINDS[:1]
-) -> dict[str, str]:
-    """Create functions, which tables may need, or programs of other kinds. Return what could not be created, and the reasons.
+def create_stored_programs(session: RetryingSession, plan: RestorePlan, kinds: t.Sequence[str]) -> dict[str, str]:
+    """Create the backup's functions, triggers or other programs of these kinds. Return what failed, and why.
 
     Existing programs are not changed. Programs that belong to no database, except functions, are restored only together
     with the cluster settings.
     """
     left_out = {}
-    for program in [each for kind in kinds for each in plan.backup.catalogue.programs if each.kind == kind]:
-        here = [name for name in program.databases if name in plan.databases]
-        if not here and (program.databases or (program.kind != "function" and "settings" not in plan.include)):
+    for program in [saved for kind in kinds for saved in plan.backup.catalogue.programs if saved.kind == kind]:
+        restored_databases = [name for name in program.databases if name in plan.databases]
+        if not restored_databases and (
+            program.databases or (program.kind != "function" and "settings" not in plan.include)
+        ):
             continue
-        if missing := set(program.databases) - set(here):
-            left_out[program.display_name] = f"it needs {', '.join(sorted(missing))}, which is not restored"
+        if missing := set(program.databases) - set(restored_databases):
+            left_out[program.display_name] = f"it uses a database that is not restored: {', '.join(sorted(missing))}"
             continue
         databases = tuple(plan.databases[name] for name in program.databases)
-        new = replace(program, databases=databases, create=replace_database_names(program.create, plan.databases))
-        database = new.databases[0] if new.databases else "system"
-        create = new.create
+        renamed = replace(program, databases=databases, create=replace_database_names(program.create, plan.databases))
+        database = renamed.databases[0] if renamed.databases else "system"
+        create = renamed.create
         if program.kind == "schedule":
             create = f"CREATE SCHEDULE {quote_identifier(program.name)} FOR SQL {quote_literal(create)} {program.rest}"
         try:
-            made = _create_if_absent(session, database, new.schema, create) or program.kind in ("procedure", "trigger")
-            existing = None if made or program.kind == "function" else _find_existing_program(session, new)
-            # An equal one in a restored database was created by this restore: a run was interrupted here, or a response was lost.
-            if made or (existing and databases and (existing.create, existing.rest) == (new.create, new.rest)):
+            is_created = _create_if_absent(session, database, renamed.schema, create) or program.kind in (
+                "procedure",
+                "trigger",
+            )
+            existing = None if is_created or program.kind == "function" else _find_existing_program(session, renamed)
+            # An equal one in a restored database was created by an interrupted run, or its response was lost.
+            if is_created or (
+                existing and databases and (existing.create, existing.rest) == (renamed.create, renamed.rest)
+            ):
                 for statement in program.then:
-                    session.run_in_database(database, (new.schema,), statement)
-            elif program.kind != "function" and existing != new:
-                left_out[new.display_name] = "the cluster already has one with this name, which was not changed"
+                    session.run_in_database(database, (renamed.schema,), statement)
+            elif program.kind != "function" and existing != renamed:
+                left_out[renamed.display_name] = "the cluster already has one with this name, which was not changed"
         except TaskError as error:
-            left_out[new.display_name] = error.msg
+            left_out[renamed.display_name] = error.msg
     return left_out
 
 
@@ -230,25 +229,18 @@ def _create_if_absent(session: RetryingSession, database: str, schema: str, crea
     return True
 
 
-def _find_existing_program(session: RetryingSession, program_to_find: StoredProgram) -> StoredProgram | None:
+def _find_existing_program(session: RetryingSession, wanted: StoredProgram) -> StoredProgram | None:
     """Return the cluster's function, trigger or other program of this kind and name; None if there is none."""
-    rows = session.rows(
+    rows = session.run_sql(
         "SELECT table_id, name, database_name, schema_name FROM kwdb_internal.tables WHERE database_name IS NOT NULL"
     )
     tables = [Item(row["database_name"], row["schema_name"], row["name"], "table", row["table_id"], "") for row in rows]
-    programs = functions_and_triggers.read_stored_programs(session.rows, program_to_find.databases, tables, {})
-    return next(
-        (
-            program
-            for program in programs
-            if (program.kind, program.name) == (program_to_find.kind, program_to_find.name)
-        ),
-        None,
-    )
+    programs = functions_and_triggers.read_stored_programs(session.run_sql, wanted.databases, tables, {})
+    return next((program for program in programs if (program.kind, program.name) == (wanted.kind, wanted.name)), None)
 
 
-def _parse_saved_user(saved_user: t.Mapping[str, t.Any]) -> User:
-    """Convert a user in a backup to a declared user."""
+def _convert_saved_user(saved_user: t.Mapping[str, t.Any]) -> User:
+    """Convert a user in a backup to the User from which CREATE USER is planned."""
     options = saved_user["options"]
     flags = tuple(flag for flag in ("NOLOGIN", "CREATEROLE") if flag in options)
     return User(
@@ -260,8 +252,8 @@ def _parse_saved_user(saved_user: t.Mapping[str, t.Any]) -> User:
     )
 
 
-def _parse_saved_grant(saved_grant: t.Mapping[str, t.Any], database: str) -> Grant:
-    """Convert privileges in a backup to declared ones."""
+def _convert_saved_grant(saved_grant: t.Mapping[str, t.Any], database: str) -> Grant:
+    """Convert privileges in a backup to the Grant from which GRANT statements are planned."""
     privileges = frozenset(PRIVILEGES if "ALL" in saved_grant["privileges"] else saved_grant["privileges"])
     tables = ((saved_grant["schema"], saved_grant["table"]),) if saved_grant["table"] else ()
     return Grant((saved_grant["grantee"],), database, privileges, on_database=not saved_grant["table"], tables=tables)

@@ -15,6 +15,7 @@ from .._backup import backup_files
 from .._backup.backup_files import Backup
 from .._backup.bucket import S3_ARGS
 from .._backup.destination import Destination, open_destination
+from .._backup.items import format_first_few
 from .._backup.reconnecting_session import OpenSession
 from .._backup.run import parse_duration_option
 from .._backup.summary import Summary
@@ -35,7 +36,7 @@ from .kaiwudb_sql import list_running_pods
 LOCATION: dict[str, dict[str, t.Any]] = {"location": {"type": "str", "required": True}, **S3_ARGS}
 CLUSTER: dict[str, dict[str, t.Any]] = {**sql_objects.LOGIN_ARGUMENTS, "parallel": {"type": "int", "default": 2}}
 _MAX_PARALLEL = 32
-_STATEMENT_TIMEOUT = 1800  # statement timeout in seconds; checking a foreign key of a large table takes long
+_STATEMENT_TIMEOUT = 1800  # seconds; checking a foreign key of a large table takes long
 
 
 def build_session_opener(client: Client, params: t.Mapping[str, t.Any]) -> OpenSession:
@@ -44,7 +45,7 @@ def build_session_opener(client: Client, params: t.Mapping[str, t.Any]) -> OpenS
     Raise SqlError if no pod is running.
     """
     if not 1 <= params["parallel"] <= _MAX_PARALLEL:
-        raise InputError("parallel", f"{params['parallel']} is not allowed; allowed are 1 to {_MAX_PARALLEL}")
+        raise InputError("parallel", f"{params['parallel']} is not allowed. Use 1 to {_MAX_PARALLEL} sessions.")
     names = Names(params["name"], params["namespace"])
     login = sql_objects.build_admin_login(params)
 
@@ -69,7 +70,7 @@ def build_session_opener(client: Client, params: t.Mapping[str, t.Any]) -> OpenS
 
 
 def prepare_options_for_backup_pods(requested: t.Mapping[str, t.Any]) -> dict[str, t.Any]:
-    """Return a cluster's options with the backup options in the form that the backup pods read.
+    """Validate the options of scheduled backups, and return all cluster options in the form that the pods read.
 
     Without a schedule, leave the backup options out. Raise InputError if the pods cannot use them.
     """
@@ -83,15 +84,12 @@ def prepare_options_for_backup_pods(requested: t.Mapping[str, t.Any]) -> dict[st
         parse_duration_option(f"backup_{option}", options.get(option))
     location, claim = options.get("location", ""), requested.get("backup_claim")
     if claim and "://" in location:
-        raise InputError("backup_claim", f"{claim} is not allowed beside {location}; allowed is one of them")
+        raise InputError("backup_claim", f"backups cannot go to both {claim} and {location}. Set only one of them.")
     if not claim and "://" not in location:
-        problem = (
-            f"scheduled backups cannot use {location}, because it is a directory on Ansible's machine"
-            if location
-            else "scheduled backups need a location"
-        )
         remedy = f"Set s3://BUCKET/PREFIX, or a PersistentVolumeClaim in {user_option_name('backup_claim')}."
-        raise InputError("backup_location", f"{problem}. {remedy}")
+        if not location:
+            raise InputError("backup_location", f"scheduled backups need a location. {remedy}")
+        raise InputError("backup_location", f"backup pods cannot reach the local directory {location}. {remedy}")
     if not claim:
         # Check the bucket's name, and that boto3 is installed here, because the pods get a copy of it.
         open_destination(options)
@@ -99,30 +97,30 @@ def prepare_options_for_backup_pods(requested: t.Mapping[str, t.Any]) -> dict[st
         try:
             options["s3_ca"] = text_files.read_text_file(certificate, 10**7)
         except OSError as error:
-            problem = f"{certificate} cannot be read: {error.strerror}; allowed is a file"
-            raise InputError("s3_ca_cert", problem) from error
+            raise InputError(
+                "s3_ca_cert", f"{certificate} cannot be read: {error.strerror}. Check the path."
+            ) from error
         except ValueError as error:
             raise InputError("s3_ca_cert", f"{certificate} {error}") from error
     return {**requested, "backup_options": options}
 
 
-def find_backup(backups: t.Sequence[Summary], name: str) -> Summary | None:
-    """Return the backup with a name; None if there is none. Raise InputError if several backups match.
+def find_backup_by_name_prefix(backups: t.Sequence[Summary], name: str) -> Summary | None:
+    """Return the backup whose name begins with C(name); None if there is none. Raise InputError if several match.
 
-    Args:
-        name: The name, its beginning, or a path that ends with one of these.
+    C(name) may also be a path that ends with the name.
     """
     typed_name = name.rstrip("/").rpartition("/")[2]
     matches = [backup for backup in backups if typed_name and backup.name.startswith(typed_name)]
     exact_matches = [backup for backup in matches if backup.name == typed_name]
     if len(matches) > 1 and not exact_matches:
         examples = ", ".join(backup.name for backup in matches[:5])
-        raise InputError("backup", f"{name!r} is the beginning of {len(matches)} names; give more of it: {examples}")
+        raise InputError("backup", f"{name!r} matches {len(matches)} backups, such as {examples}. Give the full name.")
     return next(iter(exact_matches or matches), None)
 
 
 def explain_missing_backups(location: Destination, cluster: str) -> str:
-    """Explain why there are no backups of this cluster."""
+    """Return the message that a location has no backups of this cluster, with the clusters that it has backups of."""
     if "://" not in location.url and not os.path.isdir(location.url):
         return f"there is no directory {location.url} on this machine"
     names = {
@@ -130,24 +128,25 @@ def explain_missing_backups(location: Destination, cluster: str) -> str:
         backup.cluster_folder if cluster.startswith(f"{backup.cluster['name']}-") else backup.cluster["name"]
         for backup in backup_files.list_backups(location).backups
     }
-    others = ", ".join(sorted(names - {cluster})[:10])
-    of_others = f", only of {others}; to restore one of these set {user_option_name('cluster')}" if others else ""
-    return f"{location.url} has no backups of {cluster}{of_others}"
+    explanation = f"{location.url} has no backups of {cluster}"
+    if other_clusters := format_first_few(sorted(names - {cluster}), 10):
+        return f"{explanation}, only of {other_clusters}. To use those, set {user_option_name('cluster')} to that name."
+    return explanation
 
 
 def read_cluster_id(client: Client, names: Names) -> str:
-    """Return the id that the database gave the cluster; empty if it is not known."""
+    """Return the database's cluster id from the cluster's journal; an empty text if it is not known."""
     with suppress(KubeError, TaskError):
         return Journal.read(client.get("ConfigMap", names.journal, names.namespace)).cluster_id or ""
     return ""
 
 
 def record_verification(client: Client, backup: Backup) -> None:
-    """Note in the cluster from which the backup was made that a restore has verified it. Playbook C(status) shows this.
+    """Write the time of a backup's verification to the Lease of its cluster, where playbook C(status) reads it.
 
-    A backup of single tables is not noted. Ignore all errors of the API server, because the backup is verified anyway.
+    Do nothing for a backup of single tables. Ignore errors of the API server, because the backup is verified anyway.
     """
-    if backup_files.find_newest_database_backup([backup]) is None:
+    if backup_files.find_newest_backup_of_whole_databases([backup]) is None:
         return  # a backup of single tables does not verify the others
     names = Names(backup.cluster["name"], backup.cluster["namespace"])
     if read_cluster_id(client, names) != backup.cluster["id"]:
@@ -161,7 +160,7 @@ def record_verification(client: Client, backup: Backup) -> None:
 
 
 def backup_to_dict(backup: Summary) -> dict[str, t.Any]:
-    """Return a backup in the form that module results show."""
+    """Convert the summary of a backup to the dictionary that modules return."""
     return {
         "name": backup.name,
         "cluster": backup.cluster,
@@ -173,6 +172,6 @@ def backup_to_dict(backup: Summary) -> dict[str, t.Any]:
         "size": backup.size,
         "added": backup.added,
         "left_out": backup.left_out,
-        "only": backup.selected_names,
+        "only": backup.selected_databases_or_tables,
         "verified": backup.verified,
     }

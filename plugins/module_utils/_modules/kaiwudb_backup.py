@@ -56,12 +56,11 @@ def run_module(module: AnsibleModule, call: ModuleCall) -> Result:
     if not (params["tables"] or params["as_of"]):  # these are for recovering a table, which must not wait
         refuse_during_scheduled_backup(client, Names(params["name"], params["namespace"]))
     open_session = build_session_opener(client, params)
-    backup, was_continued, removed, problems = run.make_backup(
+    backup, was_continued, removed, warnings = run.make_backup(
         location, open_session, params, call.show, check_mode=module.check_mode
     )
-    left_out = [f"not in the backup: {name} ({why})" for name, why in backup.catalogue.left_out.items()]
     url = f"{location.url}/{backup.folder}"
-    if not module.check_mode and backup_files.find_newest_database_backup([backup]):
+    if not module.check_mode and backup_files.find_newest_backup_of_whole_databases([backup]):
         _record_backup(client, backup, url, max_age)
     return {
         "changed": True,
@@ -71,8 +70,8 @@ def run_module(module: AnsibleModule, call: ModuleCall) -> Result:
         "removed": removed,
         "did": f"{pluralize(backup.rows, 'row')}, {format_bytes(backup.size)}" if backup.finished else "",
         "took": format_duration(time.monotonic() - began),
-        "msg": f"{params['name']}: {format_backup_message(backup, location.url, removed)}",
-        "warnings": [*left_out, *problems],
+        "msg": f"{params['name']}: {format_result_message(backup, location.url, removed)}",
+        "warnings": [*backup.catalogue.left_out_warnings, *warnings],
         "server": client.server,
     }
 
@@ -83,31 +82,30 @@ def refuse_during_scheduled_backup(client: Client, names: Names) -> None:
     busy_pod = next((pod["metadata"] for pod in pods if backups.is_making_backup(pod)), None)
     if busy_pod:
         explanation = f"a scheduled backup of {names.name} is running since {busy_pod['creationTimestamp']}"
-        explanation += ", and two at once would only disturb the database more"
-        raise Refusal(explanation, "backup_running", "Wait for it: playbook status shows when it is complete.")
+        raise Refusal(explanation, "backup_running", "Wait until playbook status shows that it is complete.")
 
 
 def _record_backup(client: Client, backup: Backup, location: str, max_age: float | None) -> None:
-    """Note the backup in the cluster, for playbook C(status) and for Prometheus.
+    """Write time and location of a backup to the cluster's Lease, for playbook C(status) and for Prometheus.
 
-    A backup of only some databases or tables does not replace a current one. Ignore all errors of
-    the API server, because the backup exists anyway.
-
-    Args:
-        max_age: For how many seconds the backup counts as fresh; None if there is no limit.
+    A partial backup does not replace a full one that is not overdue, which it is after C(max_age) seconds. Ignore
+    errors of the API server, because the backup exists anyway.
     """
     names = Names(backup.cluster["name"], backup.cluster["namespace"])
-    excerpt = {name: len(backup.asked[name]) for name in ("databases", "tables") if backup.asked.get(name)}
+    selection = {name: len(backup.asked[name]) for name in ("databases", "tables") if backup.asked.get(name)}
     with suppress(KubeError):
-        if excerpt and backups.has_current_full_backup(client.get("Lease", names.backup, names.namespace), time.time()):
+        if selection and backups.has_current_full_backup(
+            client.get("Lease", names.backup, names.namespace), time.time()
+        ):
             return  # otherwise nobody would notice when the next backup of everything is overdue
         client.apply(
-            manifests.build_backup_lease(names, backup.seconds, max_age and backup.seconds + max_age, location, excerpt)
+            manifests.build_backup_lease(
+                names, backup.seconds, max_age and backup.seconds + max_age, location, selection
+            )
         )
 
 
-def format_backup_message(backup: Backup, url: str, removed_backups: t.Sequence[str]) -> str:
-    """Return the module's message about a backup."""
+def format_result_message(backup: Backup, url: str, removed_backups: t.Sequence[str]) -> str:
     tables = pluralize(sum(item.kind == "table" for item in backup.catalogue.items), "table")
     databases = pluralize(len(backup.catalogue.databases), "database")
     if not backup.finished:

@@ -29,7 +29,7 @@ from .._kube.errors import KubeError
 from .backups import LOCATION, backup_to_dict, explain_missing_backups, read_cluster_id
 from .module import ArgumentSpec, Module, Result
 
-_ANSWER_TIMEOUT = 4.0  # timeout in seconds for a cluster that does not respond
+_ANSWER_TIMEOUT = 4.0  # seconds; for a cluster that does not respond
 ARGUMENTS: ArgumentSpec = {
     "cluster": {"type": "str"},
     "namespace": {"type": "str"},
@@ -43,14 +43,14 @@ def run_module(module: AnsibleModule, _call: ModuleCall) -> Result:
     limits = [parse_duration_option(option, params[option]) for option in ("max_age", "max_verified_age")]
     location = open_destination(params)
     all_backups, unreadable = backup_files.list_backups(location, params["cluster"] or "")
-    client = _connect_to_cluster(module)
-    namesakes = _folders_of_namesakes(all_backups, params, client)
+    client = _create_optional_kube_client(module)
+    namesakes = _list_other_clusters_with_same_name(all_backups, params, client)
     finished = [backup for backup in all_backups if backup.finished and backup.cluster_folder not in namesakes]
-    verified = backup_files.find_newest_database_backup(
+    verified = backup_files.find_newest_backup_of_whole_databases(
         backup for backup in finished if (backup.verified or {}).get("good")
     )
-    newest = backup_files.find_newest_database_backup(finished)
-    schedule = _read_backup_schedule(params, client)
+    newest = backup_files.find_newest_backup_of_whole_databases(finished)
+    schedule = _read_state_of_scheduled_backups(params, client)
     result: Result = {
         "changed": False,
         "location": location.url,
@@ -62,26 +62,27 @@ def run_module(module: AnsibleModule, _call: ModuleCall) -> Result:
         "schedule": schedule and schedule.to_dict(),
         "said": backups.format_backup_state(schedule, time.time())[1:] if schedule else [],
     }
-    msg = f"{pluralize(len(finished), 'backup')} in {location.url}; {_format_backup_age('newest', newest)}, {_format_backup_age('newest verified', verified)}"
+    ages = [_format_backup_age("newest", newest), _format_backup_age("newest verified", verified)]
+    msg = f"{pluralize(len(finished), 'backup')} in {location.url}; {', '.join(ages)}"
     if namesakes:
         msg += f"; other clusters with this name: {', '.join(namesakes)}"
     if not (all_backups or unreadable):
         msg = explain_missing_backups(location, params["cluster"] or "any cluster")
-    too_old = [
-        _format_backup_age(label, backup)
-        for label, backup, limit in (("newest", newest, limits[0]), ("newest verified", verified, limits[1]))
+    exceeded_ages = [
+        age
+        for age, backup, limit in zip(ages, (newest, verified), limits, strict=True)
         if limit is not None and (backup is None or time.time() - backup.seconds > limit)
     ]
-    if too_old:
+    if exceeded_ages:
         cluster = params["cluster"] or "all clusters"
-        explanation = f"backups of {cluster} in {location.url} are too old: {', '.join(too_old)}"
+        explanation = f"backups of {cluster} in {location.url} are too old: {', '.join(exceeded_ages)}"
         if namesakes:
-            explanation += f". Those of {', '.join(namesakes)} do not count: these clusters only have the same name"
-        raise TaskError(explanation, "backup_too_old", **result)
+            explanation += f". Backups of other clusters with the same name do not count: {', '.join(namesakes)}"
+        raise TaskError(explanation, "backup_too_old", "Check the backup schedule and its last job.", **result)
     return result | {"msg": msg, "warnings": list(unreadable.values())}
 
 
-def _connect_to_cluster(module: AnsibleModule) -> Client | None:
+def _create_optional_kube_client(module: AnsibleModule) -> Client | None:
     """Return a client for the cluster's namespace; None if the options do not name one, or if they are not valid.
 
     No request is sent yet. The module works without a client, because it also lists the backups of a cluster that no
@@ -95,21 +96,23 @@ def _connect_to_cluster(module: AnsibleModule) -> Client | None:
     return None
 
 
-def _folders_of_namesakes(
+def _list_other_clusters_with_same_name(
     all_backups: t.Sequence[Summary], params: t.Mapping[str, t.Any], client: Client | None
 ) -> list[str]:
-    """Return the folders of other clusters that only have the same name.
+    """Return the backup folders of other clusters that have the same name as the requested one.
 
     They have another id, or another namespace if the cluster's id is not known.
     """
     if not params["cluster"] or not params["namespace"]:
         return []
     own_id = read_cluster_id(client, Names(params["cluster"], params["namespace"])) if client else ""
-    same = ("id", own_id) if own_id else ("namespace", params["namespace"])
-    return sorted({backup.cluster_folder for backup in all_backups if backup.cluster.get(same[0]) != same[1]})
+    key, own_value = ("id", own_id) if own_id else ("namespace", params["namespace"])
+    return sorted({backup.cluster_folder for backup in all_backups if backup.cluster.get(key) != own_value})
 
 
-def _read_backup_schedule(params: t.Mapping[str, t.Any], client: Client | None) -> backups.BackupState | None:
+def _read_state_of_scheduled_backups(
+    params: t.Mapping[str, t.Any], client: Client | None
+) -> backups.BackupState | None:
     """Return the state of the cluster's scheduled backups; None if there is no schedule, or if it cannot be read."""
     if client is None:
         return None
@@ -122,7 +125,7 @@ def _read_backup_schedule(params: t.Mapping[str, t.Any], client: Client | None) 
 
 
 def _format_backup_age(label: str, backup: Summary | None) -> str:
-    """Return a text such as C(newest: 3 h old)."""
+    """Format the age of a backup after a label, such as C(newest: 3 h old)."""
     return f"{label}: {format_rounded_duration(time.time() - backup.seconds)} old" if backup else f"{label}: none"
 
 

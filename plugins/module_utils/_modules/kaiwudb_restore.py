@@ -15,7 +15,7 @@ from ansible.module_utils.basic import AnsibleModule
 
 from .._backup import backup_files, restore, restore_obstacles, restore_plan, retention, users_and_settings
 from .._backup.backup_files import Backup
-from .._backup.destination import Destination, open_destination, split_location
+from .._backup.destination import Destination, open_destination, split_off_backup_folder
 from .._backup.reconnecting_session import OpenSession, RetryingSession
 from .._backup.summary import Summary
 from .._cluster.run.lock import Lock
@@ -34,7 +34,7 @@ from .backups import (
     backup_to_dict,
     build_session_opener,
     explain_missing_backups,
-    find_backup,
+    find_backup_by_name_prefix,
     read_cluster_id,
     record_verification,
 )
@@ -51,10 +51,10 @@ ARGUMENTS: ArgumentSpec = {
 }
 
 
-def parse_new_names(option: str, value: t.Any) -> dict[str, str] | None:
-    """Parse a list, a dictionary, or a text such as C(shop=shop_old, crm).
+def parse_old_and_new_names(option: str, value: t.Any) -> dict[str, str] | None:
+    """Parse which databases or tables to restore under which names, such as C(shop=shop_old, crm).
 
-    Return new names by the names in the backup; None if nothing is given.
+    The value may also be a list or a dictionary. Return new names by old names; None if nothing is given.
     """
     if value in (None, "", [], {}):
         return None
@@ -73,7 +73,7 @@ def parse_new_names(option: str, value: t.Any) -> dict[str, str] | None:
         raise InputError(option, "must be a list of names, or a dictionary of old names to new ones")
     names = {old.strip(): new.strip() or old.strip() for old, new in pairs}
     if len(set(names.values())) < len(names):
-        raise InputError(option, "two of them have the same new name")
+        raise InputError(option, "two entries have the same new name. Give each a different one.")
     return names
 
 
@@ -82,87 +82,78 @@ def choose_cluster_and_backup(params: t.Mapping[str, t.Any]) -> tuple[str, str]:
 
     If the location is that of a single backup, return this one unless the user has named another.
     """
-    folder, _slash, name = (split_location(params["location"])[1] or "").partition("/")
+    folder, _slash, name = (split_off_backup_folder(params["location"])[1] or "").partition("/")
     requested = params["backup"] or LATEST
     return params["cluster"] or folder or params["name"], name if name and requested == LATEST else requested
 
 
 def select_backups_of_cluster(backups: t.Sequence[Summary], cluster: str, own_id: str, warn: Show) -> list[Summary]:
-    """Return the backups of one cluster, although several may have the same name.
+    """Choose between the backups of several clusters with the same name, and return those of one cluster.
 
-    Prefer the cluster's own backups. If none of them has a table, it probably replaces a lost cluster: then return
-    those of the only other one.
-
-    Args:
-        backups: Complete backups of all clusters called C(cluster), the newest first.
-        own_id: The id of the cluster to restore into.
-        warn: Receives a note if there are backups of other clusters, or if the own ones are not used.
+    Prefer those of the cluster to restore into (C(own_id)). If none of them has a table, that cluster probably replaces
+    a lost one: then return those of the only other cluster. C(backups) must be finished, the newest first.
     """
     by_folder: dict[str, list[Summary]] = {}
     for backup in backups:
         by_folder.setdefault(backup.cluster_folder, []).append(backup)
     own_backups = [backup for backup in backups if backup.cluster["id"] == own_id]
-    others = [folder for folder, its in by_folder.items() if its[0].cluster["id"] != own_id]
-    listed = ", ".join(f"{folder} (newest: {by_folder[folder][0].formatted_time})" for folder in others)
+    others = [folder for folder, summaries in by_folder.items() if summaries[0].cluster["id"] != own_id]
+    other_clusters = ", ".join(f"{folder} (newest: {by_folder[folder][0].formatted_time})" for folder in others)
     if any(backup.tables for backup in own_backups) or not others:
         if others:
             warn(
-                f"there are also backups of other clusters called {cluster}: {listed}. To restore one of them, "
-                f"set {user_option_name('cluster')} to its name here."
+                f"there are also backups of other clusters called {cluster}: {other_clusters}. To restore one of them, "
+                f"set {user_option_name('cluster')} to the name in this list."
             )
         return own_backups
     if len(others) > 1:
-        raise InputError("cluster", f"there are backups of several clusters called {cluster}; allowed are: {listed}")
+        raise InputError("cluster", f"several clusters called {cluster} have backups. Choose one of: {other_clusters}.")
     if own_backups:
-        warn(f"the backups of this cluster contain no table. The restored backup is of {listed}.")
+        warn(f"the backups of this cluster contain no table, so a backup of {other_clusters} is restored.")
     return by_folder[others[0]]
 
 
-def load_chosen_backup(
-    location: Destination, cluster: str, name: str, warn: Show = lambda _line: None, own_id: str = ""
-) -> Backup:
-    """Load the backup to restore. Raise Refusal if there is none, or if it is incomplete or damaged.
+def load_chosen_backup(location: Destination, cluster: str, name: str, warn: Show, own_id: str) -> Backup:
+    """Read a cluster's backup by its name or C(latest). Raise Refusal if it is missing, unfinished or damaged.
 
-    Args:
-        cluster: The name of the cluster from which the backup was made.
-        name: The name of the backup, or C(latest).
-        warn: A function that receives warnings, for example about a damaged newer backup.
-        own_id: The id of the cluster to restore into.
+    C(own_id) is the id of the cluster to restore into.
     """
     backups, unreadable = backup_files.list_backups(location, cluster)
     finished = [backup for backup in backups if backup.finished]
     if name == LATEST:
         finished = select_backups_of_cluster(finished, cluster, own_id, warn)
-        candidate = backup_files.find_newest_database_backup(finished) or next(iter(finished), None)
+        candidate = _choose_latest_backup(finished, unreadable, warn)
     else:
-        candidate = find_backup(backups, name)
-    if candidate and candidate.finished:
-        if name == LATEST:
-            for folder, explanation in unreadable.items():
-                if folder > candidate.folder:
-                    warn(f"{explanation} Until this is corrected, {LATEST} means {candidate.name}.")
-            complete_backup = next((backup for backup in finished if not backup.selected_names), None)
-            if candidate.selected_names and complete_backup:
-                warn(
-                    f"the latest backup has only {', '.join(candidate.selected_names)}. For the latest one of everything, "
-                    f"of {complete_backup.formatted_time}, run again with "
-                    f"{user_option_name('backup')}={complete_backup.name}."
-                )
-        if backup := backup_files.read_backup(location, candidate.folder):
-            return backup
-        candidate = None  # it was removed meanwhile
-    if name != LATEST and (
-        explanation := next((explanation for folder, explanation in unreadable.items() if name in folder), "")
-    ):
-        raise Refusal(explanation, "damaged", resumable=False)
-    if candidate:
-        raise Refusal(f"backup {candidate.name} is incomplete", "unfinished", "Choose another.", resumable=False)
+        candidate = find_backup_by_name_prefix(backups, name)
+    if candidate and candidate.finished and (backup := backup_files.read_backup(location, candidate.folder)):
+        return backup
+    for folder, explanation in unreadable.items():
+        if name != LATEST and name in folder:
+            raise Refusal(explanation, "damaged", resumable=False)
+    if candidate and not candidate.finished:
+        raise Refusal(f"backup {candidate.name} is incomplete", "unfinished", "Choose another backup.", resumable=False)
     if not finished:
         raise Refusal(explain_missing_backups(location, cluster), "not_found", resumable=False)
-    existing = ", ".join(backup.name for backup in finished[:5])
-    raise Refusal(
-        f"{location.url} has no backup {name} of {cluster}; there are: {existing}", "not_found", resumable=False
-    )
+    newest_names = ", ".join(backup.name for backup in finished[:5])
+    remedy = f"Choose another one, such as {newest_names}."
+    raise Refusal(f"{location.url} has no backup {name} of {cluster}", "not_found", remedy, resumable=False)
+
+
+def _choose_latest_backup(finished: t.Sequence[Summary], unreadable: t.Mapping[str, str], warn: Show) -> Summary | None:
+    """Return the backup that C(latest) means. Warn if a newer one is unreadable, or if it has only some databases."""
+    if not finished:
+        return None
+    latest = backup_files.find_newest_backup_of_whole_databases(finished) or finished[0]
+    for folder, explanation in unreadable.items():
+        if folder > latest.folder:
+            warn(f"{explanation} Until this is corrected, {LATEST} means {latest.name}.")
+    full_backup = next((backup for backup in finished if not backup.selected_databases_or_tables), None)
+    if latest.selected_databases_or_tables and full_backup:
+        warn(
+            f"the latest backup has only {', '.join(latest.selected_databases_or_tables)}. To restore the latest full "
+            f"backup ({full_backup.formatted_time}), run again with {user_option_name('backup')}={full_backup.name}."
+        )
+    return latest
 
 
 def plan_restore(
@@ -181,35 +172,30 @@ def plan_restore(
     except TaskError as error:
         needed = {name.partition(".")[0] for name in databases or tables or ()}
         missing = needed - {database.name for database in backup.catalogue.databases}
-        others = backup_files.list_backups(location, backup.folder.partition("/")[0]).backups if missing else []
-        if other := next(
-            (candidate for candidate in others if candidate.finished and needed <= {*candidate.databases}), None
-        ):
-            error.add_remedy(
-                f"The backup of {other.formatted_time} has it: run again with {user_option_name('backup')}={other.name}."
-            )
+        others = backup_files.list_backups(location, backup.cluster_folder).backups if missing else []
+        for other in others:
+            if other.finished and needed <= {*other.databases}:
+                option = f"{user_option_name('backup')}={other.name}"
+                error.add_remedy(f"The backup of {other.formatted_time} has it: run again with {option}.")
+                break
         raise
 
 
-def build_lock_guard(lock: Lock, cluster_name: str, show: Show) -> Show:
-    """Return a function that reports progress like C(show), and ends the restore if another run has taken the lock.
+def add_lock_check_to_progress(lock: Lock, cluster_name: str, show: Show) -> Show:
+    """Return a function that shows a progress line, but raises TaskError if another run has taken the lock."""
 
-    Args:
-        cluster_name: The name of the cluster.
-    """
-
-    def show_if_locked(line: str) -> None:
+    def show_or_raise_if_lock_is_lost(line: str) -> None:
         if taker := lock.read_new_holder():
             explanation = f"{taker} has taken over the lock of {cluster_name}, so this run stops"
             raise TaskError(explanation, "lock_lost", "Run again when the other run has ended: the restore continues.")
         show(line)
 
-    return show_if_locked
+    return show_or_raise_if_lock_is_lost
 
 
 def run_module(module: AnsibleModule, call: ModuleCall) -> Result:
     params = module.params
-    databases, tables = (parse_new_names(option, params[option]) for option in ("databases", "tables"))
+    databases, tables = (parse_old_and_new_names(option, params[option]) for option in ("databases", "tables"))
     location = open_destination(params)
     client = Client(connection_options_of(module))
     own_id = read_cluster_id(client, Names(params["name"], params["namespace"]))
@@ -217,78 +203,74 @@ def run_module(module: AnsibleModule, call: ModuleCall) -> Result:
     plan = plan_restore(location, backup, databases, tables, params["include"])
     open_session = build_session_opener(client, params)
     with RetryingSession(open_session) as session:
-        leftovers = restore_obstacles.find_leftovers(session, plan)
-    into = f"{params['namespace']}-{params['name']}"
-    with nullcontext() if module.check_mode else retention.protect_from_removal(location, backup, into):
-        return _restore_backup(module, call, client, open_session, location, plan, leftovers.of_others)
+        leftovers = restore_obstacles.check_target_and_find_leftovers(session, plan)
+    target_cluster = f"{params['namespace']}-{params['name']}"
+    with nullcontext() if module.check_mode else retention.protect_from_removal(location, backup, target_cluster):
+        return _check_files_and_restore(module, call, client, open_session, location, plan, leftovers.of_others)
 
 
-def _restore_backup(
+def _check_files_and_restore(
     module: AnsibleModule,
     call: ModuleCall,
     client: Client,
     open_session: OpenSession,
     location: Destination,
-    wanted: restore_plan.RestorePlan,
+    plan: restore_plan.RestorePlan,
     leftover_tables: t.Sequence[str],
 ) -> Result:
     """Check the files, restore the backup unless in check mode, and return the module's result.
 
-    Args:
-        leftover_tables: Tables that interrupted restores of other backups have left.
+    C(leftover_tables) are those that interrupted restores of other backups have left.
     """
-    params, backup, began = module.params, wanted.backup, time.monotonic()
-    restore.refuse_damaged_files(location, wanted, params["parallel"], call.show)
+    params, backup, began = module.params, plan.backup, time.monotonic()
+    restore.refuse_damaged_files(location, plan, params["parallel"], call.show)
     result: Result = {
         "changed": True,
         "backup": backup_to_dict(backup.summary),
-        "left_out": wanted.left_out,
-        "warnings": [f"not restored: {name} ({why})" for name, why in wanted.left_out.items()],
+        "left_out": plan.left_out,
+        "warnings": _format_not_restored_warnings(plan.left_out),
         "server": client.server,
     }
     if leftover_tables:
         result["warnings"].append(
-            f"interrupted restores have left {', '.join(leftover_tables)}; drop them if nobody needs them"
+            f"interrupted restores have left the tables {', '.join(leftover_tables)}. Drop them if nobody needs them."
         )
-    description = f"{pluralize(len(wanted.tables), 'table')} of backup {backup.folder}"
+    description = f"{pluralize(len(plan.tables), 'table')} of backup {backup.folder}"
     if module.check_mode:
         msg = f"{params['name']}: would restore {description}; all its files are correct"
-        return result | {
-            "tables": [],
-            "status": [msg],
-            "did": "",
-            "took": format_duration(time.monotonic() - began),
-            "msg": msg,
-        }
+        took = format_duration(time.monotonic() - began)
+        return result | {"tables": [], "status": [msg], "did": "", "took": took, "msg": msg}
     lock = Lock(client, Names(params["name"], params["namespace"]), call.lock_holder)
     lock.take(lambda: "", call.show)
     try:
-        show = build_lock_guard(lock, params["name"], call.show)
+        show = add_lock_check_to_progress(lock, params["name"], call.show)
         restored = restore.restore_backup(
-            open_session, location, wanted, params["parallel"], show, params["accept_differences"]
+            open_session, location, plan, params["parallel"], show, params["accept_differences"]
         )
     except TaskError as error:
         if error.reason == "differs":
-            _record_comparison(module, location, wanted, error.facts["tables"])
+            _save_comparison_in_backup(module, location, plan, error.facts["tables"])
         error.facts["changed"] = True
         raise
     finally:
         lock.release()
-    compared = [vars(item) for item in restored.tables]
-    if _record_comparison(module, location, wanted, compared):
+    compared = [vars(table) for table in restored.tables]
+    if _save_comparison_in_backup(module, location, plan, compared):
         record_verification(client, backup)
-    rows = pluralize(sum(item.rows for item in restored.tables), "row")
-    differ = [item.differences for item in restored.tables if not item.same]
+    rows = pluralize(sum(table.rows for table in restored.tables), "row")
+    differences = [table.differences for table in restored.tables if not table.same]
     outcome = f"rows and checksums are as of {backup.formatted_time}"
-    if differ:
-        outcome = f"{pluralize(len(differ), 'table')} of them differ from {backup.formatted_time}"
+    if differences:
+        outcome = f"found differences from the backup in {pluralize(len(differences), 'table')}"
     msg = f"{params['name']}: restored {description}, {rows}; {outcome}"
-    not_restored = [f"not restored: {name} ({why})" for name, why in restored.left_out.items()]
-    lines = [item.differences or f"{item.table}: {pluralize(item.rows, 'row')}, the same" for item in restored.tables]
+    lines = [
+        table.differences or f"{table.table}: {pluralize(table.rows, 'row')}, same as in the backup"
+        for table in restored.tables
+    ]
     return result | {
         "tables": compared,
-        "left_out": wanted.left_out | restored.left_out,
-        "warnings": [*result["warnings"], *not_restored, *differ],
+        "left_out": plan.left_out | restored.left_out,
+        "warnings": [*result["warnings"], *_format_not_restored_warnings(restored.left_out), *differences],
         "status": [msg, *lines],
         "did": f"{pluralize(len(compared), 'table')}, {rows}",
         "took": format_duration(time.monotonic() - began),
@@ -296,19 +278,27 @@ def _restore_backup(
     }
 
 
-def _record_comparison(
-    module: AnsibleModule, location: Destination, wanted: restore_plan.RestorePlan, tables: list[t.Any]
+def _format_not_restored_warnings(left_out: t.Mapping[str, str]) -> list[str]:
+    return [f"not restored: {name} ({explanation})" for name, explanation in left_out.items()]
+
+
+def _save_comparison_in_backup(
+    module: AnsibleModule, location: Destination, plan: restore_plan.RestorePlan, tables: list[t.Any]
 ) -> bool:
     """Save the result of the comparison in the backup. Return whether the restore has verified the backup.
 
     Do this only if the whole backup was restored. Ignore failures to write, because the backup is verified anyway.
     """
-    if len(tables) != len(wanted.tables) or {target.item.id for target in wanted.tables} != set(wanted.backup.parts):
+    if len(tables) != len(plan.tables) or {target.item.id for target in plan.tables} != set(plan.backup.parts):
         return False
     is_same = all(table["same"] for table in tables)
-    proof = {"good": is_same, "at": format_utc(), "cluster": f"{module.params['name']} in {module.params['namespace']}"}
+    verification = {
+        "good": is_same,
+        "at": format_utc(),
+        "cluster": f"{module.params['name']} in {module.params['namespace']}",
+    }
     with suppress(TaskError):
-        backup_files.save_verification_result(location, wanted.backup, proof | {"tables": tables})
+        backup_files.save_verification_result(location, plan.backup, verification | {"tables": tables})
     return is_same
 
 

@@ -76,14 +76,14 @@ class Side:
         rows: list[dict[str, Any]] = []
         with self.steady() as steady:
             for statement in statements:
-                rows = steady.rows(statement)
+                rows = steady.run_sql(statement)
         return rows
 
     def back_up(self, place: Destination, say: Callable[[str], None] = print, **wanted: Any) -> Backup:
         asked = take.BackupRequest({"name": "orders", "namespace": "shop"}, **wanted)
         with self.steady() as steady:
             backup, begun = take.plan_backup(steady, asked, place)
-        return take.save_planned_backup(self.session, place, backup, begun, 2, say)
+        return take.save_planned_backup(self.session, place, backup, begun, 2, say, say)
 
     def restore(self, place: Destination, backup: Backup, **wanted: Any) -> list[loading.TableComparison]:
         plan = restore_plan.plan_restore(

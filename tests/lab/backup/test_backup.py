@@ -272,7 +272,7 @@ def test_values_of_every_type_are_restored_unchanged(live: Side, other: Side, pl
     [item] = backup.catalogue.items
     parts = loading.list_table_parts(backup, [restore_plan.RestoredItem(item, name, item.name, item.name)])
     with live.steady() as steady:
-        assert all(loading.has_same_rows(steady, one) for one in parts), (
+        assert all(loading.has_same_rows_as_backup(steady, one) for one in parts), (
             "marks of rows that were read are the database's"
         )
     assert [item.same for item in other.restore(place, backup)] == [True]

@@ -232,7 +232,7 @@ def test_next_backup_contains_every_schema_change(live: Side, place: Directory, 
         live.run(change)
         found = live.back_up(place, databases=(name,)).catalogue
         with live.steady() as steady:
-            assert found.items == catalogue.read_catalogue(steady.rows, [name], None, False).items, change
+            assert found.items == catalogue.read_catalogue(steady.run_sql, [name], None, False).items, change
 
 
 def test_incremental_backup_killed_at_any_write_is_completed_by_the_next_run(

@@ -72,7 +72,7 @@ def statements(text: str, name: str) -> list[str]:
 def held(side: Side, name: str) -> dict[str, Any]:
     """Return the definitions in a database as a backup has them, without properties that differ between equal databases, such as ids."""
     with side.steady() as steady:
-        found = catalogue.read_catalogue(steady.rows, [name], None, False)
+        found = catalogue.read_catalogue(steady.run_sql, [name], None, False)
     items = [{key: value for key, value in vars(item).items() if key != "id"} for item in found.items]
     people = [row for row in found.users if row["name"].startswith(f"{name}_")]
     zones = [row for row in found.zones if name in row["target"]]

@@ -219,7 +219,7 @@ def test_unfinished_restore_of_an_earlier_release_is_not_changed(other: Side, pl
     backup = other.back_up(place, databases=(name,))
     copy = f"{name}_copy"
     shop(other, copy, 5)
-    mark = restore_plan.plan_restore(backup, {name: copy}, None, ()).loading_comment
+    mark = restore_plan.plan_restore(backup, {name: copy}, None, ()).comment_while_loading
     other.run(f"COMMENT ON DATABASE {copy} IS {quote_literal(mark)}")
     with pytest.raises(TaskError, match="may have rows that were written since"):
         other.restore(place, backup, databases={name: copy})
@@ -282,7 +282,7 @@ def test_interrupted_restore_of_single_tables_is_continued(
         assert other.run(f"SELECT count(*) AS rows FROM {name}.{table}_before") == [{"rows": ROWS}]
     assert len(other.run(f"SHOW TABLES FROM {name}")) == 4
     with other.steady() as steady, pytest.raises(TaskError, match="exists, and a restore never overwrites anything"):
-        restore_obstacles.find_leftovers(steady, restore_plan.plan_restore(backup, None, wanted, ()))
+        restore_obstacles.check_target_and_find_leftovers(steady, restore_plan.plan_restore(backup, None, wanted, ()))
 
 
 def test_rows_that_violate_a_not_valid_constraint_are_restored(other: Side, place: Directory, name: str) -> None:

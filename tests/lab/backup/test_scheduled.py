@@ -58,7 +58,7 @@ def test_scheduled_backup_ends_if_the_server_stops_answering(
     cluster: dict[str, Any], alone: Side, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     """Otherwise the pod would never end, and no later backup would begin."""
-    monkeypatch.setattr(scheduled, "_LONGEST", 1)
+    monkeypatch.setattr(scheduled, "_STATEMENT_TIMEOUT", 1)
     monkeypatch.setattr(psycopg_session, "_WATCHDOG_MARGIN", 1)
     process = alone.cluster.nodes[1].process
     assert process

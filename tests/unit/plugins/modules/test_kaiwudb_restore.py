@@ -15,7 +15,7 @@ from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup.destina
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._modules import kaiwudb_restore
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._modules.kaiwudb_restore import (
     choose_cluster_and_backup,
-    parse_new_names,
+    parse_old_and_new_names,
 )
 from ansible_collections.kaiwudb.kubernetes.tests.unit.failures import fails_with, refuses_option
 from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.backup.factories import (
@@ -37,8 +37,8 @@ def test_partial_backup_is_not_the_latest_and_does_not_replace_a_full_one(place:
     for known in (whole, excerpt):
         backup_files.finish_backup(place, known, {})
     assert retention.remove_old_backups(place, excerpt, 1, 1.0) == []
-    assert kaiwudb_restore.load_chosen_backup(place, "orders", "latest").name == "a"
-    assert kaiwudb_restore.load_chosen_backup(place, "orders", "b").name == "b"
+    assert kaiwudb_restore.load_chosen_backup(place, "orders", "latest", print, "").name == "a"
+    assert kaiwudb_restore.load_chosen_backup(place, "orders", "b", print, "").name == "b"
 
 
 def test_restore_names_the_backup_or_cluster_that_has_the_missing_data(place: Directory) -> None:
@@ -48,16 +48,16 @@ def test_restore_names_the_backup_or_cluster_that_has_the_missing_data(place: Di
     some = replace(whole, folder="orders-1/b", seconds=2.0, asked={"databases": ["shop"]}, catalogue=catalogue)
     for each in (whole, some):
         backup_files.finish_backup(place, each, {})
-    assert kaiwudb_restore.load_chosen_backup(place, "orders", "latest", warnings.append).name == "b"
+    assert kaiwudb_restore.load_chosen_backup(place, "orders", "latest", warnings.append, "").name == "b"
     [warning] = warnings
     assert "backup=a" in warning
     with fails_with("not_found", "backup=a"):
         kaiwudb_restore.plan_restore(place, some, {"bank": "bank"}, None, ())
-    for cluster, existing in (("crm", "only of orders;"), ("orders-2", "only of orders-1;")):
+    for cluster, existing in (("crm", "only of orders."), ("orders-2", "only of orders-1.")):
         with fails_with("not_found", existing):
-            kaiwudb_restore.load_chosen_backup(place, cluster, "latest")
+            kaiwudb_restore.load_chosen_backup(place, cluster, "latest", print, "")
     with fails_with("not_found", "no directory /nowhere"):
-        kaiwudb_restore.load_chosen_backup(Directory("/nowhere"), "orders", "latest")
+        kaiwudb_restore.load_chosen_backup(Directory("/nowhere"), "orders", "latest", print, "")
 
 
 def test_restore_uses_the_backup_that_is_part_of_the_location() -> None:
@@ -79,7 +79,7 @@ def test_restore_uses_the_backup_that_is_part_of_the_location() -> None:
     ],
 )
 def test_new_names_can_be_a_dictionary_json_or_plain_text(typed: Any, names: dict[str, str] | None) -> None:
-    assert parse_new_names("databases", typed) == names
+    assert parse_old_and_new_names("databases", typed) == names
 
 
 @pytest.mark.parametrize(
@@ -93,4 +93,4 @@ def test_new_names_can_be_a_dictionary_json_or_plain_text(typed: Any, names: dic
 )
 def test_new_names_that_are_equal_or_that_yaml_has_converted_are_refused(typed: str, option: str) -> None:
     with refuses_option(option):
-        parse_new_names("databases", yaml.safe_load(typed))
+        parse_old_and_new_names("databases", yaml.safe_load(typed))

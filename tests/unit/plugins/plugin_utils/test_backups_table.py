@@ -12,7 +12,10 @@ import pytest
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup.backup_files import Backup
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup.catalogue import Catalogue
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup.parts import Part
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._modules.backups import backup_to_dict, find_backup
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._modules.backups import (
+    backup_to_dict,
+    find_backup_by_name_prefix,
+)
 from ansible_collections.kaiwudb.kubernetes.plugins.plugin_utils.backups_table import format_backups_table
 from ansible_collections.kaiwudb.kubernetes.tests.unit.failures import refuses_option
 
@@ -56,7 +59,7 @@ def test_table_of_backups_names_clusters_if_there_are_several() -> None:
     namesake = replace(THERE[0], cluster={"name": "orders", "id": "1c2d3e4f-5a6b"})
     table = format_backups_table([backup_to_dict(THERE[1].summary), backup_to_dict(namesake.summary)], NOW)
     assert [line.split()[0] for line in table] == ["cluster", "orders-1", "orders-1c2d3e4f"]
-    assert format_backups_table([backup_to_dict(namesake.summary)], NOW, namesakes=True)[1].startswith(
+    assert format_backups_table([backup_to_dict(namesake.summary)], NOW, has_namesakes=True)[1].startswith(
         "orders-1c2d3e4f "
     )
 
@@ -71,10 +74,10 @@ def test_table_of_backups_names_clusters_if_there_are_several() -> None:
     ],
 )
 def test_backup_is_found_by_a_unique_beginning_of_its_name(typed: str) -> None:
-    assert find_backup(THERE, typed) is THERE[1]
+    assert find_backup_by_name_prefix(THERE, typed) is THERE[1]
 
 
 def test_ambiguous_name_of_a_backup_is_refused_with_its_matches() -> None:
     with refuses_option("backup", "20261221T220000Z-5a2b, 20261221T020000Z-77c1"):
-        find_backup(THERE, "20261221")
-    assert find_backup(THERE, "2025") is None and find_backup(THERE, "/") is None
+        find_backup_by_name_prefix(THERE, "20261221")
+    assert find_backup_by_name_prefix(THERE, "2025") is None and find_backup_by_name_prefix(THERE, "/") is None

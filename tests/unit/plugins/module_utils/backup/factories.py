@@ -36,7 +36,7 @@ def build_unfinished_backup(place: Directory, hour: float, *tables: Item) -> Bac
 def create_backup(place: Directory, hour: int, *parts: Part, follows: str = "") -> Backup:
     """Create a finished backup of that hour, whose own files have one byte each."""
     backup = replace(build_unfinished_backup(place, hour, TABLE), follows=follows)
-    backup_files.register_started_backup(place, backup)
+    backup_files.mark_as_begun(place, backup)
     for one in parts:
         if not one.backup:
             place.write_file(f"{backup.folder}/{one.file}", io.BytesIO(b"x"))
@@ -50,7 +50,7 @@ def read_all_backups(place: Destination, cluster: str = "") -> list[Backup]:
 
 
 def is_complete(place: Directory, backup: Backup) -> bool:
-    return backup.needed_files <= set(place.list_files())
+    return backup.paths_of_needed_files <= set(place.list_files())
 
 
 def create_backup_chain(place: Directory) -> list[Backup]:

@@ -21,8 +21,8 @@ from urllib.parse import parse_qs, unquote, urlsplit
 import pytest
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup.bucket import (
     Bucket,
-    _find_remedy,
-    parse_store_options,
+    _suggest_remedy,
+    parse_endpoint_options,
 )
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._tls import certificates
 from ansible_collections.kaiwudb.kubernetes.tests.unit.failures import fails_with, refuses_option
@@ -74,7 +74,7 @@ KEYS = {"s3_access_key": "LTAI-lab", "s3_secret_key": "lab-secret"}
 def test_s3_endpoint_determines_region_and_addressing_style(
     options: dict[str, str], meant: tuple[str | None, str | None, str | None]
 ) -> None:
-    assert parse_store_options("lab", options) == meant
+    assert parse_endpoint_options("lab", options) == meant
 
 
 @pytest.mark.parametrize(
@@ -289,8 +289,8 @@ def test_bucket_without_keys_uses_the_role_of_the_service_account(
     ],
 )
 def test_error_code_of_the_store_has_a_remedy(code: str, lacks_token: bool, option: str) -> None:
-    assert option in _find_remedy(code, "read", lacks_token)
-    assert _find_remedy("AccessDenied", "read", lacks_token) == ""
+    assert option in _suggest_remedy(code, "read", lacks_token)
+    assert _suggest_remedy("AccessDenied", "read", lacks_token) == ""
 
 
 def test_refused_addressing_style_is_reported_with_the_option_to_change(oss: dict[str, str]) -> None:

@@ -21,13 +21,13 @@ def test_column_defaults_are_restored_with_correct_text() -> None:
     CONSTRAINT "primary" PRIMARY KEY (id ASC)
 )""".replace("\n    ", "\n\t")
     defaults = {"a": r"e'\u00DCberweisung'", "b": r"e'It\'s'", "C d": r"e'Back\\slash'", "e": r"e'\U0000672A' || 'B'"}
-    made = catalogue.build_create_statement({"create_nofks": shown}, (), defaults).split("\n")
+    made = catalogue.correct_create_statement({"create_nofks": shown}, (), defaults).split("\n")
     assert [line.partition(" DEFAULT ")[2] for line in made[2:8]] == [
         *(f"{default}," for default in defaults.values()),
         "'Plain',",
         r"lower(e'\u00DC\'s':::STRING),",
     ]
-    older = catalogue.build_create_statement({"create_nofks": shown}, (), {}).split("\n")
+    older = catalogue.correct_create_statement({"create_nofks": shown}, (), {}).split("\n")
     assert [line.strip() for line in older[3:5]] == [
         r"b VARCHAR(9) NOT NULL DEFAULT e'it\'s',",
         r""""C d" STRING NULL DEFAULT e'back\\slash',""",
@@ -40,6 +40,6 @@ def test_materialized_view_is_created_without_its_hidden_columns() -> None:
         "create_nofks": 'CREATE MATERIALIZED VIEW small (id, "a, b) AS ", rowid) AS SELECT id, (b) AS b FROM d.public.t'
     }
     assert (
-        catalogue.build_create_statement(row, columns, {})
+        catalogue.correct_create_statement(row, columns, {})
         == 'CREATE MATERIALIZED VIEW small ("id", "a, b) AS ") AS SELECT id, (b) AS b FROM d.public.t'
     )

@@ -58,7 +58,7 @@ def test_row_groups_of_sparse_keys_ignore_more_bits_but_at_most_63() -> None:
     """KWDB 3.2.1 refuses to shift a number by more than 63 bits."""
     low, high = -(1 << 63), (1 << 63) - 1
     keys = ((1, 100, 100_000), (1, 100_000, 100_000), (0, 10**12, 100_000), (low, high, 3))
-    assert [changed_rows.choose_ignored_bits(*each) for each in keys] == [0, 4, 27, 63]
+    assert [changed_rows.choose_shift_for_row_groups(*each) for each in keys] == [0, 4, 27, 63]
     assert changed_rows.list_key_ranges_of_groups([-1, 0], 63) == [(low, high)]
 
 
@@ -74,14 +74,14 @@ class Engine:
     def run_with_retries(self, work: Any) -> Any:
         return work(self)
 
-    def rows(self, _key_at: object) -> list[Any]:
+    def run_sql(self, _key_at: object) -> list[Any]:
         return []
 
-    def use_node(self, _address: object) -> None: ...
+    def switch_to_node(self, _address: object) -> None: ...
 
     def stream_text_rows(self, statement: Any) -> Iterator[Any]:
         columns = table_csv.convert_rows_to_text(self.item, [(key, key, value) for key, value in self.table.items()])
-        numbers = list(changed_rows.compute_grouping_numbers(self.item, columns))
+        numbers = list(changed_rows.convert_keys_to_numbers(self.item, columns))
         what, bits, groups = statement.text
         if what == "select":
             rows = zip(*columns, strict=True)
@@ -98,7 +98,7 @@ def test_incremental_backup_has_exactly_the_current_rows(
     place: Directory, monkeypatch: pytest.MonkeyPatch, key: tuple[str, ...]
 ) -> None:
     monkeypatch.setattr(changed_rows, "ROWS_PER_GROUP", 1)
-    monkeypatch.setattr(table_csv, "build_group_condition", lambda _item, groups, bits: (bits, groups))
+    monkeypatch.setattr(table_csv, "build_condition_for_row_groups", lambda _item, groups, bits: (bits, groups))
     monkeypatch.setattr(table_csv, "build_slice_query", lambda *statement: ("select", *(statement[4] or (0, ()))))
     monkeypatch.setattr(table_csv, "build_group_checksums_query", lambda *statement: ("marks", statement[4], ()))
     columns = (Column("number", "INT8"), Column("text", "STRING"), Column("value", "STRING"))
@@ -114,7 +114,7 @@ def test_incremental_backup_has_exactly_the_current_rows(
         assert sorted(saved) == sorted(engine.table.items()) and part.rows == len(saved)
         now = changed_rows.parse_group_checksums(engine.stream_text_rows(Statement(0, ("marks", part.bits, ()))))  # type: ignore[arg-type]
         assert backup_files.read_group_checksums(place, backup, part) == now.groups
-        needed = replace(backup, parts={item.id: (part,)}).needed_files
+        needed = replace(backup, parts={item.id: (part,)}).paths_of_needed_files
         assert needed <= set(place.list_files())
         place.delete_files([name for name in place.list_files() if name not in needed])
         older = part.copy_for_reuse(backup.name)

@@ -27,7 +27,7 @@ class Engine:
     def __init__(self, ends: str = "") -> None:
         self.constraints, self.ends = {"positive": True}, ends
 
-    def rows(self, statement: str) -> list[dict[str, Any]]:
+    def run_sql(self, statement: str) -> list[dict[str, Any]]:
         found = re.fullmatch(
             r'ALTER TABLE "shop"."public"."prices x" (ADD|DROP|VALIDATE) CONSTRAINT (?:IF EXISTS )?(\w+).*', statement
         )

@@ -11,7 +11,7 @@ import pytest
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup.destination import (
     Directory,
     open_destination,
-    split_location,
+    split_off_backup_folder,
 )
 from ansible_collections.kaiwudb.kubernetes.tests.unit.failures import refuses_option
 
@@ -19,12 +19,12 @@ ONE = "orders-1c2d3e4f/20261219T080000Z-5a2b"
 
 
 def test_location_of_one_backup_is_split_into_directory_and_backup() -> None:
-    assert split_location(f"/backup/{ONE}/") == ("/backup", ONE)
-    assert split_location(f"S3://lab/kaiwudb/{ONE}") == ("s3://lab/kaiwudb", ONE)
-    assert split_location(f"s3://lab/{ONE}") == ("s3://lab", ONE)
-    assert split_location(f"/{ONE}") == ("/", ONE)
-    assert split_location(" /backup/ ") == ("/backup", None)
-    assert split_location("/backup/orders-1c2d3e4f") == ("/backup/orders-1c2d3e4f", None)
+    assert split_off_backup_folder(f"/backup/{ONE}/") == ("/backup", ONE)
+    assert split_off_backup_folder(f"S3://lab/kaiwudb/{ONE}") == ("s3://lab/kaiwudb", ONE)
+    assert split_off_backup_folder(f"s3://lab/{ONE}") == ("s3://lab", ONE)
+    assert split_off_backup_folder(f"/{ONE}") == ("/", ONE)
+    assert split_off_backup_folder(" /backup/ ") == ("/backup", None)
+    assert split_off_backup_folder("/backup/orders-1c2d3e4f") == ("/backup/orders-1c2d3e4f", None)
 
 
 @pytest.mark.parametrize(

@@ -82,7 +82,7 @@ def test_backups_of_the_same_moment_have_different_folders(place: Directory) -> 
 
 def test_finished_backup_is_read_as_it_was_written_until_it_is_removed(place: Directory) -> None:
     whole = build_backup(build_table(), parts_of={54: (Part("data/54/000001.csv.gz", 2, 3, 4, "ab", ("9",)),)})
-    backup_files.register_started_backup(place, whole)
+    backup_files.mark_as_begun(place, whole)
     assert backup_files.finish_backup(place, whole, whole.parts) == read_all_backups(place, "orders")[0]
     assert read_all_backups(place, "order") == []
     backup_files.mark_as_removed(place, whole)

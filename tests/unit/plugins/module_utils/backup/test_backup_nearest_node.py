@@ -24,7 +24,7 @@ class Node:
     def __init__(self, *rows: dict[str, Any]) -> None:
         self.answer = list(rows)
 
-    def rows(self, _statement: str) -> list[dict[str, Any]]:
+    def run_sql(self, _statement: str) -> list[dict[str, Any]]:
         if not self.answer:
             raise TaskError("unimplemented", "sql")
         return self.answer

@@ -10,11 +10,11 @@ from typing import Any
 
 import pytest
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup.as_of import (
-    format_time_like,
+    format_in_typed_time_zone,
     parse_past_moment,
 )
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup.readable_period import (
-    explain_unreadable_table,
+    add_readable_period_to_error,
     find_readable_period,
 )
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._common.errors import TaskError
@@ -49,7 +49,7 @@ class Cluster:
 
 def explain(error: TaskError, moment: str, typed: str, *tables: str) -> TaskError:
     cluster: Any = Cluster()
-    return explain_unreadable_table(error, cluster, tables, moment, typed, NOW, DAY)
+    return add_readable_period_to_error(error, cluster, tables, moment, typed, NOW, DAY)
 
 
 def parse_utc(text: str) -> float:
@@ -73,7 +73,7 @@ def test_last_readable_moment_is_offered_in_the_time_zone_that_was_typed(typed: 
 
 
 def test_readable_moment_is_in_local_time_if_as_of_is_relative() -> None:
-    assert parse_utc(format_time_like("-2h", NOW)) == NOW
+    assert parse_utc(format_in_typed_time_zone("-2h", NOW)) == NOW
 
 
 def test_table_that_never_existed_is_reported_as_not_found() -> None:

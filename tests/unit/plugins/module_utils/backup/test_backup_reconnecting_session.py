@@ -39,17 +39,17 @@ class Node:
 def test_statement_is_repeated_on_the_next_node_after_a_transient_error(
     sqlstate: str, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    monkeypatch.setattr(reconnecting_session, "_PAUSE", 0)
+    monkeypatch.setattr(reconnecting_session, "_RETRY_PAUSE_SECONDS", 0)
     node = Node(sqlstate)
     with reconnecting_session.RetryingSession(node.open) as session:
-        assert session.rows("INSERT INTO t VALUES (1)") == []
+        assert session.run_sql("INSERT INTO t VALUES (1)") == []
     assert (node.opened, node.closed) == ([0, 1], 2)
 
 
 def test_permanent_sql_error_is_reported_without_a_retry() -> None:
     node = Node("23505")
     with reconnecting_session.RetryingSession(node.open) as session, pytest.raises(TaskError) as error:
-        session.rows("INSERT INTO t VALUES (1)")
+        session.run_sql("INSERT INTO t VALUES (1)")
     assert error.value.reason == "constraint" and (node.opened, node.closed) == ([0], 1)
 
 
@@ -62,6 +62,6 @@ def test_session_is_opened_again_only_for_another_node() -> None:
 
     with reconnecting_session.RetryingSession(open_session) as session:
         for address in (None, "a", "a", None, "b"):
-            session.use_node(address)
-            session.rows("SELECT 1")
+            session.switch_to_node(address)
+            session.run_sql("SELECT 1")
     assert opened == [None, "a", "b"]

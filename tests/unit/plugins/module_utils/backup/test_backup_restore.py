@@ -21,14 +21,16 @@ from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup.catalog
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup.items import Column, Item
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup.restore_plan import RestoredItem, RestorePlan
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._common.errors import TaskError
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._modules.kaiwudb_restore import build_lock_guard
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._modules.kaiwudb_restore import (
+    add_lock_check_to_progress,
+)
 from ansible_collections.kaiwudb.kubernetes.tests.unit.failures import fails_with
 
 
 def test_restore_stops_if_another_run_has_taken_the_lock() -> None:
     takers, reported = ["", "ben/2"], list[str]()
     lock: Any = SimpleNamespace(read_new_holder=lambda: takers.pop(0))
-    say = build_lock_guard(lock, "orders", reported.append)
+    say = add_lock_check_to_progress(lock, "orders", reported.append)
     say("half loaded")
     with fails_with("lock_lost", "ben/2"):
         say("more")
@@ -41,7 +43,7 @@ class DatabaseThatRefusesRows:
     def __init__(self, bad: set[int]) -> None:
         self.bad, self.kept, self.asked = bad, list[int](), 0
 
-    def rows(self, statement: str) -> list[dict[str, Any]]:
+    def run_sql(self, statement: str) -> list[dict[str, Any]]:
         self.asked += 1
         keys = [int(key) for key in re.findall(r"\('(\d+)'\)", statement)]
         if found := self.bad.intersection(keys):
@@ -63,7 +65,7 @@ def test_refused_row_does_not_prevent_the_restore_of_other_rows(bad: set[int]) -
     for statement, rows in table_csv.build_insert_statements(
         item, table.temporary_sql_name, ([str(key)] for key in range(1000))
     ):
-        rows_of_it._insert_accepted_rows(database, table, statement, rows)  # type: ignore[arg-type]
+        rows_of_it._insert_rows_skipping_refused(database, table, statement, rows)  # type: ignore[arg-type]
     assert sorted(database.kept) == sorted(set(range(1000)) - bad)
     assert rows_of_it.refused[54][0] == f"value {min(bad)} is too large" and database.asked < 300
 
@@ -77,15 +79,15 @@ def test_restored_tables_with_the_same_name_in_two_schemas_are_not_confused() ->
     backup: Any = None
     plan = RestorePlan(backup, {"shop": "copy"}, (own, public), {})
     create = "CREATE TABLE items (id INT8)"
-    assert plan.replace_names(create, own, ()) == 'CREATE TABLE "a 2026" (id INT8)'
-    assert plan.replace_names(create, public, ()) == 'CREATE TABLE "b 2026" (id INT8)'
+    assert plan.replace_database_and_table_names(create, own, ()) == 'CREATE TABLE "a 2026" (id INT8)'
+    assert plan.replace_database_and_table_names(create, public, ()) == 'CREATE TABLE "b 2026" (id INT8)'
     key = "ALTER TABLE items ADD CONSTRAINT f FOREIGN KEY (id) REFERENCES shop.{}.items (id)"
-    assert '"a" ADD' in plan.replace_names(key.format("public"), own, {54}) and '"b 2026" (id)' in plan.replace_names(
+    assert '"a" ADD' in plan.replace_database_and_table_names(
         key.format("public"), own, {54}
-    )
-    assert '"b 2026" ADD' in plan.replace_names(key.format("crm"), public, {54}) and '"a" (id)' in plan.replace_names(
+    ) and '"b 2026" (id)' in plan.replace_database_and_table_names(key.format("public"), own, {54})
+    assert '"b 2026" ADD' in plan.replace_database_and_table_names(
         key.format("crm"), public, {54}
-    )
+    ) and '"a" (id)' in plan.replace_database_and_table_names(key.format("crm"), public, {54})
 
 
 def test_table_name_that_exists_in_schema_public_is_refused_before_any_row_is_loaded() -> None:
@@ -95,34 +97,36 @@ def test_table_name_that_exists_in_schema_public_is_refused_before_any_row_is_lo
         "SHOW": [{"database_name": "shop", "comment": None}],
         "SELECT": [{"table_schema": "public", "table_name": "orders"}],
     }
-    session: Any = SimpleNamespace(rows=lambda statement: answers[statement.split()[0]])
+    session: Any = SimpleNamespace(run_sql=lambda statement: answers[statement.split()[0]])
     backup: Any = None
 
     def plan(name: str) -> RestorePlan:
         return RestorePlan(backup, {}, (RestoredItem(item, "shop", name, f"{name} 2026"),), {})
 
     with fails_with("exists", "shop.old.orders"):
-        restore_obstacles.find_leftovers(session, plan("orders"))
-    assert restore_obstacles.find_leftovers(session, plan("before")) == restore_obstacles.Leftovers()
+        restore_obstacles.check_target_and_find_leftovers(session, plan("orders"))
+    assert restore_obstacles.check_target_and_find_leftovers(session, plan("before")) == restore_obstacles.Leftovers()
     answers["SHOW"] = []
     with fails_with("not_found", "shop"):
-        restore_obstacles.find_leftovers(session, plan("before"))
+        restore_obstacles.check_target_and_find_leftovers(session, plan("before"))
 
 
 @pytest.mark.parametrize(("state", "continues"), [("loading", True), ("renaming", True), ("other", False)])
-def test_restore_continues_only_in_a_database_that_an_earlier_run_of_it_has_created(state: str, continues: bool) -> None:
+def test_restore_continues_only_in_a_database_that_an_earlier_run_of_it_has_created(
+    state: str, continues: bool
+) -> None:
     table = RestoredItem(Item("shop", "public", "orders", "table", 54, ""), "copy", "orders", "orders 2026")
     backup: Any = SimpleNamespace(folder="kw-1/a")
     plan = RestorePlan(backup, {"shop": "copy"}, (table,), {})
-    comments = {"loading": plan.loading_comment, "renaming": plan.renaming_comment, "other": None}
+    comments = {"loading": plan.comment_while_loading, "renaming": plan.comment_while_renaming, "other": None}
     name = "orders" if state == "renaming" else "orders 2026"
     answers = {
         "SHOW": [{"database_name": "copy", "comment": comments[state]}],
         "SELECT": [{"table_schema": "public", "table_name": name}],
     }
-    session: Any = SimpleNamespace(rows=lambda statement: answers[statement.split()[0]])
+    session: Any = SimpleNamespace(run_sql=lambda statement: answers[statement.split()[0]])
     with nullcontext() if continues else fails_with("exists", "copy"):
-        found = restore_obstacles.find_leftovers(session, plan)
+        found = restore_obstacles.check_target_and_find_leftovers(session, plan)
         assert (found.partly_loaded, found.completed) == (({54}, set()) if state == "loading" else (set(), {54}))
 
 

@@ -69,7 +69,7 @@ def test_tables_with_the_same_name_can_be_restored_into_one_schema() -> None:
     """They need different temporary names. Otherwise, one of them would have no table for its rows."""
     both = build_backup(build_table(), replace(build_table(), schema="crm", id=55))
     plan = restore_plan.plan_restore(both, None, {"shop.orders": "before", "shop.crm.orders": "shop.public.old"}, ())
-    made = [plan.replace_names(target.item.create, target, ()) for target in plan.targets]
+    made = [plan.replace_database_and_table_names(target.item.create, target, ()) for target in plan.targets]
     assert (
         made == [f'CREATE TABLE "{target.temporary_name}" (id INT8)' for target in plan.targets] and len(set(made)) == 2
     )

@@ -39,7 +39,7 @@ def test_killed_cleanup_keeps_files_that_other_backups_need(place: Directory, be
         retention.remove_old_backups(place, four, 2, None)
     assert [known.name for known in read_all_backups(place)] == [four.name, three.name]
     assert is_complete(place, three) and is_complete(place, four)
-    needed = three.needed_files | four.needed_files
+    needed = three.paths_of_needed_files | four.paths_of_needed_files
     files = {name for name in place.list_files() if name.endswith(".csv.gz")}
     assert files == needed
 
@@ -86,7 +86,7 @@ def test_cleanup_keeps_files_that_an_unfinished_backup_may_reuse(place: Director
     one, two, *_rest = create_backup_chain(place)
     seen = tuple(known.copy_for_reuse(two.name) for known in two.parts[54])
     begun = replace(two, folder=f"{two.folder}9", finished=None, parts={}, follows=two.name, before={54: seen})
-    backup_files.register_started_backup(place, begun)
+    backup_files.mark_as_begun(place, begun)
     for known in read_all_backups(place):
         if known.finished:
             backup_files.mark_as_removed(place, known)
@@ -124,9 +124,7 @@ class Counting(Directory):
 def test_cleanup_of_one_backup_reads_only_one_manifest(place: Directory) -> None:
     one, two, *_between, four = create_backup_chain(place)
     counting = Counting(place.url)
-    assert backup_files.list_backups(counting).backups == [
-        known.summary for known in read_all_backups(place)
-    ]
+    assert backup_files.list_backups(counting).backups == [known.summary for known in read_all_backups(place)]
     assert counting.read == []
     assert retention.remove_old_backups(counting, four, 3, None) == [one.name]
     assert counting.read == [two.name]

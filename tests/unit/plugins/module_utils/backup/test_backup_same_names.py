@@ -10,7 +10,7 @@ from typing import Any
 import pytest
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup.summary import Summary
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._modules.kaiwudb_backup_info import (
-    _folders_of_namesakes,
+    _list_other_clusters_with_same_name,
 )
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._modules.kaiwudb_restore import (
     select_backups_of_cluster,
@@ -64,5 +64,5 @@ def test_backups_of_other_clusters_with_the_same_name_are_recognized(journal: st
     """Without a journal, the namespace distinguishes the clusters."""
     client: Any = SimpleNamespace(get=lambda *_what: journal and {"data": {"journal": journal}})
     asked = {"cluster": "orders", "namespace": "db"}
-    assert _folders_of_namesakes([NEW, LOST, OTHER], asked, client) == others
-    assert _folders_of_namesakes([NEW, LOST, OTHER], asked | {"namespace": None}, None) == []
+    assert _list_other_clusters_with_same_name([NEW, LOST, OTHER], asked, client) == others
+    assert _list_other_clusters_with_same_name([NEW, LOST, OTHER], asked | {"namespace": None}, None) == []

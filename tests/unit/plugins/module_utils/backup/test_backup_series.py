@@ -146,7 +146,7 @@ def test_hourly_backup_reads_only_new_and_changed_time_windows(place: Directory,
     All other files are those of the previous backup.
     """
     backup = back_up(place, database, 48)
-    assert rows_in_backup(place, backup) == database.rows and len(backup.files) > 10
+    assert rows_in_backup(place, backup) == database.rows and len(backup.data_files) > 10
     for hour, change in enumerate(
         [
             lambda: None,
@@ -221,7 +221,7 @@ def test_backup_resumed_after_a_killed_run_has_all_rows(place: Directory, databa
     parts = read()
     assert other[0].last != parts[0].last
     assert rows_in_backup(place, replace(backup, parts={80: tuple(parts)})) == database.rows
-    assert not any(backup_files.describe_damage(place, backup, part) for part in other)
+    assert not any(backup_files.describe_damaged_files(place, backup, part) for part in other)
 
 
 def list_time_window_ends(database: Database) -> list[str]:
@@ -229,7 +229,7 @@ def list_time_window_ends(database: Database) -> list[str]:
     after, ahead, ends = None, None, list[str]()
     with RetryingSession(lambda _number, _address: database) as session:  # type: ignore[arg-type,return-value]
         while after := (
-            found := series.find_time_window_end(session, tags.remove_secondary_tags(METERS), after, None, 2e9, ahead)
+            found := series.choose_time_window_end(session, tags.remove_secondary_tags(METERS), after, None, 2e9, ahead)
         ).key:
             ahead = found.remaining_rows
             ends.append(after[0])
@@ -295,20 +295,22 @@ def test_unfinished_backup_of_an_earlier_release_reads_time_series_again() -> No
 
 
 def test_aggregates_of_parts_match_the_aggregate_of_all_rows() -> None:
-    assert series._is_same_aggregate("sum", 0.30000000000000004, [0.1, 0.2, None]) and not series._is_same_aggregate(
-        "sum", 0.3001, [0.1, 0.2]
-    )
-    assert series._is_same_aggregate("sum", str(3 * 10**18 + 1), ["3" + "0" * 18, "1"])
-    assert not series._is_same_aggregate("sum", str(3 * 10**18 + 1), ["3" + "0" * 18, "0"])
-    assert series._is_same_aggregate(
+    assert series._matches_saved_aggregates(
+        "sum", 0.30000000000000004, [0.1, 0.2, None]
+    ) and not series._matches_saved_aggregates("sum", 0.3001, [0.1, 0.2])
+    assert series._matches_saved_aggregates("sum", str(3 * 10**18 + 1), ["3" + "0" * 18, "1"])
+    assert not series._matches_saved_aggregates("sum", str(3 * 10**18 + 1), ["3" + "0" * 18, "0"])
+    assert series._matches_saved_aggregates(
         "max", "2026-12-22T00:00:00.5Z", ["2026-12-22T00:00:00.5Z", None, "2026-12-21T00:00:00Z"]
     )
-    assert series._is_same_aggregate("min", None, [None, None]) and not series._is_same_aggregate(
+    assert series._matches_saved_aggregates("min", None, [None, None]) and not series._matches_saved_aggregates(
         "min", 1, [None, None]
     )
 
 
-@pytest.mark.parametrize(("problem", "reason"), [("more rows in the database", "differs"), ("a deleted file", "damaged")])
+@pytest.mark.parametrize(
+    ("problem", "reason"), [("more rows in the database", "differs"), ("a deleted file", "damaged")]
+)
 def test_backup_that_lost_rows_or_files_is_not_finished(
     place: Directory, database: Database, monkeypatch: pytest.MonkeyPatch, problem: str, reason: str
 ) -> None:

@@ -91,8 +91,8 @@ def test_insert_statement_has_at_most_500_rows() -> None:
 def test_many_scattered_changes_are_selected_by_group_and_not_by_range() -> None:
     """The database takes longer to plan a query with thousands of ranges than to read the slice."""
     assert (
-        table_csv.build_group_condition(TABLE, [2, 3, 9], 4)
+        table_csv.build_condition_for_row_groups(TABLE, [2, 3, 9], 4)
         == '(("id" >= 32 AND "id" <= 63) OR ("id" >= 144 AND "id" <= 159))'
     )
-    scattered = table_csv.build_group_condition(TABLE, range(0, 6000, 2), 4)
+    scattered = table_csv.build_condition_for_row_groups(TABLE, range(0, 6000, 2), 4)
     assert scattered.startswith('"id" >> 4 IN (0, 2, 4, ') and " OR " not in scattered

@@ -12,7 +12,7 @@ from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup import 
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup.items import Item
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup.table_statements import (
     add_missing_quotes,
-    build_series_statements,
+    complete_series_create_statement,
     remove_unsupported_clauses,
 )
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._sql.statements import split_statements
@@ -45,7 +45,7 @@ def test_create_statement_has_only_clauses_that_the_target_release_accepts(
 @pytest.mark.parametrize("written", [OF_3_0, OF_3_1.rstrip()])
 def test_time_series_of_an_earlier_release_keeps_its_number_of_hash_points(written: str) -> None:
     comment = ";\nCOMMENT ON COLUMN meters.v IS 'power'"
-    whole = build_series_statements(written + comment, build_descriptor())
+    whole = complete_series_create_statement(written + comment, build_descriptor())
     for release in ((3, 2, 1), None):
         text = remove_unsupported_clauses(whole, release)
         assert " ".join(text.split()) == " ".join((METERS.format("") + " WITH HASH(30)" + comment).split())
@@ -61,16 +61,17 @@ def test_time_series_keeps_its_hash_points_tag_indexes_and_partitions() -> None:
         primaryIndex={"partitioning": {"hashPoint": partitions}},
     )
     assert [
-        each.text for each in split_statements(build_series_statements(f"{METERS.format('')};\n{comment}", described))
+        each.text
+        for each in split_statements(complete_series_create_statement(f"{METERS.format('')};\n{comment}", described))
     ] == [
         METERS.format("") + " WITH HASH(30)",
         'CREATE INDEX IF NOT EXISTS "by_place" ON "meters" ("place", "Hall")',
         'ALTER TABLE "meters" PARTITION BY HASHPOINT (PARTITION p_low VALUES IN [0, 3], PARTITION "p-high" VALUES FROM (4) TO (30))',
         comment,
     ]
-    assert build_series_statements(METERS.format(""), build_descriptor(tsTable={})).endswith(" WITH HASH(2000)"), (
-        "before 3.0"
-    )
+    assert complete_series_create_statement(METERS.format(""), build_descriptor(tsTable={})).endswith(
+        " WITH HASH(2000)"
+    ), "before 3.0"
 
 
 def test_column_names_that_became_reserved_words_are_quoted() -> None:
@@ -102,5 +103,5 @@ def test_backup_of_an_earlier_release_lists_missing_tag_indexes_and_partitions()
     assert list(catalogue.parse_catalogue(of_then).left_out) == [
         "tag indexes, hash points and partitions of time series"
     ]
-    whole = replace(item, create=build_series_statements(item.create, build_descriptor()))
+    whole = replace(item, create=complete_series_create_statement(item.create, build_descriptor()))
     assert catalogue.parse_catalogue(asdict(catalogue.Catalogue(items=(whole,)))).left_out == {}

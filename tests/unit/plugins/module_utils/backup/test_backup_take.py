@@ -57,5 +57,5 @@ def test_table_that_was_created_again_or_changed_is_read_completely(place: Direc
 def test_expected_size_of_a_backup_is_that_of_its_tables() -> None:
     sizes = {"/Table/54/1": 10, "/Table/54/1/7": 5, "/Table/55": 100, "/Min": 1000, "/Table/54/2": None}
     rows = [{"start_pretty": key, "range_size": size} for key, size in sizes.items()]
-    session: Any = SimpleNamespace(rows=lambda _statement: rows)
+    session: Any = SimpleNamespace(run_sql=lambda _statement: rows)
     assert take._estimate_size_of_tables(session, {54}) == 15

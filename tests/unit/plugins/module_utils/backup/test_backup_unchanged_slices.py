@@ -27,7 +27,7 @@ def find_spans(*ranges: tuple[str, str], table_id: int = 54) -> list[unchanged_s
     """Return which keys of a table are in ranges with these first and last keys."""
     parse = unchanged_slices._parse_range_key
     parsed = [(parse(first, -math.inf), parse(last, math.inf)) for first, last in ranges]
-    return unchanged_slices._find_key_spans(parsed, table_id, 1)
+    return unchanged_slices._clip_ranges_to_table(parsed, table_id, 1)
 
 
 def test_slice_without_writes_since_the_last_backup_is_not_read() -> None:

@@ -19,7 +19,14 @@ from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.back
 GROUP = {"name": "a", "role": True, "options": {}, "member_of": ["z"], "admin_of": ["z"], "hash": "\\x"}
 PEOPLE = [
     {"name": "ann", "role": False, "options": {}, "member_of": ["a", "z"], "admin_of": ["z"], "hash": "$2a$10$x"},
-    {"name": "ben", "role": False, "options": {"CREATEROLE": None}, "member_of": [], "admin_of": [], "hash": "$2a$10$y"},
+    {
+        "name": "ben",
+        "role": False,
+        "options": {"CREATEROLE": None},
+        "member_of": [],
+        "admin_of": [],
+        "hash": "$2a$10$y",
+    },
     GROUP,
     {**GROUP, "name": "z", "member_of": [], "admin_of": []},
 ]
@@ -46,7 +53,7 @@ class Database:
             assert any(f'CREATE ROLE "{role}"' in known for known in self.kept)
         self.open.append(text)
 
-    def rows(self, statement: str) -> list[dict[str, Any]]:
+    def run_sql(self, statement: str) -> list[dict[str, Any]]:
         if not statement.startswith(("GRANT", "UPDATE")):
             made = [re.findall(r'^CREATE \w+ "(\w+)"', text) for text in self.kept]
             known = [{"username": name, "hashedPassword": "$2a$10$x"} for names in made for name in names]
@@ -54,7 +61,7 @@ class Database:
         self.apply_change(SimpleNamespace(statement=statement, arguments=None))
         return []
 
-    rows_as_text = rows
+    query_as_text = run_sql
 
     def run_in_database(self, database: str, _schemas: Any, statement: str) -> None:
         self.kept.append(f"in {database}: {statement}")
@@ -101,7 +108,7 @@ def test_existing_user_without_the_saved_password_is_reported() -> None:
         {"name": name, "role": name == "reader", "options": {}, "member_of": [], "admin_of": [], "hash": kept}
         for name, kept in (("ann", "$2a$10$x"), ("ben", "$2a$10$y"), ("reader", "\\x"))
     ]
-    session: Any = SimpleNamespace(rows_as_text=ask, rows=ask, apply_change=None)
+    session: Any = SimpleNamespace(query_as_text=ask, run_sql=ask, apply_change=None)
     plan = build_plan("users", users=people)
     assert list(users_and_settings.restore_users_and_settings(session, plan)) == ["password of ben"]
 
@@ -139,7 +146,7 @@ def test_refused_settings_and_zones_are_reported_and_the_restore_continues() -> 
             )
         ],
     )
-    session: Any = SimpleNamespace(rows_as_text=lambda _statement: [], rows=rows, apply_change=do)
+    session: Any = SimpleNamespace(query_as_text=lambda _statement: [], run_sql=rows, apply_change=do)
     assert users_and_settings.restore_users_and_settings(session, plan) == {
         "cluster setting ts.count_recalc.cycle": "unknown cluster setting 'ts.count_recalc.cycle'",
         "zone of TABLE plant.public.meters": "matches no existing nodes",
@@ -162,7 +169,7 @@ def test_refused_settings_and_zones_are_reported_and_the_restore_continues() -> 
     ],
 )
 def test_zone_statement_is_converted_to_a_form_that_the_database_accepts(written: str, taken: str) -> None:
-    assert users_and_settings.make_zone_statement_valid(written) == taken
+    assert users_and_settings.correct_zone_statement(written) == taken
 
 
 def test_restore_grants_privileges_and_creates_programs_only_in_restored_databases() -> None:
@@ -177,11 +184,15 @@ def test_restore_grants_privileges_and_creates_programs_only_in_restored_databas
     ]
     programs = (
         StoredProgram("function", "shout", (), "CREATE FUNCTION shout"),
-        StoredProgram("procedure", "pay", ("shop",), "CREATE PROCEDURE pay", grants=(("ben", "EXECUTE"), ("x", "EXECUTE"))),
+        StoredProgram(
+            "procedure", "pay", ("shop",), "CREATE PROCEDURE pay", grants=(("ben", "EXECUTE"), ("x", "EXECUTE"))
+        ),
         StoredProgram("trigger", "t.first", ("bank",), "CREATE TRIGGER first"),
         StoredProgram("audit", "all", (), "CREATE AUDIT all"),
         StoredProgram("stream", "cpu", ("shop", "bank"), "CREATE STREAM cpu"),
-        StoredProgram("schedule", "s1", ("shop",), "DELETE FROM t", rest="RECURRING '@hourly'", then=("PAUSE SCHEDULE s1",)),
+        StoredProgram(
+            "schedule", "s1", ("shop",), "DELETE FROM t", rest="RECURRING '@hourly'", then=("PAUSE SCHEDULE s1",)
+        ),
     )
     catalogue: dict[str, Any] = {"users": PEOPLE[1:2], "grants": grants, "programs": programs}
     database, plan = Database(), build_plan("users", "grants", databases={"shop": "copy"}, **catalogue)
