@@ -44,8 +44,10 @@ ARGUMENTS: ArgumentSpec = {
 _COMPARED = ("rules", "roleRef", "subjects")
 
 
-def _list_changes(client: Client, desired: t.Sequence[Object], state: str) -> list[tuple[Object, Object | None]]:
-    """Return the objects that are not in the desired state, each with the existing object."""
+def _find_objects_to_change(
+    client: Client, desired: t.Sequence[Object], state: str
+) -> list[tuple[Object, Object | None]]:
+    """Return the objects that must be created, changed or deleted, each together with its existing version."""
     changes = []
     for obj in desired:
         meta = obj["metadata"]
@@ -53,15 +55,15 @@ def _list_changes(client: Client, desired: t.Sequence[Object], state: str) -> li
         if state == "absent":
             is_settled = live is None
         else:
-            obj = _add_live_subjects(obj, live)
+            obj = _keep_existing_subjects(obj, live)
             is_settled = live is not None and all(live.get(key) == obj[key] for key in _COMPARED if key in obj)
         if not is_settled:
             changes.append((obj, live))
     return changes
 
 
-def _add_live_subjects(obj: Object, live: Object | None) -> Object:
-    """Add the accounts of the existing binding to the desired one, because another kubeconfig may use them."""
+def _keep_existing_subjects(obj: Object, live: Object | None) -> Object:
+    """Return the desired role binding plus the subjects of the existing one, which another kubeconfig may use."""
     if "subjects" not in obj:
         return obj
     subjects = (live or {}).get("subjects") or []
@@ -79,14 +81,14 @@ class AccountUpdater:
         self.name, self.namespace, self.dest = options["account"], options["namespace"], options["dest"]
         # The kubeconfig's context: the one that the inventory names, or else the current one.
         self.context = client.context or self.namespace
-        self.names_context = bool(options["context"])
+        self.is_context_given = bool(options["context"])
         self.changes: list[str] = []
         self.warnings: list[str] = []
         self.written = False
 
-    def ensure_objects(self, desired: t.Sequence[Object], state: str = "present") -> None:
+    def apply_or_delete_objects(self, desired: t.Sequence[Object], state: str = "present") -> None:
         """Create or change these Kubernetes objects, or delete them if C(state) is C(absent)."""
-        for obj, live in _list_changes(self.client, desired, state):
+        for obj, live in _find_objects_to_change(self.client, desired, state):
             meta = obj["metadata"]
             self.changes.append(f"{'-' if state == 'absent' else ''}{obj['kind']}/{meta['name']}")
             if self.check:
@@ -96,14 +98,14 @@ class AccountUpdater:
             elif live:
                 self.client.delete(obj["kind"], meta["name"], meta.get("namespace"), uid=live["metadata"]["uid"])
 
-    def warn_of_other_namespaces(self) -> None:
+    def warn_of_rights_in_other_namespaces(self) -> None:
         """Warn if the account that will be deleted also has rights in other namespaces."""
-        itself = {"kind": "ServiceAccount", "name": self.name, "namespace": self.namespace}
+        subject = {"kind": "ServiceAccount", "name": self.name, "namespace": self.namespace}
         # A user who may delete the account may lack the right to list all namespaces.
         bindings = fallback_if_forbidden(
             lambda: self.client.list("RoleBinding", fields={"metadata.name": self.name})[0], []
         )
-        namespaces = [item["metadata"]["namespace"] for item in bindings if itself in (item.get("subjects") or [])]
+        namespaces = [item["metadata"]["namespace"] for item in bindings if subject in (item.get("subjects") or [])]
         others = ", ".join(namespace for namespace in namespaces if namespace != self.namespace)
         if others:
             self.warnings.append(
@@ -113,17 +115,17 @@ class AccountUpdater:
 
     # ---- a kubeconfig for one cluster, with a token that expires
 
-    def write_kubeconfig(self, hours: int) -> None:
-        """Write a kubeconfig with a new token. The context keeps its name, so that inventories with it stay valid."""
+    def write_kubeconfig_with_expiring_token(self, hours: int) -> None:
+        """Overwrite the kubeconfig with one context and a new token that expires after C(hours)."""
         self.written = True
         if self.check:
             return
-        before = None
+        old_file = None
         with suppress(KubeError):  # an invalid file is overwritten
-            before = self._read_existing_file()
-        if before and set(before.contexts) - {self.context}:
+            old_file = self._read_existing_kubeconfig()
+        if old_file and set(old_file.contexts) - {self.context}:
             self.warnings.append(
-                f"{self.dest} had the contexts {', '.join(before.contexts)}, and now has only {self.context}. To "
+                f"{self.dest} had the contexts {', '.join(old_file.contexts)}, and now has only {self.context}. To "
                 "keep all of them in one file, use lasting=true"
             )
         context = self.context
@@ -139,84 +141,88 @@ class AccountUpdater:
         }
         write_private_file(self.dest, _format_json(content))
 
-    def _read_existing_file(self) -> kubeconfig.Kubeconfig | None:
+    def _read_existing_kubeconfig(self) -> kubeconfig.Kubeconfig | None:
         """Return the kubeconfig that the file contains; None if it is empty or does not exist."""
         has_content = os.path.exists(self.dest) and os.path.getsize(self.dest)
         return kubeconfig.read_kubeconfig(self.dest) if has_content else None
 
     # ---- one kubeconfig for all clusters, with tokens that do not expire
 
-    def add_lasting_context(self) -> str:
-        """Add a context to the kubeconfig, with a token that does not expire. Return the account's namespace.
+    def add_context_with_permanent_token(self) -> str:
+        """Add a context with a permanent token to the kubeconfig. Return the namespace of its ServiceAccount.
 
-        If the context exists, its account gets the rights in this namespace, too, instead of a new account.
+        If the file has this context already, reuse its ServiceAccount instead of creating one.
         """
         with hold_file_lock(self.dest):
-            existing_file = self._read_existing_file()
-            holder = self._find_existing_account(existing_file)
-            home = holder.namespace if holder else self.namespace
-            if existing_file and not self.names_context:
+            existing_file = self._read_existing_kubeconfig()
+            existing_account = self._find_existing_account(existing_file)
+            account_namespace = existing_account.namespace if existing_account else self.namespace
+            if existing_file and not self.is_context_given:
                 account_file.refuse_other_current_context(existing_file, self.context)
-            itself = [] if holder else account_roles.build_account(self.name, home)[0][:1]
-            self.ensure_objects([_build_namespace(self.namespace), *itself])
-            secret = account_tokens.find_newest_token_secret(self.client, self.name, home)
+            new_account = (
+                [] if existing_account else account_roles.build_account_with_roles(self.name, account_namespace)[0][:1]
+            )
+            self.apply_or_delete_objects([_build_namespace(self.namespace), *new_account])
+            secret = account_tokens.read_newest_token_secret(self.client, self.name, account_namespace)
             if secret is None:
-                secret = account_tokens.build_token_secrets(self.name, home)[0]
-                self.ensure_objects([secret])
-            self._write_lasting_kubeconfig(existing_file, secret, home)
-            return home
+                secret = account_tokens.build_token_secrets(self.name, account_namespace)[0]
+                self.apply_or_delete_objects([secret])
+            self._write_permanent_token_to_file(existing_file, secret, account_namespace)
+            return account_namespace
 
-    def renew_old_token_and_describe(self, max_age_seconds: float) -> str:
-        """Replace the token in the kubeconfig if it is older than C(max_age) seconds. Return what was done.
+    def renew_token_if_old(self, max_age_seconds: float) -> str:
+        """Replace the permanent token in the kubeconfig if it is older than C(max_age_seconds). Return what was done.
 
-        The account has the right to do this itself. Raise InputError if the file has no lasting token.
+        The account has the right to do this itself. Raise InputError if the file has no permanent token.
         """
         with hold_file_lock(self.dest):
-            existing_file = self._read_existing_file()
-            holder = self._find_existing_account(existing_file)
-            newest = holder and account_tokens.find_newest_token_secret(self.client, self.name, holder.namespace)
-            if not holder or not newest:
+            existing_file = self._read_existing_kubeconfig()
+            account = self._find_existing_account(existing_file)
+            newest = account and account_tokens.read_newest_token_secret(self.client, self.name, account.namespace)
+            if not account or not newest:
                 problem = f"{self.dest} has no lasting token for context {self.context}"
-                raise InputError("dest", f"{problem}; create one with lasting=true")
+                raise InputError("dest", f"{problem}. Create one with lasting=true")
             age, name = account_tokens.token_age_seconds(newest), newest["metadata"]["name"]
             # If the newest token is not the file's, an interrupted run has created it. Then no other one is needed.
-            if holder.secret == name and age >= max_age_seconds:
-                both = account_tokens.build_token_secrets(self.name, holder.namespace)
-                newest = next(secret for secret in both if secret["metadata"]["name"] != name)
-                self.ensure_objects([newest], "absent")
-                self.ensure_objects([newest])
-            self._write_lasting_kubeconfig(existing_file, newest, holder.namespace)
+            if account.secret == name and age >= max_age_seconds:
+                secrets = account_tokens.build_token_secrets(self.name, account.namespace)
+                newest = next(secret for secret in secrets if secret["metadata"]["name"] != name)
+                self.apply_or_delete_objects([newest], "absent")
+                self.apply_or_delete_objects([newest])
+            self._write_permanent_token_to_file(existing_file, newest, account.namespace)
             if self.written:
                 return "a new token"
             return f"its token is {times.format_rounded_duration(age)} old and was not replaced"
 
     def _find_existing_account(self, old_file: kubeconfig.Kubeconfig | None) -> account_file.TokenAccount | None:
-        """Return the account of this context in the file, if it still exists."""
-        kept = account_file.find_context_account(old_file, self.context, self.name) if old_file else None
-        if not old_file or not kept:
+        """Return the ServiceAccount that the file's context uses, if it still exists on the API server."""
+        entry = account_file.find_server_and_account_of_context(old_file, self.context, self.name) if old_file else None
+        if not old_file or not entry:
             return None
-        server, holder = kept
-        live = self.client.get("ServiceAccount", holder.name, holder.namespace)
-        if live and live["metadata"]["uid"] == holder.uid:
-            return holder
-        account_file.refuse_other_server(old_file, self.context, server, self.client.server)
+        server, account = entry
+        live = self.client.get("ServiceAccount", account.name, account.namespace)
+        if live and live["metadata"]["uid"] == account.uid:
+            return account
+        account_file.refuse_context_of_other_server(old_file, self.context, server, self.client.server)
         return None
 
-    def _write_lasting_kubeconfig(
+    def _write_permanent_token_to_file(
         self, old_file: kubeconfig.Kubeconfig | None, token_secret: Object, account_namespace: str
     ) -> None:
-        """Write the kubeconfig with the token of a Secret, unless it is the same already."""
+        """Write the token of a Secret into the kubeconfig, unless the file is up to date."""
         if self.check:
-            holder = account_file.find_context_account(old_file, self.context, self.name) if old_file else None
-            self.written = not holder or holder[1].secret != token_secret["metadata"]["name"]
+            entry = (
+                account_file.find_server_and_account_of_context(old_file, self.context, self.name) if old_file else None
+            )
+            self.written = not entry or entry[1].secret != token_secret["metadata"]["name"]
             return
         token = account_tokens.wait_for_token(self.client, token_secret)
         cluster = self.client.kubeconfig_cluster_entry()
-        kubeconfig_content = account_file.add_context(
-            old_file, self.context, cluster, account_namespace, token, self.names_context
+        kubeconfig_content = account_file.add_context_to_kubeconfig(
+            old_file, self.context, cluster, account_namespace, token, self.is_context_given
         )
         content = _format_json(kubeconfig_content)
-        self.written = not old_file or not _is_private_with_content(self.dest, content)
+        self.written = not old_file or not _is_file_private_and_up_to_date(self.dest, content)
         if self.written:
             write_private_file(self.dest, content)
 
@@ -230,60 +236,60 @@ def _format_json(content: Object) -> bytes:
     return json.dumps(content, indent=2, ensure_ascii=False).encode()
 
 
-def _is_private_with_content(path: str, content: bytes) -> bool:
+def _is_file_private_and_up_to_date(path: str, content: bytes) -> bool:
     """Return whether the file has exactly this content and only its owner may read it."""
     with open(path, "rb") as file:
         return file.read() == content and not stat.S_IMODE(os.fstat(file.fileno()).st_mode) & 0o077
 
 
-def _parse_renewal_age(params: dict[str, t.Any]) -> float:
-    """Return the age in seconds at which a token is renewed.
-
-    Make C(dest) an absolute path. Raise InputError if any option of the module is not valid.
-    """
+def _parse_options(params: t.Mapping[str, t.Any]) -> dict[str, t.Any]:
+    """Check the module's options. Return them with C(dest) as an absolute path, and C(renew_after) in seconds."""
     for option in ("namespace", "account"):
-        if not re.fullmatch(r"[a-z0-9]([a-z0-9-]{0,61}[a-z0-9])?", params[option]):
-            raise InputError(option, f"{params[option][:80]!r} is not allowed; allowed are up to 63 of a-z, 0-9 and -")
+        if not re.fullmatch(r"[a-z0-9]([a-z0-9-]{0,61}[a-z0-9])?", name := params[option]):
+            raise InputError(option, f"{name[:80]!r} is not allowed. Use up to 63 of the characters a-z, 0-9 and -")
     if params["hours"] < 1:
-        raise InputError("hours", f"{params['hours']} is too small; allowed are 1 and more")
-    if params["dest"]:
-        params["dest"] = parse_local_path("dest", params["dest"])
-    elif params["state"] == "renewed":
-        raise InputError("dest", "is missing; give the path of the kubeconfig that gets the new token")
+        raise InputError("hours", f"{params['hours']} is too small. Use 1 or more")
+    dest = params["dest"] and parse_local_path("dest", params["dest"])
+    if not dest and params["state"] == "renewed":
+        raise InputError("dest", "is missing. Give the path of the kubeconfig that gets the new token")
     seconds = times.parse_duration(params["renew_after"])
     if seconds is None or seconds < 3600:
-        problem = f"{params['renew_after']!r} is not allowed; allowed are 1h and more, such as 30d"
-        raise InputError("renew_after", problem)
-    return seconds
+        raise InputError("renew_after", f"{params['renew_after']!r} is not allowed. Use 1h or more, such as 30d")
+    return {**params, "dest": dest, "renew_after": seconds}
 
 
 def run_module(module: AnsibleModule, _call: ModuleCall) -> Result:
-    params, check = module.params, module.check_mode
-    seconds = _parse_renewal_age(params)
+    params, check = _parse_options(module.params), module.check_mode
     client = Client(connection_options_of(module))
     state, name, namespace, dest = (params[key] for key in ("state", "account", "namespace", "dest"))
     account = AccountUpdater(client, params, check)
     msg = f"account {name} in namespace {namespace}: "
     if state == "renewed":
-        msg += account.renew_old_token_and_describe(seconds)
+        msg += account.renew_token_if_old(params["renew_after"])
     else:
-        home = namespace
+        account_namespace = namespace
         if state == "absent":
-            account.warn_of_other_namespaces()
+            account.warn_of_rights_in_other_namespaces()
         elif dest and params["lasting"]:
-            home = account.add_lasting_context()
+            account_namespace = account.add_context_with_permanent_token()
         else:
-            account.ensure_objects([_build_namespace(namespace)])
-        inside, everywhere = account_roles.build_account(name, namespace, home)
-        account.ensure_objects([obj for obj in inside if f"{obj['kind']}/{name}" not in account.changes], state)
+            account.apply_or_delete_objects([_build_namespace(namespace)])
+        namespaced_objects, cluster_wide_objects = account_roles.build_account_with_roles(
+            name, namespace, account_namespace
+        )
+        account.apply_or_delete_objects(
+            [obj for obj in namespaced_objects if f"{obj['kind']}/{name}" not in account.changes], state
+        )
         if params["cluster_wide"] is not None or state == "absent":
-            account.ensure_objects(everywhere, "present" if params["cluster_wide"] and state == "present" else "absent")
-        would = "would change" if check else "changed"
-        msg += f"{would} {', '.join(account.changes)}" if account.changes else "nothing to do"
-        if home != namespace:
-            msg += f"; it also works in namespace {home}, where it was created"
+            account.apply_or_delete_objects(
+                cluster_wide_objects, "present" if params["cluster_wide"] and state == "present" else "absent"
+            )
+        verb = "would change" if check else "changed"
+        msg += f"{verb} {', '.join(account.changes)}" if account.changes else "nothing to do"
+        if account_namespace != namespace:
+            msg += f"; it also works in namespace {account_namespace}, where it was created"
         if state == "present" and dest and not params["lasting"]:
-            account.write_kubeconfig(params["hours"])
+            account.write_kubeconfig_with_expiring_token(params["hours"])
     if state != "absent" and dest:
         msg += f"; its kubeconfig {'would be' if check and account.written else 'is'} in {dest}"
     elif state == "present":

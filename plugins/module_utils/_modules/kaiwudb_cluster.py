@@ -96,7 +96,7 @@ class SleepTask(Task):
 
 
 def create_task(module: AnsibleModule, *, volumes_only: bool = False) -> Task:
-    """Return the task for the module's options. C(volumes_only) limits it to the volumes of the cluster."""
+    """Return the task that deploys, removes, stops or starts the cluster, as the option C(state) says."""
     limit_no_log_to_secrets(module)
     requested = prepare_options_for_backup_pods(parse_requested_options(module.params))
     schedule = requested.get("backup_schedule")

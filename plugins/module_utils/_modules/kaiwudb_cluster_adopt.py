@@ -14,9 +14,9 @@ from ansible.module_utils.basic import AnsibleModule
 
 from .._cluster.plan.adopt import (
     OPERATION,
-    format_found_cluster,
+    describe_found_cluster,
     plan_adoption,
-    predict_adopted_state,
+    predict_state_after_adoption,
     refuse_unadoptable_cluster,
     refuse_unready_cluster,
 )
@@ -24,7 +24,7 @@ from .._cluster.plan.plan import Plan
 from .._cluster.run import dry_run, missing_rights, planning
 from .._cluster.run.run import run_task
 from .._cluster.run.task import Task
-from .._cluster.spec.adopted_options import Adoption, inventory_variables, read_adopted_options
+from .._cluster.spec.adopted_options import Adoption, build_inventory_variables, derive_options_from_cluster
 from .._cluster.spec.allowed_values import parse_requested_options
 from .._cluster.spec.names import Names
 from .._cluster.spec.options import Options, argument_spec
@@ -58,18 +58,14 @@ class AdoptTask(Task):
         super().__init__(requested)
         self.client = client
 
-    def _read_cluster(self) -> tuple[ForeignCluster, Adoption]:
-        """Return the existing objects of the cluster, and the options that they correspond to."""
-        names = Names(
-            self.requested["name"], self.requested["namespace"], self.requested.get("cluster_domain", "cluster.local")
-        )
-        found_cluster = adopt.read_foreign_cluster(self.client, names, self.requested.get("certificates_secret", ""))
-        return found_cluster, read_adopted_options(
-            found_cluster, {name: self.requested[name] for name in HINTS if name in self.requested}
-        )
+    def _read_cluster_and_options(self) -> tuple[ForeignCluster, Adoption]:
+        hints = {name: self.requested[name] for name in HINTS if name in self.requested}
+        names = Names(self.requested["name"], self.requested["namespace"], hints.get("cluster_domain", "cluster.local"))
+        found_cluster = adopt.read_foreign_cluster(self.client, names, hints.get("certificates_secret", ""))
+        return found_cluster, derive_options_from_cluster(found_cluster, hints)
 
     def options_in_force(self, observed: Observed) -> dict[str, t.Any] | None:
-        return observed.options_in_force if observed.statefulset else self._read_cluster()[1].options
+        return observed.options_in_force if observed.statefulset else self._read_cluster_and_options()[1].options
 
     def plan(self, ctx: Context, *, is_first: bool) -> Plan:
         steps, changes = self._plan_adoption(ctx) if ctx.observed.statefulset is None else ([], {})
@@ -87,24 +83,21 @@ class AdoptTask(Task):
         return plan
 
     def _plan_adoption(self, ctx: Context) -> tuple[list[t.Any], Changes]:
-        """Return the steps of the adoption and what they change.
-
-        C(ctx.observed) becomes the state that the cluster has after them.
-        """
-        found_cluster, adoption = self._read_cluster()
+        """Return the steps of the adoption and their changes. Set C(ctx.observed) to the state after these steps."""
+        found_cluster, adoption = self._read_cluster_and_options()
         refuse_unadoptable_cluster(found_cluster, adoption)
         provided = found_cluster.secrets.get(ctx.spec.certificates_secret or "", {})
-        ctx.observed = replace(predict_adopted_state(ctx.observed, ctx.spec, found_cluster), provided=provided)
+        ctx.observed = replace(predict_state_after_adoption(ctx.observed, ctx.spec, found_cluster), provided=provided)
         ctx.observed = look.read_database_nodes(ctx.engine, ctx.observed)  # now also through the adopted pods
         refuse_unready_cluster(ctx.observed)
-        remarks = [*format_found_cluster(found_cluster), *(f"not kept: {text}" for text in adoption.unsupported)]
+        remarks = [*describe_found_cluster(found_cluster), *(f"not kept: {text}" for text in adoption.unsupported)]
         ctx.handover.notes.setdefault("found", remarks)
         changes: Changes = {}
         return plan_adoption(ctx.spec, found_cluster, changes), changes
 
     def complete_result(self, ctx: Context, result: Result) -> Result:
         headline, *lines = result["plan_lines"]
-        inventory, remarks = inventory_variables(ctx.spec), list(ctx.handover.notes.get("found", []))
+        inventory, remarks = build_inventory_variables(ctx.spec), list(ctx.handover.notes.get("found", []))
         # Leave out variables with passwords. The cluster keeps the values of variables that are not given.
         secrets = [
             name for name, value in inventory.items() if mask_secrets(value, name.removeprefix("kaiwudb_")) != value
@@ -122,18 +115,10 @@ def run_module(module: AnsibleModule, call: ModuleCall) -> Result:
     client = Client(connection_options_of(module))
     params = dict(module.params)
     if not params["name"]:
-        params["name"] = adopt.find_only_cluster(
-            client, parse_requested_options({"namespace": params["namespace"]})["namespace"]
-        )
+        namespace = parse_requested_options({"namespace": params["namespace"]})["namespace"]
+        params["name"] = adopt.read_name_of_only_cluster(client, namespace)
     return run_task(AdoptTask(parse_requested_options(params), client), client, call)
 
 
-MODULE = Module(
-    {
-        **AUTH_ARGS,
-        **argument_spec("name", "namespace", *HINTS, "max_runtime", "wait_timeout"),
-        "name": {"type": "str"},
-    },
-    run_module,
-    long=True,
-)
+ARGUMENTS = argument_spec("name", "namespace", *HINTS, "max_runtime", "wait_timeout")
+MODULE = Module({**AUTH_ARGS, **ARGUMENTS, "name": {"type": "str"}}, run_module, long=True)

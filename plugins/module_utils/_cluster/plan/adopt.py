@@ -17,7 +17,7 @@ from ..._common.wording import pluralize, user_option_name
 from ..._engine import start_command
 from ..._engine.errors import EngineError
 from ..spec import certificates, diff, manifests
-from ..spec.adopted_options import collection_pod_labels, services_losing_pods
+from ..spec.adopted_options import build_collection_pod_labels, find_services_that_would_lose_pods
 from ..spec.names import ADOPTED, FORMER, NAMESPACE, OPTIONS, ordinal_in_name
 from ..state.look import volumes_by_standard_name
 from ..state.pods import is_pod_ready
@@ -37,7 +37,7 @@ OPERATION = "adopt"
 
 
 def build_adopted_statefulset(spec: Spec, found_cluster: ForeignCluster) -> dict[str, t.Any]:
-    """Return the new StatefulSet for the existing pods. It restarts none of them until all are known to match its revision."""
+    """Return the StatefulSet that replaces the existing one. Its rollout is held, so that no pod restarts."""
     existing, names = found_cluster.statefulset, found_cluster.names
     manifest = resize.build_recreated_statefulset(existing, str(claim_template_size(existing)), "")
     annotations = {
@@ -47,37 +47,34 @@ def build_adopted_statefulset(spec: Spec, found_cluster: ForeignCluster) -> dict
     manifest["metadata"].update(labels={**manifest["metadata"]["labels"], **names.labels}, annotations=annotations)
     manifest["spec"]["template"]["metadata"]["labels"] = _build_pod_labels(spec, found_cluster)
     claim = manifest["spec"]["volumeClaimTemplates"][0]
-    labels = {**(claim["metadata"].get("labels") or {}), **names.labels}
-    manifest["spec"].update(
-        selector={"matchLabels": names.pod_selector},
-        podManagementPolicy="Parallel",
-        volumeClaimTemplates=[
-            {"metadata": {"name": claim["metadata"]["name"], "labels": labels}, "spec": claim["spec"]}
-        ],
-    )
+    claim_labels = {**(claim["metadata"].get("labels") or {}), **names.labels}
+    claim = {"metadata": {"name": claim["metadata"]["name"], "labels": claim_labels}, "spec": claim["spec"]}
+    selector = {"matchLabels": names.pod_selector}
+    manifest["spec"].update(selector=selector, podManagementPolicy="Parallel", volumeClaimTemplates=[claim])
     manifest["spec"].pop("persistentVolumeClaimRetentionPolicy", None)  # option C(volumes) decides that instead
     return manifest
 
 
 def _build_pod_labels(spec: Spec, found_cluster: ForeignCluster) -> dict[str, str]:
-    """Return the labels of the pods: their present ones, which other selectors may use, and those of the collection."""
-    return {**found_cluster.labels, **(spec.pod_labels or {}), **collection_pod_labels(found_cluster)}
+    """Return the pods' present labels, which other selectors may use, together with the labels of the collection."""
+    return {**found_cluster.pod_labels, **(spec.pod_labels or {}), **build_collection_pod_labels(found_cluster)}
 
 
 def _build_adoption_patches(spec: Spec, found_cluster: ForeignCluster) -> list[tuple[Object, Object]]:
-    """Return all objects that become part of the cluster, each with the fields that it needs for that.
+    """Return each object that the adoption must change, together with the fields to set on it.
 
-    Pods are only changed if a Service needs their new label, because their present StatefulSet still selects them by their labels.
+    Pods are included only if a Service needs their new label. Their other labels must stay for now, because the old
+    StatefulSet still selects them by these.
     """
     names = found_cluster.names
     label_patch: Object = {"metadata": {"labels": names.labels}}
     patches = [(claim, label_patch) for claim in found_cluster.claims.values()]
     if spec.storage == "local":
-        body = {
+        volume_patch = {
             "metadata": {"labels": {**names.labels, NAMESPACE: names.namespace}},
             "spec": {"persistentVolumeReclaimPolicy": "Retain"},
         }
-        patches += [(volume, body) for volume in (found_cluster.volumes or {}).values()]
+        patches += [(volume, volume_patch) for volume in (found_cluster.volumes or {}).values()]
     services = found_cluster.objects["Service"]
     own_objects = [
         *map(services.get, (names.name, names.public, names.ui, names.outside)),
@@ -87,17 +84,14 @@ def _build_adoption_patches(spec: Spec, found_cluster: ForeignCluster) -> list[t
     if (budget := found_cluster.objects["PodDisruptionBudget"].get(names.budget)) is not None:
         # The API server only allows one of these two fields.
         patches.append((budget, {**label_patch, "spec": {"minAvailable": None, "maxUnavailable": 1}}))
-    if hidden_services := services_losing_pods(found_cluster):
+    if affected_services := find_services_that_would_lose_pods(found_cluster):
         patches += [(pod, {"metadata": {"labels": {ADOPTED: names.name}}}) for pod in found_cluster.pods.values()]
-        patches += [(item, {"spec": {"selector": {ADOPTED: names.name}}}) for item in hidden_services.values()]
+        patches += [(item, {"spec": {"selector": {ADOPTED: names.name}}}) for item in affected_services.values()]
     return patches
 
 
-def predict_adopted_state(observed: Observed, spec: Spec, found_cluster: ForeignCluster) -> Observed:
-    """Return the state as it will be after the adoption, so that the steps after it can be planned now.
-
-    C(observed) has the objects that belong to the collection already.
-    """
+def predict_state_after_adoption(observed: Observed, spec: Spec, found_cluster: ForeignCluster) -> Observed:
+    """Return the state that the cluster will have after the adoption, so that later steps can be planned now."""
     objects: dict[str, dict[str, Object]] = {kind: dict(items) for kind, items in observed.objects.items()}
     for item, body in _build_adoption_patches(spec, found_cluster):
         if item["kind"] != "Pod":
@@ -113,40 +107,38 @@ def predict_adopted_state(observed: Observed, spec: Spec, found_cluster: Foreign
 
 
 def plan_adoption(spec: Spec, found_cluster: ForeignCluster, changes: Changes) -> list[Step]:
-    """Return the steps of the adoption itself. The ordinary steps come after them."""
+    """Return the steps that label the objects, delete other disruption budgets, and replace the StatefulSet."""
     name, pods = found_cluster.names.name, pluralize(len(found_cluster.pods), "pod")
-    marks = [
+    patches = [
         AdoptionPatch(item["kind"], item["metadata"]["name"], diff.build_merge_patch(body, item))
         for item, body in _build_adoption_patches(spec, found_cluster)
         if diff.find_differences(body, item)
     ]
     steps: list[Step] = []
-    if marks:
-        kinds = [mark.kind for mark in marks]
+    if patches:
+        kinds = [patch.kind for patch in patches]
         summary = ", ".join(f"{kind} \u00d7{kinds.count(kind)}" for kind in dict.fromkeys(kinds))
         title = f"the collection finds them by their labels: {summary}"
-        steps.append(LabelStep(f"label/{name}", title, OPERATION, patches=tuple(marks)))
-    for budget, item in found_cluster.objects_selecting_pods("PodDisruptionBudget").items():
+        steps.append(LabelStep(f"label/{name}", title, OPERATION, patches=tuple(patches)))
+    for budget, item in found_cluster.find_objects_selecting_pods("PodDisruptionBudget").items():
         if budget != found_cluster.names.budget:
             title = f"{found_cluster.names.budget} replaces it, because a pod with two budgets cannot be evicted"
             uid = item["metadata"]["uid"]
             steps.append(ObjectStep(f"delete/PodDisruptionBudget/{budget}", title, OPERATION, uid=uid))
             changes[f"PodDisruptionBudget/{budget}"] = ("present", None)
     title = f"the StatefulSet is created again for {pods}, which keep running"
-    steps.append(
-        AdoptStep(f"adopt/{name}", title, OPERATION, statefulset=build_adopted_statefulset(spec, found_cluster))
-    )
+    statefulset = build_adopted_statefulset(spec, found_cluster)
     former_selector = found_cluster.statefulset["spec"]["selector"].get("matchLabels")
     changes[f"StatefulSet/{name} selector"] = (former_selector, found_cluster.names.pod_selector)
-    return steps
+    return [*steps, AdoptStep(f"adopt/{name}", title, OPERATION, statefulset=statefulset)]
 
 
-def format_found_cluster(found_cluster: ForeignCluster) -> list[str]:
-    """Return a description of the found cluster for the user, with a line for each kind of object."""
-    names, container = found_cluster.names, found_cluster.container
+def describe_found_cluster(found_cluster: ForeignCluster) -> list[str]:
+    """Describe the cluster for the user, with one line each for its StatefulSet, Services, claims and so on."""
+    names, container = found_cluster.names, found_cluster.database_container
     services = [
         f"{name} ({_format_service_ports(item)})"
-        for name, item in found_cluster.objects_selecting_pods("Service").items()
+        for name, item in found_cluster.find_objects_selecting_pods("Service").items()
     ]
     volumes = {claim: item["metadata"]["name"] for claim, item in (found_cluster.volumes or {}).items()}
     command = start_command.parse_start_command(container)
@@ -157,7 +149,7 @@ def format_found_cluster(found_cluster: ForeignCluster) -> list[str]:
             f"{claim} on {volumes.get(claim) or item['spec'].get('volumeName')}"
             for claim, item in found_cluster.claims.items()
         ],
-        "budget": list(found_cluster.objects_selecting_pods("PodDisruptionBudget")),
+        "budget": list(found_cluster.find_objects_selecting_pods("PodDisruptionBudget")),
         "ports": [f"{item.get('name', 'no name')} {item['containerPort']}" for item in container.get("ports") or ()],
         "started with": [f"--{name} {value}".rstrip() for name, value in (command.flags if command else ())],
         "resources": [f"{kind} {amounts}" for kind, amounts in (container.get("resources") or {}).items()],
@@ -176,44 +168,40 @@ def _format_service_ports(service: Object) -> str:
 
 
 def refuse_unadoptable_cluster(found_cluster: ForeignCluster, adoption: Adoption) -> None:
-    """Raise Refusal if the objects of the cluster show that it cannot be adopted in its present state."""
+    """Raise Refusal if the cluster's certificates are missing, or if its objects prevent the adoption."""
     names = found_cluster.names
     if adoption.options["security"] != "insecure" and not adoption.options.get("certificates_secret"):
         raise Refusal(
             f"{names.name} is secure, but no Secret that its pods mount "
             f"({', '.join(found_cluster.secrets) or 'none'}) has all of {', '.join(certificates.FILES)}",
             "certificates_missing",
-            f"Create one in namespace {names.namespace} with the present certificates, and give its name: "
-            f"{user_option_name('certificates_secret')}.",
+            f"Create a Secret with the present certificates in namespace {names.namespace}, and set "
+            f"{user_option_name('certificates_secret')} to its name.",
             resumable=False,
         )
     _refuse_adoption_obstacles(names.name, adoption.obstacles)
 
 
 def refuse_unready_cluster(observed: Observed) -> None:
-    """Raise Refusal if the pods or the database nodes show that the cluster cannot be adopted in its present state.
-
-    Raise EngineError if no node answers. C(observed) is the state as it will be after the adoption.
-    """
+    """Raise Refusal if a pod prevents the adoption, and EngineError if no database node answers."""
     if observed.nodes is None:
         explanation = (
             f"no node of {observed.names.name} answers: {observed.engine_silence}. Correct this first. If the "
-            "database's program is not at the usual place, give its path: binary"
+            f"database's program is not at the usual path, set {user_option_name('binary')} to its path"
         )
         raise EngineError("unreachable", explanation)
-    _refuse_adoption_obstacles(observed.names.name, list(_describe_unready_pods(observed)))
+    _refuse_adoption_obstacles(observed.names.name, list(_describe_pods_that_prevent_adoption(observed)))
 
 
-def _refuse_adoption_obstacles(cluster_name: str, obstacles: t.Sequence[str]) -> None:
+def _refuse_adoption_obstacles(cluster_name: str, obstacles: list[str]) -> None:
     if obstacles:
-        listed = " ".join(f"({number}) {text.rstrip('.')}." for number, text in enumerate(obstacles, 1))
-        raise Refusal(
-            f"{cluster_name} cannot be taken over in its present state: {listed}", "not_adoptable", obstacles=list(obstacles), resumable=False
-        )  # fmt: skip
+        numbered_obstacles = " ".join(f"({number}) {text.rstrip('.')}." for number, text in enumerate(obstacles, 1))
+        explanation = f"{cluster_name} cannot be taken over in its present state: {numbered_obstacles}"
+        raise Refusal(explanation, "not_adoptable", obstacles=obstacles, resumable=False)
 
 
-def _describe_unready_pods(observed: Observed) -> t.Iterator[str]:
-    """Yield a message for each pod that would have to restart, or whose database node cannot be found."""
+def _describe_pods_that_prevent_adoption(observed: Observed) -> t.Iterator[str]:
+    """Yield a message for each pod that is not ready, has an old template, or has no known database node."""
     newest_revision = observed.existing_statefulset["status"]["updateRevision"]
     addresses = sorted(str(node.address) for node in observed.nodes or () if node.is_live)
     for pod in observed.expected_pods():

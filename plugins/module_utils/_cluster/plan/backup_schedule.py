@@ -12,7 +12,6 @@ from ..spec.names import STOPPED, annotations_of
 from .step import ObjectStep, ScheduleStep, plan_deletions
 
 if t.TYPE_CHECKING:
-    from ..._common.types import Object
     from ..spec.spec import Spec
     from ..state.observed import Observed
     from .plan import Changes
@@ -22,69 +21,57 @@ _KINDS = ("CronJob", "Secret", "ServiceAccount")  # in the order of their deleti
 
 
 def is_backup_location_known(observed: Observed) -> bool:
-    """Return whether the location for scheduled backups is known.
+    """Return whether the cluster already stores a location for scheduled backups.
 
-    If the account may not read the Secret that has it, conclude it from the existing CronJob or from the recorded options.
+    The location is in a Secret. If the account may not read it, an existing CronJob or a recorded schedule is proof.
     """
     if observed.schedule_denied:
-        return bool(_recorded_schedule(observed))
+        return bool(_find_recorded_schedule(observed))
     return observed.names.scheduled_backups in observed.objects["CronJob" if observed.secret_denied else "Secret"]
 
 
-def _recorded_schedule(observed: Observed) -> str | None:
+def _find_recorded_schedule(observed: Observed) -> str | None:
     return (observed.options_in_force or {}).get("backup_schedule")
 
 
-def _keeps_unreadable_schedule(spec: Spec, observed: Observed) -> bool:
-    """Return whether the account may not read the schedule, and this run does not ask to change it."""
-    is_unchanged = spec.backup_options is None and spec.backup_schedule == _recorded_schedule(observed)
+def is_cronjob_unreadable_and_unchanged(spec: Spec, observed: Observed) -> bool:
+    """Return whether the account may not read the CronJob, and this run does not change the schedule."""
+    is_unchanged = spec.backup_options is None and spec.backup_schedule == _find_recorded_schedule(observed)
     return observed.schedule_denied and ("backup_schedule" not in spec.requested or is_unchanged)
 
 
-def exclude_unreadable_cronjob(
-    spec: Spec, observed: Observed, desired_objects: t.Sequence[Object]
-) -> t.Sequence[Object]:
-    """Return the wanted objects without the CronJob, if the account may not read it and this run does not change it.
-
-    Raise InputError if the user asks for a schedule and the location for its backups is not known.
-    """
+def refuse_schedule_without_location(spec: Spec, observed: Observed) -> None:
     needs_location = "backup_schedule" in spec.requested and spec.backup_schedule and spec.backup_options is None
     if needs_location and not is_backup_location_known(observed):
-        raise InputError("backup_options", "a new schedule needs the location for its backups")
-    return (
-        [item for item in desired_objects if item["kind"] != "CronJob"]
-        if _keeps_unreadable_schedule(spec, observed)
-        else desired_objects
-    )
+        raise InputError("backup_options", "a new schedule needs a location for its backups. Set location in it")
 
 
 def plan_backup_program_update(
     spec: Spec, observed: Observed, program_version: str, earlier_steps: t.Sequence[Step]
 ) -> list[Step]:
-    """Return the step that updates the program in the pods of scheduled backups, and that tests changed settings with a backup.
+    """Return the step that installs the current backup program for the CronJob; [] if it is up to date.
 
-    Return [] if neither is needed. C(program_version) is the version of this program. C(earlier_steps) has the
-    steps that come before.
+    If one of C(earlier_steps) changes the settings of backups, the step also starts a backup to test them.
     """
     name = observed.names.scheduled_backups
-    live = observed.objects["CronJob"].get(name) or {}
-    if not spec.backup_schedule or _keeps_unreadable_schedule(spec, observed):
+    cronjob = observed.objects["CronJob"].get(name) or {}
+    if not spec.backup_schedule or is_cronjob_unreadable_and_unchanged(spec, observed):
         return []
     is_changed = any(_changes_backup_pods(step, name) for step in earlier_steps if isinstance(step, ObjectStep))
-    desired = backup_schedule.cronjob_annotations(spec, program_version)
-    is_outdated = any(annotations_of(live).get(key) != value for key, value in desired.items())
+    annotations = backup_schedule.build_cronjob_annotations(spec, program_version)
+    is_outdated = any(annotations_of(cronjob).get(key) != value for key, value in annotations.items())
     if not (is_changed or is_outdated):
         return []
-    starts_backup = is_changed or not (live.get("status") or {}).get("lastSuccessfulTime")
-    explanation = (
+    starts_backup = is_changed or not (cronjob.get("status") or {}).get("lastSuccessfulTime")
+    title = (
         "a backup begins, to test the new settings" if starts_backup else "its pods get the programs of this release"
     )
     operation = "create" if observed.statefulset is None else "reconfigure"
-    return [ScheduleStep(f"schedule/{name}", explanation, operation, starts_backup=starts_backup)]
+    return [ScheduleStep(f"schedule/{name}", title, operation, starts_backup=starts_backup)]
 
 
 def _changes_backup_pods(step: ObjectStep, schedule_name: str) -> bool:
-    """Return whether the step changes how backups are made, and not only when."""
+    """Return whether the step changes the pods or the settings of backups, and not only their times."""
     if step.kind_properties.object_verb == "delete":
         return False
     if step.subject == f"CronJob/{schedule_name}":
@@ -94,10 +81,10 @@ def _changes_backup_pods(step: ObjectStep, schedule_name: str) -> bool:
 
 
 def schedule_objects_to_delete(observed: Observed) -> list[str]:
-    """Return the objects of the schedule in the order of their deletion. The CronJob is first, because it would start more pods.
+    """Return the objects of the backup schedule as KIND/NAME. The CronJob is first, so that it starts no more pods.
 
-    If one of them exists, objects that the account may not read are included. The run is then refused because of the missing
-    permission. Otherwise it would leave a CronJob or the keys of a bucket behind.
+    If any of them exists, also return those that the account may not read. The run is then refused for the missing
+    right, instead of leaving a CronJob or the keys of a bucket behind.
     """
     name = observed.names.scheduled_backups
     existing = {kind for kind in _KINDS if name in observed.objects[kind]}
@@ -108,17 +95,15 @@ def schedule_objects_to_delete(observed: Observed) -> list[str]:
 
 
 def plan_schedule_cleanup(spec: Spec, observed: Observed, operation: str, changes: Changes) -> list[Step]:
-    """Return the steps that delete the objects of a schedule that has ended."""
+    """Return the steps that delete the CronJob, Secret and ServiceAccount if the backup schedule is switched off."""
     if spec.backup_schedule:
         return []
-    explanation, requested = "there is no schedule any more", "backup_schedule" in spec.requested
-    return plan_deletions(
-        schedule_objects_to_delete(observed), explanation, operation, requested=requested, changes=changes
-    )
+    objects, requested = schedule_objects_to_delete(observed), "backup_schedule" in spec.requested
+    return plan_deletions(objects, "there is no schedule any more", operation, requested=requested, changes=changes)
 
 
 def plan_schedule_suspension(observed: Observed) -> list[Step]:
-    """Return the step that suspends the schedule while the cluster is stopped; [] if there is none, or if it is suspended already."""
+    """Return the step that suspends the backup CronJob for a stop of the cluster; [] if no CronJob is active."""
     name = observed.names.scheduled_backups
     job = observed.objects["CronJob"].get(name)
     if job is None or job["spec"].get("suspend"):
@@ -129,7 +114,7 @@ def plan_schedule_suspension(observed: Observed) -> list[Step]:
 
 
 def plan_schedule_resumption(spec: Spec, observed: Observed, operation: str) -> list[Step]:
-    """Return the step that resumes the schedule of a cluster that was stopped; [] if playbook stop has not suspended it."""
+    """Return the step that resumes the backup CronJob, if playbook stop has suspended it."""
     name = observed.names.scheduled_backups
     if not spec.backup_schedule or STOPPED not in annotations_of(observed.objects["CronJob"].get(name)):
         return []

@@ -22,42 +22,38 @@ if t.TYPE_CHECKING:
     from .step import Step
 
 
-def exclude_unsupported_certificates(
-    spec: Spec, observed: Observed, desired_objects: t.Sequence[Object]
-) -> t.Sequence[Object]:
-    """Return those of the wanted objects that this Kubernetes cluster supports.
+def refuse_missing_cert_manager(spec: Spec, observed: Observed) -> None:
+    """Raise Refusal if cert-manager is not installed, but this run asks for it or the cluster has no certificates yet.
 
-    Raise Refusal if cert-manager is not installed, but this run asks for it or the cluster has no certificates yet.
+    If cert-manager was removed after it had issued the certificates, they stay valid, and other changes are possible.
     """
-    if not observed.cert_manager_missing or not cert_manager.uses_cert_manager(spec):
-        return desired_objects
+    if not observed.cert_manager_missing or spec.security != "cert_manager":
+        return
     has_certificates = observed.secret_texts(observed.names.certificates).keys() >= set(FILES)
     if not has_certificates or not spec.requested.isdisjoint({"security", "issuer"}):
         raise Refusal(
             f"{user_option_name('security')}=cert_manager needs cert-manager, which this Kubernetes cluster does "
-            "not have: it has no kinds Issuer and Certificate",
+            "not have (the kinds Issuer and Certificate are missing)",
             "cert_manager_missing",
-            f"Install cert-manager, or set {user_option_name('security')} to generated, and the collection issues "
-            "the certificates itself.",
+            f"Install cert-manager, or set {user_option_name('security')} to generated, so that the collection "
+            "issues the certificates itself.",
             resumable=False,
         )
-    # cert-manager was removed after it had issued the certificates. They are still valid, so other changes are possible.
-    return [item for item in desired_objects if item["kind"] not in cert_manager.KINDS]
 
 
-def issued_certificate_files(observed: Observed) -> dict[str, str]:
-    """Return the certificate files as cert-manager issued them. Without cert-manager, return the files in force.
+def collect_issued_certificate_files(observed: Observed) -> dict[str, str]:
+    """Return the certificate files from cert-manager's Secrets, or those in use if cert-manager was uninstalled.
 
     Raise CertificateError if a Secret has no valid certificate.
     """
     if observed.cert_manager_missing:
         return observed.secret_texts(observed.names.certificates)
     node, root, _ca = cert_manager.cert_manager_secret_names(observed.names)
-    return cert_manager.read_certificate_files(observed.secret_texts(node), observed.secret_texts(root))
+    return cert_manager.convert_secrets_to_certificate_files(observed.secret_texts(node), observed.secret_texts(root))
 
 
 def describe_pending_certificate(spec: Spec, observed: Observed) -> str:
-    """Return which certificate is not issued yet, and the reason from cert-manager; "" if all are issued as requested."""
+    """Describe the first certificate that cert-manager has not issued yet, and why; "" if all are issued."""
     if observed.cert_manager_missing:
         return ""
     for kind, name, desired in cert_manager.build_cert_manager_objects(spec):
@@ -73,7 +69,7 @@ def describe_pending_certificate(spec: Spec, observed: Observed) -> str:
         if not observed.secret_texts(desired["secretName"]).get("tls.crt"):
             return f"Secret {desired['secretName']} of Certificate {name} does not exist"
     # A new certificate may not be valid for some seconds, if the clocks differ.
-    faults = checks.find_certificate_faults(issued_certificate_files(observed), (), observed.at)
+    faults = checks.find_certificate_faults(collect_issued_certificate_files(observed), (), observed.at)
     return next((fault.text for fault in faults if fault.reason == "not_yet_valid"), "")
 
 
@@ -99,12 +95,12 @@ def _is_renewal_requested(certificate: Object) -> bool:
 
 
 def has_issuance_failed(certificate: Object) -> bool:
-    """Return whether cert-manager has failed to issue the certificate. It tries again after an hour, and then less and less often."""
+    """Return whether the Certificate is not ready because the last attempt to issue it failed."""
     return bool((certificate.get("status") or {}).get("lastFailureTime") and _explain_unready_certificate(certificate))
 
 
 def warn_of_failed_renewals(observed: Observed) -> tuple[str, ...]:
-    """Return a warning for each certificate whose last renewal failed. The certificate is still valid, so this blocks no other work."""
+    """Return a warning for each certificate that is still valid, but whose last renewal failed."""
     return tuple(
         f"cert-manager could not renew Certificate {name}, which is valid until "
         f"{item['status'].get('notAfter')}: {issuing.get('message')}"
@@ -115,7 +111,7 @@ def warn_of_failed_renewals(observed: Observed) -> tuple[str, ...]:
 
 
 def plan_certificate_retries(observed: Observed, desired_objects: t.Sequence[Object], operation: str) -> list[Step]:
-    """Return steps that request failed certificates again at once, because the user has probably corrected the cause."""
+    """Return steps that delete and recreate failed Certificates, so that cert-manager retries at once."""
     explanation = "could not be issued, and cert-manager would only try again after an hour"
     steps: list[Step] = []
     for item in desired_objects:
@@ -131,15 +127,12 @@ def plan_cert_manager_cleanup(spec: Spec, observed: Observed, operation: str, ch
     desired = cert_manager.build_cert_manager_objects(spec)
     kept = {f"{kind}/{name}" for kind, name, _body in desired}
     kept |= {f"Secret/{body['secretName']}" for kind, _name, body in desired if kind == "Certificate"}
-    secrets = [
-        f"Secret/{name}"
-        for name in cert_manager.cert_manager_secret_names(observed.names)
-        if name in observed.objects["Secret"]
-    ]
+    secret_names = cert_manager.cert_manager_secret_names(observed.names)
+    secrets = [f"Secret/{name}" for name in secret_names if name in observed.objects["Secret"]]
     unused_objects = [name for name in (*cert_manager_objects_to_delete(observed), *secrets) if name not in kept]
     return plan_deletions(unused_objects, "is not needed any more", operation, changes=changes)
 
 
 def cert_manager_objects_to_delete(observed: Observed) -> list[str]:
-    """Return the objects of cert-manager, without the Secrets that it has made, in the order of their deletion."""
+    """Return the cluster's Certificates and Issuers as KIND/NAME, in the order in which to delete them."""
     return [f"{kind}/{name}" for kind in reversed(cert_manager.KINDS) for name in sorted(observed.objects[kind])]

@@ -14,8 +14,8 @@ from ..._sql.objects import password_hashes
 from ..._tls import checks, expiry
 from ..._tls.certificates import CertificateAndKey, CertificateError, issue_certificate, join_certificates
 from ..spec import certificates, diff, manifests
-from ..spec.certificates import CA, DISTRUST, FILES, Files, Phase
-from ..spec.connection_secret import password_in
+from ..spec.certificates import APP_USER, CA, DISTRUST, FILES, Files, Phase
+from ..spec.connection_secret import parse_password_from_uri
 from . import cert_manager
 from .step import CertificateStep, ObjectStep, Step
 
@@ -28,59 +28,57 @@ if t.TYPE_CHECKING:
 
 
 def plan_certificates(spec: Spec, observed: Observed, changes: Changes) -> list[Step]:
-    """Return the steps from the certificates in force to the wanted ones. All pods must complete a step before the next one begins.
-
-    Raise Refusal if the certificates of the user cannot be used.
-    """
+    """Return the steps that issue, renew or replace certificates. Raise Refusal if the given ones cannot be used."""
     is_new_cluster = observed.statefulset is None
     if not spec.is_secure or (observed.secret_denied and not is_new_cluster):
         return []
-    secret = f"Secret/{observed.names.certificates}"
+    secret, operation = f"Secret/{observed.names.certificates}", "create" if is_new_cluster else "reconfigure"
     current_files = observed.secret_texts(observed.names.certificates)
     if spec.security == "cert_manager" and (explanation := cert_manager.describe_pending_certificate(spec, observed)):
         changes[secret] = ("(not shown)" if current_files else None, "as cert-manager issues it")
         title = f"wait for cert-manager, then give all pods the new certificates: {explanation}"
-        return [Step(f"issuance/{spec.name}", title, "create" if is_new_cluster else "reconfigure")]
-    external_files = _external_certificate_files(spec, observed)
-    if not current_files.keys() >= set(FILES):
+        return [Step(f"issuance/{spec.name}", title, operation)]
+    external_files = _validate_external_files(spec, observed)
+    if current_files.keys() >= set(FILES):
+        phases = _plan_certificate_change(spec, observed, current_files, external_files)
+    else:
         source = "cert-manager" if spec.security == "cert_manager" else f"Secret {spec.certificates_secret}"
         ca = "of your own CA" if spec.ca_certificate else "of a new CA"
-        title = f"from {source}" if external_files else f"{ca}, for {spec.certificate_days} days"
-        phases = [Phase("issue", title)]
-    else:
-        phases = (
-            _plan_external_certificates(current_files, external_files, observed.at)
-            if external_files
-            else _plan_issued_certificates(spec, observed, current_files)
-        )
-        # If clients cannot connect with the present certificates, or soon cannot, do not wait until the user allows the change.
-        if phases and (
-            _find_certificate_faults(spec, observed, current_files)
-            or forced_replacement_time(observed, is_new_ca_trusted=certificates.TRUST not in phases) <= observed.at
-        ):
-            phases = [phase if phase is DISTRUST else replace(phase, needs_permission=False) for phase in phases]
-        current_hash = certificates.hash_certificate_files(current_files)
-        if not phases and current_hash != observed.journal.certificates.get("hash"):
-            phases = [Phase("spread", "some pods may not have the certificates of the Secret")]
+        phases = [Phase("issue", f"from {source}" if external_files else f"{ca}, for {spec.certificate_days} days")]
     if not phases:
         return []
     if not external_files and spec.ca_certificate and spec.ca_key:
         _refuse_unusable_ca(CertificateAndKey(spec.ca_certificate, spec.ca_key), observed.at)
     changes[secret] = ("(not shown)", "(hidden, changed)") if current_files else (None, "created")
-    return [
-        CertificateStep(
-            f"certificates/{phase.name}", phase.why, "create" if is_new_cluster else "finalize" if phase.needs_permission else "reconfigure",
-            files=external_files,
-        )
-        for phase in phases
-    ]  # fmt: skip
+    steps: list[Step] = []
+    for phase in phases:
+        phase_operation = "finalize" if phase.needs_finalize and not is_new_cluster else operation
+        steps.append(CertificateStep(f"certificates/{phase.name}", phase.title, phase_operation, files=external_files))
+    return steps
+
+
+def _plan_certificate_change(
+    spec: Spec, observed: Observed, current_files: Files, external_files: Files
+) -> list[Phase]:
+    """Return the phases that renew or replace the certificates of a cluster that already has some."""
+    if external_files:
+        phases = _plan_change_to_external_files(current_files, external_files, observed.at)
+    else:
+        phases = _plan_renewal_of_generated_certificates(spec, observed, current_files)
+    if not phases:
+        is_loaded = certificates.hash_certificate_files(current_files) == observed.journal.certificates.get("hash")
+        return [] if is_loaded else [Phase("spread", "some pods may not have the certificates of the Secret")]
+    # If clients cannot connect with the present certificates, or soon cannot, do not wait for the operation finalize.
+    if (
+        _find_leaf_certificate_faults(spec, observed, current_files)
+        or forced_replacement_time(observed, is_new_ca_trusted=certificates.TRUST not in phases) <= observed.at
+    ):
+        return [phase if phase is DISTRUST else replace(phase, needs_finalize=False) for phase in phases]
+    return phases
 
 
 def forced_replacement_time(observed: Observed, *, is_new_ca_trusted: bool) -> datetime:
-    """Return the time from which certificates of a new CA come into force without the user's permission.
-
-    C(is_new_ca_trusted) says whether all pods already trust the new CA.
-    """
+    """Return the time from which a run switches pods to the new CA without waiting for the operation C(finalize)."""
     current_files, recorded = observed.secret_texts(observed.names.certificates), observed.journal.certificates
     trusted_since = (
         is_new_ca_trusted
@@ -91,61 +89,56 @@ def forced_replacement_time(observed: Observed, *, is_new_ca_trusted: bool) -> d
 
 
 def _refuse_unusable_ca(ca: CertificateAndKey, now: datetime) -> None:
-    """Raise Refusal if the user's CA cannot sign certificates. This is checked before anything is written."""
+    """Raise Refusal if the user's CA cannot sign a test certificate."""
     try:
         issue_certificate(ca, "trial", server=True, client=True, days=1, now=now)
     except CertificateError as error:
         raise Refusal(f"the CA cannot be used: {error.msg}", error.reason, resumable=False) from error
 
 
-def _external_certificate_files(spec: Spec, observed: Observed) -> dict[str, str]:
-    """Return the certificate files from the user or from cert-manager; {} if the collection issues them.
+def _validate_external_files(spec: Spec, observed: Observed) -> dict[str, str]:
+    """Return the certificate files from the user's Secret or from cert-manager. Raise Refusal if they are faulty.
 
-    Raise Refusal (reason C(certificates_invalid)) with all mistakes in them.
+    Return {} if the collection issues the certificates itself.
     """
-    if spec.security == "provided":
-        return _user_certificate_files(spec, observed)
-    if spec.security != "cert_manager":
+    if spec.security == "cert_manager":
+        files = cert_manager.collect_issued_certificate_files(observed)
+        _refuse_faulty_certificates(files, spec, observed, "the Secrets of cert-manager")
+        return files
+    if spec.security != "provided":
         return {}
-    files = cert_manager.issued_certificate_files(observed)
-    _refuse_faulty_certificates(files, spec, observed, "the Secrets of cert-manager")
-    return files
+    _refuse_missing_or_damaged_secret(spec, observed)
+    files = certificates.extract_certificate_files(observed.provided)
+    _refuse_faulty_certificates(files, spec, observed, f"Secret {spec.certificates_secret}")
+    # Remove comments between the certificates, so that they do not count as a difference from the files in use.
+    return {**files, CA: join_certificates(files[CA])}
 
 
-def _user_certificate_files(spec: Spec, observed: Observed) -> dict[str, str]:
-    """Return the files of the Secret that the user provides. Raise Refusal if it is missing or unusable."""
-    name = spec.certificates_secret
-    if not name:
-        raise Refusal(
-            f"{user_option_name('certificates_secret')}: must be given with {user_option_name('security')}=provided: the "
-            f"Secret in namespace {spec.namespace} with {', '.join(FILES)}",
-            "invalid_option", option="certificates_secret", resumable=False
-        )  # fmt: skip
+def _refuse_missing_or_damaged_secret(spec: Spec, observed: Observed) -> None:
+    secret, file_names = spec.certificates_secret, ", ".join(FILES)
+    if not secret:
+        explanation = (
+            f"{user_option_name('certificates_secret')}: must be given with {user_option_name('security')}=provided"
+        )
+        remedy = f"Set it to the name of a Secret in namespace {spec.namespace} that has {file_names}."
+        raise Refusal(explanation, "invalid_option", remedy, option="certificates_secret", resumable=False)
     if not (observed.provided or observed.unreadable):
-        explanation = f"Secret {name} does not exist in namespace {spec.namespace}, or is empty"
-        raise Refusal(explanation, "certificates_missing", f"Create it with {', '.join(FILES)}.")
+        explanation = f"Secret {secret} does not exist in namespace {spec.namespace}, or is empty"
+        raise Refusal(explanation, "certificates_missing", f"Create it with {file_names}.")
     if damaged := certificates.extract_certificate_files(observed.unreadable):
         faults = "; ".join(f"{key} {explanation}" for key, explanation in damaged.items())
-        explanation = f"{spec.name} cannot use the certificates in Secret {name}: {faults}"
+        explanation = f"{spec.name} cannot use the certificates in Secret {secret}: {faults}"
         raise Refusal(explanation, "certificates_invalid", resumable=False)
-    files = certificates.extract_certificate_files(observed.provided)
-    _refuse_faulty_certificates(files, spec, observed, f"Secret {name}")
-    return {
-        **files,
-        CA: join_certificates(files[CA]),
-    }  # the same format as the files in force, because comments between certificates are no difference
 
 
 def _refuse_faulty_certificates(files: Files, spec: Spec, observed: Observed, source: str) -> None:
-    faults = checks.find_certificate_faults(files, certificates.required_host_names(spec), observed.at)
+    faults = checks.find_certificate_faults(files, certificates.list_required_host_names(spec), observed.at)
     if faults:
-        raise Refusal(
-            f"{spec.name} cannot use the certificates in {source}: {' '.join(fault.text for fault in faults)}",
-            "certificates_invalid", faults=[vars(fault) for fault in faults], resumable=False
-        )  # fmt: skip
+        explanation = f"{spec.name} cannot use the certificates in {source}: {' '.join(fault.text for fault in faults)}"
+        raise Refusal(explanation, "certificates_invalid", faults=[vars(fault) for fault in faults], resumable=False)
 
 
-def _plan_external_certificates(current_files: Files, desired_files: Files, now: datetime) -> list[Phase]:
+def _plan_change_to_external_files(current_files: Files, desired_files: Files, now: datetime) -> list[Phase]:
     """Return the phases that replace the present certificates by those of the user or of cert-manager."""
     if current_files == desired_files:
         return []
@@ -161,62 +154,70 @@ def _insert_before_ca_removal(phases: t.Sequence[Phase], phase: Phase) -> list[P
     return [*(item for item in phases if item is not DISTRUST), phase, *(item for item in phases if item is DISTRUST)]
 
 
-def _plan_issued_certificates(spec: Spec, observed: Observed, current_files: Files) -> list[Phase]:
-    """Return the phases for certificates that the collection issues."""
-    ca = spec.ca_certificate or observed.secret_texts(observed.names.ca).get(CA)
-    faults = _find_certificate_faults(spec, observed, current_files)
-    certificates_since = _time_of_option("certificates_since", spec, observed)
-    requested = certificates.is_issued_before(current_files["node.crt"], certificates_since)
-    renewal_cause = faults[0].text if faults else expiry.renewal_reason(current_files, observed.at)
-    renewal_cause = f"older than {certificates_since}" if requested else renewal_cause
+def _plan_renewal_of_generated_certificates(spec: Spec, observed: Observed, current_files: Files) -> list[Phase]:
+    """Return the phases that renew the certificates that the collection issues, or that replace their CA."""
+    ca_secret = observed.secret_texts(observed.names.ca)
+    ca = spec.ca_certificate or ca_secret.get(CA)
+    certificates_since = _require_past_time("certificates_since", spec, observed)
     try:
         phases = certificates.plan_ca_replacement(current_files, ca, observed.at) if ca else []
     except CertificateError as error:
         raise Refusal(f"the CA cannot be used: {error.msg}", error.reason, resumable=False) from error
-    since = _time_of_option("ca_since", spec, observed)
+    ca_since = _require_past_time("ca_since", spec, observed)
     if not spec.ca_certificate and (
-        certificates.is_issued_before(ca, since) or expiry.needs_new_ca(ca, observed.at) if ca else since
+        certificates.is_issued_before(ca, ca_since) or expiry.needs_new_ca(ca, observed.at) if ca else ca_since
     ):
         new_ca = Phase("authority", "a new CA, which signs nothing yet")
         return [new_ca, certificates.TRUST, certificates.REPLACE, DISTRUST]
-    if renewal_cause and certificates.REPLACE not in phases:
-        if not (spec.ca_key or observed.secret_texts(observed.names.ca).get("ca.key")):
-            if faults or requested:
-                raise Refusal(
-                    f"the certificates of {spec.name} must be replaced ({renewal_cause}), but the key of their CA is missing",
-                    "ca_key_missing",
-                    f"Give {user_option_name('ca_certificate')} and {user_option_name('ca_key')}. Or replace the CA: delete its "
-                    f"Secret, if there is one, and set {user_option_name('ca_since')} to today.",
-                )
-            return phases
-        renewal = Phase("renew", f"of the same CA, for {spec.certificate_days} days: {renewal_cause}")
-        phases = _insert_before_ca_removal(phases, renewal)
+    urgent_cause = _explain_urgent_renewal(spec, observed, current_files, certificates_since)
+    cause = urgent_cause or expiry.renewal_reason(current_files, observed.at)
+    if not cause or certificates.REPLACE in phases:
+        return phases
+    if spec.ca_key or ca_secret.get("ca.key"):
+        renewal = Phase("renew", f"of the same CA, for {spec.certificate_days} days: {cause}")
+        return _insert_before_ca_removal(phases, renewal)
+    if urgent_cause:
+        raise Refusal(
+            f"the certificates of {spec.name} must be replaced ({urgent_cause}), but the key of their CA is missing",
+            "ca_key_missing",
+            f"Give {user_option_name('ca_certificate')} and {user_option_name('ca_key')}. Or replace the CA: delete "
+            f"its Secret, if there is one, and set {user_option_name('ca_since')} to today.",
+        )
     return phases
 
 
-def _find_certificate_faults(spec: Spec, observed: Observed, current_files: Files) -> list[checks.CertificateFault]:
-    """Return all mistakes in the certificates in force, except those in the CA's file."""
-    faults = checks.find_certificate_faults(current_files, certificates.required_host_names(spec), observed.at)
+def _explain_urgent_renewal(spec: Spec, observed: Observed, current_files: Files, certificates_since: str) -> str:
+    """Return why the certificates must be renewed in this run: the user asks for it, or they are faulty; "" if not."""
+    if certificates.is_issued_before(current_files["node.crt"], certificates_since):
+        return f"older than {certificates_since}"
+    return next((fault.text for fault in _find_leaf_certificate_faults(spec, observed, current_files)), "")
+
+
+def _find_leaf_certificate_faults(
+    spec: Spec, observed: Observed, current_files: Files
+) -> list[checks.CertificateFault]:
+    """Return the faults of the node and root certificates in use. Ignore those of the CA's file."""
+    faults = checks.find_certificate_faults(current_files, certificates.list_required_host_names(spec), observed.at)
     return [fault for fault in faults if fault.key != CA]
 
 
-def _time_of_option(option: str, spec: Spec, observed: Observed) -> str:
-    """Return the time that an option sets; "" if it is not set.
+def _require_past_time(option: str, spec: Spec, observed: Observed) -> str:
+    """Return the time that this option has; "" if it is not set. Raise InputError if the time is in the future.
 
-    Raise InputError if the time is in the future: every new certificate would be older than that and be replaced again.
+    With a future time, every run would replace the certificates again.
     """
     since: str = spec.values[option] or ""
     now = observed.at.strftime(UTC_FORMAT)
     if since > now:
-        raise InputError(option, f"{since} is in the future (it is {now} now); allowed are earlier times")
+        raise InputError(option, f"{since} is in the future (it is {now} now). Use an earlier time")
     return since
 
 
 def plan_application_user(spec: Spec, observed: Observed, changes: Changes) -> list[Step]:
-    """Return the step that creates the database user for applications and its Secret.
+    """Return the step that creates the database user C(app) and its Secret, or brings them up to date.
 
-    If somebody has written another password into the Secret, return the step that sets it in the database. If only the address has
-    changed, return the step that corrects the Secret.
+    If somebody has written another password into the Secret, the step sets it in the database. If only the address has
+    changed, the step corrects the Secret.
     """
     if not spec.is_secure or observed.secret_denied:
         return []
@@ -224,17 +225,14 @@ def plan_application_user(spec: Spec, observed: Observed, changes: Changes) -> l
     password = texts.get("password", "").rstrip("\r\n")
     if not password:
         changes[f"Secret/{name}"] = (None, "created")
-        title = (
-            f"user {certificates.APP_USER} gets its own password, in Secret {name}; from now on SQL without "
-            "TLS is refused"
-        )
+        title = f"user {APP_USER} gets its own password, in Secret {name}; from now on SQL without TLS is refused"
         return [Step(f"account/{name}", title, "reconfigure" if observed.initialized else "initialize")]
-    if password_in(texts.get("uri", "")) not in ("", password):
-        if len(password.encode()) > password_hashes.MAX_PASSWORD_BYTES:
-            explanation = f"the password in Secret {name} is longer than {password_hashes.MAX_PASSWORD_BYTES} bytes, and the database would ignore the rest"
-            raise Refusal(explanation, "invalid_option", "Write a shorter one.", resumable=False)
-        changes[f"user/{certificates.APP_USER} password"] = ("(set)", "(another one)")
-        title = f"user {certificates.APP_USER} gets the new password in Secret {name}, and the old one ends"
+    if parse_password_from_uri(texts.get("uri", "")) not in ("", password):
+        if len(password.encode()) > (max_bytes := password_hashes.MAX_PASSWORD_BYTES):
+            explanation = f"the password in Secret {name} is longer than the database's limit of {max_bytes} bytes"
+            raise Refusal(explanation, "invalid_option", "Write a shorter password.", resumable=False)
+        changes[f"user/{APP_USER} password"] = ("(set)", "(another one)")
+        title = f"user {APP_USER} gets the new password in Secret {name}, and the old one stops working"
         return [Step(f"account/{name}", title, "reconfigure")]
     live, ca = observed.objects["Secret"][name], observed.secret_texts(observed.names.certificates).get(CA, "")
     desired = manifests.build_connection_secret(spec, password, ca)

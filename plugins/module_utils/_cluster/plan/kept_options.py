@@ -20,14 +20,17 @@ if t.TYPE_CHECKING:
     from ..spec.spec import Spec
     from ..state.observed import Observed
 
+_KeptOptions = t.Sequence[t.Mapping[str, t.Any]]
+
 # Options that playbooks change without the inventory, or that were derived from the Kubernetes cluster.
-_EXPECTED = ("image", "restart_id", "locality")
+_SET_WITHOUT_INVENTORY = ("image", "restart_id", "locality")
 
 
 def options_of_earlier_runs(spec: Spec, observed: Observed) -> tuple[dict[str, t.Any], ...]:
-    """Return the options that differ from their defaults although this run does not set them.
+    """Return the options that an earlier run set to a non-default value, and that this run does not set.
 
-    Each entry has C(option) and C(value). If the value was given after the cluster was created, it also has C(since) and C(who).
+    Each entry has C(option) and C(value). If the value was given after the cluster was created, it also has C(since)
+    and C(who).
     """
     if observed.statefulset is None:
         return ()
@@ -36,7 +39,7 @@ def options_of_earlier_runs(spec: Spec, observed: Observed) -> tuple[dict[str, t
     for name in FORGETTABLE:
         value, since = spec.values[name], observed.journal.given.get(name, {})
         is_derived = (
-            name in _EXPECTED
+            name in _SET_WITHOUT_INVENTORY
             or (name == "resources" and not since)  # from the size of the Kubernetes nodes
             or (name == "storage_size" and spec.storage_limit)  # volumes grow by themselves
         )
@@ -45,22 +48,20 @@ def options_of_earlier_runs(spec: Spec, observed: Observed) -> tuple[dict[str, t
     return tuple(rows)
 
 
-def format_earlier_options(options: t.Sequence[t.Mapping[str, t.Any]]) -> list[str]:
-    """Format the options that this run does not set as lines of text for a plan or a status."""
+def format_earlier_options(options: _KeptOptions) -> list[str]:
+    """Return lines for a plan or status that list the options kept from earlier runs, and say how to reset them."""
     if not options:
         return []
-    return [
-        "options of earlier runs that are still in force:",
-        *(f"  {text}" for text in (*_format_option_values(options), _format_remedy(options))),
-    ]
+    lines = (*_format_option_values(options), _format_advice_to_reset(options))
+    return ["options of earlier runs that are still in force:", *(f"  {line}" for line in lines)]
 
 
-def _format_warning_sentence(options: t.Sequence[t.Mapping[str, t.Any]]) -> str:
+def _explain_kept_options(options: _KeptOptions) -> str:
     values = "; ".join(_format_option_values(options))
-    return f"{values} was set by an earlier run and is still in force, but this run does not set it. {_format_remedy(options)}."
+    return f"{values} was set by an earlier run and is still in force, but this run does not set it. {_format_advice_to_reset(options)}."
 
 
-def _format_option_values(options: t.Sequence[t.Mapping[str, t.Any]]) -> t.Iterator[str]:
+def _format_option_values(options: _KeptOptions) -> t.Iterator[str]:
     for row in options:
         value = row["value"] if isinstance(row["value"], str) else json.dumps(row["value"], ensure_ascii=False)
         shown = value if len(value) <= 80 else f"{value[:79]}…"
@@ -68,21 +69,21 @@ def _format_option_values(options: t.Sequence[t.Mapping[str, t.Any]]) -> t.Itera
         yield f"{user_option_name(row['option'])}={shown}{since}"
 
 
-def _format_remedy(options: t.Sequence[t.Mapping[str, t.Any]]) -> str:
+def _format_advice_to_reset(options: _KeptOptions) -> str:
     names = ",".join(row["option"] for row in options)
     return f"Write it into the inventory, or go back to the default: {user_option_name('forget')}={names}"
 
 
-def refuse_earlier_options(options: t.Sequence[t.Mapping[str, t.Any]]) -> None:
-    """Raise Refusal if options of earlier runs are still in force, because option C(strict) allows only those of the inventory."""
+def refuse_earlier_options(options: _KeptOptions) -> None:
+    """Raise Refusal if there are options kept from earlier runs. This is for runs with C(strict=true)."""
     if options:
-        explanation = _format_warning_sentence(options)
+        explanation = _explain_kept_options(options)
         remedy = f"{user_option_name('strict')}=true only allows values of the inventory."
         raise Refusal(explanation, "not_in_inventory", remedy, kept=[*options], resumable=False)
 
 
-def mention_options_after_crash(error: TaskError, options: t.Sequence[t.Mapping[str, t.Any]]) -> None:
-    """Add the options of earlier runs to the error message if a pod crashes, because one of them may be the cause."""
+def mention_options_after_crash(error: TaskError, options: _KeptOptions) -> None:
+    """If the error is about a crashing pod, add the options kept from earlier runs to it, as a possible cause."""
     if options and error.reason == "container_crash":
-        error.add_remedy(_format_warning_sentence(options))
+        error.add_remedy(_explain_kept_options(options))
         error.facts["kept"] = [*options]

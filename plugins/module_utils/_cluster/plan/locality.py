@@ -26,9 +26,9 @@ def plan_topology_configmap(
     kube_nodes: t.Sequence[Object] | None,
     changes: Changes,
 ) -> list[Step]:
-    """Return the step that writes the zone of each pod into the ConfigMap. Pods read it when they start, so none restarts for it.
+    """Return the step that creates or updates the ConfigMap with each pod's zone. No pod restarts for it.
 
-    C(volume_rows) is the table of volumes (see C(placement.build_volume_table)).
+    C(volume_rows) says on which Kubernetes node each pod's volume is (see C(placement.build_volume_table)).
     """
     if not spec.passes_zone_to_pods or kube_nodes is None:
         return []

@@ -13,45 +13,35 @@ from ..spec.names import annotations_of
 from .step import ObjectStep, plan_deletions
 
 if t.TYPE_CHECKING:
-    from ..._common.types import Object
     from ..spec.spec import Spec
     from ..state.observed import Observed
     from .plan import Changes
     from .step import Step
 
 
-def exclude_unsupported_monitors(
-    spec: Spec, observed: Observed, desired_objects: t.Sequence[Object]
-) -> t.Sequence[Object]:
-    """Return those of the wanted objects that this Kubernetes cluster supports.
-
-    Raise Refusal if the user asks for a PodMonitor in this run, but the Prometheus Operator is not installed.
-    """
-    if not observed.operator_missing or spec.monitoring != "pod_monitor":
-        return desired_objects
-    if "monitoring" in spec.requested:
+def refuse_missing_prometheus_operator(spec: Spec, observed: Observed) -> None:
+    """Raise Refusal if this run asks for a PodMonitor, but the Prometheus Operator is not installed."""
+    if observed.operator_missing and spec.monitoring == "pod_monitor" and "monitoring" in spec.requested:
         raise Refusal(
             f"{user_option_name('monitoring')}=pod_monitor needs the Prometheus Operator, which this Kubernetes "
-            "cluster does not have: it has no kinds PodMonitor and PrometheusRule",
+            "cluster does not have (the kinds PodMonitor and PrometheusRule are missing)",
             "monitoring_missing",
             f"Install the operator (it is part of kube-prometheus-stack), or set {user_option_name('monitoring')} "
             "to annotations or none.",
             resumable=False,
         )
-    # The operator was removed after this cluster was created. That must not prevent other changes.
-    return [item for item in desired_objects if item["kind"] not in MONITORS]
 
 
 def operator_objects_to_delete(observed: Observed) -> list[str]:
-    """Return the objects of the Prometheus Operator in the order of their deletion.
+    """Return the cluster's PodMonitor and PrometheusRule as KIND/NAME, in the order in which to delete them.
 
-    The order is important: if the deletion is interrupted, the next run finds the rest by the objects that remain.
+    If the deletion is interrupted, this order lets the next run find the rest.
     """
     return [f"{kind}/{name}" for kind in reversed(MONITORS) for name in sorted(observed.objects[kind])]
 
 
 def plan_monitoring_cleanup(spec: Spec, observed: Observed, operation: str, changes: Changes) -> list[Step]:
-    """Return the steps that delete what other values of option C(monitoring) have created."""
+    """Return the steps that remove the monitoring objects and annotations that option C(monitoring) no longer wants."""
     names, requested = observed.names, "monitoring" in spec.requested
     unused_objects = []
     if spec.monitoring != "pod_monitor":
@@ -59,17 +49,10 @@ def plan_monitoring_cleanup(spec: Spec, observed: Observed, operation: str, chan
         unused_objects = [*operator_objects_to_delete(observed), *dashboard]
     steps = plan_deletions(unused_objects, "monitoring is off", operation, requested=requested, changes=changes)
     annotations = annotations_of(observed.objects["Service"].get(names.name))
-    unused_annotations = [name for name in ANNOTATIONS if name in annotations]
-    if (
-        spec.monitoring != "annotations" and requested and unused_annotations
-    ):  # otherwise somebody may have set them by hand
-        patch = {"metadata": {"annotations": dict.fromkeys(unused_annotations)}}
-        title = "no annotations for Prometheus"
-        steps.append(ObjectStep(f"repair/Service/{names.name}", title, operation, patch=patch))
-        changes.update(
-            {
-                f"Service/{names.name} metadata.annotations.{name}": (annotations[name], None)
-                for name in unused_annotations
-            }
-        )
+    unused = [key for key in ANNOTATIONS if key in annotations]
+    # Only if this run sets the option. Otherwise somebody may have added the annotations by hand.
+    if spec.monitoring != "annotations" and requested and unused:
+        service, patch = f"Service/{names.name}", {"metadata": {"annotations": dict.fromkeys(unused)}}
+        steps.append(ObjectStep(f"repair/{service}", "no annotations for Prometheus", operation, patch=patch))
+        changes.update({f"{service} metadata.annotations.{key}": (annotations[key], None) for key in unused})
     return steps

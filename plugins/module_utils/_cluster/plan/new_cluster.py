@@ -42,6 +42,7 @@ _DEFAULT_CLASS = ("storageclass.kubernetes.io/is-default-class", "storageclass.b
 # belong to root. Those of minikube and Docker Desktop can be used on a single node.
 _TEST_PROVISIONER = "kubernetes.io/host-path"
 _HOST_PATH_PROVISIONERS = (_TEST_PROVISIONER, "k8s.io/minikube-hostpath", "docker.io/hostpath")
+_NO_PROVISIONER = "kubernetes.io/no-provisioner"
 
 # KaiwuDB recommends 4 cores and 8 GB for a node in production. A machine of this size reports a little less than 8Gi.
 _RECOMMENDED_CAPACITY = {"cpu": "4", "memory": "7500M"}
@@ -55,57 +56,41 @@ _NEEDED_ALLOCATABLE = {"cpu": "4500m", "memory": "9Gi"}
 def decide_storage(
     spec: Spec, observed: Observed, read_storage_classes: _ObjectReader, read_kube_nodes: _ObjectReader
 ) -> Spec:
-    """Return the spec with local volumes, or with volumes of a storage class if there is a suitable one.
+    """Return the spec with C(storage=dynamic) if a suitable storage class exists, else with C(storage=local).
 
-    If C(storage) is set already, return the spec unchanged. C(read_storage_classes) and C(read_kube_nodes) read the
-    storage classes and the Kubernetes nodes; None if the account may not list them. They are only called if needed.
+    If C(storage) is set already, return the spec unchanged. The two functions that read are only called if needed.
     """
     if "storage" in spec.requested or "storage" in spec.decided:
         return spec
-    # If it is not given, it is the default name for the class of local volumes.
-    own_class = spec.storage_class if "storage_class" in spec.requested else None
-    uses_storage_class, explanation = _should_use_storage_class(
-        spec, observed, own_class, read_storage_classes, read_kube_nodes
-    )
-    if uses_storage_class:
-        return spec.with_derived_option("storage", "dynamic", explanation, storage_class=own_class)
-    return spec.with_derived_option("storage", "local", explanation)
+    requested_class = spec.storage_class if "storage_class" in spec.requested else None
 
+    def use_local_volumes(explanation: str) -> Spec:
+        return spec.with_derived_option("storage", "local", explanation)
 
-def _should_use_storage_class(
-    spec: Spec,
-    observed: Observed,
-    requested_class: str | None,
-    read_storage_classes: _ObjectReader,
-    read_kube_nodes: _ObjectReader,
-) -> tuple[bool, str]:
-    """Return whether a storage class should provide the volumes, and why."""
+    def use_storage_class(explanation: str) -> Spec:
+        return spec.with_derived_option("storage", "dynamic", explanation, storage_class=requested_class)
+
     local_options = ("local_path", "local_nodes", "local_pv_prepare", "locality" if spec.passes_zone_to_pods else "")
-    given_option = next((name for name in local_options if name in spec.requested), "")
-    if given_option:
-        return False, f"{given_option} is given"
-    if observed.options_from_claims or observed.volumes:
-        return bool(observed.options_from_claims), "as the existing volumes"
+    if given_option := next((name for name in local_options if name in spec.requested), ""):
+        return use_local_volumes(f"{given_option} is given")
+    if observed.options_from_claims:
+        return use_storage_class("as the existing volumes")
+    if observed.volumes:
+        return use_local_volumes("as the existing volumes")
     storage_classes = read_storage_classes()
     if storage_classes is None:
-        return False, "the account may not list storage classes"
-    matching_class = next(
-        (
-            item
-            for item in storage_classes
-            if item.get("provisioner") != "kubernetes.io/no-provisioner"
-            and is_requested_storage_class(item, requested_class)
-        ),
-        None,
-    )
-    if matching_class:
-        name = matching_class["metadata"]["name"]
-        if _can_lose_data(spec, matching_class, read_kube_nodes):
-            return False, f"volumes of storage class {name} do not stay with the Kubernetes node that has the data"
-        return True, f"storage class {name} provisions volumes"
+        return use_local_volumes("the account may not list storage classes")
+    for item in storage_classes:
+        if item.get("provisioner") != _NO_PROVISIONER and is_requested_storage_class(item, requested_class):
+            name = item["metadata"]["name"]
+            if _can_pod_lose_its_volume(spec, item, read_kube_nodes):
+                return use_local_volumes(
+                    f"volumes of storage class {name} do not stay with the Kubernetes node that has the data"
+                )
+            return use_storage_class(f"storage class {name} provisions volumes")
     if requested_class:
         _refuse_mistyped_storage_class(requested_class, [str(item["metadata"]["name"]) for item in storage_classes])
-    return False, f"no storage class {requested_class or 'is the default and'} provisions volumes"
+    return use_local_volumes(f"no storage class {requested_class or 'is the default and'} provisions volumes")
 
 
 def _refuse_mistyped_storage_class(requested_name: str, existing_names: t.Sequence[str]) -> None:
@@ -113,10 +98,11 @@ def _refuse_mistyped_storage_class(requested_name: str, existing_names: t.Sequen
 
     Any other name is allowed, because local volumes can have a class that does not exist.
     """
-    similar_names = difflib.get_close_matches(requested_name, existing_names, 1, 0.7)
-    if similar_names and similar_names[0] != requested_name:
-        problem = f"there is no storage class {requested_name!r}; did you mean {similar_names[0]!r}? If local volumes are to have this name"
-        raise InputError("storage_class", f"{problem}, set {user_option_name('storage')} to local")
+    for similar_name in difflib.get_close_matches(requested_name, existing_names, n=1, cutoff=0.7):
+        if similar_name != requested_name:
+            problem = f"there is no storage class {requested_name!r}; did you mean {similar_name!r}?"
+            remedy = f"To use this name for local volumes, set {user_option_name('storage')} to local"
+            raise InputError("storage_class", f"{problem} {remedy}")
 
 
 def warn_of_ignored_storage_class(spec: Spec) -> tuple[str, ...]:
@@ -129,16 +115,13 @@ def warn_of_ignored_storage_class(spec: Spec) -> tuple[str, ...]:
 
 
 def is_requested_storage_class(storage_class: Object, requested_name: str | None) -> bool:
-    """Return whether a claim gets this storage class.
-
-    C(requested_name) is the class in the claim; None requests the default class.
-    """
+    """Return whether the storage class has the requested name or, if no name is requested, is the default class."""
     if requested_name:
         return bool(storage_class["metadata"]["name"] == requested_name)
     return any(annotations_of(storage_class).get(name) == "true" for name in _DEFAULT_CLASS)
 
 
-def _can_lose_data(spec: Spec, storage_class: Object, read_kube_nodes: _ObjectReader) -> bool:
+def _can_pod_lose_its_volume(spec: Spec, storage_class: Object, read_kube_nodes: _ObjectReader) -> bool:
     """Return whether a pod with a volume of this class can start on a Kubernetes node that does not have its data."""
     if storage_class.get("provisioner") not in _HOST_PATH_PROVISIONERS:
         return False
@@ -157,7 +140,7 @@ def warn_of_unsafe_storage_class(
     matching_class = next(
         (item for item in read_storage_classes() or () if is_requested_storage_class(item, spec.storage_class)), None
     )
-    if matching_class is None or not _can_lose_data(spec, matching_class, lambda: kube_nodes):
+    if matching_class is None or not _can_pod_lose_its_volume(spec, matching_class, lambda: kube_nodes):
         return ()
     return (
         f"{spec.name}: the data does not stay on one Kubernetes node with storage class "
@@ -168,11 +151,7 @@ def warn_of_unsafe_storage_class(
 
 
 def decide_cluster_domain(spec: Spec, read_corefile: t.Callable[[], str]) -> Spec:
-    """Return the spec with the DNS domain of the Kubernetes cluster. The database cluster keeps it from then on.
-
-    If the option is set already, return the spec unchanged. C(read_corefile) reads the configuration of CoreDNS; ""
-    if the account may not read it.
-    """
+    """Return the spec with C(cluster_domain) taken from the configuration of CoreDNS, unless the option is set."""
     if "cluster_domain" in spec.requested or "cluster_domain" in spec.decided:
         return spec
     domains = parse_corefile_domains(read_corefile())
@@ -182,9 +161,9 @@ def decide_cluster_domain(spec: Spec, read_corefile: t.Callable[[], str]) -> Spe
 
 
 def decide_locality(spec: Spec, kube_nodes: _ListedObjects) -> Spec:
-    """Return the spec with C(locality) set if the Kubernetes nodes have zones.
+    """Return the spec with C(locality=node) if the option is not set and the Kubernetes nodes have zones.
 
-    This cannot wait: pods must not restart because somebody labels the nodes later.
+    This is decided only once, so that pods do not restart when somebody labels the nodes later.
     """
     if spec.locality or spec.storage != "local" or not spec.is_replicated or not localities_by_kube_node(kube_nodes):
         return spec
@@ -192,7 +171,7 @@ def decide_locality(spec: Spec, kube_nodes: _ListedObjects) -> Spec:
 
 
 def restore_options_from_pods(spec: Spec, observed: Observed) -> Spec:
-    """Return the spec with locality, start mode and resources as the pods have them. Other options are lost."""
+    """Return the spec with the locality, start mode and resources of a running pod, after the StatefulSet was lost."""
     pod = observed.pods[min(observed.pods)]
     if not spec.locality and any(volume["name"] == "topology" for volume in pod["spec"].get("volumes") or ()):
         own_region = any(start_command.OWN_REGION in word for word in database_container(pod).get("command") or ())
@@ -207,54 +186,42 @@ def restore_options_from_pods(spec: Spec, observed: Observed) -> Spec:
 
 
 def warn_of_lost_options(spec: Spec) -> str:
-    """Return the warning that most options are lost together with the StatefulSet and the journal."""
     return (
         f"{spec.name}: its StatefulSet and its journal are gone, and with them the options that were given earlier. "
-        "What the inventory does not say has its default now, and the next run restarts pods for it: read its plan first."
+        "Options that are not in the inventory now have their defaults, so the next run may restart pods. Read its plan first."
     )
 
 
 def decide_resource_requests(
-    spec: Spec,
-    kube_nodes: _ListedObjects,
-    read_pods: t.Callable[[t.Collection[str]], _ListedObjects],
+    spec: Spec, kube_nodes: _ListedObjects, read_pods: t.Callable[[t.Collection[str]], _ListedObjects]
 ) -> Spec:
-    """Return the spec with the recommended resource requests, if all usable Kubernetes nodes have enough free resources.
+    """Return the spec with the recommended CPU and memory requests, if every usable Kubernetes node has them free.
 
-    Otherwise add no requests. C(read_pods) reads the pods on these nodes; None if the account may not list them. It is
-    only called if needed.
+    C(read_pods) lists the pods on these nodes, and is only called if needed.
     """
-    sizes = _sizes_of_usable_nodes(spec, kube_nodes, "allocatable")
+    sizes = _find_sizes_of_usable_nodes(spec, kube_nodes, "allocatable")
     if not sizes or not all(_has_enough_resources(size, _NEEDED_ALLOCATABLE) for size in sizes.values()):
         return spec
     other_pods = read_pods(sizes)
     if other_pods is None:
         explanation = "the account may not see what other pods request, so nothing is requested"
         return spec.with_derived_option("resources", {}, explanation)
-    used_resources = scheduling.requests_by_kube_node(other_pods)
+    used = scheduling.requests_by_kube_node(other_pods)
     full_nodes = [
-        name
-        for name, size in sizes.items()
-        if not _has_enough_resources(size, _RECOMMENDED_REQUESTS, used_resources.get(name))
+        name for name in sorted(sizes) if not _has_enough_resources(sizes[name], _RECOMMENDED_REQUESTS, used.get(name))
     ]
     if full_nodes:
-        desired = f"{_RECOMMENDED_REQUESTS['cpu']} cores and {_RECOMMENDED_REQUESTS['memory']}"
-        explanation = (
-            f"{', '.join(sorted(full_nodes))} does not have {desired} free, which KaiwuDB advises for production"
-        )
+        amounts = f"{_RECOMMENDED_REQUESTS['cpu']} cores and {_RECOMMENDED_REQUESTS['memory']}"
+        explanation = f"{', '.join(full_nodes)} does not have {amounts} free, which KaiwuDB advises for production"
         return spec.with_derived_option("resources", {}, explanation)
-    return spec.with_derived_option(
-        "resources", {"requests": dict(_RECOMMENDED_REQUESTS)}, "KaiwuDB advises it for production"
-    )
+    resources = {"requests": dict(_RECOMMENDED_REQUESTS)}
+    return spec.with_derived_option("resources", resources, "KaiwuDB advises it for production")
 
 
 def warn_of_small_nodes(spec: Spec, kube_nodes: _ListedObjects) -> tuple[str, ...]:
     """Return a warning if Kubernetes nodes are smaller than recommended and the user has not set the resources of pods."""
-    small = {
-        name: size
-        for name, size in _sizes_of_usable_nodes(spec, kube_nodes, "capacity").items()
-        if not _has_enough_resources(size, _RECOMMENDED_CAPACITY)
-    }
+    sizes = _find_sizes_of_usable_nodes(spec, kube_nodes, "capacity")
+    small = {name: size for name, size in sizes.items() if not _has_enough_resources(size, _RECOMMENDED_CAPACITY)}
     if not small:
         return ()
     name = min(small, key=lambda item: [parse_quantity(small[item][key]) for key in _RECOMMENDED_CAPACITY])
@@ -267,22 +234,23 @@ def warn_of_small_nodes(spec: Spec, kube_nodes: _ListedObjects) -> tuple[str, ..
 
 
 def warn_of_low_memory_limit(spec: Spec) -> tuple[str, ...]:
-    """Return a warning if the memory limit is too small for the caches of time series, which do not respect it."""
+    """Return a warning if the caches of time series could exceed the pods' memory limit."""
     limit = spec.memory or ((spec.resources or {}).get("limits") or {}).get("memory")
     if spec.engine != "kwdb" or _ROW_MEMORY_SETTING in (spec.settings or {}):
         return ()
     if not limit or not is_smaller(limit, _RECOMMENDED_CAPACITY["memory"]):
         return ()
     return (
-        f"{spec.name}: {limit} of memory is enough without time series. With them, the caches need up to 3 GiB more than their share. Set "
-        f"{user_option_name('memory')} to 8Gi, or {user_option_name('settings')}={{{_ROW_MEMORY_SETTING}: 128MiB, ts.block.lru_cache.max_limit: 256MiB}}.",
+        f"{spec.name}: {limit} of memory is enough without time series. With time series, their caches need up to "
+        f"3 GiB in addition. Set {user_option_name('memory')} to 8Gi, or limit these caches with "
+        f"{user_option_name('settings')}={{{_ROW_MEMORY_SETTING}: 128MiB, ts.block.lru_cache.max_limit: 256MiB}}.",
     )
 
 
-def _sizes_of_usable_nodes(spec: Spec, kube_nodes: _ListedObjects, status_field: str) -> dict[str, Object]:
-    """Return CPU and memory of the Kubernetes nodes that can run a pod; {} if the user has set the resources of pods.
+def _find_sizes_of_usable_nodes(spec: Spec, kube_nodes: _ListedObjects, status_field: str) -> dict[str, Object]:
+    """Return CPU and memory of each Kubernetes node that can run a pod; {} if the user has set resources for pods.
 
-    C(status_field) is the field of the node's status: C(allocatable) or C(capacity).
+    C(status_field) is C(allocatable) or C(capacity).
     """
     if kube_nodes is None or any(spec.values[name] is not None for name in ("cpu", "memory", "resources")):
         return {}
@@ -301,7 +269,6 @@ def _has_enough_resources(
 
 
 def refuse_too_few_kube_nodes(spec: Spec, kube_nodes: _ListedObjects) -> None:
-    """Raise Refusal (reason C(no_node)) if there are too few Kubernetes nodes for a new cluster."""
     if kube_nodes is None and spec.storage == "dynamic":  # then their number is unknown
         return
     reasons = obstacles_by_kube_node(spec, kube_nodes)
@@ -309,30 +276,28 @@ def refuse_too_few_kube_nodes(spec: Spec, kube_nodes: _ListedObjects) -> None:
     needed_count = spec.replicas if spec.anti_affinity == "required" else 1
     if len(usable_nodes) >= needed_count:
         return
-    unusable_nodes = "".join(f"; {name} {reason}" for name, reason in sorted(reasons.items()) if reason)
-    which = f" ({', '.join(usable_nodes)})" if usable_nodes else ""
-    remedy = (
-        f"Add Kubernetes nodes, or allow more of them with {user_option_name('local_nodes')}, "
-        f"{user_option_name('node_selector')} or tolerations."
+    usable_count = f"{len(usable_nodes)} can be used" + (f" ({', '.join(usable_nodes)})" if usable_nodes else "")
+    reasons_of_others = "".join(f"; {name} {reason}" for name, reason in sorted(reasons.items()) if reason)
+    explanation = (
+        f"{spec.name} needs {pluralize(needed_count, 'Kubernetes node')} for "
+        f"{pluralize(spec.replicas, 'database node')}, but only {usable_count}{reasons_of_others}"
     )
+    more_nodes = (
+        f"Kubernetes nodes, or allow more of them with {user_option_name('local_nodes')}, "
+        f"{user_option_name('node_selector')} or tolerations"
+    )
+    remedy = f"Add {more_nodes}."
     if len(usable_nodes) in (1, 2):
         remedy = (
             f"On a small Kubernetes cluster set {user_option_name('profile')} to trial, which allows several "
             f"database nodes on one Kubernetes node. Or set {user_option_name('single_node')} to true for one "
-            f"database node without replicas. For production: {remedy[0].lower()}{remedy[1:]}"
+            f"database node without replicas. For production: add {more_nodes}."
         )
     elif usable_nodes:
-        remedy = f"{remedy[:-1]}, or set {user_option_name('anti_affinity')} to preferred."
-    raise Refusal(
-        f"{spec.name} needs {pluralize(needed_count, 'Kubernetes node')} for "
-        f"{pluralize(spec.replicas, 'database node')}, but only {len(usable_nodes)} can be used{which}{unusable_nodes}",
-        "no_node",
-        remedy,
-    )
+        remedy = f"Add {more_nodes}, or set {user_option_name('anti_affinity')} to preferred."
+    raise Refusal(explanation, "no_node", remedy)
 
 
 def options_decided_automatically(spec: Spec) -> tuple[dict[str, t.Any], ...]:
     """Return the options that were derived from the Kubernetes cluster, each with its value and the reason."""
-    return tuple(
-        {"option": name, "value": spec.values[name], "why": explanation} for name, explanation in spec.decided.items()
-    )
+    return tuple({"option": name, "value": spec.values[name], "why": why} for name, why in spec.decided.items())

@@ -14,8 +14,10 @@ from ..._common.errors import Refusal
 from ..._common.stored_format import parse_json_dict
 from ..._common.wording import user_option_name
 from ..spec import diff, manifests
+from ..spec.cert_manager import KINDS as CERT_MANAGER_KINDS
+from ..spec.monitoring import MONITORS
 from ..spec.names import OPTIONS, annotations_of, ordinal_in_name, without_argo_annotations
-from ..spec.options import BY_NAME, default_options
+from ..spec.options import default_options
 from ..state import volumes
 from ..state.pods import claim_names_of, database_container
 from . import backup_schedule, cert_manager, monitoring, rollout
@@ -31,35 +33,39 @@ if t.TYPE_CHECKING:
 
 
 def plan_objects(spec: Spec, observed: Observed, profile: Profile, changes: Changes) -> list[Step]:
-    """Return the steps for missing, changed and no longer wanted objects, except the StatefulSet and volumes."""
+    """Return the steps that create, repair or delete the cluster's objects, except its StatefulSet and volumes."""
     operation = "create" if observed.statefulset is None else "reconfigure"
-    desired_objects: t.Sequence[Object] = manifests.build_cluster_objects(spec, profile)
-    for exclude in (
-        monitoring.exclude_unsupported_monitors,
-        cert_manager.exclude_unsupported_certificates,
-        backup_schedule.exclude_unreadable_cronjob,
-    ):
-        desired_objects = exclude(spec, observed, desired_objects)
-    steps = _plan_namespace(spec, observed, changes)
+    monitoring.refuse_missing_prometheus_operator(spec, observed)
+    cert_manager.refuse_missing_cert_manager(spec, observed)
+    backup_schedule.refuse_schedule_without_location(spec, observed)
+    skipped_kinds = (  # an uninstalled operator or a missing right must not prevent other changes
+        *(MONITORS if observed.operator_missing else ()),
+        *(CERT_MANAGER_KINDS if observed.cert_manager_missing else ()),
+        *(("CronJob",) if backup_schedule.is_cronjob_unreadable_and_unchanged(spec, observed) else ()),
+    )
+    desired_objects = [
+        obj for obj in manifests.build_cluster_objects(spec, profile) if obj["kind"] not in skipped_kinds
+    ]
+    steps = _plan_namespace_creation(spec, observed, changes)
     for desired in desired_objects:
         if observed.secret_denied and desired["metadata"]["name"] == observed.names.app:
             continue  # an account that may not read this Secret cannot compare it; C(warn_of_missing_rights) says so
-        steps += _plan_object(desired, observed, operation, changes)
+        steps += _plan_creation_or_repair(desired, observed, operation, changes)
     steps += [_plan_pod_relabeling(observed, name, pod, operation) for name, pod in sorted(observed.strays.items())]
-    steps += _plan_edited_pod_recreation(observed, operation)
+    steps += _plan_recreation_of_edited_pods(observed, operation)
     steps += monitoring.plan_monitoring_cleanup(spec, observed, operation, changes)
     steps += cert_manager.plan_certificate_retries(observed, desired_objects, operation)
     steps += cert_manager.plan_cert_manager_cleanup(spec, observed, operation, changes)
     steps += backup_schedule.plan_schedule_cleanup(spec, observed, operation, changes)
     steps += [] if observed.stopped_since else backup_schedule.plan_schedule_resumption(spec, observed, operation)
     if observed.statefulset is not None:
-        steps += _plan_options_record(spec, observed, operation)
+        steps += _plan_saving_of_options(spec, observed, operation)
         steps += _plan_outside_service_cleanup(spec, observed, operation, changes)
     return steps
 
 
 def warn_of_open_http_port(spec: Spec, profile: Profile) -> tuple[str, ...]:
-    """Return a warning if clients can reach the HTTP port. In releases without Admin UI, that port serves the database's REST interface."""
+    """Return a warning if options open the HTTP port, and the database serves its unsafe REST interface there."""
     opened = {
         "ui": spec.ui != "none",
         "service_type": spec.service_type != "ClusterIP",
@@ -69,13 +75,14 @@ def warn_of_open_http_port(spec: Spec, profile: Profile) -> tuple[str, ...]:
     if not options or profile.has_admin_ui:
         return ()
     return (
-        f"{spec.name}: clients can reach the HTTP port ({', '.join(options)}). One malformed login there ends a database node, a failed write "
-        f"is answered with status 200, and a login is valid at one node only. To open SQL alone, set {user_option_name('outside')}.",
+        f"{spec.name}: clients can reach the HTTP port ({', '.join(options)}). One malformed login there ends a "
+        "database node, a failed write is answered with status 200, and a login is valid at one node only. To open "
+        f"only the SQL port, set {user_option_name('outside')} instead.",
     )
 
 
 def warn_of_missing_rights(spec: Spec, observed: Observed) -> tuple[str, ...]:
-    """Return a warning if the account only has the permissions that an earlier release needed."""
+    """Return a warning if the Secret for applications is skipped, because the account may not read Secrets."""
     if not observed.secret_denied or spec.is_secure or "reconfigure" not in spec.operations:
         return ()
     return (
@@ -87,9 +94,9 @@ def warn_of_missing_rights(spec: Spec, observed: Observed) -> tuple[str, ...]:
 
 
 def warn_of_kept_secret(spec: Spec, observed: Observed) -> tuple[str, ...]:
-    """Return a warning if a removal may leave a Secret behind, because the account may not delete Secrets.
+    """Return a warning if the removal of an insecure cluster leaves its Secret behind for lack of rights.
 
-    This is only for insecure clusters. The Secret of a secure cluster has a password and must not stay.
+    For a secure cluster there is no warning but a refusal, because its Secret has a password.
     """
     # None: no object is left that has this option. A removal deletes the Secrets before that.
     harmless = spec.security in ("insecure", None)
@@ -101,7 +108,7 @@ def warn_of_kept_secret(spec: Spec, observed: Observed) -> tuple[str, ...]:
     )
 
 
-def _plan_namespace(spec: Spec, observed: Observed, changes: Changes) -> list[Step]:
+def _plan_namespace_creation(spec: Spec, observed: Observed, changes: Changes) -> list[Step]:
     """Return the step that creates a missing namespace. Raise Refusal if C(create_namespace) does not allow that."""
     if observed.namespace is not None:
         return []
@@ -112,28 +119,28 @@ def _plan_namespace(spec: Spec, observed: Observed, changes: Changes) -> list[St
     return [Step(f"create/Namespace/{spec.namespace}", "it does not exist", "create", requested=True)]
 
 
-def _plan_object(desired: Object, observed: Observed, operation: str, changes: Changes) -> list[Step]:
+def _plan_creation_or_repair(desired: Object, observed: Observed, operation: str, changes: Changes) -> list[Step]:
     """Return the step that creates a missing object or corrects a changed one; [] if there is nothing to do."""
     kind, name = desired["kind"], desired["metadata"]["name"]
     existing = observed.objects[kind].get(name)
     if existing is None:
         changes[f"{kind}/{name}"] = (None, "created")
         return [ObjectStep(f"create/{kind}/{name}", "it does not exist", operation, desired=desired)]
-    desired = without_argo_annotations(_keep_port_names(desired, existing, observed) if kind == "Service" else desired)
-    differences = diff.find_differences(
-        {key: value for key, value in desired.items() if key not in ("apiVersion", "kind")}, existing
+    desired = without_argo_annotations(
+        _keep_existing_port_names(desired, existing, observed) if kind == "Service" else desired
     )
+    compared_fields = {key: value for key, value in desired.items() if key not in ("apiVersion", "kind")}
+    differences = diff.find_differences(compared_fields, existing)
     if not differences:
         return []
-    changes.update(
-        {f"{kind}/{name} {path}": _hide_secret_values(kind, path, values) for path, values in differences.items()}
-    )
+    for path, values in differences.items():
+        changes[f"{kind}/{name} {path}"] = _hide_secret_values(kind, path, values)
     summary = ", ".join(sorted(differences))
     return [ObjectStep(f"repair/{kind}/{name}", summary, operation, patch=diff.build_merge_patch(desired, existing))]
 
 
-def _plan_edited_pod_recreation(observed: Observed, operation: str) -> list[Step]:
-    """Return the steps that create pods again which are down since somebody edited their image."""
+def _plan_recreation_of_edited_pods(observed: Observed, operation: str) -> list[Step]:
+    """Return steps that delete pods which are down because somebody edited their image, and wait for the new pods."""
     pods = rollout.find_pods_broken_by_edit(observed)
     if not pods:
         return []
@@ -145,29 +152,27 @@ def _plan_edited_pod_recreation(observed: Observed, operation: str) -> list[Step
     return [*pod_deletions, Step("settle", f"until {', '.join(pods)} serve{'' if pods[1:] else 's'} again")]
 
 
-def _plan_options_record(spec: Spec, observed: Observed, operation: str) -> list[Step]:
-    """Return the step that records the options in force on the StatefulSet.
+def _plan_saving_of_options(spec: Spec, observed: Observed, operation: str) -> list[Step]:
+    """Return the step that saves the current options in the StatefulSet's annotation.
 
-    If an option restarts pods, the restart records it instead.
+    Return [] if the annotation is up to date, or if pods restart, because the restart saves the options itself.
     """
     recorded = annotations_of(observed.statefulset).get(OPTIONS)
     if volumes.is_smaller(volumes.claim_template_size(observed.statefulset), spec.storage_size):
         # An earlier step of this plan writes it.
         recorded = resize.build_options_annotation(observed, spec.storage_size)
     desired = manifests.format_options_annotation(spec)
-    if _is_same_record(recorded, desired) or rollout.changed_template_options(spec, observed):
+    if _has_same_options(recorded, desired) or rollout.changed_template_options(spec, observed):
         return []
     patch = {"metadata": {"annotations": {OPTIONS: desired}}}
     return [ObjectStep(f"repair/StatefulSet/{spec.name}", "record the present options", operation, patch=patch)]
 
 
-def _is_same_record(recorded: str | None, desired: str) -> bool:
-    """Return whether the recorded options are those in force. An option that the record does not have counts as its default."""
-    options, current_options, default_values = parse_json_dict(recorded), json.loads(desired), default_options()
+def _has_same_options(recorded: str | None, desired: str) -> bool:
+    """Return whether two JSON records of options mean the same. A missing option counts as its default."""
+    options, current_options = parse_json_dict(recorded), json.loads(desired)
     return bool(options) and all(
-        options.get(name, default_values[name]) == current_options.get(name, default_values[name])
-        for name in BY_NAME
-        if name in {*options, *current_options}
+        options.get(name, default) == current_options.get(name, default) for name, default in default_options().items()
     )
 
 
@@ -183,7 +188,7 @@ def _plan_outside_service_cleanup(spec: Spec, observed: Observed, operation: str
 
 
 def plan_wait_for_node_port(observed: Observed, steps: t.Sequence[Step]) -> list[Step]:
-    """Return a step that waits until a new node port can be reached. C(steps) has the other steps of the plan."""
+    """Return a step that waits for the node port of the UI, if one of C(steps) creates or changes its Service."""
     name, ids = observed.names.ui, [step.id for step in steps]
     is_port_new = f"create/Service/{name}" in ids or f"repair/Service/{name}" in ids
     if not is_port_new or not (observed.initialized or "initialize" in ids):
@@ -191,30 +196,27 @@ def plan_wait_for_node_port(observed: Observed, steps: t.Sequence[Step]) -> list
     return [Step(f"answer/{name}", "until the HTTP port answers on the Kubernetes nodes")]
 
 
-def _keep_port_names(desired: Object, existing: Object, observed: Observed) -> Object:
-    """Return the wanted Service, but with the port names of the existing one.
+def _keep_existing_port_names(desired: Object, existing: Object, observed: Observed) -> Object:
+    """Return the desired Service, but with the port names of the existing one, because a renamed port is down briefly.
 
-    If a port gets another name, it has no endpoints for a moment. The ports of adopted clusters often have other names. The existing
-    target port also stays if it is the container's name for the same port, as earlier releases wrote it.
+    The ports of adopted clusters often have other names. A target port also stays if it is the container's name for the
+    desired port, as earlier releases wrote it.
     """
     existing_ports = {item["port"]: item for item in existing["spec"].get("ports") or ()}
     ports = database_container(observed.statefulset["spec"]["template"]).get("ports") if observed.statefulset else None
     numbers = {item.get("name"): item["containerPort"] for item in ports or ()}
 
-    def keep_port_name(item: Object) -> Object:
+    def keep_existing_name(item: Object) -> Object:
         existing_port = existing_ports.get(item["port"], {})
         target = existing_port.get("targetPort")
         kept = {"name": existing_port["name"]} if existing_port.get("name") else {}
         return {**item, **kept, **({"targetPort": target} if numbers.get(target) == item["targetPort"] else {})}
 
-    return {
-        **desired,
-        "spec": {**desired["spec"], "ports": [keep_port_name(item) for item in desired["spec"]["ports"]]},
-    }
+    return {**desired, "spec": {**desired["spec"], "ports": list(map(keep_existing_name, desired["spec"]["ports"]))}}
 
 
 def _hide_secret_values(kind: str, path: str, values: tuple[t.Any, t.Any]) -> tuple[t.Any, t.Any]:
-    """Return the values before and after a change for the diff, without the data of Secrets and dashboards."""
+    """Return the old and the new value for the diff, with placeholders for the data of Secrets and ConfigMaps."""
     if kind not in ("Secret", "ConfigMap") or not path.startswith("data"):
         return values
     before, after = values

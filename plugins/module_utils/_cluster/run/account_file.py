@@ -32,8 +32,8 @@ class TokenAccount:
     secret: str = ""
 
 
-def service_account_of(token: object) -> TokenAccount | None:
-    """Return the ServiceAccount of a token; None if it is not the token of a ServiceAccount."""
+def parse_token_account(token: object) -> TokenAccount | None:
+    """Return the ServiceAccount that a token's claims name; None if it is not the token of a ServiceAccount."""
     try:
         payload = str(token).split(".")[1]
         claims = json.loads(base64.urlsafe_b64decode(payload + "=" * (-len(payload) % 4)))
@@ -46,7 +46,9 @@ def service_account_of(token: object) -> TokenAccount | None:
         return None
 
 
-def find_context_account(kubeconfig: Kubeconfig, context: str, account: str) -> tuple[str, TokenAccount] | None:
+def find_server_and_account_of_context(
+    kubeconfig: Kubeconfig, context: str, account: str
+) -> tuple[str, TokenAccount] | None:
     """Return the server and the ServiceAccount of a context; None if the file does not have the context yet.
 
     Raise InputError if the context belongs to another account.
@@ -54,32 +56,29 @@ def find_context_account(kubeconfig: Kubeconfig, context: str, account: str) -> 
     if context not in kubeconfig.contexts:
         return None
     _name, cluster, user = kubeconfig.resolve_context(context)
-    owner = service_account_of(user.get("token"))
+    owner = parse_token_account(user.get("token"))
     if owner is None or owner.name != account:
-        raise InputError(
-            "dest",
-            f"context {context} in {kubeconfig.source} belongs to {owner.name if owner else 'somebody else'}, "
-            f"not to account {account}. Give another file",
-        )
+        problem = f"context {context} in {kubeconfig.source} belongs to {owner.name if owner else 'somebody else'}"
+        raise InputError("dest", f"{problem}, not to account {account}. Give another file")
     return str(cluster.get("server") or ""), owner
 
 
-def refuse_other_server(kubeconfig: Kubeconfig, context: str, server: str, current_server: str) -> None:
-    """Raise InputError if the context leads to another API server than the one of this run.
+def refuse_context_of_other_server(kubeconfig: Kubeconfig, context: str, server: str, current_server: str) -> None:
+    """Raise InputError if the context in the file points to another API server than this run uses.
 
-    Then the contexts of two Kubernetes clusters probably have the same name.
+    Then two Kubernetes clusters probably have contexts of the same name.
     """
     if normalize_url(server) != normalize_url(current_server):
         raise InputError(
             "dest",
-            f"context {context} in {kubeconfig.source} leads to {server}, but to {current_server} in this run. If these "
-            "are two Kubernetes clusters, give them two names: kubectl config rename-context, and "
+            f"context {context} in {kubeconfig.source} leads to {server}, but this run uses {current_server}. If "
+            "these are two Kubernetes clusters, give them two names: use kubectl config rename-context, and set "
             "kaiwudb_context in the inventory. If the cluster has moved, delete the file",
         )
 
 
 def refuse_other_current_context(kubeconfig: Kubeconfig, context: str) -> None:
-    """Raise InputError if the file's current context is another one.
+    """Raise InputError if the file has a current context that is not C(context).
 
     A cluster without C(kaiwudb_context) uses the current context, so it would reach the wrong Kubernetes cluster.
     """
@@ -91,7 +90,7 @@ def refuse_other_current_context(kubeconfig: Kubeconfig, context: str) -> None:
         )
 
 
-def add_context(
+def add_context_to_kubeconfig(
     kubeconfig: Kubeconfig | None,
     context: str,
     cluster: Object,
@@ -99,10 +98,10 @@ def add_context(
     token: str,
     keeps_current_context: bool,
 ) -> Object:
-    """Return the kubeconfig with this context added to it.
+    """Return the content of the kubeconfig with this context, its cluster and its token added.
 
-    C(cluster) says how to reach the API server. With C(keeps_current_context), the current context does not change: whoever forgets
-    to name a context must not reach some other Kubernetes cluster by accident.
+    The new context becomes the current one, unless C(keeps_current_context) is set. That prevents that a user who
+    forgets to name a context reaches the wrong Kubernetes cluster.
     """
     known = kubeconfig or Kubeconfig(source="", current="", contexts={}, clusters={}, users={})
     sections: Object = {}

@@ -106,45 +106,46 @@ CLUSTER_WIDE: tuple[RequiredRights, ...] = (
 
 
 def build_role_rules(required: t.Sequence[RequiredRights]) -> list[Rule]:
-    """Return the rules for IN_NAMESPACE or CLUSTER_WIDE: for each entry, one per API group and set of verbs."""
+    """Return the RBAC rules that grant these rights. Resources with the same API group and verbs share a rule."""
     step_rights = missing_rights.rights_of_all_steps()
     rules = []
-    for use in required:
-        resources_of_rules: dict[tuple[str, tuple[str, ...]], list[str]] = {}
-        for resource in use.resources.split():
+    for rights in required:
+        resources_by_group_and_verbs: dict[tuple[str, tuple[str, ...]], list[str]] = {}
+        for resource in rights.resources.split():
             group = next(kind.group for kind in KINDS.values() if kind.plural == resource.partition("/")[0])
             wanted = {
-                *use.verbs.split(),
-                *(verb for verb, name, where, _in in step_rights if (name, where) == (resource, group)),
+                *rights.verbs.split(),
+                *(verb for verb, name, api_group, _namespaced in step_rights if (name, api_group) == (resource, group)),
             }
             verbs = tuple(verb for verb in _ALL_VERBS.split() if verb in wanted)
-            resources_of_rules.setdefault((group, verbs), []).append(resource)
-        for number, ((group, verbs), resources) in enumerate(resources_of_rules.items()):
-            rules.append(Rule("" if number else use.why, group, tuple(resources), verbs))
+            resources_by_group_and_verbs.setdefault((group, verbs), []).append(resource)
+        for number, ((group, verbs), resources) in enumerate(resources_by_group_and_verbs.items()):
+            rules.append(Rule("" if number else rights.why, group, tuple(resources), verbs))
     return rules
 
 
-def build_account(name: str, namespace: str, account_namespace: str | None = None) -> tuple[list[Object], list[Object]]:
-    """Return the objects for a ServiceAccount with its rights: those in the namespace, and the cluster-wide ones.
+def build_account_with_roles(
+    name: str, namespace: str, account_namespace: str | None = None
+) -> tuple[list[Object], list[Object]]:
+    """Return two lists: the ServiceAccount with its Role and RoleBinding, and its ClusterRole with its binding.
 
-    The names of the cluster-wide ones contain the namespace, because accounts in two namespaces may have different
-    rights. C(account_namespace) is the namespace of the ServiceAccount, if it is another one. Then the ServiceAccount itself is not
-    returned.
+    The names of the cluster-wide objects contain the namespace, because accounts in two namespaces may have different
+    rights. If the ServiceAccount is in another namespace (C(account_namespace)), it is left out.
     """
     subject = {"kind": "ServiceAccount", "name": name, "namespace": account_namespace or namespace}
 
     def build_role_and_binding(
         kind: str, required: t.Sequence[RequiredRights], metadata: dict[str, str]
     ) -> list[Object]:
-        both = {"apiVersion": API, "metadata": metadata}
+        common_fields = {"apiVersion": API, "metadata": metadata}
         reference = {"apiGroup": API.partition("/")[0], "kind": kind, "name": metadata["name"]}
         return [
-            {**both, "kind": kind, "rules": [rule.manifest() for rule in build_role_rules(required)]},
-            {**both, "kind": f"{kind}Binding", "roleRef": reference, "subjects": [subject]},
+            {**common_fields, "kind": kind, "rules": [rule.manifest() for rule in build_role_rules(required)]},
+            {**common_fields, "kind": f"{kind}Binding", "roleRef": reference, "subjects": [subject]},
         ]
 
     metadata = {"name": name, "namespace": namespace}
-    inside = build_role_and_binding("Role", IN_NAMESPACE, metadata)
+    namespaced_objects = build_role_and_binding("Role", IN_NAMESPACE, metadata)
     if account_namespace in (None, namespace):
-        inside.insert(0, {"apiVersion": "v1", "kind": "ServiceAccount", "metadata": metadata})
-    return inside, build_role_and_binding("ClusterRole", CLUSTER_WIDE, {"name": f"{namespace}.{name}"})
+        namespaced_objects.insert(0, {"apiVersion": "v1", "kind": "ServiceAccount", "metadata": metadata})
+    return namespaced_objects, build_role_and_binding("ClusterRole", CLUSTER_WIDE, {"name": f"{namespace}.{name}"})

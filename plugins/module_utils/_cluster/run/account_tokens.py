@@ -33,20 +33,18 @@ def build_token_secrets(account: str, namespace: str) -> list[Object]:
     return [{"apiVersion": "v1", "kind": "Secret", "type": _TYPE, "metadata": meta} for meta in metas]
 
 
-def find_newest_token_secret(client: Client, account: str, namespace: str) -> Object | None:
-    """Return the newer one of the account's token Secrets; None if it has none."""
+def read_newest_token_secret(client: Client, account: str, namespace: str) -> Object | None:
     existing = [
         client.get("Secret", obj["metadata"]["name"], namespace) for obj in build_token_secrets(account, namespace)
     ]
-    return max((obj for obj in existing if obj and obj.get("type") == _TYPE), key=_creation_time, default=None)
+    return max((obj for obj in existing if obj and obj.get("type") == _TYPE), key=_parse_creation_time, default=None)
 
 
 def token_age_seconds(secret: Object) -> float:
-    """Return how many seconds ago the Secret was created."""
-    return time.time() - _creation_time(secret)
+    return time.time() - _parse_creation_time(secret)
 
 
-def _creation_time(secret: Object) -> float:
+def _parse_creation_time(secret: Object) -> float:
     return to_unix_time(secret["metadata"]["creationTimestamp"]) or 0.0
 
 

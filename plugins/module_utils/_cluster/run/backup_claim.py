@@ -20,13 +20,13 @@ def refuse_missing_backup_claim(ctx: Context, plan: Plan) -> None:
     This does not apply to a new cluster, which may be created before its claim.
     """
     name = ctx.spec.backup_claim
-    changes = any(step.id.startswith(("create/CronJob/", "repair/CronJob/")) for step in plan.steps)
-    if not name or not changes or ctx.observed.statefulset is None:
+    writes_cronjob = any(step.id.startswith(("create/CronJob/", "repair/CronJob/")) for step in plan.steps)
+    if not name or not writes_cronjob or ctx.observed.statefulset is None:
         return
     claims = list_objects_if_allowed(ctx.client, "PersistentVolumeClaim", ctx.names.namespace)
     existing = {item["metadata"]["name"] for item in claims or ()}
     if claims is None or name in existing:
         return
-    others = ", ".join(sorted(existing - ctx.observed.claims.keys()))
-    missing = f"namespace {ctx.names.namespace} has no PersistentVolumeClaim {name}"
-    raise InputError("backup_claim", f"{missing}; {f'allowed are {others}' if others else 'create it first'}")
+    other_claims = ", ".join(sorted(existing - ctx.observed.claims.keys()))
+    remedy = f"Create it first, or use one of {other_claims}" if other_claims else "Create it first"
+    raise InputError("backup_claim", f"namespace {ctx.names.namespace} has no PersistentVolumeClaim {name}. {remedy}")

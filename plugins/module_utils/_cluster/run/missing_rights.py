@@ -22,20 +22,15 @@ _RIGHTS_OF_EVERY_RUN: tuple[Permission, ...] = (
     ("patch", "leases", "coordination.k8s.io", True),
     ("patch", "configmaps", "", True),
 )
-
-
 _ERASE_RIGHTS: tuple[Permission, ...] = (
     ("create", "pods", "", True),
     ("delete", "pods", "", True),
     ("create", "persistentvolumeclaims", "", True),
     ("patch", "persistentvolumeclaims", "", True),
 )
-
-
 # Needed to remove a cluster that has Secrets, or may have some that this account cannot see.
 SECRET_REMOVAL_RIGHTS: tuple[Permission, ...] = (("get", "secrets", "", True), ("delete", "secrets", "", True))
-
-
+# By the value of option C(volumes), and whether the volume is local.
 _RIGHTS_BY_POLICY: dict[tuple[t.Any, bool], tuple[Permission, ...]] = {
     ("wipe", True): _ERASE_RIGHTS,
     ("wipe", False): _ERASE_RIGHTS,
@@ -46,13 +41,8 @@ _RIGHTS_BY_POLICY: dict[tuple[t.Any, bool], tuple[Permission, ...]] = {
 
 def rights_of_all_steps() -> set[Permission]:
     """Return the rights that steps of any kind may need, except those to create and delete a cluster's objects."""
-    policies = (right for rights in _RIGHTS_BY_POLICY.values() for right in rights)
-    return {
-        *_RIGHTS_OF_EVERY_RUN,
-        *VOLUME_PERMISSIONS,
-        *policies,
-        *(right for kind in STEP_KINDS.values() for right in kind.permissions),
-    }
+    step_rights = (kind.permissions for kind in STEP_KINDS.values())
+    return set(_RIGHTS_OF_EVERY_RUN).union(VOLUME_PERMISSIONS, *_RIGHTS_BY_POLICY.values(), *step_rights)
 
 
 def rights_for_plan(plan: Plan) -> list[Permission]:
@@ -74,28 +64,24 @@ def rights_for_plan(plan: Plan) -> list[Permission]:
     return list(dict.fromkeys(needed))
 
 
-def _replace_stream_verbs(client: Client, rights: t.Iterable[Permission]) -> t.Iterator[Permission]:
-    """Yield these rights with the verbs that this version of the API server requires."""
-    streams: tuple[str, ...] = ()
+def _adapt_exec_verbs_to_server_version(client: Client, rights: t.Iterable[Permission]) -> t.Iterator[Permission]:
+    """Yield these rights. For exec and port-forward, use the verbs that this version of the API server requires."""
+    stream_verbs: tuple[str, ...] = ()
     for right in rights:
         if right[1] not in ("pods/exec", "pods/portforward"):
             yield right
             continue
-        streams = streams or rbac_verbs_for_streams(client.server_version())
-        yield from ((verb, *right[1:]) for verb in streams)
+        stream_verbs = stream_verbs or rbac_verbs_for_streams(client.server_version())
+        yield from ((verb, *right[1:]) for verb in stream_verbs)
 
 
 def refuse_missing_rights(
     client: Client, plan: Plan, namespace: str, additional_rights: t.Sequence[Permission] = ()
 ) -> None:
-    """Raise TaskError (forbidden) if rights are missing, and list them all.
-
-    C(additional_rights) are rights that the plan needs in addition to those of its steps.
-    """
+    """Raise Refusal, with a list of all missing rights, if the account lacks any that the run needs."""
     missing: dict[str, str] = {}
-    for verb, resource, group, namespaced in _replace_stream_verbs(
-        client, (*rights_for_plan(plan), *additional_rights)
-    ):
+    needed = _adapt_exec_verbs_to_server_version(client, (*rights_for_plan(plan), *additional_rights))
+    for verb, resource, group, namespaced in needed:
         if not client.can_i(verb, resource, group, namespace if namespaced else None):
             missing[f"{verb} {resource}"] = f"in namespace {namespace}" if namespaced else "cluster-wide"
     if missing:

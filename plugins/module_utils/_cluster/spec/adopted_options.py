@@ -47,34 +47,30 @@ class Adoption(t.NamedTuple):
     obstacles: list[str]  # why the cluster cannot be adopted, and what to do
 
 
-def collection_pod_labels(found_cluster: ForeignCluster) -> dict[str, str]:
-    """Return the labels that the collection sets on database pods."""
+def build_collection_pod_labels(found_cluster: ForeignCluster) -> dict[str, str]:
     return {**found_cluster.names.labels, **found_cluster.names.pod_selector}
 
 
-def services_losing_pods(found_cluster: ForeignCluster) -> dict[str, Object]:
-    """Return the Services that would lose their pods, because they select them by a label that gets another value.
+def find_services_that_would_lose_pods(found_cluster: ForeignCluster) -> dict[str, Object]:
+    """Return the Services whose selector would no longer match the pods after the adoption has changed their labels.
 
-    This is usual for clusters from Helm charts. Services that an earlier run has changed to the new label are included.
+    This is usual for clusters from Helm charts. Services that an interrupted adoption has already changed are included.
     """
-    changed = {
-        key
-        for key, value in collection_pod_labels(found_cluster).items()
-        if found_cluster.labels.get(key, value) != value
-    }
+    new_labels = build_collection_pod_labels(found_cluster)
+    changed = {key for key, value in new_labels.items() if found_cluster.pod_labels.get(key, value) != value}
     return {
         name: item
-        for name, item in found_cluster.objects_selecting_pods("Service").items()
+        for name, item in found_cluster.find_objects_selecting_pods("Service").items()
         if {*changed, ADOPTED} & item["spec"]["selector"].keys()
     }
 
 
-def read_adopted_options(found_cluster: ForeignCluster, requested: Options) -> Adoption:
-    """Read the options of a cluster from its objects.
+def derive_options_from_cluster(found_cluster: ForeignCluster, requested: Options) -> Adoption:
+    """Derive the options from the objects of a cluster to adopt, and find what prevents the adoption.
 
-    C(requested) has those that the user gives, because the objects do not show them.
+    The options in C(requested) take precedence.
     """
-    container, spec = found_cluster.container, found_cluster.statefulset["spec"]
+    container, spec = found_cluster.database_container, found_cluster.statefulset["spec"]
     command = start_command.parse_start_command(container)
     flags, subcommand = (command.flags, command.subcommand) if command else ((), "")
     program = start_command.parse_start_settings(container).binary
@@ -86,12 +82,12 @@ def read_adopted_options(found_cluster: ForeignCluster, requested: Options) -> A
         "single_node": subcommand == "start-single-node" or None,
         "single_replica": subcommand == START_SINGLE_REPLICA or None,
         "binary": program if program != profile.binary else None,
-        **_read_command_options(flags, profile),
-        **_read_security_options(found_cluster, requested),
-        **_read_storage_options(found_cluster),
-        **_read_pod_options(found_cluster, container),
+        **_derive_command_options(flags, profile),
+        **_derive_security_options(found_cluster, requested),
+        **_derive_storage_options(found_cluster),
+        **_derive_pod_options(found_cluster, container),
     }
-    options |= _read_service_options(found_cluster, options["sql_port"] or 26257)
+    options |= _derive_service_options(found_cluster, options["sql_port"] or 26257)
     return Adoption(
         {name: value for name, value in {**options, **requested}.items() if value not in (None, "", {}, [])},
         list(_find_unsupported_settings(found_cluster, flags)),
@@ -99,7 +95,7 @@ def read_adopted_options(found_cluster: ForeignCluster, requested: Options) -> A
     )
 
 
-def inventory_variables(spec: Spec) -> Options:
+def build_inventory_variables(spec: Spec) -> Options:
     """Return the inventory variables of a cluster: the main options, and all others that differ from their defaults."""
     defaults = default_options()
     changed = {name: value for name, value in spec.options_to_record().items() if value != defaults[name]}
@@ -108,48 +104,47 @@ def inventory_variables(spec: Spec) -> Options:
     return {f"kaiwudb_{option.name}": options[option.name] for option in OPTIONS if option.name in options}
 
 
-def _find_port(flags: t.Mapping[str, str], address_flag: str, *port_flags: str) -> int | None:
+def _find_port_in_flags(flags: t.Mapping[str, str], address_flag: str, *port_flags: str) -> int | None:
     """Return the port in C(address_flag), which has the form HOST:PORT, or else in one of the C(port_flags)."""
     candidates = [flags.get(address_flag, "").rpartition(":")[2], *(flags.get(name, "") for name in port_flags)]
     return next((int(text) for text in candidates if text.isdigit()), None)
 
 
-def _read_command_options(flags: t.Sequence[start_command.Flag], profile: Profile) -> Options:
-    """Read the options from the start command: ports, memory, and arguments that have no option of their own."""
+def _derive_command_options(flags: t.Sequence[start_command.Flag], profile: Profile) -> Options:
+    """Derive the ports, memory sizes and extra arguments from the start command."""
     values = dict(flags)
     return {
-        "sql_port": _find_port(values, "listen-addr", "port", "p"),
-        "http_port": _find_port(values, "http-addr", "http-port"),
-        "brpc_port": _find_port(values, "brpc-addr") if profile.has_brpc else None,
+        "sql_port": _find_port_in_flags(values, "listen-addr", "port", "p"),
+        "http_port": _find_port_in_flags(values, "http-addr", "http-port"),
+        "brpc_port": _find_port_in_flags(values, "brpc-addr") if profile.has_brpc else None,
         "cache": values.get("cache"),
         "max_sql_memory": values.get("max-sql-memory"),
         "extra_args": [
-            f"--{name}={value}" if value else f"--{name}" for name, value in _extra_flags(flags) if "$" not in value
+            f"--{name}={value}" if value else f"--{name}"
+            for name, value in _find_flags_without_option(flags)
+            if "$" not in value
         ],
     }
 
 
-def _extra_flags(flags: t.Sequence[start_command.Flag]) -> list[start_command.Flag]:
-    """Return the flags for which the collection has no option of their own."""
+def _find_flags_without_option(flags: t.Sequence[start_command.Flag]) -> list[start_command.Flag]:
     return [flag for flag in flags if flag.name not in _OWN_FLAGS]
 
 
-def _read_security_options(found_cluster: ForeignCluster, requested: Options) -> Options:
-    """Read the options for certificates and the network policy."""
-    if start_command.parse_start_settings(found_cluster.container).certs_dir is None:
+def _derive_security_options(found_cluster: ForeignCluster, requested: Options) -> Options:
+    if start_command.parse_start_settings(found_cluster.database_container).certs_dir is None:
         return {"security": "insecure"}
-    complete = [
+    complete_secrets = [
         name
         for name, files in found_cluster.secrets.items()
         if certificates.extract_certificate_files(files).keys() >= set(certificates.FILES)
     ]
-    secret = requested.get("certificates_secret") or next(iter(complete), None)
+    secret = requested.get("certificates_secret") or next(iter(complete_secrets), None)
     # A new NetworkPolicy could block applications that connect today.
     return {"security": "provided", "network_policy": False, "certificates_secret": secret}
 
 
-def _read_storage_options(found_cluster: ForeignCluster) -> Options:
-    """Read the options for volumes from the existing claims and volumes."""
+def _derive_storage_options(found_cluster: ForeignCluster) -> Options:
     template = next(iter(found_cluster.statefulset["spec"].get("volumeClaimTemplates") or ()), None)
     if template is None:
         return {}
@@ -168,12 +163,12 @@ def _read_storage_options(found_cluster: ForeignCluster) -> Options:
     }
 
 
-def _read_pod_options(found_cluster: ForeignCluster, container: Object) -> Options:
-    """Read the options of the pods from the existing pod template.
+def _derive_pod_options(found_cluster: ForeignCluster, container: Object) -> Options:
+    """Derive the options of the pods from the existing pod template.
 
     Probes and stop hooks have no options. Pods get those of the collection when a changed option restarts them.
     """
-    pod, own_labels = found_cluster.template["spec"], collection_pod_labels(found_cluster)
+    pod, own_labels = found_cluster.pod_template["spec"], build_collection_pod_labels(found_cluster)
     anti_affinity = (pod.get("affinity") or {}).get("podAntiAffinity") or {}
     is_required = bool(anti_affinity.get("requiredDuringSchedulingIgnoredDuringExecution"))
     variables = {
@@ -183,9 +178,11 @@ def _read_pod_options(found_cluster: ForeignCluster, container: Object) -> Optio
     }
     kept_labels = {
         key: value
-        for key, value in found_cluster.labels.items()
+        for key, value in found_cluster.pod_labels.items()
         if key not in own_labels and not key.startswith(_TOOL_PREFIXES)
     }
+    if find_services_that_would_lose_pods(found_cluster):
+        kept_labels[ADOPTED] = found_cluster.names.name
     return {
         "image_pull_policy": container.get("imagePullPolicy"),
         "image_pull_secrets": [item["name"] for item in pod.get("imagePullSecrets") or ()],
@@ -194,39 +191,36 @@ def _read_pod_options(found_cluster: ForeignCluster, container: Object) -> Optio
         "anti_affinity": "required" if is_required else "preferred",
         "node_selector": pod.get("nodeSelector"),
         "tolerations": pod.get("tolerations"),
-        "pod_labels": {
-            **kept_labels,
-            **({ADOPTED: found_cluster.names.name} if services_losing_pods(found_cluster) else {}),
-        },
-        "pod_annotations": _user_annotations(found_cluster.template),
+        "pod_labels": kept_labels,
+        "pod_annotations": _find_user_annotations(found_cluster.pod_template),
         "run_as": "image",
         "pod_security_context": pod.get("securityContext"),
         "container_security_context": container.get("securityContext"),
         "priority_class": pod.get("priorityClassName"),
         "termination_grace_period": pod.get("terminationGracePeriodSeconds"),
-        "pod_overrides": non_empty(spec=_read_pod_overrides(found_cluster, container)),
+        "pod_overrides": non_empty(spec=_derive_pod_overrides(found_cluster, container)),
     }
 
 
-def _user_annotations(item: Object) -> dict[str, str]:
+def _find_user_annotations(item: Object) -> dict[str, str]:
     """Return the annotations of an object, except those that kubectl and Helm set for themselves."""
     return {key: value for key, value in annotations_of(item).items() if not key.startswith(_TOOL_PREFIXES)}
 
 
-def _user_mounts(container: Object) -> list[Object]:
+def _find_extra_mounts(container: Object) -> list[Object]:
     """Return the mounts of the container, except those of the store and of the certificates."""
     mounts = [item for item in container.get("volumeMounts") or () if item["name"] != CLAIM_TEMPLATE_NAME]
-    certificates_at = start_command.parse_start_settings(container).certs_dir
-    hold_certificates = {item["name"] for item in mounts if item["mountPath"] == certificates_at}
-    return [item for item in mounts if item["name"] not in hold_certificates]
+    certs_dir = start_command.parse_start_settings(container).certs_dir
+    certificate_volumes = {item["name"] for item in mounts if item["mountPath"] == certs_dir}
+    return [item for item in mounts if item["name"] not in certificate_volumes]
 
 
-def _read_pod_overrides(found_cluster: ForeignCluster, container: Object) -> Options:
+def _derive_pod_overrides(found_cluster: ForeignCluster, container: Object) -> Options:
     """Return the parts of the pod template that no other option covers, for option C(pod_overrides)."""
-    pod = found_cluster.template["spec"]
-    account, mounts = pod.get("serviceAccountName"), _user_mounts(container)
-    subdirectory = _store_subdirectory(container)
-    mounted = {item["name"] for item in container.get("volumeMounts") or ()} - {item["name"] for item in mounts}
+    pod = found_cluster.pod_template["spec"]
+    account, mounts = pod.get("serviceAccountName"), _find_extra_mounts(container)
+    subdirectory = _find_store_subdirectory(container)
+    replaced = {item["name"] for item in container.get("volumeMounts") or ()} - {item["name"] for item in mounts}
     database = non_empty(
         envFrom=container.get("envFrom"),
         workingDir=container.get("workingDir"),
@@ -234,23 +228,17 @@ def _read_pod_overrides(found_cluster: ForeignCluster, container: Object) -> Opt
         volumeMounts=[*mounts, *([{"name": CLAIM_TEMPLATE_NAME, "subPath": subdirectory}] if subdirectory else [])],
     )
     other_containers = [item for item in pod["containers"] if item is not container]
-    return {
-        **{
-            key: value
-            for key, value in pod.items()
-            if key not in _IGNORED_POD_FIELDS and value != _POD_FIELD_DEFAULTS.get(key)
-        },
-        **non_empty(
-            affinity={key: value for key, value in (pod.get("affinity") or {}).items() if key != "podAntiAffinity"},
-            serviceAccountName=account if account not in ("default", found_cluster.names.name) else None,
-            containers=[*([{"name": CONTAINER, **database}] if database else []), *other_containers],
-            volumes=[item for item in pod.get("volumes") or () if item["name"] not in (CLAIM_TEMPLATE_NAME, *mounted)],
-        ),
-    }
+    fields = {key: value for key, value in pod.items() if key not in _IGNORED_POD_FIELDS}
+    return {key: value for key, value in fields.items() if value != _POD_FIELD_DEFAULTS.get(key)} | non_empty(
+        affinity={key: value for key, value in (pod.get("affinity") or {}).items() if key != "podAntiAffinity"},
+        serviceAccountName=account if account not in ("default", found_cluster.names.name) else None,
+        containers=[*([{"name": CONTAINER, **database}] if database else []), *other_containers],
+        volumes=[item for item in pod.get("volumes") or () if item["name"] not in (CLAIM_TEMPLATE_NAME, *replaced)],
+    )
 
 
-def _store_subdirectory(container: Object) -> str:
-    """Return the directory of the store in its volume; "" for the whole volume, ".." if the store is elsewhere."""
+def _find_store_subdirectory(container: Object) -> str:
+    """Return the path of the data directory inside its volume; "" for the top, ".." if it is outside the volume."""
     mount: Object = next(
         (item for item in container.get("volumeMounts") or () if item["name"] == CLAIM_TEMPLATE_NAME), {}
     )
@@ -265,11 +253,8 @@ def _store_subdirectory(container: Object) -> str:
     return ".." if relative_path.startswith("..") else "/".join(filter(None, parts))
 
 
-def _read_service_options(found_cluster: ForeignCluster, port: int) -> Options:
-    """Read the options of the public Service from the existing one.
-
-    An adoption leaves all other Services as they are.
-    """
+def _derive_service_options(found_cluster: ForeignCluster, port: int) -> Options:
+    """Derive type, annotations and node port from the existing public Service."""
     public = found_cluster.objects["Service"].get(found_cluster.names.public)
     if public is None:
         return {}
@@ -277,14 +262,14 @@ def _read_service_options(found_cluster: ForeignCluster, port: int) -> Options:
     node_ports = [item.get("nodePort") for item in public["spec"].get("ports") or () if item["port"] == port]
     return {
         "service_type": kind,
-        "service_annotations": _user_annotations(public),
+        "service_annotations": _find_user_annotations(public),
         "sql_node_port": next(iter(node_ports), None) if kind == "NodePort" else None,
     }
 
 
 def _find_unsupported_settings(found_cluster: ForeignCluster, flags: t.Sequence[start_command.Flag]) -> t.Iterator[str]:
     """Yield the settings that no option covers, one sentence each."""
-    for name, value in _extra_flags(flags):
+    for name, value in _find_flags_without_option(flags):
         if "$" in value:
             yield f"--{name}={value} of the start command, because it contains a shell variable"
     if found_cluster.statefulset["spec"].get("volumeClaimTemplates") and found_cluster.volumes is None:
@@ -292,7 +277,7 @@ def _find_unsupported_settings(found_cluster: ForeignCluster, flags: t.Sequence[
             "type of the volumes, because this account may not read PersistentVolumes. They are treated as if a storage "
             "class had created them"
         )
-    mounted = [item["name"] for item in _user_mounts(found_cluster.container)]
+    mounted = [item["name"] for item in _find_extra_mounts(found_cluster.database_container)]
     if len(set(mounted)) < len(mounted):
         yield "second mount of volumes that the database container mounts twice"
 
@@ -306,25 +291,29 @@ def _find_adoption_obstacles(
         "This cannot be changed: create a new cluster (playbook deploy) and move the data there "
         "(playbooks backup and restore)."
     )
-    recreate_command = f"kubectl delete statefulset {names.name} --cascade=orphan, then apply"
-    recreate_advice = f"Create the StatefulSet again with it ({recreate_command}), wait until its pods have restarted, and run this again."
     claims = [item["metadata"]["name"] for item in spec.get("volumeClaimTemplates") or ()]
     if claims != [CLAIM_TEMPLATE_NAME]:
-        yield f"its claims are called {', '.join(claims) or 'nothing, because it has none'}, not {CLAIM_TEMPLATE_NAME}. {new_cluster_advice}"
-    elif _store_subdirectory(found_cluster.container) == ".." or sum(flag.name in ("store", "s") for flag in flags) > 1:
+        problem = f"its claims are called {', '.join(claims)}, not" if claims else "it has no claim template called"
+        yield f"{problem} {CLAIM_TEMPLATE_NAME}. {new_cluster_advice}"
+    elif (
+        _find_store_subdirectory(found_cluster.database_container) == ".."
+        or sum(flag.name in ("store", "s") for flag in flags) > 1
+    ):
         yield f"its data is not only on claim {CLAIM_TEMPLATE_NAME}. {new_cluster_advice}"
     if spec.get("serviceName") != names.name:
         yield (
             f"its headless Service is {spec.get('serviceName') or 'none'}, not {names.name}, so its nodes "
-            f"have other addresses. {recreate_advice}"
+            f"have other addresses. Create the StatefulSet again with serviceName: {names.name} (kubectl delete "
+            f"statefulset {names.name} --cascade=orphan, then apply), wait until its pods have restarted, and run "
+            "this again."
         )
     if (spec.get("ordinals") or {}).get("start"):
         yield f"its pods are numbered from {spec['ordinals']['start']}, not from 0. {new_cluster_advice}"
     scale_command = f"kubectl scale statefulset {names.name} --replicas=3"
     if options["replicas"] == 2:
-        yield f"it has 2 pods. Give it a third one: {scale_command}"
+        yield f"it has 2 pods, but a cluster needs three. Give it a third one: {scale_command}"
     if options["replicas"] == 1 and not options["single_node"] and any(flag.name == "join" for flag in flags):
-        yield f"it has 1 pod of a cluster. Give it two more: {scale_command}"
+        yield f"it has 1 pod, but a cluster needs three. Give it two more: {scale_command}"
     for owner in (found_cluster.statefulset["metadata"].get("ownerReferences") or ())[:1]:
         owner_name = f"{owner['kind']} {owner['name']}"
         yield f"it belongs to {owner_name}, which would create it again. Delete {owner_name} with --cascade=orphan"
@@ -333,7 +322,7 @@ def _find_adoption_obstacles(
         service = found_cluster.objects["Service"].get(name)
         if service is None:
             continue
-        if name not in found_cluster.objects_selecting_pods("Service"):
+        if name not in found_cluster.find_objects_selecting_pods("Service"):
             yield f"Service {name} belongs to other pods, but the collection needs its name. Rename it"
         if name == names.name and service["spec"].get("clusterIP") != "None":
             yield f"Service {name} is not headless. Delete it, and create it again with clusterIP: None"

@@ -64,8 +64,8 @@ def parse_backup_options(given: Options, s3_arguments: t.Collection[str]) -> dic
     options_given = {}
     for name, value in given.items():
         if name not in allowed:
-            problem = "is not for scheduled backups" if name in _REFUSED else "is no option of kaiwudb_backup"
-            raise InputError("backup_options", f"{name} {problem}; allowed are {', '.join(sorted(allowed))}")
+            problem = "is not for scheduled backups" if name in _REFUSED else "is not an option of kaiwudb_backup"
+            raise InputError("backup_options", f"{name} {problem}. Choose from {', '.join(sorted(allowed))}")
         if value not in (None, []) and str(value).strip():
             if name in OPTIONS:
                 options_given[name] = parse_option(Option(f"backup_{name}", OPTIONS[name], ()), value)
@@ -74,8 +74,8 @@ def parse_backup_options(given: Options, s3_arguments: t.Collection[str]) -> dic
     return options_given
 
 
-def required_program_archives(spec: Spec) -> tuple[str, ...]:
-    """Return the names of the archives with the program that backup pods run. C(_backup/packing) creates them."""
+def list_required_program_archives(spec: Spec) -> tuple[str, ...]:
+    """Return the names of the code archives that backup pods need: the program, and for a bucket the S3 libraries."""
     return ("program",) if spec.backup_claim else ("program", "s3")
 
 
@@ -83,28 +83,23 @@ def build_backup_objects(spec: Spec) -> list[Manifest]:
     """Return all objects for scheduled backups except the program; [] if there is no schedule."""
     if not spec.backup_schedule:
         return []
-    role = spec.backup_account_annotations
+    name, cloud_role = spec.names.scheduled_backups, spec.backup_account_annotations
     return [
-        spec.names.build_manifest(
-            "ServiceAccount", spec.names.scheduled_backups, annotations=role, automountServiceAccountToken=False
-        ),
+        spec.names.build_manifest("ServiceAccount", name, annotations=cloud_role, automountServiceAccountToken=False),
         *([_build_settings_secret(spec, spec.backup_options)] if spec.backup_options is not None else []),
         _build_cronjob(spec),
     ]
 
 
-def cronjob_annotations(spec: Spec, version: str) -> dict[str, str | None]:
-    """Return the annotations that the CronJob gets after its pods have their program. None removes an annotation.
+def build_cronjob_annotations(spec: Spec, version: str) -> dict[str, str | None]:
+    """Return the CronJob's annotations: the version of the backup program, and the size of a partial backup.
 
-    C(version) is the version of the program. If this run does not set the options of backups, the annotation about the
-    databases and tables stays as it is.
+    None removes an annotation. If this run does not set C(backup_options), only the version is returned.
     """
     if spec.backup_options is None:
         return {PROGRAM: version}
-    excerpt = {
-        name: len(spec.backup_options[name]) for name in ("databases", "tables") if spec.backup_options.get(name)
-    }
-    return {PROGRAM: version, EXCERPT: json.dumps(excerpt) if excerpt else None}
+    counts = {key: len(spec.backup_options[key]) for key in ("databases", "tables") if spec.backup_options.get(key)}
+    return {PROGRAM: version, EXCERPT: json.dumps(counts) if counts else None}
 
 
 def _build_settings_secret(spec: Spec, given: Options) -> Manifest:
@@ -143,24 +138,20 @@ def _build_cronjob(spec: Spec) -> Manifest:
 
 
 def _build_backup_resources(spec: Spec) -> Manifest:
-    """Return requests and limits of the container that makes scheduled backups."""
     if spec.backup_resources is not None:
         return dict(spec.backup_resources)
-    share = helper_pods.limit_to_database_resources(spec, _MAX_RESOURCES)
-    return {**share, "requests": {**_MAX_RESOURCES["requests"], **share.get("requests", {})}}
+    resources = helper_pods.limit_to_database_resources(spec, _MAX_RESOURCES)
+    return {**resources, "requests": {**_MAX_RESOURCES["requests"], **resources.get("requests", {})}}
 
 
 def _build_backup_pod_template(spec: Spec) -> Manifest:
-    """Return the template of the pods that make scheduled backups."""
     names = spec.names
     volumes: dict[str, tuple[str, Manifest]] = {
         "settings": ("/settings", {"secret": {"secretName": names.scheduled_backups, "defaultMode": 0o400}}),
         "temporary": ("/tmp", {"emptyDir": {}}),  # noqa: S108 - inside the pod
-        **{
-            name: (f"/program/{name}", {"configMap": {"name": names.program_configmap_name(name)}})
-            for name in required_program_archives(spec)
-        },
     }
+    for name in list_required_program_archives(spec):
+        volumes[name] = f"/program/{name}", {"configMap": {"name": names.program_configmap_name(name)}}
     if spec.is_secure:
         files = [certificates.CA, f"{certificates.ROOT}.crt", f"{certificates.ROOT}.key"]
         items = [{"key": name, "path": name} for name in files]
@@ -168,19 +159,16 @@ def _build_backup_pod_template(spec: Spec) -> Manifest:
         volumes["certificates"] = "/certificates", {"secret": secret}
     if spec.backup_claim:
         volumes["backups"] = "/backups", {"persistentVolumeClaim": {"claimName": spec.backup_claim}}
-    template = helper_pods.build_helper_pod_template(
-        spec,
-        {
-            "name": CONTAINER,
-            "image": spec.backup_image or IMAGE,
-            "command": ["python3", "-c", START_SCRIPT],
-            "env": [*helper_pods.proxy_variables(spec), {"name": "HOME", "value": "/tmp"}],  # noqa: S108
-            "volumeMounts": [{"name": name, "mountPath": path} for name, (path, _volume) in volumes.items()],
-            "resources": _build_backup_resources(spec),
-        },
-        volumes=[{"name": name, **volume} for name, (_path, volume) in volumes.items()],
-        foreign_image=True,
-    )
+    container = {
+        "name": CONTAINER,
+        "image": spec.backup_image or IMAGE,
+        "command": ["python3", "-c", START_SCRIPT],
+        "env": [*helper_pods.proxy_variables(spec), {"name": "HOME", "value": "/tmp"}],  # noqa: S108
+        "volumeMounts": [{"name": name, "mountPath": path} for name, (path, _volume) in volumes.items()],
+        "resources": _build_backup_resources(spec),
+    }
+    pod_volumes = [{"name": name, **volume} for name, (_path, volume) in volumes.items()]
+    template = helper_pods.build_helper_pod_template(spec, container, volumes=pod_volumes, foreign_image=True)
     placement = helper_pods.node_placement_fields(spec)
     # This topology key makes all Linux nodes one place. So two backups never run at the same time, even if the user has
     # started one.

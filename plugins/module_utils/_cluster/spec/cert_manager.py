@@ -22,36 +22,37 @@ KINDS = ("Issuer", "Certificate")
 RequestedObject = tuple[str, str, dict[str, t.Any]]  # kind, name and spec of an object
 
 
-def uses_cert_manager(spec: Spec) -> bool:
-    return spec.security == "cert_manager"
-
-
 def cert_manager_secret_names(names: Names) -> tuple[str, str, str]:
     """Return the names of the Secrets for the certificates of the nodes, of root, and of the cluster's own CA."""
-    return _secret_name(names.node), _secret_name(names.root), _secret_name(names.ca)
+    return (
+        _secret_name_for_certificate(names.node),
+        _secret_name_for_certificate(names.root),
+        _secret_name_for_certificate(names.ca),
+    )
 
 
-def _secret_name(certificate: str) -> str:
-    """Return the name of the Secret into which cert-manager writes a certificate."""
+def _secret_name_for_certificate(certificate: str) -> str:
     return f"{certificate}-tls"
 
 
 def build_cert_manager_objects(spec: Spec) -> list[RequestedObject]:
     """Return the objects for cert-manager in the order of their creation; [] if the cluster does not use it."""
-    if not uses_cert_manager(spec):
+    if spec.security != "cert_manager":
         return []
     names = spec.names
 
-    def build_certificate(name: str, user: str, issuer: str, days: int, **more: t.Any) -> RequestedObject:
-        kind, _slash, issued_by = issuer.partition("/")
+    def build_certificate(
+        name: str, common_name: str, issuer: str, days: int, **other_fields: t.Any
+    ) -> RequestedObject:
+        kind, _slash, issuer_name = issuer.partition("/")
         return "Certificate", name, {
-            "secretName": _secret_name(name),
+            "secretName": _secret_name_for_certificate(name),
             "secretTemplate": {"labels": names.labels},  # makes the Secret a part of the cluster
-            "commonName": user,
+            "commonName": common_name,
             "duration": f"{days * 24}h0m0s",
             "privateKey": {"algorithm": "ECDSA", "size": 256, "encoding": "PKCS8", "rotationPolicy": "Always"},
-            "issuerRef": {"group": GROUP, "kind": kind, "name": issued_by},
-            **more,
+            "issuerRef": {"group": GROUP, "kind": kind, "name": issuer_name},
+            **other_fields,
         }  # fmt: skip
 
     issuer, own_ca = spec.issuer or f"Issuer/{names.ca}", []
@@ -62,10 +63,10 @@ def build_cert_manager_objects(spec: Spec) -> list[RequestedObject]:
             build_certificate(
                 names.ca, common_name, f"Issuer/{self_signed_issuer}", certificates.CA_DAYS, isCA=True, usages=["cert sign", "crl sign"]
             ),
-            ("Issuer", names.ca, {"ca": {"secretName": _secret_name(names.ca)}}),
+            ("Issuer", names.ca, {"ca": {"secretName": _secret_name_for_certificate(names.ca)}}),
         ]  # fmt: skip
     days, signing = spec.certificate_days, "digital signature"
-    dns, ips = certificates.certificate_names_and_ips(spec)
+    dns, ips = certificates.list_certificate_names_and_ips(spec)
     return [
         *own_ca,
         build_certificate(
@@ -75,8 +76,10 @@ def build_cert_manager_objects(spec: Spec) -> list[RequestedObject]:
     ]  # fmt: skip
 
 
-def read_certificate_files(node_secret: t.Mapping[str, str], root_secret: t.Mapping[str, str]) -> dict[str, str]:
-    """Return the database's certificate files from the Secrets of the nodes and of root.
+def convert_secrets_to_certificate_files(
+    node_secret: t.Mapping[str, str], root_secret: t.Mapping[str, str]
+) -> dict[str, str]:
+    """Convert cert-manager's Secrets for the nodes and for root into the database's certificate files.
 
     While one CA replaces another, the two certificates may have different CAs, so both are trusted. Raise
     CertificateError if a Secret has no valid certificate.

@@ -38,27 +38,24 @@ CA_DAYS = 3650
 _OTHER_NAMES = {f"{NODE}.crt": "tls.crt", f"{NODE}.key": "tls.key"}
 
 
-def required_host_names(spec: Spec) -> list[str]:
+def list_required_host_names(spec: Spec) -> list[str]:
     """Return the host names and addresses to which nodes and clients connect. A node's certificate must have them."""
     names = spec.names
     pods = [names.pod_dns_name(ordinal) for ordinal in range(spec.replicas)]
     return [*pods, names.service_dns_name(names.public), "localhost", "127.0.0.1", *spec.outside_hosts]
 
 
-def certificate_names_and_ips(spec: Spec) -> tuple[list[str], list[str]]:
-    """Return the host names and the IP addresses for certificates that the collection issues.
+def list_certificate_names_and_ips(spec: Spec) -> tuple[list[str], list[str]]:
+    """Return the DNS names and the IP addresses to put into the nodes' certificate.
 
-    There are no others, because the database also accepts each of these names as the name of a user who may log in.
+    The list is as short as possible, because the database also accepts each of these names as the name of a user.
     """
     names, public = spec.names, f"{spec.names.public}.{spec.namespace}"
     public_names = [names.public, public, f"{public}.svc", names.service_dns_name(names.public)]
     outside_ips = [host for host in spec.outside_hosts if is_ip_address(host)]
     outside_dns = [host for host in spec.outside_hosts if host not in outside_ips]
-    return [f"*.{names.service_dns_name(names.name)}", "localhost", *public_names, *outside_dns], [
-        "127.0.0.1",
-        "::1",
-        *outside_ips,
-    ]
+    host_names = [f"*.{names.service_dns_name(names.name)}", "localhost", *public_names, *outside_dns]
+    return host_names, ["127.0.0.1", "::1", *outside_ips]
 
 
 def issue_leaf_certificates(spec: Spec, ca: CertificateAndKey, now: datetime) -> dict[str, str]:
@@ -66,13 +63,14 @@ def issue_leaf_certificates(spec: Spec, ca: CertificateAndKey, now: datetime) ->
 
     Raise CertificateError if the CA cannot sign.
     """
-    (dns, ips), days = certificate_names_and_ips(spec), spec.certificate_days
+    (dns, ips), days = list_certificate_names_and_ips(spec), spec.certificate_days
     node = issue_certificate(ca, "node", dns=dns, ips=ips, server=True, client=True, days=days, now=now)
     root = issue_certificate(ca, "root", server=False, client=True, days=days, now=now)
     return {
-        f"{name}.{end}": text
-        for name, pair in ((NODE, node), (ROOT, root))
-        for end, text in (("crt", pair.certificate), ("key", pair.key))
+        f"{NODE}.crt": node.certificate,
+        f"{NODE}.key": node.key,
+        f"{ROOT}.crt": root.certificate,
+        f"{ROOT}.key": root.key,
     }
 
 
@@ -86,23 +84,22 @@ class Phase:
     """A phase in the replacement of certificates. All pods must have completed it before the next one begins."""
 
     name: str
-    why: str
-    # Whether the user must allow it, because all applications must trust the new CA by then.
-    needs_permission: bool = False
+    title: str
+    # Whether the user must allow it with the operation C(finalize), because all applications must trust the new CA by then.
+    needs_finalize: bool = False
 
 
 TRUST = Phase("trust", "pods trust the new CA and the old one")
 REPLACE = Phase(
-    "replace", "pods get certificates of the new CA, which every application must trust by then", needs_permission=True
+    "replace", "pods get certificates of the new CA, which every application must trust by then", needs_finalize=True
 )
-DISTRUST = Phase("distrust", "pods no longer trust the old CA; this cannot be undone", needs_permission=True)
+DISTRUST = Phase("distrust", "pods no longer trust the old CA; this cannot be undone", needs_finalize=True)
 
 
 def plan_ca_replacement(files: Files, ca: str, now: datetime) -> list[Phase]:
-    """Return the phases that replace the present certificates by those of a CA.
+    """Return the phases that move the pods from their present certificates to certificates of C(ca).
 
-    C(ca) has the certificates of this CA. Return [] if it has issued the present certificates and pods trust no other
-    CA.
+    Return [] if this CA has issued the present certificates, and pods trust no other CA.
     """
     trusted, desired = set(parse_certificates(files[CA], CA)), set(parse_certificates(ca, "The CA"))
     is_issued_by_ca = all(
@@ -114,7 +111,7 @@ def plan_ca_replacement(files: Files, ca: str, now: datetime) -> list[Phase]:
         return [*phases, DISTRUST]
     others = trusted - desired
     if others and all(other.not_after <= now for other in others):
-        return [replace(DISTRUST, why="the old CA has expired, so pods no longer trust it", needs_permission=False)]
+        return [replace(DISTRUST, title="the old CA has expired, so pods no longer trust it", needs_finalize=False)]
     return [DISTRUST] if others else []
 
 
@@ -127,13 +124,9 @@ def add_trusted_ca(files: Files, ca: str) -> dict[str, str]:
 
 
 def hash_certificate_files(files: Files) -> str:
-    """Return a hash of the certificate files, to find out whether they have changed."""
     return sha256("".join(files.get(name, "") for name in sorted(FILES)).encode()).hexdigest()
 
 
 def is_issued_before(certificate: str, since: str) -> bool:
-    """Return whether the collection issued a certificate before C(since), a time in the journal's format.
-
-    If C(since) is "", return False.
-    """
+    """Return whether the collection issued a certificate before the time C(since); False if C(since) is ""."""
     return (parse_certificates(certificate)[0].not_before + BACKDATED_BY).strftime(UTC_FORMAT) < since

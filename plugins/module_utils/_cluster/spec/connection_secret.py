@@ -11,8 +11,8 @@ from urllib.parse import quote, unquote, urlencode
 from .names import non_empty
 
 
-def password_in(uri: str) -> str:
-    """Return the password in a URI that C(AppConnection) has made; "" for none."""
+def parse_password_from_uri(uri: str) -> str:
+    """Return the password in a connection URI; "" if it has none."""
     match = re.match(r"\w+://[^:@/]*:([^@/]*)@", uri)
     return unquote(match[1]) if match else ""
 
@@ -41,17 +41,8 @@ class AppConnection:
         return f"jdbc:{driver}://{self.host}:{self.port}/{self.dbname}?{query}"
 
     def secret_entries(self) -> dict[str, str]:
-        """Return the keys and values of the Secret.
-
-        CloudNativePG uses the same names, and many Helm charts expect them.
-        """
-        fields = {
-            "host": self.host,
-            "port": str(self.port),
-            "dbname": self.dbname,
-            "user": self.user,
-            "password": self.password,
-        }
+        """Return the keys and values of the Secret. The keys are those of CloudNativePG, which many charts expect."""
+        fields = {name: str(getattr(self, name)) for name in ("host", "port", "dbname", "user", "password")}
         return {
             **non_empty(**fields),
             "uri": self.uri,

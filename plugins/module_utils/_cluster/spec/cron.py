@@ -16,10 +16,9 @@ from itertools import pairwise
 from ..._common.wording import user_option_name
 
 NEVER = ("", "none", "never", "off", "false", "no")
-ALLOWED = (
-    "allowed are hourly, every 6 hours, daily 02:30, weekdays 02:30, sunday 03:00, cron's five "
-    "fields such as 30 2 * * *, and none; without a time zone such as Asia/Shanghai or +08:00 at its "
-    "end it is UTC"
+_EXAMPLES = (
+    "Write it like hourly, every 6 hours, daily 02:30, weekdays 02:30, sunday 03:00, 30 2 * * * (cron), or none. "
+    "Times are UTC, unless you add a time zone such as Asia/Shanghai or +08:00"
 )
 _DAYS = ("sunday", "monday", "tuesday", "wednesday", "thursday", "friday", "saturday")
 _DAYS_BY_WORD = {"daily": "*", "nightly": "*", "every day": "*", "every night": "*", "weekdays": "1-5", "weekends": "0,6", "weekly": "0"}  # fmt: skip
@@ -42,28 +41,25 @@ class Schedule(t.NamedTuple):
 
 
 def parse_schedule(text: str, cluster_name: str) -> Schedule:
-    """Parse a schedule. Raise ValueError with what is allowed.
+    """Parse a schedule in words or in the format of cron. Raise ValueError if it is neither.
 
-    C(cluster_name) is the name of the cluster. If the user gives no time, the minute is derived from this name, so that
-    the backups of many clusters do not begin at the same time.
+    If the text has no time, derive the minute from C(cluster_name), so that the backups of many clusters do not begin
+    at the same time.
     """
-    if re.fullmatch(r"\d{2,4}", text) and int(text) < 1440:  # YAML reads 12:30 without quotes as the number 750
-        text = f"{int(text) // 60}:{int(text) % 60:02}"
     normalized = " ".join(re.sub(r"^(?:CRON_)?TZ=(\S+) (.*)$", r"\2 \1", text.strip()).split())
+    if re.fullmatch(r"\d{2,4}", text) and int(text) < 1440:  # YAML reads 12:30 without quotes as the number 750
+        normalized = f"{int(text) // 60}:{int(text) % 60:02}"
     match = _ZONE.search(normalized)
     zone, times = (match[1], normalized[: match.start()].strip()) if match else ("UTC", normalized)
     minute = zlib.crc32(cluster_name.encode()) % 60
-    fields = _parse_words(times.lower().removeprefix("@"), minute) or _parse_cron(times)
+    fields = _convert_words_to_cron(times.lower().removeprefix("@"), minute) or _normalize_cron_fields(times)
     if fields is None:
-        raise ValueError(f"{text!r} is not allowed; {ALLOWED}")
-    return Schedule(fields, _convert_time_zone(zone, text), bool(match))
+        raise ValueError(f"{text!r} is not allowed. {_EXAMPLES}")
+    return Schedule(fields, _convert_to_time_zone_name(zone, text), bool(match))
 
 
 def explain_assumed_time_zone(text: str, now: datetime) -> str | None:
-    """Return a message that a time was read as UTC, if this machine has another time zone; None if there is no doubt.
-
-    C(now) is the present time in this machine's time zone.
-    """
+    """Return a warning if the schedule's time is read as UTC although this machine has another time zone."""
     schedule = parse_schedule(text, "")
     if schedule.has_zone or not now.utcoffset() or not schedule.fields.split()[1].isdecimal():
         return None
@@ -79,8 +75,8 @@ def longest_interval_seconds(schedule: str) -> float:
 
     If the schedule depends on the month or on the day of the month, or is not understood, return 31 days.
     """
-    fields = _parse_words(schedule.removeprefix("@"), 0) or schedule.lower()  # Kubernetes also accepts @daily
-    numbers = [_numbers_of_field(text, field) for text, field in zip(fields.split(), _FIELDS, strict=False)]
+    fields = _convert_words_to_cron(schedule.removeprefix("@"), 0) or schedule.lower()  # Kubernetes also accepts @daily
+    numbers = [_expand_cron_field(text, field) for text, field in zip(fields.split(), _FIELDS, strict=False)]
     if len(numbers) < 5 or not all(numbers) or len(numbers[2]) < 31 or len(numbers[3]) < 12:
         return 31 * 86400.0
     minutes, hours, _days, _months, weekdays = numbers
@@ -90,41 +86,36 @@ def longest_interval_seconds(schedule: str) -> float:
     return max(60.0 * (later - sooner) for sooner, later in pairwise([*week, week[0] + 7 * 1440]))
 
 
-def _numbers_of_field(text: str, field: tuple[int, int, t.Sequence[str]]) -> set[int]:
+def _expand_cron_field(text: str, field: tuple[int, int, t.Sequence[str]]) -> set[int]:
     """Return all numbers that a field of cron stands for; an empty set if the field is invalid."""
     low, high, names = field
     numbers: set[int] = set()
     for item in text.split(","):
         span, slash, step = item.partition("/")
         first, dash, last = span.partition("-")
-        ends = (
-            (low, high)
-            if span in ("*", "?")
-            else (_parse_number(first, low, names), _parse_number(last or first, low, names))
-        )
-        if not low <= ends[0] <= ends[1] <= high or (slash and not (step.isdecimal() and int(step))):
+        start, end = low, high
+        if span not in ("*", "?"):
+            start, end = _parse_number_or_name(first, low, names), _parse_number_or_name(last or first, low, names)
+        if not low <= start <= end <= high or (slash and not (step.isdecimal() and int(step))):
             return set()
-        numbers.update(range(ends[0], (high if step and not dash else ends[1]) + 1, int(step or 1)))
+        numbers.update(range(start, (high if step and not dash else end) + 1, int(step or 1)))
     return numbers
 
 
-def _parse_number(text: str, low: int, names: t.Sequence[str]) -> int:
+def _parse_number_or_name(text: str, low: int, names: t.Sequence[str]) -> int:
     """Parse a number or a name such as C(mon). Return -1 if the text is neither."""
     return names.index(text) + low if text in names else int(text) if text.isdecimal() else -1
 
 
-def _parse_words(text: str, minute: int) -> str | None:
-    """Return the five fields of cron for a schedule in words; None if the text is not in words.
-
-    C(minute) is used if the text has no time.
-    """
+def _convert_words_to_cron(text: str, default_minute: int) -> str | None:
+    """Convert a schedule such as C(daily 02:30) to the five fields of cron; None if the text is no such schedule."""
     if text in ("hourly", "every hour"):
-        return f"{minute} * * * *"
+        return f"{default_minute} * * * *"
     if interval := re.fullmatch(r"every (\d+) ?(m|min|minutes|h|hours?)", text):
         count, units_per_cycle = int(interval[1]), 24 if interval[2][0] == "h" else 60
         if count < 1 or units_per_cycle % count:  # otherwise the last interval would be shorter
             return None
-        return f"{minute} */{count} * * *" if units_per_cycle == 24 else f"*/{count} * * * *"
+        return f"{default_minute} */{count} * * *" if units_per_cycle == 24 else f"*/{count} * * * *"
     time = _TIME.search(text)
     day = (text[: time.start()] + text[time.end() :] if time else text).strip() or ("daily" if time else "")
     days = _DAYS_BY_WORD.get(day) or next(
@@ -132,23 +123,23 @@ def _parse_words(text: str, minute: int) -> str | None:
     )
     if days is None or (time and text[time.end() :].strip()):
         return None
-    return f"{int(time[2])} {int(time[1])} * * {days}" if time else f"{minute} 2 * * {days}"
+    return f"{int(time[2])} {int(time[1])} * * {days}" if time else f"{default_minute} 2 * * {days}"
 
 
-def _parse_cron(text: str) -> str | None:
+def _normalize_cron_fields(text: str) -> str | None:
     """Return the text in lower case if it consists of cron's five fields; otherwise None."""
     parts = text.lower().split()
-    return " ".join(parts) if len(parts) == 5 and all(map(_numbers_of_field, parts, _FIELDS)) else None
+    return " ".join(parts) if len(parts) == 5 and all(map(_expand_cron_field, parts, _FIELDS)) else None
 
 
-def _convert_time_zone(zone: str, text: str) -> str:
-    """Return the name by which Kubernetes knows a time zone. C(text) is for the error message.
+def _convert_to_time_zone_name(zone: str, text: str) -> str:
+    """Convert a time zone or an offset to a name that Kubernetes accepts. C(text) is for the error message.
 
-    In names such as C(Etc/GMT-8), the sign is reversed: this one stands for C(+08:00).
+    In the names of offsets the sign is reversed: C(+08:00) becomes C(Etc/GMT-8).
     """
     if zone[0] not in "+-":
         return "UTC" if zone in ("UTC", "GMT", "Z") else zone
     hours, minutes = int(zone[1:3]), zone[3:].strip(":")
     if hours > 14 or minutes not in ("", "00"):
-        raise ValueError(f"{text!r} is not allowed: write the time zone by its name, such as Asia/Kolkata")
+        raise ValueError(f"the offset in {text!r} is not allowed. Write the time zone's name, such as Asia/Kolkata")
     return f"Etc/GMT{'-' if zone[0] == '+' else '+'}{hours}" if hours else "UTC"

@@ -19,31 +19,31 @@ _QUANTITIES = ("requests", "limits", "capacity")  # maps whose values are quanti
 
 
 def find_differences(desired: t.Any, live: t.Any, path: str = "") -> dict[str, tuple[t.Any, t.Any]]:
-    """Return the desired fields that differ in the existing object, as path: (existing value, desired value).
+    """Return the fields of C(desired) that have another value in C(live), as path: (live value, desired value).
 
-    Fields that only the existing object has are ignored, except in maps that are compared completely.
+    Fields that only C(live) has are ignored, except in selectors and in C(data).
     """
     key = path.rsplit(".", 1)[-1]
     if isinstance(desired, dict):
         if not isinstance(live, dict):
             return {path: (live, desired)} if desired else {}
-        changes: dict[str, tuple[t.Any, t.Any]] = {}
+        differences: dict[str, tuple[t.Any, t.Any]] = {}
         for name, value in desired.items():
             if key in _QUANTITIES and name in live and quantities.is_same_quantity(value, live[name]):
                 continue
-            changes.update(find_differences(value, live.get(name), f"{path}.{name}" if path else name))
+            differences.update(find_differences(value, live.get(name), f"{path}.{name}" if path else name))
         if key in _COMPARED_COMPLETELY:
-            changes.update({f"{path}.{name}": (value, None) for name, value in live.items() if name not in desired})
-        return changes
+            differences.update({f"{path}.{name}": (value, None) for name, value in live.items() if name not in desired})
+        return differences
     if isinstance(desired, list):
         if not isinstance(live, list) or len(live) != len(desired):
             return {path: (live, desired)} if desired or live else {}
-        changes = {}
+        differences = {}
         for index, value in enumerate(desired):
-            changes.update(find_differences(value, live[index], f"{path}[{index}]"))
-        return changes
-    unset = desired == "" and live is None  # the API server keeps no empty text
-    return {} if desired == live or unset else {path: (live, desired)}
+            differences.update(find_differences(value, live[index], f"{path}[{index}]"))
+        return differences
+    is_omitted_empty_text = desired == "" and live is None  # the API server keeps no empty text
+    return {} if desired == live or is_omitted_empty_text else {path: (live, desired)}
 
 
 def find_differing_paths(first: t.Any, second: t.Any) -> set[str]:
@@ -54,22 +54,21 @@ def find_differing_paths(first: t.Any, second: t.Any) -> set[str]:
 def build_merge_patch(desired: Object, live: Object) -> dict[str, t.Any]:
     """Return the merge patch that changes the existing object to the desired one.
 
-    The patch also removes additional keys from maps that are compared completely. Server-side apply would keep those
-    that another program has added.
+    The patch also removes extra keys from selectors and C(data), which server-side apply would keep.
     """
-    return _build_patch({name: value for name, value in desired.items() if name not in ("apiVersion", "kind")}, live)
+    return _build_patch_recursively(
+        {name: value for name, value in desired.items() if name not in ("apiVersion", "kind")}, live
+    )
 
 
-def _build_patch(desired: Object, live: Object) -> dict[str, t.Any]:
+def _build_patch_recursively(desired: Object, live: Object) -> dict[str, t.Any]:
     patch: dict[str, t.Any] = {}
     for name, value in desired.items():
         if not find_differences(value, live.get(name), name):
             continue
         if isinstance(value, dict) and isinstance(live.get(name), dict):
-            patch[name] = {
-                **_build_patch(value, live[name]),
-                **({extra: None for extra in live[name] if extra not in value} if name in _COMPARED_COMPLETELY else {}),
-            }
+            extra_keys = [key for key in live[name] if key not in value and name in _COMPARED_COMPLETELY]
+            patch[name] = _build_patch_recursively(value, live[name]) | dict.fromkeys(extra_keys)
         else:
             patch[name] = value
     return patch

@@ -24,16 +24,13 @@ if t.TYPE_CHECKING:
 
 
 def build_namespace(spec: Spec) -> Manifest:
-    return {
-        "apiVersion": "v1",
-        "kind": "Namespace",
-        "metadata": {"name": spec.namespace, "annotations": {MADE_FOR: spec.name}},
-    }
+    metadata = {"name": spec.namespace, "annotations": {MADE_FOR: spec.name}}
+    return {"apiVersion": "v1", "kind": "Namespace", "metadata": metadata}
 
 
 def build_cluster_objects(spec: Spec, profile: Profile) -> list[Manifest]:
-    """Return the objects that follow from the options alone, except the namespace, the StatefulSet and the volumes."""
-    names = spec.names
+    """Return the cluster's Services, disruption budget, Secret and so on, but not its StatefulSet and volumes."""
+    names, cert_manager_objects = spec.names, cert_manager.build_cert_manager_objects(spec)
     budget = {
         "maxUnavailable": 1,
         "selector": {"matchLabels": names.pod_selector},
@@ -48,26 +45,27 @@ def build_cluster_objects(spec: Spec, profile: Profile) -> list[Manifest]:
         *([_build_network_policy(spec, profile)] if spec.is_secure and spec.network_policy else []),
         # The Secret of a secure cluster has a password, so it is created later, together with the database user.
         *([] if spec.is_secure else [build_connection_secret(spec)]),
-        *(
-            names.build_manifest(kind, name, spec=body)
-            for kind, name, body in cert_manager.build_cert_manager_objects(spec)
-        ),
+        *(names.build_manifest(kind, name, spec=body) for kind, name, body in cert_manager_objects),
         *_build_monitoring_objects(spec),
         *backup_schedule.build_backup_objects(spec),
     ]
 
 
-def _build_port(name: str, port: int, node_port: int | None = None) -> Manifest:
+def _build_service_port(name: str, port: int, node_port: int | None = None) -> Manifest:
     # targetPort is a number, because the containers of adopted clusters may have other port names.
     return {"name": name, "port": port, "targetPort": port, "protocol": "TCP", **non_empty(nodePort=node_port)}
 
 
 def _build_services(spec: Spec, profile: Profile) -> list[Manifest]:
     """Return the Services for the database nodes, for applications, for the UI, and for clients outside Kubernetes."""
-    names, sql, http = spec.names, _build_port("sql", spec.sql_port), _build_port("http", spec.http_port)
+    names, sql, http = (
+        spec.names,
+        _build_service_port("sql", spec.sql_port),
+        _build_service_port("http", spec.http_port),
+    )
 
-    def build_service(name: str, *ports: Manifest, annotations: t.Any = None, **more: t.Any) -> Manifest:
-        body = {"selector": names.pod_selector, "ports": list(ports), **more}
+    def build_service(name: str, *ports: Manifest, annotations: t.Any = None, **other_fields: t.Any) -> Manifest:
+        body = {"selector": names.pod_selector, "ports": list(ports), **other_fields}
         return names.build_manifest("Service", name, annotations=annotations, spec=body)
 
     # The annotations are on the Service, because a change of the pods' annotations would restart them. Without a
@@ -76,13 +74,13 @@ def _build_services(spec: Spec, profile: Profile) -> list[Manifest]:
     scrape = (
         dict(zip(monitoring.ANNOTATIONS, annotation_values, strict=False)) if spec.monitoring == "annotations" else None
     )
-    brpc = [_build_port("brpc", spec.brpc_port)] if profile.has_brpc else []
+    brpc = [_build_service_port("brpc", spec.brpc_port)] if profile.has_brpc else []
     # Nodes must find each other before they are ready, because they only become ready after the initialisation.
-    early = {"clusterIP": "None", "publishNotReadyAddresses": True}
-    public_sql = _build_port("sql", spec.sql_port, spec.sql_node_port)
-    ui = build_service(names.ui, _build_port("http", spec.http_port, spec.ui_node_port), type="NodePort")
+    headless = {"clusterIP": "None", "publishNotReadyAddresses": True}
+    public_sql = _build_service_port("sql", spec.sql_port, spec.sql_node_port)
+    ui = build_service(names.ui, _build_service_port("http", spec.http_port, spec.ui_node_port), type="NodePort")
     return [
-        build_service(names.name, sql, http, *brpc, annotations=scrape, **early),
+        build_service(names.name, sql, http, *brpc, annotations=scrape, **headless),
         build_service(names.public, public_sql, http, annotations=spec.service_annotations, type=spec.service_type),
         *([ui] if spec.ui == "nodeport" else []),
         *([_build_outside_service(spec)] if spec.outside != "none" else []),
@@ -91,20 +89,19 @@ def _build_services(spec: Spec, profile: Profile) -> list[Manifest]:
 
 def _build_outside_service(spec: Spec) -> Manifest:
     """Return the Service through which clients outside Kubernetes reach SQL."""
-    names, balanced = spec.names, spec.outside == "loadbalancer"
-    port = _build_port("sql", spec.sql_port, None if balanced else spec.outside_port)
-    if balanced and spec.outside_port:
+    names, is_load_balancer = spec.names, spec.outside == "loadbalancer"
+    port = _build_service_port("sql", spec.sql_port, None if is_load_balancer else spec.outside_port)
+    if is_load_balancer and spec.outside_port:
         port["port"] = spec.outside_port
-    body = {"selector": names.pod_selector, "ports": [port], "type": "LoadBalancer" if balanced else "NodePort"}
+    body = {"selector": names.pod_selector, "ports": [port], "type": "LoadBalancer" if is_load_balancer else "NodePort"}
     return names.build_manifest("Service", names.outside, annotations=spec.outside_annotations, spec=body)
 
 
 def _build_network_policy(spec: Spec, profile: Profile) -> Manifest:
     """Return the NetworkPolicy that says who can reach which port.
 
-    Only database nodes can reach the brpc port: its traffic is not encrypted, and the cluster's id is enough to be
-    accepted there. The HTTP port is closed unless an option opens it, because the database's REST interface confuses
-    the users of plain HTTP.
+    Only database nodes can reach the brpc port, because its traffic is not encrypted and needs no login. The HTTP port
+    is closed unless an option opens it, because over plain HTTP the database's REST interface mixes up its users.
     """
     names = spec.names
 
@@ -155,13 +152,10 @@ def _build_monitoring_objects(spec: Spec) -> list[Manifest]:
     # The name must be unique, because Grafana's sidecar copies the files of all ConfigMaps into one directory.
     file = f"kaiwudb.{spec.namespace}.{spec.name}.json"
     dashboard = {file: monitoring.dashboard_text(spec.namespace, spec.name)}
+    rules = monitoring.build_alert_rules(spec.namespace, spec.name, replicated=not spec.single_replica)
     manifests = [
         names.build_manifest("ConfigMap", names.dashboard, data=dashboard),
-        names.build_manifest(
-            "PrometheusRule",
-            names.name,
-            spec=monitoring.build_alert_rules(spec.namespace, spec.name, replicated=not spec.single_replica),
-        ),
+        names.build_manifest("PrometheusRule", names.name, spec=rules),
         names.build_manifest("PodMonitor", names.name, spec=monitor),
     ]
     for item in manifests:
@@ -171,10 +165,7 @@ def _build_monitoring_objects(spec: Spec) -> list[Manifest]:
 
 
 def build_app_connection(spec: Spec, password: str = "") -> AppConnection:
-    """Return how applications in the Kubernetes cluster connect to the database.
-
-    C(password) is the password of the applications' user in a secure cluster.
-    """
+    """Return the address and login for applications inside Kubernetes. Only a secure cluster uses C(password)."""
     address = AppConnection(spec.names.service_dns_name(spec.names.public), spec.sql_port)
     if not spec.is_secure:
         return address
@@ -184,13 +175,11 @@ def build_app_connection(spec: Spec, password: str = "") -> AppConnection:
 
 def build_connection_secret(spec: Spec, password: str = "", ca: str = "") -> Manifest:
     """Return the Secret with which applications connect. C(ca) has the CA's certificates in a secure cluster."""
-    return build_secret(
-        spec, spec.names.app, build_app_connection(spec, password).secret_entries() | non_empty(**{"ca.crt": ca})
-    )
+    entries = build_app_connection(spec, password).secret_entries()
+    return build_secret(spec, spec.names.app, entries | non_empty(**{"ca.crt": ca}))
 
 
 def build_secret(spec: Spec, name: str, texts: t.Mapping[str, str]) -> Manifest:
-    """Return a Secret of the cluster that contains these texts."""
     return spec.names.build_manifest("Secret", name, data=secrets.encode_secret(texts))
 
 
@@ -225,9 +214,8 @@ def build_statefulset(spec: Spec, profile: Profile, *, supports_sleep_action: bo
         "template": pod_template.build_pod_template(spec, profile, supports_sleep_action=supports_sleep_action),
         "volumeClaimTemplates": [claim],
     }
-    return names.build_manifest(
-        "StatefulSet", names.name, annotations={OPTIONS: format_options_annotation(spec)}, spec=body
-    )
+    annotations = {OPTIONS: format_options_annotation(spec)}
+    return names.build_manifest("StatefulSet", names.name, annotations=annotations, spec=body)
 
 
 def build_journal_configmap(names: Names, data: t.Mapping[str, str]) -> Manifest:
@@ -237,20 +225,15 @@ def build_journal_configmap(names: Names, data: t.Mapping[str, str]) -> Manifest
 def build_backup_lease(
     names: Names, data_time: float, next_due: float | None, location: str, excerpt: t.Mapping[str, int] | None = None
 ) -> Manifest:
-    """Return the Lease that records the newest backup.
+    """Return the Lease that records the newest backup, from which Prometheus can tell when a backup is overdue.
 
-    kube-state-metrics exports the renewal time of each Lease. So Prometheus can tell when a backup is overdue.
-
-    Args:
-        data_time: the time of the data in the backup, in seconds since 1970.
-        next_due: when the next backup should exist, in seconds since 1970; None if the user has not said it.
-        location: the location of the backup.
-        excerpt: the number of databases or tables in the backup, if it does not contain everything.
+    C(data_time) is the time of the data in the backup, and C(next_due) when the next backup is expected, both in
+    seconds since 1970. For a partial backup, C(excerpt) has the number of its databases or tables.
     """
     times = {"acquireTime": data_time, **non_empty(renewTime=next_due)}
     body = {"holderIdentity": "kaiwudb_backup", **{key: format_lease_time(time) for key, time in times.items()}}
-    notes = {BACKUP: location} | ({EXCERPT: json.dumps(excerpt)} if excerpt else {})
-    return names.build_manifest("Lease", names.backup, annotations=notes, spec=body)
+    annotations = {BACKUP: location} | ({EXCERPT: json.dumps(excerpt)} if excerpt else {})
+    return names.build_manifest("Lease", names.backup, annotations=annotations, spec=body)
 
 
 def build_lock_lease(names: Names, holder: str, now: str, seconds: int) -> Manifest:

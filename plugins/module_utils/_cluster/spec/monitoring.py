@@ -64,9 +64,9 @@ _RECENT_WRITES = "sum by (CLUSTER) (increase(sql_insert_count{SERIES}[30m]))"
 
 
 def fill_placeholders(query: str, namespace: str = "", name: str = "", kubernetes: str = "") -> str:
-    """Return a Prometheus query with its placeholders replaced: for one cluster, or for all if C(name) is "".
+    """Replace the placeholders in a Prometheus query with label selectors for one cluster, or all if C(name) is "".
 
-    C(kubernetes) is the value of the label C(cluster), to select one Kubernetes cluster; "" for all.
+    C(kubernetes) limits the query to the Kubernetes cluster with this value of the label C(cluster).
     """
     series, owner, backup = 'app_kubernetes_io_name="kaiwudb"', "", 'lease=~".+-kaiwudb-backup"'
     cron = 'cronjob=~".+-backups"'
@@ -77,13 +77,7 @@ def fill_placeholders(query: str, namespace: str = "", name: str = "", kubernete
         cron = f'namespace="{namespace}",cronjob="{name}-backups"'
     if kubernetes:
         series, owner = f'{series},cluster="{kubernetes}"', f'{owner},cluster="{kubernetes}"'.lstrip(",")
-    labels = {
-        "SERIES": series,
-        "{SET}": f"{{{owner}}}",
-        "{BACKUP}": f"{{{backup}}}",
-        "CRON": cron,
-        "CLUSTER": _CLUSTER,
-    }
+    labels = {"SERIES": series, "{SET}": f"{{{owner}}}", "{BACKUP}": f"{{{backup}}}", "CRON": cron, "CLUSTER": _CLUSTER}
     for word, replacement in labels.items():
         query = query.replace(word, replacement)
     return query
@@ -246,29 +240,22 @@ ALERTS: tuple[Alert, ...] = (
 
 
 def build_alert_rules(namespace: str = "", name: str = "", *, replicated: bool = True) -> dict[str, t.Any]:
-    """Return the rule file for Prometheus, for one cluster, or for all if C(name) is "".
+    """Return the alert rules for Prometheus, for one cluster, or for all if C(name) is "".
 
-    It is also the spec of a PrometheusRule. C(replicated) says whether the cluster keeps several copies of its data. If
-    not, the alerts about missing replicas are left out, because the database would always report them.
+    Unless the cluster is C(replicated), leave out the alerts about missing replicas, because they would always fire.
     """
-    return {
-        "groups": [
-            {
-                "name": "kaiwudb",
-                "rules": [
-                    {
-                        "alert": alert.name,
-                        "expr": fill_placeholders(alert.expr, namespace, name),
-                        "for": alert.wait,
-                        "labels": {"severity": alert.severity},
-                        "annotations": {"summary": alert.summary, "description": f"{alert.means} {alert.todo}"},
-                    }
-                    for alert in ALERTS
-                    if replicated or _RANGES_UNDERREPLICATED not in alert.expr
-                ],
-            }
-        ]
-    }
+    rules = [
+        {
+            "alert": alert.name,
+            "expr": fill_placeholders(alert.expr, namespace, name),
+            "for": alert.wait,
+            "labels": {"severity": alert.severity},
+            "annotations": {"summary": alert.summary, "description": f"{alert.means} {alert.todo}"},
+        }
+        for alert in ALERTS
+        if replicated or _RANGES_UNDERREPLICATED not in alert.expr
+    ]
+    return {"groups": [{"name": "kaiwudb", "rules": rules}]}
 
 
 # ---- dashboard
@@ -279,7 +266,7 @@ class Panel:
     """A panel of the dashboard."""
 
     title: str
-    queries: t.Mapping[str, str]  # legend (a template of Grafana): query
+    queries: t.Mapping[str, str]  # query: its legend, a template of Grafana
     unit: str = "short"  # Grafana's name for the unit
     stat: bool = False  # a single number instead of a graph
     steps: tuple[tuple[float | None, str], ...] = ((None, "green"),)  # lowest value (None: any) and its colour
@@ -358,15 +345,15 @@ PANELS: tuple[Panel, ...] = (
 )
 
 
-def panel_position(index: int) -> dict[str, int]:
+def calculate_panel_position(index: int) -> dict[str, int]:
     """Return the position of a panel on Grafana's grid of 24 columns.
 
     Single numbers are in the first row, below them two graphs per row.
     """
-    figures = sum(panel.stat for panel in PANELS)
-    if index < figures:
-        return {"x": index * 24 // figures, "y": 0, "w": 24 // figures, "h": 4}
-    row, column = divmod(index - figures, 2)
+    stat_count = sum(panel.stat for panel in PANELS)
+    if index < stat_count:
+        return {"x": index * 24 // stat_count, "y": 0, "w": 24 // stat_count, "h": 4}
+    row, column = divmod(index - stat_count, 2)
     return {"x": column * 12, "y": 4 + row * 7, "w": 12, "h": 7}
 
 
@@ -388,7 +375,7 @@ def _build_panel(index: int, panel: Panel, namespace: str, name: str) -> dict[st
         "type": "stat" if panel.stat else "timeseries",
         "title": panel.title,
         "description": panel.text,
-        "gridPos": panel_position(index),
+        "gridPos": calculate_panel_position(index),
         "datasource": source,
         "fieldConfig": {"defaults": defaults, "overrides": []},
         "options": options,
@@ -404,8 +391,8 @@ def _build_panel(index: int, panel: Panel, namespace: str, name: str) -> dict[st
     }
 
 
-def _build_variable(name: str, label: str, selector: str) -> dict[str, t.Any]:
-    """Return a variable of the dashboard. Its values are those of a label in Prometheus."""
+def _build_dashboard_variable(name: str, label: str, selector: str) -> dict[str, t.Any]:
+    """Return a drop-down of the dashboard that offers the values of a label in Prometheus."""
     return {
         "name": name,
         "type": "query",
@@ -419,12 +406,12 @@ def build_dashboard(namespace: str = "", name: str = "") -> dict[str, t.Any]:
     """Return the Grafana dashboard for one cluster. If C(name) is "", the user chooses the cluster in the dashboard."""
     labels = 'app_kubernetes_io_name="kaiwudb"'
     selector = f'{labels},namespace="{namespace}",app_kubernetes_io_instance="{name}"' if name else labels
-    choices = [_build_variable("kubernetes", "cluster", selector)]
+    choices = [_build_dashboard_variable("kubernetes", "cluster", selector)]
     if not name:
         labels += ',cluster="$kubernetes"'
         choices += [
-            _build_variable("namespace", "namespace", labels),
-            _build_variable("cluster", "app_kubernetes_io_instance", f'{labels},namespace="$namespace"'),
+            _build_dashboard_variable("namespace", "namespace", labels),
+            _build_dashboard_variable("cluster", "app_kubernetes_io_instance", f'{labels},namespace="$namespace"'),
         ]
     chosen = (namespace, name) if name else ("$namespace", "$cluster")
     return {

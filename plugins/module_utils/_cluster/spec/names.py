@@ -137,21 +137,15 @@ class Names:
         return f"{CLAIM_TEMPLATE_NAME}-{self.name}-{ordinal}"
 
     def volume_name(self, ordinal: int) -> str:
-        """Return the name of an ordinal's local volume.
-
-        Neither a namespace nor a cluster's name can contain the dot between them.
-        """
+        """Return the name of a pod's local PersistentVolume. The dot after the namespace makes the name unambiguous."""
         return f"{self.namespace}.{self.name}-{ordinal}"
 
     def volume_preparer_pod_name(self, ordinal: int) -> str:
-        """Return the name of the helper pod that prepares an ordinal's volume.
-
-        It contains a dot, so that it cannot be the name of another cluster's pod.
-        """
+        """Return the name of the helper pod that prepares a volume. The dot avoids collisions with database pods."""
         return f"{self.name}.volume-{ordinal}"
 
     def image_puller_pod_name(self, ordinal: int) -> str:
-        """Return the name of the helper pod that pulls a new image on the Kubernetes node of an ordinal's pod."""
+        """Return the name of the helper pod that pulls a new image on the Kubernetes node of this database pod."""
         return f"{self.name}.pull-{ordinal}"
 
     def service_dns_name(self, name: str) -> str:
@@ -173,18 +167,17 @@ def ordinal_in_name(name: str) -> int | None:
 
 
 def without_argo_annotations(obj: Object) -> Manifest:
-    """Return an object without the annotations C(KEPT_BY_ARGO), which only new objects get."""
-    notes = {key: value for key, value in annotations_of(obj).items() if key not in KEPT_BY_ARGO}
-    return {**obj, "metadata": {**obj["metadata"], "annotations": notes}}
+    """Return a copy of the object without the annotations for Argo CD, which only new objects get."""
+    annotations = {key: value for key, value in annotations_of(obj).items() if key not in KEPT_BY_ARGO}
+    return {**obj, "metadata": {**obj["metadata"], "annotations": annotations}}
 
 
 def annotations_of(obj: Object | None) -> t.Mapping[str, str]:
     """Return the annotations of an object; {} if there is no object."""
-    notes: t.Mapping[str, str] = (obj or {}).get("metadata", {}).get("annotations") or {}
-    return notes
+    annotations: t.Mapping[str, str] = (obj or {}).get("metadata", {}).get("annotations") or {}
+    return annotations
 
 
 def has_cluster_labels(obj: Object, names: Names) -> bool:
-    """Return whether an object has the labels of this cluster."""
     labels = obj["metadata"].get("labels") or {}
     return all(labels.get(key) == value for key, value in names.labels.items())

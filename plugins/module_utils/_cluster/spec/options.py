@@ -38,15 +38,11 @@ class Option:
     fixed: bool = False  # cannot change after the cluster is created
     minimum: int | None = None  # the least number allowed
     former: str = ""  # its name in an earlier release; Ansible accepts it with a warning until 2.0.0
-    ends: bool = False  # whether an empty text switches the option off, instead of meaning "not given"
+    empty_means_off: bool = False  # whether an empty text switches the option off, instead of meaning "not given"
 
 
-def _build_option(name: str, kind: str, *text: str, **more: t.Any) -> Option:
-    """Return an entry of the table. C(text) is the documentation, one sentence each.
-
-    C(more) has other fields of C(Option).
-    """
-    return Option(name, kind, text, **more)
+def _build_option(name: str, kind: str, *documentation: str, **other_fields: t.Any) -> Option:
+    return Option(name, kind, documentation, **other_fields)
 
 
 OPTIONS: tuple[Option, ...] = (
@@ -501,7 +497,7 @@ OPTIONS: tuple[Option, ...] = (
         "Without a time zone a time is UTC. An empty value ends the schedule; its backups stay.",
         "The roles take location and other options from the variables of the playbook C(backup).",
         scope="object",
-        ends=True,
+        empty_means_off=True,
     ),
     _build_option(
         "backup_image",
@@ -696,37 +692,17 @@ FORGETTABLE = tuple(
 
 
 def default_options(profile: str = "production") -> dict[str, t.Any]:
-    """Return the value of every option in a new cluster, if the user does not give it."""
+    """Return the default value of every option for a new cluster with this profile."""
     trial = profile == "trial"
     return {item.name: item.trial if trial and item.trial is not None else item.default for item in OPTIONS}
 
 
 # Options of module kaiwudb_local_volume, which only creates volumes.
 VOLUME_OPTIONS = (
-    "name",
-    "namespace",
-    "create_namespace",
-    "image",
-    "image_pull_policy",
-    "image_pull_secrets",
-    "binary",
-    "engine",
-    "profile",
-    "replicas",
-    "single_node",
-    "storage_size",
-    "storage_class",
-    "local_path",
-    "local_nodes",
-    "local_pv_prepare",
-    "volumes",
-    "confirm",
-    "anti_affinity",
-    "node_selector",
-    "tolerations",
-    "wait_timeout",
-)
-
+    "name", "namespace", "create_namespace", "image", "image_pull_policy", "image_pull_secrets", "binary", "engine",
+    "profile", "replicas", "single_node", "storage_size", "storage_class", "local_path", "local_nodes",
+    "local_pv_prepare", "volumes", "confirm", "anti_affinity", "node_selector", "tolerations", "wait_timeout",
+)  # fmt: skip
 
 # Kinds of options that modules accept as a list of texts, and kinds that they accept as they are.
 _LISTS = ("names", "hosts", "arguments", "operations", "gates", "forgettable")

@@ -29,16 +29,17 @@ _EARLIER_VALUES = {
 
 
 def paths_rendered_by_earlier_release(differences: t.Mapping[str, tuple[t.Any, t.Any]]) -> set[str]:
-    """Return the paths of fields that only differ because an earlier release rendered them in another way.
+    """Return the paths that differ only because an earlier release of the collection wrote the template differently.
 
-    Args:
-        differences: pairs of existing and desired value, by path.
+    C(differences) has the existing and the desired value for each path.
     """
-    return {path for path, sides in differences.items() if _is_from_earlier_release(path.rpartition("].")[2], *sides)}
+    return {
+        path for path, sides in differences.items() if _was_written_by_earlier_release(path.rpartition("].")[2], *sides)
+    }
 
 
-def _is_from_earlier_release(field: str, live: t.Any, desired: t.Any) -> bool:
-    """Return whether an earlier release rendered this field with the existing value."""
+def _was_written_by_earlier_release(field: str, live: t.Any, desired: t.Any) -> bool:
+    """Return whether the existing value of a field is what an earlier release of the collection wrote."""
     if field in ("spec.volumes", "volumeMounts"):
         return list(live or ()) == [item for item in desired or () if item["name"] != TMP_VOLUME]
     if field == "command[2]":
@@ -48,7 +49,7 @@ def _is_from_earlier_release(field: str, live: t.Any, desired: t.Any) -> bool:
     return field in _EARLIER_VALUES and bool(live == _EARLIER_VALUES[field])
 
 
-def _build_affinity(spec: Spec) -> Manifest:
+def _build_pod_anti_affinity(spec: Spec) -> Manifest:
     term = {"labelSelector": {"matchLabels": spec.names.pod_selector}, "topologyKey": "kubernetes.io/hostname"}
     if spec.anti_affinity == "required":
         return {"podAntiAffinity": {"requiredDuringSchedulingIgnoredDuringExecution": [term]}}
@@ -56,23 +57,23 @@ def _build_affinity(spec: Spec) -> Manifest:
     return {"podAntiAffinity": {"preferredDuringSchedulingIgnoredDuringExecution": [preferred]}}
 
 
-def _build_resources(spec: Spec) -> Manifest:
-    """Return requests and limits of the database container."""
+def _build_requests_and_limits(spec: Spec) -> Manifest:
     amounts = non_empty(cpu=spec.cpu, memory=spec.memory)
     return dict(spec.resources or non_empty(requests=amounts, limits=amounts))
 
 
-def _to_text(value: t.Any) -> str:
-    """Return a value as text. Kubernetes requires texts here, but YAML reads some of them as booleans or numbers."""
+def _format_as_kubernetes_text(value: t.Any) -> str:
+    """Convert a value that YAML has read as a boolean or a number back to the text that Kubernetes requires."""
     return str(value).lower() if isinstance(value, bool) else str(value)
 
 
 def _build_toleration(item: t.Mapping[str, t.Any]) -> Manifest:
-    return {key: _to_text(value) if key == "value" else value for key, value in item.items()}
+    return {key: _format_as_kubernetes_text(value) if key == "value" else value for key, value in item.items()}
 
 
-def _build_http_probe(path: str, scheme: str = "HTTP") -> Manifest:
-    return {"httpGet": {"path": path, "port": "http", "scheme": scheme}}
+def _build_http_probe(path: str, *, scheme: str = "HTTP", period: int, timeout: int, failures: int) -> Manifest:
+    request = {"path": path, "port": "http", "scheme": scheme}
+    return {"httpGet": request, "periodSeconds": period, "timeoutSeconds": timeout, "failureThreshold": failures}
 
 
 def _needs_zone_configmap(spec: Spec) -> bool:
@@ -98,26 +99,30 @@ CONTAINER_SECURITY = {
 }
 
 
-def _is_restricted(spec: Spec, profile: Profile) -> bool:
+def _uses_restricted_pod_security(spec: Spec, profile: Profile) -> bool:
     """Return whether pods comply with the Pod Security Standard C(restricted)."""
     return spec.run_as == "restricted" or (spec.run_as is None and spec.is_secure and not profile.privileged)
 
 
-def _build_container_security(spec: Spec, profile: Profile) -> Manifest:
-    default_context = CONTAINER_SECURITY if _is_restricted(spec, profile) else non_empty(privileged=profile.privileged)
+def _build_container_security_context(spec: Spec, profile: Profile) -> Manifest:
+    default_context = (
+        CONTAINER_SECURITY if _uses_restricted_pod_security(spec, profile) else non_empty(privileged=profile.privileged)
+    )
     return dict(spec.container_security_context or default_context)
 
 
-def _has_tmp_mount(spec: Spec) -> bool:
+def _has_tmp_mount_in_overrides(spec: Spec) -> bool:
     """Return whether C(pod_overrides) mounts a volume at /tmp."""
     containers = ((spec.pod_overrides or {}).get("spec") or {}).get("containers") or ()
     return any(mount.get("mountPath") == _TMP for item in containers for mount in item.get("volumeMounts") or ())
 
 
 def _build_volumes(spec: Spec, profile: Profile) -> dict[str, tuple[Manifest, Manifest]]:
-    """Return the volumes of the pod except the store, as name: (mount, content)."""
+    """Return the pod's volumes except the data volume, as name: (volume mount, volume source)."""
     volumes: dict[str, tuple[Manifest, Manifest]] = {}
-    if _build_container_security(spec, profile).get("readOnlyRootFilesystem") and not _has_tmp_mount(spec):
+    if _build_container_security_context(spec, profile).get(
+        "readOnlyRootFilesystem"
+    ) and not _has_tmp_mount_in_overrides(spec):
         # The database writes temporary files there, when it joins time series with many relational rows (MMapFile::open
         # in mmap_file.cpp).
         volumes[TMP_VOLUME] = {"mountPath": _TMP}, {"emptyDir": {}}
@@ -136,22 +141,22 @@ def _build_volumes(spec: Spec, profile: Profile) -> dict[str, tuple[Manifest, Ma
 def build_pod_template(spec: Spec, profile: Profile, *, supports_sleep_action: bool) -> Manifest:
     """Return the template of the database pods.
 
-    API servers support C(preStop.sleep) from Kubernetes 1.30 on. Without it, the pod sleeps by a command.
+    C(supports_sleep_action) says whether the API server knows C(preStop.sleep), which it does from Kubernetes 1.30 on.
     """
     pod: Manifest = {
         "serviceAccountName": spec.names.name,
         "automountServiceAccountToken": False,
         "enableServiceLinks": False,  # variables of a Service could override the database's own (KWBASE_PORT)
         "terminationGracePeriodSeconds": spec.termination_grace_period,
-        "affinity": _build_affinity(spec),
+        "affinity": _build_pod_anti_affinity(spec),
         "containers": [_build_database_container(spec, profile, supports_sleep_action=supports_sleep_action)],
         **non_empty(
             volumes=[{"name": name, **content} for name, (_mount, content) in _build_volumes(spec, profile).items()],
-            nodeSelector={key: _to_text(value) for key, value in (spec.node_selector or {}).items()},
+            nodeSelector={key: _format_as_kubernetes_text(value) for key, value in (spec.node_selector or {}).items()},
             tolerations=[_build_toleration(item) for item in spec.tolerations or ()],
             imagePullSecrets=[{"name": name} for name in spec.image_pull_secrets],
             securityContext=spec.pod_security_context
-            or (POD_SECURITY if _is_restricted(spec, profile) else ROOT_SECURITY),
+            or (POD_SECURITY if _uses_restricted_pod_security(spec, profile) else ROOT_SECURITY),
             priorityClassName=spec.priority_class,
         ),
     }
@@ -161,8 +166,7 @@ def build_pod_template(spec: Spec, profile: Profile, *, supports_sleep_action: b
     return merge_overrides(pod_template, spec.pod_overrides) if spec.pod_overrides else pod_template
 
 
-def _build_command(spec: Spec, profile: Profile) -> list[str]:
-    """Return the command that starts the database in its container."""
+def _build_start_command(spec: Spec, profile: Profile) -> list[str]:
     names = spec.names
     command = start_command.build_start_command(
         profile,
@@ -189,8 +193,8 @@ def _build_command(spec: Spec, profile: Profile) -> list[str]:
 
 
 def _build_database_container(spec: Spec, profile: Profile, *, supports_sleep_action: bool) -> Manifest:
-    """Return the database container."""
     ports = {"sql": spec.sql_port, "http": spec.http_port, **({"brpc": spec.brpc_port} if profile.has_brpc else {})}
+    scheme = "HTTPS" if spec.is_secure else "HTTP"
     pre_stop_action = (
         {"sleep": {"seconds": spec.pre_stop_seconds}}
         if supports_sleep_action
@@ -200,7 +204,7 @@ def _build_database_container(spec: Spec, profile: Profile, *, supports_sleep_ac
         "name": CONTAINER,
         "image": spec.image,
         "imagePullPolicy": spec.image_pull_policy,
-        "command": _build_command(spec, profile),
+        "command": _build_start_command(spec, profile),
         "env": [
             {"name": "POD_NAME", "valueFrom": {"fieldRef": {"apiVersion": "v1", "fieldPath": "metadata.name"}}},
             *([{"name": "LD_LIBRARY_PATH", "value": profile.library_path}] if profile.library_path else []),
@@ -209,32 +213,17 @@ def _build_database_container(spec: Spec, profile: Profile, *, supports_sleep_ac
         "ports": [{"name": name, "containerPort": port, "protocol": "TCP"} for name, port in ports.items()],
         # Not with ready=1: pods are not ready before the initialisation, and this probe would kill them. The long limit
         # is for the recovery of large stores.
-        "startupProbe": {
-            **_build_http_probe("/health"),
-            "periodSeconds": 1,
-            "timeoutSeconds": 5,
-            "failureThreshold": 1800,
-        },
-        "livenessProbe": {
-            **_build_http_probe("/health"),
-            "periodSeconds": 10,
-            "timeoutSeconds": 10,
-            "failureThreshold": 6,
-        },
+        "startupProbe": _build_http_probe("/health", period=1, timeout=5, failures=1800),
+        "livenessProbe": _build_http_probe("/health", period=10, timeout=10, failures=6),
         # With TLS, if the cluster is secure. Over plain HTTP, a node with an unusable certificate would count as ready.
-        "readinessProbe": {
-            **_build_http_probe("/health?ready=1", "HTTPS" if spec.is_secure else "HTTP"),
-            "periodSeconds": 1,
-            "timeoutSeconds": 5,
-            "failureThreshold": 4,
-        },
+        "readinessProbe": _build_http_probe("/health?ready=1", scheme=scheme, period=1, timeout=5, failures=4),
         "volumeMounts": [
             {"name": CLAIM_TEMPLATE_NAME, "mountPath": profile.store},
             *({"name": name, **mount} for name, (mount, _content) in _build_volumes(spec, profile).items()),
         ],
         **non_empty(
             lifecycle={"preStop": pre_stop_action} if spec.pre_stop_seconds else None,
-            resources=_build_resources(spec),
-            securityContext=_build_container_security(spec, profile),
+            resources=_build_requests_and_limits(spec),
+            securityContext=_build_container_security_context(spec, profile),
         ),
     }

@@ -41,12 +41,11 @@ class Load:
 
     @property
     def rows_per_second(self) -> float:
-        """Rows per second of all devices."""
         return self.devices / self.interval
 
     @property
-    def bytes_per_copy(self) -> float:
-        """The final size of one copy of the data on disk, in bytes. It is reached when the first rows expire."""
+    def disk_bytes_per_data_copy(self) -> float:
+        """The bytes on disk for one copy of the data, once the retention time is over and the size no longer grows."""
         return self.rows_per_second * self.retention * self.columns * BYTES_PER_VALUE
 
 
@@ -61,58 +60,62 @@ class Size:
 
 
 def parse_load(devices: t.Any, interval: t.Any = "1s", columns: t.Any = 1, retention: t.Any = "365d") -> Load:
-    """Parse the options that describe the load. Raise InputError for a value that is not allowed."""
-    numbers = {"size_devices": devices, "size_values": columns}
-    spans = {"size_every": interval, "size_retention": retention}
-    parsed: dict[str, float] = {}
-    for option, value in numbers.items():
-        if (number := values.parse_integer(value)) is None or number < 1:
-            raise InputError(option, f"{value!r} is not allowed; allowed is a whole number, 1 or more")
-        parsed[option] = number
-    for option, value in spans.items():
-        if not (span := values.parse_seconds(value)):
-            raise InputError(option, f"{value!r} is not allowed; allowed is a duration such as 100ms, 1s, 5m or 365d")
-        parsed[option] = span
+    """Parse the options that say how much devices write. Raise InputError for an invalid value."""
+    device_count, column_count = _parse_count("size_devices", devices), _parse_count("size_values", columns)
+    seconds, retention_seconds = _parse_duration("size_every", interval), _parse_duration("size_retention", retention)
     if values.parse_integer(retention) is not None:
         raise InputError("size_retention", f"{retention!r} has no unit; write {retention}d for days")
-    return Load(
-        int(parsed["size_devices"]), parsed["size_every"], int(parsed["size_values"]), int(parsed["size_retention"])
-    )
+    return Load(device_count, seconds, column_count, int(retention_seconds))
+
+
+def _parse_count(option: str, value: t.Any) -> int:
+    if (number := values.parse_integer(value)) is None or number < 1:
+        raise InputError(option, f"{value!r} is not allowed. Use a whole number, 1 or more")
+    return number
+
+
+def _parse_duration(option: str, value: t.Any) -> float:
+    if not (seconds := values.parse_seconds(value)):
+        raise InputError(option, f"{value!r} is not allowed. Use a duration such as 100ms, 1s, 5m or 365d")
+    return seconds
 
 
 def calculate_cluster_size(load: Load) -> Size:
     """Return the smallest cluster for this load. Raise InputError if no cluster is large enough."""
-    disk = load.bytes_per_copy * REPLICAS / DATA_SHARE / GIB  # of all nodes
+    disk = load.disk_bytes_per_data_copy * REPLICAS / DATA_SHARE / GIB  # of all nodes
     cores = load.rows_per_second / ROWS_PER_CORE / WRITE_SHARE
     nodes = max(3, math.ceil(disk / MAX_NODE_SIZE[1]), math.ceil(cores / MAX_NODE_SIZE[0]))
     if nodes > MAX_NODES:
-        raise InputError(
-            "size_devices",
-            f"this load needs {nodes:,} database nodes; keep the rows for a shorter time, or use several clusters",
-        )
+        remedy = "Keep the rows for a shorter time, or use several clusters"
+        raise InputError("size_devices", f"this load needs {nodes:,} database nodes, which is too many. {remedy}")
     cores_per_node = max(MIN_NODE_SIZE[0], _round_up_to_even(cores / nodes))
-    return Size(nodes, cores_per_node, max(MIN_NODE_SIZE[1], 2 * cores_per_node), max(10, _round_up(disk / nodes)))
+    return Size(
+        nodes,
+        cores_per_node,
+        max(MIN_NODE_SIZE[1], 2 * cores_per_node),
+        max(10, _round_up_to_two_significant_digits(disk / nodes)),
+    )
 
 
 def _round_up_to_even(number: float) -> int:
     return 2 * math.ceil(number / 2)
 
 
-def _round_up(number: float) -> int:
-    """Round up to two significant digits."""
+def _round_up_to_two_significant_digits(number: float) -> int:
     step = 10 ** max(0, len(str(math.ceil(number))) - 2)
     return int(math.ceil(number / step) * step)
 
 
 def format_size_proposal(load: Load) -> list[str]:
-    """Return the proposal as lines of text. The last lines can be copied into an inventory."""
+    """Return the proposed cluster size as inventory variables, after two comment lines that describe the load."""
     cluster_size = calculate_cluster_size(load)
     rate = f"{load.rows_per_second:,.0f}" if load.rows_per_second >= 10 else f"{load.rows_per_second:.2g}"
-    values_each = f"{pluralize(load.columns, 'value')} every {format_exact_duration(int(load.interval)) if load.interval >= 1 else f'{load.interval:g} s'}"
+    interval = format_exact_duration(int(load.interval)) if load.interval >= 1 else f"{load.interval:g} s"
+    values_each = f"{pluralize(load.columns, 'value')} every {interval}"
     return [
         f"# {load.devices:,} devices, {values_each}, kept for {format_exact_duration(load.retention)}:",
         f"# {rate} rows a second, {load.rows_per_second * load.retention:,.0f} rows, "
-        f"{format_bytes(load.bytes_per_copy)} of disk for each of {REPLICAS} copies.",
+        f"{format_bytes(load.disk_bytes_per_data_copy)} of disk for each of {REPLICAS} copies.",
         f"kaiwudb_replicas: {cluster_size.nodes}",
         f"kaiwudb_storage_size: {cluster_size.disk}Gi",
         f'kaiwudb_cpu: "{cluster_size.cores}"',

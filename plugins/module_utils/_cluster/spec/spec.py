@@ -13,7 +13,7 @@ from dataclasses import dataclass, field, replace
 from ..._common import quantities
 from ..._common.errors import InputError
 from ..._common.wording import user_option_name
-from .allowed_values import build_environment_variables, parse_option
+from .allowed_values import escape_environment_variables, parse_option
 from .names import Names
 from .option_types import OptionTypes
 from .options import BY_NAME, OPTIONS, Options, default_options
@@ -68,56 +68,36 @@ class Spec(OptionTypes):
         return self.locality in ("zone", "node")
 
     def with_derived_option(self, option: str, value: t.Any, explanation: str, **dependent_options: t.Any) -> Spec:
-        """Return the spec with an option that was derived from the Kubernetes cluster.
-
-        C(dependent_options) has options that follow from it.
-        """
-        return replace(
-            self,
-            values={**self.values, option: value, **dependent_options},
-            decided={**self.decided, option: explanation},
-        )
+        """Return a copy of the spec with an option that the collection chose itself, and the explanation for it."""
+        values = {**self.values, option: value, **dependent_options}
+        return replace(self, values=values, decided={**self.decided, option: explanation})
 
     def options_to_record(self) -> dict[str, t.Any]:
-        """Return the options to record on the StatefulSet: those in force, without those of a single run.
+        """Return the options to save in the StatefulSet's annotation, so that later runs remember them.
 
-        The StatefulSet itself shows name, namespace, image and number of replicas, so they are left out.
+        Left out are empty values, options of a single run, and what the StatefulSet shows anyway, such as the image.
         """
         return {
-            option.name: _to_json_type(self.values[option.name])
+            option.name: list(value) if isinstance(value, tuple) else value
             for option in OPTIONS
             if option.scope not in ("run", "identity")
             and option.name not in ("image", "replicas")
-            and self.values[option.name] not in (None, (), {}, [])
+            and (value := self.values[option.name]) not in (None, (), {}, [])
         }
 
 
-def _to_json_type(value: t.Any) -> t.Any:
-    """Convert a tuple to a list, because JSON has no tuples."""
-    return list(value) if isinstance(value, tuple) else value
+def resolve_spec(requested: Options, remembered: Options | None, required: t.Collection[str] | None = None) -> Spec:
+    """Combine the requested options, those that the cluster remembers, and the defaults into a Spec.
 
-
-def resolve_spec(
-    requested: Options,
-    remembered: Options | None,
-    required: t.Collection[str] | None = None,
-) -> Spec:
-    """Return the Spec for the options that the user gives.
-
-    Others keep the value that the cluster remembers, or have their default. Raise InputError if a required option is
-    missing, or if the user gives another value for an option that cannot change.
-
-    Args:
-        requested: the options that the user gives, as C(parse_requested_options) returns them.
-        remembered: the options of the existing cluster; None if there is no cluster.
-        required: the options that a new cluster needs; None for those that the table of options marks as required.
+    C(remembered) is None for a new cluster. C(required) overrides which options a new cluster needs. Raise InputError
+    if a required option is missing, or if an option that cannot change has another value.
     """
     values = default_options(requested.get("profile", "production") if remembered is None else "production")
     forgotten = set(requested.get("forget", ())).difference(requested)
     if requested.get("single_node"):
         values["replicas"] = 1
     if remembered is None:
-        _refuse_missing_options(requested, required)
+        _refuse_missing_required_options(requested, required)
     else:
         for name, value in remembered.items():
             if name in BY_NAME and name not in forgotten:
@@ -125,7 +105,7 @@ def resolve_spec(
                 # allowed here.
                 values[name] = value if name in ("replicas", "image") else parse_option(BY_NAME[name], value)
         if "security" in remembered:  # otherwise the recorded options are lost
-            _refuse_changed_options(requested, values)
+            _refuse_change_of_fixed_options(requested, values)
     # Another spelling of the same quantity, such as 500m for 0.5, must not restart pods.
     changed = {
         name: value
@@ -137,57 +117,43 @@ def resolve_spec(
         values["resources"] = None  # it would override them
     values.update(changed)
     if requested.get("env"):
-        values["env"] = build_environment_variables(requested["env"], (remembered or {}).get("env") or {})
+        values["env"] = escape_environment_variables(requested["env"], (remembered or {}).get("env") or {})
     if requested.get("locality") in ("zone", "node") and values["storage"] == "dynamic":
-        raise InputError(
-            "locality",
-            f"{requested['locality']!r} only works with local volumes ({user_option_name('storage')}=local); allowed is none, or "
-            f"--locality in {user_option_name('extra_args')}",
-        )
+        problem = f"{requested['locality']!r} only works with local volumes ({user_option_name('storage')}=local)"
+        raise InputError("locality", f"{problem}. Use none, or put --locality into {user_option_name('extra_args')}")
     values["storage"] = values["storage"] or "local"
     if values["storage"] == "local" and values["storage_class"] is None:
         values["storage_class"] = LOCAL_CLASS
     return Spec(frozenset(requested) | forgotten, values)
 
 
-def _refuse_missing_options(requested: Options, required: t.Collection[str] | None) -> None:
-    """Raise InputError if an option is missing that a new cluster needs."""
+def _refuse_missing_required_options(requested: Options, required: t.Collection[str] | None) -> None:
     for option in OPTIONS:
         if option.name not in requested and (option.required if required is None else option.name in required):
             allowed = f": {', '.join(option.choices)}" if option.choices else ""
             raise InputError(option.name, f"must be given to create a cluster{allowed}")
 
 
-def _refuse_changed_options(requested: Options, values: Options) -> None:
-    """Raise InputError if the user gives another value for an option that cannot change.
-
-    C(values) has those in force.
-    """
-    for name, value in requested.items():
-        if BY_NAME[name].fixed and name not in ("name", "namespace") and value != values[name]:
-            raise InputError(
-                name,
-                f"cannot change after the cluster is created: it is {values[name]!r}, not {value!r}; allowed is "
-                f"{values[name]!r}{_NEW_CLUSTER_ADVICE if name in _START_MODES else ''}",
-            )
+def _refuse_change_of_fixed_options(requested: Options, values: Options) -> None:
+    """Raise InputError if the user gives a new value for an option that cannot change after creation."""
+    for option, value in requested.items():
+        if BY_NAME[option].fixed and option not in ("name", "namespace") and value != values[option]:
+            current_value, advice = values[option], _NEW_CLUSTER_ADVICE if option in _START_MODES else ""
+            problem = f"cannot change after the cluster is created: it is {current_value!r}, not {value!r}"
+            raise InputError(option, f"{problem}. Keep {current_value!r}{advice}")
 
 
 def _refuse_invalid_sizes(requested: Options, changed: Options, limit: str | None) -> None:
-    """Raise InputError if volumes or memory are too small, or volumes larger than their limit.
+    """Raise InputError if a changed volume or memory size is too small, or if the volume size exceeds C(limit).
 
-    An existing cluster may have less than the minimum, because earlier releases had none. So only C(changed) is checked
-    for it.
+    An unchanged size may be below the minimum, because earlier releases had none.
     """
-    for name, minimum in _MINIMUMS.items():
-        if name in changed and quantities.parse_quantity(changed[name]) < quantities.parse_quantity(minimum):
-            raise InputError(
-                name,
-                f"{requested[name]!r} is too small for a database node (without a unit it means bytes); allowed are "
-                f"{minimum} and more, such as 16Gi",
-            )
+    for option, minimum in _MINIMUMS.items():
+        if option in changed and quantities.parse_quantity(changed[option]) < quantities.parse_quantity(minimum):
+            size = changed[option]
+            problem = f"{size!r} is too small for a database node (without a unit it means bytes)"
+            raise InputError(option, f"{problem}. Use {minimum} or more, such as 16Gi")
     size = requested.get("storage_size")
     if size and limit and quantities.parse_quantity(size) > quantities.parse_quantity(limit):
-        raise InputError(
-            "storage_size",
-            f"{requested['storage_size']} is more than {user_option_name('storage_limit')} ({limit}); allowed are {limit} and less",
-        )
+        problem = f"{size} is more than {user_option_name('storage_limit')} ({limit})"
+        raise InputError("storage_size", f"{problem}. Use {limit} or less, or raise the limit")

@@ -38,33 +38,31 @@ class ForeignCluster:
     secrets: t.Mapping[str, t.Mapping[str, str]]
 
     @property
-    def template(self) -> Object:
+    def pod_template(self) -> Object:
         template: Object = self.statefulset["spec"]["template"]
         return template
 
     @property
-    def container(self) -> Object:
-        """The container that runs the database."""
-        return database_container(self.template)
+    def database_container(self) -> Object:
+        return database_container(self.pod_template)
 
     @property
-    def labels(self) -> dict[str, str]:
-        """The labels in the pod template."""
-        return dict(self.template["metadata"].get("labels") or {})
+    def pod_labels(self) -> dict[str, str]:
+        return dict(self.pod_template["metadata"].get("labels") or {})
 
-    def objects_selecting_pods(self, kind: str) -> dict[str, Object]:
+    def find_objects_selecting_pods(self, kind: str) -> dict[str, Object]:
         """Return the objects of this kind whose selector matches the cluster's pods, by name."""
 
         def selects_pods(item: Object) -> bool:
             selector = item["spec"].get("selector") or {}
             wanted = selector.get("matchLabels", {}) if kind == "PodDisruptionBudget" else selector
-            return bool(wanted) and wanted.items() <= {**self.labels, ADOPTED: self.names.name}.items()
+            return bool(wanted) and wanted.items() <= {**self.pod_labels, ADOPTED: self.names.name}.items()
 
         return {name: item for name, item in self.objects[kind].items() if selects_pods(item)}
 
 
 def runs_kaiwudb(statefulset: Object) -> bool:
-    """Return whether the start command in the StatefulSet is that of KaiwuDB."""
+    """Return whether the start command of the StatefulSet looks like that of KaiwuDB, by its program or its flags."""
     container = database_container(statefulset["spec"]["template"])
     command = start_command.parse_start_command(container)
     if command is None:
@@ -74,63 +72,58 @@ def runs_kaiwudb(statefulset: Object) -> bool:
     return has_known_flag or program.rpartition("/")[2] in _PROGRAMS
 
 
-def find_only_cluster(client: Client, namespace: str) -> str:
+def read_name_of_only_cluster(client: Client, namespace: str) -> str:
     """Return the name of the only KaiwuDB cluster in the namespace. Raise TaskError unless there is exactly one."""
     statefulsets = client.list("StatefulSet", namespace)[0]
     names = sorted(item["metadata"]["name"] for item in statefulsets if runs_kaiwudb(item))
     if not names:
         raise _build_missing_cluster_error(client, Names("", namespace), statefulsets)
-    if names[1:]:
-        why = f"namespace {namespace} has {len(names)} KaiwuDB clusters: {', '.join(names)}"
+    if (count := len(names)) > 1:
+        why = f"namespace {namespace} has {count} KaiwuDB clusters: {', '.join(names)}"
         raise Refusal(why, "several_clusters", "Give the name of one of them.", clusters=names, resumable=False)
     return str(names[0])
 
 
 def _build_missing_cluster_error(client: Client, names: Names, statefulsets: t.Sequence[Object]) -> TaskError:
-    """Return the error for a cluster that does not exist. C(statefulsets) are all those in its namespace."""
+    """Return the error for a cluster that does not exist. It lists the StatefulSets of the namespace as a hint."""
     databases = [item["metadata"]["name"] for item in statefulsets if runs_kaiwudb(item)]
     others = [item["metadata"]["name"] for item in statefulsets if not runs_kaiwudb(item)]
-    what = f"StatefulSet {names.name}" if names.name else "KaiwuDB cluster"
-    there = f"{', '.join(databases) or 'none'}{'; other StatefulSets: ' + ', '.join(others) if others else ''}"
-    why = f"there is no {what} in namespace {names.namespace} of {client.server}. KaiwuDB clusters there: {there}"
-    return Refusal(why, "no_cluster", "Correct name, namespace or context.", resumable=False)
+    wanted = f"StatefulSet {names.name}" if names.name else "KaiwuDB cluster"
+    hint = f"{', '.join(databases) or 'none'}{'; other StatefulSets: ' + ', '.join(others) if others else ''}"
+    why = f"there is no {wanted} in namespace {names.namespace} of {client.server}. KaiwuDB clusters there: {hint}"
+    return Refusal(why, "no_cluster", "Correct the name, the namespace or the context.", resumable=False)
 
 
 def read_foreign_cluster(client: Client, names: Names, certificates_secret: str = "") -> ForeignCluster:
-    """Read the objects of the cluster with this StatefulSet.
+    """Read the StatefulSet of a cluster to adopt, and its pods, claims, volumes, Services and certificates.
 
-    Raise TaskError if the StatefulSet does not exist or does not run KaiwuDB. C(certificates_secret) is the name of the
-    Secret with the cluster's certificates; by default, all Secrets that the pods mount are read. For an insecure
-    cluster none is read.
+    Raise Refusal if the StatefulSet does not exist or does not run KaiwuDB.
     """
-    space = names.namespace
-    statefulset = client.get("StatefulSet", names.name, space)
+    namespace = names.namespace
+    statefulset = client.get("StatefulSet", names.name, namespace)
     if statefulset is None:
-        raise _build_missing_cluster_error(client, names, client.list("StatefulSet", space)[0])
+        raise _build_missing_cluster_error(client, names, client.list("StatefulSet", namespace)[0])
     if not runs_kaiwudb(statefulset):
         why = (
-            f"StatefulSet {names.name} in namespace {space} does not run KaiwuDB: its first container has no start "
+            f"StatefulSet {names.name} in namespace {namespace} does not run KaiwuDB: its first container has no start "
             "command with --join, --insecure or --certs-dir"
         )
-        way = "If a script starts the database, write its command into the StatefulSet first."
-        raise Refusal(why, "not_kaiwudb", way, resumable=False)
+        remedy = "If a script starts the database, write its command into the StatefulSet first."
+        raise Refusal(why, "not_kaiwudb", remedy, resumable=False)
     ordinals = range(int(statefulset["spec"].get("replicas") or 0))
-    pods = _existing_by_name(client.get("Pod", name, space) for name in map(names.pod_name, ordinals))
-    claims = _existing_by_name(
-        client.get("PersistentVolumeClaim", name, space) for name in map(names.claim_name, ordinals)
-    )
-    objects = {kind: _existing_by_name(client.list(kind, space)[0]) for kind in LISTED_KINDS}
+    pods = _index_by_name(client.get("Pod", names.pod_name(each), namespace) for each in ordinals)
+    claims = _index_by_name(client.get("PersistentVolumeClaim", names.claim_name(each), namespace) for each in ordinals)
+    objects = {kind: _index_by_name(client.list(kind, namespace)[0]) for kind in LISTED_KINDS}
     secrets = _read_certificate_secrets(client, names, statefulset, certificates_secret)
-    return ForeignCluster(names, statefulset, pods, claims, _read_volumes(client, claims), objects, secrets)
+    return ForeignCluster(names, statefulset, pods, claims, _read_volumes_of_claims(client, claims), objects, secrets)
 
 
-def _existing_by_name(objects: t.Iterable[Object | None]) -> dict[str, Object]:
-    """Return the existing objects by name."""
+def _index_by_name(objects: t.Iterable[Object | None]) -> dict[str, Object]:
     return {item["metadata"]["name"]: item for item in objects if item is not None}
 
 
-def _read_volumes(client: Client, claims: t.Mapping[str, Object]) -> dict[str, Object] | None:
-    """Return the volumes by the names of their claims; None if this account may not read them."""
+def _read_volumes_of_claims(client: Client, claims: t.Mapping[str, Object]) -> dict[str, Object] | None:
+    """Read the PersistentVolumes, and return them by their claims' names; None if the account may not read them."""
 
     def read_existing_volumes() -> dict[str, Object]:
         found = {
@@ -144,10 +137,7 @@ def _read_volumes(client: Client, claims: t.Mapping[str, Object]) -> dict[str, O
 def _read_certificate_secrets(
     client: Client, names: Names, statefulset: Object, secret_name: str
 ) -> dict[str, dict[str, str]]:
-    """Return the decoded Secrets that may contain the certificates: the named one, else all that the pods mount.
-
-    For an insecure cluster there are none.
-    """
+    """Read the Secret with this name, or else all Secrets that the pods mount. Read none for an insecure cluster."""
     if start_command.parse_start_settings(database_container(statefulset["spec"]["template"])).certs_dir is None:
         return {}
     mounted = statefulset["spec"]["template"]["spec"].get("volumes") or ()

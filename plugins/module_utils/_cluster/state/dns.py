@@ -12,9 +12,9 @@ COREDNS_CONFIGMAP = ("ConfigMap", "coredns", "kube-system")
 
 
 def parse_corefile_domains(text: str) -> list[str]:
-    """Return the zones of the plugin kubernetes in a Corefile, in their order, without zones for reverse lookups."""
-    named = re.findall(r"^\s*kubernetes[ \t]+([^{\n]*)", text, re.MULTILINE)
-    zones = [zone.rstrip(".") for line in named for zone in line.split()]
+    """Return the cluster domains that a configuration of CoreDNS serves, without zones for reverse lookups."""
+    lines = re.findall(r"^\s*kubernetes[ \t]+([^{\n]*)", text, re.MULTILINE)
+    zones = [zone.rstrip(".") for line in lines for zone in line.split()]
     return [zone for zone in zones if zone and not zone.endswith(".arpa")]
 
 

@@ -18,17 +18,16 @@ if t.TYPE_CHECKING:
 
 
 def label_cluster_objects(ctx: Context, step: LabelStep) -> None:
-    """Add the collection's labels to the objects of the step, in its order: each pod before the Service that selects it."""
-    for mark in step.patches:
-        ctx.client.patch(mark.kind, mark.name, ctx.names.namespace, mark.patch)
+    """Patch the collection's labels onto the objects that are being adopted, in the order that the step gives."""
+    for item in step.patches:
+        ctx.client.patch(item.kind, item.name, ctx.names.namespace, item.patch)
 
 
 def adopt_statefulset(ctx: Context, step: AdoptStep) -> None:
-    """Replace a StatefulSet that somebody else made by one of the collection, without restarting pods.
+    """Replace the existing StatefulSet with one of the collection, without restarting pods.
 
-    The new StatefulSet is written into the journal before the old one is deleted, so that any later run can complete
-    this. The cluster's id is written, too. Otherwise, pods without labels could be taken for a cluster that still has
-    to be initialised.
+    First save the new StatefulSet in the journal, so that any later run can complete this. Save the cluster's id, too.
+    Otherwise, pods without labels could be mistaken for a cluster that still has to be initialised.
     """
     cluster_id = ctx.engine.cluster_id(ctx.names.pod_name(0))
     ctx.write_journal(replace(ctx.observed.journal, cluster_id=cluster_id, recreate=step.statefulset))
@@ -37,7 +36,10 @@ def adopt_statefulset(ctx: Context, step: AdoptStep) -> None:
 
 
 def complete_adoption(ctx: Context, step_id: str) -> None:
-    """Complete the adoption that the journal describes. Each part may have been done by an earlier run."""
+    """Delete the old StatefulSet, relabel its pods, and create the StatefulSet that is saved in the journal.
+
+    Skip what an interrupted run has already done.
+    """
     names, desired = ctx.names, dict(ctx.observed.journal.recreate)
     old_revision = revisions.revision_of_adopted_pods(ctx.observed.journal)
     live = ctx.client.get("StatefulSet", names.name, names.namespace)

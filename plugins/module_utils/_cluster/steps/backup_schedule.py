@@ -21,30 +21,25 @@ if t.TYPE_CHECKING:
 
 
 def install_backup_program(ctx: Context, step: ScheduleStep) -> None:
-    """Install or update the program of scheduled backups, and start a first backup if the step says so.
+    """Write the backup program into ConfigMaps, and start a first backup if the step says so.
 
-    Do nothing without a CronJob. Its annotations are written last: if a run is killed before, the next repeats it.
+    The CronJob is annotated with the version only afterwards, so that the next run repeats an interrupted installation.
     """
-    names, client = ctx.names, ctx.client
-    job = client.get("CronJob", names.scheduled_backups, names.namespace)
-    if job is None:
+    name, namespace, client = ctx.names.scheduled_backups, ctx.names.namespace, ctx.client
+    cronjob = client.get("CronJob", name, namespace)
+    if cronjob is None:
         return  # somebody has deleted it; the next run creates it again
-    owner = {
-        "apiVersion": "batch/v1",
-        "kind": "CronJob",
-        "name": names.scheduled_backups,
-        "uid": job["metadata"]["uid"],
-    }
-    for name in backup_schedule.required_program_archives(ctx.spec):
+    owner = {"apiVersion": "batch/v1", "kind": "CronJob", "name": name, "uid": cronjob["metadata"]["uid"]}
+    for archive_name in backup_schedule.list_required_program_archives(ctx.spec):
         ctx.raise_if_lock_lost()
-        client.apply(_build_program_configmap(ctx, name, owner))
-    notes = backup_schedule.cronjob_annotations(ctx.spec, packing.hash_collection_code())
-    client.patch("CronJob", names.scheduled_backups, names.namespace, {"metadata": {"annotations": notes}})
+        client.apply(_build_program_configmap(ctx, archive_name, owner))
+    annotations = backup_schedule.build_cronjob_annotations(ctx.spec, packing.hash_collection_code())
+    client.patch("CronJob", name, namespace, {"metadata": {"annotations": annotations}})
     if step.starts_backup:
-        _start_first_backup(ctx, job, owner)
+        _start_first_backup(ctx, cronjob, owner)
 
 
-def _build_program_configmap(ctx: Context, name: str, owner: Object) -> dict[str, t.Any]:
+def _build_program_configmap(ctx: Context, archive_name: str, owner: Object) -> dict[str, t.Any]:
     """Return the ConfigMap with one part of the backup program. It is deleted together with the CronJob.
 
     It is large, so it lacks the labels by which every run lists the cluster's ConfigMaps.
@@ -53,41 +48,34 @@ def _build_program_configmap(ctx: Context, name: str, owner: Object) -> dict[str
         "apiVersion": "v1",
         "kind": "ConfigMap",
         "metadata": {
-            "name": ctx.names.program_configmap_name(name),
+            "name": ctx.names.program_configmap_name(archive_name),
             "namespace": ctx.names.namespace,
             "labels": {MANAGED_BY: MANAGER, COMPONENT: "backup"},
             "ownerReferences": [owner],
         },
-        "binaryData": {f"{name}.tar.xz": base64.b64encode(packing.build_archive(name)).decode()},
+        "binaryData": {f"{archive_name}.tar.xz": base64.b64encode(packing.build_archive(archive_name)).decode()},
     }
 
 
-def _start_first_backup(ctx: Context, job: Object, owner: Object) -> None:
-    """Start a backup now, as C(kubectl create job --from) does, so that a wrong key is noticed now and not at night."""
-    job_template, names = job["spec"]["jobTemplate"], ctx.names
+def _start_first_backup(ctx: Context, cronjob: Object, owner: Object) -> None:
+    """Create a Job from the CronJob now, so that wrong settings show at once and not at the next scheduled time."""
+    job_template, names = cronjob["spec"]["jobTemplate"], ctx.names
     name = f"{names.scheduled_backups}-now"
     if ctx.client.delete("Job", name, names.namespace, propagation="Background"):  # left by an earlier change
         wait_until_deleted(ctx, "Job", [name], "schedule")
-    ctx.client.create(
-        {
-            "apiVersion": "batch/v1",
-            "kind": "Job",
-            "metadata": {
-                **job_template.get("metadata", {}),
-                "name": name,
-                "namespace": names.namespace,
-                "annotations": {"cronjob.kubernetes.io/instantiate": "manual"},
-                "ownerReferences": [{**owner, "controller": True}],
-            },
-            "spec": job_template["spec"],
-        }
-    )
+    metadata = {
+        **job_template.get("metadata", {}),
+        "name": name,
+        "namespace": names.namespace,
+        "annotations": {"cronjob.kubernetes.io/instantiate": "manual"},
+        "ownerReferences": [{**owner, "controller": True}],
+    }
+    ctx.client.create({"apiVersion": "batch/v1", "kind": "Job", "metadata": metadata, "spec": job_template["spec"]})
     try:  # a dry run was done for the plan, but a quota may be full by now
-        ctx.client.create(pod_dry_run.build_dry_run_job_pod(names, job), dry_run=True)
+        ctx.client.create(pod_dry_run.build_dry_run_cronjob_pod(names, cronjob), dry_run=True)
     except KubeError as error:
         if "exceeded quota" in error.message:
-            ctx.report_progress(
-                f"the first backup waits, because a quota is full: {error.message.replace(pod_dry_run.NAME_SUFFIX, '')}"
-            )
+            quota_error = error.message.replace(pod_dry_run.NAME_SUFFIX, "")
+            ctx.report_progress(f"the first backup waits, because a quota is full: {quota_error}")
             return
     ctx.report_progress("a backup has begun; playbook status shows the result")

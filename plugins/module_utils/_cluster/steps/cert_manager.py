@@ -16,31 +16,28 @@ if t.TYPE_CHECKING:
     from ..plan.step import Step
 
 # Seconds for which a failure must last. The issuer may be created at the same time as the cluster.
-_PATIENCE = 20.0
+_FAILURE_GRACE_SECONDS = 20.0
 
 
 def wait_for_certificates(ctx: Context, step: Step) -> None:
-    """Wait until cert-manager has issued all certificates."""
     wait_until_done(ctx, lambda: _check_certificates_issued(ctx), step.id, poll_seconds=1.0)
 
 
 def _check_certificates_issued(ctx: Context) -> verdict.Verdict:
-    """Check whether cert-manager has issued all certificates."""
     ctx.observed = look.add_issued_certificates(ctx.client, ctx.observed)
     cause = cert_manager.describe_pending_certificate(ctx.spec, ctx.observed)
     if not cause:
         return verdict.DONE
-    request_message, hopeless = _read_certificate_request_message(ctx)
+    request_message, has_request_failed = _read_problem_of_newest_request(ctx)
     failed = any(map(cert_manager.has_issuance_failed, ctx.observed.objects["Certificate"].values()))
-    never = "not_issued" if hopeless or failed else ""
-    return verdict.Verdict(False, f"{cause}{f' ({request_message})' if request_message else ''}", never, _PATIENCE)
+    failure_reason = "not_issued" if has_request_failed or failed else ""
+    return verdict.Verdict(
+        False, f"{cause}{f' ({request_message})' if request_message else ''}", failure_reason, _FAILURE_GRACE_SECONDS
+    )
 
 
-def _read_certificate_request_message(ctx: Context) -> tuple[str, bool]:
-    """Return the message of the newest certificate request that is not ready, and whether it is useless to wait.
-
-    The Certificate itself does not have this information.
-    """
+def _read_problem_of_newest_request(ctx: Context) -> tuple[str, bool]:
+    """Return the message of the newest CertificateRequest that is not ready, and whether it has failed for good."""
     requests = look.list_objects_if_allowed(ctx.client, "CertificateRequest", ctx.names.namespace) or ()
     for request in sorted(requests, key=lambda item: str(item["metadata"].get("creationTimestamp")), reverse=True):
         owners = {owner["name"] for owner in request["metadata"].get("ownerReferences") or ()}

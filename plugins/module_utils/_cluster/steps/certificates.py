@@ -33,29 +33,28 @@ _REQUIRE_TLS = "hostssl all all all cert-password\nhostnossl all all all reject"
 def change_certificates(ctx: Context, step: CertificateStep) -> None:
     """Do one phase of a certificate change: update the Secret, then wait until every pod has loaded the new files."""
     if step.subject == "authority" or (step.subject == "issue" and not step.files and _find_signing_ca(ctx) is None):
-        _create_ca(ctx)
+        _create_and_store_ca(ctx)
         if step.subject == "authority":
             return
-    live = ctx.certificate_files()
-    files = _build_certificate_files(ctx, step, live)
-    faults = checks.find_certificate_faults(files, certificates.required_host_names(ctx.spec), ctx.observed.at)
+    current_files = ctx.certificate_files()
+    files = _prepare_files_for_phase(ctx, step, current_files)
+    faults = checks.find_certificate_faults(files, certificates.list_required_host_names(ctx.spec), ctx.observed.at)
     if faults:
         cause = f"{ctx.spec.name} could not use the certificates: {' '.join(fault.text for fault in faults)}"
         raise TaskError(f"{cause} No pod has received them.", "certificates_invalid", resumable=False)
-    if files != live:
+    if files != current_files:
         ctx.client.apply(manifests.build_secret(ctx.spec, ctx.names.certificates, files))
         # Applications need the new CA before any node uses a certificate that this CA has signed.
         if password := ctx.observed.secret_texts(ctx.names.app).get("password"):
             ctx.client.apply(manifests.build_connection_secret(ctx.spec, password, files[CA]))
     expires_at = min(expiry.expiry_times(files).values())
     if pod_count := _wait_until_pods_load_certificates(ctx, files, step):
-        ctx.report_progress(
-            f"{pluralize(pod_count, 'pod')} loaded the new certificates without a restart; they end on {expires_at:%Y-%m-%d}"
-        )
+        loaded = f"{pluralize(pod_count, 'pod')} loaded the new certificates without a restart"
+        ctx.report_progress(f"{loaded}; they expire on {expires_at:%Y-%m-%d}")
     until = format_utc(expires_at.timestamp())
-    noted = {"hash": certificates.hash_certificate_files(files), "since": format_utc(), "until": until}
+    record = {"hash": certificates.hash_certificate_files(files), "since": format_utc(), "until": until}
     ctx.refresh_objects()
-    ctx.write_journal(replace(ctx.observed.journal, certificates=noted))
+    ctx.write_journal(replace(ctx.observed.journal, certificates=record))
 
 
 def _find_signing_ca(ctx: Context) -> CertificateAndKey | None:
@@ -66,33 +65,31 @@ def _find_signing_ca(ctx: Context) -> CertificateAndKey | None:
     return CertificateAndKey(own[CA], own["ca.key"]) if own.keys() >= {CA, "ca.key"} else None
 
 
-def _create_ca(ctx: Context) -> None:
-    """Create a CA for the cluster and store it in a Secret."""
-    new_pair = create_ca(f"{ctx.names.namespace}/{ctx.names.name}", days=certificates.CA_DAYS, now=ctx.observed.at)
-    ctx.client.apply(manifests.build_secret(ctx.spec, ctx.names.ca, {CA: new_pair.certificate, "ca.key": new_pair.key}))
+def _create_and_store_ca(ctx: Context) -> None:
+    ca = create_ca(f"{ctx.names.namespace}/{ctx.names.name}", days=certificates.CA_DAYS, now=ctx.observed.at)
+    ctx.client.apply(manifests.build_secret(ctx.spec, ctx.names.ca, {CA: ca.certificate, "ca.key": ca.key}))
     ctx.refresh_objects()
-    ctx.report_progress(
-        f"a new CA, until {parse_certificates(new_pair.certificate)[0].not_after:%Y-%m-%d}; its key is in Secret {ctx.names.ca}"
-    )
+    expires_at = parse_certificates(ca.certificate)[0].not_after
+    ctx.report_progress(f"created a new CA, valid until {expires_at:%Y-%m-%d}; its key is in Secret {ctx.names.ca}")
 
 
-def _build_certificate_files(ctx: Context, step: CertificateStep, current_files: Files) -> Files:
-    """Return the files of the certificate directory as they are after this phase."""
+def _prepare_files_for_phase(ctx: Context, step: CertificateStep, current_files: Files) -> Files:
+    """Return the certificate files that pods must have after this step. Issue new certificates if it needs them."""
     if step.subject == "spread":
         return current_files
     ca = _find_signing_ca(ctx)
-    desired = step.files.get(CA) or (ca.certificate if ca else "")
+    desired_ca = step.files.get(CA) or (ca.certificate if ca else "")
     if step.subject == "trust":
-        return certificates.add_trusted_ca(current_files, desired)
+        return certificates.add_trusted_ca(current_files, desired_ca)
     if step.subject == "distrust":
-        return {**current_files, CA: desired}
+        return {**current_files, CA: desired_ca}
     if step.files:
         leaves = step.files
     elif ca is None:
-        raise TaskError(f"Secret {ctx.names.ca} with the key of the CA is gone. Run again.", "ca_key_missing")
+        raise TaskError(f"Secret {ctx.names.ca} with the CA's key was deleted meanwhile. Run again.", "ca_key_missing")
     else:
         leaves = certificates.issue_leaf_certificates(ctx.spec, ca, ctx.observed.at)
-    return {**leaves, CA: join_certificates(desired, current_files[CA]) if current_files else desired}
+    return {**leaves, CA: join_certificates(desired_ca, current_files[CA]) if current_files else desired_ca}
 
 
 def _wait_until_pods_load_certificates(ctx: Context, files: Files, step: Step) -> int:
@@ -106,9 +103,9 @@ def _wait_until_pods_load_certificates(ctx: Context, files: Files, step: Step) -
     fingerprint = parse_certificates(files["node.crt"])[0].fingerprint
     # A change of the pod makes its kubelet update the mounted Secret at once. Otherwise this can take more than a
     # minute.
-    mark = {"metadata": {"annotations": {CERTIFIED: certificates.hash_certificate_files(files)[:16]}}}
+    patch = {"metadata": {"annotations": {CERTIFIED: certificates.hash_certificate_files(files)[:16]}}}
     for name in running:
-        ctx.client.patch("Pod", name, ctx.names.namespace, mark)
+        ctx.client.patch("Pod", name, ctx.names.namespace, patch)
     for name in running:
         check = partial(_reload_and_check_certificates, ctx, name, files, fingerprint)
         wait_until_done(ctx, check, step.id, poll_seconds=1.0)
@@ -116,7 +113,7 @@ def _wait_until_pods_load_certificates(ctx: Context, files: Files, step: Step) -
 
 
 def _reload_and_check_certificates(ctx: Context, pod: str, files: Files, fingerprint: str) -> verdict.Verdict:
-    """Make the pod reload its certificates, and check whether it serves with the one that has this fingerprint."""
+    """Make the pod reload its certificates, and check whether it now serves the certificate with this fingerprint."""
     live_pod = ctx.observed.pods.get(pod)
     mounts = pods.database_container(live_pod).get("volumeMounts") or () if live_pod else ()
     # An adopted pod mounts its certificates elsewhere, until it restarts with the collection's template.
@@ -127,9 +124,8 @@ def _reload_and_check_certificates(ctx: Context, pod: str, files: Files, fingerp
         with ctx.client.port_forward(ctx.names.namespace, pod, ctx.spec.http_port, bind=("127.0.0.1", 0)) as address:
             served_fingerprint = served_certificate.read_served_fingerprint(address)
     except (EngineError, OSError) as error:
-        return verdict.Verdict(
-            False, f"{pod} does not accept its certificates: {error}", pod=pod, kind=f"{pod} certificates"
-        )
+        cause = f"{pod} does not accept its certificates: {error}"
+        return verdict.Verdict(False, cause, pod=pod, kind=f"{pod} certificates")
     if served_fingerprint == fingerprint:
         return verdict.DONE
     if mounted_elsewhere:
@@ -143,9 +139,9 @@ def _reload_and_check_certificates(ctx: Context, pod: str, files: Files, fingerp
 
 
 def create_app_user(ctx: Context, step: Step) -> None:
-    """Create the database user for applications, then the Secret with its password. From then on, SQL needs TLS.
+    """Create the database user C(app) with a random password, require TLS for SQL, and write the connection Secret.
 
-    If the Secret already has a password, for example because somebody has changed it there, only set that password.
+    If the Secret already has a password, only set that password in the database.
     """
     existing_password = ctx.observed.secret_texts(ctx.names.app).get("password", "").rstrip("\r\n")
     password = existing_password or secrets.token_urlsafe(24)

@@ -27,26 +27,26 @@ def wait_until_node_port_answers(ctx: Context, step: Step) -> None:
     service = ctx.client.get("Service", ctx.names.ui, ctx.names.namespace) or {}
     port = next((entry.get("nodePort") for entry in service.get("spec", {}).get("ports") or ()), None)
     ctx.refresh_pods()
-    nodes = ctx.observed.kube_node_addresses()
+    addresses = ctx.observed.kube_node_addresses()
     if not port:
         return
     unreachable: set[str] = set()
 
-    def check_connections() -> verdict.Verdict:
+    def check_port_on_all_nodes() -> verdict.Verdict:
         refused = []
-        for node in nodes:
+        for address in addresses:
             try:
-                socket.create_connection((node, port), _CONNECT_TIMEOUT).close()
+                socket.create_connection((address, port), _CONNECT_TIMEOUT).close()
             except ConnectionRefusedError:
-                refused.append(node)
+                refused.append(address)
             except OSError:  # this machine cannot reach the node
-                unreachable.add(node)
+                unreachable.add(address)
         if not refused or ctx.handover.timers.refused.measure_seconds() > MAX_REFUSED_SECONDS:
             unreachable.update(refused)
             return verdict.DONE
         return verdict.Verdict(False, f"Kubernetes node {refused[0]} does not accept connections at port {port} yet")
 
-    wait_until_done(ctx, check_connections, step.id, poll_seconds=0.5)
+    wait_until_done(ctx, check_port_on_all_nodes, step.id, poll_seconds=0.5)
     if unreachable:
         ctx.report_progress(
             f"port {port} of {', '.join(sorted(unreachable))} does not answer this machine; perhaps a firewall blocks it"

@@ -30,13 +30,14 @@ if t.TYPE_CHECKING:
 
 
 def refuse_foreign_object(ctx: Context, obj: Object) -> None:
-    """Raise a Refusal if an object with this name exists that does not belong to the cluster. Otherwise it would be taken over."""
+    """Raise Refusal if an object of the same kind and name exists, but lacks the cluster's labels."""
     kind, meta = obj["kind"], obj["metadata"]
     live = ctx.client.get(kind, meta["name"], meta.get("namespace"))
     if live is not None and not has_cluster_labels(live, ctx.names):
         place = f"exists in {meta.get('namespace') or 'the Kubernetes cluster'}"
         cause = f"{kind} {meta['name']} {place}, but does not belong to KaiwuDB cluster {ctx.spec.name}, according to its labels"
-        raise Refusal(cause, "foreign_object", "Choose another name, or delete it.", resumable=False)
+        remedy = "Choose another name for the cluster, or delete that object."
+        raise Refusal(cause, "foreign_object", remedy, resumable=False)
 
 
 def create_object(ctx: Context, step: Step) -> None:
@@ -46,19 +47,18 @@ def create_object(ctx: Context, step: Step) -> None:
         with suppress_http_status(409):  # it exists by now
             ctx.client.create(manifests.build_namespace(ctx.spec))
     elif step.creates_object("StatefulSet"):
-        _create_statefulset(ctx, step)
+        _create_statefulset_and_wait_for_pods(ctx, step)
     elif isinstance(step, ObjectStep) and step.desired:
         ctx.client.apply(dict(step.desired))
 
 
 def build_statefulset(ctx: Context, spec: Spec) -> Manifest:
     """Return the StatefulSet for these options, with the fields that this API server's version supports."""
-    return manifests.build_statefulset(
-        spec, ctx.profile, supports_sleep_action=parse_server_version(ctx.client.server_version()) >= (1, 30)
-    )
+    version = parse_server_version(ctx.client.server_version())
+    return manifests.build_statefulset(spec, ctx.profile, supports_sleep_action=version >= (1, 30))
 
 
-def _create_statefulset(ctx: Context, step: Step) -> None:
+def _create_statefulset_and_wait_for_pods(ctx: Context, step: Step) -> None:
     """Create the StatefulSet, and wait until its pods run.
 
     If the cluster is not initialised yet, also update an existing one, and replace outdated pods.
@@ -75,7 +75,7 @@ def _create_statefulset(ctx: Context, step: Step) -> None:
     if is_missing or outdated_pods or has_old_image:
         record_rewritten_image(ctx, ctx.client.apply(desired))
     if outdated_pods:
-        _delete_old_pods(ctx, outdated_pods, step.id)
+        _delete_outdated_pods(ctx, outdated_pods, step.id)
     names = [ctx.names.pod_name(ordinal) for ordinal in range(ctx.spec.replicas)]
     wait_until_containers_run(ctx, names, step.id)
     ctx.report_progress(f"{pluralize(len(names), 'pod')} running")
@@ -84,26 +84,25 @@ def _create_statefulset(ctx: Context, step: Step) -> None:
 
 
 def record_rewritten_image(ctx: Context, created_statefulset: Object) -> None:
-    """Note the image's name in the journal if an admission policy has rewritten it in the StatefulSet.
+    """If an admission webhook has rewritten the image in the StatefulSet, save the new name in the journal.
 
-    Later runs then do not take this for a difference.
+    Later runs then do not treat it as a difference.
     """
-    journal = ctx.observed.journal.note_rewritten_image(
-        str(ctx.spec.image), pods.database_container(created_statefulset["spec"]["template"])["image"]
-    )
+    stored_image = pods.database_container(created_statefulset["spec"]["template"])["image"]
+    journal = ctx.observed.journal.note_rewritten_image(str(ctx.spec.image), stored_image)
     if journal != ctx.observed.journal:
         ctx.write_journal(journal)
 
 
-def _delete_old_pods(ctx: Context, names: t.Sequence[str], step_id: str) -> None:
+def _delete_outdated_pods(ctx: Context, names: t.Sequence[str], step_id: str) -> None:
     """Delete pods that have an old template, in a cluster that was never initialised, and wait until they are gone."""
-    old = {ctx.observed.pods[name]["metadata"].get("uid") for name in names if name in ctx.observed.pods}
+    old_uids = {ctx.observed.pods[name]["metadata"].get("uid") for name in names if name in ctx.observed.pods}
     for name in names:
         ctx.client.delete("Pod", name, ctx.names.namespace, grace=1)
 
     def check_old_pods_gone() -> Verdict:
-        left = [name for name, pod in ctx.refresh_pods().items() if pod["metadata"].get("uid") in old]
-        return Verdict(False, f"pod {left[0]} is being deleted") if left else DONE
+        remaining = [name for name, pod in ctx.refresh_pods().items() if pod["metadata"].get("uid") in old_uids]
+        return Verdict(False, f"pod {remaining[0]} is being deleted") if remaining else DONE
 
     wait_until_done(ctx, check_old_pods_gone, step_id, poll_seconds=0.5)
     for name, pod in ctx.observed.pods.items():
@@ -113,13 +112,12 @@ def _delete_old_pods(ctx: Context, names: t.Sequence[str], step_id: str) -> None
 
 
 def repair_object(ctx: Context, step: ObjectStep) -> None:
-    """Undo manual changes of an object. No pod restarts."""
+    """Apply the step's patch to the object that the step names."""
     kind, name = step.subject.split("/")
     ctx.client.patch(kind, name, ctx.names.namespace, step.patch)
 
 
 def delete_object(ctx: Context, step: ObjectStep) -> None:
-    """Delete the object that the step names."""
     kind, name = step.subject.split("/")
     ctx.client.delete(kind, name, ctx.names.namespace, uid=step.uid)
 
@@ -139,21 +137,17 @@ def set_annotations(ctx: Context, obj: Object, annotations: t.Mapping[str, str |
 
 
 def delete_exact_object(ctx: Context, obj: Object, grace: int | None = None) -> None:
-    """Delete an object. Raise KubeError (409) if a newer one has its name.
-
-    C(grace) is the grace period of a pod in seconds.
-    """
+    """Delete an object by its uid. Raise KubeError (409) if another object has taken its name meanwhile."""
     meta = obj["metadata"]
     ctx.client.delete(obj["kind"], meta["name"], meta.get("namespace"), grace=grace, uid=meta.get("uid"))
 
 
 def wait_until_deleted(ctx: Context, kind: str, names: t.Iterable[str], step_id: str) -> None:
-    """Wait until none of these objects exists any more."""
     # If the right to read them is missing, the error then names the correct kind of role.
     namespace = ctx.names.namespace if KINDS[kind].namespaced else None
 
-    def check_deleted() -> Verdict:
-        left = [name for name in names if ctx.client.get(kind, name, namespace) is not None]
-        return Verdict(False, f"{kind} {left[0]} is still being deleted") if left else DONE
+    def check_objects_gone() -> Verdict:
+        remaining = [name for name in names if ctx.client.get(kind, name, namespace) is not None]
+        return Verdict(False, f"{kind} {remaining[0]} is still being deleted") if remaining else DONE
 
-    wait_until_done(ctx, check_deleted, step_id, poll_seconds=0.5)
+    wait_until_done(ctx, check_objects_gone, step_id, poll_seconds=0.5)

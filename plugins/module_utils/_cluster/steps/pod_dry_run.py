@@ -25,19 +25,18 @@ def build_dry_run_pod(names: Names, template: Object) -> Manifest:
     It has an empty volume instead of a claim, and uses the default account, because its own may not exist yet.
     """
     volumes = [*(template["spec"].get("volumes") or ()), {"name": CLAIM_TEMPLATE_NAME, "emptyDir": {}}]
-    return _build_pod(names, names.name, template, volumes=volumes)
+    return _build_pod_from_template(names, names.name, template, volumes=volumes)
 
 
-def build_dry_run_job_pod(names: Names, job: Object) -> Manifest:
+def build_dry_run_cronjob_pod(names: Names, job: Object) -> Manifest:
     """Return a pod from a CronJob's template, for a dry run.
 
     It uses the default account, because its own may not exist yet.
     """
-    return _build_pod(names, job["metadata"]["name"], job["spec"]["jobTemplate"]["spec"]["template"])
+    return _build_pod_from_template(names, job["metadata"]["name"], job["spec"]["jobTemplate"]["spec"]["template"])
 
 
-def _build_pod(names: Names, name: str, template: Object, **changed_fields: t.Any) -> Manifest:
-    """Return a pod from the template, with other values for some fields of its C(spec)."""
+def _build_pod_from_template(names: Names, name: str, template: Object, **changed_fields: t.Any) -> Manifest:
     return {
         "apiVersion": "v1",
         "kind": "Pod",
@@ -47,14 +46,14 @@ def _build_pod(names: Names, name: str, template: Object, **changed_fields: t.An
 
 
 def read_quota_error(ctx: Context, pods: t.Collection[str], template: Object) -> str:
-    """Return the API server's message if a quota has no room for these pods with this template; "" if it has room.
+    """Test by a dry run whether the quota has room for these pods. Return the API server's message if not, else "".
 
-    Existing ones among them are replaced, so what they use counts as free. If the API server does not tell, return "".
+    Pods that exist already will be replaced, so what they use counts as free.
     """
     replaced_pods = [live for name in pods if (live := ctx.observed.pods.get(name))]
     for pods_at_once in dict.fromkeys((len(pods), 1)):
         try:
-            ctx.client.create(build_dry_run_pod(ctx.names, _combine_into_one_pod(pods_at_once, template)), dry_run=True)
+            ctx.client.create(build_dry_run_pod(ctx.names, _multiply_containers(pods_at_once, template)), dry_run=True)
         except KubeError as error:
             if error.is_outcome_unknown or error.unsent:
                 raise
@@ -66,11 +65,10 @@ def read_quota_error(ctx: Context, pods: t.Collection[str], template: Object) ->
     return ""
 
 
-def _combine_into_one_pod(pod_count: int, template: Object) -> Object:
-    """Return a template with the containers of several pods, so that one request checks them all against a quota.
+def _multiply_containers(pod_count: int, template: Object) -> Object:
+    """Return the template with C(pod_count) copies of each container, to test the quota for all pods in one request.
 
-    Containers are copied, because multiplied amounts would be wrong for a LimitRange: it sets defaults for each
-    container, and refuses a container that requests too much.
+    Multiplied amounts would not do, because a LimitRange sets defaults and maximums for each container.
     """
     spec, number = template["spec"], count(1)
     copied = {

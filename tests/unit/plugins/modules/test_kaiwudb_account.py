@@ -10,7 +10,7 @@ import pytest
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._kube.errors import KubeError
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._modules.kaiwudb_account import (
     AccountUpdater,
-    _add_live_subjects,
+    _keep_existing_subjects,
 )
 
 ITSELF = {"kind": "ServiceAccount", "name": "ann", "namespace": "orders"}
@@ -33,7 +33,7 @@ class Client:
 def warnings(answer: list[str] | KubeError) -> list[str]:
     wanted = {"account": "ann", "namespace": "orders", "dest": None, "context": None}
     account = AccountUpdater(Client(answer), wanted, check=False)  # type: ignore[arg-type]
-    account.warn_of_other_namespaces()
+    account.warn_of_rights_in_other_namespaces()
     return account.warnings
 
 
@@ -47,6 +47,6 @@ def test_account_is_removed_without_the_right_to_list_all_namespaces() -> None:
 def test_binding_keeps_its_other_accounts() -> None:
     mine, other = ({"kind": "ServiceAccount", "name": "ansible", "namespace": name} for name in ("db", "shop"))
     wanted = {"kind": "ClusterRoleBinding", "subjects": [mine]}
-    assert _add_live_subjects(wanted, {"subjects": [other, mine]})["subjects"] == [other, mine]
-    assert _add_live_subjects(wanted, {"subjects": [other]})["subjects"] == [other, mine]
-    assert _add_live_subjects(wanted, None) == wanted
+    assert _keep_existing_subjects(wanted, {"subjects": [other, mine]})["subjects"] == [other, mine]
+    assert _keep_existing_subjects(wanted, {"subjects": [other]})["subjects"] == [other, mine]
+    assert _keep_existing_subjects(wanted, None) == wanted

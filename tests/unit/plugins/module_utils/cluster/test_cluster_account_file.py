@@ -28,7 +28,7 @@ def kubeconfig_with(*contexts, **options):
     """Return a kubeconfig with these contexts, as the module reads it."""
     found = None
     for context, cluster in contexts:
-        content = account_file.add_context(
+        content = account_file.add_context_to_kubeconfig(
             found, context, cluster, "orders", long_lived_token(), **{"keeps_current_context": True, **options}
         )
         found = kubeconfig.read_kubeconfig(content)
@@ -37,12 +37,12 @@ def kubeconfig_with(*contexts, **options):
 
 def test_token_names_its_service_account():
     bound = token({"kubernetes.io": {"namespace": "orders", "serviceaccount": {"name": "a", "uid": "u"}}})
-    assert account_file.service_account_of(bound) == account_file.TokenAccount("orders", "a", "u")
+    assert account_file.parse_token_account(bound) == account_file.TokenAccount("orders", "a", "u")
     owner = account_file.TokenAccount("orders", "kaiwudb-ansible", "u-1", "kaiwudb-ansible-token")
-    assert account_file.service_account_of(long_lived_token()) == owner
+    assert account_file.parse_token_account(long_lived_token()) == owner
     others = map(token, ({"sub": "ann"}, [1], {"kubernetes.io": None}))
     for other in (None, "", "opaque", "a.b.c", "a.é.c", *others):
-        assert account_file.service_account_of(other) is None
+        assert account_file.parse_token_account(other) is None
 
 
 def test_kubeconfig_is_the_same_in_any_order_of_runs():
@@ -55,7 +55,9 @@ def test_current_context_is_set_only_without_a_named_context():
     assert kubeconfig_with(("eu", EU), ("us", US)).current == ""
     found = kubeconfig_with(("eu", EU), keeps_current_context=False)
     assert found.current == "eu"
-    extended = account_file.add_context(found, "us", US, "orders", long_lived_token(), keeps_current_context=True)
+    extended = account_file.add_context_to_kubeconfig(
+        found, "us", US, "orders", long_lived_token(), keeps_current_context=True
+    )
     assert extended["current-context"] == "eu"
     account_file.refuse_other_current_context(found, "eu")
     with refused("invalid_option", "kaiwudb_context: us", option="dest"):
@@ -64,15 +66,15 @@ def test_current_context_is_set_only_without_a_named_context():
 
 def test_context_of_another_account_is_refused():
     found = kubeconfig_with(("eu", EU))
-    assert account_file.find_context_account(found, "us", "kaiwudb-ansible") is None
-    server, owner = account_file.find_context_account(found, "eu", "kaiwudb-ansible")
+    assert account_file.find_server_and_account_of_context(found, "us", "kaiwudb-ansible") is None
+    server, owner = account_file.find_server_and_account_of_context(found, "eu", "kaiwudb-ansible")
     assert (server, owner.namespace) == ("https://eu:6443", "orders")
     with refused("invalid_option", "kaiwudb-ansible.*auditor", option="dest"):
-        account_file.find_context_account(found, "eu", "auditor")
+        account_file.find_server_and_account_of_context(found, "eu", "auditor")
 
 
 def test_context_name_is_refused_for_a_second_kubernetes_cluster():
     found = kubeconfig_with(("default", EU))
-    account_file.refuse_other_server(found, "default", "https://EU:6443/", "https://eu:6443")
+    account_file.refuse_context_of_other_server(found, "default", "https://EU:6443/", "https://eu:6443")
     with refused("invalid_option", "https://eu:6443.*https://us:6443", option="dest"):
-        account_file.refuse_other_server(found, "default", "https://eu:6443", "https://us:6443")
+        account_file.refuse_context_of_other_server(found, "default", "https://eu:6443", "https://us:6443")

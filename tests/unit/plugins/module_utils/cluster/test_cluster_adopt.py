@@ -15,8 +15,8 @@ from typing import Any
 import pytest
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.spec import pod_template
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.spec.adopted_options import (
-    inventory_variables,
-    read_adopted_options,
+    build_inventory_variables,
+    derive_options_from_cluster,
 )
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.spec.allowed_values import (
     parse_requested_options,
@@ -98,7 +98,7 @@ def world(clock: Clock) -> World:
 
 def read_options(world: World, **asked: Any) -> tuple[state_adopt.ForeignCluster, Any]:
     there = state_adopt.read_foreign_cluster(world, NAMES)  # type: ignore[arg-type]
-    return there, read_adopted_options(there, asked)
+    return there, derive_options_from_cluster(there, asked)
 
 
 def database_container(world: World) -> Any:
@@ -160,7 +160,7 @@ def test_store_in_a_subdirectory_of_the_volume_is_mounted_by_subpath(
 
 def test_variables_returned_by_an_adoption_describe_the_cluster_completely(world: World) -> None:
     spec = adopted_spec(world)
-    variables = json.loads(json.dumps(inventory_variables(spec)))  # through a file
+    variables = json.loads(json.dumps(build_inventory_variables(spec)))  # through a file
     asked = {name.removeprefix("kaiwudb_"): value for name, value in variables.items()}
     again = resolve_spec(parse_requested_options(asked), spec.options_to_record())
     assert again.options_to_record() == spec.options_to_record() and variables["kaiwudb_image"] == "kwdb/kwdb:3.2.1"
@@ -218,7 +218,9 @@ def test_adoption_that_would_need_a_restart_is_refused_without_changes(
 
 
 def test_adoption_with_a_wrong_cluster_domain_is_refused(world: World) -> None:
-    with refused("not_adoptable", "kw-0.kw.db.svc.other.local:26257.*kw-2.kw.db.svc.other.local:26257", untouched=world):
+    with refused(
+        "not_adoptable", "kw-0.kw.db.svc.other.local:26257.*kw-2.kw.db.svc.other.local:26257", untouched=world
+    ):
         adopt(world, asked={"cluster_domain": "other.local"})
 
 
@@ -255,24 +257,24 @@ def test_adoption_finds_the_mounted_secret_with_all_certificates(world: World) -
     for asked, secret in (({}, "own"), ({"certificates_secret": "unused"}, "unused")):
         there = state_adopt.read_foreign_cluster(world, NAMES, **asked)  # type: ignore[arg-type]
         assert set(there.secrets) == ({"unused"} if asked else {"passwords", "own"})
-        options = read_adopted_options(there, asked).options
+        options = derive_options_from_cluster(there, asked).options
         found = [options.get(name) for name in ("security", "network_policy", "certificates_secret")]
         assert found == ["provided", False, secret]
 
 
 def test_adoption_is_refused_when_the_cluster_is_missing_or_ambiguous(world: World) -> None:
-    assert state_adopt.find_only_cluster(world, "db") == "kw"  # type: ignore[arg-type]
+    assert state_adopt.read_name_of_only_cluster(world, "db") == "kw"  # type: ignore[arg-type]
     web = copy.deepcopy(world["StatefulSet/kw"])
     web["metadata"]["name"] = "web"
     web["spec"]["template"]["spec"]["containers"][0]["command"] = ["nginx"]
     world.objects["StatefulSet", "web"] = web
-    assert state_adopt.find_only_cluster(world, "db") == "kw"  # type: ignore[arg-type]
+    assert state_adopt.read_name_of_only_cluster(world, "db") == "kw"  # type: ignore[arg-type]
     for name, reason, words in (("x", "no_cluster", "StatefulSet x .*: kw; .*: web"), ("web", "not_kaiwudb", "")):
         with refused(reason, words):
             state_adopt.read_foreign_cluster(world, type(NAMES)(name, "db"))  # type: ignore[arg-type]
     world.objects["StatefulSet", "second"] = {**world["StatefulSet/kw"], "metadata": {"name": "second"}}
     with refused("several_clusters", clusters=["kw", "second"]):
-        state_adopt.find_only_cluster(world, "db")  # type: ignore[arg-type]
+        state_adopt.read_name_of_only_cluster(world, "db")  # type: ignore[arg-type]
 
 
 # ---- adoption

@@ -170,7 +170,7 @@ def test_new_schedule_is_refused_without_a_reachable_location(world: World) -> N
         go(world, asked={"backup_schedule": "hourly"})
     asked = prepare_options_for_backup_pods({"backup_schedule": "hourly", "backup_claim": "disk", "backup_options": {}})
     world.objects["PersistentVolumeClaim", "disc"] = {"metadata": {"name": "disc", "uid": "1"}, "spec": {}}
-    with refused("invalid_option", " disc$", option="backup_claim", untouched=world):
+    with refused("invalid_option", "one of disc$", option="backup_claim", untouched=world):
         go(world, asked=asked)
     world.objects["PersistentVolumeClaim", "disk"] = {"metadata": {"name": "disk", "uid": "2"}, "spec": {}}
     go(world, asked=asked)

@@ -45,7 +45,7 @@ CA = certificates.CA
 NOW = datetime(2026, 12, 17, 9, 0, tzinfo=timezone.utc)
 DAY = timedelta(days=1)
 SECURE = spec(security="generated")
-HOSTS = certificates.required_host_names(SECURE)
+HOSTS = certificates.list_required_host_names(SECURE)
 
 
 def made_ca(at: datetime = NOW) -> CertificateAndKey:
@@ -85,7 +85,7 @@ def test_valid_certificates_need_no_step() -> None:
 
 
 def test_new_certificates_pass_all_checks_for_99_pods() -> None:
-    hosts = certificates.required_host_names(spec(security="generated", replicas=99))
+    hosts = certificates.list_required_host_names(spec(security="generated", replicas=99))
     assert checks.find_certificate_faults(files_of(made_ca()), hosts, NOW) == []
 
 
@@ -103,7 +103,9 @@ def test_start_after_months_renews_expired_certificates_before_the_pods(days: in
     view = seen(files_of(ca), ca, NOW + days * DAY)
     statefulset = copied(view.existing_statefulset)
     statefulset["spec"]["replicas"] = 0
-    statefulset["metadata"]["annotations"][names.STOPPED] = '{"replicas": 3, "since": "2026-12-18T20:00:00Z", "who": "ann"}'
+    statefulset["metadata"]["annotations"][names.STOPPED] = (
+        '{"replicas": 3, "since": "2026-12-18T20:00:00Z", "who": "ann"}'
+    )
     view = view.with_replaced_objects(StatefulSet={NAMES.name: statefulset}, Pod={})
     steps = [step.id for step in sleep.plan_cluster_start(spec_over(view), view, PROFILES["kwdb"]).steps]
     assert [step for step in steps if not step.startswith("repair/")] == [*first, "start/kw"]

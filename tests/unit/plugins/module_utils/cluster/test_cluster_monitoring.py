@@ -163,7 +163,7 @@ def test_each_cluster_has_a_dashboard_with_a_unique_uid() -> None:
 
 
 def test_dashboard_panels_fill_their_rows_without_overlap() -> None:
-    places = [monitoring.panel_position(index) for index in range(len(monitoring.PANELS))]
+    places = [monitoring.calculate_panel_position(index) for index in range(len(monitoring.PANELS))]
     rows = {place["y"]: [other for other in places if other["y"] == place["y"]] for place in places}
     for row in rows.values():
         ends = [0, *(place["x"] + place["w"] for place in row)]

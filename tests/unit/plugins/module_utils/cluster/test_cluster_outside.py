@@ -13,7 +13,6 @@ from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.run.co
     format_connection_commands,
 )
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.spec import certificates, manifests
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._common.errors import InputError
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._engine.profiles import PROFILES
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._tls import checks
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._tls.certificates import create_ca
@@ -72,17 +71,9 @@ def test_certificates_contain_outside_host_names_and_addresses() -> None:
         {certificates.CA: ca.certificate, **certificates.issue_leaf_certificates(made, ca, NOW)}
         for made in (before, after)
     )
-    assert checks.find_certificate_faults(new, certificates.required_host_names(after), NOW) == []
-    [fault] = checks.find_certificate_faults(old, certificates.required_host_names(after), NOW)
+    assert checks.find_certificate_faults(new, certificates.list_required_host_names(after), NOW) == []
+    [fault] = checks.find_certificate_faults(old, certificates.list_required_host_names(after), NOW)
     assert (fault.reason, all(host in fault.text for host in HOSTS)) == ("name_missing", True)
-
-
-@pytest.mark.parametrize(
-    "typed", ["db", "db.example.com:26257", "https://db.example.com", "root", "*.example.com", "[::1]"]
-)
-def test_invalid_outside_host_is_refused(typed: str) -> None:
-    with pytest.raises(InputError, match="outside_hosts"):
-        spec(outside_hosts=[typed])
 
 
 def test_outside_hosts_are_normalized() -> None:

@@ -30,7 +30,7 @@ def test_small_load_gets_the_recommended_minimum_size() -> None:
 @pytest.mark.parametrize("asked", [(3000, "1s", 1, "365d"), (3000, "1s", 20, "365d"), (100_000, "1s", 10, "2y")])
 def test_proposed_disks_hold_all_replicas_and_a_third_stays_free(asked: Any) -> None:
     wanted, found = parse_load(*asked), calculate_cluster_size(parse_load(*asked))
-    assert found.disk * found.nodes * GIB * DATA_SHARE >= wanted.bytes_per_copy * REPLICAS
+    assert found.disk * found.nodes * GIB * DATA_SHARE >= wanted.disk_bytes_per_data_copy * REPLICAS
     assert found.disk <= 4096 * 1.1 and found.cores <= 16
 
 

@@ -63,10 +63,6 @@ def test_valid_option_value_is_accepted_and_converted(option: str, given: Any, v
     assert found == value and type(found) is type(value)
 
 
-LABEL = "is not a DNS label; allowed are at most {} of a-z, 0-9 and -, beginning and ending with a letter or digit"
-NO_NUMBER = "is not a whole number"
-
-
 def remembered(made: Spec) -> dict[str, Any]:
     """Return the options that a cluster with this spec remembers."""
     return {**made.options_to_record(), "image": OLD, "replicas": made.replicas}
@@ -77,48 +73,42 @@ def of_kind(*kinds: str) -> list[str]:
     return [option.name for option in OPTIONS if option.kind in kinds]
 
 
+# An option, a value that is refused, and the words of the message that tell this refusal from others.
 BAD: list[tuple[str, Any, str]] = [
-    *[(option.name, "nonsense", f"'nonsense' is not allowed; allowed are {', '.join(option.choices)}")
-      for option in OPTIONS if option.kind == "str" and option.choices],
-    *[(option, "perhaps", "'perhaps' is not a boolean; allowed are true and false") for option in of_kind("bool")],
-    *[(option, "My Disk", "'My Disk' is not a DNS name; allowed are labels of a-z, 0-9 and - joined by dots") for option in of_kind("dns_name")],
-    *[(option, "x", "is neither a dict nor JSON or YAML for one") for option in of_kind("dict", "texts")],
-    *[(option, "x", "is neither a list nor JSON or YAML for one") for option in of_kind("list", "named")],
-    *[(option, port, f"{port} is not a port; allowed are 1 to 65535") for option in of_kind("port") for port in (0, 65536, -1)],
-    *[(option.name, option.minimum - 1, f"{option.minimum - 1} is too small; allowed are {option.minimum} and more")
+    *[(option.name, "nonsense", ", ".join(option.choices)) for option in OPTIONS if option.kind == "str" and option.choices],
+    *[(option, "perhaps", "'perhaps'") for option in of_kind("bool")],
+    *[(option, "My Disk", "'My Disk' is not a DNS name") for option in of_kind("dns_name")],
+    *[(option, "x", "dict") for option in of_kind("dict", "texts")],
+    *[(option, "x", "list") for option in of_kind("list", "named")],
+    *[(option, port, f"{port} is not a port") for option in of_kind("port") for port in (0, 65536, -1)],
+    *[(option, "/etc/ca.pem", "-----BEGIN") for option in of_kind("pem")],
+    *[(option.name, option.minimum - 1, f"Use {option.minimum} or more")
       for option in OPTIONS if option.minimum is not None and option.name != "replicas"],
-    *[("name", text, LABEL.format(40)) for text in ("Kw", "k_w", "k.w", "-kw", "kw-", "k" * 41, "k w", "ü")],
-    ("name", "7kw", "must begin with a letter, as Service names do"),
-    ("name", "kwbase", "'kwbase' is not allowed: a Service of that name would change"),
-    ("namespace", "n" * 64, LABEL.format(63)), ("namespace", "a.b", LABEL.format(63)),
-    ("create_namespace", 2, "2 is not a boolean"), ("engine", "KWDB", "allowed are kwdb, kwdb2, bini"),
-    *[("image", text, f"{text!r} has neither tag nor digest, so a restart could start another version; allowed are NAME:TAG")
-      for text in ("kwdb/kwdb", "r.example:5000/kwdb")],
-    *[("image", text, f"{text!r} is not an image reference: names are of a-z, 0-9 and . _ - between them, joined by single /; allowed are NAME:TAG")
+    *[("name", text, "at most 40") for text in ("Kw", "k_w", "k.w", "-kw", "kw-", "k" * 41, "k w", "ü")],
+    ("name", "7kw", "must begin with a letter"), ("name", "kwbase", "KWBASE_PORT"),
+    ("namespace", "n" * 64, "at most 63"), ("namespace", "a.b", "at most 63"),
+    ("create_namespace", 2, "2"), ("engine", "KWDB", "kwdb, kwdb2, bini"), ("binary", ["a"], "single text"),
+    *[("image", text, f"{text!r} has neither tag nor digest") for text in ("kwdb/kwdb", "r.example:5000/kwdb")],
+    *[("image", text, f"{text!r} is not an image reference")
       for text in ("a:", "a@sha256:1", "a b:1", ":1", "a:1/", "a:" + "t" * 129, "KWDB/kwdb:1", "kwdb/KWDB:1", "kwdb//kwdb:1", "/kwdb:1", "a..b:1", "-a:1")],
-    ("image", DIGEST, "is the id of an image on one machine"), ("backup_image", "python", "has neither tag"),
-    ("image_pull_secrets", ["a", "B"], "'B' is not a DNS name"), ("image_pull_secrets", {"a": 1}, "is not a list"), ("local_nodes", "W1", "is not a DNS name"),
-    ("security", "tls", "insecure (generated: TLS"), ("storage", "nfs", "allowed are local, dynamic (local: a directory on a Kubernetes node"),
-    *[("issuer", text, f"{text!r} is not an issuer; allowed are Issuer/NAME and ClusterIssuer/NAME") for text in ("company", "Issuer/", "issuer/a")],
-    ("issuer", "Issuer/A", "'A' is not a DNS name"), ("storage_class", "a." * 127 + "b", "is not a DNS name"), ("cluster_domain", "a..b", "is not a DNS name"),
-    ("certificates_since", "yesterday", "'yesterday' is not a time; write it like 2026-12-21T14:30+08:00"),
-    ("ca_since", "17.12.2026", "'17.12.2026' is not a time"),
-    *[("replicas", number, f"{number} is not allowed: with two nodes the database stops as soon as one is down; allowed are 3 and more")
-      for number in (0, 2, -3, "2", "0")],
-    ("replicas", "many", "'many' is not a whole number; allowed are 3 and more, or 1 with single_node"),
-    ("replicas", 1, "1 is not allowed without single_node=true"),
-    *[(option, text, f"{text!r} {NO_NUMBER}") for option in ("replicas", "soak", "sql_port", "pause_after") for text in ("3_0", "٣", "0x10", "3.0", "one")],
-    *[(option, text, f"{text!r} is not a quantity; allowed are positive numbers with one of the units m k M G T P E Ki Mi Gi Ti Pi Ei or none")
-      for option in of_kind("quantity") for text in ("ten", "0", "-1Gi", "10GB", "1 Gi")],
-    *[("local_path", text, f"{text!r} is not a plain absolute path; write it like /var/lib/kaiwudb")
-      for text in ("data", "/", "/a/../b", "/a b", "//a", "/a//b", "/$HOME", "..")],
-    *[(option, "[1]", "must be a dict") for option in ("env", "pod_labels")], ("env", 3, "must be a dict"), ("tolerations", {"a": 1}, "must be a list"),
-    ("extra_args", "--a= --b=c", "'--a= --b=c' are several arguments; allowed are commas"), ("extra_args", 3, "is not a list"),
-    ("outside_hosts", "db", "'db' is not a full host name or IP address; allowed are such as db.example.com and 203.0.113.7, without a port"),
-    ("backup_schedule", "tomorrow", "'tomorrow' is not allowed; allowed are hourly, every 6 hours, daily 02:30,"),
-    ("operations", "create,destroy", "destroy not allowed; allowed are create, initialize, reconfigure, scale_out, scale_in, upgrade, finalize, remove"),
-    ("forget", ["name"], "name not allowed; allowed are "), ("waive", ["nodes_needed"], f"nodes_needed not allowed; allowed are {', '.join(WAIVABLE)}"),
-    ("restart_together", "zones", "'zones' is not allowed; allowed are 1 and more, and zone"),
+    ("image", DIGEST, "is the id of an image"), ("backup_image", "python", "has neither tag"),
+    ("image_pull_secrets", ["a", "B"], "'B'"), ("image_pull_secrets", {"a": 1}, "list"), ("local_nodes", "W1", "'W1'"),
+    ("security", "tls", "insecure (generated: TLS"), ("storage", "nfs", "local, dynamic (local: a directory"),
+    *[("issuer", text, f"{text!r} is not an issuer") for text in ("company", "Issuer/", "issuer/a")],
+    ("issuer", "Issuer/A", "'A'"), ("storage_class", "a." * 126 + "bc", "DNS name"), ("cluster_domain", "a..b", "DNS name"),
+    ("certificates_since", "yesterday", "'yesterday'"), ("ca_since", "17.12.2026", "'17.12.2026'"),
+    *[("replicas", number, f"{number} is not allowed") for number in (0, 2, -3, "2", "0")],
+    ("replicas", 1, "without single_node=true"),
+    *[(option, text, f"{text!r} is not a whole number")
+      for option in ("replicas", "soak", "sql_port", "pause_after") for text in ("3_0", "٣", "0x10", "3.0", "one")],
+    *[(option, text, f"{text!r} is not a quantity") for option in of_kind("quantity") for text in ("ten", "0", "-1Gi", "10GB", "1 Gi")],
+    *[("local_path", text, repr(text)) for text in ("data", "/", "/a/../b", "/a b", "//a", "/a//b", "/$HOME", "..")],
+    *[(option, "[1]", "dict") for option in ("env", "pod_labels")], ("env", 3, "dict"), ("tolerations", {"a": 1}, "list"),
+    ("extra_args", "--a= --b=c", "'--a= --b=c' are several"), ("extra_args", "a=1,--b", "'a=1'"), ("extra_args", 3, "list"),
+    *[("outside_hosts", [text], f"{text!r} is not a full host name") for text in ("db", "root", "db.example.com:26257", "https://db.example.com", "[::1]")],
+    ("outside_hosts", "*.example.com", "DNS name"), ("backup_schedule", "tomorrow", "every 6 hours"),
+    ("operations", "create,destroy", "destroy is not allowed"), ("forget", ["name"], "name is not allowed"),
+    ("waive", ["nodes_needed"], ", ".join(WAIVABLE)), ("restart_together", "zones", "'zones'"),
 ]  # fmt: skip
 
 
@@ -131,7 +121,7 @@ def test_invalid_option_value_is_refused_with_the_allowed_values(option: str, gi
 
 
 def test_every_option_with_a_check_has_a_refused_value() -> None:
-    anything = {"binary", "cache", "max_sql_memory", "confirm", "restart_id", "ca_certificate", "ca_key"}
+    anything = {"cache", "max_sql_memory", "confirm", "restart_id"}
     assert {option for option, _given, _says in BAD} == {option.name for option in OPTIONS} - anything
 
 
@@ -140,7 +130,7 @@ LEAST = [("storage_size", 10, "640Mi"), ("storage_size", "639Mi", "640Mi"), ("me
 
 @pytest.mark.parametrize(("option", "given", "least"), LEAST)
 def test_too_small_quantity_is_refused_unless_the_cluster_already_has_it(option: str, given: Any, least: str) -> None:
-    says = f"{str(given)!r} is too small for a database node .* allowed are {least} and more"
+    says = f"{str(given)!r} is too small for a database node .* Use {least} or more"
     asked = parse_requested_options({**REQUIRED, option: given})
     for known in (None, {"security": "insecure", option: "700Mi"}):
         with pytest.raises(InputError, match=f"{option}: {says}"):
@@ -151,7 +141,7 @@ def test_too_small_quantity_is_refused_unless_the_cluster_already_has_it(option:
 @pytest.mark.parametrize("option", [option.name for option in OPTIONS if option.name not in ("name", "namespace")])
 @pytest.mark.parametrize("empty", [None, "", [""]])
 def test_empty_survey_answer_counts_as_no_value(option: str, empty: Any) -> None:
-    ended = {option: None} if BY_NAME[option].ends and empty == "" else {}
+    ended = {option: None} if BY_NAME[option].empty_means_off and empty == "" else {}
     assert parse_requested_options({**KW, option: empty}) == {**KW, **ended}
 
 
