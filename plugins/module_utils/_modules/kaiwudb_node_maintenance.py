@@ -35,15 +35,12 @@ DEFAULT_WINDOW = "3h"  # the value of the engine's command `node upgrade`
 
 
 def parse_maintenance_window(value: t.Any) -> int:
-    """Return the option C(window) in seconds.
-
-    Raise InputError if the value is not a duration, or shorter than the engine allows.
-    """
-    text = str(value if value not in (None, "") else DEFAULT_WINDOW).strip()
-    seconds = values.parse_seconds(text)
+    """Return option C(window) in seconds. Raise InputError if it is no duration, or shorter than the engine allows."""
+    window = str(value if value not in (None, "") else DEFAULT_WINDOW).strip()
+    seconds = values.parse_seconds(window)
     if seconds is None or seconds < plans.MIN_STORE_DEAD_SECONDS:
         allowed = f"allowed are {plans.MIN_STORE_DEAD_SECONDS} seconds and more, such as 3h, 90m or 5400"
-        raise InputError("window", f"{text!r} is not allowed; {allowed}")
+        raise InputError("window", f"{window!r} is not allowed; {allowed}")
     return int(seconds)
 
 
@@ -65,26 +62,26 @@ class MaintenanceTask(Task):
         plan = (
             plans.plan_kube_node_drain(ctx.spec, ctx.observed, self.node, node, self.window)
             if self.state == "drained"
-            else plans.plan_kube_node_return(ctx.spec, ctx.observed, self.node, node)
+            else plans.plan_end_of_maintenance(ctx.spec, ctx.observed, self.node, node)
         )
         return planning.check_plan(ctx, plan, is_first=is_first)
 
     def on_failure(self, ctx: Context, step: Step, error: TaskError) -> None:
-        """Reset the engine's setting, unless the node is still down. Add to the message what stays changed."""
-        if self._may_reset_store_dead_time(ctx, step, error):
+        """Restore the timeout for dead nodes if that is safe. Tell in the error which changes of the drain remain."""
+        if self._may_restore_timeout_after_failure(ctx, step, error):
             with contextlib.suppress(TaskError, EngineError, KubeError):
                 restore_store_dead_time(ctx)
-        if step.kind in ("evict", "kept", "return") and self.state == "drained":
+        if isinstance(step, plans.CordonedStep):
             error.add_remedy(f"{self.node} stays cordoned. Run again, or take it back (state ready).")
         if ctx.observed.journal.window:
             until = "until you take the node back (state ready). The journal keeps the old value."
             error.add_remedy(f"{plans.STORE_DEAD_SETTING} stays raised {until}")
 
-    def _may_reset_store_dead_time(self, ctx: Context, step: Step, error: TaskError) -> bool:
-        """Return whether a failed run may reset the engine's setting: the node comes back, or all pods are ready."""
+    def _may_restore_timeout_after_failure(self, ctx: Context, step: Step, error: TaskError) -> bool:
+        """Return whether the longer timeout is no longer needed: the maintenance is over, or no pod was evicted."""
         # If uncordoning fails, the node is still down. If the window was opened for another node, it stays open.
         window = ctx.observed.journal.window
-        if error.reason == "lock_lost" or window.get("node") != self.node or step.kind in ("restore", "uncordon"):
+        if error.reason == "lock_lost" or window.get("node") != self.node or isinstance(step, plans.UndoStep):
             return False
         pods = map(ctx.observed.pods.get, ctx.observed.expected_pods())
         return self.state == "ready" or all(pod and is_pod_ready(pod) for pod in pods)

@@ -58,11 +58,12 @@ class ReplaceTask(Task):
 
     def plan(self, ctx: Context, *, is_first: bool) -> Plan:
         planning.refuse_missing_cluster(ctx)
-        ordinal, nodes = self._find_ordinal(ctx), fallback_if_forbidden(lambda: ctx.client.list("Node")[0], None)
+        self._refuse_irreplaceable_pod(ctx)
+        ordinal, nodes = ordinal_in_name(self.pod) or 0, fallback_if_forbidden(lambda: ctx.client.list("Node")[0], None)
         health = ctx.health() if ctx.observed.nodes is not None else None
         loss = lost_node.diagnose_pod(ctx.observed, ordinal, nodes)
-        loss = replace(loss, given_up=self._is_confirmed_lost(ctx, loss))
-        keeps_volume = self._keeps_volume(ctx, ordinal)
+        loss = replace(loss, is_confirmed_lost=self._is_confirmed_lost(ctx, loss))
+        keeps_volume = self._does_volume_outlive_claim(ctx, ordinal)
         plan = plan_replacement(
             ctx.spec,
             ctx.observed,
@@ -73,7 +74,7 @@ class ReplaceTask(Task):
             target_kube_node=self.target,
             keeps_volume=keeps_volume,
         )
-        self._record_loss(ctx, plan, loss)
+        self._save_loss_for_result(ctx, plan, loss)
         planning.refuse_paused_cluster(ctx, plan)
         plan = planning.evaluate_first_gates(ctx, plan)
         if plan.steps and is_first:
@@ -82,56 +83,49 @@ class ReplaceTask(Task):
             missing_rights.refuse_missing_rights(ctx.client, plan, ctx.spec.namespace)
         return plan
 
-    def _keeps_volume(self, ctx: Context, ordinal: int) -> bool:
-        """Return whether the volume that a storage class provisioned outlives its claim; true for local volumes."""
+    def _does_volume_outlive_claim(self, ctx: Context, ordinal: int) -> bool:
+        """Return whether the pod's volume will still exist after its claim is deleted. A local volume always does."""
         claim = ctx.names.claim_name(ordinal)
         if ctx.spec.storage == "local" or claim not in ctx.observed.claims:
             return True
-        patches = ctx.spec.volumes == "archive" or (
+        can_retain = ctx.spec.volumes == "archive" or (
             ctx.spec.volumes == "retain" and ctx.client.can_i("patch", "persistentvolumes", "", None)
         )
-        return patches or not planning.find_claims_deleted_with_data(ctx, [claim])
+        return can_retain or not planning.find_claims_deleted_with_data(ctx, [claim])
 
     def _is_confirmed_lost(self, ctx: Context, loss: lost_node.PodDiagnosis) -> bool:
-        """Return whether the user has confirmed with option C(lost) that this Kubernetes node is lost.
+        """Return whether option C(lost) confirms the loss of the Kubernetes node on which the pod is now.
 
-        The confirmation applies to the node on which the run found the pod first, not to the one to which the run moves
-        it. If that one is lost, too, the user runs the module again with another C(kubernetes_node).
+        The option only counts for the node on which the run first found the pod, not for the one to which it moves.
         """
         notes = ctx.handover.notes
         if self.lost and "lost_on" not in notes:
-            kept = lost_node.find_noted_replacement(ctx.observed, self.pod)
-            moved = (
-                kept is not None
-                and lost_node.is_old_storage_deleted(ctx.observed, kept)
-                and loss.kube_node not in kept.away
-            )
-            notes["lost_on"] = "" if moved and not self.target else loss.kube_node
+            earlier = lost_node.find_replacement_in_journal(ctx.observed, self.pod)
+            is_elsewhere = earlier is not None and loss.kube_node not in earlier.away
+            has_moved = earlier and is_elsewhere and lost_node.is_old_storage_deleted(ctx.observed, earlier)
+            notes["lost_on"] = "" if has_moved and not self.target else loss.kube_node
         return self.lost and loss.kube_node == notes["lost_on"]
 
-    def _record_loss(self, ctx: Context, plan: Plan, loss: lost_node.PodDiagnosis) -> None:
-        """Note for the result what was lost when the replacement began, even if an earlier run began it."""
-        lost = plan.lost_node
-        kind, text, kubernetes_node = (
-            (lost.kind, lost.why, lost.on) if lost and lost.kind else (loss.kind, loss.explanation, loss.kube_node)
-        )
-        facts = {"kind": kind, "text": text, "kubernetes_node": kubernetes_node or None}
-        ctx.handover.notes.setdefault("loss", facts)
+    def _save_loss_for_result(self, ctx: Context, plan: Plan, loss: lost_node.PodDiagnosis) -> None:
+        """Save the first diagnosis of this replacement for the module's result, even if an earlier run made it."""
+        kind, text, kube_node = loss.kind, loss.explanation, loss.kube_node
+        if plan.lost_node and plan.lost_node.kind:
+            kind, text, kube_node = plan.lost_node.kind, plan.lost_node.why, plan.lost_node.on
+        ctx.handover.notes.setdefault("loss", {"kind": kind, "text": text, "kubernetes_node": kube_node or None})
 
-    def _find_ordinal(self, ctx: Context) -> int:
-        """Return the pod's ordinal. Raise Refusal or InputError if the pod cannot be replaced."""
+    def _refuse_irreplaceable_pod(self, ctx: Context) -> None:
         if ctx.spec.single_node:
             explanation = f"{ctx.spec.name} is a single node, so no other node has its data"
             raise Refusal(explanation, "single_node", "Bring its volume back, or restore a backup.", resumable=False)
         if ctx.observed.keeps_single_copy:
             raise single_replica.build_replacement_refusal(ctx.observed, self.pod)
         if self.pod not in ctx.observed.expected_pods():
-            explanation = f"{ctx.spec.name} has no pod {self.pod}; it has {', '.join(ctx.observed.expected_pods())}"
+            pods = ", ".join(ctx.observed.expected_pods())
+            explanation = f"{ctx.spec.name} has no pod {self.pod}; it has {pods}"
             raise Refusal(explanation, "unknown_node", resumable=False)
         if self.target and ctx.spec.storage != "local":
             problem = f"only works with local volumes; with {user_option_name('storage')}=dynamic leave it out"
             raise InputError("kubernetes_node", problem)
-        return ordinal_in_name(self.pod) or 0
 
     def on_failure(self, ctx: Context, step: Step, error: TaskError) -> None:
         if error.reason == "volume_not_empty":

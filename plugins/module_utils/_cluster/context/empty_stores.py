@@ -15,14 +15,14 @@ from ..state.pods import is_pod_ready, may_be_running
 if t.TYPE_CHECKING:
     from .context import Context
 
-_REQUEST_TIMEOUT = 5.0  # timeout of one request
+_REQUEST_TIMEOUT = 5.0  # seconds
 _NOT_INITIALIZED = b"waiting for cluster initialization"  # kwbase/pkg/server/server.go
 
 
 def list_pods_without_data(ctx: Context) -> frozenset[str]:
-    """Return the pods whose database waits for the first initialisation of a cluster that was initialised before.
+    """Return the pods that have lost their data: they wait for C(init), although the cluster is initialised.
 
-    The result is empty while any node answers SQL.
+    Pods are only asked if no node answers SQL. Otherwise the result is empty.
     """
     observed = ctx.observed
     if observed.nodes is not None or not observed.initialized:
@@ -34,21 +34,21 @@ def list_pods_without_data(ctx: Context) -> frozenset[str]:
         and may_be_running(live_pod)
         and not is_pod_ready(live_pod)
         and not find_kube_node_and_problem(observed, pod)
-        and _waits_for_first_init(ctx, pod)
+        and _is_waiting_for_init(ctx, pod)
     )
 
 
-def _waits_for_first_init(ctx: Context, pod: str) -> bool:
-    """Return whether the pod's health check says that it waits for a first initialisation; False without an answer."""
+def _is_waiting_for_init(ctx: Context, pod: str) -> bool:
+    """Return whether the pod's health endpoint says that it waits for C(init); False if it does not answer."""
     try:
         with ctx.client.port_forward(ctx.names.namespace, pod, ctx.spec.http_port, bind=("127.0.0.1", 0)) as address:
-            return _NOT_INITIALIZED in _read_health_check(address, secure=ctx.spec.is_secure)
+            return _NOT_INITIALIZED in _read_health_endpoint(address, secure=ctx.spec.is_secure)
     except (KubeError, OSError, http.client.HTTPException):
         return False
 
 
-def _read_health_check(address: tuple[str, int], *, secure: bool) -> bytes:
-    """Return the answer of the database's health check. The certificate is not verified, because no secret is sent."""
+def _read_health_endpoint(address: tuple[str, int], *, secure: bool) -> bytes:
+    """Return the body of the answer. The server's certificate is not verified, because no secret is sent."""
     connection = http.client.HTTPConnection(*address, timeout=_REQUEST_TIMEOUT)
     if secure:
         context = ssl.SSLContext(ssl.PROTOCOL_TLS_CLIENT)

@@ -16,37 +16,27 @@ def describe_required_confirmation(cluster_name: str) -> str:
 
 
 def check_removal_confirmed(cluster_name: str, confirm: str | None) -> Gate:
-    """Return the gate that checks whether the option C(confirm) repeats the cluster's name."""
-    return Gate(
-        "confirmed",
-        confirm or "nothing",
-        cluster_name,
-        confirm == cluster_name,
-        f"{user_option_name('confirm')} {describe_required_confirmation(cluster_name)}.",
-    )
+    """Return the gate that holds if option C(confirm) repeats the cluster's name."""
+    explanation = f"{user_option_name('confirm')} {describe_required_confirmation(cluster_name)}."
+    return Gate("confirmed", confirm or "nothing", cluster_name, confirm == cluster_name, explanation)
 
 
 def check_deletion_protection(tables: t.Sequence[str] | None, *, is_enabled: bool) -> Gate:
-    """Return the gate that protects a cluster with tables from removal.
+    """Return the gate that forbids the removal of a cluster in which users have tables.
 
-    C(tables) are the tables of users; None if they are not known, which also prevents the removal. C(is_enabled) says
-    whether the protection is on.
+    C(tables) is None if the tables are unknown, which also forbids it.
     """
     if not is_enabled:
         return Gate("protected", "off", "no tables, or off", True)
+    remedy = f"To remove it anyway, set {user_option_name('deletion_protection')} to false."
     if tables is None:
-        count, obstacle = UNKNOWN, "no node answers, so the cluster may still have tables"
-    else:
-        count = pluralize(len(tables), "table")
-        obstacle = f"the cluster has {count} ({', '.join(tables[:3])}{' …' if len(tables) > 3 else ''})"
-    explanation = f"{obstacle}. To remove it anyway, set {user_option_name('deletion_protection')} to false."
-    return Gate("protected", count, "no tables, or off", tables is not None and not tables, explanation)
+        explanation = f"no node answers, so the cluster may still have tables. {remedy}"
+        return Gate("protected", UNKNOWN, "no tables, or off", False, explanation)
+    count, first_tables = pluralize(len(tables), "table"), ", ".join(tables[:3]) + (" …" if tables[3:] else "")
+    explanation = f"the cluster has {count} ({first_tables}). {remedy}"
+    return Gate("protected", count, "no tables, or off", not tables, explanation)
 
 
 def check_no_backup_running(running_backups: t.Sequence[str]) -> Gate:
-    """Return the gate that checks that no backup or restore is running."""
-    return build_affected_items_gate(
-        "jobs_running",
-        running_backups,
-        f"A backup or restore is running: {', '.join(running_backups)}. Wait until it ends, or stop it.",
-    )
+    explanation = f"A backup or restore is running: {', '.join(running_backups)}. Wait until it ends, or stop it."
+    return build_affected_items_gate("jobs_running", running_backups, explanation)

@@ -19,44 +19,38 @@ if t.TYPE_CHECKING:
 def check_before_replacement(
     observed: Observed, health: EngineHealth | None, replacement: Replacement, diagnosis: PodDiagnosis
 ) -> list[Gate]:
-    """Return the gates before the claim and volume of a lost database node are deleted. Each gate says whether it holds.
+    """Return the gates that must hold before the claim and volume of a lost database node are deleted.
 
-    Its ranges lack a replica already, and other nodes may be down, too. So ranges need not be whole, but each one must
-    have a live majority without the lost node.
+    Ranges may be under-replicated, but each one must have a live majority without the lost node.
     """
     relevant_gates = ("engine_answers", "ranges_unavailable")
     gates = [gate for gate in check_before_disruption(observed, health) if gate.name in relevant_gates]
     if health is None or observed.nodes is None:
         return gates
-    not_ended_explanation = (
-        f"{diagnosis.explanation[:1].upper()}{diagnosis.explanation[1:]}. If it is switched off for good, confirm this with "
-        f"{user_option_name('lost')}=true, with the taint node.kubernetes.io/out-of-service, or by deleting "
-        "the Node. Otherwise bring it back."
+    may_return = (
+        f"{diagnosis.explanation}. If it is switched off for good, confirm this with {user_option_name('lost')}=true, "
+        "with the taint node.kubernetes.io/out-of-service, or by deleting the Node. Otherwise bring it back."
     )
-    second_reading_needed = (
-        f"Every range has a live majority now. This must still be so after {health.apart:.0f} s. Wait."
-    )
+    not_steady = f"Every range has a live majority now. This must still be so after {health.apart:.0f} s. Wait."
     return [
         *gates,
         _check_lost_node_dead(observed, health, replacement, diagnosis),
-        Gate(
-            "process_ended", diagnosis.kind, "never comes back", diagnosis.is_old_process_ended, not_ended_explanation
-        ),
+        Gate("process_ended", diagnosis.kind, "never comes back", diagnosis.is_old_process_ended, may_return),
         check_replicas_can_move(observed, health, replacement.before),
-        build_duration_gate("majority_steady", health.kept_for, health.apart, second_reading_needed),
+        build_duration_gate("majority_steady", health.kept_for, health.apart, not_steady),
     ]
 
 
 def _check_lost_node_dead(
     observed: Observed, health: EngineHealth, replacement: Replacement, diagnosis: PodDiagnosis
 ) -> Gate:
-    """Return the gate that checks whether the database counts the lost node as dead."""
+    """Return the gate that holds if the database counts the lost node as dead, or it is decommissioned and empty."""
     live_rows = [
         row
         for row in observed.all_database_nodes_of(replacement.pod)
         if row.is_live
         and (row.id in replacement.before or diagnosis.kind == "none")
-        and not (row.is_decommissioning and not any(row.id in item.replicas for item in health.ranges))
+        and (not row.is_decommissioning or any(row.id in item.replicas for item in health.ranges))
     ]
     if not live_rows:
         return Gate("node_dead", "dead", "dead", True)
@@ -71,6 +65,6 @@ def _check_lost_node_dead(
         remedy = "To move a live node, decommission it first (playbook decommission)."
     else:
         # Kubernetes already says that the pod does not run. The database notices it some seconds later.
-        explanation = f"{node} still counts as live. A stopped node does so for at most 15 s."
+        explanation = f"{node} still counts as live. Wait: the database needs up to 15 s to notice that it has stopped."
         return Gate("node_dead", UNKNOWN, "dead", False, explanation)
     return Gate("node_dead", f"live: {live_ids}", "dead", False, f"{node} is live. {remedy}")

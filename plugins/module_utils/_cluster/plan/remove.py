@@ -19,14 +19,14 @@ if t.TYPE_CHECKING:
 
 
 def removal_keeps_claims(spec: Spec) -> bool:
-    """Return whether the removal keeps the claims. Without its claim, a volume of a storage class would be lost."""
+    """Return whether the claims stay. They do for C(volumes=retain) with a storage class, which would delete the data."""
     return bool(spec.storage == "dynamic" and spec.volumes == "retain")
 
 
 def removal_keeps_passwords(spec: Spec, observed: Observed) -> bool:
-    """Return whether the removal keeps the passwords of declared users, because the kept data still has these users."""
-    data = observed.volumes or observed.claims
-    return bool(spec.volumes == "retain" and data and observed.names.users in observed.objects["Secret"])
+    """Return whether the Secret with the passwords of database users stays. It does as long as their data does."""
+    has_data = observed.volumes or observed.claims
+    return bool(spec.volumes == "retain" and has_data and observed.names.users in observed.objects["Secret"])
 
 
 def plan_removal(
@@ -45,20 +45,21 @@ def plan_removal(
         erased_claims: names of the claims whose storage class erases the data when they are deleted.
     """
     if volumes_only:
-        observed = _keep_only_volumes(spec, observed)
+        observed = _reduce_to_unused_volumes(spec, observed)
     if observed.paused_by:
         raise Refusal(f"{spec.name} is paused ({observed.paused_by})", "paused", END_PAUSE_REMEDY, resumable=False)
     are_claims_kept = bool(observed.claims) and removal_keeps_claims(spec)
     kept_passwords = {f"Secret/{observed.names.users}"} if removal_keeps_passwords(spec, observed) else set()
     is_kind_kept = {"PersistentVolume": spec.volumes == "retain", "PersistentVolumeClaim": are_claims_kept}
-    steps = plan_deletions(
-        backup_schedule.schedule_objects_to_delete(observed), "with the cluster", "remove", requested=True
-    )
-    steps += _plan_pod_and_claim_removal(spec, observed, are_claims_kept=are_claims_kept, erased_claims=erased_claims)
+    steps = _plan_object_deletions(backup_schedule.schedule_objects_to_delete(observed))
+    # The StatefulSet goes first, because it would create the pods again.
+    for part, objects in (("statefulset", observed.objects["StatefulSet"]), ("pods", observed.pods)):
+        if objects:
+            steps.append(_build_removal_step(part, ", ".join(sorted(objects))))
+    if observed.claims and not are_claims_kept:
+        steps.append(_plan_claim_removal(spec, observed, erased_claims))
     # cert-manager would create a missing Secret again, so its objects go before the Secrets.
-    steps += plan_deletions(
-        cert_manager.cert_manager_objects_to_delete(observed), "with the cluster", "remove", requested=True
-    )
+    steps += _plan_object_deletions(cert_manager.cert_manager_objects_to_delete(observed))
     others = [
         f"{kind}/{name}"
         for kind in ("Service", "PodDisruptionBudget", "ServiceAccount", "NetworkPolicy", "Secret")
@@ -66,22 +67,19 @@ def plan_removal(
         if f"{kind}/{name}" not in kept_passwords
     ]
     if others:
-        steps.append(Step("remove/objects", ", ".join(others), "remove", requested=True))
-    steps += plan_deletions(
-        monitoring.operator_objects_to_delete(observed), "with the cluster", "remove", requested=True
-    )
+        steps.append(_build_removal_step("objects", ", ".join(others)))
+    steps += _plan_object_deletions(monitoring.operator_objects_to_delete(observed))
     if observed.volumes and not is_kind_kept["PersistentVolume"]:
-        summary = f"{spec.volumes} {', '.join(sorted(observed.volumes))}"
-        local = spec.storage == "local"
-        steps.append(Step("remove/volumes", summary, "remove", requested=True, policy=spec.volumes, local=local))
+        title = f"{spec.volumes} {', '.join(sorted(observed.volumes))}"
+        steps.append(_build_removal_step("volumes", title, policy=spec.volumes, local=spec.storage == "local"))
     if observed.objects["ConfigMap"]:
-        steps.append(Step("remove/journal", observed.names.journal, "remove", requested=True))
+        steps.append(_build_removal_step("journal", observed.names.journal))
     if has_lock and not steps and not volumes_only:
-        steps.append(Step("remove/lock", observed.names.lock, "remove", requested=True))
-    # Kept claims and passwords would be deleted with the namespace. Kept local volumes need it too: erasing them later takes pods.
+        steps.append(_build_removal_step("lock", observed.names.lock))
+    # Kept claims would be deleted with the namespace. Kept local volumes need it too: erasing them later takes pods.
     needs_namespace = are_claims_kept or kept_passwords or (observed.volumes and is_kind_kept["PersistentVolume"])
     if observed.namespace and observed.owns_namespace and not needs_namespace:
-        steps.append(Step("remove/namespace", spec.namespace, "remove", requested=True))
+        steps.append(_build_removal_step("namespace", spec.namespace))
     changes = {
         f"{kind}/{name}": ("present", None)
         for kind, items in observed.objects.items()
@@ -92,8 +90,8 @@ def plan_removal(
     return exclude_disallowed_steps(Plan(headline, tuple(steps), changes=changes), spec)
 
 
-def _keep_only_volumes(spec: Spec, observed: Observed) -> Observed:
-    """Return the observed state without anything but volumes. Raise Refusal if the volumes are still in use."""
+def _reduce_to_unused_volumes(spec: Spec, observed: Observed) -> Observed:
+    """Return a copy of the state that has only the PersistentVolumes. Raise Refusal if they are still in use."""
     used_claims = sorted(name for name, claim in observed.claims.items() if not is_being_wiped(claim))
     if used_claims or observed.statefulset is not None:
         explanation = f"the volumes of {spec.name} are in use: {', '.join(used_claims) or 'its StatefulSet exists'}"
@@ -102,25 +100,19 @@ def _keep_only_volumes(spec: Spec, observed: Observed) -> Observed:
     return replace(observed, objects=objects, namespace={})
 
 
-def _plan_pod_and_claim_removal(
-    spec: Spec, observed: Observed, *, are_claims_kept: bool, erased_claims: t.Collection[str]
-) -> list[Step]:
-    """Return the steps that delete the StatefulSet, then the pods, which it would create again, and then the claims.
+def _plan_claim_removal(spec: Spec, observed: Observed, erased_claims: t.Collection[str]) -> Step:
+    title = ", ".join(sorted(observed.claims))
+    if erased_claims:
+        title += f"; the storage class then erases the data of {', '.join(sorted(erased_claims))}"
+    local = spec.storage == "local"
+    if spec.volumes == "wipe" or (spec.volumes == "archive" and not local):  # this needs more rights
+        return _build_removal_step("claims", title, policy=spec.volumes, local=local)
+    return _build_removal_step("claims", title)
 
-    C(are_claims_kept) says whether the claims are kept.
-    """
-    steps = [
-        Step(f"remove/{part}", ", ".join(sorted(objects)), "remove", requested=True)
-        for part, objects in (("statefulset", observed.objects["StatefulSet"]), ("pods", observed.pods))
-        if objects
-    ]
-    if observed.claims and not are_claims_kept:
-        title = ", ".join(sorted(observed.claims))
-        if erased_claims:
-            title += f"; the storage class then erases the data of {', '.join(sorted(erased_claims))}"
-        local = spec.storage == "local"
-        policy = spec.volumes if spec.volumes == "wipe" or (spec.volumes == "archive" and not local) else ""
-        steps.append(
-            Step("remove/claims", title, "remove", requested=True, policy=policy, local=bool(policy) and local)
-        )
-    return steps
+
+def _plan_object_deletions(objects: t.Iterable[str]) -> list[Step]:
+    return plan_deletions(objects, "with the cluster", "remove", requested=True)
+
+
+def _build_removal_step(part: str, title: str, *, policy: str = "", local: bool = False) -> Step:
+    return Step(f"remove/{part}", title, "remove", requested=True, policy=policy, local=local)

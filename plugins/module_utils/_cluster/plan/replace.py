@@ -15,19 +15,18 @@ from ..._common.errors import Refusal, TaskError
 from ..._common.wording import user_option_name
 from ..spec import volume_manifests
 from ..spec.names import ordinal_in_name
-from ..state import volumes
 from ..state.engine_health import may_hold_replicas
 from ..state.kube_nodes import zones_by_kube_node
 from ..state.lost_majority import check_majority
 from ..state.lost_node import (
-    build_cleaning_note,
+    build_directory_cleanup_entry,
     build_replacement,
-    find_interrupted_replacement,
-    find_noted_replacement,
+    find_replacement_in_journal,
+    find_replacement_to_continue,
     is_old_storage_deleted,
     serves_with_new_store,
 )
-from ..state.volumes import has_lost_volume, is_retired
+from ..state.volumes import has_lost_volume, is_retired, kube_node_of
 from .locality import plan_topology_configmap
 from .plan import Plan
 from .step import KubeNodeChoice, ReplaceStep, Step
@@ -66,105 +65,79 @@ def plan_replacement(
         target_kube_node: the Kubernetes node for the new volume; "" to choose one.
         keeps_volume: whether a volume from a storage class still exists after its claim is deleted.
     """
-    name = observed.names.pod_name(ordinal)
-    continued_replacement = find_interrupted_replacement(observed, ordinal, loss, target_kube_node)
-    claim = observed.claim(ordinal)
-    if (
-        spec.storage == "local"
-        and not (continued_replacement or loss.given_up)
-        and claim is not None
-        and has_lost_volume(claim)
-    ):
-        raise Refusal(
-            f"somebody deleted the PersistentVolume of {name}, but its data is still on its disk",
-            "volume_lost",
+    pod, claim, local = observed.names.pod_name(ordinal), observed.claim(ordinal), spec.storage == "local"
+    continued = find_replacement_to_continue(observed, ordinal, loss, target_kube_node)
+    if local and claim is not None and has_lost_volume(claim) and not (continued or loss.is_confirmed_lost):
+        explanation = f"somebody deleted the PersistentVolume of {pod}, but its data is still on its disk"
+        remedy = (
             "Playbook deploy creates the volume again and keeps the data. If the disk is lost, too, confirm "
-            f"this with {user_option_name('lost')}=true.",
-            node=name,
-            resumable=False,
+            f"this with {user_option_name('lost')}=true."
         )
-    lost_node = continued_replacement or _merge_earlier_replacement(
-        build_replacement(observed, health, ordinal, loss), find_noted_replacement(observed, name)
+        raise Refusal(explanation, "volume_lost", remedy, node=pod, resumable=False)
+    lost_node = continued or _merge_earlier_replacement(
+        build_replacement(observed, health, ordinal, loss), find_replacement_in_journal(observed, pod)
     )
-    nodes = {row.id: row for row in observed.nodes or ()}
-    lost_rows = [nodes[node_id] for node_id in lost_node.ids if node_id in nodes]
+    rows_by_id = {row.id: row for row in observed.nodes or ()}
+    lost_rows = [rows_by_id[node_id] for node_id in lost_node.ids if node_id in rows_by_id]
     ids_to_decommission = tuple(row.id for row in lost_rows if not row.is_decommissioning)
 
-    def build_replace_step(kind: str, title: str, **more: t.Any) -> Step:
-        local = spec.storage == "local"
-        return ReplaceStep(
-            f"{kind}/{name}", title, OPERATION, pod=name, local=local, lost_node=lost_node, loss=loss, **more
-        )
+    def build_step(kind: str, title: str, **fields: t.Any) -> Step:
+        step_id = f"{kind}/{pod}"
+        return ReplaceStep(step_id, title, OPERATION, pod=pod, local=local, lost_node=lost_node, loss=loss, **fields)
 
-    if loss.kind == "none" and target_kube_node not in ("", loss.kube_node) and continued_replacement is None:
+    if loss.kind == "none" and target_kube_node not in ("", loss.kube_node) and continued is None:
         # The node is not lost, so this step's gate refuses the plan and says what to do first.
-        refused_step = build_replace_step("decommission_lost", loss.explanation)
-        return Plan(f"{spec.name}: replace {name}", (refused_step,), lost_node=lost_node)
+        refused_step = build_step("decommission_lost", loss.explanation)
+        return Plan(f"{spec.name}: replace {pod}", (refused_step,), lost_node=lost_node)
     has_new_node = serves_with_new_store(observed, lost_node)
     releases_volume = not has_new_node and not is_old_storage_deleted(observed, lost_node)
     # If a gate refuses the plan anyway, do not look for a place: an error about that would hide the gate's reason.
     may_release = (loss.is_old_process_ended or bool(target_kube_node)) and not check_majority(observed).never
-    lacks_volume = observed.names.volume_name(ordinal) not in observed.volumes and not has_new_node
-    needs_kube_node = spec.storage == "local" and (may_release if releases_volume else lacks_volume)
-    choice = (
-        _choose_kube_node(spec, observed, ordinal, kube_nodes, loss, target_kube_node, lost_node.away)
-        if needs_kube_node
-        else None
-    )
-    # Check the new directory for old data before the lost node gives up anything.
-    checked_kube_node = choice.node if choice and releases_volume and spec.local_pv_prepare == "pod" else ""
+    lacks_volume = observed.volume(ordinal) is None and not has_new_node
+    choice = None
+    if local and (may_release if releases_volume else lacks_volume):
+        choice = _choose_node_for_volume(spec, observed, ordinal, kube_nodes, loss, target_kube_node, lost_node.away)
+    # The first step checks the new directory for old data, before the lost node gives up anything.
+    node_to_check = choice.node if choice and releases_volume and spec.local_pv_prepare == "pod" else ""
     steps: list[Step] = []
     changes: Changes = {}
-    rows: list[dict[str, t.Any]] = []
+    volume_table: list[dict[str, t.Any]] = []
     if ids_to_decommission:
         title = f"decommission node {', '.join(map(str, ids_to_decommission))}: {loss.explanation}"
-        steps.append(
-            build_replace_step("decommission_lost", title, ids=ids_to_decommission, kube_node=checked_kube_node)
-        )
-        checked_kube_node = ""
+        steps.append(build_step("decommission_lost", title, ids=ids_to_decommission, kube_node=node_to_check))
     if releases_volume:
-        how = " by force" if loss.needs_forced_deletion else ""
-        title = (
-            f"delete claim {observed.names.claim_name(ordinal)} and pod "
-            f"{name}{how}{_describe_old_volume(spec, observed, ordinal, keeps_volume=keeps_volume)}"
-        )
-        # The volume is archived first. The policy tells which permissions that needs.
-        policy = "archive" if spec.storage != "local" and spec.volumes == "archive" else ""
-        steps.append(build_replace_step("release_volume", title, policy=policy, kube_node=checked_kube_node))
+        title = f"delete claim {observed.names.claim_name(ordinal)} and pod {pod}"
+        title += " by force" if loss.needs_forced_deletion else ""
+        title += _describe_what_happens_to_old_volume(spec, observed, ordinal, keeps_volume=keeps_volume)
+        policy = "archive" if not local and spec.volumes == "archive" else ""  # it needs the right to patch volumes
+        steps.append(build_step("release_volume", title, policy=policy, kube_node="" if steps else node_to_check))
     if choice:
-        if spec.volumes in ("archive", "wipe") and not (
-            continued_replacement and _is_directory_clean(spec, observed, ordinal, choice.node)
-        ):
+        is_cleaned = continued and _was_new_directory_cleaned(spec, observed, ordinal, choice.node)
+        if spec.volumes in ("archive", "wipe") and not is_cleaned:
             title = f"{spec.volumes} old data of this pod on {choice.node}"
-            steps.append(build_replace_step("clean_directory", title, kube_node=choice.node))
-        volume_steps, rows = _plan_new_volume(spec, observed, ordinal, choice, kube_nodes, changes)
+            steps.append(build_step("clean_directory", title, kube_node=choice.node))
+        volume_steps, volume_table = _plan_new_volume(spec, observed, ordinal, choice, kube_nodes, changes)
         steps += volume_steps
     if not has_new_node:
-        steps.append(build_replace_step("join", f"{name} comes back empty, as a new node"))
-    ids = ", ".join(map(str, lost_node.ids))
+        steps.append(build_step("join", f"{pod} comes back empty, as a new node"))
+    lost_ids = ", ".join(map(str, lost_node.ids))
     # This step is also needed after an earlier run that came this far, to check and record the end.
-    if steps or continued_replacement or any(may_hold_replicas(health, row.id) for row in lost_rows):
-        empty = f"node {ids} has no replicas and " if ids else ""
-        steps.append(build_replace_step("drained", f"wait until {empty}all ranges are whole"))
-    if steps and ids:
-        changes[f"node/{ids}"] = (name, "decommissioned")
-    summary = (
-        f"replace {name}: {lost_node.why or loss.explanation}"
-        if steps
-        else f"nothing to replace, {name} serves: {loss.explanation}"
-    )
+    if steps or continued or any(may_hold_replicas(health, row.id) for row in lost_rows):
+        is_empty = f"node {lost_ids} has no replicas and " if lost_ids else ""
+        steps.append(build_step("drained", f"wait until {is_empty}all ranges are whole"))
+    waiting = tuple(missing_directories.directories_to_create(spec, observed))
+    if not steps:
+        return Plan(f"{spec.name}: nothing to replace, {pod} serves: {loss.explanation}", (), waiting=waiting)
+    if lost_ids:
+        changes[f"node/{lost_ids}"] = (pod, "decommissioned")
+    headline = f"{spec.name}: replace {pod}: {lost_node.why or loss.explanation}"
     return Plan(
-        f"{spec.name}: {summary}",
-        tuple(steps),
-        changes=changes,
-        placement=tuple(rows),
-        waiting=tuple(missing_directories.directories_to_create(spec, observed)),
-        lost_node=lost_node if steps else None,
+        headline, tuple(steps), changes=changes, placement=tuple(volume_table), waiting=waiting, lost_node=lost_node
     )
 
 
 def _merge_earlier_replacement(lost_node: Replacement, earlier: Replacement | None) -> Replacement:
-    """Return C(lost_node), plus what an earlier replacement of this pod has not removed yet."""
+    """Return C(lost_node) plus the node ids and lost Kubernetes nodes of an earlier, unfinished replacement."""
     if earlier is None:
         return lost_node
     return replace(
@@ -175,13 +148,11 @@ def _merge_earlier_replacement(lost_node: Replacement, earlier: Replacement | No
     )
 
 
-def _is_directory_clean(spec: Spec, observed: Observed, ordinal: int, kube_node: str) -> bool:
+def _was_new_directory_cleaned(spec: Spec, observed: Observed, ordinal: int, kube_node: str) -> bool:
     """Return whether an earlier run has already removed old data from the directory of the new volume."""
-    journaled = observed.journal.replacing.get(observed.names.pod_name(ordinal), {})
-    return bool(
-        journaled.get("clearing")
-        == build_cleaning_note(kube_node, volume_manifests.volume_directory(spec, ordinal), done=True)
-    )
+    entry = observed.journal.replacing.get(observed.names.pod_name(ordinal), {})
+    path = volume_manifests.default_volume_directory(spec, ordinal)
+    return bool(entry.get("clearing") == build_directory_cleanup_entry(kube_node, path, done=True))
 
 
 def _plan_new_volume(
@@ -192,7 +163,7 @@ def _plan_new_volume(
     kube_nodes: t.Sequence[Object] | None,
     changes: Changes,
 ) -> tuple[list[Step], list[dict[str, t.Any]]]:
-    """Return the steps that create the pod's new volume, and the table of all volumes as it will be then. Add it to C(changes)."""
+    """Return the steps that create the pod's new volume, and the resulting table of all volumes. Update C(changes)."""
     volume, size = observed.volume(ordinal), f"{spec.storage_size} on {choice.node}"
     previous_volume = volume if spec.volumes in ("archive", "wipe") else None
     created_step = build_volume_step(spec, ordinal, choice, kube_nodes, previous_volume, OPERATION)
@@ -200,40 +171,34 @@ def _plan_new_volume(
     rows = build_volume_table(spec, observed, [volume_step], zones_by_kube_node(kube_nodes))
     # This comes before the volume: the pod starts as soon as that exists, and reads its zone.
     topology = plan_topology_configmap(spec, observed, rows, kube_nodes, changes)
-    former_location = f"on {volumes.kube_node_of(volume)}" if volume else None
+    former_location = f"on {kube_node_of(volume)}" if volume else None
     changes[f"PersistentVolume/{observed.names.volume_name(ordinal)}"] = (former_location, size)
     return [*(replace(item, operation=OPERATION) for item in topology), volume_step], rows
 
 
-def _describe_old_volume(spec: Spec, observed: Observed, ordinal: int, *, keeps_volume: bool) -> str:
+def _describe_what_happens_to_old_volume(spec: Spec, observed: Observed, ordinal: int, *, keeps_volume: bool) -> str:
     """Return what happens to the pod's old volume, as the end of a step's title."""
-    volume = observed.volume(ordinal)
+    volume, claim = observed.volume(ordinal), observed.claim(ordinal)
     if spec.storage != "local":
-        held = ((observed.claim(ordinal) or {}).get("spec") or {}).get("volumeName")
-        return (
-            f" ({'its volume is kept' if keeps_volume else 'the storage class then erases its data'})" if held else ""
-        )
+        if claim is None or not claim["spec"].get("volumeName"):
+            return ""
+        return " (its volume is kept)" if keeps_volume else " (the storage class then erases its data)"
     if volume is None:
         return ""
-    summary = (
-        f"{spec.volumes} its directory" if spec.volumes in ("archive", "wipe") else "its directory is left as it is"
-    )
-    return f", delete its volume on {volumes.kube_node_of(volume)} ({summary})"
+    fate = f"{spec.volumes} its directory" if spec.volumes in ("archive", "wipe") else "its directory is left as it is"
+    return f", delete its volume on {kube_node_of(volume)} ({fate})"
 
 
-def _choose_kube_node(
+def _choose_node_for_volume(
     spec: Spec,
     observed: Observed,
     ordinal: int,
     kube_nodes: t.Sequence[Object] | None,
     loss: PodDiagnosis,
     target_kube_node: str,
-    excluded_nodes: t.Collection[str],
+    lost_nodes: t.Collection[str],
 ) -> KubeNodeChoice:
-    """Choose the Kubernetes node for the new volume: C(target_kube_node), or else any node that is not in C(excluded_nodes).
-
-    C(excluded_nodes) has the Kubernetes nodes on which the pod was lost.
-    """
+    """Choose the Kubernetes node for the new volume: C(target_kube_node) if given, else one not in C(lost_nodes)."""
     other_volumes = [
         volume
         for name, volume in observed.volumes.items()
@@ -242,26 +207,24 @@ def _choose_kube_node(
     allowed_nodes: tuple[str, ...] = (target_kube_node,)
     nodes = kube_nodes
     if not target_kube_node:
-        allowed_nodes = tuple(name for name in spec.local_nodes if name not in excluded_nodes)
+        allowed_nodes = tuple(name for name in spec.local_nodes if name not in lost_nodes)
         if kube_nodes is None and not allowed_nodes:
-            raise Refusal(
-                f"this account may not list Kubernetes nodes, and {user_option_name('local_nodes')} names only those "
-                f"that {observed.names.pod_name(ordinal)} has lost, so there is no place for the new volume",
-                "no_node",
-                f"Give one as {user_option_name('kubernetes_node')}.",
-                node=observed.names.pod_name(ordinal),
+            pod = observed.names.pod_name(ordinal)
+            explanation = (
+                f"no Kubernetes node can be chosen for the new volume of {pod}: this account may not list nodes, "
+                f"and {user_option_name('local_nodes')} names none except the lost ones"
             )
+            remedy = f"Name a node in {user_option_name('kubernetes_node')}."
+            raise Refusal(explanation, "no_node", remedy, node=pod)
         if spec.local_nodes and not allowed_nodes:  # an empty list would mean all of them
             nodes = []
         elif kube_nodes is not None:
-            nodes = [node for node in kube_nodes if node["metadata"]["name"] not in excluded_nodes]
+            nodes = [node for node in kube_nodes if node["metadata"]["name"] not in lost_nodes]
     narrowed_spec = replace(spec, values={**spec.values, "local_nodes": allowed_nodes})
     try:
         return placement.choose_kube_nodes(narrowed_spec, [ordinal], other_volumes, nodes)[ordinal]
     except TaskError as error:
-        if target_kube_node or not loss.is_kube_node_ready:
-            raise
-        error.add_remedy(
-            f"Or give {loss.kube_node} itself as {user_option_name('kubernetes_node')}, when it has another disk."
-        )
+        if loss.is_kube_node_ready and not target_kube_node:
+            option = user_option_name("kubernetes_node")
+            error.add_remedy(f"Or give {loss.kube_node} itself as {option}, when it has another disk.")
         raise

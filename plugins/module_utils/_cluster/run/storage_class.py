@@ -10,6 +10,7 @@ from ..._common.errors import Refusal
 from ..._common.wording import user_option_name
 from ..._kube.errors import fallback_if_forbidden
 from ..plan.new_cluster import is_requested_storage_class
+from ..plan.step import OldStoreStep
 from ..plan.volumes.old_stores import find_reusable_claim
 from ..state.look import list_objects_if_allowed
 
@@ -22,39 +23,36 @@ if t.TYPE_CHECKING:
 
 
 def refuse_missing_storage_class(ctx: Context, plan: Plan) -> None:
-    """Raise TaskError (storage_class_missing) if the plan needs volumes of a class that does not exist.
+    """Raise Refusal (reason C(storage_class_missing)) if the plan needs volumes of a class that does not exist.
 
-    There is no error if somebody has created volumes for that class in advance. A new cluster without a class may also
-    wait until there is a default one.
+    A missing class is accepted if it has available volumes, and for a new cluster that uses the default class.
     """
     if ctx.spec.storage != "dynamic":
         return
-    statefulset, name = ctx.observed.statefulset, ctx.spec.storage_class
+    statefulset, class_name = ctx.observed.statefulset, ctx.spec.storage_class
     if statefulset is None:
-        is_needed = any(step.creates_object("StatefulSet") for step in plan.steps) and any(
-            ctx.observed.claim(ordinal) is None for ordinal in range(ctx.spec.replicas)
-        )
-        is_needed = is_needed and bool(name)
+        lacks_claim = any(ctx.observed.claim(ordinal) is None for ordinal in range(ctx.spec.replicas))
+        is_needed = bool(class_name) and lacks_claim and any(step.creates_object("StatefulSet") for step in plan.steps)
     else:  # the claim template of an existing StatefulSet cannot change
         templates = statefulset["spec"].get("volumeClaimTemplates")
-        name = templates[0]["spec"].get("storageClassName") if templates else None
+        class_name = templates[0]["spec"].get("storageClassName") if templates else None
         is_needed = bool(templates) and any(_needs_new_volume(ctx, plan, step) for step in plan.steps)
     # The class "" stands for volumes that somebody creates by hand.
-    if name == "" or not is_needed:
+    if class_name == "" or not is_needed:
         return
     classes = list_objects_if_allowed(ctx.client, "StorageClass")
-    if classes is None or any(is_requested_storage_class(item, name) for item in classes):
+    if classes is None or any(is_requested_storage_class(item, class_name) for item in classes):
         return
     volumes = list_objects_if_allowed(ctx.client, "PersistentVolume")
-    free = [item for item in volumes or () if item.get("status", {}).get("phase") == "Available"]
-    if volumes is None or name in [item["spec"].get("storageClassName") or None for item in free]:
+    available = [item for item in volumes or () if item.get("status", {}).get("phase") == "Available"]
+    if volumes is None or class_name in [item["spec"].get("storageClassName") or None for item in available]:
         return
-    existing = ", ".join(sorted(item["metadata"]["name"] for item in classes)) or "none"
-    missing = f"storage class {name} does not exist" if name else "no storage class is the default"
+    existing_classes = ", ".join(sorted(item["metadata"]["name"] for item in classes)) or "none"
+    missing = f"storage class {class_name} does not exist" if class_name else "no storage class is the default"
     advice = "Create it again"
     if statefulset is None:
         advice = f"Create it, or choose another one ({user_option_name('storage_class')})"
-    message = f"{missing}, but {ctx.spec.name} needs new volumes. Existing storage classes: {existing}"
+    message = f"{missing}, but {ctx.spec.name} needs new volumes. Existing storage classes: {existing_classes}"
     raise Refusal(message, "storage_class_missing", f"{advice}, and run again.")
 
 
@@ -66,17 +64,17 @@ def _needs_new_volume(ctx: Context, plan: Plan, step: Step) -> bool:
     if not step.kind_properties.adds_node:
         return step.kind_properties.discards_volume
     kept_claim = find_reusable_claim(ctx.observed, step.ordinal) or {}
-    is_deleted = any(item.id == f"drop/{step.pod}" for item in plan.steps)
+    is_deleted = any(isinstance(item, OldStoreStep) and item.subject == step.pod for item in plan.steps)
     return is_deleted or not kept_claim.get("spec", {}).get("volumeName")
 
 
 def find_expansion_obstacle(client: Client, observed: Observed) -> str:
-    """Return why the storage classes of the claims cannot expand volumes; "" if they can, or if they may not be read."""
+    """Return why the cluster's volumes cannot be expanded; "" if they can, or if storage classes may not be read."""
     names = sorted({str(claim["spec"].get("storageClassName") or "") for claim in observed.claims.values()} - {""})
     classes = fallback_if_forbidden(lambda: {name: client.get("StorageClass", name) or {} for name in names}, None)
     if classes is None:
         return ""
     if not classes:
         return "its claim has no storage class"
-    fixed = [name for name, found in classes.items() if not found.get("allowVolumeExpansion")]
-    return f"storage class {fixed[0]} has no allowVolumeExpansion" if fixed else ""
+    fixed_size = [name for name, storage_class in classes.items() if not storage_class.get("allowVolumeExpansion")]
+    return f"storage class {fixed_size[0]} has no allowVolumeExpansion" if fixed_size else ""

@@ -37,34 +37,25 @@ def build_helper_pod_template(
 ) -> Manifest:
     """Return the template of a helper pod.
 
-    It copies labels, annotations, priority, security context and resources of the database's pods. So quotas, service
-    meshes and admission policies that accept those pods accept this one, too.
+    It copies labels, annotations, priority, security context and resources of the database's pods, so that quotas,
+    service meshes and admission policies that accept those pods accept this one, too.
 
     Args:
-        main_container: the pod's container. Its name also becomes the value of the pod's label
-            C(app.kubernetes.io/component).
+        main_container: the pod's container. Its name becomes the pod's label C(app.kubernetes.io/component).
         as_root: whether the pod must run as root, because it changes directories of the Kubernetes node.
-        foreign_image: whether the container has another image than the database. Then the pod does not run as root,
-            even if the database does. Not together with C(as_root).
+        foreign_image: whether the container has another image than the database. Then it never runs as root.
     """
-    database_template = _build_database_template(spec)
+    database_template = _build_database_pod_template(spec)
     database_pod = database_template["spec"]
     contexts = [item.get("securityContext") or {} for item in (database_pod, database_container(database_template))]
     if foreign_image and not (contexts[0] | contexts[1]).get("runAsNonRoot"):
         contexts = [pod_template.POD_SECURITY, pod_template.CONTAINER_SECURITY]
     pod_security, container_security = (_derive_security_context(context, as_root=as_root) for context in contexts)
-    annotations = {
-        key: value for key, value in (database_template["metadata"].get("annotations") or {}).items() if key != RESTART
-    }
+    metadata = database_template["metadata"]
+    labels = {**metadata["labels"], **spec.names.labels, COMPONENT: main_container["name"]}
+    annotations = {key: value for key, value in (metadata.get("annotations") or {}).items() if key != RESTART}
     return {
-        "metadata": {
-            "labels": {
-                **database_template["metadata"]["labels"],
-                **spec.names.labels,
-                COMPONENT: main_container["name"],
-            },
-            **non_empty(annotations=annotations),
-        },
+        "metadata": {"labels": labels, **non_empty(annotations=annotations)},
         "spec": {
             "restartPolicy": "Never",
             "enableServiceLinks": False,
@@ -89,17 +80,16 @@ def build_helper_pod_template(
     }
 
 
-def _build_database_template(spec: Spec) -> Manifest:
-    """Return the template of the database pods, from which helper pods copy fields."""
+def _build_database_pod_template(spec: Spec) -> Manifest:
     return pod_template.build_pod_template(spec, PROFILES[spec.engine], supports_sleep_action=False)
 
 
 def node_placement_fields(spec: Spec) -> Manifest:
-    """Return the fields that keep a pod on the Kubernetes nodes on which the database may run.
+    """Return the node selector, tolerations and node affinity of the database's pods, for use in another pod.
 
     Empty fields are included. Otherwise an existing CronJob would keep their former values.
     """
-    database_pod = _build_database_template(spec)["spec"]
+    database_pod = _build_database_pod_template(spec)["spec"]
     return {
         "nodeSelector": database_pod.get("nodeSelector", {}),
         "tolerations": database_pod.get("tolerations", []),
@@ -108,28 +98,28 @@ def node_placement_fields(spec: Spec) -> Manifest:
 
 
 def proxy_variables(spec: Spec) -> list[Manifest]:
-    """Return the environment variables with which the database's pods set a proxy. Other pods need it, too."""
-    variables = database_container(_build_database_template(spec))["env"]
+    """Return the environment variables HTTP_PROXY, HTTPS_PROXY and NO_PROXY of the database's container."""
+    variables = database_container(_build_database_pod_template(spec))["env"]
     return [item for item in variables if item["name"].upper() in ("HTTP_PROXY", "HTTPS_PROXY", "NO_PROXY")]
 
 
 def limit_to_database_resources(spec: Spec, maximum: t.Mapping[str, t.Mapping[str, str]]) -> Manifest:
-    """Return the resources of a helper pod: those in C(maximum), but no more of each than the database's container has.
+    """Return the requests and limits in C(maximum), each lowered to that of the database's container.
 
     Resources for which the database's container has no value are left out.
     """
-    resources = database_container(_build_database_template(spec)).get("resources") or {}
+    resources = database_container(_build_database_pod_template(spec)).get("resources") or {}
     limits = resources.get("limits") or {}
     available = {"requests": {**limits, **(resources.get("requests") or {})}, "limits": limits}
-    shares = {
-        side: {
-            name: min(amount, str(available[side][name]), key=parse_quantity)
+    capped = {
+        section: {
+            name: min(amount, str(available[section][name]), key=parse_quantity)
             for name, amount in amounts.items()
-            if name in available[side]
+            if name in available[section]
         }
-        for side, amounts in maximum.items()
+        for section, amounts in maximum.items()
     }
-    return non_empty(**shares)
+    return non_empty(**capped)
 
 
 def _derive_security_context(database_context: Manifest, *, as_root: bool) -> Manifest:
@@ -139,6 +129,6 @@ def _derive_security_context(database_context: Manifest, *, as_root: bool) -> Ma
     """
     if as_root:
         return {name: database_context[name] for name in _POLICY_FIELDS if name in database_context}
-    # The group of a database that runs as root is only about the owner of its files.
+    # If the database runs as root, the helper pod does not inherit the settings that make it do so.
     excluded = {"privileged"} | ({*pod_template.ROOT_SECURITY} if database_context.get("fsGroup") == 0 else set())
     return {name: value for name, value in database_context.items() if name not in excluded}

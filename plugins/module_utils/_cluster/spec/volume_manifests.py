@@ -18,17 +18,17 @@ def build_claim_from_template(statefulset: Object, names: Names, name: str) -> M
     """Return the PersistentVolumeClaim that the StatefulSet controller would create for a pod."""
     template = statefulset["spec"]["volumeClaimTemplates"][0]
     labels = {**template["metadata"].get("labels", {}), **statefulset["spec"]["selector"]["matchLabels"]}
-    notes = non_empty(annotations=template["metadata"].get("annotations"))
+    annotations = non_empty(annotations=template["metadata"].get("annotations"))
     return {
         "apiVersion": "v1",
         "kind": "PersistentVolumeClaim",
-        "metadata": {"name": name, "namespace": names.namespace, "labels": labels, **notes},
+        "metadata": {"name": name, "namespace": names.namespace, "labels": labels, **annotations},
         "spec": dict(template["spec"]),
     }
 
 
-def volume_directory(spec: Spec, ordinal: int) -> str:
-    """Return the directory on its Kubernetes node that a new volume gets. An adopted volume may have another."""
+def default_volume_directory(spec: Spec, ordinal: int) -> str:
+    """Return the path of a new volume on its Kubernetes node. An adopted volume may have another path."""
     return f"{spec.local_path}/{spec.names.volume_name(ordinal)}"
 
 
@@ -62,14 +62,14 @@ def build_local_volume(
                 "namespace": names.namespace,
                 "name": names.claim_name(ordinal),
             },
-            "local": {"path": volume_directory(spec, ordinal)},
+            "local": {"path": default_volume_directory(spec, ordinal)},
             "nodeAffinity": {"required": {"nodeSelectorTerms": [{"matchExpressions": [on_node]}]}},
         },
     }
 
 
 def build_erasure_claim(names: Names, ordinal: int, volume: Object, since: str) -> Manifest:
-    """Return a claim for a volume that has none, so that a pod can erase the volume."""
+    """Return a temporary claim for a volume that has none, so that a helper pod can mount and erase the volume."""
     body = {
         "accessModes": list(volume["spec"]["accessModes"]),
         "resources": {"requests": {"storage": volume["spec"]["capacity"]["storage"]}},

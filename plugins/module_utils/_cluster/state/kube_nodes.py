@@ -32,39 +32,40 @@ def os_and_architecture(node: Object) -> tuple[str, str]:
 
 
 def runs_linux(node: Object) -> bool:
-    """Return whether the Kubernetes node runs Linux, which the database needs. An unknown system counts as Linux."""
+    """Return whether the Kubernetes node runs Linux. An unknown system counts as Linux."""
     return os_and_architecture(node)[0] in ("", "linux")
 
 
 def build_database_pod(spec: Spec) -> Object:
-    """Build a database pod as the scheduler will see it, including the option pod_overrides."""
+    """Return the template of the database's pods, as the scheduler will see it: with option C(pod_overrides) applied."""
     return pod_template.build_pod_template(spec, PROFILES[spec.engine], supports_sleep_action=False)
 
 
 def find_new_pod_obstacle(node: Object, pod: Object) -> str | None:
-    """Return why this Kubernetes node gets no new database pod; None if it may. A cordoned one gets none in any case."""
-    cordoned = node["spec"].get("unschedulable")  # a cordoned node gets no new data, even if the pod tolerates it
+    """Return why a new database pod must not be placed on this Kubernetes node; None if it can be."""
     if not runs_linux(node):
         return f"runs {os_and_architecture(node)[0].capitalize()}, but the database needs Linux"
-    return scheduling.CORDONED if cordoned else scheduling.find_scheduling_obstacle(node, pod)
+    if node["spec"].get("unschedulable"):  # a cordoned node gets no new data, even if the pod tolerates it
+        return scheduling.CORDONED
+    return scheduling.find_scheduling_obstacle(node, pod)
 
 
 def obstacles_by_kube_node(spec: Spec, nodes: t.Iterable[Object] | None) -> dict[str, str | None]:
-    """Return for each Kubernetes node why no database pod can run there; None if one can.
+    """Return for each Kubernetes node why no new database pod can run there; None for a suitable node.
 
-    With local volumes, only the nodes in the option local_nodes are judged, if it is set. C(nodes) is None if they may
-    not be listed. Then all nodes in that option count as suitable.
+    With local volumes and option C(local_nodes), the result has only the nodes in that option. They all count as
+    suitable if C(nodes) is None, which means that nodes may not be listed.
     """
-    wanted = set(spec.local_nodes) if spec.storage == "local" else set()
+    allowed_names = set(spec.local_nodes) if spec.storage == "local" else set()
     if nodes is None:
-        return dict.fromkeys(wanted)
+        return dict.fromkeys(allowed_names)
     pod = build_database_pod(spec)
-    reasons = {
+    obstacles = {
         name: find_new_pod_obstacle(node, pod)
         for node in nodes
-        if (name := node["metadata"]["name"]) in wanted or not wanted
+        if (name := node["metadata"]["name"]) in allowed_names or not allowed_names
     }
-    return reasons | dict.fromkeys(wanted - set(reasons), "does not exist")
+    return obstacles | dict.fromkeys(allowed_names - set(obstacles), "does not exist")
 
 
 def zones_by_kube_node(nodes: t.Iterable[Object] | None) -> dict[str, str]:

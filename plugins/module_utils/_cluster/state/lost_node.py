@@ -23,9 +23,7 @@ if t.TYPE_CHECKING:
 
 # Annotation of a claim: the Kubernetes node that the scheduler chose for its volume.
 SELECTED_NODE = "volume.kubernetes.io/selected-node"
-OUT_OF_SERVICE = "node.kubernetes.io/out-of-service"  # taint of a Kubernetes node that is shut down for good
-
-
+OUT_OF_SERVICE = "node.kubernetes.io/out-of-service"  # taint of a Kubernetes node that is shut down for
 # Kinds of loss that the user must confirm before the pod is given up, because its data may come back.
 _NEEDS_CONFIRMATION = ("node_silent", "unknown", "cordoned", "kept_off", "unstarted")
 # Kinds of loss in which no kubelet answers, so that none can end the pod.
@@ -45,13 +43,13 @@ class PodDiagnosis:
     kind: str
     explanation: str
     kube_node: str = ""  # its Kubernetes node; "" when none is known
-    given_up: bool = False  # whether the user has confirmed that it is lost
+    is_confirmed_lost: bool = False  # whether the user has confirmed that it is lost
     is_kube_node_ready: bool = False  # whether its Kubernetes node is ready, so that helper pods can run there
 
     @property
     def is_old_process_ended(self) -> bool:
-        """Whether it is certain that the old database process will not run beside the new one."""
-        return self.given_up or self.kind not in _NEEDS_CONFIRMATION
+        """Whether it is certain that the pod's old database process has ended and will not start again."""
+        return self.is_confirmed_lost or self.kind not in _NEEDS_CONFIRMATION
 
     @property
     def needs_forced_deletion(self) -> bool:
@@ -74,8 +72,8 @@ class Replacement:
     on: str = ""  # its Kubernetes node at that time
 
     @classmethod
-    def read(cls, entry: t.Mapping[str, t.Any]) -> Replacement | None:
-        """Read the journal's entry; return None if it is invalid."""
+    def from_dict(cls, entry: t.Mapping[str, t.Any]) -> Replacement | None:
+        """Return the replacement that an entry of the journal describes; None if the entry is invalid."""
         try:
             return cls(
                 str(entry["pod"]),
@@ -95,35 +93,32 @@ class Replacement:
 
 
 def diagnose_pod(observed: Observed, ordinal: int, kube_nodes: t.Sequence[Object] | None) -> PodDiagnosis:
-    """Find out whether the pod with this ordinal serves, and if not, why.
-
-    C(kube_nodes) is None if Kubernetes nodes may not be read.
-    """
+    """Return whether the pod with this ordinal serves, and if not, why. C(kube_nodes) is None if they may not be read."""
     name = observed.names.pod_name(ordinal)
     pod, row = observed.pods.get(name), observed.database_node_of(name)
-    on = observed.kube_node_of(name) or _kube_node_of_volume(observed, ordinal)
-    node = next((item for item in kube_nodes or () if item["metadata"]["name"] == on), None)
-    where = f"Kubernetes node {on}" if on else "no Kubernetes node"
+    node_name = observed.kube_node_of(name) or _kube_node_of_volume_or_claim(observed, ordinal)
+    node = next((item for item in kube_nodes or () if item["metadata"]["name"] == node_name), None)
+    where = f"Kubernetes node {node_name}" if node_name else "no Kubernetes node"
     start_failure = pods.find_start_failure(pod) if pod is not None else None
 
     def build_diagnosis(kind: str, text: str) -> PodDiagnosis:
-        return PodDiagnosis(kind, text, on, is_kube_node_ready=node is not None and is_kube_node_ready(node))
+        return PodDiagnosis(kind, text, node_name, is_kube_node_ready=node is not None and is_kube_node_ready(node))
 
-    if on and kube_nodes is not None and node is None:
+    if node_name and kube_nodes is not None and node is None:
         return build_diagnosis("node_gone", f"{where} does not exist any more")
     if pod is not None and pods.is_pod_ready(pod) and row is not None and row.is_live:
         if row.is_decommissioning:
             return build_diagnosis("left", f"node {row.id} on {where} was decommissioned")
-        stale = [
+        former_ids = [
             str(item.id)
             for item in observed.all_database_nodes_of(name)
             if item.id != row.id and not item.is_decommissioning
         ]
-        if stale:
-            before = f"was node {', '.join(stale)} before it lost its data"
+        if former_ids:
+            before = f"was node {', '.join(former_ids)} before it lost its data"
             return build_diagnosis("emptied", f"it serves as node {row.id}, but {before}")
         return build_diagnosis("none", f"it serves as node {row.id} on {where}")
-    if not on:
+    if not node_name:
         return build_diagnosis("unplaced", "neither the pod nor its volume has a Kubernetes node")
     if node is None:
         return build_diagnosis("unknown", f"it is not known whether {where} exists")
@@ -136,26 +131,19 @@ def diagnose_pod(observed: Observed, ordinal: int, kube_nodes: t.Sequence[Object
     if pod is not None and not pod["spec"].get("nodeName"):
         if why := find_scheduling_obstacle(node, pod):
             return build_diagnosis("kept_off", f"{where} {why}; once that is corrected, its data comes back")
-        why = start_failure.why if start_failure else f"pod {name} cannot be scheduled, because its volume is on {on}"
-        return build_diagnosis("unschedulable", why)
-    # The wrong image may show as a crash or as a failed pull.
-    if pod is not None and differs_from_statefulset_image(observed, pod):
-        return build_diagnosis(
-            "unstarted",
-            f"somebody edited the image of {name}, which playbook deploy corrects; its data on {on} may be intact",
-        )
-    text = f"{where} answers, but the database does not run there"
-    if start_failure is None:
-        return build_diagnosis("store", text)
-    if start_failure.never in (
-        "image_pull",
-        "container_config",
-    ):  # it would not start on another Kubernetes node, either
-        return build_diagnosis("unstarted", f"{start_failure.why}; its data on {on} may be intact")
-    return build_diagnosis("store", f"{text}: {start_failure.why}")
+        fallback = f"pod {name} cannot be scheduled, because its volume is on {node_name}"
+        return build_diagnosis("unschedulable", start_failure.why if start_failure else fallback)
+    data_hint = f"its data on {node_name} may be intact"
+    if pod is not None and differs_from_statefulset_image(observed, pod):  # it may crash, or fail to be pulled
+        why = f"somebody edited the image of {name}, which playbook deploy corrects"
+        return build_diagnosis("unstarted", f"{why}; {data_hint}")
+    if start_failure and start_failure.never in ("image_pull", "container_config"):  # another node would not help
+        return build_diagnosis("unstarted", f"{start_failure.why}; {data_hint}")
+    why = f"{where} answers, but the database does not run there"
+    return build_diagnosis("store", f"{why}: {start_failure.why}" if start_failure else why)
 
 
-def _kube_node_of_volume(observed: Observed, ordinal: int) -> str:
+def _kube_node_of_volume_or_claim(observed: Observed, ordinal: int) -> str:
     """Return the Kubernetes node that has the pod's volume; "" if it is not known.
 
     For a volume from a storage class, this is the Kubernetes node that the scheduler chose for the claim.
@@ -164,27 +152,29 @@ def _kube_node_of_volume(observed: Observed, ordinal: int) -> str:
     return volumes.kube_node_of(volume) or annotations_of(claim).get(SELECTED_NODE) or ""
 
 
-def rows_of_earlier_stores(observed: Observed, ordinal: int, current_node: NodeRow | None) -> list[NodeRow]:
-    """Return the database nodes that have run in this pod with earlier stores.
+def _list_former_database_nodes(observed: Observed, ordinal: int, current_node: NodeRow | None) -> list[NodeRow]:
+    """Return the database nodes that have run in this pod, except C(current_node).
 
-    C(current_node) is the pod's present node, which is left out. After a restart of the whole cluster, the database
-    does not know the address of a node that was down. Then the node is found by its id, which is noted on the volume.
+    After a restart of the whole cluster, the database does not know the address of a node that was down. Such a node
+    is found by the id in the store identity on its volume.
     """
     rows = [
         row
         for row in observed.all_database_nodes_of(observed.names.pod_name(ordinal))
         if current_node is None or row.id != current_node.id
     ]
-    noted_id = _noted_node_id(observed, ordinal)
-    noted = [row for row in observed.nodes or () if row.id == noted_id and row.address is None]
-    return rows or (noted if current_node is None else [])
+    if rows or current_node is not None:
+        return rows
+    recorded_id = _recorded_node_id(observed, ordinal)
+    return [row for row in observed.nodes or () if row.id == recorded_id and row.address is None]
 
 
-def _noted_node_id(observed: Observed, ordinal: int) -> int | None:
-    """Return the database node id that is noted on the pod's volume or claim; None if there is none of this cluster."""
-    marks = filter(None, map(store_identity.read_noted_identity, (observed.volume(ordinal), observed.claim(ordinal))))
-    # A node id from another cluster means nothing here.
-    return next((mark.node_id for mark in marks if mark.node_id and mark.cluster_id == observed.cluster_id), None)
+def _recorded_node_id(observed: Observed, ordinal: int) -> int | None:
+    """Return the node id in the store identity of the pod's volume or claim. Ignore identities of other clusters."""
+    for identity in map(store_identity.read_noted_identity, (observed.volume(ordinal), observed.claim(ordinal))):
+        if identity and identity.node_id and identity.cluster_id == observed.cluster_id:
+            return identity.node_id
+    return None
 
 
 def build_replacement(
@@ -192,65 +182,61 @@ def build_replacement(
 ) -> Replacement:
     """Return the claim, volume and database nodes that the replacement of this pod removes if it begins now."""
     name = observed.names.pod_name(ordinal)
-    serves = observed.database_node_of(name) if diagnosis.kind in ("none", "emptied") else None
-    rows = rows_of_earlier_stores(observed, ordinal, serves)
-    unfinished = tuple(row.id for row in rows if not row.is_decommissioning or may_hold_replicas(health, row.id))
-    goes = serves is None
+    serving_node = observed.database_node_of(name) if diagnosis.kind in ("none", "emptied") else None
+    rows = _list_former_database_nodes(observed, ordinal, serving_node)
     return Replacement(
         name,
-        unfinished,
-        tuple(row.id for row in rows),
-        _uid(observed.claim(ordinal)) if goes else "",
-        _uid(observed.volume(ordinal)) if goes else "",
-        (diagnosis.kube_node,) if goes and diagnosis.kube_node else (),
-        diagnosis.kind,
-        diagnosis.explanation,
-        diagnosis.kube_node,
+        ids=tuple(row.id for row in rows if not row.is_decommissioning or may_hold_replicas(health, row.id)),
+        before=tuple(row.id for row in rows),
+        claim="" if serving_node else _uid_of(observed.claim(ordinal)),
+        volume="" if serving_node else _uid_of(observed.volume(ordinal)),
+        away=(diagnosis.kube_node,) if diagnosis.kube_node and not serving_node else (),
+        kind=diagnosis.kind,
+        why=diagnosis.explanation,
+        on=diagnosis.kube_node,
     )
 
 
-def _uid(obj: Object | None) -> str:
+def _uid_of(obj: Object | None) -> str:
     return str((obj or {}).get("metadata", {}).get("uid") or "")
 
 
-def find_noted_replacement(observed: Observed, pod: str) -> Replacement | None:
-    """Return what the replacement of this pod removes, according to the journal; None if no replacement is under way."""
-    return Replacement.read(observed.journal.replacing.get(pod, {}))
+def find_replacement_in_journal(observed: Observed, pod: str) -> Replacement | None:
+    """Return the unfinished replacement of this pod from the journal; None if there is none."""
+    return Replacement.from_dict(observed.journal.replacing.get(pod, {}))
 
 
-def build_cleaning_note(node: str, path: str, *, done: bool = False) -> dict[str, t.Any]:
-    """Return the journal's note that an old directory on the Kubernetes node C(node) is being cleaned, or is clean."""
+def build_directory_cleanup_entry(node: str, path: str, *, done: bool = False) -> dict[str, t.Any]:
+    """Return the journal entry which says that old data in a directory is being removed, or has been (C(done))."""
     return {"node": node, "path": path, "done": done}
 
 
-def find_interrupted_replacement(
+def find_replacement_to_continue(
     observed: Observed, ordinal: int, diagnosis: PodDiagnosis, target_kube_node: str
 ) -> Replacement | None:
-    """Return the interrupted replacement of this pod that the run continues; None if it begins a new one.
+    """Return the interrupted replacement of this pod; None if there is none, or if its new store was lost as well.
 
-    It begins a new one if the journal notes none, or if the new store of the noted one was lost as well.
     C(target_kube_node) is the Kubernetes node that the user has chosen for the pod; "" for none.
-
-    Raise TaskError (reason C(replace_interrupted)) if the replacement of another pod must be completed first.
+    Raise Refusal (reason C(replace_interrupted)) if the replacement of another pod must be completed first.
     """
     name = observed.names.pod_name(ordinal)
     for pod in observed.journal.replacing:
         # If the other pod serves, its replacement has nothing left to do but to wait, perhaps for this very pod.
-        is_other = pod != name and pod in observed.expected_pods() and not _is_serving(observed, pod)
-        if is_other and find_noted_replacement(observed, pod):
+        is_other = pod != name and pod in observed.expected_pods() and not _serves_and_accepts_replicas(observed, pod)
+        if is_other and find_replacement_in_journal(observed, pod):
             why = f"the replacement of {pod} is incomplete"
-            raise Refusal(why, "replace_interrupted", f"Run it again for {pod} first.", node=pod)
-    lost = find_noted_replacement(observed, name)
+            raise Refusal(why, "replace_interrupted", f"Run playbook replace_node for {pod} first.", node=pod)
+    lost = find_replacement_in_journal(observed, name)
     if lost is None or diagnosis.kind == "none" or not is_old_storage_deleted(observed, lost):
         return lost
     if diagnosis.kind == "left":  # the new place had the store of a decommissioned node
         return None
     has_joined_and_died = any(
-        row.id not in lost.before and not row.is_live for row in rows_of_earlier_stores(observed, ordinal, None)
+        row.id not in lost.before and not row.is_live for row in _list_former_database_nodes(observed, ordinal, None)
     )
     if diagnosis.kind == "emptied":
         return None if has_joined_and_died else lost
-    new_kube_node, row = _kube_node_of_volume(observed, ordinal), observed.database_node_of(lost.pod)
+    new_kube_node, row = _kube_node_of_volume_or_claim(observed, ordinal), observed.database_node_of(lost.pod)
     if new_kube_node and (
         (diagnosis.needs_forced_deletion and diagnosis.kube_node == new_kube_node)
         or target_kube_node not in ("", new_kube_node)
@@ -260,16 +246,18 @@ def find_interrupted_replacement(
     return None if is_dead and (diagnosis.is_old_process_ended or target_kube_node) else lost
 
 
-def _is_serving(observed: Observed, pod: str) -> bool:
-    """Return whether the pod is ready and its database node accepts data, with its old or a new store."""
+def _serves_and_accepts_replicas(observed: Observed, pod: str) -> bool:
+    """Return whether the pod is ready, and its database node is live and not decommissioning."""
     live_pod, row = observed.pods.get(pod), observed.database_node_of(pod)
     return bool(live_pod and pods.is_pod_ready(live_pod) and row and row.is_live and not row.is_decommissioning)
 
 
 def serves_with_new_store(observed: Observed, replacement: Replacement) -> bool:
-    """Return whether the pod serves with a new store."""
+    """Return whether the pod serves as a new database node, and not as one of those that are replaced."""
     row = observed.database_node_of(replacement.pod)
-    return _is_serving(observed, replacement.pod) and row is not None and row.id not in replacement.before
+    return (
+        _serves_and_accepts_replicas(observed, replacement.pod) and row is not None and row.id not in replacement.before
+    )
 
 
 def is_old_storage_deleted(observed: Observed, replacement: Replacement) -> bool:
@@ -277,19 +265,18 @@ def is_old_storage_deleted(observed: Observed, replacement: Replacement) -> bool
     ordinal = ordinal_in_name(replacement.pod) or 0
     claim, volume = observed.claim(ordinal), observed.volume(ordinal)
     return not (
-        (replacement.claim and _uid(claim) == replacement.claim)
-        or (replacement.volume and _uid(volume) == replacement.volume)
+        (replacement.claim and _uid_of(claim) == replacement.claim)
+        or (replacement.volume and _uid_of(volume) == replacement.volume)
     )
 
 
 def has_begun_storage_deletion(observed: Observed, replacement: Replacement) -> bool:
-    """Return whether a run has begun to delete the old claim and volume after its gates had passed.
+    """Return whether a run has passed the gates and begun to delete the old claim and volume.
 
-    Only the journal can tell this, because anybody may delete a claim.
+    The journal must say so. A deleted claim alone proves nothing, because anybody may delete it.
     """
-    noted = (
-        observed.journal.replacing.get(replacement.pod, {}).get("detaching") is True
-        and find_noted_replacement(observed, replacement.pod) == replacement
-    )
+    is_marked = observed.journal.replacing.get(replacement.pod, {}).get("detaching") is True
+    if not is_marked or find_replacement_in_journal(observed, replacement.pod) != replacement:
+        return False
     claim = observed.claim(ordinal_in_name(replacement.pod) or 0)
-    return noted and (claim is None or _uid(claim) != replacement.claim or is_being_deleted(claim))
+    return claim is None or _uid_of(claim) != replacement.claim or is_being_deleted(claim)

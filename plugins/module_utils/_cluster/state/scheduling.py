@@ -36,8 +36,7 @@ TAINTED = "has the taint "  # followed by the taint
 def find_scheduling_obstacle(node: Object, pod: Object, used_resources: ResourceAmounts | None = None) -> str | None:
     """Return why the scheduler would not put a pod on this Kubernetes node now; None if it would.
 
-    Rules about other pods are left out; C(SpreadRules) has them. C(used_resources) are the resources that other pods on
-    this node request.
+    C(used_resources) is what other pods on this node request. For anti-affinity and spread see C(SpreadRules).
     """
     labels = node["metadata"].get("labels") or {}
     if node["spec"].get("unschedulable") and not tolerates_cordon(pod):
@@ -45,24 +44,23 @@ def find_scheduling_obstacle(node: Object, pod: Object, used_resources: Resource
     if not is_kube_node_ready(node):
         return NOT_READY
     for taint in node["spec"].get("taints") or ():
-        if taint["effect"] in ("NoSchedule", "NoExecute") and not _is_tolerated(taint, pod):
+        if taint["effect"] in ("NoSchedule", "NoExecute") and not _is_taint_tolerated(taint, pod):
             return f"{TAINTED}{taint['key']}:{taint['effect']}"
     for key, value in (_spec_of(pod).get("nodeSelector") or {}).items():
         if labels.get(key) != value:
             return f"lacks the label {key}={value}"
-    terms = (_required_affinity(pod, "nodeAffinity") or {}).get("nodeSelectorTerms")
+    terms = (_required_affinity_rules(pod, "nodeAffinity") or {}).get("nodeSelectorTerms")
     if terms and not _matches_any_term(node, terms):
         return f"is not allowed by the pods' nodeAffinity ({_format_selector_terms(terms)})"
-    return _find_missing_resource(node, requested_resources(pod), used_resources or {})
+    return _explain_resource_shortage(node, requested_resources(pod), used_resources or {})
 
 
 def tolerates_cordon(pod: Object) -> bool:
     """Return whether a pod can also be scheduled to cordoned nodes."""
-    return _is_tolerated({"key": CORDON_TAINT, "effect": "NoSchedule"}, pod)
+    return _is_taint_tolerated({"key": CORDON_TAINT, "effect": "NoSchedule"}, pod)
 
 
 def is_kube_node_ready(node: Object) -> bool:
-    """Return whether the Kubernetes node is ready."""
     return bool(find_condition(node, "Ready").get("status") == "True")
 
 
@@ -74,23 +72,20 @@ def can_use_volume(node: Object, volume: Object) -> bool:
 
 def requested_resources(pod: Object) -> dict[str, Decimal]:
     """Return the resources that a pod requests, including the overhead of its runtime class."""
-    return _combine_amounts(sum, _requests_of_containers(pod), _runtime_overhead(pod))
+    # If a resource has only a limit, the API server uses that as the request.
+    return _combine_resource_amounts(sum, _total_container_resources(pod, "limits", "requests"), _runtime_overhead(pod))
 
 
 def resource_limits(pod: Object) -> dict[str, Decimal]:
-    """Return the resource limits of a pod. Resources without a limit are left out."""
-
-    def keep_only_limits(container: Object) -> Object:
-        return {**container, "resources": {"limits": (container.get("resources") or {}).get("limits")}}
-
-    more, kinds = _runtime_overhead(pod), ("containers", "initContainers")
-    amounts = _requests_of_containers(
-        {"spec": {kind: [*map(keep_only_limits, pod["spec"].get(kind) or ())] for kind in kinds}}
-    )
-    return {name: amount + more.get(name, Decimal(0)) for name, amount in amounts.items()}
+    """Return the resource limits of a pod, including the overhead of its runtime class node_name there is a limit."""
+    overhead = _runtime_overhead(pod)
+    return {
+        name: amount + overhead.get(name, Decimal(0))
+        for name, amount in _total_container_resources(pod, "limits").items()
+    }
 
 
-def _combine_amounts(
+def _combine_resource_amounts(
     combine: t.Callable[[t.Iterable[Decimal]], t.Any], *amounts: ResourceAmounts
 ) -> dict[str, Decimal]:
     """Combine the amounts of each resource with C(combine), which is the function C(sum) or C(max)."""
@@ -98,77 +93,86 @@ def _combine_amounts(
     return {name: combine(each.get(name, Decimal(0)) for each in amounts) for name in names}
 
 
-def _requests_of_containers(pod: Object) -> dict[str, Decimal]:
-    """Return the sum of the containers' requests, or the largest request of an init container if it is higher."""
+def _total_container_resources(pod: Object, *sections: str) -> dict[str, Decimal]:
+    """Return the sum of the containers' resources, or the largest amount of an init container if it is higher.
+
+    C(sections) are C(limits), C(requests) or both. A later section overrides an earlier one.
+    """
+
+    def resources_of(container: Object) -> ResourceAmounts:
+        resources = container.get("resources") or {}
+        return _parse_quantities(
+            {name: value for key in sections for name, value in (resources.get(key) or {}).items()}
+        )
+
     init_containers = _spec_of(pod).get("initContainers") or ()
     sidecars = [item for item in init_containers if item.get("restartPolicy") == "Always"]
-    at_once = map(_requests_of_container, [*(_spec_of(pod).get("containers") or ()), *sidecars])
-    return _combine_amounts(max, _combine_amounts(sum, *at_once), *map(_requests_of_container, init_containers))
+    together = _combine_resource_amounts(sum, *map(resources_of, [*(_spec_of(pod).get("containers") or ()), *sidecars]))
+    return _combine_resource_amounts(max, together, *map(resources_of, init_containers))
 
 
 def _runtime_overhead(pod: Object) -> ResourceAmounts:
     """Return what the pod's runtime class needs in addition to the containers, for example for a sandbox."""
-    return _requests_of_container({"resources": {"requests": _spec_of(pod).get("overhead")}})
+    return _parse_quantities(_spec_of(pod).get("overhead") or {})
 
 
 def requests_by_kube_node(pods: t.Iterable[Object]) -> dict[str, dict[str, Decimal]]:
     """Return the resources that the pods on each Kubernetes node request together. Pods that have ended do not count."""
     by_node: dict[str, list[ResourceAmounts]] = {}
     for pod in pods:
-        where = pod["spec"].get("nodeName")
-        if where and pod.get("status", {}).get("phase") not in ("Succeeded", "Failed"):
-            by_node.setdefault(where, []).append(requested_resources(pod))
-    return {where: _combine_amounts(sum, *amounts) for where, amounts in by_node.items()}
+        node_name = pod["spec"].get("nodeName")
+        if node_name and pod.get("status", {}).get("phase") not in ("Succeeded", "Failed"):
+            by_node.setdefault(node_name, []).append(requested_resources(pod))
+    return {node_name: _combine_resource_amounts(sum, *amounts) for node_name, amounts in by_node.items()}
 
 
 def add_admitted_tolerations(template: Object, pod: Object, former_template: Object) -> Object:
-    """Return the pod template with the tolerations that admission policies have added to a pod of the former template.
+    """Return C(template) plus the tolerations that admission webhooks added to C(pod), which they will add again.
 
-    A pod may be able to run on its node only because of these. C(pod) is a running pod, and C(former_template) the template from
-    which it was created.
+    C(former_template) is the template from which C(pod) was created.
     """
     own = former_template["spec"].get("tolerations") or ()
-    given = [item for item in _spec_of(pod).get("tolerations") or () if item not in own]
+    injected = [item for item in _spec_of(pod).get("tolerations") or () if item not in own]
     spec = template["spec"]
-    return {**template, "spec": {**spec, "tolerations": [*(spec.get("tolerations") or ()), *given]}}
+    return {**template, "spec": {**spec, "tolerations": [*(spec.get("tolerations") or ()), *injected]}}
 
 
-def _requests_of_container(container: Object) -> ResourceAmounts:
-    """Return the requests of a container. If a resource has only a limit, the API server uses that as the request."""
-    resources, amounts = container.get("resources") or {}, {}
-    for name, amount in {**(resources.get("limits") or {}), **(resources.get("requests") or {})}.items():
+def _parse_quantities(quantities: t.Mapping[str, t.Any]) -> ResourceAmounts:
+    """Parse the quantity of each resource, such as C(2Gi). Leave out invalid ones."""
+    amounts = {}
+    for name, quantity in quantities.items():
         with suppress(ValueError):
-            amounts[name] = parse_quantity(amount)
+            amounts[name] = parse_quantity(quantity)
     return amounts
 
 
-def _find_missing_resource(node: Object, requested: ResourceAmounts, used_resources: ResourceAmounts) -> str | None:
-    """Return which resource the Kubernetes node lacks for the pod; None if it has enough."""
+def _explain_resource_shortage(node: Object, requested: ResourceAmounts, used_resources: ResourceAmounts) -> str | None:
+    """Return a text that says which resource the Kubernetes node has too little of; None if it has enough of all."""
     allocatable = node.get("status", {}).get("allocatable")
     for name, amount in requested.items() if allocatable else ():
-        whole, others = parse_quantity(allocatable.get(name, 0)), used_resources.get(name, Decimal(0))
-        if amount and amount > whole - others:
-            used = f" (other pods request {_format_amount(name, others)})" if amount <= whole else ""
-            return f"has {_format_amount(name, whole)} {name} for pods{used}, but this pod requests {_format_amount(name, amount)}"
+        total, used = parse_quantity(allocatable.get(name, 0)), used_resources.get(name, Decimal(0))
+        if amount and amount > total - used:
+            total_text, used_text, wanted_text = (_format_resource_amount(name, each) for each in (total, used, amount))
+            others = f" (other pods request {used_text})" if amount <= total else ""
+            return f"has {total_text} {name} for pods{others}, but this pod requests {wanted_text}"
     return None
 
 
-def _format_amount(name: str, amount: Decimal) -> str:
+def _format_resource_amount(name: str, amount: Decimal) -> str:
     return format_bytes(float(amount)) if name != "cpu" and amount >= 1024 else f"{amount.normalize():f}"
 
 
 def _spec_of(pod: Object) -> Object:
-    """Return the spec of a pod; {} if the option pod_overrides removes it, which the API server refuses later."""
+    """Return the spec of a pod; {} if option C(pod_overrides) has removed it."""
     return pod.get("spec") or {}
 
 
-def _required_affinity(pod: Object, kind: str) -> t.Any:
+def _required_affinity_rules(pod: Object, kind: str) -> t.Any:
     """Return the required rules of the pod's affinity of this kind, such as C(podAntiAffinity); None if it has none."""
     return ((_spec_of(pod).get("affinity") or {}).get(kind) or {}).get("requiredDuringSchedulingIgnoredDuringExecution")
 
 
-def _is_tolerated(taint: Object, pod: Object) -> bool:
-    """Return whether one of the pod's tolerations covers the taint."""
+def _is_taint_tolerated(taint: Object, pod: Object) -> bool:
     return any(
         item.get("effect") in (None, "", taint["effect"])
         and item.get("key") in (None, "", taint["key"])
@@ -184,38 +188,38 @@ def _is_tolerated(taint: Object, pod: Object) -> bool:
 
 
 def _matches_any_term(node: Object, terms: t.Iterable[Object]) -> bool:
-    """Return whether a Kubernetes node meets one of the terms. An empty term matches no node."""
-    labels, itself = node["metadata"].get("labels") or {}, {"metadata.name": node["metadata"]["name"]}
+    """Return whether a Kubernetes node matches one of the terms of a node selector. An empty term matches no node."""
+    labels, fields = node["metadata"].get("labels") or {}, {"metadata.name": node["metadata"]["name"]}
     for term in terms:
-        met = [_matches_expression(item, labels) for item in term.get("matchExpressions") or ()]
-        met += [_matches_expression(item, itself) for item in term.get("matchFields") or ()]
-        if met and all(met):
+        matches = [_matches_expression(item, labels) for item in term.get("matchExpressions") or ()]
+        matches += [_matches_expression(item, fields) for item in term.get("matchFields") or ()]
+        if matches and all(matches):
             return True
     return False
 
 
 def _matches_expression(expression: Object, values: t.Mapping[str, str]) -> bool:
-    """Return whether the values, such as labels, meet an expression of a selector."""
+    """Return whether labels or fields (C(values)) match one expression of a selector, such as C(pool In db)."""
     value, wanted = values.get(expression["key"]), list(expression.get("values") or ())
-    how = expression["operator"]
-    if how in ("In", "NotIn"):
-        return (value in wanted) is (how == "In")
-    if how in ("Exists", "DoesNotExist"):
-        return (value is not None) is (how == "Exists")
+    operator = expression["operator"]
+    if operator in ("In", "NotIn"):
+        return (value in wanted) is (operator == "In")
+    if operator in ("Exists", "DoesNotExist"):
+        return (value is not None) is (operator == "Exists")
     try:  # Gt and Lt compare whole numbers
         number, limit = int(value or ""), int(wanted[0])
     except (ValueError, IndexError):
         return False
-    return number > limit if how == "Gt" else number < limit
+    return number > limit if operator == "Gt" else number < limit
 
 
 def _format_selector_terms(terms: t.Iterable[Object]) -> str:
 
-    def format_rule(rule: Object) -> str:
+    def format_expression(rule: Object) -> str:
         return " ".join(filter(None, (rule["key"], rule["operator"], ",".join(rule.get("values") or ()))))
 
-    every = ((*(term.get("matchExpressions") or ()), *(term.get("matchFields") or ())) for term in terms)
-    return " or ".join(" and ".join(map(format_rule, rules)) for rules in every)
+    rules_by_term = ((*(term.get("matchExpressions") or ()), *(term.get("matchFields") or ())) for term in terms)
+    return " or ".join(" and ".join(map(format_expression, rules)) for rules in rules_by_term)
 
 
 def _matches_selector(selector: Object | None, labels: t.Mapping[str, str]) -> bool:
@@ -238,46 +242,48 @@ class SpreadRules:
 
     @classmethod
     def from_pod(cls, pod: Object) -> SpreadRules:
-        """Read the rules from a pod."""
+        """Return the required anti-affinity and topology spread rules of a pod that apply to pods with its own labels."""
         labels = (pod.get("metadata") or {}).get("labels") or {}
-        terms = _required_affinity(pod, "podAntiAffinity") or ()
+        terms = _required_affinity_rules(pod, "podAntiAffinity") or ()
         constraints = _spec_of(pod).get("topologySpreadConstraints") or ()
         strict = [item for item in constraints if item.get("whenUnsatisfiable", "DoNotSchedule") == "DoNotSchedule"]
 
-        def counts_pod(rule: Object) -> bool:
+        def selects_own_pods(rule: Object) -> bool:
             return _matches_selector(rule.get("labelSelector"), labels)
 
         return cls(
-            tuple(item["topologyKey"] for item in filter(counts_pod, terms)),
-            tuple((item["topologyKey"], int(item.get("maxSkew", 1))) for item in filter(counts_pod, strict)),
+            tuple(item["topologyKey"] for item in filter(selects_own_pods, terms)),
+            tuple((item["topologyKey"], int(item.get("maxSkew", 1))) for item in filter(selects_own_pods, strict)),
         )
 
     def find_unusable_nodes(
         self, nodes_with_pods: t.Sequence[str], candidates: t.Sequence[str], nodes: t.Mapping[str, Object]
     ) -> dict[str, str]:
-        """Return which of the Kubernetes nodes in C(candidates) cannot get another pod by these rules, and why.
+        """Return the C(candidates) on which these rules allow no further pod, each with the reason.
 
-        C(nodes_with_pods) lists the Kubernetes nodes that have a pod, once for each pod.
-        C(nodes) are the Kubernetes nodes by name; empty if they may not be listed. Then only their names are compared.
+        C(nodes_with_pods) has the Kubernetes node of each existing pod. C(nodes) has all Kubernetes nodes by name.
+        It is empty if they may not be listed; then only the rules about host names are applied.
         """
 
-        def label_of(node: str, key: str) -> str | None:
+        def label_value(node: str, key: str) -> str | None:
             label = (nodes.get(node, {}).get("metadata", {}).get("labels") or {}).get(key)
             return node if label is None and key == HOSTNAME_LABEL else label
 
         reasons: dict[str, str] = {}
         for key in self.exclusive_labels:
-            full = {label_of(node, key) for node in nodes_with_pods} - {None}
+            occupied = {label_value(node, key) for node in nodes_with_pods} - {None}
             why = "already has a pod of this cluster"
             why = why if key == HOSTNAME_LABEL else f"has the same {key} as a Kubernetes node that {why}"
-            reasons.update({node: why for node in candidates if label_of(node, key) in full})
-        for key, most in self.max_skews if nodes else ():
-            counts = Counter(label_of(node, key) for node in nodes_with_pods)
-            least = min((counts[label] for node in candidates if (label := label_of(node, key)) is not None), default=0)
+            reasons.update({node: why for node in candidates if label_value(node, key) in occupied})
+        for key, max_skew in self.max_skews if nodes else ():
+            counts = Counter(label_value(node, key) for node in nodes_with_pods)
+            least = min(
+                (counts[label] for node in candidates if (label := label_value(node, key)) is not None), default=0
+            )
             for node in candidates:
-                label = label_of(node, key)
+                label = label_value(node, key)
                 if label is None:
                     reasons[node] = f"lacks the label {key}, by which the pods are spread"
-                elif counts[label] + 1 - least > most:
+                elif counts[label] + 1 - least > max_skew:
                     reasons[node] = f"would have more pods in its {key} than the pods' topologySpreadConstraints allow"
         return reasons

@@ -1,6 +1,6 @@
 # Copyright (c) 2026, kaiwudb.kubernetes contributors
 # SPDX-License-Identifier: Apache-2.0
-"""The identity of the store on a volume. It is noted on claim and volume, and in a small file beside the store. Pure.
+"""The identity of the store on a volume. It is recorded on claim and volume, and in a small file beside the store. Pure.
 
 PRIVATE to the collection.
 """
@@ -43,17 +43,17 @@ class StoreIdentity:
         """Return whether both identify the same store. Only the ids of cluster and node are compared."""
         return other is not None and (self.cluster_id, self.node_id) == (other.cluster_id, other.node_id)
 
-    def complete_from_note(self, noted: StoreIdentity | None, now: str) -> StoreIdentity:
-        """Return this identity with the time since which it is noted, and with a store id that only the note has.
+    def merge_with_recorded(self, recorded: StoreIdentity | None, now: str) -> StoreIdentity:
+        """Return this identity with C(since) and a missing store id taken from the identity that was recorded before.
 
-        If the note is about another store, the time is C(now).
+        If nothing is recorded for the same store, C(since) is C(now).
         """
-        if noted is None or not self.is_same_store(noted):
+        if recorded is None or not self.is_same_store(recorded):
             return replace(self, since=now)
-        return replace(self, since=noted.since or now, store_id=self.store_id or noted.store_id)
+        return replace(self, since=recorded.since or now, store_id=self.store_id or recorded.store_id)
 
     def __str__(self) -> str:
-        """Return the text for messages, such as C(the data of node 4 of cluster 0d8b… (db/kw-3, since 2026-11-23T09:00:00Z))."""
+        """Return a text for messages, such as C(the data of node 4 of cluster 0d8b… (db/kw-3, since 2026-11-23…))."""
         what = f"the data of node {self.node_id} of" if self.node_id is not None else "a volume of"
         place = f"{self.cluster}-{self.ordinal}" if self.cluster and self.ordinal is not None else self.cluster
         more = ", ".join(filter(None, (place, f"since {self.since}" if self.since else "")))
@@ -68,19 +68,19 @@ def parse_identity(text: str | None) -> StoreIdentity | None:
     stored = stored_format.parse_json_dict(text)
     if not isinstance(stored.get("cluster_id"), str):
         return None
-    stored_format.read_format_number(stored, FORMAT, f"the mark of a store of cluster {stored['cluster_id']}")
+    stored_format.read_format_number(stored, FORMAT, f"the identity of a store of cluster {stored['cluster_id']}")
     return StoreIdentity(**stored_format.select_valid_fields(StoreIdentity, stored))
 
 
 def read_noted_identity(obj: Object | None) -> StoreIdentity | None:
-    """Return the identity of the store on a claim or volume, as it is noted there; None if nothing is noted."""
-    notes = annotations_of(obj)
-    identity = parse_identity(notes.get(STORE_IDENTITY))
-    if identity or not notes.get(CLUSTER_ID):
+    """Return the store identity from the annotations of a claim or volume; None if it has none."""
+    annotations = annotations_of(obj)
+    identity = parse_identity(annotations.get(STORE_IDENTITY))
+    if identity or not annotations.get(CLUSTER_ID):
         return identity
-    # Earlier releases noted the cluster id and C(node N) in annotations of their own.
-    node = re.fullmatch(r"node (\d+)", notes.get(STORE) or "")
-    return StoreIdentity(notes[CLUSTER_ID], int(node[1]) if node else None)
+    # Earlier releases recorded the cluster id and C(node N) in annotations of their own.
+    node = re.fullmatch(r"node (\d+)", annotations.get(STORE) or "")
+    return StoreIdentity(annotations[CLUSTER_ID], int(node[1]) if node else None)
 
 
 def find_identity_in_output(lines: t.Iterable[str]) -> StoreIdentity | None:
@@ -89,28 +89,28 @@ def find_identity_in_output(lines: t.Iterable[str]) -> StoreIdentity | None:
 
 
 def find_reuse_obstacle(
-    identity_file: str, noted: StoreIdentity | None, cluster_id: str | None, left_node_ids: t.Collection[int]
+    identity_file: str, recorded: StoreIdentity | None, cluster_id: str | None, decommissioned_ids: t.Collection[int]
 ) -> tuple[str, str]:
-    """Return why the store in a directory must not be used again, as reason code and text; ("", "") if it may be used.
+    """Return reason code and text if the store in a directory must not be used again; ("", "") if it may be.
 
-    C(identity_file) is the text of the identity file, or MISSING, EMPTY or UNKNOWN. C(noted) is the identity that is noted on
-    the volume. C(cluster_id) is the id of the cluster that wants to use the store, if it is known. C(left_node_ids) are the ids
-    of the nodes that have left this cluster.
+    Args:
+        identity_file: the content of the directory's identity file, or MISSING, EMPTY or UNKNOWN.
+        recorded: the identity in the annotations of the volume.
+        cluster_id: the id of the cluster that wants to use the store, if it is known.
     """
     if identity_file in (MISSING, EMPTY):
-        if noted is None or noted.node_id is None:
+        if recorded is None or recorded.node_id is None:
             return "", ""
-        return "store_missing", f"is {identity_file}. It should contain {noted}"
-    inside = parse_identity(identity_file)
-    # The store is older than such files. The note on the volume, and the database's own check, must suffice.
-    if inside is None:
+        return "store_missing", f"is {identity_file}. It should contain {recorded}"
+    in_directory = parse_identity(identity_file)
+    # The store is older than such files. The annotation of the volume, and the database's own check, must suffice.
+    if in_directory is None:
         return "", ""
-    ours = cluster_id or (noted.cluster_id if noted else None)
-    if inside.cluster_id != ours:
-        return "store_foreign", f"has data of another cluster: {inside}" + (f". This cluster is {ours}" if ours else "")
-    if inside.node_id in left_node_ids:
-        return (
-            "store_retired",
-            f"has {inside}. That node was decommissioned, so with this data it would never accept replicas",
-        )
+    own_cluster_id = cluster_id or (recorded.cluster_id if recorded else None)
+    if in_directory.cluster_id != own_cluster_id:
+        hint = f". This cluster is {own_cluster_id}" if own_cluster_id else ""
+        return "store_foreign", f"has data of another cluster: {in_directory}{hint}"
+    if in_directory.node_id in decommissioned_ids:
+        consequence = "That node was decommissioned, so with this data it would never accept replicas"
+        return "store_retired", f"has {in_directory}. {consequence}"
     return "", ""

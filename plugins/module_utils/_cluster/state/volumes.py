@@ -16,7 +16,7 @@ if t.TYPE_CHECKING:
 
 
 def is_retired(volume: Object) -> bool:
-    """Return whether the volume's database node has left the cluster. Its store must not be used again."""
+    """Return whether a volume or claim is annotated as retired: its node has left, and its data must not be used again."""
     return RETIRED in annotations_of(volume)
 
 
@@ -54,12 +54,12 @@ def last_change_time(claim: Object | None) -> float:
 
 
 def is_smaller(size: str | None, desired: str) -> bool:
-    """Return whether a size is smaller than the desired one. If the size is not known (None), return False."""
+    """Return whether a size such as C(10Gi) is smaller than the desired one; False if the size is None."""
     return size is not None and quantities.parse_quantity(size) < quantities.parse_quantity(desired)
 
 
 def kube_node_of(volume: Object | None) -> str | None:
-    """Return the Kubernetes node to which a local volume belongs; None for other volumes, and if there is none."""
+    """Return the Kubernetes node to which a local volume is pinned; None if the volume is None or not pinned."""
     terms = (volume or {"spec": {}})["spec"].get("nodeAffinity", {}).get("required", {}).get("nodeSelectorTerms") or ()
     rules = [rule for term in terms for rule in term.get("matchExpressions") or () if rule["key"] == HOSTNAME_LABEL]
     return annotations_of(volume).get(NODE) or next((value for rule in rules for value in rule["values"]), None)

@@ -33,15 +33,15 @@ def run_helper_pods(
     step_id: str,
     read_result: t.Callable[[str], T],
 ) -> dict[str, T]:
-    """Run these helper pods until C(check_pod) says that each is done. Return what C(read_result) gives for each, by pod name.
+    """Run helper pods until C(check_pod) says that each is done. Return the result of C(read_result) by pod name.
 
-    They run all at once, or as many as a quota allows. At the end they are deleted, also after an error. Only if
-    another call continues the run do they stay, because it may take longer than one call to pull an image.
+    As many pods run at once as the quota allows. They are deleted at the end, also after an error. They only stay if
+    the module's call runs out of time, so that the next call can continue to wait for them.
     """
     results: dict[str, T] = {}
     pending = dict(manifests)
 
-    def check_all_done() -> Verdict:
+    def start_pending_and_check_all() -> Verdict:
         live_pods = {
             name: pod
             for name in manifests
@@ -50,31 +50,31 @@ def run_helper_pods(
         if pending:
             done = [name for name, pod in live_pods.items() if name not in pending and check_pod(pod, name).done]
             results.update({name: read_result(name) for name in done})
-            _delete_helper_pods(ctx, done)
+            _delete_helper_pods_of_this_run(ctx, done)
             _create_pods_within_quota(ctx, pending, must_fit=len(pending) + len(results) == len(manifests))
         return judge_pods(live_pods, [name for name in manifests if name not in results], check_pod, "done")
 
     try:
         _create_pods_within_quota(ctx, pending, must_fit=True)
-        wait_until_done(ctx, check_all_done, step_id, poll_seconds=1.0)
+        wait_until_done(ctx, start_pending_and_check_all, step_id, poll_seconds=1.0)
         results.update({name: read_result(name) for name in manifests if name not in results})
     except CallTimeOver:
         raise
     except BaseException:
-        _delete_helper_pods(ctx, manifests)
+        _delete_helper_pods_of_this_run(ctx, manifests)
         raise
-    _delete_helper_pods(ctx, manifests)
+    _delete_helper_pods_of_this_run(ctx, manifests)
     return results
 
 
 def _create_pods_within_quota(ctx: Context, pending: dict[str, Manifest], *, must_fit: bool) -> None:
     """Create as many of the pods in C(pending) as the quota allows, and remove these from C(pending).
 
-    C(must_fit) says that no other helper pod is running that could make room when it ends. Then a full quota is an error.
+    With C(must_fit), raise KubeError if not even one fits. Set it if no helper pod is running that could make room.
     """
     for name, manifest in list(pending.items()):
         try:
-            _ensure_pod(ctx, name, manifest)
+            _create_pod_unless_running(ctx, name, manifest)
         except KubeError as error:
             if must_fit or "exceeded quota" not in error.message:
                 raise
@@ -83,8 +83,8 @@ def _create_pods_within_quota(ctx: Context, pending: dict[str, Manifest], *, mus
         must_fit = False
 
 
-def _ensure_pod(ctx: Context, name: str, manifest: Manifest) -> None:
-    """Create the pod, unless this run has already created it. Before that, delete the one of an interrupted run."""
+def _create_pod_unless_running(ctx: Context, name: str, manifest: Manifest) -> None:
+    """Create the pod, unless this run has already done so. If an earlier run has left a pod of this name, replace it."""
     manifest["metadata"]["annotations"] = {**annotations_of(manifest), RUN: ctx.call.run_id}
     live_pod = ctx.client.get("Pod", name, ctx.names.namespace)
     if live_pod is not None:
@@ -96,9 +96,9 @@ def _ensure_pod(ctx: Context, name: str, manifest: Manifest) -> None:
             return
         # Delete a pod that a killed run has left, because it may do something else.
         if not is_own_helper_pod(ctx, live_pod):
-            other = f"does not belong to KaiwuDB cluster {ctx.spec.name}, according to its labels"
-            cause = f"Pod {name} exists in {ctx.names.namespace}, but {other}"
-            remedy = "It was not touched. Delete it, or give it or the cluster another name."
+            cluster, namespace = ctx.spec.name, ctx.names.namespace
+            cause = f"Pod {name} exists in {namespace}, but does not belong to KaiwuDB cluster {cluster}"
+            remedy = "It was not touched. Delete it, or give the cluster another name."
             raise TaskError(cause, "foreign_object", remedy, node=name, resumable=False)
         delete_exact_object(ctx, live_pod, grace=0)
         ctx.report_progress(f"removed pod {name} of an interrupted run")
@@ -106,20 +106,20 @@ def _ensure_pod(ctx: Context, name: str, manifest: Manifest) -> None:
 
 
 def send_pod_with_allowed_resources(ctx: Context, send: t.Callable[[Manifest], Object], manifest: Manifest) -> Object:
-    """Send a pod to the API server, with resources that the namespace's LimitRange allows. Return the server's version of the pod.
+    """Call C(send) to create a pod or to try it in a dry run, and return the API server's answer.
 
-    If the LimitRange refuses the pod's resources, try again without any, so that the pod gets the defaults, and then
-    with those of the database's pods.
+    If the namespace's LimitRange refuses the pod's resources, retry without any, so that the pod gets the defaults,
+    and then with those of the database's pods.
     """
     main_container = manifest["spec"]["containers"][0]
-    other_resources: list[Object | None] = [{}, database_container(build_database_pod(ctx.spec)).get("resources")]
-    for other in other_resources if "resources" in main_container else ():
+    fallbacks: list[Object | None] = [{}, database_container(build_database_pod(ctx.spec)).get("resources")]
+    for fallback in fallbacks if "resources" in main_container else ():
         try:
             return send(manifest)
         except KubeError as error:
             if not any(text in error.message for text in (" per Container is ", " per Pod is ")):
                 raise
-        main_container["resources"] = other
+        main_container["resources"] = fallback
     return send(manifest)
 
 
@@ -139,7 +139,7 @@ def _has_same_node_and_command(pod: Object, manifest: Manifest) -> bool:
 
 
 def is_own_helper_pod(ctx: Context, pod: Object) -> bool:
-    """Return whether this is a helper pod of this cluster (see C(is_helper_pod)), and not somebody else's pod."""
+    """Return whether the pod has the labels of this cluster and is not a database pod."""
     return has_cluster_labels(pod, ctx.names) and is_helper_pod(pod)
 
 
@@ -148,8 +148,7 @@ def is_helper_pod(pod: Object) -> bool:
     return bool(pod["metadata"]["labels"].get(COMPONENT) != "database")
 
 
-def _delete_helper_pods(ctx: Context, pod_names: t.Iterable[str]) -> None:
-    """Delete the pods of these names that this run has created."""
+def _delete_helper_pods_of_this_run(ctx: Context, pod_names: t.Iterable[str]) -> None:
     for name in pod_names:
         live_pod = ctx.client.get("Pod", name, ctx.names.namespace)
         if live_pod is not None and is_own_helper_pod(ctx, live_pod) and _was_created_by_this_run(ctx, live_pod):
@@ -163,17 +162,14 @@ def build_helper_pod(
     main_container: Manifest,
     *,
     volumes: t.Sequence[Manifest] = (),
-    root: bool = False,
+    as_root: bool = False,
 ) -> Manifest:
-    """Return the manifest of a pod that does one thing on one Kubernetes node and ends.
+    """Return the manifest of a pod that runs one container to completion on one Kubernetes node.
 
-    Args:
-        main_container: the pod's container, named after its purpose.
-        node_name: the Kubernetes node; None if the pod's volume determines it.
-        root: whether the pod runs as root, because it needs access to directories of the Kubernetes node.
+    C(node_name) is None if the pod's volume determines the node.
     """
     main_container = {"image": spec.image, "imagePullPolicy": spec.image_pull_policy, **main_container}
-    template = helper_pods.build_helper_pod_template(spec, main_container, volumes=volumes, as_root=root)
+    template = helper_pods.build_helper_pod_template(spec, main_container, volumes=volumes, as_root=as_root)
     return {
         "apiVersion": "v1",
         "kind": "Pod",

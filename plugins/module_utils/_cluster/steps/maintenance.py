@@ -1,6 +1,6 @@
 # Copyright (c) 2026, kaiwudb.kubernetes contributors
 # SPDX-License-Identifier: Apache-2.0
-"""Empties a Kubernetes node for maintenance and takes it back. Meanwhile the database waits longer for missing stores. PRIVATE to the collection."""
+"""Drains a Kubernetes node for maintenance, and ends the maintenance. PRIVATE to the collection."""
 
 from __future__ import annotations
 
@@ -15,7 +15,7 @@ from ..context.waiting import wait_until_done
 from ..gates import disruption
 from ..gates.gate import Gate
 from ..plan.maintenance import STORE_DEAD_SETTING, is_cordoned_by_collection
-from ..plan.step import MaintenanceStep
+from ..plan.step import MaintenanceStep, Step
 from ..spec.names import CORDONED
 from ..state import verdict
 from ..state.pods import is_being_deleted
@@ -27,18 +27,18 @@ from .wait_for_replicas import wait_for_replicas
 if t.TYPE_CHECKING:
     from ..context.context import Context
 
-# ---- the window
+# ---- the timeout after which the database counts a node as dead
 
 
 def gates_before_maintenance(ctx: Context, step: MaintenanceStep) -> list[Gate]:
-    """Return the gates that must hold before any pod of the step is evicted, so that a refusal comes before any change."""
+    """Return the eviction gates of all pods on the Kubernetes node, so that a drain is refused before its first change."""
     return list(dict.fromkeys(gate for pod in step.pods for gate in gates_before_eviction(ctx, replace(step, pod=pod))))
 
 
 def extend_store_dead_time(ctx: Context, step: MaintenanceStep) -> None:
-    """Make the database wait longer before it counts a silent store as dead.
+    """Increase the time after which the database counts an unreachable node as dead. Never lower it.
 
-    The earlier value is written into the journal first. The value is never lowered.
+    The earlier value is written into the journal first.
     """
     window, current_value = ctx.observed.journal.window, ctx.engine.setting(STORE_DEAD_SETTING)
     earlier_value = str(window.get("was") or current_value)
@@ -46,9 +46,8 @@ def extend_store_dead_time(ctx: Context, step: MaintenanceStep) -> None:
     if earlier_seconds is None:  # a value that cannot be parsed could not be restored
         cause = f"{STORE_DEAD_SETTING} is {earlier_value!r}, which is not a duration"
         raise Refusal(cause, "setting_unknown", "Set it to a duration first.")
-    # If an earlier run has set a longer time, it stays. Note it as set by the collection, so that it is recognised when
-    # the earlier value is restored.
-    own_seconds = current_seconds if _is_set_by_collection(window, current_seconds) else 0.0
+    # A longer time of an earlier run stays. It is recorded, so that it is not taken for somebody else's value later.
+    own_seconds = current_seconds if _was_timeout_set_by_collection(window, current_seconds) else 0.0
     raised = max(earlier_seconds, float(step.seconds), own_seconds)
     window = {
         "node": step.kube_node,
@@ -62,19 +61,18 @@ def extend_store_dead_time(ctx: Context, step: MaintenanceStep) -> None:
     ctx.write_journal(replace(ctx.observed.journal, window=window))
     if current_seconds < raised:
         ctx.engine.sql(f"SET CLUSTER SETTING {STORE_DEAD_SETTING} = '{raised:.0f}s'", repeatable=True)
-        ctx.report_progress(
-            f"{STORE_DEAD_SETTING} raised from {earlier_value} to {raised:.0f} s until {step.kube_node} is back"
-        )
+        change = f"raised from {earlier_value} to {raised:.0f} s"
+        ctx.report_progress(f"{STORE_DEAD_SETTING} {change} until {step.kube_node} is back")
     ctx.write_journal(replace(ctx.observed.journal, window={**window, "set": True}))
 
 
-def _is_set_by_collection(window: t.Mapping[str, t.Any], seconds: float | None) -> bool:
+def _was_timeout_set_by_collection(window: t.Mapping[str, t.Any], seconds: float | None) -> bool:
     """Return whether a run of the collection has set the database setting to this value."""
     return seconds is not None and seconds in (parse_duration(window.get("raised")), parse_duration(window.get("told")))
 
 
-def restore_store_dead_time(ctx: Context, step: MaintenanceStep | None = None) -> None:
-    """Restore the time after which the database counts a silent store as dead, and end the maintenance in the journal.
+def restore_store_dead_time(ctx: Context, step: Step | None = None) -> None:
+    """Restore the time after which the database counts an unreachable node as dead, and remove it from the journal.
 
     If somebody else has changed this setting meanwhile, leave it alone.
     """
@@ -82,7 +80,7 @@ def restore_store_dead_time(ctx: Context, step: MaintenanceStep | None = None) -
     current_value = ctx.engine.setting(STORE_DEAD_SETTING)
     earlier_seconds, current_seconds = parse_duration(window.get("was")), parse_duration(current_value)
     if current_seconds != earlier_seconds:
-        if earlier_seconds is not None and _is_set_by_collection(window, current_seconds):
+        if earlier_seconds is not None and _was_timeout_set_by_collection(window, current_seconds):
             ctx.engine.sql(f"SET CLUSTER SETTING {STORE_DEAD_SETTING} = '{earlier_seconds:.0f}s'", repeatable=True)
             ctx.report_progress(f"{STORE_DEAD_SETTING} is {window['was']} again")
         else:
@@ -90,36 +88,31 @@ def restore_store_dead_time(ctx: Context, step: MaintenanceStep | None = None) -
                 f"{STORE_DEAD_SETTING} was not restored: somebody else has changed it to {current_value}"
             )
     ctx.write_journal(replace(ctx.observed.journal, window={}))
-    if step is not None and step.id == "restore/window":
-        _report_cordon(ctx, str(window.get("node")))
+    if step is not None and not isinstance(step, MaintenanceStep):  # a deploy cleans up after a maintenance
+        _warn_if_still_cordoned(ctx, str(window.get("node")))
 
 
-def _report_cordon(ctx: Context, name: str) -> None:
-    """Tell the user if an interrupted run has left the Kubernetes node cordoned.
-
-    This run may have no right to uncordon it.
-    """
+def _warn_if_still_cordoned(ctx: Context, kube_node: str) -> None:
+    """Report that an interrupted drain has left the node cordoned. This run may have no right to uncordon it."""
     with contextlib.suppress(KubeError):
-        node = ctx.client.get("Node", name)
+        node = ctx.client.get("Node", kube_node)
         if node is not None and is_cordoned_by_collection(node) and node["spec"].get("unschedulable"):
-            ctx.report_progress(
-                f"{name} is still cordoned. Take it back (playbook maintain_node, kaiwudb_kubernetes_node={name}, "
-                "kaiwudb_maintenance_state=ready)"
-            )
+            options = f"kaiwudb_kubernetes_node={kube_node}, kaiwudb_maintenance_state=ready"
+            ctx.report_progress(f"{kube_node} is still cordoned. Take it back (playbook maintain_node, {options})")
 
 
 # ---- the node
 
 
 def cordon_node(ctx: Context, step: MaintenanceStep) -> None:
-    mark = {"annotations": {CORDONED: f"{format_utc()} by {ctx.call.who}"}}
-    ctx.client.patch("Node", step.kube_node, None, {"metadata": mark, "spec": {"unschedulable": True}})
+    metadata = {"annotations": {CORDONED: f"{format_utc()} by {ctx.call.who}"}}
+    ctx.client.patch("Node", step.kube_node, None, {"metadata": metadata, "spec": {"unschedulable": True}})
     ctx.report_progress(f"{step.kube_node} is cordoned")
 
 
 def uncordon_node(ctx: Context, step: MaintenanceStep) -> None:
-    mark = {"annotations": {CORDONED: None}}
-    ctx.client.patch("Node", step.kube_node, None, {"metadata": mark, "spec": {"unschedulable": None}})
+    metadata = {"annotations": {CORDONED: None}}
+    ctx.client.patch("Node", step.kube_node, None, {"metadata": metadata, "spec": {"unschedulable": None}})
     ctx.report_progress(f"{step.kube_node} is uncordoned")
 
 
@@ -131,24 +124,24 @@ def gates_before_eviction(ctx: Context, step: MaintenanceStep) -> list[Gate]:
     if is_being_deleted(ctx.observed.pods.get(step.pod)) or ctx.observed.is_certainly_down(step.pod):
         return []
     engine_health, row = ctx.health(), ctx.observed.database_node_of(step.pod)
-    judged = disruption.check_before_pod_restart(ctx.observed, engine_health)
+    gates = disruption.check_before_pod_restart(ctx.observed, engine_health)
     if not ctx.spec.is_replicated:
-        return [*judged, restart_gates.check_volumes_follow_pods(ctx)]
+        return [*gates, restart_gates.check_volumes_follow_pods(ctx)]
     if engine_health is None or row is None:
-        return judged
-    return [*judged, disruption.check_majority_without_node(ctx.observed, engine_health, row.id, ctx.spec.waive)]
+        return gates
+    return [*gates, disruption.check_majority_without_node(ctx.observed, engine_health, row.id, ctx.spec.waive)]
 
 
 def evict_pod(ctx: Context, step: MaintenanceStep) -> None:
     """Evict one pod once the disruption budget allows it. Wait until every range has a live majority without it."""
     ctx.reset_health_clock()
-    wait_until_done(ctx, lambda: _evict_and_check(ctx, step), step.id)
+    wait_until_done(ctx, lambda: _evict_and_check_pod_gone(ctx, step), step.id)
     ctx.report_progress(f"pod {step.pod} has left {step.kube_node}")
     if ctx.spec.is_replicated:
         wait_until_ranges_available(ctx, step)
 
 
-def _evict_and_check(ctx: Context, step: MaintenanceStep) -> verdict.Verdict:
+def _evict_and_check_pod_gone(ctx: Context, step: MaintenanceStep) -> verdict.Verdict:
     """Evict the pod if this has not been done yet, and check whether it is gone."""
     pod = ctx.refresh_pods().get(step.pod)
     if pod is None or pod["metadata"]["uid"] != step.uid:
@@ -175,21 +168,24 @@ def wait_until_ranges_available(ctx: Context, step: MaintenanceStep) -> None:
         engine_health = ctx.health()
         if engine_health is None or ctx.observed.nodes is None:
             return verdict.Verdict(False, ctx.observed.engine_silence or "SQL does not answer", kind="silence")
-        lost = engine_health.replication(ctx.observed).unavailable
-        return verdict.Verdict(False, f"{len(lost)} ranges have no live majority") if lost else verdict.DONE
+        unavailable = engine_health.replication(ctx.observed).unavailable
+        return (
+            verdict.Verdict(False, f"{len(unavailable)} ranges have no live majority") if unavailable else verdict.DONE
+        )
 
     wait_until_done(ctx, check_ranges_available, step.id)
 
 
 def wait_until_pods_return(ctx: Context, step: MaintenanceStep) -> None:
-    """Wait until every pod is ready, and live in the database. Ignore those that the step leaves out."""
+    """Wait until every pod except C(step.ignored_pods) is ready, and live in the database."""
 
-    def check_pods_return() -> verdict.Verdict:
+    def check_pods_serve_again() -> verdict.Verdict:
         serving = health.check_pods_serve(ctx, ignored=step.ignored_pods)
         return replace(serving, patience=60.0) if serving.never == "unschedulable" else serving
 
-    wait_until_done(ctx, check_pods_return, step.id)
-    ctx.report_progress(f"{len(ctx.observed.expected_pods()) - len(step.ignored_pods)} pods serve")
+    wait_until_done(ctx, check_pods_serve_again, step.id)
+    count = len(ctx.observed.expected_pods()) - len(step.ignored_pods)
+    ctx.report_progress(f"{count} pods serve")
 
 
 def wait_until_fully_replicated(ctx: Context, step: MaintenanceStep) -> None:

@@ -8,6 +8,7 @@ import contextlib
 import time
 import typing as t
 from dataclasses import replace
+from functools import partial
 
 from ..._backup.table_csv import APPLICATION_NAME
 from ..._common.errors import InputError
@@ -41,13 +42,13 @@ _BACKUP_SESSIONS = "SELECT user_name, session_start FROM {}.cluster_sessions WHE
 
 # Other people's workloads, which may have no pod at this moment. Secrets need not be listed, because whatever uses one
 # is listed here.
-WORKLOADS = ("Deployment", "Job", "CronJob")
+_WORKLOAD_KINDS = ("Deployment", "Job", "CronJob")
 
 
-def refuse_unconfirmed_removal(asked: t.Mapping[str, t.Any]) -> None:
-    """Raise InputError unless the user has repeated the cluster's name in option C(confirm). This needs no request."""
-    if asked.get("confirm") != asked["name"]:
-        raise InputError("confirm", removal.describe_required_confirmation(asked["name"]))
+def refuse_unconfirmed_removal(options: t.Mapping[str, t.Any]) -> None:
+    """Raise InputError unless option C(confirm) repeats the cluster's name."""
+    if options.get("confirm") != options["name"]:
+        raise InputError("confirm", removal.describe_required_confirmation(options["name"]))
 
 
 def check_deletion_protection(ctx: Context) -> Gate:
@@ -77,7 +78,7 @@ def check_no_backup_runs(ctx: Context) -> Gate:
     return removal.check_no_backup_running(running)
 
 
-def _delete_all_of_kind(ctx: Context, kind: str, kept_name: str = "") -> None:
+def _delete_cluster_objects_of_kind(ctx: Context, kind: str, kept_name: str = "") -> None:
     """Delete the cluster's objects of one kind, except the one with C(kept_name)."""
     for name in ctx.observed.objects[kind]:
         if name != kept_name:
@@ -87,8 +88,8 @@ def _delete_all_of_kind(ctx: Context, kind: str, kept_name: str = "") -> None:
 def delete_statefulset(ctx: Context, step: Step) -> None:
     """Delete the StatefulSet and its revisions, and begin to delete its pods.
 
-    The pods are deleted separately, to give them a short grace period: some kubelets ignore a shorter one once a pod is
-    stopping. The options are written into the journal first, because later steps need them.
+    The pods are deleted separately, to give them a short grace period: some kubelets do not shorten it once a pod is
+    stopping. The cluster's options are saved in the journal first, because later steps need them.
     """
     options = mask_env_secrets({**ctx.spec.options_to_record(), "image": ctx.spec.image})
     journal = ctx.observed.journal.begin_operation("remove", ctx.call.who, format_utc(), options=options)
@@ -102,10 +103,10 @@ def delete_statefulset(ctx: Context, step: Step) -> None:
 
 
 def _delete_database_pods(ctx: Context) -> None:
-    """Delete the pods; by force if no kubelet would end them.
+    """Delete the database pods. Use force for those whose Kubernetes node is gone or does not answer.
 
-    If a machine is only cut off from the network, the database may still run there. So its pod is only deleted by force
-    if no new pod will use the same volume, and if the volume is not going to be erased.
+    A node that does not answer may still run the database. So force is not used there if the volume will be erased
+    or used again.
     """
     policy = ctx.spec.volumes
     volume_stays_unused = policy in ("archive", "delete") or (policy == "retain" and ctx.spec.storage == "local")
@@ -127,13 +128,16 @@ def delete_pods_and_wait(ctx: Context, step: Step) -> None:
     _delete_database_pods(ctx)
     # Kubernetes deletes the claims once their pods are gone. They must stay if a later step erases or keeps their data.
     if ctx.spec.volumes == "delete" or (ctx.spec.storage == "local" and ctx.spec.volumes != "wipe"):
-        _delete_all_of_kind(ctx, "PersistentVolumeClaim")
+        _delete_cluster_objects_of_kind(ctx, "PersistentVolumeClaim")
 
     def check_pods_gone() -> Verdict:
-        left = ctx.refresh_pods()
-        if not left:
+        remaining_pods = ctx.refresh_pods()
+        if not remaining_pods:
             return DONE
-        return Verdict(False, describe_overdue_pod(left.values(), time.time()) or f"{len(left)} pods are stopping")
+        return Verdict(
+            False,
+            describe_overdue_pod(remaining_pods.values(), time.time()) or f"{len(remaining_pods)} pods are stopping",
+        )
 
     wait_until_done(ctx, check_pods_gone, step.id, poll_seconds=5.0)
     ctx.report_progress("pods deleted")
@@ -143,12 +147,10 @@ def delete_remaining_objects(ctx: Context, step: Step) -> None:
     """Delete Services, Secrets and similar objects. Keep the passwords of database users if their data is kept."""
     kept_secret = ctx.names.users if removal_keeps_passwords(ctx.spec, ctx.observed) else ""
     for kind in ("PodDisruptionBudget", "Service", "ServiceAccount", "NetworkPolicy"):
-        _delete_all_of_kind(ctx, kind)
-    _delete_all_of_kind(ctx, "Secret", kept_secret)
+        _delete_cluster_objects_of_kind(ctx, kind)
+    _delete_cluster_objects_of_kind(ctx, "Secret", kept_secret)
     if kept_secret:
-        ctx.report_progress(
-            f"Secret {ctx.names.users} and its namespace kept, because it has the passwords of database users"
-        )
+        ctx.report_progress(f"Secret {kept_secret} and its namespace kept: it has the passwords of database users")
 
 
 def delete_or_keep_claims(ctx: Context, step: Step) -> None:
@@ -158,27 +160,27 @@ def delete_or_keep_claims(ctx: Context, step: Step) -> None:
     """
     ordinals = sorted(ordinals_of(ctx.observed.claims))
     if ctx.spec.storage == "dynamic":
-        ctx.report_progress(old_stores.delete_or_retire_claims(ctx, ordinals, ctx.spec.volumes, step.id))
+        ctx.report_progress(old_stores.apply_policy_to_provisioned_claims(ctx, ordinals, ctx.spec.volumes, step.id))
         return
     if ctx.spec.volumes == "wipe":
-        _delete_local_volumes(ctx, ordinals, step)
-    _delete_all_of_kind(ctx, "PersistentVolumeClaim")
+        _apply_policy_and_delete_volumes(ctx, ordinals, step)
+    _delete_cluster_objects_of_kind(ctx, "PersistentVolumeClaim")
     wait_until_deleted(ctx, "PersistentVolumeClaim", ctx.observed.claims, step.id)
     kept = f"   volumes kept ({user_option_name('volumes')}=retain)" if ctx.spec.volumes == "retain" else ""
     ctx.report_progress(f"claims deleted{kept}")
 
 
-def _delete_local_volumes(ctx: Context, ordinals: t.Iterable[int], step: Step) -> None:
-    """Erase or archive the data of these ordinals, as option C(volumes) says, and delete their volumes.
+def _apply_policy_and_delete_volumes(ctx: Context, ordinals: t.Iterable[int], step: Step) -> None:
+    """Erase or archive the data of these ordinals, as option C(volumes) says, and delete their local volumes.
 
-    If a machine cannot be reached, only the API objects of its volumes are deleted.
+    Data on a Kubernetes node that cannot be reached stays as it is.
     """
     directories = [
         DataDirectory.from_volume(ordinal, volume)
         for ordinal in ordinals
         if (volume := ctx.observed.volume(ordinal)) is not None
     ]
-    problems = {directory: _explain_unreachable_node(ctx, directory.node) for directory in directories}
+    problems = {directory: _explain_why_kube_node_is_skipped(ctx, directory.node) for directory in directories}
     reachable = [directory for directory in directories if not problems[directory]]
     unreachable = [directory for directory in directories if problems[directory]]
     old_stores.delete_local_volumes(ctx, reachable, ctx.spec.volumes, step.id)
@@ -187,16 +189,15 @@ def _delete_local_volumes(ctx: Context, ordinals: t.Iterable[int], step: Step) -
         problem = problems[directory]
         ctx.report_progress(f"{directory.path} on {directory.node} is left as it is: that Kubernetes node {problem}")
     if directories:
-        ctx.report_progress(
-            f"{pluralize(len(reachable), 'volume')} deleted ({user_option_name('volumes')}={ctx.spec.volumes})"
-        )
+        policy = f"{user_option_name('volumes')}={ctx.spec.volumes}"
+        ctx.report_progress(f"{pluralize(len(reachable), 'volume')} deleted ({policy})")
         ctx.refresh_objects()
 
 
-def _explain_unreachable_node(ctx: Context, node_name: str) -> str:
-    """Return why no pod can run on this Kubernetes node; "" if one can.
+def _explain_why_kube_node_is_skipped(ctx: Context, node_name: str) -> str:
+    """Return why the data on this Kubernetes node cannot be archived or erased; "" if it can.
 
-    A node that does not answer is only skipped for an archive. To erase data, the run must wait for it.
+    A node that does not answer is only skipped when archiving. To erase data, the run waits for the node.
     """
     node = fallback_if_forbidden(lambda: ctx.client.get("Node", node_name), {})
     if node is None:
@@ -206,11 +207,11 @@ def _explain_unreachable_node(ctx: Context, node_name: str) -> str:
 
 def delete_unclaimed_volumes(ctx: Context, step: Step) -> None:
     """Delete the remaining local volumes, which have no claim."""
-    _delete_local_volumes(ctx, sorted(ordinals_of(ctx.observed.volumes)), step)
+    _apply_policy_and_delete_volumes(ctx, sorted(ordinals_of(ctx.observed.volumes)), step)
 
 
-def delete_journal(ctx: Context, step: Step) -> None:
-    """Delete the journal, all other ConfigMaps, and pods that are no database pods.
+def delete_journal_and_leftovers(ctx: Context, step: Step) -> None:
+    """Delete helper pods, the backups' Lease, and all ConfigMaps of the cluster, including the journal.
 
     This comes late, because an interrupted removal needs the journal to continue.
     """
@@ -220,28 +221,26 @@ def delete_journal(ctx: Context, step: Step) -> None:
             f"{pluralize(len(ctx.observed.claims), 'claim')} kept ({user_option_name('volumes')}=retain)"
         )
     ctx.client.delete("Lease", ctx.names.backup, ctx.names.namespace)
-    _delete_all_of_kind(ctx, "ConfigMap")
+    _delete_cluster_objects_of_kind(ctx, "ConfigMap")
 
 
 def delete_namespace_if_empty(ctx: Context, step: Step) -> None:
-    """Delete the namespace if it contains no other objects.
-
-    It stays if this account may not list all kinds of objects in it.
-    """
-    others, hidden = list[str](), list[str]()
-    for kind in (*NAMESPACED_KINDS, *WORKLOADS):
-        listed = fallback_if_forbidden(lambda one=kind: ctx.client.list(one, ctx.names.namespace)[0], None)  # type: ignore[misc]
-        hidden += [kind] if listed is None else []
+    """Delete the namespace, unless it contains other objects or this account may not list them."""
+    others, unlisted_kinds = list[str](), list[str]()
+    for kind in (*NAMESPACED_KINDS, *_WORKLOAD_KINDS):
+        listed = fallback_if_forbidden(partial(ctx.client.list, kind, ctx.names.namespace), None)
+        unlisted_kinds += [kind] if listed is None else []
         others += [
             f"{kind} {obj['metadata']['name']}"
-            for obj in listed or ()
+            for obj in (listed[0] if listed else ())
             if (kind == "PersistentVolumeClaim" or not has_cluster_labels(obj, ctx.names))
             and obj["metadata"]["name"] not in ("kube-root-ca.crt", "default")
         ]
-    if others or hidden:
-        cause = f"this account may not list {' or '.join(hidden)}, so there may be some"
+    if others or unlisted_kinds:
+        cause = f"this account may not list {' or '.join(unlisted_kinds)}, so it may not be empty"
         if others:
-            cause = f"it has {others[0]}" + (f" and {len(others) - 1} more" if others[1:] else "")
+            example, more_count = others[0], len(others) - 1
+            cause = f"it has {example} and {more_count} more" if more_count else f"it has {example}"
         ctx.report_progress(f"namespace {ctx.names.namespace} kept: {cause}")
         return
     ctx.find_lock_taker = lambda: ""  # the lock is deleted with the namespace
@@ -260,14 +259,12 @@ DELETE_FUNCTIONS: t.Mapping[str, t.Callable[[Context, Step], None]] = {
     "objects": delete_remaining_objects,
     "claims": delete_or_keep_claims,
     "volumes": delete_unclaimed_volumes,
-    "journal": delete_journal,
+    "journal": delete_journal_and_leftovers,
     "namespace": delete_namespace_if_empty,
-    # Nothing to do: every removal deletes its lock at the end. This part is for a cluster of which only the lock is
-    # left.
-    "lock": lambda _ctx, _step: None,
+    "lock": lambda _ctx, _step: None,  # every removal deletes its lock at the end
 }
 
 
 def delete_part(ctx: Context, step: Step) -> None:
-    """Delete the part of the cluster that the step names."""
+    """Delete the objects that the step's subject names, such as C(pods) in step C(remove/pods)."""
     DELETE_FUNCTIONS[step.subject](ctx, step)

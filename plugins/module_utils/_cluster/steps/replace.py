@@ -18,7 +18,7 @@ from ..gates.gate import Gate
 from ..gates.replace import check_before_replacement
 from ..plan.step import ReplaceStep
 from ..spec.names import RETIRED
-from ..spec.volume_manifests import volume_directory
+from ..spec.volume_manifests import default_volume_directory
 from ..state import lost_node, scheduling, store_identity
 from ..state.verdict import DONE, Verdict
 from ..state.volumes import is_retired
@@ -26,7 +26,7 @@ from . import decommission, health
 from .objects import delete_exact_object
 from .volumes import claims
 from .volumes.binding import read_volume
-from .volumes.directories import UNTOUCHED, DataDirectory, run_in_directories
+from .volumes.directories import UNTOUCHED, DataDirectory, run_script_in_directories
 from .volumes.identity import record_joined_pod, record_store_identities
 from .wait_for_replicas import wait_for_replicas
 
@@ -38,168 +38,164 @@ if t.TYPE_CHECKING:
 # waiting pod already uses the claim.
 _DIRECTORY_ACTIONS = {"archive": "archive", "wipe": "erase"}
 # Seconds after the end of its grace period when a pod counts as stuck.
-STUCK_AFTER = 30.0
+_STUCK_AFTER_SECONDS = 30.0
 # Seconds to wait for a silent Kubernetes node, which may come back and end its pod after all.
-SILENT_AFTER = 60.0
+_SILENT_NODE_PATIENCE = 60.0
 
 
 def gates_before_volume_release(ctx: Context, step: ReplaceStep) -> list[Gate]:
-    """Return the gates that must hold before the claim is deleted. They protect every database node that runs in the pod by now."""
-    serving = tuple(row.id for row in ctx.observed.all_database_nodes_of(step.lost_node.pod))
-    return gates_before_replacement(ctx, step, serving)
+    """Return the gates before the lost volume is deleted. Every node of the pod must be dead, also one that joined since."""
+    node_ids = tuple(row.id for row in ctx.observed.all_database_nodes_of(step.lost_node.pod))
+    return gates_before_replacement(ctx, step, node_ids)
 
 
-def gates_before_replacement(ctx: Context, step: ReplaceStep, protected: tuple[int, ...] | None = None) -> list[Gate]:
-    """Return the gates that must hold before the lost node is decommissioned.
+def gates_before_replacement(
+    ctx: Context, step: ReplaceStep, must_be_dead: tuple[int, ...] | None = None
+) -> list[Gate]:
+    """Return the gates before the lost node is decommissioned. Fewer gates apply once its claim is being deleted.
 
-    Once its claim is being deleted, there is no wait for a second reading of the ranges. Once claim and volume are gone,
-    only a node that is live after all prevents the step.
-
-    Args:
-        protected: ids of the nodes that must be dead. By default those that the pod had before its replacement began.
+    C(must_be_dead) has node ids; by default those that the pod had before its replacement began.
     """
     lost = step.lost_node
     has_begun = lost_node.has_begun_storage_deletion(ctx.observed, lost)
     is_released = has_begun and lost_node.is_old_storage_deleted(ctx.observed, lost)
-    lost = lost if protected is None else replace(lost, before=protected)
-    judged = check_before_replacement(ctx.observed, ctx.health(), lost, step.loss)
+    lost = lost if must_be_dead is None else replace(lost, before=must_be_dead)
+    gates = check_before_replacement(ctx.observed, ctx.health(), lost, step.loss)
     if is_released:
-        return [gate for gate in judged if gate.name == "node_dead"]
-    return [gate for gate in judged if not (has_begun and gate.name == "majority_steady")]
+        return [gate for gate in gates if gate.name == "node_dead"]
+    return [gate for gate in gates if not (has_begun and gate.name == "majority_steady")]
 
 
 def decommission_lost_node(ctx: Context, step: ReplaceStep) -> None:
-    """Mark the lost node as decommissioning, so that the database begins to replace its replicas. Do not wait for them.
+    """Mark the lost node as decommissioning, so that the database begins to replace its replicas at once.
 
-    Otherwise this would only begin when the database counts the node as dead, after 30 minutes.
+    Otherwise it would only begin after 30 minutes, when the node counts as dead. Do not wait for the replicas.
     """
-    _refuse_used_directory(ctx, step)
-    ids = list(step.ids)
-    ctx.engine.decommission(ids)
+    _refuse_old_data_in_new_directory(ctx, step)
+    ctx.engine.decommission(list(step.ids))
 
-    def check_node_leaves() -> Verdict:
+    def check_marked_as_decommissioning() -> Verdict:
         ctx.refresh_database_nodes()
-        late = [row.id for row in ctx.observed.nodes or () if row.id in ids and not row.is_decommissioning]
-        return Verdict(False, f"node {late[0]} is not marked as leaving yet") if late else DONE
+        unmarked_ids = [row.id for row in ctx.observed.nodes or () if row.id in step.ids and not row.is_decommissioning]
+        return Verdict(False, f"node {unmarked_ids[0]} is not marked as leaving yet") if unmarked_ids else DONE
 
-    wait_until_done(ctx, check_node_leaves, step.id, poll_seconds=1.0)
-    ctx.report_progress(f"node {', '.join(map(str, ids))} ({step.pod}) is leaving")
+    wait_until_done(ctx, check_marked_as_decommissioning, step.id, poll_seconds=1.0)
+    node_ids = ", ".join(map(str, step.ids))
+    ctx.report_progress(f"node {node_ids} ({step.pod}) is leaving")
 
 
 def delete_lost_volume(ctx: Context, step: ReplaceStep) -> None:
     """Delete the claim, the pod and the volume of the lost node. Option C(volumes) says what becomes of the data.
 
-    Kubernetes keeps the claim until the pod is gone, and the volume until the claim is gone. The volume is marked
-    first, so that no later run gives the old store to the new claim. Before all that, the journal notes that the gates
-    have held, because the objects alone could not show who deleted them.
+    First the journal records that the gates have held, and the volume is annotated as retired, so that no later run
+    gives the old store to the new claim. Kubernetes keeps the claim until the pod is gone, and the volume until the
+    claim is gone.
     """
     lost = step.lost_node
     if not lost_node.has_begun_storage_deletion(ctx.observed, lost):
-        _refuse_used_directory(ctx, step)
+        _refuse_old_data_in_new_directory(ctx, step)
     claim = {"name": ctx.names.claim_name(step.ordinal), "namespace": ctx.names.namespace, "uid": lost.claim}
     old_claim = {"kind": "PersistentVolumeClaim", "metadata": claim}
     volume = read_volume(ctx, step.ordinal) if step.local else None
     if volume is not None and volume["metadata"].get("uid") != lost.volume:
         volume = None
-    _record_progress(ctx, step.pod, detaching=True)
+    _update_replacement_in_journal(ctx, step.pod, detaching=True)
     if volume is not None and not is_retired(volume):
         mark = {"metadata": {"uid": lost.volume, "annotations": {RETIRED: format_utc()}}}
         volume = ctx.client.patch("PersistentVolume", volume["metadata"]["name"], None, mark)
     if not step.local and not lost_node.is_old_storage_deleted(ctx.observed, lost):
-        _keep_provisioned_volume(ctx, step)
+        _retain_provisioned_volume_by_policy(ctx, step)
     if lost.claim:
-        _delete_unless_replaced(ctx, old_claim)
-    wait_until_done(ctx, lambda: _check_claim_released(ctx, step, old_claim), step.id, poll_seconds=1.0)
+        _delete_unless_recreated(ctx, old_claim)
+    wait_until_done(ctx, lambda: _end_pod_and_check_claim_gone(ctx, step, old_claim), step.id, poll_seconds=1.0)
     ctx.reset_health_clock()
     waiting_pod = ctx.observed.pods.get(step.pod)
     # This pod waits for the deleted claim. Delete it, so that its successor is scheduled at once.
     if waiting_pod is not None and not waiting_pod["spec"].get("nodeName"):
-        _delete_unless_replaced(ctx, waiting_pod)
-    line = f"pod {step.pod} and claim {claim['name']} deleted"
+        _delete_unless_recreated(ctx, waiting_pod)
+    message = f"pod {step.pod} and claim {claim['name']} deleted"
     if volume is not None:
-        line += "   " + _archive_or_erase_directory(ctx, step, volume)
-        _delete_unless_replaced(ctx, volume)
+        message += "   " + _archive_or_erase_directory(ctx, step, volume)
+        _delete_unless_recreated(ctx, volume)
         wait_until_done(ctx, partial(_check_object_gone, ctx, volume), step.id, poll_seconds=0.5)
-    ctx.report_progress(line)
+    ctx.report_progress(message)
 
 
-def _refuse_used_directory(ctx: Context, step: ReplaceStep) -> None:
+def _refuse_old_data_in_new_directory(ctx: Context, step: ReplaceStep) -> None:
     """Raise a Refusal if the directory for the new volume has data that this run would not remove."""
     # On the old node it is the pod's own data, which is archived or erased.
     if step.kube_node and (step.kube_node != step.loss.kube_node or ctx.spec.volumes not in _DIRECTORY_ACTIONS):
-        _has_removable_store(ctx, step, _directory_for_new_volume(ctx, step))
+        _has_old_store_or_refuse(ctx, step, _directory_for_new_volume(ctx, step))
 
 
 def _directory_for_new_volume(ctx: Context, step: ReplaceStep) -> DataDirectory:
-    """Return the directory for the new volume. Old data in it is archived under the time when the replacement began."""
+    # An archive of old data in it is named after the time when the replacement began.
     since = str(ctx.observed.journal.replacing.get(step.pod, {}).get("since") or "")
-    return DataDirectory(step.ordinal, step.kube_node, volume_directory(ctx.spec, step.ordinal), since)
+    return DataDirectory(step.ordinal, step.kube_node, default_volume_directory(ctx.spec, step.ordinal), since)
 
 
-def _keep_provisioned_volume(ctx: Context, step: ReplaceStep) -> None:
-    """Keep the old volume of a storage class if option C(volumes) is C(archive) or C(retain).
+def _retain_provisioned_volume_by_policy(ctx: Context, step: ReplaceStep) -> None:
+    """Keep a volume of a storage class from being deleted with its claim, if option C(volumes) is C(archive) or C(retain).
 
-    Otherwise the volume may be deleted together with its claim. If this account has no right to prevent that,
-    C(archive) fails, and C(retain) loses the volume.
+    Without the right to do so, C(archive) fails, and C(retain) continues and loses the volume.
     """
     policy = ctx.spec.volumes
     if policy == "archive":
-        claims.keep_provisioned_volume(ctx, step.ordinal)
+        claims.retain_provisioned_volume(ctx, step.ordinal)
     elif policy == "retain" and (
-        kept := fallback_if_forbidden(lambda: claims.keep_provisioned_volume(ctx, step.ordinal), "")
+        kept := fallback_if_forbidden(lambda: claims.retain_provisioned_volume(ctx, step.ordinal), "")
     ):
         ctx.report_progress(f"volume {kept} with the old data of {step.pod} is kept")
 
 
-def _delete_unless_replaced(ctx: Context, obj: Object, grace: int | None = None) -> None:
-    """Delete the object. If a new one has its name, do nothing."""
+def _delete_unless_recreated(ctx: Context, obj: Object, grace: int | None = None) -> None:
+    """Delete the object. Do nothing if another object has taken its name meanwhile."""
     with suppress_http_status(409):
         delete_exact_object(ctx, obj, grace)
 
 
 def _check_object_gone(ctx: Context, obj: Object) -> Verdict:
-    """Check whether the object is gone, even if a new one has its name."""
+    """Return the verdict on whether the object is gone. A new object with the same name does not count."""
     kind, meta = obj["kind"], obj["metadata"]
     live = ctx.client.get(kind, meta["name"], meta.get("namespace"))
     if live is None or live["metadata"].get("uid") != meta["uid"]:
         return DONE
-    kept = ", ".join(live["metadata"].get("finalizers") or ())
-    return Verdict(False, f"{kind} {meta['name']} is still being deleted" + (f" (finalizers {kept})" if kept else ""))
+    why, finalizers = f"{kind} {meta['name']} is still being deleted", live["metadata"].get("finalizers")
+    return Verdict(False, f"{why} (finalizers {', '.join(finalizers)})" if finalizers else why)
 
 
-def _check_claim_released(ctx: Context, step: ReplaceStep, claim: Object) -> Verdict:
-    """Check whether the claim is gone. If its pod still keeps it, end the pod."""
+def _end_pod_and_check_claim_gone(ctx: Context, step: ReplaceStep, claim: Object) -> Verdict:
+    """Return the verdict on whether the claim is gone. Delete its pod if that still uses it."""
     gone = _check_object_gone(ctx, claim) if step.lost_node.claim else DONE
     pod = ctx.refresh_pods().get(step.pod)
-    return gone if gone.done or pod is None else _end_pod_and_explain_wait(ctx, step, pod, gone)
+    return gone if gone.done or pod is None else _delete_pod_and_explain_wait(ctx, step, pod, gone)
 
 
-def _end_pod_and_explain_wait(ctx: Context, step: ReplaceStep, pod: Object, claim_verdict: Verdict) -> Verdict:
-    """End the pod: by its kubelet, or by force if its process can never come back. Return why the claim stays."""
-    loss = step.loss
-    meta, node_name = pod["metadata"], pod["spec"].get("nodeName")
-    node = ctx.client.get("Node", node_name) if node_name and loss.kind != "unknown" else None
-    stopping_seconds = ctx.handover.timers.ending.measure_seconds(meta["uid"]) if meta.get("deletionTimestamp") else 0.0
-    stuck = stopping_seconds > float(meta.get("deletionGracePeriodSeconds") or 0) + STUCK_AFTER
-    has_no_kubelet = loss.kind != "unknown" and node is None  # there is no kubelet any more that could end it
-    by_force = bool(node_name) and (
-        has_no_kubelet or (loss.needs_forced_deletion and node_name == loss.kube_node) or (loss.given_up and stuck)
-    )
-    if by_force or not meta.get("deletionTimestamp"):
-        _delete_unless_replaced(ctx, pod, 0 if by_force else None)
+def _delete_pod_and_explain_wait(ctx: Context, step: ReplaceStep, pod: Object, claim_verdict: Verdict) -> Verdict:
+    """Delete the pod, by force if no kubelet will end it. Return a verdict that says what the run is waiting for."""
+    loss, meta, node_name = step.loss, pod["metadata"], pod["spec"].get("nodeName")
+    name, is_stopping = meta["name"], meta.get("deletionTimestamp")
+    can_read_node = node_name and loss.kind != "unknown"
+    node = ctx.client.get("Node", node_name) if can_read_node else None
+    stopping_seconds = ctx.handover.timers.ending.measure_seconds(meta["uid"]) if is_stopping else 0.0
+    is_stuck = stopping_seconds > float(meta.get("deletionGracePeriodSeconds") or 0) + _STUCK_AFTER_SECONDS
+    has_no_kubelet = (can_read_node and node is None) or (loss.needs_forced_deletion and node_name == loss.kube_node)
+    by_force = node_name and (has_no_kubelet or (loss.is_confirmed_lost and is_stuck))
+    if by_force or not is_stopping:
+        _delete_unless_recreated(ctx, pod, 0 if by_force else None)
         if by_force:
-            ctx.report_progress(f"pod {meta['name']} on {node_name} is deleted by force")
-        return Verdict(False, f"pod {meta['name']} is being deleted", pod=meta["name"])
-    cause, patience = "its kubelet does not end it, perhaps because a disk hangs" if stuck else "", 0.0
+            ctx.report_progress(f"pod {name} on {node_name} is deleted by force")
+        return Verdict(False, f"pod {name} is being deleted", pod=name)
     if node is not None and not scheduling.is_kube_node_ready(node):
-        cause, patience = "its Kubernetes node does not answer", SILENT_AFTER
-    if cause:
-        cause = (
-            f"pod {meta['name']} on {node_name} cannot be deleted: {cause}. If {node_name} will never run it again, set "
-            f"{user_option_name('lost')}=true"
-        )
-        return Verdict(False, cause, "pod_stays", patience, meta["name"])
-    return Verdict(False, f"{claim_verdict.why}; pod {meta['name']} is stopping", pod=meta["name"])
+        cause, patience = "its Kubernetes node does not answer", _SILENT_NODE_PATIENCE
+    elif is_stuck:
+        cause, patience = "its kubelet does not end it, perhaps because a disk hangs", 0.0
+    else:
+        return Verdict(False, f"{claim_verdict.why}; pod {name} is stopping", pod=name)
+    remedy = f"If {node_name} will never run it again, set {user_option_name('lost')}=true"
+    return Verdict(
+        False, f"pod {name} on {node_name} cannot be deleted: {cause}. {remedy}", "pod_stays", patience, name
+    )
 
 
 def _archive_or_erase_directory(ctx: Context, step: ReplaceStep, volume: Object) -> str:
@@ -213,45 +209,43 @@ def _archive_or_erase_directory(ctx: Context, step: ReplaceStep, volume: Object)
         return f"{place} is left as it is"
     if not step.loss.is_kube_node_ready or directory.node != step.loss.kube_node:
         return f"{place} is left as it is: that node does not answer"
-    run_in_directories(ctx, [directory], _DIRECTORY_ACTIONS[policy], step.id)
+    run_script_in_directories(ctx, [directory], _DIRECTORY_ACTIONS[policy], step.id)
     return f"{place}: {policy}"
 
 
 def archive_or_erase_old_store(ctx: Context, step: ReplaceStep) -> None:
     """Archive or erase an old store in the directory for the new volume, but never data of another cluster.
 
-    The decision is written into the journal first: erasing may take longer than one call, and removes the very file on
-    which the decision was based.
+    The decision is saved in the journal first, because erasing may outlast this call and removes the identity file.
     """
     directory = _directory_for_new_volume(ctx, step)
-    note = lost_node.build_cleaning_note(directory.node, directory.path)
-    has_begun = ctx.observed.journal.replacing.get(step.pod, {}).get("clearing") == note
-    if has_begun or _has_removable_store(ctx, step, directory):
-        _record_progress(ctx, step.pod, clearing=note)
-        run_in_directories(ctx, [directory], _DIRECTORY_ACTIONS[ctx.spec.volumes], step.id)
-    _record_progress(ctx, step.pod, clearing={**note, "done": True})
+    entry = lost_node.build_directory_cleanup_entry(directory.node, directory.path)
+    has_begun = ctx.observed.journal.replacing.get(step.pod, {}).get("clearing") == entry
+    if has_begun or _has_old_store_or_refuse(ctx, step, directory):
+        _update_replacement_in_journal(ctx, step.pod, clearing=entry)
+        run_script_in_directories(ctx, [directory], _DIRECTORY_ACTIONS[ctx.spec.volumes], step.id)
+    _update_replacement_in_journal(ctx, step.pod, clearing={**entry, "done": True})
 
 
-def _record_progress(ctx: Context, pod: str, **noted: t.Any) -> None:
-    """Note in the journal how far the replacement has come."""
+def _update_replacement_in_journal(ctx: Context, pod: str, **fields: t.Any) -> None:
     journal = ctx.observed.journal
-    entry = {**journal.replacing.get(pod, {}), **noted}
+    entry = {**journal.replacing.get(pod, {}), **fields}
     ctx.write_journal(replace(journal, replacing={**journal.replacing, pod: entry}))
 
 
-def _has_removable_store(ctx: Context, step: ReplaceStep, directory: DataDirectory) -> bool:
+def _has_old_store_or_refuse(ctx: Context, step: ReplaceStep, directory: DataDirectory) -> bool:
     """Return whether the directory holds an old store that this run may archive or erase; False if it is empty.
 
-    Raise a Refusal if option C(volumes) allows neither, or if the data belongs to another cluster. If it would be
-    erased, also raise it if the owner is unknown.
+    Raise Refusal if it holds data that must stay: option C(volumes) is neither C(archive) nor C(wipe), the data
+    belongs to another cluster, or it would be erased although its owner is unknown.
     """
-    content = run_in_directories(ctx, [directory], "look", step.id)[directory]
+    content = run_script_in_directories(ctx, [directory], "look", step.id)[directory]
     if content in (store_identity.MISSING, store_identity.EMPTY):
         return False
     identity, place = store_identity.parse_identity(content), f"directory {directory.path} on {directory.node}"
     if ctx.spec.volumes not in _DIRECTORY_ACTIONS:
         cause = f"{place} is not empty: it has {identity or 'old data'}"
-        remedy = f"Mount the new disk, if there is one, or choose another Kubernetes node as {user_option_name('kubernetes_node')}."
+        remedy = f"Mount the new disk, if there is one, or choose another {user_option_name('kubernetes_node')}."
         raise Refusal(cause, "volume_not_empty", remedy, node=step.pod)
     if identity is not None and identity.cluster_id != ctx.observed.cluster_id:
         cause = f"{place} has data of another cluster: {identity}"
@@ -289,15 +283,14 @@ def wait_until_joined(ctx: Context, step: ReplaceStep) -> None:
         wait_until_done(ctx, check_joined, step.id)
     except TaskError as error:
         if step.local and error.reason != "lock_lost":
-            error.add_remedy(
-                f"If the new Kubernetes node or disk is lost, too, choose another node ({user_option_name('kubernetes_node')})."
-            )
+            option = user_option_name("kubernetes_node")
+            error.add_remedy(f"If the new Kubernetes node or disk is lost, too, choose another node ({option}).")
         raise
     record_joined_pod(ctx, step.pod, f" on {ctx.observed.pods.get(step.pod, {}).get('spec', {}).get('nodeName')}")
 
 
 def _old_node_ids(ctx: Context, step: ReplaceStep) -> list[int]:
-    """Return the ids under which the database still knows the lost node."""
+    """Return the ids of the lost node that the database still lists."""
     return [row.id for row in ctx.observed.nodes or () if row.id in step.lost_node.ids]
 
 
@@ -312,7 +305,7 @@ def gates_before_old_nodes_leave(ctx: Context, step: ReplaceStep) -> list[Gate]:
 
 
 def decommission_old_nodes(ctx: Context, step: ReplaceStep) -> None:
-    """Decommission the lost node's old ids, and wait until they have no replicas left."""
+    """Decommission all former database nodes of the pod, and wait until they have no replicas left."""
     # Needed if a run was killed right after the pod joined, or if somebody emptied the store by hand.
     record_store_identities(ctx)
     for node_id in _old_node_ids(ctx, step):

@@ -25,9 +25,9 @@ _CAUSE_PATIENCE = 30.0
 
 
 def check_missing_replicas(health: EngineHealth, observed: Observed, countdown: Countdown, suffix: str = "") -> Verdict:
-    """Return a verdict that says how many ranges lack replicas. C(suffix) is added to its text.
+    """Return a verdict that says how many ranges lack replicas, followed by C(suffix).
 
-    If something prevents the ranges from being copied, the verdict says that it is useless to wait.
+    If the ranges cannot be copied at all, the verdict has the reason C(stalled) and names the cause.
     """
     ranges = health.replication(observed)
     if stuck_causes := find_stuck_ranges(health, observed, ranges.underreplicated):
@@ -49,18 +49,17 @@ def wait_for_replicas(ctx: Context, step_id: str, *, include_down_nodes: bool = 
         health = ctx.health()
         if health is None or ctx.observed.nodes is None:
             return Verdict(False, "SQL does not answer")
-        whole = health.replication(ctx.observed)
-        if whole.is_complete:
+        ranges = health.replication(ctx.observed)
+        if ranges.is_complete:
             ctx.report_progress("every range has all its replicas")
             return DONE
         down = {node.id: node for node in ctx.observed.member_nodes() if not node.is_up}
-        down_text = f"node {', '.join(format_node_with_pod(ctx.observed, node) for node in down.values())} is down"
-        is_explained = not whole.unavailable and all(item.replicas & down.keys() for item in whole.underreplicated)
+        down_nodes = ", ".join(format_node_with_pod(ctx.observed, node) for node in down.values())
+        is_explained = not ranges.unavailable and all(item.replicas & down.keys() for item in ranges.underreplicated)
         if is_explained and not include_down_nodes:
-            ctx.report_progress(
-                f"{pluralize(len(whole.underreplicated), 'range')} without all replicas, because {down_text}"
-            )
+            count = pluralize(len(ranges.underreplicated), "range")
+            ctx.report_progress(f"{count} without all replicas, because node {down_nodes} is down")
             return DONE
-        return check_missing_replicas(health, ctx.observed, countdown, f"; {down_text}" if down else "")
+        return check_missing_replicas(health, ctx.observed, countdown, f"; node {down_nodes} is down" if down else "")
 
     wait_until_done(ctx, check_replicas, step_id, poll_seconds=1.0)

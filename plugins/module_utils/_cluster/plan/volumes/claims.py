@@ -19,29 +19,28 @@ if t.TYPE_CHECKING:
 
 
 def plan_claim_replacements(spec: Spec, observed: Observed) -> list[Step]:
-    """Return steps that bind local volumes to new claims, because their claims were deleted."""
+    """Return a step for each local volume whose claim was deleted. The step binds the volume to a new claim."""
     if spec.storage != "local":
         return []
     steps, has_statefulset = [], observed.statefulset is not None
     for ordinal in range(min(observed.replicas, spec.replicas) if has_statefulset else spec.replicas):
-        volume, claim = observed.volume(ordinal), observed.claim(ordinal)
-        owner = (volume or {}).get("spec", {}).get("claimRef", {}).get("uid")
-        if volume is None or is_retired(volume) or not owner:
+        pod, volume, claim = observed.names.pod_name(ordinal), observed.volume(ordinal), observed.claim(ordinal)
+        claim_uid = (volume or {}).get("spec", {}).get("claimRef", {}).get("uid")
+        if volume is None or is_retired(volume) or not claim_uid:
             continue
         # Without a StatefulSet, only running pods use a claim. A volume that is being deleted has to wait, because the
         # remedy (decommission, then replace_node) needs a StatefulSet.
-        if not has_statefulset and (observed.names.pod_name(ordinal) not in observed.pods or is_being_deleted(volume)):
+        if not has_statefulset and (pod not in observed.pods or is_being_deleted(volume)):
             continue
-        is_claim_ending = is_being_deleted(claim)
-        if claim is None or is_claim_ending or claim["metadata"].get("uid") not in (None, owner):
-            pod, fate = observed.names.pod_name(ordinal), "is being deleted" if is_claim_ending else "was deleted"
+        if claim is None or is_being_deleted(claim) or claim["metadata"].get("uid") not in (None, claim_uid):
+            fate = "is being deleted" if is_being_deleted(claim) else "was deleted"
             title = f"claim {observed.names.claim_name(ordinal)} {fate}: its volume gets a new one"
             steps.append(Step(f"reclaim/{pod}", title, "reconfigure", pod=pod))
     return steps
 
 
 def refuse_loss_of_terminating_volumes(observed: Observed, steps: t.Iterable[Step]) -> None:
-    """Raise Refusal if a step would delete a pod together with its data, because the pod's volume is already being deleted.
+    """Raise Refusal if a step would restart a pod whose volume is being deleted, so that the pod would lose its data.
 
     Steps that scale in are exempt: they move the node's data away first.
     """
@@ -54,9 +53,9 @@ def refuse_loss_of_terminating_volumes(observed: Observed, steps: t.Iterable[Ste
 
 
 def refuse_terminating_volume(volume: Object | None, pod: str, untouched: str = "", remedy: str = "") -> None:
-    """Raise Refusal (reason C(volume_going)) if a volume is being deleted and deleting its pod would lose the data.
+    """Raise Refusal (reason C(volume_going)) if the pod's volume is being deleted.
 
-    C(remedy) replaces the default remedy. C(untouched) is passed on to Refusal.
+    C(untouched) replaces the sentence "Nothing was changed.", and C(remedy) the default remedy.
     """
     if volume is None or not is_being_deleted(volume):
         return
@@ -64,24 +63,27 @@ def refuse_terminating_volume(volume: Object | None, pod: str, untouched: str = 
         "Move its data away and give it another volume: playbook decommission, then replace_node for "
         f"{pod}. If too few nodes would remain, scale out first (playbook scale)."
     )
-    explanation = describe_terminating_volume(volume, pod)
+    explanation = _describe_terminating_volume(volume, pod)
     raise Refusal(explanation, "volume_going", remedy, untouched=untouched, node=pod, resumable=False)
 
 
-def describe_terminating_volume(volume: Object, pod: str) -> str:
-    """Return a message that the volume is being deleted, with the directory and the Kubernetes node of its data."""
+def _describe_terminating_volume(volume: Object, pod: str) -> str:
+    name, path, kube_node = (
+        volume["metadata"]["name"],
+        volume["spec"].get("local", {}).get("path"),
+        kube_node_of(volume),
+    )
     return (
-        f"PersistentVolume {volume['metadata']['name']} of {pod} is being deleted, which cannot be "
-        "undone. It disappears together with its claim. Its data is in "
-        f"{volume['spec'].get('local', {}).get('path')} on {kube_node_of(volume)}."
+        f"PersistentVolume {name} of {pod} is being deleted, which cannot be undone. It disappears together with its "
+        f"claim. Its data is in {path} on {kube_node}."
     )
 
 
 def warn_of_terminating_volumes(observed: Observed) -> list[str]:
     """Return a warning for each pod whose volume is being deleted."""
-    pods = ((pod, observed.volume(ordinal)) for ordinal, pod in enumerate(observed.expected_pods()))
     return [
-        f"{describe_terminating_volume(volume, pod)} Decommission {pod} and replace it while its pod and its claim exist."
-        for pod, volume in pods
-        if volume is not None and is_being_deleted(volume)
+        f"{_describe_terminating_volume(volume, pod)} Decommission {pod} and replace it while its pod and its claim "
+        "exist."
+        for ordinal, pod in enumerate(observed.expected_pods())
+        if (volume := observed.volume(ordinal)) and is_being_deleted(volume)
     ]

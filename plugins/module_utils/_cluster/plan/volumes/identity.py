@@ -1,6 +1,6 @@
 # Copyright (c) 2026, kaiwudb.kubernetes contributors
 # SPDX-License-Identifier: Apache-2.0
-"""Plans the steps that record on volumes and claims which database node's data they have. Pure. PRIVATE to the collection."""
+"""Plans the steps that record on volumes and claims which database node their data belongs to. Pure. PRIVATE to the collection."""
 
 from __future__ import annotations
 
@@ -17,44 +17,42 @@ if t.TYPE_CHECKING:
 
 
 def plan_owner_records(spec: Spec, observed: Observed) -> list[Step]:
-    """Return the step that records the data's owner on volumes where this record is missing or wrong.
+    """Return a step that corrects the store identity on volumes where it is missing or wrong; [] if there are none.
 
     That happens when a volume was emptied, or when somebody else scaled the StatefulSet out.
     """
     wrong_records = []
     for ordinal, pod in enumerate(observed.expected_pods() if observed.cluster_id else ()):
-        node, store = observed.database_node_of(pod), find_volume_or_claim(spec, observed, ordinal)
+        node, store = observed.database_node_of(pod), find_local_volume_or_claim(spec, observed, ordinal)
         if node is None or store is None or is_retired(store) or pod in observed.journal.replacing:
             continue  # the replacement itself records it
         # A pod that is not ready may have a new volume and may not have joined yet. Its address then still belongs to the
         # previous node.
         if not node.is_live or pod not in observed.ready_pods:
             continue
-        mark = store_identity.read_noted_identity(store)
-        recorded_id = mark.node_id if mark else None
+        identity = store_identity.read_noted_identity(store)
+        recorded_id = identity.node_id if identity else None
         if recorded_id != node.id:
             summary = "nothing is recorded" if recorded_id is None else f"but node {recorded_id} is recorded"
             wrong_records.append(f"{pod} has the data of node {node.id}, {summary}")
-    return _build_owner_record_step(spec, wrong_records)
+    return _plan_record_step(spec, wrong_records)
 
 
 def plan_owner_records_after_join(spec: Spec, observed: Observed) -> list[Step]:
-    """Return the step that records the data's owner for pods that somebody else added, after they have joined."""
+    """Return a step that records the store identities of pods that have none yet, to run after these pods have joined."""
     joining = []
     for ordinal, pod in enumerate(observed.expected_pods() if observed.cluster_id else ()):
-        store = find_volume_or_claim(spec, observed, ordinal)
-        mark = store_identity.read_noted_identity(store)
-        if store is None or is_retired(store) or mark is None or mark.node_id is None:
+        store = find_local_volume_or_claim(spec, observed, ordinal)
+        identity = store_identity.read_noted_identity(store)
+        if store is None or is_retired(store) or identity is None or identity.node_id is None:
             joining.append(pod)
-    return _build_owner_record_step(spec, [f"when {', '.join(joining)} has joined"] if joining else [])
+    return _plan_record_step(spec, [f"when {', '.join(joining)} has joined"] if joining else [])
 
 
-def find_volume_or_claim(spec: Spec, observed: Observed, ordinal: int) -> Object | None:
-    """Return the object on which the owner of a pod's data is recorded: the local volume, or else the claim."""
-    if spec.storage == "local":
-        return observed.volume(ordinal)
-    return observed.claim(ordinal)
+def find_local_volume_or_claim(spec: Spec, observed: Observed, ordinal: int) -> Object | None:
+    """Return the object that carries the store identity of a pod: its local volume, or with a storage class its claim."""
+    return observed.volume(ordinal) if spec.storage == "local" else observed.claim(ordinal)
 
 
-def _build_owner_record_step(spec: Spec, explanation: t.Sequence[str]) -> list[Step]:
-    return [Step("record", "; ".join(explanation), "reconfigure", local=spec.storage == "local")] if explanation else []
+def _plan_record_step(spec: Spec, reasons: t.Sequence[str]) -> list[Step]:
+    return [Step("record", "; ".join(reasons), "reconfigure", local=spec.storage == "local")] if reasons else []

@@ -22,13 +22,9 @@ def plan_volume_recoveries(spec: Spec, observed: Observed) -> list[Step]:
     steps = []
     for ordinal, pod in enumerate(observed.expected_pods()[: spec.replicas]):
         claim = observed.claim(ordinal)
-        if (
-            claim is None
-            or observed.volume(ordinal) is not None
-            or is_being_deleted(claim)
-            or not has_lost_volume(claim)
-            or pod in observed.journal.replacing
-        ):
+        if claim is None or is_being_deleted(claim) or not has_lost_volume(claim):
+            continue
+        if observed.volume(ordinal) is not None or pod in observed.journal.replacing:
             continue
         kube_node = (observed.pods.get(pod) or {}).get("spec", {}).get("nodeName")
         where = f"on {kube_node}" if kube_node else "which is searched for on the Kubernetes nodes"

@@ -17,12 +17,12 @@ from ...state.volumes import is_being_wiped, is_retired, kube_node_of
 from ..step import KubeNodeChoice, ReuseVolumeStep, Step, VolumeStep
 from . import claims, placement
 from .old_stores import (
-    find_decommissioned_data,
+    decommissioned_owners_by_ordinal,
     find_reusable_claim,
     ordinals_with_foreign_data,
     plan_old_claim_removal,
     plan_old_data_removal,
-    refuse_decommissioned_data,
+    refuse_pods_with_decommissioned_data,
 )
 
 if t.TYPE_CHECKING:
@@ -38,11 +38,8 @@ def refuse_changed_storage(spec: Spec, observed: Observed) -> None:
     If these claims were treated as local ones, the next removal would delete them with their data.
     """
     if spec.storage != "dynamic" and observed.statefulset is None and observed.options_from_claims:
-        raise InputError(
-            "storage",
-            f"{spec.storage!r} is not allowed: the existing volumes come from a storage class "
-            f"({', '.join(sorted(observed.claims))}); allowed is 'dynamic'",
-        )
+        problem = f"the existing volumes come from a storage class ({', '.join(sorted(observed.claims))})"
+        raise InputError("storage", f"{spec.storage!r} is not allowed: {problem}; allowed is 'dynamic'")
 
 
 def ordinals_without_volume(spec: Spec, observed: Observed) -> list[int]:
@@ -61,53 +58,48 @@ def ordinals_without_volume(spec: Spec, observed: Observed) -> list[int]:
 
 
 def plan_volumes(spec: Spec, observed: Observed, kube_nodes: t.Sequence[Object] | None, changes: Changes) -> list[Step]:
-    """Return the steps that provide volumes for new pods. With a storage class, these only remove old claims."""
+    """Return the steps that create or reuse local volumes for new pods, and that first remove old data in their way.
+
+    With a storage class, Kubernetes creates the volumes, so the steps only remove old claims.
+    """
     ordinals = ordinals_without_volume(spec, observed)
-    refuse_decommissioned_data(spec, observed, ordinals)
+    refuse_pods_with_decommissioned_data(spec, observed, ordinals)
     foreign_ordinals = ordinals_with_foreign_data(spec, observed, ordinals)
     if spec.storage != "local":
         return plan_old_claim_removal(spec, observed, foreign_ordinals)
     existing_volumes = {
         ordinal: volume for name, volume in observed.volumes.items() if (ordinal := ordinal_in_name(name)) is not None
     }
-    ordinals_being_wiped = {
-        ordinal for ordinal in ordinals if (claim := observed.claim(ordinal)) is not None and is_being_wiped(claim)
-    }
-    former_nodes = find_decommissioned_data(spec, observed)
+    wiped_ordinals = {ordinal for ordinal in ordinals if is_being_wiped(observed.claim(ordinal) or {})}
+    unusable_ordinals = foreign_ordinals | wiped_ordinals | decommissioned_owners_by_ordinal(spec, observed).keys()
     usable_volumes = {
         ordinal: volume
         for ordinal, volume in existing_volumes.items()
-        if not is_retired(volume) and ordinal not in foreign_ordinals | ordinals_being_wiped | former_nodes.keys()
+        if not is_retired(volume) and ordinal not in unusable_ordinals
     }
     missing = [ordinal for ordinal in ordinals if ordinal not in usable_volumes]
     steps: list[Step] = []
     for ordinal, choice in placement.choose_kube_nodes(spec, missing, usable_volumes.values(), kube_nodes).items():
         previous_volume = existing_volumes.get(ordinal)
-        operation = (
-            "create" if observed.statefulset is None else "scale_out" if ordinal >= observed.replicas else "reconfigure"
-        )
+        operation = "scale_out" if ordinal >= observed.replicas else "reconfigure"
+        if observed.statefulset is None:
+            operation = "create"
         if previous_volume is not None:
-            steps.append(
-                plan_old_data_removal(
-                    spec,
-                    observed,
-                    ordinal,
-                    previous_volume,
-                    operation,
-                    is_foreign=ordinal in foreign_ordinals,
-                    former_node=former_nodes.get(ordinal),
-                )
-            )
+            is_foreign = ordinal in foreign_ordinals
+            steps.append(plan_old_data_removal(spec, observed, ordinal, previous_volume, operation, is_foreign))
         steps.append(build_volume_step(spec, ordinal, choice, kube_nodes, previous_volume, operation))
-        changes[f"PersistentVolume/{observed.names.volume_name(ordinal)}"] = (
-            None,
-            f"{spec.storage_size} on {choice.node}",
-        )
+        volume_name = observed.names.volume_name(ordinal)
+        changes[f"PersistentVolume/{volume_name}"] = (None, f"{spec.storage_size} on {choice.node}")
     # No helper pod can check a directory on a Kubernetes node that is not ready. The other volumes do not wait for that.
-    reachable = {node["metadata"]["name"] for node in kube_nodes or () if is_kube_node_ready(node)}
-    reachable |= {kube_node_of(volume) for volume in existing_volumes.values()} if kube_nodes is None else set()
+    ready_nodes = {node["metadata"]["name"] for node in kube_nodes or () if is_kube_node_ready(node)}
     return steps + [
-        plan_volume_reuse(spec, observed, ordinal, volume, can_check_directory=kube_node_of(volume) in reachable)
+        plan_volume_reuse(
+            spec,
+            observed,
+            ordinal,
+            volume,
+            can_check_directory=kube_nodes is None or kube_node_of(volume) in ready_nodes,
+        )
         for ordinal in ordinals
         if (volume := usable_volumes.get(ordinal)) is not None
         and (volume["spec"].get("claimRef", {}).get("uid") or _is_volume_too_small(spec, volume))
@@ -131,12 +123,8 @@ def plan_volume_reuse(
     claims.refuse_terminating_volume(volume, pod, remedy=remedy)
     title = f"kept, with {store_identity.read_noted_identity(volume) or 'no data yet'}; gets a new claim"
     title += f", now with {spec.storage_size}" if _is_volume_too_small(spec, volume) else ""
-    return ReuseVolumeStep(
-        f"free/{pod}",
-        title,
-        "create" if observed.statefulset is None else "scale_out",
-        can_check_directory=can_check_directory,
-    )
+    operation = "create" if observed.statefulset is None else "scale_out"
+    return ReuseVolumeStep(f"free/{pod}", title, operation, can_check_directory=can_check_directory)
 
 
 def build_volume_step(
@@ -147,11 +135,8 @@ def build_volume_step(
     previous_volume: Object | None,
     operation: str,
 ) -> VolumeStep:
-    """Return the step that creates a local volume.
-
-    C(previous_volume) is the ordinal's previous volume, whose data another step archives or erases first; None if there is none.
-    """
-    path = volume_manifests.volume_directory(spec, ordinal)
+    """Return the step that creates a local volume. C(previous_volume) is the one that it replaces, if any."""
+    path = volume_manifests.default_volume_directory(spec, ordinal)
     return VolumeStep(
         f"volume/{spec.names.pod_name(ordinal)}",
         f"{spec.storage_size} on {choice.node}, {path}",

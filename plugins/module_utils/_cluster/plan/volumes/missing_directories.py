@@ -8,7 +8,6 @@ import typing as t
 
 from ...spec.names import ordinal_in_name
 from ...state import store_identity
-from ...state.pods import is_pod_ready
 from ...state.volumes import is_retired, kube_node_of
 
 if t.TYPE_CHECKING:
@@ -17,37 +16,28 @@ if t.TYPE_CHECKING:
 
 
 def _describe_expected_data(observed: Observed, ordinal: int) -> str:
-    """Return whose data the ordinal's volume should have, as words for a message; "" if it has never had any."""
-    mark, row = (
-        store_identity.read_noted_identity(observed.volume(ordinal)),
-        observed.database_node_of(observed.names.pod_name(ordinal)),
-    )
-    if mark is not None and mark.node_id is not None:
-        return str(mark)
+    """Return a text such as C(the data of node 4) for the ordinal's volume; "" if the volume has never had data."""
+    identity = store_identity.read_noted_identity(observed.volume(ordinal))
+    if identity is not None and identity.node_id is not None:
+        return str(identity)
+    row = observed.database_node_of(observed.names.pod_name(ordinal))
     # A decommissioning node had its data on the pod's previous volume.
     return f"the data of node {row.id}" if row is not None and not row.is_decommissioning else ""
 
 
 def directories_to_create(spec: Spec, observed: Observed) -> list[dict[str, str]]:
-    """Return the directories that may still have to be created: no data was ever recorded for them, and their pods are not ready.
+    """Return the directories of local volumes that may not exist yet: they never had data, and their pod is not ready.
 
-    The directory of a volume that had data is not among them. If it is missing, its disk is missing, and an empty directory
-    would hide that.
+    A directory that had data is never listed. If it is missing, its disk is missing, and an empty one would hide that.
     """
     # Without an answer from the database, it is unknown which volumes have data.
     if spec.storage != "local" or (observed.initialized and observed.nodes is None):
         return []
     missing = []
     for ordinal in range(max(observed.replicas, spec.replicas)):
-        volume, pod = observed.volume(ordinal), observed.pods.get(observed.names.pod_name(ordinal))
-        if (
-            volume is None
-            or is_retired(volume)
-            or _describe_expected_data(observed, ordinal)
-            or (pod is not None and is_pod_ready(pod))
-        ):
-            continue
-        missing.append({"node": kube_node_of(volume) or "", "directory": volume["spec"]["local"]["path"]})
+        volume, is_ready = observed.volume(ordinal), observed.names.pod_name(ordinal) in observed.ready_pods
+        if volume and not (is_ready or is_retired(volume) or _describe_expected_data(observed, ordinal)):
+            missing.append({"node": kube_node_of(volume) or "", "directory": volume["spec"]["local"]["path"]})
     return missing
 
 
@@ -60,10 +50,10 @@ def missing_directory_remedy(spec: Spec, observed: Observed, pod: str) -> str:
     location = f"{volume['spec']['local']['path']} on {kube_node_of(volume)}"
     expected_data = _describe_expected_data(observed, ordinal)
     if expected_data:
-        replacement_hint = f" If it is lost, replace the node (playbook replace_node, kaiwudb_node={pod})."
+        hint = f" If it is lost, replace the node (playbook replace_node, kaiwudb_node={pod})."
         return (
-            f"{location} had {expected_data}. Mount its disk again, or bring the directory back, and run again. Do not create an "
-            f"empty directory: the node would come back without its data.{'' if spec.single_node else replacement_hint}"
+            f"{location} had {expected_data}. Mount its disk again, or bring the directory back, and run again. Do not "
+            f"create an empty directory: the node would come back without its data.{'' if spec.single_node else hint}"
         )
-    playbook_hint = " (playbook prepare_nodes does this)" if spec.local_pv_prepare == "ssh" else ""
-    return f"Create the directory {location}{playbook_hint}, and run again. Kubernetes needs up to two minutes to notice it."
+    hint = " (playbook prepare_nodes does this)" if spec.local_pv_prepare == "ssh" else ""
+    return f"Create the directory {location}{hint}, and run again. Kubernetes needs up to two minutes to notice it."

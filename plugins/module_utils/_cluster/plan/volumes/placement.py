@@ -25,41 +25,40 @@ if t.TYPE_CHECKING:
 def choose_kube_nodes(
     spec: Spec, ordinals: t.Iterable[int], volumes: t.Iterable[Object], kube_nodes: t.Sequence[Object] | None
 ) -> dict[int, KubeNodeChoice]:
-    """Choose a Kubernetes node for each of these ordinals, which have no volume yet. C(volumes) has the existing ones.
+    """Choose a Kubernetes node for the new volume of each ordinal. C(volumes) are the cluster's existing volumes.
 
-    Prefer the zone with the fewest volumes of this cluster, then the node with the fewest, then the first name. If C(kube_nodes) is
-    None, the account may not list them, and option C(local_nodes) is used unchecked. Raise Refusal (reason C(no_node)) if no
-    node can be used. Its message says why, node by node.
+    Prefer the zone with the fewest volumes of this cluster, then the node with the fewest, then the first name.
+    C(kube_nodes) is None if they may not be listed. Then the nodes in option C(local_nodes) are used unchecked.
+    Raise Refusal (reason C(no_node)) if no node can be used.
     """
-    taken = [kube_node_of(volume) for volume in volumes]
-    reasons, zone_of = obstacles_by_kube_node(spec, kube_nodes), zones_by_kube_node(kube_nodes)
-    zones = {name: zone_of.get(name, "") for name, reason in reasons.items() if not reason}
-    apart = SpreadRules.from_pod(build_database_pod(spec))
-    by_name = {node["metadata"]["name"]: node for node in kube_nodes or ()}
+    used_nodes = [kube_node_of(volume) for volume in volumes]
+    obstacles, all_zones = obstacles_by_kube_node(spec, kube_nodes), zones_by_kube_node(kube_nodes)
+    zones = {name: all_zones.get(name, "") for name, reason in obstacles.items() if not reason}
+    spread_rules = SpreadRules.from_pod(build_database_pod(spec))
+    nodes_by_name = {node["metadata"]["name"]: node for node in kube_nodes or ()}
     choices: dict[int, KubeNodeChoice] = {}
     for ordinal in ordinals:
-        excluded_nodes = apart.find_unusable_nodes([name for name in taken if name], list(zones), by_name)
+        excluded_nodes = spread_rules.find_unusable_nodes(
+            [name for name in used_nodes if name], list(zones), nodes_by_name
+        )
         usable_nodes = [name for name in zones if name not in excluded_nodes]
         if not usable_nodes:
-            explanation = "; ".join(
-                [f"{name} {reason}" for name, reason in sorted(reasons.items()) if reason]
-                + [f"{name} {reason}" for name, reason in sorted(excluded_nodes.items())]
-            )
-            raise Refusal(
-                f"no Kubernetes node can take volume {spec.name}-{ordinal}: {explanation or 'there are no nodes'}",
-                "no_node",
+            pod, unusable = spec.names.pod_name(ordinal), [*sorted(obstacles.items()), *sorted(excluded_nodes.items())]
+            reason_for_each_node = "; ".join(f"{name} {reason}" for name, reason in unusable if reason)
+            explanation = f"no Kubernetes node can take volume {pod}: {reason_for_each_node or 'there are no nodes'}"
+            remedy = (
                 f"Add a node, allow more of them with {user_option_name('local_nodes')} or tolerations, or set "
-                f"{user_option_name('anti_affinity')} to preferred.",
-                node=f"{spec.name}-{ordinal}",
+                f"{user_option_name('anti_affinity')} to preferred."
             )
-        by_zone = [zones.get(name or "") for name in taken]
-        node = min(usable_nodes, key=lambda name: (by_zone.count(zones[name]), taken.count(name), name))
+            raise Refusal(explanation, "no_node", remedy, node=pod)
+        used_zones = [zones.get(name or "") for name in used_nodes]
+        node = min(usable_nodes, key=lambda name: (used_zones.count(zones[name]), used_nodes.count(name), name))
         zone = zones[node]
-        counts = [f"{by_zone.count(zone)} in zone {zone}"] if zone else []
-        counts.append(f"{taken.count(node)} on {node}")
+        counts = [f"{used_zones.count(zone)} in zone {zone}"] if zone else []
+        counts.append(f"{used_nodes.count(node)} on {node}")
         explanation = "the only node left" if len(usable_nodes) == 1 else f"fewest volumes so far: {', '.join(counts)}"
         choices[ordinal] = KubeNodeChoice(node, zone, explanation)
-        taken.append(node)
+        used_nodes.append(node)
     return choices
 
 

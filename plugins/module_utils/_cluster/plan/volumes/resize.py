@@ -33,7 +33,10 @@ if t.TYPE_CHECKING:
 
 
 def plan_larger_claim_template(spec: Spec, observed: Observed, changes: Changes) -> list[Step]:
-    """Return the step that creates the StatefulSet again with larger claims, or that completes an interrupted attempt."""
+    """Return a step that recreates the StatefulSet with a larger claim template; [] if it is large enough.
+
+    The step is also planned if an earlier recreation was interrupted.
+    """
     size = claim_template_size(observed.statefulset)
     if not is_smaller(size, spec.storage_size) and not observed.journal.recreate:
         return []
@@ -47,7 +50,7 @@ def plan_larger_claim_template(spec: Spec, observed: Observed, changes: Changes)
 
 
 def ordinals_to_enlarge(spec: Spec, observed: Observed) -> list[int]:
-    """Return the ordinals whose claim requests less than the wanted size, from the highest down."""
+    """Return the ordinals whose claim requests less than option C(storage_size), from the highest down."""
     return [
         ordinal
         for ordinal in reversed(range(min(observed.replicas, spec.replicas)))
@@ -56,17 +59,14 @@ def ordinals_to_enlarge(spec: Spec, observed: Observed) -> list[int]:
 
 
 def _is_expansion_unfinished(claim: Object | None, desired_size: str) -> bool:
-    """Return whether the storage driver is still expanding the claim.
-
-    Return False if the claim only waits for a restart of its pod (condition FileSystemResizePending).
-    """
+    """Return whether the storage driver is still expanding the claim; False if only a pod restart is missing."""
     pending = find_condition(claim or {}, "FileSystemResizePending").get("status") == "True"
     return is_smaller(actual_size(claim), desired_size) and not pending
 
 
 def plan_larger_claims(spec: Spec, observed: Observed, can_expand_volumes: bool, changes: Changes) -> list[Step]:
-    """Return the steps that enlarge the existing claims. C(can_expand_volumes) says whether the storage class can expand volumes."""
-    steps, sizes, unfinished, local = [], [], 0, spec.storage == "local"
+    """Return the steps that enlarge the existing claims. C(can_expand_volumes) is a property of their storage class."""
+    steps, sizes_to_expand, unfinished, local = [], [], 0, spec.storage == "local"
     is_requested = "storage_size" in spec.requested
     for ordinal in reversed(range(min(observed.replicas, spec.replicas))):
         pod, claim = observed.names.pod_name(ordinal), observed.claim(ordinal)
@@ -78,7 +78,7 @@ def plan_larger_claims(spec: Spec, observed: Observed, can_expand_volumes: bool,
             continue  # step reclaim already replaces this claim
         changes[f"PersistentVolumeClaim/{claim['metadata']['name']} storage"] = (former_size, spec.storage_size)
         if can_expand_volumes and not local:
-            sizes.append(former_size)
+            sizes_to_expand.append(former_size)
             continue
         kind, summary = "renew", "an empty volume: the node leaves first and joins again"
         if local:
@@ -86,17 +86,18 @@ def plan_larger_claims(spec: Spec, observed: Observed, can_expand_volumes: bool,
         title = f"{former_size} → {spec.storage_size}, with {summary}"
         steps.append(Step(f"{kind}/{pod}", title, "reconfigure", is_requested, pod, local=local))
     # One step for all claims: they grow at the same time, and the plan stays the same when some of them are ready.
-    if sizes or unfinished:
-        former_size = (
-            f"{', '.join(sorted(set(sizes), key=quantities.parse_quantity))} → {spec.storage_size}, " if sizes else ""
+    if sizes_to_expand or unfinished:
+        former_sizes = ", ".join(sorted(set(sizes_to_expand), key=quantities.parse_quantity))
+        growth = f"{former_sizes} → {spec.storage_size}, " if sizes_to_expand else ""
+        title = f"{growth}{len(sizes_to_expand) + unfinished} claims, expanded by their storage class"
+        steps.append(
+            Step(f"expand/{spec.name}", title, "reconfigure", requested=is_requested and bool(sizes_to_expand))
         )
-        title = f"{former_size}{len(sizes) + unfinished} claims, expanded by their storage class"
-        steps.append(Step(f"expand/{spec.name}", title, "reconfigure", requested=is_requested and bool(sizes)))
     return steps
 
 
 def build_options_annotation(observed: Observed, size: str) -> str:
-    """Return the StatefulSet's options annotation with a new storage size. All other requested changes are still to be made."""
+    """Return the annotation with the cluster's stored options, in which only C(storage_size) is changed."""
     return json.dumps({**observed.stored_options, "storage_size": size}, sort_keys=True)
 
 
@@ -129,11 +130,11 @@ def build_recreated_statefulset(existing: Object, size: str, options_annotation:
 def check_claim_expanded(
     claim: Object | None, desired_size: str, file_system_pending_seconds: t.Callable[[bool], float]
 ) -> Verdict:
-    """Return whether a claim has grown to the wanted size, and if not, why.
+    """Return the verdict on whether a claim has grown to the desired size.
 
-    Most drivers grow the file system while the pod runs. Others only do it when the pod restarts, which the run does not force. So the
-    claim also counts as done after 30 seconds in which only its file system had to grow. C(file_system_pending_seconds) measures this
-    time: it gets whether only the file system has to grow now, and returns for how many seconds this has been true.
+    Some drivers grow the file system only when the pod restarts. So a claim also counts as done after 30 seconds in
+    condition FileSystemResizePending. C(file_system_pending_seconds) gets whether the claim has this condition, and
+    returns for how long it has had it.
     Source: https://kubernetes.io/docs/concepts/storage/persistent-volumes/#resizing-an-in-use-persistentvolumeclaim
     """
     if not is_smaller(actual_size(claim) or "0", desired_size):
@@ -145,21 +146,15 @@ def check_claim_expanded(
     phase = (status.get("allocatedResourceStatuses") or {}).get("storage", "")
     # The driver cannot expand the volume; the condition says why. The status of an earlier attempt disappears within seconds.
     if phase.endswith("Infeasible"):
-        explanation = errors[0] if errors else "the storage driver gives no reason"
-        return Verdict(
-            False, f"claim {name} can never grow to {desired_size} ({phase}): {explanation}", "resize_failed", 5.0
-        )
+        cause = errors[0] if errors else "the storage driver gives no reason"
+        return Verdict(False, f"claim {name} can never grow to {desired_size} ({phase}): {cause}", "resize_failed", 5.0)
     if errors:  # the driver keeps trying
         return Verdict(False, f"claim {name} cannot be resized: {errors[0]}", "resize_failed", 30.0)
     pending = "FileSystemResizePending" in conditions
     if file_system_pending_seconds(pending) >= 30.0:
         return DONE
-    has_begun = phase or "Resizing" in conditions
-    summary = (
-        "its file system grows soon, or when the pod restarts"
-        if pending
-        else "is being resized"
-        if has_begun
-        else f"the driver of its storage class has not begun to expand it to {desired_size}"
-    )
-    return Verdict(False, f"claim {name}: {summary}")
+    if pending:
+        return Verdict(False, f"claim {name}: its file system grows soon, or when the pod restarts")
+    if phase or "Resizing" in conditions:
+        return Verdict(False, f"claim {name}: is being resized")
+    return Verdict(False, f"claim {name}: the driver of its storage class has not begun to expand it to {desired_size}")

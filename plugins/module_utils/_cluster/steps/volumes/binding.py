@@ -16,17 +16,15 @@ if t.TYPE_CHECKING:
 
 
 def read_claim(ctx: Context, ordinal: int) -> Object | None:
-    """Read the ordinal's PersistentVolumeClaim from the API server."""
     return ctx.client.get("PersistentVolumeClaim", ctx.names.claim_name(ordinal), ctx.names.namespace)
 
 
 def read_volume(ctx: Context, ordinal: int) -> Object | None:
-    """Read the ordinal's local PersistentVolume from the API server."""
     return ctx.client.get("PersistentVolume", ctx.observed.volume_name(ordinal))
 
 
 def list_unbound_claims(ctx: Context, ordinals: t.Iterable[int]) -> list[str]:
-    """Return the names of those claims of the ordinals that are missing or not bound yet."""
+    """Return the names of the claims of these ordinals that are missing or not bound yet."""
     return [
         ctx.names.claim_name(ordinal)
         for ordinal in ordinals
@@ -47,7 +45,7 @@ def create_and_bind_claims(ctx: Context, statefulset: Object, ordinals: t.Sequen
             with suppress_http_status(403, 409):
                 ctx.client.create(volume_manifests.build_claim_from_template(statefulset, ctx.names, name))
     # Binding takes about 0.1 s. The claims are polled, because the documented rights do not include watching them.
-    for _turn in range(10):
+    for _attempt in range(10):
         if not list_unbound_claims(ctx, ordinals):
             return
         time.sleep(0.05)

@@ -39,12 +39,8 @@ def delete_claims(ctx: Context, ordinals: t.Iterable[int], step_id: str) -> None
     wait_until_deleted(ctx, "PersistentVolumeClaim", names, step_id)
 
 
-def make_volume_available(ctx: Context, ordinal: int) -> None:
-    """Make a kept volume available for its new claim.
-
-    Without this it would never bind: it still names the uid of the old claim, and may be smaller than the new one
-    requests.
-    """
+def release_volume_from_old_claim(ctx: Context, ordinal: int) -> None:
+    """Let a kept volume bind to its new claim: remove the uid of the old claim, and raise its capacity if necessary."""
     change: Manifest = {"claimRef": {"uid": None, "resourceVersion": None}}
     size = (ctx.observed.volume(ordinal) or {}).get("spec", {}).get("capacity", {}).get("storage")
     if volumes.is_smaller(size, ctx.spec.storage_size):
@@ -57,29 +53,26 @@ def is_claim_too_small(ctx: Context, claim: Object | None) -> bool:
     return volumes.is_smaller(volumes.requested_size(claim), ctx.spec.storage_size)
 
 
-def is_held_by_old_claim(volume: Object | None, claim: Object) -> bool:
-    """Return whether the volume still belongs to an earlier claim of the same name."""
-    owner = (volume or {}).get("spec", {}).get("claimRef", {}).get("uid")
-    return owner not in (None, claim["metadata"].get("uid"))
+def is_reserved_for_old_claim(volume: Object | None, claim: Object) -> bool:
+    """Return whether the volume's claimRef still has the uid of an earlier claim with the same name."""
+    claim_uid = (volume or {}).get("spec", {}).get("claimRef", {}).get("uid")
+    return claim_uid not in (None, claim["metadata"].get("uid"))
 
 
 def gates_before_claim_replacement(ctx: Context, step: Step) -> list[Gate]:
-    """Return the gates that must hold before a pod is ended because its claim is replaced.
-
-    There are none for a pod that is down or ending, or whose claim was replaced already.
-    """
+    """Return the gates before a pod is restarted to get a new claim; [] if it is down or has that claim already."""
     claim = read_claim(ctx, step.ordinal)
     replaced = claim is not None and not is_being_deleted(claim) and not is_claim_too_small(ctx, claim)
     if replaced or is_being_deleted(ctx.observed.pods.get(step.pod)) or ctx.observed.is_certainly_down(step.pod):
         return []
     # If the StatefulSet is missing, the present pod shows what its successor will request.
-    like = ctx.observed.statefulset["spec"]["template"] if ctx.observed.statefulset else ctx.observed.pods[step.pod]
-    home = pod_places.check_restart_possible(ctx, [step.pod], like, {})
-    return [*disruption.check_before_disruption(ctx.observed, ctx.health(), None), home]
+    next_pod = ctx.observed.statefulset["spec"]["template"] if ctx.observed.statefulset else ctx.observed.pods[step.pod]
+    can_restart = pod_places.check_restart_possible(ctx, [step.pod], next_pod, {})
+    return [*disruption.check_before_disruption(ctx.observed, ctx.health(), None), can_restart]
 
 
 def give_volume_to_new_claim(ctx: Context, step: Step) -> None:
-    """End the pod that uses the deleted claim, and give the claim's volume to the new claim."""
+    """Restart the pod whose claim was deleted, and bind its volume to the new claim that the StatefulSet creates."""
     pod, claim, volume = step.pod, ctx.names.claim_name(step.ordinal), ctx.observed.volume_name(step.ordinal)
 
     def check_claim_replaced() -> Verdict:
@@ -93,39 +86,41 @@ def give_volume_to_new_claim(ctx: Context, step: Step) -> None:
         delete_exact_object(ctx, live_pod)
         ctx.reset_health_clock()
     wait_until_done(ctx, check_claim_replaced, step.id, poll_seconds=0.5)
-    if is_held_by_old_claim(read_volume(ctx, step.ordinal), read_claim(ctx, step.ordinal) or {"metadata": {}}):
-        make_volume_available(ctx, step.ordinal)
+    if is_reserved_for_old_claim(read_volume(ctx, step.ordinal), read_claim(ctx, step.ordinal) or {"metadata": {}}):
+        release_volume_from_old_claim(ctx, step.ordinal)
     if ctx.observed.initialized:  # before the cluster is initialised, no pod can serve
-        wait_until_pods_with_new_claims_serve(ctx, step.id)
+        wait_until_claims_bind_and_pods_serve(ctx, step.id)
         record_store_identities(ctx)
-    lost = describe_lost_stores(ctx.observed)
+    lost_stores = describe_lost_stores(ctx.observed)
     state = "serves again with its data" if ctx.observed.initialized else "starts again"
-    ctx.report_progress(f"{pod} {'serves again' if pod in lost else state}   volume {volume} is bound to its new claim")
-    if pod in lost:
-        ctx.report_progress(lost[pod])
+    ctx.report_progress(
+        f"{pod} {'serves again' if pod in lost_stores else state}   volume {volume} is bound to its new claim"
+    )
+    if pod in lost_stores:
+        ctx.report_progress(lost_stores[pod])
 
 
-def wait_until_pods_with_new_claims_serve(ctx: Context, step_id: str) -> None:
+def wait_until_claims_bind_and_pods_serve(ctx: Context, step_id: str) -> None:
     """Wait until every pod serves. Do not give up on a pod that only waits until its claim is bound."""
 
-    def check_pods() -> Verdict:
-        state = health.check_pods_serve(ctx)
-        is_unbound = state.never == "unschedulable" and "PersistentVolumeClaim" in state.why
-        return replace(state, patience=math.inf) if is_unbound else state
+    def check_pods_serve() -> Verdict:
+        verdict = health.check_pods_serve(ctx)
+        is_unbound = verdict.never == "unschedulable" and "PersistentVolumeClaim" in verdict.why
+        return replace(verdict, patience=math.inf) if is_unbound else verdict
 
-    wait_until_done(ctx, check_pods, step_id)
+    wait_until_done(ctx, check_pods_serve, step_id)
 
 
-def keep_provisioned_volume(ctx: Context, ordinal: int) -> str:
-    """Keep a provisioned volume although its claim will be deleted, and note on it whose store it holds.
+def retain_provisioned_volume(ctx: Context, ordinal: int) -> str:
+    """Set the reclaim policy of the claim's volume to Retain, so that it survives the claim, and mark it as archived.
 
     Return the volume's name; "" if there is none.
     """
     claim = read_claim(ctx, ordinal)
     name = str((claim or {}).get("spec", {}).get("volumeName") or "")
     if name:
-        mark = store_identity.read_noted_identity(claim)
-        notes = {ARCHIVED: format_utc(), **({STORE_IDENTITY: mark.to_json()} if mark else {})}
-        desired = {"metadata": {"annotations": notes}, "spec": {"persistentVolumeReclaimPolicy": "Retain"}}
+        identity = store_identity.read_noted_identity(claim)
+        annotations = {ARCHIVED: format_utc(), **({STORE_IDENTITY: identity.to_json()} if identity else {})}
+        desired = {"metadata": {"annotations": annotations}, "spec": {"persistentVolumeReclaimPolicy": "Retain"}}
         ctx.client.patch("PersistentVolume", name, None, desired)
     return name

@@ -46,46 +46,52 @@ class DataDirectory:
         return cls(ordinal, kube_node_of(volume) or "", volume["spec"]["local"]["path"], retired_at)
 
 
-def run_in_directories(
+def run_script_in_directories(
     ctx: Context, directories: t.Iterable[DataDirectory], action: str, step_id: str
 ) -> dict[DataDirectory, str]:
-    """Run C(action) on all directories at once, with one helper pod for each. Return the pods' messages.
+    """Run the script C(SCRIPTS[action]) on each directory in a helper pod. Return each pod's termination message.
 
-    The actions are the keys of C(SCRIPTS). With C(look), the message says what the directory contains.
+    For the action C(look), that message says what the directory contains.
     """
     pods = {ctx.names.volume_preparer_pod_name(directory.ordinal): directory for directory in directories}
     try:
-        messages = _run_pods(ctx, pods, action, step_id)
+        messages = _run_directory_pods(ctx, pods, action, step_id)
     except TaskError as error:
         if error.reason != "volume_not_empty":
             raise
         directory, lines = pods[error.facts["node"]], error.facts["evidence"]["log"]
-        some = ", ".join(lines[1:])  # empty if this account may not read logs
-        holds = store_identity.find_identity_in_output(lines) or (some and f"for example {some}")
-        cause = f"directory {directory.path} on {directory.node} is not empty{f': it has {holds}' if holds else ''}"
+        file_names = ", ".join(lines[1:])  # empty if this account may not read logs
+        identity = store_identity.find_identity_in_output(lines)
+        cause = f"directory {directory.path} on {directory.node} is not empty"
+        if identity or file_names:
+            cause += f": it has {identity}" if identity else f": it has for example {file_names}"
         remedy = f"Move the data away, or choose another {user_option_name('local_path')}."
-        raise Refusal(cause, error.reason, remedy, untouched=UNTOUCHED, **error.facts) from error
+        raise Refusal(cause, "volume_not_empty", remedy, untouched=UNTOUCHED, **error.facts) from error
     for directory, message in messages.items():
         if action == "look" and not message:
-            cause = f"directory {directory.path} on {directory.node} could not be checked"
-            cause += ": the helper pod was deleted before its result was read"
+            place = f"directory {directory.path} on {directory.node}"
+            cause = f"{place} could not be checked: the helper pod was deleted before its result was read"
             pod = ctx.names.pod_name(directory.ordinal)
             raise Refusal(cause, "look_lost", "Run again.", untouched=UNTOUCHED, node=pod)
     return messages
 
 
-def search_directories(ctx: Context, directories: t.Iterable[DataDirectory], step_id: str) -> dict[DataDirectory, str]:
-    """Return what each directory contains. Unlike C(run_in_directories), this allows several directories of one ordinal."""
+def read_directory_contents(
+    ctx: Context, directories: t.Iterable[DataDirectory], step_id: str
+) -> dict[DataDirectory, str]:
+    """Return what helper pods find in each directory. Several directories may belong to the same ordinal."""
     pods = {
         f"{ctx.names.volume_preparer_pod_name(directory.ordinal)}-{number}": directory
         for number, directory in enumerate(directories)
     }
-    return _run_pods(ctx, pods, "look", step_id)
+    return _run_directory_pods(ctx, pods, "look", step_id)
 
 
-def _run_pods(ctx: Context, pods: t.Mapping[str, DataDirectory], action: str, step_id: str) -> dict[DataDirectory, str]:
-    """Run one helper pod for each directory. C(pods) has the directories by the name of their pod. Return the pods' messages."""
-    refuse_missing_image(ctx, action)
+def _run_directory_pods(
+    ctx: Context, pods: t.Mapping[str, DataDirectory], action: str, step_id: str
+) -> dict[DataDirectory, str]:
+    """Run the helper pods, which are given as pod name and directory. Return their messages by directory."""
+    refuse_missing_helper_image(ctx, action)
     manifests = {}
     for name, directory in pods.items():
         suffix = _archive_suffix(ctx, directory)
@@ -94,30 +100,27 @@ def _run_pods(ctx: Context, pods: t.Mapping[str, DataDirectory], action: str, st
         )
         manifests[name]["metadata"]["name"] = name
 
-    def read_message(name: str) -> str:
+    def read_termination_message(name: str) -> str:
         live_pod = ctx.client.get("Pod", name, ctx.names.namespace)
         return termination_message(live_pod, VOLUME_CONTAINER) if live_pod else ""
 
-    messages = helper_pods.run_helper_pods(ctx, manifests, check_volume_prepared, step_id, read_message)
+    messages = helper_pods.run_helper_pods(ctx, manifests, check_volume_prepared, step_id, read_termination_message)
     return {pods[name]: message for name, message in messages.items()}
 
 
 def _archive_suffix(ctx: Context, directory: DataDirectory) -> str:
-    """Return the suffix for an archive's name: the time when its node left the cluster, or else when the operation began.
+    """Return the timestamp for an archive's name: when its node left the cluster, or else when the operation began.
 
-    A run that continues interrupted work gets the same suffix.
+    It stays the same if a later run repeats an interrupted step.
     """
     since = directory.retired_at or ctx.observed.journal.operation.since or format_utc()
     return re.sub("[-:Z]", "", since).replace("T", "-")
 
 
-def refuse_missing_image(ctx: Context, action: str) -> None:
-    """Raise InputError if there is no image for the helper pods."""
+def refuse_missing_helper_image(ctx: Context, action: str) -> None:
     if ctx.spec.image is None:
-        raise InputError(
-            "image",
-            f"is not set. Set it to any image with /bin/sh: helper pods need it to {action} the directories",
-        )
+        remedy = f"Set it to any image with /bin/sh: helper pods need it to {action} the directories"
+        raise InputError("image", f"is not set. {remedy}")
 
 
 # Shell scripts of the helper pods. Paths are passed as arguments and never inserted into a script: $1 is the directory,
@@ -132,13 +135,13 @@ _WIPE = (
 
 
 # Names that do not count as data: lost+found belongs to the file system, and the other directory holds archived stores.
-_WITHOUT_OTHER_NAMES = f"grep -vxF -e lost+found -e {ARCHIVE_DIRECTORY}"
+_FILTER_DATA_NAMES = f"grep -vxF -e lost+found -e {ARCHIVE_DIRECTORY}"
 
 
 # The names in $there that count as data. Scripts set $there first, so that an unreadable directory is not taken for an
 # empty one.
-_DATA_NAMES = f'$(printf "%s\\n" "$there" | {_WITHOUT_OTHER_NAMES})'
-_HAS_DATA = f'[ -n "$(ls -A -- "$1" 2>/dev/null | {_WITHOUT_OTHER_NAMES})" ]'
+_DATA_NAMES = f'$(printf "%s\\n" "$there" | {_FILTER_DATA_NAMES})'
+_HAS_DATA = f'[ -n "$(ls -A -- "$1" 2>/dev/null | {_FILTER_DATA_NAMES})" ]'
 
 
 # This can be repeated: if the archive exists, nothing is renamed. If the directory has new content by then, the script
@@ -216,14 +219,14 @@ def build_directory_pod(spec: Spec, ordinal: int, node: str, path: str, action: 
     }
     host = {"name": "host", "hostPath": {"path": mounted, "type": "DirectoryOrCreate"}}
     return build_helper_pod(
-        spec, spec.names.volume_preparer_pod_name(ordinal), node, container, volumes=[host], root=True
+        spec, spec.names.volume_preparer_pod_name(ordinal), node, container, volumes=[host], as_root=True
     )
 
 
 def build_wipe_pod(spec: Spec, ordinal: int, directory: DataDirectory | None) -> Manifest:
     """Return the pod that erases the data of one claim.
 
-    C(directory) is that of a local volume. If a helper pod made it, it is removed, too, once it is empty.
+    C(directory) is given for a local volume. If the collection has created that directory, the pod also removes it.
     """
     path = directory.path if directory and spec.local_pv_prepare == "pod" else ""
     mounts = [{"name": "claim", "mountPath": "/claim"}]
@@ -237,4 +240,4 @@ def build_wipe_pod(spec: Spec, ordinal: int, directory: DataDirectory | None) ->
     command = ["/bin/sh", "-c", SCRIPTS["wipe"], "sh", "/claim", path]
     container = {"name": VOLUME_CONTAINER, "command": command, "volumeMounts": mounts}
     name, node = spec.names.volume_preparer_pod_name(ordinal), directory.node if directory else None
-    return build_helper_pod(spec, name, node, container, volumes=volumes, root=bool(path))
+    return build_helper_pod(spec, name, node, container, volumes=volumes, as_root=bool(path))

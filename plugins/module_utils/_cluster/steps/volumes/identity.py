@@ -1,6 +1,6 @@
 # Copyright (c) 2026, kaiwudb.kubernetes contributors
 # SPDX-License-Identifier: Apache-2.0
-"""Notes whose store is on each volume, and writes the start mode file that the database sometimes forgets. PRIVATE to the collection."""
+"""Records which node's store is on each volume, and writes the start mode file that the database sometimes forgets. PRIVATE to the collection."""
 
 from __future__ import annotations
 
@@ -35,25 +35,25 @@ def record_store_identities(ctx: Context, cluster_id: str | None = None) -> None
     nodes = {pod: ctx.observed.database_node_of(pod) for pod in ctx.observed.expected_pods()}
     store_ids = _read_store_ids(ctx) if any(nodes.values()) else {}
     identities: dict[str, StoreIdentity] = {}
-    notes: list[tuple[Object, dict[str, str | None]]] = []
+    annotations_to_write: list[tuple[Object, dict[str, str | None]]] = []
     for ordinal, (pod, node) in enumerate(nodes.items()):
         live = (read_claim(ctx, ordinal), read_volume(ctx, ordinal) if ctx.spec.storage == "local" else None)
         claim_and_volume = [obj for obj in live if obj is not None]
-        noted = list(filter(None, map(store_identity.read_noted_identity, claim_and_volume)))
-        if node is None and noted:
-            continue  # the database does not know this pod at present; keep the note
+        recorded = list(filter(None, map(store_identity.read_noted_identity, claim_and_volume)))
+        if node is None and recorded:
+            continue  # the database does not know this pod at present; keep what is recorded
         node_id, place = node.id if node else None, f"{ctx.names.namespace}/{ctx.names.name}"
         identity = StoreIdentity(cluster, node_id, store_ids.get(node_id), ordinal, place)
-        identity = identity.complete_from_note(next(filter(identity.is_same_store, noted), None), format_utc())
+        identity = identity.merge_with_recorded(next(filter(identity.is_same_store, recorded), None), format_utc())
         desired = {CLUSTER_ID: cluster, STORE_IDENTITY: identity.to_json(), STORE: None}
         outdated = [
             obj for obj in claim_and_volume if any(annotations_of(obj).get(key) != desired[key] for key in desired)
         ]
         if outdated and node:
             identities[pod] = identity
-        notes += [(obj, desired) for obj in outdated]
+        annotations_to_write += [(obj, desired) for obj in outdated]
     run_parallel(lambda pod: _write_identity_file(ctx, pod, identities[pod]), identities)
-    for obj, desired in notes:
+    for obj, desired in annotations_to_write:
         set_annotations(ctx, obj, desired)
 
 
@@ -64,12 +64,12 @@ def record_joined_pod(ctx: Context, pod: str, details: str = "") -> None:
     ctx.report_progress(f"pod {pod} joined as node {node.id if node else '?'}{details}")
 
 
-def find_reuse_obstacle(ctx: Context, content: str, noted: StoreIdentity | None) -> tuple[str, str]:
-    """Return why this cluster must not use the store in a directory, as reason code and text; ("", "") if it may.
+def find_reuse_obstacle(ctx: Context, content: str, recorded: StoreIdentity | None) -> tuple[str, str]:
+    """Return reason code and text if this cluster must not use the store in a directory; ("", "") if it may.
 
-    C(content) is what a helper pod has found in the directory, and C(noted) the identity that is noted on its volume.
+    C(content) is what a helper pod has found in the directory. C(recorded) is the identity annotated on its volume.
     """
-    return store_identity.find_reuse_obstacle(content, noted, ctx.observed.cluster_id, decommissioned_node_ids(ctx))
+    return store_identity.find_reuse_obstacle(content, recorded, ctx.observed.cluster_id, decommissioned_node_ids(ctx))
 
 
 def decommissioned_node_ids(ctx: Context) -> set[int]:
@@ -91,7 +91,7 @@ def _read_store_ids(ctx: Context) -> dict[int | None, int]:
 # written if it is missing, $3 the identity of the store and $4 its file. Each file is written under another name and
 # then renamed, so that nobody reads an incomplete one.
 _NO_START_MODE = 3  # exit code
-_WRITE = f"""
+_WRITE_STORE_FILES = f"""
 put() {{ printf "$1" "$2" > "$3.new" && mv -- "$3.new" "$3"; }}
 [ -z "$1" ] || [ -e "$2" ] || put %s "$1" "$2" || exit {_NO_START_MODE}
 put '%s\\n' "$3" "$4"
@@ -99,34 +99,30 @@ put '%s\\n' "$3" "$4"
 
 
 def _write_identity_file(ctx: Context, pod: str, identity: StoreIdentity) -> None:
-    """Write the identity of the store into a file beside it, and the start mode file if it is missing.
+    """Write the store's identity into a file in the pod. Also write the database's start mode file if it is missing.
 
-    The identity helps whoever finds the directory without its volume. Without the start mode file, the database does
-    not start again.
-
-    The database forgets to write that file in about half of all cases where a node joins at an address that another
-    node had: after a scale in and out, or on a replaced volume (KWDB 2.0 to 3.2.2, gossip.go: updateNodeAddress takes
-    the old node for itself). So a failure to write it must be an error, even if the cause is temporary.
+    Without the start mode file, the database does not start again, so a failure to write it is an error. The database
+    omits it in about half of all cases where a node joins at the address of an earlier node (KWDB 2.0 to 3.2.2,
+    gossip.go: updateNodeAddress takes the old node for itself).
     """
     store = pods.store_path(ctx.observed.pods.get(pod)) or ctx.profile.store
     node, path = ctx.observed.database_node_of(pod), f"{store}/{store_files.IDENTITY_FILE}"
     mode = (node.start_mode if node else None) or ""
-    words = ["timeout", "-s", "KILL", "10", "/bin/sh", "-c", _WRITE, "sh"]
-    words += [mode, f"{store}/{START_MODE_FILE}", identity.to_json(), path]
+    command = ["timeout", "-s", "KILL", "10", "/bin/sh", "-c", _WRITE_STORE_FILES, "sh"]
+    command += [mode, f"{store}/{START_MODE_FILE}", identity.to_json(), path]
     try:
-        result = ctx.client.exec(ctx.names.namespace, pod, ctx.database_container_name(pod), words, timeout=15.0)
+        result = ctx.client.exec(ctx.names.namespace, pod, ctx.database_container_name(pod), command, timeout=15.0)
     except KubeError as error:
         if error.is_outcome_unknown or error.unsent:
             raise
         result = ExecResult(1, "", str(error))
-    cause = (result.stderr or result.stdout).strip() or f"exit code {result.rc}"
+    output = (result.stderr or result.stdout).strip()
+    cause = output or f"exit code {result.rc}"
     if was_killed(result.rc):
         raise KubeError(0, EXEC_TIMEOUT, f"the disk of pod {pod} did not respond for 10 s")
     if result.rc == _NO_START_MODE:
         missing_file = f"its file {store}/{START_MODE_FILE} is missing and could not be written ({cause})"
-        cause = f"pod {pod} serves now, but would not start again: {missing_file}"
-        raise TaskError(cause, "start_mode", "Keep the pod running, repair its disk and run again.", node=pod)
+        explanation = f"pod {pod} serves now, but would not start again: {missing_file}"
+        raise TaskError(explanation, "start_mode", "Keep the pod running, repair its disk and run again.", node=pod)
     if result.rc:
-        ctx.report_progress(
-            f"{pod}: {path} could not be written ({cause}); the annotations of the volume have the same information"
-        )
+        ctx.report_progress(f"{pod}: {path} could not be written ({cause}); its volume's annotations are used instead")

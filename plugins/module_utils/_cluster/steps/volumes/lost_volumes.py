@@ -20,7 +20,7 @@ from ...state.scheduling import is_kube_node_ready
 from ...state.store_identity import EMPTY, MISSING
 from ...state.verdict import DONE, Verdict
 from .binding import list_unbound_claims, read_claim
-from .directories import DataDirectory, search_directories
+from .directories import DataDirectory, read_directory_contents
 from .identity import find_reuse_obstacle
 
 if t.TYPE_CHECKING:
@@ -43,43 +43,42 @@ def recreate_lost_volume(ctx: Context, step: Step) -> None:
     claim = read_claim(ctx, ordinal)
     if claim is None or not volumes.has_lost_volume(claim):
         return  # it has been repaired already
-    place, nodes = _find_store(ctx, step, claim)
-    made = volume_manifests.build_local_volume(
-        ctx.spec, ordinal, place.node, ctx.observed.cluster_id, find_hostname_label(place.node, nodes)
-    )
-    meta, spec = made["metadata"], made["spec"]
+    kube_nodes = fallback_if_forbidden(lambda: ctx.client.list("Node")[0], None)
+    directory = _search_for_store(ctx, step, claim, kube_nodes)
+    hostname = find_hostname_label(directory.node, kube_nodes)
+    volume = volume_manifests.build_local_volume(ctx.spec, ordinal, directory.node, ctx.observed.cluster_id, hostname)
+    meta, spec = volume["metadata"], volume["spec"]
     meta["name"] = claim["spec"]["volumeName"]
-    mark = store_identity.read_noted_identity(claim)
-    if mark is not None:
-        meta["annotations"] = {**meta.get("annotations", {}), STORE_IDENTITY: mark.to_json()}
-    spec["local"]["path"] = place.path
+    identity = store_identity.read_noted_identity(claim)
+    if identity is not None:
+        meta["annotations"][STORE_IDENTITY] = identity.to_json()
+    spec["local"]["path"] = directory.path
     spec["claimRef"]["uid"] = claim["metadata"]["uid"]
     spec["capacity"]["storage"] = volumes.actual_size(claim) or volumes.requested_size(claim) or ctx.spec.storage_size
     spec["storageClassName"] = claim["spec"].get("storageClassName", "")
-    ctx.client.apply(made)
+    ctx.client.apply(volume)
 
     def check_claim_bound() -> Verdict:
         waiting = list_unbound_claims(ctx, [ordinal])
         return Verdict(False, f"claim {waiting[0]} is not bound again yet") if waiting else DONE
 
     wait_until_done(ctx, check_claim_bound, step.id, poll_seconds=0.5)
-    ctx.report_progress(f"{step.pod} has its volume again: {place.path} on {place.node}")
+    ctx.report_progress(f"{step.pod} has its volume again: {directory.path} on {directory.node}")
 
 
-def _find_store(ctx: Context, step: Step, claim: Object) -> tuple[DataDirectory, t.Sequence[Object] | None]:
-    """Return the directory that holds the store, and the Kubernetes nodes (None if they may not be listed).
+def _search_for_store(ctx: Context, step: Step, claim: Object, nodes: t.Sequence[Object] | None) -> DataDirectory:
+    """Return the directory that holds the pod's store. Raise Refusal if there is none, or more than one.
 
-    Raise TaskError if the store is not found, or is found more than once.
+    C(nodes) are the Kubernetes nodes; None if they may not be listed.
     """
-    nodes = fallback_if_forbidden(lambda: ctx.client.list("Node")[0], None)
     node_name = ctx.observed.pods.get(step.pod, {"spec": {}})["spec"].get("nodeName")
-    path = volume_manifests.volume_directory(ctx.spec, step.ordinal)
+    path = volume_manifests.default_volume_directory(ctx.spec, step.ordinal)
     if ctx.spec.local_pv_prepare != "pod":
         cause = "its pod does not exist"
         if node_name:
-            others = _custom_directories(ctx)
+            others = _non_default_directories(ctx)
             if not others:
-                return DataDirectory(step.ordinal, node_name, path), nodes
+                return DataDirectory(step.ordinal, node_name, path)
             # With a wrong path, the pod could not start again.
             cause = f"that of {ctx.names.pod_name(min(others))} is in {others[min(others)]}"
         cause += f", and {user_option_name('local_pv_prepare')} allows no pod to search for it"
@@ -87,67 +86,69 @@ def _find_store(ctx: Context, step: Step, claim: Object) -> tuple[DataDirectory,
     if not node_name and nodes is None:
         cause = "its pod does not exist, and this account may not list the Kubernetes nodes to search them"
         raise _build_missing_store_error(step, path, cause)
-    names = [node_name] if node_name else _list_similar_nodes(ctx, nodes or ())
-    paths = [path, *_guess_directories(ctx, step.ordinal)]
-    noted = store_identity.read_noted_identity(claim)
+    names = [node_name] if node_name else _list_compatible_kube_nodes(ctx, nodes or ())
+    paths = [path, *_guess_store_directories(ctx, step.ordinal)]
+    recorded = store_identity.read_noted_identity(claim)
 
     def is_own_store(directory: DataDirectory, content: str) -> bool:
         identity = store_identity.parse_identity(content)
-        is_expected = noted.is_same_store(identity) if noted and identity else directory.path == path
-        return content not in ("", MISSING, EMPTY) and is_expected and not find_reuse_obstacle(ctx, content, noted)[0]
+        is_expected = recorded.is_same_store(identity) if recorded and identity else directory.path == path
+        return (
+            content not in ("", MISSING, EMPTY) and is_expected and not find_reuse_obstacle(ctx, content, recorded)[0]
+        )
 
     searched = [DataDirectory(step.ordinal, name, each) for each in paths for name in names]
     stores = [
         directory
-        for directory, content in search_directories(ctx, searched, step.id).items()
+        for directory, content in read_directory_contents(ctx, searched, step.id).items()
         if is_own_store(directory, content)
     ]
     if len(stores) != 1:
-        homes = ", ".join(directory.node for directory in stores) or "none"
-        cause = f"found on {homes} of {', '.join(names) or 'no Kubernetes node'}"
+        found_on = ", ".join(directory.node for directory in stores) or "none"
+        cause = f"found on {found_on} of {', '.join(names) or 'no Kubernetes node'}"
         raise _build_missing_store_error(step, " or ".join(dict.fromkeys(paths)), cause)
-    return stores[0], nodes
+    return stores[0]
 
 
-def _list_similar_nodes(ctx: Context, nodes: t.Sequence[Object]) -> list[str]:
+def _list_compatible_kube_nodes(ctx: Context, nodes: t.Sequence[Object]) -> list[str]:
     """Return the names of ready Kubernetes nodes with the same operating system and CPU type as those of the pods."""
-    homes = {ctx.observed.kube_node_of(pod) for pod in ctx.observed.expected_pods()}
-    machines = {os_and_architecture(node) for node in nodes if node["metadata"]["name"] in homes}
+    used_nodes = {ctx.observed.kube_node_of(pod) for pod in ctx.observed.expected_pods()}
+    platforms = {os_and_architecture(node) for node in nodes if node["metadata"]["name"] in used_nodes}
     return [
         node["metadata"]["name"]
         for node in nodes
-        if is_kube_node_ready(node) and (os_and_architecture(node) in machines or (not machines and runs_linux(node)))
+        if is_kube_node_ready(node) and (os_and_architecture(node) in platforms or (not platforms and runs_linux(node)))
     ]
 
 
-def _guess_directories(ctx: Context, ordinal: int) -> list[str]:
-    """Return the directories in which the ordinal's data may be, guessed from those of the cluster's other volumes.
+def _guess_store_directories(ctx: Context, ordinal: int) -> list[str]:
+    """Return the likely directories of an ordinal's data in an adopted cluster, guessed from the paths of its other volumes.
 
-    Somebody made them before the cluster was adopted: either with numbers in their paths, or with the same path on
-    every node.
+    Those paths either end in a running number, or are the same on every Kubernetes node.
     """
-    others = _custom_directories(ctx)
-    counted = [
-        _LAST_NUMBER.sub(lambda last, by=ordinal - other: f"{int(last[0]) + by:0{len(last[0])}}", path)  # type: ignore[misc]
-        for other, path in others.items()
-    ]
-    likely = [path for path, _count in Counter(counted).most_common(_MAX_GUESSED_DIRECTORIES)]
-    alike = set(others.values())
-    return list(dict.fromkeys([*likely, *(alike if len(alike) == 1 else ())]))
+    others = _non_default_directories(ctx)
+    renumbered = [_add_to_last_number(path, ordinal - other) for other, path in others.items()]
+    likely = [path for path, _count in Counter(renumbered).most_common(_MAX_GUESSED_DIRECTORIES)]
+    distinct_paths = set(others.values())
+    return list(dict.fromkeys([*likely, *(distinct_paths if len(distinct_paths) == 1 else ())]))
 
 
-def _custom_directories(ctx: Context) -> dict[int, str]:
+def _add_to_last_number(path: str, offset: int) -> str:
+    return _LAST_NUMBER.sub(lambda number: f"{int(number[0]) + offset:0{len(number[0])}}", path)
+
+
+def _non_default_directories(ctx: Context) -> dict[int, str]:
     """Return the directories of the cluster's volumes that do not have the collection's default path, by ordinal."""
     directories = {}
     for ordinal in range(ctx.observed.replicas):
         path = ((ctx.observed.volume(ordinal) or {"spec": {}})["spec"].get("local") or {}).get("path")
-        if path not in (None, volume_manifests.volume_directory(ctx.spec, ordinal)):
+        if path not in (None, volume_manifests.default_volume_directory(ctx.spec, ordinal)):
             directories[ordinal] = str(path)
     return directories
 
 
 def _build_missing_store_error(step: Step, path: str, cause: str) -> TaskError:
-    cause = f"somebody deleted the PersistentVolume of {step.pod}. Its data should be in {path}: {cause}"
+    explanation = f"somebody deleted the PersistentVolume of {step.pod}. Its data should be in {path}: {cause}"
     replacement = f"replace the node (playbook replace_node, kaiwudb_node={step.pod})"
     remedy = f"Bring back the Kubernetes node that has it. If it is lost, {replacement}."
-    return Refusal(cause, "store_missing", remedy, node=step.pod)
+    return Refusal(explanation, "store_missing", remedy, node=step.pod)

@@ -15,8 +15,8 @@ from ...spec.names import RETIRED
 from ...state.volumes import is_retired
 from ..objects import set_annotations, wait_until_deleted
 from .binding import read_claim, read_volume
-from .claims import delete_claims, keep_provisioned_volume
-from .directories import DataDirectory, run_in_directories
+from .claims import delete_claims, retain_provisioned_volume
+from .directories import DataDirectory, run_script_in_directories
 from .wipe import erase_data_of_claims
 
 if t.TYPE_CHECKING:
@@ -24,10 +24,7 @@ if t.TYPE_CHECKING:
 
 
 def gates_before_store_deletion(ctx: Context, step: OldStoreStep) -> list[Gate]:
-    """Return the gate that checks whether the old node has no replicas left.
-
-    It is only needed if no scale in has marked the node's store. Then the ranges must prove it.
-    """
+    """Return the gate that holds if the decommissioned owner of a store has no replicas left; [] if it is not listed."""
     return [] if step.decommissioned_id is None else scale.check_node_is_empty(ctx.health(), step.decommissioned_id)
 
 
@@ -41,51 +38,46 @@ def delete_old_volume(ctx: Context, step: OldStoreStep) -> None:
 
 def delete_old_claim(ctx: Context, step: OldStoreStep) -> None:
     """Delete the claim of a node that has left. The next pod gets a new one from the storage class."""
-    ctx.report_progress(delete_or_retire_claims(ctx, [step.ordinal], step.policy, step.id))
+    ctx.report_progress(apply_policy_to_provisioned_claims(ctx, [step.ordinal], step.policy, step.id))
 
 
 def delete_local_volumes(
-    ctx: Context, directories: t.Sequence[DataDirectory], action: str, step_id: str, *, pods_may_wait: bool = False
+    ctx: Context, directories: t.Sequence[DataDirectory], policy: str, step_id: str, *, pods_may_wait: bool = False
 ) -> None:
     """Delete the PersistentVolumes and the claims of these directories.
 
     Args:
-        action: C(wipe) also erases the data, and C(archive) moves it to another name. Any other value leaves it in place.
-        pods_may_wait: whether pods may already wait for new volumes. Then their new claims stay, which are not bound to the
-            old volumes.
+        policy: C(wipe) also erases the data, and C(archive) renames its directory. Other values leave it in place.
+        pods_may_wait: whether to keep claims that are not bound to the old volumes: their pods wait for new volumes.
     """
     if not directories:
         return
     ordinals = [directory.ordinal for directory in directories]
-    if action == "wipe":
+    if policy == "wipe":
         erase_data_of_claims(ctx, ordinals, step_id)
-    delete_claims(
-        ctx, [ordinal for ordinal in ordinals if not pods_may_wait or _is_bound_to_old_volume(ctx, ordinal)], step_id
-    )
-    if action == "archive":
-        run_in_directories(ctx, directories, action, step_id)
+    bound = [ordinal for ordinal in ordinals if not pods_may_wait or _is_claim_bound_to_old_volume(ctx, ordinal)]
+    delete_claims(ctx, bound, step_id)
+    if policy == "archive":
+        run_script_in_directories(ctx, directories, policy, step_id)
     names = [ctx.observed.volume_name(ordinal) for ordinal in ordinals]
     for name in names:
         ctx.client.delete("PersistentVolume", name)
     wait_until_deleted(ctx, "PersistentVolume", names, step_id)  # a new volume may get the same name
 
 
-def _is_bound_to_old_volume(ctx: Context, ordinal: int) -> bool:
-    """Return whether the ordinal's claim is bound to its old volume.
-
-    A claim that is not bound belongs to a waiting pod. The StatefulSet controller would only create it again.
-    """
+def _is_claim_bound_to_old_volume(ctx: Context, ordinal: int) -> bool:
     claim = read_claim(ctx, ordinal)
     return claim is not None and claim["spec"].get("volumeName") == ctx.observed.volume_name(ordinal)
 
 
-def delete_or_retire_claims(ctx: Context, ordinals: t.Sequence[int], action: str, step_id: str) -> str:
-    """Delete claims of a storage class, and keep, archive or erase their volumes as C(action) says. Return what was done, as text.
+def apply_policy_to_provisioned_claims(ctx: Context, ordinals: t.Sequence[int], policy: str, step_id: str) -> str:
+    """Handle claims of a storage class as C(policy) says, and return a line for the progress report.
 
-    With C(retain) the claims stay and are only marked.
+    C(retain) only annotates the claims as retired. The others delete them: C(archive) keeps their volumes, and
+    C(wipe) erases the data first.
     """
     names, result = ", ".join(map(ctx.names.claim_name, ordinals)), "deleted"
-    if action == "retain":
+    if policy == "retain":
         existing = [claim for ordinal in ordinals if (claim := read_claim(ctx, ordinal))]
         if not existing:
             return f"claim {names} was already deleted"
@@ -93,10 +85,10 @@ def delete_or_retire_claims(ctx: Context, ordinals: t.Sequence[int], action: str
             set_annotations(ctx, claim, {RETIRED: format_utc()})
         kept = ", ".join(claim["metadata"]["name"] for claim in existing)
         return f"claim {kept} kept ({user_option_name('volumes')}=retain)"
-    if action == "archive":
-        kept = ", ".join(filter(None, [keep_provisioned_volume(ctx, ordinal) for ordinal in ordinals]))
+    if policy == "archive":
+        kept = ", ".join(filter(None, [retain_provisioned_volume(ctx, ordinal) for ordinal in ordinals]))
         result = f"deleted, volume {kept} kept"
-    if action == "wipe":
+    if policy == "wipe":
         erase_data_of_claims(ctx, ordinals, step_id)
         result = "erased and deleted"
     delete_claims(ctx, ordinals, step_id)
@@ -104,20 +96,20 @@ def delete_or_retire_claims(ctx: Context, ordinals: t.Sequence[int], action: str
 
 
 def remove_retired_mark(ctx: Context, ordinal: int) -> None:
-    """Remove the mark "the node has left" from the ordinal's claim and volume."""
-    for marked in (ctx.observed.claim(ordinal), ctx.observed.volume(ordinal)):
-        if marked is not None and is_retired(marked):
-            set_annotations(ctx, marked, {RETIRED: None})
+    """Remove the annotation C(retired) from the ordinal's claim and volume, so that they may be used again."""
+    for obj in (ctx.observed.claim(ordinal), ctx.observed.volume(ordinal)):
+        if obj is not None and is_retired(obj):
+            set_annotations(ctx, obj, {RETIRED: None})
 
 
 def keep_archive_or_erase_volume(ctx: Context, ordinal: int, step_id: str) -> str:
-    """Mark the volume of a node that has left, so that it is never used again as it is.
+    """Keep, archive or erase the volume of a removed node, as option C(volumes) says. Return a line for the progress report.
 
-    Then keep, archive or erase it as option C(volumes) says. Return what was done, as text.
+    The volume is first annotated as retired, so that no new pod uses its data.
     """
     policy, name = ctx.spec.volumes, ctx.observed.volume_name(ordinal)
     if ctx.spec.storage != "local":
-        return delete_or_retire_claims(ctx, [ordinal], policy, step_id)
+        return apply_policy_to_provisioned_claims(ctx, [ordinal], policy, step_id)
     volume = read_volume(ctx, ordinal)
     if volume is not None and not is_retired(volume):
         volume = set_annotations(ctx, volume, {RETIRED: format_utc()})

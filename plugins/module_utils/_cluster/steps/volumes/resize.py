@@ -4,9 +4,9 @@
 
 from __future__ import annotations
 
-import functools
 import typing as t
 from dataclasses import replace
+from functools import partial
 
 from ...context.waiting import wait_until_done
 from ...gates.gate import Gate
@@ -27,10 +27,9 @@ if t.TYPE_CHECKING:
 
 
 def enlarge_claim_template(ctx: Context, step: Step) -> None:
-    """Replace the StatefulSet by one with larger claims in its template, while its pods keep running.
+    """Recreate the StatefulSet with a larger claim template, while its pods keep running.
 
-    The new StatefulSet is written into the journal before the old one is deleted, so that a later run can complete
-    this.
+    The new StatefulSet is saved in the journal before the old one is deleted, so that a later run can still create it.
     """
     names, size = ctx.names, ctx.spec.storage_size
     if revisions.revision_of_adopted_pods(ctx.observed.journal):  # a run was killed while it adopted the cluster
@@ -62,38 +61,36 @@ def expand_claims(ctx: Context, step: Step) -> None:
             ctx.client.patch("PersistentVolumeClaim", ctx.names.claim_name(ordinal), ctx.names.namespace, patch)
 
     def check_claims_expanded() -> Verdict:
-        judged = []
+        verdicts = []
         for ordinal in live:
             live[ordinal] = read_claim(ctx, ordinal)
-            pending_seconds = functools.partial(
-                ctx.handover.timers.resizing.measure_seconds, ctx.names.claim_name(ordinal)
-            )
-            judged.append(resize.check_claim_expanded(live[ordinal], desired, pending_seconds))
-        grown = sum(item.done for item in judged)
-        return replace(worst_verdict(judged), progress=f"{grown} of {len(live)} claims have grown")
+            pending_seconds = partial(ctx.handover.timers.resizing.measure_seconds, ctx.names.claim_name(ordinal))
+            verdicts.append(resize.check_claim_expanded(live[ordinal], desired, pending_seconds))
+        grown = sum(item.done for item in verdicts)
+        return replace(worst_verdict(verdicts), progress=f"{grown} of {len(live)} claims have grown")
 
     wait_until_done(ctx, check_claims_expanded, step.id, poll_seconds=1.0)
-    waiting = [
+    pending = [
         ctx.names.claim_name(ordinal)
         for ordinal, claim in live.items()
         if volumes.is_smaller(volumes.actual_size(claim), desired)
     ]
-    if waiting:
-        ctx.report_progress(f"{', '.join(waiting)}: the file system grows when the pod restarts (playbook restart)")
+    if pending:
+        ctx.report_progress(f"{', '.join(pending)}: the file system grows when the pod restarts (playbook restart)")
     ctx.report_progress(f"{len(live)} claims expanded to {desired}")
 
 
 def delete_small_claim(ctx: Context, step: Step) -> None:
     """Delete a claim that is too small. The larger claim that replaces it gets the same local volume with its data."""
-    if _is_claim_too_small(ctx, step):
+    if _was_claim_too_small(ctx, step):
         refuse_terminating_volume(read_volume(ctx, step.ordinal), step.pod, f"Pod {step.pod} was not touched.")
         patch = {"spec": {"capacity": {"storage": ctx.spec.storage_size}}}
         ctx.client.patch("PersistentVolume", ctx.observed.volume_name(step.ordinal), None, patch)
         _delete_claim_if_small(ctx, step.ordinal)
 
 
-def _is_claim_too_small(ctx: Context, step: Step) -> bool:
-    """Return whether the claim of the step still requests too little storage."""
+def _was_claim_too_small(ctx: Context, step: Step) -> bool:
+    """Return whether the step's claim requested less than option C(storage_size) when the cluster was last observed."""
     return claims.is_claim_too_small(ctx, ctx.observed.claim(step.ordinal))
 
 
@@ -103,31 +100,31 @@ def _delete_claim_if_small(ctx: Context, ordinal: int) -> bool:
     if claim is None or not claims.is_claim_too_small(ctx, claim):
         return False
     if ctx.spec.storage == "dynamic" and ctx.spec.volumes == "archive":
-        claims.keep_provisioned_volume(ctx, ordinal)
+        claims.retain_provisioned_volume(ctx, ordinal)
     delete_exact_object(ctx, claim)
     return True
 
 
 def gates_before_renewal(ctx: Context, step: Step) -> list[Gate]:
-    """Return the gates that must hold before the node leaves; [] once its claim has been replaced."""
-    return decommission.gates_for_leaving_pod(ctx, step) if _is_claim_too_small(ctx, step) else []
+    """Return the gates before a node is decommissioned to get a larger volume; [] if it has one already."""
+    return decommission.gates_for_leaving_pod(ctx, step) if _was_claim_too_small(ctx, step) else []
 
 
 def decommission_node_for_renewal(ctx: Context, step: Step) -> None:
     """Decommission the node if its claim is too small, so that its data moves to other nodes."""
-    if _is_claim_too_small(ctx, step):
+    if _was_claim_too_small(ctx, step):
         decommission.decommission_node_of_pod(ctx, step)
 
 
 def gates_before_volume_renewal(ctx: Context, step: Step) -> list[Gate]:
-    """Return the gates that must hold before claim and pod of the emptied node are deleted; [] once they are replaced."""
-    return decommission.gates_before_pod_deletion(ctx, step) if _is_claim_too_small(ctx, step) else []
+    """Return the gates before the small claim of a decommissioned node is deleted; [] if it has been replaced already."""
+    return decommission.gates_before_pod_deletion(ctx, step) if _was_claim_too_small(ctx, step) else []
 
 
 def renew_volume(ctx: Context, step: Step) -> None:
-    """Delete the claim and pod of the emptied node, and wait until it joins again with a new, larger volume."""
+    """Delete the claim and pod of the decommissioned node, and wait until it joins again with a new, larger volume."""
     ordinal, pod = step.ordinal, step.pod
-    if _is_claim_too_small(ctx, step):
+    if _was_claim_too_small(ctx, step):
         decommission.refuse_unknown_node(ctx, step)
         live_pod = ctx.observed.pods.get(pod)
         if _delete_claim_if_small(ctx, ordinal) and live_pod is not None:

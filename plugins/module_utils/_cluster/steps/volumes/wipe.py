@@ -19,46 +19,47 @@ from ...state.volumes import is_being_wiped, is_retired
 from .. import helper_pods
 from ..objects import set_annotations
 from .binding import list_unbound_claims, read_claim, read_volume
-from .claims import delete_claims, is_held_by_old_claim, make_volume_available
-from .directories import UNTOUCHED, DataDirectory, build_wipe_pod, refuse_missing_image, run_in_directories
+from .claims import delete_claims, is_reserved_for_old_claim, release_volume_from_old_claim
+from .directories import (
+    UNTOUCHED,
+    DataDirectory,
+    build_wipe_pod,
+    refuse_missing_helper_image,
+    run_script_in_directories,
+)
 
 if t.TYPE_CHECKING:
     from ...._common.types import Object
     from ...context.context import Context
 
 
-def _refuse_claim_mismatch(ctx: Context, ordinal: int, claim: Object | None, existing_volume: Object) -> None:
+def _refuse_claim_mismatch(ctx: Context, ordinal: int, claim: Object | None, local_volume: Object) -> None:
     """Raise TaskError if volume and claim do not refer to each other, because the wrong data could be erased."""
-    name, volume = ctx.names.claim_name(ordinal), ctx.observed.volume_name(ordinal)
-    owner = existing_volume["spec"].get("claimRef") or {}
-    meant = (claim or {}).get("spec", {}).get("volumeName") or volume
-    if (owner.get("namespace"), owner.get("name"), meant) != (ctx.names.namespace, name, volume):
-        cause = f"volume {volume} and claim {name} do not refer to each other"
+    claim_name, volume_name = ctx.names.claim_name(ordinal), ctx.observed.volume_name(ordinal)
+    claim_ref = local_volume["spec"].get("claimRef") or {}
+    is_claim_named = (claim_ref.get("namespace"), claim_ref.get("name")) == (ctx.names.namespace, claim_name)
+    if not is_claim_named or ((claim or {}).get("spec", {}).get("volumeName") or volume_name) != volume_name:
+        cause = f"volume {volume_name} and claim {claim_name} do not refer to each other"
         remedy = "Nothing was erased. Look at both, and delete the wrong one."
         raise TaskError(cause, "claim_mismatch", remedy, node=ctx.names.pod_name(ordinal), resumable=False)
 
 
 def erase_data_of_claims(ctx: Context, ordinals: t.Sequence[int], step_id: str) -> None:
-    """Erase the data of the claims of these ordinals. The claims stay.
+    """Erase the data on the volumes of these ordinals. The claims stay.
 
-    Helper pods erase it through the mounted claims, so that no other data is hit, and check that nothing is left.
-    Claims and volumes are marked first, so that no database pod starts with a half-erased store.
+    Helper pods erase it through the mounted claims, so that they cannot reach other data. Claims and volumes are
+    annotated first, so that no database pod starts with a half-erased store.
     """
-    refuse_missing_image(ctx, "wipe")
-    busy = sorted(set(map(ctx.names.pod_name, ordinals)) & set(ctx.refresh_pods()))
-    if busy:
-        cause = f"pod {busy[0]} uses the volume that would be erased, or waits for it"
+    refuse_missing_helper_image(ctx, "wipe")
+    pod = min(ctx.refresh_pods().keys() & set(map(ctx.names.pod_name, ordinals)), default=None)
+    if pod:
+        cause = f"pod {pod} uses the volume that would be erased, or waits for it"
         remedy = f"{UNTOUCHED} Set {user_option_name('volumes')} to archive, or scale in first."
-        raise TaskError(cause, "volume_in_use", remedy, node=busy[0])
-    left = {
-        ctx.names.volume_preparer_pod_name(ordinal): (
-            ordinal,
-            DataDirectory.from_volume(ordinal, volume) if volume else None,
-        )
-        for ordinal, volume in _mark_claims_for_erasing(ctx, ordinals, step_id).items()
-    }
-    while left:
-        manifests = {name: build_wipe_pod(ctx.spec, *erased) for name, erased in left.items()}
+        raise TaskError(cause, "volume_in_use", remedy, node=pod)
+    directories = _prepare_claims_for_wiping(ctx, ordinals, step_id)
+    pending = {ctx.names.volume_preparer_pod_name(ordinal): ordinal for ordinal in directories}
+    while pending:
+        manifests = {name: build_wipe_pod(ctx.spec, ordinal, directories[ordinal]) for name, ordinal in pending.items()}
         try:
             helper_pods.run_helper_pods(ctx, manifests, pods.check_volume_prepared, step_id, lambda _name: None)
             return
@@ -67,41 +68,43 @@ def erase_data_of_claims(ctx: Context, ordinals: t.Sequence[int], step_id: str) 
                 raise
             # The directory is gone, perhaps because a run was killed before it could delete the volume. Let a pod on
             # the node confirm this.
-            _ordinal, directory = left.pop(error.facts["node"])
+            directory = directories[pending.pop(error.facts["node"])]
             if directory is None:
                 raise
-            run_in_directories(ctx, [directory], "gone", step_id)
+            run_script_in_directories(ctx, [directory], "gone", step_id)
 
 
-def _mark_claims_for_erasing(ctx: Context, ordinals: t.Sequence[int], step_id: str) -> dict[int, Object | None]:
-    """Mark the claims of these ordinals for erasing, and wait until they are bound. Create those that are missing.
+def _prepare_claims_for_wiping(
+    ctx: Context, ordinals: t.Sequence[int], step_id: str
+) -> dict[int, DataDirectory | None]:
+    """Annotate the claims of these ordinals as being wiped, create missing ones, and wait until all are bound.
 
-    Return the local volume of each ordinal that has something to erase; None as volume for a storage class.
+    Return the ordinals that have data to erase, each with its local directory; with None for a storage class.
     """
     local = ctx.spec.storage == "local"
-    marked: dict[int, Object | None] = {}
+    marked: dict[int, DataDirectory | None] = {}
     for ordinal in ordinals:
         claim = read_claim(ctx, ordinal)
-        live = read_volume(ctx, ordinal) if local else None
-        if live is not None:
-            _refuse_claim_mismatch(ctx, ordinal, claim, live)
+        volume = read_volume(ctx, ordinal) if local else None
+        if volume is not None:
+            _refuse_claim_mismatch(ctx, ordinal, claim, volume)
         elif local:
             continue
         if claim is not None and (is_being_deleted(claim) or not claim["spec"].get("volumeName")):
             # This claim is being deleted or was never bound, so a pod could not reach the data through it.
             delete_claims(ctx, [ordinal], step_id)
             claim = None
-        if claim is None and live is not None:
-            claim = ctx.client.create(volume_manifests.build_erasure_claim(ctx.names, ordinal, live, format_utc()))
+        if claim is None and volume is not None:
+            claim = ctx.client.create(volume_manifests.build_erasure_claim(ctx.names, ordinal, volume, format_utc()))
         if claim is None:
             continue
         if not is_being_wiped(claim):
             set_annotations(ctx, claim, {WIPING: format_utc()})
-        if live is not None and not is_retired(live):
-            set_annotations(ctx, live, {RETIRED: format_utc()})
-        if is_held_by_old_claim(live, claim):
-            make_volume_available(ctx, ordinal)
-        marked[ordinal] = live
+        if volume is not None and not is_retired(volume):
+            set_annotations(ctx, volume, {RETIRED: format_utc()})
+        if is_reserved_for_old_claim(volume, claim):
+            release_volume_from_old_claim(ctx, ordinal)
+        marked[ordinal] = DataDirectory.from_volume(ordinal, volume) if volume else None
 
     def check_claims_bound() -> Verdict:
         waiting = list_unbound_claims(ctx, marked)

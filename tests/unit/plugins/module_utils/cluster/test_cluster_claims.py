@@ -11,7 +11,7 @@ from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.plan.s
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.state.journal import Journal
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.state.observed import Observed
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.steps.volumes.claims import (
-    make_volume_available,
+    release_volume_from_old_claim,
 )
 from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.factories import (
     NEW,
@@ -90,8 +90,8 @@ def test_scale_out_refuses_a_kept_volume_that_is_being_deleted() -> None:
     kept = deleting(volume(3, "w4", uid="claim-3", **stamped(3)))
     error = refusal(live(extra=[deleting(claim(3)), kept]), replicas=4)
     assert error.reason == "volume_going" and "kubectl get pv db.kw-3 -o yaml" in error.msg
-    given_up = deleting(volume(3, "w4", uid="claim-3", **RETIRED))
-    assert ids(plan(live(extra=[given_up]), replicas=4, volumes="wipe"))[0] == "reuse/kw-3"
+    is_confirmed_lost = deleting(volume(3, "w4", uid="claim-3", **RETIRED))
+    assert ids(plan(live(extra=[is_confirmed_lost]), replicas=4, volumes="wipe"))[0] == "reuse/kw-3"
 
 
 def claim_with_uid(uid: str) -> Any:
@@ -126,7 +126,7 @@ def test_kept_volume_can_be_bound_by_its_new_claim(clock: Clock, requested: str,
     """Kubernetes binds no volume that names the uid of another claim, or that is smaller than the claim requests."""
     seen = without_claim()
     ctx, client = context_and_server(seen, clock, storage_size=requested)
-    make_volume_available(ctx, 1)
+    release_volume_from_old_claim(ctx, 1)
     found = client.objects["PersistentVolume", "db.kw-1"]["spec"]
     assert found["capacity"]["storage"] == capacity and "uid" not in found["claimRef"]
     assert found["claimRef"]["name"] == "datadir-kw-1" and client.writes == ["patch PersistentVolume/db.kw-1"]

@@ -131,11 +131,11 @@ def test_helper_pods_run_one_after_another_if_a_quota_has_no_room_for_all(clock:
     ctx = context(world, live())
     place = directories.DataDirectory
     places = [place(number, f"w{number + 1}", f"/var/lib/kaiwudb/db.kw-{number}") for number in range(3)]
-    assert directories.run_in_directories(ctx, places, "look", "x") == dict.fromkeys(places, store_identity.UNKNOWN)
+    assert directories.run_script_in_directories(ctx, places, "look", "x") == dict.fromkeys(places, store_identity.UNKNOWN)
     assert not [name for kind, name in world.objects if kind == "Pod" and "volume" in name]
     world.quota = 0
     with pytest.raises(KubeError, match="exceeded quota"):
-        directories.run_in_directories(ctx, places, "look", "x")
+        directories.run_script_in_directories(ctx, places, "look", "x")
 
 
 @pytest.mark.parametrize("kind", ["Container", "Pod"])
@@ -154,7 +154,7 @@ def test_helper_pod_gets_other_resources_if_a_limit_range_refuses_its_own(clock:
         return create(pod, **how)
 
     world.create = limited  # type: ignore[method-assign]
-    directories.run_in_directories(ctx, [directories.DataDirectory(0, "w1", "/var/lib/kaiwudb/db.kw-0")], "look", "x")
+    directories.run_script_in_directories(ctx, [directories.DataDirectory(0, "w1", "/var/lib/kaiwudb/db.kw-0")], "look", "x")
     assert [pod["metadata"]["name"] for pod in made] == ["kw.volume-0"]
 
 

@@ -80,7 +80,7 @@ def plan_ready(seen: Observed, *, cordoned: bool = True, name: str = "w3", ours:
     node = kube_node(name, cordoned=cordoned)
     if cordoned and ours:
         node["metadata"]["annotations"] = MARK
-    return maintenance.plan_kube_node_return(spec_over(seen), seen, name, node)
+    return maintenance.plan_end_of_maintenance(spec_over(seen), seen, name, node)
 
 
 # ---- the plan
@@ -172,7 +172,7 @@ def test_missing_node_cannot_be_drained_but_its_dead_node_timeout_is_restored() 
     seen = live()
     with refused("unknown_node", "w9"):
         maintenance.plan_kube_node_drain(spec_over(seen), seen, "w9", None, 10800)
-    gone = maintenance.plan_kube_node_return(spec_over(pod_away()), pod_away(), "w3", None)
+    gone = maintenance.plan_end_of_maintenance(spec_over(pod_away()), pod_away(), "w3", None)
     assert ids(gone) == READY_STEPS[1:]
 
 
@@ -212,7 +212,7 @@ def test_end_of_maintenance_refuses_node_cordoned_by_others() -> None:
 def test_end_of_maintenance_removes_annotation_left_by_manual_uncordon() -> None:
     seen, node = live(), kube_node("w3")
     node["metadata"]["annotations"] = MARK
-    found = maintenance.plan_kube_node_return(spec_over(seen), seen, "w3", node)
+    found = maintenance.plan_end_of_maintenance(spec_over(seen), seen, "w3", node)
     assert ids(found)[0] == "uncordon/w3" and found.changes == {}
 
 
@@ -433,7 +433,7 @@ def test_failed_end_of_maintenance_restores_dead_node_timeout_only_for_its_own_n
     """The pod of another node is still away, and the engine must keep waiting for it."""
     task = MaintenanceTask(KW, state="ready", kubernetes_node=name, window=10800)
     at, error = Step("whole/w4", ""), TaskError("the ranges do not become whole", "timeout")
-    assert task._may_reset_store_dead_time(SimpleNamespace(observed=pod_away()), at, error) is closes
+    assert task._may_restore_timeout_after_failure(SimpleNamespace(observed=pod_away()), at, error) is closes
 
 
 def test_end_of_maintenance_keeps_dead_node_timeout_that_somebody_changed(world: World) -> None:
@@ -523,7 +523,7 @@ def test_eviction_says_why_the_pod_stays(
     client.evict = evict  # type: ignore[attr-defined]
     step = MaintenanceStep("evict/kw-2", "", pod="kw-2", uid="pod-2")
     with pytest.raises(KubeError) if why is None else contextlib.nullcontext():
-        found = steps._evict_and_check(ctx, step)
+        found = steps._evict_and_check_pod_gone(ctx, step)
         assert (found.done, found.pod) == (False, "kw-2") and why in found.why
     assert asked == ([("kw-2", "pod-2")] if sent else [])
-    assert steps._evict_and_check(ctx, replace(step, uid="the one before")).done
+    assert steps._evict_and_check_pod_gone(ctx, replace(step, uid="the one before")).done

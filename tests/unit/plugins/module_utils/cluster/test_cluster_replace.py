@@ -92,11 +92,11 @@ def plan_for(
     nodes: Any = WITHOUT_W3,
     known: EngineHealth | None = None,
     *,
-    given_up: bool = False,
+    is_confirmed_lost: bool = False,
     target: str = "",
     **asked: Any,
 ) -> Plan:
-    loss = replace(lost_node.diagnose_pod(seen, 2, nodes), given_up=given_up)
+    loss = replace(lost_node.diagnose_pod(seen, 2, nodes), is_confirmed_lost=is_confirmed_lost)
     return plan_replace.plan_replacement(
         spec_over(seen, **asked), seen, known or deep(), 2, nodes, loss=loss, target_kube_node=target
     )
@@ -144,7 +144,7 @@ def test_loss_is_diagnosed_from_the_kubernetes_node_and_the_pod(
     found = lost_node.diagnose_pod(seen_with(pods=[*OTHER_PODS, third]), 2, nodes)
     assert (found.kind, found.kube_node) == (kind, "w3")
     assert (found.is_old_process_ended, found.needs_forced_deletion) == (ended, force)
-    said = replace(found, given_up=True)
+    said = replace(found, is_confirmed_lost=True)
     unreachable = kind in ("node_gone", "out_of_service", "node_silent", "unknown")
     assert said.is_old_process_ended and said.needs_forced_deletion == unreachable
 
@@ -267,11 +267,11 @@ def test_new_volume_avoids_the_lost_node_unless_it_is_named() -> None:
         plan_for(seen, three)
     with refused("no_node"):
         plan_for(seen, w3(), local_nodes=["w3"])
-    assert plan_for(seen, None, given_up=True, local_nodes=["w3", "w5"]).steps[2].node == "w5"
+    assert plan_for(seen, None, is_confirmed_lost=True, local_nodes=["w3", "w5"]).steps[2].node == "w5"
     for named in ([], ["w3"]):
         with refused("no_node", "kubernetes_node"):
-            plan_for(seen, None, given_up=True, local_nodes=named)
-    assert plan_for(seen, None, given_up=True, target="w5").steps[2].node == "w5"
+            plan_for(seen, None, is_confirmed_lost=True, local_nodes=named)
+    assert plan_for(seen, None, is_confirmed_lost=True, target="w5").steps[2].node == "w5"
 
 
 def zoned(*, of: str = "zone", told: str = "zone=c") -> Any:
@@ -437,9 +437,9 @@ def test_deletion_of_a_lost_volume_has_begun_if_journal_and_claim_say_so() -> No
 
 
 def gates_for(
-    seen: Observed, known: EngineHealth | None = None, *, kind: str = "node_gone", given_up: bool = False
+    seen: Observed, known: EngineHealth | None = None, *, kind: str = "node_gone", is_confirmed_lost: bool = False
 ) -> dict[str, Any]:
-    loss = lost_node.PodDiagnosis(kind, "Kubernetes node w3 does not answer", "w3", given_up)
+    loss = lost_node.PodDiagnosis(kind, "Kubernetes node w3 does not answer", "w3", is_confirmed_lost)
     return {
         gate.name: gate for gate in check_before_replacement(seen, known or deep(kept_for=15.0, apart=15.0), LOST, loss)
     }
@@ -484,7 +484,7 @@ def test_gates_refuse_live_nodes_unavailable_ranges_and_unclear_losses(
 
 
 def test_node_that_may_return_must_be_confirmed_as_lost() -> None:
-    assert gates_for(seen_with(), kind="unknown", given_up=True)["process_ended"].holds
+    assert gates_for(seen_with(), kind="unknown", is_confirmed_lost=True)["process_ended"].holds
     assert not {"process_ended", "node_dead"} & set(gate_catalog.WAIVABLE)
 
 

@@ -8,7 +8,7 @@ from typing import Any
 
 import pytest
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.plan.plan import Plan
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.plan.step import Step
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.plan.step import OldStoreStep, Step
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.run import storage_class
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._common.errors import TaskError
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._kube.errors import KubeError
@@ -51,7 +51,7 @@ def check_storage_class(
     ctx = context(client, live(of=of, extra=[kept] if kept else ()), of)
     if name is not None:
         ctx.observed.existing_statefulset["spec"]["volumeClaimTemplates"][0]["spec"]["storageClassName"] = name
-    steps = tuple(Step(each, "x", "x", pod=each.partition("/")[2]) for each in (*before, step))
+    steps = (*(OldStoreStep(each, "x") for each in before), Step(step, "x", "x", pod=step.partition("/")[2]))
     storage_class.refuse_missing_storage_class(ctx, Plan("x", steps))
 
 

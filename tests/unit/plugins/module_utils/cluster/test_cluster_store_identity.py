@@ -179,7 +179,7 @@ def test_store_files_are_written_without_replacing_an_existing_start_mode(tmp_pa
     if there:
         mode.write_text(there, encoding="utf-8")
     for start in ("", "start"):
-        subprocess.run(["/bin/sh", "-c", identity._WRITE, "sh", start, mode, MINE.to_json(), mine], check=True)
+        subprocess.run(["/bin/sh", "-c", identity._WRITE_STORE_FILES, "sh", start, mode, MINE.to_json(), mine], check=True)
         assert (mode.read_text(encoding="utf-8") if mode.exists() else "") == (there or start)
         assert parse_identity(mine.read_text(encoding="utf-8")) == MINE
     assert {path.name for path in tmp_path.iterdir()} == {mode.name, mine.name}
@@ -381,7 +381,7 @@ def test_pod_on_the_wiped_volume_of_a_removed_node_can_restart(clock: Clock) -> 
 def test_failed_write_of_the_start_mode_is_an_error(tmp_path: Path) -> None:
     """No identity is recorded, so the next run tries again."""
     nowhere = [str(tmp_path / "gone" / name) for name in ("kwbase.start_mode", IDENTITY_FILE)]
-    argv = ["/bin/sh", "-c", identity._WRITE, "sh", "start", nowhere[0], MINE.to_json(), nowhere[1]]
+    argv = ["/bin/sh", "-c", identity._WRITE_STORE_FILES, "sh", "start", nowhere[0], MINE.to_json(), nowhere[1]]
     ran = subprocess.run(argv, capture_output=True, text=True, check=False)
     ctx, client = context_and_client(*claims_and_volumes())
     answer_commands(client, ExecResult(ran.returncode, ran.stdout, ran.stderr))
