@@ -55,7 +55,7 @@ def plan_removal(
     # The StatefulSet goes first, because it would create the pods again.
     for part, objects in (("statefulset", observed.objects["StatefulSet"]), ("pods", observed.pods)):
         if objects:
-            steps.append(_build_removal_step(part, ", ".join(sorted(objects))))
+            steps.append(_build_removal_step(f"remove/{part}", ", ".join(sorted(objects))))
     if observed.claims and not are_claims_kept:
         steps.append(_plan_claim_removal(spec, observed, erased_claims))
     # cert-manager would create a missing Secret again, so its objects go before the Secrets.
@@ -67,19 +67,19 @@ def plan_removal(
         if f"{kind}/{name}" not in kept_passwords
     ]
     if others:
-        steps.append(_build_removal_step("objects", ", ".join(others)))
+        steps.append(_build_removal_step("remove/objects", ", ".join(others)))
     steps += _plan_object_deletions(monitoring.operator_objects_to_delete(observed))
     if observed.volumes and not is_kind_kept["PersistentVolume"]:
         title = f"{spec.volumes} {', '.join(sorted(observed.volumes))}"
-        steps.append(_build_removal_step("volumes", title, policy=spec.volumes, local=spec.storage == "local"))
+        steps.append(_build_removal_step("remove/volumes", title, policy=spec.volumes, local=spec.storage == "local"))
     if observed.objects["ConfigMap"]:
-        steps.append(_build_removal_step("journal", observed.names.journal))
+        steps.append(_build_removal_step("remove/journal", observed.names.journal))
     if has_lock and not steps and not volumes_only:
-        steps.append(_build_removal_step("lock", observed.names.lock))
+        steps.append(_build_removal_step("remove/lock", observed.names.lock))
     # Kept claims would be deleted with the namespace. Kept local volumes need it too: erasing them later takes pods.
     needs_namespace = are_claims_kept or kept_passwords or (observed.volumes and is_kind_kept["PersistentVolume"])
     if observed.namespace and observed.owns_namespace and not needs_namespace:
-        steps.append(_build_removal_step("namespace", spec.namespace))
+        steps.append(_build_removal_step("remove/namespace", spec.namespace))
     changes = {
         f"{kind}/{name}": ("present", None)
         for kind, items in observed.objects.items()
@@ -106,13 +106,13 @@ def _plan_claim_removal(spec: Spec, observed: Observed, erased_claims: t.Collect
         title += f"; the storage class then erases the data of {', '.join(sorted(erased_claims))}"
     local = spec.storage == "local"
     if spec.volumes == "wipe" or (spec.volumes == "archive" and not local):  # this needs more rights
-        return _build_removal_step("claims", title, policy=spec.volumes, local=local)
-    return _build_removal_step("claims", title)
+        return _build_removal_step("remove/claims", title, policy=spec.volumes, local=local)
+    return _build_removal_step("remove/claims", title)
 
 
 def _plan_object_deletions(objects: t.Iterable[str]) -> list[Step]:
     return plan_deletions(objects, "with the cluster", "remove", requested=True)
 
 
-def _build_removal_step(part: str, title: str, *, policy: str = "", local: bool = False) -> Step:
-    return Step(f"remove/{part}", title, "remove", requested=True, policy=policy, local=local)
+def _build_removal_step(step_id: str, title: str, *, policy: str = "", local: bool = False) -> Step:
+    return Step(step_id, title, "remove", requested=True, policy=policy, local=local)
