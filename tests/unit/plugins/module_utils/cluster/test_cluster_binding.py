@@ -19,7 +19,7 @@ from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.clus
 PVC = "PersistentVolumeClaim"
 
 
-def bind(clock: Clock, *, binds: bool = True, fails: int = 0, **asked: Any) -> tuple[Client, float]:
+def create_claims(clock: Clock, *, binds: bool = True, fails: int = 0, **asked: Any) -> tuple[Client, float]:
     """Create two claims, one of which exists already. Return the server, and how many seconds that took.
 
     Args:
@@ -29,36 +29,36 @@ def bind(clock: Clock, *, binds: bool = True, fails: int = 0, **asked: Any) -> t
     if fails:
         client.fail["create", PVC] = KubeError(fails, "Failed", "no")
 
-    def pause(seconds: float) -> None:
+    def sleep_and_bind(seconds: float) -> None:
         clock.now += seconds
         for (kind, _name), item in client.objects.items():
             if kind == PVC and binds:
                 item["status"] = {"phase": "Bound"}
 
-    clock.sleep = pause  # type: ignore[method-assign]
+    clock.sleep = sleep_and_bind  # type: ignore[method-assign]
     ctx, began = context(client, live(extra=[claim(2)]), spec(**asked)), clock.now
     create_and_bind_claims(ctx, manifests.build_statefulset(ctx.spec, ctx.profile, supports_sleep_action=True), (2, 3))
     return client, clock.now - began
 
 
-def test_missing_claim_gets_the_same_fields_as_from_the_statefulset_controller(clock: Clock) -> None:
-    client, seconds = bind(clock)
+def test_missing_claim_is_created_from_the_claim_template_of_the_statefulset(clock: Clock) -> None:
+    client, seconds = create_claims(clock)
     assert [item for item in client.sent if item[0] == "create"] == [("create", PVC, "datadir-kw-3")]
     made = client.objects[PVC, "datadir-kw-3"]
     assert made["metadata"]["labels"]["app.kubernetes.io/component"] == "database"
     assert made["spec"]["storageClassName"] == "kaiwudb-local" and 0 < seconds < 0.1
 
 
-def test_unbound_claim_is_waited_for_only_half_a_second(clock: Clock) -> None:
-    assert 0.4 < bind(clock, binds=False)[1] < 0.6
+def test_wait_for_claims_to_bind_ends_after_half_a_second(clock: Clock) -> None:
+    assert 0.4 < create_claims(clock, binds=False)[1] < 0.6
 
 
 @pytest.mark.parametrize("status", [403, 409])
 def test_claim_is_left_to_the_statefulset_controller_if_create_is_refused(clock: Clock, status: int) -> None:
-    assert (PVC, "datadir-kw-3") not in bind(clock, fails=status)[0].objects
+    assert (PVC, "datadir-kw-3") not in create_claims(clock, fails=status)[0].objects
     with pytest.raises(KubeError):
-        bind(clock, fails=422)
+        create_claims(clock, fails=422)
 
 
 def test_no_claim_is_created_for_dynamic_storage(clock: Clock) -> None:
-    assert bind(clock, storage="dynamic")[0].sent == []
+    assert create_claims(clock, storage="dynamic")[0].sent == []

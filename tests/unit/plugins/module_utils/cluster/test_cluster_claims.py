@@ -50,31 +50,31 @@ def without_claim(ordinal: int = 1, **more: Any) -> Observed:
     return live(without=[f"PersistentVolumeClaim/datadir-kw-{ordinal}"], **more)
 
 
-def deleting(item: Any) -> Any:
+def being_deleted(item: Any) -> Any:
     return {**item, "metadata": {**item["metadata"], "deletionTimestamp": "2026-11-24T10:00:00Z"}}
 
 
 @pytest.mark.parametrize(
-    ("seen", "what"), [(without_claim(), "was deleted"), (live(extra=[deleting(claim(1))]), "is being deleted")]
+    ("seen", "what"), [(without_claim(), "was deleted"), (live(extra=[being_deleted(claim(1))]), "is being deleted")]
 )
 def test_volume_of_a_deleted_claim_gets_a_new_claim(seen: Observed, what: str) -> None:
     title = f"claim datadir-kw-1 {what}: its volume gets a new one"
     assert plan(seen).steps == (Step("reclaim/kw-1", title, "reconfigure", pod="kw-1"),)
 
 
-DELETING_PV = deleting(volume(1, uid="claim-1", **stamped(1)))
+DELETING_PV = being_deleted(volume(1, uid="claim-1", **stamped(1)))
 
 
 def test_restart_is_refused_if_volume_and_claim_are_being_deleted() -> None:
     """After `kubectl delete pv,pvc`, both only wait for the pod to end."""
-    seen = live(extra=[deleting(claim(1)), DELETING_PV])
+    seen = live(extra=[being_deleted(claim(1)), DELETING_PV])
     for asked in ({}, {"image": NEW}, {"image": NEW, "operations": ["upgrade"]}, {"replicas": 4}):
         error = refusal(seen, **asked)
         assert "/var/lib/kaiwudb/db.kw-1 on w2" in error.msg and "replace_node" in error.msg
         assert (error.reason, error.facts) == ("volume_going", {"node": "kw-1", "resumable": False})
     more = plan(seen, replicas=4, operations=["scale_out", "scale_in"])
     assert ids(more) == ["volume/kw-3", "scale_out/kw-3"] and left(more) == ["reclaim/kw-1"], "room for its data"
-    grown = live(4, extra=[deleting(claim(3)), deleting(volume(3, uid="claim-3", **stamped(3)))])
+    grown = live(4, extra=[being_deleted(claim(3)), being_deleted(volume(3, uid="claim-3", **stamped(3)))])
     assert ids(plan(grown, replicas=3)) == ["scale_in/kw-3"], "its data moves first"
 
 
@@ -87,10 +87,10 @@ def test_restart_is_allowed_if_only_the_volume_is_being_deleted() -> None:
 
 def test_scale_out_refuses_a_kept_volume_that_is_being_deleted() -> None:
     """Otherwise, a new volume would be created, and the data of a member would be lost."""
-    kept = deleting(volume(3, "w4", uid="claim-3", **stamped(3)))
-    error = refusal(live(extra=[deleting(claim(3)), kept]), replicas=4)
+    kept = being_deleted(volume(3, "w4", uid="claim-3", **stamped(3)))
+    error = refusal(live(extra=[being_deleted(claim(3)), kept]), replicas=4)
     assert error.reason == "volume_going" and "kubectl get pv db.kw-3 -o yaml" in error.msg
-    is_confirmed_lost = deleting(volume(3, "w4", uid="claim-3", **RETIRED))
+    is_confirmed_lost = being_deleted(volume(3, "w4", uid="claim-3", **RETIRED))
     assert ids(plan(live(extra=[is_confirmed_lost]), replicas=4, volumes="wipe"))[0] == "reuse/kw-3"
 
 
@@ -122,7 +122,9 @@ def test_only_a_volume_whose_claim_was_deleted_gets_a_new_claim(seen: Observed, 
 
 
 @pytest.mark.parametrize(("requested", "capacity"), [("5Gi", "10Gi"), ("10Gi", "10Gi"), ("20Gi", "20Gi")])
-def test_kept_volume_can_be_bound_by_its_new_claim(clock: Clock, requested: str, capacity: str) -> None:
+def test_released_volume_loses_the_old_claim_uid_and_grows_to_the_requested_size(
+    clock: Clock, requested: str, capacity: str
+) -> None:
     """Kubernetes binds no volume that names the uid of another claim, or that is smaller than the claim requests."""
     seen = without_claim()
     ctx, client = context_and_server(seen, clock, storage_size=requested)
@@ -132,7 +134,7 @@ def test_kept_volume_can_be_bound_by_its_new_claim(clock: Clock, requested: str,
     assert found["claimRef"]["name"] == "datadir-kw-1" and client.writes == ["patch PersistentVolume/db.kw-1"]
 
 
-def test_new_claim_for_a_deleted_one_comes_before_other_steps_and_may_be_left_for_later() -> None:
+def test_deleted_claim_is_replaced_first_unless_the_operations_do_not_allow_it() -> None:
     assert ids(plan(without_claim(), replicas=4)) == ["reclaim/kw-1", "volume/kw-3", "scale_out/kw-3"]
     found = plan(without_claim(), replicas=4, operations=["scale_out"])
     assert "reclaim/kw-1" not in ids(found) and left(found) == ["reclaim/kw-1"]
@@ -140,7 +142,7 @@ def test_new_claim_for_a_deleted_one_comes_before_other_steps_and_may_be_left_fo
     assert "reclaim/kw-3" not in ids(plan(shrinking, replicas=3)), "its node leaves"
 
 
-def test_new_claim_for_a_deleted_one_comes_before_steps_that_wait_for_its_pod() -> None:
+def test_deleted_claim_is_replaced_before_the_cluster_is_initialised() -> None:
     """If claims were deleted during the first deploy, no pod runs until their volumes have new claims."""
     assert ids(plan(uninitialized(without=UNCLAIMED))) == ["reclaim/kw-1", "initialize"]
     assert ids(plan(uninitialized(without=UNCLAIMED), image=NEW)) == ["reclaim/kw-1", SET, "initialize"]

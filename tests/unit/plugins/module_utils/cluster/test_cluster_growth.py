@@ -51,7 +51,7 @@ FAST: dict[str, Any] = {"kind": "StorageClass", "metadata": {"name": "fast"}, "a
 # ---- the decision
 
 
-def use(percent: int, disk: int = 0) -> VolumeUsage:
+def usage(percent: int, disk: int = 0) -> VolumeUsage:
     """Return the use of a volume of 100 GiB."""
     return VolumeUsage("kw-0", 100 * GIB, percent * GIB, disk)
 
@@ -67,30 +67,30 @@ def use(percent: int, disk: int = 0) -> VolumeUsage:
         (80, 2 * GIB, "182000Mi", "182000Mi"),  # not even by rounding up
     ],
 )
-def test_enlarged_volume_has_room_for_four_weeks(percent: int, a_day: Any, limit: str, size: str) -> None:
-    assert calculate_volume_growth(use(percent), limit, a_day) == VolumeGrowth(size)
+def test_new_volume_size_has_room_for_four_weeks_of_data(percent: int, a_day: Any, limit: str, size: str) -> None:
+    assert calculate_volume_growth(usage(percent), limit, a_day) == VolumeGrowth(size)
 
 
 def test_full_volume_that_has_reached_storage_limit_is_reported_with_remedies() -> None:
     for limit in ("100Gi", "50Gi"):
-        found = calculate_volume_growth(use(90), limit, None)
+        found = calculate_volume_growth(usage(90), limit, None)
         assert not found.size and f"reached the limit of {limit}. Raise storage_limit, or add" in found.obstacle
 
 
 def test_volume_that_is_a_directory_on_a_larger_disk_cannot_grow() -> None:
-    found = calculate_volume_growth(use(90, disk=500 * GIB), "1Ti", None)
+    found = calculate_volume_growth(usage(90, disk=500 * GIB), "1Ti", None)
     assert not found.size and found.obstacle.startswith("it is a directory on a disk of 500.0 GiB.")
 
 
 def test_volumes_grow_if_the_fullest_one_is_more_than_75_percent_full() -> None:
-    assert find_fullest_volume([use(75), use(10)]) is None and find_fullest_volume([]) is None
-    assert find_fullest_volume([use(76), use(90), use(10)]) == use(90)
+    assert find_fullest_volume([usage(75), usage(10)]) is None and find_fullest_volume([]) is None
+    assert find_fullest_volume([usage(76), usage(90), usage(10)]) == usage(90)
 
 
 def test_volume_counts_as_full_if_its_file_system_is_full() -> None:
     """`df` shows the same share. A much smaller file system is that of the volume before it grew."""
-    assert find_fullest_volume([use(95, disk=95 * GIB)]).used_percent == 100  # type: ignore[union-attr]
-    assert find_fullest_volume([use(60, disk=66 * GIB)]) is None
+    assert find_fullest_volume([usage(95, disk=95 * GIB)]).used_percent == 100  # type: ignore[union-attr]
+    assert find_fullest_volume([usage(60, disk=66 * GIB)]) is None
 
 
 # ---- from the state of a cluster
@@ -119,7 +119,7 @@ class Database:
         return [[dict(zip(keys, map(str, (node, node, *disk, 1)), strict=True)) for node, disk in self.disks.items()]]
 
 
-def sized(ordinal: int, size: str = "10Gi") -> Any:
+def sized_claim(ordinal: int, size: str = "10Gi") -> Any:
     made = claim(ordinal, **stamped(ordinal))
     made["spec"] = {
         "resources": {"requests": {"storage": size}},
@@ -136,7 +136,9 @@ Grow = Callable[..., Any]
 @pytest.fixture
 def grow(monkeypatch: pytest.MonkeyPatch) -> Grow:
     """Return a function that lets a run decide. It returns the new size of all volumes, the warnings, and the run's context."""
-    meters = series.SeriesTable("plant", "meters", 0, 1.0, rate=1000.0, rows=1000, size=10_000)  # 0.8 GiB a day on three nodes
+    meters = series.SeriesTable(
+        "plant", "meters", 0, 1.0, rate=1000.0, rows=1000, size=10_000
+    )  # 0.8 GiB a day on three nodes
     monkeypatch.setattr(series, "query_series_tables", lambda *_how: series.SeriesReport(1.0, (meters,)))
 
     def decide(
@@ -150,7 +152,7 @@ def grow(monkeypatch: pytest.MonkeyPatch) -> Grow:
         **seen: Any,
     ) -> Any:
         of = spec(**{**GROWS, "storage_size": size, **(options or {})})
-        claims = [sized(number, size) for number in range(3)]
+        claims = [sized_claim(number, size) for number in range(3)]
         for item in claims:
             item["metadata"]["managedFields"] = [{"manager": "csi-resizer", "time": changed or None}]
         found = live(of=of, extra=claims, **seen)
@@ -187,9 +189,11 @@ def test_volume_that_has_just_grown_does_not_grow_again(grow: Grow) -> None:
     assert grow(disks=FULL, size="15Gi")[0] == "15Gi"
 
 
-def stopped() -> Any:
+def crashed_pod() -> Any:
     made = pod(0, ready=False, waiting=("CrashLoopBackOff", "back-off"), restarts=3)
-    made["status"]["containerStatuses"][0]["lastState"] = {"terminated": {"exitCode": 2, "finishedAt": "2026-12-23T02:00:00Z"}}
+    made["status"]["containerStatuses"][0]["lastState"] = {
+        "terminated": {"exitCode": 2, "finishedAt": "2026-12-23T02:00:00Z"}
+    }
     return made
 
 
@@ -198,7 +202,7 @@ NO_SPACE = "log: exiting because of error: write /kaiwudb/deploy/kwbase.log: no 
 
 @pytest.mark.parametrize("answers", [True, False])
 def test_node_that_stopped_because_its_volume_was_full_gets_a_larger_one(answers: bool, grow: Grow) -> None:
-    pods = [stopped(), pod(1), pod(2)]
+    pods = [crashed_pod(), pod(1), pod(2)]
     rows = [row(1, 0, is_live=False), row(2, 1), row(3, 2)]
     size, warnings, ctx = grow(pods=pods, nodes=rows, log=NO_SPACE, answers=answers)
     assert size == "15Gi" and not warnings
@@ -208,7 +212,7 @@ def test_node_that_stopped_because_its_volume_was_full_gets_a_larger_one(answers
 
 def test_log_message_about_a_full_volume_is_ignored_after_the_volume_has_grown(grow: Grow) -> None:
     for changed, size in (("2026-12-23T01:00:00Z", "15Gi"), ("2026-12-23T02:00:00Z", "10Gi")):
-        assert grow(pods=[stopped(), pod(1), pod(2)], log=NO_SPACE, changed=changed)[0] == size
+        assert grow(pods=[crashed_pod(), pod(1), pod(2)], log=NO_SPACE, changed=changed)[0] == size
 
 
 def quota(hard: str) -> Any:
@@ -237,7 +241,7 @@ def test_warning_says_that_local_volumes_do_not_grow(grow: Grow) -> None:
 
 
 @pytest.mark.parametrize("options", [{"storage_limit": None}, {"operations": ["upgrade"]}])
-def test_use_of_volumes_is_read_only_if_they_may_grow(options: dict[str, Any], grow: Grow) -> None:
+def test_disk_usage_is_not_queried_if_volumes_may_not_grow(options: dict[str, Any], grow: Grow) -> None:
     """An upgrade could not write the larger size: the claim template of a StatefulSet cannot change."""
     size, warnings, ctx = grow(options=options, disks=FULL)
     assert size == "10Gi" and not warnings and not ctx.client.sent
@@ -246,8 +250,8 @@ def test_use_of_volumes_is_read_only_if_they_may_grow(options: dict[str, Any], g
 # ---- the inventory keeps the first size
 
 
-def test_enlarged_volumes_keep_their_size_if_the_inventory_has_the_former_one() -> None:
-    seen = live(of=spec(**GROWS, storage_size="20Gi"), extra=[sized(number, "20Gi") for number in range(3)])
+def test_grown_volumes_keep_their_size_if_storage_size_is_still_the_smaller_one() -> None:
+    seen = live(of=spec(**GROWS, storage_size="20Gi"), extra=[sized_claim(number, "20Gi") for number in range(3)])
     asked = spec_over(seen, storage_size="10Gi", storage_limit="50Gi")
     wanted = planning.complete_options(Client(Clock()), asked, seen)  # type: ignore[arg-type]
     planned = plan_of(wanted, seen, None)
@@ -260,14 +264,14 @@ def test_storage_size_above_storage_limit_is_refused() -> None:
 
 
 def test_new_storage_limit_restarts_no_pod() -> None:
-    seen = live(of=spec(storage="dynamic"), extra=[sized(number) for number in range(3)])
+    seen = live(of=spec(storage="dynamic"), extra=[sized_claim(number) for number in range(3)])
     assert ids(plan_of(spec_over(seen, storage_limit="50Gi"), seen, None)) == ["repair/StatefulSet/kw"]
 
 
 # ---- whole runs
 
 
-def _expanded(item: Any) -> Any:
+def with_expanded_capacity(item: Any) -> Any:
     """Return the object. If it is a bound claim, its volume has the size that it requests."""
     if item and item["kind"] == "PersistentVolumeClaim" and item.get("status"):
         item["status"]["capacity"] = dict(item["spec"]["resources"]["requests"])
@@ -284,7 +288,7 @@ class FullDisks(LivingWorld):
         self._put(FAST)
         for ordinal in range(3):
             made = claim(ordinal)
-            made["spec"] = {**sized(ordinal)["spec"], "volumeName": NAMES.volume_name(ordinal)}
+            made["spec"] = {**sized_claim(ordinal)["spec"], "volumeName": NAMES.volume_name(ordinal)}
             self.made["PersistentVolumeClaim"][NAMES.claim_name(ordinal)] = made  # type: ignore[index]
 
     def _size(self, ordinal: int) -> int:
@@ -292,11 +296,11 @@ class FullDisks(LivingWorld):
         return int(claim["spec"]["resources"]["requests"]["storage"].removesuffix("Gi"))
 
     def get(self, kind: str, name: str, namespace: str | None = None) -> Any:
-        return _expanded(super().get(kind, name, namespace))
+        return with_expanded_capacity(super().get(kind, name, namespace))
 
     def list(self, kind: str, *where: Any, **how: Any) -> tuple[Any, str]:
         found, version = super().list(kind, *where, **how)
-        return list(map(_expanded, found)), version
+        return list(map(with_expanded_capacity, found)), version
 
     def patch(self, kind: str, name: str, *what: Any, **how: Any) -> Any:
         found = super().patch(kind, name, *what, **how)
@@ -321,7 +325,7 @@ STORAGE = {"storage": "dynamic", "storage_class": "fast", "storage_size": "10Gi"
 ASKED = {"image": "kwdb/kwdb:3.2.1", "security": "insecure", **STORAGE}
 
 
-def deployed(clock: Clock, full: list[int], **asked: Any) -> FullDisks:
+def deploy_and_fill_volumes(clock: Clock, full: list[int], **asked: Any) -> FullDisks:
     """Create a cluster, and fill the volumes of these pods."""
     made = FullDisks(clock)
     go(made, asked={**ASKED, **asked})
@@ -333,7 +337,7 @@ def deployed(clock: Clock, full: list[int], **asked: Any) -> FullDisks:
 
 
 def test_crash_on_a_full_volume_without_storage_limit_names_the_option_to_set(clock: Clock) -> None:
-    world = deployed(clock, [1])
+    world = deploy_and_fill_volumes(clock, [1])
     error = failure(go, world, asked=ASKED)
     assert error.reason == "container_crash"
     assert "Its volume is full: set storage_size to more than 10Gi and run playbook deploy." in error.msg
@@ -343,7 +347,7 @@ def test_crash_on_a_full_volume_without_storage_limit_names_the_option_to_set(cl
 
 def test_failed_run_says_why_a_full_volume_cannot_grow(clock: Clock) -> None:
     asked = {**ASKED, "storage_limit": "50Gi"}
-    world = deployed(clock, [1], **asked)
+    world = deploy_and_fill_volumes(clock, [1], **asked)
     world._put(quota("31Gi"))
     error = failure(go, world, asked=asked)
     expected = "kw-1: its volume is 100 % full and cannot grow: quota team"
@@ -354,14 +358,14 @@ def test_failed_run_says_why_a_full_volume_cannot_grow(clock: Clock) -> None:
 def test_cluster_with_full_volumes_serves_again_after_one_run(full: list[int], monkeypatch: pytest.MonkeyPatch) -> None:
     """The inventory stays as it is, and the run may be killed after any write."""
     asked = {**ASKED, "storage_limit": "50Gi"}
-    world = deployed(stop_clocks(monkeypatch), full, **asked)
+    world = deploy_and_fill_volumes(stop_clocks(monkeypatch), full, **asked)
     before = len(world.writes)
     result = go(world, asked=asked)
     assert result["changed"] and [world.lives(ordinal) for ordinal in range(3)] == [1, 2, 3]
     assert {world._size(ordinal) for ordinal in range(3)} == {15}
     assert not go(world, asked=asked)["changed"]
     for at in range(1, len(world.writes) - before + 1 if full == [1] else 1):
-        world = deployed(stop_clocks(monkeypatch), full, **asked)
+        world = deploy_and_fill_volumes(stop_clocks(monkeypatch), full, **asked)
         with killed(world, at):
             go(world, asked=asked)
         go(world, asked=asked)

@@ -31,7 +31,7 @@ from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.clus
 from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.world import World
 
 
-class Voting(World):
+class WorldThatNeedsMajority(World):
     """A world in which no pod is ready while the database lacks a majority of its nodes."""
 
     def _fails(self, pod: Any, place: str) -> bool:
@@ -39,9 +39,9 @@ class Voting(World):
         return len(up) < 2 or super()._fails(pod, place)
 
 
-def cluster_without(clock: Clock, *nodes: str, gone: bool) -> Voting:
+def cluster_with_dead_nodes(clock: Clock, *nodes: str, gone: bool) -> WorldThatNeedsMajority:
     """Create a cluster of three nodes, of which these are down."""
-    world = Voting(clock)
+    world = WorldThatNeedsMajority(clock)
     for node in nodes:
         world.node_dies(node, gone=gone)
     return world
@@ -49,7 +49,7 @@ def cluster_without(clock: Clock, *nodes: str, gone: bool) -> Voting:
 
 @pytest.mark.parametrize("free", [0, 1])
 def test_replacement_is_refused_at_once_if_the_majority_is_lost(clock: Clock, free: int) -> None:
-    world = cluster_without(clock, "w2", "w3", *(["w4"] if not free else []), gone=True)
+    world = cluster_with_dead_nodes(clock, "w2", "w3", *(["w4"] if not free else []), gone=True)
     began = clock.now
     with refused("engine_answers", "restore a backup", untouched=world):
         go(world, ReplaceTask, node="2")
@@ -57,7 +57,7 @@ def test_replacement_is_refused_at_once_if_the_majority_is_lost(clock: Clock, fr
 
 
 def test_deploy_fails_within_a_minute_if_the_majority_is_lost(clock: Clock) -> None:
-    world = cluster_without(clock, "w2", "w3", gone=True)
+    world = cluster_with_dead_nodes(clock, "w2", "w3", gone=True)
     noted = world.journal.begin_replacement({"pod": "kw-2"}, "ann", "2026-11-23T09:00:00Z")
     world["ConfigMap/kw-journal"]["data"] = noted.to_configmap_data()
     began = clock.now
@@ -66,8 +66,8 @@ def test_deploy_fails_within_a_minute_if_the_majority_is_lost(clock: Clock) -> N
     assert clock.now - began < 60.0
 
 
-def test_failed_replacement_is_forgotten_and_can_be_repeated_with_a_majority(clock: Clock) -> None:
-    world = cluster_without(clock, "w2", "w3", gone=False)
+def test_replacement_refused_without_a_majority_leaves_no_journal_entry_and_works_later(clock: Clock) -> None:
+    world = cluster_with_dead_nodes(clock, "w2", "w3", gone=False)
     with refused("engine_answers", "1 of them"):
         go(world, ReplaceTask, node="2", lost=True)
     assert world.journal.replacing == {} and world.journal.operation == Operation()
@@ -85,11 +85,11 @@ def test_failed_replacement_is_forgotten_and_can_be_repeated_with_a_majority(clo
     ],
 )
 def test_status_reports_a_lost_majority(clock: Clock, lost: tuple[str, ...], gone: bool, outlook: str) -> None:
-    lines = read_cluster_info(cluster_without(clock, *lost, gone=gone), KW, ModuleCall())["status"]
+    lines = read_cluster_info(cluster_with_dead_nodes(clock, *lost, gone=gone), KW, ModuleCall())["status"]
     assert [outlook in line for line in lines if line.startswith("  majority")] == ([True] if outlook else [])
 
 
-class Health(BaseHTTPRequestHandler):
+class UninitializedHealthEndpoint(BaseHTTPRequestHandler):
     """The health endpoint of a database node without data, in a cluster that was initialized before."""
 
     def do_GET(self) -> None:
@@ -101,7 +101,7 @@ class Health(BaseHTTPRequestHandler):
         pass
 
 
-class Wiped(World):
+class WorldWithEmptyDisks(World):
     """A world in which the disks of two pods were replaced: all pods run, but none is ready."""
 
     address = ("", 0)
@@ -117,9 +117,9 @@ class Wiped(World):
 
 
 def test_error_names_pods_that_run_without_their_data(clock: Clock) -> None:
-    with HTTPServer(("127.0.0.1", 0), Health) as server:
+    with HTTPServer(("127.0.0.1", 0), UninitializedHealthEndpoint) as server:
         threading.Thread(target=server.serve_forever, daemon=True).start()
-        world = Wiped(clock)
+        world = WorldWithEmptyDisks(clock)
         world.address = ("127.0.0.1", server.server_port)
         world.settle()
         with refused("engine_answers", "kw-1 runs without its data.* kw-2 runs without", untouched=world):
@@ -127,7 +127,7 @@ def test_error_names_pods_that_run_without_their_data(clock: Clock) -> None:
         server.shutdown()
 
 
-def test_majority_is_lost_if_two_dynamic_volumes_are_new() -> None:
+def test_majority_is_lost_if_two_of_three_pods_got_new_empty_volumes() -> None:
     new = [{**claim(number), "spec": {"volumeName": f"pvc-{number}"}} for number in (1, 2)]
     pods = [pod(number, ready=False) for number in range(3)]
     local_volumes = [f"PersistentVolume/db.kw-{number}" for number in range(3)]

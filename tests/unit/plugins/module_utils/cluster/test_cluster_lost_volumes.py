@@ -53,7 +53,7 @@ def test_deploy_finds_the_store_of_a_deleted_pod_on_any_kubernetes_node(world: W
 
 
 @pytest.mark.parametrize("ordinal", [1, 2])
-def test_pod_with_a_deleted_claim_gets_only_its_own_store_back(world: World, ordinal: int) -> None:
+def test_recreated_volume_uses_existing_data_only_if_it_belongs_to_the_same_pod(world: World, ordinal: int) -> None:
     """C(ordinal) is the owner according to the identity of the store."""
     world.beside["w2:" + STORE] = StoreIdentity(ID, 2, ordinal=ordinal).to_json()
     for kind, name in (("PersistentVolumeClaim", "datadir-kw-1"), ("Pod", "kw-1")):
@@ -83,31 +83,31 @@ def test_error_says_that_the_search_for_a_lost_store_needs_the_right_to_list_nod
     world.delete("Pod", "kw-1", "db")
     listed = world.list
 
-    def without_nodes(kind: str, *args: Any, **how: Any) -> Any:
+    def list_all_but_nodes(kind: str, *args: Any, **how: Any) -> Any:
         if kind == "Node":
             raise KubeError(403, "Forbidden", "may not")
         return listed(kind, *args, **how)
 
-    monkeypatch.setattr(world, "list", without_nodes)
+    monkeypatch.setattr(world, "list", list_all_but_nodes)
     with refused("store_missing", "may not list"):
         go(world)
 
 
-def test_replacement_is_refused_if_the_store_still_exists(world: World) -> None:
+def test_node_replacement_is_refused_if_only_the_persistent_volume_object_was_deleted(world: World) -> None:
     world.delete("Pod", "kw-1", "db")
     with refused("volume_lost", "laybook deploy", node="kw-1"):
         go(world, ReplaceTask, node="kw-1")
     assert world.writes == ["delete Pod/kw-1"]
 
 
-def test_store_of_another_cluster_is_not_used(world: World) -> None:
+def test_deleted_volume_is_not_recreated_over_data_of_another_cluster(world: World) -> None:
     world.beside["w2:" + STORE] = StoreIdentity("0d8b0000-0000-0000-0000-000000000000", 2).to_json()
     with refused("store_missing", f"{STORE}: found on none of w2"):
         go(world)
     assert not world.has("PersistentVolume/db.kw-1")
 
 
-def test_deploy_refuses_two_stores_with_the_same_identity(world: World) -> None:
+def test_deleted_volume_is_not_recreated_if_its_store_is_found_on_two_nodes(world: World) -> None:
     """One may be an old copy, which lacks rows."""
     world.delete("Pod", "kw-1", "db")
     for place in ("w2:" + STORE, "w4:" + STORE):
@@ -143,7 +143,7 @@ def created_helper_pods(world: World) -> set[str]:
     return {write for write in world.writes if write.startswith("create Pod/kw.volume-")}
 
 
-def test_search_for_a_lost_store_is_limited_if_the_other_paths_have_no_pattern(clock: Clock) -> None:
+def test_search_for_a_lost_store_tries_at_most_three_guessed_directories(clock: Clock) -> None:
     """Provisioners of local disks use such paths. Each one would have to be searched on every Kubernetes node."""
     world = World(clock, replicas=7, workers=7)
     for ordinal in range(7):

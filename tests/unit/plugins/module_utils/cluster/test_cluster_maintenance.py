@@ -63,7 +63,7 @@ PENDING = pod(2, phase="Pending", unschedulable="somebody else cordoned w3")
 del PENDING["spec"]["nodeName"]
 
 
-def pod_away(journal: Journal = IN_MAINTENANCE, **more: Any) -> Observed:
+def state_with_evicted_pod(journal: Journal = IN_MAINTENANCE, **more: Any) -> Observed:
     """Return a state in which the third pod waits for the Kubernetes node w3."""
     rows = [row(1, 0), row(2, 1), row(3, 2, is_live=False, is_available=False)]
     return live(pods=[pod(0), pod(1), PENDING], nodes=rows, journal=journal, **more)
@@ -73,13 +73,13 @@ def plan_drain(seen: Observed, *, cordoned: bool = False, name: str = "w3", seco
     return maintenance.plan_kube_node_drain(spec_over(seen), seen, name, kube_node(name, cordoned=cordoned), seconds)
 
 
-MARK = {CORDONED: "2026-11-23T09:00:00Z by ann"}
+CORDON_ANNOTATION = {CORDONED: "2026-11-23T09:00:00Z by ann"}
 
 
-def plan_ready(seen: Observed, *, cordoned: bool = True, name: str = "w3", ours: bool = True) -> Plan:
+def plan_end(seen: Observed, *, cordoned: bool = True, name: str = "w3", ours: bool = True) -> Plan:
     node = kube_node(name, cordoned=cordoned)
     if cordoned and ours:
-        node["metadata"]["annotations"] = MARK
+        node["metadata"]["annotations"] = CORDON_ANNOTATION
     return maintenance.plan_end_of_maintenance(spec_over(seen), seen, name, node)
 
 
@@ -105,12 +105,14 @@ def test_drain_raises_dead_node_timeout_cordons_and_evicts() -> None:
         (live(journal=IN_MAINTENANCE), {"cordoned": True}, ["evict/kw-2"]),
         # The timeout may not have been raised.
         (live(journal=replace(JOURNAL, window={**WINDOW, "set": False})), {}, DRAIN_STEPS),
-        (pod_away(), {"cordoned": True}, []),
-        pytest.param(pod_away(IN_MAINTENANCE), {"cordoned": True, "seconds": 5400}, [], id="shorter-window"),
-        (pod_away(IN_MAINTENANCE), {"cordoned": True, "seconds": 21600}, ["extend/w3"]),
+        (state_with_evicted_pod(), {"cordoned": True}, []),
+        pytest.param(
+            state_with_evicted_pod(IN_MAINTENANCE), {"cordoned": True, "seconds": 5400}, [], id="shorter-window"
+        ),
+        (state_with_evicted_pod(IN_MAINTENANCE), {"cordoned": True, "seconds": 21600}, ["extend/w3"]),
         # The run was killed before it had checked that the other nodes serve.
         (
-            pod_away(replace(IN_MAINTENANCE, operation=during("maintain_node").operation)),
+            state_with_evicted_pod(replace(IN_MAINTENANCE, operation=during("maintain_node").operation)),
             {"cordoned": True},
             ["kept/w3"],
         ),
@@ -133,7 +135,7 @@ def test_drain_refuses_pod_whose_volume_and_claim_are_being_deleted() -> None:
     assert ids(plan_drain(live(extra=items[1:]))) == DRAIN_STEPS
 
 
-def test_drain_of_two_pods_needs_volumes_that_can_move() -> None:
+def test_node_with_two_pods_is_drained_only_if_their_volumes_are_not_local() -> None:
     both = pod(1)
     both["spec"]["nodeName"] = "w3"
     with refused("several_pods", "kw-1 and kw-2 .*w3"):
@@ -172,12 +174,14 @@ def test_missing_node_cannot_be_drained_but_its_dead_node_timeout_is_restored() 
     seen = live()
     with refused("unknown_node", "w9"):
         maintenance.plan_kube_node_drain(spec_over(seen), seen, "w9", None, 10800)
-    gone = maintenance.plan_end_of_maintenance(spec_over(pod_away()), pod_away(), "w3", None)
+    gone = maintenance.plan_end_of_maintenance(
+        spec_over(state_with_evicted_pod()), state_with_evicted_pod(), "w3", None
+    )
     assert ids(gone) == READY_STEPS[1:]
 
 
 def test_end_of_maintenance_uncordons_node_and_restores_dead_node_timeout() -> None:
-    found = plan_ready(pod_away())
+    found = plan_end(state_with_evicted_pod())
     assert ids(found) == READY_STEPS and found.changes == {"Node/w3 spec.unschedulable": (True, None)}
     assert found.steps[2].title == f"{STORE_DEAD} back to 00:30:00"
 
@@ -190,34 +194,34 @@ def test_end_of_maintenance_uncordons_node_and_restores_dead_node_timeout() -> N
         (live(journal=during("maintain_node")), {"cordoned": False}, ["whole/w3"]),
         pytest.param(live(journal=IN_MAINTENANCE), {"ours": False}, READY_STEPS[2:], id="no-pod-waits"),
         # The maintenance belongs to another node, so its window stays open.
-        (pod_away(), {"name": "w5"}, ["uncordon/w5"]),
+        (state_with_evicted_pod(), {"name": "w5"}, ["uncordon/w5"]),
         (
-            pod_away(replace(IN_MAINTENANCE, operation=during("maintain_node").operation)),
+            state_with_evicted_pod(replace(IN_MAINTENANCE, operation=during("maintain_node").operation)),
             {"name": "w1", "cordoned": False},
             [],
         ),
     ],
 )
 def test_end_of_maintenance_plans_only_missing_steps(seen: Observed, how: dict[str, Any], steps: list[str]) -> None:
-    assert ids(plan_ready(seen, **how)) == steps
+    assert ids(plan_end(seen, **how)) == steps
 
 
 def test_end_of_maintenance_refuses_node_cordoned_by_others() -> None:
     with refused("cordoned_by_others", "kubectl uncordon w3"):
-        plan_ready(pod_away(), ours=False)
+        plan_end(state_with_evicted_pod(), ours=False)
     emptied = live(pods=[pod(0), pod(1), PENDING], of=spec(storage="dynamic"), without=["PersistentVolume/db.kw-2"])
-    assert "uncordon/w3" not in ids(plan_ready(emptied, ours=False))
+    assert "uncordon/w3" not in ids(plan_end(emptied, ours=False))
 
 
 def test_end_of_maintenance_removes_annotation_left_by_manual_uncordon() -> None:
     seen, node = live(), kube_node("w3")
-    node["metadata"]["annotations"] = MARK
+    node["metadata"]["annotations"] = CORDON_ANNOTATION
     found = maintenance.plan_end_of_maintenance(spec_over(seen), seen, "w3", node)
     assert ids(found)[0] == "uncordon/w3" and found.changes == {}
 
 
 def test_drain_raises_dead_node_timeout_for_pod_that_was_already_evicted() -> None:
-    found = plan_drain(pod_away(JOURNAL), cordoned=True)
+    found = plan_drain(state_with_evicted_pod(JOURNAL), cordoned=True)
     assert ids(found) == ["extend/w3"] and found.steps[0].pods == ()
 
 
@@ -226,7 +230,7 @@ def test_drain_raises_dead_node_timeout_for_pod_that_was_already_evicted() -> No
 
 def test_deploy_refuses_during_maintenance_and_names_who_began_it() -> None:
     with refused("maintenance", r"w3 .*09:00 \(ann\)"):
-        plan(pod_away())
+        plan(state_with_evicted_pod())
 
 
 def test_deploy_restores_dead_node_timeout_left_raised_by_maintenance() -> None:
@@ -254,7 +258,7 @@ def maintain(world: World, state: str, waive: Sequence[str] = (), **how: Any) ->
     return go(world, MaintenanceTask, asked, state=state, **{"kubernetes_node": "w3", "window": 10800, **how})
 
 
-def in_maintenance(clock: Clock) -> World:
+def drained_world(clock: Clock) -> World:
     """Return a world in which the Kubernetes node of kw-2 is in maintenance."""
     world = World(clock)
     maintain(world, "drained")
@@ -269,7 +273,7 @@ def check_restored(world: World) -> None:
     assert maintain(world, "ready")["steps"] == [] and go(world)["steps"] == [] and world.writes == []
 
 
-def test_node_is_drained_and_made_ready_again(world: World) -> None:
+def test_drain_and_end_of_maintenance_leave_the_cluster_as_it_was(world: World) -> None:
     result = maintain(world, "drained")
     assert result["steps"] == DRAIN_STEPS and result["kubernetes_node"] == "w3"
     assert world.settings[STORE_DEAD] == "03:00:00" and world["Node/w3"]["spec"]["unschedulable"]
@@ -281,7 +285,7 @@ def test_node_is_drained_and_made_ready_again(world: World) -> None:
     check_restored(world)
 
 
-def test_maintenance_continues_over_short_calls(world: World) -> None:
+def test_maintenance_completes_if_the_run_is_split_into_short_module_calls(world: World) -> None:
     how = {"seconds": 1.0, "kubernetes_node": "w3", "window": 10800}
     result, calls = go_in_calls(world, MaintenanceTask, state="drained", **how)
     assert result["steps"] == DRAIN_STEPS and calls > 1
@@ -302,7 +306,7 @@ def test_check_mode_of_a_drain_writes_nothing(world: World) -> None:
     assert maintain(world, "drained", check=True)["steps"] == DRAIN_STEPS and world.writes == []
 
 
-def test_drain_refuses_unready_pod_that_serves_while_another_is_down(
+def test_drain_does_not_evict_an_unready_but_live_pod_while_another_pod_is_down(
     world: World, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     """kw-0 is down. kw-2 is not Ready, but its database serves, so its eviction would stop a second node."""
@@ -373,7 +377,7 @@ def test_end_of_maintenance_refuses_node_that_was_cordoned_before_drain(world: W
     check_restored(world)
 
 
-def test_end_of_maintenance_uncordons_node_cordoned_for_another_cluster(world: World) -> None:
+def test_end_of_maintenance_uncordons_a_node_that_the_drain_of_another_cluster_cordoned(world: World) -> None:
     world["Node/w3"]["spec"]["unschedulable"] = True
     world["Node/w3"]["metadata"]["annotations"] = {CORDONED: "2026-11-23T09:00:00Z by eve"}
     assert maintain(world, "drained")["steps"] == ["extend/w3", "evict/kw-2"]
@@ -390,7 +394,7 @@ def test_dead_node_timeout_is_restored_after_a_second_drain_has_extended_it(worl
     check_restored(world)
 
 
-def test_drain_refuses_dead_node_timeout_that_it_cannot_restore(world: World) -> None:
+def test_drain_is_refused_if_the_current_dead_node_timeout_is_not_a_duration(world: World) -> None:
     world.settings[STORE_DEAD] = "for ever"
     with refused("setting_unknown", "'for ever'"):
         maintain(world, "drained")
@@ -406,7 +410,7 @@ def test_drain_refuses_node_with_only_replica_of_a_range(world: World) -> None:
     assert maintain(world, "drained", kubernetes_node="w1")["steps"]
 
 
-def test_drain_keeps_majority_even_with_waived_gates(world: World) -> None:
+def test_drain_that_would_lose_the_majority_is_refused_even_with_waived_gates(world: World) -> None:
     """One of three nodes is dead. Without a second one, nothing could be read or written for the whole window."""
     world.node_dies("w1")
     waive = ["nodes_live", "ranges_steady", "ranges_underreplicated"]
@@ -433,7 +437,9 @@ def test_failed_end_of_maintenance_restores_dead_node_timeout_only_for_its_own_n
     """The pod of another node is still away, and the engine must keep waiting for it."""
     task = MaintenanceTask(KW, state="ready", kubernetes_node=name, window=10800)
     at, error = Step("whole/w4", ""), TaskError("the ranges do not become whole", "timeout")
-    assert task._may_restore_timeout_after_failure(SimpleNamespace(observed=pod_away()), at, error) is closes
+    assert (
+        task._may_restore_timeout_after_failure(SimpleNamespace(observed=state_with_evicted_pod()), at, error) is closes
+    )
 
 
 def test_end_of_maintenance_keeps_dead_node_timeout_that_somebody_changed(world: World) -> None:
@@ -468,7 +474,7 @@ def test_dead_node_timeout_is_restored_after_killed_extension_of_window(
     clock: Clock, before: bool, window: int | None
 ) -> None:
     for _at, world in kills(
-        lambda: in_maintenance(clock), lambda world: maintain(world, "drained", window=21600), before=before
+        lambda: drained_world(clock), lambda world: maintain(world, "drained", window=21600), before=before
     ):
         if window:
             maintain(world, "drained", window=window)
@@ -483,7 +489,7 @@ def test_maintenance_killed_at_any_write_can_be_finished(clock: Clock, state: st
     """The same run continues. A deploy in between restores the timeout if nobody needs it, or refuses because of the maintenance."""
 
     def make() -> World:
-        return in_maintenance(clock) if state == "ready" else World(clock)
+        return drained_world(clock) if state == "ready" else World(clock)
 
     for at, world in kills(make, lambda world: maintain(world, state), before=before):
         if between:
@@ -509,7 +515,7 @@ def test_maintenance_killed_at_any_write_can_be_finished(clock: Clock, state: st
         ({"deleting": True}, 403, False, "kw-2 is draining"),
     ],
 )
-def test_eviction_says_why_the_pod_stays(
+def test_unfinished_eviction_reports_why_the_pod_is_still_there(
     clock: Clock, third: dict[str, Any], status: int, sent: bool, why: str | None
 ) -> None:
     ctx, client = context_and_server(live(pods=[pod(0, ready=False), pod(1), pod(2, **third)]), clock)

@@ -38,7 +38,7 @@ def test_plan_lists_new_directories_that_the_user_must_create() -> None:
     assert moved.directories_of_new_volumes() == [{"node": "w4", "directory": "/data/db/db.kw-3"}]
 
 
-def without_directory(**how: Any) -> Observed:
+def state_with_missing_directory(**how: Any) -> Observed:
     """Return a cluster with a volume whose directory does not exist, so that its pod cannot mount it."""
     pods, rows = (
         [pod(number, ready=number != 3) for number in range(4)],
@@ -49,19 +49,26 @@ def without_directory(**how: Any) -> Observed:
 
 def test_plan_lists_missing_directories_of_existing_volumes() -> None:
     wanted = [{"node": "w4", "directory": "/var/lib/kaiwudb/db.kw-3"}]
-    found = plan(without_directory(), local_pv_prepare="ssh").to_module_result()
+    found = plan(state_with_missing_directory(), local_pv_prepare="ssh").to_module_result()
     assert (found["new_volumes"], found["waiting_volumes"]) == ([], wanted)
     known = [volume(3, "w4", uid="claim-3", **STAMP)]
-    assert plan(without_directory(extra=known)).to_module_result()["waiting_volumes"] == wanted, (
+    assert plan(state_with_missing_directory(extra=known)).to_module_result()["waiting_volumes"] == wanted, (
         "of this cluster, of no node"
     )
     joined = [*(row(number + 1, number) for number in range(3)), row(4, 3, is_live=False)]
     left = replace(joined[-1], is_decommissioning=True)
-    assert plan(without_directory(nodes=joined)).waiting == (), "it has joined: an empty one would hide what is lost"
-    another = plan(without_directory(nodes=[*joined[:-1], left]), replicas=4)
+    assert plan(state_with_missing_directory(nodes=joined)).waiting == (), (
+        "it has joined: an empty one would hide what is lost"
+    )
+    another = plan(state_with_missing_directory(nodes=[*joined[:-1], left]), replicas=4)
     assert len(another.waiting) == 1, "that node was another volume's"
-    held = [without_directory(extra=[volume(3, "w4", uid="claim-3", **notes)]) for notes in (stamped(3), RETIRED)]
-    for seen in (*held, silent(without_directory())):  # the engine does not answer, so it is unknown who has joined
+    held = [
+        state_with_missing_directory(extra=[volume(3, "w4", uid="claim-3", **notes)]) for notes in (stamped(3), RETIRED)
+    ]
+    for seen in (
+        *held,
+        silent(state_with_missing_directory()),
+    ):  # the engine does not answer, so it is unknown who has joined
         assert missing_directories.directories_to_create(spec(replicas=4), seen) == []
     beforehand = observed(volume(0, "w1"), volume(1, "w2"))
     assert [row["node"] for row in plan(beforehand).waiting] == ["w1", "w2"]
@@ -72,9 +79,9 @@ def test_remedy_for_a_missing_directory_depends_on_whether_it_had_data() -> None
     where = "/var/lib/kaiwudb/db.kw-3 on w4"
     for prepare in ("ssh", "pod"):
         wanted = spec(replicas=4, local_pv_prepare=prepare)
-        advice = missing_directories.missing_directory_remedy(wanted, without_directory(), "kw-3")
+        advice = missing_directories.missing_directory_remedy(wanted, state_with_missing_directory(), "kw-3")
         assert where in advice and ("prepare_nodes" in advice) is (prepare == "ssh")
-    lost = without_directory(extra=[volume(3, "w4", uid="claim-3", **stamped(3))])
+    lost = state_with_missing_directory(extra=[volume(3, "w4", uid="claim-3", **stamped(3))])
     advice = missing_directories.missing_directory_remedy(wanted, lost, "kw-3")
     assert advice.startswith(where) and "node 4" in advice and "replace_node, kaiwudb_node=kw-3" in advice
     for other in ("kw.volume-3", "kw-9", "x"):

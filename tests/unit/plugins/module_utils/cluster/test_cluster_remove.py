@@ -14,11 +14,10 @@ import pytest
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup.table_csv import SESSION_STATEMENTS
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.plan.plan import Plan
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.plan.remove import plan_removal
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.plan.step import Step
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.plan.volumes.make import (
-    refuse_changed_storage,
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.plan.step import (
+    Step,
 )
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.run import planning
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.run import missing_rights, planning
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.spec.allowed_values import (
     parse_requested_options,
 )
@@ -26,7 +25,6 @@ from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.spec.s
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.state.journal import Journal
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.state.observed import Observed
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.steps import remove
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._common.errors import InputError
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._engine.engine import Engine
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._kube.errors import KubeError
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._modules.kaiwudb_cluster import RemovalTask
@@ -49,7 +47,11 @@ from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.clus
     volume,
 )
 from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.fakes import Clock
-from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.runs import KW, go, refused
+from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.runs import (
+    KW,
+    go,
+    refused,
+)
 from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.single_steps import (
     context_and_server,
     helper_pod,
@@ -59,35 +61,35 @@ from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.clus
 JOURNAL_MAP = {"kind": "ConfigMap", "metadata": {"name": "kw-journal"}}
 
 
-def made_for(cluster: str) -> dict[str, Any]:
+def namespace_created_for(cluster: str) -> dict[str, Any]:
     return {"metadata": {"name": "db", "annotations": {"kaiwudb.kubernetes/made-for": cluster}}}
 
 
-def removal(seen: Any, **asked: Any) -> Plan:
+def plan_removal_of(seen: Any, **asked: Any) -> Plan:
     return plan_removal(spec_over(seen, operations=["remove"], **asked), seen)
 
 
 CLAIMS = [{**claim(ordinal), "spec": {"volumeName": f"pvc-{ordinal}"}} for ordinal in range(3)]
-PROVISIONED = live(of=spec(storage="dynamic"), extra=CLAIMS, namespace=made_for("kw"))
-LEFT = observed(*CLAIMS, namespace=made_for("kw"))  # what a removal with retained claims leaves
+PROVISIONED = live(of=spec(storage="dynamic"), extra=CLAIMS, namespace=namespace_created_for("kw"))
+LEFT = observed(*CLAIMS, namespace=namespace_created_for("kw"))  # what a removal with retained claims leaves
 
 
 def test_removal_deletes_the_statefulset_first_and_the_namespace_last() -> None:
-    seen = live(extra=[JOURNAL_MAP], namespace=made_for("kw"))
-    found = removal(seen, volumes="wipe")
+    seen = live(extra=[JOURNAL_MAP], namespace=namespace_created_for("kw"))
+    found = plan_removal_of(seen, volumes="wipe")
     parts = ("statefulset", "pods", "claims", "objects", "volumes", "journal", "namespace")
     assert ids(found) == [f"remove/{part}" for part in parts]
     assert all(step.requested and step.operation == "remove" for step in found.steps)
     assert found.headline == "kw: remove, volumes wipe" and found.steps[4].title == "wipe db.kw-0, db.kw-1, db.kw-2"
     assert found.changes["PersistentVolume/db.kw-1"] == ("present", None) and found.steps[4].local
-    kept = removal(seen)
+    kept = plan_removal_of(seen)
     assert "remove/volumes" not in ids(kept) and "PersistentVolume/db.kw-1" not in kept.changes
     assert {"StatefulSet/kw", "Service/kw-public", "PersistentVolumeClaim/datadir-kw-1"} <= set(kept.changes)
 
 
-def test_removal_first_deletes_what_would_create_other_objects_again() -> None:
+def test_removal_deletes_cron_jobs_and_certificates_before_the_objects_that_they_create() -> None:
     parts = (("CronJob", "kw-backups"), ("Certificate", "kw-node"), ("Issuer", "kw-ca"), ("PodMonitor", "kw"))
-    found = removal(live(extra=[{"kind": kind, "metadata": {"name": name}} for kind, name in parts]))
+    found = plan_removal_of(live(extra=[{"kind": kind, "metadata": {"name": name}} for kind, name in parts]))
     assert ids(found) == [
         "delete/CronJob/kw-backups",
         *("remove/statefulset", "remove/pods", "remove/claims"),
@@ -103,21 +105,21 @@ def test_removal_first_deletes_what_would_create_other_objects_again() -> None:
         (PROVISIONED, {"wipe": ("wipe", False), "archive": ("archive", False), "delete": ("", False)}),
     ],
 )
-def test_removal_of_claims_says_what_happens_to_their_data(
+def test_claim_removal_step_has_a_policy_only_if_it_wipes_or_archives(
     seen: Observed, policies: dict[str, tuple[str, bool]]
 ) -> None:
     """The needed rights depend on it."""
     for policy, expected in policies.items():
-        [step] = (step for step in removal(seen, volumes=policy).steps if step.id == "remove/claims")
+        [step] = (step for step in plan_removal_of(seen, volumes=policy).steps if step.id == "remove/claims")
         assert (step.policy, step.local) == expected, policy
 
 
 @pytest.mark.parametrize(("policy", "keeps"), [("retain", True), ("delete", False), ("wipe", False)])
-def test_removal_keeps_user_passwords_as_long_as_the_data(policy: str, keeps: bool) -> None:
+def test_removal_keeps_the_secret_with_user_passwords_only_if_it_keeps_the_data(policy: str, keeps: bool) -> None:
     """The data contains the users. After another deploy, nobody would know their passwords."""
     secrets = [{"kind": "Secret", "metadata": {"name": name}} for name in ("kw-app", "kw-users")]
-    seen = live(extra=secrets, namespace=made_for("kw"))
-    found = removal(seen, volumes=policy)
+    seen = live(extra=secrets, namespace=namespace_created_for("kw"))
+    found = plan_removal_of(seen, volumes=policy)
     [gone] = [step.title for step in found.steps if step.id == "remove/objects"]
     assert "Secret/kw-app" in gone and ("Secret/kw-users" not in gone) is keeps
     assert ("Secret/kw-users" not in found.changes) is keeps and ("remove/namespace" not in ids(found)) is keeps
@@ -132,7 +134,7 @@ def test_removal_keeps_user_passwords_as_long_as_the_data(policy: str, keeps: bo
 )
 def test_removal_keeps_retained_claims_and_their_namespace(policy: str, keeps: bool) -> None:
     """Without the namespace, the claims would be deleted. A second removal finds nothing to do."""
-    found = removal(PROVISIONED, volumes=policy)
+    found = plan_removal_of(PROVISIONED, volumes=policy)
     assert ({"remove/claims", "remove/namespace"} <= set(ids(found))) is not keeps
     assert ("PersistentVolumeClaim/datadir-kw-1" in found.changes) is not keeps
     asked = parse_requested_options({"name": "kw", "namespace": "db", "volumes": policy, "operations": ["remove"]})
@@ -140,16 +142,7 @@ def test_removal_keeps_retained_claims_and_their_namespace(policy: str, keeps: b
     assert (ids(again) == []) is keeps, "of what was left it is known that a storage class made it"
 
 
-def test_local_storage_is_refused_if_claims_of_a_storage_class_are_left() -> None:
-    """Otherwise, the next removal would delete these claims."""
-    with pytest.raises(InputError, match=r"^storage: .*datadir-kw-0, .*'dynamic'"):
-        refuse_changed_storage(spec(), LEFT)
-    refuse_changed_storage(spec(storage="dynamic"), LEFT)
-    refuse_changed_storage(spec(), live())
-    refuse_changed_storage(spec(), PROVISIONED)  # a running cluster knows its storage
-
-
-def test_local_claims_are_not_taken_for_those_of_a_storage_class() -> None:
+def test_claims_of_local_volumes_are_not_mistaken_for_dynamic_storage() -> None:
     local = live(extra=[{**claim(ordinal), "spec": {"volumeName": f"db.kw-{ordinal}"}} for ordinal in range(3)])
     assert local.options_from_claims == {} and live().options_from_claims == {}
 
@@ -158,11 +151,18 @@ UNMARKED = {"metadata": {"name": "db"}}
 
 
 @pytest.mark.parametrize(
-    "where", [UNMARKED, {"metadata": {"name": "db", "annotations": None}}, {}, made_for("other"), made_for("")]
+    "where",
+    [
+        UNMARKED,
+        {"metadata": {"name": "db", "annotations": None}},
+        {},
+        namespace_created_for("other"),
+        namespace_created_for(""),
+    ],
 )
 def test_removal_keeps_a_namespace_that_it_did_not_create(where: dict[str, Any]) -> None:
     """This includes a namespace that the account may not read."""
-    assert "remove/namespace" not in ids(removal(live(namespace=where)))
+    assert "remove/namespace" not in ids(plan_removal_of(live(namespace=where)))
 
 
 def test_removal_deletes_the_lock_that_a_killed_removal_left() -> None:
@@ -171,7 +171,7 @@ def test_removal_deletes_the_lock_that_a_killed_removal_left() -> None:
         return ids(plan_removal(spec(operations=["remove"]), *seen, **{"has_lock": True, **how}))
 
     assert left(observed()) == left(observed(volume(0))) == ["remove/lock"]
-    assert left(observed(namespace=made_for("kw"))) == ["remove/lock", "remove/namespace"]
+    assert left(observed(namespace=namespace_created_for("kw"))) == ["remove/lock", "remove/namespace"]
     assert plan_removal(spec(operations=["remove"]), observed(), has_lock=True).steps[0].requested
     assert "remove/lock" not in left(live()), "it goes with the rest"
     assert left(observed(), has_lock=False) == [] == left(observed(), volumes_only=True), "it is not the volumes' lock"
@@ -192,6 +192,7 @@ def test_removal_of_volumes_is_refused_while_they_are_in_use() -> None:
     found = plan_removal(wipe, observed(volume(0), volume(1), JOURNAL_MAP), volumes_only=True)
     assert ids(found) == ["remove/volumes"]
     assert set(found.changes) == {"PersistentVolume/db.kw-0", "PersistentVolume/db.kw-1"}
+    # A wipe has created this claim.
     wiping = claim(0, **{"kaiwudb.kubernetes/wiping": "now"})
     assert ids(plan_removal(wipe, observed(volume(0), wiping), volumes_only=True)) == ["remove/volumes"]
     for seen, what in (
@@ -208,7 +209,7 @@ def test_removal_of_a_paused_cluster_is_refused() -> None:
     marked["metadata"]["annotations"]["kaiwudb.kubernetes/paused"] = "09:00 by ann"
     for asked in ({}, {"paused": False}, {"volumes": "wipe"}):
         with refused("paused", "09:00 by ann.*kaiwudb_pause=false", resumable=False):
-            removal(live(sts=marked), **asked)
+            plan_removal_of(live(sts=marked), **asked)
 
 
 def test_interrupted_removal_continues_without_the_statefulset() -> None:
@@ -221,10 +222,10 @@ def test_interrupted_removal_continues_without_the_statefulset() -> None:
 
 
 def test_removal_keeps_the_namespace_of_retained_local_data() -> None:
-    seen = live(namespace=made_for("kw"))
-    assert "remove/namespace" not in ids(removal(seen, volumes="retain"))
+    seen = live(namespace=namespace_created_for("kw"))
+    assert "remove/namespace" not in ids(plan_removal_of(seen, volumes="retain"))
     for policy in ("archive", "delete", "wipe"):
-        assert "remove/namespace" in ids(removal(seen, volumes=policy))
+        assert "remove/namespace" in ids(plan_removal_of(seen, volumes=policy))
 
 
 def test_removal_plan_names_claims_whose_data_the_storage_class_erases() -> None:
@@ -293,7 +294,7 @@ def test_removal_of_pods_without_a_statefulset_still_needs_confirmation(
         assert planned_removal(clock, live(without=without), **asked).steps
 
 
-def test_interrupted_removal_continues_without_another_protection_check(clock: Clock) -> None:
+def test_interrupted_removal_continues_without_checking_deletion_protection_again(clock: Clock) -> None:
     """The StatefulSet is gone and the pods are ending, so the content of the cluster can no longer be checked."""
     seen = live(without=["StatefulSet/kw"], journal=during("remove", options={"security": "insecure"}))
     assert planned_removal(clock, seen, confirm="kw").steps
@@ -309,7 +310,7 @@ def test_interrupted_removal_continues_without_another_protection_check(clock: C
         ("generated", True, ["Secret/kw-app"], True, False),
     ],
 )
-def test_removal_leaves_only_a_secret_without_password_if_rights_are_missing(
+def test_removal_needs_the_right_to_delete_secrets_unless_the_cluster_is_insecure_and_none_is_seen(
     clock: Clock, security: str, denied: bool, without: list[str], needs_right: bool, warns: bool
 ) -> None:
     seen = live(of=spec(security=security), without=without, secret_denied=denied)
@@ -342,7 +343,7 @@ def test_removal_warns_only_of_claims_whose_data_the_storage_class_erases(clock:
         assert re.findall(r"datadir-kw-\d", str(warnings)) == erased
 
 
-def test_removal_finds_the_lock_that_is_left_alone_in_the_namespace(clock: Clock) -> None:
+def test_removal_deletes_the_lock_if_nothing_else_of_the_cluster_is_left(clock: Clock) -> None:
     lock = {"kind": "Lease", "metadata": {"name": NAMES.lock, "namespace": "db"}, "spec": {}}
     for seen, objects, steps in (
         (observed(), [lock], ["remove/lock"]),
@@ -353,7 +354,7 @@ def test_removal_finds_the_lock_that_is_left_alone_in_the_namespace(clock: Clock
         assert ids(planning.plan_cluster_removal(ctx, is_first=False)) == steps
 
 
-def test_volumes_are_only_wiped_if_the_namespace_can_have_pods(clock: Clock) -> None:
+def test_wipe_of_volumes_is_refused_if_the_namespace_is_missing(clock: Clock) -> None:
     for policy, there, is_refused in (("wipe", False, True), ("wipe", True, False), ("delete", False, False)):
         seen = observed(volume(0), there=there)
         ctx, _client = context_and_server(seen, clock, operations=["remove"], volumes=policy)
@@ -396,7 +397,7 @@ def test_removal_deletes_an_empty_namespace(clock: Clock) -> None:
 
 
 @pytest.mark.parametrize(("part", "kind"), [("statefulset", "StatefulSet"), ("claims", "PersistentVolumeClaim")])
-def test_removal_continues_only_when_deleted_objects_are_gone(clock: Clock, part: str, kind: str) -> None:
+def test_removal_step_waits_until_the_deleted_objects_are_gone(clock: Clock, part: str, kind: str) -> None:
     """The StatefulSet controller would create revisions again, and a later deploy would use the old claims."""
     revision = {"kind": "ControllerRevision", "metadata": {"name": "kw-r1", "labels": NAMES.pod_selector}}
     ctx, client = context_and_server(live(), clock, revision)
@@ -445,7 +446,7 @@ def test_removal_treats_data_as_the_volumes_option_says(world: World, policy: st
 @pytest.mark.parametrize(
     ("policy", "forced"), [("retain", False), ("wipe", False), ("archive", True), ("delete", True)]
 )
-def test_removal_ends_a_silent_pod_by_force_only_if_no_new_pod_gets_its_claim(
+def test_removal_force_deletes_a_pod_on_an_unreachable_node_only_if_its_volume_is_not_used_again(
     clock: Clock, policy: str, forced: bool
 ) -> None:
     nodes = {"w1": kube_node("w1"), "w2": kube_node("w2", ready=False), "w3": None}
@@ -529,7 +530,22 @@ def test_removal_deletes_all_other_objects_except_passwords_of_kept_data(clock: 
     ("storage", "policy", "says"),
     [("dynamic", "retain", True), ("dynamic", "delete", False), ("local", "retain", False)],
 )
-def test_removal_says_which_claims_it_keeps(clock: Clock, storage: str, policy: str, says: bool) -> None:
+def test_removal_reports_the_number_of_kept_claims(clock: Clock, storage: str, policy: str, says: bool) -> None:
     ctx, _client = context_and_server(live(of=spec(storage=storage)), clock, volumes=policy)
     remove.delete_part(ctx, Step("remove/journal", ""))
     assert ("3 claims kept" in str(ctx.handover.lines)) is says
+
+
+@pytest.mark.parametrize(
+    ("asked", "right"),
+    [
+        ({"volumes": "wipe"}, "create persistentvolumeclaims"), ({"volumes": "wipe", "storage": "dynamic"}, "create persistentvolumeclaims"),
+        ({"volumes": "archive", "storage": "dynamic"}, "patch persistentvolumes"), ({"volumes": "archive"}, "delete persistentvolumes"),
+    ],
+)  # fmt: skip
+def test_rights_needed_for_a_removal_depend_on_option_volumes(asked: dict[str, Any], right: str) -> None:
+    made = spec(**asked, operations=["remove"])
+    needed = missing_rights.rights_for_plan(plan_removal(made, live(of=made)))
+    assert right in [f"{verb} {resource}" for verb, resource, _group, _namespaced in needed]
+    plain = missing_rights.rights_for_plan(plan_removal(spec(operations=["remove"]), live()))
+    assert not [resource for _verb, resource, _group, _namespaced in plain if resource == "persistentvolumes"]

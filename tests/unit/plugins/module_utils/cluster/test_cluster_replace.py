@@ -56,7 +56,7 @@ from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.clus
 from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.runs import KW, context, refused
 from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.single_steps import Server
 
-ALL = ["decommission_lost/kw-2", "release_volume/kw-2", "volume/kw-2", "join/kw-2", "drained/kw-2"]
+ALL_STEPS = ["decommission_lost/kw-2", "release_volume/kw-2", "volume/kw-2", "join/kw-2", "drained/kw-2"]
 DEAD = {"is_live": False, "is_available": False}
 OTHER_NODES, OTHER_PODS = [row(1, 0), row(2, 1)], [pod(0), pod(1)]
 LOST = lost_node.Replacement("kw-2", (3,), (3,), "c1", "v1", ("w3",))
@@ -73,7 +73,7 @@ def with_uid(obj: Any, uid: str, **more: Any) -> Any:
     return {**obj, "metadata": {**obj["metadata"], "uid": uid, **more}}
 
 
-def seen_with(
+def state_with_dead_node(
     *, rows: Sequence[Any] = (), pods: Sequence[Any] | None = None, journal: Journal = JOURNAL, **more: Any
 ) -> Observed:
     """Return a cluster of three nodes. By default the third is dead, and its claim and volume have the uids c1 and v1."""
@@ -102,13 +102,13 @@ def plan_for(
     )
 
 
-def replacing(**lost: Any) -> Journal:
+def journal_of_replacement(**lost: Any) -> Journal:
     kept = {**LOST.to_dict(), **lost}
     begun = during("replace_node", f"release_volume/{kept['pod']}", pod=kept["pod"])
     return begun.begin_replacement(kept, "ann", "2026-11-23T10:00:00Z")
 
 
-def w3(**how: Any) -> list[Any]:
+def workers_with_w3(**how: Any) -> list[Any]:
     return [*WITHOUT_W3, kube_node("w3", **how)]
 
 
@@ -124,24 +124,42 @@ del PENDING["spec"]["nodeName"]
     [
         ("node_gone", WITHOUT_W3, pod(2), True, True),
         ("node_gone", WITHOUT_W3, PENDING, True, True),
-        ("out_of_service", w3(ready=False, taints=OUT), pod(2, ready=False), True, True),
-        ("node_silent", w3(ready=False), pod(2, ready=False), False, False),
+        ("out_of_service", workers_with_w3(ready=False, taints=OUT), pod(2, ready=False), True, True),
+        ("node_silent", workers_with_w3(ready=False), pod(2, ready=False), False, False),
         ("unknown", None, pod(2, ready=False), False, False),
-        ("cordoned", w3(cordoned=True), PENDING, False, False),
-        ("unschedulable", w3(), PENDING, True, False),
-        ("kept_off", w3(taints=[{"key": "gpu", "effect": "NoExecute"}]), PENDING, False, False),
-        ("unstarted", w3(), pod(2, ready=False, waiting=("ImagePullBackOff", "no such image")), False, False),
-        ("unstarted", w3(), pod(2, ready=False, waiting=("CreateContainerConfigError", "no secret")), False, False),
-        ("unstarted", w3(), pod(2, image=NEW, ready=False, waiting=("CrashLoopBackOff", "back-off")), False, False),
-        ("store", w3(), pod(2, ready=False, waiting=("CrashLoopBackOff", "back-off")), True, False),
-        ("store", w3(), pod(2, ready=False), True, False),
-        ("store", w3(), pod(2), True, False),
+        ("cordoned", workers_with_w3(cordoned=True), PENDING, False, False),
+        ("unschedulable", workers_with_w3(), PENDING, True, False),
+        ("kept_off", workers_with_w3(taints=[{"key": "gpu", "effect": "NoExecute"}]), PENDING, False, False),
+        (
+            "unstarted",
+            workers_with_w3(),
+            pod(2, ready=False, waiting=("ImagePullBackOff", "no such image")),
+            False,
+            False,
+        ),
+        (
+            "unstarted",
+            workers_with_w3(),
+            pod(2, ready=False, waiting=("CreateContainerConfigError", "no secret")),
+            False,
+            False,
+        ),
+        (
+            "unstarted",
+            workers_with_w3(),
+            pod(2, image=NEW, ready=False, waiting=("CrashLoopBackOff", "back-off")),
+            False,
+            False,
+        ),
+        ("store", workers_with_w3(), pod(2, ready=False, waiting=("CrashLoopBackOff", "back-off")), True, False),
+        ("store", workers_with_w3(), pod(2, ready=False), True, False),
+        ("store", workers_with_w3(), pod(2), True, False),
     ],
 )
 def test_loss_is_diagnosed_from_the_kubernetes_node_and_the_pod(
     kind: str, nodes: Any, third: Any, ended: bool, force: bool
 ) -> None:
-    found = lost_node.diagnose_pod(seen_with(pods=[*OTHER_PODS, third]), 2, nodes)
+    found = lost_node.diagnose_pod(state_with_dead_node(pods=[*OTHER_PODS, third]), 2, nodes)
     assert (found.kind, found.kube_node) == (kind, "w3")
     assert (found.is_old_process_ended, found.needs_forced_deletion) == (ended, force)
     said = replace(found, is_confirmed_lost=True)
@@ -163,17 +181,17 @@ def test_pod_that_serves_is_not_diagnosed_as_lost(rows: list[Any], kind: str, te
     assert found.kind == kind and text in found.explanation
 
 
-def test_claim_names_the_lost_kubernetes_node_if_pod_and_volume_are_gone() -> None:
+def test_lost_kubernetes_node_is_taken_from_the_claim_if_pod_and_volume_are_gone() -> None:
     nothing: dict[str, Any] = {"pods": OTHER_PODS, "without": ["PersistentVolume/db.kw-2"]}
-    assert lost_node.diagnose_pod(seen_with(**nothing), 2, WORKERS).kind == "unplaced"
+    assert lost_node.diagnose_pod(state_with_dead_node(**nothing), 2, WORKERS).kind == "unplaced"
     chosen = {"volume.kubernetes.io/selected-node": "w3"}
-    dynamic = seen_with(**nothing, extra=[with_uid(claim(2, **chosen), "c1")])
+    dynamic = state_with_dead_node(**nothing, extra=[with_uid(claim(2, **chosen), "c1")])
     assert lost_node.diagnose_pod(dynamic, 2, WITHOUT_W3).kind == "node_gone"
 
 
 def test_lost_kubernetes_node_needs_all_steps_of_a_replacement() -> None:
-    found = plan_for(seen_with())
-    assert ids(found) == ALL and found.headline == "kw: replace kw-2: Kubernetes node w3 does not exist any more"
+    found = plan_for(state_with_dead_node())
+    assert ids(found) == ALL_STEPS and found.headline == "kw: replace kw-2: Kubernetes node w3 does not exist any more"
     leave, release, placed = found.steps[:3]
     assert leave.ids == (3,) and leave.is_disruptive and release.is_disruptive and not placed.is_disruptive
     why = "Kubernetes node w3 does not exist any more"
@@ -205,24 +223,24 @@ MOVED = deep(ranges((1, 2, 4)))
 @pytest.mark.parametrize(
     ("how", "known", "steps"),
     [
-        ({}, deep(), ALL[1:]),
-        ({"without": ["PersistentVolumeClaim/datadir-kw-2"]}, deep(), ALL[1:]),  # the old volume is still there
-        ({"extra": [CLAIM], "pods": WAITING, "without": ["PersistentVolume/db.kw-2"]}, deep(), ALL[2:]),
-        ({"extra": [CLAIM, VOLUME], "pods": WAITING}, deep(), ALL[3:]),
-        ({**BACK, "extra": [CLAIM, VOLUME]}, deep(), ALL[4:]),
-        ({**BACK, "extra": [CLAIM, VOLUME]}, MOVED, ALL[4:]),  # the store identity is not written yet
+        ({}, deep(), ALL_STEPS[1:]),
+        ({"without": ["PersistentVolumeClaim/datadir-kw-2"]}, deep(), ALL_STEPS[1:]),  # the old volume is still there
+        ({"extra": [CLAIM], "pods": WAITING, "without": ["PersistentVolume/db.kw-2"]}, deep(), ALL_STEPS[2:]),
+        ({"extra": [CLAIM, VOLUME], "pods": WAITING}, deep(), ALL_STEPS[3:]),
+        ({**BACK, "extra": [CLAIM, VOLUME]}, deep(), ALL_STEPS[4:]),
+        ({**BACK, "extra": [CLAIM, VOLUME]}, MOVED, ALL_STEPS[4:]),  # the store identity is not written yet
         ({**BACK, "extra": [CLAIM, NOTED]}, MOVED, ["drained/kw-2"]),
         ({**BACK, "extra": [CLAIM, NOTED], "journal": JOURNAL}, MOVED, []),
         # The old node has returned with its store, so it is not the new node.
-        ({"rows": [row(3, 2)], "pods": SERVING}, deep(), ALL),
+        ({"rows": [row(3, 2)], "pods": SERVING}, deep(), ALL_STEPS),
     ],
 )
 def test_replacement_plans_only_missing_steps(how: dict[str, Any], known: EngineHealth, steps: list[str]) -> None:
-    seen = seen_with(**{"rows": LEAVING, "journal": replacing(), **how})
+    seen = state_with_dead_node(**{"rows": LEAVING, "journal": journal_of_replacement(), **how})
     assert ids(plan_for(seen, WORKERS if "pods" in how and how["pods"] is SERVING else WITHOUT_W3, known)) == steps
 
 
-def test_emptied_store_only_needs_the_decommission_of_its_old_node() -> None:
+def test_pod_that_rejoined_with_an_empty_store_only_needs_its_old_node_decommissioned() -> None:
     two = live(nodes=[*OTHER_NODES, row(3, 2, **DEAD), row(4, 2)])
     found = plan_for(two, WORKERS)
     assert ids(found) == ["decommission_lost/kw-2", "drained/kw-2"]
@@ -236,7 +254,7 @@ def test_emptied_store_only_needs_the_decommission_of_its_old_node() -> None:
 
 
 def test_node_that_was_decommissioned_before_is_not_decommissioned_again() -> None:
-    seen = seen_with(rows=[gone(3, 2), row(5, 2, **DEAD)])
+    seen = state_with_dead_node(rows=[gone(3, 2), row(5, 2, **DEAD)])
     found = plan_for(seen, known=deep(ranges((1, 2, 5))))
     assert found.steps[0].ids == (5,)
     assert found.steps[0].lost_node.before == (3, 5)
@@ -248,25 +266,27 @@ def test_lost_node_is_found_by_its_id_on_the_volume_after_a_full_restart() -> No
         {CLUSTER_ID: ID, "kaiwudb.kubernetes/store": "node 3"},  # as earlier versions wrote it
     ):
         noted = with_uid(volume(2, uid="c1", **notes), "v1")
-        found = plan_for(seen_with(rows=[row(3, None, **DEAD)], extra=[noted]))
+        found = plan_for(state_with_dead_node(rows=[row(3, None, **DEAD)], extra=[noted]))
         assert found.steps[0].ids == (3,)
     foreign = with_uid(volume(2, uid="c1", **{STORE_IDENTITY: StoreIdentity("another", 3).to_json()}), "v1")
-    assert ids(plan_for(seen_with(rows=[row(3, None, **DEAD)], extra=[foreign]))) == ALL[1:], "another cluster's node 3"
-    nobody = plan_for(seen_with(rows=[row(9, None, **DEAD)]))
-    assert ids(nobody) == ALL[1:], "an id that nothing ties to it is left alone"
+    assert ids(plan_for(state_with_dead_node(rows=[row(3, None, **DEAD)], extra=[foreign]))) == ALL_STEPS[1:], (
+        "another cluster's node 3"
+    )
+    nobody = plan_for(state_with_dead_node(rows=[row(9, None, **DEAD)]))
+    assert ids(nobody) == ALL_STEPS[1:], "an id that nothing ties to it is left alone"
 
 
-def test_new_volume_avoids_the_lost_node_unless_it_is_named() -> None:
-    seen = seen_with()
-    assert plan_for(seen, w3()).steps[2].node == "w4", "never where it was by itself"
-    assert plan_for(seen, w3(), target="w3").steps[2].node == "w3"
+def test_new_volume_avoids_the_lost_kubernetes_node_unless_the_user_chooses_it() -> None:
+    seen = state_with_dead_node()
+    assert plan_for(seen, workers_with_w3()).steps[2].node == "w4", "never where it was by itself"
+    assert plan_for(seen, workers_with_w3(), target="w3").steps[2].node == "w3"
     with refused("no_node", "w2 already has "):
-        plan_for(seen, w3(), target="w2")
-    three = [node for node in w3() if node["metadata"]["name"] < "w4"]
+        plan_for(seen, workers_with_w3(), target="w2")
+    three = [node for node in workers_with_w3() if node["metadata"]["name"] < "w4"]
     with refused("no_node", "Or give w3 itself as kubernetes_node, when it has another disk"):
         plan_for(seen, three)
     with refused("no_node"):
-        plan_for(seen, w3(), local_nodes=["w3"])
+        plan_for(seen, workers_with_w3(), local_nodes=["w3"])
     assert plan_for(seen, None, is_confirmed_lost=True, local_nodes=["w3", "w5"]).steps[2].node == "w5"
     for named in ([], ["w3"]):
         with refused("no_node", "kubernetes_node"):
@@ -274,53 +294,66 @@ def test_new_volume_avoids_the_lost_node_unless_it_is_named() -> None:
     assert plan_for(seen, None, is_confirmed_lost=True, target="w5").steps[2].node == "w5"
 
 
-def zoned(*, of: str = "zone", told: str = "zone=c") -> Any:
+def state_with_zones(*, of: str = "zone", told: str = "zone=c") -> Any:
     """Return a cluster with each of its three nodes in a separate zone, which the engine knows."""
     where = spec(locality=of)
-    return seen_with(
+    return state_with_dead_node(
         of=where, extra=[manifests.build_topology_configmap(where, {"kw-0": "zone=a", "kw-1": "zone=b", "kw-2": told})]
     )
 
 
-def test_new_zone_is_written_before_the_pod_starts() -> None:
+def test_replacement_in_another_zone_updates_the_topology_config_map_before_the_pod_starts() -> None:
     zones = [kube_node(name, zone=zone) for name, zone in (("w1", "a"), ("w2", "b"), ("w4", "d"))]
-    found = plan_for(zoned(), zones)
-    assert ids(found) == [*ALL[:2], "repair/ConfigMap/kw-topology", *ALL[2:]]
+    found = plan_for(state_with_zones(), zones)
+    assert ids(found) == [*ALL_STEPS[:2], "repair/ConfigMap/kw-topology", *ALL_STEPS[2:]]
     told = found.steps[2]
     assert told.patch == {"data": {"kw-2": "zone=d\n"}} and told.title == "kw-2 zone=d"
     assert {step.operation for step in found.steps} == {"replace_node"}, "the journal stays with the replacement"
     assert found.changes["ConfigMap/kw-topology kw-2"] == ("zone=c", "zone=d")
-    unknown = plan_for(zoned(), [*zones[:2], kube_node("w4")])
+    unknown = plan_for(state_with_zones(), [*zones[:2], kube_node("w4")])
     assert unknown.steps[2].patch == {"data": {"kw-2": None}}, "a node without a zone is not in the old one"
-    assert ids(plan_for(zoned(told="zone=d"), zones)) == ALL and ids(plan_for(zoned(of=""), zones)) == ALL
+    assert (
+        ids(plan_for(state_with_zones(told="zone=d"), zones)) == ALL_STEPS
+        and ids(plan_for(state_with_zones(of=""), zones)) == ALL_STEPS
+    )
 
 
 def test_plan_shows_the_new_kubernetes_node_and_directory() -> None:
-    found = plan_for(seen_with()).to_module_result()
+    found = plan_for(state_with_dead_node()).to_module_result()
     (row_of_it,) = [item for item in found["placement"] if item["ordinal"] == 2]
     assert (row_of_it["kubernetes_node"], row_of_it["why"]) == ("w4", "fewest volumes so far: 0 on w4")
     assert [item["why"] for item in found["placement"]] == ["kept", "kept", row_of_it["why"]]
     assert found["new_volumes"] == [{"node": "w4", "directory": "/var/lib/kaiwudb/db.kw-2"}]
     same = {"target": "w3", "local_pv_prepare": "ssh"}
-    assert plan_for(seen_with(), w3(), volumes="wipe", **same).directories_of_new_volumes() == [], (
-        "it is there, and empty by then"
-    )
-    assert plan_for(seen_with(), w3(), **same).directories_of_new_volumes() == [
+    assert (
+        plan_for(state_with_dead_node(), workers_with_w3(), volumes="wipe", **same).directories_of_new_volumes() == []
+    ), "it is there, and empty by then"
+    assert plan_for(state_with_dead_node(), workers_with_w3(), **same).directories_of_new_volumes() == [
         {"node": "w3", "directory": "/var/lib/kaiwudb/db.kw-2"}
     ]
 
 
 def test_directory_for_the_new_volume_is_cleaned_with_policy_wipe_but_not_with_delete() -> None:
-    assert "clean_directory/kw-2" not in ids(plan_for(seen_with(), volumes="delete"))
-    assert ids(plan_for(seen_with(), volumes="wipe")) == [*ALL[:2], "clean_directory/kw-2", *ALL[2:]]
+    assert "clean_directory/kw-2" not in ids(plan_for(state_with_dead_node(), volumes="delete"))
+    assert ids(plan_for(state_with_dead_node(), volumes="wipe")) == [
+        *ALL_STEPS[:2],
+        "clean_directory/kw-2",
+        *ALL_STEPS[2:],
+    ]
 
 
 @pytest.mark.parametrize(
     ("policy", "fate"),
-    [("archive", "archive its directory"), ("wipe", "wipe its directory"), ("retain", "its directory is left as it is")],
+    [
+        ("archive", "archive its directory"),
+        ("wipe", "wipe its directory"),
+        ("retain", "its directory is left as it is"),
+    ],
 )
 def test_plan_says_what_happens_to_the_old_local_volume(policy: str, fate: str) -> None:
-    release = next(step for step in plan_for(seen_with(), volumes=policy).steps if step.kind == "release_volume")
+    release = next(
+        step for step in plan_for(state_with_dead_node(), volumes=policy).steps if step.kind == "release_volume"
+    )
     assert release.title.endswith(f", delete its volume on w3 ({fate})")
 
 
@@ -329,7 +362,7 @@ def test_plan_says_what_happens_to_the_old_local_volume(policy: str, fate: str) 
 )
 def test_plan_says_what_happens_to_the_old_provisioned_volume(keeps_volume: bool, fate: str) -> None:
     bound = with_uid({**claim(2), "spec": {"volumeName": "pvc-2"}}, "c1")
-    seen = seen_with(of=spec(storage="dynamic"), without=["PersistentVolume/db.kw-2"], extra=[bound])
+    seen = state_with_dead_node(of=spec(storage="dynamic"), without=["PersistentVolume/db.kw-2"], extra=[bound])
     loss = lost_node.diagnose_pod(seen, 2, WITHOUT_W3)
     found = plan_replace.plan_replacement(
         spec_over(seen), seen, deep(), 2, WITHOUT_W3, loss=loss, keeps_volume=keeps_volume
@@ -338,23 +371,23 @@ def test_plan_says_what_happens_to_the_old_provisioned_volume(keeps_volume: bool
     assert release.title.endswith(f" ({fate})")
 
 
-def test_provisioned_volume_needs_no_volume_step() -> None:
+def test_replacement_with_a_storage_class_has_no_step_that_creates_a_volume() -> None:
     dynamic = spec(storage="dynamic", storage_class="fast")
-    found = plan_for(seen_with(of=dynamic, without=["PersistentVolume/db.kw-2"]))
-    assert ids(found) == [step for step in ALL if not step.startswith("volume/")]
+    found = plan_for(state_with_dead_node(of=dynamic, without=["PersistentVolume/db.kw-2"]))
+    assert ids(found) == [step for step in ALL_STEPS if not step.startswith("volume/")]
     assert found.steps[1].local is False
 
 
 def test_replacement_starts_again_if_the_new_kubernetes_node_is_lost() -> None:
     extra = [CLAIM, with_uid(volume(2, "w4", uid="c2"), "v2")]
-    seen = seen_with(rows=LEAVING, journal=replacing(), extra=extra, pods=WAITING)
+    seen = state_with_dead_node(rows=LEAVING, journal=journal_of_replacement(), extra=extra, pods=WAITING)
     found = plan_for(seen, workers_without("w3", "w4"))
     why = "Kubernetes node w4 does not exist any more"
     lost = lost_node.Replacement("kw-2", (3,), (3,), "c2", "v2", ("w3", "w4"), "node_gone", why, "w4")
-    assert ids(found) == ALL[1:] and found.steps[0].lost_node == lost
+    assert ids(found) == ALL_STEPS[1:] and found.steps[0].lost_node == lost
     assert found.steps[1].node == "w5"
-    assert ids(plan_for(seen)) == ALL[3:], "where the new place is there, it is waited for"
-    assert ids(plan_for(seen, target="w5")) == ALL[1:], "unless another one is named"
+    assert ids(plan_for(seen)) == ALL_STEPS[3:], "where the new place is there, it is waited for"
+    assert ids(plan_for(seen, target="w5")) == ALL_STEPS[1:], "unless another one is named"
 
 
 @pytest.mark.parametrize(
@@ -366,12 +399,12 @@ def test_replacement_starts_again_if_the_new_kubernetes_node_is_lost() -> None:
         ("moved", {}, "w5", True),  # unless another place is named
     ],
 )  # fmt: skip
-def test_confirmed_loss_does_not_apply_to_the_next_kubernetes_node(
+def test_option_lost_does_not_apply_to_the_kubernetes_node_that_the_pod_moved_to(
     seen: str, notes: dict[str, Any], target: str, counts: bool
 ) -> None:
     """The kubelet of that node may only be unavailable for a minute, and the node has the new store."""
     silent_one = [{**node, **kube_node(node["metadata"]["name"], ready=False)} for node in WORKERS]
-    found = joined_and_lost() if seen == "moved" else seen_with()
+    found = state_with_lost_new_node() if seen == "moved" else state_with_dead_node()
     loss = lost_node.diagnose_pod(found, 2, silent_one)
     assert loss.kind == "node_silent"
     task = ReplaceTask(KW, node="2", lost=True, kubernetes_node=target)
@@ -381,57 +414,65 @@ def test_confirmed_loss_does_not_apply_to_the_next_kubernetes_node(
     assert task._is_confirmed_lost(ctx, loss) is False
 
 
-def joined_and_lost(*, is_live: bool = False, uid: str = "c2") -> Observed:
+def state_with_lost_new_node(*, is_live: bool = False, uid: str = "c2") -> Observed:
     """Return a cluster in which the lost node had joined as node 4 on w4, before its replacement was complete."""
     rows = [*LEAVING, row(4, 2, is_live=is_live, is_available=is_live)]
     there = {**pod(2, ready=False), "spec": {**pod(2)["spec"], "nodeName": "w4"}}
     extra = [with_uid(claim(2), uid), with_uid(volume(2, "w4", uid=uid), "v2")]
-    return seen_with(rows=rows, journal=replacing(), extra=extra, pods=[*OTHER_PODS, there])
+    return state_with_dead_node(rows=rows, journal=journal_of_replacement(), extra=extra, pods=[*OTHER_PODS, there])
 
 
-def test_new_disk_that_fails_before_the_replacement_is_complete_is_lost_too() -> None:
+def test_replacement_starts_again_if_the_new_disk_fails_before_it_is_complete() -> None:
     """Its Kubernetes node is ready, so a database node that has joined and is dead there is lost."""
-    found = plan_for(joined_and_lost(), WORKERS, deep(ranges((1, 2, 3))))
-    assert ids(found) == ALL
+    found = plan_for(state_with_lost_new_node(), WORKERS, deep(ranges((1, 2, 3))))
+    assert ids(found) == ALL_STEPS
     lost = found.steps[0].lost_node
     assert (lost.ids, lost.before, lost.claim, lost.volume) == ((3, 4), (3, 4), "c2", "v2")
     assert found.steps[0].ids == (4,) and found.steps[2].node not in ("w3", "w4")
-    same = plan_for(joined_and_lost(), WORKERS, target="w4")
-    assert ids(same) == ALL and same.steps[2].node == "w4", "the disk was exchanged"
+    same = plan_for(state_with_lost_new_node(), WORKERS, target="w4")
+    assert ids(same) == ALL_STEPS and same.steps[2].node == "w4", "the disk was exchanged"
     silent_one = [*workers_without("w4"), kube_node("w4", ready=False)]
-    assert ids(plan_for(joined_and_lost(), silent_one)) == ALL[3:], "that one may come back"
-    assert ids(plan_for(joined_and_lost(), silent_one, target="w5")) == ALL, "which the gate judges"
-    assert ids(plan_for(joined_and_lost(is_live=True), WORKERS)) == ALL[3:], "the engine has not missed it yet"
-    assert ids(plan_for(joined_and_lost(uid="c1"), WORKERS)) == ALL[1:], "the claim given up is there still"
+    assert ids(plan_for(state_with_lost_new_node(), silent_one)) == ALL_STEPS[3:], "that one may come back"
+    assert ids(plan_for(state_with_lost_new_node(), silent_one, target="w5")) == ALL_STEPS, "which the gate judges"
+    assert ids(plan_for(state_with_lost_new_node(is_live=True), WORKERS)) == ALL_STEPS[3:], (
+        "the engine has not missed it yet"
+    )
+    assert ids(plan_for(state_with_lost_new_node(uid="c1"), WORKERS)) == ALL_STEPS[1:], (
+        "the claim given up is there still"
+    )
 
 
 def test_replacement_is_refused_while_another_one_is_incomplete() -> None:
-    down = seen_with(pods=[pod(0), pod(1, ready=False), pod(2, ready=False)], journal=replacing(pod="kw-1"))
+    down = state_with_dead_node(
+        pods=[pod(0), pod(1, ready=False), pod(2, ready=False)], journal=journal_of_replacement(pod="kw-1")
+    )
     with refused("replace_interrupted", "kw-1"):
         plan_for(down)
-    back = plan_for(seen_with(journal=replacing(pod="kw-1", ids=[2], before=[2])))
-    assert ids(back) == ALL, "it came back with its old store, and was put back"
-    serves = plan_for(seen_with(journal=replacing(pod="kw-1", ids=[9], before=[9])))
-    assert ids(serves) == ALL and serves.steps[0].lost_node.ids == (3,), "the other one's ids are not this one's"
+    back = plan_for(state_with_dead_node(journal=journal_of_replacement(pod="kw-1", ids=[2], before=[2])))
+    assert ids(back) == ALL_STEPS, "it came back with its old store, and was put back"
+    serves = plan_for(state_with_dead_node(journal=journal_of_replacement(pod="kw-1", ids=[9], before=[9])))
+    assert ids(serves) == ALL_STEPS and serves.steps[0].lost_node.ids == (3,), "the other one's ids are not this one's"
 
 
 def test_invalid_replacement_in_the_journal_is_ignored() -> None:
     for lost in ({"pod": "kw-2"}, {"pod": "kw-2", "ids": ["x"], "before": [], "claim": "", "volume": ""}):
-        assert ids(plan_for(seen_with(journal=replace(JOURNAL, replacing={"kw-2": lost})))) == ALL
+        assert ids(plan_for(state_with_dead_node(journal=replace(JOURNAL, replacing={"kw-2": lost})))) == ALL_STEPS
     for nonsense in ('{"replacing": 7}', '{"replacing": {"kw-2": 7}}'):
         assert Journal.read({"data": {"journal": nonsense}}).replacing == {}
 
 
-def test_deletion_of_a_lost_volume_has_begun_if_journal_and_claim_say_so() -> None:
+def test_storage_deletion_counts_as_begun_only_if_it_is_in_the_journal_and_the_claim_is_deleted() -> None:
     """Anybody can delete a claim, and a node whose volume was only marked may have returned."""
     going = with_uid(claim(2), "c1", deletionTimestamp="2026-11-23T10:00:00Z")
     marked = with_uid(volume(2, uid="c1"), "v1", annotations=RETIRED)
     for extra in ([], [going], [marked], [going, marked]):
-        assert not lost_node.has_begun_storage_deletion(seen_with(extra=extra, journal=replacing()), LOST)
-    noted = replacing(detaching=True)
+        assert not lost_node.has_begun_storage_deletion(
+            state_with_dead_node(extra=extra, journal=journal_of_replacement()), LOST
+        )
+    noted = journal_of_replacement(detaching=True)
     for extra, begun in (([going], True), ([with_uid(claim(2), "c2")], True), ([marked], False)):
-        assert lost_node.has_begun_storage_deletion(seen_with(extra=extra, journal=noted), LOST) is begun
-    unclaimed = seen_with(without=["PersistentVolumeClaim/datadir-kw-2"], journal=noted)
+        assert lost_node.has_begun_storage_deletion(state_with_dead_node(extra=extra, journal=noted), LOST) is begun
+    unclaimed = state_with_dead_node(without=["PersistentVolumeClaim/datadir-kw-2"], journal=noted)
     assert lost_node.has_begun_storage_deletion(unclaimed, LOST)
     assert not lost_node.has_begun_storage_deletion(unclaimed, replace(LOST, claim="c9"))
 
@@ -446,12 +487,12 @@ def gates_for(
 
 
 def test_dead_node_passes_all_gates_of_a_replacement() -> None:
-    found = gates_for(seen_with())
+    found = gates_for(state_with_dead_node())
     names = "engine_answers ranges_unavailable node_dead process_ended ranges_can_move majority_steady"
     assert list(found) == names.split() and all(gate.holds for gate in found.values())
 
 
-LIVES, LEAVES = seen_with(rows=[row(3, 2)]), seen_with(rows=[row(3, 2, is_decommissioning=True)])
+LIVES, LEAVES = state_with_dead_node(rows=[row(3, 2)]), state_with_dead_node(rows=[row(3, 2, is_decommissioning=True)])
 
 
 TWO_DEAD = live(5, nodes=[*OTHER_NODES, row(3, 2, **DEAD), row(4, 3), row(5, 4, **DEAD)])
@@ -462,20 +503,20 @@ EMPTY = deep(ranges((1, 2, 4)), kept_for=15.0, apart=15.0)
 @pytest.mark.parametrize(
     ("seen", "known", "kind", "refused", "words", "waits"),
     [
-        (seen_with(), SHORT, "node_gone", "ranges_unavailable", "1 (bank.log)", False),
-        (seen_with(), deep(kept_for=3.0, apart=15.0), "node_gone", "majority_steady", "", True),
+        (state_with_dead_node(), SHORT, "node_gone", "ranges_unavailable", "1 (bank.log)", False),
+        (state_with_dead_node(), deep(kept_for=3.0, apart=15.0), "node_gone", "majority_steady", "", True),
         (TWO_DEAD, None, "node_gone", "", "", False),  # every range keeps its majority
         (TWO_DEAD, deep(ranges((1, 3, 5)), apart=15.0), "node_gone", "ranges_unavailable", "", False),
         (LIVES, None, "none", "node_dead", "decommission it first", False),
         (LIVES, None, "store", "node_dead", "", True),  # the engine notices some seconds later
         (LEAVES, None, "left", "node_dead", "kaiwudb_node=id=3, kaiwudb_node_state=active", False),
         (LEAVES, EMPTY, "left", "", "", False),
-        (seen_with(), None, "node_silent", "process_ended", "w3 does not answer.", False),
-        (seen_with(), None, "unknown", "process_ended", "w3 does not answer.", False),
-        (seen_with(), None, "cordoned", "process_ended", "w3 does not answer.", False),
+        (state_with_dead_node(), None, "node_silent", "process_ended", "w3 does not answer.", False),
+        (state_with_dead_node(), None, "unknown", "process_ended", "w3 does not answer.", False),
+        (state_with_dead_node(), None, "cordoned", "process_ended", "w3 does not answer.", False),
     ],
 )
-def test_gates_refuse_live_nodes_unavailable_ranges_and_unclear_losses(
+def test_replacement_is_refused_if_the_node_is_live_or_may_return_or_ranges_are_unavailable(
     seen: Observed, known: Any, kind: str, refused: str, words: str, waits: bool
 ) -> None:
     gate = next((gate for gate in gates_for(seen, known, kind=kind).values() if not gate.holds), None)
@@ -484,25 +525,27 @@ def test_gates_refuse_live_nodes_unavailable_ranges_and_unclear_losses(
 
 
 def test_node_that_may_return_must_be_confirmed_as_lost() -> None:
-    assert gates_for(seen_with(), kind="unknown", is_confirmed_lost=True)["process_ended"].holds
+    assert gates_for(state_with_dead_node(), kind="unknown", is_confirmed_lost=True)["process_ended"].holds
     assert not {"process_ended", "node_dead"} & set(gate_catalog.WAIVABLE)
 
 
 def test_replacement_is_refused_while_the_engine_does_not_answer() -> None:
-    assert list(gates_for(silent(seen_with()))) == ["engine_answers"]
-    assert not gates_for(silent(seen_with()))["engine_answers"].holds
+    assert list(gates_for(silent(state_with_dead_node()))) == ["engine_answers"]
+    assert not gates_for(silent(state_with_dead_node()))["engine_answers"].holds
 
 
 def test_missing_directory_is_reported_if_an_interrupted_run_created_its_volume() -> None:
     """The volume exists, so no step names its directory any more."""
-    half = seen_with(rows=LEAVING, journal=replacing(ids=[3]), extra=[volume(2, "w4", uid="claim-2")])
+    half = state_with_dead_node(
+        rows=LEAVING, journal=journal_of_replacement(ids=[3]), extra=[volume(2, "w4", uid="claim-2")]
+    )
     wanted = ({"node": "w4", "directory": "/var/lib/kaiwudb/db.kw-2"},)
     found = plan_cluster(
         spec_over(half, local_pv_prepare="ssh"), half, PROFILES["kwdb"], kube_nodes=None, volumes_only=True
     )
     assert found.waiting == wanted and found.directories_of_new_volumes() == []
     assert plan_for(half).waiting == wanted
-    assert plan_for(seen_with()).waiting == (), "what it is about to give up held a store"
+    assert plan_for(state_with_dead_node()).waiting == (), "what it is about to give up held a store"
 
 
 GIVEN_UP = {
@@ -530,16 +573,16 @@ WAITS: dict[str, Any] = {
 )
 def test_deploy_refuses_while_a_replacement_is_incomplete(more: dict[str, Any], asked: dict[str, Any]) -> None:
     with refused("replace_interrupted", "ann .*kw-2.*Nothing was changed"):
-        plan(seen_with(journal=replacing(), **more), **asked)
+        plan(state_with_dead_node(journal=journal_of_replacement(), **more), **asked)
 
 
 def test_deploy_works_during_a_replacement_if_the_pod_serves() -> None:
-    assert ids(plan(live(journal=replacing()))) == [], "it serves: the rest is that module's"
-    assert ids(plan(live(journal=replacing()), replicas=4)) == ["volume/kw-3", "scale_out/kw-3"]
-    assert "volume/kw-2" in ids(plan(seen_with(**WAITS))), "where nobody replaces it"
+    assert ids(plan(live(journal=journal_of_replacement()))) == [], "it serves: the rest is that module's"
+    assert ids(plan(live(journal=journal_of_replacement()), replicas=4)) == ["volume/kw-3", "scale_out/kw-3"]
+    assert "volume/kw-2" in ids(plan(state_with_dead_node(**WAITS))), "where nobody replaces it"
 
 
-def test_pod_is_named_by_its_ordinal_or_name() -> None:
+def test_option_node_accepts_an_ordinal_or_a_pod_name() -> None:
     assert parse_pod_name("kw", "2") == parse_pod_name("kw", "kw-2") == "kw-2"
     for wrong in ("kw-9-3", "id=3", "", "kx-2"):
         with pytest.raises(InputError, match="is not a pod"):
@@ -548,7 +591,7 @@ def test_pod_is_named_by_its_ordinal_or_name() -> None:
 
 def test_archive_keeps_a_provisioned_volume_before_its_claim_is_deleted() -> None:
     """Otherwise, the provisioner would delete the volume together with its claim."""
-    seen = seen_with(pods=OTHER_PODS, without=["PersistentVolume/db.kw-2"], of=spec(storage="dynamic"))
+    seen = state_with_dead_node(pods=OTHER_PODS, without=["PersistentVolume/db.kw-2"], of=spec(storage="dynamic"))
     provisioned = with_uid({**claim(2), "spec": {"volumeName": "pvc-2"}}, "c1")
     for policy, is_kept in (("archive", True), ("retain", True), ("delete", False)):
         found = plan_for(seen, volumes=policy)

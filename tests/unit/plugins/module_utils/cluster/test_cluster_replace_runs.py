@@ -50,7 +50,7 @@ from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.clus
 )
 from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.world import World
 
-ALL = ["decommission_lost/kw-2", "release_volume/kw-2", "volume/kw-2", "join/kw-2", "drained/kw-2"]
+ALL_STEPS = ["decommission_lost/kw-2", "release_volume/kw-2", "volume/kw-2", "join/kw-2", "drained/kw-2"]
 
 
 def replace_node(world: World, node: str = "2", **how: Any) -> dict[str, Any]:
@@ -62,7 +62,7 @@ def node_returns(world: World, node: str) -> None:
     world.settle()
 
 
-def start_replacement(world: World, until: str = "patch PersistentVolumeClaim/datadir-kw-2") -> None:
+def start_and_kill_replacement(world: World, until: str = "patch PersistentVolumeClaim/datadir-kw-2") -> None:
     """Kill a replacement right after the first write that begins like this. By default the new node serves by then."""
     with killed(world, after=until):
         replace_node(world)
@@ -78,7 +78,7 @@ def check_replaced(world: World, new: int = 4) -> None:
 def test_lost_node_is_replaced_on_another_kubernetes_node(world: World) -> None:
     world.node_dies("w3", gone=True)
     result = replace_node(world)
-    assert result["steps"] == ALL and result["loss"]["kind"] == "node_gone" and result["pod"] == "kw-2"
+    assert result["steps"] == ALL_STEPS and result["loss"]["kind"] == "node_gone" and result["pod"] == "kw-2"
     about = [write for write in world.writes if ("kw-2" in write and "Volume" in write) or "by force" in write]
     order = [write.split()[:2] for write in about if ".volume-" not in write]  # pods that look into directories
     gone = [["delete", name] for name in ("PersistentVolumeClaim/datadir-kw-2", "Pod/kw-2", "PersistentVolume/db.kw-2")]
@@ -89,7 +89,7 @@ def test_lost_node_is_replaced_on_another_kubernetes_node(world: World) -> None:
 
 def test_check_mode_of_a_replacement_writes_nothing(world: World) -> None:
     world.node_dies("w3", gone=True)
-    assert replace_node(world, check=True)["steps"] == ALL and world.writes == []
+    assert replace_node(world, check=True)["steps"] == ALL_STEPS and world.writes == []
 
 
 def test_two_dead_nodes_are_replaced_one_after_the_other(clock: Clock) -> None:
@@ -99,13 +99,13 @@ def test_two_dead_nodes_are_replaced_one_after_the_other(clock: Clock) -> None:
     world.node_dies("w3", gone=True)
     world.node_dies("w5", gone=True)
     first = replace_node(world, node="2")
-    assert first["steps"] == ALL and "node 5 (kw-4) is down" in str(first["progress"])
-    assert replace_node(world, node="4")["steps"] == [step.replace("kw-2", "kw-4") for step in ALL]
+    assert first["steps"] == ALL_STEPS and "node 5 (kw-4) is down" in str(first["progress"])
+    assert replace_node(world, node="4")["steps"] == [step.replace("kw-2", "kw-4") for step in ALL_STEPS]
     assert world.whole() and (world.lives(2), world.lives(4)) == (6, 7)
     assert replace_node(world, node="2")["steps"] == replace_node(world, node="4")["steps"] == []
 
 
-def in_calls(world: World, seconds: float = 5.0, **how: Any) -> tuple[list[str], int]:
+def replace_in_short_calls(world: World, seconds: float = 5.0, **how: Any) -> tuple[list[str], int]:
     """Run the replacement in several short calls. Return its steps and the number of calls."""
     result, calls = go_in_calls(world, ReplaceTask, seconds=seconds, node="2", **how)
     return result["steps"], calls
@@ -132,7 +132,7 @@ def test_volume_being_deleted_is_replaced_after_its_data_has_moved(clock: Clock,
     check_replaced(world, new=5)
 
 
-def test_old_data_of_a_decommissioned_node_is_refused_before_its_claim_is_deleted(clock: Clock) -> None:
+def test_replacement_onto_data_of_a_decommissioned_node_is_refused_before_its_claim_is_deleted(clock: Clock) -> None:
     world = World(clock, replicas=4, workers=5)
     go(world, DecommissionTask, node="kw-2", state="decommissioned")
     world.disk_dies(2)
@@ -146,11 +146,11 @@ def test_deploy_does_not_end_a_pod_whose_volume_is_being_deleted(world: World) -
     world.delete("PersistentVolumeClaim", "datadir-kw-2")
     world.writes.clear()
 
-    def also() -> None:  # right after the step has begun
+    def delete_volume_too() -> None:  # right after the step has begun
         if world.journal.operation:
             world["PersistentVolume/db.kw-2"]["metadata"]["deletionTimestamp"] = "2026-11-23T10:00:00Z"
 
-    world.meanwhile = also
+    world.meanwhile = delete_volume_too
     with refused("volume_going"):
         go(world)
     assert world.lives(2) == 3 and "delete Pod/kw-2" not in world.writes
@@ -166,19 +166,19 @@ def test_pod_that_does_not_end_is_replaced_only_if_confirmed_as_lost(world: Worl
     world.disk_dies(2)
     world.stuck.add("kw-2")
     with refused("pod_stays", "disk"):
-        _ = in_calls(world) if cut else replace_node(world)
+        _ = replace_in_short_calls(world) if cut else replace_node(world)
     assert world.has("PersistentVolumeClaim/datadir-kw-2")
-    steps = in_calls(world, lost=True)[0] if cut else replace_node(world, lost=True)["steps"]
-    assert steps[-3:] == ALL[-3:] and "delete Pod/kw-2 by force" in world.writes
+    steps = replace_in_short_calls(world, lost=True)[0] if cut else replace_node(world, lost=True)["steps"]
+    assert steps[-3:] == ALL_STEPS[-3:] and "delete Pod/kw-2 by force" in world.writes
     check_replaced(world)
 
 
-def test_new_disk_in_the_same_node_is_used_after_policy_wipe(world: World) -> None:
+def test_replacement_on_the_same_kubernetes_node_succeeds_with_volumes_wipe(world: World) -> None:
     world.disk_dies(2)
     with refused("volume_not_empty"):
         replace_node(world, kubernetes_node="w3")  # the old store lies there still
     result = replace_node(world, kubernetes_node="w3", asked={"volumes": "wipe"})
-    assert result["steps"] == [*ALL[:2], "clean_directory/kw-2", *ALL[2:]]
+    assert result["steps"] == [*ALL_STEPS[:2], "clean_directory/kw-2", *ALL_STEPS[2:]]
     assert world["PersistentVolume/db.kw-2"]["spec"]["nodeAffinity"] and world["Pod/kw-2"]["spec"]["nodeName"] == "w3"
     check_replaced(world)
 
@@ -187,11 +187,11 @@ def test_new_disk_in_the_same_node_is_used_after_policy_wipe(world: World) -> No
 def test_new_disk_that_fails_during_a_replacement_is_replaced(clock: Clock, target: str, policy: str) -> None:
     world = World(clock, workers=5)
     world.node_dies("w3", gone=True)
-    start_replacement(world)
+    start_and_kill_replacement(world)
     assert world.lives(2) == 4
     world.disk_dies(2)
     result = replace_node(world, kubernetes_node=target, asked={"volumes": policy})
-    assert [step for step in result["steps"] if step != "clean_directory/kw-2"] == ALL
+    assert [step for step in result["steps"] if step != "clean_directory/kw-2"] == ALL_STEPS
     assert world["Pod/kw-2"]["spec"]["nodeName"] == (target or "w5")
     check_replaced(world, 5)
 
@@ -217,14 +217,16 @@ def test_replacement_on_the_same_node_refuses_old_data_before_any_deletion(world
 def test_new_store_that_is_emptied_during_a_replacement_is_replaced(world: World) -> None:
     """One run decommissions both earlier nodes."""
     world.node_dies("w3", gone=True)
-    start_replacement(world)
+    start_and_kill_replacement(world)
     world.empty(2)
     assert replace_node(world)["steps"] == ["decommission_lost/kw-2", "drained/kw-2"]
     check_replaced(world, 5)
 
 
 @pytest.mark.parametrize(("target", "policy"), [("", "retain"), ("w3", "archive")])
-def test_store_of_a_decommissioned_node_is_not_taken_for_the_new_one(clock: Clock, target: str, policy: str) -> None:
+def test_replacement_fails_if_the_pod_comes_back_with_the_store_of_a_decommissioned_node(
+    clock: Clock, target: str, policy: str
+) -> None:
     """Node 3 had left w3, but its directory stayed there. With local_pv_prepare=ssh, no pod looks into directories."""
     world = World(clock, workers=5)
     world.node_dies("w3")
@@ -241,15 +243,15 @@ def test_store_of_a_decommissioned_node_is_not_taken_for_the_new_one(clock: Cloc
     check_replaced(world, 5)
 
 
-def test_replacement_can_change_to_another_kubernetes_node(clock: Clock) -> None:
+def test_failed_replacement_can_be_repeated_on_another_kubernetes_node(clock: Clock) -> None:
     world = World(clock, workers=5)
     world.node_dies("w3", gone=True)
 
-    def breaks() -> None:  # as soon as the volume exists
+    def break_new_disk() -> None:  # as soon as the volume exists
         if any(write.startswith("apply PersistentVolume/db.kw-2") for write in world.writes):
             world.crashing.add(STORE)
 
-    world.meanwhile = breaks
+    world.meanwhile = break_new_disk
     with pytest.raises(TaskError, match="kubernetes_node") as error:
         replace_node(world)
     assert error.value.facts["step"] == "join/kw-2"
@@ -292,12 +294,12 @@ def test_directory_of_unknown_origin_is_never_erased(world: World, found: str, p
     assert world.stores[STORE] == 99 and not world.archived
 
 
-def test_wipe_that_takes_longer_than_a_call_is_continued(world: World) -> None:
+def test_wipe_that_outlasts_a_module_call_is_continued_and_not_restarted(world: World) -> None:
     """The next call neither starts it again nor judges the remaining files."""
     world.stores[STORE], world.beside[STORE] = 98, store_identity.StoreIdentity(ID, 98).to_json()
     world.node_dies("w3", gone=True)
     world.work = 7.0
-    _steps, calls = in_calls(world, 2.0, asked={"volumes": "wipe"})
+    _steps, calls = replace_in_short_calls(world, 2.0, asked={"volumes": "wipe"})
     assert calls > 3
     assert world.writes.count("create Pod/kw.volume-2") == 4, "two look, one erases, one makes the directory"
     assert store_identity.parse_identity(world.beside[STORE]).node_id == 4
@@ -306,7 +308,7 @@ def test_wipe_that_takes_longer_than_a_call_is_continued(world: World) -> None:
 
 
 @pytest.mark.parametrize("prepare", ["pod", "none"])
-def test_archive_keeps_its_name_after_a_killed_run(clock: Clock, prepare: str) -> None:
+def test_archive_directory_gets_the_same_name_when_a_killed_run_is_repeated(clock: Clock, prepare: str) -> None:
     asked = {"volumes": "archive", "local_pv_prepare": prepare}
     names: list[tuple[str, str]] = []
 
@@ -317,13 +319,13 @@ def test_archive_keeps_its_name_after_a_killed_run(clock: Clock, prepare: str) -
         create = world.create
         names.clear()
 
-        def named(obj: Any) -> Any:
+        def create_and_record_archive_name(obj: Any) -> Any:
             command = obj["spec"]["containers"][0]["command"] if obj["kind"] == "Pod" else []
             if command and command[2] in (directories.SCRIPTS["archive"], directories.SCRIPTS["archive_content"]):
                 names.append((obj["spec"]["nodeName"], command[5]))
             return create(obj)
 
-        world.create = named  # type: ignore[method-assign]
+        world.create = create_and_record_archive_name  # type: ignore[method-assign]
         return world
 
     for at, world in kills(make, lambda world: replace_node(world, asked=asked)):
@@ -335,7 +337,7 @@ def test_archive_keeps_its_name_after_a_killed_run(clock: Clock, prepare: str) -
     assert all(len(suffix) == len("20261123-100000") for _node, suffix in names)
 
 
-def noted_node_id(world: World) -> Any:
+def recorded_node_id(world: World) -> Any:
     return store_identity.read_noted_identity(world["PersistentVolume/db.kw-2"]).node_id
 
 
@@ -343,16 +345,16 @@ def test_store_identity_is_written_by_the_run_after_a_killed_one(world: World) -
     world.node_dies("w3", gone=True)
     with killed(world, after=lambda: world.lives(2) == 4):
         replace_node(world)
-    assert noted_node_id(world) is None and world.beside.get(STORE) is None
+    assert recorded_node_id(world) is None and world.beside.get(STORE) is None
     assert replace_node(world)["steps"] == ["drained/kw-2"]
-    assert noted_node_id(world) == 4
+    assert recorded_node_id(world) == 4
     check_replaced(world)
 
 
 def test_replacement_of_an_emptied_store_only_decommissions_its_old_node(world: World) -> None:
     world.empty(2)
     assert replace_node(world)["steps"] == ["decommission_lost/kw-2", "drained/kw-2"]
-    assert noted_node_id(world) == 4
+    assert recorded_node_id(world) == 4
     check_replaced(world)
 
 
@@ -366,7 +368,7 @@ def test_serving_node_is_neither_replaced_nor_moved(world: World) -> None:
 def test_interrupted_replacement_continues_if_another_node_dies_after_the_old_volume_was_deleted(world: World) -> None:
     """The pod starts again. Only the wait for its ranges fails until the other node is back."""
     world.node_dies("w3", gone=True)
-    start_replacement(world, "delete PersistentVolume/db.kw-2")
+    start_and_kill_replacement(world, "delete PersistentVolume/db.kw-2")
     assert not world.has("PersistentVolume/db.kw-2")
     world.node_dies("w1")
     with pytest.raises(TaskError) as error:
@@ -404,7 +406,7 @@ def test_deleted_claim_does_not_bypass_the_gate_for_unavailable_ranges(world: Wo
         replace_node(world, asked={"volumes": "wipe"})
 
 
-def test_silent_node_is_replaced_only_if_confirmed_as_lost(world: World) -> None:
+def test_pod_on_an_unreachable_kubernetes_node_is_replaced_only_with_option_lost(world: World) -> None:
     """A claim that somebody deleted is no confirmation."""
     world.node_dies("w3")
     world.delete("PersistentVolumeClaim", "datadir-kw-2", "db")
@@ -450,16 +452,16 @@ def test_claim_is_deleted_only_when_the_engine_reports_the_node_as_leaving(world
     world.node_dies("w3", gone=True)
     moments: dict[str, float] = {}
     world.meanwhile = lambda: [moments.setdefault(write, world.clock.now) for write in world.writes] and None
-    assert replace_node(world)["steps"] == ALL
+    assert replace_node(world)["steps"] == ALL_STEPS
     assert moments["delete PersistentVolumeClaim/datadir-kw-2"] - moments["node decommission 3"] >= 6.0
     world.meanwhile = lambda: None
     check_replaced(world)
 
 
-def test_replacement_remembers_the_lost_node_after_other_operations(world: World) -> None:
+def test_interrupted_replacement_stays_in_the_journal_while_other_operations_run(world: World) -> None:
     """The pod has joined, and somebody scales out before the replacement is complete."""
     world.node_dies("w3", gone=True)
-    start_replacement(world)
+    start_and_kill_replacement(world)
     kept = world.journal.replacing
     assert list(kept) == ["kw-2"] and kept["kw-2"]["ids"] == [3]
     between = (
@@ -489,11 +491,11 @@ def test_replacement_killed_at_any_write_is_completed_by_the_next_run(clock: Clo
         check_replaced(world)
 
 
-def test_replacement_after_a_failed_maintenance_leaves_no_operation_open(clock: Clock) -> None:
+def test_journal_has_no_open_operation_after_a_replacement_that_a_killed_drain_interrupted(clock: Clock) -> None:
     """Otherwise, each of the two operations would keep the other one in the journal."""
     world = World(clock, workers=5)
     world.node_dies("w3", gone=True)
-    start_replacement(world, "node decommission 3")
+    start_and_kill_replacement(world, "node decommission 3")
     with killed(world, 3):
         go(world, MaintenanceTask, state="drained", kubernetes_node="w5", window=10800)
     assert world.journal.operation.name == "maintain_node" and world.journal.operation.within

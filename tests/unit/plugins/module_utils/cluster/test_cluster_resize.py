@@ -21,7 +21,6 @@ from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.gates.
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.plan.cluster import plan_cluster
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.plan.step import Step
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.plan.volumes import resize
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.run import storage_class
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.spec.names import KEPT_BY_ARGO
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.state import look, volumes
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.state.journal import Journal
@@ -36,7 +35,6 @@ from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.steps.
 )
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._engine.errors import EngineError
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._engine.profiles import PROFILES
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._kube.errors import KubeError
 from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster import single_steps
 from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.factories import (
     JOURNAL,
@@ -46,7 +44,6 @@ from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.clus
     during,
     ids,
     live,
-    observed,
     plan,
     pod,
     row,
@@ -54,10 +51,8 @@ from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.clus
     spec_over,
     stamped,
     statefulset,
-    volume,
 )
 from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.fakes import (
-    Client,
     Clock,
     stop_time,
 )
@@ -84,7 +79,7 @@ def sized_claim(ordinal: int, size: str = "10Gi", *, going: bool = False, **stat
 GROWN = [sized_claim(number, "20Gi") for number in range(3)]
 
 
-def cluster(*extra: Any, of: dict[str, Any] | None = None, **more: Any) -> Any:
+def cluster_with_small_claims(*extra: Any, of: dict[str, Any] | None = None, **more: Any) -> Any:
     return live(of=spec(**(of or {})), extra=[*(sized_claim(number) for number in range(3)), *extra], **more)
 
 
@@ -93,7 +88,7 @@ def plan_resize(seen: Any, expands: bool = True, **asked: Any) -> Any:
 
 
 def test_larger_local_volumes_get_new_claims_one_by_one() -> None:
-    found = plan(cluster(), **GROW)
+    found = plan(cluster_with_small_claims(), **GROW)
     assert ids(found) == ["template/kw", "rebind/kw-2", "rebind/kw-1", "rebind/kw-0"]
     assert [step.is_disruptive for step in found.steps] == [False, True, True, True]
     assert all(step.requested for step in found.steps)
@@ -101,11 +96,11 @@ def test_larger_local_volumes_get_new_claims_one_by_one() -> None:
     assert found.changes["StatefulSet/kw storage_size"] == ("10Gi", "20Gi")
     assert found.changes["PersistentVolumeClaim/datadir-kw-1 storage"] == ("10Gi", "20Gi")
     with refused("operation_not_allowed", "template/kw"):
-        plan(cluster(), **GROW, operations=["upgrade"])
+        plan(cluster_with_small_claims(), **GROW, operations=["upgrade"])
 
 
 def test_storage_class_expands_claims_without_a_restart() -> None:
-    found = plan_resize(cluster(of=DYNAMIC), **GROW)
+    found = plan_resize(cluster_with_small_claims(of=DYNAMIC), **GROW)
     assert ids(found) == ["template/kw", "expand/kw"]
     assert found.steps[1].title == "10Gi → 20Gi, 3 claims, expanded by their storage class" and found.steps[1].requested
     assert found.changes["PersistentVolumeClaim/datadir-kw-1 storage"] == ("10Gi", "20Gi")
@@ -133,8 +128,8 @@ def test_interrupted_expansion_is_completed_even_if_all_claims_have_grown() -> N
     assert ids(found) == ["close"]
 
 
-def test_storage_class_that_cannot_expand_gets_new_volumes_one_by_one() -> None:
-    found = plan_resize(cluster(of=DYNAMIC), expands=False, **GROW)
+def test_volumes_are_replaced_one_by_one_if_their_storage_class_cannot_expand_them() -> None:
+    found = plan_resize(cluster_with_small_claims(of=DYNAMIC), expands=False, **GROW)
     assert ids(found) == ["template/kw", "renew/kw-2", "renew/kw-1", "renew/kw-0"]
     assert all(step.is_disruptive and step.pod for step in found.steps[1:])
 
@@ -155,7 +150,7 @@ def test_claim_that_is_being_deleted_is_replaced_during_a_resize() -> None:
     assert ids(found) == ["reclaim/kw-1", "rebind/kw-1"] and found.steps[1].operation == "reconfigure"
 
 
-def test_interrupted_volume_renewal_is_completed_if_its_pod_is_not_ready() -> None:
+def test_interrupted_replacement_of_a_small_volume_is_completed_if_its_pod_is_not_ready() -> None:
     claims, pods = GROWN, [pod(0), pod(1, ready=False), pod(2)]
     seen = live(of=spec(**GROW), pods=pods, extra=claims, journal=during("reconfigure", "renew/kw-1"))
     assert ids(plan(seen)) == ["renew/kw-1"]
@@ -166,21 +161,14 @@ def test_volumes_of_leaving_nodes_are_not_resized() -> None:
     assert ids(found) == ["template/kw", "rebind/kw-2", "rebind/kw-1", "rebind/kw-0", "scale_in/kw-3"]
 
 
-def test_resize_does_not_record_other_options_as_applied() -> None:
-    seen = cluster()
+def test_resize_changes_only_storage_size_in_the_stored_options() -> None:
+    seen = cluster_with_small_claims()
     note = json.loads(resize.build_options_annotation(seen, "20Gi"))
     assert note == {**seen.stored_options, "storage_size": "20Gi"}
     both = plan(seen, **GROW, cache="2GiB")
     assert [name for name in ids(both) if name.startswith("reconfigure/")], "the cache is rolled out all the same"
     assert "repair/StatefulSet/kw" not in ids(plan(seen, **GROW))
     assert "repair/StatefulSet/kw" in ids(plan(seen, **GROW, ui="nodeport"))
-
-
-def test_kept_volume_that_is_too_small_is_enlarged_for_its_new_claim() -> None:
-    """This includes volumes that were created in advance."""
-    for kept in ([volume(number, uid=f"old-{number}") for number in range(3)], [volume(number) for number in range(3)]):
-        free = [step.title for step in plan(observed(*kept), **GROW).steps if step.kind == "free"]
-        assert len(free) == 3 and free[0].endswith(", now with 20Gi")
 
 
 def test_recreated_statefulset_differs_only_in_its_claims() -> None:
@@ -233,8 +221,8 @@ class Server(single_steps.Server):
         return super().apply(made, dry_run=dry_run)
 
 
-def server(*more: Any, of: dict[str, Any] | None = None, **how: Any) -> Server:
-    return Server(*single_steps.existing_objects(cluster(of=of)), *more, **how)
+def server_with_cluster(*more: Any, of: dict[str, Any] | None = None, **how: Any) -> Server:
+    return Server(*single_steps.existing_objects(cluster_with_small_claims(of=of)), *more, **how)
 
 
 def context(client: Server, **asked: Any) -> Context:
@@ -248,7 +236,7 @@ TEMPLATE = Step("template/kw", "", "reconfigure")
 
 
 def test_recreated_statefulset_has_the_new_size_and_touches_no_pod() -> None:
-    client = server()
+    client = server_with_cluster()
     ctx = context(client)
 
     def others() -> Any:
@@ -266,18 +254,18 @@ def test_recreated_statefulset_has_the_new_size_and_touches_no_pod() -> None:
 
 
 def test_resize_that_recreates_the_statefulset_restarts_no_pod() -> None:
-    client = server(revision="r2")
+    client = server_with_cluster(revision="r2")
     enlarge_claim_template(context(client), TEMPLATE)
     assert client.objects[STS, "kw"]["spec"]["updateStrategy"]["rollingUpdate"]["partition"] == 3
 
 
-def test_recreation_killed_at_any_write_is_completed_by_the_next_run() -> None:
+def test_statefulset_recreation_killed_at_any_write_is_completed_by_the_next_run() -> None:
     """After the old StatefulSet is deleted, the next run need not give the size."""
-    whole = server()
+    whole = server_with_cluster()
     enlarge_claim_template(context(whole), TEMPLATE)
     assert len(whole.writes) == 5
     for after in range(5):
-        client = server(after=after)
+        client = server_with_cluster(after=after)
         with pytest.raises(Killed):
             enlarge_claim_template(context(client), TEMPLATE)
         client.after = None
@@ -297,7 +285,7 @@ def test_recreation_killed_at_any_write_is_completed_by_the_next_run() -> None:
 
 
 def test_next_run_after_a_killed_resize_can_request_another_size() -> None:
-    client = server(after=2)
+    client = server_with_cluster(after=2)
     with pytest.raises(Killed):
         enlarge_claim_template(context(client), TEMPLATE)
     client.after = None
@@ -317,7 +305,7 @@ NOT_BEGUN = "the driver of its storage class has not begun to expand it to 20Gi"
 FAILED = {"type": "ControllerResizeError", "status": "True", "message": "no disk is that large"}
 
 
-def infeasible(phase: str) -> dict[str, Any]:
+def resize_status(phase: str) -> dict[str, Any]:
     return {"allocatedResourceStatuses": {"storage": phase}}
 
 
@@ -328,7 +316,7 @@ def infeasible(phase: str) -> dict[str, Any]:
         ({"capacity": {"storage": "10Gi"}}, NOT_BEGUN), ({}, NOT_BEGUN),
         ({"conditions": [{**FAILED, "status": "False"}]}, NOT_BEGUN),
         ({"conditions": [{"type": "Resizing", "status": "True"}]}, "is being resized"),
-        (infeasible("NodeResizePending"), "is being resized"),
+        (resize_status("NodeResizePending"), "is being resized"),
         ({"conditions": [{"type": "FileSystemResizePending", "status": "True"}]}, "its file system grows soon, or when the pod restarts"),
     ],
 )  # fmt: skip
@@ -342,8 +330,8 @@ def test_claim_counts_as_expanded_if_its_capacity_is_large_enough(status: dict[s
     [
         ({"conditions": [FAILED]}, "cannot be resized: no disk is that large", 30.0),
         ({"conditions": [{"type": "NodeResizeError", "status": "True"}]}, "cannot be resized: NodeResizeError", 30.0),
-        (infeasible("NodeResizeInfeasible"), "can never grow to 20Gi (NodeResizeInfeasible): the storage driver gives no reason", 5.0),
-        ({**infeasible("ControllerResizeInfeasible"), "conditions": [FAILED]},
+        (resize_status("NodeResizeInfeasible"), "can never grow to 20Gi (NodeResizeInfeasible): the storage driver gives no reason", 5.0),
+        ({**resize_status("ControllerResizeInfeasible"), "conditions": [FAILED]},
          "can never grow to 20Gi (ControllerResizeInfeasible): no disk is that large", 5.0),
     ],
 )  # fmt: skip
@@ -365,8 +353,8 @@ def test_expansion_does_not_wait_for_a_file_system_that_grows_when_its_pod_resta
 EXPAND = Step("expand/kw", "", "reconfigure")
 
 
-def expanding(**status: Any) -> tuple[Context, Server]:
-    client = server(of=DYNAMIC)
+def context_with_expanding_claims(**status: Any) -> tuple[Context, Server]:
+    client = server_with_cluster(of=DYNAMIC)
 
     def grows() -> None:
         for number in range(3):
@@ -378,7 +366,7 @@ def expanding(**status: Any) -> tuple[Context, Server]:
 
 
 def test_claims_are_expanded_together() -> None:
-    ctx, client = expanding()
+    ctx, client = context_with_expanding_claims()
     expand_claims(ctx, EXPAND)
     assert [volumes.requested_size(client.objects[PVC, f"datadir-kw-{number}"]) for number in range(3)] == ["20Gi"] * 3
     assert ctx.handover.lines[-1] == "3 claims expanded to 20Gi"
@@ -389,7 +377,7 @@ def test_claims_are_expanded_together() -> None:
 
 def test_claim_that_is_not_bound_is_not_expanded() -> None:
     """The API server would refuse this. A later run expands the claim."""
-    ctx, client = expanding()
+    ctx, client = context_with_expanding_claims()
     del client.objects[PVC, "datadir-kw-1"]["spec"]["volumeName"]
     expand_claims(ctx, EXPAND)
     assert volumes.requested_size(client.objects[PVC, "datadir-kw-1"]) == "10Gi"
@@ -398,7 +386,7 @@ def test_claim_that_is_not_bound_is_not_expanded() -> None:
 
 def test_expansion_reports_file_systems_that_grow_only_when_their_pods_restart() -> None:
     pending = [{"type": "FileSystemResizePending", "status": "True"}]
-    ctx, client = expanding(capacity={"storage": "10Gi"}, conditions=pending)
+    ctx, client = context_with_expanding_claims(capacity={"storage": "10Gi"}, conditions=pending)
     # An earlier call has recorded this.
     ctx.handover.timers.resizing.update({f"datadir-kw-{number}": 0.0 for number in range(3)})
     client.on_watch()
@@ -407,27 +395,10 @@ def test_expansion_reports_file_systems_that_grow_only_when_their_pods_restart()
 
 
 def test_impossible_expansion_fails_with_its_reason(monkeypatch: pytest.MonkeyPatch) -> None:
-    ctx, client = expanding(allocatedResourceStatuses={"storage": "ControllerResizeInfeasible"})
+    ctx, client = context_with_expanding_claims(allocatedResourceStatuses={"storage": "ControllerResizeInfeasible"})
     stop_time(monkeypatch, client.clock)
     with refused("resize_failed", "20Gi"):
         expand_claims(ctx, EXPAND)
-
-
-def test_storage_class_decides_whether_claims_expand() -> None:
-    seen = cluster(of=DYNAMIC)
-
-    def asked(*classes: Any, fail: KubeError | None = None) -> bool:
-        client = Client(Clock(), *classes)
-        if fail:
-            client.fail["get", "StorageClass"] = fail
-        return not storage_class.find_expansion_obstacle(client, seen)  # type: ignore[arg-type]
-
-    fast: dict[str, Any] = {"kind": "StorageClass", "metadata": {"name": "fast"}, "allowVolumeExpansion": True}
-    assert asked(fast)
-    assert not asked({**fast, "allowVolumeExpansion": False}) and not asked()
-    assert asked(fail=KubeError(403, "Forbidden", "no")), "then the API server judges the write"
-    with pytest.raises(KubeError):
-        asked(fail=KubeError(500, "InternalError", "no"))
 
 
 @pytest.fixture
@@ -445,7 +416,7 @@ REBIND = Step("rebind/kw-1", "", "reconfigure", pod="kw-1")
 
 
 def test_claim_replacement_enlarges_the_volume_before_it_deletes_the_claim() -> None:
-    client = server(statefulset(spec(**GROW)))
+    client = server_with_cluster(statefulset(spec(**GROW)))
     delete_small_claim(context(client), REBIND)
     # The volume first: the new claim must find it large enough.
     assert client.writes == ["patch PersistentVolume/db.kw-1", "delete PersistentVolumeClaim/datadir-kw-1"]
@@ -455,7 +426,7 @@ def test_claim_replacement_enlarges_the_volume_before_it_deletes_the_claim() -> 
 def test_claim_replacement_checks_the_gates_again_before_it_ends_the_pod(gates: Mock) -> None:
     """Another node may have failed meanwhile. The claim is deleted by then, so the message does not say that nothing was changed."""
     gates.side_effect = [[], [Gate("nodes_needed", "2", "≥ 3", False, "Too few nodes.")]]
-    client = server(statefulset(spec(**GROW)))
+    client = server_with_cluster(statefulset(spec(**GROW)))
     ctx = context(client)
     with refused("nodes_needed"):
         do(ctx, REBIND)
@@ -464,7 +435,7 @@ def test_claim_replacement_checks_the_gates_again_before_it_ends_the_pod(gates: 
 
 
 def test_claim_replacement_is_refused_if_the_volume_is_being_deleted(gates: Mock) -> None:
-    client = server(statefulset(spec(**GROW)))
+    client = server_with_cluster(statefulset(spec(**GROW)))
     client.objects[PV, "db.kw-1"]["metadata"]["deletionTimestamp"] = "2026-11-24T10:00:00Z"
     with refused("volume_going"):
         do(context(client), REBIND)
@@ -472,16 +443,16 @@ def test_claim_replacement_is_refused_if_the_volume_is_being_deleted(gates: Mock
 
 
 def test_claim_replacement_keeps_a_claim_that_is_large_enough(gates: Mock) -> None:
-    client = server(sized_claim(1, "20Gi"))
+    client = server_with_cluster(sized_claim(1, "20Gi"))
     ctx = context(client)
     assert claims.gates_before_claim_replacement(ctx, REBIND) == [] and gates.call_count == 0
     delete_small_claim(ctx, REBIND)
     assert client.writes == []
 
 
-def test_claim_replacement_checks_the_gates_if_only_the_claim_is_missing(gates: Mock) -> None:
+def test_claim_replacement_checks_the_gates_if_the_claim_is_gone_but_its_pod_serves(gates: Mock) -> None:
     """The pod still serves, and must end before a new one can use the new claim."""
-    client = server()
+    client = server_with_cluster()
     del client.objects[PVC, "datadir-kw-1"]
     claims.gates_before_claim_replacement(context(client), REBIND)
     assert gates.call_count == 1
@@ -498,7 +469,7 @@ def test_claim_replacement_checks_the_gates_if_only_the_claim_is_missing(gates: 
 def test_claim_replacement_needs_no_gates_if_the_pod_is_down_or_ends(
     there: Any, lives: bool, asked: int, gates: Mock
 ) -> None:
-    ctx = context(server(there))
+    ctx = context(server_with_cluster(there))
     ctx.observed = replace(ctx.observed, nodes=(row(1, 0), row(2, 1, is_live=lives), row(3, 2)))
     claims.gates_before_claim_replacement(ctx, REBIND)
     assert gates.call_count == asked
@@ -508,11 +479,11 @@ RENEW = Step("renew/kw-1", "", "reconfigure", pod="kw-1")
 
 
 @pytest.mark.parametrize("policy", ["retain", "archive", "delete"])
-def test_volume_renewal_decommissions_the_node_before_it_deletes_the_claim(
+def test_replacement_of_a_small_volume_decommissions_the_node_before_it_deletes_the_claim(
     policy: str, gates: Mock, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     provisioned = {"kind": PV, "metadata": {"name": "db.kw-1"}, "spec": {"persistentVolumeReclaimPolicy": "Delete"}}
-    client = server(provisioned, of=DYNAMIC)
+    client = server_with_cluster(provisioned, of=DYNAMIC)
     ctx = context(client, **DYNAMIC, volumes=policy)
     order: list[Any] = []
     monkeypatch.setattr(decommission, "decommission_node", lambda _ctx, _step, node: order.append(node))
@@ -527,11 +498,11 @@ def test_volume_renewal_decommissions_the_node_before_it_deletes_the_claim(
 
 
 @pytest.mark.parametrize(("nodes", "reason"), [(None, "engine_answers"), ((row(1, 0), row(3, 2)), "node_unknown")])
-def test_volume_renewal_deletes_nothing_when_node_id_is_unknown(
+def test_replacement_of_a_small_volume_deletes_nothing_if_the_node_id_is_unknown(
     nodes: Any, reason: str, request: pytest.FixtureRequest, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     """If the engine stops answering between two steps, a member looks like a pod that never had a node."""
-    client = server(of=DYNAMIC)
+    client = server_with_cluster(of=DYNAMIC)
     ctx = context(client, **DYNAMIC)
     ctx.observed = replace(ctx.observed, nodes=nodes)
     ctx.refresh_database_nodes = ctx.observe = lambda: ctx.observed  # type: ignore[method-assign]
@@ -544,15 +515,15 @@ def test_volume_renewal_deletes_nothing_when_node_id_is_unknown(
     assert client.writes == []
 
 
-def test_volume_renewal_checks_no_gates_once_the_new_claim_exists(gates: Mock) -> None:
-    ctx = context(server(of=DYNAMIC), **DYNAMIC)
+def test_replacement_of_a_small_volume_checks_no_gates_once_the_new_claim_exists(gates: Mock) -> None:
+    ctx = context(server_with_cluster(of=DYNAMIC), **DYNAMIC)
     gates_before_renewal(ctx, RENEW)
     assert gates.call_count == 1
-    new = context(server(sized_claim(1, "20Gi"), of=DYNAMIC), **DYNAMIC)
+    new = context(server_with_cluster(sized_claim(1, "20Gi"), of=DYNAMIC), **DYNAMIC)
     gates_before_renewal(new, RENEW)
     assert gates.call_count == 1
 
 
 def test_resize_and_upgrade_are_planned_together() -> None:
-    found = ids(plan(cluster(), **GROW, image=NEW))
+    found = ids(plan(cluster_with_small_claims(), **GROW, image=NEW))
     assert found[0] == "template/kw" and "upgrade/kw-2" in found

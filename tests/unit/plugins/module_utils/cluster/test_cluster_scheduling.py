@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 # Copyright (c) 2026, kaiwudb.kubernetes contributors
-"""Local volumes are created on Kubernetes nodes where the pods can be scheduled, whichever option restricts that."""
+"""Kubernetes' scheduling rules, as they decide where local volumes are created: taints, affinity, spread, resources."""
 
 from __future__ import annotations
 
@@ -23,6 +23,7 @@ NODES = [
     kube_node("w1", pool="web", rack="r1"), kube_node("w2", pool="db", rack="r1", taints=[TAINT]), kube_node("w3", pool="web", rack="r1"),
     kube_node("w4", pool="db", rack="r2", taints=[TAINT]), kube_node("w5", pool="db", rack="r3", taints=[TAINT]),
 ]  # fmt: skip
+MASTER = {"key": "node-role.kubernetes.io/control-plane", "effect": "NoSchedule"}
 TOLERATED = {"tolerations": [{"key": "dedicated", "operator": "Exists"}]}
 
 
@@ -60,7 +61,7 @@ def test_node_rules_in_pod_overrides_restrict_the_placement_of_volumes(where: di
 
 
 @pytest.mark.parametrize("removed", [{"spec": None}, {"metadata": None}, {"spec": {"containers": None}}])
-def test_pod_overrides_that_remove_required_fields_are_left_to_the_api_server(removed: dict[str, Any]) -> None:
+def test_placement_does_not_crash_if_pod_overrides_remove_required_fields(removed: dict[str, Any]) -> None:
     """Its dry run refuses them with a better message than a plan could."""
     assert choose_kube_nodes(spec(pod_overrides=removed), [0], {}, NODES)[0].node == "w1"
 
@@ -76,7 +77,7 @@ def test_affinity_operators_gt_and_lt_compare_labels_as_numbers(operator: str, l
     assert chosen_nodes(nodes, 1, **required_node_affinity(expression("disks", operator, limit))) == [fits]
 
 
-def test_affinity_field_selects_a_node_and_an_empty_term_selects_none() -> None:
+def test_match_fields_selects_a_node_by_name_and_an_empty_term_selects_none() -> None:
     terms = [{"matchFields": [expression("metadata.name", "In", "w3")]}, {}]
     assert chosen_nodes(replicas=1, **required_affinity("nodeAffinity", {"nodeSelectorTerms": terms})) == ["w3"]
 
@@ -125,7 +126,7 @@ def test_runtime_overhead_counts_towards_requests_and_limits() -> None:
     assert scheduling.resource_limits(made) == {"memory": 3 * 1024**3}
 
 
-def test_yaml_boolean_matches_the_label_and_taint_value_true() -> None:
+def test_unquoted_true_in_selector_or_toleration_matches_the_string_true() -> None:
     taint = {"key": "database", "value": "true", "effect": "NoSchedule"}
     node = kube_node("w1", database="true", taints=[taint])
     wanted = spec(node_selector={"database": True}, tolerations=[{"key": "database", "value": True}])
@@ -139,3 +140,30 @@ def test_node_without_the_spread_label_cannot_get_a_pod() -> None:
     assert ["lacks the label rack" in found.get(name, "") for name in nodes] == [False] * 5 + [True]
     assert list(found) == ["w1", "w2", "w3", "w6"]
     assert rules.find_unusable_nodes(["w1"], ["w1"], {}) == {}, "their labels are not known"
+
+
+@pytest.mark.parametrize(
+    ("taints", "tolerations", "why"),
+    [
+        ([], [], None),
+        ([MASTER], [], "has the taint node-role.kubernetes.io/control-plane:NoSchedule"),
+        ([{"key": "k", "effect": "NoExecute"}], [], "has the taint k:NoExecute"),
+        ([{"key": "k", "effect": "PreferNoSchedule"}], [], None),
+        ([MASTER], [{"operator": "Exists"}], None),
+        ([MASTER], [{"key": MASTER["key"], "operator": "Exists"}], None),
+        ([MASTER], [{"key": MASTER["key"], "operator": "Exists", "effect": "NoSchedule"}], None),
+        ([MASTER], [{"key": MASTER["key"], "operator": "Exists", "effect": "NoExecute"}], "has the taint"),
+        ([MASTER], [{"key": MASTER["key"]}], None),
+        ([MASTER], [{"key": "other", "operator": "Exists"}], "has the taint"),
+        ([TAINT], [{"key": "dedicated", "value": "db"}], None),
+        ([TAINT], [{"key": "dedicated", "operator": "Equal", "value": "x"}], "has the taint"),
+        ([TAINT], [{"key": "dedicated"}], "has the taint"),
+        ([TAINT], [{"operator": "Equal", "value": "db"}], "has the taint"),
+        ([MASTER, {"key": "k", "effect": "NoSchedule"}], [{"key": MASTER["key"]}], "has the taint k:NoSchedule"),
+    ],
+)
+def test_pod_cannot_be_scheduled_on_a_node_whose_taints_it_does_not_tolerate(
+    taints: list[dict[str, str]], tolerations: list[dict[str, str]], why: str | None
+) -> None:
+    found = scheduling.find_scheduling_obstacle(kube_node("w", taints=taints), {"spec": {"tolerations": tolerations}})
+    assert found == why if why is None else found is not None and found.startswith(why)

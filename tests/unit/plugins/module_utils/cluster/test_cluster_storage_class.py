@@ -19,8 +19,15 @@ from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.clus
     live,
     spec,
 )
-from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.fakes import Client, Clock
-from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.runs import context, failure, go
+from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.fakes import (
+    Client,
+    Clock,
+)
+from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.runs import (
+    context,
+    failure,
+    go,
+)
 
 DEFAULT = {"storageclass.kubernetes.io/is-default-class": "true"}
 OUT, REPLACE, RESTART = "scale_out/kw-3", "release_volume/kw-1", "upgrade/kw-1"
@@ -99,3 +106,18 @@ def test_new_cluster_with_a_misspelt_storage_class_is_refused_before_any_write()
     error = failure(go, client, asked={**REQUIRED, "storage": "dynamic", "storage_class": "fats"})
     assert error.reason == "storage_class_missing" and "(storage_class)" in error.msg
     assert not [verb for verb, _kind, _name in client.sent if verb in ("create", "apply", "patch", "delete")]
+
+
+def test_volumes_can_expand_only_if_their_storage_class_allows_it() -> None:
+    seen = live(extra=[{**claim(0), "spec": {"storageClassName": "fast"}}])
+    client: Any = Client(Clock())
+    assert "fast" in storage_class.find_expansion_obstacle(client, seen), "the class does not exist"
+    assert "no storage class" in storage_class.find_expansion_obstacle(client, live())
+    for is_allowed in (True, False):
+        client.put({**storage_class_named("fast"), "allowVolumeExpansion": is_allowed})
+        assert (storage_class.find_expansion_obstacle(client, seen) == "") is is_allowed
+    client.fail["get", "StorageClass"] = KubeError(403, "Forbidden", "no")
+    assert storage_class.find_expansion_obstacle(client, seen) == "", "then the API server judges the write"
+    client.fail["get", "StorageClass"] = KubeError(500, "InternalError", "no")
+    with pytest.raises(KubeError):
+        storage_class.find_expansion_obstacle(client, seen)

@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 # Copyright (c) 2026, kaiwudb.kubernetes contributors
-"""The store identity that is recorded on a volume. It counts only if the directory confirms it."""
+"""The store identity (which node's data a volume has): its format, and when and how it is recorded."""
 
 from __future__ import annotations
 
@@ -13,7 +13,6 @@ from typing import Any
 
 import pytest
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.context.context import Context
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.plan.step import ReuseVolumeStep
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.plan.volumes.identity import (
     plan_owner_records,
 )
@@ -24,13 +23,11 @@ from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.state.
     MISSING,
     UNKNOWN,
     StoreIdentity,
-    find_identity_in_output,
     find_reuse_obstacle,
     parse_identity,
     read_noted_identity,
 )
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.steps.volumes import identity, make
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._common.errors import Refusal
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.steps.volumes import identity
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._common.store_files import IDENTITY_FILE
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._engine.errors import EngineError
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._kube.errors import ExecResult, KubeError
@@ -42,22 +39,18 @@ from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.clus
     during,
     gone,
     ids,
-    kube_node,
     live,
-    observed,
     plan,
-    plan_of,
     pod,
     row,
     spec,
     statefulset,
     volume,
 )
-from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.fakes import Client, Clock, worked
+from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.fakes import Client, Clock
 from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.runs import context, go, refused
 from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.single_steps import (
     Server,
-    run_script,
 )
 from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.world import World
 
@@ -70,14 +63,9 @@ def identity_annotations(ordinal: int = 3, cluster: str = ID, node: int | None =
     return {KEY: StoreIdentity(cluster, node, node, ordinal, "db/kw", "2026-11-23T09:00:00Z").to_json(), **more}
 
 
-def provisioned(*claims: Any) -> Observed:
+def cluster_with_provisioned_claims(*claims: Any) -> Observed:
     """Return a cluster with these claims of a storage class."""
     return live(of=spec(storage="dynamic"), extra=claims)
-
-
-def kept_volume(cluster: str = ID) -> Any:
-    """Return the volume of node 4, which has left."""
-    return volume(3, "w4", uid="old", **identity_annotations(cluster=cluster))
 
 
 def test_store_identity_is_read_back_unchanged() -> None:
@@ -136,97 +124,22 @@ def test_volume_is_refused_if_its_data_is_missing_or_belongs_to_another_cluster_
         assert str(parse_identity(found)) in said[1], "its origin"
 
 
-def test_look_script_reports_the_content_of_a_directory_and_changes_nothing(tmp_path: Path) -> None:
-    place = tmp_path / "a store"
-    assert run_script("look", place) == (0, MISSING) and not place.exists()
-    place.mkdir()
-    assert run_script("look", place) == (0, EMPTY)
-    (place / ".hidden").write_text("")
-    assert run_script("look", place) == (0, UNKNOWN)
-    (place / IDENTITY_FILE).write_text(MINE.to_json() + "\n")
-    assert run_script("look", place) == (0, MINE.to_json())
-    assert sorted(item.name for item in place.iterdir()) == [".hidden", IDENTITY_FILE]
-    (place / IDENTITY_FILE).unlink()
-    (place / ".hidden").rename(place / "lost+found")
-    assert run_script("look", place) == (0, EMPTY), "as mkfs leaves it"
-
-
-def test_directory_that_cannot_be_listed_is_an_error_and_not_empty(tmp_path: Path) -> None:
-    """The listing fails, or the directory is a link to a place outside the pod's mount."""
-    place = tmp_path / "db.kw-0"
-    place.symlink_to(tmp_path / "elsewhere")
-    code, said = run_script("look", place)
-    assert code == 1 and str(place) in said and "local_pv_prepare" in said
-    (tmp_path / "elsewhere").mkdir()
-    assert run_script("look", place) == (0, EMPTY)
-    for action in ("look", "make"):
-        assert run_script(action, place, before="ls() { return 2; }; ") == (1, "")
-
-
-def test_make_script_refuses_a_directory_with_data_and_prints_its_identity(tmp_path: Path) -> None:
-    place = tmp_path / "new" / "db.kw-0"
-    place.mkdir(parents=True)
-    assert run_script("make", place) == (0, "")
-    (place / IDENTITY_FILE).write_text(MINE.to_json() + "\n")
-    code, said = run_script("make", place)
-    assert code == 3 and find_identity_in_output(said.splitlines()) == MINE
-
-
 @pytest.mark.parametrize("there", ["", "start-single-replica"])
-def test_store_files_are_written_without_replacing_an_existing_start_mode(tmp_path: Path, there: str) -> None:
+def test_script_writes_the_identity_file_and_keeps_an_existing_start_mode_file(tmp_path: Path, there: str) -> None:
     """One file has the start mode of the store, the other one its identity."""
     mode, mine = tmp_path / "kwbase.start_mode", tmp_path / IDENTITY_FILE
     if there:
         mode.write_text(there, encoding="utf-8")
     for start in ("", "start"):
-        subprocess.run(["/bin/sh", "-c", identity._WRITE_STORE_FILES, "sh", start, mode, MINE.to_json(), mine], check=True)
+        subprocess.run(
+            ["/bin/sh", "-c", identity._WRITE_STORE_FILES, "sh", start, mode, MINE.to_json(), mine], check=True
+        )
         assert (mode.read_text(encoding="utf-8") if mode.exists() else "") == (there or start)
         assert parse_identity(mine.read_text(encoding="utf-8")) == MINE
     assert {path.name for path in tmp_path.iterdir()} == {mode.name, mine.name}
 
 
-def test_scale_out_reuses_a_kept_volume_of_the_same_cluster() -> None:
-    found = plan(live(extra=[kept_volume()]), replicas=4)
-    assert ids(found) == ["free/kw-3", "scale_out/kw-3"]
-    assert str(MINE) in found.steps[0].title
-
-
-def test_scale_out_refuses_a_kept_volume_of_another_cluster() -> None:
-    seen = live(extra=[kept_volume(OTHER)])
-    for policy in ("retain", "delete"):
-        with refused("store_foreign", f"db.kw-3 .*node 4 of cluster {OTHER}", node="kw-3", resumable=False):
-            plan(seen, replicas=4, volumes=policy)
-    for policy in ("archive", "wipe"):
-        found = plan(seen, replicas=4, volumes=policy)
-        assert ids(found) == ["reuse/kw-3", "volume/kw-3", "scale_out/kw-3"]
-        assert OTHER in found.steps[0].title and found.steps[0].policy == policy
-
-
-def test_cluster_id_is_read_from_claims_if_the_journal_is_missing() -> None:
-    own = [claim(number, **identity_annotations(number, node=number + 1)) for number in range(3)]
-    with refused("store_foreign"):
-        plan(live(extra=[*own, kept_volume(OTHER)], journal=Journal()), replicas=4)
-
-
-def test_new_cluster_is_refused_on_volumes_of_different_clusters() -> None:
-    kept = [
-        volume(number, uid=f"old-{number}", **identity_annotations(number, OTHER if number == 1 else ID, number + 1))
-        for number in range(3)
-    ]
-    for policy in ("retain", "wipe"):
-        with refused("store_foreign", f"kw-0: .*{ID}.*; kw-1: .*{OTHER}.*; kw-2: "):
-            plan_of(spec(volumes=policy), observed(*kept))
-
-
-def test_scale_out_refuses_an_existing_claim_of_another_cluster() -> None:
-    seen = provisioned(claim(3, **identity_annotations(cluster=OTHER)))
-    with refused("store_foreign", "datadir-kw-3"):
-        plan(seen, replicas=4)
-    assert ids(plan(seen, replicas=4, volumes="delete")) == ["drop/kw-3", "scale_out/kw-3"]
-    assert ids(plan(provisioned(claim(3, **identity_annotations())), replicas=4)) == ["scale_out/kw-3"]
-
-
-def test_changed_node_id_of_a_store_is_recorded_again() -> None:
+def test_store_identity_is_corrected_if_the_pod_joined_with_a_new_node_id() -> None:
     """The volume was emptied, and its pod joined as another node. The plan only updates the record."""
     noted = volume(2, uid="claim-2", **identity_annotations(2, node=3))
     assert ids(plan(live(extra=[noted]))) == []
@@ -237,7 +150,7 @@ def test_changed_node_id_of_a_store_is_recorded_again() -> None:
         extra=[noted], nodes=[row(1, 0), row(2, 1), gone(3, 2, is_decommissioning=False), row(7, 2, is_live=False)]
     )
     assert "record" not in ids(plan(dead)), "only one that lives"
-    dynamic = provisioned(claim(2, **identity_annotations(2, node=9)))
+    dynamic = cluster_with_provisioned_claims(claim(2, **identity_annotations(2, node=9)))
     assert ids(plan(dynamic)) == ["record"]
 
 
@@ -245,7 +158,7 @@ def test_changed_node_id_of_a_store_is_recorded_again() -> None:
 def test_missing_store_identity_is_recorded(notes: dict[str, str]) -> None:
     """For example, `kubectl scale` created the pod."""
     local, dynamic = volume(2, uid="claim-2", **notes), claim(2, **notes)
-    for seen in (live(extra=[local]), provisioned(dynamic)):
+    for seen in (live(extra=[local]), cluster_with_provisioned_claims(dynamic)):
         found = plan(seen)
         assert ids(found) == ["record"] and "node 3" in found.steps[0].title
     assert ids(plan(live(extra=[volume(2, uid="claim-2", **RETIRED, **notes)]))) == [], "never one that was given up"
@@ -253,7 +166,7 @@ def test_missing_store_identity_is_recorded(notes: dict[str, str]) -> None:
     assert plan_owner_records(spec(), live(extra=[local], journal=replaced)) == [], "its replacement does it"
 
 
-def test_resumed_scale_out_records_the_store_identity_without_a_separate_step() -> None:
+def test_resumed_scale_out_needs_no_extra_step_to_record_the_store_identity() -> None:
     """The run may not be allowed to do the separate step."""
     seen = live(
         extra=[volume(2, uid="claim-2", **identity_annotations(2, node=None))],
@@ -295,7 +208,7 @@ def test_store_identity_of_a_manually_added_pod_is_recorded_once(clock: Clock, w
     assert go(world)["steps"] == [] and world.writes == []
 
 
-class Engine:
+class EngineWithStoreIds:
     """An engine that only answers the query for the ids of its stores."""
 
     def __init__(self, answers: bool = True) -> None:
@@ -310,7 +223,7 @@ class Engine:
 def context_and_client(*objects: Any, of: Any = None, **more: Any) -> tuple[Context, Server]:
     client = Server(Clock(), *objects)
     ctx = context(client, live(of=of, **more), of)
-    ctx.engine = Engine()  # type: ignore[assignment]
+    ctx.engine = EngineWithStoreIds()  # type: ignore[assignment]
     return ctx, client
 
 
@@ -339,7 +252,7 @@ def recorded_identities(client: Client, ordinal: int) -> list[StoreIdentity | No
     ]
 
 
-def test_store_identity_is_written_to_the_store_before_claim_and_volume() -> None:
+def test_identity_file_is_written_before_claim_and_volume_are_annotated() -> None:
     ctx, client = context_and_client(*claims_and_volumes())
     ran = answer_commands(client, ExecResult(0, "", ""))
     identity.record_store_identities(ctx)
@@ -355,7 +268,7 @@ def test_store_identity_is_written_to_the_store_before_claim_and_volume() -> Non
     assert order == ["exec", "patch", "patch"]
 
 
-def test_missing_start_mode_is_written_to_the_store() -> None:
+def test_missing_start_mode_file_is_written_into_the_store() -> None:
     """Without this file, the database does not start again. Only the running database knows the mode."""
     ctx, client = context_and_client(
         *claims_and_volumes(), nodes=[row(1, 0, start_mode="start"), row(2, 1), row(3, 2, start_mode="start")]
@@ -378,7 +291,7 @@ def test_pod_on_the_wiped_volume_of_a_removed_node_can_restart(clock: Clock) -> 
     assert world.lives(3) == 5
 
 
-def test_failed_write_of_the_start_mode_is_an_error(tmp_path: Path) -> None:
+def test_run_fails_if_the_start_mode_file_cannot_be_written(tmp_path: Path) -> None:
     """No identity is recorded, so the next run tries again."""
     nowhere = [str(tmp_path / "gone" / name) for name in ("kwbase.start_mode", IDENTITY_FILE)]
     argv = ["/bin/sh", "-c", identity._WRITE_STORE_FILES, "sh", "start", nowhere[0], MINE.to_json(), nowhere[1]]
@@ -391,7 +304,7 @@ def test_failed_write_of_the_start_mode_is_an_error(tmp_path: Path) -> None:
 
 
 @pytest.mark.parametrize("broken", [ExecResult(137, "", ""), KubeError(0, "ExecCut", "the stream ended")])
-def test_transient_error_before_the_identity_file_is_written_leaves_no_record(broken: Any) -> None:
+def test_volume_is_not_annotated_if_writing_the_identity_file_is_interrupted(broken: Any) -> None:
     ctx, client = context_and_client(*claims_and_volumes())
     answer_commands(client, broken)
     with pytest.raises(KubeError):
@@ -403,7 +316,7 @@ def test_recording_an_unchanged_store_identity_writes_nothing() -> None:
     ctx, client = context_and_client(*claims_and_volumes())
     identity.record_store_identities(ctx)
     client.writes.clear()
-    ctx.engine = Engine(answers=False)  # type: ignore[assignment]
+    ctx.engine = EngineWithStoreIds(answers=False)  # type: ignore[assignment]
     ran = answer_commands(client, ExecResult(0, "", ""))
     identity.record_store_identities(ctx)
     assert client.writes == [] and ran == {}
@@ -443,119 +356,6 @@ def test_store_identity_is_not_recorded_without_a_cluster_id() -> None:
     identity.record_store_identities(ctx, OTHER)
     found = recorded_identities(client, 0)[0]
     assert found is not None and found.cluster_id == OTHER
-
-
-def helper_pod_that_prints(said: str, code: int = 0) -> Any:
-    """Return a function that completes a helper pod with this message."""
-    return lambda obj: {**obj, "status": worked(code, said)}
-
-
-def context_with_kept_volume(said: str, **more: Any) -> tuple[Context, Server]:
-    ctx, client = context_and_client(kept_volume(), extra=[kept_volume()], **more)
-    client.on_create = helper_pod_that_prints(said)
-    return ctx, client
-
-
-FREE = ReuseVolumeStep("free/kw-3", "", "scale_out", can_check_directory=True)
-
-
-def test_kept_volume_is_inspected_before_a_new_claim_gets_it() -> None:
-    ctx, client = context_with_kept_volume(MINE.to_json())
-    make.reuse_kept_volumes(ctx, [FREE])
-    assert "uid" not in client.objects["PersistentVolume", "db.kw-3"]["spec"]["claimRef"]
-    assert client.writes == ["create Pod/kw.volume-3", "delete Pod/kw.volume-3", "patch PersistentVolume/db.kw-3"]
-
-
-def deleted_claim_in_use(ordinal: int) -> dict[str, Any]:
-    """Return a claim that was deleted, but is still in use by its pod."""
-    made = claim(ordinal, **identity_annotations(ordinal, node=ordinal + 1))
-    return {**made, "metadata": {**made["metadata"], "uid": "old", "deletionTimestamp": "2026-11-23T10:00:00Z"}}
-
-
-def test_scale_out_reuses_the_volume_of_a_claim_that_is_being_deleted() -> None:
-    """After `kubectl scale` and `kubectl delete pvc`, the old claim exists until its pod has ended.
-
-    The new pod gets a new claim.
-    """
-    found = plan(live(extra=[deleted_claim_in_use(3), kept_volume()]), replicas=4)
-    assert ids(found) == ["free/kw-3", "scale_out/kw-3"] and found.steps[1].title == "replicas 3 → 4"
-    dynamic = provisioned(deleted_claim_in_use(3))
-    assert plan(dynamic, replicas=4).steps[0].title == "replicas 3 → 4"
-
-
-def test_volume_gets_no_new_claim_while_an_orphaned_pod_uses_the_old_one() -> None:
-    kept = volume(1, uid="old", **identity_annotations(1, node=2))
-    seen = live(extra=[deleted_claim_in_use(1), kept], without=["StatefulSet/kw"])
-    assert "free/kw-1" not in ids(plan(seen, replicas=3, image="kwdb/kwdb:3.2.1", security="insecure")), (
-        "the run after it reclaims"
-    )
-
-
-def test_kept_volume_gets_a_new_claim_only_after_the_old_one_is_gone() -> None:
-    both = [kept_volume(), deleted_claim_in_use(3)]
-    ctx, client = context_and_client(*both, extra=both)
-    client.on_create = helper_pod_that_prints(MINE.to_json())
-    client.on_watch = lambda: client.objects.pop(("PersistentVolumeClaim", "datadir-kw-3"), None)
-    make.reuse_kept_volumes(ctx, [FREE])
-    verbs = [verb for verb, _kind, _name in client.sent if verb in ("watch", "create", "patch")]
-    assert verbs[0] == "watch" and verbs[-2:] == ["create", "patch"], "waited, looked, freed"
-
-
-@pytest.mark.parametrize(
-    ("said", "reason"),
-    [
-        (StoreIdentity(OTHER, 1, 1, 0, "db/other").to_json(), "store_foreign"),
-        (EMPTY, "store_missing"),
-        (MISSING, "store_missing"),
-    ],
-)
-def test_kept_volume_is_not_reused_if_its_store_is_missing_or_foreign(said: str, reason: str) -> None:
-    ctx, client = context_with_kept_volume(said)
-    with refused(reason, "kaiwudb/db.kw-3 on w4", node="kw-3"):
-        make.reuse_kept_volumes(ctx, [FREE])
-    assert client.objects["PersistentVolume", "db.kw-3"]["spec"]["claimRef"]["uid"] == "old"
-    assert ("Pod", "kw.volume-3") not in client.objects
-
-
-def test_kept_volume_of_a_decommissioned_node_is_not_reused() -> None:
-    ctx, _client = context_with_kept_volume(MINE.to_json(), nodes=[row(1, 0), row(2, 1), row(3, 2), gone(4, 3)])
-    with refused("store_retired"):
-        make.reuse_kept_volumes(ctx, [FREE])
-
-
-def test_directory_of_a_kept_volume_is_checked_unless_its_kubernetes_node_is_not_ready() -> None:
-    kept = [volume(number, uid=f"old-{number}", **identity_annotations(number, node=number + 1)) for number in range(3)]
-    nodes = [kube_node("w1"), kube_node("w2", ready=False)]
-    steps = [step for step in plan_of(spec(), observed(*kept), nodes).steps if step.id.startswith("free/")]
-    assert [step.can_check_directory for step in steps] == [True, False, False], "one that is gone neither"
-    blind = [step for step in plan_of(spec(), observed(*kept), None).steps if step.id.startswith("free/")]
-    assert all(step.can_check_directory for step in blind), "unless nobody can say"
-
-
-@pytest.mark.parametrize(("prepare", "ready"), [("none", True), ("pod", False)])
-def test_kept_volume_is_reused_without_inspection_if_no_pod_can_look_into_it(prepare: str, ready: bool) -> None:
-    ctx, client = context_with_kept_volume(EMPTY, of=spec(local_pv_prepare=prepare))
-    make.reuse_kept_volumes(ctx, [replace(FREE, can_check_directory=ready)])
-    assert client.writes == ["patch PersistentVolume/db.kw-3"]
-    assert ("w4 is not ready" in str(ctx.handover.lines)) is not ready
-
-
-@pytest.mark.parametrize(
-    ("said", "told"),
-    [
-        (f"not empty:\n000012.log\n{MINE.to_json()}\n", f": .*node 4 of cluster {ID}"),
-        ("not empty:\na\nb\n", ": .* a, b. "),
-        ("", ". "),  # without the right to read logs
-    ],
-)
-def test_directory_that_is_not_empty_is_refused_with_its_content(said: str, told: str) -> None:
-    ctx, client = context_and_client()
-    client.on_create = helper_pod_that_prints("not empty", 3)
-    client.log_text = {True: "", False: said}
-    step = plan(replicas=4).steps[0]
-    with pytest.raises(Refusal, match=f"is not empty{told}") as error:  # so the run says changed=false
-        make.create_volumes(ctx, [step])
-    assert error.value.reason == "volume_not_empty" and ("PersistentVolume", "db.kw-3") not in client.objects
 
 
 def test_pod_template_contains_no_store_identity() -> None:

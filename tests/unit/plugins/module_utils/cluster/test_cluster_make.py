@@ -1,0 +1,189 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+# Copyright (c) 2026, kaiwudb.kubernetes contributors
+"""Volumes for new pods: new ones are created, and kept ones are checked and bound to new claims."""
+
+from __future__ import annotations
+
+from dataclasses import replace
+from typing import Any
+
+import pytest
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.context.context import Context
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.plan.step import ReuseVolumeStep
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.plan.volumes.make import (
+    refuse_changed_storage,
+)
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.spec.names import STORE_IDENTITY
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.state.store_identity import (
+    EMPTY,
+    MISSING,
+    StoreIdentity,
+)
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.steps.volumes import make
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._common.errors import InputError, Refusal
+from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.factories import (
+    ID,
+    claim,
+    gone,
+    ids,
+    kube_node,
+    live,
+    observed,
+    plan,
+    plan_of,
+    row,
+    spec,
+    stamped,
+    volume,
+)
+from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.fakes import (
+    Clock,
+    worked,
+)
+from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.runs import (
+    context,
+    refused,
+)
+from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.single_steps import (
+    Server,
+)
+
+MINE = StoreIdentity(ID, 4, 4, 3, "db/kw", "2026-11-23T09:00:00Z")
+
+
+def kept_volume() -> Any:
+    """Return the volume that node 4 had before a scale in with kubectl."""
+    return volume(3, "w4", uid="old", **{STORE_IDENTITY: MINE.to_json()})
+
+
+def test_scale_out_reuses_a_kept_volume_of_the_same_cluster() -> None:
+    found = plan(live(extra=[kept_volume()]), replicas=4)
+    assert ids(found) == ["free/kw-3", "scale_out/kw-3"]
+    assert str(MINE) in found.steps[0].title
+
+
+def deleted_claim_in_use(ordinal: int) -> dict[str, Any]:
+    """Return a claim that was deleted, but is still in use by its pod."""
+    made = claim(ordinal, **stamped(ordinal))
+    return {**made, "metadata": {**made["metadata"], "uid": "old", "deletionTimestamp": "2026-11-23T10:00:00Z"}}
+
+
+def test_scale_out_reuses_the_volume_of_a_claim_that_is_being_deleted() -> None:
+    """After `kubectl scale` and `kubectl delete pvc`, the old claim exists until its pod has ended.
+
+    The new pod gets a new claim.
+    """
+    found = plan(live(extra=[deleted_claim_in_use(3), kept_volume()]), replicas=4)
+    assert ids(found) == ["free/kw-3", "scale_out/kw-3"] and found.steps[1].title == "replicas 3 → 4"
+    dynamic = live(of=spec(storage="dynamic"), extra=[deleted_claim_in_use(3)])
+    assert plan(dynamic, replicas=4).steps[0].title == "replicas 3 → 4"
+
+
+def test_volume_gets_no_new_claim_while_an_orphaned_pod_uses_the_old_one() -> None:
+    kept = volume(1, uid="old", **stamped(1))
+    seen = live(extra=[deleted_claim_in_use(1), kept], without=["StatefulSet/kw"])
+    assert "free/kw-1" not in ids(plan(seen, replicas=3, image="kwdb/kwdb:3.2.1", security="insecure")), (
+        "the run after it reclaims"
+    )
+
+
+def test_directory_of_a_kept_volume_is_checked_unless_its_kubernetes_node_is_not_ready() -> None:
+    kept = [volume(number, uid=f"old-{number}", **stamped(number)) for number in range(3)]
+    nodes = [kube_node("w1"), kube_node("w2", ready=False)]
+    steps = [step for step in plan_of(spec(), observed(*kept), nodes).steps if step.id.startswith("free/")]
+    assert [step.can_check_directory for step in steps] == [True, False, False], "one that is gone neither"
+    blind = [step for step in plan_of(spec(), observed(*kept), None).steps if step.id.startswith("free/")]
+    assert all(step.can_check_directory for step in blind), "unless nobody can say"
+
+
+def context_with_kept_volume(pod_output: str, *others: Any, **more: Any) -> tuple[Context, Server]:
+    """Return a context and a server on which helper pods succeed with this output."""
+    objects = [kept_volume(), *others]
+    client = Server(Clock(), *objects)
+    client.on_create = lambda pod: {**pod, "status": worked(0, pod_output)}
+    return context(client, live(extra=objects, **more), more.get("of")), client
+
+
+FREE = ReuseVolumeStep("free/kw-3", "", "scale_out", can_check_directory=True)
+
+
+def test_directory_of_a_kept_volume_is_inspected_before_the_volume_is_reused() -> None:
+    ctx, client = context_with_kept_volume(MINE.to_json())
+    make.reuse_kept_volumes(ctx, [FREE])
+    assert "uid" not in client.objects["PersistentVolume", "db.kw-3"]["spec"]["claimRef"]
+    assert client.writes == ["create Pod/kw.volume-3", "delete Pod/kw.volume-3", "patch PersistentVolume/db.kw-3"]
+
+
+def test_kept_volume_gets_a_new_claim_only_after_the_old_one_is_gone() -> None:
+    ctx, client = context_with_kept_volume(MINE.to_json(), deleted_claim_in_use(3))
+    client.on_watch = lambda: client.objects.pop(("PersistentVolumeClaim", "datadir-kw-3"), None)
+    make.reuse_kept_volumes(ctx, [FREE])
+    verbs = [verb for verb, _kind, _name in client.sent if verb in ("watch", "create", "patch")]
+    assert verbs[0] == "watch" and verbs[-2:] == ["create", "patch"], "waited, looked, freed"
+
+
+@pytest.mark.parametrize(
+    ("pod_output", "reason"),
+    [
+        (StoreIdentity("another", 1, 1, 0, "db/other").to_json(), "store_foreign"),
+        (EMPTY, "store_missing"),
+        (MISSING, "store_missing"),
+    ],
+)
+def test_kept_volume_is_not_reused_if_its_store_is_missing_or_foreign(pod_output: str, reason: str) -> None:
+    ctx, client = context_with_kept_volume(pod_output)
+    with refused(reason, "kaiwudb/db.kw-3 on w4", node="kw-3"):
+        make.reuse_kept_volumes(ctx, [FREE])
+    assert client.objects["PersistentVolume", "db.kw-3"]["spec"]["claimRef"]["uid"] == "old"
+    assert ("Pod", "kw.volume-3") not in client.objects
+
+
+def test_kept_volume_of_a_decommissioned_node_is_not_reused() -> None:
+    ctx, _client = context_with_kept_volume(MINE.to_json(), nodes=[row(1, 0), row(2, 1), row(3, 2), gone(4, 3)])
+    with refused("store_retired"):
+        make.reuse_kept_volumes(ctx, [FREE])
+
+
+@pytest.mark.parametrize(("prepare", "ready"), [("none", True), ("pod", False)])
+def test_kept_volume_is_reused_without_inspection_if_no_pod_can_look_into_it(prepare: str, ready: bool) -> None:
+    ctx, client = context_with_kept_volume(EMPTY, of=spec(local_pv_prepare=prepare))
+    make.reuse_kept_volumes(ctx, [replace(FREE, can_check_directory=ready)])
+    assert client.writes == ["patch PersistentVolume/db.kw-3"]
+    assert ("w4 is not ready" in str(ctx.handover.lines)) is not ready
+
+
+@pytest.mark.parametrize(
+    ("pod_output", "expected"),
+    [
+        (f"not empty:\n000012.log\n{MINE.to_json()}\n", f": .*node 4 of cluster {ID}"),
+        ("not empty:\na\nb\n", ": .* a, b. "),
+        ("", ". "),  # without the right to read logs
+    ],
+)
+def test_new_volume_is_refused_if_its_directory_has_data_and_the_error_describes_the_data(
+    pod_output: str, expected: str
+) -> None:
+    client = Server(Clock())
+    ctx, client.on_create = context(client), lambda pod: {**pod, "status": worked(3, "not empty")}
+    client.log_text = {True: "", False: pod_output}
+    step = plan(replicas=4).steps[0]
+    with pytest.raises(Refusal, match=f"is not empty{expected}") as error:  # so the run says changed=false
+        make.create_volumes(ctx, [step])
+    assert error.value.reason == "volume_not_empty" and ("PersistentVolume", "db.kw-3") not in client.objects
+
+
+def test_kept_volume_that_is_too_small_is_enlarged_for_its_new_claim() -> None:
+    """This includes volumes that were created in advance."""
+    for kept in ([volume(number, uid=f"old-{number}") for number in range(3)], [volume(number) for number in range(3)]):
+        free = [step.title for step in plan(observed(*kept), storage_size="20Gi").steps if step.kind == "free"]
+        assert len(free) == 3 and free[0].endswith(", now with 20Gi")
+
+
+def test_local_storage_is_refused_if_claims_of_a_storage_class_are_left() -> None:
+    """Otherwise, the next removal would delete these claims."""
+    claims = [{**claim(0), "spec": {"volumeName": "pvc-0"}}]
+    with pytest.raises(InputError, match=r"^storage: .*datadir-kw-0.*'dynamic'"):
+        refuse_changed_storage(spec(), observed(*claims))
+    refuse_changed_storage(spec(storage="dynamic"), observed(*claims))
+    refuse_changed_storage(spec(), observed())
+    refuse_changed_storage(spec(), live(extra=claims))  # a running cluster knows its storage
