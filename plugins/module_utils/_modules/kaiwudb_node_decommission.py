@@ -54,14 +54,14 @@ class DecommissionTask(Task):
     def plan(self, ctx: Context, *, is_first: bool) -> Plan:
         planning.refuse_missing_cluster(ctx)
         self._row = self._find_node(ctx)
-        plan = self._plan_node_change(ctx, self._row)
-        return planning.check_plan(ctx, plan, is_first=is_first)
+        return planning.check_plan(ctx, self._plan_decommission_or_recommission(ctx, self._row), is_first=is_first)
 
     def _find_node(self, ctx: Context) -> NodeRow:
         """Return the node's row of the database's node table. Raise Refusal if there is none, or no node answers."""
         observed = ctx.observed
         if observed.nodes is None:
-            raise Refusal(f"no database node answers: {observed.engine_silence}", "engine_answers")
+            explanation = f"no database node answers: {observed.engine_silence}"
+            raise Refusal(explanation, "engine_answers", "Look at the pods' logs first.")
         if self._by_id:
             row = next((node for node in observed.nodes if node.id == self._number), None)
         else:
@@ -71,34 +71,31 @@ class DecommissionTask(Task):
             raise Refusal(f"there is no node {self.node}; the cluster has {nodes}", "unknown_node", resumable=False)
         return row
 
-    def _plan_node_change(self, ctx: Context, row: NodeRow) -> Plan:
-        """Return the plan that decommissions the node or makes it active again."""
+    def _plan_decommission_or_recommission(self, ctx: Context, row: NodeRow) -> Plan:
         name, pod = ctx.spec.name, _find_pod_of_node(ctx, row) or ""
         if self.state == "active":
             if row.is_decommissioning and not row.is_live:
                 explanation = f"node {row.id} has left and no longer runs; only a running node can become active again"
                 raise Refusal(explanation, "node_gone", resumable=False)
             if not row.is_decommissioning:
-                return Plan(f"{name}: node {row.id} stays", self._plan_closing_step(ctx, row, pod))
-            recommission = NodeStep(
-                f"recommission/{row.id}", "accepts replicas again", "recommission", True, pod, node_id=row.id
-            )
-            changes = {f"node/{row.id}": ("decommissioning", "active")}
+                return Plan(f"{name}: node {row.id} stays", self._plan_closing_earlier_operation(ctx, row, pod))
+            title, changes = "accepts replicas again", {f"node/{row.id}": ("decommissioning", "active")}
+            recommission = NodeStep(f"recommission/{row.id}", title, "recommission", True, pod, node_id=row.id)
             return Plan(f"{name}: node {row.id} stays", (recommission,), changes=changes)
         if ctx.observed.keeps_single_copy:
-            raise single_replica.build_node_loss_refusal(ctx.observed, f"node {row.id} would leave")
+            raise single_replica.build_node_removal_refusal(ctx.observed, f"decommissioning node {row.id}")
         # Confirm with the tables of ranges, because the number that nodes report by gossip may be outdated.
         if row.is_decommissioning and not row.gossiped_replicas and not may_hold_replicas(ctx.health(), row.id):
-            return Plan(f"{name}: node {row.id} has no replicas", self._plan_closing_step(ctx, row, pod))
+            return Plan(f"{name}: node {row.id} has no replicas", self._plan_closing_earlier_operation(ctx, row, pod))
         title = f"its replicas move to other nodes; pod {pod or 'none'}"
         decommission = NodeStep(f"decommission/{row.id}", title, "decommission", True, pod, node_id=row.id)
         changes = {f"node/{row.id}": ("active", "decommissioned")}
         return Plan(f"{name}: decommission node {row.id} ({row.address})", (decommission,), changes=changes)
 
-    def _plan_closing_step(self, ctx: Context, row: NodeRow, pod: str) -> tuple[Step, ...]:
-        """Return the step that closes the operation of an earlier run in the journal, if there is one.
+    def _plan_closing_earlier_operation(self, ctx: Context, row: NodeRow, pod: str) -> tuple[Step, ...]:
+        """Return the step that ends an earlier run's operation on this node in the journal, if one is still open.
 
-        That run was killed after its work was complete, or its decommissioning is now cancelled.
+        That run was killed after its work was complete, or its removal of the node is now cancelled.
         """
         operation, stays = ctx.observed.journal.operation, self.state == "active"
         if operation.name in NODE_OPERATIONS and operation.step.endswith(f"/{row.id}"):

@@ -20,7 +20,9 @@ class Countdown:
     """
 
     def __init__(self, unit: str, run_id: str, earlier_state: t.Mapping[str, t.Any] | None = None) -> None:
-        self.unit, self.run = unit, run_id
+        self._unit, self._run_id = unit, run_id
+        # first, left: the highest and the last count. since, from: time and count of this run's first reading.
+        # moved: when the count last changed. still: the seconds since then.
         self._state = dict(earlier_state or {})
         if self._state.get("run") != run_id:
             self._state = {key: value for key, value in self._state.items() if key in ("first", "left", "still")}
@@ -32,17 +34,19 @@ class Countdown:
         Return "" if the count has not changed, or if it is not 0 and the last line is less than
         C(REPORT_INTERVAL) seconds old.
         """
-        figures = self._state
-        moved = remaining != figures.get("left") or "moved" not in figures
-        if moved:
+        state = self._state
+        is_new_count = remaining != state.get("left") or "moved" not in state
+        if is_new_count:
             # Earlier runs may have seen this same count for some seconds.
-            stalled_before = _seconds_or_zero(figures.get("still")) if remaining == figures.get("left") else 0.0
-            first = max(figures.get("first", remaining), remaining)
-            figures.update(run=self.run, first=first, left=remaining, moved=now - stalled_before)
-            figures.setdefault("since", now)
-            figures.setdefault("from", remaining)
-        figures["still"] = self.seconds_without_progress(now)
-        if not moved or (self._reported_at is not None and remaining and now - self._reported_at < REPORT_INTERVAL):
+            stalled_before = state.get("still") if remaining == state.get("left") else 0.0
+            moved_at = now - max(0.0, stalled_before) if isinstance(stalled_before, (int, float)) else now
+            highest = max(state.get("first", remaining), remaining)
+            state.update(run=self._run_id, first=highest, left=remaining, moved=moved_at)
+            state.setdefault("since", now)
+            state.setdefault("from", remaining)
+        state["still"] = self.seconds_without_progress(now)
+        is_too_soon = self._reported_at is not None and now - self._reported_at < REPORT_INTERVAL
+        if not is_new_count or (remaining and is_too_soon):
             return ""
         self._reported_at = now
         return self.progress_text
@@ -51,38 +55,31 @@ class Countdown:
     def progress_text(self) -> str:
         """The progress, such as C(120 of 341 replicas left   2.1/s   about 1 min left)."""
         left, rate = self._state["left"], self.items_per_second
-        tail = f"   {rate:.1f}/s   about {format_rounded_duration(left / rate)} left" if rate > 0 and left else ""
-        return f"{left} of {self._state['first']} {self.unit} left{tail}"
+        estimate = f"   {rate:.1f}/s   about {format_rounded_duration(left / rate)} left" if rate and left else ""
+        return f"{left} of {self._state['first']} {self._unit} left{estimate}"
 
     @property
     def items_per_second(self) -> float:
         """Completed items per second between this run's first count and the last change."""
-        figures = self._state
-        return max(0.0, float(figures["from"] - figures["left"]) / max(float(figures["moved"] - figures["since"]), 1.0))
+        completed, seconds = self._state["from"] - self._state["left"], self._state["moved"] - self._state["since"]
+        return max(0.0, float(completed / max(seconds, 1.0)))
 
     def seconds_without_progress(self, now: float) -> float:
         """Return the seconds since the count last changed. Time in which no run was active does not count."""
         return max(0.0, now - float(self._state["moved"]))
 
-    def reset_stored_stall_time(self) -> None:
-        """Store 0 seconds without progress for the next run, because the user has been told of the stall."""
+    def reset_stall_time_for_next_run(self) -> None:
+        """Let the next run count its time without progress from 0. Call this after a stall was reported."""
         self._state["still"] = 0.0
 
-    @property
-    def measurements(self) -> dict[str, t.Any]:
-        """The items left, those at the start, and the rate, for the module's result."""
-        noted = self._state
+    def to_module_result(self) -> dict[str, t.Any]:
+        """Return the number of items now and at the start, and the rate."""
         return {
-            f"{self.unit}_left": noted["left"],
-            f"{self.unit}_at_start": noted["first"],
+            f"{self._unit}_left": self._state["left"],
+            f"{self._unit}_at_start": self._state["first"],
             "per_second": round(self.items_per_second, 2),
         }
 
     def state_for_journal(self) -> dict[str, t.Any]:
         """Return the state that is stored in the journal, so that a later run can continue."""
         return dict(self._state)
-
-
-def _seconds_or_zero(value: t.Any) -> float:
-    """Return the seconds that an earlier run has stored; 0 if the value is negative or not a number."""
-    return max(0.0, float(value)) if isinstance(value, (int, float)) else 0.0

@@ -19,7 +19,7 @@ if t.TYPE_CHECKING:
 SCHEDULER_PATIENCE = 10.0  # seconds a pod may wait after its claims were bound; the scheduler usually needs one or two
 
 
-def recreate_failed_pod(ctx: Context, verdict: Verdict) -> bool:
+def recreate_pod_that_failed_before_run(ctx: Context, verdict: Verdict) -> bool:
     """Delete a pod that cannot start, so that it is created again. Return whether this was done.
 
     This happens once for each pod, and only if the pod is older than the run: the user has probably corrected the cause
@@ -32,15 +32,14 @@ def recreate_failed_pod(ctx: Context, verdict: Verdict) -> bool:
         return False
     uid = pod["metadata"]["uid"]
     # A pod with another uid is already the new one. It seems older than the run if this machine's clock is ahead.
-    if ctx.handover.replaced.setdefault(f"{verdict.pod}/retry", uid) != uid or not _delete_pod(ctx, pod):
+    if ctx.handover.replaced.setdefault(f"{verdict.pod}/retry", uid) != uid or not _delete_pod_if_allowed(ctx, pod):
         return False
-    ctx.report_progress(
-        f"pod {verdict.pod} cannot start ({verdict.never}); it is created again, in case the cause is corrected"
-    )
+    reason = verdict.never
+    ctx.report_progress(f"pod {verdict.pod} cannot start ({reason}); recreating it, in case the cause has been fixed")
     return True
 
 
-def recreate_unscheduled_pod(ctx: Context, verdict: Verdict) -> bool:
+def recreate_pod_overlooked_by_scheduler(ctx: Context, verdict: Verdict) -> bool:
     """Recreate a pod that the scheduler has overlooked. Return whether the pod waits only for the scheduler.
 
     The scheduler may miss that a claim was bound, and then retries only after five minutes (seen on Kubernetes 1.34).
@@ -52,11 +51,11 @@ def recreate_unscheduled_pod(ctx: Context, verdict: Verdict) -> bool:
     if pod is None or pod["spec"].get("nodeName"):
         return False
     claims = [ctx.client.get("PersistentVolumeClaim", name, ctx.spec.namespace) or {} for name in claim_names_of(pod)]
-    bound = all(claim.get("status", {}).get("phase") == "Bound" for claim in claims)
-    if ctx.handover.timers.unscheduled.measure_seconds(verdict.pod, bound) >= SCHEDULER_PATIENCE:
+    are_bound = all(claim.get("status", {}).get("phase") == "Bound" for claim in claims)
+    if ctx.handover.timers.unscheduled.measure_seconds(verdict.pod, are_bound) >= SCHEDULER_PATIENCE:
         ctx.handover.timers.unscheduled.clear()
-        _delete_pod(ctx, pod)  # without the right to delete pods, the run waits for the scheduler
-    return bound
+        _delete_pod_if_allowed(ctx, pod)  # without the right to delete pods, the run waits for the scheduler
+    return are_bound
 
 
 def is_pod_missing(ctx: Context, pod: str) -> bool:
@@ -87,16 +86,16 @@ def read_event_messages(ctx: Context, name: str, reason: str, current_object: Ob
 
 
 def read_last_log(ctx: Context, pod: str, container_name: str = "") -> str:
-    """Return the end of the log of a container's previous process; if there was none, of the current one.
+    """Return the last log lines from before a container's last restart, or its current ones if there are none.
 
-    C(container_name) is the name of a container in the pod, by default the database container.
+    Without C(container_name), read those of the database container.
     """
     name = container_name or ctx.database_container_name(pod)
     logs = (ctx.client.logs(ctx.names.namespace, pod, name, tail=2000, previous=before) for before in (True, False))
     return next(filter(str.strip, logs), "")
 
 
-def retry_pod_creation(ctx: Context, pod: str) -> bool:
+def make_controller_retry_pod_creation(ctx: Context, pod: str) -> bool:
     """Make the StatefulSet controller retry, once, to create a missing pod. Return whether this was done.
 
     By itself it retries after growing delays of up to 16 minutes, although the quota that prevented the pod may have
@@ -116,7 +115,7 @@ def retry_pod_creation(ctx: Context, pod: str) -> bool:
     return True
 
 
-def _delete_pod(ctx: Context, pod: Object) -> bool:
+def _delete_pod_if_allowed(ctx: Context, pod: Object) -> bool:
     """Delete this pod, so that the StatefulSet controller creates it again. Return False if this account may not do so."""
     try:
         ctx.client.delete("Pod", pod["metadata"]["name"], ctx.spec.namespace, uid=pod["metadata"]["uid"])

@@ -43,16 +43,16 @@ def wait_until_done(
 ) -> None:
     """Wait until C(check) returns a verdict that is done.
 
-    Raise TaskError with the pod's events and log if a cause persists that waiting cannot end, or if nothing has changed
-    for C(stall_limit) seconds (by default the option C(wait_timeout)). A cause that was seen before is not a change, so
-    two alternating causes end the wait, too.
+    Raise TaskError with the pod's events and log if the failure is permanent, or if nothing has changed for
+    C(stall_limit) seconds (by default the option C(wait_timeout)). Only a new cause of the delay counts as a change, so
+    two alternating causes time out, too.
 
     The run's next call continues the wait with the same timers. A step may wait for several things in turn, so a wait
     that is done at its first check does not touch the timers of a later one.
     """
-    earlier = ctx.handover.waiting if ctx.handover.waiting.get("step") == step_id else {}
-    unchanged_since, seen_causes = float(earlier.get("since") or time.time()), list(earlier.get("troubles") or ())
-    is_reported, waited = bool(earlier.get("said")), False
+    saved = ctx.handover.waiting if ctx.handover.waiting.get("step") == step_id else {}
+    unchanged_since, seen_causes = float(saved.get("since") or time.time()), list(saved.get("troubles") or ())
+    is_reported, has_waited = bool(saved.get("said")), False
     shown_progress, progress_shown_at, kube_node_read_at = "", 0.0, time.time()
     try:
         while True:
@@ -65,14 +65,14 @@ def wait_until_done(
                     progress_shown_at = now
                 shown_progress = verdict.progress
             if verdict.done:
-                if waited:
+                if has_waited:
                     ctx.handover.waiting = {}
                     ctx.handover.timers.hopeless.clear()
                 return
-            waited = True
+            has_waited = True
             if verdict.pod and now - kube_node_read_at > SECONDS_BEFORE_REPORT:
                 kube_node_read_at = now
-                _refresh_kube_node(ctx, verdict.pod)
+                _reread_kube_node_of_pod(ctx, verdict.pod)
             cause_key = " ".join((verdict.cause_id, *find_kube_node_and_problem(ctx.observed, verdict.pod)))
             if cause_key not in seen_causes:
                 unchanged_since, is_reported = now, False
@@ -80,39 +80,27 @@ def wait_until_done(
             elif (
                 not is_reported
                 and now - unchanged_since > SECONDS_BEFORE_REPORT
-                and not stuck_pods.retry_pod_creation(ctx, verdict.pod)
+                and not stuck_pods.make_controller_retry_pod_creation(ctx, verdict.pod)
             ):
                 is_reported = True
-                verdict = _add_creation_error(ctx, verdict)
+                verdict = _add_creation_error_to_verdict(ctx, verdict)
                 ctx.report_progress(f"{step_id}   {verdict.why}{_explain_kube_node_problem(ctx, verdict.pod)}")
             if is_reported and not verdict.never and verdict.pod:
-                verdict = _add_mount_error(ctx, verdict)
-            _give_up_if_hopeless(ctx, verdict, step_id)
-            unchanged_for = now - unchanged_since
-            if unchanged_for > (stall_limit or ctx.spec.wait_timeout):
-                verdict = _add_creation_error(ctx, verdict)
-                raise TaskError(
-                    f"{verdict.why}, unchanged for {format_rounded_duration(unchanged_for)}{_explain_kube_node_problem(ctx, verdict.pod)}",
-                    "timeout",
-                    f"The run has stopped. Run it again to continue.{_warn_of_missing_stores(ctx)}{_explain_isolated_database(ctx, verdict.pod)}",
-                    step=step_id,
-                    node=verdict.pod,
-                    waited=round(unchanged_for),
-                    evidence=_read_events_and_log(ctx, verdict),
+                verdict = _add_mount_error_to_verdict(ctx, verdict)
+            _raise_if_failure_is_permanent(ctx, verdict, step_id)
+            if now - unchanged_since > (stall_limit or ctx.spec.wait_timeout):
+                raise _build_timeout_error(
+                    ctx, _add_creation_error_to_verdict(ctx, verdict), step_id, now - unchanged_since
                 )
             ctx.wait_for_pod_change(min(poll_seconds, 1.0) if verdict.never else poll_seconds)
     except CallTimeOver:
-        if waited:
-            ctx.handover.waiting = {
-                "step": step_id,
-                "troubles": seen_causes,
-                "since": unchanged_since,
-                "said": is_reported,
-            }
+        if has_waited:
+            saved = {"step": step_id, "troubles": seen_causes, "since": unchanged_since, "said": is_reported}
+            ctx.handover.waiting = saved
         raise
 
 
-def _refresh_kube_node(ctx: Context, pod: str) -> None:
+def _reread_kube_node_of_pod(ctx: Context, pod: str) -> None:
     """Read a pod's Kubernetes node again, because it may have failed since the run was planned."""
     if node_name := ctx.observed.kube_node_of(pod):
         with suppress_http_status(403):
@@ -126,21 +114,34 @@ def _explain_kube_node_problem(ctx: Context, pod: str) -> str:
     return f"; {problem}. {find_kube_node_remedy(ctx.observed, pod).rstrip('.')}" if problem else ""
 
 
-def _warn_of_missing_stores(ctx: Context) -> str:
-    """Return a warning if no pod of an initialised cluster serves, because it must not be initialised again; else ""."""
-    observed = ctx.observed
-    if not observed.initialized or observed.nodes is not None or observed.ready_pods:
-        return ""
-    if down := explain_lost_majority(observed):
-        return f" {down}"
-    return (
-        " No pod serves. The cluster was initialised before "
-        f"({observed.cluster_id or 'the journal says so'}), so it is never initialised again: bring back the "
-        "volumes of more than half of its nodes."
+def _build_timeout_error(ctx: Context, verdict: Verdict, step_id: str, seconds: float) -> TaskError:
+    kube_node_problem = _explain_kube_node_problem(ctx, verdict.pod)
+    hints = _explain_why_no_pod_serves(ctx) + _explain_unreachable_peers(ctx, verdict.pod)
+    return TaskError(
+        f"{verdict.why}, unchanged for {format_rounded_duration(seconds)}{kube_node_problem}",
+        "timeout",
+        f"The run has stopped. Run it again to continue.{hints}",
+        step=step_id,
+        node=verdict.pod,
+        waited=round(seconds),
+        evidence=_read_events_and_log(ctx, verdict),
     )
 
 
-def _explain_isolated_database(ctx: Context, pod: str) -> str:
+def _explain_why_no_pod_serves(ctx: Context) -> str:
+    """Return advice for an initialised cluster in which no pod is ready; "" for any other cluster."""
+    observed = ctx.observed
+    if not observed.initialized or observed.nodes is not None or observed.ready_pods:
+        return ""
+    if lost_majority := explain_lost_majority(observed):
+        return f" {lost_majority}"
+    return (
+        f" No pod serves. The cluster was initialised before ({observed.cluster_id or 'the journal says so'}), so it "
+        "is never initialised again: bring back the volumes of more than half of its nodes."
+    )
+
+
+def _explain_unreachable_peers(ctx: Context, pod: str) -> str:
     """Return what to do if the pod's log says that its database reaches no other node; else ""."""
     log = ""
     if pod in ctx.observed.pods:
@@ -148,67 +149,63 @@ def _explain_isolated_database(ctx: Context, pod: str) -> str:
             log = ctx.client.logs(ctx.spec.namespace, pod, ctx.database_container_name(pod), tail=2000, previous=False)
     if UNREACHABLE not in log:
         return ""
-    ports = [ctx.spec.sql_port, *([ctx.spec.brpc_port] if ctx.profile.has_brpc else [])]
+    ports = f"{ctx.spec.sql_port} and {ctx.spec.brpc_port}" if ctx.profile.has_brpc else ctx.spec.sql_port
     return (
-        f" The database in {pod} reaches no other node. If a NetworkPolicy restricts outgoing connections (egress), allow its pods "
-        f"DNS and the ports {' and '.join(map(str, ports))} of each other."
+        f" The database in {pod} reaches no other node. If a NetworkPolicy restricts outgoing connections (egress), "
+        f"allow the pods to reach DNS, and each other on ports {ports}."
     )
 
 
-def _add_creation_error(ctx: Context, verdict: Verdict) -> Verdict:
-    """Return the verdict with the reason why the API server refused to create the pod. If it did not, leave the verdict as it is."""
+def _add_creation_error_to_verdict(ctx: Context, verdict: Verdict) -> Verdict:
+    """Return the verdict with the API server's error as its cause, if the API server refused to create the pod."""
     cause = stuck_pods.read_creation_error(ctx, verdict.pod)
     return replace(verdict, why=f"pod {verdict.pod} cannot be created: {cause}") if cause else verdict
 
 
-def _add_mount_error(ctx: Context, verdict: Verdict) -> Verdict:
-    """Return the verdict with the error from the pod's events that a directory to mount does not exist, for which waiting cannot help.
-
-    Without such an event, return the verdict as it is.
-    """
+def _add_mount_error_to_verdict(ctx: Context, verdict: Verdict) -> Verdict:
+    """Turn the verdict into a permanent failure if the pod's events say that a directory to mount does not exist."""
     pod = ctx.observed.pods.get(verdict.pod) or ctx.client.get("Pod", verdict.pod, ctx.spec.namespace)
     # "not a directory": a helper pod mounts a directory, but a file has its name.
-    hopeless = ("does not exist", "no such file", "not a directory")
+    permanent_errors = ("does not exist", "no such file", "not a directory")
     failures = stuck_pods.read_event_messages(ctx, verdict.pod, "FailedMount", pod)
-    missing = [text for text in failures if any(words in text for words in hopeless)]
+    missing = [text for text in failures if any(words in text for words in permanent_errors)]
     if not missing:
         return verdict
     cause = f"pod {verdict.pod} cannot mount its volume: {missing[-1]}"
     return replace(verdict, why=cause, never="volume_mount", patience=2.0)
 
 
-def _give_up_if_hopeless(ctx: Context, verdict: Verdict, step_id: str) -> None:
-    """Raise TaskError if waiting cannot end the cause, the cause has lasted long enough, and a new pod has not helped.
+def _raise_if_failure_is_permanent(ctx: Context, verdict: Verdict, step_id: str) -> None:
+    """Raise TaskError if the verdict is a permanent failure that has lasted long enough, and a new pod has not helped.
 
     Do not raise if the database crashes because an earlier process still uses its store.
     """
-    if not verdict.never or stuck_pods.recreate_unscheduled_pod(ctx, verdict):
+    if not verdict.never or stuck_pods.recreate_pod_overlooked_by_scheduler(ctx, verdict):
         ctx.handover.timers.hopeless.clear()
         return
     lasted = ctx.handover.timers.hopeless.measure_seconds(f"{step_id}/{verdict.never}/{verdict.pod}")
     may_bind_late = verdict.never == "unschedulable" and ctx.spec.storage == "local" and "unbound" in verdict.why
     if lasted < max(verdict.patience, BINDING_PATIENCE if may_bind_late else 0.0):
         return
-    if stuck_pods.recreate_failed_pod(ctx, verdict):
+    if stuck_pods.recreate_pod_that_failed_before_run(ctx, verdict):
         ctx.handover.timers.hopeless.clear()
         return
     evidence = _read_events_and_log(ctx, verdict)
     if verdict.never == "container_crash" and any(STORE_IN_USE in line for line in evidence["log"]):
         return
-    raise _build_hopeless_error(ctx, verdict, step_id, lasted, evidence)
+    raise _build_permanent_failure_error(ctx, verdict, step_id, lasted, evidence)
 
 
-def _build_hopeless_error(
+def _build_permanent_failure_error(
     ctx: Context, verdict: Verdict, step_id: str, lasted: float, evidence: dict[str, list[str]]
 ) -> TaskError:
-    """Return the error for a cause that waiting cannot end, with what the user can do. C(lasted) is in seconds."""
-    node_problem = (
-        describe_kube_node_problem(ctx.refresh_objects(), verdict.pod) if verdict.never == "unschedulable" else ""
-    )
+    """Return the error for a permanent failure of a pod, with a remedy. C(lasted) is its duration in seconds."""
+    is_unschedulable = verdict.never == "unschedulable"
+    node_problem = describe_kube_node_problem(ctx.refresh_objects(), verdict.pod) if is_unschedulable else ""
     crash_cause = find_crash_cause("\n".join(evidence["log"]))[0]
     if NO_SPACE in crash_cause and verdict.pod in ctx.observed.expected_pods():
-        explanation = growth.explain_full_volume(ctx.spec, ctx.observed)
-        remedy = f"{explanation[0].upper()}{explanation[1:]}."
+        advice = growth.explain_full_volume(ctx.spec, ctx.observed)
+        remedy = advice.replace(advice[0], advice[0].upper(), 1) + "."
     elif "permission denied" in crash_cause and not ctx.spec.container_security_context:
         remedy = (
             f"With this storage class only root can write into the volumes: set {user_option_name('run_as')} to "
@@ -216,21 +213,20 @@ def _build_hopeless_error(
         )
     elif verdict.never == "volume_mount":
         remedy = missing_directories.missing_directory_remedy(ctx.spec, ctx.observed, verdict.pod)
-    elif verdict.never == "unschedulable" and "Insufficient" in verdict.why:
-        remedy = _advise_smaller_request(ctx) or _remedy_for_reason(verdict.never)
+    elif is_unschedulable and "Insufficient" in verdict.why:
+        remedy = _advise_less_cpu_or_memory(ctx) or _describe_remedy_for_reason(verdict.never)
     elif node_problem:
         remedy = find_kube_node_remedy(ctx.observed, verdict.pod)
     else:
-        remedy = _remedy_for_reason(verdict.never)
+        remedy = _describe_remedy_for_reason(verdict.never)
     remedy += f" Last events: {'; '.join(evidence['events'][-3:])}." if evidence["events"] else ""
     remedy += f" Last log: {crash_cause}" if evidence["log"] else ""
-    cause = f"{verdict.why}{f'; on its own Kubernetes node, {node_problem}' if node_problem else ''} ({lasted:.0f} s)"
-    return TaskError(
-        cause, verdict.never, remedy, step=step_id, node=verdict.pod, waited=round(lasted), evidence=evidence
-    )
+    cause = "; its Kubernetes node ".join(filter(None, (verdict.why, node_problem)))
+    facts = {"step": step_id, "node": verdict.pod, "waited": round(lasted), "evidence": evidence}
+    return TaskError(f"{cause} (for {lasted:.0f} s)", verdict.never, remedy, **facts)
 
 
-def _remedy_for_reason(reason_code: str) -> str:
+def _describe_remedy_for_reason(reason_code: str) -> str:
     """Return what the user should do about the failure with this reason code."""
     volumes = f"set {user_option_name('volumes')} to archive or wipe"
     return {
@@ -254,7 +250,7 @@ def _remedy_for_reason(reason_code: str) -> str:
     }.get(reason_code, "Correct the cause and run again.")
 
 
-def _advise_smaller_request(ctx: Context) -> str:
+def _advise_less_cpu_or_memory(ctx: Context) -> str:
     """Return the advice to request less CPU or memory; "" if the options request none."""
     names = [name for name in ("resources", "memory", "cpu") if ctx.spec.values.get(name)]
     if not names:
@@ -273,12 +269,12 @@ def _read_events_and_log(ctx: Context, verdict: Verdict) -> dict[str, list[str]]
     if not verdict.pod:
         return {"events": events, "log": log}
     # The reason why a pod cannot be created is in the events of its StatefulSet.
-    missing = stuck_pods.is_pod_missing(ctx, verdict.pod)
+    is_missing = stuck_pods.is_pod_missing(ctx, verdict.pod)
     try:
         if verdict.never != "volume_not_empty":
-            found = ctx.client.events(ctx.spec.namespace, ctx.names.name if missing else verdict.pod)
-            events = [f"{event.get('reason')}: {event.get('message')}" for event in found]
-        if not missing:
+            pod_events = ctx.client.events(ctx.spec.namespace, ctx.names.name if is_missing else verdict.pod)
+            events = [f"{event.get('reason')}: {event.get('message')}" for event in pod_events]
+        if not is_missing:
             # The reason may be followed by a stack trace of a thousand lines.
             log = find_crash_cause(stuck_pods.read_last_log(ctx, verdict.pod, verdict.container))[1]
     except KubeError as error:

@@ -19,7 +19,7 @@ if t.TYPE_CHECKING:
 def check_before_finalizing_upgrade(
     observed: Observed, health: EngineHealth | None, requested_version: tuple[int, ...] | None
 ) -> list[Gate]:
-    """Return the gates before the cluster version is raised. Each gate says whether it holds.
+    """Return the gates before the cluster version is raised.
 
     C(requested_version) is the release in the tag of the requested image; None if the tag does not tell it.
     """

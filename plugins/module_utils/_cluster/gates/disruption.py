@@ -10,12 +10,12 @@ from dataclasses import replace
 from ..._common.wording import user_option_name
 from ..state import ranges
 from ..state.lost_majority import check_majority, explain_lost_majority
-from ..state.not_serving import explain_pod_outage, find_pod_with_new_store, format_node_with_pod
+from ..state.not_serving import explain_pod_outage, find_pod_that_lost_its_data, format_node_with_pod
 from ..state.pods import is_being_deleted, may_be_running
 from ..state.scheduling import CORDONED, NOT_READY, TAINTED
 from ..state.stuck_ranges import find_stuck_ranges
 from ..state.volumes import has_lost_volume
-from ..state.way_back import find_kube_node_remedy, format_kube_node_correction
+from ..state.way_back import describe_how_to_make_node_schedulable, find_kube_node_remedy
 from .gate import UNKNOWN, Gate, build_affected_items_gate, build_duration_gate
 
 if t.TYPE_CHECKING:
@@ -24,48 +24,44 @@ if t.TYPE_CHECKING:
     from ..state.observed import Observed
 
 
-def _remedy_for_down_nodes(observed: Observed, down_nodes: t.Sequence[NodeRow]) -> str:
-    """Return how to bring back database nodes that are not live, as the beginning of a sentence."""
-    pod_with_new_store = next((pod for node in down_nodes if (pod := find_pod_with_new_store(observed, node))), "")
-    if pod_with_new_store:
+def _describe_remedy_for_down_nodes(observed: Observed, down_nodes: t.Sequence[NodeRow]) -> str:
+    """Return advice on how to bring back or replace database nodes that are not live."""
+    if pod := next(filter(None, (find_pod_that_lost_its_data(observed, node) for node in down_nodes)), ""):
         return (
-            f"{pod_with_new_store} has lost its data and now serves as a new database node. Complete its replacement (playbook "
-            f"replace_node, kaiwudb_node={pod_with_new_store})"
+            f"{pod} has lost its data and now serves as a new database node. Complete its replacement first "
+            f"(playbook replace_node, kaiwudb_node={pod})."
         )
-    pods = [pod for node in down_nodes if (pod := observed.pod_of(node))]
+    pods = [pod for node in down_nodes if (pod := observed.pod_of_database_node(node))]
     if remedy := next(filter(None, (find_kube_node_remedy(observed, pod) for pod in pods)), ""):
-        return f"{remedy} Do that"
-    if pods:
-        return f"Bring it back, or replace it if its data is lost (playbook replace_node, kaiwudb_node={pods[0]}),"
-    return "Bring it back, or decommission it as dead (playbook decommission),"
+        return remedy
+    if pod := next(iter(pods), ""):
+        return f"Bring it back first, or replace it if its data is lost (playbook replace_node, kaiwudb_node={pod})."
+    return "Bring it back first, or decommission it as dead (playbook decommission)."
 
 
 def check_underreplicated_ranges(
     observed: Observed, health: EngineHealth, underreplicated_ranges: t.Sequence[ranges.Range]
 ) -> Gate:
-    """Return the gate that holds if there are no underreplicated ranges. If some can never be copied, no run waits for it."""
+    """Return the gate that fails if a range lacks replicas. The run waits for it, unless a range can never be copied."""
     stuck_ranges = find_stuck_ranges(health, observed, underreplicated_ranges)
     remedy = " ".join(item.message for item in stuck_ranges) or "Wait until the database has restored them."
     explanation = f"Range {ranges.format_ranges(underreplicated_ranges)} has too few live replicas. {remedy}"
-    return replace(
-        build_affected_items_gate("ranges_underreplicated", underreplicated_ranges, explanation),
-        hopeless=bool(stuck_ranges),
-    )
+    gate = build_affected_items_gate("ranges_underreplicated", underreplicated_ranges, explanation)
+    return replace(gate, hopeless=bool(stuck_ranges))
 
 
 def check_replicas_can_move(observed: Observed, health: EngineHealth, leaving_ids: t.Collection[int]) -> Gate:
     """Return the gate that checks whether all replicas on the leaving nodes can be copied to other nodes."""
-    stuck_ranges = find_stuck_ranges(
-        health, observed, [item for item in health.ranges if item.replicas.intersection(leaving_ids)]
-    )
-    blocked_ranges = [item for each in stuck_ranges for item in each.ranges]
+    moving_ranges = [item for item in health.ranges if item.replicas.intersection(leaving_ids)]
+    stuck_ranges = find_stuck_ranges(health, observed, moving_ranges)
+    blocked_ranges = [item for group in stuck_ranges for item in group.ranges]
     return build_affected_items_gate("ranges_can_move", blocked_ranges, " ".join(item.message for item in stuck_ranges))
 
 
 def check_before_disruption(
     observed: Observed, health: EngineHealth | None, node_id: int | None = None, pod: str = ""
 ) -> list[Gate]:
-    """Return the gates before every step that stops, restarts or removes database nodes. Each gate says whether it holds.
+    """Return the gates before every step that stops, restarts or removes database nodes.
 
     If the database does not answer, the only gate is C(engine_answers), which does not hold.
 
@@ -84,20 +80,18 @@ def check_before_disruption(
         return [Gate("engine_answers", UNKNOWN if may_answer else "no", "yes", False, explanation)]
     members = [node for node in observed.member_nodes() if node.id != node_id]
     down = [node for node in members if not node.is_up]
-    down_descriptions = [
+    nodes_that_are_not_live = [
         f"Node {node.id} is not live"
-        + (f": {explain_pod_outage(observed, name)}" if (name := observed.pod_of(node)) else "")
+        + (f": {explain_pod_outage(observed, name)}" if (name := observed.pod_of_database_node(node)) else "")
         for node in down
     ]
     others_suffix = " others" if len(members) < len(observed.member_nodes()) else ""
-    moving = [
-        f"node {format_node_with_pod(observed, node)}"
-        for node in members
-        if node.is_decommissioning or node.is_draining
-    ]
-    moving += [name for name in observed.expected_pods() if name not in observed.pods and name != pod]
+    leaving = [node for node in members if node.is_decommissioning or node.is_draining]
+    unsettled_nodes = [f"node {format_node_with_pod(observed, node)}" for node in leaving]
+    unsettled_nodes += [name for name in observed.expected_pods() if name not in observed.pods and name != pod]
     replication = health.replication(observed)
-    blocking = [f"{job.kind} {job.id}" for job in health.jobs if job.blocks_restarts]
+    unavailable_ranges, steady_seconds = replication.unavailable, health.apart
+    jobs = [f"{job.kind} {job.id}" for job in health.jobs if job.blocks_restarts]
     return [
         Gate("engine_answers", "yes", "yes", True),
         Gate(
@@ -105,31 +99,33 @@ def check_before_disruption(
             f"{len(members) - len(down)} of {len(members)}{others_suffix}",
             "all",
             not down,
-            f"{'; '.join(down_descriptions)}. {_remedy_for_down_nodes(observed, down)} before taking another one away.",
+            f"{'; '.join(nodes_that_are_not_live)}. No other node may stop while one is down. "
+            f"{_describe_remedy_for_down_nodes(observed, down)}",
         ),
         build_affected_items_gate(
             "nodes_settled",
-            moving,
-            f"Database nodes are still leaving or starting: {', '.join(moving)}. Wait until they have finished, or cancel the change.",
+            unsettled_nodes,
+            f"Database nodes are still leaving or starting: {', '.join(unsettled_nodes)}. Wait until they have "
+            "finished, or cancel the change.",
         ),
         build_affected_items_gate(
             "ranges_unavailable",
-            replication.unavailable,
-            f"No live majority: range {ranges.format_ranges(replication.unavailable)}. Bring the stopped nodes back first.",
+            unavailable_ranges,
+            f"No live majority: range {ranges.format_ranges(unavailable_ranges)}. Bring the stopped nodes back first.",
         ),
         check_underreplicated_ranges(observed, health, replication.underreplicated),
         build_duration_gate(
             "ranges_steady",
             health.whole_for,
-            health.apart,
-            f"All ranges have their replicas now. This must still be so after {health.apart:.0f} s. Wait."
+            steady_seconds,
+            f"All ranges have their replicas now. This must still be so after {steady_seconds:.0f} s. Wait."
             if replication.is_complete
-            else "Some ranges do not have all their replicas yet.",
+            else "Some ranges do not have all their replicas yet. Wait until the database has restored them.",
         ),
         build_affected_items_gate(
             "jobs_running",
-            blocking,
-            f"These database jobs are running: {', '.join(blocking)}. Wait until they end, or cancel them.",
+            jobs,
+            f"These database jobs are running: {', '.join(jobs)}. Wait until they end, or cancel them.",
         ),
     ]
 
@@ -140,12 +136,12 @@ def check_before_pod_restart(observed: Observed, health: EngineHealth | None) ->
 
 
 def check_before_stopping_cluster(observed: Observed, health: EngineHealth | None) -> list[Gate]:
-    """Return the gates before all database nodes are stopped together. Each gate says whether it holds."""
+    """Return the gates before all database nodes are stopped together."""
     return [*check_before_pod_restart(observed, health), check_rollout_finished(observed)]
 
 
 def check_before_single_replica_restart(observed: Observed, health: EngineHealth | None) -> list[Gate]:
-    """Return the gates before all nodes of a cluster without replicas restart together: running jobs and lost claims.
+    """Return the gates before a cluster with a single copy of its data restarts: no running jobs, and no lost claims.
 
     A node that is down does not prevent the restart: the database hardly works without it, and the restart may be the
     repair.
@@ -198,35 +194,35 @@ def list_pods_missing_data_at_start(observed: Observed) -> list[str]:
 def check_volumes_before_start(observed: Observed) -> Gate:
     """Return the gate that checks whether every pod of a stopped cluster will find its data.
 
-    If only one of several copies is missing, this is the gate C(nodes_live), which can be waived.
+    If only one pod lacks its data and the others have copies, return the gate C(nodes_live), which can be waived.
     """
     pods = list_pods_missing_data_at_start(observed)
-    explanation = (
-        f"The claim or volume of {', '.join(pods)} is missing, so it would start without its data. Bring it back"
-    )
+    problem = f"The claim or volume of {', '.join(pods)} is missing, so it would start without its data."
     if len(pods) != 1 or observed.replicas < 3 or observed.keeps_single_copy:
-        return build_affected_items_gate("claims_kept", pods, f"{explanation}, or restore a backup into a new cluster.")
-    explanation += (
-        f". If its data is lost for good, start the others ({user_option_name('waive')}=nodes_live), which have copies. Then "
-        f"replace it (playbook replace_node, kaiwudb_node={pods[0]})."
+        explanation = f"{problem} Bring it back, or restore a backup into a new cluster."
+        return build_affected_items_gate("claims_kept", pods, explanation)
+    (pod,) = pods
+    explanation = (
+        f"{problem} Bring it back. If its data is lost for good, start the others ({user_option_name('waive')}"
+        f"=nodes_live), which have copies. Then replace it (playbook replace_node, kaiwudb_node={pod})."
     )
     return Gate("nodes_live", f"{observed.replicas - 1} of {observed.replicas}", "all", False, explanation)
 
 
-def check_volume_node_affinity(claims_without_affinity: t.Sequence[str]) -> Gate:
+def check_no_volume_lacks_node_affinity(claims_without_affinity: t.Sequence[str]) -> Gate:
     """Return the gate that refuses a restart of pods whose data may stay behind on another Kubernetes node.
 
     C(claims_without_affinity) names the claims whose volume is a host directory without node affinity.
     """
     explanation = (
-        f"The volume of {', '.join(claims_without_affinity)} is a directory on whichever Kubernetes node its "
-        "pod starts. On another one the pod would start without its "
-        "data. Make a backup, and restore it into a cluster with local volumes (kaiwudb_storage=local)."
+        f"The volume of {', '.join(claims_without_affinity)} is a host directory without node affinity. If its pod "
+        "moved to another Kubernetes node, it would start without its data. Make a backup, and restore it into a "
+        "cluster with local volumes (kaiwudb_storage=local)."
     )
     return build_affected_items_gate("claims_kept", claims_without_affinity, explanation)
 
 
-def check_pods_can_restart(obstacles: t.Mapping[str, tuple[str, str]], causing_option: str = "") -> Gate:
+def build_gate_from_restart_obstacles(obstacles: t.Mapping[str, tuple[str, str]], causing_option: str = "") -> Gate:
     """Return the gate that checks whether pods can start again on their Kubernetes nodes after a restart.
 
     If these nodes are only not ready, the run waits for them.
@@ -235,25 +231,29 @@ def check_pods_can_restart(obstacles: t.Mapping[str, tuple[str, str]], causing_o
         obstacles: for each pod, its Kubernetes node ("" if a quota is the obstacle), and why the pod could not start.
         causing_option: the option that causes the obstacle, as name=value; "" for none.
     """
-    node, first_obstacle = next(iter(obstacles.values()), ("", ""))
+    pods_and_obstacles = "; ".join(
+        f"{pod} would not start again: {' '.join(obstacle).strip()}" for pod, obstacle in obstacles.items()
+    )
+    remedy = _describe_remedy_for_obstacle(*next(iter(obstacles.values()), ("", "")), causing_option)
+    is_only_not_ready = {cause for _node, cause in obstacles.values()} == {NOT_READY}
+    value = UNKNOWN if is_only_not_ready else str(len(obstacles))
+    return Gate("place_kept", value, "≤ 0", not obstacles, f"{pods_and_obstacles}. {remedy}")
+
+
+def _describe_remedy_for_obstacle(kube_node: str, obstacle: str, causing_option: str) -> str:
+    """Return what to do about a pod that could not start again. C(kube_node) is "" if a quota is the obstacle."""
     if causing_option:
-        correct = "Correct" if node else "Raise the quota (kubectl describe quota), or correct"
-        remedy = (
-            f"{correct} {user_option_name(causing_option)}. If the value was only given on a command line before, set "
-            f"{user_option_name('forget')}={causing_option.partition('=')[0]}."
-        )
-    elif not node:
-        remedy = "Raise the quota (kubectl describe quota), or request less for the cluster."
-    else:
-        is_correctable = first_obstacle == CORDONED or first_obstacle.startswith(TAINTED)
-        correction = (
-            format_kube_node_correction(node, first_obstacle) if is_correctable else "Allow the pod there again"
-        )
-        remedy = f"{correction}, or give the database node another Kubernetes node (playbook decommission, then replace_node)."
-    listed = "; ".join(f"{pod} would not start again: {' '.join(cause).strip()}" for pod, cause in obstacles.items())
-    all_not_ready = bool(obstacles) and all(cause == NOT_READY for _node, cause in obstacles.values())
-    value = UNKNOWN if all_not_ready else str(len(obstacles))
-    return Gate("place_kept", value, "≤ 0", not obstacles, f"{listed}. {remedy}")
+        option, name = user_option_name(causing_option), causing_option.partition("=")[0]
+        forget = f"If that value came from an earlier command line, remove it with {user_option_name('forget')}={name}."
+        if kube_node:
+            return f"Correct {option}. {forget}"
+        return f"Raise the quota (kubectl describe quota), or correct {option}. {forget}"
+    if not kube_node:
+        return "Raise the quota (kubectl describe quota), or request less for the cluster."
+    alternative = "or give the database node another Kubernetes node (playbook decommission, then replace_node)"
+    if obstacle == CORDONED or obstacle.startswith(TAINTED):
+        return f"{describe_how_to_make_node_schedulable(kube_node, obstacle)}, {alternative}."
+    return f"Make {kube_node} accept the pod again, {alternative}."
 
 
 def check_majority_without_node(
@@ -261,7 +261,8 @@ def check_majority_without_node(
 ) -> Gate:
     """Return the gate that checks whether every range keeps a live majority while one node is away for long.
 
-    Ranges that lack a replica at present are left to the gate ranges_underreplicated, unless that one is waived.
+    Ranges that already lack a replica are ignored, because the gate ranges_underreplicated reports them. If that gate
+    is waived, they count here.
     """
     is_waived = "ranges_underreplicated" in waived_gates
     ignored_ids = set() if is_waived else {item.id for item in health.replication(observed).underreplicated}
@@ -270,8 +271,8 @@ def check_majority_without_node(
     return build_affected_items_gate(
         "majority_kept",
         endangered_ranges,
-        f"Without node {node_id} there would be no live majority: range {ranges.format_ranges(endangered_ranges)}. Give its "
-        "zone three replicas first (… CONFIGURE ZONE USING num_replicas = 3), or move it.",
+        f"Without node {node_id} there would be no live majority: range {ranges.format_ranges(endangered_ranges)}. "
+        "Give the range's zone three replicas first (… CONFIGURE ZONE USING num_replicas = 3), or move the range.",
     )
 
 
@@ -290,7 +291,7 @@ def check_rollout_finished(observed: Observed) -> Gate:
         and pod["metadata"]["labels"].get("controller-revision-hash") != newest
     ]
     explanation = (
-        f"{', '.join(outdated_pods)} still run with the old template. Complete the upgrade first, or undo it by setting "
-        "image back."
+        f"{', '.join(outdated_pods)} still run with the old template. Complete the upgrade first, or undo it by "
+        f"setting {user_option_name('image')} back to the old value."
     )
     return Gate("rollout_idle", "no" if outdated_pods else "yes", "yes", not outdated_pods, explanation)

@@ -35,20 +35,19 @@ class Gate:
 
     @property
     def may_pass_later(self) -> bool:
-        """Whether waiting may help: by the rule of this gate, or because its value is not known yet."""
+        """Whether the gate may pass if the run only waits: it usually recovers by itself, or is not measured yet."""
         rule = BY_NAME[self.name]
         return not self.hopeless and (rule.mends or (rule.figures and self.value == UNKNOWN))
 
     @property
     def situation_key(self) -> str:
-        """A text that changes only if the situation does. A value in seconds is left out, because it always changes."""
+        """The gate's name and value, by which a wait detects progress. A duration is left out: it always changes."""
         return self.name if self.value.endswith(" s") else f"{self.name} {self.value}"
 
     def to_module_result(self) -> dict[str, t.Any]:
-        """Return the gate as it appears in the module's result."""
         # The sentence describes a failure, so it is left out if the gate holds.
-        kept = {name: value for name, value in asdict(self).items() if name != "hopeless"}
-        return {**kept, "sentence": "" if self.holds else self.sentence, "waits": self.is_waited_for}
+        fields = {name: value for name, value in asdict(self).items() if name != "hopeless"}
+        return {**fields, "sentence": "" if self.holds else self.sentence, "waits": self.is_waited_for}
 
     def to_progress_entry(self) -> dict[str, t.Any]:
         """Return the gate for the web page and the Lease. C(holds) is also true for a waived gate."""
@@ -57,14 +56,12 @@ class Gate:
 
     def format_gate_line(self) -> str:
         """Return the gate for a list in the plan, such as C(nodes_live 2 of 3 (all) REFUSES)."""
-        state = (
-            "" if self.holds else " (waived)" if self.waived else " waited for" if self.is_waited_for else " REFUSES"
-        )
-        return f"{self.name} {self.value} ({self.limit}){state}"
+        failure = " (waived)" if self.waived else " waited for" if self.is_waited_for else " REFUSES"
+        return f"{self.name} {self.value} ({self.limit}){'' if self.holds else failure}"
 
 
 def build_affected_items_gate(name: str, affected: t.Sequence[object], explanation: str) -> Gate:
-    """Return a gate that holds if nothing is affected."""
+    """Return a gate that passes only if the list C(affected) is empty. Its value is the length of the list."""
     return Gate(name, str(len(affected)), "≤ 0", not affected, explanation)
 
 
@@ -74,11 +71,11 @@ def build_duration_gate(name: str, seconds: float, needed_seconds: float, explan
 
 
 def mark_waived(gates: t.Iterable[Gate], waived_names: t.Collection[str]) -> list[Gate]:
-    """Return the gates. Those that do not hold are marked as waived if the user has waived them and may do so."""
+    """Return the gates, with the failed ones marked as waived if they are in C(waived_names) and can be waived."""
     waived = set(waived_names).intersection(WAIVABLE)
     return [replace(gate, waived=not gate.holds and gate.name in waived) for gate in gates]
 
 
 def refusing_gates(gates: t.Iterable[Gate]) -> list[Gate]:
-    """Return the gates that neither hold nor are waived, also those for which a run waits."""
+    """Return the gates that fail and are not waived, including those that may pass later."""
     return [gate for gate in gates if not gate.holds and not gate.waived]

@@ -19,9 +19,9 @@ def check_before_initialization(observed: Observed) -> list[Gate]:
         "journal": observed.journal.initialized,
         "a pod that serves": observed.initialized,
     }
-    trace = next((text for text, exists in traces.items() if exists), "")
+    evidence = next((text for text, exists in traces.items() if exists), "")
     explanation = (
-        f"The cluster was initialised before ({trace}). Another init would create a second cluster. Bring "
-        "its volumes back."
+        f"The cluster was initialised before ({evidence}). Another init would create a second cluster. Bring back the "
+        "volumes with its data instead."
     )
-    return [Gate("never_initialised", trace or "no trace", "no trace", not trace, explanation if trace else "")]
+    return [Gate("never_initialised", evidence or "no trace", "no trace", not evidence, explanation)]

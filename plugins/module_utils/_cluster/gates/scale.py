@@ -29,7 +29,7 @@ def check_before_scale_in(
     pod: str,
     later_node_ids: t.Collection[int] = (),
 ) -> list[Gate]:
-    """Return the gates before one database node is decommissioned. Each gate says whether it holds.
+    """Return the gates before one database node is decommissioned.
 
     C(later_node_ids) are the ids of the nodes that the same run removes after this one. Whether enough nodes remain is judged
     without all of them, so that no run begins which would have to stop half-way.
@@ -53,7 +53,8 @@ def check_before_scale_in(
     staying = [node for node in observed.member_nodes() if node.id not in leaving_ids and not node.is_decommissioning]
     live_ids = [str(node.id) for node in observed.all_database_nodes_of(pod) if node.is_live]
     explanation = (
-        f"Nodes {', '.join(live_ids)} all have the address of {pod}. Wait until the dead one no longer counts as live."
+        f"Nodes {', '.join(live_ids)} all have the address of {pod}, but only one of them can be running. Wait until "
+        "the database reports the others as dead."
     )
     gates += [
         _check_enough_nodes_remain(health, len(staying), len(staying) + len(leaving_ids)),
@@ -64,43 +65,38 @@ def check_before_scale_in(
     if not is_dead:
         gates.append(check_rollout_finished(observed))
     if leaving_ids:
-        gates.append(_check_disk_space(health.moving_and_free_bytes(observed, leaving_ids)))
+        gates.append(_check_disk_space(health.bytes_to_move_and_free_bytes(observed, leaving_ids)))
     return gates
 
 
 def _check_enough_nodes_remain(health: EngineHealth, remaining_nodes: int, current_nodes: int) -> Gate:
-    """Return the gate that checks whether enough nodes remain for the replicas of every range.
-
-    C(remaining_nodes) is the number of nodes that remain, and C(current_nodes) the number before the step.
-    """
+    """Return the gate that checks whether enough nodes remain for the replicas of every range."""
     desired = {item.desired_replicas for item in health.ranges} or {3}
     current_replicas = max(ranges.needed_replicas(number, current_nodes) for number in desired)
     needed_nodes = max(3, *(ranges.needed_replicas(number, remaining_nodes) for number in desired))
     explanation = (
-        f"{remaining_nodes} nodes would remain, but the ranges need {needed_nodes} (they have {current_replicas} replicas now). "
-        "Keep the nodes, or first lower num_replicas of the zones (ALTER RANGE default CONFIGURE ZONE "
+        f"{remaining_nodes} nodes would remain, but the ranges need {needed_nodes} (they have {current_replicas} "
+        "replicas now). Keep the nodes, or first lower num_replicas of the zones (ALTER RANGE default CONFIGURE ZONE "
         "…), but not below 3."
     )
     return Gate("nodes_needed", str(remaining_nodes), f"≥ {needed_nodes}", remaining_nodes >= needed_nodes, explanation)
 
 
 def _check_disk_space(moved_and_free_bytes: tuple[int, int] | None) -> Gate:
-    """Return the gate that checks whether the other disks have room for the data that moves.
-
-    C(moved_and_free_bytes) is the result of C(EngineHealth.moving_and_free_bytes).
-    """
+    """Return the gate that checks whether the other disks have room for the data that moves."""
     if moved_and_free_bytes is None:
-        explanation = "Some live nodes have not reported yet how much data they have. After a start this takes a minute (setting capacity.stats.period)."
+        explanation = (
+            "Some live nodes have not reported yet how much data they have. Wait: after a start this takes a minute "
+            "(setting capacity.stats.period)."
+        )
         return Gate("space", UNKNOWN, "known", False, explanation)
-    moved, free = moved_and_free_bytes
-    return Gate(
-        "space",
-        format_bytes(moved),
-        f"≤ {format_bytes(free)}",
-        moved <= free,
-        f"{format_bytes(moved)} would move, but the disks of the other nodes only have room for "
-        f"{format_bytes(free)}: a disk counts as full at {MAX_FILL_PERCENT} %. Free or add space.",
+    moved_bytes, free_bytes = moved_and_free_bytes
+    explanation = (
+        f"{format_bytes(moved_bytes)} would move, but the disks of the other nodes only have room for "
+        f"{format_bytes(free_bytes)}: a disk counts as full at {MAX_FILL_PERCENT} %. Free or add space."
     )
+    limit = f"≤ {format_bytes(free_bytes)}"
+    return Gate("space", format_bytes(moved_bytes), limit, moved_bytes <= free_bytes, explanation)
 
 
 def _check_zone_constraints(observed: Observed, health: EngineHealth, leaving_ids: t.Collection[int]) -> Gate:
@@ -110,17 +106,17 @@ def _check_zone_constraints(observed: Observed, health: EngineHealth, leaving_id
     """
     members = [node for node in observed.member_nodes() if not node.is_decommissioning or node.id in leaving_ids]
     remaining_count = sum(node.id not in leaving_ids for node in members)
-    blocking = []
+    unmet_constraints = []
     for rule in health.constraints:
         matching_nodes = [node for node in members if rule.is_met_by(node.locality)]
         staying = [node for node in matching_nodes if node.id not in leaving_ids]
         needed_nodes = ranges.needed_replicas(rule.count, remaining_count) if rule.is_for_all_replicas else rule.count
         if len(staying) < min(needed_nodes, len(matching_nodes)):
-            blocking.append(
-                f"{rule.target} requires {needed_nodes} on {rule.text}, but {len(staying)} such nodes would remain"
+            unmet_constraints.append(
+                f"{rule.target} requires {needed_nodes} on {rule.zone_config_text}, but {len(staying)} such nodes would remain"
             )
     remedy = "Change the constraint first (… CONFIGURE ZONE = 'constraints: …'), or keep the node."
-    return build_affected_items_gate("zone_constraints", blocking, f"{'; '.join(blocking)}. {remedy}")
+    return build_affected_items_gate("zone_constraints", unmet_constraints, f"{'; '.join(unmet_constraints)}. {remedy}")
 
 
 def check_node_is_empty(health: EngineHealth | None, node_id: int) -> list[Gate]:
@@ -130,14 +126,9 @@ def check_node_is_empty(health: EngineHealth | None, node_id: int) -> list[Gate]
     C(engine_answers) is returned instead.
     """
     if health is None:
-        explanation = "SQL does not answer, so it is not known what the node still has."
+        explanation = "SQL does not answer, so it is not known whether the node still has replicas. Run again later."
         return [Gate("engine_answers", "no", "yes", False, explanation)]
     remaining_ranges = [item for item in health.ranges if node_id in item.replicas]
     range_names = ranges.format_ranges(remaining_ranges)
-    return [
-        build_affected_items_gate(
-            "emptied",
-            remaining_ranges,
-            f"Node {node_id} still has replicas of range {range_names}. Wait until the database has moved them.",
-        )
-    ]
+    explanation = f"Node {node_id} still has replicas of range {range_names}. Wait until the database has moved them."
+    return [build_affected_items_gate("emptied", remaining_ranges, explanation)]

@@ -31,7 +31,12 @@ from . import (
 )
 from .plan import END_PAUSE_REMEDY, Plan, exclude_disallowed_steps
 from .rollout import plan_rollout
-from .scale import plan_recommissioning, plan_scale_in, refuse_too_few_replicas, refuse_too_few_separate_nodes
+from .scale import (
+    plan_recommissioning,
+    plan_scale_in,
+    refuse_fewer_replicas_than_pods_or_volumes,
+    refuse_too_few_nodes_for_anti_affinity,
+)
 from .spread import plan_range_split_setting
 from .step import Step, VolumeStep, build_interrupted_step
 from .step_kinds import STEP_KINDS
@@ -94,14 +99,14 @@ def plan_cluster(
         *lost_volumes.plan_volume_recoveries(spec, observed),
     ]
     switch = security.plan_security_switch(spec, observed, changes)
-    repairs, after_switch = security.split_steps_around_switch(switch, repairs)
+    repairs, after_switch = security.split_steps_before_and_after_switch(switch, repairs)
     new_volumes = make.plan_volumes(spec, observed, kube_nodes, changes)
     volume_rows = placement.build_volume_table(spec, observed, new_volumes, zones_by_kube_node(kube_nodes))
     interrupted_id = _find_interrupted_step_id(spec, observed)
     later_steps = [
         *new_volumes,
         *locality.plan_topology_configmap(spec, observed, volume_rows, kube_nodes, changes),
-        *_plan_statefulset(spec, observed, kube_nodes, changes),
+        *_plan_statefulset_creation(spec, observed, kube_nodes, changes),
         *_plan_initialization(spec, observed, interrupted_id),
         *(plan_range_split_setting(spec, observed, changes) if exists else ()),
         *switch,
@@ -110,25 +115,27 @@ def plan_cluster(
     ]
     held_steps: list[Step] = []
     if exists and not switch:
-        node_steps, held_steps = _plan_node_changes(spec, observed, profile, can_expand_volumes, changes, health)
+        node_steps, held_steps = _plan_resize_scaling_and_rollout(
+            spec, observed, profile, can_expand_volumes, changes, health
+        )
         later_steps += node_steps
     if exists:
-        repairs += _plan_interrupted_step(observed, interrupted_id, [*repairs, *later_steps])
+        repairs += _plan_resuming_interrupted_step(observed, interrupted_id, [*repairs, *later_steps])
     else:  # for pods that the new StatefulSet adopts
         later_steps += claims.plan_claim_replacements(spec, observed)
     steps = [*repairs, *later_steps]
     planned_kinds = {step.kind for step in steps}
     steps = [step for step in steps if step.kind_properties.included_in not in planned_kinds]
     if exists:
-        steps += _plan_final_steps(spec, observed, steps, volumes_only)
+        steps += _plan_final_wait_and_cleanup(spec, observed, steps, volumes_only)
         if observed.initialized and not held_steps:
-            steps += rollout.plan_upgrade_end(spec, observed, profile, steps)
+            steps += rollout.plan_upgrade_finalization(spec, observed, profile, steps)
     # A run that is not allowed to change these objects, such as a scale out, leaves them to a later run.
     for change in sql_changes:
         changes.update(change.diff)
         steps.append(Step(f"sql/{change.id}", change.title, "reconfigure" if observed.initialized else "initialize"))
     steps += backup_schedule.plan_backup_program_update(spec, observed, program_version, steps)
-    steps, paused_steps = _separate_paused_steps(spec, observed, steps, changes)
+    steps, paused_steps = _postpone_steps_if_paused(spec, observed, steps, changes)
     plan = Plan(
         "",
         tuple(steps),
@@ -143,7 +150,7 @@ def plan_cluster(
             *cert_manager.warn_of_failed_renewals(observed),
             *objects.warn_of_missing_rights(spec, observed),
             *objects.warn_of_open_http_port(spec, profile),
-            *(() if volumes_only else single_replica.warn_of_missing_backups(spec)),
+            *(() if volumes_only else single_replica.warn_of_missing_backup_schedule(spec)),
             *describe_lost_stores(observed).values(),
         ),
     )
@@ -153,7 +160,7 @@ def plan_cluster(
     allowed_changes = [change for change in sql_changes if f"sql/{change.id}" in allowed_ids]
     refuse_unconfirmed_deletion(allowed_changes, spec.confirm, spec.name)
     security.refuse_unsafe_security_switch(spec, observed, switch, plan.steps)
-    single_replica.refuse_data_loss_or_outage(spec, observed, plan.steps)
+    single_replica.refuse_node_removal_or_unconfirmed_outage(spec, observed, plan.steps)
     claims.refuse_loss_of_terminating_volumes(observed, plan.steps)
     steps = [*plan.steps]
     # The step that waits for pods may be missing now, because its operation is not allowed in this run.
@@ -164,14 +171,14 @@ def plan_cluster(
     return replace(plan, headline=headline, steps=tuple(steps), warnings=warnings)
 
 
-def _plan_statefulset(
+def _plan_statefulset_creation(
     spec: Spec, observed: Observed, kube_nodes: t.Sequence[Object] | None, changes: Changes
 ) -> list[Step]:
     """Return the step that creates the StatefulSet, or that changes its template before the cluster is initialised."""
     if observed.statefulset is None:
-        refuse_too_few_replicas(spec, observed)
-        taken = ", with the pods that run already" if observed.pods else ""
-        title = f"{pluralize(spec.replicas, 'pod')} of {spec.image}{taken}"
+        refuse_fewer_replicas_than_pods_or_volumes(spec, observed)
+        adopted = ", with the pods that run already" if observed.pods else ""
+        title = f"{pluralize(spec.replicas, 'pod')} of {spec.image}{adopted}"
         changes[f"StatefulSet/{spec.name} spec.replicas"] = (None, spec.replicas)
         changes[f"StatefulSet/{spec.name} image"] = (None, spec.image)
     elif not observed.initialized and (rollout.outdated_pods(spec, observed) or observed.image != spec.image):
@@ -179,7 +186,7 @@ def _plan_statefulset(
         title = "not initialised yet, all pods get the new template at once"
         changes[f"StatefulSet/{spec.name} image"] = (observed.image, spec.image)
     else:
-        refuse_too_few_separate_nodes(spec, observed, kube_nodes)
+        refuse_too_few_nodes_for_anti_affinity(spec, observed, kube_nodes)
         return []
     return [Step(f"create/StatefulSet/{spec.name}", title, "create", requested=True)]
 
@@ -193,16 +200,14 @@ def _plan_initialization(spec: Spec, observed: Observed, interrupted_id: str) ->
     if (not observed.initialized and not spec.single_node) or interrupted_id == "initialize":
         return [Step("initialize", f"once, at {observed.names.pod_name(0)}", "initialize")]
     if not observed.journal.initialized:
-        summary = (
-            "of a cluster that was initialised before"
-            if observed.initialized
-            else "of the single node, which needs no init"
+        owner = (
+            "a cluster that was initialised before" if observed.initialized else "the single node, which needs no init"
         )
-        return [Step("remember", f"wait until it serves, and record the id {summary}", "initialize")]
+        return [Step("remember", f"wait until it serves, and record the id of {owner}", "initialize")]
     return [] if observed.statefulset is not None else [Step("settle", "wait until every pod is ready and live")]
 
 
-def _plan_node_changes(
+def _plan_resize_scaling_and_rollout(
     spec: Spec,
     observed: Observed,
     profile: Profile,
@@ -219,12 +224,12 @@ def _plan_node_changes(
         *resize.plan_larger_claims(spec, observed, can_expand_volumes, changes),
         *plan_scale_in(spec, observed, changes),
     ]
-    rollout, held_steps = plan_rollout(spec, observed, profile, changes, health) if observed.initialized else ([], [])
-    joining = scale.plan_scale_out(spec, observed, changes)
-    return ([*steps, *rollout], [*held_steps, *joining]) if held_steps else ([*steps, *rollout, *joining], [])
+    restarts, held_steps = plan_rollout(spec, observed, profile, changes, health) if observed.initialized else ([], [])
+    scale_outs = scale.plan_scale_out(spec, observed, changes)
+    return ([*steps, *restarts], [*held_steps, *scale_outs]) if held_steps else ([*steps, *restarts, *scale_outs], [])
 
 
-def _plan_interrupted_step(observed: Observed, interrupted_id: str, steps: t.Sequence[Step]) -> list[Step]:
+def _plan_resuming_interrupted_step(observed: Observed, interrupted_id: str, steps: t.Sequence[Step]) -> list[Step]:
     """Return the step with the id C(interrupted_id), which an earlier run did not complete, unless it is planned anyway."""
     if not interrupted_id or interrupted_id in [step.id for step in steps]:
         return []
@@ -234,21 +239,16 @@ def _plan_interrupted_step(observed: Observed, interrupted_id: str, steps: t.Seq
     return [build_interrupted_step(interrupted_id, "was interrupted, and is completed now", operation, pod)]
 
 
-def _plan_final_steps(
+def _plan_final_wait_and_cleanup(
     spec: Spec, observed: Observed, earlier_steps: t.Sequence[Step], volumes_only: bool
 ) -> list[Step]:
-    """Return the steps that follow C(earlier_steps) on a live cluster.
-
-    They wait for pods that are down, and complete what earlier runs left open.
-    """
+    """Return the last steps of a plan: wait for pods that are down, and clean up after earlier runs."""
     final_steps = [] if volumes_only else _plan_wait_for_pods(observed, earlier_steps)
     if final_steps:
         final_steps += identity.plan_owner_records_after_join(spec, observed)
-    if observed.journal.window and is_settled(observed):
-        title = (
-            f"the setting that was raised for the maintenance of {observed.journal.window.get('node')} goes back "
-            f"to {observed.journal.window.get('was')}"
-        )
+    if (window := observed.journal.window) and is_settled(observed):
+        kube_node, earlier_value = window.get("node"), window.get("was")
+        title = f"the setting that was raised for the maintenance of {kube_node} goes back to {earlier_value}"
         final_steps.append(Step("restore/window", title))
     unfinished_operation = observed.journal.operation.name
     staying_pods = [pod for pod in observed.journal.leaving_pods if pod in observed.expected_pods()[: spec.replicas]]
@@ -259,7 +259,7 @@ def _plan_final_steps(
     return final_steps
 
 
-def _separate_paused_steps(
+def _postpone_steps_if_paused(
     spec: Spec, observed: Observed, steps: list[Step], changes: Changes
 ) -> tuple[list[Step], list[Step]]:
     """Return the steps that this run may do if the cluster is paused, and those that wait for the end of the pause.
@@ -278,9 +278,9 @@ def _separate_paused_steps(
         return [Step("pause", "later runs change nothing")], steps
     if observed.paused_by and desired is None and any(step.kind_properties.writes for step in steps):
         if any(step.requested for step in steps):
-            more = f" and {len(steps) - 1} more steps" if steps[1:] else ""
-            explanation = f"{spec.name} is paused ({observed.paused_by}), but needs {steps[0].id}{more}"
-            raise Refusal(explanation, "paused", END_PAUSE_REMEDY, step=steps[0].id, resumable=False)
+            first_step, more = steps[0].id, f" and {len(steps) - 1} more steps" if steps[1:] else ""
+            explanation = f"{spec.name} is paused ({observed.paused_by}), but this run would do {first_step}{more}"
+            raise Refusal(explanation, "paused", END_PAUSE_REMEDY, step=first_step, resumable=False)
         changes.clear()
         return [], steps
     if observed.paused_by and desired is False:
@@ -289,21 +289,21 @@ def _separate_paused_steps(
     return steps, []
 
 
-def _refuse_unfinished_operations(observed: Observed) -> None:
-    """Raise Refusal if another playbook must first complete a replacement or maintenance. Call it while pods are down."""
+def _refuse_during_replacement_or_maintenance(observed: Observed) -> None:
+    """Raise Refusal if a node replacement or maintenance is unfinished. Call this only while pods are down."""
     if check_majority(observed).never:  # then the replacement can never be completed
         return
-    window = observed.journal.window
-    for pod in sorted(set(observed.journal.replacing).intersection(observed.expected_pods())):
-        replacement = observed.journal.replacing[pod]
-        explanation = f"{replacement.get('who')} began to replace {pod} at {replacement.get('since')}. This is incomplete, and not every pod serves"
+    if pod := min(set(observed.journal.replacing).intersection(observed.expected_pods()), default=""):
+        user, since = map(observed.journal.replacing[pod].get, ("who", "since"))
+        explanation = f"{user} began to replace {pod} at {since}. This is incomplete, and not every pod serves"
         remedy = f"Complete it first (playbook replace_node, kaiwudb_node={pod})."
         raise Refusal(explanation, "replace_interrupted", remedy, node=pod)
-    if window:
+    if observed.journal.window:
+        node, user, since = map(observed.journal.window.get, ("node", "who", "since"))
         raise Refusal(
-            f"Kubernetes node {window.get('node')} is in maintenance since {window.get('since')} ({window.get('who')}), and not every pod serves",
+            f"Kubernetes node {node} is in maintenance since {since} ({user}), and not every pod serves",
             "maintenance",
-            f"End it (playbook maintain_node, kaiwudb_kubernetes_node={window.get('node')}, kaiwudb_maintenance_state=ready).",
+            f"End it (playbook maintain_node, kaiwudb_kubernetes_node={node}, kaiwudb_maintenance_state=ready).",
         )
 
 
@@ -340,7 +340,7 @@ def _plan_wait_for_pods(observed: Observed, steps: t.Sequence[Step]) -> list[Ste
         return []
     # A scale out also waits for every pod, but only after it has begun. So refuse it here.
     if not waits or any(step.kind_properties.adds_node for step in steps):
-        _refuse_unfinished_operations(observed)
+        _refuse_during_replacement_or_maintenance(observed)
     return [] if waits else [Step("settle", "wait until every pod is ready and live")]
 
 
@@ -350,25 +350,18 @@ def _refuse_impossible_changes(spec: Spec, observed: Observed) -> None:
         return
     size = volumes.claim_template_size(observed.statefulset)
     if size and "storage_size" in spec.requested and volumes.is_smaller(spec.storage_size, size):
-        raise InputError(
-            "storage_size", f"{spec.storage_size} would shrink the volumes from {size}; allowed are {size} and more"
-        )
+        problem = f"{spec.storage_size} would shrink the volumes from {size}; allowed are {size} and more"
+        raise InputError("storage_size", problem)
     if spec.single_replica and spec.replicas < observed.replicas:
-        raise single_replica.build_node_loss_refusal(
-            observed, f"{user_option_name('replicas')}: {observed.replicas} → {spec.replicas} would take a node away"
-        )
-    # C(single_node) can never change, because the database writes the start mode into each store.
+        change = f"{user_option_name('replicas')}: {observed.replicas} → {spec.replicas}"
+        raise single_replica.build_node_removal_refusal(observed, change)
     if not spec.single_node and spec.replicas < 3 and "replicas" not in spec.requested:
-        raise InputError(
-            "replicas",
-            f"somebody else scaled the StatefulSet to {spec.replicas}; give the number of nodes that you "
-            "want: allowed are 3 and more",
-        )
+        problem = f"somebody else scaled the StatefulSet to {spec.replicas}, which is too few"
+        raise InputError("replicas", f"{problem}. Give the number of nodes that you want; allowed are 3 and more")
+    # C(single_node) can never change, because the database writes the start mode into each store.
     if spec.single_node and spec.replicas != 1:
-        raise InputError(
-            "replicas",
-            f"{spec.replicas} is not possible: a cluster that was created with a single node keeps one node; allowed is 1",
-        )
+        problem = f"{spec.replicas} is not possible: a cluster that was created with a single node keeps one node"
+        raise InputError("replicas", f"{problem}; allowed is 1")
 
 
 def _format_headline(spec: Spec, observed: Observed, steps: t.Sequence[Step], held_steps: t.Sequence[Step]) -> str:
@@ -381,19 +374,17 @@ def _format_headline(spec: Spec, observed: Observed, steps: t.Sequence[Step], he
         parts = [f"take over {pluralize(existing_pods, 'pod')}"] if existing_pods else []
         parts += [f"create {pluralize(new_pods, 'node')} of {spec.image} in {spec.namespace}"] if new_pods else []
         return f"{spec.name}: {', '.join(parts)}"
-    parts = list(dict.fromkeys(_describe_step(step, spec, observed) for step in steps))
+    parts = list(dict.fromkeys(_describe_step_for_headline(step, spec, observed) for step in steps))
     held_suffix = f", then stops with {held_pods} left" if held_steps else ""
     return f"{spec.name}: {', '.join(parts)}, {pluralize(len(steps), 'step')}{held_suffix}"
 
 
-def _describe_step(step: Step, spec: Spec, observed: Observed) -> str:
-    """Return what a step does, in words for the headline."""
+def _describe_step_for_headline(step: Step, spec: Spec, observed: Observed) -> str:
     if step.kind_properties.keeps_node:
         return f"{step.pod} stays"
     if step.operation == "upgrade":
-        return (
-            f"upgrade {observed.image} → {spec.image}" if observed.image != spec.image else f"upgrade to {spec.image}"
-        )
+        is_new_image = observed.image != spec.image
+        return f"upgrade {observed.image} → {spec.image}" if is_new_image else f"upgrade to {spec.image}"
     size = f"{observed.replicas}→{spec.replicas}"
     if step.operation == "scale_in":
         return f"scale in {size}" if observed.replicas > spec.replicas else "complete a scale in"

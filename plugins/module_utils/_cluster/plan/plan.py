@@ -78,29 +78,24 @@ class Plan:
     def format_plan_lines(self) -> list[str]:
         """Return the plan as lines of text for the user."""
         rows = [(index, step.id, step.title) for index, step in enumerate(self.steps, 1)]
-        lines = [
-            self.headline,
-            *(f"  {line}" for line in format_table((), rows, max_width=UNLIMITED_WIDTH, right_aligned=(0,))),
-        ]
-        lines += [f"  {row['option']} {row['value']}: {row['why']}" for row in self.decided]
-        lines += [f"  {line}" for line in format_volume_table(self.placement)]
-        lines += [f"  {line}" for line in kept_options.format_earlier_options(self.kept)]
+        lines = format_table((), rows, max_width=UNLIMITED_WIDTH, right_aligned=(0,))
+        lines += [f"{row['option']} {row['value']}: {row['why']}" for row in self.decided]
+        lines += format_volume_table(self.placement)
+        lines += kept_options.format_earlier_options(self.kept)
         if self.gates:
-            lines.append("  gates  " + " · ".join(gate.format_gate_line() for gate in self.gates))
+            lines.append("gates  " + " · ".join(gate.format_gate_line() for gate in self.gates))
         if self.remaining:
             summary = "left for a later run" if self.held or self.paused else "not allowed in this run"
-            lines.append(f"  {summary}: {', '.join(step.id for step in self.remaining)}")
-        return lines
+            lines.append(f"{summary}: {', '.join(step.id for step in self.remaining)}")
+        return [self.headline, *(f"  {line}" for line in lines)]
 
     def build_ansible_diff(self) -> dict[str, str]:
         """Return the changes in the format of Ansible's diff, one line per field."""
-
-        def format_side(side: int) -> str:
-            return "".join(
-                f"{path}: {values[side]}\n" for path, values in sorted(self.changes.items()) if values[side] is not None
-            )
-
-        return {"before": format_side(0), "after": format_side(1)}
+        changes = sorted(self.changes.items())
+        return {
+            "before": "".join(f"{path}: {old}\n" for path, (old, _new) in changes if old is not None),
+            "after": "".join(f"{path}: {new}\n" for path, (_old, new) in changes if new is not None),
+        }
 
 
 VOLUME_COLUMNS = ("ordinal", "kubernetes_node", "zone", "directory", "size", "why")  # columns of the table of volumes
@@ -119,60 +114,44 @@ _PLAYBOOKS = {"scale_in": "scale", "upgrade": "upgrade", "finalize": "finalize",
 def exclude_disallowed_steps(plan: Plan, spec: Spec) -> Plan:
     """Return the plan without the steps that option C(operations) does not allow. These are listed as remaining steps.
 
-    Raise Refusal if the user asked for one of them in this run.
+    Raise Refusal if the user asked for one of them in this run, or for a step that depends on one.
     """
     disallowed_steps = [step for step in plan.steps if step.operation and step.operation not in spec.operations]
-    requested_step = next((step for step in disallowed_steps if step.requested), None)
-    if requested_step:
-        operation = requested_step.operation
-        remedy = (
-            f"If you want this change, run playbook {_PLAYBOOKS.get(operation, 'deploy')}. If not, "
-            f"correct the inventory ({requested_step.title}). In your own play, add {operation} to"
-        )
-        raise _build_disallowed_step_refusal(spec, requested_step, "", remedy)
     if not disallowed_steps:
         return plan
-    _refuse_steps_without_prerequisite(disallowed_steps, plan, spec)
-    # All steps after the initialisation need it. Other steps do not depend on each other.
-    allowed_end = next(
-        (at for at, step in enumerate(plan.steps) if step in disallowed_steps and step.id == "initialize"),
-        len(plan.steps),
-    )
-    first_unreachable = next((step for step in plan.steps[allowed_end:] if step.requested), None)
-    if first_unreachable:
-        remedy = "Run playbook deploy, or add initialize to"
-        raise _build_disallowed_step_refusal(
-            spec, first_unreachable, "the cluster must be initialised first, and ", remedy
-        )
-    allowed = tuple(step for step in plan.steps[:allowed_end] if step not in disallowed_steps)
-    return replace(
-        plan, steps=allowed, remaining=(*(step for step in plan.steps if step not in allowed), *plan.remaining)
-    )
-
-
-def _refuse_steps_without_prerequisite(disallowed_steps: t.Sequence[Step], plan: Plan, spec: Spec) -> None:
-    """Raise Refusal if a pod would join although a step that must come first for this pod is not allowed.
-
-    An example is the end of an interrupted scale in: without it, the new pod would use the old node's data.
-    """
+    if requested_step := next((step for step in disallowed_steps if step.requested), None):
+        raise _build_disallowed_step_refusal(spec, requested_step)
     for step in plan.steps:
+        # An example is the end of an interrupted scale in: without it, the new pod would use the old node's data.
         prerequisite = next((item for item in disallowed_steps if item.pod and item.pod == step.pod), None)
-        if step.kind_properties.adds_node and step not in disallowed_steps and prerequisite is not None:
-            condition = f"{prerequisite.id} of an earlier run must be completed first, and "
-            remedy = f"Run playbook scale, or add {prerequisite.operation} to"
-            raise _build_disallowed_step_refusal(spec, step, condition, remedy, node=step.pod)
+        if step.kind_properties.adds_node and step not in disallowed_steps and prerequisite:
+            raise _build_prerequisite_refusal(spec, step, prerequisite, node=step.pod)
+    # All steps after the initialisation need it. Other steps do not depend on each other.
+    initialization = next((step for step in disallowed_steps if step.id == "initialize"), None)
+    end = plan.steps.index(initialization) if initialization else len(plan.steps)
+    if initialization and (requested_step := next((step for step in plan.steps[end:] if step.requested), None)):
+        raise _build_prerequisite_refusal(spec, requested_step, initialization)
+    allowed = tuple(step for step in plan.steps[:end] if step not in disallowed_steps)
+    excluded = [step for step in plan.steps if step not in allowed]
+    return replace(plan, steps=allowed, remaining=(*excluded, *plan.remaining))
 
 
-def _build_disallowed_step_refusal(spec: Spec, step: Step, condition: str, remedy: str, **facts: t.Any) -> Refusal:
-    """Return the refusal of a step that option C(operations) does not allow.
-
-    In the message, C(condition) comes before the allowed operations, and C(remedy) before the name of the option.
-    """
-    return Refusal(
-        f"{step.id} is needed, but {condition}this run is limited to the operations {', '.join(spec.operations)}",
-        "operation_not_allowed",
-        f"{remedy} {user_option_name('operations')}.",
-        step=step.id,
-        resumable=False,
-        **facts,
+def _build_disallowed_step_refusal(spec: Spec, step: Step) -> Refusal:
+    step_id, playbook = step.id, _PLAYBOOKS.get(step.operation, "deploy")
+    explanation = f"{step_id} is needed, but this run is limited to the operations {', '.join(spec.operations)}"
+    remedy = (
+        f"If you want this change, run playbook {playbook}. If not, correct the inventory ({step.title}). In your own "
+        f"play, add {step.operation} to {user_option_name('operations')}."
     )
+    return Refusal(explanation, "operation_not_allowed", remedy, step=step_id, resumable=False)
+
+
+def _build_prerequisite_refusal(spec: Spec, step: Step, prerequisite: Step, **facts: t.Any) -> Refusal:
+    """Return the refusal of an allowed step that depends on a step which option C(operations) does not allow."""
+    step_id, operations = step.id, ", ".join(spec.operations)
+    condition, playbook = f"{prerequisite.id} of an earlier run must be completed first", "scale"
+    if prerequisite.id == "initialize":
+        condition, playbook = "the cluster must be initialised first", "deploy"
+    explanation = f"{step_id} is needed, but {condition}, and this run is limited to the operations {operations}"
+    remedy = f"Run playbook {playbook}, or add {prerequisite.operation} to {user_option_name('operations')}."
+    return Refusal(explanation, "operation_not_allowed", remedy, step=step_id, resumable=False, **facts)

@@ -34,15 +34,15 @@ class RestartBatch:
     endangered_ranges: tuple[Range, ...] = ()  # the ranges that would lose their majority with it
 
 
-def locality_up_to_zone(locality: str | None) -> str:
+def cut_locality_after_zone(locality: str | None) -> str:
     """Return the locality up to its tier C(zone), such as C(region=eu-1,zone=eu-1a); "" if it has no zone."""
     tiers = [tier.strip() for tier in (locality or "").split(",")]
     end = next((at for at, tier in enumerate(tiers, 1) if tier.startswith("zone=")), 0)
     return ",".join(tiers[:end])
 
 
-def _count_spare_replicas(item: Range, live_ids: t.Collection[int]) -> int:
-    """Return how many live replicas the range can lose and still have a majority; 0 also if it has none now."""
+def _count_replicas_above_majority(item: Range, live_ids: t.Collection[int]) -> int:
+    """Return how many live replicas the range can lose and still have a majority; 0 if it has no majority now."""
     return max(0, len(item.replicas.intersection(live_ids)) - len(item.replicas) // 2 - 1)
 
 
@@ -55,14 +55,12 @@ def choose_restart_batch(
 ) -> RestartBatch:
     """Return the largest set of nodes of one zone that can restart together.
 
-    Every range keeps a majority of its replicas on live nodes outside the set. A single node may always restart, as without this
-    option: what must hold for that is up to the gates.
+    Every range keeps a majority of its replicas on live nodes outside the set. The set has at least one node, because
+    the gates decide whether a single node may restart.
 
     Args:
         candidates: ids of the nodes that have to restart.
         zones: the zone of each node. A node without a zone restarts alone.
-        all_ranges: all ranges.
-        live_ids: ids of the nodes that count as live.
         limit: the largest allowed size; None for no limit.
     """
     members_by_zone = [
@@ -79,7 +77,7 @@ def choose_restart_batch(
     endangered_ranges = tuple(
         item
         for item in all_ranges
-        if len(item.replicas.intersection((*largest, left_out))) > _count_spare_replicas(item, live_ids)
+        if len(item.replicas.intersection((*largest, left_out))) > _count_replicas_above_majority(item, live_ids)
     )
     return RestartBatch(largest, left_out, endangered_ranges)
 
@@ -92,57 +90,55 @@ def _find_largest_batch(
     spare: dict[frozenset[int], int] = {}
     for item in all_ranges:
         replicas_in_zone = item.replicas.intersection(members)
-        if len(replicas_in_zone) > (left := _count_spare_replicas(item, live_ids)):
+        if len(replicas_in_zone) > (left := _count_replicas_above_majority(item, live_ids)):
             spare[replicas_in_zone] = min(left, spare.get(replicas_in_zone, left))
-    rules = [*spare.items()]
     # Nodes that share few ranges with others come first, so that the first set found is a good one.
-    order = sorted(members, key=lambda node: sum(node in replicas_in_zone for replicas_in_zone, _left in rules))
+    order = sorted(members, key=lambda node: sum(node in replicas_in_zone for replicas_in_zone in spare))
     best: tuple[int, ...] = ()
     size_limit, tries = limit or len(members), 0
 
-    def extend_batch(chosen: tuple[int, ...], rest: t.Sequence[int]) -> None:
+    def search_larger_batches(chosen: tuple[int, ...], rest: t.Sequence[int]) -> None:
         nonlocal best, tries
         tries += 1
         best = chosen if len(chosen) > len(best) else best
         for at, node in enumerate(rest):
             if len(best) >= size_limit or len(chosen) + len(rest) - at <= len(best) or tries > _TRIES:
                 return
-            more = (*chosen, node)
-            if all(len(replicas_in_zone.intersection(more)) <= left for replicas_in_zone, left in rules):
-                extend_batch(more, rest[at + 1 :])
+            larger = (*chosen, node)
+            if all(len(replicas_in_zone.intersection(larger)) <= left for replicas_in_zone, left in spare.items()):
+                search_larger_batches(larger, rest[at + 1 :])
 
-    extend_batch((), order)
+    search_larger_batches((), order)
     return tuple(node for node in members if node in best)
 
 
-def restart_batch_limit(spec: Spec) -> int | None:
+def max_pods_per_restart(spec: Spec) -> int | None:
     """Return how many pods may restart together at most; None for all of a zone."""
     return None if spec.restart_together == ZONE else int(spec.restart_together)
 
 
 def may_restart_together(spec: Spec) -> bool:
-    """Return whether several pods may restart together. The pods of a canary restart one after the other."""
-    return restart_batch_limit(spec) != 1 and not spec.pause_after and not spec.single_replica
+    """Return whether the options let several pods restart at the same time. With C(pause_after) they never do."""
+    return max_pods_per_restart(spec) != 1 and not spec.pause_after and not spec.single_replica
 
 
-def choose_pods_to_restart(spec: Spec, observed: Observed, health: EngineHealth, pods: t.Sequence[str]) -> list[str]:
+def choose_pods_to_restart_together(
+    spec: Spec, observed: Observed, health: EngineHealth, pods: t.Sequence[str]
+) -> list[str]:
     """Return the largest set of these pods that can restart together at this moment."""
     nodes = {node.id: pod for pod in pods if (node := observed.database_node_of(pod))}
-    zones = {node.id: locality_up_to_zone(node.locality) for node in observed.member_nodes()}
+    zones = {node.id: cut_locality_after_zone(node.locality) for node in observed.member_nodes()}
     live_ids = {node.id for node in observed.member_nodes() if node.is_up}
-    return [
-        nodes[node]
-        for node in choose_restart_batch([*nodes], zones, health.ranges, live_ids, restart_batch_limit(spec)).nodes
-    ]
+    batch = choose_restart_batch([*nodes], zones, health.ranges, live_ids, max_pods_per_restart(spec))
+    return [nodes[node] for node in batch.nodes]
 
 
-def combine_restart_steps(
+def group_restart_steps_into_batches(
     spec: Spec, observed: Observed, health: EngineHealth, steps: t.Sequence[RestartStep]
 ) -> list[RestartStep]:
-    """Return the steps that restart these pods, with as many pods in each step as the ranges allow.
+    """Merge the restart steps of single pods into steps that restart as many pods at once as the ranges allow.
 
-    Pods that are down come first, because others can only restart once these are back. They all restart together: none of them
-    serves anybody.
+    Pods that are down restart first and all together, because others can only restart once these are back.
     """
     revert_steps = [step for step in steps if not step.kind_properties.restarts_pods]
     down_steps = [step for step in steps if step not in revert_steps and observed.is_certainly_down(step.pod)]
@@ -151,11 +147,11 @@ def combine_restart_steps(
         for step in steps
         if step not in [*revert_steps, *down_steps] and (node := observed.database_node_of(step.pod))
     }
-    zones = {node.id: locality_up_to_zone(node.locality) for node in observed.member_nodes()}
+    zones = {node.id: cut_locality_after_zone(node.locality) for node in observed.member_nodes()}
     live_ids = {node.id for node in observed.member_nodes()}  # each restart waits until all nodes are live
     combined_steps = [*revert_steps, *([_merge_restart_steps(down_steps, "down anyway")] if down_steps else ())]
     while step_by_node:
-        batch = choose_restart_batch([*step_by_node], zones, health.ranges, live_ids, restart_batch_limit(spec))
+        batch = choose_restart_batch([*step_by_node], zones, health.ranges, live_ids, max_pods_per_restart(spec))
         combined_steps.append(_build_batch_step([step_by_node.pop(node) for node in batch.nodes], zones, batch))
     return [
         replace(step, later_pods=tuple(pod for others in combined_steps[number:] for pod in others.batch))
@@ -164,14 +160,15 @@ def combine_restart_steps(
 
 
 def _build_batch_step(steps: t.Sequence[RestartStep], zones: t.Mapping[int, str], batch: RestartBatch) -> RestartStep:
-    """Return the step that restarts the pods of a batch. Its title says why it has not more of them."""
+    """Return the step that restarts the pods of a batch. Its title says why the batch is not larger."""
     zone = zones.get(batch.nodes[0], "")
     merged_step = _merge_restart_steps(steps, zone)
     title = merged_step.title
     if not zone:
         title += "; alone, because the database does not know its zone"
     elif batch.endangered_ranges:
-        title += f"; node {batch.left_out} not with it, for range {ranges.format_ranges(batch.endangered_ranges, 2)} would lose its majority"
+        range_names = ranges.format_ranges(batch.endangered_ranges, 2)
+        title += f"; node {batch.left_out} not with it, for range {range_names} would lose its majority"
     return replace(merged_step, title=title)
 
 

@@ -62,18 +62,16 @@ def restart_id_to_continue(requested_options: t.Mapping[str, t.Any], observed: O
     restarting all pods again.
     """
     journal, former_id = observed.journal, str(observed.stored_options.get("restart_id") or "")
-    if journal.operation.name != "reconfigure" or not all(
-        map(_TIME.fullmatch, (former_id, str(requested_options.get("restart_id"))))
-    ):
+    are_times = all(map(_TIME.fullmatch, (former_id, str(requested_options.get("restart_id")))))
+    if journal.operation.name != "reconfigure" or not are_times:
         return ""
     # A run that was killed right after it wrote the template has not recorded the option yet.
     is_recorded = journal.options.get("restart_id") == former_id
-    return (
-        "" if is_recorded and journal.given.get("restart_id", {}).get("since") != journal.operation.since else former_id
-    )
+    is_from_this_operation = journal.given.get("restart_id", {}).get("since") == journal.operation.since
+    return former_id if is_from_this_operation or not is_recorded else ""
 
 
-def _is_rollout_of_options(spec: Spec, observed: Observed) -> bool:
+def _is_options_only_rollout_unfinished(spec: Spec, observed: Observed) -> bool:
     """Return whether the unfinished rollout changes only options, and not the image.
 
     Then pods with the old template need no upgrade, even if a webhook has changed the name of their image.
@@ -87,7 +85,7 @@ def _is_rollout_of_options(spec: Spec, observed: Observed) -> bool:
 def outdated_pods(spec: Spec, observed: Observed) -> list[str]:
     """Return the pods that do not have the wanted image and template, from the highest ordinal down.
 
-    If there are any, pods that are missing are among them.
+    During a rollout, missing pods count as outdated, too.
     """
     if observed.statefulset is None:
         return []
@@ -100,15 +98,11 @@ def outdated_pods(spec: Spec, observed: Observed) -> list[str]:
     edited_pods = find_pods_broken_by_edit(observed) if has_wanted_image and not all_outdated else []
 
     def is_outdated(pod: Object) -> bool:
-        has_old_revision = is_status_current and not has_newest_template(observed, pod)
-        return (
-            all_outdated or requested_image_of(observed, pod) != spec.image or (has_wanted_image and has_old_revision)
-        )
+        has_old_revision = has_wanted_image and is_status_current and not has_newest_template(observed, pod)
+        return all_outdated or requested_image_of(observed, pod) != spec.image or has_old_revision
 
     names = observed.expected_pods()[: spec.replicas]
-    outdated = {
-        name for name in names if name in observed.pods and name not in edited_pods and is_outdated(observed.pods[name])
-    }
+    outdated = {name for name, pod in observed.pods.items() if name in names and is_outdated(pod)} - set(edited_pods)
     if has_wanted_image and not all_outdated and not outdated:
         return []
     return [name for name in reversed(names) if name in outdated or name not in observed.pods]
@@ -117,8 +111,8 @@ def outdated_pods(spec: Spec, observed: Observed) -> list[str]:
 def _find_pods_to_revert(observed: Observed, outdated: t.Sequence[str]) -> list[str]:
     """Return the outdated pods that must return to the previous template first, because they are down with the new one.
 
-    This is only needed if a pod with a higher ordinal is ready. The StatefulSet controller would update that pod first, but the gates do
-    not allow it to restart while others are down. C(outdated) has the pods from the highest ordinal down.
+    This is only needed if a pod with a higher ordinal is ready: it restarts first, which the gates refuse while others
+    are down. C(outdated) has the pods from the highest ordinal down.
     """
     statefulset = observed.existing_statefulset
     status = statefulset.get("status", {})
@@ -141,7 +135,7 @@ def _find_pods_to_revert(observed: Observed, outdated: t.Sequence[str]) -> list[
 def find_pods_broken_by_edit(observed: Observed) -> list[str]:
     """Return the pods that are down since somebody edited the image of the pod itself.
 
-    They can all be created again at once, because none of them serves anybody.
+    They can all be recreated at once, because they are down anyway.
     """
     return [
         name
@@ -159,7 +153,7 @@ def plan_rollout(
 ) -> tuple[list[Step], list[Step]]:
     """Return the steps that prepare and restart outdated pods, and those that C(pause_after) leaves for later.
 
-    C(health) has the ranges, which decide on the pods that can restart together. Without it, they restart one by one.
+    C(health) is needed to choose pods that can restart together. Without it, they restart one by one.
     """
     options, pods = changed_template_options(spec, observed), outdated_pods(spec, observed)
     has_new_image = observed.image != spec.image
@@ -170,7 +164,7 @@ def plan_rollout(
     # If somebody edited the image of a pod, restoring it is not an upgrade.
     edited = {pod for pod in image_by_pod if differs_from_statefulset_image(observed, observed.pods[pod])}
     needs_other_image = any(image != spec.image for pod, image in image_by_pod.items() if pod not in edited)
-    upgrade = has_new_image or (needs_other_image and not _is_rollout_of_options(spec, observed))
+    upgrade = has_new_image or (needs_other_image and not _is_options_only_rollout_unfinished(spec, observed))
     operation = "upgrade" if upgrade else "reconfigure"
     # Otherwise this run only continues a rollout that was held or interrupted.
     requested = bool(options) or (upgrade and "image" in spec.requested)
@@ -186,39 +180,34 @@ def plan_rollout(
         if (node := observed.pods[pod]["spec"].get("nodeName")) and is_pod_ready(observed.pods[pod])
     }
     nodes_to_pull = tuple(sorted(nodes)) if upgrade and spec.pre_pull else ()
-    images = f" → {spec.image}{'' if upgrade else ', because somebody edited the image of the pod'}"
+    new_image = spec.image if upgrade else f"{spec.image}, because somebody edited the image of the pod"
     steps: list[RestartStep] = []
     for pod in pods:
-        node = observed.database_node_of(pod)
-        summary = (
-            image_by_pod.get(pod, "no pod") + images
-            if upgrade or pod in edited
-            else ", ".join(options) or "new template"
-        )
+        node, summary = observed.database_node_of(pod), ", ".join(options) or "new template"
+        if upgrade or pod in edited:
+            summary = f"{image_by_pod.get(pod, 'no pod')} → {new_image}"
         title = f"node {node.id if node else 'unknown'}: {summary}"
-        steps.append(
-            RestartStep(
-                f"{operation}/{pod}", title, operation, requested, pod, options=tuple(options), pre_pull=nodes_to_pull
-            )
-        )
+        step = RestartStep(f"{operation}/{pod}", title, operation, requested, pod)
+        steps.append(replace(step, options=tuple(options), pre_pull=nodes_to_pull))
     if spec.single_replica or (upgrade and spec.upgrade_offline) or is_full_restart_interrupted:
-        restarts, held_steps = single_replica.plan_full_restart(spec, observed, steps, operation), list[RestartStep]()
+        restarts, held_steps = (
+            single_replica.plan_restart_of_all_pods_at_once(spec, observed, steps, operation),
+            list[RestartStep](),
+        )
     else:
         restarts, held_steps = _plan_restarts_one_by_one(spec, observed, steps)
         if health is not None and restart_batches.may_restart_together(spec):
-            restarts = restart_batches.combine_restart_steps(spec, observed, health, restarts)
+            restarts = restart_batches.group_restart_steps_into_batches(spec, observed, health, restarts)
     if not restarts:
         return [], [*held_steps]
-    preparing_steps: list[Step] = _plan_required_settings(spec, observed, profile) if upgrade else []
-    if nodes_to_pull and not set(nodes_to_pull) <= kube_nodes_with_image(observed, spec.image):
+    preparing_steps: list[Step] = _plan_settings_required_by_upgrade(spec, observed, profile) if upgrade else []
+    if not set(nodes_to_pull) <= kube_nodes_that_pulled_image(observed, spec.image):
         title = f"run {spec.image} once on {', '.join(nodes_to_pull)}"
-        preparing_steps.append(
-            PullImageStep("prepull", title, operation, kube_node_by_pod={pod: node for node, pod in nodes.items()})
-        )
-    if upgrade and _needs_version_hold(spec, observed, profile):
-        preparing_steps.append(
-            Step("preserve", "hold the cluster version, so that the upgrade can be undone", operation)
-        )
+        kube_node_by_pod = {pod: node for node, pod in nodes.items()}
+        preparing_steps.append(PullImageStep("prepull", title, operation, kube_node_by_pod=kube_node_by_pod))
+    if upgrade and _must_hold_back_cluster_version(spec, observed, profile):
+        title = "hold the cluster version, so that the upgrade can be undone"
+        preparing_steps.append(Step("preserve", title, operation))
     return [*preparing_steps, *restarts], [*held_steps]
 
 
@@ -229,25 +218,17 @@ def _plan_restarts_one_by_one(
 
     Pods that must return to the previous template come first.
     """
-    reverted_pods = _find_pods_to_revert(observed, [step.pod for step in steps])
+    pods = [step.pod for step in steps]
+    reverted_pods = _find_pods_to_revert(observed, pods)
     title = "down with the new template, goes back to the old one"
     revert_steps = [replace(step, id=f"revert/{step.pod}", title=title) for step in steps if step.pod in reverted_pods]
-    count = len(steps)
-    if spec.pause_after:
-        count = max(0, spec.pause_after - (min(observed.replicas, spec.replicas) - count))
-    steps, held_steps = steps[:count], steps[count:]
-    if not steps:
-        return [], held_steps
-    return [
-        *revert_steps,
-        *(
-            replace(step, later_pods=tuple(later.pod for later in steps[number:]))
-            for number, step in enumerate(steps, 1)
-        ),
-    ], held_steps
+    already_restarted = min(observed.replicas, spec.replicas) - len(steps)
+    count = max(0, spec.pause_after - already_restarted) if spec.pause_after else len(steps)
+    restarts = [replace(step, later_pods=tuple(pods[number:count])) for number, step in enumerate(steps[:count], 1)]
+    return [*revert_steps, *restarts] if restarts else [], steps[count:]
 
 
-def _plan_required_settings(spec: Spec, observed: Observed, profile: Profile) -> list[Step]:
+def _plan_settings_required_by_upgrade(spec: Spec, observed: Observed, profile: Profile) -> list[Step]:
     """Return steps for the cluster settings that the new release needs.
 
     They come before all other steps, because some settings must be in force for minutes before the first restart.
@@ -266,7 +247,7 @@ def _plan_required_settings(spec: Spec, observed: Observed, profile: Profile) ->
     ]
 
 
-def kube_nodes_with_image(observed: Observed, image: str) -> set[str]:
+def kube_nodes_that_pulled_image(observed: Observed, image: str) -> set[str]:
     """Return the Kubernetes nodes on which the image has already run during this upgrade."""
     pulled = observed.journal.pulled
     return set(pulled.get("nodes") or ()) if pulled.get("image") == image else set()
@@ -282,28 +263,27 @@ def _may_raise_cluster_version(spec: Spec, observed: Observed, profile: Profile)
     return not source_version or source_version != newest_cluster_version(profile, target)
 
 
-def _needs_version_hold(spec: Spec, observed: Observed, profile: Profile) -> bool:
+def _must_hold_back_cluster_version(spec: Spec, observed: Observed, profile: Profile) -> bool:
     """Return whether the database must be told not to raise its cluster version before the upgrade begins."""
     is_held = observed.journal.unfinalized.get("set", bool(observed.journal.unfinalized))
     return not is_held and not spec.single_node and _may_raise_cluster_version(spec, observed, profile)
 
 
 def needs_held_version_query(spec: Spec, observed: Observed, profile: Profile) -> bool:
-    """Return whether the plan depends on the cluster version that the database must not exceed, so that it must be queried."""
+    """Return whether planning must ask the database if its cluster version is held (preserve_downgrade_option)."""
     if observed.nodes is None or not observed.initialized or spec.single_node:
         return False
     if observed.journal.unfinalized or "finalize" in spec.operations:
         return True
-    return bool(observed.image != spec.image or outdated_pods(spec, observed)) and _may_raise_cluster_version(
-        spec, observed, profile
-    )
+    has_rollout = observed.image != spec.image or bool(outdated_pods(spec, observed))
+    return has_rollout and _may_raise_cluster_version(spec, observed, profile)
 
 
 def correct_held_version(journal: Journal, version: str) -> Journal:
-    """Return the journal with the cluster version that the database must not exceed until the upgrade is finalised.
+    """Return the journal, updated with the cluster version at which the database says that it is held.
 
-    C(version) is what the database itself answers; "" if it may exceed every version. The journal may differ from it: somebody may
-    have changed the setting by hand, or deleted the journal.
+    C(version) is the value of the setting preserve_downgrade_option; "" if it is not set. The journal may differ from
+    it: somebody may have changed the setting by hand, or deleted the journal.
     """
     hold = journal.unfinalized
     if version and hold.get("version") != version:
@@ -311,7 +291,9 @@ def correct_held_version(journal: Journal, version: str) -> Journal:
     return replace(journal, unfinalized={**hold, "set": bool(version)}) if hold else journal
 
 
-def plan_upgrade_end(spec: Spec, observed: Observed, profile: Profile, earlier_steps: t.Sequence[Step]) -> list[Step]:
+def plan_upgrade_finalization(
+    spec: Spec, observed: Observed, profile: Profile, earlier_steps: t.Sequence[Step]
+) -> list[Step]:
     """Return the step that ends an upgrade whose cluster version was held, so that it could be undone.
 
     The step raises the cluster version. If the image has the same version, it only releases the hold.
@@ -323,6 +305,5 @@ def plan_upgrade_end(spec: Spec, observed: Observed, profile: Profile, earlier_s
     if held and (held.get("image") == spec.image or image_version == held.get("version")):
         title = f"cluster version {held.get('version')} is no longer held, because {spec.image} has the same one"
         return [ReleaseVersionStep("release", title, "upgrade", is_upgrade_undone=True)]
-    return [
-        ReleaseVersionStep("finalize", "raise the cluster version; after this the upgrade cannot be undone", "finalize")
-    ]
+    title = "raise the cluster version; after this the upgrade cannot be undone"
+    return [ReleaseVersionStep("finalize", title, "finalize")]

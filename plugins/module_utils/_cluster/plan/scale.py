@@ -22,37 +22,42 @@ if t.TYPE_CHECKING:
     from .plan import Changes
 
 
-def refuse_too_few_replicas(spec: Spec, observed: Observed) -> None:
+def refuse_fewer_replicas_than_pods_or_volumes(spec: Spec, observed: Observed) -> None:
     """Raise Refusal if a new StatefulSet would have fewer replicas than there are running pods or kept volumes.
 
     The StatefulSet controller would delete the surplus pods. Nodes whose volumes no pod uses would count as dead. In both cases,
     replicas of the data would be missing.
     """
-    highest = max(volumes.ordinals_of(observed.pods), default=-1)
-    if highest >= spec.replicas:
+    needed_replicas = max(volumes.ordinals_of(observed.pods), default=-1) + 1
+    if needed_replicas > spec.replicas:
+        last_pod = observed.names.pod_name(needed_replicas - 1)
         raise Refusal(
-            f"StatefulSet {spec.name} does not exist, but pods up to {observed.names.pod_name(highest)} run. With "
-            f"{spec.replicas} replicas the others would end without moving their data",
+            f"StatefulSet {spec.name} does not exist, but pods up to {last_pod} run. With {spec.replicas} replicas, "
+            "Kubernetes would delete the surplus pods before their data has moved",
             "orphaned_pods",
-            f"Set {user_option_name('replicas')} to {highest + 1}, then scale in.",
+            f"Set {user_option_name('replicas')} to {needed_replicas}, then scale in.",
             resumable=False,
         )
-    kept = [
-        (ordinal_in_name(name) or 0, name)
-        for name, stored_object in (*observed.claims.items(), *observed.volumes.items())
-        if CLUSTER_ID in annotations_of(stored_object) and not volumes.is_retired(stored_object)
+    kept_volumes = [
+        ((ordinal_in_name(name) or 0) + 1, name)
+        for name, claim_or_volume in (*observed.claims.items(), *observed.volumes.items())
+        if CLUSTER_ID in annotations_of(claim_or_volume) and not volumes.is_retired(claim_or_volume)
     ]
-    highest, name = max(kept, default=(-1, ""))
-    if highest >= spec.replicas:
-        explanation = f"{name} still has the data of a node that was never decommissioned. With {spec.replicas} replicas this data would be missing"
-        remedy = (
-            f"Set {user_option_name('replicas')} to {highest + 1}, then scale in. Or delete the volume, if nobody "
-            "needs its data."
+    needed_replicas, volume = max(kept_volumes, default=(0, ""))
+    if needed_replicas > spec.replicas:
+        raise Refusal(
+            f"{volume} still has the data of a node that was never decommissioned. With {spec.replicas} replicas this "
+            "data would be missing",
+            "orphaned_volumes",
+            f"Set {user_option_name('replicas')} to {needed_replicas}, then scale in. Or delete the volume, if nobody "
+            "needs its data.",
+            resumable=False,
         )
-        raise Refusal(explanation, "orphaned_volumes", remedy, resumable=False)
 
 
-def refuse_too_few_separate_nodes(spec: Spec, observed: Observed, kube_nodes: t.Sequence[Object] | None) -> None:
+def refuse_too_few_nodes_for_anti_affinity(
+    spec: Spec, observed: Observed, kube_nodes: t.Sequence[Object] | None
+) -> None:
     """Raise Refusal (reason C(no_node)) if each new pod needs its own Kubernetes node and there are too few."""
     if kube_nodes is None or spec.anti_affinity != "required" or spec.replicas <= observed.replicas:
         return
@@ -73,8 +78,8 @@ def refuse_too_few_separate_nodes(spec: Spec, observed: Observed, kube_nodes: t.
 def plan_recommissioning(spec: Spec, observed: Observed) -> list[Step]:
     """Return the steps that cancel the decommissioning of nodes which the cluster should keep.
 
-    That is also done if the journal or the StatefulSet is lost, so that nobody knows who removed the node. A node that was removed
-    with playbook decommission is not taken back.
+    This includes nodes of which a lost journal no longer says why they leave, but not those that the user has removed
+    with playbook decommission.
     """
     requested, journal = "replicas" in spec.requested, observed.journal
     is_statefulset_missing = observed.statefulset is None
@@ -91,14 +96,13 @@ def plan_recommissioning(spec: Spec, observed: Observed) -> list[Step]:
         if node is not None and node.is_decommissioning and stays:
             title = f"node {node.id} was leaving and now stays"
             operation = "create" if is_statefulset_missing else "scale_in"
-            steps.append(
-                NodeStep(f"recommission/{pod}", title, operation, requested and was_scaled_in, pod, node_id=node.id)
-            )
+            is_requested = requested and was_scaled_in
+            steps.append(NodeStep(f"recommission/{pod}", title, operation, is_requested, pod, node_id=node.id))
     return steps
 
 
 def plan_scale_in(spec: Spec, observed: Observed, changes: Changes) -> list[Step]:
-    """Return the steps that remove nodes, from the highest ordinal down, and those that give up claims without pods."""
+    """Return the steps that remove nodes, from the highest ordinal down, and clean up claims left without pods."""
     steps, local = [], spec.storage == "local"
     requested = "replicas" in spec.requested  # otherwise this run only completes an earlier scale in, or cleans up
     usable_claims = {name: claim for name, claim in observed.claims.items() if not volumes.is_retired(claim)}
@@ -120,23 +124,22 @@ def refuse_or_warn_of_unconfirmed_scale_in(spec: Spec, observed: Observed, steps
     Raise Refusal if the confirmation is wrong. If it is missing, return a warning, or raise Refusal with option C(strict). From 2.0.0
     on, it must never be missing. Nodes that are already leaving need no confirmation.
     """
-    newly_leaving = {step.pod for step in steps if step.kind_properties.removes_node} - set(
-        observed.journal.leaving_pods
-    )
-    pods = [pod for pod in observed.expected_pods() if pod in newly_leaving]
-    if not pods or spec.confirm in (str(len(pods)), spec.name):
+    leaving = {step.pod for step in steps if step.kind_properties.removes_node}
+    pods = [pod for pod in observed.expected_pods() if pod in leaving and pod not in observed.journal.leaving_pods]
+    count = len(pods)
+    if not pods or spec.confirm in (str(count), spec.name):
         return ()
     if spec.confirm is None and not spec.strict:
         return (
-            f"{pluralize(len(pods), 'node')} of {spec.name} will leave ({', '.join(pods)}) without a "
-            f"confirmation. From 2.0.0 this needs kaiwudb_confirm={len(pods)}, the number of nodes that "
-            "leave, with kaiwudb_strict=true already now.",
+            f"{pluralize(count, 'node')} of {spec.name} will leave ({', '.join(pods)}) without a confirmation. From "
+            f"2.0.0 this needs kaiwudb_confirm={count}, the number of nodes that leave. With kaiwudb_strict=true it "
+            "is needed now.",
         )
     explanation = (
-        f"{user_option_name('confirm')}: {pluralize(len(pods), 'node')} would leave {spec.name} "
+        f"{user_option_name('confirm')}: {pluralize(count, 'node')} would leave {spec.name} "
         f"({', '.join(pods)}), after their data has moved to the others"
     )
-    remedy = f"To confirm this, give {len(pods)}, the number of nodes that leave, or {spec.name!r}"
+    remedy = f"To confirm this, give {count}, the number of nodes that leave, or {spec.name!r}"
     raise Refusal(explanation, "invalid_option", remedy, option="confirm", resumable=False)
 
 

@@ -25,10 +25,7 @@ _KINDS_AFTER_SWITCH = ("Secret", "NetworkPolicy", "PodMonitor")
 
 
 def plan_security_switch(spec: Spec, observed: Observed, changes: Changes) -> list[Step]:
-    """Return the step that switches the cluster between insecure and secure, or that completes an interrupted switch.
-
-    Return [] if neither is needed.
-    """
+    """Return the step that switches the cluster between insecure and secure, or completes such a switch; else []."""
     if observed.statefulset is None or not observed.initialized:
         return []
     former_security = observed.stored_options.get("security", spec.security)
@@ -46,7 +43,9 @@ def plan_security_switch(spec: Spec, observed: Observed, changes: Changes) -> li
     return [RestartStep(f"security/{spec.name}", title, "reconfigure", requested, options=("security",))]
 
 
-def split_steps_around_switch(switch_steps: t.Sequence[Step], steps: t.Sequence[Step]) -> tuple[list[Step], list[Step]]:
+def split_steps_before_and_after_switch(
+    switch_steps: t.Sequence[Step], steps: t.Sequence[Step]
+) -> tuple[list[Step], list[Step]]:
     """Divide steps into those that come before the switch between insecure and secure, and those that come after it."""
     if not switch_steps:
         return list(steps), []
@@ -84,5 +83,5 @@ def refuse_unsafe_security_switch(
     if spec.confirm != spec.name and not observed.journal.switching:
         summary = f"would stop all {observed.replicas} nodes of {spec.name} together, for about half a minute"
         explanation = f"{user_option_name('confirm')}: the change to {spec.security} {summary}"
-        remedy = f"Applications need other settings afterwards. To confirm this, give {spec.name!r}"
+        remedy = f"Applications then need other connection settings. To confirm this, give {spec.name!r}"
         raise Refusal(explanation, "invalid_option", remedy, option="confirm", resumable=False)

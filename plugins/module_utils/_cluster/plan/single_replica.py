@@ -29,18 +29,14 @@ def is_full_restart_interrupted(observed: Observed) -> bool:
     return observed.journal.switching.get("kind") == KIND
 
 
-def plan_full_restart(
+def plan_restart_of_all_pods_at_once(
     spec: Spec, observed: Observed, steps: t.Sequence[RestartStep], operation: str
 ) -> list[RestartStep]:
     """Return the step that restarts all pods at once. Raise Refusal if C(pause_after) is set."""
     if spec.pause_after:
-        raise Refusal(
-            f"{user_option_name('pause_after')}: all nodes of {spec.name} restart together, so there can be no canary",
-            "invalid_option",
-            "Leave it out.",
-            option="pause_after",
-            resumable=False,
-        )
+        problem = f"all nodes of {spec.name} restart together, so the run cannot pause after some of them"
+        explanation = f"{user_option_name('pause_after')}: {problem}"
+        raise Refusal(explanation, "invalid_option", "Leave it out.", option="pause_after", resumable=False)
     options, nodes_to_pull = (steps[0].options, steps[0].pre_pull) if steps else ((), ())
     summary = f"{observed.image} → {spec.image}" if operation == "upgrade" else ", ".join(options) or "new template"
     # After the template is written, only the journal knows that this is an upgrade.
@@ -52,39 +48,38 @@ def plan_full_restart(
     return [RestartStep(f"{KIND}/{spec.name}", title, operation, requested, options=options, pre_pull=nodes_to_pull)]
 
 
-def refuse_data_loss_or_outage(spec: Spec, observed: Observed, steps: t.Sequence[Step]) -> None:
-    """Raise Refusal for a step that needs copies of the data, or for an outage that the user has not confirmed."""
+def refuse_node_removal_or_unconfirmed_outage(spec: Spec, observed: Observed, steps: t.Sequence[Step]) -> None:
+    """Raise Refusal if a cluster with a single copy of its data would lose a node, or stop without a confirmation."""
     if not observed.keeps_single_copy:
         return
     forbidden_step = next((step for step in steps if step.kind_properties.without_copies == "loss"), None)
     if forbidden_step is not None:
-        raise build_node_loss_refusal(observed, f"{forbidden_step.id} would take a node away")
+        raise build_node_removal_refusal(observed, forbidden_step.id)
     outage_steps = [step for step in steps if step.kind_properties.without_copies == "outage"]
-    if (
-        not outage_steps
-        or spec.confirm == spec.name
-        or is_full_restart_interrupted(observed)
-        or not any(map(observed.is_serving, observed.pods))
-    ):
+    is_confirmed = spec.confirm == spec.name or is_full_restart_interrupted(observed)
+    if not outage_steps or is_confirmed or not any(map(observed.is_serving, observed.pods)):
         return
     outage = (
         f"stop all {observed.replicas} nodes of {spec.name} together, for about half a minute"
         if any(isinstance(step, RestartStep) for step in outage_steps)
         else f"restart {pluralize(len(outage_steps), 'node')} of {spec.name}, one after the other"
     )
-    explanation = f"{user_option_name('confirm')}: this would {outage}. Each has data that no other has"
-    remedy = f"Meanwhile inserts fail, and may be stored in part: let applications repeat them. To confirm this, give {spec.name!r}"
+    explanation = f"{user_option_name('confirm')}: this would {outage}. No node has a copy of another one's data"
+    remedy = (
+        "Inserts fail during that time, and may be stored in part: let applications repeat them. To confirm this, "
+        f"give {spec.name!r}"
+    )
     raise Refusal(explanation, "invalid_option", remedy, option="confirm", resumable=False)
 
 
-def build_node_loss_refusal(observed: Observed, message_start: str) -> Refusal:
-    """Return the refusal of a change that would remove a node. C(message_start) is the beginning of its message."""
-    name = observed.names.name
+def build_node_removal_refusal(observed: Observed, requested_change: str) -> Refusal:
+    """Return the refusal to remove a node from a cluster that keeps a single copy of its data."""
     return Refusal(
-        f"{message_start}, but {name} keeps one copy of everything, so the data of that node would be lost",
+        f"{requested_change} would take a node away, but {observed.names.name} keeps one copy of everything, so the "
+        "data of that node would be lost",
         "single_replica",
-        "To have fewer nodes, create another cluster with fewer nodes and restore a backup there (playbooks backup, deploy "
-        "and restore).",
+        "To have fewer nodes, create another cluster with fewer nodes and restore a backup there (playbooks backup, "
+        "deploy and restore).",
         resumable=False,
     )
 
@@ -99,18 +94,16 @@ def build_replacement_refusal(observed: Observed, pod: str) -> Refusal:
     )
 
 
-def warn_of_missing_backups(spec: Spec) -> tuple[str, ...]:
+def warn_of_missing_backup_schedule(spec: Spec) -> tuple[str, ...]:
     """Return a warning if the cluster has no backup schedule, because only backups protect its data."""
     if not spec.single_replica or spec.backup_schedule:
         return ()
-    remedy = f"Set {user_option_name('backup_schedule')}, such as daily 02:30."
-    return (
-        f"{spec.name} keeps one copy of everything: {LOST_DISK_WARNING}, and there is no schedule for backups. {remedy}",
-    )
+    risk = f"{spec.name} keeps one copy of everything: {LOST_DISK_WARNING}, and there is no schedule for backups."
+    return (f"{risk} Set {user_option_name('backup_schedule')}, such as daily 02:30.",)
 
 
 def summarize_missing_copies(observed: Observed) -> str:
-    """Return a sentence about the missing copies for the status; "" for a cluster that has copies."""
-    if not observed.keeps_single_copy:
-        return ""
-    return f"one of everything: {LOST_DISK_WARNING}, and while one of the {observed.replicas} nodes is down, queries hang. No node can leave"
+    """Return the status text on the risks of keeping a single copy of the data; "" for a replicated cluster."""
+    outage = f"while one of the {observed.replicas} nodes is down, queries hang"
+    risks = f"one of everything: {LOST_DISK_WARNING}, and {outage}. No node can leave"
+    return risks if observed.keeps_single_copy else ""

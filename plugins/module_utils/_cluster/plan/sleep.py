@@ -24,36 +24,30 @@ if t.TYPE_CHECKING:
 
 def plan_cluster_stop(spec: Spec, observed: Observed) -> Plan:
     """Return the plan that ends all pods. Scheduled backups wait until the cluster is started again."""
-    _refuse_interrupted_full_stop(observed)
+    _refuse_if_full_restart_was_interrupted(observed)
     if observed.stopped_since and not observed.pods and not observed.journal.operation:
         return Plan(f"{spec.name}: stopped since {observed.stopped_since}", ())
     title = f"all {pluralize(observed.replicas, 'node')} end together; volumes, certificates and addresses stay"
-    steps = [
-        *backup_schedule.plan_schedule_suspension(observed),
-        RestartStep(f"stop/{spec.name}", title, "stop"),
-    ]
+    steps = (*backup_schedule.plan_schedule_suspension(observed), RestartStep(f"stop/{spec.name}", title, "stop"))
     changes = {f"StatefulSet/{spec.name} spec.replicas": (observed.replicas, 0)}
-    return Plan(f"{spec.name}: stop", tuple(steps), changes=changes)
+    return Plan(f"{spec.name}: stop", steps, changes=changes)
 
 
 def plan_cluster_start(spec: Spec, observed: Observed, profile: Profile) -> Plan:
     """Return the plan that brings back all pods, or completes an interrupted start.
 
-    Before the pods start, certificates that have expired or soon will are renewed, the Service is repaired by which the nodes
-    find each other, and local volumes get back what somebody deleted.
+    Before the pods start, it repairs the headless Service, renews certificates that expire, and recreates deleted
+    claims and local volumes.
     """
-    _refuse_interrupted_full_stop(observed)
+    _refuse_if_full_restart_was_interrupted(observed)
     changes: Changes = {}
     repair_steps: list[Step] = []
     if observed.stopped_since:
-        peer_service = f"Service/{spec.names.name}"
-        repair_steps = [
-            step for step in objects.plan_objects(spec, observed, profile, {}) if step.subject == peer_service
-        ]
+        object_steps = objects.plan_objects(spec, observed, profile, {})
+        repair_steps = [step for step in object_steps if step.subject == f"Service/{spec.names.name}"]
+        certificate_steps = certificates.plan_certificates(spec, observed, changes)
         # A CA that is still trusted is only removed by playbook finalize.
-        repair_steps += [
-            step for step in certificates.plan_certificates(spec, observed, changes) if step.operation != "finalize"
-        ]
+        repair_steps += [step for step in certificate_steps if step.operation != "finalize"]
         repair_steps += lost_volumes.plan_volume_recoveries(spec, observed)
         repair_steps += [
             make.plan_volume_reuse(spec, observed, ordinal, volume, can_check_directory=True)
@@ -61,9 +55,8 @@ def plan_cluster_start(spec: Spec, observed: Observed, profile: Profile) -> Plan
             if observed.claim(ordinal) is None and (volume := observed.volume(ordinal)) is not None
         ]
         changes[f"StatefulSet/{spec.name} spec.replicas"] = (0, observed.replicas)
-    needs_start = (
-        observed.stopped_since or observed.journal.operation.name in ("start", "stop") or not is_settled(observed)
-    )
+    was_interrupted = observed.journal.operation.name in ("start", "stop")
+    needs_start = observed.stopped_since or was_interrupted or not is_settled(observed)
     title = f"{pluralize(observed.replicas, 'node')} with the same data; then wait until all ranges are whole"
     steps = [
         *(replace(step, operation="start") for step in repair_steps),
@@ -73,12 +66,12 @@ def plan_cluster_start(spec: Spec, observed: Observed, profile: Profile) -> Plan
     return Plan(f"{spec.name}: {'start' if steps else 'runs already'}", tuple(steps), changes=changes)
 
 
-def _refuse_interrupted_full_stop(observed: Observed) -> None:
-    """Raise Refusal if another operation has stopped all nodes and was interrupted, because only that one can complete it."""
+def _refuse_if_full_restart_was_interrupted(observed: Observed) -> None:
+    """Raise Refusal if an operation that restarts all nodes at once was interrupted. It must be completed first."""
     if observed.journal.switching:
-        name = observed.journal.switching.get("operation") or observed.journal.operation.name
+        operation = observed.journal.switching.get("operation") or observed.journal.operation.name
         raise Refusal(
-            f"{name} of {observed.names.name} was interrupted while it restarted all nodes",
+            f"{operation} of {observed.names.name} was interrupted while it restarted all nodes",
             "interrupted",
-            f"Complete it first: run playbook {'upgrade' if name == 'upgrade' else 'deploy'} again.",
+            f"Complete it first: run playbook {'upgrade' if operation == 'upgrade' else 'deploy'} again.",
         )

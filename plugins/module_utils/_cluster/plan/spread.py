@@ -18,17 +18,12 @@ if t.TYPE_CHECKING:
 def plan_range_split_setting(spec: Spec, observed: Observed, changes: Changes) -> list[Step]:
     """Return the step that lets the database split ranges of small time series tables, unless an earlier run has set that.
 
-    New clusters get this setting when they are initialised.
-
-    If somebody changes the setting later, it stays. C(state/stuck_ranges) then reports the ranges that it blocks.
+    New clusters get this setting when they are initialised. If somebody changes it later, their value stays, and
+    C(state/stuck_ranges) reports the ranges that it blocks.
     """
-    is_settled = not spec.is_replicated or SPLIT_INTERVAL in observed.journal.settings
-    if is_settled or not observed.journal.initialized or observed.nodes is None:
+    is_needed = spec.is_replicated and SPLIT_INTERVAL not in observed.journal.settings
+    if not is_needed or not observed.journal.initialized or observed.nodes is None:
         return []
     changes[f"setting/{SPLIT_INTERVAL}"] = (None, SPLITS_ALL)
-    return [
-        Step(
-            "spread",
-            f"{SPLIT_INTERVAL} = {SPLITS_ALL}, so that ranges of small time series tables get all their copies",
-        )
-    ]
+    title = f"{SPLIT_INTERVAL} = {SPLITS_ALL}, so that ranges of small time series tables get all their copies"
+    return [Step("spread", title)]

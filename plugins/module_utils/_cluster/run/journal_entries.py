@@ -9,7 +9,7 @@ from dataclasses import replace
 
 from ..._common.times import format_utc
 from ..state.journal import INTERRUPTING_OPERATIONS, NODE_OPERATIONS, Operation
-from ..steps.close import build_cleaned_journal
+from ..steps.close import build_journal_without_stale_pods
 from ..steps.rollout import rollback
 
 if t.TYPE_CHECKING:
@@ -21,11 +21,11 @@ if t.TYPE_CHECKING:
 
 
 def write_step(task: Task, ctx: Context, plan: Plan, step: Step) -> None:
-    """Write the next step, and the operation to which it belongs, into the journal, unless the plan changes nothing."""
+    """Record in the journal that this step and its operation are under way. Do nothing if the plan changes nothing."""
     if not task.writes_journal or not plan.has_writing_steps or not step.operation:
         return
     name, who = step.operation, ctx.call.who
-    journal = _add_completed_steps(ctx, ctx.observed.journal)
+    journal = _move_completed_steps_into_journal(ctx, ctx.observed.journal)
     if step.kind_properties.removes_node:
         pods = {item.pod for item in plan.steps if item.kind_properties.removes_node} | set(journal.leaving_pods)
         journal = replace(journal, leaving={"pods": sorted(pods), "replicas": ctx.spec.replicas})
@@ -33,27 +33,27 @@ def write_step(task: Task, ctx: Context, plan: Plan, step: Step) -> None:
     if plan.lost_node is not None:
         journal = journal.begin_replacement(plan.lost_node.to_dict(), who, format_utc())
         details.update(pod=plan.lost_node.pod, why=plan.lost_node.why)
-    while (current := journal.operation) and current.name != name and not _can_interrupt(name, current):
+    while (current := journal.operation) and current.name != name and not _suspends_current_operation(name, current):
         # Repairs of a node, and operations with more steps in this plan, continue later. Any other operation has ended.
         later_steps = plan.steps[plan.steps.index(step) :]
-        goes_on = current.name in INTERRUPTING_OPERATIONS or any(item.operation == current.name for item in later_steps)
-        journal = journal.end_operation(format_utc(), "interrupted" if goes_on else "done")
+        resumes = current.name in INTERRUPTING_OPERATIONS or any(item.operation == current.name for item in later_steps)
+        journal = journal.end_operation(format_utc(), "interrupted" if resumes else "done")
     begins = journal.operation.name != name
     ctx.handover.notes.setdefault("begins", begins)  # whether this run began the operation, or an earlier one did
     if not begins and journal.operation.undoing:
         details["undoing"] = rollback.read_current_rollback(ctx)
     if name in ("upgrade", "reconfigure"):
-        details["origin"] = rollback.find_rollback_origin(ctx.observed, journal, name, ctx.spec)
+        details["origin"] = rollback.find_image_and_options_for_rollback(ctx.observed, journal, name, ctx.spec)
     if begins:
         origin = details.get("origin") or {"image": ctx.observed.image}
         details["was"] = {"image": origin.get("image"), "replicas": ctx.observed.replicas}
     ctx.write_journal(journal.begin_operation(name, who, format_utc(), **details))
 
 
-def _can_interrupt(name: str, current: Operation) -> bool:
-    """Return whether an operation with this name only interrupts the current one, which a run can complete afterwards.
+def _suspends_current_operation(name: str, current: Operation) -> bool:
+    """Return whether the operation C(name) suspends the current operation, instead of ending it.
 
-    Otherwise the current one ends before the new one begins. A decommission and its reversal do not interrupt each other.
+    Only operations on single nodes do so, and a decommission and a recommission do not suspend each other.
     """
     outer = current.within
     while outer and outer.name != name:
@@ -69,11 +69,10 @@ def write_operation_end(ctx: Context, plan: Plan, operation: str, rollback_cause
     recommissions = any(step.kind_properties.keeps_node for step in plan.steps)
     is_undone = recommissions and operation != "recommission"  # otherwise the user has asked for it
     outcome = "rolled back" if rollback_cause else "held" if plan.held else "undone" if is_undone else "done"
-    journal = _add_completed_steps(
-        ctx, ctx.observed.journal if operation in NODE_OPERATIONS else build_cleaned_journal(ctx)
-    )
+    journal = ctx.observed.journal if operation in NODE_OPERATIONS else build_journal_without_stale_pods(ctx)
+    journal = _move_completed_steps_into_journal(ctx, journal)
     if operation == "replace_node":
-        journal = journal.end_replacement(journal.operation.pod)
+        journal = journal.end_pod_replacement(journal.operation.pod)
     journal = journal.end_operation(format_utc(), outcome)
     if recommissions and journal.operation.name == "scale_in" and not journal.leaving_pods:
         journal = journal.end_operation(format_utc(), "undone")  # no other pod was leaving
@@ -85,18 +84,18 @@ def cancel_unstarted_operation(ctx: Context) -> None:
 
     Otherwise later runs would complete it.
     """
-    journal, operation, log = ctx.observed.journal, ctx.observed.journal.operation, ctx.handover
-    if not operation or log.changed or log.steps or not log.notes.get("begins"):
+    journal, operation, handover = ctx.observed.journal, ctx.observed.journal.operation, ctx.handover
+    if not operation or handover.changed or handover.steps or not handover.notes.get("begins"):
         return
     if operation.name == "replace_node":
-        journal = journal.end_replacement(operation.pod)
+        journal = journal.end_pod_replacement(operation.pod)
     nodes = map(ctx.observed.database_node_of, journal.leaving_pods)
     if operation.name == "scale_in" and not any(node is None or node.is_decommissioning for node in nodes):
         journal = replace(journal, leaving={})
     ctx.write_journal(replace(journal, operation=operation.within or Operation()))
 
 
-def _add_completed_steps(ctx: Context, journal: Journal) -> Journal:
-    """Return the journal with the completed steps of this run that it lacks. The run does not add them again."""
+def _move_completed_steps_into_journal(ctx: Context, journal: Journal) -> Journal:
+    """Move the times of this run's completed steps from the handover into the journal, and return the journal."""
     times, ctx.handover.times = ctx.handover.times, []
     return journal.add_completed_steps(times)

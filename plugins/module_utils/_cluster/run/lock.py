@@ -31,9 +31,9 @@ RENEWAL_INTERVAL = 5.0
 
 
 def may_have_active_run(client: Client, names: Names) -> bool:
-    """Read the Lease, and return False only if the operation in the journal was interrupted.
+    """Return False if the journal has an unfinished operation on which no run is working, else True.
 
-    If the Lease cannot be read, return True: then nobody can say that a run was interrupted.
+    If the Lease or the journal cannot be read, return True.
     """
     try:
         return is_operation_uninterrupted(client, names, client.get("Lease", names.lock, names.namespace))
@@ -44,7 +44,7 @@ def may_have_active_run(client: Client, names: Names) -> bool:
 def is_operation_uninterrupted(client: Client, names: Names, lease: Object | None) -> bool:
     """Return whether a run is working on the operation in the journal, or the operation has ended.
 
-    Otherwise it was interrupted. C(lease) is the cluster's Lease as it was last read.
+    C(lease) is the cluster's Lease as it was last read.
     """
     spec = (lease or {}).get("spec", {})
     renewed_at = to_unix_time(spec.get("renewTime"))
@@ -62,8 +62,8 @@ class Lock:
     not calculated from this machine's clock, which may be wrong by minutes.
 
     C(holder) has the form C(who/run id). When the same run comes back with its next call, it still holds the lock.
-    C(is_already_held) says whether an earlier call has kept the lock for this one. C(describe_progress) returns what the run is doing. This
-    is written into the Lease with each renewal, and sooner if it has changed.
+    C(is_already_held) says whether an earlier call has kept the lock for this one. C(describe_progress) returns what
+    the run is doing. This is written into the Lease with each renewal, and sooner if it has changed.
     """
 
     def __init__(
@@ -80,9 +80,9 @@ class Lock:
         self._written_progress = ""
         self._stop = threading.Event()
         self._thread: threading.Thread | None = None
-        self.lost = ""
+        self.lost = ""  # who has taken the lock from this run
         # The lock is not renewed between two calls.
-        self._renewed = (0.0, 0.0) if is_already_held else self._read_clocks()
+        self._renewed = (0.0, 0.0) if is_already_held else self._read_monotonic_and_wall_clock()
 
     def take(self, describe_operation: t.Callable[[], str], show_message: t.Callable[[str], None]) -> None:
         """Take the lock, or raise TaskError (locked), which names the run that holds it.
@@ -92,21 +92,18 @@ class Lock:
         """
         self._describe_operation = describe_operation
         lease = self._read_lease() or self._create_lease()
-        observed = time.monotonic()
-        renewed = lease["spec"].get("renewTime")
-        other_holder = self._find_other_holder(lease)
-        while other_holder:
-            if time.monotonic() - observed > LEASE_SECONDS:
+        waiting_since, renew_time = time.monotonic(), lease["spec"].get("renewTime")
+        first_holder = self._find_other_holder(lease)
+        while other_holder := self._find_other_holder(lease):
+            if other_holder != first_holder or lease["spec"].get("renewTime") != renew_time:
+                raise self._build_locked_error(lease)
+            if time.monotonic() - waiting_since > LEASE_SECONDS:
                 show_message(f"took over the lock of {other_holder}, which was not renewed for {LEASE_SECONDS} s")
                 break
-            self._wait_for_change()
+            self._wait_for_lease_change()
             lease = self._read_lease() or self._create_lease()
-            if self._find_other_holder(lease) != other_holder or lease["spec"].get("renewTime") != renewed:
-                if not self._find_other_holder(lease):
-                    break
-                raise self._build_refusal(lease, describe_operation())
         self._write_holder(lease, self._holder)
-        self._renewed = self._read_clocks()
+        self._renewed = self._read_monotonic_and_wall_clock()
         self._thread = threading.Thread(target=self._renew_repeatedly, daemon=True)
         self._thread.start()
 
@@ -122,13 +119,16 @@ class Lock:
         return self.lost
 
     @staticmethod
-    def _read_clocks() -> tuple[float, float]:
-        """Return the monotonic and the wall clock. The first may stand still while the machine sleeps, the second can be set by hand."""
+    def _read_monotonic_and_wall_clock() -> tuple[float, float]:
+        """Return both clocks: the monotonic one may stop while the machine sleeps, and the wall clock can be set back."""
         return time.monotonic(), time.time()
 
     def _is_renewal_overdue(self) -> bool:
         """Return whether the lock was last renewed so long ago that another run may have taken it over."""
-        return any(now - then > LEASE_SECONDS for now, then in zip(self._read_clocks(), self._renewed, strict=True))
+        return any(
+            now - then > LEASE_SECONDS
+            for now, then in zip(self._read_monotonic_and_wall_clock(), self._renewed, strict=True)
+        )
 
     def stop_renewing(self) -> None:
         """Keep the lock for the next call of this run: stop renewing it, but do not release it."""
@@ -172,19 +172,18 @@ class Lock:
 
         Raise TaskError (locked) if another run was faster.
         """
-        stamp, progress = format_lease_time(), self._describe_progress()
-        # Without a note of this run, remove that of the run before.
+        now, progress = format_lease_time(), self._describe_progress()
+        # If this run has no progress yet, remove that of the run before.
         meta = {"resourceVersion": lease["metadata"]["resourceVersion"], "annotations": {AT_WORK: progress or None}}
-        spec = {"holderIdentity": holder, "renewTime": stamp}
+        spec = {"holderIdentity": holder, "renewTime": now}
         if lease["spec"].get("holderIdentity") != holder:
-            spec["acquireTime"] = stamp
+            spec["acquireTime"] = now
         try:
-            body = {"metadata": meta, "spec": spec}
-            self._client.patch("Lease", self._names.lock, self._names.namespace, body)
+            self._client.patch("Lease", self._names.lock, self._names.namespace, {"metadata": meta, "spec": spec})
             self._written_progress = progress
         except KubeError as error:
             if progress and 400 <= error.status < 500 and error.status != 409:
-                # Perhaps the API server refuses the note. Try again without it, rather than lose the lock.
+                # Perhaps the API server refuses the annotation. Try again without it, rather than lose the lock.
                 self._describe_progress = str
                 return self._write_holder(lease, holder, attempts=attempts)
             if error.status != 409:
@@ -193,27 +192,30 @@ class Lock:
             if attempts > 1 and newest and newest["spec"].get("holderIdentity") == self._holder:
                 # The Lease was changed by a late renewal of this same run.
                 return self._write_holder(newest, holder, attempts=attempts - 1)
-            raise self._build_refusal(newest or lease, self._describe_operation()) from error
+            raise self._build_locked_error(newest or lease) from error
 
-    def _build_refusal(self, lease: Object, operation: str) -> TaskError:
+    def _build_locked_error(self, lease: Object) -> TaskError:
         """Return the error that names the run that holds the lock, and what it is doing."""
-        spec = lease["spec"]
+        spec, operation = lease["spec"], self._describe_operation()
         holder = (spec.get("holderIdentity") or "somebody").split("/")[0]
-        since = f"since {_format_lease_time(spec, 'acquireTime')}{f' ({operation})' if operation else ''}"
-        message = f"another run is working on this cluster: {holder}, {since}. It last renewed its lock at {_format_lease_time(spec, 'renewTime')}"
-        return Refusal(message, "locked", "Wait until it ends, or cancel it there.", holder=holder, resumable=True)
+        acquired, renewed = (f"{spec[key][:19]} UTC" if spec.get(key) else "?" for key in ("acquireTime", "renewTime"))
+        message = (
+            f"another run is working on this cluster: {holder}, since {acquired}"
+            f"{f' ({operation})' if operation else ''}. It last renewed its lock at {renewed}"
+        )
+        return Refusal(message, "locked", "Wait until that run ends, or cancel it.", holder=holder, resumable=True)
 
-    def _wait_for_change(self) -> None:
+    def _wait_for_lease_change(self) -> None:
         """Wait until the Lease changes, for two seconds at most."""
-        only = {"metadata.name": self._names.lock}
+        fields = {"metadata.name": self._names.lock}
         # Get the version from a list: that of a Lease that has not changed for long may be too old to start a watch.
-        version = self._client.list("Lease", self._names.namespace, fields=only)[1]
-        events = self._client.watch("Lease", self._names.namespace, fields=only, resource_version=version, timeout=2)
+        version = self._client.list("Lease", self._names.namespace, fields=fields)[1]
+        events = self._client.watch("Lease", self._names.namespace, fields=fields, resource_version=version, timeout=2)
         next(iter(events), None)
 
     def _renew_once(self) -> None:
         """Renew the lock once. If another run has taken it, even if only for a while, note that it is lost."""
-        lease, began = self._read_lease(), self._read_clocks()
+        lease, began = self._read_lease(), self._read_monotonic_and_wall_clock()
         if lease is None:
             self.lost = "nobody (it was deleted)"
         elif lease["spec"].get("holderIdentity") != self._holder:
@@ -234,33 +236,25 @@ class Lock:
                     self._renew_once()
 
 
-def _format_lease_time(spec: Object, field: str) -> str:
-    """Format one of the Lease's times, to the second."""
-    return f"{spec[field][:19]} UTC" if spec.get(field) else "?"
-
-
 @contextlib.contextmanager
 def hold_lock(ctx: Context) -> t.Iterator[None]:
     """Hold the cluster's lock for the block. If the run continues with another call, keep the lock for that call."""
-    log = ctx.handover
-    held = Lock(
+    lock = Lock(
         ctx.client,
         ctx.names,
         ctx.call.lock_holder,
-        is_already_held=log.locked,
+        is_already_held=ctx.handover.locked,
         describe_progress=lambda: ctx.run_progress.to_json(),
     )
-    ctx.find_lock_taker = held.read_new_holder
-    if log.locked:
-        # The lock may be lost, because the machine may have slept between two calls.
-        ctx.raise_if_lock_lost()
+    ctx.find_lock_taker = lock.read_new_holder
+    ctx.raise_if_lock_lost()  # the machine may have slept since an earlier call of this run took the lock
     try:
-        held.take(lambda: format_current_operation(ctx.observed), ctx.report_progress)
-        log.locked = True
+        lock.take(lambda: format_current_operation(ctx.observed), ctx.report_progress)
+        ctx.handover.locked = True
         yield
     finally:
         if ctx.has_next_call:
-            held.stop_renewing()
+            lock.stop_renewing()
         else:
-            held.release()
-            log.locked = False
+            lock.release()
+            ctx.handover.locked = False

@@ -35,7 +35,7 @@ class Job:
 
     @property
     def blocks_restarts(self) -> bool:
-        """Whether no database node may restart or leave until this job has ended."""
+        """Whether this job must end before a database node may restart or leave."""
         return self.kind in _BLOCKING_JOBS and self.user != "node"
 
 
@@ -51,17 +51,16 @@ class Store:
 
     @property
     def is_full(self) -> bool:
-        """Whether the allocator gives this store no more replicas."""
+        """Whether the store is so full that the database puts no more replicas on it."""
         return self.used > 0 and self.used * 100 > (self.used + self.available) * _ALLOCATOR_MAX_PERCENT
 
     @property
-    def receivable_bytes(self) -> int:
+    def free_bytes_for_moved_replicas(self) -> int:
         """The number of bytes that the store may receive from a leaving node."""
-        return max(
-            0, self._bytes_until(MAX_FILL_PERCENT), min(self.capacity // 100, self._bytes_until(_HARD_MAX_PERCENT))
-        )
+        last_percent = min(self.capacity // 100, self._free_bytes_until_filled_to(_HARD_MAX_PERCENT))
+        return max(0, self._free_bytes_until_filled_to(MAX_FILL_PERCENT), last_percent)
 
-    def _bytes_until(self, percent: int) -> int:
+    def _free_bytes_until_filled_to(self, percent: int) -> int:
         """Return how many more bytes fit until this percentage of the disk is used; negative if more is used already."""
         return self.available - self.capacity * (100 - percent) // 100
 
@@ -91,16 +90,14 @@ class EngineHealth:
         dead.
         """
         members = observed.member_nodes()
-        live = {node.id for node in members if node.is_up or node.id == assumed_live}
-        live -= {assumed_dead}
-        whole = ranges.judge_replication(
-            self.ranges, live, len([node for node in members if not node.is_decommissioning])
-        )
+        live_ids = {node.id for node in members if node.is_up or node.id == assumed_live} - {assumed_dead}
+        staying_count = sum(not node.is_decommissioning for node in members)
+        replication = ranges.find_ranges_lacking_replicas(self.ranges, live_ids, staying_count)
         # With the option single_replica there is one copy, although the zones ask for 3 or 5. If that copy is lost, the
         # range is unavailable, so none is underreplicated.
-        return replace(whole, underreplicated=()) if observed.keeps_single_copy else whole
+        return replace(replication, underreplicated=()) if observed.keeps_single_copy else replication
 
-    def moving_and_free_bytes(self, observed: Observed, leaving: t.Collection[int]) -> tuple[int, int] | None:
+    def bytes_to_move_and_free_bytes(self, observed: Observed, leaving: t.Collection[int]) -> tuple[int, int] | None:
         """Return the bytes that would have to move, and the bytes for which the remaining live nodes have room.
 
         C(leaving) are the ids of the leaving nodes. Return None until all live nodes, leaving or not, have reported
@@ -108,15 +105,13 @@ class EngineHealth:
         used.
         """
         staying = {node.id for node in observed.live_nodes()}.difference(leaving)
-        asked = staying | {node.id for node in observed.nodes or () if node.id in leaving and node.is_live}
-        silent = {
-            store.node for store in self.stores if not store.capacity or (store.node in leaving and not store.used)
-        }
-        reported = {store.node for store in self.stores} - silent
-        if not staying or not asked <= reported:
+        must_report = staying | {node.id for node in observed.nodes or () if node.id in leaving and node.is_live}
+        empty = [store for store in self.stores if not store.capacity or (store.node in leaving and not store.used)]
+        reported = {store.node for store in self.stores} - {store.node for store in empty}
+        if not staying or not must_report <= reported:
             return None
         moved = sum(store.used for store in self.stores if store.node in leaving)
-        return moved, sum(store.receivable_bytes for store in self.stores if store.node in staying)
+        return moved, sum(store.free_bytes_for_moved_replicas for store in self.stores if store.node in staying)
 
 
 def may_hold_replicas(health: EngineHealth | None, node_id: int) -> bool:

@@ -32,22 +32,21 @@ def convert_earlier_journal(stored: t.Mapping[str, t.Any]) -> dict[str, t.Any]:
 
 
 def _list_or_empty(stored: t.Any) -> list[t.Any]:
-    """Return the value if it is a list, else an empty list."""
     return stored if isinstance(stored, list) else []
 
 
 def _convert_earlier_operation(stored: t.Any) -> t.Any:
     if not isinstance(stored, dict):
         return stored
-    made = {"origin" if key == "from" else key: value for key, value in stored.items()}
-    if "within" in made:
-        made["within"] = _convert_earlier_operation(made["within"])
+    operation = {"origin" if key == "from" else key: value for key, value in stored.items()}
+    if "within" in operation:
+        operation["within"] = _convert_earlier_operation(operation["within"])
     # An earlier release, which could not read C(from), noted the failed image as the one to go back to. Only C(was) has
     # the right image.
-    before, origin = (made.get("was") or {}), made.get("origin")
-    if isinstance(origin, dict) and isinstance(before, dict) and origin.get("image") == made.get("image"):
-        made["origin"] = {**origin, "image": before.get("image") or origin.get("image")}
-    return made
+    before, origin = operation.get("was"), operation.get("origin")
+    if isinstance(origin, dict) and isinstance(before, dict) and origin.get("image") == operation.get("image"):
+        operation["origin"] = {**origin, "image": before.get("image") or origin.get("image")}
+    return operation
 
 
 @dataclass(frozen=True)
@@ -79,7 +78,7 @@ class Operation:
 
     @classmethod
     def read(cls, stored: t.Any) -> Operation:
-        """Read an operation from the journal; an empty one if there is none. Entries of the wrong type are ignored."""
+        """Parse an operation from the journal's JSON; an empty one if there is none. Invalid fields are ignored."""
         if not isinstance(stored, dict) or not isinstance(stored.get("name"), str):
             return cls()
         steps, down = (_list_or_empty(stored.get(name)) for name in ("steps", "down"))
@@ -87,29 +86,29 @@ class Operation:
             **stored_format.select_valid_fields(cls, stored),
             steps=tuple(step for step in steps if isinstance(step, dict) and step.keys() >= {"step", "seconds"}),
             down=tuple(map(str, down)),
-            within=cls.read(stored.get("within")) or None,
+            within=Operation.read(stored.get("within")) or None,
         )
 
     def to_dict(self) -> dict[str, t.Any]:
         """Return the fields for the journal and for output, without empty ones."""
-        kept = {name: value for name, value in vars(self).items() if value not in (None, "", (), {})}
+        fields = {name: value for name, value in vars(self).items() if value not in (None, "", (), {})}
         if self.within:
-            kept["within"] = self.within.to_dict()
-        return {name: list(value) if isinstance(value, tuple) else value for name, value in kept.items()}
+            fields["within"] = self.within.to_dict()
+        return {name: list(value) if isinstance(value, tuple) else value for name, value in fields.items()}
 
-    def without_gates(self) -> Operation:
+    def without_gate_results(self) -> Operation:
         """Return the operation without the gates of its steps, which would make the journal too large."""
         steps = tuple({key: value for key, value in step.items() if key != "gates"} for step in self.steps)
         return replace(self, steps=steps)
 
-    def finish(self, now: str, outcome: str) -> Operation:
-        """Return the ended operation for the history. An upgrade that ends with its first image counts as undone."""
-        back = self.name == "upgrade" and self.image is not None and self.image == self.was.get("image")
+    def to_history_entry(self, now: str, outcome: str) -> Operation:
+        """Return the operation with its end time and outcome. An upgrade back to the original image counts as undone."""
+        is_undone = self.name == "upgrade" and self.image is not None and self.image == self.was.get("image")
         began, ends = to_unix_time(self.since), to_unix_time(now)
         return replace(
             self,
             until=now,
-            outcome="undone" if back and outcome == "done" else outcome,
+            outcome="undone" if is_undone and outcome == "done" else outcome,
             # The times may come from the clocks of two machines.
             took=None if began is None or ends is None else max(0.0, ends - began),
             step="",
@@ -169,24 +168,22 @@ class Journal:
 
         Entries of the wrong type are ignored. Raise TaskError (reason C(format)) for a newer format.
         """
-        stored = convert_earlier_journal(
-            stored_format.parse_json_dict(((configmap or {}).get("data") or {}).get("journal"))
-        )
-        kept = stored_format.select_valid_fields(cls, stored)
-        if not all(isinstance(kept.get("recreate", {}).get(part), dict) for part in ("metadata", "spec")):
-            kept.pop("recreate", None)
-        kept["replacing"] = {pod: lost for pod, lost in kept.get("replacing", {}).items() if isinstance(lost, dict)}
-        kept["rewritten"] = {made: name for made, name in kept.get("rewritten", {}).items() if isinstance(name, str)}
+        text = ((configmap or {}).get("data") or {}).get("journal")
+        stored = convert_earlier_journal(stored_format.parse_json_dict(text))
+        valid = stored_format.select_valid_fields(cls, stored)
+        if not all(isinstance(valid.get("recreate", {}).get(part), dict) for part in ("metadata", "spec")):
+            valid.pop("recreate", None)
+        for name, value_type in (("replacing", dict), ("rewritten", str)):
+            valid[name] = {key: value for key, value in valid.get(name, {}).items() if isinstance(value, value_type)}
         history = filter(None, map(Operation.read, _list_or_empty(stored.get("history"))))
-        return cls(**kept, operation=Operation.read(stored.get("operation")), history=tuple(history))
+        return cls(**valid, operation=Operation.read(stored.get("operation")), history=tuple(history))
 
     def to_configmap_data(self) -> dict[str, str]:
-        """Return the data of the ConfigMap."""
         operations = {"operation": self.operation.to_dict(), "history": [item.to_dict() for item in self.history]}
         return {"journal": json.dumps({stored_format.FORMAT_KEY: FORMAT, **vars(self), **operations}, sort_keys=True)}
 
     def note_options_in_force(self, options: t.Mapping[str, t.Any], who: str, now: str) -> Journal:
-        """Note these options as the options in force. A changed option gets the start time of the current operation."""
+        """Return the journal with the cluster's current options, and with when and by whom each was last changed."""
         options, before = mask_env_secrets(options), mask_env_secrets(self.options)
         if options == self.options:
             return self
@@ -196,10 +193,9 @@ class Journal:
         return replace(self, options=options, given=given | {name: {"since": since, "who": who} for name in changed})
 
     def begin_operation(self, name: str, who: str, now: str, **details: t.Any) -> Journal:
-        """Note that this operation has begun.
+        """Return the journal with this operation as the current one. If it is current already, update its details.
 
-        If it has begun already, its start time stays. An operation in C(INTERRUPTING_OPERATIONS) interrupts the current one, which
-        becomes the current one again when the new operation ends. Any other operation replaces the current one.
+        An operation in C(INTERRUPTING_OPERATIONS) suspends the current one until it ends. Any other one replaces it.
         """
         current = self.operation
         if current.name == name:
@@ -212,7 +208,7 @@ class Journal:
         others = {name: original for name, original in self.rewritten.items() if name != image}
         return replace(self, rewritten=others if image == requested else {**others, image: requested})
 
-    def note_pod_left(self, pod: str) -> Journal:
+    def remove_from_leaving_pods(self, pod: str) -> Journal:
         """Remove a pod that has left the cluster from the leaving pods, and clear the current step."""
         pods = [name for name in self.leaving_pods if name != pod]
         operation = replace(self.operation, step="")
@@ -230,10 +226,10 @@ class Journal:
         return replace(self, leaving={"pods": pods, "replicas": ordinal + 1} if pods else {})
 
     def was_decommissioned(self, pod: str) -> bool:
-        """Return whether the last operation on this pod's database node alone was to decommission it."""
-        done = (item for item in (self.operation, *reversed(self.history)) if item.name in NODE_OPERATIONS)
-        last = next((item for item in done if item.pod == pod), None)
-        return last is not None and last.name == "decommission"
+        """Return whether the user has decommissioned this pod's node, and not recommissioned or replaced it since."""
+        newest_first = (self.operation, *reversed(self.history))
+        names = (item.name for item in newest_first if item.name in NODE_OPERATIONS and item.pod == pod)
+        return next(names, "") == "decommission"
 
     @property
     def leaving_pods(self) -> list[str]:
@@ -242,14 +238,14 @@ class Journal:
     def begin_replacement(self, replacement: t.Mapping[str, t.Any], who: str, now: str) -> Journal:
         """Note that a pod is being replaced.
 
-        C(replacement) contains the fields of C(lost_node.Replacement). Notes of an earlier run about the same loss stay.
+        C(replacement) has the fields of C(lost_node.Replacement). If an earlier run has noted the same, its note stays.
         """
         pod = str(replacement["pod"])
         if replacement.items() <= self.replacing.get(pod, {}).items():
             return self
         return replace(self, replacing={**self.replacing, pod: {"who": who, "since": now, **replacement}})
 
-    def end_replacement(self, pod: str) -> Journal:
+    def end_pod_replacement(self, pod: str) -> Journal:
         """Remove the note that this pod is being replaced."""
         return replace(self, replacing={name: lost for name, lost in self.replacing.items() if name != pod})
 
@@ -265,11 +261,14 @@ class Journal:
     def end_operation(self, now: str, outcome: str) -> Journal:
         """Move the current operation to the history. If it interrupted another one, that becomes the current one again.
 
-        The end of an upgrade also clears C(pulled), unless the upgrade was interrupted.
+        The end of an upgrade also clears the list of Kubernetes nodes that pulled its image, unless it was interrupted.
         """
         if not self.operation:
             return self
-        history = (*(item.without_gates() for item in self.history), self.operation.finish(now, outcome))
+        history = (
+            *(item.without_gate_results() for item in self.history),
+            self.operation.to_history_entry(now, outcome),
+        )
         return replace(
             self,
             operation=self.operation.within or Operation(),

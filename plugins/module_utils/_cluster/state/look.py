@@ -69,28 +69,30 @@ def read_cluster_objects(
 
     Args:
         requested: the requested options. Objects that only these need are read, too.
-        needs_volumes: whether to read PersistentVolumes. An account of one namespace may not list them, which is an error
-            only if the cluster has local storage. If there is no cluster yet, True counts as local storage, and None does not.
+        needs_volumes: False skips PersistentVolumes. Otherwise a missing right to list them is an error if the cluster
+            has local storage; with True also if there is no cluster yet.
         needs_schedule: whether the user asks for a backup schedule, or for its end.
     """
     namespace = fallback_if_forbidden(lambda: client.get("Namespace", names.namespace), {})
     objects: dict[str, dict[str, Object]] = {kind: {} for kind in ALL_KINDS}
     for kind in NAMESPACED_KINDS if namespace is not None else ():
         labels = names.pod_selector if kind == "Pod" else names.selector
-        objects[kind] = _own_objects_by_name(client.list(kind, names.namespace, labels=labels)[0], names)
+        objects[kind] = _index_own_objects_by_name(client.list(kind, names.namespace, labels=labels)[0], names)
     journal = Journal.read(objects["ConfigMap"].get(names.journal))
     if journal.recreate and names.name not in objects["StatefulSet"]:
         # A run was killed while it recreated the StatefulSet. It counts as existing, and the step template creates it.
         objects["StatefulSet"][names.name] = {**journal.recreate, "status": {"observedGeneration": -1}}
     observed = Observed(names, namespace, objects, journal, requested.get("sql_port") or 26257)
     if namespace is not None:
-        observed = _add_secrets(client, observed, names.app)
+        observed = _read_and_add_secrets(client, observed, names.app)
     options = observed.options_in_force or observed.removal_options
     if needs_volumes is not False:
         try:
-            items = client.list("PersistentVolume", labels=names.volume_selector)[0]
+            volumes = _index_own_objects_by_name(
+                client.list("PersistentVolume", labels=names.volume_selector)[0], names
+            )
             observed = observed.with_replaced_objects(
-                PersistentVolume=volumes_by_standard_name(_own_objects_by_name(items, names).values(), names)
+                PersistentVolume=volumes_by_standard_name(volumes.values(), names)
             )
         except KubeError as error:
             storage = options.get("storage", "local") if options else "local" if needs_volumes else ""
@@ -111,26 +113,24 @@ def read_cluster_objects(
     if not options and (observed.volumes or observed.claims):
         # In a namespace that does not exist yet, a refusal says nothing about later rights. C(missing_rights) checks
         # these.
-        observed = replace(_add_secrets(client, observed, names.users), secret_denied=observed.secret_denied)
+        observed = replace(_read_and_add_secrets(client, observed, names.users), secret_denied=observed.secret_denied)
     # If the requested options name no Secret, the one in the options in force is read.
-    both = (requested, options)
-    securities = {each.get("security") or "insecure" for each in both} - {"insecure"}
+    option_sets = (requested, options)
+    securities = {each.get("security") or "insecure" for each in option_sets} - {"insecure"}
     if securities:
-        provided = [each.get("certificates_secret") for each in both if each.get("security") == "provided"]
-        observed = _add_security_objects(client, observed, next(filter(None, provided), ""))
+        provided = [each.get("certificates_secret") for each in option_sets if each.get("security") == "provided"]
+        observed = _read_and_add_security_objects(client, observed, next(filter(None, provided), ""))
     if "cert_manager" in securities:
         observed = add_issued_certificates(client, observed)
     if needs_schedule or options.get("backup_schedule"):
-        observed = _add_backup_schedule(client, observed)
+        observed = _read_and_add_backup_schedule(client, observed)
     # These kinds are read only for a cluster with monitoring, to save requests.
-    if "pod_monitor" in [each.get("monitoring") for each in both] or names.dashboard in objects["ConfigMap"]:
-        monitors = _list_if_installed(client, names, MONITORS)
-        observed = (
-            replace(observed, operator_missing=True) if monitors is None else observed.with_replaced_objects(**monitors)
-        )
+    if "pod_monitor" in [each.get("monitoring") for each in option_sets] or names.dashboard in objects["ConfigMap"]:
+        monitors = _list_custom_resources_if_installed(client, names, MONITORS)
+        observed = replace(observed.with_replaced_objects(**monitors or {}), operator_missing=monitors is None)
     if not observed.initialized:  # no pod serves yet, so the reason is not looked for on their Kubernetes nodes
         return observed
-    return replace(observed, kube_nodes=_read_nodes_of_down_pods(client, observed))
+    return replace(observed, kube_nodes=_read_kube_nodes_of_unready_pods(client, observed))
 
 
 def list_objects_if_allowed(
@@ -143,32 +143,33 @@ def list_objects_if_allowed(
     return fallback_if_forbidden(lambda: client.list(kind, namespace, **selectors)[0], None)
 
 
-def _add_secrets(client: Client, observed: Observed, *secret_names: str) -> Observed:
+def _read_and_add_secrets(client: Client, observed: Observed, *secret_names: str) -> Observed:
     """Return the observed state with these Secrets of the cluster, or with C(secret_denied) if they may not be read."""
+    names = observed.names
     secrets = fallback_if_forbidden(
-        lambda: [client.get("Secret", name, observed.names.namespace) for name in secret_names], None
+        lambda: [client.get("Secret", name, names.namespace) for name in secret_names], None
     )
     if secrets is None:
         return replace(observed, secret_denied=True)
     return observed.with_replaced_objects(
-        Secret={**observed.objects["Secret"], **_own_objects_by_name(secrets, observed.names)}
+        Secret={**observed.objects["Secret"], **_index_own_objects_by_name(secrets, names)}
     )
 
 
-def _add_security_objects(client: Client, observed: Observed, provided: str) -> Observed:
+def _read_and_add_security_objects(client: Client, observed: Observed, provided: str) -> Observed:
     """Return the observed state with the Secrets and the NetworkPolicy of a secure cluster.
 
     C(provided) is the name of the Secret with the user's own certificates; "" for none.
     """
     names = observed.names
-    observed = _add_secrets(client, observed, names.certificates, names.ca, names.users)
-    theirs = client.get("Secret", provided, names.namespace) if provided and not observed.secret_denied else None
+    observed = _read_and_add_secrets(client, observed, names.certificates, names.ca, names.users)
+    users_secret = client.get("Secret", provided, names.namespace) if provided and not observed.secret_denied else None
     policy = client.get("NetworkPolicy", names.name, names.namespace)
-    observed = observed.with_replaced_objects(NetworkPolicy=_own_objects_by_name([policy], names))
-    return replace(observed, provided=decode_secret(theirs), unreadable=find_unreadable_values(theirs))
+    observed = observed.with_replaced_objects(NetworkPolicy=_index_own_objects_by_name([policy], names))
+    return replace(observed, provided=decode_secret(users_secret), unreadable=find_unreadable_values(users_secret))
 
 
-def _add_backup_schedule(client: Client, observed: Observed) -> Observed:
+def _read_and_add_backup_schedule(client: Client, observed: Observed) -> Observed:
     """Return the observed state with the CronJob that makes backups, and the Secret that its pods read.
 
     If CronJobs may not be read, only C(schedule_denied) is set.
@@ -177,26 +178,27 @@ def _add_backup_schedule(client: Client, observed: Observed) -> Observed:
     jobs = fallback_if_forbidden(lambda: [client.get("CronJob", names.scheduled_backups, names.namespace)], None)
     if jobs is None:
         return replace(observed, schedule_denied=True)
-    observed = observed.with_replaced_objects(CronJob=_own_objects_by_name(jobs, names))
-    return _add_secrets(client, observed, names.scheduled_backups)
+    observed = observed.with_replaced_objects(CronJob=_index_own_objects_by_name(jobs, names))
+    return _read_and_add_secrets(client, observed, names.scheduled_backups)
 
 
 def add_issued_certificates(client: Client, observed: Observed) -> Observed:
     """Return the observed state with cert-manager's objects and certificates, or with C(cert_manager_missing)."""
-    requested = _list_if_installed(client, observed.names, cert_manager.KINDS)
-    if requested is None:
+    objects = _list_custom_resources_if_installed(client, observed.names, cert_manager.KINDS)
+    if objects is None:
         return replace(observed, cert_manager_missing=True)
-    issued = _add_secrets(
-        client, observed.with_replaced_objects(**requested), *cert_manager.cert_manager_secret_names(observed.names)
-    )
-    return replace(issued, at=datetime.now(timezone.utc))
+    secret_names = cert_manager.cert_manager_secret_names(observed.names)
+    observed = _read_and_add_secrets(client, observed.with_replaced_objects(**objects), *secret_names)
+    return replace(observed, at=datetime.now(timezone.utc))
 
 
-def _list_if_installed(client: Client, names: Names, kinds: t.Iterable[str]) -> dict[str, dict[str, Object]] | None:
-    """Return the cluster's objects of kinds that another product defines; None if that product is not installed."""
+def _list_custom_resources_if_installed(
+    client: Client, names: Names, kinds: t.Iterable[str]
+) -> dict[str, dict[str, Object]] | None:
+    """Return the cluster's custom resources of these kinds; None if their definitions (CRDs) are not installed."""
     try:
         return {
-            kind: _own_objects_by_name(client.list(kind, names.namespace, labels=names.selector)[0], names)
+            kind: _index_own_objects_by_name(client.list(kind, names.namespace, labels=names.selector)[0], names)
             for kind in kinds
         }
     except KubeError as error:
@@ -205,34 +207,32 @@ def _list_if_installed(client: Client, names: Names, kinds: t.Iterable[str]) -> 
         return None
 
 
-def _read_nodes_of_down_pods(client: Client, observed: Observed) -> dict[str, Object | None]:
+def _read_kube_nodes_of_unready_pods(client: Client, observed: Observed) -> dict[str, Object | None]:
     """Return the Kubernetes nodes of pods that are not ready, by name; None for a node that does not exist.
 
     If nodes may not be read, the result is empty.
     """
-    ready = observed.ready_pods
-    down = [pod for pod in observed.expected_pods() if pod not in ready]
-    kube_nodes = filter(None, map(observed.kube_node_of, down))
+    kube_nodes = filter(None, map(observed.kube_node_of, observed.unready_pods))
     return fallback_if_forbidden(lambda: {name: client.get("Node", name) for name in kube_nodes}, {})
 
 
-def _own_objects_by_name(items: t.Iterable[Object | None], names: Names) -> dict[str, Object]:
+def _index_own_objects_by_name(items: t.Iterable[Object | None], names: Names) -> dict[str, Object]:
     """Return the existing objects that belong to the cluster, by name."""
     return {obj["metadata"]["name"]: obj for obj in items if obj and has_cluster_labels(obj, names)}
 
 
 def volumes_by_standard_name(volumes: t.Iterable[Object], names: Names) -> dict[str, Object]:
-    """Return volumes by their standard names, which contain the ordinals of their pods.
+    """Return the volumes, each by the name that the collection would give the volume of its pod.
 
-    Volumes that were created by hand have other names, whose numbers may differ from these ordinals.
+    Volumes that were created by hand have other names, whose numbers may differ from the ordinals of their pods.
     """
-    named = {}
+    by_name = {}
     for volume in volumes:
         claim = str((volume["spec"].get("claimRef") or {}).get("name"))
-        ordinal = ordinal_in_name(claim)
-        ours = ordinal is not None and claim == names.claim_name(ordinal)
-        named[names.volume_name(ordinal or 0) if ours else volume["metadata"]["name"]] = volume
-    return named
+        ordinal = ordinal_in_name(claim) or 0
+        is_for_pod = claim == names.claim_name(ordinal)
+        by_name[names.volume_name(ordinal) if is_for_pod else volume["metadata"]["name"]] = volume
+    return by_name
 
 
 def read_database_nodes(engine: Engine, observed: Observed) -> Observed:
@@ -257,7 +257,7 @@ def read_database_nodes(engine: Engine, observed: Observed) -> Observed:
 
 
 def read_stores(engine: Engine) -> tuple[Store, ...]:
-    """Read the last report of each store, also of those whose nodes are down. Raise EngineError if SQL does not answer."""
+    """Read the size and free space that each store last reported. Raise EngineError if SQL does not answer."""
     return tuple(map(_parse_store, engine.run_queries(_STORES_QUERY.format(engine.profile.virtual_schema))[0]))
 
 
@@ -270,7 +270,7 @@ def read_engine_health(engine: Engine, observed: Observed) -> EngineHealth | Non
     schema = engine.profile.virtual_schema
     names = ", ".join(f"'{name}'" for name in stuck_ranges.SETTINGS)
     try:
-        zone_rows, rows, jobs, stores, settings = engine.run_queries(
+        zone_rows, range_rows, jobs, stores, setting_rows = engine.run_queries(
             "SELECT target, range_name, database_name, table_name, index_name, partition_name, raw_config_sql "  # noqa: S608 - our own words
             f"FROM {schema}.zones",
             f"SELECT range_id, start_pretty, database_name, table_name, index_name, replicas FROM {schema}.ranges_no_leases",  # noqa: S608
@@ -280,39 +280,38 @@ def read_engine_health(engine: Engine, observed: Observed) -> EngineHealth | Non
         )
     except EngineError:
         return None
-    known = {row["variable"] or "": row["value"] or "" for row in settings}
-    series = _read_series_ranges(engine) if stuck_ranges.find_harmful_settings(known) else {}
-    wanted = zones.build_desired_replicas_lookup(
-        zone_rows, _read_partitions(engine) if zones.has_partition_replica_counts(zone_rows) else ()
-    )
+    settings = {row["variable"] or "": row["value"] or "" for row in setting_rows}
+    series = _read_time_series_ranges(engine) if stuck_ranges.find_settings_that_block_copying(settings) else {}
+    partitions = _read_table_partitions(engine) if zones.has_partition_replica_counts(zone_rows) else []
+    replicas_for = zones.build_desired_replicas_lookup(zone_rows, partitions)
     # Ranges list the ids of stores, which may differ from those of nodes.
     node_of_store = {int(row["store_id"] or 0): int(row["node_id"] or 0) for row in stores}
 
-    def read_range(row: Row) -> Range:
-        holders = map(int, re.findall(r"\d+", row["replicas"] or ""))
+    def parse_range(row: Row) -> Range:
+        store_ids = map(int, re.findall(r"\d+", row["replicas"] or ""))
         name = ".".join(filter(None, (row["database_name"], row["table_name"])))
-        nodes = frozenset(node_of_store.get(store, store) for store in holders)
-        number = int(row["range_id"] or 0)
-        return Range(number, name, nodes, wanted(row), number in series, series.get(number, ()))
+        nodes = frozenset(node_of_store.get(store, store) for store in store_ids)
+        range_id = int(row["range_id"] or 0)
+        return Range(range_id, name, nodes, replicas_for(row), range_id in series, series.get(range_id, ()))
 
     def parse_zone_constraints(zone: Row) -> list[Constraint]:
-        count = zones.parse_zone_field(zone, "num_replicas") or wanted({**zone, "start_pretty": "/Table"})
+        count = zones.parse_zone_field(zone, "num_replicas") or replicas_for({**zone, "start_pretty": "/Table"})
         return ranges.parse_constraints(zone["target"] or "a zone", zone["raw_config_sql"] or "", count)
 
     return EngineHealth(
-        tuple(map(read_range, rows)),
+        tuple(map(parse_range, range_rows)),
         tuple(Job(row["job_id"] or "", row["job_type"] or "", row.get("user_name") or "") for row in jobs),
         tuple(map(_parse_store, stores)),
         tuple(item for zone in zone_rows for item in parse_zone_constraints(zone)),
-        known,
+        settings,
         max((zones.parse_zone_field(zone, "range_max_bytes") for zone in zone_rows), default=0),
     )
 
 
-def _read_series_ranges(engine: Engine) -> dict[int, tuple[str, ...]]:
-    """Return the time series ranges by id, each with its tables if the database should have split it between them.
+def _read_time_series_ranges(engine: Engine) -> dict[int, tuple[str, ...]]:
+    """Return the ids of the time series ranges, each with the tables in it if there is more than one.
 
-    The result is empty if this release does not tell it.
+    The result is empty for a release without time series.
     """
     schema = engine.profile.virtual_schema
     try:
@@ -323,15 +322,11 @@ def _read_series_ranges(engine: Engine) -> dict[int, tuple[str, ...]]:
     except EngineError:  # a release without time series may lack these columns
         return {}
     names = {int(row["table_id"] or 0): f"{row['database_name']}.{row['name']}" for row in tables}
-    return {
-        int(row["range_id"] or 0): stuck_ranges.find_tables_to_split(
-            row["start_pretty"] or "", row["end_pretty"] or "", names
-        )
-        for row in rows
-    }
+    bounds = {int(row["range_id"] or 0): (row["start_pretty"] or "", row["end_pretty"] or "") for row in rows}
+    return {range_id: stuck_ranges.list_tables_sharing_range(*keys, names) for range_id, keys in bounds.items()}
 
 
-def _read_partitions(engine: Engine) -> list[Row]:
+def _read_table_partitions(engine: Engine) -> list[Row]:
     """Return the partitions of all databases; none if this release does not list them."""
     try:
         query = f'SELECT table_id, name, hash_value FROM "".{engine.profile.virtual_schema}.partitions'  # noqa: S608

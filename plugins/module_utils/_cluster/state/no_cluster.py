@@ -26,7 +26,6 @@ _MAX_NAMES = 10  # maximum number of names in a list
 
 
 def build_missing_cluster_error(client: Client, names: Names) -> TaskError:
-    """Return the error for a cluster that does not exist."""
     return Refusal(explain_missing_cluster(client, names), "no_cluster", resumable=False)
 
 
@@ -43,15 +42,15 @@ def refuse_missing_or_stopped_cluster(client: Client, names: Names) -> None:
 def explain_missing_cluster(client: Client, names: Names, *, was_removed: bool = False) -> str:
     """Return where the cluster was not found, which other clusters and contexts there are, and what to do."""
     context = f" (context {client.context})" if client.context else ""
-    missing = f"there is no KaiwuDB cluster {names.name} in namespace {names.namespace} of {client.server}{context}."
-    others = [name for name in client.contexts if name != client.context]
-    elsewhere = f"It may be in another context: {_format_names(others)}." if others else ""
-    way_on = "Correct name, namespace or context. To create a new cluster, run playbook deploy."
+    problem = f"there is no KaiwuDB cluster {names.name} in namespace {names.namespace} of {client.server}{context}."
+    other_contexts = [name for name in client.contexts if name != client.context]
+    elsewhere = f"It may be in another context: {_format_shortened_list(other_contexts)}." if other_contexts else ""
+    remedy = "Correct name, namespace or context. To create a new cluster, run playbook deploy."
     if was_removed:
-        way_on = "It was removed, and its data was kept."
+        remedy = "It was removed, and its data was kept."
     if _has_begun_deploy(client, names):
-        way_on = f"A deploy of {names.name} has begun there. Playbook deploy completes it, remove deletes it."
-    return " ".join(filter(None, (missing, _describe_other_clusters(client, names.namespace), elsewhere, way_on)))
+        remedy = f"A deploy of {names.name} has begun there. Playbook deploy completes it, remove deletes it."
+    return " ".join(filter(None, (problem, _describe_other_clusters(client, names.namespace), elsewhere, remedy)))
 
 
 def _has_begun_deploy(client: Client, names: Names) -> bool:
@@ -63,11 +62,11 @@ def _has_begun_deploy(client: Client, names: Names) -> bool:
 
 
 def _describe_other_clusters(client: Client, namespace: str) -> str:
-    """Return a sentence with the clusters on the server, or in the namespace if others may not be listed; "" if none may."""
+    """Return a sentence that lists the existing clusters, as far as this account may list them; else ""."""
     for place, scope in (("there", None), (f"in namespace {namespace}", namespace)):
         clusters = _list_clusters(client, scope)
         if clusters is not None:
-            return f"Clusters {place}: {_format_names([f'{name} in {where}' for name, where in clusters]) or 'none'}."
+            return f"Clusters {place}: {_format_shortened_list([f'{name} in {where}' for name, where in clusters]) or 'none'}."
     return ""
 
 
@@ -76,23 +75,21 @@ def _list_clusters(client: Client, namespace: str | None) -> list[tuple[str, str
     statefulsets = fallback_if_forbidden(lambda: client.list("StatefulSet", namespace, labels=LABELS)[0], None)
     if statefulsets is None:
         return None
-    each = (item["metadata"] for item in statefulsets)
-    return sorted((item["labels"][INSTANCE], item["namespace"]) for item in each if INSTANCE in item["labels"])
+    metadata = (item["metadata"] for item in statefulsets)
+    return sorted((meta["labels"][INSTANCE], meta["namespace"]) for meta in metadata if INSTANCE in meta["labels"])
 
 
 def warn_of_same_name_in_other_namespace(client: Client, names: Names) -> tuple[str, ...]:
     """Return a warning if another namespace has a cluster of this name, because the namespace may be misspelt."""
-    namespaces = [
-        where for name, where in _list_clusters(client, None) or () if name == names.name and where != names.namespace
-    ]
+    clusters = _list_clusters(client, None) or ()
+    namespaces = [namespace for name, namespace in clusters if name == names.name and namespace != names.namespace]
     if not namespaces:
         return ()
     return (
-        f"there is already a cluster {names.name} in namespace {_format_names(namespaces)}. This run creates "
-        f"another one, in the new namespace {names.namespace}. If you meant the existing one, correct the "
-        "namespace.",
+        f"there is already a cluster {names.name} in namespace {_format_shortened_list(namespaces)}. This run creates another "
+        f"one, in the new namespace {names.namespace}. If you meant the existing one, correct the namespace.",
     )
 
 
-def _format_names(names: t.Sequence[str]) -> str:
+def _format_shortened_list(names: t.Sequence[str]) -> str:
     return ", ".join(names[:_MAX_NAMES]) + (f" and {len(names) - _MAX_NAMES} more" if len(names) > _MAX_NAMES else "")

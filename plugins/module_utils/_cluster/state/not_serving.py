@@ -43,18 +43,18 @@ def find_kube_node_and_problem(observed: Observed, pod: str) -> tuple[str, str] 
 
 def explain_pod_outage(observed: Observed, pod: str) -> str:
     """Return why a pod does not serve, as a clause that begins with the pod's name."""
-    live_pod, where = observed.pods.get(pod), observed.kube_node_of(pod)
-    if trouble := find_kube_node_and_problem(observed, pod):
-        return f"{pod} belongs on Kubernetes node {', which '.join(trouble)}"
-    at = f" on Kubernetes node {where}" if where else ""
+    live_pod, kube_node = observed.pods.get(pod), observed.kube_node_of(pod)
+    if node_and_problem := find_kube_node_and_problem(observed, pod):
+        return f"{pod} belongs on Kubernetes node {', which '.join(node_and_problem)}"
+    on_node = f" on Kubernetes node {kube_node}" if kube_node else ""
     if live_pod is None:
         return f"{pod} does not exist"
     if pods.is_pod_ready(live_pod):
-        return f"{pod} is ready{at}, but no other node reaches it"
+        return f"{pod} is ready{on_node}, but no other node reaches it"
     start_failure = pods.find_start_failure(live_pod)
     if start_failure and (claim := _describe_unbound_claim(observed, pod)):
         return f"{pod} has no volume, because {claim}"
-    return start_failure.why.removeprefix("pod ") if start_failure else f"{pod} is not ready{at}"
+    return start_failure.why.removeprefix("pod ") if start_failure else f"{pod} is not ready{on_node}"
 
 
 def _describe_unbound_claim(observed: Observed, pod: str) -> str:
@@ -82,34 +82,36 @@ def describe_pod_trouble(observed: Observed, pod: str, other_findings: str = "")
         cause = ""  # the node or the claim explains it better than the scheduler does
     restarts = ""
     if live_pod and (count := pods.restart_count_of(live_pod)):
-        last = pods.describe_last_container_end(live_pod)
+        last = pods.describe_last_termination(live_pod)
         restarts = f"restarted {pluralize(count, 'time')}{f', last after: {last}' if last else ''}"
     return "; ".join(filter(None, (cause, claim, restarts, other_findings)))
 
 
 def format_node_with_pod(observed: Observed, node: NodeRow) -> str:
     """Return the id of a database node with the name of its pod, such as C(2 (kw-1))."""
-    pod = observed.pod_of(node)
+    pod = observed.pod_of_database_node(node)
     return f"{node.id} ({pod})" if pod else str(node.id)
 
 
-def find_pod_with_new_store(observed: Observed, node: NodeRow) -> str:
-    """Return the pod of a dead database node if it now serves with a new, empty store; "" otherwise."""
+def find_pod_that_lost_its_data(observed: Observed, node: NodeRow) -> str:
+    """Return the pod of this dead database node if the pod lost its data and now serves as a new node; else ""."""
     if node.is_live or node.is_decommissioning:
         return ""
-    heirs = (
-        pod
-        for pod in observed.expected_pods()
-        if node in observed.all_database_nodes_of(pod) and observed.database_node_of(pod) != node
-    )
-    return next(filter(observed.is_serving, heirs), "")
+    same_address = [pod for pod in observed.expected_pods() if node in observed.all_database_nodes_of(pod)]
+    return next((pod for pod in same_address if observed.is_serving(pod)), "")
 
 
 def describe_lost_stores(observed: Observed) -> dict[str, str]:
     """Return the pods that have lost their data and serve as new database nodes, each with a message for the user."""
     return {
-        pod: f"{pod} has lost its data and now serves as a new database node. To remove the old node {node.id}, run playbook "
-        f"replace_node with kaiwudb_node={pod}"
+        pod: f"{pod} has lost its data and now serves as a new database node. To remove the old node {node.id}, run "
+        f"playbook replace_node with kaiwudb_node={pod}"
         for node in observed.nodes or ()
-        if (pod := find_pod_with_new_store(observed, node))
+        if (pod := find_pod_that_lost_its_data(observed, node))
     }
+
+
+def describe_decommissioned_store(pod: str, node_id: int) -> str:
+    return (
+        f"pod {pod} came back with the data of node {node_id}, which was decommissioned, so it never accepts replicas"
+    )

@@ -77,10 +77,10 @@ class Observed:
     def existing_statefulset(self) -> Object:
         """The StatefulSet. Raises TaskError if somebody has deleted it since the plan was made."""
         if self.statefulset is None:
-            raise TaskError(
-                f"StatefulSet {self.names.name} was deleted during this run. To recreate it, run the playbook again.",
-                "statefulset_missing",
+            message = (
+                f"StatefulSet {self.names.name} was deleted during this run. To recreate it, run the playbook again."
             )
+            raise TaskError(message, "statefulset_missing")
         return self.statefulset
 
     def secret_texts(self, name: str) -> dict[str, str]:
@@ -94,9 +94,13 @@ class Observed:
     @property
     def ready_pods(self) -> list[str]:
         """The names of the ready pods, in the order of their ordinals."""
-        return sorted(
-            (name for name, pod in self.pods.items() if is_pod_ready(pod)), key=lambda name: ordinal_in_name(name) or 0
-        )
+        names = [name for name, pod in self.pods.items() if is_pod_ready(pod)]
+        return sorted(names, key=lambda name: ordinal_in_name(name) or 0)
+
+    @property
+    def unready_pods(self) -> list[str]:
+        """The names of the expected pods that are missing or not ready."""
+        return [name for name in self.expected_pods() if name not in self.pods or not is_pod_ready(self.pods[name])]
 
     @property
     def claims(self) -> t.Mapping[str, Object]:
@@ -112,7 +116,7 @@ class Observed:
         return self.claims.get(self.names.claim_name(ordinal))
 
     def volume(self, ordinal: int) -> Object | None:
-        """Return the local volume of the pod with this ordinal; None for none, and for one from a storage class."""
+        """Return the local volume of the pod with this ordinal; None if it has none, or one from a storage class."""
         return self.volumes.get(self.names.volume_name(ordinal))
 
     def volume_name(self, ordinal: int) -> str:
@@ -127,10 +131,10 @@ class Observed:
     def replicas(self) -> int:
         """The number of replicas in the StatefulSet, or before the cluster was stopped; 0 if there is no StatefulSet."""
         count = int(self.statefulset["spec"]["replicas"]) if self.statefulset else 0
-        return count or int(self._stop_note.get("replicas") or 0)
+        return count or int(self._stop_annotation.get("replicas") or 0)
 
     @property
-    def _stop_note(self) -> dict[str, t.Any]:
+    def _stop_annotation(self) -> dict[str, t.Any]:
         """The time and user of the stop, and the replicas before it; empty while the StatefulSet has replicas."""
         if self.statefulset is None or self.statefulset["spec"]["replicas"]:
             return {}
@@ -139,49 +143,48 @@ class Observed:
     @property
     def stopped_since(self) -> str:
         """The time and user of the stop; "" if the cluster runs, or if another operation stops it for a moment."""
-        note = {} if self.journal.switching else self._stop_note
+        note = {} if self.journal.switching else self._stop_annotation
         return f"{note.get('since')} by {note.get('who')}" if note else ""
 
     @property
     def image(self) -> str | None:
         """The image that the pods should run, as it was requested; None without a StatefulSet."""
-        return self.requested_image(self.statefulset["spec"]["template"]) if self.statefulset else None
+        return self.image_before_policy_rewrite(self.statefulset["spec"]["template"]) if self.statefulset else None
 
-    def requested_image(self, pod: Object) -> str:
+    def image_before_policy_rewrite(self, pod: Object) -> str:
         """Return the database's image in a pod or template, as it was requested before an admission policy changed it."""
         image = str(database_container(pod)["image"])
         return str(self.journal.rewritten.get(image, image))
 
     @property
     def options_in_force(self) -> dict[str, t.Any] | None:
-        """The options in force, with the replicas that remain after a scale in that has begun; None if they are not known."""
+        """The cluster's current options; None if unknown. During a scale in, C(replicas) is its target."""
         if self.statefulset is None:
-            return self._options_without_statefulset
+            return self._options_from_pods_and_journal
         return {**self.stored_options, "image": self.image, "replicas": self._replicas_after_scale_in or self.replicas}
 
     @property
     def _replicas_after_scale_in(self) -> int | None:
-        """The number of replicas after the present scale in; None if there is none, or if its note is invalid."""
+        """The target of an unfinished scale in; None if there is none, or if its entry in the journal is invalid."""
         leaving = [ordinal_in_name(pod) or 0 for pod in self.journal.leaving_pods if pod in self.expected_pods()]
         target = self.journal.leaving.get("replicas")
         return target if leaving and isinstance(target, int) and 0 < target <= min(leaving) else None
 
     @property
-    def _options_without_statefulset(self) -> dict[str, t.Any] | None:
+    def _options_from_pods_and_journal(self) -> dict[str, t.Any] | None:
         """The options of a cluster whose pods exist without a StatefulSet; None if they are not known."""
         pods = [pod for name, pod in sorted(self.pods.items()) if ordinal_in_name(name) is not None]
         if not pods or "security" not in self.journal.options:
             return None
-        highest = max(ordinal_in_name(pod["metadata"]["name"]) or 0 for pod in pods)
-        count = 1 if self.journal.options.get("single_node") else max(3, highest + 1)
-        return {**self._journal_options(pods[0]), "image": self.requested_image(pods[0]), "replicas": count}
+        count = 1 if self.journal.options.get("single_node") else max(3, max(ordinals_of(self.pods)) + 1)
+        return {
+            **self._journal_options_with_secrets(pods[0]),
+            "image": self.image_before_policy_rewrite(pods[0]),
+            "replicas": count,
+        }
 
-    def _journal_options(self, pod: Object) -> dict[str, t.Any]:
-        """Return the options in the journal, with their secrets.
-
-        The journal does not contain these. They are taken from the environment variables of C(pod), a pod or its
-        template.
-        """
+    def _journal_options_with_secrets(self, pod: Object) -> dict[str, t.Any]:
+        """Return the options in the journal, with its masked secrets restored from this pod's environment variables."""
         env = database_container(pod).get("env") or ()
         variables = {item["name"]: item["value"] for item in env if "value" in item}
         return restore_env_secrets(self.journal.options, variables)
@@ -192,14 +195,13 @@ class Observed:
         if self.statefulset is None:
             return {}
         options = stored_format.parse_json_dict(annotations_of(self.statefulset).get(OPTIONS))
-        return options or self._journal_options(self.statefulset["spec"]["template"])
+        return options or self._journal_options_with_secrets(self.statefulset["spec"]["template"])
 
     @property
     def keeps_single_copy(self) -> bool:
         """Whether several nodes keep only one copy of all data, according to the nodes or to the options."""
-        return any(node.start_mode == START_SINGLE_REPLICA for node in self.nodes or ()) or bool(
-            self.stored_options.get("single_replica")
-        )
+        start_modes = {node.start_mode for node in self.nodes or ()}
+        return START_SINGLE_REPLICA in start_modes or bool(self.stored_options.get("single_replica"))
 
     @property
     def owns_namespace(self) -> bool:
@@ -220,16 +222,16 @@ class Observed:
 
     @property
     def options_from_claims(self) -> dict[str, t.Any]:
-        """The options that can be derived from the claims of a removed cluster: whether a storage class made its volumes."""
-        bound = {claim["spec"].get("volumeName") for claim in self.claims.values()} - {None, ""}
-        ours = set(map(self.volume_name, ordinals_of(self.claims)))
-        return {"storage": "dynamic"} if bound - ours else {}
+        """The option C(storage=dynamic) if the claims of a removed cluster have volumes of a storage class; else {}."""
+        bound_volumes = {claim["spec"].get("volumeName") for claim in self.claims.values()} - {None, ""}
+        local_volumes = set(map(self.volume_name, ordinals_of(self.claims)))
+        return {"storage": "dynamic"} if bound_volumes - local_volumes else {}
 
     @property
     def cluster_id(self) -> str | None:
         """The database's cluster id, from the journal or from a claim or volume."""
-        marks = map(store_identity.read_noted_identity, (*self.claims.values(), *self.volumes.values()))
-        return self.journal.cluster_id or next((mark.cluster_id for mark in marks if mark), None)
+        identities = map(store_identity.read_noted_identity, (*self.claims.values(), *self.volumes.values()))
+        return self.journal.cluster_id or next((identity.cluster_id for identity in identities if identity), None)
 
     @property
     def initialized(self) -> bool:
@@ -241,10 +243,7 @@ class Observed:
         return [self.names.pod_name(ordinal) for ordinal in range(self.replicas)]
 
     def all_database_nodes_of(self, pod: str) -> list[NodeRow]:
-        """Return the database nodes with exactly the pod's address, also those that ran there earlier.
-
-        A text search for kw-1 would also find kw-10.
-        """
+        """Return the database nodes with exactly the pod's address, also those that ran there earlier."""
         ordinal = ordinal_in_name(pod)
         address = self.names.pod_address(ordinal if ordinal is not None else -1, self.sql_port)
         return [node for node in self.nodes or () if node.address == address]
@@ -259,7 +258,7 @@ class Observed:
         own_rows = [row for row in rows if row.id == self.ids.get(pod)]
         return max(own_rows or rows, key=lambda row: (bool(row.is_live), row.id), default=None)
 
-    def pod_of(self, node: NodeRow) -> str:
+    def pod_of_database_node(self, node: NodeRow) -> str:
         """Return the pod of a database node; "" if it has none."""
         return next((pod for pod in self.expected_pods() if self.database_node_of(pod) == node), "")
 
@@ -285,8 +284,8 @@ class Observed:
         If such a node still has replicas, the ranges show it, because the node is not among the live ones.
         """
         nodes_and_readiness = [(self.database_node_of(name), is_pod_ready(pod)) for name, pod in self.pods.items()]
-        owned = [row for row, serves in nodes_and_readiness if row and (serves or row.is_live)]
-        return [row for row in self.nodes or () if not row.is_decommissioning or row in owned]
+        running = [row for row, is_ready in nodes_and_readiness if row and (is_ready or row.is_live)]
+        return [row for row in self.nodes or () if not row.is_decommissioning or row in running]
 
     def live_nodes(self) -> list[NodeRow]:
         """Return the members that are live and not leaving."""
@@ -316,10 +315,10 @@ class Observed:
 def is_settled(observed: Observed) -> bool:
     """Return whether all expected pods serve. Before the initialisation, return whether they are ready."""
     if not observed.initialized:
-        return set(observed.expected_pods()) <= set(observed.ready_pods)
+        return not observed.unready_pods
     return all(map(observed.is_serving, observed.expected_pods()))
 
 
 def ordinals_to_add(spec: Spec, observed: Observed) -> range:
     """Return the ordinals of the pods that are requested but do not exist yet."""
-    return range(observed.replicas, max(observed.replicas, spec.replicas))
+    return range(observed.replicas, spec.replicas)

@@ -65,28 +65,21 @@ _HOPELESS = {
 
 
 def _container_status(pod: Object, container_name: str = "") -> Object:
-    """Return the status of a container; {} if there is none yet. C(container_name) is its name, by default the database container."""
+    """Return the status of this container, by default the database container; {} if there is none yet."""
     name = container_name or database_container(pod)["name"]
     statuses = pod.get("status", {}).get("containerStatuses") or ()
     return next((item for item in statuses if item["name"] == name), {})
 
 
 def _container_state(pod: Object, kind: str, container_name: str = "") -> Object:
-    """Return the details of a container's state if it is of this kind, else {}.
-
-    C(kind) is C(waiting), C(running) or C(terminated). C(container_name) is as in C(_container_status).
-    """
+    """Return the details of a container's state if it is C(kind) (waiting, running or terminated); else {}."""
     return (_container_status(pod, container_name).get("state") or {}).get(kind) or {}
 
 
 def was_ever_started(pod: Object) -> bool:
     """Return whether the database was ever started in the pod, however it ended."""
-    return bool(
-        restart_count_of(pod)
-        or _container_status(pod).get("lastState")
-        or _container_state(pod, "running")
-        or _container_state(pod, "terminated")
-    )
+    has_run_before = restart_count_of(pod) or _container_status(pod).get("lastState")
+    return bool(has_run_before or _container_state(pod, "running") or _container_state(pod, "terminated"))
 
 
 def restart_count_of(pod: Object) -> int:
@@ -94,15 +87,15 @@ def restart_count_of(pod: Object) -> int:
     return int(_container_status(pod).get("restartCount", 0))
 
 
-def _last_end(pod: Object) -> Object:
-    """Return the details of the database container's last end; {} if it never ended."""
+def _last_termination_state(pod: Object) -> Object:
+    """Return the details of the database container's last termination; {} if it never ended."""
     last_state = _container_status(pod).get("lastState") or {}
     return _container_state(pod, "terminated") or last_state.get("terminated") or {}
 
 
-def describe_last_container_end(pod: Object) -> str:
+def describe_last_termination(pod: Object) -> str:
     """Return how the database container last ended, such as C(OOMKilled, exit code 137); "" if it never did."""
-    ended = _last_end(pod)
+    ended = _last_termination_state(pod)
     reason = ended.get("reason") if ended.get("reason") != "Error" else ""
     code = f"exit code {ended['exitCode']}" if "exitCode" in ended else ""
     return ", ".join(filter(None, (reason, code)))
@@ -110,7 +103,7 @@ def describe_last_container_end(pod: Object) -> str:
 
 def last_container_end_time(pod: Object) -> str | None:
     """Return when the database container last ended; None if it never did."""
-    return _last_end(pod).get("finishedAt")
+    return _last_termination_state(pod).get("finishedAt")
 
 
 def termination_message(pod: Object, container_name: str) -> str:
@@ -139,9 +132,8 @@ def find_start_failure(pod: Object, container_name: str = "") -> Verdict | None:
         return Verdict(False, f"pod {name} cannot be scheduled: {text}", "unschedulable", patience, name)
     if _container_state(pod, "running", container_name):
         return None
-    return _find_stuck_container(
-        pod, [*(pod.get("status", {}).get("initContainerStatuses") or ()), _container_status(pod, container_name)]
-    )
+    init_statuses = pod.get("status", {}).get("initContainerStatuses") or ()
+    return _find_container_that_cannot_start(pod, [*init_statuses, _container_status(pod, container_name)])
 
 
 # Parts of a kubelet's message that only name its internal calls, or repeat the image or the pod.
@@ -155,13 +147,13 @@ def extract_cause(message: str) -> str:
     return ": ".join(part for part in message.split(": ") if not _INTERNAL_CALLS.fullmatch(part))
 
 
-def _requested_image(pod: Object, status: Object) -> str:
+def _image_in_pod_spec(pod: Object, status: Object) -> str:
     """Return the image that a container should run. Its status may still contain the previous one."""
     containers = [*(pod["spec"].get("initContainers") or ()), *pod["spec"]["containers"]]
     return str(next((item["image"] for item in containers if item["name"] == status["name"]), status["image"]))
 
 
-def _find_stuck_container(pod: Object, statuses: t.Iterable[Object]) -> Verdict | None:
+def _find_container_that_cannot_start(pod: Object, statuses: t.Iterable[Object]) -> Verdict | None:
     """Return a verdict that says why one of these containers cannot start; None if waiting may help."""
     name = pod["metadata"]["name"]
     for status in statuses:
@@ -170,7 +162,7 @@ def _find_stuck_container(pod: Object, statuses: t.Iterable[Object]) -> Verdict 
         reason = waiting.get("reason", "")
         if reason in _HOPELESS:
             code, patience = _HOPELESS[reason]
-            detail = f"image {_requested_image(pod, status)}: " if code == "image_pull" else ""
+            detail = f"image {_image_in_pod_spec(pod, status)}: " if code == "image_pull" else ""
             why = f"pod {name} cannot start: {detail}{reason}: {extract_cause(waiting.get('message', ''))}".rstrip(": ")
             return Verdict(False, why, code, patience, name, status["name"])
         if ended.get("exitCode") and status.get("restartCount", 0) >= 1:
@@ -202,9 +194,10 @@ def check_pod_ready(pod: Object | None, name: str, revision: str | None = None) 
     if revision and pod["metadata"]["labels"].get("controller-revision-hash") != revision:
         return Verdict(False, f"pod {name} still runs the old template", pod=name)
     if not is_pod_ready(pod):
-        status = pod.get("status", {})
-        beside = [*(status.get("initContainerStatuses") or ()), *(status.get("containerStatuses") or ())]
-        return _find_stuck_container(pod, beside) or Verdict(False, f"pod {name} runs but is not ready", pod=name)
+        statuses = [*(pod["status"].get("initContainerStatuses") or ()), *pod["status"]["containerStatuses"]]
+        return _find_container_that_cannot_start(pod, statuses) or Verdict(
+            False, f"pod {name} runs but is not ready", pod=name
+        )
     return DONE
 
 
@@ -213,7 +206,7 @@ def check_pod_ready(pod: Object | None, name: str, revision: str | None = None) 
 OVERDUE_AFTER = 30.0
 
 
-def _is_overdue(pod: Object, now: float) -> bool | None:
+def _is_stuck_terminating(pod: Object, now: float) -> bool | None:
     """Return whether a deleted pod still exists after its grace period; None if it is not being deleted.
 
     C(now) is a Unix time. C(deletionTimestamp) is the time by which the pod should be gone
@@ -225,16 +218,16 @@ def _is_overdue(pod: Object, now: float) -> bool | None:
 
 def is_within_grace_period(pod: Object, now: float) -> bool:
     """Return whether a pod is being deleted and still within its grace period."""
-    return _is_overdue(pod, now) is False
+    return _is_stuck_terminating(pod, now) is False
 
 
 def describe_overdue_pod(pods: t.Iterable[Object], now: float) -> str:
-    """Return which deleted pod still exists after its grace period, and what to do; "" for none.
+    """Return a message with a remedy for the first pod that is still terminating after its grace period; else "".
 
     Only its kubelet can report that a pod has ended. If the machine is off, nobody does.
     """
     for pod in pods:
-        if _is_overdue(pod, now):
+        if _is_stuck_terminating(pod, now):
             meta, node = pod["metadata"], pod["spec"].get("nodeName")
             return (
                 f"pod {meta['name']} should have ended by {meta['deletionTimestamp']}, but Kubernetes node "
@@ -247,11 +240,12 @@ def describe_overdue_pod(pods: t.Iterable[Object], now: float) -> str:
 VOLUME_CONTAINER, PULL_CONTAINER = "volume", "pull"  # names of the working containers in helper pods
 
 
-def _judge_helper_pod(pod: Object | None, name: str, container_name: str) -> tuple[Verdict | None, int | None, str]:
-    """Return the result of a helper pod: a verdict, the exit code and the last message.
+def _check_helper_pod_result(
+    pod: Object | None, name: str, container_name: str
+) -> tuple[Verdict | None, int | None, str]:
+    """Return a verdict for a helper pod that is pending or has succeeded; else None, its exit code and its message.
 
-    The work is done if the container C(container_name) ended with exit code 0, whatever happens to others in the pod. If it
-    failed, the verdict is None. The container's state counts because the pod's phase follows a second later.
+    Only the container C(container_name) counts. The pod's phase follows a second later, and never if a sidecar runs.
     """
     if pod is None:
         return Verdict(False, f"pod {name} does not exist yet", pod=name), None, ""
@@ -262,15 +256,11 @@ def _judge_helper_pod(pod: Object | None, name: str, container_name: str) -> tup
     phase = status.get("phase", "Pending")
     if not ended and phase not in ("Succeeded", "Failed"):
         return find_start_failure(pod, container_name) or Verdict(False, f"pod {name} is {phase}", pod=name), None, ""
-    text = (
-        termination_message(pod, container_name)
-        or str(status.get("message") or "").strip()
-        or ("" if ended else _explain_missing_start(pod))
-    )
-    return None, ended.get("exitCode"), text
+    message = termination_message(pod, container_name) or str(status.get("message") or "").strip()
+    return None, ended.get("exitCode"), message or ("" if ended else _explain_why_container_never_ran(pod))
 
 
-def _explain_missing_start(pod: Object) -> str:
+def _explain_why_container_never_ran(pod: Object) -> str:
     """Return why the pod's working container never ran, usually because an init container failed."""
     for item in pod["status"].get("initContainerStatuses") or ():
         ended = (item.get("state") or {}).get("terminated") or {}
@@ -281,14 +271,14 @@ def _explain_missing_start(pod: Object) -> str:
 
 
 def check_volume_prepared(pod: Object | None, name: str) -> Verdict:
-    """Check whether the pod that prepares a volume has completed this. If it failed, the verdict has its last message."""
-    verdict, code, text = _judge_helper_pod(pod, name, VOLUME_CONTAINER)
+    """Check whether the helper pod that prepares a volume has succeeded. If it failed, the verdict has its message."""
+    verdict, code, text = _check_helper_pod_result(pod, name, VOLUME_CONTAINER)
     reason = "volume_not_empty" if code == 3 else "volume_prepare"
     return verdict or Verdict(False, text, reason, 0.0, name, VOLUME_CONTAINER)
 
 
-def check_image_ran(pod: Object | None, name: str) -> Verdict:
-    """Check whether the pod that runs the command C(version) in a new image has completed this."""
-    verdict, code, text = _judge_helper_pod(pod, name, PULL_CONTAINER)
+def check_pre_pull_pod_succeeded(pod: Object | None, name: str) -> Verdict:
+    """Check whether the helper pod that tries a new image with the command C(version) has succeeded."""
+    verdict, code, text = _check_helper_pod_result(pod, name, PULL_CONTAINER)
     why = f"the image does not run: {text or f'exit code {code}'}"
     return verdict or Verdict(False, why, "container_crash", 0.0, name, PULL_CONTAINER)

@@ -24,14 +24,14 @@ _POD_COUNTS = ("pods", "count/pods")  # resources that count pods, whatever thes
 def has_quota_for_pods(refusal: str, new_pods: int, ended_pods: t.Collection[Object], pods_in_dry_run: int = 1) -> bool:
     """Return whether a ResourceQuota has room for new pods after others have ended. If this is not known, return True.
 
-    C(refusal) is the message with which the API server refused a pod in a dry run. This pod had the requests of
-    C(pods_in_dry_run) pods together. C(new_pods) is the number of new pods, and C(ended_pods) are the pods that end before
-    these are created.
+    Args:
+        refusal: the message with which the API server refused a pod in a dry run.
+        pods_in_dry_run: for how many pods together that pod requested resources.
     """
     match = _EXCEEDED.search(refusal)
     if not match:
         return True
-    wanted, used, limited = (_parse_amounts(text) for text in match.groups())
+    wanted, used, limited = (_parse_resource_amounts(text) for text in match.groups())
     for name in wanted.keys() & used.keys() & limited.keys():
         freed = sum(_quota_used_by(pod, name) for pod in ended_pods)
         added = new_pods * wanted[name] / (1 if name in _POD_COUNTS else pods_in_dry_run)
@@ -49,8 +49,8 @@ def quota_for_new_pods(pod_count: int, claims: t.Collection[Object]) -> dict[str
     for claim in claims:
         size = parse_quantity(claim["spec"]["resources"]["requests"]["storage"])
         counted = {"persistentvolumeclaims": Decimal(1), "requests.storage": size}
-        if kind := claim["spec"].get("storageClassName"):
-            counted |= {f"{kind}.storageclass.storage.k8s.io/{name}": amount for name, amount in counted.items()}
+        if storage_class := claim["spec"].get("storageClassName"):
+            counted |= {f"{storage_class}.storageclass.storage.k8s.io/{name}": counted[name] for name in counted}
         for name, amount in {**counted, "count/persistentvolumeclaims": Decimal(1)}.items():
             needed[name] += amount
     return needed
@@ -62,8 +62,8 @@ def quota_for_larger_claims(claims: t.Iterable[Object], size: str) -> dict[str, 
     for claim in claims:
         more = max(Decimal(0), parse_quantity(size) - parse_quantity(claim["spec"]["resources"]["requests"]["storage"]))
         needed["requests.storage"] += more
-        if kind := claim["spec"].get("storageClassName"):
-            needed[f"{kind}.storageclass.storage.k8s.io/requests.storage"] += more
+        if storage_class := claim["spec"].get("storageClassName"):
+            needed[f"{storage_class}.storageclass.storage.k8s.io/requests.storage"] += more
     return needed
 
 
@@ -79,17 +79,18 @@ def find_exceeded_quota(quotas: t.Iterable[Object], needed: t.Mapping[str, Decim
         for name, more in needed.items():
             if name in hard and parse_quantity(used.get(name, 0)) + more > parse_quantity(hard[name]):
                 amount = format_bytes(float(more)) if name.endswith("storage") else more
-                return f"quota {item['metadata']['name']} allows {name}={hard[name]}. In use: {used.get(name, 0)}, additionally needed: {amount}"
+                limit = f"quota {item['metadata']['name']} allows {name}={hard[name]}"
+                return f"{limit}. In use: {used.get(name, 0)}, additionally needed: {amount}"
     return ""
 
 
-def _parse_amounts(text: str) -> dict[str, Decimal]:
+def _parse_resource_amounts(text: str) -> dict[str, Decimal]:
     """Parse the amounts in the API server's message, such as C(pods=1,requests.cpu=500m)."""
     return {name: parse_quantity(amount) for name, _equals, amount in (item.partition("=") for item in text.split(","))}
 
 
 def _quota_used_by(pod: Object, name: str) -> Decimal:
-    """Return what a pod uses of a quota's resource. C(limits.memory) is a limit; C(requests.memory) and C(memory) are requests."""
+    """Return how much a pod uses of the quota for a resource, such as C(limits.memory), C(requests.cpu) or C(pods)."""
     if name in _POD_COUNTS:
         return Decimal(1)
     if name.startswith("limits."):

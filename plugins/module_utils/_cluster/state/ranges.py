@@ -8,6 +8,7 @@ while 16 ranges lacked replicas. Replica lists alone do not suffice, because the
 
 from __future__ import annotations
 
+import contextlib
 import re
 import typing as t
 from dataclasses import dataclass
@@ -41,7 +42,7 @@ class Replication:
 
 
 def needed_replicas(desired_replicas: int, node_count: int) -> int:
-    """Return how many replicas of a range the allocator keeps on this number of nodes.
+    """Return how many replicas of a range the database keeps in a cluster with this number of nodes.
 
     C(desired_replicas) is the number in the range's zone, and C(node_count) the number of nodes that are not leaving. With
     fewer nodes than C(desired_replicas), the allocator keeps one replica on each, but an odd number, and at least 3 if
@@ -54,16 +55,18 @@ def needed_replicas(desired_replicas: int, node_count: int) -> int:
     return max(node_count - (node_count + 1) % 2, min(desired_replicas, 3))
 
 
-def judge_replication(ranges: t.Iterable[Range], live_node_ids: t.Collection[int], node_count: int) -> Replication:
+def find_ranges_lacking_replicas(
+    ranges: t.Iterable[Range], live_node_ids: t.Collection[int], node_count: int
+) -> Replication:
     """Return which ranges are unavailable, and which lack replicas.
 
     C(live_node_ids) are the ids of the live nodes. C(node_count) is the number of nodes that are neither leaving nor gone.
     """
     ranges = tuple(ranges)
-    alive = {item.id: len(item.replicas & frozenset(live_node_ids)) for item in ranges}
+    alive = {item.id: len(item.replicas.intersection(live_node_ids)) for item in ranges}
     return Replication(
         len(ranges),
-        tuple(item for item in ranges if not item.replicas or alive[item.id] * 2 <= len(item.replicas)),
+        tuple(item for item in ranges if alive[item.id] * 2 <= len(item.replicas)),
         tuple(item for item in ranges if alive[item.id] < needed_replicas(item.desired_replicas, node_count)),
     )
 
@@ -94,7 +97,7 @@ class Constraint:
     is_for_all_replicas: bool = False  # whether it applies to all replicas of the zone
 
     @property
-    def text(self) -> str:
+    def zone_config_text(self) -> str:
         """The condition as the database writes it, such as C(+region=NODE1,-rack=2)."""
         return ",".join([*(f"+{tier}" for tier in self.required_tiers), *(f"-{tier}" for tier in self.forbidden_tiers)])
 
@@ -116,24 +119,24 @@ def parse_constraints(zone_name: str, raw_config_sql: str, desired_replicas: int
     """
     match = _CONSTRAINTS.search(raw_config_sql)
     text = match.group(1).replace("\\'", "'").strip() if match else ""
-    every = not text.startswith("{")
-    if every:
+    is_for_all_replicas = not text.startswith("{")
+    if is_for_all_replicas:
         groups = [(text.strip("[]"), desired_replicas)]
     else:
         groups = [(words, int(count)) for words, count in re.findall(r"""["']?([^"'{}:]+?)["']?\s*:\s*(\d+)""", text)]
-    made = []
+    constraints = []
     for words, count in groups:
         parts = [word.strip(" \"'") for word in words.split(",")]
-        must, must_not = (tuple(part[1:] for part in parts if part.startswith(sign)) for sign in "+-")
-        if must or must_not:
-            made.append(Constraint(zone_name, must, count, must_not, every))
-    return made
+        required, forbidden = (tuple(part[1:] for part in parts if part.startswith(sign)) for sign in "+-")
+        if required or forbidden:
+            constraints.append(Constraint(zone_name, required, count, forbidden, is_for_all_replicas))
+    return constraints
 
 
 MIN_STALL_SECONDS = 300.0  # seconds; pauses of up to 8 s were seen on small ranges, and one snapshot moves at a time
 
 
-def stall_timeout(largest_range: int, snapshot_rates: t.Iterable[str]) -> float:
+def calculate_stall_timeout(largest_range: int, snapshot_rates: t.Iterable[str]) -> float:
     """Return after how many seconds without progress the copying of replicas counts as stalled.
 
     That is three times as long as the largest range needs at the slower of the database's two snapshot rates
@@ -142,11 +145,6 @@ def stall_timeout(largest_range: int, snapshot_rates: t.Iterable[str]) -> float:
     """
     speeds = []
     for rate in snapshot_rates:
-        try:
-            speeds.append(
-                float(quantities.parse_quantity(rate.replace(" ", "").replace("iB", "i").removesuffix("B") or "0"))
-            )
-        except ValueError:
-            continue
-    slowest = min((rate for rate in speeds if rate > 0), default=0.0)
-    return max(MIN_STALL_SECONDS, 3 * largest_range / slowest) if slowest else MIN_STALL_SECONDS
+        with contextlib.suppress(ValueError):
+            speeds.append(float(quantities.parse_quantity(rate.replace(" ", "").removesuffix("B"))))
+    return max([MIN_STALL_SECONDS, *(3 * largest_range / speed for speed in speeds if speed)])

@@ -31,16 +31,16 @@ def revision_of_adopted_pods(journal: Journal) -> str:
 
 def template_revision_of(observed: Observed, pod: Object) -> str | None:
     """Return the template revision of a pod. An adopted pod counts as having the newest one."""
-    own: str | None = pod["metadata"]["labels"].get("controller-revision-hash")
+    revision: str | None = pod["metadata"]["labels"].get("controller-revision-hash")
     newest: str | None = (observed.statefulset or {}).get("status", {}).get("updateRevision")
-    return newest if own and own == revision_of_adopted_pods(observed.journal) else own
+    return newest if revision and revision == revision_of_adopted_pods(observed.journal) else revision
 
 
 def has_edited_image(pod: Object) -> bool:
     """Return whether somebody changed the image of an existing pod. If this cannot be known, return True.
 
-    The API server records who set which field. A change by an admission webhook counts as the creator's, who also
-    created the container: that entry has the key C(.).
+    This reads C(managedFields). An image that an admission webhook has set belongs to the entry of the pod's creator,
+    which has the key C(.).
     """
     entries = pod["metadata"].get("managedFields")
     name = "k:" + json.dumps({"name": database_container(pod)["name"]}, separators=(",", ":"))
@@ -56,9 +56,9 @@ def has_newest_template(observed: Observed, pod: Object) -> bool:
 
     Return False while the StatefulSet controller has not processed that template.
     """
-    live = observed.statefulset or {}
-    newest = live.get("status", {}).get("updateRevision")
-    return bool(live) and is_processed_by_controller(live) and template_revision_of(observed, pod) == newest
+    if observed.statefulset is None or not is_processed_by_controller(observed.statefulset):
+        return False
+    return bool(template_revision_of(observed, pod) == observed.statefulset.get("status", {}).get("updateRevision"))
 
 
 def requested_image_of(observed: Observed, pod: Object) -> str:
@@ -66,11 +66,8 @@ def requested_image_of(observed: Observed, pod: Object) -> str:
 
     For a pod from the newest template this is the template's image, even if a webhook changed the name.
     """
-    return str(
-        observed.image
-        if has_newest_template(observed, pod) and not has_edited_image(pod)
-        else observed.requested_image(pod)
-    )
+    has_template_image = has_newest_template(observed, pod) and not has_edited_image(pod)
+    return str(observed.image) if has_template_image else observed.image_before_policy_rewrite(pod)
 
 
 def differs_from_statefulset_image(observed: Observed, pod: Object) -> bool:

@@ -36,8 +36,8 @@ class RunProgress:
         if not self.step:
             return ""
         gates = [{**gate, "text": str(gate["text"])[:_MAX_TEXT_LENGTH]} for gate in self.gates]
-        short = {"waits": self.waits[:_MAX_TEXT_LENGTH], "gates": gates, "later": self.later[:_MAX_LATER_STEPS]}
-        return json.dumps({**asdict(self), **short}, ensure_ascii=False)
+        shortened = {"waits": self.waits[:_MAX_TEXT_LENGTH], "gates": gates, "later": self.later[:_MAX_LATER_STEPS]}
+        return json.dumps({**asdict(self), **shortened}, ensure_ascii=False)
 
     @classmethod
     def read(cls, lease: Object | None) -> RunProgress:

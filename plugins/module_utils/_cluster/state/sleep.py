@@ -16,27 +16,21 @@ if t.TYPE_CHECKING:
 
 
 def build_stopped_refusal(observed: Observed) -> Refusal:
-    """Build the error for a task that needs the database of a stopped cluster. It says how to start the cluster."""
-    return Refusal(
-        f"{observed.names.name} was stopped at {observed.stopped_since}",
-        "stopped",
-        "To start it, run playbook start.",
-        resumable=False,
-    )
+    """Return the error for a task that needs the database of a stopped cluster. It says how to start the cluster."""
+    explanation = f"{observed.names.name} was stopped at {observed.stopped_since}"
+    return Refusal(explanation, "stopped", "To start it, run playbook start.", resumable=False)
 
 
 def describe_costs_of_stopped_cluster(observed: Observed) -> str:
     """Return what a stopped cluster still needs and costs, as sentences."""
     sizes = [actual_size(claim) or requested_size(claim) for claim in observed.claims.values()]
     total = float(sum(parse_quantity(size) for size in sizes if size))
-    services = observed.objects["Service"].items()
+    balancers = [
+        name for name, item in observed.objects["Service"].items() if item["spec"].get("type") == "LoadBalancer"
+    ]
     costs = [
         pluralize(len(sizes), "volume") + (f" ({format_bytes(total)})" if total else ""),
-        *(
-            f"the load balancer of Service {name}"
-            for name, item in services
-            if item["spec"].get("type") == "LoadBalancer"
-        ),
+        *(f"the load balancer of Service {name}" for name in balancers),
         "stored backups",
     ]
     warning = ""

@@ -9,6 +9,7 @@ replicate_queue.go, allocator_scorer.go.
 
 from __future__ import annotations
 
+import math
 import re
 import typing as t
 from collections import defaultdict
@@ -34,13 +35,13 @@ _BAD_VALUES: t.Mapping[str, t.Callable[[str], bool]] = {
 SETTINGS = tuple(_BAD_VALUES)
 
 
-def find_harmful_settings(settings: t.Mapping[str, str]) -> dict[str, str]:
-    """Return those settings whose values can keep a range from being copied. C(settings) has only those in C(SETTINGS)."""
+def find_settings_that_block_copying(settings: t.Mapping[str, str]) -> dict[str, str]:
+    """Return those of the cluster settings in C(SETTINGS) whose values can keep a range from being copied."""
     return {name: value for name, value in settings.items() if _BAD_VALUES[name](value)}
 
 
-def find_tables_to_split(start: str, end: str, names: t.Mapping[int, str]) -> tuple[str, ...]:
-    """Return the tables in a range that the database should split; () if the range has only one table.
+def list_tables_sharing_range(start: str, end: str, names: t.Mapping[int, str]) -> tuple[str, ...]:
+    """Return the tables that share a range, which the database should therefore split; () if it has only one table.
 
     C(start) and C(end) are the bounds of the range as the database writes them: /Table/84, /Table/86/400, /Max.
     C(names) has the names of all tables by id.
@@ -49,9 +50,9 @@ def find_tables_to_split(start: str, end: str, names: t.Mapping[int, str]) -> tu
     if not first:
         return ()
     # The end key excludes its table, unless more follows the table's id: then the range ends within that table.
-    below = int(last[1]) + bool(last[2]) if last else max(names, default=0) + 1
-    found = tuple(names[number] for number in sorted(names) if int(first[1]) <= number < below)
-    return found if len(found) > 1 else ()
+    end_id = int(last[1]) + bool(last[2]) if last else math.inf
+    tables = tuple(names[table_id] for table_id in sorted(names) if int(first[1]) <= table_id < end_id)
+    return tables if len(tables) > 1 else ()
 
 
 @dataclass(frozen=True)
@@ -67,25 +68,22 @@ class StuckRanges:
     @property
     def tables(self) -> list[str]:
         """The names of the affected tables."""
-        names = (name for item in self.ranges for name in item.tables or (item.name or "system",))
-        return sorted(set(names))
+        return sorted({name for item in self.ranges for name in item.tables or (item.name or "system",)})
 
     @property
-    def explanation(self) -> str:
-        """The cause, as part of a sentence."""
-        return {
+    def message(self) -> str:
+        """The message for the user: which ranges cannot be copied, why, and what to do."""
+        explanation = {
             "unsplit": f"the database does not split it while {self.setting} is {self.value}",
             "dead_kept": f"the database leaves time series on a dead node, because {self.setting} is {self.value}",
             "disks_full": "the disks of all other nodes are full",
             "one_copy": f"the nodes were started with {START_SINGLE_REPLICA}, which keeps one copy of everything. Only a "
             "new cluster, into which you restore a backup, has more",
         }[self.cause]
-
-    @property
-    def message(self) -> str:
         ids = ", ".join(str(item.id) for item in self.ranges[:5]) + (" …" if self.ranges[5:] else "")
         tables = ", ".join(self.tables[:5]) + (f" and {len(self.tables) - 5} more" if self.tables[5:] else "")
-        return f"Range {ids} ({tables}) cannot be copied to another node: {self.explanation}. To correct this, run playbook {self.remedy}."
+        problem = f"Range {ids} ({tables}) cannot be copied to another node: {explanation}."
+        return f"{problem} To correct this, run playbook {self.remedy}."
 
     def to_dict(self) -> dict[str, t.Any]:
         """Return the fields for the module's result."""
@@ -105,28 +103,26 @@ def find_stuck_ranges(health: EngineHealth, observed: Observed, waiting_ranges: 
 
     C(waiting_ranges) are ranges that lack a replica, or that must leave a node.
     """
-    bad = find_harmful_settings(health.settings)
-    usable = {node.id for node in observed.live_nodes()}
-    live = {node.id for node in observed.nodes or () if node.is_live}
-    full = {store.node for store in health.stores if store.is_full}
-    keeps_single_copy = observed.keeps_single_copy
-    found: defaultdict[str, list[Range]] = defaultdict(list)
+    harmful_settings, keeps_single_copy = find_settings_that_block_copying(health.settings), observed.keeps_single_copy
+    usable_ids = {node.id for node in observed.live_nodes()}
+    live_ids = {node.id for node in observed.nodes or () if node.is_live}
+    full_ids = {store.node for store in health.stores if store.is_full}
+    ranges_by_cause: defaultdict[str, list[Range]] = defaultdict(list)
     for item in waiting_ranges:
-        others = usable - item.replicas
+        target_ids = usable_ids - item.replicas
         if keeps_single_copy:
-            found["one_copy"].append(item)
-        elif SPLIT_INTERVAL in bad and item.tables:
-            found["unsplit"].append(item)
-        elif REPLACE_DEAD in bad and item.is_series and item.replicas - live:
-            found["dead_kept"].append(item)
-        elif others and others <= full:
-            found["disks_full"].append(item)
+            ranges_by_cause["one_copy"].append(item)
+        elif SPLIT_INTERVAL in harmful_settings and item.tables:
+            ranges_by_cause["unsplit"].append(item)
+        elif REPLACE_DEAD in harmful_settings and item.is_series and item.replicas - live_ids:
+            ranges_by_cause["dead_kept"].append(item)
+        elif target_ids and target_ids <= full_ids:
+            ranges_by_cause["disks_full"].append(item)
     good_settings = {"unsplit": (SPLIT_INTERVAL, SPLITS_ALL), "dead_kept": (REPLACE_DEAD, "true")}
     other_remedies = {"disks_full": f"scale -e kaiwudb_replicas={observed.replicas + 1}", "one_copy": "backup"}
     stuck = []
-    for cause, ranges in found.items():
+    for cause, ranges in ranges_by_cause.items():
         name, value = good_settings.get(cause, ("", ""))
-        correction = f"sql -e \"kaiwudb_query='SET CLUSTER SETTING {name} = {value}'\""
-        remedy = other_remedies.get(cause, correction)
-        stuck.append(StuckRanges(cause, tuple(ranges), name, bad.get(name, ""), remedy))
+        remedy = other_remedies.get(cause, f"sql -e \"kaiwudb_query='SET CLUSTER SETTING {name} = {value}'\"")
+        stuck.append(StuckRanges(cause, tuple(ranges), name, harmful_settings.get(name, ""), remedy))
     return stuck

@@ -27,7 +27,7 @@ class Verdict:
 
     @property
     def cause_id(self) -> str:
-        """An identifier of the cause, which stays the same as long as the cause does."""
+        """A key for the cause of the delay, without text that varies. A wait compares it to detect progress."""
         return self.kind or (f"{self.never} {self.pod}" if self.never else self.why)
 
 
@@ -35,20 +35,19 @@ DONE = Verdict(True)
 
 
 def worst_verdict(verdicts: t.Iterable[Verdict]) -> Verdict:
-    """Return the first verdict for which waiting cannot help, else the first that is not done, else C(DONE)."""
+    """Return the first verdict that is a permanent failure, else the first that is not done, else C(DONE)."""
     return max(verdicts, key=lambda verdict: (not verdict.done, bool(verdict.never)), default=DONE)
 
 
 def judge_pods(
-    pods: t.Mapping[str, Object], names: t.Iterable[str], judge: t.Callable[..., Verdict], state: str
+    pods: t.Mapping[str, Object], names: t.Iterable[str], check: t.Callable[..., Verdict], state: str
 ) -> Verdict:
-    """Judge each of these pods, and return the worst verdict, with the number of pods that are done as its progress.
+    """Check each of these pods, and return the worst verdict, with a progress text such as C(2 of 3 pods ready).
 
-    C(judge) gets each pod, or None if it does not exist, and its name. C(state) is the word for a pod that is done, such
-    as C(ready).
+    C(check) gets each pod, or None if it does not exist, and its name. C(state) is the last word of the progress text.
     """
-    judged = [judge(pods.get(name), name) for name in names]
-    verdict = worst_verdict(judged)
-    if verdict.done or len(judged) == 1:
-        return verdict
-    return replace(verdict, progress=f"{sum(item.done for item in judged)} of {len(judged)} pods {state}")
+    verdicts = [check(pods.get(name), name) for name in names]
+    worst = worst_verdict(verdicts)
+    if worst.done or len(verdicts) == 1:
+        return worst
+    return replace(worst, progress=f"{sum(verdict.done for verdict in verdicts)} of {len(verdicts)} pods {state}")

@@ -16,30 +16,25 @@ if t.TYPE_CHECKING:
 
 def find_kube_node_remedy(observed: Observed, pod: str) -> str:
     """Return what to do about the Kubernetes node of a pod, as sentences; "" if nothing is wrong with it."""
-    trouble = find_kube_node_and_problem(observed, pod)
-    if not trouble:
+    node, problem = find_kube_node_and_problem(observed, pod) or ("", "")
+    if not problem:
         return ""
-    node, problem = trouble
-    replacement = f"playbook replace_node, kaiwudb_node={pod}"
+    playbook = f"playbook replace_node, kaiwudb_node={pod}"
     if problem == GONE:
-        return f"Replace the database node ({replacement})."
+        return f"Replace the database node ({playbook})."
     if problem == NOT_READY:
-        return (
-            f"Bring {node} back. If it is lost for good, replace the database node ({replacement}, kaiwudb_lost=true)."
-        )
+        return f"Bring {node} back. If it is lost for good, replace the database node ({playbook}, kaiwudb_lost=true)."
     return (
-        f"{format_kube_node_correction(node, problem)}. If {node} will not run this pod any more, replace the database node "
-        f"and give up its data on {node} ({replacement}, kaiwudb_lost=true)."
+        f"{describe_how_to_make_node_schedulable(node, problem)}. If {node} will not run this pod any more, "
+        f"replace the database node and give up its data on {node} ({playbook}, kaiwudb_lost=true)."
     )
 
 
-def format_kube_node_correction(node: str, problem: str) -> str:
+def describe_how_to_make_node_schedulable(node: str, problem: str) -> str:
     """Return how to make a ready Kubernetes node accept the pod again, as the beginning of a sentence."""
     if problem == CORDONED:
         return f"Uncordon it (kubectl uncordon {node})"
     if problem.startswith(TAINTED):
-        key = problem.removeprefix(TAINTED).rpartition(":")[0]
-        return (
-            f"Remove the taint (kubectl taint node {node} {key}-), or tolerate it ({user_option_name('tolerations')})"
-        )
+        taint, option = problem.removeprefix(TAINTED).rpartition(":")[0], user_option_name("tolerations")
+        return f"Remove the taint (kubectl taint node {node} {taint}-), or tolerate it ({option})"
     return f"Correct this on Kubernetes node {node}"

@@ -23,13 +23,13 @@ _DEFAULT_REPLICAS = 3  # replicas if not even the default zone sets a number
 
 
 def parse_zone_field(zone: Row, field: str) -> int:
-    """Return the number that the zone configuration itself sets for a field, such as 3 for C(num_replicas = 3); 0 if it sets none."""
+    """Parse a number from a zone configuration, such as 3 for C(num_replicas = 3); 0 if the field is inherited."""
     match = re.search(rf"{field} = (\d+)", zone["raw_config_sql"] or "")
     return int(match[1]) if match else 0
 
 
 def has_partition_replica_counts(zones: t.Iterable[Row]) -> bool:
-    """Return whether a partition sets its own number of replicas. Then C(build_desired_replicas_lookup) needs the list of partitions."""
+    """Return whether the zone configuration of any table partition sets its own number of replicas."""
     return any(zone.get("partition_name") and parse_zone_field(zone, "num_replicas") for zone in zones)
 
 
@@ -39,26 +39,27 @@ def build_desired_replicas_lookup(zones: t.Iterable[Row], partitions: t.Iterable
     A zone configuration without a number inherits it from the next wider one: partition, index, table, database, default.
     C(partitions) are the rows of C(kwdb_internal.partitions).
     """
-    own: dict[tuple[str, ...], int] = {}
-    of_partitions: dict[tuple[str, str], dict[str, int]] = {}  # by database and table
+    zone_counts: dict[tuple[str, ...], int] = {}
+    partition_counts: dict[tuple[str, ...], dict[str, int]] = {}  # by database and table
     for zone in zones:
         place = tuple(zone.get(key) or "" for key in ("range_name", "database_name", "table_name", "index_name"))
         count, partition = parse_zone_field(zone, "num_replicas"), zone.get("partition_name")
         if count and partition:
-            of_partitions.setdefault((place[1], place[2]), {})[partition] = count
+            partition_counts.setdefault(place[1:3], {})[partition] = count
         elif count:
-            own[place] = count
-    default, find_partition = own.get(("default", "", "", ""), _DEFAULT_REPLICAS), _build_partition_lookup(partitions)
+            zone_counts[place] = count
+    default = zone_counts.get(("default", "", "", ""), _DEFAULT_REPLICAS)
+    find_partition = _build_partition_lookup(partitions)
 
     def count_desired_replicas(row: Row) -> int:
         start = row["start_pretty"] or "/Min"
         database, table = row["database_name"] or "", row["table_name"] or ""
         if not database and not table:
             zone = next((zone for beginning, zone in _SYSTEM_ZONES.items() if start.startswith(beginning)), "")
-            return own.get((zone, "", "", ""), default)
+            return zone_counts.get((zone, "", "", ""), default)
         places = (("", database, table, row.get("index_name") or ""), ("", database, table, ""), ("", database, "", ""))
-        count = next((own[place] for place in places if place in own), default)
-        counts = of_partitions.get((database, table), {})
+        count = next((zone_counts[place] for place in places if place in zone_counts), default)
+        counts = partition_counts.get((database, table), {})
         partition = find_partition(start) if counts else ""
         # It is not known where partitions of a relational table begin. So the smallest number counts, which reports no
         # replica as missing that nobody wants.

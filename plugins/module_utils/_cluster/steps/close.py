@@ -22,33 +22,32 @@ def end_interrupted_operation(ctx: Context, step: Step) -> None:
 
     Also remove pods from the journal's lists of leaving and replaced pods if there is nothing left to do for them.
     """
-    handover = ctx.handover
+    step_times, ctx.handover.times = ctx.handover.times, []
     if isinstance(step, CloseOperationStep):
-        journal = _end_node_operation(ctx.observed.journal.add_completed_steps(handover.times), step)
+        journal = _end_node_operation(ctx.observed.journal.add_completed_steps(step_times), step)
     else:
-        journal = build_cleaned_journal(ctx).add_completed_steps(handover.times)
+        journal = build_journal_without_stale_pods(ctx).add_completed_steps(step_times)
         # An upgrade with nothing left to do was given up if its image is not the one in use.
         given_up = journal.operation.name == "upgrade" and journal.operation.image not in (None, ctx.observed.image)
-        journal = journal.end_operation(format_utc(), "undone" if given_up else "done").end_replacement(step.pod)
-    handover.times = []
+        journal = journal.end_operation(format_utc(), "undone" if given_up else "done").end_pod_replacement(step.pod)
     ctx.write_journal(journal)
 
 
 def _end_node_operation(journal: Journal, step: CloseOperationStep) -> Journal:
-    """Return the journal after the operation on one node has ended.
+    """Return the journal with the current decommission, recommission or replacement marked as done.
 
-    Any other operation continues. Only a scale in ends as well, if no pod is left that it should remove.
+    If the pod stays, cancel its removal. If no other pod is leaving then, also end the scale in.
     """
     if journal.operation.name in NODE_OPERATIONS:
         journal = journal.end_operation(format_utc(), "done")
     if not step.pod_stays or step.pod not in journal.leaving_pods:
         return journal
     journal = journal.cancel_pod_removal(step.pod)
-    over = journal.operation.name == "scale_in" and not journal.leaving_pods
-    return journal.end_operation(format_utc(), "undone") if over else journal
+    is_scale_in_undone = journal.operation.name == "scale_in" and not journal.leaving_pods
+    return journal.end_operation(format_utc(), "undone") if is_scale_in_undone else journal
 
 
-def build_cleaned_journal(ctx: Context) -> Journal:
+def build_journal_without_stale_pods(ctx: Context) -> Journal:
     """Return the journal without leaving pods and replacements for which nothing is left to do.
 
     A leaving pod is removed from the list if it is gone, or if it is wanted again and its node is active. If its node
@@ -60,7 +59,7 @@ def build_cleaned_journal(ctx: Context) -> Journal:
         node = ctx.observed.database_node_of(pod)
         stays = pod in expected[: ctx.spec.replicas] and node is not None and not node.is_decommissioning
         if stays or pod not in expected:
-            journal = journal.note_pod_left(pod)
+            journal = journal.remove_from_leaving_pods(pod)
     for pod in set(journal.replacing).difference(expected):
-        journal = journal.end_replacement(pod)
+        journal = journal.end_pod_replacement(pod)
     return replace(journal, leaving={**journal.leaving, "replicas": ctx.spec.replicas}) if journal.leaving else journal

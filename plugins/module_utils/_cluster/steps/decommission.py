@@ -18,7 +18,7 @@ from ..gates.gate import Gate
 from ..plan.step import NodeStep
 from ..spec.names import ordinal_in_name
 from ..state import store_identity
-from ..state.ranges import format_ranges_by_table, stall_timeout
+from ..state.ranges import calculate_stall_timeout, format_ranges_by_table
 from ..state.stuck_ranges import find_stuck_ranges
 from .volumes import old_stores
 from .volumes.identity import decommissioned_node_ids
@@ -29,7 +29,7 @@ if t.TYPE_CHECKING:
 
 
 def recommission_node(ctx: Context, step: NodeStep) -> None:
-    """Make a leaving node active again, and remove the mark from its claim and volume."""
+    """Make a leaving node active again, and remove the annotation C(retired) from its claim and volume."""
     ordinal = ordinal_in_name(step.pod)
     if ordinal is not None and step.pod not in ctx.observed.journal.replacing:
         old_stores.remove_retired_mark(ctx, ordinal)
@@ -55,10 +55,7 @@ def gates_before_decommission(ctx: Context, step: NodeStep) -> list[Gate]:
 
 
 def gates_for_leaving_pod(ctx: Context, step: Step, leaving_later: t.Collection[int] = ()) -> list[Gate]:
-    """Return the gates that must hold before the pod's node is decommissioned.
-
-    C(leaving_later) is the same as for C(gates_for_leaving_node).
-    """
+    """Return the gates that must hold before the pod's node is decommissioned."""
     if not ctx.observed.initialized:
         return []
     node = ctx.observed.database_node_of(step.pod)
@@ -78,11 +75,9 @@ def gates_before_pod_deletion(ctx: Context, step: Step) -> list[Gate]:
         return []
     node, health = ctx.observed.database_node_of(step.pod), ctx.health()
     # If there is no node, the pod never joined, or the database has forgotten its address in a full restart.
-    return (
-        scale.check_node_is_empty(health, node.id)
-        if node
-        else disruption.check_before_disruption(ctx.observed, health, None, step.pod)
-    )
+    if node is None:
+        return disruption.check_before_disruption(ctx.observed, health, None, step.pod)
+    return scale.check_node_is_empty(health, node.id)
 
 
 def refuse_unknown_node(ctx: Context, step: Step) -> None:
@@ -93,15 +88,14 @@ def refuse_unknown_node(ctx: Context, step: Step) -> None:
     if not ctx.observed.initialized or ctx.observed.database_node_of(step.pod) is not None:
         return
     claim_and_volume = (ctx.observed.claim(step.ordinal), ctx.observed.volume(step.ordinal))
-    noted = filter(None, map(store_identity.read_noted_identity, claim_and_volume))
-    if step.pod in ctx.observed.ready_pods or any(identity.node_id is not None for identity in noted):
+    identities = filter(None, map(store_identity.read_noted_identity, claim_and_volume))
+    if step.pod in ctx.observed.ready_pods or any(identity.node_id is not None for identity in identities):
         address = ctx.names.pod_address(step.ordinal, ctx.spec.sql_port)
-        cause = f"no node has the address of {step.pod} ({address}), so it is not known whose replicas would move"
-        raise Refusal(cause, "node_unknown", "Wait until it has joined.", node=step.pod)
+        cause = f"no node has the address of {step.pod} ({address}), so the run cannot move the pod's data away"
+        raise Refusal(cause, "node_unknown", "Wait until the pod has joined the cluster.", node=step.pod)
 
 
 def decommission_named_node(ctx: Context, step: NodeStep) -> None:
-    """Decommission the node that the step names, and wait until it has no replicas left."""
     decommission_node(ctx, step, step.node_id)
 
 
@@ -112,40 +106,12 @@ def decommission_node(ctx: Context, step: Step, node_id: int) -> None:
     move. The node then stays marked, so that the next run continues. With C(on_failure=rollback) it becomes active
     again.
     """
-    node_text, handover = f"node {node_id} ({step.pod or 'no pod'})", ctx.handover
     operation = ctx.observed.journal.operation
-    progress = operation.moving if operation.moving.get("node") == node_id else None
-    countdown = Countdown("replicas", ctx.call.run_id, progress)
-    limit, next_stall_report = _read_stall_limit(ctx), 40.0
+    saved_progress = operation.moving if operation.moving.get("node") == node_id else None
+    countdown, stall_limit = Countdown("replicas", ctx.call.run_id, saved_progress), _read_stall_timeout(ctx)
     ctx.raise_if_lock_lost()  # some time has passed since the last check
     try:
-        # C(wait_until_done) does not fit: the last replicas need shorter polls, and a pause counts over several runs.
-        while True:
-            remaining = _count_remaining_replicas(ctx, step, node_id)
-            line = countdown.record_count(remaining, time.time())
-            ctx.record_wait_cause(countdown.progress_text if remaining else "")
-            if line:
-                next_stall_report = 40.0
-                if remaining:  # 0 is only shown once it is confirmed
-                    ctx.report_progress(f"{node_text}   {line}")
-            ctx.measurements = {"node": node_id, **countdown.measurements}
-            handover.confirmed = 0 if remaining else handover.confirmed + 1
-            if handover.confirmed == 2:
-                handover.confirmed = 0
-                ctx.report_progress(f"{node_text}   no replicas left (checked twice)")
-                return
-            stalled_seconds = countdown.seconds_without_progress(time.time())
-            if stalled_seconds > limit:
-                countdown.reset_stored_stall_time()
-                raise _end_stalled_decommission(ctx, step, node_id, remaining, limit)
-            if stalled_seconds > next_stall_report:
-                ctx.report_progress(
-                    f"{node_text}   {countdown.progress_text}   no change for "
-                    f"{format_rounded_duration(stalled_seconds)} (normal below {format_rounded_duration(limit)})"
-                )
-                next_stall_report *= 2
-            # The last replicas move quickly.
-            ctx.wait_for_pod_change(0.5 if remaining < 5 and stalled_seconds < 10 else POLL_SECONDS)
+        _wait_until_node_is_empty(ctx, step, node_id, countdown, stall_limit)
     finally:
         journal = ctx.observed.journal
         # Not if the operation has ended because a stalled node became active again.
@@ -154,11 +120,38 @@ def decommission_node(ctx: Context, step: Step, node_id: int) -> None:
             ctx.write_journal(replace(journal, operation=replace(journal.operation, moving=moving)))
 
 
-def _count_remaining_replicas(ctx: Context, step: Step, node_id: int) -> int:
-    """Return how many replicas the node still has; at least 1 until the database confirms that none is left.
+def _wait_until_node_is_empty(ctx: Context, step: Step, node_id: int, countdown: Countdown, limit: float) -> None:
+    # C(wait_until_done) polls at a fixed rate, and its timers end with the run. Here the rate depends on the replicas
+    # that are left, and a stall counts over several runs.
+    node_text, handover, next_stall_report = f"node {node_id} ({step.pod or 'no pod'})", ctx.handover, 40.0
+    while True:
+        remaining = _mark_leaving_and_count_replicas(ctx, step, node_id)
+        if progress := countdown.record_count(remaining, time.time()):
+            next_stall_report = 40.0
+            if remaining:  # 0 is only shown once it is confirmed
+                ctx.report_progress(f"{node_text}   {progress}")
+        ctx.record_wait_cause(countdown.progress_text if remaining else "")
+        ctx.measurements = {"node": node_id, **countdown.to_module_result()}
+        handover.confirmed = 0 if remaining else handover.confirmed + 1
+        if handover.confirmed == 2:
+            handover.confirmed = 0
+            ctx.report_progress(f"{node_text}   no replicas left (checked twice)")
+            return
+        stalled_seconds = countdown.seconds_without_progress(time.time())
+        if stalled_seconds > limit:
+            countdown.reset_stall_time_for_next_run()
+            _fail_stalled_decommission(ctx, step, node_id, remaining, limit)
+        if stalled_seconds > next_stall_report:
+            pause, normal_pause = format_rounded_duration(stalled_seconds), format_rounded_duration(limit)
+            stall_text = f"no change for {pause} (normal below {normal_pause})"
+            ctx.report_progress(f"{node_text}   {countdown.progress_text}   {stall_text}")
+            next_stall_report *= 2
+        # The last replicas move quickly.
+        ctx.wait_for_pod_change(0.5 if remaining < 5 and stalled_seconds < 10 else POLL_SECONDS)
 
-    Mark the node as decommissioning, unless it is marked already.
-    """
+
+def _mark_leaving_and_count_replicas(ctx: Context, step: Step, node_id: int) -> int:
+    """Mark the node as decommissioning if necessary. Return its replicas; at least 1 until the database confirms 0."""
     is_marked, remaining = ctx.engine.read_decommission_state(node_id)
     if is_marked and remaining:
         return remaining
@@ -168,7 +161,7 @@ def _count_remaining_replicas(ctx: Context, step: Step, node_id: int) -> int:
     return report.replicas or int(not report.done)
 
 
-def _read_stall_limit(ctx: Context) -> float:
+def _read_stall_timeout(ctx: Context) -> float:
     """Return after how many seconds without a moved replica the decommissioning counts as stalled.
 
     This is option C(stall_timeout), or else follows from the speed at which the database may copy ranges.
@@ -179,26 +172,27 @@ def _read_stall_limit(ctx: Context) -> float:
     names = "('kv.snapshot_rebalance.max_rate', 'kv.snapshot_recovery.max_rate')"
     settings = f"{ctx.profile.virtual_schema}.cluster_settings"
     rows = ctx.engine.run_query(f"SELECT value FROM {settings} WHERE variable IN {names}")  # noqa: S608 - no user input
-    return stall_timeout(health.max_range_size if health else 0, [str(row["value"] or "") for row in rows])
+    return calculate_stall_timeout(health.max_range_size if health else 0, [str(row["value"] or "") for row in rows])
 
 
-def _end_stalled_decommission(ctx: Context, step: Step, node_id: int, remaining: int, limit: float) -> TaskError:
-    """Return the error for a stalled node. With C(on_failure=rollback), make the node active again first."""
+def _fail_stalled_decommission(ctx: Context, step: Step, node_id: int, remaining: int, limit: float) -> t.NoReturn:
+    """Raise TaskError for a node whose replicas do not move. With C(on_failure=rollback), recommission it first."""
     health = ctx.health()
-    blocking = [item for item in health.ranges if node_id in item.replicas] if health else []
-    causes = [item.message for item in find_stuck_ranges(health, ctx.observed, blocking)] if health else []
+    unmoved_ranges = [item for item in health.ranges if node_id in item.replicas] if health else []
+    known_causes = [item.message for item in find_stuck_ranges(health, ctx.observed, unmoved_ranges)] if health else []
     is_rollback = ctx.spec.on_failure == "rollback"
+    remedy = "The node is still leaving. Correct the cause and run again."
     if is_rollback:
         ctx.engine.recommission([node_id])
         ctx.write_journal(ctx.observed.journal.cancel_pod_removal(step.pod).end_operation(format_utc(), "undone"))
-        ctx.report_progress(f"node {node_id} is active again, because it had stalled")
+        ctx.report_progress(f"node {node_id} is active again, because its replicas did not move")
         remedy = "The node accepts replicas again. Correct the cause and run again."
     elif step.kind_properties.removes_node:
-        keep = f"set {user_option_name('replicas')} to the old value to keep the node"
-        remedy = f"The node is still leaving. Correct the cause and run again, or {keep}."
-    else:
-        remedy = "The node is still leaving. Correct the cause and run again."
-    cause = f"node {node_id} ({step.pod or 'no pod'}) still has {remaining} replicas, and none has moved for {format_rounded_duration(limit)}"
-    facts = {"waited": round(limit), "ranges": [item.id for item in blocking], "undone": is_rollback}
-    causes_text = " ".join(causes) or f"These ranges do not move: {format_ranges_by_table(blocking)}"
-    return TaskError(f"{cause}. {causes_text}", "stalled", remedy, node=step.pod, **facts)
+        remedy += f" To keep the node, set {user_option_name('replicas')} to the old value."
+    details = " ".join(known_causes) or f"These ranges do not move: {format_ranges_by_table(unmoved_ranges)}"
+    cause = (
+        f"node {node_id} ({step.pod or 'no pod'}) still has {remaining} replicas, and none has moved for "
+        f"{format_rounded_duration(limit)}. {details}"
+    )
+    facts = {"waited": round(limit), "ranges": [item.id for item in unmoved_ranges], "undone": is_rollback}
+    raise TaskError(cause, "stalled", remedy, node=step.pod, **facts)

@@ -17,29 +17,28 @@ if t.TYPE_CHECKING:
 
 
 def wait_until_pods_serve(ctx: Context, step: Step) -> None:
-    """Wait until every pod is ready, and live in the database."""
+    """Wait until every pod is ready and its database node is live."""
     wait_until_done(ctx, lambda: check_pods_serve(ctx), step.id, poll_seconds=0.5)
 
 
 def wait_until_containers_run(ctx: Context, pods: t.Sequence[str], step_id: str) -> None:
     """Wait until the database containers of these pods run. They need not be ready."""
-    wait_until_done(
-        ctx,
-        lambda: judge_pods(ctx.refresh_pods(), pods, check_database_container_running, "running"),
-        step_id,
-        poll_seconds=5.0,
-    )
+
+    def check_containers_run() -> Verdict:
+        return judge_pods(ctx.refresh_pods(), pods, check_database_container_running, "running")
+
+    wait_until_done(ctx, check_containers_run, step_id, poll_seconds=5.0)
 
 
 def check_pods_serve(ctx: Context, ignored: t.Collection[str] = ()) -> Verdict:
-    """Check whether every pod is ready, and live in the database. Pods in C(ignored) are ignored."""
+    """Check whether every pod, except those in C(ignored), is ready and its database node is live."""
     pods = ctx.refresh_pods()
     expected = [pod for pod in ctx.observed.expected_pods() if pod not in ignored]
-    state = judge_pods(pods, expected, check_pod_ready, "ready")
-    if state.done:
+    readiness = judge_pods(pods, expected, check_pod_ready, "ready")
+    if readiness.done:
         return check_nodes_live(ctx, expected)
-    judged = check_majority(ctx.observed)
-    return judged if judged.never else state
+    majority = check_majority(ctx.observed)
+    return majority if majority.never else readiness
 
 
 def check_nodes_live(ctx: Context, pods: t.Iterable[str]) -> Verdict:
@@ -47,7 +46,7 @@ def check_nodes_live(ctx: Context, pods: t.Iterable[str]) -> Verdict:
     ctx.refresh_database_nodes()
     if ctx.observed.nodes is None:
         return Verdict(False, f"no node answers yet: {ctx.observed.engine_silence}", kind="silence")
-    missing = next((pod for pod in pods if not ctx.observed.is_serving(pod)), None)
-    if missing is None:
-        return DONE
-    return Verdict(False, f"pod {missing} is ready, but the database does not report its node as live yet", pod=missing)
+    for pod in pods:
+        if not ctx.observed.is_serving(pod):
+            return Verdict(False, f"pod {pod} is ready, but the database does not report its node as live yet", pod=pod)
+    return DONE

@@ -17,9 +17,10 @@ from ..gates.gate import Gate
 from ..gates.initialize import check_before_initialization
 from ..state import pods
 from ..state.dns import parse_cluster_domain
-from ..state.verdict import DONE, Verdict, judge_pods
+from ..state.not_serving import describe_decommissioned_store
+from ..state.verdict import DONE, Verdict
 from . import health
-from .spread import ensure_full_replication
+from .spread import set_range_split_setting_once
 from .volumes import identity
 
 if t.TYPE_CHECKING:
@@ -41,38 +42,30 @@ def initialize_cluster(ctx: Context, step: Step) -> None:
 
     Do nothing if the cluster is initialised already.
     """
-    first = ctx.names.pod_name(0)
     if ctx.observed.initialized:
         # An earlier run was killed right after init. Never repeat it: pod 0 may have lost its store since.
         return
-    _refuse_wrong_cluster_domain(ctx, first)
+    pod = ctx.names.pod_name(0)
+    _refuse_wrong_cluster_domain(ctx, pod)
     if not ctx.observed.journal.initializing:
         ctx.write_journal(replace(ctx.observed.journal, initializing={"since": format_utc(), "who": ctx.call.who}))
-    outcomes: list[str] = []
 
-    def check_initialized() -> Verdict:
-        outcome, text = ctx.engine.init(first)
-        outcomes.append(outcome)
+    def try_init_command() -> Verdict:
+        outcome, output = ctx.engine.init(pod)
+        if outcome == "initialized":
+            ctx.report_progress(f"initialised at {pod}")
         if outcome in ("initialized", "already"):
             return DONE
         if outcome == "refused":
-            return Verdict(False, f"{first} refused the initialisation: {text}", "init_refused", 0.0, first, "kaiwudb")
+            return Verdict(False, f"{pod} refused the initialisation: {output}", "init_refused", 0.0, pod, "kaiwudb")
         # The pod was running, but may have crashed since.
-        pod_state = judge_pods(ctx.refresh_pods(), [first], pods.check_database_container_running, "running")
-        if not pod_state.done:
-            return pod_state
-        return Verdict(False, f"{first} cannot be initialised yet: {text}", pod=first, kind="no init")
+        running = pods.check_database_container_running(ctx.refresh_pods().get(pod), pod)
+        not_yet = Verdict(False, f"{pod} cannot be initialised yet: {output}", pod=pod, kind="no init")
+        return not_yet if running.done else running
 
-    wait_until_done(ctx, check_initialized, step.id, poll_seconds=0.5)
-    if "initialized" in outcomes:
-        ctx.report_progress(f"initialised at {first}")
+    wait_until_done(ctx, try_init_command, step.id, poll_seconds=0.5)
     # Only wait for pod 0, and open the SQL session while the others are still starting.
-    wait_until_done(
-        ctx,
-        lambda: judge_pods(ctx.refresh_pods(), [first], pods.check_pod_ready, "ready"),
-        step.id,
-        poll_seconds=0.5,
-    )
+    wait_until_done(ctx, lambda: pods.check_pod_ready(ctx.refresh_pods().get(pod), pod), step.id, poll_seconds=0.5)
     ctx.refresh_database_nodes()
 
 
@@ -104,25 +97,26 @@ def record_initialization(ctx: Context, step: Step) -> None:
     health.wait_until_pods_serve(ctx, step)
     ids = run_parallel(ctx.engine.cluster_id, ctx.observed.expected_pods())
     if len(set(ids.values())) > 1:
-        cause = f"the pods belong to different clusters: {', '.join(f'{pod} to {value}' for pod, value in ids.items())}"
+        cluster_of_each_pod = ", ".join(f"{pod} to {value}" for pod, value in ids.items())
+        cause = f"the pods belong to different clusters: {cluster_of_each_pod}"
         remedy = "Nothing more was changed. Save the data of the wrong pod, then empty its volume."
         raise TaskError(cause, "two_clusters", remedy, resumable=False)
-    cluster_id = ids[ctx.names.pod_name(0)]
-    noted_id = ctx.observed.cluster_id
+    cluster_id, noted_id = ids[ctx.names.pod_name(0)], ctx.observed.cluster_id
     if noted_id and noted_id != cluster_id:
         cause = f"the pods belong to cluster {cluster_id}, but the volumes to {noted_id}"
-        raise TaskError(cause, "cluster_id", "Nothing more was changed.", resumable=False)
-    _refuse_decommissioned_stores(ctx)
+        remedy = "Nothing more was changed. Check whether the right disks are mounted."
+        raise TaskError(cause, "cluster_id", remedy, resumable=False)
+    _raise_if_pod_has_decommissioned_store(ctx)
     # Mark claims and volumes before the journal says that the cluster is initialised. So none is forgotten if the run
     # is killed in between.
     identity.record_store_identities(ctx, cluster_id)
     initialized = {"at": format_utc(), "who": ctx.call.who}
     journal = replace(ctx.observed.journal, cluster_id=cluster_id, initialized=initialized, initializing={})
-    ctx.write_journal(ensure_full_replication(ctx, journal))
+    ctx.write_journal(set_range_split_setting_once(ctx, journal))
     ctx.report_progress(f"cluster {cluster_id}: {pluralize(len(ids), 'node')} live")
 
 
-def _refuse_decommissioned_stores(ctx: Context) -> None:
+def _raise_if_pod_has_decommissioned_store(ctx: Context) -> None:
     """Raise TaskError (store_retired) if a pod has the store of a decommissioned node.
 
     Such a pod looks healthy, but never accepts replicas.
@@ -130,9 +124,9 @@ def _refuse_decommissioned_stores(ctx: Context) -> None:
     for pod in ctx.observed.expected_pods():
         node = ctx.observed.database_node_of(pod)
         if node is not None and node.is_decommissioning and pod not in ctx.observed.journal.leaving_pods:
-            cause = f"pod {pod} came back with the data of node {node.id}, which was decommissioned, so it never accepts replicas"
+            cause = describe_decommissioned_store(pod, node.id)
             remedy = (
-                f"Nothing more was changed. Keep the node (playbook decommission, kaiwudb_node={pod}, kaiwudb_node_state=active), "
-                "or remove it (playbook scale), then run again."
+                f"Nothing more was changed. Keep the node (playbook decommission, kaiwudb_node={pod}, "
+                "kaiwudb_node_state=active), or remove it (playbook scale), then run again."
             )
             raise TaskError(cause, "store_retired", remedy, node=pod, resumable=False)

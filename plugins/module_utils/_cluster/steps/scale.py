@@ -12,6 +12,7 @@ from ..context.waiting import wait_until_done
 from ..gates.gate import Gate
 from ..plan.step import ScaleOutStep
 from ..state import pods
+from ..state.not_serving import describe_decommissioned_store
 from ..state.verdict import DONE, Verdict
 from . import decommission, health
 from .rollout import statefulset
@@ -23,7 +24,7 @@ if t.TYPE_CHECKING:
 
 
 def add_pod(ctx: Context, step: ScaleOutStep) -> None:
-    """Scale the StatefulSet out if necessary, and wait until the pod is ready, and live in the database."""
+    """Scale the StatefulSet out if necessary, and wait until the new pod is ready and its database node is live."""
     if ctx.observed.replicas <= step.ordinal:
         set_replicas(ctx, step.replicas or step.ordinal + 1)
     pod = ctx.names.pod_name(step.ordinal)
@@ -32,17 +33,11 @@ def add_pod(ctx: Context, step: ScaleOutStep) -> None:
 
 
 def check_pod_joined(ctx: Context, pod: str) -> Verdict:
-    """Check whether every pod serves, and this one not with the store of a decommissioned node."""
+    """Check whether every pod serves, and whether this pod has not started with a decommissioned node's store."""
     serving = health.check_pods_serve(ctx)
-    if not serving.done and serving.pod not in ("", pod):
-        return serving
     node = ctx.observed.database_node_of(pod)
     if serving.done and node is not None and node.is_decommissioning:
-        cause = (
-            f"pod {pod} came back with the data of node {node.id}, which was decommissioned, so it never "
-            "accepts replicas"
-        )
-        return Verdict(False, cause, "store_retired", 10.0, pod)
+        return Verdict(False, describe_decommissioned_store(pod, node.id), "store_retired", 10.0, pod)
     return serving
 
 
@@ -66,7 +61,7 @@ def gates_before_scale_in(ctx: Context, step: Step) -> list[Gate]:
 
 def decommission_last_node(ctx: Context, step: Step) -> None:
     """Decommission the node of the highest ordinal, so that its replicas move to other nodes."""
-    _refuse_added_pods(ctx, step)
+    _refuse_if_pods_were_added(ctx, step)
     decommission.decommission_node_of_pod(ctx, step)
 
 
@@ -75,17 +70,17 @@ def remove_last_pod(ctx: Context, step: Step) -> None:
     pod, ordinal = step.pod, step.ordinal
     ctx.refresh_objects()
     if ctx.observed.replicas > ordinal:  # otherwise the pod has been removed already
-        _refuse_added_pods(ctx, step)
+        _refuse_if_pods_were_added(ctx, step)
         decommission.refuse_unknown_node(ctx, step)
         set_replicas(ctx, ordinal)
         ctx.reset_health_clock()
     wait_until_done(ctx, lambda: _check_pod_gone(ctx, pod), step.id, poll_seconds=5.0)
     ctx.report_progress(f"pod {pod} gone   {old_stores.keep_archive_or_erase_volume(ctx, ordinal, step.id)}")
-    ctx.write_journal(ctx.observed.journal.note_pod_left(pod))
+    ctx.write_journal(ctx.observed.journal.remove_from_leaving_pods(pod))
 
 
-def _refuse_added_pods(ctx: Context, step: Step) -> None:
-    """Raise a Refusal if somebody has added pods above this one.
+def _refuse_if_pods_were_added(ctx: Context, step: Step) -> None:
+    """Raise a Refusal if somebody has added pods with higher ordinals than the pod to remove.
 
     The smaller StatefulSet would delete them, although their data has not moved to other nodes.
     """
@@ -93,8 +88,7 @@ def _refuse_added_pods(ctx: Context, step: Step) -> None:
     if not added_pods:
         return
     scaled = f"somebody scaled StatefulSet {ctx.names.name} to {ctx.observed.replicas} during this run"
-    names = ", ".join(added_pods)
-    cause = f"{scaled}. To remove {step.pod} now would also delete {names}, whose data has not moved to other nodes"
+    cause = f"{scaled}. Removing {step.pod} now would also delete {', '.join(added_pods)}, before their data has moved"
     node = ctx.observed.database_node_of(step.pod)
     remedy = "Run again: the run then removes the correct pods, from the highest ordinal down."
     if node is not None and node.is_decommissioning:

@@ -40,13 +40,13 @@ def gates_before_security_change(ctx: Context, step: RestartStep) -> list[Gate]:
     """Return the gates that must hold before all nodes stop to become secure or insecure; [] once that has begun."""
     if ctx.observed.journal.switching:
         return []
-    judged = disruption.check_before_stopping_cluster(ctx.observed, ctx.health())
-    if not judged[0].holds:
-        return judged
+    gates = disruption.check_before_stopping_cluster(ctx.observed, ctx.health())
+    if not gates[0].holds:  # no database node answers
+        return gates
     return [
-        *judged,
+        *gates,
         *restart_gates.check_all_pods_can_restart(ctx, step),
-        *restart_gates.check_template_changes(ctx, step),
+        *restart_gates.check_no_unrequested_template_changes(ctx, step),
     ]
 
 
@@ -55,13 +55,13 @@ def gates_before_full_restart(ctx: Context, step: RestartStep) -> list[Gate]:
     if ctx.observed.journal.switching:
         return []
     is_replicated = ctx.spec.upgrade_offline and not ctx.observed.keeps_single_copy
-    judge = disruption.check_before_pod_restart if is_replicated else disruption.check_before_single_replica_restart
+    check = disruption.check_before_pod_restart if is_replicated else disruption.check_before_single_replica_restart
     return [
-        *judge(ctx.observed, ctx.health()),
+        *check(ctx.observed, ctx.health()),
         *restart_gates.check_all_pods_can_restart(ctx, step),
-        *restart_gates.check_version_path(ctx),
+        *restart_gates.check_version_change_allowed(ctx),
         *restart_gates.check_image_pulled(ctx, step),
-        *restart_gates.check_template_changes(ctx, step),
+        *restart_gates.check_no_unrequested_template_changes(ctx, step),
     ]
 
 
@@ -85,16 +85,16 @@ def restart_all_pods_or_roll_back(ctx: Context, step: RestartStep) -> None:
     if failed.get("run") != ctx.call.run_id:  # otherwise an earlier call of this run has begun to go back
         try:
             _restart_all_pods(ctx, step, statefulset.build_updated_statefulset(ctx))
-            _complete_template_change(ctx, is_secure=ctx.spec.is_secure)
+            _clean_up_after_full_restart(ctx, is_secure=ctx.spec.is_secure)
         except TaskError as error:
             if error.reason in _NO_ROLLBACK_REASONS:
                 raise
             earlier_image = database_container(ctx.observed.journal.switching["template"])["image"]
-            if stays := way_back.explain_impossible_rollback(ctx, earlier_image):
-                error.add_remedy(f"Correct the cause and run this again. The pods did not go back: {stays}")
+            if obstacle := way_back.explain_impossible_rollback(ctx, earlier_image):
+                error.add_remedy(f"Correct the cause and run this again. It was not rolled back: {obstacle}")
                 raise
             failed = {"run": ctx.call.run_id, "reason": error.reason, "msg": error.msg, "node": error.facts.get("node")}
-            ctx.report_progress(f"{step.id} failed ({error.reason}): all pods go back to their old state")
+            ctx.report_progress(f"{step.id} failed ({error.reason}): rolling back all pods to the earlier template")
             journal = ctx.observed.journal
             ctx.write_journal(replace(journal, switching={**journal.switching, "failed": failed}))
         else:
@@ -103,10 +103,10 @@ def restart_all_pods_or_roll_back(ctx: Context, step: RestartStep) -> None:
             else:
                 wait_for_replicas(ctx, step.id)
             return
-    _roll_back(ctx, step, failed)
+    _roll_back_and_raise(ctx, step, failed)
 
 
-def _roll_back(ctx: Context, step: RestartStep, failed: t.Mapping[str, t.Any]) -> None:
+def _roll_back_and_raise(ctx: Context, step: RestartStep, failed: t.Mapping[str, t.Any]) -> None:
     """Restart all pods with the earlier template, then raise TaskError with the failure that caused the rollback."""
     before = ctx.observed.journal.switching
     desired = statefulset.build_updated_statefulset(ctx)
@@ -114,18 +114,21 @@ def _roll_back(ctx: Context, step: RestartStep, failed: t.Mapping[str, t.Any]) -
     desired["metadata"]["annotations"][OPTIONS] = before["options"]
     _restart_all_pods(ctx, step, desired)
     security = ctx.observed.stored_options.get("security")
-    _complete_template_change(ctx, is_secure=security != "insecure", outcome="rolled back")
-    cause = f"{failed['msg']} The change was rolled back to {user_option_name('security')}={security}. All pods run."
+    _clean_up_after_full_restart(ctx, is_secure=security != "insecure", outcome="rolled back")
+    is_switch = step.kind_properties.corrected_drift == "security"
+    earlier_state = f"{user_option_name('security')}={security}" if is_switch else ctx.observed.image
+    original_error = failed["msg"]
+    cause = f"{original_error} The change was rolled back to {earlier_state}. All pods run."
     raise TaskError(cause, failed["reason"], node=failed.get("node"), rolled_back=True)
 
 
 def _restart_all_pods(ctx: Context, step: RestartStep, desired: Manifest) -> None:
     """Restart all pods with this template, and wait until they serve with their old data."""
-    image = ctx.observed.requested_image(desired["spec"]["template"])
+    image = ctx.observed.image_before_policy_rewrite(desired["spec"]["template"])
     noted_options = annotations_of(ctx.observed.existing_statefulset).get(OPTIONS)
     has_new_template = noted_options != desired["metadata"]["annotations"][OPTIONS] or ctx.observed.image != image
     if has_new_template and ctx.observed.journal.switching.get("offline"):
-        sleep.end_all_pods(ctx, step.id)
+        sleep.scale_to_zero_and_wait(ctx, step.id)
         ctx.report_progress("all nodes have ended; now they start with the other image")
     if has_new_template or not ctx.observed.existing_statefulset["spec"]["replicas"]:
         # Otherwise the controller would replace the pods one by one, and those below the partition with the earlier
@@ -138,13 +141,13 @@ def _restart_all_pods(ctx: Context, step: RestartStep, desired: Manifest) -> Non
     statefulset.wait_until_template_processed(ctx, step.id)
     ctx.sql_session.close()
     ctx.reset_health_clock()
-    wait_until_done(ctx, lambda: _check_all_restarted(ctx), step.id, poll_seconds=1.0)
-    sleep.refuse_foreign_data(ctx)
+    wait_until_done(ctx, lambda: _delete_outdated_pods_and_check_serving(ctx), step.id, poll_seconds=1.0)
+    sleep.raise_if_pod_has_other_cluster_id(ctx)
     statefulset.patch_statefulset(ctx, {"spec": {"updateStrategy": statefulset.build_rolling_strategy(0)}})
     statefulset.wait_until_template_processed(ctx, step.id)
 
 
-def _check_all_restarted(ctx: Context) -> verdict.Verdict:
+def _delete_outdated_pods_and_check_serving(ctx: Context) -> verdict.Verdict:
     """Check whether all pods serve with the newest template. Delete those that have an older one.
 
     They need not drain, because no other node stays that could take over their work.
@@ -155,11 +158,11 @@ def _check_all_restarted(ctx: Context) -> verdict.Verdict:
         statefulset.delete_pod(ctx, pod, grace=1)
     if old:
         return verdict.Verdict(False, f"{pluralize(len(old), 'pod')} still stopping")
-    state = verdict.judge_pods(live_pods, ctx.observed.expected_pods(), pods.check_pod_ready, "ready")
-    return health.check_nodes_live(ctx, ctx.observed.expected_pods()) if state.done else state
+    readiness = verdict.judge_pods(live_pods, ctx.observed.expected_pods(), pods.check_pod_ready, "ready")
+    return health.check_nodes_live(ctx, ctx.observed.expected_pods()) if readiness.done else readiness
 
 
-def _complete_template_change(ctx: Context, *, is_secure: bool, outcome: str = "") -> None:
+def _clean_up_after_full_restart(ctx: Context, *, is_secure: bool, outcome: str = "") -> None:
     """Remove the earlier template from the journal, because all pods serve with the requested one.
 
     If the cluster is insecure now, also delete its certificates and network policy. Passwords stay, because the

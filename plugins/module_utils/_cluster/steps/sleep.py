@@ -42,33 +42,31 @@ def gates_before_stop(ctx: Context, step: RestartStep) -> list[Gate]:
     """Return the gates that must hold before all nodes stop; [] if they are ending already."""
     if not ctx.observed.existing_statefulset["spec"]["replicas"]:
         return []
-    judge = (
-        disruption.check_before_single_replica_restart
-        if ctx.observed.keeps_single_copy
-        else disruption.check_before_stopping_cluster
-    )
-    judged = judge(ctx.observed, ctx.health())
-    if any(gate.name == "engine_answers" and not gate.holds for gate in judged):
-        return judged
-    is_node_down = any(gate.name == "nodes_live" for gate in refusing_gates(mark_waived(judged, ctx.spec.waive)))
-    if is_node_down and ctx.observed.journal.operation.name == "stop":
+    if ctx.observed.keeps_single_copy:
+        gates = disruption.check_before_single_replica_restart(ctx.observed, ctx.health())
+    else:
+        gates = disruption.check_before_stopping_cluster(ctx.observed, ctx.health())
+    failed = {gate.name for gate in refusing_gates(mark_waived(gates, ctx.spec.waive))}
+    if "engine_answers" in failed:
+        return gates
+    if "nodes_live" in failed and ctx.observed.journal.operation.name == "stop":
         # A run that was killed before it had set the number of replicas has restarted pods.
-        return [Gate("engine_answers", UNKNOWN, "yes", False, "Not all nodes serve again after an interrupted stop.")]
+        cause = "An interrupted stop has restarted the pods, and not all of them serve yet. Wait until they do."
+        return [Gate("engine_answers", UNKNOWN, "yes", False, cause)]
     backup = check_no_backup_runs(ctx)
     if not backup.holds:
-        judged = [backup if gate.name == backup.name else gate for gate in judged]
-    return [*judged, *restart_gates.check_all_pods_can_restart(ctx, step)]
+        gates = [backup if gate.name == backup.name else gate for gate in gates]
+    return [*gates, *restart_gates.check_all_pods_can_restart(ctx, step)]
 
 
 def stop_cluster(ctx: Context, step: RestartStep) -> None:
     """End all pods, and tell the user what the stopped cluster still needs and costs."""
-    end_all_pods(ctx, step.id)
-    ctx.report_progress(
-        f"The cluster is stopped. Run playbook start to start it again. {sleep.describe_costs_of_stopped_cluster(ctx.observed)}"
-    )
+    scale_to_zero_and_wait(ctx, step.id)
+    costs = sleep.describe_costs_of_stopped_cluster(ctx.observed)
+    ctx.report_progress(f"The cluster is stopped. Run playbook start to start it again. {costs}")
 
 
-def end_all_pods(ctx: Context, step_id: str) -> None:
+def scale_to_zero_and_wait(ctx: Context, step_id: str) -> None:
     """Set the number of replicas to 0, and wait until every pod has ended."""
     live = ctx.observed.existing_statefulset
     if live["spec"]["replicas"]:
@@ -93,10 +91,10 @@ def _check_all_pods_ended(ctx: Context) -> verdict.Verdict:
             raise TaskError(
                 f"somebody scaled StatefulSet {ctx.names.name} to {replicas} meanwhile, so its pods start again",
                 "scaled_meanwhile",
-                "If Argo CD, Flux or another controller sets its replicas, end that first. Then run again.",
+                "If Argo CD, Flux or another controller sets its replicas, suspend it first. Then run again.",
             )
-    late = pods.describe_overdue_pod(left.values(), time.time())
-    return verdict.Verdict(False, late or f"{pluralize(len(left), 'pod')} still stopping") if left else verdict.DONE
+    overdue = pods.describe_overdue_pod(left.values(), time.time())
+    return verdict.Verdict(False, overdue or f"{pluralize(len(left), 'pod')} still stopping") if left else verdict.DONE
 
 
 def gates_before_start(ctx: Context, step: Step) -> list[Gate]:
@@ -118,16 +116,14 @@ def start_cluster(ctx: Context, step: Step) -> None:
         statefulset.patch_statefulset(ctx, {"metadata": meta, "spec": {"replicas": ctx.observed.replicas}})
         ctx.refresh_objects()
     wait_until_done(ctx, lambda: health.check_pods_serve(ctx, without_data), step.id, poll_seconds=0.5)
-    refuse_foreign_data(ctx, without_data)
+    raise_if_pod_has_other_cluster_id(ctx, without_data)
     wait_for_replicas(ctx, step.id, include_down_nodes=not without_data)
 
 
-def refuse_foreign_data(ctx: Context, ignored: t.Collection[str] = ()) -> None:
-    """Raise TaskError if a pod has the data of another cluster. Pods in C(ignored) are ignored."""
+def raise_if_pod_has_other_cluster_id(ctx: Context, ignored: t.Collection[str] = ()) -> None:
+    """Raise TaskError if a pod, except those in C(ignored), has the data of another cluster."""
     noted_id = ctx.observed.cluster_id
     pods_to_check = [pod for pod in ctx.observed.expected_pods() if noted_id and pod not in ignored]
-    foreign_pods = [pod for pod in pods_to_check if ctx.engine.cluster_id(pod) != noted_id]
-    if foreign_pods:
-        raise TaskError(
-            f"{', '.join(foreign_pods)} came back with the data of another cluster than {noted_id}.", "cluster_id"
-        )
+    if foreign_pods := [pod for pod in pods_to_check if ctx.engine.cluster_id(pod) != noted_id]:
+        cause = f"{', '.join(foreign_pods)} came back with the data of another cluster than {noted_id}"
+        raise TaskError(cause, "cluster_id", "Check whether the right disks are mounted.")

@@ -17,10 +17,10 @@ if t.TYPE_CHECKING:
 
 def enable_full_replication(ctx: Context, step: Step) -> None:
     """Set the cluster setting that lets the database replicate every range, and note this in the journal."""
-    ctx.write_journal(ensure_full_replication(ctx, ctx.observed.journal))
+    ctx.write_journal(set_range_split_setting_once(ctx, ctx.observed.journal))
 
 
-def ensure_full_replication(ctx: Context, journal: Journal) -> Journal:
+def set_range_split_setting_once(ctx: Context, journal: Journal) -> Journal:
     """Set the cluster setting that lets the database replicate every range. Return the journal with a note about this.
 
     Change nothing if the journal already has this note, or if the cluster keeps no replicas.
@@ -32,7 +32,6 @@ def ensure_full_replication(ctx: Context, journal: Journal) -> Journal:
     earlier_value = str(rows[0]["value"]) if rows else ""  # a database without time series lacks this setting
     if earlier_value not in ("", SPLITS_ALL):
         ctx.engine.sql(f"SET CLUSTER SETTING {SPLIT_INTERVAL} = {SPLITS_ALL}", repeatable=True)
-        ctx.report_progress(
-            f"{SPLIT_INTERVAL} changed from {earlier_value} to {SPLITS_ALL}, so that every range is replicated"
-        )
+        change = f"{SPLIT_INTERVAL} changed from {earlier_value} to {SPLITS_ALL}"
+        ctx.report_progress(f"{change}, so that every range is replicated")
     return replace(journal, settings={**journal.settings, SPLIT_INTERVAL: SPLITS_ALL if earlier_value else ""})

@@ -26,11 +26,10 @@ def set_required_setting(ctx: Context, step: SettingStep) -> None:
     The gate C(setting_lasts) then waits until the setting has been in force for long enough.
     """
     need = step.needs
-    if not need.is_met_by(value := ctx.engine.setting(need.setting)):
+    if not need.is_met_by(old_value := ctx.engine.setting(need.setting)):
         ctx.engine.sql(f"SET CLUSTER SETTING {need.setting} = '{need.value}'", repeatable=True)
-        ctx.report_progress(
-            f"{need.setting} is {need.value}, was {value}; the first pod can restart in {need.seconds} s"
-        )
+        change = f"{need.setting} is {need.value}, was {old_value}"
+        ctx.report_progress(f"{change}; the first pod can restart in {need.seconds} s")
 
 
 def hold_cluster_version(ctx: Context, step: ReleaseVersionStep) -> None:
@@ -56,7 +55,7 @@ def gates_before_finalize(ctx: Context, step: ReleaseVersionStep) -> list[Gate]:
 def release_cluster_version(ctx: Context, step: ReleaseVersionStep) -> None:
     """Let the database raise its cluster version, and wait until it has done so. Then the upgrade is final.
 
-    If the upgrade was undone already, nothing rises, and only the hold and its note in the journal are removed.
+    After an upgrade that was undone, only reset the setting that holds the version, and its entry in the journal.
     """
     held = ctx.observed.journal.unfinalized
     if held:
@@ -75,19 +74,13 @@ def release_cluster_version(ctx: Context, step: ReleaseVersionStep) -> None:
 
     def check_version_risen() -> verdict.Verdict:
         rows = ctx.engine.run_query(f"SELECT {ctx.profile.virtual_schema}.node_executable_version() AS v")
-        brings, active = str(rows[0]["v"]) if rows else "", ctx.engine.setting("version")
-        if active == brings or step.is_upgrade_undone:
+        target, active = str(rows[0]["v"]) if rows else "", ctx.engine.setting("version")
+        if active == target or step.is_upgrade_undone:
             return verdict.DONE
-        return verdict.Verdict(False, f"cluster version is still {active}, this release has {brings}{cause}")
+        return verdict.Verdict(False, f"cluster version is still {active}, this release has {target}{cause}")
 
-    wait_until_done(
-        ctx,
-        check_version_risen,
-        step.id,
-        poll_seconds=5.0 if departed else 1.0,
-        stall_limit=max(patience, ctx.spec.wait_timeout),
-    )
+    limit = max(patience, ctx.spec.wait_timeout)
+    wait_until_done(ctx, check_version_risen, step.id, poll_seconds=5.0 if departed else 1.0, stall_limit=limit)
     ctx.write_journal(replace(ctx.observed.journal, unfinalized={}))
-    version, held_version = ctx.engine.setting("version"), held.get("version") or ""
-    comparison = "as before" if version == held_version else f"was {held_version}"
-    ctx.report_progress(f"cluster version {version}, {comparison}")
+    version, old_version = ctx.engine.setting("version"), held.get("version", "")
+    ctx.report_progress(f"cluster version {version}, {'as before' if version == old_version else f'was {old_version}'}")

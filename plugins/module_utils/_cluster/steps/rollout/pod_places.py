@@ -29,21 +29,22 @@ def check_restart_possible(
 
     Args:
         template: the template of the new pods.
-        templates_without_option: for each changed option, such as C(memory=64Gi), the template without this change. They show which
-            option is to blame.
+        templates_without_option: for each changed option, such as C(memory=64Gi), the template without this change.
     """
     obstacles: dict[str, tuple[str, str]] = {}
     causing_option = ""
 
     def find_causing_option(find_obstacle: t.Callable[[Object], object]) -> str:
-        """Return the first changed option that causes the obstacle: with its earlier value there is none. Return "" for no option."""
+        """Return the first changed option whose earlier value would remove the obstacle; "" if there is none."""
         return next((option for option, other in templates_without_option.items() if not find_obstacle(other)), "")
 
     try:
         for pod in pods:
-            if obstacle := _find_obstacle(ctx, pod, pods, template):
+            if obstacle := _find_rescheduling_obstacle(ctx, pod, pods, template):
                 obstacles[pod] = obstacle
-                causing_option = causing_option or find_causing_option(partial(_find_obstacle, ctx, pod, pods))
+                causing_option = causing_option or find_causing_option(
+                    partial(_find_rescheduling_obstacle, ctx, pod, pods)
+                )
     except KubeError as error:
         if error.status != 403:
             raise
@@ -53,10 +54,10 @@ def check_restart_possible(
         if quota_error := find_quota_error(template):
             obstacles[", ".join(pods)] = ("", quota_error)
             causing_option = find_causing_option(find_quota_error)
-    return disruption.check_pods_can_restart(obstacles, causing_option)
+    return disruption.build_gate_from_restart_obstacles(obstacles, causing_option)
 
 
-def _find_obstacle(
+def _find_rescheduling_obstacle(
     ctx: Context, pod: str, restarted_pods: t.Collection[str], template: Object
 ) -> tuple[str, str] | None:
     """Return the pod's Kubernetes node and why the pod could not start there again; None if it can, or has no node.
@@ -77,16 +78,10 @@ def _find_obstacle(
     claim = ctx.observed.claim(ordinal_in_name(pod) or 0) or {}
     volume_name = claim.get("spec", {}).get("volumeName")
     volume = ctx.client.get("PersistentVolume", volume_name) if volume_name else None
-    if (
-        volume is not None
-        and kube_node_of(volume) is None  # the volume is not tied to one node
-        and any(
-            scheduling.can_use_volume(other, volume) and not find_obstacle_on(other)
-            for other in ctx.client.list("Node")[0]
-        )
-    ):
-        return None
-    return home, cause
+    if volume is None or kube_node_of(volume) is not None:
+        return home, cause
+    usable_nodes = [other for other in ctx.client.list("Node")[0] if scheduling.can_use_volume(other, volume)]
+    return (home, cause) if all(map(find_obstacle_on, usable_nodes)) else None
 
 
 def _find_obstacle_on_node(
@@ -95,20 +90,16 @@ def _find_obstacle_on_node(
     """Return why a pod from this template would not fit on the node beside the pods that stay; "" if it fits."""
     name, current_pod = node["metadata"]["name"], ctx.observed.pods.get(pod) or {}
     if ctx.observed.statefulset:  # without a StatefulSet, the template is the pod itself
-        template = scheduling.add_admitted_tolerations(
-            template, current_pod, ctx.observed.statefulset["spec"]["template"]
-        )
-    cause = scheduling.find_scheduling_obstacle(node, template)
-    if cause:
+        current_template = ctx.observed.statefulset["spec"]["template"]
+        template = scheduling.add_admitted_tolerations(template, current_pod, current_template)
+    if cause := scheduling.find_scheduling_obstacle(node, template):
         return cause
     # The pod's own share is free once it has ended. Other pods only matter if it moves, or requests more than before.
-    current_requests = scheduling.requested_resources(current_pod)
-    if current_pod.get("spec", {}).get("nodeName") != name or any(
-        amount > current_requests.get(key, 0) for key, amount in scheduling.requested_resources(template).items()
-    ):
+    old_requests, new_requests = scheduling.requested_resources(current_pod), scheduling.requested_resources(template)
+    requests_more = any(amount > old_requests.get(key, 0) for key, amount in new_requests.items())
+    if requests_more or current_pod.get("spec", {}).get("nodeName") != name:
         requested = _sum_requests_of_other_pods(ctx, name, pod, restarted_pods, template)
-        cause = scheduling.find_scheduling_obstacle(node, template, requested)
-        if cause:
+        if cause := scheduling.find_scheduling_obstacle(node, template, requested):
             return cause
     homes = [home for other in ctx.observed.pods if other != pod and (home := ctx.observed.kube_node_of(other))]
     return scheduling.SpreadRules.from_pod(template).find_unusable_nodes(homes, [name], {name: node}).get(name, "")

@@ -11,9 +11,8 @@ from ...._common.errors import TaskError
 from ...._engine.parse import parse_version_output
 from ...plan.step import PullImageStep
 from ...spec.names import ordinal_in_name
-from ...state.pods import PULL_CONTAINER, check_image_ran
-from .. import helper_pods
-from ..helper_pods import build_helper_pod
+from ...state.pods import PULL_CONTAINER, check_pre_pull_pod_succeeded
+from ..helper_pods import build_helper_pod, run_helper_pods
 
 if t.TYPE_CHECKING:
     from ...._engine.profiles import Profile
@@ -27,34 +26,25 @@ def pre_pull_image(ctx: Context, step: PullImageStep) -> None:
 
     If a node cannot do this, raise TaskError, for example with reason C(image_pull). No pod has been restarted then.
     """
-    nodes = step.kube_node_by_pod
-    pods = {ctx.names.image_puller_pod_name(ordinal_in_name(pod) or 0): (pod, node) for pod, node in nodes.items()}
-    desired = {
-        name: build_pre_pull_pod(ctx.spec, ctx.profile, ordinal_in_name(pod) or 0, node)
-        for name, (pod, node) in pods.items()
-    }
+    manifests, pod_and_node_by_helper = {}, {}
+    for pod, node in step.kube_node_by_pod.items():
+        manifest = build_pre_pull_pod(ctx.spec, ctx.profile, ordinal_in_name(pod) or 0, node)
+        name = manifest["metadata"]["name"]
+        manifests[name], pod_and_node_by_helper[name] = manifest, (pod, node)
 
-    def read_build(name: str) -> str | None:
+    def read_version_from_log(name: str) -> str | None:
         return parse_version_output(ctx.client.logs(ctx.names.namespace, name, PULL_CONTAINER))
 
     try:
-        builds = sorted(
-            filter(None, set(helper_pods.run_helper_pods(ctx, desired, check_image_ran, step.id, read_build).values()))
-        )
+        builds = run_helper_pods(ctx, manifests, check_pre_pull_pod_succeeded, step.id, read_version_from_log).values()
     except TaskError as error:
-        pod, node = pods.get(str(error.facts.get("node")), ("", ""))
-        raise TaskError(
-            f"Kubernetes node {node or '?'} cannot run {ctx.spec.image}, but {pod or 'a pod'} needs it there: "
-            f"{error.why}",
-            error.reason,
-            f"{error.remedy} No pod was restarted.".lstrip(),
-            **{**error.facts, "node": pod or error.facts.get("node")},
-        ) from error
-    pulled = {"image": ctx.spec.image, "nodes": sorted(set(nodes.values())), "build": ", ".join(builds)}
-    ctx.write_journal(replace(ctx.observed.journal, pulled=pulled))
-    ctx.report_progress(
-        f"{ctx.spec.image} runs on {', '.join(pulled['nodes'])}" + (f" as {pulled['build']}" if builds else "")
-    )
+        pod, node = pod_and_node_by_helper.get(str(error.facts.get("node")), ("", "?"))
+        cause = f"Kubernetes node {node} cannot run {ctx.spec.image}, but {pod or 'a pod'} needs it there: {error.why}"
+        facts = {**error.facts, "node": pod or error.facts.get("node")}
+        raise TaskError(cause, error.reason, f"{error.remedy} No pod was restarted.".lstrip(), **facts) from error
+    nodes, build = sorted(set(step.kube_node_by_pod.values())), ", ".join(sorted(filter(None, set(builds))))
+    ctx.write_journal(replace(ctx.observed.journal, pulled={"image": ctx.spec.image, "nodes": nodes, "build": build}))
+    ctx.report_progress(f"{ctx.spec.image} runs on {', '.join(nodes)}" + (f" as {build}" if build else ""))
 
 
 def build_pre_pull_pod(spec: Spec, profile: Profile, ordinal: int, node: str) -> Manifest:

@@ -51,10 +51,10 @@ def restart_pods(ctx: Context, step: RestartStep) -> None:
     If the pod was down before the run, wait only for a short time and then continue with the others.
     """
     if statefulset.needs_new_template(ctx, step):
-        statefulset.write_template(ctx, step)
+        statefulset.write_template_without_restart(ctx, step)
     batch = _choose_restartable_pods(ctx, step)
     step = replace(step, pod=batch[0])
-    down = _record_down_pods(ctx, step.pod)
+    down = _record_pods_down_before_restart(ctx, step.pod)
     outdated = [pod for pod in batch if not statefulset.is_pod_up_to_date(ctx, pod)]
     if outdated:
         ctx.reset_health_clock()
@@ -64,12 +64,12 @@ def restart_pods(ctx: Context, step: RestartStep) -> None:
             statefulset.set_on_delete_strategy(ctx)
             _delete_old_pods(ctx, step, outdated)
     elif outdated or revisions.rolling_update_partition(ctx.observed.existing_statefulset) > step.ordinal:
-        statefulset.set_partition(ctx, step.ordinal)
+        statefulset.set_rolling_update_partition(ctx, step.ordinal)
         if down and outdated:
             _delete_old_pods(ctx, step, outdated)
     limit = _timeout_for_down_pod(ctx, step.pod) if step.pod in down else None
     try:
-        wait_until_done(ctx, lambda: _check_batch_restarted(ctx, batch), step.id, stall_limit=limit)
+        wait_until_done(ctx, lambda: _check_batch_and_delete_outdated_pods(ctx, batch), step.id, stall_limit=limit)
     except TaskError as error:
         if step.pod not in down or error.reason not in NODE_OR_VOLUME_REASONS:
             raise
@@ -80,13 +80,10 @@ def restart_pods(ctx: Context, step: RestartStep) -> None:
     statefulset.restore_rolling_strategy(ctx)
     began = time.monotonic()
     _wait_for_pods_and_ranges(ctx, step, [pod for pod in down if pod not in batch])
-    node = ctx.observed.database_node_of(step.pod)
-    restarted_text = (
-        f"{step.pod} (node {node.id if node else '?'}) runs" if len(batch) == 1 else f"{', '.join(batch)} run"
-    )
-    ctx.report_progress(
-        f"{restarted_text} {node.build if node else ctx.spec.image}   every range has all its replicas after {time.monotonic() - began:.0f} s"
-    )
+    node, seconds = ctx.observed.database_node_of(step.pod), time.monotonic() - began
+    node_id, build = (node.id, node.build) if node else ("?", ctx.spec.image)
+    restarted = f"{step.pod} (node {node_id}) runs" if len(batch) == 1 else f"{', '.join(batch)} run"
+    ctx.report_progress(f"{restarted} {build}   every range has all its replicas after {seconds:.0f} s")
 
 
 def _choose_restartable_pods(ctx: Context, step: RestartStep) -> list[str]:
@@ -101,15 +98,18 @@ def _choose_restartable_pods(ctx: Context, step: RestartStep) -> list[str]:
     engine_health = ctx.health()
     if engine_health is None:
         return [step.pod]
-    chosen = restart_batches.choose_pods_to_restart(ctx.spec, ctx.observed, engine_health, step.batch) or [step.pod]
-    if later := ", ".join(pod for pod in step.batch if pod not in chosen):
-        ctx.report_progress(f"{later}: not in this batch, because replicas have moved since the plan was made")
+    chosen = restart_batches.choose_pods_to_restart_together(ctx.spec, ctx.observed, engine_health, step.batch) or [
+        step.pod
+    ]
+    if later_pods := ", ".join(pod for pod in step.batch if pod not in chosen):
+        ctx.report_progress(f"{later_pods} will restart later, because replicas have moved since the plan was made")
     return chosen
 
 
-def _check_batch_restarted(ctx: Context, pods_to_check: t.Sequence[str]) -> verdict.Verdict:
+def _check_batch_and_delete_outdated_pods(ctx: Context, batch: t.Sequence[str]) -> verdict.Verdict:
     """Check whether each of these pods serves with the new template. Delete pods that differ from it."""
-    return next((judged for pod in pods_to_check if not (judged := _check_pod_restarted(ctx, pod)).done), verdict.DONE)
+    verdicts = (_check_pod_and_delete_if_outdated(ctx, pod) for pod in batch)
+    return next((item for item in verdicts if not item.done), verdict.DONE)
 
 
 def _wait_for_pods_and_ranges(ctx: Context, step: RestartStep, ignored_pods: t.Sequence[str]) -> None:
@@ -119,31 +119,27 @@ def _wait_for_pods_and_ranges(ctx: Context, step: RestartStep, ignored_pods: t.S
     """
     countdown = Countdown("under-replicated ranges", ctx.call.run_id)
 
-    def check_ranges_settled() -> verdict.Verdict:
+    def check_healthy_for_soak_time() -> verdict.Verdict:
         serving = health.check_pods_serve(ctx, ignored=ignored_pods)
         if not serving.done:
             ctx.reset_health_clock()
             return serving
-        details = ctx.health()
-        if details is None or ctx.observed.nodes is None:
+        engine_health = ctx.health()
+        if engine_health is None or ctx.observed.nodes is None:
             return verdict.Verdict(False, "SQL does not answer yet")
-        if not details.replication(ctx.observed).is_complete:
-            return check_missing_replicas(details, ctx.observed, countdown)
-        lasted = details.whole_for
-        if lasted < ctx.spec.soak:
-            # A new C(kind) restarts the timeout of C(wait_until_done). Without it, a long soak that is interrupted by short
-            # problems would time out.
-            kind = f"whole since {time.time() - lasted:.0f}" if lasted >= ctx.spec.wait_timeout else ""
-            return verdict.Verdict(
-                False,
-                f"healthy; waiting for {ctx.spec.soak} s before the next pod ({user_option_name('soak')})",
-                kind=kind,
-            )
-        return verdict.DONE
+        if not engine_health.replication(ctx.observed).is_complete:
+            return check_missing_replicas(engine_health, ctx.observed, countdown)
+        healthy_seconds = engine_health.whole_for
+        if healthy_seconds >= ctx.spec.soak:
+            return verdict.DONE
+        # A new C(kind) restarts the timeout of C(wait_until_done). Without it, a long soak that is interrupted by short
+        # problems would time out.
+        kind = f"whole since {time.time() - healthy_seconds:.0f}" if healthy_seconds >= ctx.spec.wait_timeout else ""
+        cause = f"healthy; waiting for {ctx.spec.soak} s before the next pod ({user_option_name('soak')})"
+        return verdict.Verdict(False, cause, kind=kind)
 
-    wait_until_done(
-        ctx, check_ranges_settled, step.id, poll_seconds=1.0, stall_limit=ctx.spec.soak + ctx.spec.wait_timeout
-    )
+    limit = ctx.spec.soak + ctx.spec.wait_timeout
+    wait_until_done(ctx, check_healthy_for_soak_time, step.id, poll_seconds=1.0, stall_limit=limit)
 
 
 def _timeout_for_down_pod(ctx: Context, pod: str) -> float:
@@ -160,7 +156,7 @@ def _timeout_for_down_pod(ctx: Context, pod: str) -> float:
     return DOWN_POD_PATIENCE + (ctx.spec.termination_grace_period if may_hang else 0)
 
 
-def _record_down_pods(ctx: Context, restarting_pod: str) -> list[str]:
+def _record_pods_down_before_restart(ctx: Context, restarting_pod: str) -> list[str]:
     """Find the pods that were down before this operation restarted them. Note them in the journal, and return them.
 
     C(restarting_pod) is the pod to restart now. Once it runs on the new template, pods on that template are no longer added to
@@ -186,27 +182,27 @@ def _record_down_pods(ctx: Context, restarting_pod: str) -> list[str]:
 
 
 def return_pod_to_old_template(ctx: Context, step: RestartStep) -> None:
-    """Bring a pod that is down on a newer template, which is no longer wanted, back to the earlier one.
+    """Recreate a pod that is down after a failed rollout from the previous template, and wait until it serves.
 
     The StatefulSet controller creates pods below the partition from the earlier revision (status.currentRevision). So
     the template and the partition are corrected first, and then the pod is deleted.
     """
     if statefulset.needs_new_template(ctx, step):
-        statefulset.write_template(ctx, step)
+        statefulset.write_template_without_restart(ctx, step)
     elif revisions.rolling_update_partition(ctx.observed.existing_statefulset) <= step.ordinal:
-        statefulset.set_partition(ctx, ctx.observed.replicas)
+        statefulset.set_rolling_update_partition(ctx, ctx.observed.replicas)
         statefulset.wait_until_template_processed(ctx, step.id)
     earlier_revision = ctx.observed.existing_statefulset["status"].get("currentRevision")
 
-    def check_pod_returned() -> verdict.Verdict:
+    def check_pod_runs_old_template() -> verdict.Verdict:
         live_pod = ctx.refresh_pods().get(step.pod)
         if live_pod is not None and statefulset.revision_of(live_pod) != earlier_revision:
             statefulset.delete_pod(ctx, live_pod)
             return verdict.Verdict(False, f"pod {step.pod} is ending", pod=step.pod)
-        judged = pods.check_pod_ready(live_pod, step.pod)
-        return health.check_nodes_live(ctx, [step.pod]) if judged.done else judged
+        readiness = pods.check_pod_ready(live_pod, step.pod)
+        return health.check_nodes_live(ctx, [step.pod]) if readiness.done else readiness
 
-    wait_until_done(ctx, check_pod_returned, step.id)
+    wait_until_done(ctx, check_pod_runs_old_template, step.id)
     ctx.report_progress(f"{step.pod} runs {database_container(ctx.observed.pods[step.pod])['image']} again")
 
 
@@ -226,45 +222,41 @@ def _delete_old_pods(ctx: Context, step: RestartStep, outdated: t.Sequence[str])
 
 def list_down_pods(ctx: Context) -> list[str]:
     """Return the pods that are missing or not ready."""
-    ready = ctx.observed.ready_pods
-    return [pod for pod in ctx.observed.expected_pods() if pod not in ready]
+    return ctx.observed.unready_pods
 
 
 def raise_if_pods_are_down(ctx: Context) -> None:
     """Raise TaskError (pod_down) if pods that were down before the run are still down."""
-    if down := list_down_pods(ctx):
-        raise TaskError(
-            f"{'; '.join(explain_pod_outage(ctx.observed, pod) for pod in down)}. It was down before the run and still is. "
-            "Every other pod is as requested. Correct this and run again.",
-            "pod_down",
-            node=down[0],
-        )
+    if down := ctx.observed.unready_pods:
+        why_pod_is_down = "; ".join(explain_pod_outage(ctx.observed, pod) for pod in down)
+        cause = f"{why_pod_is_down}. It was down before the run and still is. Every other pod is as requested"
+        raise TaskError(cause, "pod_down", "Correct this and run again.", node=down[0])
 
 
-def _check_pod_restarted(ctx: Context, pod: str) -> verdict.Verdict:
+def _check_pod_and_delete_if_outdated(ctx: Context, pod: str) -> verdict.Verdict:
     """Check whether the pod is ready with the new template, live in the database, and runs the build of the image.
 
     A pod that differs from the template is deleted, so that the controller replaces it.
     """
     newest = ctx.observed.existing_statefulset["status"].get("updateRevision")
     live_pod = ctx.refresh_pods().get(pod)
-    judged = pods.check_pod_ready(live_pod, pod, newest)
+    readiness = pods.check_pod_ready(live_pod, pod, newest)
     if live_pod is not None and not statefulset.is_pod_up_to_date(ctx, pod):
         uid, is_edited = live_pod["metadata"]["uid"], statefulset.revision_of(live_pod) == newest
         # If its replacement differs in the same way, something in this Kubernetes cluster changes every new pod, and
         # deleting it again is useless.
         is_second_time = is_edited and ctx.handover.replaced.setdefault(f"{pod}/{newest}", uid) != uid
-        if not is_second_time and (is_edited or judged.never not in ("", "unschedulable")):
+        if not is_second_time and (is_edited or readiness.never not in ("", "unschedulable")):
             # Delete the old pod here, whatever is wrong with it. The controller would wait for a broken pod for ever,
             # and does not notice that somebody edited a pod.
             statefulset.delete_pod(ctx, live_pod)
             return verdict.Verdict(False, f"pod {pod} differs from the template and is replaced", pod=pod)
-    judged = health.check_nodes_live(ctx, [pod]) if judged.done else judged
-    if not judged.done:
-        return judged
-    node, desired = ctx.observed.database_node_of(pod), profiles.parse_image_version(ctx.spec.image)
-    built = profiles.parse_version(node.build) if node else None
-    if node and desired and built and not profiles.is_same_release(desired, built):
+    serving = health.check_nodes_live(ctx, [pod]) if readiness.done else readiness
+    if not serving.done:
+        return serving
+    node, image_version = ctx.observed.database_node_of(pod), profiles.parse_image_version(ctx.spec.image)
+    node_version = profiles.parse_version(node.build) if node else None
+    if node and image_version and node_version and not profiles.is_same_release(image_version, node_version):
         cause = f"{pod} reports build {node.build}, but the image is {ctx.spec.image}"
         return verdict.Verdict(False, cause, "build", ctx.profile.liveness_seconds, pod)
     return verdict.DONE

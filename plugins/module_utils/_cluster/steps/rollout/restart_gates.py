@@ -46,31 +46,28 @@ def gates_before_restart(ctx: Context, step: RestartStep) -> list[Gate]:
         (is_written and is_being_deleted(ctx.observed.pods.get(pod))) or ctx.observed.is_certainly_down(pod)
         for pod in outdated
     ):
-        return [*check_version_path(ctx), *check_image_pulled(ctx, step)]
-    judged = disruption.check_before_pod_restart(ctx.observed, ctx.health())
-    if not judged[0].holds:  # no database node answers
-        return judged
+        return [*check_version_change_allowed(ctx), *check_image_pulled(ctx, step)]
+    gates = disruption.check_before_pod_restart(ctx.observed, ctx.health())
+    if not gates[0].holds:  # no database node answers
+        return gates
     return [
-        *judged,
-        check_restart_possible(ctx, step, batch if is_written else (*batch, *step.later_pods)),
+        *gates,
+        check_pods_could_start_again(ctx, step, batch if is_written else (*batch, *step.later_pods)),
         # With a single copy of the data, nothing could replace what a pod does not find again.
         *(() if ctx.spec.is_replicated else (check_volumes_follow_pods(ctx),)),
-        *check_version_path(ctx),
+        *check_version_change_allowed(ctx),
         *check_image_pulled(ctx, step),
-        *check_template_changes(ctx, step),
+        *check_no_unrequested_template_changes(ctx, step),
     ]
 
 
-def check_restart_possible(ctx: Context, step: RestartStep, pods: t.Sequence[str]) -> Gate:
-    """Return the gate that checks whether these pods could start again on their Kubernetes nodes.
-
-    Pods that are down are skipped.
-    """
+def check_pods_could_start_again(ctx: Context, step: RestartStep, pods: t.Sequence[str]) -> Gate:
+    """Return the gate that checks whether those of these pods that are up could be scheduled again after a restart."""
     healthy = [pod for pod in pods if not ctx.observed.is_certainly_down(pod)]
     # Without changed options, only the image changes.
     changed_set = statefulset.build_updated_statefulset(ctx) if step.options else ctx.observed.existing_statefulset
     templates_without_option = {
-        f"{name}={mask_secrets(ctx.spec.values[name], name)}": _build_earlier_template(ctx, [name])
+        f"{name}={mask_secrets(ctx.spec.values[name], name)}": _build_template_with_earlier_options(ctx, [name])
         for name in step.options
     }
     return pod_places.check_restart_possible(ctx, healthy, changed_set["spec"]["template"], templates_without_option)
@@ -78,7 +75,7 @@ def check_restart_possible(ctx: Context, step: RestartStep, pods: t.Sequence[str
 
 def check_all_pods_can_restart(ctx: Context, step: RestartStep) -> list[Gate]:
     """Return the gates that check whether all pods together could start again with their data."""
-    return [check_volumes_follow_pods(ctx), check_restart_possible(ctx, step, ctx.observed.expected_pods())]
+    return [check_volumes_follow_pods(ctx), check_pods_could_start_again(ctx, step, ctx.observed.expected_pods())]
 
 
 def check_volumes_follow_pods(ctx: Context) -> Gate:
@@ -94,7 +91,7 @@ def check_volumes_follow_pods(ctx: Context) -> Gate:
     unpinned = [name for name, volume in volumes.items() if is_unpinned_host_path(volume)]
     if unpinned and len(list_objects_if_allowed(ctx.client, "Node") or (1, 2)) == 1:
         unpinned = []  # there is no other Kubernetes node
-    return disruption.check_volume_node_affinity(unpinned)
+    return disruption.check_no_volume_lacks_node_affinity(unpinned)
 
 
 def check_image_pulled(ctx: Context, step: RestartStep) -> list[Gate]:
@@ -102,16 +99,16 @@ def check_image_pulled(ctx: Context, step: RestartStep) -> list[Gate]:
 
     The journal says where it has run. If no node needs it, return [].
     """
-    desired = set(step.pre_pull)
-    if not desired:
+    nodes = set(step.pre_pull)
+    if not nodes:
         return []
-    missing = sorted(desired - rollout.kube_nodes_with_image(ctx.observed, ctx.spec.image))
-    cause = f"The new image has not run on {', '.join(missing)} yet. Step prepull runs it there."
-    return [Gate("image_pullable", f"{len(desired) - len(missing)} of {len(desired)}", "all", not missing, cause)]
+    missing = sorted(nodes - rollout.kube_nodes_that_pulled_image(ctx.observed, ctx.spec.image))
+    cause = f"The new image has not run on {', '.join(missing)} yet. The run's step prepull tries it there first."
+    return [Gate("image_pullable", f"{len(nodes) - len(missing)} of {len(nodes)}", "all", not missing, cause)]
 
 
-def check_version_path(ctx: Context) -> list[Gate]:
-    """Return the gates for the change from every running version to the new one. Each gate says whether it holds."""
+def check_version_change_allowed(ctx: Context) -> list[Gate]:
+    """Return the gates that check whether the running releases may be upgraded or downgraded to the requested one."""
     target = way_back.find_image_version(ctx, ctx.spec.image)
     sources: set[profiles.Version | None] = {*way_back.running_versions(ctx)} or {
         profiles.parse_image_version(database_container(pod)["image"]) for pod in ctx.observed.pods.values()
@@ -119,24 +116,28 @@ def check_version_path(ctx: Context) -> list[Gate]:
     changes = [(source, profiles.check_version_change(ctx.profile, source, target)) for source in sources or {None}]
     # If one change is forbidden, it decides. Otherwise one that has conditions does.
     source, path = max(changes, key=lambda item: (not item[1].allowed, bool(item[1].needs or item[1].downgrade)))
-    shown = "→".join(way_back.format_version(version) or "unknown" for version in (source, target))
-    judged = [Gate("version_path", shown, path.why, path.allowed, f"{shown}: {path.why}.")]
-    judged += [_check_required_setting(ctx, need) for need in path.needs]
+    versions = "→".join(way_back.format_version(version) or "unknown" for version in (source, target))
+    gates = [Gate("version_path", versions, path.why, path.allowed, f"{versions}: {path.why}.")]
+    gates += [_check_required_setting(ctx, need) for need in path.needs]
     if path.downgrade:
-        judged += _check_column_types_readable(ctx, profiles.unreadable_column_types(ctx.profile, source, target))
+        gates += _check_column_types_readable(ctx, profiles.unreadable_column_types(ctx.profile, source, target))
     if path.allowed:
-        judged += way_back.check_series_readable(ctx, ctx.spec.image)
-    brings = profiles.newest_cluster_version(ctx.profile, target)
-    if path.allowed and path.downgrade and brings:
-        active = ctx.engine.setting("version") if ctx.observed.nodes else ""
-        reads = f"{ctx.spec.image} only supports cluster versions up to {brings}"
-        cause = f"No node answers, so the cluster version is not known, and {reads}. Start a node, then run again."
-        if active:
-            cause = f"The cluster version is {active}, but {reads}. Use a newer release, or export and import the data."
-        holds = bool(active) and not profiles.is_older_cluster_version(brings, active)
-        value = f"cluster version {active or 'unknown, no node answers'}"
-        judged.append(Gate("version_path", value, f"≤ {brings}", holds, cause))
-    return judged
+        gates += way_back.check_time_series_readable(ctx, ctx.spec.image)
+    if path.allowed and path.downgrade and (max_version := profiles.newest_cluster_version(ctx.profile, target)):
+        gates.append(_check_cluster_version_supported(ctx, max_version))
+    return gates
+
+
+def _check_cluster_version_supported(ctx: Context, max_version: str) -> Gate:
+    """Return the gate that refuses a downgrade if the cluster version is higher than the older release supports."""
+    support, limit = f"{ctx.spec.image} only supports cluster versions up to {max_version}", f"≤ {max_version}"
+    version = ctx.engine.setting("version") if ctx.observed.nodes else ""
+    if not version:
+        cause = f"No node answers, so the cluster version is not known, and {support}. Start a node, then run again."
+        return Gate("version_path", "cluster version unknown, no node answers", limit, False, cause)
+    cause = f"The cluster version is {version}, but {support}. Use a newer release, or export and import the data."
+    holds = not profiles.is_older_cluster_version(max_version, version)
+    return Gate("version_path", f"cluster version {version}", limit, holds, cause)
 
 
 # This reads the stored table descriptors. To list the tables is not enough: nodes of an older release fail to list
@@ -154,19 +155,22 @@ def _check_column_types_readable(ctx: Context, types: t.Sequence[profiles.Column
     """
     if not types:
         return []
-    names = ", ".join(each.name for each in types)
+    type_names = ", ".join(column_type.name for column_type in types)
+    traces = "|".join(trace.hex() for column_type in types for trace in column_type.traces)
     try:
-        rows = ctx.engine.run_query(
-            _TABLES.format(traces="|".join(mark.hex() for each in types for mark in each.traces))
-        )
+        rows = ctx.engine.run_query(_TABLES.format(traces=traces))
     except EngineError as error:
-        return [Gate("version_path", "unknown", "none", False, f"it is not known whether tables use {names}: {error}")]
-    live = [str(row["named"]) for row in rows if row["named"]]
-    dropped = len(rows) - len(live)
-    cause = f"{ctx.spec.image} does not know the column type {names}. If one table has it, that release cannot list any tables"
-    if live:
+        cause = f"Cannot check whether tables use the column type {type_names}, which the older release lacks: {error}"
+        return [Gate("version_path", "unknown", "none", False, cause)]
+    tables = [str(row["named"]) for row in rows if row["named"]]
+    dropped = len(rows) - len(tables)
+    cause = (
+        f"{ctx.spec.image} does not know the column type {type_names}. If one table has it, that release cannot list "
+        "any tables"
+    )
+    if tables:
         cause += (
-            f". These tables use it: {', '.join(live[:3])}{' …' if len(live) > 3 else ''}. Change them first "
+            f". These tables use it: {', '.join(tables[:3])}{' …' if tables[3:] else ''}. Change them first "
             "(ALTER TABLE … ALTER COLUMN … TYPE STRING), or keep the newer release"
         )
     if dropped:
@@ -175,7 +179,7 @@ def _check_column_types_readable(ctx: Context, types: t.Sequence[profiles.Column
             "yet. This takes gc.ttlseconds, by default 25 hours: wait, or shorten it (ALTER DATABASE … "
             "CONFIGURE ZONE USING gc.ttlseconds = 600)"
         )
-    return [Gate("version_path", f"tables with {names}: {len(rows) or 'none'}", "none", not rows, f"{cause}.")]
+    return [Gate("version_path", f"tables with {type_names}: {len(rows) or 'none'}", "none", not rows, f"{cause}.")]
 
 
 def _check_required_setting(ctx: Context, need: profiles.RequiredSetting) -> Gate:
@@ -183,28 +187,24 @@ def _check_required_setting(ctx: Context, need: profiles.RequiredSetting) -> Gat
 
     The time counts from when the setting was written, or from when this run first saw it.
     """
-    value = ctx.engine.setting(need.setting) if ctx.observed.nodes else "unknown, no node answers"
+    setting, requirement = need.setting, f"{need.value} for {need.seconds} s"
+    value = ctx.engine.setting(setting) if ctx.observed.nodes else "unknown, no node answers"
     if not need.is_met_by(value):
-        cause = (
-            f"{need.setting} is {value}. Step setting changes it to {need.value}, and the first pod restarts "
-            f"{need.seconds} s later."
-        )
-        desired = f"= {need.value} for {need.seconds} s"
-        return Gate("setting_lasts", f"{need.setting} = {value}", desired, False, cause)
+        cause = f"{setting} is {value}, but must be {requirement} before the first pod restarts. The run changes it."
+        return Gate("setting_lasts", f"{setting} = {value}", f"= {requirement}", False, cause)
     seconds_in_force = ctx.handover.timers.setting.measure_seconds(need.setting)
     with contextlib.suppress(EngineError, KeyError, TypeError, ValueError):
         since = 'extract(epoch FROM now()) - extract(epoch FROM "lastUpdated")'
         statement = f"SELECT {since} AS past FROM system.settings WHERE name = '{need.setting}'"  # noqa: S608 - no user input
-        seconds_in_force = max(
-            [seconds_in_force, *(float(str(row["past"])) for row in ctx.engine.run_query(statement))]
-        )
+        stored_seconds = [float(str(row["past"])) for row in ctx.engine.run_query(statement)]
+        seconds_in_force = max([seconds_in_force, *stored_seconds])
     # In steps of 30 s, because each change is shown as a line.
     left = max(0, math.ceil((need.seconds - seconds_in_force) / 30) * 30)
-    cause = f"{need.setting} must be {need.value} for {need.seconds} s first, about {left} s are left."
+    cause = f"{setting} must be {requirement} first, about {left} s are left."
     return Gate("setting_lasts", f"{left} s left" if left else "long enough", f"{need.seconds} s", not left, cause)
 
 
-def check_template_changes(ctx: Context, step: RestartStep) -> list[Gate]:
+def check_no_unrequested_template_changes(ctx: Context, step: RestartStep) -> list[Gate]:
     """Return the gate that checks whether the pod template changes only in fields that belong to changed options.
 
     Any other field was edited by hand, or this release of the collection renders it differently. Return [] if the step
@@ -213,24 +213,22 @@ def check_template_changes(ctx: Context, step: RestartStep) -> list[Gate]:
     if not step.options or not statefulset.needs_new_template(ctx, step):
         return []
     desired = statefulset.build_updated_statefulset(ctx)
-    earlier_template = _build_earlier_template(ctx, step.options, image=ctx.observed.image)
+    earlier_template = _build_template_with_earlier_options(ctx, step.options, image=ctx.observed.image)
     expected = diff.find_differing_paths(earlier_template, desired["spec"]["template"])
     live_template = ctx.observed.existing_statefulset["spec"]["template"]
     new_template = ctx.client.apply(desired, dry_run=True)["spec"]["template"]
     changed = diff.find_differing_paths(live_template, new_template)
-    own_changes = pod_template.paths_rendered_by_earlier_release(diff.find_differences(new_template, live_template))
-    unexpected = sorted(
-        path for path in changed - own_changes if not any(_is_same_or_nested(item, path) for item in expected)
-    )
+    harmless = pod_template.paths_rendered_by_earlier_release(diff.find_differences(new_template, live_template))
+    fields = sorted(path for path in changed - harmless if not any(_paths_overlap(item, path) for item in expected))
     cause = (
-        "This would also change, although you did not ask for it: "
-        f"{', '.join(unexpected[:5])}{' …' if len(unexpected) > 5 else ''}. Somebody edited it, or this release of the "
-        "collection writes it differently. To accept it, waive template_expected."
+        f"This would also change, although you did not ask for it: {', '.join(fields[:5])}"
+        f"{' …' if fields[5:] else ''}. Somebody edited it, or this release of the collection writes it differently. "
+        "To accept it, waive template_expected."
     )
-    return [Gate("template_expected", f"{len(unexpected)} of {len(changed)}", "0 others", not unexpected, cause)]
+    return [Gate("template_expected", f"{len(fields)} of {len(changed)}", "0 others", not fields, cause)]
 
 
-def _build_earlier_template(ctx: Context, options: t.Iterable[str], **other_values: t.Any) -> Object:
+def _build_template_with_earlier_options(ctx: Context, options: t.Iterable[str], **other_values: t.Any) -> Object:
     """Return the pod template with the earlier values of these options, as this release of the collection renders it.
 
     The values are noted on the StatefulSet. An option that is not noted had its default.
@@ -243,7 +241,7 @@ def _build_earlier_template(ctx: Context, options: t.Iterable[str], **other_valu
     return template
 
 
-def _is_same_or_nested(expected: str, path: str) -> bool:
-    """Return whether one path equals the other or contains it."""
+def _paths_overlap(expected: str, path: str) -> bool:
+    """Return whether two field paths are the same, or one is inside the other, such as C(spec.a) and C(spec.a.b)."""
     pairs = ((path, expected), (expected, path))
     return any(part == whole or part.startswith((f"{whole}.", f"{whole}[")) for part, whole in pairs)

@@ -24,17 +24,11 @@ if t.TYPE_CHECKING:
 # Reasons for which a rollback begins: the pod failed to start with its new image or options. A rollback does not help
 # against other failures.
 ROLLBACK_REASONS = (
-    "image_pull",
-    "container_crash",
-    "container_config",
-    "build",
-    "timeout",
-    "unschedulable",
-    "volume_mount",
-)
+    "image_pull", "container_crash", "container_config", "build", "timeout", "unschedulable", "volume_mount",
+)  # fmt: skip
 
 
-def find_rollback_origin(
+def find_image_and_options_for_rollback(
     observed: Observed, journal: Journal, operation_name: str, spec: Spec
 ) -> t.Mapping[str, t.Any]:
     """Return the image and options to which a rollback of this operation returns.
@@ -54,18 +48,15 @@ def find_rollback_origin(
     return {**noted_origin, "options": restore_env_secrets(noted_origin.get("options") or {}, options["env"])}
 
 
-def _revertible_operation(journal: Journal) -> Operation:
-    """Return the operation that can be rolled back.
-
-    If the repair of a node interrupts it, this is the interrupted operation.
-    """
+def _operation_to_roll_back(journal: Journal) -> Operation:
+    """Return the current operation, or the one that it has suspended if it only repairs or maintains a node."""
     operation = journal.operation
     return operation.within if operation.within and operation.name in INTERRUPTING_OPERATIONS else operation
 
 
 def read_current_rollback(ctx: Context) -> dict[str, t.Any]:
     """Return the journal's note about the rollback that this run is doing; {} if it is doing none."""
-    noted = _revertible_operation(ctx.observed.journal).undoing
+    noted = _operation_to_roll_back(ctx.observed.journal).undoing
     if not noted or noted.get("run") not in (ctx.call.run_id, ctx.resumed_rollback_id):
         return {}
     return {**{key: value for key, value in noted.items() if key != "paused"}, "run": ctx.call.run_id}
@@ -104,10 +95,7 @@ def begin_rollback_if_possible(ctx: Context, step: Step, error: TaskError) -> Sp
 
 
 def _requested_image_and_options(spec: Spec) -> dict[str, t.Any]:
-    """Return the image and the pod options that the user has requested.
-
-    A later run that requests the same continues the rollback.
-    """
+    """Return the image and the pod options that the user has requested, without secrets."""
     requested = {option.name for option in OPTIONS if option.scope == "template"} & spec.requested
     options = mask_env_secrets(spec.options_to_record())
     return {"image": spec.image, **{name: value for name, value in options.items() if name in requested}}
@@ -120,7 +108,7 @@ def find_rollback_to_continue(spec: Spec, observed: Observed, run_id: str) -> t.
     out of time, if it asks for the same image and options. After a run that was killed, the options of the new run
     apply: perhaps it was killed to correct them.
     """
-    undoing = _revertible_operation(observed.journal).undoing
+    undoing = _operation_to_roll_back(observed.journal).undoing
     is_requested = (
         undoing.get("paused")
         and spec.on_failure == "rollback"
@@ -130,7 +118,7 @@ def find_rollback_to_continue(spec: Spec, observed: Observed, run_id: str) -> t.
 
 
 def record_paused_rollback(ctx: Context) -> None:
-    """Note in the journal that the call's time ended during a rollback, so that a later run can continue it."""
+    """Note in the journal that a rollback ran out of time, so that a later run can continue it."""
     journal = ctx.observed.journal
     undoing = {**journal.operation.undoing, "paused": True}
     ctx.write_journal(replace(journal, operation=replace(journal.operation, undoing=undoing)))
@@ -138,7 +126,7 @@ def record_paused_rollback(ctx: Context) -> None:
 
 def build_earlier_spec(spec: Spec, journal: Journal) -> Spec:
     """Return the spec with the image and pod options from before the current operation."""
-    origin = _revertible_operation(journal).origin
+    origin = _operation_to_roll_back(journal).origin
     noted = restore_env_secrets(origin.get("options") or {}, spec.env or {})
     values = {
         option.name: parse_option(option, noted[option.name]) if option.name in noted else option.default

@@ -18,17 +18,17 @@ from .. import objects
 if t.TYPE_CHECKING:
     from ...._common.types import Object
     from ...context.context import Context
-
-
-def patch_statefulset(ctx: Context, body: t.Any, **patch_options: t.Any) -> Object:
-    """Patch the StatefulSet and return its new state."""
-    return ctx.client.patch("StatefulSet", ctx.names.name, ctx.names.namespace, body, **patch_options)
+    from ...spec.spec import Spec
 
 
 REVISION_LABEL = "controller-revision-hash"
 
 
-def build_updated_statefulset(ctx: Context, spec: t.Any = None) -> dict[str, t.Any]:
+def patch_statefulset(ctx: Context, body: t.Any, **patch_options: t.Any) -> Object:
+    return ctx.client.patch("StatefulSet", ctx.names.name, ctx.names.namespace, body, **patch_options)
+
+
+def build_updated_statefulset(ctx: Context, spec: Spec | None = None) -> dict[str, t.Any]:
     """Return the manifest of the StatefulSet with a new template, which restarts no pod yet.
 
     It has the current number of replicas, and a partition above all pods.
@@ -37,24 +37,22 @@ def build_updated_statefulset(ctx: Context, spec: t.Any = None) -> dict[str, t.A
     desired["spec"]["replicas"] = ctx.observed.replicas
     desired["spec"]["updateStrategy"]["rollingUpdate"]["partition"] = ctx.observed.replicas
     # Claim templates are immutable, so keep the current ones.
-    desired["spec"]["volumeClaimTemplates"] = (
-        ctx.observed.existing_statefulset["spec"].get("volumeClaimTemplates") or []
-    )
+    claim_templates = ctx.observed.existing_statefulset["spec"].get("volumeClaimTemplates")
+    desired["spec"]["volumeClaimTemplates"] = claim_templates or []
     return desired
 
 
 def needs_new_template(ctx: Context, step: RestartStep) -> bool:
     """Return whether the step still has to write its image and options into the StatefulSet's template."""
     noted_options = annotations_of(ctx.observed.existing_statefulset).get(OPTIONS)
-    return ctx.observed.image != ctx.spec.image or (
-        bool(step.options) and noted_options != manifests.format_options_annotation(ctx.spec)
-    )
+    has_new_options = bool(step.options) and noted_options != manifests.format_options_annotation(ctx.spec)
+    return has_new_options or ctx.observed.image != ctx.spec.image
 
 
-def write_template(ctx: Context, step: RestartStep) -> None:
-    """Write the new template and a partition that restarts no pod, in one request.
+def write_template_without_restart(ctx: Context, step: RestartStep) -> None:
+    """Write the new template and a partition that restarts no pod, then wait until the controller has processed it.
 
-    With two requests, the controller could restart all pods in between. Then wait until it has processed the template.
+    Both are one request, because the controller could restart all pods between two.
     """
     live = ctx.observed.existing_statefulset
     meta, template = live["metadata"], live["spec"]["template"]
@@ -79,7 +77,7 @@ def write_template(ctx: Context, step: RestartStep) -> None:
 
 
 def wait_until_template_processed(ctx: Context, step_id: str) -> None:
-    """Wait until the StatefulSet controller has processed the newest template. Before that, new pods cannot be told from old ones."""
+    """Wait until the StatefulSet controller has processed the newest template, so that its revision is known."""
 
     def check_template_processed() -> verdict.Verdict:
         ctx.observe()
@@ -95,7 +93,7 @@ def build_rolling_strategy(partition: int) -> dict[str, t.Any]:
     return {"type": "RollingUpdate", "rollingUpdate": {"partition": partition}}
 
 
-def set_partition(ctx: Context, ordinal: int) -> None:
+def set_rolling_update_partition(ctx: Context, ordinal: int) -> None:
     """Set the update strategy RollingUpdate, with which the controller replaces old pods from this ordinal up."""
     if revisions.rolling_update_partition(ctx.observed.existing_statefulset) != ordinal or has_on_delete_strategy(ctx):
         patch_statefulset(ctx, {"spec": {"updateStrategy": build_rolling_strategy(ordinal)}})
@@ -116,14 +114,14 @@ def set_on_delete_strategy(ctx: Context) -> None:
 
 
 def restore_rolling_strategy(ctx: Context) -> None:
-    """Give the StatefulSet its usual update strategy again, if a partition can already separate new pods from old ones.
+    """Switch the update strategy from OnDelete back to RollingUpdate, once all old pods have the lowest ordinals.
 
     With OnDelete, every old pod that somebody deletes comes back with the new template.
     """
     is_new = [is_pod_up_to_date(ctx, pod) or pod not in ctx.observed.pods for pod in ctx.observed.expected_pods()]
     partition = is_new.count(False)
     if has_on_delete_strategy(ctx) and all(is_new[partition:]):
-        set_partition(ctx, partition)
+        set_rolling_update_partition(ctx, partition)
 
 
 def delete_statefulset_only(ctx: Context, existing_set: Object, step_id: str) -> None:
@@ -134,14 +132,14 @@ def delete_statefulset_only(ctx: Context, existing_set: Object, step_id: str) ->
 
 
 def complete_statefulset_recreation(ctx: Context) -> None:
-    """Remove the journal's note that the StatefulSet must be created again, after this was done.
+    """Record in the journal that the StatefulSet has been recreated.
 
     If all pods match its template, the partition is removed. Otherwise it stays, and the differences are rolled out
     later, with gates.
     """
     newest = ctx.observed.existing_statefulset["status"].get("updateRevision")
     if all(revision_of(ctx.observed.pods.get(pod)) in (newest, None) for pod in ctx.observed.expected_pods()):
-        set_partition(ctx, 0)
+        set_rolling_update_partition(ctx, 0)
     ctx.write_journal(replace(ctx.observed.journal, recreate={}))
 
 

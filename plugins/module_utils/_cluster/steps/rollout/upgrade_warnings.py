@@ -9,7 +9,13 @@ import typing as t
 from ...._common.wording import user_option_name
 from ...._engine import profiles
 from ...._engine.errors import EngineError
-from .way_back import find_image_version, format_table_names, format_version, list_series_tables, running_versions
+from .way_back import (
+    find_image_version,
+    format_table_names,
+    format_version,
+    read_time_series_table_names,
+    running_versions,
+)
 
 if t.TYPE_CHECKING:
     from ...._engine.profiles import Version
@@ -19,7 +25,10 @@ if t.TYPE_CHECKING:
 def list_upgrade_warnings(ctx: Context) -> tuple[str, ...]:
     """Return warnings about what to do before or after the upgrade."""
     oldest, target = min(running_versions(ctx), default=None), find_image_version(ctx, ctx.spec.image)
-    return (*_warn_of_impossible_rollback(ctx, oldest, target), *_warn_of_changed_settings(ctx, oldest, target))
+    return (
+        *_warn_of_impossible_rollback(ctx, oldest, target),
+        *_warn_of_settings_that_change_meaning(ctx, oldest, target),
+    )
 
 
 def _warn_of_impossible_rollback(ctx: Context, oldest: Version | None, target: Version | None) -> list[str]:
@@ -27,35 +36,33 @@ def _warn_of_impossible_rollback(ctx: Context, oldest: Version | None, target: V
     if not profiles.unreadable_series_formats(ctx.profile, target, oldest):
         return []
     try:
-        found = list_series_tables(ctx)
+        tables = read_time_series_table_names(ctx)
     except EngineError:
         return []  # the gates report this error
-    if not found:
-        return []
-    text = (
-        f"The upgrade from {format_version(oldest)} to {format_version(target)} cannot be undone once a node has run {format_version(target)}, because "
-        f"it changes the files of time series ({format_table_names(found)}). Make a backup first."
+    old_release, new_release = format_version(oldest), format_version(target)
+    warning = (
+        f"The upgrade from {old_release} to {new_release} cannot be undone once a node has run {new_release}, because "
+        f"it changes the files of time series ({format_table_names(tables)}). Make a backup first."
     )
     if ctx.spec.pause_after:
-        text += " While nodes of both releases run, queries on time series can fail: complete the upgrade soon."
+        warning += " While nodes of both releases run, queries on time series can fail: complete the upgrade soon."
     if ctx.spec.on_failure == "rollback":
-        text += (
-            f" So {user_option_name('on_failure')}=rollback only undoes it if the new release has not started anywhere."
-        )
-    return [text]
+        option = user_option_name("on_failure")
+        warning += f" So {option}=rollback only undoes it if the new release has not started anywhere."
+    return [warning] if tables else []
 
 
-def _warn_of_changed_settings(ctx: Context, oldest: Version | None, target: Version | None) -> list[str]:
+def _warn_of_settings_that_change_meaning(ctx: Context, oldest: Version | None, target: Version | None) -> list[str]:
     """Return a warning for each setting whose stored value has another meaning in the new release."""
-    found = []
+    warnings = []
     for change in profiles.changed_setting_values(ctx.profile, oldest, target):
         try:
             rows = ctx.engine.run_query(f"SELECT value FROM system.settings WHERE name = '{change.setting}'")  # noqa: S608 - no user input
         except EngineError:
             continue
         if any(row["value"] == change.value for row in rows):
-            found.append(
-                f"{change.setting} is {change.value}. From {format_version(change.since)} on {change.new_value} means the same: set it after the upgrade, "
-                f"also in {user_option_name('settings')}."
+            warnings.append(
+                f"{change.setting} is {change.value}. From {format_version(change.since)} on {change.new_value} means "
+                f"the same: set it after the upgrade, also in {user_option_name('settings')}."
             )
-    return found
+    return warnings

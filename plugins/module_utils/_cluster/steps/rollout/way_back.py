@@ -34,7 +34,7 @@ def running_versions(ctx: Context) -> set[Version]:
     return {version for node in ctx.observed.live_nodes() if (version := profiles.parse_version(node.build))}
 
 
-def check_series_readable(ctx: Context, image: str) -> list[Gate]:
+def check_time_series_readable(ctx: Context, image: str) -> list[Gate]:
     """Return the gate that checks whether the release of this image can read the time series.
 
     There is no gate if no newer release has run that writes them differently. A newer release that has only crashed may
@@ -52,40 +52,42 @@ def check_series_readable(ctx: Context, image: str) -> list[Gate]:
     newer_release_serves = bool(profiles.unreadable_series_formats(ctx.profile, max(running, default=None), target))
     name = "version_path" if newer_release_serves else "series_readable"
     try:
-        found = list_series_tables(ctx)
+        tables = read_time_series_table_names(ctx)
     except EngineError as error:
-        return [Gate(name, UNKNOWN, "none", False, f"it is not known whether tables hold time series: {error}")]
-    text, newer_image = format_version(newest), images.get(newest)
+        cause = f"Cannot check whether tables hold time series, which {image} could not read: {error}"
+        return [Gate(name, UNKNOWN, "none", False, cause)]
+    newer_release, newer_image = format_version(newest), images.get(newest)
+    would_fail = " and ".join(item.old_release_failure for item in formats)
     cause = (
-        f"{image} {' and '.join(each.old_release_failure for each in formats)}, because {text} has changed the files of time series "
-        f"({format_table_names(found)}). Set {user_option_name('image')} to {newer_image or text} or a later release: then nothing is lost. "
-        "If you need the older release, create another cluster with it and restore a backup from before the upgrade."
+        f"{image} {would_fail}, because {newer_release} has changed the files of time series "
+        f"({format_table_names(tables)}). Set {user_option_name('image')} to {newer_image or newer_release} or a later "
+        "release: then nothing is lost. If you need the older release, create another cluster with it and restore a "
+        "backup from before the upgrade."
     )
     if not newer_release_serves:
         crashed = ", ".join(sorted(pod for pod, image in started.items() if image == newer_image))
         cause += (
-            f" {text} has never served here, so perhaps it has written nothing. To try that, waive {name}. If {crashed} then does not start, "
-            "replace it (playbook replace_node)."
+            f" {newer_release} has never served here, so perhaps it has written nothing. To try that, waive {name}. If "
+            f"{crashed} then does not start, replace it (playbook replace_node)."
         )
-    return [Gate(name, f"tables with time series: {len(found) or 'none'}", "none", not found, cause)]
+    return [Gate(name, f"tables with time series: {len(tables) or 'none'}", "none", not tables, cause)]
 
 
 def explain_impossible_rollback(ctx: Context, image: str) -> str:
     """Return why the release of this earlier image could not read the data; "" if it can, or if the user has waived that."""
     ctx.observe()  # find out whether a failed pod has ever run
-    refused = refusing_gates(mark_waived(check_series_readable(ctx, image), ctx.spec.waive))
+    refused = refusing_gates(mark_waived(check_time_series_readable(ctx, image), ctx.spec.waive))
     return refused[0].sentence if refused else ""
 
 
-def list_series_tables(ctx: Context) -> list[str]:
+def read_time_series_table_names(ctx: Context) -> list[str]:
     """Return the names of all tables that hold time series."""
     return [".".join(filter(None, (row["database_name"], row["table_name"]))) for row in ctx.engine.run_query(_TABLES)]
 
 
 def format_table_names(names: t.Sequence[str]) -> str:
     """Return the first three names, and how many more there are."""
-    more = f" and {len(names) - 3} more" if names[3:] else ""
-    return f"{', '.join(names[:3])}{more}"
+    return ", ".join(names[:3]) + (f" and {len(names) - 3} more" if names[3:] else "")
 
 
 def format_version(version: Version | None) -> str:

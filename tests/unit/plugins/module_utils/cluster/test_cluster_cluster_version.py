@@ -55,7 +55,7 @@ def built(*builds: str | None, **more: Any) -> Observed:
 
 def check_path(seen: Observed, image: str = NEW, **how: Any) -> list[Gate]:
     """Return the gates that check whether this cluster can change to the image."""
-    return restart_gates.check_version_path(context_with_settings(seen, image=image, **how))
+    return restart_gates.check_version_change_allowed(context_with_settings(seen, image=image, **how))
 
 
 OLDER = ("V3.1.0",) * 3
@@ -194,7 +194,7 @@ def test_upgrade_is_refused_until_a_required_setting_is_changed(value: str, hold
     assert path.holds and need.name == "setting_lasts" and need.may_pass_later and need.holds is holds
     if not holds:  # check mode shows it, and the first step of the run corrects it
         assert summaries([need]) == [("setting_lasts", f"ts.raft_log.sync_period = {value}", "= 0s for 300 s", False)]
-        assert PERIOD in need.sentence and "Step setting" in need.sentence
+        assert PERIOD in need.sentence
 
 
 @pytest.mark.parametrize(
@@ -214,7 +214,7 @@ def test_time_of_a_setting_counts_from_the_first_check_if_the_engine_does_not_kn
     ctx = context_with_settings(built(*OLDER), image=NEW, settings={PERIOD: "0s"}, past="default")
     values = []
     for _turn in range(3):
-        values.append(restart_gates.check_version_path(ctx)[-1].value)
+        values.append(restart_gates.check_version_change_allowed(ctx)[-1].value)
         clock.now += 150
     assert values == ["300 s left", "150 s left", "long enough"]
 
@@ -252,7 +252,7 @@ def test_downgrade_is_refused_if_a_table_uses_a_type_that_is_too_new(
         return found
 
     ctx.engine.run_query = rows  # type: ignore[method-assign]
-    refusing = [gate for gate in restart_gates.check_version_path(ctx) if not gate.holds]
+    refusing = [gate for gate in restart_gates.check_version_change_allowed(ctx) if not gate.holds]
     assert [gate.name for gate in refusing] == (["version_path"] if sentence else [])
     assert sentence in "".join(gate.sentence for gate in refusing)
 
@@ -297,14 +297,14 @@ def test_downgrade_is_refused_if_time_series_would_be_unreadable(
         ctx = with_series(
             context_with_settings(seen, image=image, settings={"version": "20.1-3", PERIOD: "0s"}), *tables
         )
-        found = refusing_gates(restart_gates.check_version_path(ctx))
+        found = refusing_gates(restart_gates.check_version_change_allowed(ctx))
         assert [gate.name for gate in found if gate.name != "setting_lasts"] == names, case
 
 
 def test_refusal_of_a_downgrade_explains_the_reason_and_the_alternatives() -> None:
     ctx = context_with_settings(built(*SAME), image=WAS, settings={"version": "20.1-3"})
     with_series(ctx, "meters", "states", "a", "b", "c")
-    (found,) = refusing_gates(restart_gates.check_version_path(ctx))
+    (found,) = refusing_gates(restart_gates.check_version_change_allowed(ctx))
     causes = ("version update type: 11", "block version 2", "plant.meters, plant.states, plant.a and 2 more")
     assert all(part in found.sentence for part in (*causes, "image to kwdb/kwdb:3.2.1", "restore a backup"))
 
@@ -370,7 +370,7 @@ def test_upgrade_changes_a_required_setting_in_its_first_step() -> None:
 
 def test_upgrade_without_required_settings_reads_no_setting() -> None:
     ctx = context_with_settings(built(*SAME), image=FAR)
-    assert len(restart_gates.check_version_path(ctx)) == 1 and ctx.engine.asked == []  # type: ignore[attr-defined]
+    assert len(restart_gates.check_version_change_allowed(ctx)) == 1 and ctx.engine.asked == []  # type: ignore[attr-defined]
 
 
 @pytest.mark.parametrize("place", range(3))

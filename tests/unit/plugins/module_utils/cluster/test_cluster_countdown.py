@@ -49,7 +49,7 @@ def countdown_after(
 def test_countdown_reports_its_first_reading() -> None:
     progress, messages = countdown_after([(341, 0)])
     assert messages == ["341 of 341 replicas left"] and progress.seconds_without_progress(THEN) == 0
-    assert progress.measurements == {"replicas_left": 341, "replicas_at_start": 341, "per_second": 0.0}
+    assert progress.to_module_result() == {"replicas_left": 341, "replicas_at_start": 341, "per_second": 0.0}
 
 
 def test_countdown_reports_rate_and_time_left() -> None:
@@ -58,7 +58,7 @@ def test_countdown_reports_rate_and_time_left() -> None:
         "241 of 341 replicas left   2.0/s   about 2 min left",
         "120 of 341 replicas left   2.2/s   about 54 s left",
     ]
-    assert progress.items_per_second == pytest.approx(2.21) and progress.measurements["per_second"] == 2.21
+    assert progress.items_per_second == pytest.approx(2.21) and progress.to_module_result()["per_second"] == 2.21
 
 
 def test_countdown_does_not_report_an_unchanged_count() -> None:
@@ -112,7 +112,7 @@ def test_next_call_of_a_run_continues_the_progress_of_the_previous_one() -> None
     assert second.record_count(241, THEN + 80) == ""
     assert second.seconds_without_progress(THEN + 80) == 30.0
     assert second.record_count(141, THEN + 100) == "141 of 341 replicas left   2.0/s   about 70 s left"
-    assert second.measurements["replicas_at_start"] == 341
+    assert second.to_module_result()["replicas_at_start"] == 341
 
 
 def test_later_readings_do_not_change_a_saved_countdown() -> None:
@@ -134,7 +134,7 @@ def test_clock_difference_between_two_runs_causes_no_stall(ahead: float) -> None
     assert second.seconds_without_progress(THEN + ahead) == 0.0 and second.items_per_second == 0.0
     assert second.seconds_without_progress(THEN + ahead + 299) == 299.0
     second.record_count(231, THEN + ahead + 300)
-    assert second.items_per_second == pytest.approx(10 / 300) and second.measurements["replicas_at_start"] == 341
+    assert second.items_per_second == pytest.approx(10 / 300) and second.to_module_result()["replicas_at_start"] == 341
 
 
 def test_rate_does_not_include_progress_between_two_runs() -> None:
@@ -163,7 +163,7 @@ def test_stall_is_found_across_several_short_runs() -> None:
 
 def test_time_without_progress_restarts_from_zero_after_a_reported_stall() -> None:
     first, _said = countdown_after([(7, 0), (7, 300)])
-    first.reset_stored_stall_time()
+    first.reset_stall_time_for_next_run()
     second, _said = countdown_after([(7, 0)], run="r2", known=first.state_for_journal())
     assert second.seconds_without_progress(THEN) == 0.0
 

@@ -31,7 +31,7 @@ from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.clus
     volume,
 )
 from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.fakes import Clock
-from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.runs import go, go_in_calls
+from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.runs import failure, go, go_in_calls
 from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.single_steps import (
     FIVE_TO_THREE,
     THREE,
@@ -77,7 +77,7 @@ def test_stalled_scale_in_with_rollback_recommissions_the_node_and_ends(clock: C
     ctx, client = context_and_server(FIVE, clock, on_failure="rollback")
     engine = Engine()
     ctx.engine, ctx.known = engine, deep()  # type: ignore[assignment]
-    error = decommission._end_stalled_decommission(ctx, Step("scale_in/kw-4", "", pod="kw-4"), 5, 7, 60.0)
+    error = failure(decommission._fail_stalled_decommission, ctx, Step("scale_in/kw-4", "", pod="kw-4"), 5, 7, 60.0)
     assert error.facts["undone"] and engine.back == [5] and ctx.observed.journal.leaving == {}
     after = replace(live(5), journal=Journal.read(client.objects["ConfigMap", "kw-journal"]))
     assert ids(plan(after)) == []
@@ -89,9 +89,8 @@ def test_stalled_scale_in_offers_replicas_as_remedy_but_decommission_does_not(
 ) -> None:
     ctx, _client = context_and_server(FIVE, clock)
     ctx.known = deep()
-    error = decommission._end_stalled_decommission(
-        ctx, Step(f"{operation}/kw-4", "", operation, pod="kw-4"), 5, 7, 60.0
-    )
+    step = Step(f"{operation}/kw-4", "", operation, pod="kw-4")
+    error = failure(decommission._fail_stalled_decommission, ctx, step, 5, 7, 60.0)
     assert ("replicas" in error.remedy) is offered and error.reason == "stalled"
 
 
@@ -144,7 +143,7 @@ def test_decommission_reports_a_stall_even_if_each_run_is_shorter_than_the_limit
     clock: Clock, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     """The journal keeps the time without progress. After the report, a new run has the whole limit again."""
-    monkeypatch.setattr(decommission, "_read_stall_limit", lambda _ctx: 300.0)
+    monkeypatch.setattr(decommission, "_read_stall_timeout", lambda _ctx: 300.0)
     seen = FIVE
     step = Step("scale_in/kw-4", "", "scale_in", pod="kw-4")
 

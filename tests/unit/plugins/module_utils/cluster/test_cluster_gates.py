@@ -81,7 +81,7 @@ def test_gate_catalog_contains_every_gate() -> None:
         *check_before_initialization(observed()),
         *check_before_finalizing_upgrade(live(), deep(), None),
         disruption.check_pods_have_volumes(live()),
-        disruption.check_pods_can_restart({}),
+        disruption.build_gate_from_restart_obstacles({}),
         disruption.check_majority_without_node(live(), deep(), 1),
         removal.check_removal_confirmed("kw", "kw"),
         removal.check_deletion_protection([], is_enabled=True),

@@ -142,7 +142,7 @@ def test_scale_in_fills_disks_to_at_most_85_percent(available: tuple[int, ...], 
 )
 def test_scale_in_waits_until_the_free_space_is_known(stores: list[Any]) -> None:
     known = deep(stores=[store(item) if isinstance(item, int) else item for item in stores])
-    assert known.moving_and_free_bytes(live(4), {4}) is None
+    assert known.bytes_to_move_and_free_bytes(live(4), {4}) is None
     found = scale_in_gates(live(4), known, 3)
     assert gate(found, "space") == ("unknown", "known", False)
     assert next(item for item in found if item.name == "space").is_waited_for
@@ -153,8 +153,8 @@ def test_only_live_remaining_nodes_provide_free_space() -> None:
     rows = [row(1, 0), row(2, 1), row(3, 2), row(4, 3, is_decommissioning=True), row(5, 4), gone(6), gone(7)]
     others = [store(4, available=10**6), store(6, available=10**6), store(7, capacity=0)]
     known = deep(stores=[*FOUR[:3], store(5, used=217), *others])
-    assert known.moving_and_free_bytes(live(5, nodes=rows), {5}) == (217, 225)
-    assert deep(stores=FOUR[:3]).moving_and_free_bytes(DEAD_FOUR, {4}) == (0, 225), "a dead node does not report"
+    assert known.bytes_to_move_and_free_bytes(live(5, nodes=rows), {5}) == (217, 225)
+    assert deep(stores=FOUR[:3]).bytes_to_move_and_free_bytes(DEAD_FOUR, {4}) == (0, 225), "a dead node does not report"
 
 
 def test_scale_in_checks_all_nodes_of_one_run_together() -> None:

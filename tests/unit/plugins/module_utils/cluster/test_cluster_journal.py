@@ -181,11 +181,15 @@ def test_valid_fields_of_an_operation_are_kept() -> None:
 def test_leaving_pods_are_remembered_until_they_have_left() -> None:
     journal = Journal(leaving={"pods": ["kw-3", "kw-4"], "replicas": 3}, unfinalized=UNFINALIZED)
     assert journal.leaving_pods == ["kw-3", "kw-4"]
-    one = journal.note_pod_left("kw-4")
-    assert one.leaving == {"pods": ["kw-3"], "replicas": 3} and one.note_pod_left("kw-9").leaving == one.leaving
+    one = journal.remove_from_leaving_pods("kw-4")
+    assert (
+        one.leaving == {"pods": ["kw-3"], "replicas": 3} and one.remove_from_leaving_pods("kw-9").leaving == one.leaving
+    )
     under_way = replace(journal, operation=Operation("scale_in", step="scale_in/kw-4"))
-    assert under_way.note_pod_left("kw-4").operation.step == ""
-    assert one.note_pod_left("kw-3").leaving == {} and Journal().note_pod_left("kw-3").leaving == {}
+    assert under_way.remove_from_leaving_pods("kw-4").operation.step == ""
+    assert (
+        one.remove_from_leaving_pods("kw-3").leaving == {} and Journal().remove_from_leaving_pods("kw-3").leaving == {}
+    )
     other = journal.begin_operation("upgrade", "ann", "10:00").end_operation("11:00", "done")
     assert (other.leaving, other.unfinalized) == (journal.leaving, UNFINALIZED)
 
@@ -238,7 +242,13 @@ def test_operation_keeps_only_its_last_60_steps() -> None:
 
 @pytest.mark.parametrize("outcome", ["done", "undone", "rolled back"])
 def test_history_omits_fields_that_only_a_running_operation_needs(outcome: str) -> None:
-    passing = {"moving": {"node": 4}, "step": "upgrade/kw-0", "origin": {"image": "x"}, "down": ("kw-1",), "undoing": {"run": "r"}}
+    passing = {
+        "moving": {"node": 4},
+        "step": "upgrade/kw-0",
+        "origin": {"image": "x"},
+        "down": ("kw-1",),
+        "undoing": {"run": "r"},
+    }
     journal = begun(image="x:2", replicas=3, **passing)
     assert journal.end_operation("11:00", outcome).history == (
         Operation("upgrade", "ann", "10:00", image="x:2", replicas=3, until="11:00", outcome=outcome),
@@ -278,7 +288,11 @@ def test_only_the_newest_operation_keeps_its_gate_results() -> None:
 def test_upgrade_that_returns_to_its_first_image_ends_as_undone() -> None:
     upgrade = begun(image="kwdb:2", was={"image": "kwdb:1"})
     back = upgrade.begin_operation("upgrade", "ann", "10:04", image="kwdb:1")
-    for journal, outcome, noted in ((upgrade, "done", "done"), (back, "done", "undone"), (back, "interrupted", "interrupted")):
+    for journal, outcome, noted in (
+        (upgrade, "done", "done"),
+        (back, "done", "undone"),
+        (back, "interrupted", "interrupted"),
+    ):
         assert journal.end_operation("10:05", outcome).history[-1].outcome == noted
 
 
@@ -343,7 +357,7 @@ def test_changed_options_are_noted_with_the_time_of_their_operation() -> None:
 
 
 def test_end_of_a_replacement_keeps_that_of_another_pod() -> None:
-    assert Journal(replacing=REPLACING).end_replacement("kw-2").replacing == {"kw-1": {"who": "ann"}}
+    assert Journal(replacing=REPLACING).end_pod_replacement("kw-2").replacing == {"kw-1": {"who": "ann"}}
 
 
 def test_journal_omits_secrets_of_environment_variables() -> None:

@@ -134,9 +134,7 @@ def test_lost_lock_is_not_taken_again(client: Client, holder: str | None, lost: 
 
 @pytest.mark.parametrize("refused", [True, False])
 @pytest.mark.parametrize("kept", [True, False])
-def test_call_that_ends_early_releases_the_lock_of_the_previous_call(
-    client: Client, refused: bool, kept: bool
-) -> None:
+def test_call_that_ends_early_releases_the_lock_of_the_previous_call(client: Client, refused: bool, kept: bool) -> None:
     """Otherwise the next run would wait for a run that has ended."""
     let_hold(client, "ann/1")
     ends = TaskError("gate nodes_live", "nodes_live") if refused else Plan("kw: nothing to do", ())
@@ -326,7 +324,7 @@ def test_wait_for_another_run_lasts_until_its_lock_changes(
         yield from watch(*what, **how)
 
     monkeypatch.setattr(client, "watch", watch_lazily)
-    own._wait_for_change()
+    own._wait_for_lease_change()
     assert clock.now == 1002.0
 
 
@@ -515,9 +513,7 @@ def test_lease_is_checked_after_the_machine_slept(
     assert own.read_new_holder() == found and client.sent == []
 
 
-def test_overdue_renewal_fails_if_the_lease_cannot_be_read(
-    client: Client, clock: Clock, own: Lock
-) -> None:
+def test_overdue_renewal_fails_if_the_lease_cannot_be_read(client: Client, clock: Clock, own: Lock) -> None:
     take(own)
     clock.now += LEASE_SECONDS + 1
     client.fail["get", "Lease"] = KubeError(0, "ConnectionFailed", "refused")

@@ -52,7 +52,7 @@ def place_gate(*nodes: Any, seen: Observed | None = None, refuse: str = "", **as
         client.fail["get" if refuse == "Node" else "list", refuse] = KubeError(403, "Forbidden", "may not")
     options = tuple(name for name in asked if name != "image")
     step = RestartStep("upgrade/kw-2", "x", "upgrade", pod="kw-2", options=options, later_pods=LATER_PODS)
-    return restart_gates.check_restart_possible(
+    return restart_gates.check_pods_could_start_again(
         context(client, seen, spec_over(seen, **asked)), step, ["kw-2", *LATER_PODS]
     )
 

@@ -11,12 +11,12 @@ from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.state.
     MIN_STALL_SECONDS,
     Constraint,
     Range,
+    calculate_stall_timeout,
+    find_ranges_lacking_replicas,
     format_ranges,
     format_ranges_by_table,
-    judge_replication,
     needed_replicas,
     parse_constraints,
-    stall_timeout,
 )
 from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.factories import (
     health_of,
@@ -46,31 +46,31 @@ def _range(number: int, *replicas: int, wanted: int = 3) -> Range:
 
 def test_one_dead_node_leaves_ranges_underreplicated_and_two_make_them_unavailable() -> None:
     one, other = _range(1, 1, 2, 3), _range(2, 2, 3, 4)
-    found = judge_replication([one, other], {1, 2, 3, 4}, 4)
+    found = find_ranges_lacking_replicas([one, other], {1, 2, 3, 4}, 4)
     assert (found.total, found.unavailable, found.underreplicated, found.is_complete) == (2, (), (), True)
-    without_one = judge_replication([one, other], {2, 3, 4}, 4)
+    without_one = find_ranges_lacking_replicas([one, other], {2, 3, 4}, 4)
     assert (without_one.unavailable, without_one.underreplicated, without_one.is_complete) == ((), (one,), False)
-    without_two = judge_replication([one, other], {3, 4}, 4)
+    without_two = find_ranges_lacking_replicas([one, other], {3, 4}, 4)
     assert (without_two.unavailable, without_two.underreplicated) == ((one,), (one, other))
 
 
 def test_range_without_majority_is_unavailable_even_if_its_zone_wants_one_replica() -> None:
     """The zone was reduced to one replica while its ranges still had two."""
-    found = judge_replication([_range(1, 1, 2, wanted=1)], {1}, 3)
+    found = find_ranges_lacking_replicas([_range(1, 1, 2, wanted=1)], {1}, 3)
     assert (len(found.unavailable), found.underreplicated, found.is_complete) == (1, (), False)
 
 
 def test_half_of_an_even_number_of_replicas_is_no_majority() -> None:
     even, lost = _range(1, 1, 2, 3, 4), _range(2)
-    assert judge_replication([even, lost], {1, 2}, 4).unavailable == (even, lost)
-    assert judge_replication([even, lost], {1, 2, 3}, 4).unavailable == (lost,)
+    assert find_ranges_lacking_replicas([even, lost], {1, 2}, 4).unavailable == (even, lost)
+    assert find_ranges_lacking_replicas([even, lost], {1, 2, 3}, 4).unavailable == (lost,)
 
 
 def test_three_replicas_are_enough_for_a_zone_of_five_until_there_are_five_nodes() -> None:
     item = _range(1, 1, 2, 3, wanted=5)
-    assert judge_replication([item], {1, 2, 3}, 3).is_complete
-    assert judge_replication([item], {1, 2, 3, 4}, 4).is_complete
-    assert judge_replication([item], {1, 2, 3, 4, 5}, 5).underreplicated == (item,)
+    assert find_ranges_lacking_replicas([item], {1, 2, 3}, 3).is_complete
+    assert find_ranges_lacking_replicas([item], {1, 2, 3, 4}, 4).is_complete
+    assert find_ranges_lacking_replicas([item], {1, 2, 3, 4, 5}, 5).underreplicated == (item,)
 
 
 def test_long_list_of_ranges_is_shortened() -> None:
@@ -167,7 +167,11 @@ def test_lowest_possible_count_applies_if_the_partition_of_a_range_is_unknown(co
 
 
 def test_replica_count_of_an_index_applies_only_to_its_ranges() -> None:
-    zones = [zone("bank.accounts", 5), zone("bank.accounts", None, "gc.ttlseconds = 600"), zone("bank.accounts", 7, index_name="by_name")]
+    zones = [
+        zone("bank.accounts", 5),
+        zone("bank.accounts", None, "gc.ttlseconds = 600"),
+        zone("bank.accounts", 7, index_name="by_name"),
+    ]
     rows = [{**range_row("{1}", "/Table/60"), "index_name": name} for name in ("by_name", "")]
     assert [item.desired_replicas for item in health_of(zones=zones, ranges_no_leases=rows).ranges] == [7, 5]
 
@@ -261,8 +265,8 @@ def test_constraint_matches_the_locality_of_a_node(one: Constraint, locality: st
 
 
 def test_constraint_is_printed_in_the_syntax_of_the_engine() -> None:
-    assert every("region=a", "rack=1", without=("disk=hdd",)).text == "+region=a,+rack=1,-disk=hdd"
-    assert some(1, without=("region=a",)).text == "-region=a"
+    assert every("region=a", "rack=1", without=("disk=hdd",)).zone_config_text == "+region=a,+rack=1,-disk=hdd"
+    assert some(1, without=("region=a",)).zone_config_text == "-region=a"
 
 
 MIB = 1024**2
@@ -287,4 +291,4 @@ HALF_GIB = 512 * MIB  # range_max_bytes of the default zone
     ],
 )  # fmt: skip
 def test_stall_limit_grows_with_range_size_and_slow_snapshots(largest: int, rates: list[str], seconds: float) -> None:
-    assert stall_timeout(largest, rates) == pytest.approx(seconds)
+    assert calculate_stall_timeout(largest, rates) == pytest.approx(seconds)

@@ -96,7 +96,9 @@ class FakeContext(Context):
 
     def health(self) -> Any:
         found = deep(self.world.ranges, apart=15.0)
-        lasted = self.handover.timers.ranges_whole.measure_seconds(is_true_now=found.replication(self.observed).is_complete)
+        lasted = self.handover.timers.ranges_whole.measure_seconds(
+            is_true_now=found.replication(self.observed).is_complete
+        )
         restarted = any(statefulset_step.is_pod_up_to_date(self, name) for name in self.observed.pods)
         return replace(found, whole_for=lasted if restarted else 99.0)
 
@@ -349,10 +351,10 @@ def test_new_image_in_the_statefulset_restarts_no_pod(clock: Clock, monkeypatch:
     monkeypatch.setattr(statefulset_step, "wait_until_template_processed", lambda *_what: None)
     ctx = context(world, of=spec(image=NEW))
     ctx.refresh_objects()
-    statefulset_step.write_template(ctx, STEP)
+    statefulset_step.write_template_without_restart(ctx, STEP)
     written = world["StatefulSet/kw"]["spec"]
     assert written["template"]["spec"]["containers"][0]["image"] == NEW
     assert written["updateStrategy"] == {"type": "RollingUpdate", "rollingUpdate": {"partition": 3}}
     world["StatefulSet/kw"]["metadata"]["generation"] = 99
     with pytest.raises(KubeError, match="during this run"):  # changed since the last read
-        statefulset_step.write_template(ctx, STEP)
+        statefulset_step.write_template_without_restart(ctx, STEP)

@@ -13,7 +13,7 @@ from typing import Any
 import pytest
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.plan.restart_batches import (
     choose_restart_batch,
-    locality_up_to_zone,
+    cut_locality_after_zone,
 )
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.plan.step import RestartStep
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.run import run
@@ -138,7 +138,7 @@ def test_restart_batch_of_90_nodes_is_chosen_quickly() -> None:
     ],
 )
 def test_locality_is_cut_after_its_zone(locality: str | None, zone: str) -> None:
-    assert locality_up_to_zone(locality) == zone
+    assert cut_locality_after_zone(locality) == zone
 
 
 # ---- whole runs

@@ -123,9 +123,9 @@ def test_all_pods_must_have_a_place_before_a_new_template_is_written(
 ) -> None:
     """From then on, any pod that ends starts with the new template."""
     checked: list[tuple[str, ...]] = []
-    real = restart_gates.check_restart_possible
+    real = restart_gates.check_pods_could_start_again
     monkeypatch.setattr(
-        restart_gates, "check_restart_possible", lambda *what: checked.append(tuple(what[2])) or real(*what)
+        restart_gates, "check_pods_could_start_again", lambda *what: checked.append(tuple(what[2])) or real(*what)
     )
     written = statefulset(spec(image=NEW), partition=2)
     written["status"]["updateRevision"] = "r2"
@@ -158,7 +158,9 @@ def edited(change: Any, **options: Any) -> Observed:
 
 def template_gate(change: Any, **options: Any) -> Gate:
     """Return the gate template_expected before another C(cache) for a cluster with a changed template."""
-    (found,) = restart_gates.check_template_changes(*reconfiguring(edited(change, **options), cache="1GiB"))
+    (found,) = restart_gates.check_no_unrequested_template_changes(
+        *reconfiguring(edited(change, **options), cache="1GiB")
+    )
     return found
 
 
@@ -173,7 +175,7 @@ def template_gate(change: Any, **options: Any) -> Gate:
 )  # fmt: skip
 def test_template_changes_of_requested_options_are_expected(asked: dict[str, Any]) -> None:
     ctx, step = reconfiguring(live(), **asked)
-    (found,) = restart_gates.check_template_changes(ctx, step)
+    (found,) = restart_gates.check_no_unrequested_template_changes(ctx, step)
     assert (found.name, found.holds, found.limit) == ("template_expected", True, "0 others")
     assert found.value.startswith("0 of ") and not found.value.endswith(" of 0"), "something does change"
     assert ctx.client.sent == [("dry run", "StatefulSet", "kw")]  # type: ignore[attr-defined]
@@ -181,7 +183,7 @@ def test_template_changes_of_requested_options_are_expected(asked: dict[str, Any
 
 def test_changed_value_of_an_option_is_no_unexpected_template_change() -> None:
     ctx, step = reconfiguring(live(of=spec(memory="2Gi", cache="1GiB")), memory="4Gi")
-    assert restart_gates.check_template_changes(ctx, step)[0].holds
+    assert restart_gates.check_no_unrequested_template_changes(ctx, step)[0].holds
 
 
 def test_restart_is_refused_if_it_would_revert_manual_changes() -> None:
@@ -234,23 +236,23 @@ def test_defaults_that_the_api_server_adds_are_expected() -> None:
         return obj
 
     ctx.client.on_dry_run = server  # type: ignore[attr-defined]
-    assert restart_gates.check_template_changes(ctx, step)[0].holds
+    assert restart_gates.check_no_unrequested_template_changes(ctx, step)[0].holds
 
 
 def test_dry_run_of_a_new_pod_template_keeps_replicas_and_partition() -> None:
     ctx, step = reconfiguring(live(5, of=spec(replicas=5)), cache="1GiB", replicas=3)
     seen: list[dict[str, Any]] = []
     ctx.client.on_dry_run = lambda obj: (seen.append(copy.deepcopy(obj)), obj)[1]  # type: ignore[attr-defined]
-    restart_gates.check_template_changes(ctx, step)
+    restart_gates.check_no_unrequested_template_changes(ctx, step)
     assert seen[0]["spec"]["replicas"] == 5 and seen[0]["spec"]["updateStrategy"]["rollingUpdate"] == {"partition": 5}
 
 
 def test_template_is_not_checked_without_options_or_after_it_was_written() -> None:
     ctx, step = reconfiguring(live(), cache="1GiB")
-    assert restart_gates.check_template_changes(ctx, replace(step, options=())) == []
+    assert restart_gates.check_no_unrequested_template_changes(ctx, replace(step, options=())) == []
     written = live(of=spec(cache="1GiB"))
     ctx = context_with_settings(written, cache="1GiB")
-    assert restart_gates.check_template_changes(ctx, step) == [] and ctx.client.sent == []  # type: ignore[attr-defined]
+    assert restart_gates.check_no_unrequested_template_changes(ctx, step) == [] and ctx.client.sent == []  # type: ignore[attr-defined]
 
 
 @pytest.mark.parametrize(
@@ -263,7 +265,7 @@ def test_template_is_not_checked_without_options_or_after_it_was_written() -> No
     ],
 )  # fmt: skip
 def test_expected_change_of_a_field_includes_its_parents_and_children(expected: str, path: str, covers: bool) -> None:
-    assert restart_gates._is_same_or_nested(expected, path) is covers
+    assert restart_gates._paths_overlap(expected, path) is covers
 
 
 @pytest.mark.parametrize(("volume", "refused"), [({"hostPath": {"path": "/tmp/a"}}, True), ({"csi": {}}, False)])

@@ -99,13 +99,17 @@ def test_rollback_restores_a_secret_that_a_later_run_changed(ended: str) -> None
     """The first run only changed the image, so it did not keep the secret."""
     before, later = spec(env={"TOKEN": "first"}), spec(image=NEW, env={"TOKEN": "second"})
     seen = live(of=before)
-    begun = rollback.find_rollback_origin(seen, seen.journal, "upgrade", spec(image=NEW, env={"TOKEN": "first"}))
+    begun = rollback.find_image_and_options_for_rollback(
+        seen, seen.journal, "upgrade", spec(image=NEW, env={"TOKEN": "first"})
+    )
     assert "first" not in str(begun)
     journal = upgrading(begun).end_operation("10:00", ended) if ended else upgrading(begun)
-    kept = rollback.find_rollback_origin(seen, journal, "upgrade", later)
+    kept = rollback.find_image_and_options_for_rollback(seen, journal, "upgrade", later)
     assert build_earlier_spec(later, upgrading(kept)).env == {"TOKEN": "first"}
     changed = live(of=later)
-    assert rollback.find_rollback_origin(changed, upgrading(kept), "upgrade", later) == kept, "while it goes on"
+    assert rollback.find_image_and_options_for_rollback(changed, upgrading(kept), "upgrade", later) == kept, (
+        "while it goes on"
+    )
 
 
 def test_rollback_requests_only_options_that_were_changed() -> None:

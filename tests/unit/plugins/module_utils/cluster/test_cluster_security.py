@@ -170,6 +170,7 @@ def test_security_change_is_rolled_back_if_pods_do_not_become_ready(
     world.broken = "secure" if after is SECURE else "insecure"
     error = failure(go, world, asked=after)
     assert error.reason == "timeout" and error.facts["rolled_back"]
+    assert f"rolled back to security={'insecure' if after is SECURE else 'generated'}." in error.msg
     go(world)
     assert_settled(world, before)
 
@@ -232,6 +233,7 @@ def test_upgrade_of_a_single_replica_cluster_is_rolled_back_if_pods_do_not_start
     single._engine = engine  # type: ignore[method-assign]
     error = failure(go, single, asked=UPGRADE)
     assert error.facts["rolled_back"] and images(single) == {OLD} and single.journal.switching == {}
+    assert f"rolled back to {OLD}." in error.msg
 
 
 def test_full_stop_is_refused_if_pods_could_start_without_their_data(single: MixedSecurityWorld) -> None:

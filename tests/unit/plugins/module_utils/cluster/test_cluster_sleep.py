@@ -14,7 +14,9 @@ from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.run im
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.state.sleep import (
     describe_costs_of_stopped_cluster,
 )
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.steps.sleep import refuse_foreign_data
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.steps.sleep import (
+    raise_if_pod_has_other_cluster_id,
+)
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._common.call import ModuleCall
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._common.errors import TaskError
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._kube.errors import KubeError
@@ -105,7 +107,7 @@ def test_pod_with_data_of_another_cluster_is_refused(
     ctx, _client = context_and_server(live(journal=replace(JOURNAL, cluster_id=noted)), clock)
     ctx.engine = SimpleNamespace(cluster_id=lambda pod: "another" if pod == "kw-1" else ID)  # type: ignore[assignment]
     with refused("cluster_id", f"^{named} came") if named else contextlib.nullcontext():
-        refuse_foreign_data(ctx, ignored)
+        raise_if_pod_has_other_cluster_id(ctx, ignored)
 
 
 def test_status_of_a_stopped_cluster_names_its_remaining_costs() -> None:

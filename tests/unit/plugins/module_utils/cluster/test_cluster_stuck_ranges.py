@@ -24,7 +24,7 @@ from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.state.
     REPLACE_DEAD,
     SPLIT_INTERVAL,
     find_stuck_ranges,
-    find_tables_to_split,
+    list_tables_sharing_range,
 )
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.steps import decommission
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.steps.wait_for_replicas import (
@@ -44,7 +44,12 @@ from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.clus
     store,
 )
 from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.fakes import Client, Clock
-from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.runs import context, go, refused
+from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.runs import (
+    context,
+    failure,
+    go,
+    refused,
+)
 from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.world import World
 
 TABLES = ("plant.states", "shop.events")
@@ -67,7 +72,7 @@ FOUR = [row(1, 0), row(2, 1), row(3, 2), row(4, 3, is_live=False, is_available=F
     ],
 )
 def test_range_contains_the_tables_between_its_keys(start: str, end: str, found: tuple[str, ...]) -> None:
-    assert find_tables_to_split(start, end, {number: f"a.t{number}" for number in (84, 85, 86)}) == found
+    assert list_tables_sharing_range(start, end, {number: f"a.t{number}" for number in (84, 85, 86)}) == found
 
 
 def test_tables_of_a_range_are_queried_only_if_a_setting_can_block_it() -> None:
@@ -83,7 +88,10 @@ def test_tables_of_a_range_are_queried_only_if_a_setting_can_block_it() -> None:
         return found.ranges[0], len(engine.asked)
 
     plain = Range(7, "bank.accounts", frozenset({1}), 3)
-    assert read_range("10", series=series, tables=tables) == (replace(plain, is_series=True, tables=("plant.t84", "plant.t85")), 7)
+    assert read_range("10", series=series, tables=tables) == (
+        replace(plain, is_series=True, tables=("plant.t84", "plant.t85")),
+        7,
+    )
     assert read_range("0", series=series, tables=tables) == (plain, 5)
     assert read_range("10") == (plain, 7), "another release has no time series"
 
@@ -124,7 +132,9 @@ def test_cause_of_a_stuck_range_is_shown_by_status_gate_and_page() -> None:
         assert word in sentence and "plant.states, shop.events" in sentence
 
 
-@pytest.mark.parametrize(("interval", "may_pass_later", "state"), [("10", False, "under-replicated"), ("0", True, "spreading")])
+@pytest.mark.parametrize(
+    ("interval", "may_pass_later", "state"), [("10", False, "under-replicated"), ("0", True, "spreading")]
+)
 def test_restart_waits_for_replicas_unless_a_range_is_stuck(interval: str, may_pass_later: bool, state: str) -> None:
     known = deep([ONE_COPY], settings=UNSPLIT | {SPLIT_INTERVAL: interval})
     gates = {item.name: item for item in disruption.check_before_disruption(live(), known, None)}
@@ -147,7 +157,7 @@ def test_wait_for_a_stuck_range_ends_with_the_cause(monkeypatch: pytest.MonkeyPa
     assert not check_missing_replicas(deep([ONE_COPY]), live(), Countdown("ranges", "r1")).never
     ctx = context(Client(Clock()), live())
     monkeypatch.setattr(ctx, "health", lambda: STUCK)
-    error = decommission._end_stalled_decommission(ctx, Step("decommission/1", "", pod="kw-0"), 1, 1, 300.0)
+    error = failure(decommission._fail_stalled_decommission, ctx, Step("decommission/1", "", pod="kw-0"), 1, 1, 300.0)
     assert "5 min" in error.msg and "Range 75 (plant.states, shop.events)" in error.msg
 
 
@@ -172,7 +182,7 @@ def test_restart_corrects_the_split_setting_before_it_checks_gates(
     """Otherwise, the gates would refuse the restart forever."""
     world.settings[SPLIT_INTERVAL] = "10"
     world.forget_settings()
-    monkeypatch.setattr(look, "_read_series_ranges", lambda _engine: {1: TABLES})
+    monkeypatch.setattr(look, "_read_time_series_ranges", lambda _engine: {1: TABLES})
     world.ranges[1] = {1}
     checked = go(world, asked={"cache": "1GiB"}, check=True)
     assert checked["steps"][:2] == ["spread", "reconfigure/kw-2"]

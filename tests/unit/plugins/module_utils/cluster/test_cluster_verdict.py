@@ -11,8 +11,8 @@ from typing import Any
 import pytest
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.state.pods import (
     check_database_container_running,
-    check_image_ran,
     check_pod_ready,
+    check_pre_pull_pod_succeeded,
     check_volume_prepared,
     database_container,
     describe_overdue_pod,
@@ -49,7 +49,7 @@ def test_container_that_cannot_start_has_a_reason_and_a_time_before_giving_up(
     expected = Verdict(False, f"pod kw-1 cannot start: {image}{reason}: said so", code, patience, "kw-1", "kaiwudb")
     stuck = pod(1, phase="Pending", waiting=(reason, "said so"), restarts=2)
     assert find_start_failure(stuck) == check_pod_ready(stuck, "kw-1") == expected
-    for judge, own in ((check_volume_prepared, "volume"), (check_image_ran, "pull")):
+    for judge, own in ((check_volume_prepared, "volume"), (check_pre_pull_pod_succeeded, "pull")):
         stuck["status"]["containerStatuses"][0]["name"] = own
         assert judge(stuck, "kw-1") == replace(expected, container=own)
 
@@ -63,9 +63,7 @@ def test_pod_that_cannot_be_scheduled_is_waited_for_only_eight_seconds() -> None
 @pytest.mark.parametrize(
     ("ended", "restarts", "crashes"), [(7, 1, True), (7, 0, False), (0, 3, False), (None, 3, False)]
 )
-def test_container_counts_as_crashing_after_its_second_failure(
-    ended: int | None, restarts: int, crashes: bool
-) -> None:
+def test_container_counts_as_crashing_after_its_second_failure(ended: int | None, restarts: int, crashes: bool) -> None:
     crash = Verdict(False, "pod kw-0 crashes: exit code 7", "container_crash", 3.0, "kw-0", "kaiwudb")
     assert find_start_failure(pod(0, ended=ended, restarts=restarts)) == (crash if crashes else None)
 
@@ -122,7 +120,11 @@ def test_init_container_that_cannot_start_is_reported() -> None:
     ],
 )
 def test_missing_stopping_or_pending_pod_is_not_running(found: Any, why: str) -> None:
-    assert check_database_container_running(found, "kw-0") == check_pod_ready(found, "kw-0") == Verdict(False, why, pod="kw-0")
+    assert (
+        check_database_container_running(found, "kw-0")
+        == check_pod_ready(found, "kw-0")
+        == Verdict(False, why, pod="kw-0")
+    )
 
 
 def test_running_pod_is_not_necessarily_ready() -> None:
@@ -148,7 +150,7 @@ def _helper_pod(phase: str, code: int | None = None, message: str = "", *, what:
 EVICTED = {"metadata": {"name": "x"}, "status": {"phase": "Failed", "message": "Evicted"}}
 
 
-@pytest.mark.parametrize(("what", "judge"), [("volume", check_volume_prepared), ("pull", check_image_ran)])
+@pytest.mark.parametrize(("what", "judge"), [("volume", check_volume_prepared), ("pull", check_pre_pull_pod_succeeded)])
 def test_helper_pod_is_done_when_its_container_has_succeeded(what: str, judge: Any) -> None:
     assert judge(_helper_pod("Succeeded", 0, what=what), "x") is DONE
     assert judge(_helper_pod("Running", 0, what=what), "x") is DONE, "the phase comes later"
@@ -171,7 +173,7 @@ def test_failed_helper_pod_reports_its_message(ended: Any, never: str, of_volume
     volume, image = (_helper_pod(*ended, what=what) if ended else EVICTED for what in ("volume", "pull"))
     assert check_volume_prepared(volume, "x") == Verdict(False, of_volume, never, 0.0, "x", "volume")
     why = f"the image does not run: {of_image}"
-    assert check_image_ran(image, "x") == Verdict(False, why, "container_crash", 0.0, "x", "pull")
+    assert check_pre_pull_pod_succeeded(image, "x") == Verdict(False, why, "container_crash", 0.0, "x", "pull")
 
 
 def _status(name: str, restarts: int = 0, **state: Any) -> dict[str, Any]:
@@ -192,7 +194,7 @@ def _in_mesh(found: dict[str, Any], *, before: Any = (DONE_INIT, RUNS), beside: 
 
 
 def test_helper_pod_in_a_mesh_is_done_when_its_own_container_has_succeeded() -> None:
-    for judge, what in ((check_volume_prepared, "volume"), (check_image_ran, "pull")):
+    for judge, what in ((check_volume_prepared, "volume"), (check_pre_pull_pod_succeeded, "pull")):
         busy = _in_mesh(_helper_pod("Running", what=what))
         assert judge(busy, "x") == Verdict(False, "pod x is Running", pod="x")
         assert judge(_in_mesh(_helper_pod("Running", 0, what=what)), "x") is DONE, "its proxy never ends"
