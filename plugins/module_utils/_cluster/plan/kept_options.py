@@ -57,8 +57,8 @@ def format_earlier_options(options: _KeptOptions) -> list[str]:
 
 
 def _explain_kept_options(options: _KeptOptions) -> str:
-    values = "; ".join(_format_option_values(options))
-    return f"{values} was set by an earlier run and is still in force, but this run does not set it. {_format_advice_to_reset(options)}."
+    kept_option, advice = "; ".join(_format_option_values(options)), _format_advice_to_reset(options)
+    return f"{kept_option} was set by an earlier run and is still in force, but this run does not set it. {advice}."
 
 
 def _format_option_values(options: _KeptOptions) -> t.Iterator[str]:

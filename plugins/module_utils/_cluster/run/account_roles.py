@@ -39,7 +39,7 @@ class Rule:
     resources: tuple[str, ...]
     verbs: tuple[str, ...]
 
-    def manifest(self) -> dict[str, t.Any]:
+    def to_manifest(self) -> dict[str, t.Any]:
         return {"apiGroups": [self.group], "resources": list(self.resources), "verbs": list(self.verbs)}
 
 
@@ -140,7 +140,7 @@ def build_account_with_roles(
         common_fields = {"apiVersion": API, "metadata": metadata}
         reference = {"apiGroup": API.partition("/")[0], "kind": kind, "name": metadata["name"]}
         return [
-            {**common_fields, "kind": kind, "rules": [rule.manifest() for rule in build_role_rules(required)]},
+            {**common_fields, "kind": kind, "rules": [rule.to_manifest() for rule in build_role_rules(required)]},
             {**common_fields, "kind": f"{kind}Binding", "roleRef": reference, "subjects": [subject]},
         ]
 

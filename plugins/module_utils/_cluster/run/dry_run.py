@@ -217,9 +217,8 @@ def _raise_unless_error_is_harmless(ctx: Context, object_name: str, build: Objec
         _find_option_causing_error(ctx, build, error),
     )
     if option:
-        raise Refusal(
-            f"{user_option_name(option)}: {refused}", "invalid_option", option=option, resumable=False
-        ) from error
+        explanation = f"{user_option_name(option)}: {refused}"
+        raise Refusal(explanation, "invalid_option", option=option, resumable=False) from error
     options = ("backup_resources",) if object_name == f"Pod {ctx.names.scheduled_backups}" else ("memory", "cpu")
     resource_options = " and ".join(map(user_option_name, options))
     remedy = f"Set {resource_options} to what the namespace allows (kubectl describe limits,quota)."

@@ -33,24 +33,24 @@ _IMAGE = re.compile(
 
 
 def _parse_dns_label(option: Option, value: t.Any) -> str:
-    text = str(value).strip()
+    name = str(value).strip()
     limit = 40 if option.name == "name" else 63
-    if not _LABEL.fullmatch(text) or len(text) > limit:
+    if not _LABEL.fullmatch(name) or len(name) > limit:
         remedy = f"Use at most {limit} of the characters a-z, 0-9 and -, with a letter or digit at both ends"
-        raise ValueError(f"{text!r} is not a DNS label. {remedy}")
-    if option.name == "name" and not text[0].isalpha():
-        raise ValueError(f"{text!r} must begin with a letter, as Service names do")
-    if option.name == "name" and text == "kwbase":
+        raise ValueError(f"{name!r} is not a DNS label. {remedy}")
+    if option.name == "name" and not name[0].isalpha():
+        raise ValueError(f"{name!r} must begin with a letter, as Service names do")
+    if option.name == "name" and name == "kwbase":
         problem = "a Service of that name sets KWBASE_PORT in other pods, which changes the database's port"
         raise ValueError(f"'kwbase' is not allowed: {problem}. Choose another name")
-    return text
+    return name
 
 
 def _parse_dns_name(_option: Option, value: t.Any) -> str:
-    text = str(value).strip()
-    if len(text) > 253 or not all(_LABEL.fullmatch(part) for part in text.split(".")):
-        raise ValueError(f"{text!r} is not a DNS name. Use only a-z, 0-9 and -, with dots between the parts")
-    return text
+    name = str(value).strip()
+    if len(name) > 253 or not all(_LABEL.fullmatch(part) for part in name.split(".")):
+        raise ValueError(f"{name!r} is not a DNS name. Use only a-z, 0-9 and -, with dots between the parts")
+    return name
 
 
 def _parse_host(option: Option, value: str) -> str:
@@ -130,17 +130,17 @@ def _parse_restart_together(option: Option, value: t.Any) -> int | str:
 
 
 def _parse_quantity(_option: Option, value: t.Any) -> str:
-    text = str(value).strip()
+    quantity = str(value).strip()
     with suppress(ValueError):
-        if quantities.parse_quantity(text) > 0:
-            return text
+        if quantities.parse_quantity(quantity) > 0:
+            return quantity
     remedy = "Write a positive number, alone or with one of the units m k M G T P E Ki Mi Gi Ti Pi Ei, such as 500Gi"
-    raise ValueError(f"{text!r} is not a quantity. {remedy}")
+    raise ValueError(f"{quantity!r} is not a quantity. {remedy}")
 
 
 def _parse_image(_option: Option, value: t.Any) -> str:
-    text = str(value).strip()
-    match = _IMAGE.fullmatch(text)
+    image = str(value).strip()
+    match = _IMAGE.fullmatch(image)
     if not match:
         problem = "is not an image reference: a name may only have a-z and 0-9, with . _ - or / between them"
     elif match["name"] == "sha256":
@@ -148,21 +148,21 @@ def _parse_image(_option: Option, value: t.Any) -> str:
     elif not (match["tag"] or match["digest"]):
         problem = "has neither tag nor digest, so a restart could start another version"
     else:
-        return text
-    raise ValueError(f"{text!r} {problem}. Write NAME:TAG or NAME@sha256:…, such as kwdb/kwdb:3.2.1")
+        return image
+    raise ValueError(f"{image!r} {problem}. Write NAME:TAG or NAME@sha256:…, such as kwdb/kwdb:3.2.1")
 
 
 def _parse_text_or_choice(option: Option, value: t.Any) -> str:
     if isinstance(value, (t.Mapping, list, tuple)):
         raise ValueError("is a list or a dictionary. Give a single text")
     # Keep spaces at the ends of options that shape pods, as earlier releases did. Another value would restart the pods.
-    text = str(value).strip() if option.choices or option.scope == "run" else str(value)
-    if option.choices and text not in option.choices:
+    given = str(value).strip() if option.choices or option.scope == "run" else str(value)
+    if option.choices and given not in option.choices:
         meanings = "; ".join(line.rstrip(".") for line in option.text if line.startswith("V("))
         # Remove the markup of the documentation.
         meanings = re.sub(r"[COV]\(([^)]*)\)", r"\1", f" ({meanings})" if meanings else "")
-        raise ValueError(f"{text!r} is not allowed. Use one of {', '.join(option.choices)}{meanings}")
-    return text
+        raise ValueError(f"{given!r} is not allowed. Use one of {', '.join(option.choices)}{meanings}")
+    return given
 
 
 def _parse_text_list(option: Option, value: t.Any) -> tuple[str, ...]:

@@ -40,22 +40,22 @@ class Schedule(t.NamedTuple):
         return f"{self.fields} {self.zone}"
 
 
-def parse_schedule(text: str, cluster_name: str) -> Schedule:
+def parse_schedule(schedule: str, cluster_name: str) -> Schedule:
     """Parse a schedule in words or in the format of cron. Raise ValueError if it is neither.
 
-    If the text has no time, derive the minute from C(cluster_name), so that the backups of many clusters do not begin
+    If it has no time, derive the minute from C(cluster_name), so that the backups of many clusters do not begin
     at the same time.
     """
-    normalized = " ".join(re.sub(r"^(?:CRON_)?TZ=(\S+) (.*)$", r"\2 \1", text.strip()).split())
-    if re.fullmatch(r"\d{2,4}", text) and int(text) < 1440:  # YAML reads 12:30 without quotes as the number 750
-        normalized = f"{int(text) // 60}:{int(text) % 60:02}"
+    normalized = " ".join(re.sub(r"^(?:CRON_)?TZ=(\S+) (.*)$", r"\2 \1", schedule.strip()).split())
+    if re.fullmatch(r"\d{2,4}", schedule) and int(schedule) < 1440:  # YAML reads 12:30 without quotes as the number 750
+        normalized = f"{int(schedule) // 60}:{int(schedule) % 60:02}"
     match = _ZONE.search(normalized)
     zone, times = (match[1], normalized[: match.start()].strip()) if match else ("UTC", normalized)
     minute = zlib.crc32(cluster_name.encode()) % 60
     fields = _convert_words_to_cron(times.lower().removeprefix("@"), minute) or _normalize_cron_fields(times)
     if fields is None:
-        raise ValueError(f"{text!r} is not allowed. {_EXAMPLES}")
-    return Schedule(fields, _convert_to_time_zone_name(zone, text), bool(match))
+        raise ValueError(f"{schedule!r} is not allowed. {_EXAMPLES}")
+    return Schedule(fields, _convert_to_time_zone_name(zone, schedule), bool(match))
 
 
 def explain_assumed_time_zone(text: str, now: datetime) -> str | None:
@@ -132,8 +132,8 @@ def _normalize_cron_fields(text: str) -> str | None:
     return " ".join(parts) if len(parts) == 5 and all(map(_expand_cron_field, parts, _FIELDS)) else None
 
 
-def _convert_to_time_zone_name(zone: str, text: str) -> str:
-    """Convert a time zone or an offset to a name that Kubernetes accepts. C(text) is for the error message.
+def _convert_to_time_zone_name(zone: str, schedule: str) -> str:
+    """Convert a time zone or an offset to a name that Kubernetes accepts. C(schedule) is for the error message.
 
     In the names of offsets the sign is reversed: C(+08:00) becomes C(Etc/GMT-8).
     """
@@ -141,5 +141,5 @@ def _convert_to_time_zone_name(zone: str, text: str) -> str:
         return "UTC" if zone in ("UTC", "GMT", "Z") else zone
     hours, minutes = int(zone[1:3]), zone[3:].strip(":")
     if hours > 14 or minutes not in ("", "00"):
-        raise ValueError(f"the offset in {text!r} is not allowed. Write the time zone's name, such as Asia/Kolkata")
+        raise ValueError(f"the offset in {schedule!r} is not allowed. Write the time zone's name, such as Asia/Kolkata")
     return f"Etc/GMT{'-' if zone[0] == '+' else '+'}{hours}" if hours else "UTC"

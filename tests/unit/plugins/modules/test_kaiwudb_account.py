@@ -37,14 +37,14 @@ def warnings(answer: list[str] | KubeError) -> list[str]:
     return account.warnings
 
 
-def test_account_is_removed_without_the_right_to_list_all_namespaces() -> None:
+def test_removal_of_an_account_warns_of_its_rights_in_other_namespaces_if_it_may_list_them() -> None:
     assert "also has rights in billing" in warnings(["orders", "billing"])[0]
     assert warnings(KubeError(403, "Forbidden", "may not list")) == []
     with pytest.raises(KubeError):
         warnings(KubeError(500, "InternalError", "broken"))
 
 
-def test_binding_keeps_its_other_accounts() -> None:
+def test_existing_role_binding_keeps_its_other_subjects() -> None:
     mine, other = ({"kind": "ServiceAccount", "name": "ansible", "namespace": name} for name in ("db", "shop"))
     wanted = {"kind": "ClusterRoleBinding", "subjects": [mine]}
     assert _keep_existing_subjects(wanted, {"subjects": [other, mine]})["subjects"] == [other, mine]

@@ -9,12 +9,14 @@ from __future__ import annotations
 
 import copy
 import json
+from contextlib import suppress
 from dataclasses import replace
 from typing import Any
 
 import pytest
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.spec import pod_template
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.spec.adopted_options import (
+    Adoption,
     build_inventory_variables,
     derive_options_from_cluster,
 )
@@ -96,9 +98,8 @@ def world(clock: Clock) -> World:
     return made
 
 
-def read_options(world: World, **asked: Any) -> tuple[state_adopt.ForeignCluster, Any]:
-    there = state_adopt.read_foreign_cluster(world, NAMES)  # type: ignore[arg-type]
-    return there, derive_options_from_cluster(there, asked)
+def derive_adoption(world: World, **asked: Any) -> Adoption:
+    return derive_options_from_cluster(state_adopt.read_foreign_cluster(world, NAMES), asked)  # type: ignore[arg-type]
 
 
 def database_container(world: World) -> Any:
@@ -106,39 +107,39 @@ def database_container(world: World) -> Any:
 
 
 def adopted_spec(world: World) -> Spec:
-    return resolve_spec({"name": "kw", "namespace": "db"}, read_options(world)[1].options)
+    return resolve_spec({"name": "kw", "namespace": "db"}, derive_adoption(world).options)
 
 
 def adopt(world: World, **how: Any) -> Object:
     return go(world, lambda asked: AdoptTask(asked, world), **how)  # type: ignore[arg-type,return-value]
 
 
-def uids(world: World) -> dict[str, str]:
+def pod_uids(world: World) -> dict[str, str]:
     return {name: item["metadata"]["uid"] for (kind, name), item in world.objects.items() if kind == "Pod"}
 
 
 # ---- reading
 
 
-def test_options_are_read_from_the_existing_objects(world: World) -> None:
-    _there, reading = read_options(world)
+def test_adoption_derives_options_from_the_existing_objects(world: World) -> None:
+    adoption = derive_adoption(world)
     expected = {
         "image": "kwdb/kwdb:3.2.1", "replicas": 3, "engine": "kwdb", "security": "insecure", "cache": "25%", "max_sql_memory": "25%",
         "extra_args": ["--max-offset=250ms"], "env": {"TZ": "Asia/Shanghai"}, "node_selector": {"disk": "ssd"}, "pod_labels": {"app": "kw"},
         "resources": {"requests": {"cpu": "2", "memory": "4Gi"}}, "termination_grace_period": 60, "run_as": "image", "anti_affinity": "preferred",
         "storage": "local", "storage_size": "10Gi", "local_path": "/var/lib/kaiwudb",
     }  # fmt: skip
-    assert {name: reading.options.get(name) for name in expected} == expected
-    (unsupported,) = reading.unsupported
+    assert {name: adoption.options.get(name) for name in expected} == expected
+    (unsupported,) = adoption.unsupported
     assert unsupported.startswith("--attrs=$(cat /attrs) ")
-    assert reading.obstacles == []
+    assert adoption.obstacles == []
 
 
-def test_new_template_keeps_sidecar_and_mounts_that_no_option_covers(world: World) -> None:
+def test_adopted_sidecar_and_extra_mounts_stay_in_later_pod_templates(world: World) -> None:
     spec = adopted_spec(world)
     pod = pod_template.build_pod_template(spec, PROFILES[spec.engine], supports_sleep_action=True)["spec"]
-    database, beside = pod["containers"]
-    assert beside == {"name": "logs", "image": "logs:1"}
+    database, sidecar = pod["containers"]
+    assert sidecar == {"name": "logs", "image": "logs:1"}
     assert pod["volumes"] == [{"name": "attrs", "configMap": {"name": "attrs"}}]
     mounts = {item["name"]: item.get("mountPath") for item in database["volumeMounts"]}
     assert mounts == {"datadir": "/kaiwudb/deploy/kaiwudb-container", "attrs": "/attrs"}
@@ -158,7 +159,7 @@ def test_store_in_a_subdirectory_of_the_volume_is_mounted_by_subpath(
     assert mounts["datadir"] == inside
 
 
-def test_variables_returned_by_an_adoption_describe_the_cluster_completely(world: World) -> None:
+def test_inventory_variables_from_an_adoption_result_in_the_same_options(world: World) -> None:
     spec = adopted_spec(world)
     variables = json.loads(json.dumps(build_inventory_variables(spec)))  # through a file
     asked = {name.removeprefix("kaiwudb_"): value for name, value in variables.items()}
@@ -179,7 +180,7 @@ def test_volumes_of_a_storage_class_are_adopted_as_dynamic_storage(world: World)
     for ordinal in range(3):
         volume = world[f"PersistentVolume/db.kw-{ordinal}"]
         volume["metadata"]["annotations"] = {"pv.kubernetes.io/provisioned-by": "x"}
-    options = read_options(world)[1].options
+    options = derive_adoption(world).options
     assert options["storage"] == "dynamic" and "local_path" not in options
 
 
@@ -202,17 +203,16 @@ def test_volumes_of_a_storage_class_are_adopted_as_dynamic_storage(world: World)
         ("Pod kw-1 metadata labels controller-revision-hash", "r0", "kw-1 does not have the newest"),
     ],
 )
-def test_adoption_that_would_need_a_restart_is_refused_without_changes(
+def test_cluster_with_an_obstacle_to_adoption_is_refused_without_changes(
     world: World, path: str, value: Any, obstacle: str
 ) -> None:
-    settle, world.settle = world.settle, lambda: None  # type: ignore[method-assign]
+    world.settle = lambda: None  # type: ignore[method-assign]
     kind, name, *keys, last = path.split(" ")
     item = world[f"{kind}/{name}"]
     for key in keys:
         item = item[int(key) if key.isdigit() else key]
     item[last] = value
     error = failure(adopt, world)
-    world.settle = settle  # type: ignore[method-assign]
     assert error.reason == "not_adoptable" and world.writes == []
     assert obstacle in " ".join(error.facts["obstacles"])
 
@@ -255,9 +255,9 @@ def test_adoption_finds_the_mounted_secret_with_all_certificates(world: World) -
         data = encode_secret(dict.fromkeys(files, "text"))
         world.objects["Secret", name] = {"kind": "Secret", "metadata": {"name": name}, "data": data}
     for asked, secret in (({}, "own"), ({"certificates_secret": "unused"}, "unused")):
-        there = state_adopt.read_foreign_cluster(world, NAMES, **asked)  # type: ignore[arg-type]
-        assert set(there.secrets) == ({"unused"} if asked else {"passwords", "own"})
-        options = derive_options_from_cluster(there, asked).options
+        found_cluster = state_adopt.read_foreign_cluster(world, NAMES, **asked)  # type: ignore[arg-type]
+        assert set(found_cluster.secrets) == ({"unused"} if asked else {"passwords", "own"})
+        options = derive_options_from_cluster(found_cluster, asked).options
         found = [options.get(name) for name in ("security", "network_policy", "certificates_secret")]
         assert found == ["provided", False, secret]
 
@@ -280,12 +280,12 @@ def test_adoption_is_refused_when_the_cluster_is_missing_or_ambiguous(world: Wor
 # ---- adoption
 
 
-WRITES = 45
+MAX_WRITES = 45
 
 
 def assert_adopted(world: World, before: dict[str, str]) -> None:
     """Check that the cluster was adopted completely, and still has the same pods."""
-    assert uids(world) == before
+    assert pod_uids(world) == before
     assert not [item for item in world.writes if "Pod/" in item and not item.startswith("patch")]
     live = world["StatefulSet/kw"]["spec"]
     assert live["selector"] == {"matchLabels": POD_LABELS} and live["updateStrategy"]["rollingUpdate"]["partition"] == 0
@@ -308,24 +308,21 @@ def test_check_mode_of_an_adoption_reports_steps_and_variables_and_writes_nothin
 
 
 def test_running_cluster_is_adopted_without_pod_restarts(world: World) -> None:
-    before = uids(world)
+    before = pod_uids(world)
     assert adopt(world)["steps"][:2] == ["label/kw", "adopt/kw"]
-    assert 25 < world.calls <= WRITES
+    assert 25 < world.calls <= MAX_WRITES
     assert_adopted(world, before)
 
 
 # Before the journal records the adoption, only the same command can continue it: deploy would find a StatefulSet of another owner.
 @pytest.mark.parametrize(
-    ("at", "after"), [*((at, "adopt") for at in range(1, WRITES + 1)), *((at, "deploy") for at in range(14, 26))]
+    ("at", "after"), [*((at, "adopt") for at in range(1, MAX_WRITES + 1)), *((at, "deploy") for at in range(14, 26))]
 )
 def test_adoption_killed_at_any_write_is_completed_by_the_next_run(world: World, at: int, after: str) -> None:
     """Deploy can continue the adoption too, once the old StatefulSet is being deleted."""
-    before, world.deadly = uids(world), at
-    try:
+    before, world.deadly = pod_uids(world), at
+    with suppress(Killed):
         adopt(world)
-    except Killed:
-        pass
-    else:
         assert world.calls < at
     world.dead, world.deadly = False, 0
     world.clock.now += 90.0
@@ -335,7 +332,7 @@ def test_adoption_killed_at_any_write_is_completed_by_the_next_run(world: World,
     assert_adopted(world, before)
 
 
-def test_services_select_all_pods_while_adoption_changes_labels(world: World) -> None:
+def test_services_never_lose_their_pods_while_adoption_changes_labels(world: World) -> None:
     chart = {"app.kubernetes.io/name": "kwdb", "app.kubernetes.io/instance": "orders"}
     for (kind, _name), item in world.objects.items():
         if kind == "Pod":
@@ -348,13 +345,13 @@ def test_services_select_all_pods_while_adoption_changes_labels(world: World) ->
     world["Service/sql"]["metadata"]["name"] = "sql"
     missing: list[str] = []
 
-    def served() -> None:
+    def record_services_that_lack_pods() -> None:
         pods = [item["metadata"]["labels"] for (kind, _name), item in world.objects.items() if kind == "Pod"]
         for name in ("sql", "kw", "kw-public"):
             selector = world[f"Service/{name}"]["spec"]["selector"]
             missing.extend([name] * any(not selector.items() <= labels.items() for labels in pods))
 
-    world.meanwhile = served
+    world.meanwhile = record_services_that_lack_pods
     adopt(world)
     assert missing == []
     template = world["StatefulSet/kw"]["spec"]["template"]["metadata"]["labels"]

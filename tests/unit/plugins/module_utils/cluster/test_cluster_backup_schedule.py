@@ -47,13 +47,13 @@ from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.clus
 from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.world import World
 from ansible_collections.kaiwudb.kubernetes.tests.unit.typed import NONSENSE
 
-PLACE: dict[str, Any] = {
+BUCKET: dict[str, Any] = {
     "location": "s3://backups/kaiwudb",
     "s3_access_key": "who",
     "s3_secret_key": "s3cret",
     "keep_for": "14d",
 }
-ASKED: dict[str, Any] = {"backup_schedule": "daily 02:30 Asia/Shanghai", "backup_options": PLACE}
+SCHEDULE: dict[str, Any] = {"backup_schedule": "daily 02:30 Asia/Shanghai", "backup_options": BUCKET}
 
 
 @pytest.fixture
@@ -62,79 +62,85 @@ def world(world: World, monkeypatch: pytest.MonkeyPatch) -> World:
     return world
 
 
-def deploy(world: World, options: dict[str, Any] | None = None, **how: Any) -> dict[str, Any]:
+def deploy_with_schedule(world: World, options: dict[str, Any] | None = None, **how: Any) -> dict[str, Any]:
     """Run playbook deploy with a backup schedule. C(options) has its other options."""
-    return go(world, asked=prepare_options_for_backup_pods({**ASKED, **(options or {})}), **how)
+    return go(world, asked=prepare_options_for_backup_pods({**SCHEDULE, **(options or {})}), **how)
 
 
 @pytest.fixture
 def scheduled_world(world: World) -> World:
     """Return a cluster that has a backup schedule."""
-    deploy(world)
+    deploy_with_schedule(world)
     return world
 
 
-def read_status(world: World, schedule: str = ASKED["backup_schedule"]) -> dict[str, Any]:
+def read_status(world: World, schedule: str = SCHEDULE["backup_schedule"]) -> dict[str, Any]:
     """Return the status of the cluster for an inventory with this backup schedule."""
     asked = {"name": "kw", "namespace": "db", "backup_schedule": schedule}
     return read_cluster_info(world, asked, ModuleCall("ann"))  # type: ignore[arg-type]
 
 
 def test_backup_schedule_creates_cronjob_secret_and_account(world: World) -> None:
-    made = deploy(world)
+    made = deploy_with_schedule(world)
     names = ["create/ServiceAccount/kw-backups", "create/Secret/kw-backups", "create/CronJob/kw-backups"]
     assert made["steps"] == [*names, "repair/StatefulSet/kw", "schedule/kw-backups"]
     job = world["CronJob/kw-backups"]["spec"]
     assert (job["schedule"], job["timeZone"], job["concurrencyPolicy"]) == ("30 2 * * *", "Asia/Shanghai", "Forbid")
     pod = job["jobTemplate"]["spec"]["template"]["spec"]
     assert not pod["automountServiceAccountToken"] and "s3cret" not in json.dumps(job)
-    assert json.loads(secrets.decode_secret(world["Secret/kw-backups"])["settings.json"])["options"] == PLACE
+    assert json.loads(secrets.decode_secret(world["Secret/kw-backups"])["settings.json"])["options"] == BUCKET
     assert [name for kind, name in world.objects if kind == "Job"]
-    assert deploy(world)["steps"] == go(world)["steps"] == []
+    assert deploy_with_schedule(world)["steps"] == go(world)["steps"] == []
 
 
 def test_backup_pods_get_a_cloud_role_from_account_annotations(world: World) -> None:
     role = {"eks.amazonaws.com/role-arn": "arn:aws:iam::1:role/backups"}
-    deploy(world, {"backup_account_annotations": role})
+    deploy_with_schedule(world, {"backup_account_annotations": role})
     assert world["ServiceAccount/kw-backups"]["metadata"]["annotations"].items() >= role.items()
-    assert deploy(world)["steps"] == []
+    assert deploy_with_schedule(world)["steps"] == []
 
 
-def test_new_backup_schedule_changes_cronjob_and_new_location_changes_secret(scheduled_world: World) -> None:
+def test_new_backup_time_changes_the_cronjob_and_new_location_changes_the_secret(scheduled_world: World) -> None:
     later: dict[str, Any] = {"backup_schedule": "hourly"}
-    assert deploy(scheduled_world, later)["steps"] == ["repair/CronJob/kw-backups", "repair/StatefulSet/kw"]
-    later["backup_options"] = {**PLACE, "location": "s3://other"}
-    changed = deploy(scheduled_world, later, check=True)
+    assert deploy_with_schedule(scheduled_world, later)["steps"] == [
+        "repair/CronJob/kw-backups",
+        "repair/StatefulSet/kw",
+    ]
+    later["backup_options"] = {**BUCKET, "location": "s3://other"}
+    changed = deploy_with_schedule(scheduled_world, later, check=True)
     assert changed["steps"] == ["repair/Secret/kw-backups", "schedule/kw-backups"]
     assert "s3cret" not in json.dumps(changed)
 
 
 def test_cronjob_is_annotated_only_if_the_backup_is_partial(scheduled_world: World) -> None:
     """The annotation is on the CronJob because the CronJob outlives its pods."""
-    partial = {"backup_options": {**PLACE, "tables": "shop.orders, shop.items"}}
+    partial = {"backup_options": {**BUCKET, "tables": "shop.orders, shop.items"}}
 
     def annotations() -> Any:
         return scheduled_world["CronJob/kw-backups"]["metadata"]["annotations"]
 
     assert EXCERPT not in annotations()
-    deploy(scheduled_world, partial)
+    deploy_with_schedule(scheduled_world, partial)
     assert annotations()[EXCERPT] == '{"tables": 2}'
-    assert deploy(scheduled_world, partial)["steps"] == go(scheduled_world)["steps"] == [] and annotations()[EXCERPT]
+    assert (
+        deploy_with_schedule(scheduled_world, partial)["steps"] == go(scheduled_world)["steps"] == []
+        and annotations()[EXCERPT]
+    )
     del annotations()[EXCERPT]  # as after a run that was killed there
-    assert deploy(scheduled_world, partial)["steps"] == ["schedule/kw-backups"] and annotations()[EXCERPT]
-    deploy(scheduled_world)
+    assert deploy_with_schedule(scheduled_world, partial)["steps"] == ["schedule/kw-backups"] and annotations()[EXCERPT]
+    deploy_with_schedule(scheduled_world)
     assert EXCERPT not in annotations()
 
 
 def test_status_shows_a_missing_backup_cronjob_as_drift(world: World) -> None:
     assert "create/CronJob/kw-backups" in read_status(world, "hourly")["drift"]
-    deploy(world, {"backup_schedule": "hourly"})
+    deploy_with_schedule(world, {"backup_schedule": "hourly"})
     found = read_status(world, "hourly")
     assert found["drift"] == [] and found["backup"]["schedule"].endswith("* * * * UTC")
 
 
-def test_status_without_the_right_to_read_secrets_shows_only_real_drift(world: World, deny: Any) -> None:
-    deploy(world, {"backup_options": {**PLACE, "tables": "shop.orders"}})
+def test_status_does_not_report_an_unreadable_backup_secret_as_drift(world: World, deny: Any) -> None:
+    deploy_with_schedule(world, {"backup_options": {**BUCKET, "tables": "shop.orders"}})
     deny("Secret")
     assert read_status(world)["drift"] == []
     del world.objects["CronJob", "kw-backups"]
@@ -151,8 +157,8 @@ def test_status_without_the_right_to_read_cronjobs_shows_schedule_and_last_backu
         "spec": long_ago,
     }
     now = format_utc(datetime.now(timezone.utc).timestamp())
-    word = {"at": now, "rows": 1, "size": 1, "where": "s3://backups/kaiwudb/kw-1"}
-    ended = {"terminated": {"exitCode": 0, "finishedAt": now, "message": json.dumps(word)}}
+    report = {"at": now, "rows": 1, "size": 1, "where": "s3://backups/kaiwudb/kw-1"}
+    ended = {"terminated": {"exitCode": 0, "finishedAt": now, "message": json.dumps(report)}}
     scheduled_world.objects["Pod", "kw-backups-1"] = {
         "kind": "Pod",
         "metadata": {"name": "kw-backups-1", "namespace": "db", "labels": NAMES.backup_selector},
@@ -161,11 +167,11 @@ def test_status_without_the_right_to_read_cronjobs_shows_schedule_and_last_backu
     deny("CronJob")
     found = read_status(scheduled_world)
     assert found["drift"] == [] and found["backup"]["schedule"] == "30 2 * * * Asia/Shanghai"
-    assert found["backup"]["last"]["where"] == word["where"] and not found["backup"]["overdue"]
+    assert found["backup"]["last"]["where"] == report["where"] and not found["backup"]["overdue"]
     assert read_status(scheduled_world, "hourly")["drift"]
 
 
-def test_new_schedule_is_refused_without_a_reachable_location(world: World) -> None:
+def test_new_schedule_is_refused_without_a_location_or_with_a_missing_claim(world: World) -> None:
     with refused("invalid_option", option="backup_options"):
         go(world, asked={"backup_schedule": "hourly"})
     asked = prepare_options_for_backup_pods({"backup_schedule": "hourly", "backup_claim": "disk", "backup_options": {}})
@@ -191,7 +197,7 @@ def test_new_collection_release_updates_the_backup_program(
 def test_empty_backup_schedule_deletes_its_objects(scheduled_world: World, nothing: str) -> None:
     asked = prepare_options_for_backup_pods(
         allowed_values.parse_requested_options(
-            {"name": "kw", "namespace": "db", "backup_schedule": nothing, "backup_options": PLACE}
+            {"name": "kw", "namespace": "db", "backup_schedule": nothing, "backup_options": BUCKET}
         )
     )
     ended = [f"delete/{kind}/kw-backups" for kind in ("CronJob", "Secret", "ServiceAccount")]
@@ -206,7 +212,7 @@ def test_cluster_removal_deletes_the_backup_cronjob_first(scheduled_world: World
 
 
 @pytest.mark.parametrize(("kind", "resources"), [("CronJob", ("cronjobs", "jobs")), ("Secret", ("secrets",))])
-def test_missing_backup_rights_stop_only_removal_and_schedule_changes(
+def test_account_without_backup_rights_can_deploy_but_not_change_the_schedule_or_remove(
     scheduled_world: World, deny: Any, kind: str, resources: tuple[str, ...]
 ) -> None:
     """Otherwise a CronJob, or a Secret with the keys of a bucket, would remain."""
@@ -216,8 +222,14 @@ def test_missing_backup_rights_stop_only_removal_and_schedule_changes(
     for task, asked in ((ClusterTask, {"backup_schedule": ""}), (RemovalTask, {"deletion_protection": False})):
         assert f"delete {resources[0]}" in failure(go, scheduled_world, task, asked).facts["missing"]
     if kind == "CronJob":
-        assert "patch cronjobs" in failure(deploy, scheduled_world).facts["missing"]
+        assert "patch cronjobs" in failure(deploy_with_schedule, scheduled_world).facts["missing"]
     assert {*scheduled_world.objects} == before
+
+
+def test_backup_schedule_without_the_right_to_write_secrets_is_refused(world: World, deny: Any) -> None:
+    deny("Secret", "secrets")
+    error = failure(deploy_with_schedule, world)
+    assert error.reason == "forbidden" and "patch secrets" in error.facts["missing"] and world.writes == []
 
 
 @pytest.mark.parametrize(
@@ -226,9 +238,9 @@ def test_missing_backup_rights_stop_only_removal_and_schedule_changes(
         ({"location": "/srv/backups"}, {}, "backup_location", "/srv/backups"),
         ({}, {}, "backup_location", ""),
         ({"location": "s3://backups"}, {"backup_claim": "disk"}, "backup_claim", "disk"),
-        ({**PLACE, "as_of": "-2h"}, {}, "backup_options", "as_of"),
-        ({**PLACE, "keep_for": "ever"}, {}, "backup_keep_for", "'ever'"),
-        ({**PLACE, "s3_ca_cert": "/nowhere/ca.crt"}, {}, "s3_ca_cert", "/nowhere/ca.crt"),
+        ({**BUCKET, "as_of": "-2h"}, {}, "backup_options", "as_of"),
+        ({**BUCKET, "keep_for": "ever"}, {}, "backup_keep_for", "'ever'"),
+        ({**BUCKET, "s3_ca_cert": "/nowhere/ca.crt"}, {}, "s3_ca_cert", "/nowhere/ca.crt"),
     ],
 )
 def test_options_that_scheduled_backups_cannot_use_are_refused(
@@ -328,7 +340,7 @@ def test_backup_job_has_a_deadline(schedule: str, hours: int) -> None:
     assert job["activeDeadlineSeconds"] == hours * 3600
 
 
-def test_removed_scheduling_options_are_removed_from_the_cronjob() -> None:
+def test_old_node_selector_priority_and_tolerations_are_removed_from_the_cronjob() -> None:
     """No Kubernetes node would match the old and the new node selector together."""
     live = backup_pod(node_selector={"disk": "fast"}, priority_class="important", tolerations=[{"operator": "Exists"}])
     wanted = backup_pod(node_selector={"pool": "db"})
@@ -339,14 +351,14 @@ def test_removed_scheduling_options_are_removed_from_the_cronjob() -> None:
     assert diff.find_differences(plain, {**plain, "spec": stored}) == {}, "the API server does not store empty fields"
 
 
-def refuse_backup_pods(world: World, message: str) -> None:
+def let_server_reject_backup_pods(world: World, message: str) -> None:
     """Let the API server refuse the pods of scheduled backups."""
 
-    def judge(obj: dict[str, Any]) -> None:
+    def reject_backup_pod(obj: dict[str, Any]) -> None:
         if obj["kind"] == "Pod" and "backups" in obj["metadata"]["name"]:
             raise KubeError(403, "Forbidden", message)
 
-    world.refused = judge
+    world.refused = reject_backup_pod
 
 
 @pytest.mark.parametrize(
@@ -357,19 +369,19 @@ def refuse_backup_pods(world: World, message: str) -> None:
     ],
 )
 def test_backup_pod_outside_a_limit_range_is_refused_before_changes(world: World, why: str) -> None:
-    refuse_backup_pods(world, f'pods "kw-backups" is forbidden: {why}')
+    let_server_reject_backup_pods(world, f'pods "kw-backups" is forbidden: {why}')
     with refused("api_refused", "Pod kw-backups: .* backup_resources ", untouched=world):
-        deploy(world)
+        deploy_with_schedule(world)
 
 
 def test_deploy_reports_that_the_first_backup_waits_for_quota(world: World) -> None:
     progress: list[str] = []
-    refuse_backup_pods(world, "exceeded quota: team, requested: pods=1")
-    deploy(world, show=progress.append)
+    let_server_reject_backup_pods(world, "exceeded quota: team, requested: pods=1")
+    deploy_with_schedule(world, show=progress.append)
     assert any("first backup waits" in line and "exceeded quota: team" in line for line in progress)
 
 
-def test_program_has_the_functions_that_its_cronjob_calls() -> None:
+def test_backup_program_has_the_functions_that_its_cronjob_calls() -> None:
     called = re.findall(r"scheduled\.(\w+)\(", START_SCRIPT)
     assert called == ["main", "end_meshes"] and all(callable(getattr(scheduled, name)) for name in called)
 
@@ -396,12 +408,12 @@ def test_service_mesh_proxy_is_stopped_after_the_backup(status: int) -> None:
 def test_private_ca_file_is_read_into_the_backup_options(tmp_path: Path) -> None:
     (tmp_path / "ca.crt").write_text("-----BEGIN CERTIFICATE-----")
     found = prepare_options_for_backup_pods(
-        {**ASKED, "backup_options": {**PLACE, "s3_ca_cert": str(tmp_path / "ca.crt")}}
+        {**SCHEDULE, "backup_options": {**BUCKET, "s3_ca_cert": str(tmp_path / "ca.crt")}}
     )
     assert found["backup_options"]["s3_ca"].startswith("-----BEGIN")
 
 
-def test_backup_program_fits_into_one_object_and_needs_no_installed_library(tmp_path: Path) -> None:
+def test_backup_program_fits_into_a_configmap_and_needs_no_installed_library(tmp_path: Path) -> None:
     """A Kubernetes object holds at most 1 MiB."""
     packed = packing.build_archive("program")
     assert len(packed) < 700_000

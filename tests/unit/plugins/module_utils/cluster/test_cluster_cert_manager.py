@@ -10,6 +10,7 @@ from __future__ import annotations
 import copy
 import re
 from datetime import datetime, timezone
+from functools import partial
 from typing import Any
 
 import pytest
@@ -36,24 +37,23 @@ from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.clus
     spec_over,
     statefulset,
 )
-from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.runs import go, refused
+from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.fakes import Clock
+from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.runs import go, kills, refused
 from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.world import (
-    Killed,
     World,
-    stop_clocks,
 )
 
 GENERATED, ISSUED = {"security": "generated"}, {"security": "cert_manager"}
 FINALIZE = {"operations": ["finalize"]}  # every application trusts the new CA
 
 
-class Issuing(World):
+class WorldWithCertManager(World):
     """A secure cluster with cert-manager, in which each issuer has its own CA.
 
-    C(installed) says whether its kinds exist. C(refuses) is the message of an issuer that does not issue.
+    C(installed) says whether its kinds exist. C(issuer_error) is the message of an issuer that does not issue.
     """
 
-    installed, refuses = True, ""
+    installed, issuer_error = True, ""
 
     def __init__(self, *how: Any) -> None:
         super().__init__(*how)
@@ -82,11 +82,11 @@ class Issuing(World):
             by_hand = any(condition.get("reason") == "ManuallyTriggered" for condition in status.get("conditions", ()))
             if status.get("lastFailureTime") or (status and self.issued.get(name) == wanted and not by_hand):
                 continue  # after a failure, cert-manager waits for an hour
-            if self.refuses:
+            if self.issuer_error:
                 message = "Issuing certificate as Secret does not exist"
                 item["status"] = {"conditions": [{"type": "Ready", "status": "False", "message": message}]}
                 request = {"metadata": {"name": f"{name}-1", "ownerReferences": [{"name": name}]}}
-                reason = {"type": "Ready", "status": "False", "reason": "Pending", "message": self.refuses}
+                reason = {"type": "Ready", "status": "False", "reason": "Pending", "message": self.issuer_error}
                 self._put({"kind": "CertificateRequest", **request, "status": {"conditions": [reason]}})
                 continue
             self._issue(name, wanted)
@@ -105,111 +105,95 @@ class Issuing(World):
             raise KubeError(404, "NotFound", "404 page not found")
         return super().list(kind, *args, **how)
 
-    def issuing(self) -> set[str]:
-        """Return the existing objects of cert-manager."""
+    def cert_manager_objects(self) -> set[str]:
         return {f"{kind}/{name}" for kind, name in self.objects if kind in cert_manager.KINDS or name.endswith("-tls")}
 
-    def in_force(self) -> dict[str, str]:
+    def files_in_use(self) -> dict[str, str]:
         return decode_secret(self[f"Secret/{NAMES.certificates}"])
 
 
 @pytest.fixture
-def issued_world(world: Any) -> Issuing:
-    """Return a cluster that uses the certificates of cert-manager only."""
-    found: Issuing = world()
-    go(found, asked=ISSUED)
-    go(found, asked=FINALIZE)
-    return found
+def world(clock: Clock, monkeypatch: pytest.MonkeyPatch) -> WorldWithCertManager:
+    """Create a cluster with generated certificates, whose pods load new certificates at once."""
+    monkeypatch.setattr(certificates, "_reload_and_check_certificates", lambda *_what: verdict.DONE)
+    world = WorldWithCertManager(clock)
+    go(world, asked=GENERATED)
+    return world
 
 
 @pytest.fixture
-def world(monkeypatch: pytest.MonkeyPatch) -> Any:
-    """Return a function that creates a cluster whose pods load new certificates at once."""
-    monkeypatch.setattr(certificates, "_reload_and_check_certificates", lambda *_what: verdict.DONE)
-
-    def made() -> Issuing:
-        found = Issuing(stop_clocks(monkeypatch))
-        go(found, asked=GENERATED)
-        return found
-
-    return made
+def issued_world(world: WorldWithCertManager) -> WorldWithCertManager:
+    """Return a cluster that uses the certificates of cert-manager only."""
+    go(world, asked=ISSUED)
+    go(world, asked=FINALIZE)
+    return world
 
 
 def certificate_steps(result: dict[str, Any]) -> list[str]:
     return [step for step in result["steps"] if step.startswith("certificates/")]
 
 
-def assert_settled(found: Issuing) -> None:
-    before = list(found.writes)
-    assert go(found)["steps"] == [] and found.writes == before
+def assert_next_run_writes_nothing(world: WorldWithCertManager) -> None:
+    before = list(world.writes)
+    assert go(world)["steps"] == [] and world.writes == before
 
 
-def test_cluster_switches_to_cert_manager_and_back(world: Any) -> None:
-    found = world()
-    done = go(found, asked=ISSUED)
+def test_cluster_switches_to_cert_manager_and_back(world: WorldWithCertManager) -> None:
+    done = go(world, asked=ISSUED)
     assert certificate_steps(done) == ["certificates/trust"], "applications trust the new CA before the pods use it"
-    assert_settled(found)
-    assert certificate_steps(go(found, asked=FINALIZE)) == ["certificates/replace", "certificates/distrust"]
-    assert decode_secret(found["Secret/kw-node-tls"])["tls.key"] == found.in_force()["node.key"]
-    found.issued.pop(NAMES.node)  # cert-manager renews it
-    found.settle()
-    assert certificate_steps(go(found)) == ["certificates/replace"]
-    assert_settled(found)
-    assert certificate_steps(go(found, asked={"issuer": "ClusterIssuer/company"})) == ["certificates/trust"]
-    go(found, asked=FINALIZE)
-    assert found.issuing() == {
+    assert_next_run_writes_nothing(world)
+    assert certificate_steps(go(world, asked=FINALIZE)) == ["certificates/replace", "certificates/distrust"]
+    assert decode_secret(world["Secret/kw-node-tls"])["tls.key"] == world.files_in_use()["node.key"]
+    world.issued.pop(NAMES.node)  # cert-manager renews it
+    world.settle()
+    assert certificate_steps(go(world)) == ["certificates/replace"]
+    assert_next_run_writes_nothing(world)
+    assert certificate_steps(go(world, asked={"issuer": "ClusterIssuer/company"})) == ["certificates/trust"]
+    go(world, asked=FINALIZE)
+    assert world.cert_manager_objects() == {
         "Certificate/kw-node", "Certificate/kw-root", "Secret/kw-node-tls", "Secret/kw-root-tls",
     }  # fmt: skip
-    assert_settled(found)
-    del found.objects["Secret", NAMES.ca]  # as in a cluster that was created with cert-manager
-    assert certificate_steps(go(found, asked=GENERATED)) == [], "certificates of cert-manager are still valid"
-    assert found.issuing() == set()
-    today = f"{found.now:%Y-%m-%d}"
-    assert certificate_steps(go(found, asked={"ca_since": today})) == ["certificates/authority", "certificates/trust"]
-    assert_settled(found)
+    assert_next_run_writes_nothing(world)
+    del world.objects["Secret", NAMES.ca]  # as in a cluster that was created with cert-manager
+    assert certificate_steps(go(world, asked=GENERATED)) == [], "certificates of cert-manager are still valid"
+    assert world.cert_manager_objects() == set()
+    today = f"{world.now:%Y-%m-%d}"
+    assert certificate_steps(go(world, asked={"ca_since": today})) == ["certificates/authority", "certificates/trust"]
+    assert_next_run_writes_nothing(world)
 
 
-def test_switch_killed_at_any_write_is_completed_by_the_next_run(world: Any) -> None:
-    for deadly in range(1, 60):
-        found = world()
-        found.deadly = found.calls + deadly
-        try:
-            go(found, asked=ISSUED)
-        except Killed:
-            found.dead, found.deadly = False, 0
-            found.clock.now += 3600  # the lock of the killed run expires
-            go(found, asked=ISSUED)
-            assert len(parse_certificates(found.in_force()[CA])) == 2, "the old CA is trusted until finalize"
-            assert_settled(found)
-            continue
-        assert deadly > 10
-        return
-    raise AssertionError("it never ends")
+def test_switch_to_cert_manager_killed_at_any_write_is_completed_by_the_next_run(world: WorldWithCertManager) -> None:
+    def copy_world() -> WorldWithCertManager:
+        return copy.deepcopy(world, {id(world.clock): world.clock})
+
+    for _at, killed_world in kills(copy_world, partial(go, asked=ISSUED)):
+        world.clock.now += 3600  # the lock of the killed run expires
+        go(killed_world, asked=ISSUED)
+        assert len(parse_certificates(killed_world.files_in_use()[CA])) == 2, "the old CA is trusted until finalize"
+        assert_next_run_writes_nothing(killed_world)
 
 
-def test_switch_without_installed_cert_manager_is_refused_before_changes(world: Any) -> None:
-    found = world()
-    found.installed, before = False, list(found.writes)
+def test_switch_to_cert_manager_is_refused_if_it_is_not_installed(world: WorldWithCertManager) -> None:
+    world.installed, before = False, list(world.writes)
     with refused("cert_manager_missing"):
-        go(found, asked=ISSUED)
-    assert found.writes == before
-    found.installed = True
-    go(found, asked=ISSUED)
-    found.installed = False
-    assert_settled(found)  # cert-manager was uninstalled, and its certificates stay in use
+        go(world, asked=ISSUED)
+    assert world.writes == before
+    world.installed = True
+    go(world, asked=ISSUED)
+    world.installed = False
+    assert_next_run_writes_nothing(world)  # cert-manager was uninstalled, and its certificates stay in use
     with refused("cert_manager_missing"):
-        go(found, asked=ISSUED)
+        go(world, asked=ISSUED)
 
 
-def test_error_quotes_the_issuer_that_does_not_issue(world: Any) -> None:
-    found = world()
-    asked, before = {**ISSUED, "issuer": "Issuer/company"}, found.in_force()
-    found.refuses = 'Referenced "Issuer" not found: issuer.cert-manager.io "company" not found'
+def test_error_quotes_cert_manager_if_the_issuer_is_not_found(world: WorldWithCertManager) -> None:
+    asked, before = {**ISSUED, "issuer": "Issuer/company"}, world.files_in_use()
+    world.issuer_error = 'Referenced "Issuer" not found: issuer.cert-manager.io "company" not found'
     with refused("not_issued", '"company" not found'):
-        go(found, asked=asked)
-    assert found.in_force() == before
-    found.refuses = ""
-    assert certificate_steps(go(found, asked=asked)) == ["certificates/trust"]
+        go(world, asked=asked)
+    assert world.files_in_use() == before
+    world.issuer_error = ""
+    assert certificate_steps(go(world, asked=asked)) == ["certificates/trust"]
 
 
 @pytest.mark.parametrize(
@@ -220,20 +204,20 @@ def test_error_quotes_the_issuer_that_does_not_issue(world: Any) -> None:
     ],
 )
 def test_deploy_waits_only_for_a_manually_triggered_renewal(
-    issued_world: Issuing, reason: str, steps: list[str]
+    issued_world: WorldWithCertManager, reason: str, steps: list[str]
 ) -> None:
     condition = {"type": "Issuing", "status": "True", "reason": reason}
     issued_world["Certificate/kw-node"]["status"]["conditions"].append(condition)
     assert certificate_steps(go(issued_world)) == steps
-    assert decode_secret(issued_world["Secret/kw-node-tls"])["tls.key"] == issued_world.in_force()["node.key"]
+    assert decode_secret(issued_world["Secret/kw-node-tls"])["tls.key"] == issued_world.files_in_use()["node.key"]
 
 
-def test_deploy_continues_with_a_warning_after_a_failed_certificate_renewal(issued_world: Issuing) -> None:
+def test_deploy_continues_with_a_warning_after_a_failed_certificate_renewal(issued_world: WorldWithCertManager) -> None:
     assert go(issued_world)["warnings"] == []
     status = issued_world["Certificate/kw-node"]["status"]
     status["conditions"].append({"type": "Issuing", "status": "False", "reason": "Failed", "message": "no such key"})
     status |= {"notAfter": "2027-12-19T23:04:13Z", "lastFailureTime": "2027-08-20T07:04:13Z"}
-    assert_settled(issued_world)
+    assert_next_run_writes_nothing(issued_world)
     (warning,) = go(issued_world)["warnings"]
     assert re.search("kw-node, .* 2027-12-19T23:04:13Z: no such key", warning)
 
@@ -254,17 +238,16 @@ def test_unready_certificate_is_explained_in_the_words_of_cert_manager(
     assert _explain_unready_certificate(certificate) == explanation
 
 
-def test_missing_certificate_is_requested_again_after_a_failure(world: Any) -> None:
-    found = world()
-    go(found, asked=ISSUED)
-    old = found["Certificate/kw-node"]["metadata"]["uid"]
+def test_failed_certificate_is_deleted_and_requested_again(world: WorldWithCertManager) -> None:
+    go(world, asked=ISSUED)
+    old = world["Certificate/kw-node"]["metadata"]["uid"]
     condition = {"type": "Ready", "status": "False", "message": "expired"}
-    found["Certificate/kw-node"]["status"] = {"lastFailureTime": "2026-12-17T09:00:00Z", "conditions": [condition]}
-    found.issued.pop(NAMES.node)
-    del found.objects["Secret", "kw-node-tls"]
-    go(found)
-    assert found["Certificate/kw-node"]["metadata"]["uid"] != old
-    assert_settled(found)
+    world["Certificate/kw-node"]["status"] = {"lastFailureTime": "2026-12-17T09:00:00Z", "conditions": [condition]}
+    world.issued.pop(NAMES.node)
+    del world.objects["Secret", "kw-node-tls"]
+    go(world)
+    assert world["Certificate/kw-node"]["metadata"]["uid"] != old
+    assert_next_run_writes_nothing(world)
 
 
 def test_removal_deletes_certificates_before_their_secrets() -> None:

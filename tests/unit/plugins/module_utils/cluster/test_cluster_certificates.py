@@ -25,7 +25,6 @@ from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._tls import che
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._tls.certificates import (
     CertificateAndKey,
     create_ca,
-    parse_certificates,
 )
 from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.factories import (
     NAMES,
@@ -48,15 +47,15 @@ SECURE = spec(security="generated")
 HOSTS = certificates.list_required_host_names(SECURE)
 
 
-def made_ca(at: datetime = NOW) -> CertificateAndKey:
+def new_ca(at: datetime = NOW) -> CertificateAndKey:
     return create_ca("db/kw", days=certificates.CA_DAYS, now=at)
 
 
-def files_of(ca: CertificateAndKey, at: datetime = NOW) -> dict[str, str]:
+def files_signed_by(ca: CertificateAndKey, at: datetime = NOW) -> dict[str, str]:
     return {CA: ca.certificate, **certificates.issue_leaf_certificates(SECURE, ca, at)}
 
 
-def seen(files: dict[str, str], ca: CertificateAndKey | None, at: datetime = NOW) -> Observed:
+def secure_cluster(files: dict[str, str], ca: CertificateAndKey | None, at: datetime = NOW) -> Observed:
     """Return the state of a secure cluster whose pods all have these files."""
     found = live(3, of=SECURE, at=at)
     held = {NAMES.certificates: files, **({NAMES.ca: {CA: ca.certificate, "ca.key": ca.key}} if ca else {})}
@@ -65,114 +64,125 @@ def seen(files: dict[str, str], ca: CertificateAndKey | None, at: datetime = NOW
     return replace(found.with_replaced_objects(Secret=secrets), journal=journal)
 
 
-def steps_of(view: Observed, **asked: Any) -> Any:
-    """Return the steps that change the certificates of this cluster."""
-    return planning.plan_certificates(spec_over(view, **asked), view, {})
+def certificate_steps(cluster: Observed, **asked: Any) -> Any:
+    return planning.plan_certificates(spec_over(cluster, **asked), cluster, {})
 
 
-def phases(view: Observed, **asked: Any) -> list[str]:
-    return [step.subject for step in steps_of(view, **asked)]
+def phases(cluster: Observed, **asked: Any) -> list[str]:
+    return [step.subject for step in certificate_steps(cluster, **asked)]
 
 
-def user_steps_of(view: Observed, changes: dict[str, Any] | None = None) -> Any:
-    """Return the steps for the database user of applications and its Secret."""
-    return planning.plan_application_user(spec_over(view), view, {} if changes is None else changes)
+def app_user_steps(cluster: Observed, changes: dict[str, Any] | None = None) -> Any:
+    return planning.plan_application_user(spec_over(cluster), cluster, {} if changes is None else changes)
 
 
 def test_valid_certificates_need_no_step() -> None:
-    ca = made_ca()
-    assert phases(seen(files_of(ca), ca)) == []
+    ca = new_ca()
+    assert phases(secure_cluster(files_signed_by(ca), ca)) == []
 
 
-def test_new_certificates_pass_all_checks_for_99_pods() -> None:
+def test_generated_certificates_are_valid_for_up_to_99_pods() -> None:
     hosts = certificates.list_required_host_names(spec(security="generated", replicas=99))
-    assert checks.find_certificate_faults(files_of(made_ca()), hosts, NOW) == []
+    assert checks.find_certificate_faults(files_signed_by(new_ca()), hosts, NOW) == []
+
+
+def test_certificates_are_renewed_to_contain_new_outside_hosts() -> None:
+    ca, hosts = new_ca(), ["db.example.com", "203.0.113.7", "2001:db8::7"]
+    (step,) = certificate_steps(secure_cluster(files_signed_by(ca), ca), outside_hosts=hosts)
+    assert step.subject == "renew" and all(host in step.title for host in hosts)
+    renewed = certificates.issue_leaf_certificates(spec(security="generated", outside_hosts=hosts), ca, NOW)
+    assert phases(secure_cluster({CA: ca.certificate, **renewed}, ca), outside_hosts=hosts) == []
 
 
 @pytest.mark.parametrize(("days", "expected"), [(200, []), (250, ["renew"]), (400, ["renew"])])
 def test_certificates_are_renewed_in_the_last_third_of_their_life_and_after_expiry(
     days: int, expected: list[str]
 ) -> None:
-    ca = made_ca()
-    assert phases(seen(files_of(ca), ca, NOW + days * DAY)) == expected
+    ca = new_ca()
+    assert phases(secure_cluster(files_signed_by(ca), ca, NOW + days * DAY)) == expected
 
 
 @pytest.mark.parametrize(("days", "first"), [(10, []), (400, ["certificates/renew"])])
-def test_start_after_months_renews_expired_certificates_before_the_pods(days: int, first: list[str]) -> None:
-    ca = made_ca()
-    view = seen(files_of(ca), ca, NOW + days * DAY)
-    statefulset = copied(view.existing_statefulset)
+def test_start_of_a_stopped_cluster_renews_expired_certificates_first(days: int, first: list[str]) -> None:
+    ca = new_ca()
+    cluster = secure_cluster(files_signed_by(ca), ca, NOW + days * DAY)
+    statefulset = copied(cluster.existing_statefulset)
     statefulset["spec"]["replicas"] = 0
     statefulset["metadata"]["annotations"][names.STOPPED] = (
         '{"replicas": 3, "since": "2026-12-18T20:00:00Z", "who": "ann"}'
     )
-    view = view.with_replaced_objects(StatefulSet={NAMES.name: statefulset}, Pod={})
-    steps = [step.id for step in sleep.plan_cluster_start(spec_over(view), view, PROFILES["kwdb"]).steps]
+    cluster = cluster.with_replaced_objects(StatefulSet={NAMES.name: statefulset}, Pod={})
+    steps = [step.id for step in sleep.plan_cluster_start(spec_over(cluster), cluster, PROFILES["kwdb"]).steps]
     assert [step for step in steps if not step.startswith("repair/")] == [*first, "start/kw"]
 
 
 def test_certificates_older_than_certificates_since_are_renewed_once() -> None:
-    ca = made_ca()
-    assert phases(seen(files_of(ca), ca, NOW + DAY), certificates_since="2026-12-17T10:00:00Z") == ["renew"]
-    assert phases(seen(files_of(ca, NOW + DAY), ca, NOW + DAY), certificates_since="2026-12-17T10:00:00Z") == []
+    ca = new_ca()
+    assert phases(secure_cluster(files_signed_by(ca), ca, NOW + DAY), certificates_since="2026-12-17T10:00:00Z") == [
+        "renew"
+    ]
+    assert (
+        phases(secure_cluster(files_signed_by(ca, NOW + DAY), ca, NOW + DAY), certificates_since="2026-12-17T10:00:00Z")
+        == []
+    )
     with refused("invalid_option", "future", option="certificates_since"):
-        phases(seen(files_of(ca), ca), certificates_since="2026-12-18")
+        phases(secure_cluster(files_signed_by(ca), ca), certificates_since="2026-12-18")
 
 
-def test_killed_change_of_ca_continues_with_the_next_phase() -> None:
-    old, new = made_ca(), made_ca(NOW + DAY)
-    files, later = files_of(old), NOW + DAY
+def test_interrupted_replacement_of_the_ca_continues_with_the_next_phase() -> None:
+    old, new = new_ca(), new_ca(NOW + DAY)
+    files, later = files_signed_by(old), NOW + DAY
     since = {"ca_since": "2026-12-18"}
-    assert phases(seen(files, old, later), **since) == ["authority", "trust", "replace", "distrust"]
-    assert phases(seen(files, new, later), **since) == ["trust", "replace", "distrust"]
+    assert phases(secure_cluster(files, old, later), **since) == ["authority", "trust", "replace", "distrust"]
+    assert phases(secure_cluster(files, new, later), **since) == ["trust", "replace", "distrust"]
     both = certificates.add_trusted_ca(files, new.certificate)
-    assert phases(seen(both, new, later), **since) == ["replace", "distrust"]
+    assert phases(secure_cluster(both, new, later), **since) == ["replace", "distrust"]
     replaced = {**certificates.issue_leaf_certificates(SECURE, new, later), CA: both[CA]}
-    assert phases(seen(replaced, new, later), **since) == ["distrust"]
+    assert phases(secure_cluster(replaced, new, later), **since) == ["distrust"]
     for phase in (both, replaced):
         assert checks.find_certificate_faults(phase, HOSTS, later) == []
-    assert phases(seen({**replaced, CA: new.certificate}, new, later), **since) == []
+    assert phases(secure_cluster({**replaced, CA: new.certificate}, new, later), **since) == []
 
 
 def test_old_ca_is_trusted_until_finalize() -> None:
-    old, new = made_ca(), made_ca(NOW + DAY)
-    view = seen(certificates.add_trusted_ca(files_of(new), old.certificate), new)
-    step = steps_of(view)[-1]
+    old, new = new_ca(), new_ca(NOW + DAY)
+    cluster = secure_cluster(certificates.add_trusted_ca(files_signed_by(new), old.certificate), new)
+    step = certificate_steps(cluster)[-1]
     assert (step.subject, step.operation, step.requested) == ("distrust", "finalize", False)
 
 
-def test_new_ca_waits_for_finalize_unless_certificates_have_expired() -> None:
-    old, new = made_ca(), made_ca(NOW + DAY)
+def test_switch_to_a_new_ca_waits_for_finalize_unless_certificates_have_expired() -> None:
+    old, new = new_ca(), new_ca(NOW + DAY)
     for at, expected in ((NOW + DAY, "finalize"), (NOW + 400 * DAY, "reconfigure")):
-        view = seen(certificates.add_trusted_ca(files_of(old), new.certificate), new, at)
-        first, last = steps_of(view)
+        cluster = secure_cluster(certificates.add_trusted_ca(files_signed_by(old), new.certificate), new, at)
+        first, last = certificate_steps(cluster)
         assert (first.subject, first.operation) == ("replace", expected)
         assert (last.subject, last.operation) == ("distrust", "finalize")
 
 
 def test_missing_ca_key_is_an_error_only_if_certificates_must_be_renewed() -> None:
-    files = files_of(made_ca())
-    assert phases(seen(files, None, NOW + 250 * DAY)) == []
+    files = files_signed_by(new_ca())
+    assert phases(secure_cluster(files, None, NOW + 250 * DAY)) == []
     for at, asked in ((NOW + 400 * DAY, {}), (NOW + DAY, {"certificates_since": "2026-12-18"})):
         with refused("ca_key_missing", "Nothing was changed"):
-            phases(seen(files, None, at), **asked)
+            phases(secure_cluster(files, None, at), **asked)
 
 
 def test_certificates_are_distributed_again_if_pods_may_have_missed_a_change() -> None:
-    ca = made_ca()
-    view = seen(files_of(ca), ca)
-    assert phases(replace(view, journal=replace(view.journal, certificates={"hash": "another"}))) == ["spread"]
+    ca = new_ca()
+    cluster = secure_cluster(files_signed_by(ca), ca)
+    assert phases(replace(cluster, journal=replace(cluster.journal, certificates={"hash": "another"}))) == ["spread"]
 
 
-def test_provided_certificates_are_checked_before_use() -> None:
-    ca = made_ca()
-    own = files_of(ca)
+def test_provided_certificates_are_refused_if_faulty() -> None:
+    ca = new_ca()
+    own = files_signed_by(ca)
     renamed = {key.replace("node.", "tls."): text for key, text in own.items()}
     new = observed(at=NOW, provided=renamed)
     wanted = spec(security="provided", certificates_secret="own")
     (step,) = planning.plan_certificates(wanted, new, {})
     assert step.files == own and step.operation == "create"
-    for broken in ({**renamed, "tls.key": own["client.root.key"]}, {**renamed, "ca.crt": made_ca().certificate}):
+    for broken in ({**renamed, "tls.key": own["client.root.key"]}, {**renamed, "ca.crt": new_ca().certificate}):
         error = failure(planning.plan_certificates, wanted, replace(new, provided=broken), {})
         assert error.reason == "certificates_invalid" and "PRIVATE" not in str(error.result())
     with refused("invalid_option", option="certificates_secret"):
@@ -182,41 +192,41 @@ def test_provided_certificates_are_checked_before_use() -> None:
         planning.plan_certificates(wanted, damaged, {})
 
 
-def with_secret(view: Observed, secret: dict[str, Any]) -> Observed:
+def with_secret(cluster: Observed, secret: dict[str, Any]) -> Observed:
     """Return the state with one more Secret, or with another Secret of this name."""
-    return view.with_replaced_objects(Secret={**view.objects["Secret"], secret["metadata"]["name"]: secret})
+    return cluster.with_replaced_objects(Secret={**cluster.objects["Secret"], secret["metadata"]["name"]: secret})
 
 
 def test_connection_secret_is_updated_when_a_ca_is_added() -> None:
-    ca = made_ca()
-    view = seen(files_of(ca), ca)
-    assert [step.id for step in user_steps_of(view)] == [f"account/{NAMES.app}"]
-    view = with_secret(view, manifests.build_connection_secret(SECURE, "word", ca.certificate))
-    assert user_steps_of(view) == []
-    newer = certificates.add_trusted_ca(files_of(ca), made_ca().certificate)
-    view = with_secret(view, manifests.build_secret(SECURE, NAMES.certificates, newer))
-    assert [step.id for step in user_steps_of(view)] == [f"repair/Secret/{NAMES.app}"]
+    ca = new_ca()
+    cluster = secure_cluster(files_signed_by(ca), ca)
+    assert [step.id for step in app_user_steps(cluster)] == [f"account/{NAMES.app}"]
+    cluster = with_secret(cluster, manifests.build_connection_secret(SECURE, "word", ca.certificate))
+    assert app_user_steps(cluster) == []
+    newer = certificates.add_trusted_ca(files_signed_by(ca), new_ca().certificate)
+    cluster = with_secret(cluster, manifests.build_secret(SECURE, NAMES.certificates, newer))
+    assert [step.id for step in app_user_steps(cluster)] == [f"repair/Secret/{NAMES.app}"]
 
 
 def test_password_edited_in_the_secret_is_set_in_the_database() -> None:
     """Otherwise applications would be locked out, and a leaked password would stay valid."""
-    ca = made_ca()
-    view = seen(files_of(ca), ca)
+    ca = new_ca()
+    cluster = secure_cluster(files_signed_by(ca), ca)
     app = manifests.build_connection_secret(SECURE, "old: word/", ca.certificate)
 
-    def written(password: str) -> Observed:
-        return with_secret(view, {**app, "data": {**app["data"], **secrets.encode_secret({"password": password})}})
+    def with_password(password: str) -> Observed:
+        return with_secret(cluster, {**app, "data": {**app["data"], **secrets.encode_secret({"password": password})}})
 
-    (only_a_line_end,) = user_steps_of(written("old: word/\n"))
+    (only_a_line_end,) = app_user_steps(with_password("old: word/\n"))
     assert only_a_line_end.id == f"repair/Secret/{NAMES.app}"
     changes: dict[str, Any] = {}
-    (step,) = user_steps_of(written("new: word/"), changes)
+    (step,) = app_user_steps(with_password("new: word/"), changes)
     assert step.id == f"account/{NAMES.app}" and "new: word" not in repr(step)
     assert changes == {"user/app password": ("(set)", "(another one)")}
     with refused("invalid_option", "72 bytes"):
-        user_steps_of(written("x" * 73))
+        app_user_steps(with_password("x" * 73))
 
-    ctx = context(Client(Clock()), written("new: word/\n"), spec_over(view))
+    ctx = context(Client(Clock()), with_password("new: word/\n"), spec_over(cluster))
     statements: list[Any] = []
     ctx.sql_session = lambda *question: statements.append(question) or []  # type: ignore[method-assign, func-returns-value, assignment]
     ctx.refresh_objects = lambda: None  # type: ignore[method-assign, assignment]
@@ -227,57 +237,64 @@ def test_password_edited_in_the_secret_is_set_in_the_database() -> None:
 
 
 def test_plans_and_messages_contain_no_private_key() -> None:
-    ca = made_ca()
-    seen_, wanted = observed(at=NOW, provided=files_of(ca)), spec(security="provided", certificates_secret="own")
-    steps = planning.plan_certificates(wanted, seen_, changes := {})
+    ca = new_ca()
+    cluster, wanted = (
+        observed(at=NOW, provided=files_signed_by(ca)),
+        spec(security="provided", certificates_secret="own"),
+    )
+    steps = planning.plan_certificates(wanted, cluster, changes := {})
     assert "PRIVATE" not in repr(steps) + repr(changes) + repr([step.to_module_result() for step in steps])
-    assert len(parse_certificates(ca.certificate)) == 1
 
 
-def provided(files: dict[str, str], given: dict[str, str], at: datetime, since: datetime | None = None) -> Observed:
-    """Return the state of a cluster with the user's own certificates.
-
-    Args:
-        files: The certificates that are in use, and C(since) when.
-        given: The certificates in the user's Secret now.
-    """
-    view = seen(files, None, at)
+def cluster_with_provided_files(
+    files: dict[str, str], given: dict[str, str], at: datetime, since: datetime | None = None
+) -> Observed:
+    """Return a cluster that has used C(files) from the time C(since) on, while the user's Secret has C(given)."""
+    cluster = secure_cluster(files, None, at)
     noted = {
         "hash": certificates.hash_certificate_files(files),
         **({"since": since.strftime(UTC_FORMAT)} if since else {}),
     }
-    return replace(view, provided=given, journal=replace(view.journal, certificates=noted))
+    return replace(cluster, provided=given, journal=replace(cluster.journal, certificates=noted))
 
 
-def automatic(view: Observed) -> list[str]:
-    """Return the phases that playbook deploy does without being asked."""
-    steps = steps_of(view, security="provided", certificates_secret="own")
+def phases_without_finalize(cluster: Observed) -> list[str]:
+    steps = certificate_steps(cluster, security="provided", certificates_secret="own")
     return [step.subject for step in steps if step.operation == "reconfigure"]
 
 
-def test_provided_ca_is_trusted_before_certificates_change() -> None:
-    old, new = made_ca(), made_ca(NOW + DAY)
-    files, given = files_of(old), files_of(new, NOW + DAY)
+def test_new_provided_ca_is_trusted_at_once_but_used_only_when_certificates_near_expiry() -> None:
+    old, new = new_ca(), new_ca(NOW + DAY)
+    files, given = files_signed_by(old), files_signed_by(new, NOW + DAY)
     both = certificates.add_trusted_ca(files, new.certificate)
-    assert automatic(provided(files, given, NOW + 2 * DAY)) == ["trust"], "applications get the new CA first"
+    assert phases_without_finalize(cluster_with_provided_files(files, given, NOW + 2 * DAY)) == ["trust"], (
+        "applications get the new CA first"
+    )
     for days, expected in ((30, []), (240, []), (245, ["replace"])):  # a third of 366 days before the end
-        assert automatic(provided(both, given, NOW + days * DAY, since=NOW + 2 * DAY)) == expected
-    assert automatic(provided(both, given, NOW + 250 * DAY, since=NOW + 249 * DAY)) == []
-    assert automatic(provided(both, given, NOW + 256 * DAY, since=NOW + 249 * DAY)) == ["replace"]
-    assert automatic(provided(files, given, NOW + 340 * DAY)) == ["trust", "replace"]
+        assert (
+            phases_without_finalize(cluster_with_provided_files(both, given, NOW + days * DAY, since=NOW + 2 * DAY))
+            == expected
+        )
+    assert (
+        phases_without_finalize(cluster_with_provided_files(both, given, NOW + 250 * DAY, since=NOW + 249 * DAY)) == []
+    )
+    assert phases_without_finalize(
+        cluster_with_provided_files(both, given, NOW + 256 * DAY, since=NOW + 249 * DAY)
+    ) == ["replace"]
+    assert phases_without_finalize(cluster_with_provided_files(files, given, NOW + 340 * DAY)) == ["trust", "replace"]
 
 
-def test_expired_old_ca_is_removed_without_finalize() -> None:
-    old, new = create_ca("db/kw", days=30, now=NOW), made_ca()
-    view = seen(certificates.add_trusted_ca(files_of(new), old.certificate), new, NOW + 31 * DAY)
-    assert [step.operation for step in steps_of(view)] == ["reconfigure"]
+def test_expired_old_ca_is_distrusted_without_finalize() -> None:
+    old, new = create_ca("db/kw", days=30, now=NOW), new_ca()
+    cluster = secure_cluster(certificates.add_trusted_ca(files_signed_by(new), old.certificate), new, NOW + 31 * DAY)
+    assert [step.operation for step in certificate_steps(cluster)] == ["reconfigure"]
 
 
 def test_generated_ca_is_replaced_long_before_it_expires() -> None:
-    ca = made_ca()
-    assert phases(seen(files_of(ca, NOW + 2900 * DAY), ca, NOW + 2900 * DAY)) == []
+    ca = new_ca()
+    assert phases(secure_cluster(files_signed_by(ca, NOW + 2900 * DAY), ca, NOW + 2900 * DAY)) == []
     late = NOW + 2950 * DAY
-    assert phases(seen(files_of(ca, late), ca, late)) == ["authority", "trust", "replace", "distrust"]
+    assert phases(secure_cluster(files_signed_by(ca, late), ca, late)) == ["authority", "trust", "replace", "distrust"]
 
 
 @pytest.mark.parametrize(
@@ -285,17 +302,17 @@ def test_generated_ca_is_replaced_long_before_it_expires() -> None:
     [(364, "for 1 day"), (363, "for 2 days"), (366, "expired 1 day ago (!)"), (367, "expired 2 days ago (!)")],
 )
 def test_status_shows_how_long_certificates_are_valid(days: int, validity: str) -> None:
-    ca = made_ca()
-    view = seen(files_of(ca), ca, NOW + days * DAY)
-    headline = format_status_lines(context(Client(Clock()), view, spec_over(view)), [], None, [])[0]
+    ca = new_ca()
+    cluster = secure_cluster(files_signed_by(ca), ca, NOW + days * DAY)
+    headline = format_status_lines(context(Client(Clock()), cluster, spec_over(cluster)), [], None, [])[0]
     assert headline.endswith(f" · generated certificates {validity}")
 
 
 def test_status_names_the_day_from_which_the_new_ca_is_used() -> None:
-    old, new = made_ca(), made_ca(NOW + DAY)
-    both = certificates.add_trusted_ca(files_of(old), new.certificate)
+    old, new = new_ca(), new_ca(NOW + DAY)
+    both = certificates.add_trusted_ca(files_signed_by(old), new.certificate)
     for at, shown in ((NOW + 30 * DAY, f"from {NOW + 243 * DAY:%Y-%m-%d} on"), (NOW + 300 * DAY, "still trusted")):
-        view = provided(both, files_of(new, NOW + DAY), at, since=NOW + 2 * DAY)
-        asked = spec_over(view, security="provided", certificates_secret="own")
-        lines = format_status_lines(context(Client(Clock()), view, asked), [], None, [])
+        cluster = cluster_with_provided_files(both, files_signed_by(new, NOW + DAY), at, since=NOW + 2 * DAY)
+        asked = spec_over(cluster, security="provided", certificates_secret="own")
+        lines = format_status_lines(context(Client(Clock()), cluster, asked), [], None, [])
         assert [shown in line for line in lines if line.startswith("  CA")] == [True]

@@ -20,7 +20,7 @@ from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.clus
     plan,
     spec,
 )
-from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.runs import KW, failure, go, refused
+from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.runs import KW, go, refused
 from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.world import World
 
 HOST = "kw-public.db.svc.cluster.local"
@@ -42,15 +42,15 @@ def test_connection_secret_of_an_insecure_cluster_has_no_password() -> None:
 
 
 def test_password_with_special_characters_is_escaped_in_every_connection_string() -> None:
-    word = r"a/b:c@d?e&f=g\h %+"
-    keys = AppConnection("h", 1, user="o'neil@x", password=word, sslmode="verify-full").secret_entries()
-    assert keys["password"] == word
-    uri = urlsplit(keys["uri"])
-    assert (unquote(uri.username or ""), unquote(uri.password or ""), uri.hostname) == ("o'neil@x", word, "h")
-    query = parse_qs(urlsplit(keys["jdbc-uri"].removeprefix("jdbc:")).query)
-    assert query == {"user": ["o'neil@x"], "password": [word], "sslmode": ["verify-full"]}
-    assert "+" not in keys["jdbc-uri"], "drivers do not decode a plus sign"
-    assert keys["pgpass"] == r"h:1:defaultdb:o'neil@x:a/b\:c@d?e&f=g\\h %+" + "\n"
+    password = r"a/b:c@d?e&f=g\h %+"
+    entries = AppConnection("h", 1, user="o'neil@x", password=password, sslmode="verify-full").secret_entries()
+    assert entries["password"] == password
+    uri = urlsplit(entries["uri"])
+    assert (unquote(uri.username or ""), unquote(uri.password or ""), uri.hostname) == ("o'neil@x", password, "h")
+    query = parse_qs(urlsplit(entries["jdbc-uri"].removeprefix("jdbc:")).query)
+    assert query == {"user": ["o'neil@x"], "password": [password], "sslmode": ["verify-full"]}
+    assert "+" not in entries["jdbc-uri"], "drivers do not decode a plus sign"
+    assert entries["pgpass"] == r"h:1:defaultdb:o'neil@x:a/b\:c@d?e&f=g\\h %+" + "\n"
 
 
 def test_edited_connection_secret_is_repaired_and_its_values_stay_hidden() -> None:
@@ -82,7 +82,7 @@ def test_connection_secret_is_recreated_and_removed_with_the_cluster(world: Worl
     assert "Secret/kw-app" in next(step["title"] for step in gone["plan"]["steps"] if step["id"] == "remove/objects")
 
 
-def test_connection_secret_of_another_owner_is_not_changed(world: World) -> None:
+def test_foreign_secret_with_the_name_of_the_connection_secret_is_refused(world: World) -> None:
     world["Secret/kw-app"]["metadata"]["labels"] = {"app": "theirs"}
     with refused("foreign_object", "Secret kw-app", untouched=world):
         go(world)
@@ -94,13 +94,6 @@ def test_deploy_without_the_right_to_read_secrets_warns_and_continues(world: Wor
     assert (result["did"], world.writes, result["remaining"]) == ("nothing to do", [], [])
     (warning,) = result["warnings"]
     assert "may not read Secrets in namespace db" in warning
-
-
-def test_backup_schedule_without_the_right_to_write_secrets_is_refused(world: World, deny: Any) -> None:
-    deny("Secret", "secrets")
-    schedule = {"backup_schedule": "hourly", "backup_options": {"location": "s3://b/k", "s3_secret_key": "s3cret"}}
-    error = failure(go, world, asked=schedule)
-    assert error.reason == "forbidden" and "patch secrets" in error.facts["missing"] and world.writes == []
 
 
 def test_status_without_the_right_to_read_secrets_shows_no_drift(world: World, deny: Any) -> None:

@@ -13,6 +13,7 @@ from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.spec.d
     build_merge_patch,
     find_differences,
     find_differing_paths,
+    merge_overrides,
 )
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._engine.profiles import PROFILES
 from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.factories import spec
@@ -20,7 +21,7 @@ from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.clus
 
 
 @pytest.mark.parametrize(
-    ("desired", "live", "found"),
+    ("desired", "live", "expected"),
     [
         ({"a": 1}, {"a": 1, "added by the server": 2}, {}),
         ({"a": 1}, {"a": 2}, {"a": (2, 1)}),
@@ -41,14 +42,14 @@ from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.clus
         ({"a": False}, {}, {"a": (None, False)}),
     ],
 )
-def test_only_fields_that_the_manifest_sets_are_compared(desired: Any, live: Any, found: dict[str, Any]) -> None:
-    assert find_differences(desired, live) == found
+def test_only_fields_that_the_manifest_sets_are_compared(desired: Any, live: Any, expected: dict[str, Any]) -> None:
+    assert find_differences(desired, live) == expected
 
 
 @pytest.mark.parametrize("name", ["selector", "matchLabels", "data"])
 def test_additional_key_in_a_selector_is_a_difference(name: str) -> None:
-    found = find_differences({"spec": {name: {"a": "1"}}}, {"spec": {name: {"a": "1", "b": "2"}}})
-    assert found == {f"spec.{name}.b": ("2", None)}
+    differences = find_differences({"spec": {name: {"a": "1"}}}, {"spec": {name: {"a": "1", "b": "2"}}})
+    assert differences == {f"spec.{name}.b": ("2", None)}
 
 
 @pytest.mark.parametrize("name", ["requests", "limits", "capacity"])
@@ -81,7 +82,7 @@ def test_patch_contains_only_differences(desired: Any, live: Any, patch: dict[st
 
 
 @pytest.mark.parametrize(
-    ("one", "other", "found"),
+    ("one", "other", "expected"),
     [
         ({"a": 1}, {"a": 1}, set()),
         ({"a": 1}, {"a": 2}, {"a"}),
@@ -94,12 +95,12 @@ def test_patch_contains_only_differences(desired: Any, live: Any, patch: dict[st
         ({"limits": {"cpu": "0.5"}}, {"limits": {"cpu": "500m"}}, set()),
     ],
 )
-def test_differing_paths_are_the_same_in_both_directions(one: Any, other: Any, found: set[str]) -> None:
-    assert [find_differing_paths(*pair) for pair in ((one, other), (other, one))] == [found, found]
+def test_differing_paths_are_the_same_in_both_directions(one: Any, other: Any, expected: set[str]) -> None:
+    assert [find_differing_paths(*pair) for pair in ((one, other), (other, one))] == [expected, expected]
 
 
 @pytest.mark.parametrize("index", range(5))
-def test_patch_restores_the_manifest_and_keeps_fields_of_others(index: int) -> None:
+def test_patch_undoes_manual_edits_and_keeps_fields_that_others_added(index: int) -> None:
     wanted = manifests.build_cluster_objects(spec(ui="nodeport"), PROFILES["kwdb"])[index]
     live = copy.deepcopy(wanted)
     live["metadata"]["annotations"] = {"added": "by others"}
@@ -113,3 +114,27 @@ def test_patch_restores_the_manifest_and_keeps_fields_of_others(index: int) -> N
     merge(live, build_merge_patch(wanted, live))
     assert find_differences(wanted, live) == {} and live["metadata"]["annotations"]["added"] == "by others"
     assert "spec" not in live or live["spec"]["clusterIPs"] == ["10.0.0.1"]
+
+
+@pytest.mark.parametrize(
+    ("base", "overrides", "result"),
+    [
+        ({"a": 1, "b": 2}, {"b": 3, "c": 4}, {"a": 1, "b": 3, "c": 4}),
+        ({"a": {"b": 1, "c": 2}}, {"a": {"c": None}}, {"a": {"b": 1}}),
+        ({"a": 1}, {"a": None, "b": None}, {}),
+        ([{"name": "a", "x": 1}, {"name": "b"}], [{"name": "a", "y": 2}, {"name": "c"}], [{"name": "a", "x": 1, "y": 2}, {"name": "b"}, {"name": "c"}]),
+        ([1, 2], [3], [3]), ([{"name": "a"}], [{"key": "b"}], [{"key": "b"}]), ([], [{"name": "a"}], [{"name": "a"}]),
+        ({"a": {"b": 1}}, {"a": 5}, {"a": 5}), (1, 2, 2),
+    ],
+)  # fmt: skip
+def test_overrides_are_merged_into_dictionaries_and_into_lists_of_named_items(
+    base: Any, overrides: Any, result: Any
+) -> None:
+    assert merge_overrides(base, overrides) == result
+
+
+def test_merging_overrides_changes_neither_of_its_inputs() -> None:
+    base: dict[str, Any] = {"a": [{"name": "x", "d": {}}]}
+    overrides: dict[str, Any] = {"a": [{"name": "x", "d": {"e": 1}}]}
+    merge_overrides(base, overrides)["a"][0]["d"]["f"] = 2
+    assert base == {"a": [{"name": "x", "d": {}}]} and overrides == {"a": [{"name": "x", "d": {"e": 1}}]}

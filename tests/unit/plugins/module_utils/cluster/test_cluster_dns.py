@@ -47,7 +47,7 @@ def planned_domain(world: LivingWorld, corefile: str, **asked: Any) -> str | Non
     ],
 )
 def test_domain_is_read_from_the_corefile(text: str, domain: str) -> None:
-    assert dns.parse_corefile_domains(text) == [domain][: len(domain)]
+    assert dns.parse_corefile_domains(text) == ([domain] if domain else [])
 
 
 def test_default_domain_is_kept_if_coredns_serves_several_domains(world: LivingWorld) -> None:
@@ -69,7 +69,7 @@ def test_default_domain_is_kept_if_coredns_serves_several_domains(world: LivingW
         ("", ""),
     ],
 )
-def test_domain_is_read_from_the_search_list_of_a_pod(text: str, domain: str) -> None:
+def test_domain_is_read_from_the_resolv_conf_of_a_pod(text: str, domain: str) -> None:
     assert dns.parse_cluster_domain(text, "db") == domain
 
 
@@ -78,7 +78,7 @@ def test_new_cluster_uses_the_domain_in_the_corefile(world: LivingWorld) -> None
     assert planned_domain(world, COREFILE, cluster_domain="cluster.local") is None
 
 
-def test_unexpected_domain_in_a_pod_stops_deploy_before_initialization(world: LivingWorld) -> None:
+def test_deploy_stops_before_initialization_if_pods_have_another_dns_domain(world: LivingWorld) -> None:
     world.domain = "corp.internal"
     with refuses_option("cluster_domain", "Run again with cluster_domain=corp.internal"):
         go(world, asked=NEW_CLUSTER)

@@ -16,7 +16,7 @@ from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.clus
 
 
 @pytest.fixture
-def empty(world: World) -> World:
+def no_cluster(world: World) -> World:
     """Remove everything except the Kubernetes nodes and the namespace."""
     world.objects = {key: item for key, item in world.objects.items() if key[0] in ("Node", "Namespace")}
     return world
@@ -28,7 +28,7 @@ def create(world: World, *, check: bool = False, **requested: Any) -> dict[str, 
     return go(world, asked={**new_cluster, **requested}, check=check)
 
 
-def refuse_objects(world: World, what: str, message: str, bad: str = "", status: int = 422) -> list[dict[str, Any]]:
+def let_server_reject(world: World, what: str, message: str, bad: str = "", status: int = 422) -> list[dict[str, Any]]:
     """Let the API server refuse objects that contain a text. Return the list that records all tried objects.
 
     Args:
@@ -37,32 +37,32 @@ def refuse_objects(world: World, what: str, message: str, bad: str = "", status:
     """
     tried: list[dict[str, Any]] = []
 
-    def judge(obj: dict[str, Any]) -> None:
+    def reject(obj: dict[str, Any]) -> None:
         tried.append(obj)
         kind, name = obj["kind"], obj["metadata"]["name"]
         if what in (kind, f"{kind}/{name}") and bad in json.dumps(obj):
             raise KubeError(status, "Invalid", message.format(name=name), "patch", kind)
 
-    world.refused = judge
+    world.refused = reject
     return tried
 
 
 @pytest.mark.parametrize(
     ("families", "works"), [(["IPv6"], False), (["IPv6", "IPv4"], False), (["IPv4", "IPv6"], True)]
 )
-def test_new_cluster_is_refused_if_services_prefer_ipv6(empty: World, families: list[str], works: bool) -> None:
-    tried = empty._tried
+def test_new_cluster_is_refused_if_services_prefer_ipv6(no_cluster: World, families: list[str], works: bool) -> None:
+    tried = no_cluster._tried
 
     def with_families(obj: dict[str, Any]) -> dict[str, Any]:
         made = tried(obj)
         return {**made, "spec": {**made["spec"], "ipFamilies": families}} if obj["kind"] == "Service" else made
 
-    empty._tried = with_families  # type: ignore[method-assign]
+    no_cluster._tried = with_families  # type: ignore[method-assign]
     if works:
-        assert create(empty, check=True)["plan"]["steps"]
+        assert create(no_cluster, check=True)["plan"]["steps"]
         return
-    with refused("address_family", untouched=empty):
-        create(empty)
+    with refused("address_family", untouched=no_cluster):
+        create(no_cluster)
 
 
 @pytest.mark.parametrize("check", [True, False])
@@ -78,45 +78,45 @@ def test_new_cluster_is_refused_if_services_prefer_ipv6(empty: World, families: 
     ],
 )
 def test_error_for_a_refused_object_names_the_option_and_nothing_is_changed(
-    empty: World, requested: dict[str, Any], what: str, bad: str, check: bool
+    no_cluster: World, requested: dict[str, Any], what: str, bad: str, check: bool
 ) -> None:
     """The option is found even if the server's message names no field: without it, the server accepts the object."""
-    refuse_objects(empty, what, 'It "{name}" is invalid: Invalid value', bad)
+    let_server_reject(no_cluster, what, 'It "{name}" is invalid: Invalid value', bad)
     message = f"{what.replace('/', ' ')}.*: Invalid value"
-    with refused("invalid_option", message, untouched=empty, option=next(iter(requested))):
-        create(empty, check=check, **requested)
-    assert empty.counts["dry_runs"] > 0
+    with refused("invalid_option", message, untouched=no_cluster, option=next(iter(requested))):
+        create(no_cluster, check=check, **requested)
+    assert no_cluster.counts["dry_runs"] > 0
 
 
-def test_refused_option_changes_nothing_in_an_existing_cluster(world: World) -> None:
-    refuse_objects(world, "StatefulSet", "a valid label must be other", "a b")
+def test_option_that_the_api_server_rejects_changes_nothing_in_an_existing_cluster(world: World) -> None:
+    let_server_reject(world, "StatefulSet", "a valid label must be other", "a b")
     with refused("invalid_option", "valid label", untouched=world, option="pod_labels"):
         go(world, asked={"pod_labels": {"team": "a b"}})
 
 
-def test_server_error_does_not_count_as_a_refused_object(empty: World) -> None:
-    refuse_objects(empty, "StatefulSet", "etcdserver: request timed out", status=500)
+def test_api_server_timeout_in_a_dry_run_is_not_reported_as_an_invalid_object(no_cluster: World) -> None:
+    let_server_reject(no_cluster, "StatefulSet", "etcdserver: request timed out", status=500)
     with pytest.raises(TaskError, match=r"^patch StatefulSet: etcdserver: request timed out"):
-        create(empty)
+        create(no_cluster)
 
 
-def test_error_for_a_pod_refused_by_a_policy_names_no_option(empty: World) -> None:
+def test_error_for_a_pod_refused_by_a_policy_names_no_option(no_cluster: World) -> None:
     """Policies check the pods of a StatefulSet only when its controller creates them.
 
     Therefore the dry run also creates a pod.
     """
-    tried = refuse_objects(empty, "Pod", 'violates PodSecurity "restricted:latest"', status=403)
-    with refused("api_refused", 'Pod kw: violates .*latest"', untouched=empty, option=None):
-        create(empty, local_pv_prepare="none")
+    tried = let_server_reject(no_cluster, "Pod", 'violates PodSecurity "restricted:latest"', status=403)
+    with refused("api_refused", 'Pod kw: violates .*latest"', untouched=no_cluster, option=None):
+        create(no_cluster, local_pv_prepare="none")
     mounts = {item["name"] for item in tried[-1]["spec"]["containers"][0]["volumeMounts"]}
     assert mounts <= {volume["name"] for volume in tried[-1]["spec"]["volumes"]}
 
 
-def test_new_cluster_is_refused_if_hostpath_volumes_are_forbidden(empty: World) -> None:
-    refuse_objects(empty, "Pod", "hostPath volumes", '"hostPath"', 403)
-    with refused("api_refused", "Pod kw.volume-0: hostPath", untouched=empty):
-        create(empty)
-    assert "volume/kw-0" in create(empty, check=True, local_pv_prepare="ssh")["steps"]
+def test_new_cluster_is_refused_if_hostpath_volumes_are_forbidden(no_cluster: World) -> None:
+    let_server_reject(no_cluster, "Pod", "hostPath volumes", '"hostPath"', 403)
+    with refused("api_refused", "Pod kw.volume-0: hostPath", untouched=no_cluster):
+        create(no_cluster)
+    assert "volume/kw-0" in create(no_cluster, check=True, local_pv_prepare="ssh")["steps"]
 
 
 @pytest.mark.parametrize(
@@ -128,16 +128,16 @@ def test_new_cluster_is_refused_if_hostpath_volumes_are_forbidden(empty: World) 
     ],
 )
 def test_dry_run_ignores_errors_that_are_not_about_the_object(
-    empty: World, kind: str, status: int, message: str
+    no_cluster: World, kind: str, status: int, message: str
 ) -> None:
-    refuse_objects(empty, kind, message, status=status)
-    found = create(empty, check=True)
-    assert "create/StatefulSet/kw" in found["steps"] and empty.writes == []
+    let_server_reject(no_cluster, kind, message, status=status)
+    found = create(no_cluster, check=True)
+    assert "create/StatefulSet/kw" in found["steps"] and no_cluster.writes == []
     assert any(message in line for line in found["progress"]) is (status == 400)
 
 
 def test_full_quota_does_not_prevent_pod_restarts(world: World) -> None:
-    refuse_objects(world, "Pod", "exceeded quota: pods=3", status=403)
+    let_server_reject(world, "Pod", "exceeded quota: pods=3", status=403)
     assert go(world, asked={"cache": ".1"}, check=True)["steps"][-1] == "reconfigure/kw-0"
 
 
@@ -151,7 +151,7 @@ def test_restart_with_more_memory_is_refused_if_it_exceeds_the_quota(
     for name in ("kw-0", "kw-1", "kw-2"):
         world.objects["Pod", name]["spec"]["containers"][0]["resources"] = {"limits": {"memory": "4Gi"}}
     amounts = f"requested: limits.memory=8Gi, used: limits.memory={used}, limited: limits.memory={limited}"
-    refuse_objects(world, "Pod", f'pods "{{name}}" is forbidden: exceeded quota: team, {amounts}', status=403)
+    let_server_reject(world, "Pod", f'pods "{{name}}" is forbidden: exceeded quota: team, {amounts}', status=403)
     if fits:
         assert go(world, asked={"memory": "8Gi"}, check=True)["steps"][-1] == "reconfigure/kw-0"
         return
@@ -168,7 +168,7 @@ def test_new_pods_are_refused_if_the_quota_has_no_room_for_all(
     if replicas == 3:
         world.objects = {key: item for key, item in world.objects.items() if key[0] in ("Node", "Namespace")}
 
-    def judge(obj: dict[str, Any]) -> None:
+    def reject(obj: dict[str, Any]) -> None:
         if obj["kind"] != "Pod" or obj["metadata"]["name"] != "kw-dry-run":
             return
         containers = obj["spec"]["containers"]
@@ -180,7 +180,7 @@ def test_new_pods_are_refused_if_the_quota_has_no_room_for_all(
             figures = f"requested: limits.cpu={sum(amounts)}, used: limits.cpu={used}, limited: limits.cpu=5"
             raise KubeError(403, "Forbidden", f'pods "kw-dry-run" is forbidden: exceeded quota: team, {figures}')
 
-    world.refused = judge
+    world.refused = reject
     with refused("api_refused", "exceeded quota: team.*kubectl describe quota", untouched=world):
         create(world, **given) if replicas == 3 else go(world, asked={"replicas": 4})
 
@@ -196,22 +196,22 @@ def test_new_pods_are_refused_if_the_quota_has_no_room_for_all(
     ],
 )
 def test_new_cluster_is_refused_if_a_quota_has_no_room_for_pods_or_claims(
-    empty: World, hard: dict[str, str], used: dict[str, str], figures: str
+    no_cluster: World, hard: dict[str, str], used: dict[str, str], figures: str
 ) -> None:
     team = {"metadata": {"name": "team"}, "spec": {"hard": hard}, "status": {"hard": hard, "used": used}}
     jobs = {**team, "spec": {"hard": {"pods": "0"}, "scopes": ["Terminating"]}, "status": {"hard": {"pods": "0"}}}
-    empty.objects["ResourceQuota", "team"], empty.objects["ResourceQuota", "jobs"] = team, jobs
+    no_cluster.objects["ResourceQuota", "team"], no_cluster.objects["ResourceQuota", "jobs"] = team, jobs
     if not figures:
-        assert "create/StatefulSet/kw" in create(empty, check=True, storage_size="10Gi")["steps"]
+        assert "create/StatefulSet/kw" in create(no_cluster, check=True, storage_size="10Gi")["steps"]
         return
-    with refused("api_refused", f"^kw-0, kw-1, kw-2 .*quota team .*{figures}", untouched=empty):
-        create(empty, storage_size="10Gi")
+    with refused("api_refused", f"^kw-0, kw-1, kw-2 .*quota team .*{figures}", untouched=no_cluster):
+        create(no_cluster, storage_size="10Gi")
 
 
-def test_error_names_only_the_option_that_exceeds_the_limit_range(empty: World) -> None:
+def test_error_names_only_the_option_that_exceeds_the_limit_range(no_cluster: World) -> None:
     """The LimitRange requires both limits. Only the memory is too large."""
 
-    def judge(obj: dict[str, Any]) -> None:
+    def reject(obj: dict[str, Any]) -> None:
         if obj["kind"] == "Pod" and obj["metadata"]["name"] == "kw-dry-run":
             limits = obj["spec"]["containers"][0].get("resources", {}).get("limits", {})
             wrong = [] if "cpu" in limits else ["maximum cpu usage per Pod is 2.  No limit is specified"]
@@ -220,61 +220,61 @@ def test_error_names_only_the_option_that_exceeds_the_limit_range(empty: World) 
                 why = f"[{', '.join(wrong)}]" if wrong[1:] else wrong[0]
                 raise KubeError(403, "Forbidden", f'pods "kw-dry-run" is forbidden: {why}')
 
-    empty.refused = judge
+    no_cluster.refused = reject
     with refused("invalid_option", "Pod kw: maximum memory", option="memory"):
-        create(empty, cpu="500m", memory="2Gi")
+        create(no_cluster, cpu="500m", memory="2Gi")
 
 
-def test_storage_size_above_the_limit_range_is_refused(empty: World) -> None:
+def test_storage_size_above_the_limit_range_is_refused(no_cluster: World) -> None:
     why = "maximum storage usage per PersistentVolumeClaim is 5Gi, but request is 7Gi"
-    refuse_objects(empty, "PersistentVolumeClaim", why, '"7Gi"', status=403)
-    with refused("invalid_option", "PersistentVolumeClaim .*5Gi", untouched=empty, option="storage_size"):
-        create(empty, storage_size="7Gi")
+    let_server_reject(no_cluster, "PersistentVolumeClaim", why, '"7Gi"', status=403)
+    with refused("invalid_option", "PersistentVolumeClaim .*5Gi", untouched=no_cluster, option="storage_size"):
+        create(no_cluster, storage_size="7Gi")
 
 
-def test_limit_range_is_checked_for_database_pods_but_not_for_helper_pods(empty: World) -> None:
+def test_limit_range_refuses_database_pods_while_helper_pods_adapt_to_it(no_cluster: World) -> None:
     why = "minimum cpu usage per Container is 100m, but request is 10m"
-    refuse_objects(empty, "Pod", why, '"cpu": "10m"', status=403)
-    assert create(empty, check=True, cpu="2")["plan"]["steps"]
-    refuse_objects(empty, "Pod", why, '"cpu": "2"', status=403)
+    let_server_reject(no_cluster, "Pod", why, '"cpu": "10m"', status=403)
+    assert create(no_cluster, check=True, cpu="2")["plan"]["steps"]
+    let_server_reject(no_cluster, "Pod", why, '"cpu": "2"', status=403)
     with refused("invalid_option", "minimum cpu", option="cpu"):
-        create(empty, check=True, cpu="2")
-    refuse_objects(empty, "Pod", "maximum cpu usage per Pod is 2.  No limit is specified", status=403)
+        create(no_cluster, check=True, cpu="2")
+    let_server_reject(no_cluster, "Pod", "maximum cpu usage per Pod is 2.  No limit is specified", status=403)
     with refused("api_refused", "memory and cpu"):
-        create(empty)
+        create(no_cluster)
 
 
 def test_dry_run_includes_only_objects_that_will_change(world: World) -> None:
     assert go(world)["requests"]["dry_runs"] == 0
-    tried = refuse_objects(world, "", "")
+    tried = let_server_reject(world, "", "")
     del world.objects["Service", "kw-public"]
     assert go(world)["steps"] == ["create/Service/kw-public"]
     assert [obj["metadata"]["name"] for obj in tried] == ["kw-public"]
 
 
-def test_objects_are_checked_in_namespace_default_before_their_namespace_exists(empty: World) -> None:
-    del empty.objects["Namespace", "db"]
-    tried = refuse_objects(empty, "StatefulSet", "{name} is odd", "a b")
-    with refused("invalid_option", r"StatefulSet kw: kw is odd\.", untouched=empty, option="pod_labels"):
-        create(empty, create_namespace=True, pod_labels={"team": "a b"})
+def test_objects_are_checked_in_namespace_default_before_their_namespace_exists(no_cluster: World) -> None:
+    del no_cluster.objects["Namespace", "db"]
+    tried = let_server_reject(no_cluster, "StatefulSet", "{name} is odd", "a b")
+    with refused("invalid_option", r"StatefulSet kw: kw is odd\.", untouched=no_cluster, option="pod_labels"):
+        create(no_cluster, create_namespace=True, pod_labels={"team": "a b"})
     places = {(obj["metadata"].get("namespace"), obj["metadata"]["name"].endswith("-dry-run")) for obj in tried}
     assert places == {(None, False), ("default", True)}
 
 
-def test_namespace_is_created_first_if_objects_cannot_be_checked_in_default(empty: World) -> None:
-    del empty.objects["Namespace", "db"]
+def test_namespace_is_created_first_if_objects_cannot_be_checked_in_default(no_cluster: World) -> None:
+    del no_cluster.objects["Namespace", "db"]
 
-    def judge(obj: dict[str, Any]) -> None:
+    def reject(obj: dict[str, Any]) -> None:
         if obj["metadata"].get("namespace") == "default":
             why = 'User "ansible" cannot patch resource "services" in the namespace "default"'
             raise KubeError(403, "Forbidden", why)
         if obj["kind"] == "StatefulSet" and "a b" in json.dumps(obj):
             raise KubeError(422, "Invalid", "wrong")
 
-    empty.refused = judge
+    no_cluster.refused = reject
     requested: Any = {"create_namespace": True, "pod_labels": {"team": "a b"}}
-    (line,) = create(empty, check=True, **requested)["progress"]
+    (line,) = create(no_cluster, check=True, **requested)["progress"]
     assert "db" in line and "default" in line
     with refused("invalid_option", "wrong", option="pod_labels", changed=True, steps=["create/Namespace/db"]):
-        create(empty, **requested)
-    assert empty.writes == ["create Namespace/db"]
+        create(no_cluster, **requested)
+    assert no_cluster.writes == ["create Namespace/db"]

@@ -43,7 +43,7 @@ from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.clus
     volume,
 )
 from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.fakes import Client, Clock
-from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.runs import go, refused
+from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.runs import go
 
 ZONED = [kube_node("a1", zone="a"), kube_node("a2", zone="a"), kube_node("b1", zone="b"), kube_node("c1", zone="c")]
 REGION = {"topology.kubernetes.io/region": "eu-1"}
@@ -52,7 +52,7 @@ REGION = {"topology.kubernetes.io/region": "eu-1"}
 # ---- placement of volumes
 
 
-def test_placement_explains_the_choice_of_each_node() -> None:
+def test_volume_placement_gives_a_reason_for_each_kubernetes_node() -> None:
     found = choose_kube_nodes(spec(), range(4), (), ZONED)
     assert [(choice.node, choice.zone) for choice in found.values()] == [
         ("a1", "a"),
@@ -83,7 +83,7 @@ def test_plan_with_new_volumes_shows_their_placement() -> None:
     ]
 
 
-def test_plan_without_new_volumes_shows_no_placement() -> None:
+def test_plan_without_new_volumes_shows_no_placement_table() -> None:
     found = plan(live())
     assert found.placement == () and found.to_module_result()["placement"] == [] and format_volume_table(()) == []
 
@@ -121,11 +121,6 @@ def test_new_cluster_gets_a_locality_if_its_nodes_have_zones(
     assert decide_locality(spec(**asked), nodes).locality == value
 
 
-def test_locality_zone_is_refused_without_local_volumes() -> None:
-    with refused("invalid_option", option="locality"):
-        spec(storage="dynamic", locality="zone")
-
-
 def test_new_cluster_gets_its_topology_configmap_before_its_pods() -> None:
     wanted = decide_locality(spec(), ZONED)
     found = plan_of(wanted, observed(), ZONED)
@@ -138,7 +133,7 @@ def test_new_cluster_gets_its_topology_configmap_before_its_pods() -> None:
     assert "create/ConfigMap/kw-topology" not in ids(plan_of(spec(), observed(), ZONED))
 
 
-def topology_cluster(**more: Any) -> Any:
+def cluster_in_three_zones(**more: Any) -> Any:
     made, places = decide_locality(spec(), ZONED), ["a1", "b1", "c1"]
     localities = {f"kw-{number}": f"zone={place[0]}" for number, place in enumerate(places)}
     volumes = [volume(number, place, uid=f"claim-{number}", **stamped(number)) for number, place in enumerate(places)]
@@ -146,8 +141,8 @@ def topology_cluster(**more: Any) -> Any:
 
 
 def test_scale_out_updates_the_topology_configmap_without_restarts() -> None:
-    assert ids(plan(topology_cluster())) == []
-    found = plan(topology_cluster(), nodes=ZONED, replicas=4)
+    assert ids(plan(cluster_in_three_zones())) == []
+    found = plan(cluster_in_three_zones(), nodes=ZONED, replicas=4)
     assert ids(found) == ["volume/kw-3", "repair/ConfigMap/kw-topology", "scale_out/kw-3"]
     step = found.steps[1]
     assert step.operation == "scale_out" and step.patch == {"data": {"kw-3": "zone=a\n"}}
@@ -158,7 +153,7 @@ def test_scale_out_updates_the_topology_configmap_without_restarts() -> None:
 
 def test_topology_configmap_keeps_the_zone_of_a_missing_kubernetes_node() -> None:
     others = [node for node in ZONED if node["metadata"]["name"] != "b1"]
-    found = plan(topology_cluster(), nodes=[*others, kube_node("d1", zone="d")], replicas=4)
+    found = plan(cluster_in_three_zones(), nodes=[*others, kube_node("d1", zone="d")], replicas=4)
     assert found.steps[1].patch == {"data": {"kw-3": "zone=d\n"}}
 
 
@@ -172,7 +167,7 @@ def test_scale_out_removes_pods_that_no_longer_exist_from_the_topology_configmap
     assert repair.patch == {"data": data}
 
 
-def test_cluster_of_an_earlier_release_gets_no_topology_configmap() -> None:
+def test_cluster_without_locality_gets_no_topology_configmap_when_it_grows() -> None:
     seen = live()
     wanted = spec_over(seen, replicas=4)
     assert wanted.locality is None
@@ -189,14 +184,14 @@ def test_locality_that_is_enabled_later_restarts_the_pods() -> None:
 # ---- start of a pod
 
 
-def command_of(**asked: Any) -> list[str]:
+def start_command(**asked: Any) -> list[str]:
     pod = pod_template.build_pod_template(spec(**asked), PROFILES["kwdb"], supports_sleep_action=True)
     return pod["spec"]["containers"][0]["command"]
 
 
 def start_arguments(tmp_path: Path, text: str | None, locality: str = "zone") -> list[str]:
     """Return the arguments with which the engine would start."""
-    command = command_of(locality=locality)
+    command = start_command(locality=locality)
     assert command[0] == "/bin/sh" and command[4] == "/kaiwudb/bin/kwbase"
     if text is not None:
         (tmp_path / "kw-1").write_text(text)
@@ -211,15 +206,15 @@ def start_arguments(tmp_path: Path, text: str | None, locality: str = "zone") ->
 
 
 def test_pod_starts_the_database_with_its_locality(tmp_path: Path) -> None:
-    plain = command_of()
+    plain = start_command()
     assert start_arguments(tmp_path, "region=eu-1,zone=a\n") == [*plain[1:], "--locality=region=eu-1,zone=a"]
     assert start_arguments(tmp_path, "zone=a") == [*plain[1:], "--locality=zone=a"]
 
 
-def test_locality_node_makes_each_pod_a_separate_region(tmp_path: Path) -> None:
+def test_option_locality_node_gives_each_pod_its_own_region(tmp_path: Path) -> None:
     """REBALANCE of KWDB 3.2.1 uses the last region, and needs a different one for each node."""
     assert start_arguments(tmp_path, "region=eu-1,zone=a\n", "node")[-1] == "--locality=region=eu-1,zone=a,region=kw-1"
-    assert command_of(locality="zone") != command_of(locality="node")
+    assert start_command(locality="zone") != start_command(locality="node")
 
 
 @pytest.mark.parametrize("text", [None, ""])
@@ -228,7 +223,7 @@ def test_pod_without_known_locality_starts_the_database_without_one(tmp_path: Pa
 
 
 def test_locality_in_extra_args_takes_precedence() -> None:
-    command = command_of(locality="zone", extra_args=["--locality=rack=7"])
+    command = start_command(locality="zone", extra_args=["--locality=rack=7"])
     assert command[0] == "/kaiwudb/bin/kwbase" and command[-1] == "--locality=rack=7"
 
 
@@ -259,7 +254,7 @@ def test_check_mode_shows_placement_and_topology_configmap_and_writes_nothing() 
 )
 def test_lost_topology_configmap_is_recreated_by_a_run_without_options(steps: list[str]) -> None:
     """Otherwise new pods would start without their zone. Kubernetes nodes are listed only if the topology is lost."""
-    client = zoned_server(*(item for kind in topology_cluster().objects.values() for item in kind.values()))
+    client = zoned_server(*(item for kind in cluster_in_three_zones().objects.values() for item in kind.values()))
     if steps == ["create/ConfigMap/kw-topology"]:
         del client.objects["ConfigMap", "kw-topology"]
     elif steps:
@@ -276,7 +271,7 @@ def test_lost_topology_configmap_is_recreated_by_a_run_without_options(steps: li
 
 def test_upgrade_recreates_a_lost_topology_configmap_before_pods_restart() -> None:
     found = plan(
-        topology_cluster(without=["ConfigMap/kw-topology"]),
+        cluster_in_three_zones(without=["ConfigMap/kw-topology"]),
         nodes=ZONED,
         image="kwdb/kwdb:3.2.2",
         operations=["upgrade"],

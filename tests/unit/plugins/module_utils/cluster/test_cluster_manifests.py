@@ -37,11 +37,11 @@ def pod_spec(**asked: Any) -> Object:
     return template(**asked)["spec"]
 
 
-def database(**asked: Any) -> Object:
+def database_container(**asked: Any) -> Object:
     return pod_spec(**asked)["containers"][0]
 
 
-def objects(**asked: Any) -> dict[str, Object]:
+def cluster_objects(**asked: Any) -> dict[str, Object]:
     of = spec(**asked)
     return {
         f"{item['kind']}/{item['metadata']['name']}": item
@@ -52,13 +52,13 @@ def objects(**asked: Any) -> dict[str, Object]:
 # ---- objects beside the StatefulSet
 
 
-def test_default_services_budget_and_service_account() -> None:
-    found = objects()
+def test_default_options_give_two_services_a_disruption_budget_and_a_service_account() -> None:
+    found = cluster_objects()
     sql = {"name": "sql", "port": 26257, "targetPort": 26257, "protocol": "TCP"}
     http = {"name": "http", "port": 8080, "targetPort": 8080, "protocol": "TCP"}
     brpc = {"name": "brpc", "port": 27257, "targetPort": 27257, "protocol": "TCP"}
-    early = {"clusterIP": "None", "publishNotReadyAddresses": True}
-    assert found["Service/kw"]["spec"] == {**early, "selector": POD_LABELS, "ports": [sql, http, brpc]}
+    headless = {"clusterIP": "None", "publishNotReadyAddresses": True}
+    assert found["Service/kw"]["spec"] == {**headless, "selector": POD_LABELS, "ports": [sql, http, brpc]}
     assert found["Service/kw-public"]["spec"] == {"type": "ClusterIP", "selector": POD_LABELS, "ports": [sql, http]}
     budget = found["PodDisruptionBudget/kw-budget"]["spec"]
     broken = {"unhealthyPodEvictionPolicy": "AlwaysAllow"}  # otherwise, a node with a broken pod could not be drained
@@ -70,7 +70,7 @@ def test_default_services_budget_and_service_account() -> None:
 
 
 def test_service_options_set_types_ports_and_annotations() -> None:
-    found = objects(service_type="NodePort", sql_node_port=30257, service_annotations={"a": "b"}, sql_port=1, http_port=2, brpc_port=3,
+    found = cluster_objects(service_type="NodePort", sql_node_port=30257, service_annotations={"a": "b"}, sql_port=1, http_port=2, brpc_port=3,
                     ui="nodeport", ui_node_port=30080)  # fmt: skip
     public = found["Service/kw-public"]
     assert public["spec"]["type"] == "NodePort" and public["metadata"]["annotations"] == {**KEPT_BY_ARGO, "a": "b"}
@@ -81,19 +81,11 @@ def test_service_options_set_types_ports_and_annotations() -> None:
         "ports": [{"name": "http", "port": 2, "targetPort": 2, "protocol": "TCP", "nodePort": 30080}]}  # fmt: skip
 
 
-def test_object_and_port_names_do_not_contain_kwbase() -> None:
-    """A Service of that name would set KWBASE_PORT in every pod of the namespace."""
-    assert not [
-        name for name in [*objects(ui="nodeport"), statefulset()["metadata"]["name"]] if name.endswith("kwbase")
-    ]
-    assert pod_spec()["enableServiceLinks"] is False
-
-
 @pytest.mark.parametrize("engine", ["kwdb2", "bini"])
 def test_engine_without_brpc_gets_no_brpc_port(engine: str) -> None:
-    found = objects(engine=engine)["Service/kw"]["spec"]["ports"]
+    found = cluster_objects(engine=engine)["Service/kw"]["spec"]["ports"]
     assert [port["name"] for port in found] == ["sql", "http"]
-    container = database(engine=engine)
+    container = database_container(engine=engine)
     assert [port["name"] for port in container["ports"]] == ["sql", "http"]
     assert not any("brpc" in word for word in container["command"])
 
@@ -115,7 +107,7 @@ def test_statefulset_has_given_replicas_and_storage() -> None:
     assert "storageClassName" not in statefulset(spec(storage="dynamic"))["spec"]["volumeClaimTemplates"][0]["spec"]
 
 
-def test_default_pod_has_exactly_these_fields() -> None:
+def test_default_options_give_the_expected_pod_spec() -> None:
     made = pod_spec()
     container = made.pop("containers")[0]
     assert made == {
@@ -146,7 +138,7 @@ def test_default_pod_has_exactly_these_fields() -> None:
 
 
 def test_read_only_root_file_system_gets_writable_tmp() -> None:
-    def at_tmp(**asked: Any) -> list[str]:
+    def volumes_at_tmp(**asked: Any) -> list[str]:
         made = pod_spec(**asked)
         names = [item["name"] for item in made["containers"][0]["volumeMounts"] if item["mountPath"] == "/tmp"]
         assert names == [item["name"] for item in made.get("volumes", ()) if item["name"] in names]
@@ -154,9 +146,11 @@ def test_read_only_root_file_system_gets_writable_tmp() -> None:
 
     mounted = {"name": "kaiwudb", "volumeMounts": [{"name": "tmp", "mountPath": "/tmp"}]}
     own = {"containers": [mounted], "volumes": [{"name": "tmp", "emptyDir": {}}]}
-    assert at_tmp() == [] and at_tmp(run_as="restricted") == at_tmp(security="generated") == ["kaiwudb-tmp"]
-    assert at_tmp(container_security_context={"readOnlyRootFilesystem": True}) == ["kaiwudb-tmp"]
-    assert at_tmp(run_as="restricted", pod_overrides={"spec": own}) == ["tmp"]
+    assert volumes_at_tmp() == [] and volumes_at_tmp(run_as="restricted") == volumes_at_tmp(security="generated") == [
+        "kaiwudb-tmp"
+    ]
+    assert volumes_at_tmp(container_security_context={"readOnlyRootFilesystem": True}) == ["kaiwudb-tmp"]
+    assert volumes_at_tmp(run_as="restricted", pod_overrides={"spec": own}) == ["tmp"]
 
 
 def test_restricted_user_has_another_file_system_group_than_root() -> None:
@@ -173,34 +167,36 @@ def test_join_list_does_not_depend_on_number_of_replicas(replicas: int) -> None:
 
 
 def test_single_node_starts_without_join_list() -> None:
-    command = database(single_node=True)["command"]
+    command = database_container(single_node=True)["command"]
     assert command[1] == "start-single-node" and not any(word.startswith(("--join", "--brpc-addr")) for word in command)
 
 
 def test_pre_stop_runs_sleep_command_if_server_has_no_sleep_action() -> None:
     container = statefulset(spec(pre_stop_seconds=7), sleep_action=False)["spec"]["template"]["spec"]["containers"][0]
     assert container["lifecycle"] == {"preStop": {"exec": {"command": ["sleep", "7"]}}}
-    assert "lifecycle" not in database(pre_stop_seconds=0)
+    assert "lifecycle" not in database_container(pre_stop_seconds=0)
 
 
 def test_cpu_and_memory_become_requests_and_limits() -> None:
     amounts = {"cpu": "2", "memory": "1Gi"}
-    assert database(**amounts)["resources"] == {"requests": amounts, "limits": amounts}
-    assert database(memory="1Gi")["resources"] == {"requests": {"memory": "1Gi"}, "limits": {"memory": "1Gi"}}
-    assert database(cpu="2", resources={"requests": {"cpu": "1"}})["resources"] == {"requests": {"cpu": "1"}}
-    assert "resources" not in database()
+    assert database_container(**amounts)["resources"] == {"requests": amounts, "limits": amounts}
+    assert database_container(memory="1Gi")["resources"] == {"requests": {"memory": "1Gi"}, "limits": {"memory": "1Gi"}}
+    assert database_container(cpu="2", resources={"requests": {"cpu": "1"}})["resources"] == {"requests": {"cpu": "1"}}
+    assert "resources" not in database_container()
 
 
-def test_engine_sets_binary_data_path_and_privileges() -> None:
-    old = database(engine="kwdb2")
+def test_option_engine_decides_binary_data_path_and_privileges() -> None:
+    old = database_container(engine="kwdb2")
     assert old["securityContext"] == {"privileged": True} and old["command"][0] == "/kaiwudb/bin/kwbase"
-    assert database(engine="kwdb2", container_security_context={"runAsUser": 0})["securityContext"] == {"runAsUser": 0}
-    bini = database(engine="bini")
+    assert database_container(engine="kwdb2", container_security_context={"runAsUser": 0})["securityContext"] == {
+        "runAsUser": 0
+    }
+    bini = database_container(engine="bini")
     assert bini["command"][0] == "/bini/bini" and bini["volumeMounts"][0]["mountPath"] == "/bini/data"
     assert [entry["name"] for entry in bini["env"]] == ["POD_NAME"] and "securityContext" not in bini
 
 
-def container(**fields: Any) -> Object:
+def with_container(**fields: Any) -> Object:
     """Return the part of a pod template that has these fields of the database container."""
     return {"spec": {"containers": [{"name": "kaiwudb", **fields}]}}
 
@@ -213,20 +209,20 @@ HOST = "kw.db.svc.cluster.local"
 PREFERRED = {"labelSelector": {"matchLabels": POD_LABELS}, "topologyKey": "kubernetes.io/hostname"}
 # For each option a value, and what the pod template then has: words of the start command, or fields.
 CHANGES: dict[str, tuple[Any, list[str] | Object]] = {
-    "engine": ("kwdb2", container(securityContext={"privileged": True})),
-    "image": ("x:9", container(image="x:9")),
-    "image_pull_policy": ("Always", container(imagePullPolicy="Always")),
+    "engine": ("kwdb2", with_container(securityContext={"privileged": True})),
+    "image": ("x:9", with_container(image="x:9")),
+    "image_pull_policy": ("Always", with_container(imagePullPolicy="Always")),
     "image_pull_secrets": (["a", "b"], {"spec": {"imagePullSecrets": [{"name": "a"}, {"name": "b"}]}}),
     "binary": ("/b", ["/b"]),
     "single_node": (True, ["start-single-node"]),
     "single_replica": (True, ["start-single-replica"]),
-    "cpu": ("2", container(resources={"limits": {"cpu": "2"}})),
-    "memory": ("1Gi", container(resources={"requests": {"memory": "1Gi"}})),
-    "resources": ({"limits": {"cpu": "1"}}, container(resources={"limits": {"cpu": "1"}})),
+    "cpu": ("2", with_container(resources={"limits": {"cpu": "2"}})),
+    "memory": ("1Gi", with_container(resources={"requests": {"memory": "1Gi"}})),
+    "resources": ({"limits": {"cpu": "1"}}, with_container(resources={"limits": {"cpu": "1"}})),
     "cache": ("64MiB", ["--cache=64MiB"]),
     "max_sql_memory": ("65MiB", ["--max-sql-memory=65MiB"]),
     "extra_args": (["--a", "--b"], ["--a", "--b"]),
-    "env": ({"A": 1}, container(env=[{"name": "A", "value": "1"}])),
+    "env": ({"A": 1}, with_container(env=[{"name": "A", "value": "1"}])),
     "sql_port": (5, ["--listen-addr=0.0.0.0:5", f"--advertise-addr=$(POD_NAME).{HOST}:5", f"--join=kw-0.{HOST}:5,kw-1.{HOST}:5,kw-2.{HOST}:5"]),
     "http_port": (6, ["--http-addr=0.0.0.0:6"]),
     "brpc_port": (7, ["--brpc-addr=0.0.0.0:7"]),
@@ -240,28 +236,30 @@ CHANGES: dict[str, tuple[Any, list[str] | Object]] = {
     "pod_labels": ({"a": "b"}, {"metadata": {"labels": {"a": "b"}}}),
     "pod_annotations": ({"a": "b"}, with_annotations(a="b")),
     "restart_id": ("1", with_annotations(**{"kaiwudb.kubernetes/restart-id": "1"})),
-    "run_as": ("restricted", container(securityContext={"runAsNonRoot": True})),
+    "run_as": ("restricted", with_container(securityContext={"runAsNonRoot": True})),
     "pod_security_context": ({"fsGroup": 1}, {"spec": {"securityContext": {"fsGroup": 1}}}),
-    "container_security_context": ({"runAsUser": 1}, container(securityContext={"runAsUser": 1})),
+    "container_security_context": ({"runAsUser": 1}, with_container(securityContext={"runAsUser": 1})),
     "priority_class": ("high", {"spec": {"priorityClassName": "high"}}),
-    "pre_stop_seconds": (9, container(lifecycle={"preStop": {"sleep": {"seconds": 9}}})),
+    "pre_stop_seconds": (9, with_container(lifecycle={"preStop": {"sleep": {"seconds": 9}}})),
     "termination_grace_period": (8, {"spec": {"terminationGracePeriodSeconds": 8}}),
     "pod_overrides": ({"spec": {"hostNetwork": True}}, {"spec": {"hostNetwork": True}}),
 }  # fmt: skip
 
 
 @pytest.mark.parametrize("option", CHANGES)
-def test_template_option_changes_pod_template(option: str) -> None:
+def test_each_pod_option_shows_up_in_the_pod_template(option: str) -> None:
     value, expected = CHANGES[option]
     if isinstance(expected, list):
-        assert {*database(**{option: value})["command"]} >= {*expected} and not {*database()["command"]} & {*expected}
+        assert {*database_container(**{option: value})["command"]} >= {*expected} and not {
+            *database_container()["command"]
+        } & {*expected}
     else:
         changed, usual = template(**{option: value}), template()
         assert merge_overrides(changed, expected) == changed and merge_overrides(usual, expected) != usual
 
 
 def test_port_options_change_the_ports_of_the_container() -> None:
-    ports = database(sql_port=5, http_port=6, brpc_port=7)["ports"]
+    ports = database_container(sql_port=5, http_port=6, brpc_port=7)["ports"]
     assert [port["containerPort"] for port in ports] == [5, 6, 7]
 
 
@@ -284,28 +282,6 @@ def test_user_labels_do_not_replace_the_collections_own() -> None:
 
 
 # ---- overrides
-
-
-@pytest.mark.parametrize(
-    ("base", "over", "result"),
-    [
-        ({"a": 1, "b": 2}, {"b": 3, "c": 4}, {"a": 1, "b": 3, "c": 4}),
-        ({"a": {"b": 1, "c": 2}}, {"a": {"c": None}}, {"a": {"b": 1}}),
-        ({"a": 1}, {"a": None, "b": None}, {}),
-        ([{"name": "a", "x": 1}, {"name": "b"}], [{"name": "a", "y": 2}, {"name": "c"}], [{"name": "a", "x": 1, "y": 2}, {"name": "b"}, {"name": "c"}]),
-        ([1, 2], [3], [3]), ([{"name": "a"}], [{"key": "b"}], [{"key": "b"}]), ([], [{"name": "a"}], [{"name": "a"}]),
-        ({"a": {"b": 1}}, {"a": 5}, {"a": 5}), (1, 2, 2),
-    ],
-)  # fmt: skip
-def test_pod_override_merges_maps_and_named_lists(base: Any, over: Any, result: Any) -> None:
-    assert merge_overrides(base, over) == result
-
-
-def test_pod_override_changes_neither_of_its_inputs() -> None:
-    base: Object = {"a": [{"name": "x", "d": {}}]}
-    over: Object = {"a": [{"name": "x", "d": {"e": 1}}]}
-    merge_overrides(base, over)["a"][0]["d"]["f"] = 2
-    assert base == {"a": [{"name": "x", "d": {}}]} and over == {"a": [{"name": "x", "d": {"e": 1}}]}
 
 
 def test_pod_overrides_change_container_and_add_sidecar() -> None:
@@ -347,7 +323,7 @@ def test_clusters_of_same_name_in_two_namespaces_share_no_volume_or_directory() 
     assert one["metadata"]["labels"] != other["metadata"]["labels"]
 
 
-def test_claim_for_wiping_is_bound_to_its_volume() -> None:
+def test_claim_for_erasing_a_volume_is_bound_to_that_volume() -> None:
     made = volume_manifests.build_erasure_claim(
         NAMES, 2, volume_manifests.build_local_volume(spec(storage_size="7Gi"), 2, "w3"), "now"
     )
@@ -358,7 +334,7 @@ def test_claim_for_wiping_is_bound_to_its_volume() -> None:
     }  # fmt: skip
 
 
-def test_journal_lease_and_namespace_have_exactly_these_fields() -> None:
+def test_journal_configmap_lock_lease_and_namespace_have_the_expected_manifests() -> None:
     assert manifests.build_journal_configmap(NAMES, {"journal": "{}"}) == {
         "apiVersion": "v1", "kind": "ConfigMap", "data": {"journal": "{}"},
         "metadata": {"name": "kw-journal", "namespace": "db", "labels": LABELS, "annotations": KEPT_BY_ARGO},

@@ -26,11 +26,11 @@ def plan_of_steps(*ids: str) -> Plan:
     return Plan("", tuple(Step(step_id, "") for step_id in ids))
 
 
-def verbs(plan: Plan) -> list[str]:
+def needed_rights(plan: Plan) -> list[str]:
     return [f"{verb} {resource}" for verb, resource, _group, _namespaced in missing_rights.rights_for_plan(plan)]
 
 
-RUN = ["create leases", "patch leases", "patch configmaps"]
+RIGHTS_OF_EVERY_RUN = ["create leases", "patch leases", "patch configmaps"]
 
 
 @pytest.mark.parametrize(
@@ -53,22 +53,22 @@ RUN = ["create leases", "patch leases", "patch configmaps"]
         ("return/w3", "create pods/exec"), ("restore/window", "create pods/exec"), ("whole/w3", "create pods/exec"),
     ],
 )  # fmt: skip
-def test_run_checks_the_kubernetes_rights_of_its_steps(step: str, needed: str) -> None:
-    found = verbs(plan_of_steps(step))
-    assert found[:3] == RUN and {*needed.split(", ")} <= {*found[3:]}
+def test_each_kind_of_step_requires_its_kubernetes_rights(step: str, needed: str) -> None:
+    found = needed_rights(plan_of_steps(step))
+    assert found[:3] == RIGHTS_OF_EVERY_RUN and {*needed.split(", ")} <= {*found[3:]}
 
 
 def test_local_volume_needs_the_right_to_create_pods_only_if_a_pod_prepares_it() -> None:
     for prepare, wanted in (("pod", True), ("ssh", False), ("none", False)):
         grown = plan(replicas=4, local_pv_prepare=prepare)
         alone = replace(grown, steps=tuple(step for step in grown.steps if step.id == "volume/kw-3"))
-        assert ("create pods" in verbs(alone)) is wanted and "patch persistentvolumes" in verbs(alone)
+        assert ("create pods" in needed_rights(alone)) is wanted and "patch persistentvolumes" in needed_rights(alone)
 
 
 def test_scale_in_needs_rights_to_volumes_and_pods_only_for_local_volumes() -> None:
     """A local volume is marked, and then archived or erased by a pod. Volumes of a storage class need neither."""
     local, dynamic = (
-        verbs(plan(live(4, of=spec(replicas=4, storage=kind)), replicas=3)) for kind in ("local", "dynamic")
+        needed_rights(plan(live(4, of=spec(replicas=4, storage=kind)), replicas=3)) for kind in ("local", "dynamic")
     )
     assert {"patch persistentvolumes", "delete persistentvolumes", "create pods"} <= set(local)
     assert not {"patch persistentvolumes", "delete persistentvolumes", "create pods"} & set(dynamic)
@@ -85,10 +85,10 @@ def test_rights_to_cluster_wide_resources_are_checked_without_a_namespace() -> N
     everywhere = {resource for _verb, resource, _group, namespaced in needed if not namespaced}
     assert everywhere == {"persistentvolumes", "namespaces", "nodes"}
     assert not everywhere & {resource for _verb, resource, _group, namespaced in needed if namespaced}
-    assert verbs(plan_of_steps("close")) == RUN, "what is over needs only what every run needs"
+    assert needed_rights(plan_of_steps("close")) == RIGHTS_OF_EVERY_RUN, "this step only writes the journal"
 
 
-def test_each_right_is_checked_once_and_in_its_scope(clock: Clock) -> None:
+def test_each_right_is_checked_once_either_in_the_namespace_or_cluster_wide(clock: Clock) -> None:
     client = Client(clock)
     missing_rights.refuse_missing_rights(client, plan_of(spec(), observed()), "db")  # type: ignore[arg-type]
     assert len(client.asked) == len(set(client.asked))
@@ -96,7 +96,7 @@ def test_each_right_is_checked_once_and_in_its_scope(clock: Clock) -> None:
 
 
 @pytest.mark.parametrize(("minor", "wanted"), [("34+", {"get"}), ("35", {"get", "create"})])
-def test_exec_needs_the_verbs_of_the_servers_version(
+def test_exec_needs_the_verb_create_from_kubernetes_1_35_on(
     clock: Clock, monkeypatch: pytest.MonkeyPatch, minor: str, wanted: set[str]
 ) -> None:
     client = Client(clock)

@@ -21,18 +21,17 @@ from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.clus
     spec,
     spec_over,
 )
-from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.runs import go, refused
+from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.fakes import Clock
+from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.runs import go, kills, refused
 from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.world import (
-    Killed,
     World,
-    stop_clocks,
 )
 
 ON, OFF = {"monitoring": "pod_monitor"}, {"monitoring": "none"}
 OBJECTS = ["ConfigMap/kw-dashboard", "PodMonitor/kw", "PrometheusRule/kw"]
 
 
-class Watched(World):
+class WorldWithPrometheus(World):
     """A world with the Prometheus Operator.
 
     C(operator) says whether its kinds exist. C(listed) has the kinds that were listed.
@@ -47,39 +46,39 @@ class Watched(World):
         return super().list(kind, *args, **how)
 
     @property
-    def watching(self) -> list[str]:
+    def monitoring_objects(self) -> list[str]:
         return sorted(name for name in map("/".join, self.objects) if name in OBJECTS)
 
 
 @pytest.fixture
-def world(monkeypatch: pytest.MonkeyPatch) -> Watched:
+def world(clock: Clock) -> WorldWithPrometheus:
     """Create a settled cluster that remembers its options."""
-    world = Watched(stop_clocks(monkeypatch))
+    world = WorldWithPrometheus(clock)
     go(world)
     world.writes.clear()
     return world
 
 
-def test_monitoring_is_switched_on_and_off_without_pod_restart(world: Watched) -> None:
+def test_monitoring_is_switched_on_and_off_without_pod_restart(world: WorldWithPrometheus) -> None:
     pods = [world[f"Pod/kw-{ordinal}"]["metadata"]["uid"] for ordinal in range(3)]
     assert go(world, asked=ON)["changed"]
-    assert world.watching == OBJECTS
+    assert world.monitoring_objects == OBJECTS
     world.writes.clear()
     assert not go(world, asked=ON)["changed"]
     assert not go(world)["changed"]  # an option that is not given keeps its value
     assert world.writes == []
     assert go(world, asked=OFF)["changed"]
-    assert world.watching == []
+    assert world.monitoring_objects == []
     assert pods == [world[f"Pod/kw-{ordinal}"]["metadata"]["uid"] for ordinal in range(3)]
 
 
-def test_deploy_lists_no_monitors_if_monitoring_is_off(world: Watched) -> None:
+def test_deploy_sends_no_request_for_pod_monitors_if_monitoring_is_off(world: WorldWithPrometheus) -> None:
     world.listed = []
     go(world, asked=OFF)
     assert not set(monitoring.MONITORS) & set(world.listed)
 
 
-def test_deploy_repairs_edited_monitoring_objects_and_shows_the_difference(world: Watched) -> None:
+def test_deploy_repairs_edited_monitoring_objects_and_shows_the_difference(world: WorldWithPrometheus) -> None:
     go(world, asked=ON)
     world["PrometheusRule/kw"]["spec"]["groups"][0]["rules"][0]["for"] = "9h"
     del world.objects["PodMonitor", "kw"]
@@ -89,45 +88,38 @@ def test_deploy_repairs_edited_monitoring_objects_and_shows_the_difference(world
     assert len(result["diff"]["after"]) < 1000  # the text of the dashboard is not shown
     assert world["PrometheusRule/kw"]["spec"]["groups"][0]["rules"][0]["for"] == "1m"
     assert list(world["ConfigMap/kw-dashboard"]["data"]) == ["kaiwudb.db.kw.json"]
-    assert world.watching == OBJECTS
+    assert world.monitoring_objects == OBJECTS
 
 
-@pytest.mark.parametrize("asked", [ON, OFF])
+@pytest.mark.parametrize(("before", "asked"), [({}, ON), (ON, OFF)])
 def test_monitoring_is_removed_completely_after_a_run_killed_at_any_write(
-    monkeypatch: pytest.MonkeyPatch, asked: Any
+    clock: Clock, before: Any, asked: Any
 ) -> None:
-    for deadly in range(1, 40):
-        world = Watched(stop_clocks(monkeypatch))
-        go(world)
-        if asked is OFF:
-            go(world, asked=ON)
-        world.calls, world.deadly = 0, deadly
-        try:
-            go(world, asked=asked)
-        except Killed:
-            world.deadly, world.dead = 0, False
-            world.clock.now += 3600  # the lock expires
-        else:
-            return
+    def create_world() -> World:
+        world = WorldWithPrometheus(clock)
+        go(world, asked=before)
+        return world
+
+    for at, world in kills(create_world, lambda world: go(world, asked=asked)):
+        clock.now += 3600  # the lock expires
         go(world, asked=OFF)
-        assert world.watching == [], f"killed at {deadly}"
-    pytest.fail("the run never ended")
+        assert not any(map(world.has, OBJECTS)), f"killed at {at}"
 
 
-def test_pod_monitor_is_refused_without_prometheus_operator(world: Watched) -> None:
+def test_pod_monitor_is_refused_without_prometheus_operator(world: WorldWithPrometheus) -> None:
     world.operator = False
     with refused("monitoring_missing", untouched=world):
         go(world, asked=ON)
 
 
-def test_deploy_succeeds_after_prometheus_operator_was_removed(world: Watched) -> None:
+def test_deploy_succeeds_after_prometheus_operator_was_removed(world: WorldWithPrometheus) -> None:
     go(world, asked=ON)
     world.operator = False
     assert not go(world)["changed"]
     assert go(world, asked={"monitoring": "annotations"})["changed"]
 
 
-def test_monitoring_annotations_are_set_on_headless_service(world: Watched) -> None:
+def test_monitoring_annotations_are_set_on_headless_service(world: WorldWithPrometheus) -> None:
     go(world, asked={"monitoring": "annotations"})
     assert world["Service/kw"]["metadata"]["annotations"] == {
         **KEPT_BY_ARGO,
@@ -147,7 +139,7 @@ def test_cluster_removal_deletes_monitoring_objects() -> None:
     assert steps[3:] == ["remove/objects", "delete/PodMonitor/kw", "delete/PrometheusRule/kw", "remove/journal"]
 
 
-def test_monitoring_labels_are_added_to_each_monitoring_object(world: Watched) -> None:
+def test_monitoring_labels_are_added_to_each_monitoring_object(world: WorldWithPrometheus) -> None:
     go(world, asked={**ON, "monitoring_labels": {"release": "stack", "app.kubernetes.io/instance": "not mine"}})
     for name in OBJECTS:
         labels = world[name]["metadata"]["labels"]

@@ -17,7 +17,6 @@ from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.plan.n
     warn_of_small_nodes,
 )
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.spec.spec import Spec
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.state.journal import Journal
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.state.no_cluster import (
     warn_of_same_name_in_other_namespace,
 )
@@ -29,7 +28,6 @@ from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.clus
     WORKERS,
     claim,
     kube_node,
-    live,
     observed,
     pod,
     spec,
@@ -64,7 +62,7 @@ def plan_new_cluster(client: Client, **asked: Any) -> dict[str, Any]:
 
 
 STANDARD, FAST = storage_class("standard", default=True), storage_class("fast")
-NONE = storage_class("by-hand", "kubernetes.io/no-provisioner", default=True)
+WITHOUT_PROVISIONER = storage_class("by-hand", "kubernetes.io/no-provisioner", default=True)
 
 
 @pytest.mark.parametrize(
@@ -72,7 +70,7 @@ NONE = storage_class("by-hand", "kubernetes.io/no-provisioner", default=True)
     [
         ({}, [FAST, STANDARD], "dynamic", None, "storage class standard "),
         ({}, [FAST], "local", "kaiwudb-local", "no storage class "),
-        ({}, [NONE], "local", "kaiwudb-local", "no storage class "),
+        ({}, [WITHOUT_PROVISIONER], "local", "kaiwudb-local", "no storage class "),
         ({}, None, "local", "kaiwudb-local", "may not list storage classes"),
         ({"storage_class": "fast"}, [FAST, STANDARD], "dynamic", "fast", "storage class fast "),
         ({"storage_class": "kaiwudb-local"}, [STANDARD], "local", "kaiwudb-local", "no storage class kaiwudb-local "),
@@ -110,21 +108,21 @@ def test_minikube_storage_class_is_used_only_with_one_node(provisioner: str, nod
 def test_dynamic_storage_warns_if_volumes_do_not_stay_with_their_node() -> None:
     client = server(storage_class("standard", "kubernetes.io/host-path", default=True))
 
-    def warned(client: Client, **asked: Any) -> list[str]:
+    def storage_warnings(client: Client, **asked: Any) -> list[str]:
         return [item for item in plan_new_cluster(client, **asked)["warnings"] if "storage class" in item]
 
-    (warning,) = warned(client, storage="dynamic")
+    (warning,) = storage_warnings(client, storage="dynamic")
     assert "storage class standard" in warning and "storage to local" in warning
-    assert warned(client) == warned(server(STANDARD), storage="dynamic") == []
+    assert storage_warnings(client) == storage_warnings(server(STANDARD), storage="dynamic") == []
 
 
 @pytest.mark.parametrize("storage", ["local", "dynamic"])
-def test_explicit_storage_option_needs_no_api_request(storage: str) -> None:
+def test_explicit_storage_option_is_kept_without_reading_storage_classes(storage: str) -> None:
     asked = spec(storage=storage)
     assert decide_storage(asked, observed(), lambda: pytest.fail("asked"), list) is asked
 
 
-def test_existing_volumes_decide_the_storage_default() -> None:
+def test_storage_default_follows_the_kind_of_existing_volumes() -> None:
     found = decide_storage(spec(), observed(volume(0)), lambda: [STANDARD], list)
     assert found.storage == "local"
     claim_ = {**claim(0), "spec": {"volumeName": "pvc-1"}}
@@ -174,13 +172,13 @@ def test_trial_profile_or_single_node_fits_one_kubernetes_node(way: Any, storage
     assert "create/StatefulSet/kw" in found["steps"]
 
 
-def test_nodes_that_cannot_be_listed_are_not_counted() -> None:
+def test_without_the_right_to_list_nodes_only_local_nodes_are_counted() -> None:
     refuse_too_few_kube_nodes(spec(storage="dynamic"), None)
     with refused("no_node", r"2 can be used \(a, b\)"):
         refuse_too_few_kube_nodes(spec(local_nodes="a,b"), None)
 
 
-def test_six_replicas_on_five_nodes_advise_preferred_anti_affinity() -> None:
+def test_refusal_of_six_replicas_on_five_nodes_advises_preferred_anti_affinity() -> None:
     error = failure(refuse_too_few_kube_nodes, spec(replicas=6), WORKERS)
     assert error.reason == "no_node" and "anti_affinity to preferred" in error.msg and "trial" not in error.msg
     with refused("no_node", "w1 is cordoned"):
@@ -201,7 +199,7 @@ def list_no_pods(_names: Any) -> list[Any]:
     "asked",
     [{}, {"locality": "zone"}, {"locality": "node"}, {"single_replica": True}, {"resources": {"requests": {"cpu": "1"}}}],
 )  # fmt: skip
-def test_options_that_change_pods_are_restored_from_a_pod(asked: dict[str, Any]) -> None:
+def test_lost_locality_start_mode_and_resources_are_restored_from_a_running_pod(asked: dict[str, Any]) -> None:
     """Otherwise the new StatefulSet would restart them without zones or replicas."""
     wanted = spec(**asked)
     made = statefulset(wanted)["spec"]["template"]
@@ -215,7 +213,7 @@ def test_options_that_change_pods_are_restored_from_a_pod(asked: dict[str, Any])
 def test_pods_are_listed_per_node_only_if_there_are_few_nodes() -> None:
     asked: list[Any] = []
 
-    class Listing(Client):
+    class RecordingClient(Client):
         def list(self, kind: str, namespace: str | None = None, **how: Any) -> tuple[Any, str]:
             asked.extend([how.get("fields")] if kind == "Pod" and namespace is None else [])
             return super().list(kind, namespace, **how)
@@ -223,7 +221,7 @@ def test_pods_are_listed_per_node_only_if_there_are_few_nodes() -> None:
     for count, lists in ((3, [{"spec.nodeName": f"w{number}"} for number in range(3)]), (11, [None])):
         asked.clear()
         nodes = [{"kind": "Node", **sized_node(f"w{number}", "8", "32Gi")} for number in range(count)]
-        plan_new_cluster(Listing(Clock(), NAMESPACE, *nodes), storage="dynamic")
+        plan_new_cluster(RecordingClient(Clock(), NAMESPACE, *nodes), storage="dynamic")
         assert asked == lists
 
 
@@ -255,7 +253,7 @@ def test_explicit_resources_are_neither_changed_nor_warned_about(asked: Any) -> 
     assert decide_resource_requests(wanted, LARGE, list_no_pods) is wanted and warn_of_small_nodes(wanted, small) == ()
 
 
-def test_nodes_below_recommended_size_warn_and_get_no_requests() -> None:
+def test_small_kubernetes_nodes_give_a_warning_and_pods_request_nothing() -> None:
     nodes = [*LARGE, sized_node("small", "2", "4Gi")]
     assert decide_resource_requests(spec(), nodes, list_no_pods).resources is None
     (warning,) = warn_of_small_nodes(spec(), nodes)
@@ -264,7 +262,7 @@ def test_nodes_below_recommended_size_warn_and_get_no_requests() -> None:
 
 
 @pytest.mark.parametrize("nodes", [None, [sized_node(f"w{number}", "4", "7900Mi") for number in range(3)]])
-def test_nodes_of_recommended_or_unknown_size_neither_warn_nor_get_requests(nodes: Any) -> None:
+def test_nodes_of_just_enough_or_unknown_size_give_no_warning_and_pods_request_nothing(nodes: Any) -> None:
     assert decide_resource_requests(spec(), nodes, list_no_pods).resources is None
     assert warn_of_small_nodes(spec(), nodes) == ()
 
@@ -277,34 +275,10 @@ def test_unusable_nodes_do_not_influence_default_requests() -> None:
         assert warn_of_small_nodes(wanted, [*LARGE, node]) == ()
 
 
-# ---- if nodes cannot be listed, pods that cannot be scheduled show that there are too few
+# ---- warnings
 
 
-class Controller(Client):
-    """A server that replaces each deleted pod at once. While kw-0 has the old template, no other pod can be scheduled."""
-
-    def delete(self, kind: str, name: str, namespace: str | None = None, **_how: Any) -> bool:
-        crowded = self.objects["Pod", "kw-0"]["metadata"]["uid"] == "pod-0" and name != "kw-0"
-        super().delete(kind, name)
-        made = pod(int(name[-1]), unschedulable="anti-affinity" if crowded else "", ready=False)
-        made["metadata"]["uid"] = f"new-{len(self.sent)}"
-        self.put(made)
-        return True
-
-
-def test_pods_without_place_are_recreated_when_anti_affinity_is_relaxed() -> None:
-    """The scheduler would not retry them for minutes."""
-    old = spec(storage="dynamic")
-    crowd = [pod(0, ready=False), *(pod(number, unschedulable="anti-affinity") for number in (1, 2))]
-    there = live(of=old, pods=crowd, nodes=[], journal=Journal())
-    client = Controller(Clock(), NAMESPACE, *(item for kind in there.objects.values() for item in kind.values()))
-    wanted = {"anti_affinity": "preferred", "operations": ("create", "reconfigure")}
-    assert "create/StatefulSet/kw" in go(client, asked=wanted)["steps"]
-    ended = [name for verb, kind, name in client.sent if (verb, kind) == ("delete", "Pod")]
-    assert sorted(ended) == ["kw-0", "kw-1", "kw-1", "kw-2", "kw-2"]
-
-
-def test_new_namespace_warns_of_same_cluster_in_another_namespace() -> None:
+def test_new_cluster_warns_if_its_name_exists_in_another_namespace() -> None:
     other = {"kind": "StatefulSet", "metadata": {"name": "kw", "namespace": "orders", "labels": LABELS}}
     (warning,) = warn_of_same_name_in_other_namespace(Client(Clock(), other), NAMES)
     assert "kw in namespace orders" in warning and "namespace db" in warning
@@ -313,15 +287,15 @@ def test_new_namespace_warns_of_same_cluster_in_another_namespace() -> None:
 
 
 def test_misspelt_storage_class_is_refused_and_unknown_class_warns() -> None:
-    def decided(name: str) -> Spec:
+    def decide_for_class(name: str) -> Spec:
         return decide_storage(spec(storage_class=name), observed(), lambda: [STANDARD, FAST], lambda: WORKERS)
 
     with refused("invalid_option", "'fats'.*'fast'", option="storage_class"):
-        decided("fats")
-    (line,) = warn_of_ignored_storage_class(decided("ceph"))
+        decide_for_class("fats")
+    (line,) = warn_of_ignored_storage_class(decide_for_class("ceph"))
     assert "own disks, in /" in line
     for name in ("fast", "kaiwudb-local"):
-        assert warn_of_ignored_storage_class(decided(name)) == ()
+        assert warn_of_ignored_storage_class(decide_for_class(name)) == ()
 
 
 @pytest.mark.parametrize(
@@ -331,5 +305,5 @@ def test_misspelt_storage_class_is_refused_and_unknown_class_warns() -> None:
         ({"memory": "4Gi", "engine": "kwdb2"}, False), ({"memory": "4Gi", "settings": {"ts.mem_segment_size.max_limit": "64MiB"}}, False),
     ],
 )  # fmt: skip
-def test_memory_limit_that_time_series_can_exceed_warns(asked: dict[str, Any], warns: bool) -> None:
+def test_memory_limit_too_low_for_time_series_caches_gives_a_warning(asked: dict[str, Any], warns: bool) -> None:
     assert bool(warn_of_low_memory_limit(spec(**asked))) is warns

@@ -1,21 +1,31 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 # Copyright (c) 2026, kaiwudb.kubernetes contributors
-"""Services and pods that were deleted or edited."""
+"""Creation, repair and deletion of a cluster's Services, Secrets, pods and StatefulSet."""
 
 from __future__ import annotations
 
+from typing import Any
+
 import pytest
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.spec.names import KEPT_BY_ARGO
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.state.journal import Journal
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.state.observed import Observed
 from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.factories import (
     LABELS,
     ids,
     live,
+    observed,
     plan,
+    plan_of,
     pod,
     refusal,
     spec,
     step_of,
 )
+from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.fakes import Client, Clock
+from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.runs import go
+from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.single_steps import existing_objects
+from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.world import World
 
 
 def test_deleted_service_is_created_again() -> None:
@@ -50,9 +60,9 @@ def test_diff_of_an_edited_secret_shows_its_labels_but_not_its_data() -> None:
 
 def test_ui_service_is_created_and_deleted() -> None:
     assert ids(plan(ui="nodeport")) == ["create/Service/kw-ui", "repair/StatefulSet/kw", "answer/kw-ui"]
-    open_ = live(of=spec(ui="nodeport"))
-    assert ids(plan(open_)) == []
-    closing = plan(open_, ui="none")
+    with_ui = live(of=spec(ui="nodeport"))
+    assert ids(plan(with_ui)) == []
+    closing = plan(with_ui, ui="none")
     assert ids(closing) == ["repair/StatefulSet/kw", "delete/Service/kw-ui"]
     assert closing.changes["Service/kw-ui"] == ("present", None) and closing.steps[-1].requested
 
@@ -78,3 +88,54 @@ def test_pod_that_mounts_a_claim_of_the_cluster_gets_its_labels_back() -> None:
 def test_foreign_pod_with_a_name_of_the_cluster_is_refused(claim_name: str) -> None:
     error = refusal(cluster_with_edited_pod(claim_name))
     assert error.reason == "foreign_object" and "Pod kw-1" in error.msg
+
+
+@pytest.mark.parametrize(
+    ("asked", "options"),
+    [
+        ({"ui": "nodeport"}, "ui"),
+        ({"service_type": "LoadBalancer"}, "service_type"),
+        ({"http_clients": [{"ipBlock": {"cidr": "192.0.2.0/24"}}]}, "http_clients"),
+        ({"ui": "nodeport", "service_type": "NodePort"}, "ui, service_type"),
+        ({"outside": "nodeport"}, None),
+        ({"ui": "nodeport", "engine": "bini", "image": "bini:release2.0"}, None),
+    ],
+)
+def test_plan_warns_of_options_that_open_the_http_port(asked: dict[str, Any], options: str | None) -> None:
+    found = [line for line in plan_of(spec(**asked), observed()).warnings if "HTTP port" in line]
+    assert [f"({options})" in line for line in found] == ([] if options is None else [True])
+
+
+def test_argo_cd_annotations_are_added_only_to_new_objects(world: World) -> None:
+    """Otherwise, an update of the collection would cause a step for each object of each cluster."""
+    for item in world.objects.values():
+        for mark in KEPT_BY_ARGO:
+            (item["metadata"].get("annotations") or {}).pop(mark, None)
+    assert go(world)["steps"] == []
+    del world.objects["Service", "kw-public"]
+    go(world)
+    assert world["Service/kw-public"]["metadata"]["annotations"].items() >= KEPT_BY_ARGO.items()
+
+
+class ServerThatReplacesPods(Client):
+    """A server that replaces each deleted pod at once. While kw-0 has the old template, no other pod can be scheduled."""
+
+    def delete(self, kind: str, name: str, namespace: str | None = None, **_how: Any) -> bool:
+        crowded = self.objects["Pod", "kw-0"]["metadata"]["uid"] == "pod-0" and name != "kw-0"
+        super().delete(kind, name)
+        made = pod(int(name[-1]), unschedulable="anti-affinity" if crowded else "", ready=False)
+        made["metadata"]["uid"] = f"new-{len(self.sent)}"
+        self.put(made)
+        return True
+
+
+def test_unschedulable_pods_of_a_new_cluster_are_recreated_when_anti_affinity_is_relaxed() -> None:
+    """The scheduler would not retry them for minutes."""
+    old = spec(storage="dynamic")
+    pods = [pod(0, ready=False), *(pod(number, unschedulable="anti-affinity") for number in (1, 2))]
+    cluster = live(of=old, pods=pods, nodes=[], journal=Journal())
+    client = ServerThatReplacesPods(Clock(), *existing_objects(cluster))
+    wanted = {"anti_affinity": "preferred", "operations": ("create", "reconfigure")}
+    assert "create/StatefulSet/kw" in go(client, asked=wanted)["steps"]
+    ended = [name for verb, kind, name in client.sent if (verb, kind) == ("delete", "Pod")]
+    assert sorted(ended) == ["kw-0", "kw-1", "kw-1", "kw-2", "kw-2"]

@@ -38,7 +38,7 @@ def test_scale_in_refuses_wrong_confirmation(asked: dict[str, Any]) -> None:
     assert error.facts["option"] == "confirm" and "(kw-3, kw-4)" in error.msg
 
 
-def test_scale_in_without_confirmation_warns_until_2_0_0() -> None:
+def test_scale_in_without_confirmation_runs_with_a_deprecation_warning() -> None:
     found = plan(live(5), replicas=3, confirm=None)
     assert ids(found) == ["scale_in/kw-4", "scale_in/kw-3"]
     (warning,) = found.warnings
@@ -74,7 +74,11 @@ def test_plan_shows_options_kept_from_earlier_runs_and_how_to_forget_them() -> N
     with pytest.raises(TaskError, match="extra_args") as error:
         kept_options.refuse_earlier_options(rows)
     assert (error.value.reason, error.value.facts["kept"]) == ("not_in_inventory", list(rows))
-    for reason, options, facts in (("container_crash", rows, {"kept": list(rows)}), ("container_crash", (), {}), ("timeout", rows, {})):
+    for reason, options, facts in (
+        ("container_crash", rows, {"kept": list(rows)}),
+        ("container_crash", (), {}),
+        ("timeout", rows, {}),
+    ):
         failed = TaskError("x", reason)
         kept_options.mention_options_after_crash(failed, options)
         assert failed.facts == facts and ("extra_args" in failed.msg) is bool(facts)
@@ -87,15 +91,9 @@ def test_forgotten_option_returns_to_its_default() -> None:
     assert kept_options.options_of_earlier_runs(wanted, seen) == ()
 
 
-def test_journal_dates_changed_options_but_not_the_first_ones() -> None:
+def test_journal_records_who_changed_an_option_after_creation_and_when() -> None:
     made = JOURNAL.note_options_in_force({"cache": ".25"}, "ann", "monday")
     changed = made.note_options_in_force({"cache": ".3", "memory": "8Gi"}, "ben", "friday")
     again = changed.note_options_in_force({"cache": ".3"}, "cem", "sunday")
     assert dict(made.given) == {} and set(changed.given) == {"cache", "memory"}
     assert dict(again.given) == {"cache": {"since": "friday", "who": "ben"}}
-
-
-@pytest.mark.parametrize(("asked", "advises"), [({"single_node": True}, True), ({"engine": "bini"}, False)])
-def test_refusal_of_another_start_mode_advises_to_create_a_new_cluster(asked: dict[str, Any], advises: bool) -> None:
-    error = refusal(live(), **asked)
-    assert error.facts["option"] == next(iter(asked)) and ("restore a backup" in error.msg) is advises

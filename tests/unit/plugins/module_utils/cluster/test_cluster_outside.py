@@ -1,10 +1,9 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 # Copyright (c) 2026, kaiwudb.kubernetes contributors
-"""SQL for clients outside of Kubernetes: a separate Service, its names in the certificates, and its address in playbook status."""
+"""SQL for clients outside of Kubernetes: a separate Service, and its address in playbook status."""
 
 from __future__ import annotations
 
-from datetime import datetime, timezone
 from typing import Any
 
 import pytest
@@ -12,26 +11,21 @@ from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.run.co
     find_outside_address,
     format_connection_commands,
 )
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.spec import certificates, manifests
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.spec import manifests
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._engine.profiles import PROFILES
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._tls import checks
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._tls.certificates import create_ca
 from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.factories import (
     ids,
     live,
-    observed,
     plan,
-    plan_of,
     spec,
 )
 from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.fakes import Client, Clock
 from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.runs import context
 
-NOW = datetime(2026, 12, 22, tzinfo=timezone.utc)
 HOSTS = ["db.example.com", "203.0.113.7", "2001:db8::7"]
 
 
-def service(**asked: Any) -> dict[str, Any]:
+def outside_service(**asked: Any) -> dict[str, Any]:
     made = manifests.build_cluster_objects(spec(**asked), PROFILES["kwdb"])
     return next(item for item in made if item["metadata"]["name"] == "kw-outside")
 
@@ -46,14 +40,14 @@ def service(**asked: Any) -> dict[str, Any]:
     ],
 )
 def test_outside_service_opens_only_the_sql_port(asked: dict[str, Any], kind: str, port: dict[str, int]) -> None:
-    body = service(**asked)["spec"]
+    body = outside_service(**asked)["spec"]
     assert body["type"] == kind
     assert body["ports"] == [{"name": "sql", "targetPort": 26257, "protocol": "TCP", **port}]
 
 
 def test_outside_service_has_the_given_annotations() -> None:
     wanted = {"example.com/internal": "true"}
-    found = service(outside="loadbalancer", outside_annotations=wanted)["metadata"]["annotations"]
+    found = outside_service(outside="loadbalancer", outside_annotations=wanted)["metadata"]["annotations"]
     assert found.items() >= wanted.items()
 
 
@@ -62,25 +56,6 @@ def test_outside_service_is_created_and_deleted_without_a_restart() -> None:
     opened = live(of=spec(outside="nodeport"))
     assert ids(plan(opened)) == []
     assert ids(plan(opened, outside="none")) == ["repair/StatefulSet/kw", "delete/Service/kw-outside"]
-
-
-def test_certificates_contain_outside_host_names_and_addresses() -> None:
-    before, after = spec(security="generated"), spec(security="generated", outside_hosts=HOSTS)
-    ca = create_ca("db/kw", days=3650, now=NOW)
-    old, new = (
-        {certificates.CA: ca.certificate, **certificates.issue_leaf_certificates(made, ca, NOW)}
-        for made in (before, after)
-    )
-    assert checks.find_certificate_faults(new, certificates.list_required_host_names(after), NOW) == []
-    [fault] = checks.find_certificate_faults(old, certificates.list_required_host_names(after), NOW)
-    assert (fault.reason, all(host in fault.text for host in HOSTS)) == ("name_missing", True)
-
-
-def test_outside_hosts_are_normalized() -> None:
-    assert spec(outside_hosts="DB.example.com., 2001:DB8:0::7,db.example.com").outside_hosts == (
-        "db.example.com",
-        "2001:db8::7",
-    )
 
 
 def test_outside_address_is_the_given_name_or_the_load_balancer_or_a_node() -> None:
@@ -107,7 +82,7 @@ def test_outside_address_is_the_given_name_or_the_load_balancer_or_a_node() -> N
         ),
     ],
 )
-def test_outside_address_in_the_status_checks_the_server_if_its_certificate_has_the_host(
+def test_status_advises_sslmode_verify_full_only_if_the_certificate_has_the_outside_host(
     asked: dict[str, Any], address: str
 ) -> None:
     options = spec(outside="nodeport", outside_port=30257, **asked)
@@ -116,19 +91,3 @@ def test_outside_address_in_the_status_checks_the_server_if_its_certificate_has_
         pod["status"]["hostIP"] = "2001:db8::1"
     lines = format_connection_commands(context(Client(Clock()), seen, options))
     assert lines[lines.index("  from outside Kubernetes") + 1].startswith(f"    {address}")
-
-
-@pytest.mark.parametrize(
-    ("asked", "options"),
-    [
-        ({"ui": "nodeport"}, "ui"),
-        ({"service_type": "LoadBalancer"}, "service_type"),
-        ({"http_clients": [{"ipBlock": {"cidr": "192.0.2.0/24"}}]}, "http_clients"),
-        ({"ui": "nodeport", "service_type": "NodePort"}, "ui, service_type"),
-        ({"outside": "nodeport"}, None),
-        ({"ui": "nodeport", "engine": "bini", "image": "bini:release2.0"}, None),
-    ],
-)
-def test_plan_warns_of_an_open_http_port(asked: dict[str, Any], options: str | None) -> None:
-    found = [line for line in plan_of(spec(**asked), observed()).warnings if "HTTP port" in line]
-    assert [f"({options})" in line for line in found] == ([] if options is None else [True])

@@ -8,7 +8,6 @@ from dataclasses import replace
 from typing import Any
 
 import pytest
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.spec.names import KEPT_BY_ARGO
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.state import store_identity
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._common.errors import TaskError
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._kube.errors import KubeError
@@ -75,10 +74,10 @@ def test_deploy_restores_the_statefulset_even_if_a_volume_is_being_deleted(world
 
 @pytest.mark.parametrize("check", [True, False])
 def test_unreachable_api_server_is_reported_with_nothing_changed(world: World, check: bool) -> None:
-    def refused(*_what: Any, **_how: Any) -> Any:
+    def fail_to_connect(*_what: Any, **_how: Any) -> Any:
         raise KubeError(0, "ConnectionFailed", "https://world cannot be reached: Connection refused", unsent=True)
 
-    world.get = world.list = refused  # type: ignore[method-assign]
+    world.get = world.list = fail_to_connect  # type: ignore[method-assign]
     with pytest.raises(TaskError, match=r"Connection refused\. Nothing was changed\.$"):
         go(world, asked=DEPLOY, check=check)
 
@@ -95,7 +94,7 @@ def test_deploy_reports_that_a_pod_came_back_without_its_data(world: World) -> N
     assert lost in go(world, asked=DEPLOY)["warnings"], "as long as it is so"
 
 
-def test_plan_after_an_interrupted_rollout_shows_the_gates_of_the_next_pod(monkeypatch: pytest.MonkeyPatch) -> None:
+def test_plan_after_an_interrupted_rollout_checks_the_gates_for_the_next_pod(monkeypatch: pytest.MonkeyPatch) -> None:
     """The first pod has already restarted."""
     world = LivingWorld(stop_clocks(monkeypatch))
     with killed(world, after="patch StatefulSet/kw"):
@@ -104,14 +103,3 @@ def test_plan_after_an_interrupted_rollout_shows_the_gates_of_the_next_pod(monke
     plan = go(world, asked={"cache": ".1"}, check=True)["plan"]
     assert [step["id"] for step in plan["steps"]] == ["reconfigure/kw-2", "reconfigure/kw-1", "reconfigure/kw-0"]
     assert [gate["name"] for gate in plan["gates"] if not gate["holds"]] == ["ranges_steady", "place_kept"]
-
-
-def test_argo_cd_annotations_are_added_only_to_new_objects(world: World) -> None:
-    """Otherwise, an update of the collection would cause a step for each object of each cluster."""
-    for (_kind, _name), item in world.objects.items():
-        for mark in KEPT_BY_ARGO:
-            (item["metadata"].get("annotations") or {}).pop(mark, None)
-    assert go(world)["steps"] == []
-    del world.objects["Service", "kw-public"]
-    go(world)
-    assert world["Service/kw-public"]["metadata"]["annotations"].items() >= KEPT_BY_ARGO.items()

@@ -23,15 +23,15 @@ from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._common.errors 
 
 
 def test_small_load_gets_the_recommended_minimum_size() -> None:
-    found = calculate_cluster_size(parse_load(10, "1m", 1, "1d"))
-    assert (found.nodes, found.cores, found.memory, found.disk) == (3, 4, 8, 10)
+    size = calculate_cluster_size(parse_load(10, "1m", 1, "1d"))
+    assert (size.nodes, size.cores, size.memory, size.disk) == (3, 4, 8, 10)
 
 
 @pytest.mark.parametrize("asked", [(3000, "1s", 1, "365d"), (3000, "1s", 20, "365d"), (100_000, "1s", 10, "2y")])
 def test_proposed_disks_hold_all_replicas_and_a_third_stays_free(asked: Any) -> None:
-    wanted, found = parse_load(*asked), calculate_cluster_size(parse_load(*asked))
-    assert found.disk * found.nodes * GIB * DATA_SHARE >= wanted.disk_bytes_per_data_copy * REPLICAS
-    assert found.disk <= 4096 * 1.1 and found.cores <= 16
+    load, size = parse_load(*asked), calculate_cluster_size(parse_load(*asked))
+    assert size.disk * size.nodes * GIB * DATA_SHARE >= load.disk_bytes_per_data_copy * REPLICAS
+    assert size.disk <= 4096 * 1.1 and size.cores <= 16
 
 
 @pytest.mark.parametrize("more", [(6000, "1s", 4, "90d"), (3000, "500ms", 4, "90d"), (3000, "1s", 9, "90d"), (3000, "1s", 4, "180d")])  # fmt: skip
@@ -41,9 +41,9 @@ def test_higher_load_or_longer_retention_needs_more_disk(more: Any) -> None:
 
 
 def test_proposed_size_is_printed_as_inventory_variables() -> None:
-    said = format_size_proposal(parse_load("3000", "1s", "4", "1y"))
-    assert said[0] == "# 3,000 devices, 4 values every 1 second, kept for 1 year:"
-    variables = yaml.safe_load("\n".join(said))
+    lines = format_size_proposal(parse_load("3000", "1s", "4", "1y"))
+    assert lines[0] == "# 3,000 devices, 4 values every 1 second, kept for 1 year:"
+    variables = yaml.safe_load("\n".join(lines))
     options = {name.removeprefix("kaiwudb_"): value for name, value in variables.items()}
     parsed = parse_requested_options({"name": "kw", "namespace": "db", **options})
     assert parsed["replicas"] == calculate_cluster_size(parse_load(3000, "1s", 4, "365d")).nodes

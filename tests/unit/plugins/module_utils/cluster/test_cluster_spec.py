@@ -22,6 +22,7 @@ from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.spec.o
 )
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.spec.spec import Spec, resolve_spec
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._common.errors import InputError
+from ansible_collections.kaiwudb.kubernetes.tests.unit.failures import refuses_option
 from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.factories import (
     DEFAULT,
     OLD,
@@ -52,6 +53,8 @@ GOOD: list[tuple[str, Any, Any]] = [
     ("tolerations", '[{"operator": "Exists"}]', [{"operator": "Exists"}]), ("tolerations", [], []),
     ("soak", "5m", 300), ("wait_timeout", "180", 180), ("wait_timeout", 10, 10), ("pre_stop_seconds", "0", 0), ("pause_after", 0, 0),
     ("restart_together", "4", 4), ("restart_together", "Zone", "zone"),
+    ("outside_hosts", "DB.example.com., 2001:DB8:0::7,db.example.com", ("db.example.com", "2001:db8::7")),
+    ("storage_class", "a." * 126 + "b", "a." * 126 + "b"), ("ca_key", "\ufeff-----BEGIN KEY", "-----BEGIN KEY"),
     ("pod_labels", {"shard": 3, "tier": "db", "old": None}, {"shard": "3", "tier": "db", "old": None}),
     ("operations", "create,upgrade", ("create", "upgrade")), ("operations", ["remove"], ("remove",)), ("waive", list(WAIVABLE), WAIVABLE),
 ]  # fmt: skip
@@ -74,6 +77,7 @@ def of_kind(*kinds: str) -> list[str]:
 
 
 # An option, a value that is refused, and the words of the message that tell this refusal from others.
+# tests/integration/test_cluster_modules.py sends the first value of each option through Ansible.
 BAD: list[tuple[str, Any, str]] = [
     *[(option.name, "nonsense", ", ".join(option.choices)) for option in OPTIONS if option.kind == "str" and option.choices],
     *[(option, "perhaps", "'perhaps'") for option in of_kind("bool")],
@@ -87,7 +91,7 @@ BAD: list[tuple[str, Any, str]] = [
     *[("name", text, "at most 40") for text in ("Kw", "k_w", "k.w", "-kw", "kw-", "k" * 41, "k w", "ü")],
     ("name", "7kw", "must begin with a letter"), ("name", "kwbase", "KWBASE_PORT"),
     ("namespace", "n" * 64, "at most 63"), ("namespace", "a.b", "at most 63"),
-    ("create_namespace", 2, "2"), ("engine", "KWDB", "kwdb, kwdb2, bini"), ("binary", ["a"], "single text"),
+    ("create_namespace", 2, "2"), ("engine", "KWDB", "kwdb, kwdb2, bini"), ("engine", ["kwdb"], "single text"),
     *[("image", text, f"{text!r} has neither tag nor digest") for text in ("kwdb/kwdb", "r.example:5000/kwdb")],
     *[("image", text, f"{text!r} is not an image reference")
       for text in ("a:", "a@sha256:1", "a b:1", ":1", "a:1/", "a:" + "t" * 129, "KWDB/kwdb:1", "kwdb/KWDB:1", "kwdb//kwdb:1", "/kwdb:1", "a..b:1", "-a:1")],
@@ -112,16 +116,16 @@ BAD: list[tuple[str, Any, str]] = [
 ]  # fmt: skip
 
 
-@pytest.mark.parametrize(("option", "given", "says"), BAD)
-def test_invalid_option_value_is_refused_with_the_allowed_values(option: str, given: Any, says: str) -> None:
+@pytest.mark.parametrize(("option", "given", "words"), BAD)
+def test_invalid_option_value_is_refused_with_an_explanation(option: str, given: Any, words: str) -> None:
     with pytest.raises(InputError) as error:
         parse_requested_options({**KW, option: given})
-    assert error.value.msg.startswith(f"{option}: ") and says in error.value.msg
+    assert error.value.msg.startswith(f"{option}: ") and words in error.value.msg
     assert (error.value.reason, error.value.facts) == ("invalid_option", {"option": option, "resumable": False})
 
 
-def test_every_option_with_a_check_has_a_refused_value() -> None:
-    anything = {"cache", "max_sql_memory", "confirm", "restart_id"}
+def test_table_of_invalid_values_covers_every_option_that_can_be_invalid() -> None:
+    anything = {"binary", "cache", "max_sql_memory", "confirm", "restart_id"}
     assert {option for option, _given, _says in BAD} == {option.name for option in OPTIONS} - anything
 
 
@@ -130,17 +134,17 @@ LEAST = [("storage_size", 10, "640Mi"), ("storage_size", "639Mi", "640Mi"), ("me
 
 @pytest.mark.parametrize(("option", "given", "least"), LEAST)
 def test_too_small_quantity_is_refused_unless_the_cluster_already_has_it(option: str, given: Any, least: str) -> None:
-    says = f"{str(given)!r} is too small for a database node .* Use {least} or more"
+    words = f"{str(given)!r} is too small for a database node .* Use {least} or more"
     asked = parse_requested_options({**REQUIRED, option: given})
     for known in (None, {"security": "insecure", option: "700Mi"}):
-        with pytest.raises(InputError, match=f"{option}: {says}"):
+        with pytest.raises(InputError, match=f"{option}: {words}"):
             resolve_spec(asked, known)
     assert resolve_spec(asked, {"security": "insecure", option: str(given)}).values[option] == str(given)
 
 
 @pytest.mark.parametrize("option", [option.name for option in OPTIONS if option.name not in ("name", "namespace")])
 @pytest.mark.parametrize("empty", [None, "", [""]])
-def test_empty_survey_answer_counts_as_no_value(option: str, empty: Any) -> None:
+def test_empty_value_as_from_an_awx_survey_counts_as_not_given(option: str, empty: Any) -> None:
     ended = {option: None} if BY_NAME[option].empty_means_off and empty == "" else {}
     assert parse_requested_options({**KW, option: empty}) == {**KW, **ended}
 
@@ -151,18 +155,36 @@ def test_missing_name_or_namespace_is_refused(option: str) -> None:
         parse_requested_options({**KW, option: ""})
 
 
-def test_one_replica_is_allowed_only_with_single_node() -> None:
-    assert parse_requested_options({**KW, "replicas": "1", "single_node": "true"})["replicas"] == 1
-    for replicas, single_node in ((3, True), (1, False)):
-        with pytest.raises(InputError, match=f"^replicas: {replicas} .*single_node=true"):
-            parse_requested_options({**KW, "replicas": replicas, "single_node": single_node})
+@pytest.mark.parametrize(
+    ("asked", "option"),
+    [
+        ({"replicas": 3, "single_node": True}, "replicas"),
+        ({"replicas": 1, "single_node": False}, "replicas"),
+        ({"single_replica": True, "single_node": True}, "single_replica"),
+        ({"single_replica": True, "engine": "bini"}, "single_replica"),
+        ({"brpc_port": 27257, "engine": "kwdb2"}, "brpc_port"),
+        ({"brpc_port": 27257, "engine": "bini"}, "brpc_port"),
+        ({"locality": "zone", "storage": "dynamic"}, "locality"),
+        ({"storage_size": "11Gi", "storage_limit": "10Gi"}, "storage_size"),
+    ],
+)
+def test_conflicting_options_are_refused(asked: dict[str, Any], option: str) -> None:
+    with refuses_option(option):
+        spec(**asked)
 
 
-@pytest.mark.parametrize("engine", ["kwdb2", "bini"])
-def test_brpc_port_is_refused_for_engines_without_this_port(engine: str) -> None:
-    with pytest.raises(InputError, match=f"^brpc_port: .*{engine}"):
-        parse_requested_options({"name": "kw", "engine": engine, "brpc_port": 27257})
-    assert parse_requested_options({"name": "kw", "engine": "kwdb", "brpc_port": 27257})["brpc_port"] == 27257
+@pytest.mark.parametrize(
+    "asked",
+    [
+        {"replicas": 1, "single_node": True},
+        {"brpc_port": 27258, "engine": "kwdb"},
+        {"single_replica": True, "engine": "kwdb"},
+        {"storage_size": "10Gi", "storage_limit": "10Gi"},
+        {"storage_size": "640Mi", "memory": "256Mi"},
+    ],
+)
+def test_compatible_options_and_values_at_their_limits_are_accepted(asked: dict[str, Any]) -> None:
+    assert spec(**asked).values.items() >= asked.items()
 
 
 def test_new_cluster_gets_the_default_options() -> None:
@@ -198,7 +220,7 @@ def test_new_cluster_without_image_or_security_is_refused(option: str) -> None:
     assert error.value.facts["option"] == option
 
 
-def test_image_is_not_required_to_prepare_volumes_only() -> None:
+def test_caller_can_override_which_options_are_required() -> None:
     assert resolve_spec(KW, None, required=()).image is None
     with pytest.raises(InputError, match=r"^image: "):
         resolve_spec(KW, None, required=("image",))
@@ -246,15 +268,16 @@ def test_fixed_option_cannot_change_after_creation(option: str, other: Any) -> N
     with pytest.raises(InputError) as error:
         resolve_spec({**KW, option: other}, remembered(made))
     assert error.value.facts["option"] == option and f"{now!r}, not {other!r}" in error.value.msg
+    assert ("restore a backup" in error.value.msg) is (option in ("single_node", "single_replica"))
 
 
-def test_fixed_option_is_accepted_if_its_old_value_is_not_remembered() -> None:
+def test_fixed_option_may_change_if_the_cluster_has_lost_its_recorded_options() -> None:
     """The value is unknown if the annotation was lost, or if a removal is repeated."""
     for known in ({}, {"image": OLD, "replicas": 3}):
         assert resolve_spec({**REQUIRED, "engine": "bini", "sql_port": 5}, known).engine == "bini"
 
 
-def test_every_fixed_option_has_a_changed_value_in_the_tests() -> None:
+def test_table_of_changed_values_covers_every_fixed_option() -> None:
     assert set(FIXED) | {"name", "namespace"} == {option.name for option in OPTIONS if option.fixed}
 
 

@@ -33,7 +33,7 @@ GOOD: dict[str, Any] = {
 }  # fmt: skip
 
 
-def forms(option: Option, value: Any) -> Iterator[Any]:
+def equivalent_forms(option: Option, value: Any) -> Iterator[Any]:
     """Yield all forms of a value that mean the same."""
     yield value
     if isinstance(value, bool):
@@ -54,15 +54,17 @@ def forms(option: Option, value: Any) -> Iterator[Any]:
 @pytest.mark.parametrize("option", OPTIONS, ids=lambda option: option.name)
 def test_all_forms_of_an_option_value_have_the_same_meaning(option: Option) -> None:
     good = option.choices[0] if option.choices else GOOD.get(option.name, GOOD[option.kind])
-    found = [parse_requested_options({**REQUIRED, option.name: form})[option.name] for form in forms(option, good)]
+    found = [
+        parse_requested_options({**REQUIRED, option.name: form})[option.name] for form in equivalent_forms(option, good)
+    ]
     assert found == [found[0]] * len(found)
 
 
 @pytest.mark.parametrize("seeds", [range(2_000), pytest.param(range(2_000, 60_000), marks=pytest.mark.thorough)])
-def test_random_value_is_refused_with_its_option_or_remembered_unchanged(seeds: range) -> None:
+def test_random_option_value_is_either_refused_or_survives_saving_and_loading(seeds: range) -> None:
     for seed in seeds:
-        draw = random.Random(seed)
-        given = {option.name: draw.choice(NONSENSE) for option in draw.sample(OPTIONS, 2)}
+        generator = random.Random(seed)
+        given = {option.name: generator.choice(NONSENSE) for option in generator.sample(OPTIONS, 2)}
         try:
             asked = parse_requested_options({**REQUIRED, **given})
             spec = resolve_spec(asked, None)
