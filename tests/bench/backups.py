@@ -1,8 +1,8 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 # Copyright (c) 2026, kaiwudb.kubernetes contributors
-"""The benchmark's rows about backups, on clusters of local processes.
+"""Benchmarks of backups, on clusters of local processes.
 
-They need the real product, because only that has an EXPORT to compare with.
+They need the real database, because the simulated one has no EXPORT to compare with.
 """
 
 from __future__ import annotations
@@ -32,7 +32,7 @@ VALUES = (
 
 
 def backup(bench: Bench) -> list[Figure]:
-    """A backup of one table against the engine's own EXPORT of it, and what a busy application loses meanwhile."""
+    """Compare a backup of one table with the database's EXPORT, and measure how much it slows down an application."""
     program = os.environ.get("KAIWUDB_KWBASE")
     if not program:
         raise Unmeasured("needs the product: KAIWUDB_KWBASE=PATH names its binary")
@@ -59,26 +59,26 @@ def backup(bench: Bench) -> list[Figure]:
 
         turns = itertools.count()
 
-        def ours() -> None:
+        def run_backup() -> None:
             side.back_up(Directory(str(bench.home / f"backup-{next(turns)}")), databases=("big",))
 
-        def export() -> None:
+        def run_export() -> None:
             place = f"nodelocal://1/{next(turns)}"
             side.run(f"EXPORT INTO CSV '{place}' FROM SELECT * FROM big.rows AS OF SYSTEM TIME '-1s'")
 
-        apart = speed(ours, export)
+        apart = measure_both(run_backup, run_export)
         with Traffic(side, bank(side, "money")) as traffic:
             began, before = time.monotonic(), traffic.done
             time.sleep(10)
             quiet = (traffic.done - before) / (time.monotonic() - began)
             began, before = time.monotonic(), traffic.done
-            ours()
+            run_backup()
             busy = (traffic.done - before) / (time.monotonic() - began)
         for process in [os.getpid(), *(node.process.pid for node in cluster.nodes.values() if node.process)]:
             for thread in Path(f"/proc/{process}/task").iterdir():
                 with contextlib.suppress(ProcessLookupError):  # the thread has ended meanwhile
                     os.sched_setaffinity(int(thread.name), processors)
-        shared = speed(ours, export)
+        shared = measure_both(run_backup, run_export)
     what = f"{ROWS_OF_TABLE} rows: speed, × the engine's own EXPORT"
     raw = {"transfers": quiet, "transfers meanwhile": busy}
     return [
@@ -90,14 +90,14 @@ def backup(bench: Bench) -> list[Figure]:
     ]
 
 
-def speed(ours: Callable[[], None], export: Callable[[], None]) -> dict[str, float]:
-    """Return the seconds of each, the shortest of three runs. A first run fills the caches."""
-    pairs = [(seconds(ours), seconds(export)) for _turn in range(4)][1:]
+def measure_both(ours: Callable[[], None], export: Callable[[], None]) -> dict[str, float]:
+    """Return the seconds of the backup and of the export, each the shortest of three runs. A first run fills the caches."""
+    pairs = [(time_of(ours), time_of(export)) for _turn in range(4)][1:]
     backup, exported = (min(times) for times in zip(*pairs, strict=True))
     return {"backup": backup, "export": exported}
 
 
-def seconds(work: Callable[[], None]) -> float:
+def time_of(work: Callable[[], None]) -> float:
     began = time.monotonic()
     work()
     return time.monotonic() - began
@@ -110,7 +110,7 @@ _IMPLEMENTATION = {SCHEDULED: "python", COMPILED: "binary"}
 
 
 def hourly(bench: Bench) -> list[Figure]:
-    """An hourly backup of a table of which 0.1 % changed, against a whole one: new rows at its end, then rows all over it."""
+    """Compare an incremental backup with a full one, after 0.1 % of the rows were appended, and after 0.1 % were updated."""
     program = os.environ.get("KAIWUDB_KWBASE")
     if not program:
         raise Unmeasured("needs the product: KAIWUDB_KWBASE=PATH names its binary")
@@ -169,12 +169,12 @@ _DEVICES = 100
 _LONG = 3600  # time limit in seconds for a statement about all values
 
 
-def at(minute: int) -> str:
+def format_minute(minute: int) -> str:
     return time.strftime("%Y-%m-%d %H:%M", time.gmtime(minute * 60))
 
 
 def series(bench: Bench) -> list[Figure]:
-    """A whole backup of a time series against the engine's own EXPORT of it, and the backup of an hour against a whole one."""
+    """Compare a full backup of a time series with the database's EXPORT, and with an incremental backup of one hour."""
     program = os.environ.get("KAIWUDB_KWBASE")
     if not program:
         raise Unmeasured("needs the product with its time series engine: KAIWUDB_KWBASE=PATH names its binary")
@@ -194,37 +194,37 @@ def series(bench: Bench) -> list[Figure]:
             " PRIMARY TAGS (device)",
         )
 
-        def rows_of(minute: int) -> list[str]:
+        def build_rows_of_minute(minute: int) -> list[str]:
             """Return one row of each device for this minute."""
             changing = str(minute % 7 == 0).lower()
             return [
-                f"{at(start + minute)},{20 + (minute * 7 + device) % 1000 / 97:.3f},{device * minute % 9973 / 8},{minute * device},{minute % 100},"
+                f"{format_minute(start + minute)},{20 + (minute * 7 + device) % 1000 / 97:.3f},{device * minute % 9973 / 8},{minute * device},{minute % 100},"
                 f"{changing},{device},hall"
                 for device in range(_DEVICES)
             ]
 
-        def load(first: int, last: int) -> None:
+        def import_minutes(first: int, last: int) -> None:
             """Insert the rows of these minutes by IMPORT, which is many times faster than INSERT."""
             folder = cluster.nodes[1].store / "extern" / f"from-{first}"
             folder.mkdir(parents=True)
             with (folder / "rows.csv").open("w") as file:
-                file.writelines(f"{row}\n" for minute in range(first, last) for row in rows_of(minute))
+                file.writelines(f"{row}\n" for minute in range(first, last) for row in build_rows_of_minute(minute))
             cluster.sql(f"IMPORT INTO big.rows CSV DATA ('nodelocal://1/{folder.name}')", seconds=_LONG)
             shutil.rmtree(folder)
 
         for first in range(0, minutes, 10_000):
-            load(first, min(first + 10_000, minutes))
+            import_minutes(first, min(first + 10_000, minutes))
         turns = itertools.count()
 
-        def ours() -> None:
+        def run_backup() -> None:
             side.back_up(Directory(str(bench.home / f"series-{next(turns)}")), databases=("big",))
 
-        def export() -> None:
+        def run_export() -> None:
             cluster.sql(f"EXPORT INTO CSV 'nodelocal://1/{next(turns)}' FROM SELECT * FROM big.rows", seconds=_LONG)
 
-        times, place = speed(ours, export), Directory(str(bench.home / "series-hourly"))
+        times, place = measure_both(run_backup, run_export), Directory(str(bench.home / "series-hourly"))
         whole_size, whole_time = side.back_up(place, databases=("big",)).size_of_new_files, times["backup"]
-        load(minutes, minutes + 60)
+        import_minutes(minutes, minutes + 60)
         began = time.monotonic()
         added = side.back_up(place, databases=("big",)).size_of_new_files
         hour = time.monotonic() - began
@@ -238,8 +238,8 @@ def series(bench: Bench) -> list[Figure]:
     ]
 
 
-def one(address: str, folder: str) -> None:
-    """Make one backup, in a process of its own."""
+def back_up_in_subprocess(address: str, folder: str) -> None:
+    """Make one backup. The benchmark starts this file as a program to call it."""
     from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup.destination import Directory
 
     from backup.conftest import Side
@@ -252,4 +252,4 @@ def one(address: str, folder: str) -> None:
 ROWS = {"backup": backup, "hourly": hourly, "series": series}
 
 if __name__ == "__main__":
-    one(*sys.argv[1:])
+    back_up_in_subprocess(*sys.argv[1:])

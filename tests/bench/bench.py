@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 # Copyright (c) 2026, kaiwudb.kubernetes contributors
-"""What the benchmark's rows share: the installed collection, settled clusters, a cluster with running pods, and kubernetes.core."""
+"""Shared resources of the benchmarks: the installed collection, settled clusters, a cluster with running pods, and kubernetes.core."""
 
 from __future__ import annotations
 
@@ -21,7 +21,7 @@ from measure import Cost, Unmeasured, measure
 
 
 class Bench:
-    """Everything that the rows share. Each part is created when a row first needs it. Use as a context manager."""
+    """The resources that the benchmarks share. Each one is created at its first use. Use as a context manager."""
 
     def __init__(self) -> None:
         self._stack = ExitStack()

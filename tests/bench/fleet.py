@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 # Copyright (c) 2026, kaiwudb.kubernetes contributors
-"""Any number of settled clusters on a real kube-apiserver, without running pods.
+"""Simulates any number of fully deployed ("settled") clusters on a real kube-apiserver, without running pods.
 
 The collection itself deploys the first cluster. Kubernetes' controllers create its pods, this file writes their status,
 and a real database of three local nodes answers for them (kubelet.py). All other clusters are copies of its objects in
@@ -66,8 +66,8 @@ class Fleet:
         try:
             self.api = self._stack.enter_context(PlainApi(CONTROLLERS, options=PASS_THROUGH))
             self.env["K8S_AUTH_KUBECONFIG"] = str(self.api.kubeconfig)
-            self._database()
-            self._first()
+            self._start_database()
+            self._deploy_first_cluster()
         except BaseException:
             self._stack.close()
             raise
@@ -115,7 +115,7 @@ class Fleet:
 
     # ---- the first cluster
 
-    def _database(self) -> None:
+    def _start_database(self) -> None:
         """Start three database nodes, which know each other by the host names of the first cluster's pods."""
         program = build_binary(self.home / "kwbase")
         addresses = [f"127.0.77.{ordinal + 1}" for ordinal in range(3)]
@@ -140,7 +140,7 @@ class Fleet:
         self.kubelet = Kubelet(tls / "apiserver.crt", tls / "apiserver.key", program, at, stores, namespace(0))
         self._stack.callback(self.kubelet.close)
 
-    def _first(self) -> None:
+    def _deploy_first_cluster(self) -> None:
         """Deploy the first cluster with the collection, while a thread does the work of the scheduler and the kubelets."""
         for name in WORKERS:
             self.worker(name)
@@ -175,16 +175,21 @@ class Fleet:
                     or pod["status"]["containerStatuses"][0]["ready"] is not ready
                 ):
                     self._patch(
-                        "pod", name, {"status": _status(container, ready)}, "-n", namespace(0), "--subresource=status"
+                        "pod",
+                        name,
+                        {"status": _build_pod_status(container, ready)},
+                        "-n",
+                        namespace(0),
+                        "--subresource=status",
                     )
 
-    # ---- all others
+    # ---- copies of the first cluster
 
     def grow(self, count: int) -> None:
         """Copy the first cluster until there are `count` clusters."""
         if count > self.count == 1:
             first = sorted(self.objects(0), key=lambda item: ORDER.index(item["kind"]))
-            self._models = [(item["metadata"]["uid"], json.dumps(bare(item))) for item in first]
+            self._models = [(item["metadata"]["uid"], json.dumps(without_server_fields(item))) for item in first]
         write = Writer(self.api)
         for number in range(self.count, count):
             self.api.namespace(namespace(number))
@@ -225,7 +230,7 @@ class Writer:
         return json.loads(text)
 
 
-def bare(item: dict[str, Any]) -> dict[str, Any]:
+def without_server_fields(item: dict[str, Any]) -> dict[str, Any]:
     """Return the object without the fields that the API server sets itself."""
     given = ("uid", "resourceVersion", "creationTimestamp", "generation", "selfLink")
     item = {**item, "metadata": {key: value for key, value in item["metadata"].items() if key not in given}}
@@ -237,7 +242,7 @@ def bare(item: dict[str, Any]) -> dict[str, Any]:
     return item
 
 
-def _status(container: Mapping[str, Any], ready: bool) -> dict[str, Any]:
+def _build_pod_status(container: Mapping[str, Any], ready: bool) -> dict[str, Any]:
     now = time.strftime("%Y-%m-%dT%H:%M:%SZ", time.gmtime())
     said = "True" if ready else "False"
     conditions = [

@@ -58,7 +58,7 @@ class Kubelet:
             with self._tls.wrap_socket(connection, server_side=True) as stream:
                 head = b""
                 while b"\r\n\r\n" not in head:
-                    head += stream.recv(4096) or _cut()
+                    head += stream.recv(4096) or _raise_eof()
                 first, *lines = head.split(b"\r\n\r\n")[0].decode().split("\r\n")
                 headers = {name.lower(): value.strip() for name, _, value in (line.partition(":") for line in lines)}
                 accept = base64.b64encode(hashlib.sha1(headers["sec-websocket-key"].encode() + _MAGIC).digest())
@@ -74,7 +74,7 @@ class Kubelet:
                     self._exec(stream, parse_qs(url.query)["command"], address, self.stores[ordinal])
                 else:
                     self._forward(stream, int(parse_qs(url.query)["port"][0]), address, namespace.encode())
-                stream.sendall(_frame(struct.pack(">H", 1000), _CLOSE))
+                stream.sendall(_encode_frame(struct.pack(">H", 1000), _CLOSE))
         except (OSError, EOFError):
             return  # the client went away
 
@@ -89,17 +89,17 @@ class Kubelet:
             cause = {"reason": "ExitCode", "message": str(done.returncode)}
             status = {"status": "Failure", "reason": "NonZeroExitCode", "details": {"causes": [cause]}}
         for channel, data in ((1, done.stdout), (2, done.stderr), (3, json.dumps(status).encode())):
-            stream.sendall(_frame(bytes([channel]) + data))
+            stream.sendall(_encode_frame(bytes([channel]) + data))
 
     def _forward(self, stream: ssl.SSLSocket, port: int, address: str, namespace: bytes) -> None:
         for channel in (0, 1):
-            stream.sendall(_frame(bytes([channel]) + struct.pack("<H", port)))
+            stream.sendall(_encode_frame(bytes([channel]) + struct.pack("<H", port)))
         host, _colon, there = address.rpartition(":")
         with socket.create_connection((host, int(there))) as node:
             while True:
                 ready = [stream] if stream.pending() else select.select([stream, node], [], [])[0]
                 if stream in ready:
-                    kind, data = _read(stream)
+                    kind, data = _read_frame(stream)
                     if kind == _CLOSE:
                         return
                     node.sendall(data[1:].replace(namespace, self.namespace))
@@ -107,14 +107,14 @@ class Kubelet:
                     data = node.recv(1 << 16)
                     if not data:
                         return
-                    stream.sendall(_frame(b"\0" + data.replace(self.namespace, namespace)))
+                    stream.sendall(_encode_frame(b"\0" + data.replace(self.namespace, namespace)))
 
 
-def _cut() -> bytes:
+def _raise_eof() -> bytes:
     raise EOFError
 
 
-def _frame(data: bytes, kind: int = _DATA) -> bytes:
+def _encode_frame(data: bytes, kind: int = _DATA) -> bytes:
     size = len(data)
     if size < 126:
         return bytes([0x80 | kind, size]) + data
@@ -123,20 +123,20 @@ def _frame(data: bytes, kind: int = _DATA) -> bytes:
     )  # fmt: skip
 
 
-def _read(stream: ssl.SSLSocket) -> tuple[int, bytes]:
+def _read_frame(stream: ssl.SSLSocket) -> tuple[int, bytes]:
     """Return the kind and the content of the next WebSocket frame. Frames of clients are masked."""
-    kind, size = _exactly(stream, 2)
+    kind, size = _read_exactly(stream, 2)
     size &= 0x7F
     if size > 125:
-        size = int.from_bytes(_exactly(stream, 2 if size == 126 else 8), "big")
-    mask = _exactly(stream, 4)
-    data = _exactly(stream, size)
+        size = int.from_bytes(_read_exactly(stream, 2 if size == 126 else 8), "big")
+    mask = _read_exactly(stream, 4)
+    data = _read_exactly(stream, size)
     key = (mask * (size // 4 + 1))[:size]
     return kind & 0x0F, (int.from_bytes(data, "big") ^ int.from_bytes(key, "big")).to_bytes(size, "big")
 
 
-def _exactly(stream: ssl.SSLSocket, size: int) -> bytes:
+def _read_exactly(stream: ssl.SSLSocket, size: int) -> bytes:
     data = b""
     while len(data) < size:
-        data += stream.recv(size - len(data)) or _cut()
+        data += stream.recv(size - len(data)) or _raise_eof()
     return data

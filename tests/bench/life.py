@@ -21,12 +21,12 @@ PATIENCE = 600  # longest wait in seconds: after that, something is broken, not 
 
 
 class Pods:
-    """Records when each pod became ready and when its deletion began, by its uid. It looks five times a second."""
+    """Records when each pod became ready and when its deletion began, by its uid. It polls five times a second."""
 
     def __init__(self, place: Place) -> None:
         self._place, self._over = place, threading.Event()
         self.seen: dict[str, dict[str, Any]] = {}
-        self._thread = threading.Thread(target=self._look, daemon=True)
+        self._thread = threading.Thread(target=self._record_pod_times, daemon=True)
 
     def __enter__(self) -> Pods:
         self._thread.start()
@@ -36,7 +36,7 @@ class Pods:
         self._over.set()
         self._thread.join()
 
-    def _look(self) -> None:
+    def _record_pod_times(self) -> None:
         while not self._over.wait(0.2):
             with suppress(AssertionError):
                 pods, now = self._place.get("pods"), time.monotonic()

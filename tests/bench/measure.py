@@ -46,7 +46,7 @@ def measure(command: Sequence[object], env: Mapping[str, str], log: Path, *, chi
         )
         own = 0.0
         while children and process.poll() is None:
-            own = max(own, *(private(pid) for pid in children_of(process.pid)), 0.0)
+            own = max(own, *(read_private_memory(pid) for pid in children_of(process.pid)), 0.0)
             time.sleep(0.02)
         if children:
             code, usage = process.returncode, None
@@ -73,12 +73,12 @@ def children_of(pid: int) -> Iterator[int]:
             yield from map(int, (task / "children").read_text().split())
 
 
-def tree(pid: int) -> list[int]:
+def list_process_tree(pid: int) -> list[int]:
     """Return the process and all its descendants, children before their parents."""
-    return [*(each for child in children_of(pid) for each in tree(child)), pid]
+    return [*(each for child in children_of(pid) for each in list_process_tree(child)), pid]
 
 
-def private(pid: int) -> float:
+def read_private_memory(pid: int) -> float:
     """Return the memory in MB that this process shares with no other."""
     with suppress(OSError):
         lines = Path(f"/proc/{pid}/smaps_rollup").read_text().splitlines()

@@ -38,11 +38,16 @@ class Figure:
     def cells(self) -> tuple[str, ...]:
         if self.value is None:
             return (self.what, "–", "", self.why.splitlines()[0][:120] if self.why else "")
-        target = f"{self.reach} {_number(self.target, self.unit)}" if self.reach else ""
-        return (self.what, _number(self.value, self.unit), target, {True: "yes", False: "NO", None: ""}[self.reached])
+        target = f"{self.reach} {_format_number(self.target, self.unit)}" if self.reach else ""
+        return (
+            self.what,
+            _format_number(self.value, self.unit),
+            target,
+            {True: "yes", False: "NO", None: ""}[self.reached],
+        )
 
 
-def _number(value: float, unit: str) -> str:
+def _format_number(value: float, unit: str) -> str:
     places = 0 if value == int(value) or abs(value) >= 100 else 2 if abs(value) >= 0.01 else 4
     text = f"{value:.{places}f}"
     text = text.rstrip("0").rstrip(".") if places else text

@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 # Copyright (c) 2026, kaiwudb.kubernetes contributors
-"""The benchmark's rows about waiting times, measured with running pods: one cluster from its creation to its removal."""
+"""Benchmarks of waiting times, with running pods: one cluster from its creation to its removal."""
 
 from __future__ import annotations
 
@@ -50,25 +50,25 @@ spec:
 
 
 def deploy(bench: Bench) -> list[Figure]:
-    """From nothing to the first SQL answer, against the article's kubectl steps typed without a pause.
+    """Compare the time until the first SQL answer with that of a deployment by kubectl.
 
-    In turn, for a machine's speed changes by more than the two differ.
+    The two are measured alternately, because the machine's speed varies by more than their difference.
     """
-    ours, by_hand = [bench.life.deployed], [_by_hand(bench.home)]
+    ours, by_hand = [bench.life.deployed], [_deploy_by_hand(bench.home)]
     for _again in range(PAIRS - 1):
         with Life(bench.home, bench.env) as life:
             ours.append(life.deployed)
-        by_hand.append(_by_hand(bench.home))
+        by_hand.append(_deploy_by_hand(bench.home))
     ratio = median(one / other for one, other in zip(ours, by_hand, strict=True))
     what = f"deploy to the first SQL answer, time: × the article's kubectl steps, median of {PAIRS}"
     return [Figure("deploy", what, ratio, "≤", 1.0, raw={"ours": ours, "by hand": by_hand})]
 
 
-def _by_hand(home: Path) -> float:
-    """Deploy a cluster by the article's steps, and return the seconds until the first SQL answer."""
+def _deploy_by_hand(home: Path) -> float:
+    """Deploy a cluster with kubectl, and return the seconds until the first SQL answer."""
     place = Place(home / "places", prefix="bench")
 
-    def pods() -> list[dict[str, Any]]:
+    def list_pods() -> list[dict[str, Any]]:
         return list(place.get("pods", selector="app=db"))
 
     try:
@@ -80,10 +80,10 @@ def _by_hand(home: Path) -> float:
             place.kubectl("apply", "-f", "-", stdin=volume.replace("DIRECTORY", directory).replace("WORKER", worker))
         place.kubectl("apply", "-f", "-", stdin=BY_HAND.read_text(encoding="utf-8").replace("IMAGE", IMAGE))
         phases = ["Running"] * 3
-        until("three pods run", lambda: [pod["status"].get("phase") for pod in pods()] == phases, PATIENCE)
+        until("three pods run", lambda: [pod["status"].get("phase") for pod in list_pods()] == phases, PATIENCE)
         place.kubectl("apply", "-f", "-", stdin=INIT.replace("IMAGE", IMAGE))
         place.kubectl("wait", "--for=condition=complete", "--timeout=180s", "job/cluster-init", seconds=200)
-        until("three pods are ready", lambda: sum(map(is_ready, pods())) == 3, PATIENCE)
+        until("three pods are ready", lambda: sum(map(is_ready, list_pods())) == 3, PATIENCE)
         words = ["/kaiwudb/bin/kwbase", "sql", "--insecure", "--host=db-public", "--execute=SELECT 1"]
         place.kubectl(
             "run", "client", "--attach", "--rm", "--restart=Never", f"--image={IMAGE}", "--command", "--", *words
@@ -94,7 +94,7 @@ def _by_hand(home: Path) -> float:
 
 
 def upgrade(bench: Bench) -> list[Figure]:
-    """A rolling upgrade, against the pods' own restarts."""
+    """Compare the duration of a rolling upgrade with the time that its pods need to restart."""
     assert bench.life.deployed
     with Pods(bench.life.place) as pods:
         bench.life.play("upgrade", image=UPGRADE_IMAGE)
@@ -108,25 +108,25 @@ def upgrade(bench: Bench) -> list[Figure]:
 
 
 def scale_in(bench: Bench) -> list[Figure]:
-    """One node fewer: what is added to the time in which the engine moves its replicas."""
+    """Measure how much longer a scale-in takes than the database needs to move the node's replicas."""
     assert bench.life.deployed
     bench.life.play("scale", replicas=4)
     place = bench.life.place
     held = f"SELECT count(*) FROM kwdb_internal.ranges_no_leases WHERE {place.node_id(NAME, 3)} = ANY (replicas)"
 
-    def holds() -> int:
+    def count_replicas() -> int:
         return int(place.sql(NAME, held).split()[1])
 
-    until("five replicas are on the new node", lambda: holds() >= 5, PATIENCE)
+    until("five replicas are on the new node", lambda: count_replicas() >= 5, PATIENCE)
     empty: list[float] = []
 
-    def watch() -> None:
+    def record_when_empty() -> None:
         with suppress(AssertionError):
-            while holds():
+            while count_replicas():
                 time.sleep(0.2)
             empty.append(time.monotonic())
 
-    beside = threading.Thread(target=watch, daemon=True)
+    beside = threading.Thread(target=record_when_empty, daemon=True)
     beside.start()
     with Pods(place) as pods:
         bench.life.play("scale", replicas=3, confirm=1, volumes="wipe")
@@ -139,7 +139,7 @@ def scale_in(bench: Bench) -> list[Figure]:
 
 
 def together(bench: Bench) -> list[Figure]:
-    """A restart of twelve nodes in three zones, each zone at once, against one node after the other."""
+    """Compare a restart of twelve nodes zone by zone with a restart node by node."""
     before = {node: read(f"/api/v1/nodes/{node}")["metadata"]["labels"].get(ZONE) for node in list(workers())[:3]}
     try:
         for node, zone in zip(before, "abc", strict=True):
@@ -155,7 +155,7 @@ def together(bench: Bench) -> list[Figure]:
 
 
 def remove(bench: Bench) -> list[Figure]:
-    """Removal of three nodes with their data."""
+    """Measure the removal of a cluster of three nodes with their data."""
     assert bench.life.deployed
     return [Figure("remove", "removal of three nodes and their data", bench.life.removed, "≤", 15, "s")]
 

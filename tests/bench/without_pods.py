@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 # Copyright (c) 2026, kaiwudb.kubernetes contributors
-"""The benchmark's rows about runs that have nothing to do: settled clusters on a real API server, without running pods (fleet.py)."""
+"""Benchmarks of runs that have nothing to change, on a real API server without running pods (fleet.py)."""
 
 from __future__ import annotations
 
@@ -8,7 +8,7 @@ import json
 from statistics import median
 
 from bench import Bench
-from fleet import NAME, bare, namespace
+from fleet import NAME, namespace, without_server_fields
 from measure import cheapest
 from table import Figure
 
@@ -16,7 +16,7 @@ FLEET = (1, 10, 50, 200)
 
 
 def requests(bench: Bench) -> list[Figure]:
-    """What a second deploy of one cluster asks of the API server."""
+    """Count the API requests of a deploy that has nothing to change."""
     mark = bench.fleet.api.audit.mark()
     bench.deploy(1)
     sent = bench.fleet.api.audit.count(mark, user="kubernetes-admin")
@@ -28,7 +28,7 @@ def requests(bench: Bench) -> list[Figure]:
 
 
 def settled(bench: Bench) -> list[Figure]:
-    """A second deploy of one cluster, against a play with one ping."""
+    """Compare a deploy that has nothing to change with a play that has one ping task."""
     bench.deploy(1)  # Python compiles the collection at its first use
     # The speed of a processor depends on the load of its neighbours, so only runs next to each other can be compared.
     runs = [(bench.deploy(1).cpu, bench.ping(1).cpu) for _turn in range(11)]
@@ -38,7 +38,7 @@ def settled(bench: Bench) -> list[Figure]:
 
 
 def fleet(bench: Bench) -> list[Figure]:
-    """Second deploys of 1, 10, 50 and 200 clusters, against a play with a ping a cluster."""
+    """Compare repeated deploys of 1, 10, 50 and 200 clusters with a play that pings each cluster."""
     bench.deploy(1)
     ours, pings = {}, {}
     for count in FLEET:
@@ -58,28 +58,28 @@ def fleet(bench: Bench) -> list[Figure]:
 
 
 def memory(bench: Bench) -> list[Figure]:
-    """What a fork takes, beside what it shares with the main process."""
+    """Measure the memory of an Ansible fork, without what it shares with the main process."""
     cost = bench.deploy(20, children=True)
     return [Figure("memory", "memory that a fork has to itself, the largest of 20", cost.own, "≤", 80, "MB")]
 
 
 def objects(bench: Bench) -> list[Figure]:
-    """The objects of one cluster with kubernetes.core, one task an object."""
-    return _objects(bench, 1, 5)
+    """Compare a repeated deploy of one cluster with applying its objects by kubernetes.core."""
+    return _compare_with_kubernetes_core(bench, 1, 5)
 
 
 def objects_fleet(bench: Bench) -> list[Figure]:
-    """The objects of 50 clusters with kubernetes.core, one task an object."""
-    return _objects(bench, 50, 20)
+    """Compare repeated deploys of 50 clusters with applying their objects by kubernetes.core."""
+    return _compare_with_kubernetes_core(bench, 50, 20)
 
 
-def _objects(bench: Bench, clusters: int, target: float) -> list[Figure]:
+def _compare_with_kubernetes_core(bench: Bench, clusters: int, target: float) -> list[Figure]:
     made = ("ServiceAccount", "Service", "PodDisruptionBudget", "PersistentVolume", "StatefulSet")
     ours = cheapest(bench.deploy(clusters) for _turn in range(3 if clusters == 1 else 1))
     tasks: list[object] = []
     for item in bench.fleet.objects(0):
         if item["kind"] in made:
-            wanted = {key: value for key, value in bare(item).items() if key != "status"}
+            wanted = {key: value for key, value in without_server_fields(item).items() if key != "status"}
             wanted["metadata"].pop("managedFields", None)
             for key in ("uid", "resourceVersion"):  # those of the first cluster's claim are wrong for the others
                 wanted.get("spec", {}).get("claimRef", {}).pop(key, None)
@@ -100,7 +100,7 @@ def _objects(bench: Bench, clusters: int, target: float) -> list[Figure]:
 
 
 def sql(bench: Bench) -> list[Figure]:
-    """One task with 1,000 statements, and one with 100,000 rows, against the task with one statement."""
+    """Compare SQL tasks with 1,000 statements and with 100,000 rows with a task that has one statement."""
     module, file = "kaiwudb.kubernetes.kaiwudb_sql", str(bench.home / "rows.jsonl")
     where = {"name": NAME, "namespace": "{{ kaiwudb_namespace }}"}
     many_rows = "SELECT i, i * i AS square FROM generate_series(1, 100000) AS g(i)"

@@ -70,7 +70,7 @@ def play() -> Callable[..., subprocess.CompletedProcess[str]]:
 def fleet(tmp_path: Path, plain_api: Any, api_namespace: str, workers: list[str]) -> Callable[..., Path]:
     """Return `fleet(*names, option=value)`, which writes an inventory of clusters that do not exist yet."""
 
-    def write(*names: str, **options: Any) -> Path:
+    def write_inventory(*names: str, **options: Any) -> Path:
         known = {
             "kubeconfig": str(plain_api.kubeconfig), "namespace": api_namespace, "image": "kwdb/kwdb:3.2.1", "security": "insecure",
             "local_pv_prepare": "none", **options,
@@ -80,7 +80,7 @@ def fleet(tmp_path: Path, plain_api: Any, api_namespace: str, workers: list[str]
         path.write_text(json.dumps({"kaiwudb": {"vars": variables, "hosts": {name: {} for name in names}}}))
         return path
 
-    return write
+    return write_inventory
 
 
 @pytest.fixture(scope="session")
@@ -88,8 +88,7 @@ def as_far(call: Call) -> Call:
     """Return `as_far(step, **arguments)`, which runs kaiwudb_cluster until it waits at this step or fails.
 
     The API server runs no pods, so short calls are repeated. If a call ends right after it has created the StatefulSet,
-    the next one waits for pods at `initialize`. If it ends right before the step, it only names that step, so a second
-    call must end there, too.
+    the next one waits for pods at `initialize`. A call that ends right before a step also names that step, so two calls in a row must end there.
     """
 
     def run(step: str, **arguments: Any) -> dict[str, Any]:
@@ -135,11 +134,11 @@ def bring(plain_api: Any) -> Iterator[Callable[[dict[str, Any]], None]]:
     kubectl = functools.partial(lab.kubectl, plain_api.kubeconfig)
     brought = []
 
-    def come(kinds: dict[str, Any]) -> None:
+    def install(kinds: dict[str, Any]) -> None:
         brought.append(kinds)
         kubectl("apply", "--server-side", "-f", "-", stdin=kinds)
         kubectl("wait", "--for=condition=Established", *(f"crd/{item['metadata']['name']}" for item in kinds["items"]))
 
-    yield come
+    yield install
     for kinds in brought:
         kubectl("delete", "--ignore-not-found", "-f", "-", stdin=kinds)

@@ -29,12 +29,12 @@ def test_account_is_created_used_and_removed(
 ) -> None:
     space, file = f"{plain_api.namespace('account')}-new", tmp_path / "ansible.kubeconfig"
 
-    def account(check: bool = False, **options: Any) -> dict[str, Any]:
+    def run_account_module(check: bool = False, **options: Any) -> dict[str, Any]:
         return call(
             "kaiwudb_account", {"kubeconfig": str(plain_api.kubeconfig), "namespace": space, **options}, check=check
         )
 
-    def looks(**options: Any) -> dict[str, Any]:
+    def check_deploy_with_account(**options: Any) -> dict[str, Any]:
         """Run a deployment in check mode with the account.
 
         This reads all kinds of objects and checks every permission that the real run needs.
@@ -51,26 +51,26 @@ def test_account_is_created_used_and_removed(
         )
 
     made = ["Namespace/" + space, *(f"{kind}/kaiwudb-ansible" for kind in ("ServiceAccount", "Role", "RoleBinding"))]
-    assert account(check=True)["objects"] == made and admin.get("Namespace", space) is None
-    assert account()["objects"] == made
-    again = account()
+    assert run_account_module(check=True)["objects"] == made and admin.get("Namespace", space) is None
+    assert run_account_module()["objects"] == made
+    again = run_account_module()
     assert not again["changed"] and f"kubectl -n {space} create token kaiwudb-ansible" in again["msg"]
-    written = account(dest=str(file))
+    written = run_account_module(dest=str(file))
     assert stat.S_IMODE(file.stat().st_mode) == 0o600
     token = re.search(r'"token": "(.+?)"', file.read_text())
     assert token and token[1] not in str(written)
-    found = looks()
+    found = check_deploy_with_account()
     assert "create/StatefulSet/kw" in [step["id"] for step in found["plan"]["steps"]], found
-    assert looks(storage="local")["failed"]
-    assert account(cluster_wide=True)["objects"] == [
+    assert check_deploy_with_account(storage="local")["failed"]
+    assert run_account_module(cluster_wide=True)["objects"] == [
         f"{kind}/{space}.kaiwudb-ansible" for kind in ("ClusterRole", "ClusterRoleBinding")
     ]
-    assert not account()["changed"]
-    assert not looks(storage="local").get("reason", "").endswith("forbidden")
-    assert len(account(cluster_wide=False)["objects"]) == 2
-    gone = account(state="absent")
+    assert not run_account_module()["changed"]
+    assert not check_deploy_with_account(storage="local").get("reason", "").endswith("forbidden")
+    assert len(run_account_module(cluster_wide=False)["objects"]) == 2
+    gone = run_account_module(state="absent")
     assert gone["objects"] == [f"-{item}" for item in made[1:]]
-    assert not account(state="absent")["changed"] and looks()["failed"]
+    assert not run_account_module(state="absent")["changed"] and check_deploy_with_account()["failed"]
 
 
 # ---- one kubeconfig for all clusters
@@ -124,7 +124,7 @@ def accounts(two_contexts: Path, call: Callable[..., dict[str, Any]], tmp_path: 
     return Accounts(two_contexts, call, tmp_path / "awx.kubeconfig")
 
 
-def test_accounts_of_several_clusters_share_one_kubeconfig(accounts: Accounts) -> None:
+def test_accounts_of_several_clusters_are_written_into_one_kubeconfig(accounts: Accounts) -> None:
     assert accounts("eu", "orders")["changed"]
     billing = accounts("eu", "billing")
     assert "ServiceAccount/kaiwudb-ansible" not in billing["objects"]
@@ -162,26 +162,26 @@ def test_account_can_renew_its_own_token(accounts: Accounts, monkeypatch: pytest
     first, second = (accounts.file.with_name(name) for name in ("first", "second"))
     shutil.copy(accounts.file, first)
 
-    def renewed(as_of: Path) -> dict[str, Any]:
+    def renew_token(as_of: Path) -> dict[str, Any]:
         now = int(time.time())
         while int(time.time()) == now:  # Kubernetes' timestamps have whole seconds
             time.sleep(0.05)
         return accounts("eu", "stock", kubeconfig=str(as_of), state="renewed")
 
-    young = renewed(first)
+    young = renew_token(first)
     assert not young["changed"] and "was not replaced" in young["msg"]
     monkeypatch.setattr(f"{UTILS}._cluster.run.account_tokens.token_age_seconds", lambda _secret: 31 * 86400.0)
-    assert renewed(first)["objects"] == ["Secret/kaiwudb-ansible-token-2"]
+    assert renew_token(first)["objects"] == ["Secret/kaiwudb-ansible-token-2"]
     shutil.copy(accounts.file, second)
     assert accounts.tokens()["eu"] not in first.read_text()
     assert accounts.may("eu", "stock") and accounts.may("eu", "stock", first)
 
     # If the run before was killed, AWX still has the first token. It gets the second one, and nothing is deleted.
     shutil.copy(first, accounts.file)
-    assert renewed(first)["objects"] == []
+    assert renew_token(first)["objects"] == []
     assert accounts.file.read_text() == second.read_text()
 
-    assert renewed(second)["objects"] == ["-Secret/kaiwudb-ansible-token", "Secret/kaiwudb-ansible-token"]
+    assert renew_token(second)["objects"] == ["-Secret/kaiwudb-ansible-token", "Secret/kaiwudb-ansible-token"]
     assert accounts.may("eu", "stock") and accounts.may("eu", "stock", second)
 
 

@@ -55,7 +55,7 @@ WAYS = ("here", "modules")
 
 
 @pytest.fixture(scope="module")
-def found(
+def results_by_way(
     play: Callable[..., Any], plain_api: Any, workers: list[str], tmp_path_factory: pytest.TempPathFactory
 ) -> dict[str, dict[str, Any]]:
     """Return for both ways what the tasks returned.
@@ -82,13 +82,13 @@ def found(
     return answers
 
 
-def same(value: Any) -> Any:
+def normalize(value: Any) -> Any:
     """Replace everything that differs between any two runs, such as times."""
     if isinstance(value, dict):
         own = ("ansible_facts", "seconds", "ansible_job_id", "results_file", "started", "finished")
-        return {key: same(item) for key, item in value.items() if key not in own}
+        return {key: normalize(item) for key, item in value.items() if key not in own}
     if isinstance(value, list):
-        return [same(item) for item in value]
+        return [normalize(item) for item in value]
     if isinstance(value, str):
         return re.sub(
             r"Clusters there: [^.]*|ways-\w+|\d{4}-\d\d-\d\dT[\d:.]+Z|[0-9a-f]{8}-[0-9a-f-]{27}|\b\d+(\.\d+)? s\b",
@@ -102,17 +102,21 @@ TASKS = ("nothing", "planned", "refused", "unknown", "elsewhere", "secret", "beg
 
 
 @pytest.mark.parametrize("task", TASKS)
-def test_in_process_result_equals_that_of_a_separate_process(found: dict[str, dict[str, Any]], task: str) -> None:
-    here, modules = (same(found[way][task]) for way in WAYS)
-    if task == "begun":  # its time ends it, each time after another request
+def test_module_returns_the_same_result_inside_ansible_and_in_its_own_process(
+    results_by_way: dict[str, dict[str, Any]], task: str
+) -> None:
+    here, modules = (normalize(results_by_way[way][task]) for way in WAYS)
+    if task == "begun":  # it ends by max_runtime, so its number of requests varies
         del here["requests"], modules["requests"]
     assert here == modules
 
 
 @pytest.mark.parametrize("way", WAYS)
-def test_task_has_the_expected_result_in_process_and_as_a_module(found: dict[str, dict[str, Any]], way: str) -> None:
+def test_tasks_return_correct_results_inside_ansible_and_in_their_own_process(
+    results_by_way: dict[str, dict[str, Any]], way: str
+) -> None:
     """Each result is also checked by itself, because both could be wrong in the same way."""
-    answer = found[way]
+    answer = results_by_way[way]
     assert answer["nothing"]["exists"] is False and not answer["nothing"]["changed"]
     assert answer["planned"]["changed"] and answer["planned"]["diff"] and answer["planned"]["in_progress"] is False
     assert (answer["refused"]["reason"], answer["refused"]["option"]) == ("invalid_option", "replicas")
@@ -124,6 +128,6 @@ def test_task_has_the_expected_result_in_process_and_as_a_module(found: dict[str
 
 
 @pytest.mark.parametrize("way", WAYS)
-def test_password_is_not_printed(found: dict[str, dict[str, Any]], way: str) -> None:
-    assert found[way]["secret"]["failed"] and "127.0.0.1:9" in found[way]["text"]
-    assert "hunter2" not in found[way]["text"]
+def test_password_is_not_printed_when_a_task_fails(results_by_way: dict[str, dict[str, Any]], way: str) -> None:
+    assert results_by_way[way]["secret"]["failed"] and "127.0.0.1:9" in results_by_way[way]["text"]
+    assert "hunter2" not in results_by_way[way]["text"]

@@ -31,7 +31,7 @@ ROLE = yaml.safe_load((REPO / "examples/rbac/role.yml").read_text(encoding="utf-
 CERTIFICATES = ["kw-ca", "kw-node", "kw-root"]
 
 
-def controller(client: Client, namespace: str) -> None:
+def issue_certificates(client: Client, namespace: str) -> None:
     """Issue each Certificate from the CA of its issuer, and mark it as ready, as cert-manager's controller does."""
     for name in CERTIFICATES:
         asked = client.get("Certificate", name, namespace) or {}
@@ -78,7 +78,7 @@ def test_cert_manager_objects_are_created_updated_and_deleted(
         base = {"kubeconfig": str(user), "name": "kw", "namespace": api_namespace, "image": "kwdb/kwdb:3.2.1"}
         return as_far(until, **base, security=security, storage="dynamic", **options)
 
-    def secret(name: str) -> dict[str, str]:
+    def read_secret(name: str) -> dict[str, str]:
         return decode_secret(admin.get("Secret", name, api_namespace))
 
     refused = run("cert_manager")
@@ -86,15 +86,15 @@ def test_cert_manager_objects_are_created_updated_and_deleted(
     bring(custom_kinds(*CERT_MANAGER))
     waits = run("cert_manager", "issuance/kw")
     assert {f"create/Certificate/{name}" for name in CERTIFICATES} <= set(waits["steps"]), waits
-    controller(admin, api_namespace)
+    issue_certificates(admin, api_namespace)
     made = run("cert_manager")
     assert made["steps"] == ["certificates/issue"], made
-    assert secret("kw-certificates")["node.key"] == secret("kw-node-tls")["tls.key"]
+    assert read_secret("kw-certificates")["node.key"] == read_secret("kw-node-tls")["tls.key"]
     assert run("cert_manager")["steps"] == []
-    controller(admin, api_namespace)  # this renews all certificates, with a new CA
+    issue_certificates(admin, api_namespace)  # this renews all certificates, with a new CA
     ends = ["create", "initialize", "reconfigure", "finalize"]
     assert "certificates/replace" in run("cert_manager", operations=ends)["steps"]
-    assert secret("kw-certificates")["node.key"] == secret("kw-node-tls")["tls.key"]
+    assert read_secret("kw-certificates")["node.key"] == read_secret("kw-node-tls")["tls.key"]
     off = run("generated")
     assert {f"delete/Certificate/{name}" for name in CERTIFICATES} <= set(off["steps"]), off
-    assert [secret(f"{name}-tls") for name in CERTIFICATES] == [{}] * 3
+    assert [read_secret(f"{name}-tls") for name in CERTIFICATES] == [{}] * 3

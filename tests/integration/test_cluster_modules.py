@@ -64,16 +64,16 @@ def sent(plain_api: Any) -> Callable[[], Any]:
     """Return `sent()`, which returns the administrator's requests since its last call or the begin of the test."""
     mark = plain_api.audit.mark()
 
-    def since() -> list[Any]:
+    def take_new_requests() -> list[Any]:
         nonlocal mark
         found: list[Any]
         found, mark = plain_api.audit.take(mark, user="kubernetes-admin")
         return found
 
-    return since
+    return take_new_requests
 
 
-def writes(requests: list[Any]) -> list[str]:
+def describe_writes(requests: list[Any]) -> list[str]:
     return [f"{item.verb} {item.resource}" for item in requests if item.kind not in ("read", "dry_run")]
 
 
@@ -111,7 +111,7 @@ def test_invalid_option_is_refused_before_any_request(cluster: Module, sent: Cal
         ({"kubeconfig": "/nonexistent/kubeconfig"}, "configinvalid", "/nonexistent/kubeconfig"),
     ],
 )
-def test_unexpected_server_is_refused_before_any_request(
+def test_api_server_other_than_expect_server_is_refused_before_any_request(
     cluster: Module, sent: Callable[[], Any], options: dict[str, str], reason: str, says: str
 ) -> None:
     failed = cluster(**options)
@@ -119,7 +119,7 @@ def test_unexpected_server_is_refused_before_any_request(
     assert sent() == []
 
 
-def test_expected_server_is_accepted(plain_api: Any, cluster: Module) -> None:
+def test_api_server_that_matches_expect_server_is_accepted(plain_api: Any, cluster: Module) -> None:
     done = cluster(check=True, expect_server=plain_api.url)
     assert not done.get("failed") and done["server"] == plain_api.url and done["context"] == "plain"
 
@@ -148,7 +148,7 @@ def test_check_mode_for_a_missing_cluster_writes_nothing(
     requests = sent()
     tried = sum(item.kind == "dry_run" for item in requests)
     assert tried == len(CREATED) + 3, "every object, a pod, a claim, and one for what all pods request"
-    assert writes(requests) == [] and found["requests"] == {
+    assert describe_writes(requests) == [] and found["requests"] == {
         "reads": len(requests) - tried,
         "writes": 0,
         "execs": 0,
@@ -177,7 +177,7 @@ def test_option_that_the_api_server_refuses_is_reported_before_any_write(
     failed = cluster(check=check, max_runtime=1, **options)
     assert failed.get("reason") == "invalid_option" and failed["option"] == next(iter(options)), failed
     assert says in failed["msg"], failed
-    assert writes(sent()) == []
+    assert describe_writes(sent()) == []
 
 
 def test_objects_are_validated_before_their_namespace_exists(cluster: Module, sent: Callable[[], Any]) -> None:
@@ -186,10 +186,10 @@ def test_objects_are_validated_before_their_namespace_exists(cluster: Module, se
     assert cluster(check=True, **how)["steps"][0] == "create/Namespace/not-there-yet"
     failed = cluster(**how, max_runtime=1, pod_labels={"team": "a b"})
     assert failed.get("option") == "pod_labels", failed
-    assert writes(sent()) == []
+    assert describe_writes(sent()) == []
 
 
-def test_empty_and_text_values_of_a_survey_are_accepted(cluster: Module) -> None:
+def test_options_given_as_strings_or_empty_strings_are_accepted(cluster: Module) -> None:
     empty = dict.fromkeys(
         (
             option.name
@@ -209,7 +209,7 @@ def test_empty_and_text_values_of_a_survey_are_accepted(cluster: Module) -> None
         "volume/kw-3", "create/StatefulSet/kw", "initialize"]  # fmt: skip
 
 
-def test_refusals_after_reading_the_cluster_write_nothing(
+def test_run_refused_for_missing_nodes_namespace_or_cluster_writes_nothing(
     cluster: Module, sent: Callable[[], Any], plain_api: Any, admin: Client
 ) -> None:
     admin.delete("Namespace", plain_api.namespace("on-its-way-out"))  # no controller deletes it
@@ -222,7 +222,7 @@ def test_refusals_after_reading_the_cluster_write_nothing(
     for namespace in ("is-not-there", "on-its-way-out"):
         assert cluster(namespace=namespace)["reason"] == "namespace_missing"
     assert cluster(operations=["upgrade"])["reason"] == "no_cluster"
-    assert writes(sent()) == []
+    assert describe_writes(sent()) == []
 
 
 def test_missing_cluster_is_no_error_for_status_and_removal(cluster: Module, sent: Callable[[], Any]) -> None:
@@ -232,13 +232,13 @@ def test_missing_cluster_is_no_error_for_status_and_removal(cluster: Module, sen
     assert not gone["changed"] and gone["steps"] == [] and not gone.get("failed"), gone
     node = cluster(module="kaiwudb_node_decommission", node="0")
     assert node["reason"] == "no_cluster"
-    assert writes(sent()) == []
+    assert describe_writes(sent()) == []
 
 
-# ---- rights and objects of others
+# ---- missing permissions, and objects of other owners
 
 
-def _rules(file: str) -> list[dict[str, Any]]:
+def _read_example_rules(file: str) -> list[dict[str, Any]]:
     return next(
         item["rules"]
         for item in yaml.safe_load_all((REPO / "examples" / "rbac" / file).read_text())
@@ -251,7 +251,7 @@ def test_missing_write_permissions_are_reported_before_any_write(
 ) -> None:
     rules = [
         {**rule, "verbs": [verb for verb in rule["verbs"] if verb not in ("create", "patch", "delete", "update")]}
-        if set(rule["resources"]) & {"statefulsets", "leases"} else rule for rule in _rules("role.yml")
+        if set(rule["resources"]) & {"statefulsets", "leases"} else rule for rule in _read_example_rules("role.yml")
     ]  # fmt: skip
     user = api_user(
         rules, [{"apiGroups": [""], "resources": ["persistentvolumes", "nodes"], "verbs": ["get", "list", "watch"]}]
@@ -281,7 +281,7 @@ def test_missing_read_permission_is_reported(
         ("Secret", "kw-app", {"data": {"token": "dGhlaXJz"}}),
     ],
 )
-def test_existing_object_of_another_owner_is_refused(
+def test_run_is_refused_if_an_unrelated_object_has_the_name_of_a_cluster_object(
     cluster: Module,
     admin: Client,
     sent: Callable[[], Any],
@@ -297,12 +297,12 @@ def test_existing_object_of_another_owner_is_refused(
     sent()
     failed = cluster()
     assert failed["reason"] == "foreign_object" and f"{kind} {name} " in failed["msg"], failed
-    assert writes(sent()) == []
+    assert describe_writes(sent()) == []
     live = admin.get(kind, name, api_namespace)
     assert live is not None and live["metadata"]["resourceVersion"] == made["metadata"]["resourceVersion"]
 
 
-def test_existing_volume_of_another_owner_is_refused(
+def test_run_is_refused_if_an_unrelated_volume_has_the_name_of_a_cluster_volume(
     cluster: Module, admin: Client, sent: Callable[[], Any], api_namespace: str
 ) -> None:
     made = volume_manifests.build_local_volume(
@@ -317,11 +317,11 @@ def test_existing_volume_of_another_owner_is_refused(
     admin.create(made)
     sent()
     assert cluster()["reason"] == "foreign_object"
-    assert writes(sent()) == []
+    assert describe_writes(sent()) == []
     admin.delete("PersistentVolume", made["metadata"]["name"])
 
 
-# ---- creating, as far as it goes without nodes
+# ---- creation, up to the wait for pods
 
 
 @pytest.fixture
@@ -380,10 +380,12 @@ def test_second_run_with_the_same_options_changes_no_object(
     sent()
     again = cluster(operations=["create"], max_runtime=1, ui="nodeport", cpu="500m", memory="1Gi")
     assert again["in_progress"] and again["steps"] == [] and again["at"] == "create/StatefulSet/kw", again
-    assert set(writes(sent())) <= {"patch leases", "patch configmaps", "create leases"}, "only lock and journal"
+    assert set(describe_writes(sent())) <= {"patch leases", "patch configmaps", "create leases"}, (
+        "only lock and journal"
+    )
 
 
-def test_fixed_option_of_an_existing_cluster_is_refused_without_a_write(
+def test_change_of_an_immutable_option_is_refused_without_a_write(
     created: dict[str, Any], cluster: Module, sent: Callable[[], Any]
 ) -> None:
     sent()
@@ -410,7 +412,7 @@ def test_fixed_option_of_an_existing_cluster_is_refused_without_a_write(
         "remove/volumes",
         "remove/journal",
     ], removal
-    assert writes(sent()) == []
+    assert describe_writes(sent()) == []
 
 
 def test_run_is_refused_while_another_one_renews_its_lock(
@@ -418,7 +420,7 @@ def test_run_is_refused_while_another_one_renews_its_lock(
 ) -> None:
     stop = threading.Event()
 
-    def renew() -> None:
+    def keep_renewing_lock() -> None:
         count = 0
         while not stop.is_set():
             count += 1
@@ -431,7 +433,7 @@ def test_run_is_refused_while_another_one_renews_its_lock(
             admin.patch("Lease", "kw-lock", api_namespace, {"spec": spec})
             stop.wait(0.3)
 
-    thread = threading.Thread(target=renew)
+    thread = threading.Thread(target=keep_renewing_lock)
     thread.start()
     try:
         begun = time.monotonic()
@@ -441,11 +443,11 @@ def test_run_is_refused_while_another_one_renews_its_lock(
         stop.set()
         thread.join()
     assert refused["reason"] == "locked" and refused["holder"] == "awx-job-4711 on awx-7" and waited < 10, refused
-    assert set(writes(sent())) == {"patch leases"}
+    assert set(describe_writes(sent())) == {"patch leases"}
     assert "2026-11-23T09:40:00" in refused["msg"] and "create/StatefulSet/kw" in refused["msg"]
 
 
-# ---- volumes alone
+# ---- module kaiwudb_local_volume
 
 
 def test_module_local_volume_creates_and_deletes_only_volumes(
@@ -453,15 +455,19 @@ def test_module_local_volume_creates_and_deletes_only_volumes(
 ) -> None:
     names = [f"{api_namespace}.kw-{ordinal}" for ordinal in range(3)]
     check = cluster(module="kaiwudb_local_volume", check=True, storage_size="7Gi")
-    assert check["steps"] == VOLUMES and writes(sent()) == []
+    assert check["steps"] == VOLUMES and describe_writes(sent()) == []
     there = cluster(module="kaiwudb_local_volume", check=True, image=None, local_pv_prepare="ssh", local_path="/data")
     assert [entry["directory"] for entry in there["plan"]["new_volumes"]] == [f"/data/{name}" for name in names], there
-    assert {entry["node"] for entry in there["plan"]["new_volumes"]} == {"w1", "w2", "w3"} and writes(sent()) == []
+    assert {entry["node"] for entry in there["plan"]["new_volumes"]} == {"w1", "w2", "w3"} and describe_writes(
+        sent()
+    ) == []
     made = cluster(module="kaiwudb_local_volume", storage_size="7Gi")
     assert made["steps"] == VOLUMES and made["changed"] and not made["in_progress"], made
-    assert [item for item in writes(sent()) if item.endswith("persistentvolumes")] == ["patch persistentvolumes"] * 3
+    assert [item for item in describe_writes(sent()) if item.endswith("persistentvolumes")] == [
+        "patch persistentvolumes"
+    ] * 3
     again = cluster(module="kaiwudb_local_volume", storage_size="7Gi")
-    assert not again["changed"] and again["steps"] == [] and writes(sent()) == []
+    assert not again["changed"] and again["steps"] == [] and describe_writes(sent()) == []
     assert cluster(check=True, storage_size="7Gi")["steps"] == [*OBJECTS, "create/StatefulSet/kw", "initialize"]
     sent()
     going = cluster(
@@ -474,4 +480,4 @@ def test_module_local_volume_creates_and_deletes_only_volumes(
         admin.patch("PersistentVolume", name, None, {"metadata": {"finalizers": None}})
     sent()
     assert not cluster(module="kaiwudb_local_volume", state="absent", confirm="kw", volumes="delete")["changed"]
-    assert writes(sent()) == []
+    assert describe_writes(sent()) == []

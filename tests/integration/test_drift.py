@@ -52,12 +52,14 @@ def test_drift_shows_manual_changes_and_who_made_them(
     assert "service" in found["orders"]["kinds"] and "0 of 2 clusters are as the inventory says" in done.stdout
 
 
-def test_drift_fails_the_run_with_fail_on_drift(drift: Callable[[str], Any]) -> None:
+def test_drift_playbook_fails_on_differences_if_fail_on_drift_is_set(drift: Callable[[str], Any]) -> None:
     done = drift("kaiwudb_fail_on_drift=true")
     assert done.returncode and "Clusters that differ: orders, sales" in done.stdout
 
 
-def test_unreachable_cluster_fails_the_drift_run_after_its_table(drift: Callable[[str], Any]) -> None:
+def test_drift_playbook_prints_its_table_and_then_fails_if_a_cluster_is_unreachable(
+    drift: Callable[[str], Any],
+) -> None:
     done = drift("kaiwudb_context=nowhere")
     assert done.returncode and "orders: could not be compared" in done.stdout
     assert "Clusters that could not be compared: orders, sales" in done.stdout

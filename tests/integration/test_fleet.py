@@ -30,7 +30,7 @@ pytest.importorskip("ansible_runner")
 REPO = Path(__file__).resolve().parents[2]
 sys.path[:0] = [str(REPO / "tests" / part) for part in ("bench", "lab", "lab/apiserver")]
 from fleet import NAME, Fleet, namespace  # noqa: E402
-from measure import Unmeasured, tree  # noqa: E402
+from measure import Unmeasured, list_process_tree  # noqa: E402
 from plain_api import kubectl  # noqa: E402
 
 from local.cluster import reserve_port, until  # noqa: E402
@@ -57,7 +57,7 @@ class Mesh(contextlib.ExitStack):
         work = ["--work-command", "worktype=ansible-runner", f"command={RUNNER}", "params=worker"]
         for name in (f"node-{number}" for number in range(SLICES)):
             self.nodes[name] = self._start(name, "--tcp-peer", f"address=127.0.0.1:{port}", *work)
-        until("the controller knows a way to every node", lambda: self._reached() == set(self.nodes))
+        until("the controller knows a way to every node", lambda: self._reachable_nodes() == set(self.nodes))
 
     def worker(self, number: int) -> list[str | Path]:
         """Return the command that reads a slice's job from its standard input and writes the results to its standard output."""
@@ -72,10 +72,10 @@ class Mesh(contextlib.ExitStack):
         AWX also gives up such a job, after some missed heartbeats.
         """
         if self.nodes:
-            kill(self.nodes.popitem()[1])
-        kill(job.worker)
+            kill_process_tree(self.nodes.popitem()[1])
+        kill_process_tree(job.worker)
 
-    def _reached(self) -> set[str]:
+    def _reachable_nodes(self) -> set[str]:
         argv = [*self.control, "status", "--json"]
         told = subprocess.run(argv, capture_output=True, text=True, timeout=60, check=False).stdout
         return set(json.loads(told)["RoutingTable"] or ()) if told else set()
@@ -85,16 +85,16 @@ class Mesh(contextlib.ExitStack):
         argv += ["--control-service", "service=control", *words]
         with (self.home / f"{name}.log").open("wb") as log:
             process = subprocess.Popen(argv, env=self.env, stdout=log, stderr=log)
-        self.callback(kill, process)
+        self.callback(kill_process_tree, process)
         return process
 
 
-def kill(process: subprocess.Popen[bytes]) -> None:
+def kill_process_tree(process: subprocess.Popen[bytes]) -> None:
     """Kill a process with all its descendants.
 
     A process group is not enough, because ansible-runner starts Ansible in a new session.
     """
-    for pid in tree(process.pid):
+    for pid in list_process_tree(process.pid):
         with contextlib.suppress(ProcessLookupError):
             os.kill(pid, signal.SIGKILL)
     process.wait()
@@ -153,11 +153,11 @@ def test_relaunched_awx_job_changes_every_cluster_only_once(fleet: Fleet, tmp_pa
     with Mesh(tmp_path, fleet.env) as mesh:
         if RECEPTOR:
             mesh.form()
-        told = one_lost(fleet, mesh, inventory)
+        told = lose_a_slice_and_relaunch(fleet, mesh, inventory)
     print(f"\n{told}")
 
 
-def one_lost(fleet: Fleet, mesh: Mesh, inventory: dict[str, Any]) -> str:
+def lose_a_slice_and_relaunch(fleet: Fleet, mesh: Mesh, inventory: dict[str, Any]) -> str:
     mark, began = fleet.api.audit.mark(), time.monotonic()
     slices = [Slice(number, mesh, inventory) for number in range(SLICES)]
     assert set().union(*(each.hosts for each in slices)) == {namespace(number) for number in range(CLUSTERS)}
@@ -169,12 +169,12 @@ def one_lost(fleet: Fleet, mesh: Mesh, inventory: dict[str, Any]) -> str:
     assert not lost.succeeded()
     assert all(each.succeeded() for each in slices[:-1])
     first = time.monotonic() - began
-    written = services(fleet, mark)
+    written = count_service_writes(fleet, mark)
     assert len(written) < CLUSTERS
 
     again = [Slice(number, mesh, inventory) for number in range(SLICES)]
     assert all(each.succeeded() for each in again)
-    assert services(fleet, mark) == {namespace(number): 1 for number in range(CLUSTERS)}
+    assert count_service_writes(fleet, mark) == {namespace(number): 1 for number in range(CLUSTERS)}
     way = "receptor" if RECEPTOR else "a pipe"
     return (
         f"{len(written)} of {CLUSTERS} clusters in {SLICES} slices over {way} were done in {first:.0f} s, when a node was lost; "
@@ -182,7 +182,7 @@ def one_lost(fleet: Fleet, mesh: Mesh, inventory: dict[str, Any]) -> str:
     )
 
 
-def services(fleet: Fleet, mark: Any) -> Counter[str]:
+def count_service_writes(fleet: Fleet, mark: Any) -> Counter[str]:
     """Count the writes to the Service of each cluster."""
     requests = fleet.api.audit.take(mark, user="kubernetes-admin")[0]
     return Counter(
@@ -190,11 +190,11 @@ def services(fleet: Fleet, mark: Any) -> Counter[str]:
     )
 
 
-def test_eda_replaces_a_node_after_kubernetes_reports_its_machine_as_lost(fleet: Fleet) -> None:
+def test_alert_playbook_replaces_a_node_only_after_kubernetes_reports_its_machine_as_lost(fleet: Fleet) -> None:
     """The playbook runs in check mode, because a new pod would never start here."""
     here, pod = ("-n", namespace(0)), f"{NAME}-2"
 
-    def remedy() -> str:
+    def run_replace_playbook() -> str:
         playbook, host = REPO / "examples" / "eda" / "replace_node.yml", f"kaiwudb_hosts={namespace(0)}"
         argv = [RUNNER.with_name("ansible-playbook"), "--check", "-i", fleet.inventory(1), "-e", host, playbook]
         done = subprocess.run(argv, env=fleet.env, capture_output=True, text=True, timeout=300, check=False)
@@ -202,14 +202,14 @@ def test_eda_replaces_a_node_after_kubernetes_reports_its_machine_as_lost(fleet:
         return done.stdout
 
     fleet.worker("w4")
-    assert "0 nodes are down" in remedy()
+    assert "0 nodes are down" in run_replace_playbook()
     # A range with replicas on only two nodes would lose its majority.
     until("all ranges are on three nodes", fleet.nodes.whole, 120)
     fleet.nodes.kill(2)
     away = {"status": {"conditions": [{"type": "Ready", "status": "False"}]}}
     kubectl(fleet.api.kubeconfig, "patch", "pod", pod, *here, "--subresource=status", "-p", json.dumps(away))
-    until("a person decides", lambda: "It may come back: a person decides" in remedy(), 120)
+    until("a person decides", lambda: "It may come back: a person decides" in run_replace_playbook(), 120)
 
     kubectl(fleet.api.kubeconfig, "delete", "node", "w3")
-    said = remedy()
+    said = run_replace_playbook()
     assert "PLAY [Replace a lost node" in said and f"volume/{pod}" in said and "failed=0" in said, said

@@ -28,13 +28,13 @@ PASSWORD, TOKEN = "a-password-of-the-store", "a-token-of-the-store"
 Job = Callable[[Path, Mapping[str, str], str], int]
 
 
-def shell(lines: str, here: Path, env: Mapping[str, str]) -> int:
+def run_shell(lines: str, here: Path, env: Mapping[str, str]) -> int:
     """Run a script with the same shell options as GitHub and GitLab, and return its exit code."""
     argv = ["bash", "--noprofile", "--norc", "-eo", "pipefail", "-c", lines]
     return subprocess.run(argv, cwd=here, env=env, stdin=subprocess.DEVNULL, timeout=400, check=False).returncode
 
 
-def gitlab(here: Path, env: Mapping[str, str], event: str) -> int:
+def run_gitlab_job(here: Path, env: Mapping[str, str], event: str) -> int:
     """Run the job for this event, and return its exit code."""
     jobs = yaml.safe_load((here / ".gitlab-ci.yml").read_text())
     job = jobs[{"pull_request": "plan", "push": "rollout"}[event]]
@@ -43,12 +43,12 @@ def gitlab(here: Path, env: Mapping[str, str], event: str) -> int:
         "CI_MERGE_REQUEST_IID": "3",
     }  # fmt: skip
     lines = [line for part in job["script"] for line in (part if isinstance(part, list) else [part])]
-    code = shell("\n".join(lines), here, env)
-    assert shell("\n".join(job.get("after_script", ())), here, env) == 0
+    code = run_shell("\n".join(lines), here, env)
+    assert run_shell("\n".join(job.get("after_script", ())), here, env) == 0
     return code
 
 
-def github(here: Path, env: Mapping[str, str], event: str) -> int:
+def run_github_workflow(here: Path, env: Mapping[str, str], event: str) -> int:
     """Run the workflow's steps for this event, and return the exit code of the last step that failed, or 0.
 
     After a failure only steps with `!cancelled()` run.
@@ -77,7 +77,7 @@ def github(here: Path, env: Mapping[str, str], event: str) -> int:
             for name, value in step.get("env", {}).items()
         }
         env |= dict(line.split("=", 1) for line in handed.read_text().splitlines())
-        failed = shell(step["run"], here, {**env, **own}) or failed
+        failed = run_shell(step["run"], here, {**env, **own}) or failed
     return failed
 
 
@@ -112,8 +112,8 @@ def comments() -> Iterator[tuple[str, list[tuple[str, str]]]]:
 @pytest.mark.parametrize(
     ("job", "path"),
     [
-        pytest.param(gitlab, "/projects/7/merge_requests/3/notes", marks=pytest.mark.thorough),
-        (github, "/repos/us/clusters/issues/3/comments"),
+        pytest.param(run_gitlab_job, "/projects/7/merge_requests/3/notes", marks=pytest.mark.thorough),
+        (run_github_workflow, "/repos/us/clusters/issues/3/comments"),
     ],
 )
 def test_merge_request_gets_a_plan_and_a_merge_starts_the_rollout(
@@ -170,19 +170,19 @@ def test_merge_request_gets_a_plan_and_a_merge_starts_the_rollout(
 
 
 @pytest.mark.skipif(not shutil.which("kubectl"), reason="kubectl builds the manifests, as Argo CD and Flux do")
-def test_only_another_inventory_changes_the_job_of_argocd_and_flux(tmp_path: Path) -> None:
+def test_job_manifest_for_argocd_and_flux_changes_only_when_the_inventory_changes(tmp_path: Path) -> None:
     """Both run the Job again if its manifest has changed."""
     here = tmp_path / "clusters"
     shutil.copytree(EXAMPLE.parent / "argocd-flux", here)
 
-    def build() -> dict[str, Any]:
+    def kustomize() -> dict[str, Any]:
         text = subprocess.run(["kubectl", "kustomize", here], capture_output=True, check=True, timeout=30).stdout
         return {item["kind"]: item for item in yaml.safe_load_all(text)}
 
-    first = build()
+    first = kustomize()
     mounted = first["Job"]["spec"]["template"]["spec"]["volumes"][0]["configMap"]["name"]
-    assert mounted == first["ConfigMap"]["metadata"]["name"] and build() == first
+    assert mounted == first["ConfigMap"]["metadata"]["name"] and kustomize() == first
     inventory = here / "inventory.yml"
     assert first["ConfigMap"]["data"]["inventory.yml"] == inventory.read_text()
     inventory.write_text(inventory.read_text().replace("3.2.1", "3.2.2"))
-    assert build()["Job"] != first["Job"]
+    assert kustomize()["Job"] != first["Job"]

@@ -36,7 +36,7 @@ HERE = f"namespaces: [{ORDERS}, {SALES}]\n"
 Run = Callable[..., subprocess.CompletedProcess[str]]
 
 
-def make(admin: Any, name: str, *, ready: int, journal: Journal) -> None:
+def create_cluster_objects(admin: Any, name: str, *, ready: int, journal: Journal) -> None:
     """Create the objects of a cluster that the inventory reads, in a namespace of the same name.
 
     It has no pods, only their number.
@@ -53,8 +53,8 @@ def make(admin: Any, name: str, *, ready: int, journal: Journal) -> None:
 def clusters(admin: Any) -> None:
     begun = Journal(initialized={"at": "2026-11-23T09:00:00Z", "who": "ann"})
     upgrade = Operation("upgrade", who="{{ lookup('pipe', 'id') }}", since="2026-11-23T10:00:00Z", step="upgrade/kw-1")
-    make(admin, ORDERS, ready=3, journal=begun)
-    make(admin, SALES, ready=2, journal=Journal(initialized=begun.initialized, operation=upgrade))
+    create_cluster_objects(admin, ORDERS, ready=3, journal=begun)
+    create_cluster_objects(admin, SALES, ready=2, journal=Journal(initialized=begun.initialized, operation=upgrade))
 
 
 @pytest.fixture
@@ -137,7 +137,7 @@ def test_inventory_host_has_variables_of_its_cluster(inventory: Run, plain_api: 
     }
 
 
-def test_playbook_runs_with_the_dynamic_inventory_alone(inventory: Run) -> None:
+def test_playbook_needs_no_variables_besides_the_dynamic_inventory(inventory: Run) -> None:
     """If the inventory names a kubeconfig, the one of the environment is not needed, either."""
     done = inventory(
         "contexts: [plain]\nkubeconfigs: [kubeconfig]\n",
@@ -150,7 +150,9 @@ def test_playbook_runs_with_the_dynamic_inventory_alone(inventory: Run) -> None:
     assert done.returncode == 0, done.stdout + done.stderr
 
 
-def test_inventory_cache_contains_clusters_that_answered(inventory: Run, plain_api: Any, tmp_path: Path) -> None:
+def test_cached_inventory_sends_no_request_to_contexts_that_have_answered(
+    inventory: Run, plain_api: Any, tmp_path: Path
+) -> None:
     options = f"cache: true\ncache_plugin: ansible.builtin.jsonfile\ncache_connection: {tmp_path / 'cache'}\ncontexts: [plain, dead]\n{HERE}"
     first = inventory(options, "--list").stdout
     mark = plain_api.audit.mark()
@@ -160,7 +162,6 @@ def test_inventory_cache_contains_clusters_that_answered(inventory: Run, plain_a
 
 
 def test_account_limited_to_one_namespace_finds_its_cluster(inventory: Run, plain_api: Any, clusters: None) -> None:
-    """The account may read only its own namespace, and finds the cluster there."""
     rules = [{"apiGroups": ["", "apps"], "resources": ["statefulsets", "configmaps"], "verbs": ["list"]}]
     path = plain_api.user("reader", SALES, rules)
     known = json.loads(inventory(f"kubeconfigs: [{path}]", "--list").stdout)

@@ -24,7 +24,7 @@ from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._kube.errors im
 pytest.importorskip("kubernetes")
 
 
-def config_map(namespace: str, name: str = "a", **data: str) -> dict[str, Any]:
+def build_config_map(namespace: str, name: str = "a", **data: str) -> dict[str, Any]:
     return {
         "apiVersion": "v1",
         "kind": "ConfigMap",
@@ -44,10 +44,10 @@ def test_client_reads_the_server_version(client: Client) -> None:
 
 
 def test_object_is_applied_read_and_deleted(client: Client, api_namespace: str) -> None:
-    made = client.apply(config_map(api_namespace, k="1"))
-    again = client.apply(config_map(api_namespace, k="1"))
+    made = client.apply(build_config_map(api_namespace, k="1"))
+    again = client.apply(build_config_map(api_namespace, k="1"))
     assert again["metadata"]["resourceVersion"] == made["metadata"]["resourceVersion"]
-    assert client.apply(config_map(api_namespace, k="2"), dry_run=True)["data"] == {"k": "2"}
+    assert client.apply(build_config_map(api_namespace, k="2"), dry_run=True)["data"] == {"k": "2"}
     live = client.get("ConfigMap", "a", api_namespace)
     assert live is not None and live["data"] == {"k": "1"}
     assert live["metadata"]["managedFields"][0]["manager"] == "kaiwudb.kubernetes"
@@ -60,9 +60,9 @@ def test_object_is_applied_read_and_deleted(client: Client, api_namespace: str) 
 
 
 def test_patch_with_an_old_resource_version_is_a_conflict(client: Client, api_namespace: str) -> None:
-    made = client.create(config_map(api_namespace, k="1"))
+    made = client.create(build_config_map(api_namespace, k="1"))
     with pytest.raises(KubeError) as twice:
-        client.create(config_map(api_namespace, k="1"))
+        client.create(build_config_map(api_namespace, k="1"))
     assert twice.value.reason == "AlreadyExists"
     old = made["metadata"]["resourceVersion"]
     client.patch("ConfigMap", "a", api_namespace, {"metadata": {"resourceVersion": old}, "data": {"k": "2"}})
@@ -77,9 +77,9 @@ def test_patch_with_an_old_resource_version_is_a_conflict(client: Client, api_na
     assert judged.value.reason == "Conflict"
 
 
-def test_watch_continues_from_the_version_of_a_list(client: Client, api_namespace: str) -> None:
+def test_watch_starts_at_the_resource_version_of_a_list(client: Client, api_namespace: str) -> None:
     for name in ("a", "b"):
-        client.create(config_map(api_namespace, name))
+        client.create(build_config_map(api_namespace, name))
     items, version = client.list("ConfigMap", api_namespace, labels={"app": "t"})
     assert [item["metadata"]["name"] for item in items] == ["a", "b"] and items[0]["kind"] == "ConfigMap"
     timer = threading.Timer(0.3, lambda: client.delete("ConfigMap", "a", api_namespace))
@@ -106,7 +106,7 @@ def test_list_with_several_pages_is_complete(
 
     monkeypatch.setattr(under_test, "PAGE", 2)
     for number in range(5):
-        client.create(config_map(api_namespace, f"c{number}"))
+        client.create(build_config_map(api_namespace, f"c{number}"))
     items, _version = client.list("ConfigMap", api_namespace, labels={"app": "t"})
     assert len(items) == 5
 
@@ -118,18 +118,18 @@ def test_client_reports_missing_permissions(api_user: Callable[..., Path], api_n
     assert client.can_i("get", "configmaps", namespace=api_namespace)
     assert not client.can_i("create", "pods/exec", namespace=api_namespace)
     with pytest.raises(KubeError) as refused:
-        client.apply(config_map(api_namespace))
+        client.apply(build_config_map(api_namespace))
     assert refused.value.status == 403
     text = str(refused.value)
     assert "verb 'patch'" in text and "'configmaps'" in text and api_namespace in text
 
 
-def test_request_counts_equal_those_of_the_audit_log(plain_api: Any, api_namespace: str) -> None:
+def test_client_counts_the_same_requests_as_the_audit_log(plain_api: Any, api_namespace: str) -> None:
     client = Client({"kubeconfig": str(plain_api.kubeconfig)})
     mark = plain_api.audit.mark()
     client.get("ConfigMap", "a", api_namespace)
-    client.apply(config_map(api_namespace), dry_run=True)
-    client.apply(config_map(api_namespace))
+    client.apply(build_config_map(api_namespace), dry_run=True)
+    client.apply(build_config_map(api_namespace))
     client.list("ConfigMap", api_namespace)
     client.can_i("get", "pods", namespace=api_namespace)
     seen = plain_api.audit.count(mark, agent="kaiwudb.kubernetes")

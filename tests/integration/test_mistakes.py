@@ -48,7 +48,7 @@ MISTAKES: dict[str, tuple[dict[str, Any], str, tuple[str, ...]]] = {
 
 
 @pytest.fixture(scope="module")
-def said(
+def errors_by_host(
     play: Callable[..., Any], plain_api: Any, workers: list[str], tmp_path_factory: pytest.TempPathFactory
 ) -> dict[str, Any]:
     """Return the error of each host.
@@ -76,15 +76,15 @@ def said(
 
 
 @pytest.mark.parametrize("host", MISTAKES)
-def test_mistake_in_an_inventory_is_reported_with_its_reason(said: dict[str, Any], host: str) -> None:
+def test_mistake_in_an_inventory_is_reported_with_its_reason(errors_by_host: dict[str, Any], host: str) -> None:
     _wrong, reason, says = MISTAKES[host]
-    found = said[host]
+    found = errors_by_host[host]
     print(f"{host}: {found['msg']}")  # shown by pytest -rP
     assert found["reason"] == reason, found["msg"]
     assert [text for text in says if text not in found["msg"]] == [], found["msg"]
     assert found["changed"] is False
 
 
-def test_inventory_mistakes_create_nothing_and_end_quickly(said: dict[str, Any]) -> None:
-    assert said["left"] == []
-    assert said["seconds"] < len(MISTAKES) * SECONDS
+def test_inventory_mistakes_create_nothing_and_end_quickly(errors_by_host: dict[str, Any]) -> None:
+    assert errors_by_host["left"] == []
+    assert errors_by_host["seconds"] < len(MISTAKES) * SECONDS

@@ -59,7 +59,7 @@ def test_inventory_without_clusters_is_refused_with_an_explanation(play: Play, t
 # ---- the roles' examples
 
 
-def examples() -> dict[str, Any]:
+def read_readme_examples() -> dict[str, Any]:
     """Return every example of the roles' READMEs, by role and number."""
     found = {}
     for page in sorted((REPO / "roles").glob("*/README.md")):
@@ -71,7 +71,7 @@ def examples() -> dict[str, Any]:
 
 
 def test_examples_in_role_readmes_are_valid_playbooks(play: Play, tmp_path: Path) -> None:
-    known = examples()
+    known = read_readme_examples()
     assert {name.rpartition("-")[0] for name in known} == {path.name for path in (REPO / "roles").iterdir()}
     # One example is an inventory, not a play.
     plays = [name for name, text in known.items() if isinstance(yaml.safe_load(text), list)]
@@ -84,8 +84,10 @@ def test_examples_in_role_readmes_are_valid_playbooks(play: Play, tmp_path: Path
         assert set(local) <= {"local"}, name
 
 
-def test_first_readme_example_runs_unchanged(play: Play, tmp_path: Path, plain_api: Any, workers: list[str]) -> None:
-    (tmp_path / "cluster.yml").write_text(examples()["cluster-0"])
+def test_example_in_the_readme_of_role_cluster_runs_as_written(
+    play: Play, tmp_path: Path, plain_api: Any, workers: list[str]
+) -> None:
+    (tmp_path / "cluster.yml").write_text(read_readme_examples()["cluster-0"])
     done = play("-i", "orders,", tmp_path / "cluster.yml", "--check", K8S_AUTH_KUBECONFIG=str(plain_api.kubeconfig))
     assert done.returncode == 0, done.stdout
     assert "create 3 nodes of kwdb/kwdb:3.2.2 in orders" in done.stdout

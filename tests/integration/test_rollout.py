@@ -74,7 +74,7 @@ def test_rollout_stops_at_the_first_incomplete_wave(rollout: Rollout, admin: Any
 
 
 @pytest.fixture
-def with_a_dead_one(inventory: Path) -> None:
+def with_unreachable_cluster(inventory: Path) -> None:
     """Add a last cluster to the inventory, whose API server does not answer."""
     fleet = json.loads(inventory.read_text())
     nowhere = {"kubeconfig": "", "host": "https://127.0.0.1:1", "api_key": "x"}
@@ -83,7 +83,7 @@ def with_a_dead_one(inventory: Path) -> None:
 
 
 def test_unreachable_cluster_stops_the_rollout_before_the_first_wave(
-    with_a_dead_one: None, rollout: Rollout, admin: Any, api_namespace: str
+    with_unreachable_cluster: None, rollout: Rollout, admin: Any, api_namespace: str
 ) -> None:
     done = rollout()
     assert done.returncode and re.search(r"(?m)^dead +.*127.0.0.1:1", done.stdout), done.stdout
@@ -91,7 +91,7 @@ def test_unreachable_cluster_stops_the_rollout_before_the_first_wave(
 
 
 def test_rollout_omits_an_unreachable_cluster_if_failures_are_allowed(
-    with_a_dead_one: None, rollout: Rollout, admin: Any, api_namespace: str
+    with_unreachable_cluster: None, rollout: Rollout, admin: Any, api_namespace: str
 ) -> None:
     done = rollout(kaiwudb_max_fail_percentage=100, kaiwudb_max_runtime=5)
     assert done.returncode and re.search(r"(?m)^1 +canary +create", done.stdout), done.stdout
@@ -100,7 +100,7 @@ def test_rollout_omits_an_unreachable_cluster_if_failures_are_allowed(
 
 
 def test_status_has_a_line_for_each_cluster_and_shows_an_error_once(
-    with_a_dead_one: None, play: Callable[..., Any], inventory: Path
+    with_unreachable_cluster: None, play: Callable[..., Any], inventory: Path
 ) -> None:
     done = play("-i", inventory, "kaiwudb.kubernetes.status")
     assert done.returncode == 2 and re.search(r"dead +.*failed=1", done.stdout), done.stdout

@@ -25,7 +25,7 @@ from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._kube.client im
 pytest.importorskip("kubernetes")
 pytest.importorskip("psycopg")
 sys.path.insert(0, str(Path(__file__).parent / "kind"))
-from kindlab import IMAGE, KUBECONFIG, Place, cluster_answers
+from kindlab import IMAGE, KUBECONFIG, Place, explain_unusable_cluster
 
 NAME, LAB = "kw", str(KUBECONFIG)
 TRANSPORTS = ("wire", "exec")
@@ -36,7 +36,7 @@ Module = Callable[..., dict[str, Any]]
 @pytest.fixture(scope="module")
 def cluster(tmp_path_factory: pytest.TempPathFactory) -> Iterator[tuple[Client, str, Engine]]:
     """Yield a cluster of three nodes in a namespace of its own."""
-    if why := cluster_answers():
+    if why := explain_unusable_cluster():
         pytest.skip(why)
     place = Place(tmp_path_factory.mktemp("place"))
     try:
@@ -67,7 +67,7 @@ def sql(cluster: tuple[Client, str, Engine], call: Module) -> Module:
 # ---- the engine's command line
 
 
-def test_second_initialization_is_reported_as_already_done(cluster: tuple[Client, str, Engine]) -> None:
+def test_init_of_an_initialized_cluster_is_reported_as_already_done(cluster: tuple[Client, str, Engine]) -> None:
     _client, _namespace, engine = cluster
     assert engine.init(f"{NAME}-0")[0] == "already"
     assert engine.init(f"{NAME}-1")[0] == "already"
@@ -84,7 +84,7 @@ def test_node_status_has_the_addresses_of_all_pods(cluster: tuple[Client, str, E
     assert len({engine.cluster_id(f"{NAME}-{ordinal}") for ordinal in range(3)}) == 1
 
 
-def test_errors_of_the_command_line_have_reasons(cluster: tuple[Client, str, Engine]) -> None:
+def test_database_cli_errors_are_raised_with_a_reason_code(cluster: tuple[Client, str, Engine]) -> None:
     _client, _namespace, engine = cluster
     with pytest.raises(EngineError) as unknown:
         engine.decommission([99])
@@ -149,7 +149,7 @@ def test_changed_is_true_only_if_rows_or_objects_changed(sql: Module, transport:
 
 
 @pytest.mark.parametrize("transport", TRANSPORTS)
-def test_statement_is_skipped_if_unless_returns_a_row(sql: Module, transport: str) -> None:
+def test_statement_is_skipped_if_the_unless_query_returns_a_row(sql: Module, transport: str) -> None:
     key = secrets.randbelow(10**9)
     asked = {"unless": f"SELECT 1 FROM bank.t WHERE id = {key}", "transport": transport}
     first = sql(f"INSERT INTO bank.t VALUES ({key}, 1)", **asked)
@@ -178,7 +178,7 @@ def test_check_mode_writes_nothing(sql: Module, transport: str) -> None:
 
 
 @pytest.mark.parametrize("transport", TRANSPORTS)
-def test_error_has_the_number_of_the_failed_statement(sql: Module, transport: str) -> None:
+def test_sql_error_says_which_statement_of_the_script_failed(sql: Module, transport: str) -> None:
     failed = sql("SELECT 1; SELECT * FROM bank.nosuch", transport=transport)
     assert failed["failed"] and (failed["sqlstate"], failed["statement"]) == ("42P01", 2)
     assert failed["reason"] == "not_found" and "nosuch" in failed["error"] and not failed["may_have_run"]
@@ -193,7 +193,7 @@ def test_single_transaction_is_all_or_nothing(sql: Module) -> None:
     assert sql(f"SELECT 1 FROM bank.t WHERE id = {key}")["rows"] == []
 
 
-def test_long_result_is_written_to_a_file(sql: Module, tmp_path: Path) -> None:
+def test_result_file_gets_all_rows_although_the_result_is_truncated(sql: Module, tmp_path: Path) -> None:
     key = 2 * 10**9 + secrets.randbelow(10**8)
     sql("INSERT INTO bank.t VALUES " + ", ".join(f"({key + n}, {n})" for n in range(50)))
     path = tmp_path / "rows.jsonl"

@@ -21,16 +21,16 @@ pytest.importorskip("kubernetes")
 PASSWORD = "correct-horse-battery"
 
 
-def unpacked(path: str) -> dict[str, str]:
+def read_archive(path: str) -> dict[str, str]:
     with tarfile.open(path) as archive:
         return {item.name.partition("/")[2]: archive.extractfile(item).read().decode() for item in archive}  # type: ignore[union-attr]
 
 
-def test_support_bundle_is_created_with_any_permissions(
+def test_support_bundle_is_created_with_full_normal_and_minimal_permissions(
     plain_api: Any, api_namespace: str, api_user: Callable[..., Path], workers: list[str], call: Callable[..., dict[str, Any]],
     as_far: Callable[..., dict[str, Any]], tmp_path: Path
 ) -> None:  # fmt: skip
-    def bundle(kubeconfig: Path, check: bool = False, **options: Any) -> dict[str, Any]:
+    def create_bundle(kubeconfig: Path, check: bool = False, **options: Any) -> dict[str, Any]:
         base = {"kubeconfig": str(kubeconfig), "name": "kw", "namespace": api_namespace, "dest": str(tmp_path)}
         return call("kaiwudb_support_bundle", base | options, check=check)
 
@@ -44,12 +44,12 @@ def test_support_bundle_is_created_with_any_permissions(
     made = as_far("create/StatefulSet/kw", kubeconfig=str(everything), name="kw", namespace=api_namespace, **wanted)
     assert not made.get("failed"), made
 
-    would = bundle(everything, check=True)
+    would = create_bundle(everything, check=True)
     assert would["changed"] and "would write" in would["msg"] and not list(tmp_path.iterdir())
-    made = bundle(everything)
+    made = create_bundle(everything)
     assert made["changed"] and made["files"] == would["files"], made
     assert stat.S_IMODE(Path(made["dest"]).stat().st_mode) == 0o600
-    files = unpacked(made["dest"])
+    files = read_archive(made["dest"])
     assert (
         set(files)
         == set(made["files"])
@@ -65,13 +65,13 @@ def test_support_bundle_is_created_with_any_permissions(
     assert not [path for path, text in files.items() if PASSWORD in text or "PRIVATE KEY" in text]
 
     pods = api_user([{"apiGroups": [""], "resources": ["pods"], "verbs": ["get", "list"]}])
-    little = bundle(pods, dest=f"{tmp_path}/little.tar.gz")
+    little = create_bundle(pods, dest=f"{tmp_path}/little.tar.gz")
     assert not little.get("failed") and {"StatefulSet", "Secret", "Event"} <= set(little["missing"]), little
-    assert all(why in unpacked(little["dest"])["README.txt"] for why in little["missing"].values())
+    assert all(why in read_archive(little["dest"])["README.txt"] for why in little["missing"].values())
 
-    report = bundle(everything, content="report", dest=f"{tmp_path}/kw.html")
+    report = create_bundle(everything, content="report", dest=f"{tmp_path}/kw.html")
     assert report["files"] == ["report.html"] and (tmp_path / "kw.html").read_text().startswith("<!DOCTYPE html>")
-    bundle(everything, content="report", dest=f"{tmp_path}/kw.json")
+    create_bundle(everything, content="report", dest=f"{tmp_path}/kw.json")
     assert json.loads((tmp_path / "kw.json").read_text())["cluster"]["name"] == "kw"
 
-    assert bundle(everything, dest=f"{tmp_path}/none/")["reason"] == "invalid_option"
+    assert create_bundle(everything, dest=f"{tmp_path}/none/")["reason"] == "invalid_option"

@@ -89,7 +89,7 @@ class CertManager:
 def plain_api() -> Iterator[lab.PlainApi]:
     """Yield an API server with the garbage collector.
 
-    It deletes the requests of a deleted certificate; those of the next one have the same names.
+    The CertificateRequests of a deleted Certificate must be deleted, because its successor uses the same names.
     """
     if why := lab.ensure_programs():
         pytest.skip(why)
@@ -99,7 +99,7 @@ def plain_api() -> Iterator[lab.PlainApi]:
 
 @pytest.fixture(scope="session")
 def cert_manager() -> type[CertManager]:
-    """Return the class, or skip the tests if cert-manager was not built."""
+    """Return the class CertManager, or skip the tests if cert-manager was not built."""
     if not PROGRAM.exists():
         pytest.skip("no .lab/bin/cert-manager: tests/lab/env/run cert-manager builds it")
     return CertManager

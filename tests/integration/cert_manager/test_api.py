@@ -23,7 +23,7 @@ ROLE = yaml.safe_load((REPO / "examples/rbac/role.yml").read_text(encoding="utf-
 
 
 @pytest.fixture(scope="module")
-def issuing(cert_manager: Any, plain_api: Any, tmp_path_factory: pytest.TempPathFactory) -> Iterator[Any]:
+def running_cert_manager(cert_manager: Any, plain_api: Any, tmp_path_factory: pytest.TempPathFactory) -> Iterator[Any]:
     with cert_manager(plain_api.kubeconfig, tmp_path_factory.mktemp("cert-manager") / "log") as found:
         yield found
 
@@ -44,18 +44,18 @@ class Cluster:
     def run(self, until: str = "create/StatefulSet/kw", **options: Any) -> dict[str, Any]:
         return self._as_far(until, **self._known, **options)
 
-    def renewed(self, issuing: Any, **options: Any) -> dict[str, Any]:
+    def renewed(self, running_cert_manager: Any, **options: Any) -> dict[str, Any]:
         """Request a renewal, begin a run before cert-manager has done it, and return the result of the next run."""
-        issuing.stop()
-        issuing.renew(self.namespace, "kw-node", "kw-root")
+        running_cert_manager.stop()
+        running_cert_manager.renew(self.namespace, "kw-node", "kw-root")
         self.run(until="issuance/kw", **options)
-        issuing.start()
+        running_cert_manager.start()
         return self.run(**options)
 
     def secret(self, name: str) -> dict[str, str]:
         return decode_secret(self._admin.get("Secret", name, self.namespace))
 
-    def serves_what_was_issued(self) -> bool:
+    def uses_issued_certificates(self) -> bool:
         force = self.secret("kw-certificates")
         return (force["node.key"], force["client.root.key"]) == tuple(
             self.secret(f"{name}-tls")["tls.key"] for name in ("kw-node", "kw-root")
@@ -64,7 +64,7 @@ class Cluster:
 
 @pytest.fixture
 def cluster(
-    issuing: Any,
+    running_cert_manager: Any,
     admin: Client,
     as_far: Callable[..., dict[str, Any]],
     api_user: Callable[..., Path],
@@ -73,21 +73,23 @@ def cluster(
     return Cluster(admin, as_far, api_user(ROLE), api_namespace)
 
 
-def test_certificates_are_issued_by_a_new_ca_and_renewed(issuing: Any, cluster: Cluster) -> None:
+def test_default_issuer_issues_certificates_and_renews_them_with_the_same_ca(
+    running_cert_manager: Any, cluster: Cluster
+) -> None:
     made = cluster.run()
-    assert "certificates/issue" in made["steps"] and cluster.serves_what_was_issued(), made
+    assert "certificates/issue" in made["steps"] and cluster.uses_issued_certificates(), made
     assert cluster.run()["steps"] == [], "what cert-manager made of it is what was asked for"
     before = cluster.secret("kw-certificates")
-    assert "certificates/replace" in cluster.renewed(issuing)["steps"]
+    assert "certificates/replace" in cluster.renewed(running_cert_manager)["steps"]
     after = cluster.secret("kw-certificates")
-    assert cluster.serves_what_was_issued() and after["ca.crt"] == before["ca.crt"]
+    assert cluster.uses_issued_certificates() and after["ca.crt"] == before["ca.crt"]
     assert {name for name in after if after[name] != before[name]} == after.keys() - {"ca.crt"}
     assert cluster.run()["steps"] == []
 
 
-def test_certificates_are_issued_by_an_intermediate_ca(issuing: Any, cluster: Cluster) -> None:
+def test_certificates_of_an_intermediate_ca_include_their_chain(running_cert_manager: Any, cluster: Cluster) -> None:
     """Each node sends the intermediate certificate, because applications trust only the root."""
-    issuing.make("ClusterIssuer", "itself", "", {"selfSigned": {}})
+    running_cert_manager.make("ClusterIssuer", "itself", "", {"selfSigned": {}})
     for name, by in (("root", "itself"), ("company", "root")):
         made = {
             "secretName": name,
@@ -95,8 +97,8 @@ def test_certificates_are_issued_by_an_intermediate_ca(issuing: Any, cluster: Cl
             "isCA": True,
             "issuerRef": {"kind": "ClusterIssuer", "name": by},
         }
-        issuing.make("Certificate", name, "kube-system", made)
-        issuing.make("ClusterIssuer", name, "", {"ca": {"secretName": name}})
+        running_cert_manager.make("Certificate", name, "kube-system", made)
+        running_cert_manager.make("ClusterIssuer", name, "", {"ca": {"secretName": name}})
     cluster.run(issuer="ClusterIssuer/company")
     force = cluster.secret("kw-certificates")
     assert [facts.subject for facts in parse_certificates(force["node.crt"])] == ["CN=node", "CN=company"]
@@ -104,27 +106,29 @@ def test_certificates_are_issued_by_an_intermediate_ca(issuing: Any, cluster: Cl
     assert not cluster.secret("kw-ca-tls"), "no CA of its own"
 
 
-def test_failed_certificate_request_is_reported_and_repeated_by_the_next_run(issuing: Any, cluster: Cluster) -> None:
+def test_failed_certificate_request_is_reported_and_retried_by_the_next_run(
+    running_cert_manager: Any, cluster: Cluster
+) -> None:
     """cert-manager itself would retry only after an hour."""
     now = datetime.now(timezone.utc)
     good, other = create_ca("company", days=9, now=now), create_ca("company", days=9, now=now)
 
-    def hold(key: str) -> None:
+    def store_ca_with_key(key: str) -> None:
         secret = {"apiVersion": "v1", "kind": "Secret", "metadata": {"name": "company", "namespace": cluster.namespace}}
-        issuing.kubectl(
+        running_cert_manager.kubectl(
             "apply", "-f", "-", stdin={**secret, "data": encode_secret({"tls.crt": good.certificate, "tls.key": key})}
         )
 
-    hold(other.key)
-    issuing.make("Issuer", "company", cluster.namespace, {"ca": {"secretName": "company"}})
+    store_ca_with_key(other.key)
+    running_cert_manager.make("Issuer", "company", cluster.namespace, {"ca": {"secretName": "company"}})
     theirs = {"issuer": "Issuer/company"}
     refused = cluster.run(**theirs)
     assert refused.get("reason") == "not_issued" and "PrivateKey doesn't match" in refused["msg"], refused
-    hold(good.key)
+    store_ca_with_key(good.key)
     again = cluster.run(**theirs)
-    assert "delete/Certificate/kw-node" in again["steps"] and cluster.serves_what_was_issued(), again
+    assert "delete/Certificate/kw-node" in again["steps"] and cluster.uses_issued_certificates(), again
     before = cluster.secret("kw-certificates")
-    hold(other.key)
-    told = cluster.renewed(issuing, **theirs)
+    store_ca_with_key(other.key)
+    told = cluster.renewed(running_cert_manager, **theirs)
     assert "could not renew Certificate kw-node" in str(told.get("warnings")), told
     assert cluster.secret("kw-certificates") == before, "those serve on, and it holds up no other work"

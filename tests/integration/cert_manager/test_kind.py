@@ -19,7 +19,7 @@ from typing import Any
 
 import psycopg
 import pytest
-from kindlab import KUBECONFIG, Place, cluster_answers, program, until
+from kindlab import KUBECONFIG, Place, explain_unusable_cluster, program, until
 
 NAME = "issued"
 SECURITY = {"security": "cert_manager"}
@@ -27,7 +27,7 @@ SECURITY = {"security": "cert_manager"}
 
 @pytest.fixture(scope="module")
 def place(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Place]:
-    if why := cluster_answers():
+    if why := explain_unusable_cluster():
         pytest.skip(why)
     mine = Place(tmp_path_factory.mktemp("place"))
     try:
@@ -37,14 +37,14 @@ def place(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Place]:
 
 
 @pytest.fixture(scope="module")
-def issuing(cert_manager: Any, place: Place) -> Iterator[Any]:
+def running_cert_manager(cert_manager: Any, place: Place) -> Iterator[Any]:
     """Yield a cert-manager that works only in the tests' namespace."""
     with cert_manager(KUBECONFIG, place.home / "cert-manager.log", place.namespace) as found:
         yield found
 
 
 @contextmanager
-def forwarded(place: Place, pod: str) -> Iterator[int]:
+def forward_sql_port(place: Place, pod: str) -> Iterator[int]:
     """Yield a local port that is forwarded to the pod's SQL port."""
     argv = [program("kubectl"), "--kubeconfig", str(KUBECONFIG), "-n", place.namespace, "port-forward", pod, ":26257"]
     with subprocess.Popen(argv, stdout=subprocess.PIPE, text=True) as process:
@@ -57,22 +57,22 @@ def forwarded(place: Place, pod: str) -> Iterator[int]:
             process.terminate()
 
 
-def shown(place: Place, pod: str) -> str:
+def read_served_certificate(place: Place, pod: str) -> str:
     """Return the certificate that a pod presents on its SQL port."""
     context = ssl.SSLContext(ssl.PROTOCOL_TLS_CLIENT)
     context.check_hostname, context.verify_mode = False, ssl.CERT_NONE
-    with forwarded(place, pod) as port, socket.create_connection(("127.0.0.1", port), 10) as plain:
+    with forward_sql_port(place, pod) as port, socket.create_connection(("127.0.0.1", port), 10) as plain:
         plain.sendall(struct.pack("!ii", 8, 80877103))  # PostgreSQL's SSLRequest
         assert plain.recv(1) == b"S"
         with context.wrap_socket(plain) as connection:
             return ssl.DER_cert_to_PEM_cert(connection.getpeercert(binary_form=True) or b"")
 
 
-def rows(place: Place, home: Path) -> list[Any]:
+def read_rows_as_application(place: Place, home: Path) -> list[Any]:
     """Return the rows that an application reads with only its Secret. It verifies the server's certificate and name."""
     app, ca = place.secret(f"{NAME}-app"), home / "ca.crt"
     ca.write_text(app["ca.crt"])
-    with forwarded(place, f"{NAME}-0") as port, psycopg.connect(
+    with forward_sql_port(place, f"{NAME}-0") as port, psycopg.connect(
         host=app["host"], hostaddr="127.0.0.1", port=port, user=app["user"], password=app["password"], dbname=app["dbname"],
         sslmode="verify-full", sslrootcert=str(ca), autocommit=True, connect_timeout=10,
     ) as application:  # fmt: skip
@@ -81,27 +81,31 @@ def rows(place: Place, home: Path) -> list[Any]:
         return application.execute("SELECT id FROM orders").fetchall()
 
 
-def test_pods_use_the_certificate_that_cert_manager_issued(issuing: Any, place: Place, tmp_path: Path) -> None:
+def test_pods_use_the_certificate_that_cert_manager_issued(
+    running_cert_manager: Any, place: Place, tmp_path: Path
+) -> None:
     place.good(NAME, **SECURITY)
     issued = place.secret(f"{NAME}-node-tls")["tls.crt"]
-    assert [shown(place, pod) for pod in place.pods(NAME)] == [issued] * 3
-    assert rows(place, tmp_path) == [(1,)]
+    assert [read_served_certificate(place, pod) for pod in place.pods(NAME)] == [issued] * 3
+    assert read_rows_as_application(place, tmp_path) == [(1,)]
     again = place.good(NAME, **SECURITY)
     assert again.steps == [] and again.writes == []
 
 
-def test_renewed_certificate_reaches_every_pod_without_a_restart(issuing: Any, place: Place, tmp_path: Path) -> None:
+def test_renewed_certificate_reaches_every_pod_without_a_restart(
+    running_cert_manager: Any, place: Place, tmp_path: Path
+) -> None:
     pods, before = place.uids(NAME), place.secret(f"{NAME}-node-tls")["tls.crt"]
-    issuing.renew(place.namespace, f"{NAME}-node", f"{NAME}-root")
+    running_cert_manager.renew(place.namespace, f"{NAME}-node", f"{NAME}-root")
     assert place.good(NAME, **SECURITY).steps[-1:] == [
         "certificates/replace"
     ]  # cert-manager may have finished before the run checked
     issued = place.secret(f"{NAME}-node-tls")["tls.crt"]
-    assert issued != before and [shown(place, pod) for pod in pods] == [issued] * 3
-    assert place.uids(NAME) == pods and rows(place, tmp_path) == [(1,)]
+    assert issued != before and [read_served_certificate(place, pod) for pod in pods] == [issued] * 3
+    assert place.uids(NAME) == pods and read_rows_as_application(place, tmp_path) == [(1,)]
 
 
-def test_removal_deletes_all_objects_for_cert_manager(issuing: Any, place: Place) -> None:
+def test_cluster_removal_deletes_its_cert_manager_objects(running_cert_manager: Any, place: Place) -> None:
     """No Certificate may remain, because cert-manager would create its Secret again."""
     place.good(NAME, security=None, state="absent", confirm=NAME, deletion_protection="false", volumes="wipe")
     kinds = "secrets,issuers.cert-manager.io,certificates.cert-manager.io"

@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 # Copyright (c) 2026, kaiwudb.kubernetes contributors
-"""The example for Flux with its real controllers: each commit of the inventory runs `deploy`, and a failed run turns the Kustomization red."""
+"""The example for Flux with its real controllers: each commit of the inventory runs `deploy`, and a failed run makes the Kustomization not ready."""
 
 from __future__ import annotations
 
@@ -19,8 +19,8 @@ from pathlib import Path
 from typing import Any
 
 import pytest
-from controller_image import build
-from kindlab import IMAGE, KUBECONFIG, LAB, REPO, Place, cluster_answers, kubectl, until
+from controller_image import build_ansible_image
+from kindlab import IMAGE, KUBECONFIG, LAB, REPO, Place, explain_unusable_cluster, kubectl, until
 
 from local.cluster import reserve_port
 
@@ -100,7 +100,7 @@ def address_of(held: socket.socket) -> str:
 
 
 @contextmanager
-def controller(name: str, namespace: str, logs: Path, *options: str) -> Iterator[None]:
+def run_controller(name: str, namespace: str, logs: Path, *options: str) -> Iterator[None]:
     """Run one of Flux's controllers on this machine, for the objects of one namespace."""
     log = logs / f"{name}.log"
     with reserve_port() as metrics, reserve_port() as health, log.open("wb") as file:
@@ -127,7 +127,7 @@ def controller(name: str, namespace: str, logs: Path, *options: str) -> Iterator
 
 @pytest.fixture(scope="module")
 def place(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Place]:
-    if why := cluster_answers():
+    if why := explain_unusable_cluster():
         pytest.skip(why)
     mine = Place(tmp_path_factory.mktemp("place"))
     try:
@@ -140,7 +140,7 @@ def place(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Place]:
 def flux(place: Place, tmp_path_factory: pytest.TempPathFactory) -> Iterator[Repository]:
     """Yield a repository that Flux applies to the namespace of `place`."""
     home = tmp_path_factory.mktemp("flux")
-    build(ANSIBLE_IMAGE, home / "image", place.collections)
+    build_ansible_image(ANSIBLE_IMAGE, home / "image", place.collections)
     kubectl("apply", "--server-side", "--force-conflicts", f"--filename={LAB / 'flux'}")
     repository = Repository(home / "git" / "clusters", place.namespace)
     (home / "store").mkdir()
@@ -148,8 +148,8 @@ def flux(place: Place, tmp_path_factory: pytest.TempPathFactory) -> Iterator[Rep
         store = address_of(running.enter_context(reserve_port()))
         address = running.enter_context(git_server(home / "git"))
         addresses = (f"--storage-addr={store}", f"--storage-adv-addr={store}", f"--storage-path={home / 'store'}")
-        running.enter_context(controller("source-controller", place.namespace, home, *addresses))
-        running.enter_context(controller("kustomize-controller", place.namespace, home))
+        running.enter_context(run_controller("source-controller", place.namespace, home, *addresses))
+        running.enter_context(run_controller("kustomize-controller", place.namespace, home))
         repository.edit("flux.yml", "https://git.example.com/clusters.git", f"{address}/clusters/.git")
         repository.edit("flux.yml", "namespace: flux-system", f"namespace: {place.namespace}")
         yield repository
@@ -162,19 +162,19 @@ def reconcile(place: Place, revision: str) -> dict[str, Any]:
         words = ("annotate", kind, "kaiwudb-clusters", f"reconcile.fluxcd.io/requestedAt={time.time()}", "--overwrite")
         place.kubectl(*words)
 
-    def ended() -> dict[str, Any] | None:
-        status = json.loads(place.kubectl("get", "kustomization", "kaiwudb-clusters", "--output=json")).get("status", {})
+    def read_final_condition() -> dict[str, Any] | None:
+        status = json.loads(place.kubectl("get", "kustomization", "kaiwudb-clusters", "--output=json")).get(
+            "status", {}
+        )
         ready = next((item for item in status.get("conditions", ()) if item["type"] == "Ready"), {})
         tried = status.get("lastAttemptedRevision") == revision
         return ready if tried and ready["status"] != "Unknown" else None
 
-    found: dict[str, Any] = until(f"Flux has applied {revision}", ended, 600, 1)
+    found: dict[str, Any] = until(f"Flux has applied {revision}", read_final_condition, 600, 1)
     return found
 
 
-def test_each_commit_deploys_its_inventory_and_a_refused_one_turns_the_kustomization_red(
-    place: Place, flux: Repository
-) -> None:
+def test_flux_deploys_each_commit_and_reports_a_refused_inventory_as_not_ready(place: Place, flux: Repository) -> None:
     first = flux.commit("A cluster")
     place.kubectl("apply", f"--filename={flux.path / 'flux.yml'}")
     ready = reconcile(place, first)

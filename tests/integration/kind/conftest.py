@@ -21,7 +21,7 @@ import lostnodes
 @pytest.fixture(scope="session")
 def kind_cluster() -> None:
     """Skip the tests, with the reason, if the cluster cannot run them."""
-    why = kindlab.cluster_answers()
+    why = kindlab.explain_unusable_cluster()
     if why:
         pytest.skip(why)
 
@@ -31,7 +31,7 @@ def bank(kind_cluster: None, tmp_path_factory: pytest.TempPathFactory) -> Iterat
     """Yield a cluster of three nodes with rows, for tests that lose or remove nodes."""
     mine = kindlab.Place(tmp_path_factory.mktemp("bank"))
     try:
-        lostnodes.fill(mine)
+        lostnodes.create_cluster_with_rows(mine)
         yield mine
     finally:
         mine.clean()

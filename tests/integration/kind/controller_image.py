@@ -25,38 +25,38 @@ ENVIRONMENT = {
 }  # fmt: skip
 
 
-def plain(name: str, root: Path) -> None:
+def build_python_image(name: str, root: Path) -> None:
     """Build an image with Python and libpq, and load it into every node of the kind cluster.
 
     `root` is an empty directory for its files.
     """
-    _python(root)
+    _copy_python(root)
     found = ctypes.util.find_library("pq")
     told = subprocess.run(["/sbin/ldconfig", "-p"], capture_output=True, text=True, check=True).stdout
     library = Path(re.findall(rf"{re.escape(str(found))} .* => (\S+)", told)[0])  # Debian: libpq5
-    for path in (library, *_needed([library]), Path("/sbin/ldconfig"), Path("/etc/ld.so.cache")):
+    for path in (library, *_find_libraries([library]), Path("/sbin/ldconfig"), Path("/etc/ld.so.cache")):
         _copy(path, root)
     (root / "bin" / "python3").symlink_to(PYTHON)
-    _import(name, root, {"PATH": "/bin", "LC_ALL": "C.UTF-8"})
+    _import_image(name, root, {"PATH": "/bin", "LC_ALL": "C.UTF-8"})
 
 
-def build(name: str, root: Path, collections: Path) -> None:
+def build_ansible_image(name: str, root: Path, collections: Path) -> None:
     """Build an image with Ansible and this collection, and load it into every node of the kind cluster."""
-    _python(root)
+    _copy_python(root)
     wanted = ["ansible-core", "-r", str(REPO / "requirements.txt")]
     subprocess.run(
         [sys.executable, "-m", "pip", "install", "-q", "--target", str(root / "packages"), *wanted], check=True
     )
-    for path in _needed([*(root / "packages").rglob("*.so")]):
+    for path in _find_libraries([*(root / "packages").rglob("*.so")]):
         if not path.is_relative_to(root):  # a package may bring libraries
             _copy(path, root)
     shutil.copytree(collections, root / "collections", ignore=shutil.ignore_patterns(".lab", ".git", "tests"))
     (root / "bin" / "ansible-playbook").write_text(PROGRAM)
     (root / "bin" / "ansible-playbook").chmod(0o755)
-    _import(name, root, ENVIRONMENT)
+    _import_image(name, root, ENVIRONMENT)
 
 
-def _python(root: Path) -> None:
+def _copy_python(root: Path) -> None:
     for folder in ("bin", "tmp", "etc"):
         (root / folder).mkdir(parents=True)
     (root / "tmp").chmod(0o1777)
@@ -73,18 +73,18 @@ def _python(root: Path) -> None:
     )
     shutil.copytree("/usr/lib/locale", root / "usr" / "lib" / "locale")
     _copy(PYTHON, root)
-    for path in _needed([PYTHON, *library.rglob("*.so")]):
+    for path in _find_libraries([PYTHON, *library.rglob("*.so")]):
         _copy(path, root)
 
 
-def _import(name: str, root: Path, environment: dict[str, str]) -> None:
+def _import_image(name: str, root: Path, environment: dict[str, str]) -> None:
     changes = [word for key, value in environment.items() for word in ("--change", f"ENV {key}={value}")]
     with subprocess.Popen(["tar", "-C", str(root), "-c", "."], stdout=subprocess.PIPE) as files:
         subprocess.run(["docker", "import", *changes, "-", name], stdin=files.stdout, check=True)
     subprocess.run([REPO / "tests" / "lab" / "kind" / "load", name], check=True)
 
 
-def _needed(programs: list[Path]) -> set[Path]:
+def _find_libraries(programs: list[Path]) -> set[Path]:
     """Return the libraries that these programs load."""
     told = subprocess.run(["ldd", *map(str, programs)], capture_output=True, text=True, check=False).stdout
     return {Path(path) for path in re.findall(r"(/\S+) \(0x", told)}

@@ -31,7 +31,7 @@ class GrowingDisks:
         self.name, self.workers = namespace, on or tuple(sorted(workers()))
         self._home = f"/var/lib/kaiwudb-disks/{namespace}"
         self._over = threading.Event()
-        self._thread = threading.Thread(target=self._work, daemon=True)
+        self._thread = threading.Thread(target=self._provide_volumes_until_closed, daemon=True)
         self.failed: list[BaseException] = []
 
     def __enter__(self) -> GrowingDisks:
@@ -51,7 +51,7 @@ class GrowingDisks:
             on_node(worker, "sh", "-c", _REMOVE, "sh", self._home, check=False)
         assert not self.failed, self.failed
 
-    def _work(self) -> None:
+    def _provide_volumes_until_closed(self) -> None:
         try:
             while not self._over.wait(0.5):
                 for claim in read(f"/api/v1/namespaces/{self.name}/persistentvolumeclaims")["items"]:
@@ -67,19 +67,19 @@ class GrowingDisks:
         worker = self.workers[int(name.rpartition("-")[2]) % len(self.workers)]
         if not claim["spec"].get("volumeName"):
             if read(f"/api/v1/persistentvolumes/{volume}") is None:
-                self._run(worker, _MAKE, name, size)
-                kubectl("create", "--filename=-", stdin=self._volume(volume, claim, worker))
+                self._run_script(worker, _MAKE, name, size)
+                kubectl("create", "--filename=-", stdin=self._build_volume(volume, claim, worker))
         elif claim["status"].get("phase") == "Bound" and claim["status"]["capacity"]["storage"] != size:
-            self._run(worker, _GROW, name, size)
+            self._run_script(worker, _GROW, name, size)
             grown: Any = {"capacity": {"storage": size}}
             kubectl("patch", "persistentvolume", volume, "--type=merge", f"--patch={json.dumps({'spec': grown})}")
             words = ("patch", "persistentvolumeclaim", name, "--subresource=status", "--type=merge")
             kubectl(f"--namespace={self.name}", *words, f"--patch={json.dumps({'status': grown})}")
 
-    def _run(self, worker: str, script: str, name: str, size: str) -> None:
+    def _run_script(self, worker: str, script: str, name: str, size: str) -> None:
         on_node(worker, "sh", "-ec", script, "sh", f"{self._home}/{name}", size.removesuffix("i"))
 
-    def _volume(self, name: str, claim: Any, worker: str) -> Any:
+    def _build_volume(self, name: str, claim: Any, worker: str) -> Any:
         here = {"key": "kubernetes.io/hostname", "operator": "In", "values": [worker]}
         owner = {key: claim["metadata"][key] for key in ("name", "namespace", "uid")}
         return {

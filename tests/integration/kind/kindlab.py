@@ -76,7 +76,7 @@ OFTEN = {
 
 
 @functools.cache
-def _server() -> tuple[str, Any, Object]:
+def _connect_to_api_server() -> tuple[str, Any, Object]:
     """Return the API server's address, a connection pool, and the administrator's headers."""
     api = config.new_client_from_config(str(KUBECONFIG))
     token = api.configuration.get_api_key_with_prefix("authorization")
@@ -85,13 +85,13 @@ def _server() -> tuple[str, Any, Object]:
 
 def read(path: str, selector: str = "") -> Any:
     """Return an object or a list from the API server, or None if it does not exist."""
-    host, pool, headers = _server()
+    host, pool, headers = _connect_to_api_server()
     answer = pool.request("GET", f"{host}{path}", fields={"labelSelector": selector}, headers=headers, timeout=30)
     assert answer.status in (200, 404), f"{path}: {answer.data!r}"
     return json.loads(answer.data) if answer.status == 200 else None
 
 
-def cluster_answers() -> str:
+def explain_unusable_cluster() -> str:
     """Return why the tests cannot run, or an empty text if they can."""
     if not KUBECONFIG.exists():
         return f"no Kubernetes cluster: {KUBECONFIG} does not exist (make one with tests/lab/kind/up)"
@@ -167,9 +167,9 @@ class Place:
                 "subjects": [{"kind": "ServiceAccount", "name": name, "namespace": self.namespace}],
             }]  # fmt: skip
         self.kubectl("apply", "--filename=-", stdin={"apiVersion": "v1", "kind": "List", "items": objects})
-        return self._kubeconfig(name)
+        return self._write_kubeconfig(name)
 
-    def _kubeconfig(self, name: str) -> Path:
+    def _write_kubeconfig(self, name: str) -> Path:
         admin = yaml.safe_load(kubectl("config", "view", "--raw", "--minify", "--flatten", "--output=yaml"))
         token = kubectl("create", "token", name, "--namespace", self.namespace, "--duration=2h").strip()
         mine = {
@@ -252,7 +252,7 @@ class Place:
             met = process.running
         finally:
             process.kill()
-        self.free_lock(name)
+        self.release_lock(name)
         return met
 
     def inventory(self, hosts: Object, **variables: Any) -> str:
@@ -276,15 +276,15 @@ class Place:
         assert bool(done.returncode) == fails, done.stdout[-3000:]
         return done.stdout
 
-    def when_allowed(self, name: str, **how: Any) -> Result:
+    def await_gates(self, name: str, **how: Any) -> Result:
         """Repeat check mode until no gate refuses the change.
 
-        A new node needs some ten seconds until it has its replicas.
+        A new node needs tens of seconds until it has its replicas.
         """
 
         said = ""
 
-        def tried() -> Result | None:
+        def try_check_mode() -> Result | None:
             nonlocal said
             result = self.run(name, check=True, **how)
             said = result.msg
@@ -294,22 +294,22 @@ class Place:
             return None if result.failed else result
 
         try:
-            found: Result = until(f"{name}: no gate refuses", tried, 120, 1)
+            found: Result = until(f"{name}: no gate refuses", try_check_mode, 120, 1)
         except AssertionError as error:
             raise AssertionError(f"{error}; last: {said}\n{self.told(name)}") from error
         return found
 
-    def await_whole(self, name: str) -> None:
+    def await_full_replication(self, name: str) -> None:
         """Wait until every range has three replicas.
 
         Check mode cannot be used for that, because it does not refuse a change if a gate will soon hold by itself.
         """
 
-        def whole() -> bool:
+        def is_fully_replicated() -> bool:
             lists = self.sql(name, "SELECT replicas FROM kwdb_internal.ranges_no_leases").splitlines()[1:]
             return bool(lists) and all(len(re.findall(r"\d+", line)) >= 3 for line in lists)
 
-        until(f"{name}: every range has three replicas", whole, 120, 1)
+        until(f"{name}: every range has three replicas", is_fully_replicated, 120, 1)
 
     def told(self, name: str) -> str:
         """Return the database's ranges and the ends of its logs, for the error message of a wait that failed."""
@@ -319,7 +319,7 @@ class Place:
             return "\n".join([ranges, *logs])
         return "the engine does not answer"
 
-    # ---- what is there
+    # ---- reading and changing the cluster directly
 
     def kubectl(self, *words: str, **how: Any) -> str:
         """Run kubectl in this namespace."""
@@ -373,7 +373,7 @@ class Place:
         found: Object = self.get("persistentvolume", f"{self.namespace}.{name}-{ordinal}") or {}
         return found
 
-    def pinned_to(self, name: str, ordinal: int) -> str:
+    def kube_node_of_volume(self, name: str, ordinal: int) -> str:
         """Return the Kubernetes node that the volume of this ordinal is bound to."""
         return node_of(self.volume(name, ordinal))
 
@@ -387,7 +387,7 @@ class Place:
         This does not work for pod 0, because other functions run their queries there.
         """
         lost, path = self.node_id(name, ordinal), self.directory(name, ordinal)
-        on_node(self.pinned_to(name, ordinal), "mv", path, f"{path}.lost")
+        on_node(self.kube_node_of_volume(name, ordinal), "mv", path, f"{path}.lost")
         self.kubectl("delete", "pod", f"{name}-{ordinal}", "--grace-period=1", "--wait=false")
         self.await_dead(name, ordinal)
         return lost
@@ -423,7 +423,7 @@ class Place:
         lease = self.get("lease", f"{name}-lock")
         return str((lease or {}).get("spec", {}).get("holderIdentity") or "")
 
-    def free_lock(self, name: str) -> None:
+    def release_lock(self, name: str) -> None:
         """Release the lock of a killed run. Otherwise the next run would wait 20 s, which is tested elsewhere."""
         self.patch("lease", f"{name}-lock", {"spec": {"holderIdentity": ""}})
 
@@ -435,10 +435,10 @@ class Place:
         """Return whether exactly `count` pods are ready."""
         return self.ready_count(name) == count
 
-    # ---- the end
+    # ---- cleanup
 
     def clean(self) -> None:
-        """Delete everything in this place without the collection, so that it also works after a failed test.
+        """Delete everything in this namespace without the collection, so that it also works after a failed test.
 
         Pods are deleted first and with a short grace period, because nodes that all stop at once have no quorum for
         draining.
@@ -499,7 +499,7 @@ def default_class() -> Object | None:
     return next((item for item in classes if (item["metadata"].get("annotations") or {}).get(default) == "true"), None)
 
 
-def store_of(obj: Object) -> Object:
+def store_identity_of(obj: Object) -> Object:
     """Return the cluster and the node whose store is on a claim or volume, from its annotation. Empty without one."""
     noted: Object = json.loads(obj["metadata"].get("annotations", {}).get(FINGERPRINT, "{}"))
     return noted

@@ -13,30 +13,30 @@ REPLACE = "kaiwudb.kubernetes.kaiwudb_node_replace"
 ROWS = 200
 
 
-def fill(place: Place) -> None:
+def create_cluster_with_rows(place: Place) -> None:
     """Create the cluster with rows. Its pods have the default time for applications to disconnect when they stop."""
     place.defaults["pre_stop_seconds"] = None
     place.good(NAME, replicas="3", service_type="NodePort")
-    place.await_whole(NAME)
+    place.await_full_replication(NAME)
     place.sql(NAME, "CREATE DATABASE bank; CREATE TABLE bank.accounts (id INT PRIMARY KEY, balance INT)")
     values = ", ".join(f"({number}, {number * 7})" for number in range(ROWS))
     place.sql(NAME, f"INSERT INTO bank.accounts VALUES {values}")
 
 
-def replace(place: Place, ordinal: int, **how: Any) -> Result:
+def replace_node(place: Place, ordinal: int, **how: Any) -> Result:
     return place.good(NAME, module=REPLACE, node=str(ordinal), **how)
 
 
-def refused(place: Place, reason: str, ordinal: int, **how: Any) -> Result:
+def expect_refused_replacement(place: Place, reason: str, ordinal: int, **how: Any) -> Result:
     return place.refused(NAME, reason, module=REPLACE, node=str(ordinal), **how)
 
 
-def rows_are_there(place: Place) -> None:
+def assert_all_rows_exist(place: Place) -> None:
     counted = place.sql(NAME, "SELECT count(*), sum(balance) FROM bank.accounts").splitlines()[1]
     assert counted == f"{ROWS},{sum(number * 7 for number in range(ROWS))}"
 
 
-def is_new(place: Place, ordinal: int, before: int) -> None:
+def assert_node_was_replaced(place: Place, ordinal: int, before: int) -> None:
     """Check that the pod serves as a new database node, that the old one was decommissioned, and that nothing is left to do."""
     row = place.row_of(NAME, ordinal)
     assert int(row["id"]) > before and row["is_decommissioning"] == "false"
@@ -44,4 +44,4 @@ def is_new(place: Place, ordinal: int, before: int) -> None:
     assert old["is_decommissioning"] == "true"
     assert place.run(NAME, module=REPLACE, node=str(ordinal)).writes == []
     assert place.good(NAME).writes == []
-    rows_are_there(place)
+    assert_all_rows_exist(place)

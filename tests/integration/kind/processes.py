@@ -70,7 +70,7 @@ FORKS.set_forkserver_preload([
 _constants: dict[str, str] = {}  # the environment that Ansible read when the fork server imported it
 
 
-def _ansible(argv: list[str], environment: dict[str, str], cwd: Path, log: Path) -> None:
+def _run_ansible(argv: list[str], environment: dict[str, str], cwd: Path, log: Path) -> None:
     """Run the program ansible in a forked process, which has already imported it."""
     os.setsid()
     os.chdir(cwd)
@@ -93,7 +93,7 @@ class Forked:
     def __init__(self, argv: Sequence[str], environment: dict[str, str], cwd: Path, log: Path) -> None:
         with mock.patch.dict(os.environ, environment):
             forkserver.ensure_running()
-        self._process = FORKS.Process(target=_ansible, args=(list(argv), environment, cwd, log))
+        self._process = FORKS.Process(target=_run_ansible, args=(list(argv), environment, cwd, log))
         self._process.start()
         self.pid = self._process.pid or 0
 
@@ -101,7 +101,7 @@ class Forked:
     def can(environment: dict[str, str]) -> bool:
         """Return whether this environment is the one that Ansible read when it was imported.
 
-        If nothing was imported yet, the environment becomes that one.
+        If Ansible was not imported yet, remember this environment for the import.
         """
         read = {name: value for name, value in environment.items() if name.startswith(("ANSIBLE_", "LD_", "PYTHON"))}
         _constants.update({} if _constants else read)
@@ -172,7 +172,7 @@ class Process:
         except subprocess.TimeoutExpired:
             self.kill()
             raise AssertionError(f"ansible did not end within {seconds:g} s:\n{self.output[-3000:]}") from None
-        return Result(answer(self.output), self.output, time.monotonic() - self.started)
+        return Result(parse_task_result(self.output), self.output, time.monotonic() - self.started)
 
 
 def _descendants(pid: int) -> list[int]:
@@ -184,7 +184,7 @@ def _descendants(pid: int) -> list[int]:
     return found
 
 
-def answer(output: str) -> Object:
+def parse_task_result(output: str) -> Object:
     """Return the task's result from the output of ansible, which has the form HOST | STATE => JSON."""
     found = re.search(r"^localhost \| (SUCCESS|CHANGED|FAILED!|UNREACHABLE!) => (?=\{)", output, re.MULTILINE)
     assert found, f"no result in what ansible printed:\n{output[-3000:]}"

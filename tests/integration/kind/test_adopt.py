@@ -2,7 +2,7 @@
 # Copyright (c) 2026, kaiwudb.kubernetes contributors
 """Clusters that were created without the collection are adopted while applications use them, without restarting a pod.
 
-One was created by the article's manifests, and one like those of Helm charts.
+One cluster was created from plain manifests, and one has the objects of a typical Helm chart.
 """
 
 from __future__ import annotations
@@ -122,7 +122,7 @@ SECURE = (
 )
 
 
-def make(place: Place, text: str, login: str = "--insecure", *, release: str = "") -> None:
+def create_unmanaged_cluster(place: Place, text: str, login: str = "--insecure", *, release: str = "") -> None:
     """Create a cluster like a user without the collection: volumes on three workers, the objects, and init.
 
     With `release`, Helm installs the objects as a release of this name.
@@ -142,15 +142,15 @@ def make(place: Place, text: str, login: str = "--insecure", *, release: str = "
         place.create(volume)
     text = text.replace("NAMESPACE", place.namespace).replace("IMAGE", IMAGE)
     if release:
-        install(place, text, release)
+        install_with_helm(place, text, release)
     else:
         place.kubectl("create", "--filename=-", stdin=text)
     init = ("exec", "bini-0", "--", *KWBASE, "init", login)
     until("initialised", lambda: "initialized" in place.kubectl(*init, check=False), 90)
-    until("every pod is ready", lambda: sum(map(is_ready, pods(place))) == 3, 60)
+    until("every pod is ready", lambda: sum(map(is_ready, read_pods(place))) == 3, 60)
 
 
-def install(place: Place, text: str, release: str) -> None:
+def install_with_helm(place: Place, text: str, release: str) -> None:
     """Install the objects as a Helm chart."""
     chart = place.home / release
     (chart / "templates").mkdir(parents=True)
@@ -160,13 +160,13 @@ def install(place: Place, text: str, release: str) -> None:
     subprocess.run(words, check=True, capture_output=True)
 
 
-def pods(place: Place) -> list[dict[str, Any]]:
+def read_pods(place: Place) -> list[dict[str, Any]]:
     return [pod for name in PODS if (pod := place.get("pod", name))]
 
 
-def lives(place: Place) -> list[tuple[str, int]]:
+def read_restart_markers(place: Place) -> list[tuple[str, int]]:
     """Return the pods' uids and restart counts, which change with every restart."""
-    return [(pod["metadata"]["uid"], pod["status"]["containerStatuses"][0]["restartCount"]) for pod in pods(place)]
+    return [(pod["metadata"]["uid"], pod["status"]["containerStatuses"][0]["restartCount"]) for pod in read_pods(place)]
 
 
 class Applications:
@@ -179,24 +179,24 @@ class Applications:
         self.rows = Workload(Options([address], rate=20))
         self.rows.start()
         assert self.rows.await_rows(50, 60), self.rows.status()
-        self.knocker = threading.Thread(target=self._knock, daemon=True)
+        self.knocker = threading.Thread(target=self._connect_repeatedly, daemon=True)
         self.knocker.start()
 
-    def _knock(self) -> None:
+    def _connect_repeatedly(self) -> None:
         while not self.over.wait(0.02):
             try:
                 socket.create_connection(self.there, 2).close()
             except OSError as error:
                 self.refused.append(str(error))
 
-    def undisturbed(self) -> None:
+    def assert_no_errors_so_far(self) -> None:
         """Check that no connection and no statement has failed so far. After this, single errors are allowed."""
         self.over.set()
         self.knocker.join()
         figures = self.rows.phase("after")
         assert (self.refused, figures["errors"]) == ([], {})
 
-    def lost_nothing(self) -> None:
+    def assert_no_row_lost(self) -> None:
         summary = self.rows.finish()
         assert summary.rows.lost == 0 and summary.rows.acknowledged > 100, summary.rows.as_dict()
 
@@ -226,8 +226,8 @@ def options_of(variables: dict[str, Any]) -> dict[str, Any]:
 @pytest.mark.thorough
 def test_cluster_from_manifests_is_adopted(made: Place) -> None:
     place = made
-    make(place, ARTICLE)
-    applications, before = Applications(place, "bini-public"), lives(place)
+    create_unmanaged_cluster(place, ARTICLE)
+    applications, before = Applications(place, "bini-public"), read_restart_markers(place)
 
     mark = place.audit.mark()
     inventory = place.inventory({"orders": {}}, kaiwudb_namespace=place.namespace)
@@ -250,25 +250,25 @@ def test_cluster_from_manifests_is_adopted(made: Place) -> None:
         "there is no StatefulSet": lambda: place.get("statefulset", "bini") is None,
     }.items():
         place.kill_when("bini", moment, reached, pause=0.02, module=ADOPT)
-    assert lives(place) == before
+    assert read_restart_markers(place) == before
     done = place.good("bini", module=ADOPT)
     assert done.data["variables"] == variables and done.data["cluster"]["nodes_live"] == 3
     again = place.good("bini", module=ADOPT)
     assert again.steps == [] and again.writes == []
-    assert lives(place) == before, "nobody was restarted"
-    applications.undisturbed()
+    assert read_restart_markers(place) == before, "nobody was restarted"
+    applications.assert_no_errors_so_far()
     same = place.good("bini", check=True, **options_of(variables))
     assert same.steps == [] and same.data["differences"] == []
 
     assert place.good("bini", replicas="4", operations=["scale_out"]).steps == ["volume/bini-3", "scale_out/bini-3"]
-    assert lives(place) == before
+    assert read_restart_markers(place) == before
     up = place.good("bini", image=UPGRADE_IMAGE, operations=["upgrade"])
     assert [step for step in up.steps if step.startswith("upgrade/")] == [
         f"upgrade/bini-{ordinal}" for ordinal in (3, 2, 1, 0)
     ]
     # This restart gives the pods the collection's template, with which they must find their data.
     place.good("bini", restart_id="1", waive=["ranges_steady", "template_expected"])
-    applications.lost_nothing()
+    applications.assert_no_row_lost()
 
 
 @pytest.mark.thorough
@@ -277,24 +277,24 @@ def test_cluster_from_a_helm_chart_is_adopted(made: Place, by: str) -> None:
     if by == "helm" and not shutil.which(HELM):
         pytest.skip("needs Helm: go install helm.sh/helm/v3/cmd/helm@latest")
     place = made
-    make(place, CHART, release="orders" if by == "helm" else "")
-    applications, before = Applications(place, "orders-sql"), lives(place)
+    create_unmanaged_cluster(place, CHART, release="orders" if by == "helm" else "")
+    applications, before = Applications(place, "orders-sql"), read_restart_markers(place)
 
-    def adopted() -> bool:
+    def has_adopted_selector() -> bool:
         return place.get("service", "orders-sql")["spec"]["selector"].keys() == {"kaiwudb.kubernetes/adopted"}
 
-    place.kill_when("bini", "the Service has its selector", adopted, pause=0.02, module=ADOPT)
-    assert lives(place) == before
+    place.kill_when("bini", "the Service has its selector", has_adopted_selector, pause=0.02, module=ADOPT)
+    assert read_restart_markers(place) == before
     done = place.good("bini", module=ADOPT)
     assert [item["metadata"]["name"] for item in place.get("poddisruptionbudget")] == ["bini-budget"]
-    assert lives(place) == before, "nobody was restarted"
+    assert read_restart_markers(place) == before, "nobody was restarted"
     assert place.good("bini", module=ADOPT).writes == []
-    applications.undisturbed()
+    applications.assert_no_errors_so_far()
     assert place.good("bini", check=True, **options_of(done.data["variables"])).steps == []
     if by == "helm":  # as docs/en/from-kubectl.md recommends, so that nobody uninstalls the release
         place.kubectl("delete", "secret", "--selector=owner=helm,name=orders")
     place.good("bini", restart_id="1", waive=["ranges_steady", "template_expected"])
-    applications.lost_nothing()
+    applications.assert_no_row_lost()
 
 
 @pytest.mark.thorough
@@ -305,10 +305,10 @@ def test_adopted_secure_cluster_keeps_its_certificates(made: Place) -> None:
     files = {"ca.crt": ca.certificate, **certificates.issue_leaf_certificates(SimpleNamespace(**asked), ca, now)}
     secret = {"apiVersion": "v1", "kind": "Secret", "metadata": {"name": "bini-tls"}, "stringData": files}
     place.create(secret)
-    make(place, SECURE, "--certs-dir=/certs")
-    before = lives(place)
+    create_unmanaged_cluster(place, SECURE, "--certs-dir=/certs")
+    before = read_restart_markers(place)
     done = place.good("bini", module=ADOPT)
-    assert lives(place) == before, "nobody was restarted"
+    assert read_restart_markers(place) == before, "nobody was restarted"
     told = options_of(done.data["variables"])
     assert {"security": "provided", "certificates_secret": "bini-tls"}.items() <= told.items()
     assert place.good("bini", check=True, **told).steps == []

@@ -74,7 +74,7 @@ class Job:
     sql: str = ""
 
 
-def long(job: Job) -> Any:
+def thorough_only(job: Job) -> Any:
     return pytest.param(job, marks=pytest.mark.thorough)
 
 
@@ -82,40 +82,41 @@ LIFE = [
     Job("deploy", {"kaiwudb_hosts": "order"}, "order", good=False),  # a mistyped name must fail the job
     # Values of the inventory win over the survey's defaults.
     Job("deploy", ALL, r"orders-staging +deploy +create.* 4/4 "),
-    long(Job("status", {}, r"orders-staging-3 .* 2Gi ")),
+    thorough_only(Job("status", {}, r"orders-staging-3 .* 2Gi ")),
     Job("deploy", ALL, r"orders-staging +deploy +nothing to do", more=BLANK),
-    long(Job("drift", {}, "1 of 1 clusters? (is|are) as the inventory says")),
-    long(Job("scale", {**ALL, "kaiwudb_replicas": 3, "kaiwudb_confirm": "0"}, r"orders-staging +scale 3 +failed .*invalid_option", good=False)),
+    thorough_only(Job("drift", {}, "1 of 1 clusters? (is|are) as the inventory says")),
+    thorough_only(Job("scale", {**ALL, "kaiwudb_replicas": 3, "kaiwudb_confirm": "0"}, r"orders-staging +scale 3 +failed .*invalid_option", good=False)),
     Job(
         "scale", {**ALL, "kaiwudb_replicas": 3, "kaiwudb_confirm": "1", "kaiwudb_volumes": "wipe"}, r"orders-staging +scale 3 +scale_in.* 3/3 ",
         noted={"replicas": 3},
     ),
-    long(Job("scale", {**ALL, "kaiwudb_replicas": 4, "kaiwudb_confirm": "0"}, r"orders-staging +scale 4 .* 4/4 ", noted={"replicas": 4})),
+    thorough_only(Job("scale", {**ALL, "kaiwudb_replicas": 4, "kaiwudb_confirm": "0"}, r"orders-staging +scale 4 .* 4/4 ", noted={"replicas": 4})),
     Job("upgrade", {**ALL, "kaiwudb_image": UPGRADE_IMAGE}, r"orders-staging: upgrade", check=True, more=BLANK),
-    long(Job("upgrade", {**ALL, "kaiwudb_image": UPGRADE_IMAGE, "kaiwudb_pause_after": 1}, r"orders-staging +upgrade .* held")),
-    long(Job("drift", {}, r"orders-staging +image ", good=False)),
-    long(Job("upgrade", {**ALL, "kaiwudb_image": UPGRADE_IMAGE}, r"orders-staging +upgrade .*upgrade ×3 .* 4/4 ", noted={"image": UPGRADE_IMAGE})),
-    long(Job("rollout", {**ALL, "kaiwudb_waves": "1, 50%"}, r"orders-staging .*nothing to do")),
-    long(Job("finalize", ALL, r"orders-staging +finalize +nothing to do")),
-    long(Job("restart", {**ALL, "kaiwudb_restart": "2026-12-17"}, r"orders-staging +restart +reconfigure ×4")),
-    long(Job("replace a lost node", {**ALL, "kaiwudb_node": "orders-staging-1", "kaiwudb_lost": "false"}, r"replace orders-staging-1 +nothing to do")),
-    long(Job("maintain a Kubernetes node", {**ALL, "kaiwudb_kubernetes_node": "that of the second pod", "kaiwudb_maintenance_state": "drained"},
+    thorough_only(Job("upgrade", {**ALL, "kaiwudb_image": UPGRADE_IMAGE, "kaiwudb_pause_after": 1}, r"orders-staging +upgrade .* held")),
+    thorough_only(Job("drift", {}, r"orders-staging +image ", good=False)),
+    thorough_only(Job("upgrade", {**ALL, "kaiwudb_image": UPGRADE_IMAGE}, r"orders-staging +upgrade .*upgrade ×3 .* 4/4 ", noted={"image": UPGRADE_IMAGE})),
+    thorough_only(Job("rollout", {**ALL, "kaiwudb_waves": "1, 50%"}, r"orders-staging .*nothing to do")),
+    thorough_only(Job("finalize", ALL, r"orders-staging +finalize +nothing to do")),
+    thorough_only(Job("restart", {**ALL, "kaiwudb_restart": "2026-12-17"}, r"orders-staging +restart +reconfigure ×4")),
+    thorough_only(Job("replace a lost node", {**ALL, "kaiwudb_node": "orders-staging-1", "kaiwudb_lost": "false"}, r"replace orders-staging-1 +nothing to do")),
+    thorough_only(Job("maintain a Kubernetes node", {**ALL, "kaiwudb_kubernetes_node": "that of the second pod", "kaiwudb_maintenance_state": "drained"},
              r"cordon", check=True)),
-    long(Job("pause", {**ALL, "kaiwudb_pause": "true"}, r"orders-staging +pause +pause")),
-    long(Job("pause", {**ALL, "kaiwudb_pause": "false"}, r"orders-staging +resume +")),
-    long(Job("recover a table", {**ALL, "kaiwudb_table": "shop.orders", "kaiwudb_as_of": "-10s"}, "shop.orders did not exist", good=False)),
-    long(Job("backups", {}, "are too old", good=False)),
-    long(Job("backup", ALL, r"orders-staging +backup +3 rows", sql=SHOP)),
-    long(Job("verify the backup", ALL, r"restored \d+ tables?")),
-    long(Job("backups", {}, r"1 backup in .*newest verified: ")),
-    long(Job("restore", {**ALL, "kaiwudb_restore_databases": "shop=shop_before"}, "restore +1 table, 3 rows")),
-    long(Job("restore", {**ALL, "kaiwudb_restore_tables": "shop.orders=shop.orders_before", "kaiwudb_restore_backup": "20"}, "restore +1 table, 3 rows")),
-    long(Job("report", {}, r"wrote \S+/reports/\S+\.html")),
-    long(Job("support bundle", ALL, r"wrote \S+/support/\S+\.tar\.gz")),
-    long(Job("stop", ALL, r"orders-staging +stop +")),
-    long(Job("start", ALL, r"orders-staging +start +")),
-    long(Job("renew the account", {}, "no token was old enough", noted={"deletion_protection": "false"})),
-    long(Job("remove", {**ALL, "kaiwudb_confirm": "order"}, r"orders-staging +remove +failed ", good=False)),
+    thorough_only(Job("pause", {**ALL, "kaiwudb_pause": "true"}, r"orders-staging +pause +pause")),
+    thorough_only(Job("pause", {**ALL, "kaiwudb_pause": "false"}, r"orders-staging +resume +")),
+    thorough_only(Job("recover a table", {**ALL, "kaiwudb_table": "shop.orders", "kaiwudb_as_of": "-10s"}, "shop.orders did not exist", good=False)),
+    thorough_only(Job("backups", {}, "are too old", good=False)),
+    thorough_only(Job("backup", ALL, r"orders-staging +backup +3 rows", sql=SHOP)),
+    thorough_only(Job("verify the backup", ALL, r"restored \d+ tables?")),
+    thorough_only(Job("backups", {}, r"1 backup in .*newest verified: ")),
+    thorough_only(Job("restore", {**ALL, "kaiwudb_restore_databases": "shop=shop_before"}, "restore +1 table, 3 rows")),
+    thorough_only(Job("restore", {**ALL, "kaiwudb_restore_tables": "shop.orders=shop.orders_before", "kaiwudb_restore_backup": "20"},
+                      "restore +1 table, 3 rows")),
+    thorough_only(Job("report", {}, r"wrote \S+/reports/\S+\.html")),
+    thorough_only(Job("support bundle", ALL, r"wrote \S+/support/\S+\.tar\.gz")),
+    thorough_only(Job("stop", ALL, r"orders-staging +stop +")),
+    thorough_only(Job("start", ALL, r"orders-staging +start +")),
+    thorough_only(Job("renew the account", {}, "no token was old enough", noted={"deletion_protection": "false"})),
+    thorough_only(Job("remove", {**ALL, "kaiwudb_confirm": "order"}, r"orders-staging +remove +failed ", good=False)),
     Job("remove", {**ALL, "kaiwudb_confirm": CLUSTER, "kaiwudb_volumes": "wipe"}, r"orders-staging +remove +remove"),
 ]  # fmt: skip
 
@@ -132,7 +133,7 @@ class Awx:
         shutil.copytree(EXAMPLES / "project", self.home / "project")
         (self.home / "inventory").mkdir()
         (self.home / "env").mkdir()
-        self.inventory = self._exported()
+        self.inventory = self._read_shipped_inventory()
         self.clusters = {
             CLUSTER: {**self.inventory["_meta"]["hostvars"][CLUSTER], "kaiwudb_namespace": place.namespace}
         }
@@ -153,7 +154,7 @@ class Awx:
             "CONTROLLER_HOST": url, "CONTROLLER_OAUTH_TOKEN": controller.TOKEN, "CONTROLLER_VERIFY_SSL": "True",
         }  # fmt: skip
 
-    def _exported(self) -> dict[str, Any]:
+    def _read_shipped_inventory(self) -> dict[str, Any]:
         """Return the shipped inventory as AWX imports it from the project."""
         program = Path(self.place.environment()["ANSIBLE_PYTHON_INTERPRETER"]).parent / "ansible-inventory"
         argv = [program, "-i", self.home / "project" / "inventory.yml", "--list", "--export"]
@@ -190,9 +191,9 @@ class Awx:
         }
         answers = {**blank, **job.answers}
         if answers.get("kaiwudb_kubernetes_node"):  # known only after the cluster was created
-            answers["kaiwudb_kubernetes_node"] = self.place.pinned_to(CLUSTER, 1)
+            answers["kaiwudb_kubernetes_node"] = self.place.kube_node_of_volume(CLUSTER, 1)
         sent = {**job.more, **surveys.extra_vars(own, questions, answers)}
-        self._write("env/extravars", surveys.as_file(sent, own))
+        self._write("env/extravars", surveys.format_extra_vars_file(sent, own))
         self._write("env/cmdline", "--check --diff" if job.check else "")
         self._write_inventory()
         if job.sql:
@@ -220,7 +221,7 @@ class Awx:
 
 
 @pytest.fixture(scope="module")
-def itself() -> controller.Controller:
+def awx_with_kubeconfig_credential() -> controller.Controller:
     """Return an AWX with the credential that contains the kubeconfig, so that a job can update it."""
     there = controller.Controller()
     there.answer("POST", "credential_types", {}, {"name": "KaiwuDB kubeconfig", "kind": "cloud"})
@@ -230,20 +231,22 @@ def itself() -> controller.Controller:
 
 
 @pytest.fixture(scope="module")
-def awx(place: Place, itself: controller.Controller, tmp_path_factory: pytest.TempPathFactory) -> Iterator[Awx]:
+def awx(
+    place: Place, awx_with_kubeconfig_credential: controller.Controller, tmp_path_factory: pytest.TempPathFactory
+) -> Iterator[Awx]:
     with ExitStack() as stack:
         bucket = {}
         if shutil.which("versitygw"):
             bucket = stack.enter_context(served(tmp_path_factory.mktemp("s3")))
-        credential = itself.named("credentials", "KaiwuDB kubeconfig")["id"]
+        credential = awx_with_kubeconfig_credential.named("credentials", "KaiwuDB kubeconfig")["id"]
         RENEWAL_VARS["awx_credential"] = f"/api/v2/credentials/{credential}/"
-        made = Awx(place, bucket, stack.enter_context(controller.serving(itself)))
+        made = Awx(place, bucket, stack.enter_context(controller.serving(awx_with_kubeconfig_credential)))
         made.account()
         yield made
         kubectl("delete", "clusterrole,clusterrolebinding", f"{place.namespace}.{ACCOUNT}", check=False)
 
 
-def test_every_awx_template_is_tested_by_a_job() -> None:
+def test_every_awx_job_template_has_a_test_case() -> None:
     jobs = [getattr(each, "values", (each,))[0] for each in LIFE]
     assert {job.template for job in jobs} == set(TEMPLATES)
 
@@ -251,14 +254,16 @@ def test_every_awx_template_is_tested_by_a_job() -> None:
 @pytest.mark.parametrize(
     "job", LIFE, ids=lambda job: f"{job.template}{' (check)' if job.check else ''}".replace(" ", "-")
 )
-def test_awx_job_has_the_expected_result(awx: Awx, job: Job) -> None:
+def test_awx_job_ends_with_the_expected_exit_code_and_output(awx: Awx, job: Job) -> None:
     done = awx.run(job)
     assert (done.returncode == 0) == job.good, done.stdout[-4000:]
     assert re.search(job.says, done.stdout), done.stdout[-4000:]
 
 
 @pytest.mark.thorough
-def test_renewed_token_is_passed_on_to_awx(awx: Awx, itself: controller.Controller) -> None:
+def test_token_from_an_interrupted_renewal_is_stored_in_the_awx_credential(
+    awx: Awx, awx_with_kubeconfig_credential: controller.Controller
+) -> None:
     """An earlier run was killed after it had created a newer token. The next run passes that token on to AWX."""
     before = (awx.home / "env" / "kubeconfig").read_text()
     newer = {
@@ -268,13 +273,13 @@ def test_renewed_token_is_passed_on_to_awx(awx: Awx, itself: controller.Controll
     kubectl("apply", "--filename=-", stdin=newer)
     done = awx.run(Job("renew the account", {}, ""))
     assert done.returncode == 0 and "all jobs have the new tokens from now on" in done.stdout, done.stdout[-4000:]
-    stored = itself.named("credentials", "KaiwuDB kubeconfig")["inputs"]["kubeconfig"]
+    stored = awx_with_kubeconfig_credential.named("credentials", "KaiwuDB kubeconfig")["inputs"]["kubeconfig"]
     assert stored == (awx.home / "env" / "kubeconfig").read_text() != before
     tokens = [user["user"]["token"] for text in (stored, before) for user in json.loads(text)["users"]]
     assert not any(token in done.stdout + done.stderr for token in tokens)
 
 
-def test_awx_job_ends_after_the_batch_with_a_failed_cluster(awx: Awx) -> None:
+def test_awx_job_starts_no_further_batch_after_a_cluster_has_failed(awx: Awx) -> None:
     """The extra variables have the types that the job templates give them: numbers, one of which is 0."""
     there = awx.clusters[CLUSTER]
     awx.clusters = {"broken": {**there, "kaiwudb_context": "nowhere"}, CLUSTER: there, "spared": there}

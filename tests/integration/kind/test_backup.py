@@ -23,7 +23,7 @@ def cluster(place: Place) -> None:
     place.sql(NAME, "INSERT INTO shop.orders SELECT i, 'order ' || i::STRING FROM generate_series(1, 300) AS g(i)")
 
 
-def playbook(place: Place, name: str, *, fails: bool = False, of: str = NAME, **variables: object) -> str:
+def run_playbook(place: Place, name: str, *, fails: bool = False, of: str = NAME, **variables: object) -> str:
     """Run a playbook for the cluster `of`, and return its output. `fails`: whether it must fail."""
     location = str(place.home / "backups")
     inventory = place.inventory({of: {}}, kaiwudb_namespace=place.namespace, kaiwudb_backup_location=location)
@@ -31,40 +31,42 @@ def playbook(place: Place, name: str, *, fails: bool = False, of: str = NAME, **
 
 
 def test_backup_is_created_and_verified(cluster: None, place: Place) -> None:
-    assert "are too old" in playbook(place, "backups", fails=True, kaiwudb_backup_max_age="1h")
-    assert "300 rows" in playbook(place, "backup")
+    assert "are too old" in run_playbook(place, "backups", fails=True, kaiwudb_backup_max_age="1h")
+    assert "300 rows" in run_playbook(place, "backup")
     [manifest] = Path(place.home, "backups").glob("*/*/manifest.json")
     assert manifest.stat().st_mode & 0o077 == 0
-    said = playbook(place, "verify_backup", kaiwudb_verify_namespace=place.namespace)
+    said = run_playbook(place, "verify_backup", kaiwudb_verify_namespace=place.namespace)
     assert "shop.orders: 300 rows, the same" in said
     assert json.loads(manifest.read_text())["verified"]["good"] is True
     until("nothing is left of the cluster that was made for it", lambda: not place.pods(f"{NAME}-verify"))
     assert place.get("statefulset", f"{NAME}-verify") is None
-    playbook(place, "backups", kaiwudb_backup_max_age="1h", kaiwudb_backup_max_verified_age="1h")
+    run_playbook(place, "backups", kaiwudb_backup_max_age="1h", kaiwudb_backup_max_verified_age="1h")
 
 
 def test_emptied_table_is_recovered_without_a_backup(cluster: None, place: Place) -> None:
     then = place.sql(NAME, "SELECT cluster_logical_timestamp()::STRING").splitlines()[1]
     place.sql(NAME, "DELETE FROM shop.orders WHERE id > 10")
-    playbook(place, "recover_table", kaiwudb_table="shop.orders", kaiwudb_as_of=then)
+    run_playbook(place, "recover_table", kaiwudb_table="shop.orders", kaiwudb_as_of=then)
     assert place.sql(NAME, "SELECT count(*) FROM shop.orders_recovered").splitlines()[1] == "300"
     assert place.sql(NAME, "SELECT count(*) FROM shop.orders").splitlines()[1] == "10"
 
 
 def test_database_is_restored_under_another_name(cluster: None, place: Place) -> None:
-    assert "a restore never overwrites anything" in playbook(place, "restore", fails=True)
-    playbook(place, "restore", kaiwudb_restore_databases={"shop": "shop_before"})
+    assert "a restore never overwrites anything" in run_playbook(place, "restore", fails=True)
+    run_playbook(place, "restore", kaiwudb_restore_databases={"shop": "shop_before"})
     assert place.sql(NAME, "SELECT count(*) FROM shop_before.orders").splitlines()[1] == "300"
 
 
 @pytest.mark.thorough
 def test_backup_is_restored_into_a_secure_cluster_of_another_release(cluster: None, place: Place) -> None:
-    """This is the way if the database cannot be upgraded in place, or if not all nodes may stop at once."""
+    """Users migrate like this if the database cannot be upgraded in place, or if not all nodes may stop at once."""
     place.sql(NAME, "CREATE USER reader; GRANT SELECT ON shop.orders TO reader")
     rows = place.sql(NAME, "SELECT count(*) FROM shop.orders").splitlines()[1]
-    playbook(place, "backup")
+    run_playbook(place, "backup")
     place.good("moved", replicas="1", single_node=True, image=NEXT_IMAGE, security="generated")
-    playbook(place, "restore", of="moved", kaiwudb_restore_cluster=NAME, kaiwudb_restore_include=["users", "grants"])
+    run_playbook(
+        place, "restore", of="moved", kaiwudb_restore_cluster=NAME, kaiwudb_restore_include=["users", "grants"]
+    )
     for query, expected in (
         ("SELECT count(*)::INT AS rows FROM shop.orders", f"'rows': {rows}}}"),
         ("SHOW GRANTS ON TABLE shop.orders", "reader"),

@@ -11,7 +11,7 @@ from pathlib import Path
 from typing import Any
 
 import pytest
-from controller_image import plain
+from controller_image import build_python_image
 from kindlab import Place, default_class, until, workers
 
 NAME, IMAGE = "orders", "python:3.13"
@@ -42,22 +42,24 @@ OWNER: dict[str, Any] = {
 pytestmark = pytest.mark.thorough
 
 
-def ended(place: Place) -> int:
+def count_succeeded_pods(place: Place) -> int:
     return sum(pod["status"]["phase"] == "Succeeded" for pod in place.get("pod"))
 
 
-def backup(place: Place) -> dict[str, Any]:
+def read_backup_status(place: Place) -> dict[str, Any]:
     return dict(place.good(NAME, module="kaiwudb.kubernetes.kaiwudb_cluster_info").data["backup"])
 
 
-def test_scheduled_backups_run_one_at_a_time_and_wait_for_a_stopped_cluster(place: Place, tmp_path: Path) -> None:
+def test_scheduled_backups_never_overlap_and_are_suspended_while_the_cluster_is_stopped(
+    place: Place, tmp_path: Path
+) -> None:
     if default_class() is None:
         pytest.skip("this Kubernetes cluster has no default storage class")
-    plain(IMAGE, tmp_path / "root")
+    build_python_image(IMAGE, tmp_path / "root")
     place.create(CLAIM)
     for node in workers():
         place.create({**OWNER, "metadata": {"name": node}, "spec": {**OWNER["spec"], "nodeName": node}})
-    until("the claim has its owner", lambda: ended(place) == len(workers()), 60)
+    until("the claim has its owner", lambda: count_succeeded_pods(place) == len(workers()), 60)
     asked = {
         "replicas": "3",
         "backup_schedule": "daily 02:30",
@@ -65,22 +67,22 @@ def test_scheduled_backups_run_one_at_a_time_and_wait_for_a_stopped_cluster(plac
         "backup_options": {},
     }
     place.good(NAME, **asked)
-    until("the first backup is made", lambda: backup(place)["last"], 180, 1)
+    until("the first backup is made", lambda: read_backup_status(place)["last"], 180, 1)
     place.sql(NAME, "CREATE DATABASE shop; CREATE TABLE shop.sales (id INT PRIMARY KEY)")
     place.sql(NAME, "INSERT INTO shop.sales SELECT i FROM generate_series(1, 300) AS g(i)")
     place.kubectl("create", "job", "second", "--from=cronjob/orders-backups")
-    until("the second one has its rows", lambda: backup(place)["last"]["rows"] == 300, 180, 1)
+    until("the second one has its rows", lambda: read_backup_status(place)["last"]["rows"] == 300, 180, 1)
     for name in ("third", "fourth"):
         place.kubectl("create", "job", name, "--from=cronjob/orders-backups")
     together, made = set(), set()
 
-    def over() -> bool:
+    def have_both_jobs_succeeded() -> bool:
         pods = place.get("pod", selector="app.kubernetes.io/component=backup")
         together.add(sum(pod["status"]["phase"] == "Running" for pod in pods))
         made.update(pod["metadata"]["labels"]["job-name"] for pod in pods if pod["status"]["phase"] == "Succeeded")
         return made >= {"third", "fourth"}
 
-    until("two more are made", over, 180, 0.1)
+    until("two more are made", have_both_jobs_succeeded, 180, 0.1)
     assert max(together) == 1, "never two side by side"
     assert not place.good(NAME, **asked).data["changed"]
     for state, suspended in (("stopped", True), ("started", False)):

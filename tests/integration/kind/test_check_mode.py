@@ -30,7 +30,7 @@ def check_then_run(place: Place, name: str, **how: Any) -> Result:
     return done
 
 
-def replicas(place: Place, name: str) -> int:
+def read_replicas(place: Place, name: str) -> int:
     return int(place.get("statefulset", name)["spec"]["replicas"])
 
 
@@ -63,7 +63,7 @@ def test_3_check_mode_predicts_the_initialization(place: Place) -> None:
 @pytest.mark.thorough
 def test_4_check_mode_predicts_the_steps_after_a_killed_initialization(place: Place) -> None:
     """The run was killed after `init` and before the journal was updated."""
-    # Queries of this pod hang, so that the run can be killed between the two.
+    # Queries of this pod hang, so that the run can be killed after `init` and before the journal is updated.
     place.exec(f"{B}-1", "sh", "-c", "mkdir -p /kaiwudb/lab && touch /kaiwudb/lab/cli-hang")
     assert place.kill_when(B, "a pod is ready", lambda: place.ready_count(B))
     place.exec(f"{B}-1", "rm", "/kaiwudb/lab/cli-hang")
@@ -73,13 +73,15 @@ def test_4_check_mode_predicts_the_steps_after_a_killed_initialization(place: Pl
     assert place.journal(B)["initialized"] and not place.journal(B)["operation"]
 
 
-def test_5_check_mode_predicts_no_step_if_nothing_must_change(place: Place) -> None:
+def test_5_check_mode_predicts_no_step_if_nothing_needs_to_change(place: Place) -> None:
     assert check_then_run(place, A, **SPREAD).steps == []
 
 
 def test_6_check_mode_predicts_the_steps_after_a_killed_scale_out(place: Place) -> None:
     """The run was killed after it had requested the first of two new pods."""
-    assert place.kill_when(A, "four replicas are asked for", lambda: replicas(place, A) == 4, replicas="5", **SPREAD)
+    assert place.kill_when(
+        A, "four replicas are asked for", lambda: read_replicas(place, A) == 4, replicas="5", **SPREAD
+    )
     until("pod 3 runs", lambda: place.ready(A, 4), 60)
     done = check_then_run(place, A, replicas="5", **SPREAD)
     assert done.steps == [f"scale_out/{A}-3", f"scale_out/{A}-4"]
@@ -90,36 +92,38 @@ def test_6_check_mode_predicts_the_steps_after_a_killed_scale_out(place: Place) 
 @pytest.mark.thorough
 def test_7_check_mode_predicts_the_steps_after_a_killed_decommission(place: Place) -> None:
     """The run was killed while the first of two nodes was moving its replicas."""
-    place.when_allowed(A, replicas="3", **SPREAD)
+    place.await_gates(A, replicas="3", **SPREAD)
     place.sql(A, "SET CLUSTER SETTING lab.replica_move_interval = '20s'")
     assert place.kill_when(
         A, "a node is leaving", lambda: place.row_of(A, 4).get("is_decommissioning") == "true", replicas="3", **SPREAD
     )
-    assert replicas(place, A) == 5
+    assert read_replicas(place, A) == 5
     foreseen = place.good(A, check=True, replicas="3", **SPREAD)
     assert foreseen.writes == []
     assert place.row_of(A, 4)["gossiped_replicas"] != "0", "the decommission was over before it was looked at"
     place.sql(A, "SET CLUSTER SETTING lab.replica_move_interval = '100ms'")
     done = check_then_run(place, A, replicas="3", volumes="wipe", **SPREAD)
     assert json.dumps(done.steps) == json.dumps(foreseen.steps) == json.dumps([f"scale_in/{A}-4", f"scale_in/{A}-3"])
-    assert replicas(place, A) == 3 and not place.volume(A, 3)
+    assert read_replicas(place, A) == 3 and not place.volume(A, 3)
 
 
 @pytest.mark.thorough
 def test_8_check_mode_predicts_the_steps_after_a_killed_upgrade(place: Place) -> None:
     """The run was killed after it had upgraded the first pod."""
-    place.when_allowed(A, image=UPGRADE_IMAGE, **SPREAD)
-    assert place.kill_when(A, "the second pod's turn", lambda: partition(place, A) == 1, image=UPGRADE_IMAGE, **SPREAD)
+    place.await_gates(A, image=UPGRADE_IMAGE, **SPREAD)
+    assert place.kill_when(
+        A, "the second pod's turn", lambda: read_partition(place, A) == 1, image=UPGRADE_IMAGE, **SPREAD
+    )
     until("every pod is ready again", lambda: place.ready(A, 3), 90)
     assert place.images(A)[2] == UPGRADE_IMAGE != place.images(A)[0]
-    place.when_allowed(A, image=UPGRADE_IMAGE, **SPREAD)
+    place.await_gates(A, image=UPGRADE_IMAGE, **SPREAD)
     done = check_then_run(place, A, image=UPGRADE_IMAGE, **SPREAD)
     assert done.steps[-1] == f"upgrade/{A}-0" and f"upgrade/{A}-2" not in done.steps
     assert place.images(A) == [UPGRADE_IMAGE] * 3
     assert place.good(A, image=None, **SPREAD).writes == []
 
 
-def partition(place: Place, name: str) -> int | None:
+def read_partition(place: Place, name: str) -> int | None:
     rolling: dict[str, int] = place.get("statefulset", name)["spec"]["updateStrategy"].get("rollingUpdate") or {}
     return rolling.get("partition")
 

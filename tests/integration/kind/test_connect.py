@@ -91,7 +91,7 @@ class Losing:
         self._listener.close()
 
 
-def orders_of(program: list[Any], uri: str, port: str) -> set[str]:
+def place_two_orders(program: list[Any], uri: str, port: str) -> set[str]:
     """Run a program until it has placed two orders, and return them. The connection is cut once meanwhile."""
     with closing(Losing(port)) as way:
         here = {**os.environ, "DATABASE_URI": uri.replace(port, way.port)}
@@ -106,7 +106,7 @@ def orders_of(program: list[Any], uri: str, port: str) -> set[str]:
         return {line[1] for line in lines}
 
 
-def sql(place: Place, statement: str) -> set[str]:
+def run_sql(place: Place, statement: str) -> set[str]:
     """Run a statement on the single node, and return the words of its output."""
     host = f"--host=localhost:{place.secret(f'{ALONE}-app')['port']}"
     words = ("sql", "--insecure", host, "--format=csv", f"--execute={statement}")
@@ -129,7 +129,7 @@ def commands(alone: Result, place: Place) -> Commands:
 
 
 @pytest.fixture(scope="module")
-def forwarded(commands: Commands) -> Iterator[None]:
+def running_port_forward(commands: Commands) -> Iterator[None]:
     """Keep the printed port-forward command running."""
     forward = commands.start("forward", stdout=subprocess.PIPE, stderr=subprocess.STDOUT)
     assert forward.stdout is not None
@@ -155,7 +155,7 @@ def test_single_node_needs_no_initialization_and_cannot_scale_out(alone: Result,
     assert place.refused(ALONE, "invalid_option", replicas="3").msg.startswith("replicas: 3 ")
 
 
-def test_printed_sql_shell_command_works(commands: Commands) -> None:
+def test_sql_shell_command_printed_by_status_works(commands: Commands) -> None:
     ours, theirs = pty.openpty()
     shell = commands.start("SQL", stdin=theirs, stdout=theirs, stderr=theirs)
     os.close(theirs)
@@ -174,7 +174,9 @@ def test_printed_sql_shell_command_works(commands: Commands) -> None:
         os.close(ours)
 
 
-def test_printed_commands_work_during_the_port_forward(commands: Commands, forwarded: None) -> None:
+def test_client_commands_printed_by_status_work_through_the_port_forward(
+    commands: Commands, running_port_forward: None
+) -> None:
     if not shutil.which("psql"):
         install = (
             "apt-get install -qy postgresql-client || { apt-get update -q && apt-get install -qy postgresql-client; }"
@@ -188,13 +190,13 @@ def test_printed_commands_work_during_the_port_forward(commands: Commands, forwa
 
 
 def test_python_example_connects_with_the_values_of_the_secret(
-    commands: Commands, forwarded: None, place: Place
+    commands: Commands, running_port_forward: None, place: Place
 ) -> None:
     data = place.secret(f"{ALONE}-app")
     assert commands.run("address") == data["uri"]
     here = data["uri"].replace(data["host"], "localhost")
-    orders = orders_of([sys.executable, APPS / "python" / "app.py"], here, data["port"])
-    assert orders <= sql(place, "SELECT id FROM orders")
+    orders = place_two_orders([sys.executable, APPS / "python" / "app.py"], here, data["port"])
+    assert orders <= run_sql(place, "SELECT id FROM orders")
 
 
 @pytest.fixture(scope="module")
@@ -207,27 +209,29 @@ def images() -> dict[str, str]:
 @pytest.mark.thorough
 @pytest.mark.parametrize(("language", "driver"), [("java", "postgresql"), ("java", "kaiwudb"), ("go", "")])
 def test_go_and_java_examples_connect_with_the_printed_addresses(
-    commands: Commands, forwarded: None, images: dict[str, str], language: str, driver: str
+    commands: Commands, running_port_forward: None, images: dict[str, str], language: str, driver: str
 ) -> None:
     """The Java program uses the JDBC address that the status prints."""
     port = commands.printed["forward"].split()[-2]
     uri = commands.printed["JDBC"].replace("postgresql", driver)
     if not driver:
         uri = f"postgresql://root@localhost:{port}/defaultdb?sslmode=disable"
-    orders_of(["docker", "run", "--rm", "--init", "--network=host", "--env=DATABASE_URI", images[language]], uri, port)
+    place_two_orders(
+        ["docker", "run", "--rm", "--init", "--network=host", "--env=DATABASE_URI", images[language]], uri, port
+    )
 
 
 def test_single_node_keeps_its_data_after_a_restart(alone: Result, place: Place) -> None:
     """This test must follow the others, because the port-forward ends when the pod restarts."""
-    sql(place, "CREATE DATABASE kept")
+    run_sql(place, "CREATE DATABASE kept")
     assert place.good(ALONE, **SINGLE, restart_id="1").steps == [f"reconfigure/{ALONE}-0"]
-    assert "kept" in str(sql(place, "SHOW DATABASES"))
+    assert "kept" in str(run_sql(place, "SHOW DATABASES"))
 
 
 # ---- in pods, while the cluster is upgraded
 
 
-def deploy(place: Place, name: str, image: str, key: str) -> None:
+def deploy_example_program(place: Place, name: str, image: str, key: str) -> None:
     """Create the Deployment of examples/apps with another name, another image, and the URI from this key of the Secret."""
     made = yaml.safe_load((APPS / "deployment.yml").read_text())
     text = json.dumps(made | {"spec": made["spec"] | {"replicas": 1}}).replace("shop", name)
@@ -235,7 +239,7 @@ def deploy(place: Place, name: str, image: str, key: str) -> None:
     place.kubectl("apply", "--filename=-", stdin=made)
 
 
-def placed(place: Place, name: str) -> list[str]:
+def read_placed_orders(place: Place, name: str) -> list[str]:
     """Return the orders that a program has placed, according to its log."""
     logs = place.kubectl("logs", f"deployment/{name}", check=False)
     return re.findall(r"^placed (\S+)$", logs, re.MULTILINE)
@@ -247,15 +251,15 @@ def test_example_programs_continue_to_write_during_an_upgrade(place: Place, imag
     place.good(NAME, pre_stop_seconds=None)
     apps = {"python": "uri", "go": "uri", "java": "jdbc-uri", "java-kaiwudb": "kaiwudb-jdbc-uri"}
     for name, key in apps.items():
-        deploy(place, name, images[name.partition("-")[0]], key)
+        deploy_example_program(place, name, images[name.partition("-")[0]], key)
     for name in apps:
-        until(f"{name} places orders", lambda name=name: len(placed(place, name)) > 2, 120, 1)
-    place.when_allowed(NAME, image=UPGRADE_IMAGE)
+        until(f"{name} places orders", lambda name=name: len(read_placed_orders(place, name)) > 2, 120, 1)
+    place.await_gates(NAME, image=UPGRADE_IMAGE)
     place.good(NAME, image=UPGRADE_IMAGE)
-    during = {name: len(placed(place, name)) for name in apps}
+    during = {name: len(read_placed_orders(place, name)) for name in apps}
     for name, count in during.items():
-        until(f"{name} goes on", lambda name=name, count=count: len(placed(place, name)) > count + 2, 60, 1)
-    told = {order for name in apps for order in placed(place, name)}
+        until(f"{name} goes on", lambda name=name, count=count: len(read_placed_orders(place, name)) > count + 2, 60, 1)
+    told = {order for name in apps for order in read_placed_orders(place, name)}
     assert told <= set(place.sql(NAME, "SELECT id FROM orders").split()), "an acknowledged order is lost"
     ends = {name: place.get("pods", selector=f"app={name}")[0]["status"]["containerStatuses"] for name in apps}
     assert {name: end[0]["restartCount"] for name, end in ends.items()} == dict.fromkeys(apps, 0), "a program gave up"

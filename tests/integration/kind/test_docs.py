@@ -32,7 +32,7 @@ ELSEWHERE = {
 }
 
 
-def here(text: str, place: Place) -> str:
+def adapt_to_lab(text: str, place: Place) -> str:
     """Replace the names in a text of the documentation with those of this cluster."""
     for pattern, ours in {
         r"kwdb/kwdb:3\.2\.1": IMAGE,
@@ -61,14 +61,14 @@ def test_every_command_of_a_documentation_page_succeeds(page: str, place: Place,
         if language != "bash":
             if title:
                 (desk / title).parent.mkdir(exist_ok=True)
-                (desk / title).write_text(here(block, place), encoding="utf-8")
+                (desk / title).write_text(adapt_to_lab(block, place), encoding="utf-8")
             continue
         for command in block.replace("\\\n", " ").splitlines():
             if command.startswith(tuple(ELSEWHERE)):
                 continue
             began = time.monotonic()
             done = subprocess.run(
-                here(command, place), shell=True, cwd=desk, env=place.environment(), stdout=subprocess.PIPE, stderr=subprocess.STDOUT,
+                adapt_to_lab(command, place), shell=True, cwd=desk, env=place.environment(), stdout=subprocess.PIPE, stderr=subprocess.STDOUT,
                 text=True, timeout=900, check=False,
             )  # fmt: skip
             print(f"$ {command}   # {time.monotonic() - began:.0f} s\n{done.stdout}", flush=True)

@@ -16,7 +16,7 @@ from contextlib import contextmanager
 from typing import Any
 
 import pytest
-from kindlab import Place, default_class, kubectl, node_of, on_node, store_of, until
+from kindlab import Place, default_class, kubectl, node_of, on_node, store_identity_of, until
 
 NAME, LAST = "kw", 3
 REPLACE = "kaiwudb.kubernetes.kaiwudb_node_replace"
@@ -32,7 +32,7 @@ pytestmark = pytest.mark.skipif(
 
 
 @pytest.fixture(scope="module")
-def four(place: Place) -> Iterator[None]:
+def four_nodes(place: Place) -> Iterator[None]:
     """Create a cluster of four nodes with rows, on the default storage class."""
     if default_class() is None:
         pytest.skip("this Kubernetes cluster has no default storage class")
@@ -49,7 +49,7 @@ def four(place: Place) -> Iterator[None]:
             on_node(node, "rm", "-rf", path, check=False)
 
 
-def claim(place: Place, ordinal: int = LAST) -> Any:
+def read_claim(place: Place, ordinal: int = LAST) -> Any:
     return place.get("persistentvolumeclaim", f"datadir-{NAME}-{ordinal}")
 
 
@@ -57,7 +57,7 @@ def volumes_of(place: Place) -> Volumes:
     """Return the volumes of all pods, by ordinal. If a volume is not bound to its Kubernetes node, bind it."""
     found = {}
     for ordinal, (_name, pod) in enumerate(sorted(place.pods(NAME).items())):
-        name, runs_on = claim(place, ordinal)["spec"]["volumeName"], pod["spec"]["nodeName"]
+        name, runs_on = read_claim(place, ordinal)["spec"]["volumeName"], pod["spec"]["nodeName"]
         volume = place.get("persistentvolume", name)
         if not volume["spec"].get("nodeAffinity"):
             rule = {"key": "kubernetes.io/hostname", "operator": "In", "values": [runs_on]}
@@ -69,27 +69,27 @@ def volumes_of(place: Place) -> Volumes:
     return found
 
 
-def gone(place: Place, volumes: Iterable[str]) -> None:
+def await_deleted_volumes(place: Place, volumes: Iterable[str]) -> None:
     """Wait until the storage class has deleted the volumes."""
     until("the volumes are gone", lambda: not any(place.get("persistentvolume", name) for name in volumes))
 
 
-def treated(place: Place, volumes: Volumes, policy: str, cluster_id: str) -> None:
+def assert_policy_applied(place: Place, volumes: Volumes, policy: str, cluster_id: str) -> None:
     """Check that volumes and data were treated as the policy says."""
     inside = {name: on_node(node, "ls", "-A", path, check=False) for name, (node, path) in volumes.items()}
     if policy != "archive":
-        gone(place, volumes)
+        await_deleted_volumes(place, volumes)
         assert policy == "delete" or not any(inside.values())
         return
     for name in volumes:
         volume = place.get("persistentvolume", name)
         assert volume["spec"]["persistentVolumeReclaimPolicy"] == "Retain" and inside[name]
         assert volume["metadata"]["annotations"]["kaiwudb.kubernetes/archived"]
-        assert store_of(volume)["cluster_id"] == cluster_id
+        assert store_identity_of(volume)["cluster_id"] == cluster_id
 
 
 @contextmanager
-def given_back(volumes: Iterable[str]) -> Iterator[None]:
+def delete_volumes_afterwards(volumes: Iterable[str]) -> Iterator[None]:
     """Let the storage class delete the volumes at the end, whatever a policy has changed."""
     try:
         yield
@@ -99,19 +99,18 @@ def given_back(volumes: Iterable[str]) -> Iterator[None]:
             kubectl("patch", "persistentvolume", name, delete, check=False)
 
 
-def rows_are_there(place: Place) -> None:
+def assert_all_rows_exist(place: Place) -> None:
     counted = place.sql(NAME, "SELECT count(*), sum(id) FROM bank.accounts").splitlines()[1]
     assert counted == f"{ROWS},{sum(range(ROWS))}"
 
 
 def scale_in(place: Place, policy: str) -> None:
     how = {"replicas": "3", "operations": ["scale_in"], "volumes": policy}
-    place.when_allowed(NAME, **how)
+    place.await_gates(NAME, **how)
     assert place.good(NAME, **how).steps == [f"scale_in/{NAME}-{LAST}"]
 
 
-def remove(place: Place, policy: str) -> None:
-    """Remove the whole cluster."""
+def remove_cluster(place: Place, policy: str) -> None:
     place.good(NAME, state="absent", confirm=NAME, deletion_protection="false", volumes=policy)
     assert place.get("statefulset", NAME) is None and place.pods(NAME) == {}
 
@@ -126,41 +125,43 @@ def broken_disk(node: str, path: str) -> Iterator[None]:
         on_node(node, "umount", "--lazy", path)
 
 
-def test_run_without_changes_writes_nothing(four: None, place: Place) -> None:
+def test_run_without_changes_writes_nothing(four_nodes: None, place: Place) -> None:
     assert place.good(NAME).writes == []
 
 
-def test_retain_keeps_the_claim_and_the_next_scale_out_is_refused(four: None, place: Place) -> None:
+def test_scale_in_with_policy_retain_keeps_the_claim_and_blocks_the_next_scale_out(
+    four_nodes: None, place: Place
+) -> None:
     scale_in(place, "retain")
-    assert claim(place)["metadata"]["annotations"]["kaiwudb.kubernetes/retired"]
-    assert store_of(claim(place))["node_id"] == place.node_id(NAME, LAST)
+    assert read_claim(place)["metadata"]["annotations"]["kaiwudb.kubernetes/retired"]
+    assert store_identity_of(read_claim(place))["node_id"] == place.node_id(NAME, LAST)
     assert place.refused(NAME, "store_retired", **OUT).writes == []
 
 
 @pytest.mark.thorough
-def test_retained_claim_is_deleted_with_policy_wipe(four: None, place: Place) -> None:
-    old, before = place.node_id(NAME, LAST), claim(place)["metadata"]["uid"]
+def test_scale_out_with_policy_wipe_replaces_a_retained_claim(four_nodes: None, place: Place) -> None:
+    old, before = place.node_id(NAME, LAST), read_claim(place)["metadata"]["uid"]
     assert place.good(NAME, **OUT, volumes="wipe").steps == [f"drop/{NAME}-{LAST}", f"scale_out/{NAME}-{LAST}"]
-    assert claim(place)["metadata"]["uid"] != before and place.node_id(NAME, LAST) > old
+    assert read_claim(place)["metadata"]["uid"] != before and place.node_id(NAME, LAST) > old
 
 
 @pytest.mark.thorough
 @pytest.mark.parametrize("policy", ["archive", "wipe", "delete"])
 def test_scale_in_applies_the_volume_policy_and_scale_out_uses_a_new_volume(
-    four: None, place: Place, policy: str
+    four_nodes: None, place: Place, policy: str
 ) -> None:
     old, (name, where) = place.node_id(NAME, LAST), list(volumes_of(place).items())[LAST]
-    with given_back([name]):
+    with delete_volumes_afterwards([name]):
         scale_in(place, policy)
-        assert claim(place) is None
-        treated(place, {name: where}, policy, place.journal(NAME)["cluster_id"])
-        rows_are_there(place)
+        assert read_claim(place) is None
+        assert_policy_applied(place, {name: where}, policy, place.journal(NAME)["cluster_id"])
+        assert_all_rows_exist(place)
         place.good(NAME, **OUT)
-        assert claim(place)["spec"]["volumeName"] != name and place.node_id(NAME, LAST) > old
+        assert read_claim(place)["spec"]["volumeName"] != name and place.node_id(NAME, LAST) > old
 
 
 @pytest.mark.thorough
-def test_node_with_a_lost_disk_gets_a_new_volume(four: None, place: Place) -> None:
+def test_node_with_a_lost_disk_gets_a_new_volume(four_nodes: None, place: Place) -> None:
     before, (name, (node, path)) = place.node_id(NAME, 2), list(volumes_of(place).items())[2]
     with broken_disk(node, path):
         place.kubectl("delete", "pod", f"{NAME}-2", "--grace-period=1", "--wait=false")
@@ -168,54 +169,58 @@ def test_node_with_a_lost_disk_gets_a_new_volume(four: None, place: Place) -> No
         result = place.good(NAME, module=REPLACE, node="2")
     assert result.steps == [f"{kind}/{NAME}-2" for kind in ("decommission_lost", "release_volume", "join", "drained")]
     assert result.data["loss"]["kind"] == "store" and result.data["loss"]["kubernetes_node"] == node
-    assert claim(place, 2)["spec"]["volumeName"] != name and place.node_id(NAME, 2) > before
-    assert store_of(claim(place, 2))["node_id"] == place.node_id(NAME, 2)
-    gone(place, [name])
+    assert read_claim(place, 2)["spec"]["volumeName"] != name and place.node_id(NAME, 2) > before
+    assert store_identity_of(read_claim(place, 2))["node_id"] == place.node_id(NAME, 2)
+    await_deleted_volumes(place, [name])
     assert place.run(NAME, module=REPLACE, node="2").writes == [] and place.good(NAME).writes == []
-    rows_are_there(place)
+    assert_all_rows_exist(place)
 
 
 @pytest.mark.thorough
-def test_larger_storage_uses_new_volumes_if_the_class_cannot_expand(four: None, place: Place) -> None:
+def test_larger_storage_size_replaces_the_volumes_if_the_storage_class_cannot_expand_them(
+    four_nodes: None, place: Place
+) -> None:
     """Each node moves its data away and comes back on a larger, empty volume. This needs four nodes."""
-    name = claim(place)["spec"]["storageClassName"]
+    name = read_claim(place)["spec"]["storageClassName"]
     if json.loads(kubectl("get", "storageclass", name, "--output=json")).get("allowVolumeExpansion"):
         pytest.skip(f"storage class {name} expands volumes")
     how = {"storage_size": "2Gi", "operations": ["reconfigure"]}
     renewed = [f"renew/{NAME}-{ordinal}" for ordinal in (3, 2, 1, 0)]
-    assert place.when_allowed(NAME, **how).steps == [f"template/{NAME}", *renewed]
+    assert place.await_gates(NAME, **how).steps == [f"template/{NAME}", *renewed]
     place.good(NAME, seconds=900, **how)
     for ordinal in range(4):
-        found = claim(place, ordinal)
+        found = read_claim(place, ordinal)
         assert found["spec"]["resources"]["requests"]["storage"] == "2Gi" and found["status"]["phase"] == "Bound"
-    rows_are_there(place)
+    assert_all_rows_exist(place)
     place.defaults["storage_size"] = "2Gi"
     assert place.good(NAME).writes == []
 
 
 @pytest.mark.thorough
-def test_cluster_is_created_again_from_retained_volumes_with_all_rows(four: None, place: Place) -> None:
+def test_cluster_is_created_again_from_retained_volumes_with_all_rows(four_nodes: None, place: Place) -> None:
     volumes, cluster_id = volumes_of(place), place.journal(NAME)["cluster_id"]
     ids = [place.node_id(NAME, ordinal) for ordinal in range(len(volumes))]
-    remove(place, "retain")
+    remove_cluster(place, "retain")
     # Run it again, as if the job was launched twice. Without the StatefulSet, the run does not know that a storage class created the volumes.
     again = place.good(NAME, state="absent", confirm=NAME, deletion_protection="false", volumes=None, storage=None)
     assert again.steps == [] and again.writes == []
-    assert [claim(place, ordinal)["spec"]["volumeName"] for ordinal in range(len(volumes))] == list(volumes)
+    assert [read_claim(place, ordinal)["spec"]["volumeName"] for ordinal in range(len(volumes))] == list(volumes)
     back = place.good(NAME, replicas=str(len(volumes)))
     assert not [step for step in back.steps if step.startswith(("init", "drop"))], back.steps
     assert place.journal(NAME)["cluster_id"] == cluster_id and list(volumes_of(place)) == list(volumes)
     assert [place.node_id(NAME, ordinal) for ordinal in range(len(volumes))] == ids
-    rows_are_there(place)
+    assert_all_rows_exist(place)
     assert place.good(NAME).writes == []
 
 
 @pytest.mark.thorough
 @pytest.mark.parametrize("policy", ["archive", "wipe", "delete"])
-def test_removal_applies_the_volume_policy(four: None, place: Place, policy: str) -> None:
+def test_cluster_removal_keeps_or_deletes_volumes_as_the_policy_says(
+    four_nodes: None, place: Place, policy: str
+) -> None:
     place.good(NAME)
     cluster_id, volumes = place.journal(NAME)["cluster_id"], volumes_of(place)
-    with given_back(volumes):
-        remove(place, policy)
+    with delete_volumes_afterwards(volumes):
+        remove_cluster(place, policy)
         assert place.get("persistentvolumeclaims") == []
-        treated(place, volumes, policy, cluster_id)
+        assert_policy_applied(place, volumes, policy, cluster_id)

@@ -25,7 +25,7 @@ NO_ROOM = "rpc error: code = OutOfRange desc = no disk is that large"
 
 
 @pytest.fixture(scope="module")
-def three(place: Place) -> Iterator[None]:
+def three_nodes(place: Place) -> Iterator[None]:
     """Create a cluster of three nodes on a new storage class."""
     found = default_class()
     if found is None:
@@ -51,7 +51,7 @@ class Resizer:
     def __init__(self, place: Place, *, pending: tuple[str, ...] = (), infeasible: bool = False) -> None:
         self.place, self.pending, self.infeasible = place, pending, infeasible
         self._over = threading.Event()
-        self._thread = threading.Thread(target=self._work, daemon=True)
+        self._thread = threading.Thread(target=self._resize_until_closed, daemon=True)
         self.failed: list[BaseException] = []
 
     def __enter__(self) -> Resizer:
@@ -63,15 +63,15 @@ class Resizer:
         self._thread.join(60)
         assert not self.failed, self.failed
 
-    def _work(self) -> None:
+    def _resize_until_closed(self) -> None:
         try:
             while not self._over.wait(0.5):
                 for name in CLAIMS:
-                    self._look_at(name)
+                    self._resize_claim(name)
         except BaseException as error:  # raised again in the thread that waits
             self.failed.append(error)
 
-    def _look_at(self, name: str) -> None:
+    def _resize_claim(self, name: str) -> None:
         claim = self.place.get("persistentvolumeclaim", name)
         wanted = claim["spec"]["resources"]["requests"]["storage"]
         waits = claim["status"].get("allocatedResourceStatuses") == {"storage": "NodeResizePending"}
@@ -79,25 +79,29 @@ class Resizer:
             return
         if self.infeasible:
             why = f"failed to expand pvc with {NO_ROOM}"
-            self._says(name, "ControllerResizeError", "ControllerResizeInfeasible", why)
+            self._set_condition(name, "ControllerResizeError", "ControllerResizeInfeasible", why)
             return
-        self._says(name, "Resizing", "ControllerResizeInProgress")
+        self._set_condition(name, "Resizing", "ControllerResizeInProgress")
         time.sleep(1)  # a real driver needs some time
         size = {"spec": {"capacity": {"storage": wanted}}}
         self.place.patch("persistentvolume", claim["spec"]["volumeName"], size)
-        self._says(name, "FileSystemResizePending", "NodeResizePending", "Waiting for user to (re-)start a pod")
+        self._set_condition(
+            name, "FileSystemResizePending", "NodeResizePending", "Waiting for user to (re-)start a pod"
+        )
         if name not in self.pending:
-            self._status(name, {"conditions": [], "allocatedResourceStatuses": None, "capacity": {"storage": wanted}})
+            self._patch_status(
+                name, {"conditions": [], "allocatedResourceStatuses": None, "capacity": {"storage": wanted}}
+            )
 
-    def _says(self, name: str, condition: str, phase: str, message: str = "") -> None:
+    def _set_condition(self, name: str, condition: str, phase: str, message: str = "") -> None:
         told = [{"type": condition, "status": "True", "message": message}]
-        self._status(name, {"conditions": told, "allocatedResourceStatuses": {"storage": phase}})
+        self._patch_status(name, {"conditions": told, "allocatedResourceStatuses": {"storage": phase}})
 
-    def _status(self, name: str, status: dict[str, Any]) -> None:
+    def _patch_status(self, name: str, status: dict[str, Any]) -> None:
         self.place.patch("persistentvolumeclaim", name, {"status": status}, "--subresource=status")
 
 
-def sizes(place: Place) -> list[tuple[str, str]]:
+def read_claim_sizes(place: Place) -> list[tuple[str, str]]:
     """Return the requested and the present size of each claim."""
     found = [place.get("persistentvolumeclaim", name) for name in CLAIMS]
     return [
@@ -105,26 +109,26 @@ def sizes(place: Place) -> list[tuple[str, str]]:
     ]
 
 
-def template_size(place: Place) -> Any:
+def read_template_size(place: Place) -> Any:
     template = place.get("statefulset", NAME)["spec"]["volumeClaimTemplates"][0]
     return template["spec"]["resources"]["requests"]["storage"]
 
 
 @pytest.mark.thorough
-def test_all_claims_expand_together_without_a_pod_restart(three: None, place: Place) -> None:
+def test_all_claims_expand_together_without_a_pod_restart(three_nodes: None, place: Place) -> None:
     uids, how = place.uids(NAME), {"storage_size": "2Gi", "operations": ["reconfigure"]}
     foreseen = place.good(NAME, check=True, **how)
     assert foreseen.steps == [f"template/{NAME}", EXPAND] and foreseen.writes == []
     with Resizer(place):
         done = place.good(NAME, **how)
     assert done.steps == foreseen.steps and "3 claims expanded to 2Gi" in done.data["progress"]
-    assert sizes(place) == [("2Gi", "2Gi")] * 3 and template_size(place) == "2Gi"
+    assert read_claim_sizes(place) == [("2Gi", "2Gi")] * 3 and read_template_size(place) == "2Gi"
     assert place.uids(NAME) == uids and place.ready(NAME, 3)
     assert place.good(NAME, storage_size="2Gi").writes == [] and place.good(NAME, storage_size=None).writes == []
 
 
 @pytest.mark.thorough
-def test_expansion_that_exceeds_max_runtime_is_continued_by_the_next_run(three: None, place: Place) -> None:
+def test_expansion_that_exceeds_max_runtime_is_continued_by_the_next_run(three_nodes: None, place: Place) -> None:
     """The first run ends after max_runtime. The next one continues without being given the size again."""
     place.defaults["storage_size"] = None
     uids = place.uids(NAME)
@@ -132,27 +136,27 @@ def test_expansion_that_exceeds_max_runtime_is_continued_by_the_next_run(three: 
     assert held.data["in_progress"] and held.seconds < 60
     told = f"{EXPAND}   claim {CLAIMS[0]}: the driver of its storage class has not begun to expand it to 3Gi"
     assert told in held.data["progress"]
-    assert sizes(place) == [("3Gi", "2Gi")] * 3 and template_size(place) == "3Gi"
+    assert read_claim_sizes(place) == [("3Gi", "2Gi")] * 3 and read_template_size(place) == "3Gi"
     with Resizer(place):
         done = place.good(NAME)
     assert done.steps == [EXPAND] and not done.data["in_progress"]
-    assert sizes(place) == [("3Gi", "3Gi")] * 3 and place.uids(NAME) == uids
+    assert read_claim_sizes(place) == [("3Gi", "3Gi")] * 3 and place.uids(NAME) == uids
     assert place.good(NAME).writes == []
 
 
 @pytest.mark.thorough
-def test_run_does_not_wait_for_a_file_system_that_grows_at_the_pod_restart(three: None, place: Place) -> None:
+def test_run_does_not_wait_for_a_file_system_that_grows_at_the_pod_restart(three_nodes: None, place: Place) -> None:
     uids = place.uids(NAME)
     with Resizer(place, pending=(CLAIMS[1],)):
         done = place.good(NAME, storage_size="4Gi", operations=["reconfigure"])
     said = f"{CLAIMS[1]}: the file system grows when the pod restarts (playbook restart)"
     assert said in done.data["progress"]
-    assert sizes(place) == [("4Gi", "4Gi"), ("4Gi", "3Gi"), ("4Gi", "4Gi")] and place.uids(NAME) == uids
+    assert read_claim_sizes(place) == [("4Gi", "4Gi"), ("4Gi", "3Gi"), ("4Gi", "4Gi")] and place.uids(NAME) == uids
     assert place.good(NAME).writes == [], "only its pod can end that"
 
 
 @pytest.mark.thorough
-def test_size_that_the_storage_driver_refuses_fails_at_once(three: None, place: Place) -> None:
+def test_size_that_the_storage_driver_refuses_fails_at_once(three_nodes: None, place: Place) -> None:
     """No pod restarts. If the storage has room later, the same run continues."""
     uids = place.uids(NAME)
     with Resizer(place, infeasible=True):
@@ -164,5 +168,5 @@ def test_size_that_the_storage_driver_refuses_fails_at_once(three: None, place: 
     assert place.uids(NAME) == uids and place.ready(NAME, 3)
     with Resizer(place):
         done = place.good(NAME)
-    assert sizes(place) == [("9Ti", "9Ti")] * 3 and done.steps == [EXPAND]
+    assert read_claim_sizes(place) == [("9Ti", "9Ti")] * 3 and done.steps == [EXPAND]
     assert place.good(NAME).writes == [] and place.uids(NAME) == uids

@@ -11,7 +11,7 @@ from __future__ import annotations
 import shutil
 
 import pytest
-from kindlab import FINGERPRINT, Place, kubectl, on_node, store_of, until
+from kindlab import FINGERPRINT, Place, kubectl, on_node, store_identity_of, until
 
 NAME = "kw"
 FILE = "kaiwudb.kubernetes.json"
@@ -22,17 +22,17 @@ pytestmark = pytest.mark.skipif(
 )
 
 
-def remove(place: Place, **how: str) -> None:
+def remove_cluster(place: Place, **how: str) -> None:
     place.good(NAME, state="absent", confirm=NAME, deletion_protection="false", **how)
 
 
-def where(place: Place, ordinal: int) -> tuple[str, str]:
+def locate_volume(place: Place, ordinal: int) -> tuple[str, str]:
     """Return the Kubernetes node and the directory of a volume."""
-    return place.pinned_to(NAME, ordinal), place.directory(NAME, ordinal)
+    return place.kube_node_of_volume(NAME, ordinal), place.directory(NAME, ordinal)
 
 
 @pytest.fixture(scope="module")
-def known(place: Place) -> str:
+def removed_cluster_id(place: Place) -> str:
     """Create a cluster with a row, remove it with its volumes kept, and return its cluster ID."""
     place.good(NAME, replicas="3")
     place.sql(
@@ -40,13 +40,13 @@ def known(place: Place) -> str:
         "CREATE DATABASE bank; CREATE TABLE bank.accounts (id INT PRIMARY KEY); INSERT INTO bank.accounts VALUES (7)",
     )
     cluster_id = str(place.journal(NAME)["cluster_id"])
-    remove(place, volumes="retain")
+    remove_cluster(place, volumes="retain")
     for ordinal in range(3):
-        assert store_of(place.volume(NAME, ordinal))["cluster_id"] == cluster_id
+        assert store_identity_of(place.volume(NAME, ordinal))["cluster_id"] == cluster_id
     return cluster_id
 
 
-def test_kept_volume_is_not_bound_to_another_claim(known: str, place: Place) -> None:
+def test_kept_volume_is_not_bound_to_another_claim(removed_cluster_id: str, place: Place) -> None:
     """The volume is free, but other claims get it neither by its name nor by chance. They get an unreserved volume."""
     kept = f"{place.namespace}.{NAME}-0"
     asks = {"accessModes": ["ReadWriteOnce"], "storageClassName": "kaiwudb-local"}
@@ -67,29 +67,31 @@ def test_kept_volume_is_not_bound_to_another_claim(known: str, place: Place) -> 
 
 
 @pytest.mark.thorough
-def test_volume_of_another_cluster_is_refused_with_its_cluster_id(known: str, place: Place) -> None:
+def test_volume_of_another_cluster_is_refused_with_its_cluster_id(removed_cluster_id: str, place: Place) -> None:
     name = f"{place.namespace}.{NAME}-1"
     mine = place.volume(NAME, 1)["metadata"]["annotations"][FINGERPRINT]
-    kubectl("annotate", "--overwrite", "persistentvolume", name, f"{FINGERPRINT}={mine.replace(known, OTHER)}")
+    kubectl(
+        "annotate", "--overwrite", "persistentvolume", name, f"{FINGERPRINT}={mine.replace(removed_cluster_id, OTHER)}"
+    )
     refused = place.refused(NAME, "store_foreign", replicas="3")
-    assert refused.writes == [] and OTHER in refused.msg and known in refused.msg
+    assert refused.writes == [] and OTHER in refused.msg and removed_cluster_id in refused.msg
     kubectl("annotate", "--overwrite", "persistentvolume", name, f"{FINGERPRINT}={mine}")
 
 
-def test_directory_with_the_store_of_another_cluster_is_refused(known: str, place: Place) -> None:
-    node, path = where(place, 2)
+def test_volume_directory_with_data_of_another_cluster_is_refused(removed_cluster_id: str, place: Place) -> None:
+    node, path = locate_volume(place, 2)
     mine = on_node(node, "cat", f"{path}/{FILE}")
     inside = on_node(node, "ls", "-A", path)
-    on_node(node, "sed", "-i", f"s/{known}/{OTHER}/", f"{path}/{FILE}")
+    on_node(node, "sed", "-i", f"s/{removed_cluster_id}/{OTHER}/", f"{path}/{FILE}")
     refused = place.refused(NAME, "store_foreign", replicas="3")
     assert path in refused.msg and node in refused.msg and OTHER in refused.msg
     assert place.get("statefulset", NAME) is None and on_node(node, "ls", "-A", path) == inside
-    on_node(node, "sed", "-i", f"s/{OTHER}/{known}/", f"{path}/{FILE}")
+    on_node(node, "sed", "-i", f"s/{OTHER}/{removed_cluster_id}/", f"{path}/{FILE}")
     assert on_node(node, "cat", f"{path}/{FILE}") == mine
 
 
-def test_empty_or_missing_directory_of_a_kept_volume_is_refused(known: str, place: Place) -> None:
-    node, path = where(place, 2)
+def test_empty_or_missing_directory_of_a_kept_volume_is_refused(removed_cluster_id: str, place: Place) -> None:
+    node, path = locate_volume(place, 2)
     on_node(node, "mv", path, f"{path}-aside")
     on_node(node, "mkdir", path)
     refused = place.refused(NAME, "store_missing", replicas="3")
@@ -99,9 +101,9 @@ def test_empty_or_missing_directory_of_a_kept_volume_is_refused(known: str, plac
     on_node(node, "mv", f"{path}-aside", path)
 
 
-def test_cluster_is_created_again_from_kept_volumes_with_its_rows(known: str, place: Place) -> None:
+def test_cluster_is_created_again_from_kept_volumes_with_its_rows(removed_cluster_id: str, place: Place) -> None:
     place.good(NAME, replicas="3")
-    assert place.journal(NAME)["cluster_id"] == known
+    assert place.journal(NAME)["cluster_id"] == removed_cluster_id
     assert place.sql(NAME, "SELECT id FROM bank.accounts").split() == ["id", "7"]
     assert place.good(NAME, replicas="3").writes == []
     assert place.get("pods", selector="app.kubernetes.io/component=volume") == []

@@ -17,7 +17,7 @@ NAME = "kw"
 pytestmark = pytest.mark.thorough  # each test continues where the last one ended
 
 
-def sizes(place: Place) -> list[tuple[str, str]]:
+def read_sizes(place: Place) -> list[tuple[str, str]]:
     """Return for each pod the size that its claim requests and the size of its volume."""
     found = []
     for ordinal in range(3):
@@ -28,34 +28,38 @@ def sizes(place: Place) -> list[tuple[str, str]]:
     return found
 
 
-def template_size(place: Place) -> Any:
+def read_template_size(place: Place) -> Any:
     template = place.get("statefulset", NAME)["spec"]["volumeClaimTemplates"][0]
     return template["spec"]["resources"]["requests"]["storage"]
 
 
-def rows(place: Place) -> list[str]:
+def read_row_ids(place: Place) -> list[str]:
     return place.sql(NAME, "SELECT id FROM bank.accounts ORDER BY id").split()[1:]
 
 
-def places(place: Place) -> list[str]:
+def read_volume_directories(place: Place) -> list[str]:
     return [place.volume(NAME, ordinal)["spec"]["local"]["path"] for ordinal in range(3)]
 
 
-def test_larger_local_volumes_keep_data_and_directories(place: Place) -> None:
+def test_enlarging_local_volumes_keeps_their_data_and_directories(place: Place) -> None:
     place.good(NAME, replicas="3")
     place.sql(
         NAME,
         "CREATE DATABASE bank; CREATE TABLE bank.accounts (id INT PRIMARY KEY); INSERT INTO bank.accounts VALUES (1), (2)",
     )
-    ids, before, uids = sorted(row["id"] for row in place.node_rows(NAME)), places(place), place.uids(NAME)
+    ids, before, uids = (
+        sorted(row["id"] for row in place.node_rows(NAME)),
+        read_volume_directories(place),
+        place.uids(NAME),
+    )
     how = {"storage_size": "2Gi", "operations": ["reconfigure"]}
-    foreseen = place.when_allowed(NAME, **how)
+    foreseen = place.await_gates(NAME, **how)
     assert foreseen.steps == [f"template/{NAME}", f"rebind/{NAME}-2", f"rebind/{NAME}-1", f"rebind/{NAME}-0"]
     assert foreseen.writes == []
     done = place.good(NAME, **how)
-    assert done.steps == foreseen.steps and template_size(place) == "2Gi"
-    assert sizes(place) == [("2Gi", "2Gi")] * 3 and places(place) == before
-    assert rows(place) == ["1", "2"] and sorted(row["id"] for row in place.node_rows(NAME)) == ids, (
+    assert done.steps == foreseen.steps and read_template_size(place) == "2Gi"
+    assert read_sizes(place) == [("2Gi", "2Gi")] * 3 and read_volume_directories(place) == before
+    assert read_row_ids(place) == ["1", "2"] and sorted(row["id"] for row in place.node_rows(NAME)) == ids, (
         "the stores are the same"
     )
     assert not set(place.uids(NAME).values()) & set(uids.values())
@@ -83,6 +87,6 @@ def test_statefulset_missing_after_a_killed_resize_is_recreated_by_the_next_run(
         pytest.skip("the run was faster than its killer")
     assert {pod: uid for pod, uid in place.uids(NAME).items() if uids[pod] == uid} == uids, "nobody was restarted"
     done = place.good(NAME)
-    assert done.steps[0] == f"template/{NAME}" and template_size(place) == "3Gi"
-    assert sizes(place) == [("3Gi", "3Gi")] * 3 and rows(place) == ["1", "2"]
+    assert done.steps[0] == f"template/{NAME}" and read_template_size(place) == "3Gi"
+    assert read_sizes(place) == [("3Gi", "3Gi")] * 3 and read_row_ids(place) == ["1", "2"]
     assert not place.journal(NAME).get("recreate") and place.good(NAME).writes == []

@@ -27,15 +27,15 @@ pytestmark = pytest.mark.skipif(
 
 
 @pytest.fixture(scope="module")
-def lost(place: Place) -> Iterator[int]:
+def lost_node_id(place: Place) -> Iterator[int]:
     """Create a cluster of four nodes whose highest one has lost its disk, and yield the ID of that node."""
     place.good(NAME, replicas="4")
-    place.await_whole(NAME)
+    place.await_full_replication(NAME)
     yield place.lose_disk(NAME, 3)
 
 
 @pytest.mark.thorough
-def test_upgrade_stops_if_a_node_is_dead(lost: int, place: Place) -> None:
+def test_upgrade_restarts_no_live_pod_while_a_node_is_dead(lost_node_id: int, place: Place) -> None:
     """The dead pod itself can be upgraded.
 
     The next one cannot, because a restart could stop the last replicas of some ranges.
@@ -52,12 +52,12 @@ def test_upgrade_stops_if_a_node_is_dead(lost: int, place: Place) -> None:
 
 
 @pytest.mark.thorough
-def test_upgrade_continues_after_the_dead_node_is_decommissioned(lost: int, place: Place) -> None:
+def test_upgrade_continues_after_the_dead_node_is_decommissioned(lost_node_id: int, place: Place) -> None:
     """The dead node was decommissioned, so the others can restart.
 
     This run and the next one still report that its pod is down.
     """
-    place.good(NAME, module=DECOMMISSION, node=f"id={lost}")
+    place.good(NAME, module=DECOMMISSION, node=f"id={lost_node_id}")
     before = place.uids(NAME)
     result = place.refused(NAME, "pod_down", **UPGRADE)
     assert result.data["node"] == DOWN
@@ -70,14 +70,14 @@ def test_upgrade_continues_after_the_dead_node_is_decommissioned(lost: int, plac
 
 
 @pytest.mark.thorough
-def test_upgrade_is_complete_after_the_dead_node_is_replaced(lost: int, place: Place) -> None:
+def test_upgrade_is_complete_after_the_dead_node_is_replaced(lost_node_id: int, place: Place) -> None:
     """The pod gets a new disk on the same worker, because there is no other one."""
-    place.good(NAME, module=REPLACE, node="3", kubernetes_node=place.pinned_to(NAME, 3))
+    place.good(NAME, module=REPLACE, node="3", kubernetes_node=place.kube_node_of_volume(NAME, 3))
     place.good(NAME, **UPGRADE)
-    assert is_new(place) > lost and place.images(NAME) == [UPGRADE_IMAGE] * 4
+    assert assert_highest_node_is_live(place) > lost_node_id and place.images(NAME) == [UPGRADE_IMAGE] * 4
 
 
-def is_new(place: Place) -> int:
+def assert_highest_node_is_live(place: Place) -> int:
     """Check that the highest node is live and that nothing is left to do. Return its ID."""
     row = place.row_of(NAME, 3)
     assert (row["is_live"], row["is_decommissioning"]) == ("true", "false") and place.ready(NAME, 4)
@@ -86,30 +86,30 @@ def is_new(place: Place) -> int:
 
 
 @pytest.mark.thorough
-def test_pod_whose_volume_and_claim_are_being_deleted_is_not_restarted(lost: int, place: Place) -> None:
+def test_pod_whose_volume_and_claim_are_being_deleted_is_not_restarted(lost_node_id: int, place: Place) -> None:
     """Volume and claim were deleted, but remain as long as the pod runs.
 
     A deletion cannot be undone, so the data must be moved.
     """
-    before, uids, volume = is_new(place), place.uids(NAME), place.volume(NAME, 3)
-    where = place.pinned_to(NAME, 3)
+    before, uids, volume = assert_highest_node_is_live(place), place.uids(NAME), place.volume(NAME, 3)
+    where = place.kube_node_of_volume(NAME, 3)
     kubectl("delete", "persistentvolume", volume["metadata"]["name"], "--wait=false")
     place.kubectl("delete", "pvc", f"datadir-{DOWN}", "--wait=false")
     refused = place.refused(NAME, "volume_going", **UPGRADED)
     assert refused.writes == [] and place.uids(NAME) == uids and volume["spec"]["local"]["path"] in refused.msg
     place.good(NAME, module=DECOMMISSION, node="3")
     place.good(NAME, module=REPLACE, node="3", kubernetes_node=where, volumes="archive")
-    assert is_new(place) > before
+    assert assert_highest_node_is_live(place) > before
 
 
 @pytest.mark.thorough
-def test_store_of_a_manually_decommissioned_node_is_not_used_again(lost: int, place: Place) -> None:
+def test_data_of_a_manually_decommissioned_node_is_not_reused(lost_node_id: int, place: Place) -> None:
     """The volume has no mark from the collection, so this relies only on the database's own status."""
-    before = is_new(place)
+    before = assert_highest_node_is_live(place)
     place.good(NAME, module=DECOMMISSION, node="3")
     place.kubectl("scale", "statefulset", NAME, "--replicas=3")
     until(f"{DOWN} is gone", lambda: DOWN not in place.pods(NAME), 90)
     refused = place.refused(NAME, "store_retired", **UPGRADED)
     assert refused.writes == [] and f"node {before}" in refused.msg
     place.good(NAME, **UPGRADED, volumes="archive")
-    assert is_new(place) > before
+    assert assert_highest_node_is_live(place) > before

@@ -32,26 +32,26 @@ OVERRIDES = {"spec": {
 }}  # fmt: skip
 
 
-def seconds(stamp: str) -> float:
+def parse_timestamp(stamp: str) -> float:
     return datetime.fromisoformat(stamp.replace("Z", "+00:00")).timestamp()
 
 
-def event(*reasons: str) -> Callable[[Place, str], float]:
+def first_event_finder(*reasons: str) -> Callable[[Place, str], float]:
     """Return a function that finds the time of the first event with one of these reasons, for the pods of a cluster."""
 
-    def first(place: Place, name: str) -> float:
+    def find_first_event(place: Place, name: str) -> float:
         found = [
             item
             for item in place.get("events")
             if item["reason"] in reasons and item["involvedObject"]["name"].startswith(f"{name}-")
         ]
         assert found, f"no event {reasons}"
-        return min(seconds(item.get("firstTimestamp") or item["eventTime"]) for item in found)
+        return min(parse_timestamp(item.get("firstTimestamp") or item["eventTime"]) for item in found)
 
-    return first
+    return find_first_event
 
 
-def exit_of_the_first_container(place: Place, name: str) -> float:
+def read_first_exit_time(place: Place, name: str) -> float:
     ends = []
     for pod in place.pods(name).values():
         for status in pod["status"].get("containerStatuses", ()):
@@ -60,12 +60,12 @@ def exit_of_the_first_container(place: Place, name: str) -> float:
                 for state in (status.get("lastState", {}), status["state"])
                 if "terminated" in state
             ]
-    return min(map(seconds, ends))
+    return min(map(parse_timestamp, ends))
 
 
-def last_start(place: Place, name: str) -> float:
+def read_last_start_time(place: Place, name: str) -> float:
     return max(
-        seconds(pod["status"]["containerStatuses"][0]["state"]["running"]["startedAt"])
+        parse_timestamp(pod["status"]["containerStatuses"][0]["state"]["running"]["startedAt"])
         for pod in place.pods(name).values()
     )
 
@@ -86,13 +86,14 @@ class Case:
 
 
 CASES = {
-    "image": Case({"image": NO_IMAGE}, "image_pull", event("Failed"), (NO_IMAGE, "Pull"), volumes_first=True),
-    "image-of-volume": Case({"image": NO_IMAGE}, "image_pull", event("Failed"), (NO_IMAGE, "Pull")),
-    "no-volume": Case({"storage": "dynamic", "storage_class": IDLE}, "unschedulable", event("FailedScheduling"),
+    "image": Case({"image": NO_IMAGE}, "image_pull", first_event_finder("Failed"), (NO_IMAGE, "Pull"), volumes_first=True),
+    "image-of-volume": Case({"image": NO_IMAGE}, "image_pull", first_event_finder("Failed"), (NO_IMAGE, "Pull")),
+    "no-volume": Case({"storage": "dynamic", "storage_class": IDLE}, "unschedulable", first_event_finder("FailedScheduling"),
                       ("cannot be scheduled", "PersistentVolumeClaim", "FailedScheduling")),
-    "crash": Case({"image": CRASH_IMAGE}, "container_crash", exit_of_the_first_container, ("crash",)),
-    "directory": Case({"local_pv_prepare": "none"}, "volume_mount", event("FailedMount"), ("mount", "does not exist", "FailedMount")),
-    "init": Case({"binary": "/lab/kwbase", "pod_overrides": OVERRIDES}, "init_refused", last_start, ("refused the init", "cannot bootstrap this store")),
+    "crash": Case({"image": CRASH_IMAGE}, "container_crash", read_first_exit_time, ("crash",)),
+    "directory": Case({"local_pv_prepare": "none"}, "volume_mount", first_event_finder("FailedMount"), ("mount", "does not exist", "FailedMount")),
+    "init": Case({"binary": "/lab/kwbase", "pod_overrides": OVERRIDES}, "init_refused", read_last_start_time,
+                 ("refused the init", "cannot bootstrap this store")),
 }  # fmt: skip
 
 
@@ -118,7 +119,7 @@ TWINS = ("image-of-volume", "crash", "directory")
 @pytest.mark.parametrize(
     "name", [pytest.param(name, marks=[pytest.mark.thorough] if name in TWINS else []) for name in CASES]
 )
-def test_hopeless_wait_ends_within_20_seconds_with_the_reason(
+def test_wait_that_cannot_succeed_fails_within_20_seconds_and_names_the_cause(
     place: Place, refusing: None, idle: None, name: str
 ) -> None:
     case = CASES[name]
@@ -141,7 +142,7 @@ def test_hopeless_wait_ends_within_20_seconds_with_the_reason(
         assert evidence["log"], "the container ran, so it has last words"
 
 
-def test_run_with_a_corrected_image_completes_the_cluster(place: Place) -> None:
+def test_deploy_that_failed_on_a_wrong_image_succeeds_with_the_corrected_one(place: Place) -> None:
     """The cluster whose image could not be pulled above is now created with a valid image."""
     result = place.good("image", operations=["create", "initialize"])
     assert result.data["cluster"]["nodes_live"] == 3

@@ -28,7 +28,7 @@ PICTURES = (
 
 
 @contextmanager
-def served(place: Place) -> Iterator[str]:
+def serve_live_page(place: Place) -> Iterator[str]:
     """Run the playbook ui, and yield the address that it prints."""
     inventory = place.inventory({NAME: {}}, kaiwudb_namespace=place.namespace)
     playbook = Path(place.python()).with_name("ansible-playbook")
@@ -47,7 +47,7 @@ def served(place: Place) -> Iterator[str]:
             process.terminate()
 
 
-def well(tab: Tab) -> dict[str, bool]:
+def read_shown_health(tab: Tab) -> dict[str, bool]:
     """Return for each pod whether the page's table of nodes shows it as healthy."""
     rows = tab.value(
         "Object.fromEntries([...document.querySelectorAll('main tr')].filter(row => row.querySelector('.sign'))"
@@ -56,7 +56,7 @@ def well(tab: Tab) -> dict[str, bool]:
     return {pod: state for pod, state in (rows or {}).items() if pod in PODS}
 
 
-def figure(tab: Tab, name: str) -> float:
+def read_chart_value(tab: Tab, name: str) -> float:
     """Return the newest value of one of the page's charts."""
     text = tab.value(
         f"[...document.querySelectorAll('figure')].find(one => one.innerText.startsWith({name!r}))?.querySelector('strong').innerText"
@@ -64,7 +64,7 @@ def figure(tab: Tab, name: str) -> float:
     return float(re.sub(r"[^\d.]", "", str(text)) or "nan")
 
 
-def lag(happens: Callable[[], bool], seen: Callable[[], bool]) -> float:
+def measure_page_lag(happens: Callable[[], bool], seen: Callable[[], bool]) -> float:
     """Return the seconds between an event and its appearance on the page."""
     while not happens():
         time.sleep(0.05)
@@ -73,22 +73,22 @@ def lag(happens: Callable[[], bool], seen: Callable[[], bool]) -> float:
     return time.monotonic() - began
 
 
-def ready(place: Place, pod: str) -> bool:
+def is_pod_ready(place: Place, pod: str) -> bool:
     return is_ready(place.pods(NAME).get(pod, {}))
 
 
-def lives(place: Place, pod: str) -> bool:
+def is_node_live(place: Place, pod: str) -> bool:
     """Return whether both Kubernetes and the database consider the pod live."""
-    return ready(place, pod) and place.row_of(NAME, int(pod[-1])).get("is_live") == "true"
+    return is_pod_ready(place, pod) and place.row_of(NAME, int(pod[-1])).get("is_live") == "true"
 
 
-def counted(place: Place) -> tuple[float, float]:
+def read_statement_count(place: Place) -> tuple[float, float]:
     """Return the number of statements that all nodes have executed, from their metrics, and the time."""
     texts = (place.exec(pod, "wget", "-qO-", "http://127.0.0.1:8080/_status/vars") for pod in PODS)
     return sum(float(re.search(r"^sql_query_count (\S+)", text, re.M)[1]) for text in texts), time.monotonic()  # type: ignore[index]
 
 
-def asked(place: Place) -> dict[str, object]:
+def read_database_state(place: Place) -> dict[str, object]:
     """Return what the database says: ID, version and replicas of each pod's node, and the number of ranges."""
     rows = {row["address"].split(".")[0]: row for row in place.node_rows(NAME)}
     nodes = {
@@ -97,27 +97,27 @@ def asked(place: Place) -> dict[str, object]:
     return {**nodes, "ranges": place.sql(NAME, "SELECT count(*) FROM kwdb_internal.ranges_no_leases").split()[-1]}
 
 
-def shown(tab: Tab) -> dict[str, object]:
-    """Return the same values as asked(), from the page."""
+def read_page_state(tab: Tab) -> dict[str, object]:
+    """Return the same values as read_database_state(), from the page."""
     text = tab.text()
     found = {pod: re.search(rf"{pod}\s+(\d+)\s+\S+\s+(?:\S+\s+)?V?([\d.]+)\s+(\d+)\s", text) for pod in PODS}
     ranges = re.search(r"^Ranges\s+(\d+)", text, re.MULTILINE)
     return {**{pod: match and match.groups() for pod, match in found.items()}, "ranges": ranges and ranges[1]}
 
 
-def agrees(place: Place, tab: Tab) -> None:
+def assert_page_matches_database(place: Place, tab: Tab) -> None:
     """Check that the page shows the same nodes, replicas, versions, ranges and statement rate as the database."""
-    wanted, told = asked(place), shown(tab)
+    wanted, told = read_database_state(place), read_page_state(tab)
     end = time.monotonic() + 60
     while told != wanted and time.monotonic() < end:  # replicas still move after tables were created
         time.sleep(2)
-        wanted, told = asked(place), shown(tab)
+        wanted, told = read_database_state(place), read_page_state(tab)
     assert told == wanted
-    before, since = counted(place)
+    before, since = read_statement_count(place)
     time.sleep(12)  # longer than the page's interval between two readings
-    after, now = counted(place)
+    after, now = read_statement_count(place)
     rate = (after - before) / (now - since)
-    assert figure(tab, "Statements a second") == pytest.approx(rate, rel=0.4) and rate > RATE / 2
+    assert read_chart_value(tab, "Statements a second") == pytest.approx(rate, rel=0.4) and rate > RATE / 2
 
 
 @pytest.mark.thorough
@@ -125,27 +125,39 @@ def test_live_page_shows_an_upgrade_and_a_killed_pod(place: Place) -> None:
     place.good(NAME, replicas="3", service_type="NodePort")
     load = Workload(Options(place.addresses(f"{NAME}-public"), connections=2, tables=4, rate=RATE))
     load.start()
-    with served(place) as url, Browser(place.home) as browser:
+    with serve_live_page(place) as url, Browser(place.home) as browser:
         one, every = browser.open(url + NAME), browser.open(url)
-        until("the page shows three nodes that are well", lambda: well(one) == dict.fromkeys(PODS, True), 30)
-        agrees(place, one)
+        until(
+            "the page shows three nodes that are well", lambda: read_shown_health(one) == dict.fromkeys(PODS, True), 30
+        )
+        assert_page_matches_database(place, one)
 
         upgrade = place.start(NAME, image=UPGRADE_IMAGE, operations=["upgrade"])
         until("the step under way is shown", lambda: f"upgrade {NAME}-2" in one.text(), 90)
-        lags = {"restart": lag(lambda: not ready(place, PODS[2]), lambda: not well(one)[PODS[2]])}
+        lags = {
+            "restart": measure_page_lag(
+                lambda: not is_pod_ready(place, PODS[2]), lambda: not read_shown_health(one)[PODS[2]]
+            )
+        }
         for width in (390, 1280, 2560) if PICTURES else ():
             for tab, what in ((one, "upgrade"), (every, "all")):
                 tab.width(width)
                 tab.picture(PICTURES / f"{what}-{width}.png")  # type: ignore[operator]
-        lags["back"] = lag(lambda: lives(place, PODS[2]), lambda: well(one)[PODS[2]])
+        lags["back"] = measure_page_lag(lambda: is_node_live(place, PODS[2]), lambda: read_shown_health(one)[PODS[2]])
 
         # Kill the pod to which the page has its SQL session.
         place.kubectl("delete", "pod", PODS[0], "--force", "--grace-period=0")
-        lags["kill"] = lag(lambda: not ready(place, PODS[0]), lambda: not well(one).get(PODS[0]))
+        lags["kill"] = measure_page_lag(
+            lambda: not is_pod_ready(place, PODS[0]), lambda: not read_shown_health(one).get(PODS[0])
+        )
         result = upgrade.wait(300)
         assert not result.failed, result.msg
-        until("all is well again", lambda: well(one) == dict.fromkeys(PODS, True) and "3 / 3" in one.text(), 60)
-        agrees(place, one)
+        until(
+            "all is well again",
+            lambda: read_shown_health(one) == dict.fromkeys(PODS, True) and "3 / 3" in one.text(),
+            60,
+        )
+        assert_page_matches_database(place, one)
         assert one.complaints == every.complaints == []
     summary = load.finish()
     assert summary.rows.lost == 0, summary.lines()
@@ -154,7 +166,7 @@ def test_live_page_shows_an_upgrade_and_a_killed_pod(place: Place) -> None:
 
 
 @pytest.mark.thorough
-def test_saved_report_fits_every_screen_and_matches_the_journal(place: Place) -> None:
+def test_saved_report_shows_the_journal_and_fits_desktop_and_phone_screens(place: Place) -> None:
     for end in ("html", "json"):
         wanted = {"content": "report", "dest": str(place.home / f"report.{end}")}
         place.good(NAME, module="kaiwudb.kubernetes.kaiwudb_support_bundle", **wanted)

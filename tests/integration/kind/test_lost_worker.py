@@ -15,7 +15,7 @@ from contextlib import contextmanager
 
 import pytest
 from kindlab import Place, is_ready, kubectl, on_node, read, start_worker, until
-from lostnodes import NAME, is_new, refused, replace, rows_are_there
+from lostnodes import NAME, assert_all_rows_exist, assert_node_was_replaced, expect_refused_replacement, replace_node
 
 pytestmark = [
     pytest.mark.skipif(not shutil.which("docker"), reason="breaks the kind nodes through Docker, which is not here"),
@@ -31,7 +31,7 @@ def place(bank: Place) -> Place:
 
 
 @contextmanager
-def stopped(worker: str) -> Iterator[None]:
+def stopped_worker(worker: str) -> Iterator[None]:
     """Stop the worker, and wait until Kubernetes has noticed. Start it again afterwards."""
     subprocess.run(["docker", "stop", "-t", "1", worker], check=True, capture_output=True, timeout=60)
     try:
@@ -42,7 +42,7 @@ def stopped(worker: str) -> Iterator[None]:
 
 
 @contextmanager
-def renamed(worker: str) -> Iterator[None]:
+def renamed_worker(worker: str) -> Iterator[None]:
     """Change the worker's hostname label, as after a new installation.
 
     It still runs pods, but not those whose volume is bound to the old name.
@@ -57,37 +57,39 @@ def renamed(worker: str) -> Iterator[None]:
 
 @pytest.mark.thorough
 def test_node_on_a_stopped_machine_is_replaced_only_if_confirmed_as_lost(place: Place) -> None:
-    before, where = place.node_id(NAME, 2), place.pinned_to(NAME, 2)
-    with stopped(where):
-        word = refused(place, "process_ended", 2)
+    before, where = place.node_id(NAME, 2), place.kube_node_of_volume(NAME, 2)
+    with stopped_worker(where):
+        word = expect_refused_replacement(place, "process_ended", 2)
         assert word.writes == [] and where in word.msg and "lost=true" in word.msg
-        result = replace(place, 2, lost="true")
-        assert result.data["loss"]["kind"] == "node_silent" and place.pinned_to(NAME, 2) != where
-        rows_are_there(place)
+        result = replace_node(place, 2, lost="true")
+        assert result.data["loss"]["kind"] == "node_silent" and place.kube_node_of_volume(NAME, 2) != where
+        assert_all_rows_exist(place)
     on_node(where, "rm", "-rf", place.directory(NAME, 2))  # the worker came back with the disk that counted as lost
-    is_new(place, 2, before)
+    assert_node_was_replaced(place, 2, before)
 
 
 @pytest.mark.thorough
 def test_node_on_a_deleted_kubernetes_node_is_replaced_without_confirmation(place: Place) -> None:
-    before, where = place.node_id(NAME, 2), place.pinned_to(NAME, 2)
-    with stopped(where):
+    before, where = place.node_id(NAME, 2), place.kube_node_of_volume(NAME, 2)
+    with stopped_worker(where):
         kubectl("delete", "node", where)
         place.await_dead(NAME, 2)
-        assert replace(place, 2).data["loss"]["kind"] == "node_gone" and place.pinned_to(NAME, 2) != where
-        rows_are_there(place)
+        assert (
+            replace_node(place, 2).data["loss"]["kind"] == "node_gone" and place.kube_node_of_volume(NAME, 2) != where
+        )
+        assert_all_rows_exist(place)
     on_node(where, "rm", "-rf", place.directory(NAME, 2))  # as if the disk was lost with the worker
-    is_new(place, 2, before)
+    assert_node_was_replaced(place, 2, before)
 
 
 def test_pod_whose_kubernetes_node_was_renamed_is_replaced(place: Place) -> None:
-    before, where, pod = place.node_id(NAME, 2), place.pinned_to(NAME, 2), f"{NAME}-2"
-    with renamed(where):
+    before, where, pod = place.node_id(NAME, 2), place.kube_node_of_volume(NAME, 2), f"{NAME}-2"
+    with renamed_worker(where):
         place.kubectl("delete", "pod", pod, "--grace-period=1")
         place.await_dead(NAME, 2)
         assert not place.pods(NAME)[pod]["spec"].get("nodeName")
-        result = replace(place, 2)
+        result = replace_node(place, 2)
         assert result.data["loss"]["kind"] == "unschedulable" and "affinity" in result.data["loss"]["text"]
-        assert place.pinned_to(NAME, 2) != where
+        assert place.kube_node_of_volume(NAME, 2) != where
     on_node(where, "rm", "-rf", place.directory(NAME, 2))  # the old store was not deleted
-    is_new(place, 2, before)
+    assert_node_was_replaced(place, 2, before)

@@ -25,7 +25,7 @@ pytestmark = [
 
 def test_upgrade_restarts_the_other_pods_and_then_fails_if_one_is_down(place: Place) -> None:
     place.good(NAME, replicas="4")
-    place.await_whole(NAME)
+    place.await_full_replication(NAME)
     lost = place.lose_disk(NAME, 1)
     place.good(NAME, module="kaiwudb.kubernetes.kaiwudb_node_decommission", node=f"id={lost}")
     before = place.uids(NAME)
@@ -35,7 +35,10 @@ def test_upgrade_restarts_the_other_pods_and_then_fails_if_one_is_down(place: Pl
     assert place.ready(NAME, 3) and all(after[pod] != before[pod] for pod in after if pod != DOWN)
 
     place.good(
-        NAME, module="kaiwudb.kubernetes.kaiwudb_node_replace", node="1", kubernetes_node=place.pinned_to(NAME, 1)
+        NAME,
+        module="kaiwudb.kubernetes.kaiwudb_node_replace",
+        node="1",
+        kubernetes_node=place.kube_node_of_volume(NAME, 1),
     )
     place.good(NAME, **UPGRADE)
     assert place.images(NAME) == [UPGRADE_IMAGE] * 4 and place.ready(NAME, 4)

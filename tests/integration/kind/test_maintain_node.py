@@ -39,15 +39,15 @@ def drain(place: Place, worker: str, **how: Any) -> Result:
     return place.good(NAME, module=MAINTENANCE, kubernetes_node=worker, state="drained", **{**QUICK, **how})
 
 
-def take_back(place: Place, worker: str) -> Result:
+def end_maintenance(place: Place, worker: str) -> Result:
     return place.good(NAME, module=MAINTENANCE, kubernetes_node=worker, state="ready")
 
 
-def cordoned(worker: str) -> bool:
+def is_cordoned(worker: str) -> bool:
     return bool(read(f"/api/v1/nodes/{worker}")["spec"].get("unschedulable"))
 
 
-def setting(place: Place, ordinal: int = 0) -> str:
+def read_store_dead_setting(place: Place, ordinal: int = 0) -> str:
     return place.sql(NAME, f"SHOW CLUSTER SETTING {SETTING}", ordinal).split()[-1]
 
 
@@ -55,35 +55,35 @@ def pods_on(place: Place, worker: str) -> list[str]:
     return [name for name, pod in place.pods(NAME).items() if pod["spec"].get("nodeName") == worker]
 
 
-def as_before(place: Place) -> None:
+def assert_maintenance_is_over(place: Place) -> None:
     """Check that all pods are ready, no setting is raised, no worker is cordoned, and a plain run has nothing to do."""
-    assert place.ready(NAME, 3) and setting(place) == "00:30:00"
-    assert not [worker for worker in workers() if cordoned(worker)]
+    assert place.ready(NAME, 3) and read_store_dead_setting(place) == "00:30:00"
+    assert not [worker for worker in workers() if is_cordoned(worker)]
     assert place.journal(NAME)["window"] == {} and place.journal(NAME)["operation"] == {}
     assert place.good(NAME).writes == []
 
 
 def test_kubernetes_node_is_drained_and_made_ready_again(place: Place) -> None:
-    worker = place.pinned_to(NAME, 2)
+    worker = place.kube_node_of_volume(NAME, 2)
     planned = place.run(NAME, module=MAINTENANCE, kubernetes_node=worker, state="drained", check=True, **QUICK)
     assert planned.writes == [] and planned.steps == [f"extend/{worker}", f"cordon/{worker}", f"evict/{NAME}-2"]
     result = drain(place, worker, window="90m")
     assert result.steps == planned.steps and any("eviction" in write for write in result.writes)
-    assert cordoned(worker) and pods_on(place, worker) == [] and setting(place) == "01:30:00"
+    assert is_cordoned(worker) and pods_on(place, worker) == [] and read_store_dead_setting(place) == "01:30:00"
     assert place.journal(NAME)["window"]["was"] == "00:30:00"
     assert drain(place, worker, window="90m").writes == [], "the second run finds it drained"
     told = place.refused(NAME, "maintenance")
     assert told.writes == [] and worker in told.msg
     cordoned_is_not_lost = place.refused(NAME, "process_ended", module=REPLACE, node="2")
     assert cordoned_is_not_lost.writes == []
-    assert take_back(place, worker).steps == [
+    assert end_maintenance(place, worker).steps == [
         f"uncordon/{worker}",
         f"return/{worker}",
         f"restore/{worker}",
         f"whole/{worker}",
     ]
-    assert take_back(place, worker).writes == []
-    as_before(place)
+    assert end_maintenance(place, worker).writes == []
+    assert_maintenance_is_over(place)
 
 
 @pytest.mark.thorough
@@ -95,38 +95,38 @@ def test_all_kubernetes_nodes_are_drained_in_turn_without_lost_rows(place: Place
     for worker in workers():
         drain(place, worker)
         assert pods_on(place, worker) == []
-        take_back(place, worker)
+        end_maintenance(place, worker)
     assert load.await_rows(500, 60)
     summary = load.finish()
     retries = sum(phase.retries_failed for phase in summary.phases)
     assert (summary.exit_code, retries) == (0, 0), summary.lines()
     assert [node_id["id"] for node_id in place.node_rows(NAME)] == before, "every pod came back with its store"
-    as_before(place)
+    assert_maintenance_is_over(place)
 
 
 def test_second_kubernetes_node_cannot_be_drained_at_the_same_time(place: Place) -> None:
-    first, second = place.pinned_to(NAME, 2), place.pinned_to(NAME, 1)
+    first, second = place.kube_node_of_volume(NAME, 2), place.kube_node_of_volume(NAME, 1)
     drain(place, first)
     until("the engine sees that it is away", lambda: place.row_of(NAME, 2)["is_live"] == "false")
     found = place.refused(NAME, "nodes_live", module=MAINTENANCE, kubernetes_node=second, state="drained", **QUICK)
-    assert found.writes == [] and not cordoned(second)
-    take_back(place, first)
-    as_before(place)
+    assert found.writes == [] and not is_cordoned(second)
+    end_maintenance(place, first)
+    assert_maintenance_is_over(place)
 
 
 @pytest.mark.thorough
 def test_drain_waits_for_the_pod_disruption_budget(place: Place) -> None:
     """A second budget for the same pods would be an error, so the cluster's own budget is set to 0 for a while."""
-    worker, budget = place.pinned_to(NAME, 2), f"{NAME}-budget"
+    worker, budget = place.kube_node_of_volume(NAME, 2), f"{NAME}-budget"
 
-    def allow(count: int) -> None:
+    def set_max_unavailable(count: int) -> None:
         place.patch("poddisruptionbudget", budget, {"spec": {"maxUnavailable": count}})
 
-    def allowed() -> int:
+    def count_allowed_disruptions() -> int:
         return int(place.get("poddisruptionbudget", budget)["status"]["disruptionsAllowed"])
 
-    allow(0)
-    until("the budget lets nobody go", lambda: allowed() == 0, 30)
+    set_max_unavailable(0)
+    until("the budget lets nobody go", lambda: count_allowed_disruptions() == 0, 30)
     running = place.start(NAME, module=MAINTENANCE, kubernetes_node=worker, state="drained", **QUICK)
     until(
         "the run says for whom it waits",
@@ -134,40 +134,40 @@ def test_drain_waits_for_the_pod_disruption_budget(place: Place) -> None:
         90,
     )
     assert pods_on(place, worker) == [f"{NAME}-2"]
-    allow(1)
+    set_max_unavailable(1)
     result = running.wait(120)
     assert not result.failed, result.msg
-    take_back(place, worker)
-    as_before(place)
+    end_maintenance(place, worker)
+    assert_maintenance_is_over(place)
 
 
-def test_node_that_somebody_else_cordoned_is_not_uncordoned(place: Place) -> None:
-    worker = place.pinned_to(NAME, 2)
+def test_kubernetes_node_cordoned_by_somebody_else_is_not_uncordoned(place: Place) -> None:
+    worker = place.kube_node_of_volume(NAME, 2)
     kubectl("cordon", worker)
     assert drain(place, worker).steps == [f"extend/{worker}", f"evict/{NAME}-2"]
     told = place.refused(NAME, "cordoned_by_others", module=MAINTENANCE, kubernetes_node=worker, state="ready")
-    assert told.writes == [] and cordoned(worker)
+    assert told.writes == [] and is_cordoned(worker)
     kubectl("uncordon", worker)
-    take_back(place, worker)
-    as_before(place)
+    end_maintenance(place, worker)
+    assert_maintenance_is_over(place)
 
 
-def test_setting_raised_by_a_killed_drain_is_restored(place: Place) -> None:
-    worker = place.pinned_to(NAME, 2)
+def test_time_until_store_dead_is_restored_after_a_killed_drain(place: Place) -> None:
+    worker = place.kube_node_of_volume(NAME, 2)
     how = {"module": MAINTENANCE, "kubernetes_node": worker, "state": "drained", **QUICK}
     place.kill_when(NAME, "the window is open", lambda: place.journal(NAME).get("window"), **how)
-    take_back(place, worker)
-    as_before(place)
+    end_maintenance(place, worker)
+    assert_maintenance_is_over(place)
 
 
-def test_deploy_restores_the_maintenance_setting_after_a_manual_uncordon(place: Place) -> None:
+def test_deploy_restores_time_until_store_dead_after_a_manual_uncordon(place: Place) -> None:
     """Simulates a run that was killed before it restored the setting: the worker is uncordoned by hand."""
-    worker = place.pinned_to(NAME, 2)
+    worker = place.kube_node_of_volume(NAME, 2)
     drain(place, worker)
     kubectl("uncordon", worker)
     until("the pod is back", lambda: place.ready(NAME, 3), 90)
-    assert setting(place) == "03:00:00"
+    assert read_store_dead_setting(place) == "03:00:00"
     result = place.good(NAME)
     assert result.steps == ["restore/window"]
-    take_back(place, worker)  # removes the collection's mark, which kubectl has left
-    as_before(place)
+    end_maintenance(place, worker)  # removes the collection's mark, which kubectl has left
+    assert_maintenance_is_over(place)

@@ -28,27 +28,27 @@ NAME = "kw"
 Rule = dict[str, Any]
 
 
-def meta(name: str) -> str:
+def meta_label_name(name: str) -> str:
     return "__meta_kubernetes_" + re.sub(r"[^a-zA-Z0-9]", "_", name)
 
 
-def labelled(prefix: str, values: dict[str, str] | None) -> dict[str, str]:
-    return {meta(f"{prefix}_{name}"): value for name, value in (values or {}).items()}
+def build_meta_labels(prefix: str, values: dict[str, str] | None) -> dict[str, str]:
+    return {meta_label_name(f"{prefix}_{name}"): value for name, value in (values or {}).items()}
 
 
-def discovered(place: Place, way: str) -> list[dict[str, Any]]:
+def discover_targets(place: Place, way: str) -> list[dict[str, Any]]:
     """Return the targets that Prometheus would discover: each port of each pod (role pod), or these for each Service (role endpoints)."""
     services = [{}] if way == "pod_monitor" else [item["metadata"] for item in place.get("service")]
     return [
         {
             "targets": [f"{pod['status']['podIP']}:{port['containerPort']}"],
             "labels": {
-                meta("namespace"): place.namespace,
-                meta("pod_name"): name,
-                meta("pod_container_port_name"): port["name"],
-                **labelled("pod_label", pod["metadata"]["labels"]),
-                **labelled("service_label", service.get("labels")),
-                **labelled("service_annotation", service.get("annotations")),
+                meta_label_name("namespace"): place.namespace,
+                meta_label_name("pod_name"): name,
+                meta_label_name("pod_container_port_name"): port["name"],
+                **build_meta_labels("pod_label", pod["metadata"]["labels"]),
+                **build_meta_labels("service_label", service.get("labels")),
+                **build_meta_labels("service_annotation", service.get("annotations")),
             },
         }
         for service in services
@@ -57,9 +57,9 @@ def discovered(place: Place, way: str) -> list[dict[str, Any]]:
     ]
 
 
-def by_annotations() -> list[Rule]:
+def build_annotation_rules() -> list[Rule]:
     """Return the rules of the Helm chart's job kubernetes-service-endpoints that use our annotations."""
-    scrape, port, path = (meta(f"service_annotation_{name}") for name in monitoring.ANNOTATIONS)
+    scrape, port, path = (meta_label_name(f"service_annotation_{name}") for name in monitoring.ANNOTATIONS)
     return [
         {"source_labels": [scrape], "action": "keep", "regex": "true"},
         {"source_labels": [path], "target_label": "__metrics_path__", "regex": "(.+)"},
@@ -70,20 +70,24 @@ def by_annotations() -> list[Rule]:
             "replacement": "$1:$2",
         },
         {"action": "labelmap", "regex": "__meta_kubernetes_service_label_(.+)"},
-        {"source_labels": [meta("namespace")], "target_label": "namespace"},
+        {"source_labels": [meta_label_name("namespace")], "target_label": "namespace"},
     ]
 
 
-def by_pod_monitor(monitor: dict[str, Any]) -> list[Rule]:
+def build_pod_monitor_rules(monitor: dict[str, Any]) -> list[Rule]:
     """Return the rules that the Prometheus Operator generates from the PodMonitor."""
     spec = monitor["spec"]
     (endpoint,) = spec["podMetricsEndpoints"]
     chosen = [
-        {"source_labels": [meta(f"pod_label_{name}")], "action": "keep", "regex": value}
+        {"source_labels": [meta_label_name(f"pod_label_{name}")], "action": "keep", "regex": value}
         for name, value in spec["selector"]["matchLabels"].items()
     ]
     labels = [
-        {"source_labels": [meta(f"pod_label_{name}")], "target_label": re.sub(r"\W", "_", name), "regex": "(.+)"}
+        {
+            "source_labels": [meta_label_name(f"pod_label_{name}")],
+            "target_label": re.sub(r"\W", "_", name),
+            "regex": "(.+)",
+        }
         for name in spec["podTargetLabels"]
     ]
     own = [
@@ -91,15 +95,15 @@ def by_pod_monitor(monitor: dict[str, Any]) -> list[Rule]:
     ]
     return [
         *chosen,
-        {"source_labels": [meta("pod_container_port_name")], "action": "keep", "regex": endpoint["port"]},
-        {"source_labels": [meta("namespace")], "target_label": "namespace"},
+        {"source_labels": [meta_label_name("pod_container_port_name")], "action": "keep", "regex": endpoint["port"]},
+        {"source_labels": [meta_label_name("namespace")], "target_label": "namespace"},
         *labels,
         {"target_label": "__metrics_path__", "replacement": endpoint["path"]},
         *own,
     ]
 
 
-def job(directory: Path, targets: list[dict[str, Any]], rules: list[Rule]) -> dict[str, Any]:
+def build_scrape_job(directory: Path, targets: list[dict[str, Any]], rules: list[Rule]) -> dict[str, Any]:
     """Return the scrape job. Its last rules send the requests through the API server."""
     admin = yaml.safe_load(kubectl("config", "view", "--raw", "--minify", "--flatten", "--output=yaml"))
     cluster, user = admin["clusters"][0]["cluster"], admin["users"][0]["user"]
@@ -112,7 +116,7 @@ def job(directory: Path, targets: list[dict[str, Any]], rules: list[Rule]) -> di
         files[name] = str(directory / name)
         Path(files[name]).write_bytes(base64.b64decode(data))
     proxied = {
-        "source_labels": [meta("namespace"), meta("pod_name"), "__address__", "__metrics_path__"],
+        "source_labels": [meta_label_name("namespace"), meta_label_name("pod_name"), "__address__", "__metrics_path__"],
         "regex": r"(.+);(.+);.+:(\d+);(.+)",
         "target_label": "__metrics_path__",
         "replacement": "/api/v1/namespaces/$1/pods/$2:$3/proxy$4",
@@ -144,13 +148,17 @@ def operator(kind_cluster: None) -> Iterator[None]:
 
 
 @pytest.mark.parametrize("way", ["annotations", "pod_monitor"])
-def test_prometheus_finds_every_node(operator: None, place: Place, tmp_path: Path, way: str) -> None:
+def test_prometheus_scrapes_every_database_node_once_monitoring_is_enabled(
+    operator: None, place: Place, tmp_path: Path, way: str
+) -> None:
     place.good(NAME)
     before = place.uids(NAME)
     place.good(NAME, monitoring=way)
     assert place.uids(NAME) == before, "no pod restarts for it"
-    rules = by_annotations() if way == "annotations" else by_pod_monitor(place.get("podmonitor", NAME))
-    with Prometheus(tmp_path / "prometheus", [job(tmp_path, discovered(place, way), rules)]) as prometheus:
+    rules = build_annotation_rules() if way == "annotations" else build_pod_monitor_rules(place.get("podmonitor", NAME))
+    with Prometheus(
+        tmp_path / "prometheus", [build_scrape_job(tmp_path, discover_targets(place, way), rules)]
+    ) as prometheus:
         known = monitoring.fill_placeholders("up{SERIES} == 1", place.namespace, NAME)
         until("three nodes are scraped", lambda: len(prometheus.query(known)) == 3, 60)
         instances = {item["metric"]["instance"] for item in prometheus.query(known)}

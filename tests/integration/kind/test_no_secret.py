@@ -54,7 +54,7 @@ TASKS = """
 """
 
 
-def own_ca(home: Path) -> tuple[str, str]:
+def create_ca(home: Path) -> tuple[str, str]:
     """Return the certificate and the key of a new CA."""
     files = [home / "ca.crt", home / "ca.key"]
     subprocess.run(
@@ -68,7 +68,7 @@ def own_ca(home: Path) -> tuple[str, str]:
     return texts
 
 
-def forms(word: str) -> set[str]:
+def searchable_forms(word: str) -> set[str]:
     """Return the word, and the parts of its base64 form that do not depend on the text around it."""
     found = {word}
     for before in range(3):
@@ -108,7 +108,7 @@ class Walk:
         kinds = ("user", "kept", "module", "argument", "setting", "wrong", "token", "client_key", "ca_key", "typo")
         self.words = {kind: f"canary-{kind}-{secrets.token_hex(6)}" for kind in kinds}
         kubeconfig = yaml.safe_load(place.kubeconfig.read_text())
-        certificate, key = own_ca(home)
+        certificate, key = create_ca(home)
         self.secrets = [*self.words.values(), kubeconfig["users"][0]["user"]["token"], *key.splitlines()[1:-1][3:6]]
         far = json.loads(json.dumps(kubeconfig))
         far["clusters"][0]["cluster"]["server"] = "https://127.0.0.1:9"
@@ -208,7 +208,7 @@ class Walk:
         """Return each secret that was found, with its place and the text around it."""
         said = []
         for secret in (*self.secrets, *HIDDEN):
-            for form in sorted(forms(secret)):
+            for form in sorted(searchable_forms(secret)):
                 for where, text in self.found.items():
                     for hit in list(re.finditer(re.escape(form), text))[:2]:
                         around = text[max(0, hit.start() - 300) : hit.end() + 60]
@@ -235,7 +235,7 @@ def test_secrets_appear_only_in_kubernetes_secrets_and_the_database(
     said = walk.play("kaiwudb.kubernetes.deploy", "mistakes", fails=True)
     assert [host for host in walk.mistakes if not re.search(rf"^{host} .*failed=1", said, re.MULTILINE)] == []
     assert [item["metadata"]["name"] for item in place.get("configmaps") if "wrong" in item["metadata"]["name"]] == []
-    if way == "modules":  # the other way is part of `make test`, where this would take too long
+    if way == "modules":  # too slow for `make test`, which tests the other way
         walk.play("kaiwudb.kubernetes.deploy", "right", "--check")
     walk.play("kaiwudb.kubernetes.deploy", "right")
     walk.play(tmp_path / "tasks.yml", "right")

@@ -12,7 +12,7 @@ import shutil
 
 import pytest
 from kindlab import Place, on_node, until
-from lostnodes import NAME, REPLACE, is_new, refused, replace
+from lostnodes import NAME, REPLACE, assert_node_was_replaced, expect_refused_replacement, replace_node
 
 pytestmark = [
     pytest.mark.thorough,  # not in `make test`: test_lost_worker.py replaces a node, too
@@ -25,15 +25,17 @@ def place(bank: Place) -> Place:
     return bank
 
 
-def test_replacement_of_a_serving_node_changes_nothing(place: Place) -> None:
-    result = replace(place, 2)
+def test_replace_node_changes_nothing_if_the_node_is_healthy(place: Place) -> None:
+    result = replace_node(place, 2)
     assert result.steps == [] and result.writes == [] and "it serves as node" in result.msg
-    other = refused(place, "node_dead", 2, kubernetes_node=place.pinned_to(NAME, 2) + "-other")
+    other = expect_refused_replacement(
+        place, "node_dead", 2, kubernetes_node=place.kube_node_of_volume(NAME, 2) + "-other"
+    )
     assert other.writes == [] and "decommission it first" in other.msg
 
 
 def test_pod_with_a_lost_disk_moves_to_another_kubernetes_node(place: Place) -> None:
-    where, before = place.pinned_to(NAME, 2), place.lose_disk(NAME, 2)
+    where, before = place.kube_node_of_volume(NAME, 2), place.lose_disk(NAME, 2)
     planned = place.run(NAME, module=REPLACE, node="2", check=True)
     told = "repair/ConfigMap/kw-topology"  # only if the remaining worker is in another zone
     assert planned.writes == [] and [step for step in planned.steps if step != told] == [
@@ -43,56 +45,56 @@ def test_pod_with_a_lost_disk_moves_to_another_kubernetes_node(place: Place) -> 
         "join/kw-2",
         "drained/kw-2",
     ]
-    result = replace(place, 2)
+    result = replace_node(place, 2)
     assert result.steps == planned.steps and result.data["loss"]["kind"] == "store"
-    assert place.pinned_to(NAME, 2) != where
-    is_new(place, 2, before)
+    assert place.kube_node_of_volume(NAME, 2) != where
+    assert_node_was_replaced(place, 2, before)
 
 
 def test_pod_with_a_lost_disk_gets_a_new_disk_on_the_same_kubernetes_node(place: Place) -> None:
-    where, before = place.pinned_to(NAME, 1), place.lose_disk(NAME, 1)
-    replace(place, 1, kubernetes_node=where)
-    assert place.pinned_to(NAME, 1) == where
-    is_new(place, 1, before)
+    where, before = place.kube_node_of_volume(NAME, 1), place.lose_disk(NAME, 1)
+    replace_node(place, 1, kubernetes_node=where)
+    assert place.kube_node_of_volume(NAME, 1) == where
+    assert_node_was_replaced(place, 1, before)
 
 
-def test_emptied_store_that_joined_again_only_needs_a_decommission(place: Place) -> None:
+def test_replace_node_only_decommissions_the_old_node_if_the_emptied_pod_has_rejoined(place: Place) -> None:
     """Two database nodes have the same address. Only the old one must be decommissioned."""
     before = place.node_id(NAME, 1)
-    on_node(place.pinned_to(NAME, 1), "sh", "-c", f"rm -rf {place.directory(NAME, 1)}/*")
+    on_node(place.kube_node_of_volume(NAME, 1), "sh", "-c", f"rm -rf {place.directory(NAME, 1)}/*")
     place.kubectl("delete", "pod", f"{NAME}-1", "--grace-period=1", "--wait=false")
 
-    def joined() -> bool:
+    def has_new_node_joined() -> bool:
         row = place.row_of(NAME, 1)
         return int(row["id"]) > before and row["is_live"] == "true"
 
-    until("the empty store has joined", joined)
-    result = replace(place, 1)
+    until("the empty store has joined", has_new_node_joined)
+    result = replace_node(place, 1)
     assert result.steps == ["decommission_lost/kw-1", "drained/kw-1"]
-    is_new(place, 1, before)
+    assert_node_was_replaced(place, 1, before)
 
 
-def test_killed_replacement_is_continued_by_the_next_one(place: Place) -> None:
+def test_killed_replace_node_run_is_continued_by_the_next_run(place: Place) -> None:
     before = place.lose_disk(NAME, 2)
-    assert place.kill_when(NAME, "its volume is given up", lambda: given_up(place), module=REPLACE, node="2")
+    assert place.kill_when(NAME, "its volume is given up", lambda: is_volume_retired(place), module=REPLACE, node="2")
     plain = place.run(NAME)
     assert not plain.failed or plain.data["reason"] == "replace_interrupted", plain.msg
-    replace(place, 2)
-    is_new(place, 2, before)
+    replace_node(place, 2)
+    assert_node_was_replaced(place, 2, before)
 
 
-def given_up(place: Place) -> bool:
+def is_volume_retired(place: Place) -> bool:
     volume = place.volume(NAME, 2)
     return not volume or "kaiwudb.kubernetes/retired" in (volume["metadata"].get("annotations") or {})
 
 
-def test_replacement_without_a_majority_deletes_nothing(place: Place) -> None:
+def test_replace_node_deletes_nothing_if_the_majority_is_down(place: Place) -> None:
     """Two of three nodes are down.
 
     No claim and no volume may be deleted, even if somebody has begun to delete the claim.
     """
     before = place.lose_disk(NAME, 2)
-    node, path = place.pinned_to(NAME, 1), place.directory(NAME, 1)
+    node, path = place.kube_node_of_volume(NAME, 1), place.directory(NAME, 1)
     on_node(node, "mv", path, f"{path}.away")
     place.kubectl("delete", "pod", f"{NAME}-1", "--grace-period=1", "--wait=false")
     until("only one pod is ready, or none", lambda: place.ready_count(NAME) <= 1, 60)
@@ -106,5 +108,5 @@ def test_replacement_without_a_majority_deletes_nothing(place: Place) -> None:
     finally:
         on_node(node, "mv", f"{path}.away", path)
     until("the second one is back", lambda: place.ready_count(NAME) == 2, 240)
-    replace(place, 2)
-    is_new(place, 2, before)
+    replace_node(place, 2)
+    assert_node_was_replaced(place, 2, before)

@@ -62,7 +62,9 @@ def loads() -> Iterator[dict[str, Workload]]:
         load.stopped.set()
 
 
-def test_rollout_stops_at_a_failed_cluster_and_continues_there(place: Place, loads: dict[str, Workload]) -> None:
+def test_rollout_stops_at_a_failed_cluster_and_the_next_run_continues_there(
+    place: Place, loads: dict[str, Workload]
+) -> None:
     fleet = Fleet(place)
     fleet.rollout(["100%"], IMAGE)
     loads.update({name: fleet.workload(name) for name in NAMES})

@@ -34,17 +34,17 @@ def login(place: Place, tmp_path_factory: pytest.TempPathFactory) -> Callable[..
     # The certificate is valid for the Service's name. The node port is only used to reach it.
     address, _colon, port = place.addresses(f"{NAME}-public")[0].partition(":")
 
-    def found(**more: Any) -> dict[str, Any]:
+    def read_connection_settings(**more: Any) -> dict[str, Any]:
         app = place.secret(f"{NAME}-app")
         ca.write_text(app["ca.crt"])
         known = {name: app[name] for name in ("host", "user", "password", "dbname")}
         known |= {"hostaddr": address, "port": port, "sslmode": "verify-full", "sslrootcert": str(ca)}
         return {**known, "connect_timeout": 5, "autocommit": True, **more}
 
-    return found
+    return read_connection_settings
 
 
-def test_secure_cluster_accepts_a_verified_login_and_needs_no_change(
+def test_secure_cluster_accepts_a_verified_tls_login_and_a_second_run_changes_nothing(
     place: Place, login: Callable[..., dict[str, Any]]
 ) -> None:
     again = place.good(NAME, **SECURE)
@@ -89,7 +89,7 @@ class Application:
 
     def __init__(self, login: Callable[..., dict[str, Any]]) -> None:
         self.done, self.errors, self._over, self._login = 0, list[str](), threading.Event(), login
-        self._thread = threading.Thread(target=self._work, daemon=True)
+        self._thread = threading.Thread(target=self._run_statements, daemon=True)
 
     def __enter__(self) -> Application:
         self._thread.start()
@@ -100,7 +100,7 @@ class Application:
         self._over.set()
         self._thread.join(20)
 
-    def _work(self) -> None:
+    def _run_statements(self) -> None:
         with psycopg.connect(**self._login()) as kept:
             while not self._over.is_set():
                 try:
@@ -175,16 +175,16 @@ def test_invalid_provided_certificates_are_refused_before_pods_get_them(
     known, pods = place.secret(f"{NAME}-certificates"), place.uids(NAME)
     own = {"security": "provided", "certificates_secret": "own", "service_type": "NodePort"}
 
-    def hold(texts: dict[str, str]) -> None:
+    def store_certificates(texts: dict[str, str]) -> None:
         data = {key: base64.b64encode(text.encode()).decode() for key, text in texts.items()}
         made = {"apiVersion": "v1", "kind": "Secret", "metadata": {"name": "own"}, "data": data}
         place.kubectl("apply", "--filename=-", stdin=made)
 
-    hold({**known, "node.key": known["client.root.key"]})
+    store_certificates({**known, "node.key": known["client.root.key"]})
     refused = place.refused(NAME, "certificates_invalid", **own)
     assert "node.key does not belong" in refused.msg and refused.writes == []
     others = {key: text for key, text in known.items() if not key.startswith("node")}
-    hold({"tls.crt": known["node.crt"], "tls.key": known["node.key"], **others})
+    store_certificates({"tls.crt": known["node.crt"], "tls.key": known["node.key"], **others})
     place.good(NAME, **own)
     assert place.good(NAME, **own).writes == [] and place.uids(NAME) == pods
 
@@ -199,17 +199,17 @@ def test_network_policy_protects_the_unencrypted_port(place: Place, login: Calla
     place.kubectl("wait", "pod/other", "--for=condition=Ready", "--timeout=60s", seconds=70)
     host = f"{NAME}-0.{NAME}.{place.namespace}.svc.cluster.local"
 
-    def reaches(port: int) -> bool:
+    def can_connect(port: int) -> bool:
         script = f"nc -w 2 {host} {port} </dev/null >/dev/null 2>&1 && echo yes || echo no"
         return place.kubectl("exec", "other", "--", "sh", "-c", script, check=False).strip() == "yes"
 
-    assert reaches(26257)
-    if reaches(27257):
+    assert can_connect(26257)
+    if can_connect(27257):
         silent = {"podSelector": {"matchLabels": {"run": "other"}}, "policyTypes": ["Egress"]}
         deny = {"apiVersion": "networking.k8s.io/v1", "kind": "NetworkPolicy", "metadata": {"name": "deny"}}
         place.create({**deny, "spec": silent})
         time.sleep(3)
-        enforced = not reaches(26257)
+        enforced = not can_connect(26257)
         place.kubectl("delete", "networkpolicy", "deny")
         assert not enforced, "the network enforces policies, and 27257 is open"
         pytest.skip("this cluster's network enforces no policies")

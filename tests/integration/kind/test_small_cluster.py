@@ -70,7 +70,7 @@ def play(kubeconfig: str, tmp_path_factory: pytest.TempPathFactory) -> Play:
     return run
 
 
-def left(kubeconfig: str) -> list[str]:
+def list_leftovers(kubeconfig: str) -> list[str]:
     """Return the namespaces and volumes that do not belong to Kubernetes itself."""
     argv = [program("kubectl"), "--kubeconfig", kubeconfig, "get", "namespaces,persistentvolumes", "--output=name"]
     found = subprocess.run(argv, capture_output=True, text=True, timeout=30, check=True).stdout.split()
@@ -87,7 +87,7 @@ def test_too_few_kubernetes_nodes_are_reported_before_any_change(
     done = play("deploy", *words, profile="production", storage=storage)
     assert done.returncode and "and 1 can be used" in done.stdout, done.stdout + done.stderr
     assert re.search(r"profile\W.*trial", done.stdout) and re.search(r"single_node\W.*true", done.stdout)
-    assert left(kubeconfig) == []
+    assert list_leftovers(kubeconfig) == []
 
 
 @pytest.mark.parametrize("way", [{"profile": "trial"}, {"profile": "trial", "storage": "local"}, {"single_node": True}])
@@ -101,4 +101,4 @@ def test_quick_start_works_on_one_kubernetes_node(play: Play, kubeconfig: str, w
     ):
         done = play(playbook, **way, **more)
         assert done.returncode == 0 and says in done.stdout, f"{playbook}: {done.stdout}{done.stderr}"
-    assert left(kubeconfig) == []
+    assert list_leftovers(kubeconfig) == []

@@ -36,12 +36,12 @@ def test_nearly_full_volume_grows_while_its_pod_runs(place: Place) -> None:
         )
         until("the quota is counted", lambda: place.get("resourcequota", "team").get("status", {}).get("used"))
 
-        def kept() -> str:
+        def read_cannot_grow_warning() -> str:
             found = place.good(NAME)
             assert found.writes == [] and found.steps == []
             return " ".join(found.output.split()) if "cannot grow" in found.output else ""
 
-        told = until("the database reports its disk", kept, 90, 1)
+        told = until("the database reports its disk", read_cannot_grow_warning, 90, 1)
         assert re.search(
             r"kw-0: its volume is \d+ % full and cannot grow: quota team allows requests.storage=800Mi", told
         )

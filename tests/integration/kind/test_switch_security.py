@@ -14,17 +14,17 @@ NAME = "sw"
 SQL = "kaiwudb.kubernetes.kaiwudb_sql"
 
 
-def rows(place: Place) -> list[dict[str, Any]]:
+def read_rows(place: Place) -> list[dict[str, Any]]:
     found: list[dict[str, Any]] = place.good(NAME, module=SQL, query="SELECT id FROM defaultdb.orders").data["rows"]
     return found
 
 
 @pytest.mark.thorough
-def test_cluster_becomes_secure_and_insecure_again_with_its_data(place: Place) -> None:
+def test_turning_tls_on_and_off_keeps_the_data(place: Place) -> None:
     place.good(NAME)
-    place.await_whole(NAME)
+    place.await_full_replication(NAME)
     place.sql(NAME, "CREATE TABLE defaultdb.orders (id INT PRIMARY KEY); INSERT INTO defaultdb.orders VALUES (1), (2)")
-    known, before = rows(place), place.uids(NAME)
+    known, before = read_rows(place), place.uids(NAME)
     assert place.refused(NAME, "invalid_option", security="generated", confirm=None).writes == []
 
     killed = place.start(NAME, security="generated")
@@ -33,27 +33,30 @@ def test_cluster_becomes_secure_and_insecure_again_with_its_data(place: Place) -
     began = time.monotonic()
     place.good(NAME, security="generated")
     print(f"\nsecure {time.monotonic() - began:.0f} s after the kill")
-    assert rows(place) == known and len(place.get("secret", f"{NAME}-app")["data"]["password"]) > 20
+    assert read_rows(place) == known and len(place.get("secret", f"{NAME}-app")["data"]["password"]) > 20
     assert place.good(NAME, security="generated").writes == []
 
     began = time.monotonic()
     steps = place.good(NAME, security="insecure").steps
     print(f"insecure after {time.monotonic() - began:.0f} s")
     assert steps == [f"security/{NAME}", f"repair/Secret/{NAME}-app"]
-    assert rows(place) == known and place.sql(NAME, "SELECT count(*) FROM defaultdb.orders").split() == ["count", "2"]
+    assert read_rows(place) == known and place.sql(NAME, "SELECT count(*) FROM defaultdb.orders").split() == [
+        "count",
+        "2",
+    ]
     assert place.get("secret", f"{NAME}-certificates") is None and place.get("networkpolicy", NAME) is None
     assert place.good(NAME).writes == []
 
 
 @pytest.mark.thorough
-def test_failed_change_to_secure_is_rolled_back(place: Place) -> None:
+def test_failed_attempt_to_turn_tls_on_is_rolled_back(place: Place) -> None:
     place.good(NAME)
-    place.await_whole(NAME)
+    place.await_full_replication(NAME)
     place.sql(
         NAME,
         "CREATE TABLE IF NOT EXISTS defaultdb.orders (id INT PRIMARY KEY); UPSERT INTO defaultdb.orders VALUES (1), (2)",
     )
-    known = rows(place)
+    known = read_rows(place)
 
     run = place.start(NAME, security="generated")
     secret = until("there are certificates", lambda: place.get("secret", f"{NAME}-certificates"), 60, 0.05)
@@ -62,9 +65,9 @@ def test_failed_change_to_secure_is_rolled_back(place: Place) -> None:
     ended = run.wait(300)
 
     assert ended.failed and ended.data["rolled_back"], ended.msg
-    assert rows(place) == known and place.get("secret", f"{NAME}-certificates") is None
+    assert read_rows(place) == known and place.get("secret", f"{NAME}-certificates") is None
     last = place.journal(NAME)["history"][-1]
     assert (last["name"], last["outcome"]) == ("reconfigure", "rolled back")
     assert place.good(NAME).writes == []
     place.good(NAME, security="generated")
-    assert rows(place) == known
+    assert read_rows(place) == known

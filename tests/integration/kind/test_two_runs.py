@@ -27,7 +27,7 @@ def cluster(place: Place) -> None:
 def test_suspended_run_stops_if_another_one_has_taken_the_lock(cluster: None, place: Place) -> None:
     """Another run has taken over meanwhile with other options, so the changes of the suspended run are cancelled."""
     asleep = {"pod_annotations": {"round": "asleep"}}
-    place.when_allowed(NAME, **asleep)
+    place.await_gates(NAME, **asleep)
     before = place.uids(NAME)
     slept = place.start(NAME, environment=JOB, **asleep)
     until("its first pod is restarted", lambda: place.uids(NAME) != before, 120, 0.2)
@@ -43,7 +43,7 @@ def test_suspended_run_stops_if_another_one_has_taken_the_lock(cluster: None, pl
 
 def test_lock_of_a_killed_run_is_taken_over_and_reported(cluster: None, place: Place) -> None:
     before = place.uids(NAME)
-    place.when_allowed(NAME, pod_annotations={"round": "2"})
+    place.await_gates(NAME, pod_annotations={"round": "2"})
     killed = place.start(NAME, environment=JOB, pod_annotations={"round": "2"})
     until("its first pod is restarted", lambda: place.uids(NAME) != before, 120, 0.2)
     killed.kill()

@@ -74,7 +74,7 @@ def then(kind_cluster: None, released: Path, tmp_path_factory: pytest.TempPathFa
         mine.clean()
 
 
-def rows(place: Place) -> int:
+def count_rows(place: Place) -> int:
     return int(place.sql(NAME, "SELECT count(*) FROM kept").split()[-1])
 
 
@@ -85,16 +85,16 @@ def test_cluster_of_the_last_release_needs_no_change(then: Place) -> None:
     assert again.steps == [] and again.writes == [] and then.uids(NAME) == before
 
 
-def paths(value: Any, path: str = "") -> set[str]:
+def list_result_paths(value: Any, path: str = "") -> set[str]:
     """Return the paths of all values in a result that a play could use."""
     if isinstance(value, dict):
-        return {path}.union(*(paths(inner, f"{path}.{key}") for key, inner in value.items()))
+        return {path}.union(*(list_result_paths(inner, f"{path}.{key}") for key, inner in value.items()))
     if isinstance(value, list):
-        return {path}.union(*(paths(inner, f"{path}[]") for inner in value))
+        return {path}.union(*(list_result_paths(inner, f"{path}[]") for inner in value))
     return {path}
 
 
-def readable(place: Place, home: Path, collections: Path | None = None) -> list[set[str]]:
+def read_result_fields(place: Place, home: Path, collections: Path | None = None) -> list[set[str]]:
     """Run the tasks of TASKS in a play, and return for each everything that a play could read from its result."""
     home.mkdir()
     tasks: list[dict[str, Any]] = [
@@ -110,13 +110,13 @@ def readable(place: Place, home: Path, collections: Path | None = None) -> list[
     place.playbook(home / "play.yml", collections=collections)
     found: list[dict[str, Any]] = json.loads((home / "results").read_text())
     return [
-        paths(result) | {f"{key} {result.get(key)}" for key in ("failed", "reason", "step", "steps")}
+        list_result_paths(result) | {f"{key} {result.get(key)}" for key in ("failed", "reason", "step", "steps")}
         for result in found
     ]
 
 
-def test_results_still_have_the_fields_of_the_last_release(then: Place, released: Path) -> None:
-    before, now = readable(then, then.home / "then", released), readable(then, then.home / "now")
+def test_module_results_keep_all_fields_of_the_last_release(then: Place, released: Path) -> None:
+    before, now = read_result_fields(then, then.home / "then", released), read_result_fields(then, then.home / "now")
     gone = {
         f"{number} {TASKS[number][0]}": sorted(old - new)
         for number, (old, new) in enumerate(zip(before, now, strict=True))
@@ -124,7 +124,7 @@ def test_results_still_have_the_fields_of_the_last_release(then: Place, released
     assert {task: missing for task, missing in gone.items() if missing} == {}
 
 
-def test_playbook_ui_still_opens_the_http_port(then: Place) -> None:
+def test_playbook_ui_without_a_terminal_opens_the_http_port_like_the_last_release(then: Place) -> None:
     told = then.playbook("-i", f"{NAME},", "kaiwudb.kubernetes.ui", "-e", f"kaiwudb_namespace={then.namespace}")
     assert then.get("service", f"{NAME}-ui")["spec"]["type"] == "NodePort"
     assert "HTTP     http://" in told
@@ -135,16 +135,16 @@ def test_cluster_of_the_last_release_can_be_upgraded(then: Place) -> None:
     assert [step for step in result.steps if step.startswith("upgrade/")] == [
         f"upgrade/{NAME}-{ordinal}" for ordinal in (2, 1, 0)
     ]
-    assert rows(then) == ROWS
+    assert count_rows(then) == ROWS
 
 
-def test_scale_out_and_scale_in_work_with_the_old_options(then: Place) -> None:
+def test_scaling_works_with_the_options_of_the_last_release(then: Place) -> None:
     """The old play does not confirm how many nodes leave, so the run only warns."""
     then.good(NAME, image=UPGRADE_IMAGE, replicas=4)
-    then.await_whole(NAME)
+    then.await_full_replication(NAME)
     result = then.good(NAME, image=UPGRADE_IMAGE, replicas=3, volumes="wipe", confirm=None)
     assert "without a confirmation" in result.output
-    assert then.ready(NAME, 3) and rows(then) == ROWS
+    assert then.ready(NAME, 3) and count_rows(then) == ROWS
 
 
 def test_cluster_of_the_last_release_can_be_removed(then: Place) -> None:

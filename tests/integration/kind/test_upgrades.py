@@ -1,9 +1,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 # Copyright (c) 2026, kaiwudb.kubernetes contributors
-"""Every way to hold, undo and end an upgrade.
-
-Restarts and pauses work the same way. Each test continues where the last one ended.
-"""
+"""Upgrades that are held after some pods, undone, rolled back or finalized; also restarts and paused clusters. Each test continues where the last one ended."""
 
 from __future__ import annotations
 
@@ -20,7 +17,7 @@ UPGRADE = {"operations": ["upgrade"]}
 NO_IMAGE = "localhost:1/none:3.2.9"  # no server listens there, so the pull fails at once
 
 
-def version(place: Place) -> str:
+def read_cluster_version(place: Place) -> str:
     return place.sql(NAME, "SHOW CLUSTER SETTING version").split()[-1]
 
 
@@ -38,7 +35,7 @@ def test_image_that_cannot_be_pulled_restarts_no_pod(cluster: None, place: Place
     assert place.get("statefulset", NAME)["spec"]["template"]["spec"]["containers"][0]["image"] == IMAGE
 
 
-def test_upgrade_that_pauses_after_one_pod_can_be_undone(cluster: None, place: Place) -> None:
+def test_upgrade_held_after_one_pod_can_be_undone(cluster: None, place: Place) -> None:
     canary = {"image": UPGRADE_IMAGE, "pause_after": "1", **UPGRADE}
     held = place.good(NAME, **canary)
     assert held.steps == ["prepull", f"upgrade/{NAME}-2"] and held.data["held"] and not held.data["in_progress"]
@@ -67,7 +64,7 @@ PARTIAL = "kwdb-standin:3.2.2-partial"  # this image exists on all Kubernetes no
 
 
 @pytest.fixture
-def partial(cluster: None, place: Place) -> Iterator[None]:
+def image_missing_on_one_node(cluster: None, place: Place) -> Iterator[None]:
     """Provide an image that no registry has, and that is missing on the Kubernetes node of kw-1."""
     if not shutil.which("docker"):
         pytest.skip("looks into the kind nodes through Docker, which is not here")
@@ -83,7 +80,7 @@ def partial(cluster: None, place: Place) -> Iterator[None]:
 
 @pytest.mark.thorough
 @pytest.mark.skipif(not STANDIN, reason="gives a stand-in's image another name")
-def test_upgrade_that_fails_at_the_second_pod_can_be_reverted(partial: None, place: Place) -> None:
+def test_upgrade_that_fails_at_the_second_pod_can_be_reverted(image_missing_on_one_node: None, place: Place) -> None:
     """The gates do not allow a restart of the first pod while the second is down, so the second is reverted first."""
     asked = {"image": PARTIAL, "pre_pull": "false", "image_pull_policy": "IfNotPresent", **UPGRADE}
     stopped = place.refused(NAME, "image_pull", **asked)
@@ -98,7 +95,7 @@ def test_upgrade_that_fails_at_the_second_pod_can_be_reverted(partial: None, pla
     assert place.good(NAME).writes == []
 
 
-def test_restart_waits_for_fully_replicated_ranges_in_two_readings(cluster: None, place: Place) -> None:
+def test_restart_waits_until_two_checks_find_all_ranges_fully_replicated(cluster: None, place: Place) -> None:
     """This tests the gate ranges_steady, which all other tests waive."""
     plan = place.good(NAME, check=True, restart_id="one", waive=[])
     (gate,) = [gate for gate in plan.data["plan"]["gates"] if gate["name"] == "ranges_steady"]
@@ -130,10 +127,10 @@ def test_paused_cluster_is_not_changed(cluster: None, place: Place) -> None:
 @pytest.mark.thorough
 @pytest.mark.skipif(not STANDIN, reason="needs the stand-in's release with another cluster version")
 def test_downgrade_is_possible_before_finalize(cluster: None, place: Place) -> None:
-    old = version(place)
+    old = read_cluster_version(place)
     up = place.good(NAME, image=NEXT_IMAGE, **UPGRADE)
     assert up.steps[:2] == ["prepull", "preserve"] and up.data["remaining"] == ["finalize"]
-    assert version(place) == old and place.journal(NAME)["unfinalized"]["version"] == old
+    assert read_cluster_version(place) == old and place.journal(NAME)["unfinalized"]["version"] == old
     back = place.good(NAME, image=IMAGE, **UPGRADE)
     assert back.steps[-1] == "release" and place.images(NAME) == [IMAGE] * 3 and not place.journal(NAME)["unfinalized"]
     assert place.sql(NAME, "SHOW CLUSTER SETTING cluster.preserve_downgrade_option").split("\n")[1] in ("", '""')
@@ -142,15 +139,15 @@ def test_downgrade_is_possible_before_finalize(cluster: None, place: Place) -> N
 @pytest.mark.thorough
 @pytest.mark.skipif(not STANDIN, reason="needs the stand-in's release with another cluster version")
 def test_downgrade_is_refused_after_finalize(cluster: None, place: Place) -> None:
-    old = version(place)
+    old = read_cluster_version(place)
     both = place.good(NAME, image=NEXT_IMAGE, operations=["upgrade", "finalize"])
-    assert both.steps[-1] == "finalize" and version(place) != old
+    assert both.steps[-1] == "finalize" and read_cluster_version(place) != old
     before = place.uids(NAME)
     refused = place.refused(NAME, "version_path", image=IMAGE, **UPGRADE)
     assert "finalised" in refused.msg and refused.writes == [] and place.uids(NAME) == before
 
 
-def test_history_has_time_and_duration_of_every_step(cluster: None, place: Place) -> None:
+def test_journal_records_time_and_duration_of_every_upgrade_step(cluster: None, place: Place) -> None:
     info = place.good(NAME, module="kaiwudb.kubernetes.kaiwudb_cluster_info")
     upgrades = [entry for entry in info.data["journal"]["history"] if entry["name"] == "upgrade"]
     assert upgrades and all(

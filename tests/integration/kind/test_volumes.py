@@ -13,7 +13,7 @@ import shutil
 from typing import Any
 
 import pytest
-from kindlab import Place, Result, on_node, store_of, until
+from kindlab import Place, Result, on_node, store_identity_of, until
 
 NAME = "kw"
 LAST = 3
@@ -30,29 +30,28 @@ pytestmark = [
 
 
 @pytest.fixture(scope="module")
-def four(place: Place) -> None:
-    """Create a cluster of four nodes."""
+def four_nodes(place: Place) -> None:
     place.good(NAME, replicas="4")
 
 
-def directory(place: Place) -> str:
+def last_directory(place: Place) -> str:
     return place.directory(NAME, LAST)
 
 
-def listing(node: str, path: str) -> list[str]:
+def list_directory(node: str, path: str) -> list[str]:
     """Return the names in a directory of a Kubernetes node. The list is empty if the directory does not exist."""
     return on_node(node, "ls", "-A", path, check=False).split()
 
 
-def found_in(place: Place, node: str) -> list[str]:
+def list_last_directories(place: Place, node: str) -> list[str]:
     """Return the directories of the last ordinal on that Kubernetes node, including archived ones."""
-    stem = directory(place).rsplit("/", 1)[1]
-    return sorted(name for name in listing(node, place.local_path) if name.startswith(stem))
+    stem = last_directory(place).rsplit("/", 1)[1]
+    return sorted(name for name in list_directory(node, place.local_path) if name.startswith(stem))
 
 
 def scale_in(place: Place, **how: Any) -> Result:
     """Remove one of four nodes, and check what all policies have in common."""
-    place.when_allowed(NAME, replicas="3", operations=["scale_in"], **how)
+    place.await_gates(NAME, replicas="3", operations=["scale_in"], **how)
     result = place.good(NAME, replicas="3", operations=["scale_in"], **how)
     assert result.steps == [f"scale_in/{NAME}-{LAST}"]
     assert any("no replicas left" in line for line in result.data["progress"])
@@ -75,95 +74,101 @@ def scale_out(place: Place, before: int, **how: Any) -> Result:
     return result
 
 
-def test_retain_keeps_volume_and_data_and_the_next_scale_out_is_refused(four: None, place: Place) -> None:
-    node, old = place.pinned_to(NAME, LAST), place.node_id(NAME, LAST)
+def test_scale_in_with_policy_retain_keeps_the_data_and_blocks_the_next_scale_out(
+    four_nodes: None, place: Place
+) -> None:
+    node, old = place.kube_node_of_volume(NAME, LAST), place.node_id(NAME, LAST)
     scale_in(place, volumes="retain")
     volume = place.volume(NAME, LAST)
     assert volume["metadata"]["annotations"][RETIRED]
-    mark = store_of(volume)
+    mark = store_identity_of(volume)
     assert (mark["cluster_id"], mark["node_id"], mark["ordinal"]) == (place.journal(NAME)["cluster_id"], old, LAST)
     assert (mark["store_id"], mark["cluster"]) == (old, f"{place.namespace}/{NAME}")
-    assert json.loads(on_node(node, "cat", f"{directory(place)}/{FILE}")) == mark, "the same beside the store"
-    assert listing(node, directory(place)), "the data is gone"
+    assert json.loads(on_node(node, "cat", f"{last_directory(place)}/{FILE}")) == mark, "the same beside the store"
+    assert list_directory(node, last_directory(place)), "the data is gone"
     refused = place.refused(NAME, "store_retired", replicas="4", operations=["scale_out"])
     assert refused.writes == []
     assert f"node {old} of cluster {mark['cluster_id']}" in refused.msg, "with its origin"
     assert "archive" in refused.msg and "wipe" in refused.msg and refused.data["node"] == f"{NAME}-{LAST}"
 
 
-def test_retained_store_is_archived_with_policy_archive(four: None, place: Place) -> None:
-    node, old = place.pinned_to(NAME, LAST), place.node_id(NAME, LAST)
-    inside = listing(node, directory(place))
+def test_scale_out_with_policy_archive_archives_retained_data(four_nodes: None, place: Place) -> None:
+    node, old = place.kube_node_of_volume(NAME, LAST), place.node_id(NAME, LAST)
+    inside = list_directory(node, last_directory(place))
     result = scale_out(place, old, volumes="archive")
     assert result.steps == [f"reuse/{NAME}-{LAST}", f"volume/{NAME}-{LAST}", f"scale_out/{NAME}-{LAST}"]
-    archived = [name for name in found_in(place, node) if name != directory(place).rsplit("/", 1)[1]]
+    archived = [name for name in list_last_directories(place, node) if name != last_directory(place).rsplit("/", 1)[1]]
     assert len(archived) == 1
-    assert listing(node, f"{place.local_path}/{archived[0]}") == inside, "the archive is not what the store was"
+    assert list_directory(node, f"{place.local_path}/{archived[0]}") == inside, "the archive is not what the store was"
     assert RETIRED not in place.volume(NAME, LAST)["metadata"]["annotations"]
 
 
-def test_retained_store_is_erased_with_policy_wipe(four: None, place: Place) -> None:
+def test_scale_out_with_policy_wipe_erases_retained_data(four_nodes: None, place: Place) -> None:
     old = place.node_id(NAME, LAST)
     scale_in(place, volumes="retain")
     scale_out(place, old, volumes="wipe")
 
 
-def test_delete_keeps_the_data_and_its_directory_is_not_used_as_a_new_one(four: None, place: Place) -> None:
-    node, old = place.pinned_to(NAME, LAST), place.node_id(NAME, LAST)
+def test_policy_delete_leaves_the_files_and_scale_out_refuses_their_directory(four_nodes: None, place: Place) -> None:
+    node, old = place.kube_node_of_volume(NAME, LAST), place.node_id(NAME, LAST)
     scale_in(place, volumes="delete")
     assert not place.volume(NAME, LAST)
-    inside = listing(node, directory(place))
+    inside = list_directory(node, last_directory(place))
     assert inside, "the data is gone"
     refused = place.run(NAME, replicas="4", operations=["scale_out"], local_nodes=[node], anti_affinity=None)
     assert refused.failed and refused.data["reason"] == "volume_not_empty", refused.msg
-    assert directory(place) in refused.msg and node in refused.msg
+    assert last_directory(place) in refused.msg and node in refused.msg
     assert f"it has the data of node {old} of cluster" in refused.msg, "whose it is, by the file beside the store"
-    assert listing(node, directory(place)) == inside
+    assert list_directory(node, last_directory(place)) == inside
     assert not place.volume(NAME, LAST) and place.get("statefulset", NAME)["spec"]["replicas"] == 3
-    on_node(node, "mv", directory(place), f"{place.local_path}/moved-by-hand")
+    on_node(node, "mv", last_directory(place), f"{place.local_path}/moved-by-hand")
     scale_out(place, old)
 
 
-def test_archive_keeps_the_data_under_another_name(four: None, place: Place) -> None:
-    node, old = place.pinned_to(NAME, LAST), place.node_id(NAME, LAST)
-    before, inside = found_in(place, node), listing(node, directory(place))
+def test_scale_in_with_policy_archive_keeps_the_data_under_another_name(four_nodes: None, place: Place) -> None:
+    node, old = place.kube_node_of_volume(NAME, LAST), place.node_id(NAME, LAST)
+    before, inside = list_last_directories(place, node), list_directory(node, last_directory(place))
     scale_in(place, volumes="archive")
     assert not place.volume(NAME, LAST)
-    assert listing(node, directory(place)) == []
-    fresh = [name for name in found_in(place, node) if name not in before]
-    assert len(fresh) == 1 and set(listing(node, f"{place.local_path}/{fresh[0]}")) & set(inside)
+    assert list_directory(node, last_directory(place)) == []
+    fresh = [name for name in list_last_directories(place, node) if name not in before]
+    assert len(fresh) == 1 and set(list_directory(node, f"{place.local_path}/{fresh[0]}")) & set(inside)
     scale_out(place, old)
 
 
-def test_wipe_deletes_volume_and_data(four: None, place: Place) -> None:
-    node = place.pinned_to(NAME, LAST)
-    before = found_in(place, node)
-    assert listing(node, directory(place))
+def test_scale_in_with_policy_wipe_deletes_volume_and_data(four_nodes: None, place: Place) -> None:
+    node = place.kube_node_of_volume(NAME, LAST)
+    before = list_last_directories(place, node)
+    assert list_directory(node, last_directory(place))
     scale_in(place, volumes="wipe")
     assert not place.volume(NAME, LAST)
-    assert found_in(place, node) == [name for name in before if name != directory(place).rsplit("/", 1)[1]]
+    assert list_last_directories(place, node) == [
+        name for name in before if name != last_directory(place).rsplit("/", 1)[1]
+    ]
     assert place.good(NAME, replicas="3").writes == []
 
 
-def test_wipe_keeps_the_empty_directory_of_an_administrator(four: None, place: Place) -> None:
+def test_policy_wipe_empties_but_keeps_a_directory_that_an_administrator_created(
+    four_nodes: None, place: Place
+) -> None:
     """The directory was created by the administrator and may be a mount point, so only its content is deleted."""
     old = place.node_id(NAME, LAST)
     scale_out(place, old)
-    node = place.pinned_to(NAME, LAST)
+    node = place.kube_node_of_volume(NAME, LAST)
     scale_in(place, volumes="wipe", local_pv_prepare="none")
     assert not place.volume(NAME, LAST)
     assert (
-        on_node(node, "stat", "--format=%F", directory(place)).strip() == "directory"
-        and listing(node, directory(place)) == []
+        on_node(node, "stat", "--format=%F", last_directory(place)).strip() == "directory"
+        and list_directory(node, last_directory(place)) == []
     )
 
 
-def mount(place: Place, path: str, **how: Any) -> str:
+def mount_disk(place: Place, path: str, **how: Any) -> str:
     """Mount a disk at this path on the Kubernetes node where the last ordinal will start next, and return that node."""
     if f"{NAME}-{LAST}" in place.pods(NAME):
         scale_in(place, volumes="wipe")
     planned = place.good(NAME, check=True, replicas="4", operations=["scale_out"], **how).data["plan"]["new_volumes"]
-    assert [volume["directory"] for volume in planned] == [directory(place)]
+    assert [volume["directory"] for volume in planned] == [last_directory(place)]
     node: str = planned[0]["node"]
     on_node(node, "mkdir", "-p", path)
     on_node(node, "mount", "-t", "tmpfs", "-o", "mode=0711", "kaiwudb-test", path)
@@ -173,52 +178,57 @@ def mount(place: Place, path: str, **how: Any) -> str:
 def unmount(node: str, path: str) -> None:
     """Unmount the disk even if it is still in use, so that the directory can be deleted."""
 
-    def gone() -> bool:
+    def try_unmount() -> bool:
         on_node(node, "umount", "--lazy", path, check=False)
         return f" {path} " not in on_node(node, "cat", "/proc/mounts")
 
-    until(f"{path} is unmounted", gone, 30, 1)
+    until(f"{path} is unmounted", try_unmount, 30, 1)
 
 
 @pytest.mark.parametrize("prepare", ["pod", "none"])
-def test_data_in_a_mount_point_is_archived_into_a_subdirectory(four: None, place: Place, prepare: str) -> None:
+def test_data_in_a_mount_point_is_archived_into_a_subdirectory(four_nodes: None, place: Place, prepare: str) -> None:
     """A volume with a disk of its own cannot be renamed, so its data is moved into a subdirectory.
 
     Neither the next store nor `wipe` deletes that archive.
     """
-    node = mount(place, directory(place), local_pv_prepare=prepare)
-    old, aside = max(int(row["id"]) for row in place.node_rows(NAME)), f"{directory(place)}/{ASIDE}"
+    node = mount_disk(place, last_directory(place), local_pv_prepare=prepare)
+    old, aside = max(int(row["id"]) for row in place.node_rows(NAME)), f"{last_directory(place)}/{ASIDE}"
     try:
         scale_out(place, old, local_pv_prepare=prepare)
-        assert place.pinned_to(NAME, LAST) == node
-        mark, old = json.loads(on_node(node, "cat", f"{directory(place)}/{FILE}")), place.node_id(NAME, LAST)
-        inside = set(listing(node, directory(place)))
-        before = found_in(place, node)
+        assert place.kube_node_of_volume(NAME, LAST) == node
+        mark, old = json.loads(on_node(node, "cat", f"{last_directory(place)}/{FILE}")), place.node_id(NAME, LAST)
+        inside = set(list_directory(node, last_directory(place)))
+        before = list_last_directories(place, node)
         scale_in(place, volumes="archive", local_pv_prepare=prepare)
         assert not place.volume(NAME, LAST)
-        assert listing(node, directory(place)) == [ASIDE] and found_in(place, node) == before
-        archives = listing(node, aside)
-        assert len(archives) == 1 and set(listing(node, f"{aside}/{archives[0]}")) & inside
+        assert list_directory(node, last_directory(place)) == [ASIDE] and list_last_directories(place, node) == before
+        archives = list_directory(node, aside)
+        assert len(archives) == 1 and set(list_directory(node, f"{aside}/{archives[0]}")) & inside
         assert json.loads(on_node(node, "cat", f"{aside}/{archives[0]}/{FILE}")) == mark, "whose store it was"
         scale_out(place, old, local_pv_prepare=prepare)
-        assert place.pinned_to(NAME, LAST) == node and set(listing(node, directory(place))) >= {ASIDE, FILE}
+        assert place.kube_node_of_volume(NAME, LAST) == node and set(list_directory(node, last_directory(place))) >= {
+            ASIDE,
+            FILE,
+        }
         scale_in(place, volumes="wipe", local_pv_prepare=prepare)
-        assert listing(node, directory(place)) == [ASIDE] and listing(node, aside) == archives
+        assert list_directory(node, last_directory(place)) == [ASIDE] and list_directory(node, aside) == archives
         assert json.loads(on_node(node, "cat", f"{aside}/{archives[0]}/{FILE}")) == mark
-        assert on_node(node, "stat", "--format=%a", directory(place)).strip() == "711", "as its administrator made it"
+        assert on_node(node, "stat", "--format=%a", last_directory(place)).strip() == "711", (
+            "as its administrator made it"
+        )
     finally:
-        unmount(node, directory(place))
+        unmount(node, last_directory(place))
 
 
-def test_directory_on_a_disk_mounted_at_local_path_is_archived_under_another_name(four: None, place: Place) -> None:
+def test_volume_directory_below_a_mount_point_is_archived_by_renaming_it(four_nodes: None, place: Place) -> None:
     """`prepare_nodes` mounts the disk at `local_path`. A volume is then a normal directory, which can be renamed."""
-    node = mount(place, place.local_path)
+    node = mount_disk(place, place.local_path)
     try:
         scale_out(place, max(int(row["id"]) for row in place.node_rows(NAME)))
-        assert place.pinned_to(NAME, LAST) == node
+        assert place.kube_node_of_volume(NAME, LAST) == node
         scale_in(place, volumes="archive")
-        archived = found_in(place, node)
-        assert len(archived) == 1 and archived[0].startswith(f"{directory(place).rsplit('/', 1)[1]}.")
-        assert FILE in listing(node, f"{place.local_path}/{archived[0]}")
+        archived = list_last_directories(place, node)
+        assert len(archived) == 1 and archived[0].startswith(f"{last_directory(place).rsplit('/', 1)[1]}.")
+        assert FILE in list_directory(node, f"{place.local_path}/{archived[0]}")
     finally:
         unmount(node, place.local_path)

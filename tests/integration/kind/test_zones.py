@@ -41,7 +41,7 @@ def zones(place: Place) -> Iterator[dict[str, str]]:
             kubectl("label", "--overwrite", "node", node, f"{ZONE}={zone}" if zone else f"{ZONE}-", check=False)
 
 
-def told(place: Place) -> dict[str, str]:
+def read_localities(place: Place) -> dict[str, str]:
     """Return the locality of each pod's node, from the database."""
     return {row["address"].split(".")[0]: row["locality"] for row in place.node_rows(NAME)}
 
@@ -57,7 +57,7 @@ def test_each_zone_gets_a_volume_and_the_database_knows_the_zones(zones: dict[st
         volume = place.volume(NAME, row["ordinal"])
         assert [node_of(volume), volume["spec"]["local"]["path"]] == [row["kubernetes_node"], row["directory"]]
     pods = {f"{NAME}-{row['ordinal']}": row["zone"] for row in rows}
-    assert told(place) == {pod: f"zone={zone},region={pod}" for pod, zone in pods.items()}
+    assert read_localities(place) == {pod: f"zone={zone},region={pod}" for pod, zone in pods.items()}
     assert place.good(NAME, replicas="3").writes == []
 
 
@@ -66,17 +66,17 @@ def test_scale_out_with_zones_restarts_no_pod(zones: dict[str, str], place: Plac
     done = place.good(NAME, replicas="4", operations=["scale_out"])
     assert done.steps == [f"volume/{NAME}-3", f"repair/ConfigMap/{NAME}-topology", f"scale_out/{NAME}-3"]
     assert {pod: uid for pod, uid in place.uids(NAME).items() if pod in before} == before
-    assert told(place)[f"{NAME}-3"] == f"zone=a,region={NAME}-3", "the only zone with a node left"
+    assert read_localities(place)[f"{NAME}-3"] == f"zone=a,region={NAME}-3", "the only zone with a node left"
     rows = place.good(NAME, module="kaiwudb.kubernetes.kaiwudb_cluster_info").data["placement"]
     assert [(row["ordinal"], row["why"]) for row in rows] == [(number, "kept") for number in range(4)]
     assert [row["zone"] for row in rows].count("a") == 2
 
 
 def test_restarted_pod_reports_its_zone_again(zones: dict[str, str], place: Place) -> None:
-    before = told(place)
+    before = read_localities(place)
     place.kubectl("delete", "pod", f"{NAME}-1", "--grace-period=5")
     place.good(NAME, replicas="4")  # waits until the new node serves
-    assert told(place) == before
+    assert read_localities(place) == before
 
 
 @pytest.mark.skipif(not STANDIN, reason="the product needs minutes to spread its replicas")

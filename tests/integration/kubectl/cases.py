@@ -48,8 +48,8 @@ class Case:
     flags: list[str] = field(default_factory=list)
 
 
-def case(random_: random.Random, world: World, folder: Path) -> Case:
-    """Generate one case. Its files belong into the folder."""
+def generate_case(random_: random.Random, world: World, folder: Path) -> Case:
+    """Generate one case. The paths of its files are below the folder."""
     return _Maker(random_, world, folder).case()
 
 

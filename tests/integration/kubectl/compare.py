@@ -1,11 +1,11 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 # Copyright (c) 2026, kaiwudb.kubernetes contributors
-"""kubectl and the collection, each with the same generated kubeconfigs, environments and options: what a server of this process sees of them.
+"""Compares the requests that kubectl and the collection send with the same generated kubeconfigs, environments and options.
 
     unshare --map-root-user --net --mount python3 compare.py --count 1000 --seed 1 [--kubectl PATH]
 
-prints JSON: how many cases were tried, how many were equal, and those that were not. In a network of its own (C(unshare)) nothing but these servers can be
-reached, and addresses and names beside the loopback's lead to them too; NO_PROXY says nothing about the loopback.
+It prints JSON: the numbers of all cases and of equal ones, and the cases that differ. In its own network namespace (C(unshare)), only the servers of this
+process can be reached, also by addresses other than the loopback's. NO_PROXY needs those, because it does not apply to the loopback.
 """
 
 from __future__ import annotations
@@ -31,11 +31,11 @@ from typing import Any
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._kube.client import Client
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._kube.errors import KubeError
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._tls.certificates import create_ca, issue_certificate
-from cases import ADDRESS, ADDRESS6, NAME, PROGRAM, TLS_NAME, Case, World, case
-from mocks import Api, Log, Proxy, Server, Socks, tls
+from cases import ADDRESS, ADDRESS6, NAME, PROGRAM, TLS_NAME, Case, World, generate_case
+from mocks import Api, Log, Proxy, Server, Socks, build_tls_context
 
 
-def own_network(folder: Path) -> bool:
+def set_up_private_network(folder: Path) -> bool:
     """Return whether this process has a network namespace of its own.
 
     If so, add the test's addresses and names to it.
@@ -55,7 +55,7 @@ def own_network(folder: Path) -> bool:
     return True
 
 
-def files(folder: Path) -> None:
+def write_credentials(folder: Path) -> None:
     """Write CAs, certificates, a token that ends with a newline, and a login program that returns one."""
     now = datetime.now(timezone.utc)
     ca, strange = (create_ca(name, days=2, now=now) for name in ("ca", "strange"))
@@ -76,7 +76,7 @@ def files(folder: Path) -> None:
         (folder / name).chmod(0o755)
 
 
-def by_kubectl(kubectl: str, made: Case, environment: dict[str, str], pod: str) -> str:
+def request_with_kubectl(kubectl: str, made: Case, environment: dict[str, str], pod: str) -> str:
     """Send a request by kubectl, and return its error message. The server records the request.
 
     `kubectl create token` sends a single request and keeps the path of the server's URL, which `get --raw` does not.
@@ -88,7 +88,7 @@ def by_kubectl(kubectl: str, made: Case, environment: dict[str, str], pod: str) 
     return done.stderr.strip()[-300:]
 
 
-def by_collection(made: Case, environment: dict[str, str], pod: str) -> str:
+def request_with_collection(made: Case, environment: dict[str, str], pod: str) -> str:
     """Send a request by the collection and open a stream, and return the error message."""
     os.environ.clear()
     os.environ.update(environment)
@@ -103,7 +103,7 @@ def by_collection(made: Case, environment: dict[str, str], pod: str) -> str:
     return ""
 
 
-def _login(seen: dict[str, Any] | None) -> bool:
+def _has_credentials(seen: dict[str, Any] | None) -> bool:
     """Return whether a request contained a certificate or a token."""
     return bool(seen) and bool(seen["certificate"] or "authorization" in dict(seen["headers"]))
 
@@ -116,35 +116,35 @@ def compare(numbers: Sequence[int], seed: int, kubectl: str) -> dict[str, Any]:
     before = dict(os.environ)
     with tempfile.TemporaryDirectory() as place:
         folder = Path(place)
-        files(folder)
-        log, secure = Log(), tls(folder / "server.pem", folder / "ca.crt")
+        write_credentials(folder)
+        log, secure = Log(), build_tls_context(folder / "server.pem", folder / "ca.crt")
         kinds = {"https": secure, "other": secure, "http": None}
         servers = {name: Server(name, Api, log, context) for name, context in kinds.items()}
         Proxy.ports = {server.port for server in servers.values()}
         kinds = {"proxy": None, "gate": None, "safe": secure}
         servers |= {name: Server(name, Proxy, log, context) for name, context in kinds.items()}
         servers["socks"] = Server("socks", Socks, log, None)
-        named, socks = own_network(folder), importlib.util.find_spec("socks") is not None
+        named, socks = set_up_private_network(folder), importlib.util.find_spec("socks") is not None
         world = World(folder, {name: server.port for name, server in servers.items()}, socks, named)
         figures, unequal = Counter[str](), []
         # Without a server in the kubeconfig, kubectl uses this address, where nothing listens.
         base = {"PATH": f"{folder}/bin:/usr/bin:/bin", "KUBERNETES_MASTER": "http://127.0.0.1:1"}
 
-        def one(number: int) -> tuple[int, Case, dict[str, str], str]:
+        def run_kubectl_case(number: int) -> tuple[int, Case, dict[str, str], str]:
             home = folder / str(number)
-            made = case(random.Random(f"{seed}/{number}"), world, home)
+            made = generate_case(random.Random(f"{seed}/{number}"), world, home)
             for name, text in made.files.items():
                 Path(name).parent.mkdir(parents=True, exist_ok=True)
                 Path(name).write_text(text)
             environment = {**base, "HOME": str(home), **made.environment}
-            return number, made, environment, by_kubectl(kubectl, made, environment, f"theirs-{number}")
+            return number, made, environment, request_with_kubectl(kubectl, made, environment, f"theirs-{number}")
 
         with ThreadPoolExecutor(2) as workers:
-            for number, made, environment, said in workers.map(one, numbers):
-                answer = by_collection(made, environment, f"ours-{number}")
+            for number, made, environment, said in workers.map(run_kubectl_case, numbers):
+                answer = request_with_collection(made, environment, f"ours-{number}")
                 paths = f"serviceaccounts/theirs-{number}/token", f"pods/ours-{number}", f"pods/ours-{number}/exec"
                 theirs, ours, stream = (log.requests.get(f"v1/namespaces/db/{path}") for path in paths)
-                if said == "error: EOF" and ours == stream and not _login(ours):
+                if said == "error: EOF" and ours == stream and not _has_credentials(ours):
                     figures["asked for a login"] += 1  # kubectl asked at the terminal
                 elif theirs == ours == stream:
                     figures["equal" if theirs else "both refuse"] += 1

@@ -120,7 +120,7 @@ class Proxy(BaseHTTPRequestHandler):
         if there:
             self.send_response(200)
             self.end_headers()
-            _connect(self.connection, there)
+            _relay(self.connection, there)
             self._forget(there)
             self.close_connection = True
 
@@ -171,11 +171,11 @@ class Socks(socketserver.StreamRequestHandler):
             there = socket.create_connection(("127.0.0.1", port))
             self.server.log.proxied[there.getsockname()[1]] = self.server.name + who
             self.wfile.write(b"\5\0\0\1" + bytes(6))
-            _connect(self.connection, there)
+            _relay(self.connection, there)
             self.server.log.proxied.pop(there.getsockname()[1], None)
 
 
-def _connect(near: socket.socket, far: socket.socket) -> None:
+def _relay(near: socket.socket, far: socket.socket) -> None:
     """Pass data on in both directions, until both sides have closed."""
     back = threading.Thread(target=_pump, args=(far, near), daemon=True)
     back.start()
@@ -192,7 +192,7 @@ def _pump(source: socket.socket, target: socket.socket) -> None:
         pass
 
 
-def tls(certificate: Path, clients: Path) -> ssl.SSLContext:
+def build_tls_context(certificate: Path, clients: Path) -> ssl.SSLContext:
     """Return a TLS context that accepts client certificates but does not require them."""
     context = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
     context.load_cert_chain(certificate)

@@ -59,7 +59,7 @@ class Request:
         return f"{self.kind} {self.verb} {self.resource} {self.namespace}/{self.name} {self.code} ({self.uri})"
 
 
-def parse(event: dict[str, Any]) -> Request:
+def parse_audit_event(event: dict[str, Any]) -> Request:
     """Parse an entry of the audit log (audit.k8s.io/v1 Event, level Metadata)."""
     target = event.get("objectRef") or {}
     query = parse_qs(urlsplit(event["requestURI"]).query)
@@ -93,7 +93,7 @@ class AuditLog:
     def __init__(self, path: Path, kubeconfig: Path, ask: Callable[[str], object] | None = None) -> None:
         self.path = path
         self.kubeconfig = kubeconfig
-        self._ask = ask or self._by_kubectl
+        self._ask = ask or self._request_with_kubectl
 
     def mark(self, seconds: float = 10) -> int:
         """Return the position in the log after all requests that have been answered so far.
@@ -133,7 +133,7 @@ class AuditLog:
             lines = file.read(end - mark).splitlines()
         found = [
             request
-            for request in map(parse, map(json.loads, lines))
+            for request in map(parse_audit_event, map(json.loads, lines))
             if _MARKER not in request.uri
             and (not agent or agent in request.agent or agent in request.manager)
             and (not user or user == request.user)
@@ -147,6 +147,6 @@ class AuditLog:
             counts[request.kind] += 1
         return counts
 
-    def _by_kubectl(self, uri: str) -> None:
+    def _request_with_kubectl(self, uri: str) -> None:
         argv = [program("kubectl"), "--kubeconfig", str(self.kubeconfig), "get", "--raw", uri]
         subprocess.run(argv, check=True, capture_output=True, timeout=30)

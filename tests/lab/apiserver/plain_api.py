@@ -217,13 +217,13 @@ class PlainApi:
             capture_output=True,
             timeout=PATIENCE,
         )
-        self._run(
+        self._start_program(
             "etcd", "--data-dir", here / "etcd", "--listen-client-urls", f"http://127.0.0.1:{etcd}",
             "--advertise-client-urls", f"http://127.0.0.1:{etcd}", "--listen-peer-urls", f"http://127.0.0.1:{peer}",
             "--initial-advertise-peer-urls", f"http://127.0.0.1:{peer}", "--initial-cluster", f"default=http://127.0.0.1:{peer}",
             "--unsafe-no-fsync", "--log-level", "error",
         )  # fmt: skip
-        self._run(
+        self._start_program(
             "kube-apiserver", f"--etcd-servers=http://127.0.0.1:{etcd}", "--bind-address=127.0.0.1",
             "--advertise-address=127.0.0.1", "--endpoint-reconciler-type=none", f"--secure-port={port}",
             f"--cert-dir={here}/tls", f"--token-auth-file={here}/tokens.csv", "--authorization-mode=RBAC",
@@ -237,12 +237,12 @@ class PlainApi:
         self._cluster = {"server": self.url, "certificate-authority-data": authority}
         _write_kubeconfig(self.kubeconfig, self._cluster, "kubernetes-admin", self.token)
         if self.controllers:
-            self._run(
+            self._start_program(
                 "kube-controller-manager", f"--kubeconfig={self.kubeconfig}", "--leader-elect=false", "--secure-port=0",
                 f"--controllers={','.join(self.controllers)}", f"--service-account-private-key-file={here}/sa.key",
             )  # fmt: skip
 
-    def _run(self, program: str, *arguments: object) -> None:
+    def _start_program(self, program: str, *arguments: object) -> None:
         with (self.directory / f"{program}.log").open("wb") as log:
             self._processes.append(
                 subprocess.Popen(
@@ -288,7 +288,7 @@ def api_namespace(plain_api: PlainApi) -> str:
 def api_user(plain_api: PlainApi, api_namespace: str) -> Callable[..., Path]:
     """Return a function that creates an account with the given permissions and returns its kubeconfig."""
 
-    def make(rules: Sequence[dict[str, Any]], cluster_rules: Sequence[dict[str, Any]] = ()) -> Path:
+    def create_user(rules: Sequence[dict[str, Any]], cluster_rules: Sequence[dict[str, Any]] = ()) -> Path:
         return plain_api.user(f"u-{secrets.token_hex(4)}", api_namespace, rules, cluster_rules)
 
-    return make
+    return create_user

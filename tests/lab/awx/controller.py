@@ -75,9 +75,11 @@ class Controller:
         self.associated: dict[tuple[int, str], list[int]] = {}
         self.surveys: dict[int, Object] = {}
         self.writes: list[str] = []
-        self._make("organizations", {"name": "Default"})
+        self._create("organizations", {"name": "Default"})
         galaxy, _bucket, itself = (
-            self._make("credential_types", {"name": name, "kind": kind, "managed": True, "inputs": {"fields": fields}})
+            self._create(
+                "credential_types", {"name": name, "kind": kind, "managed": True, "inputs": {"fields": fields}}
+            )
             for name, kind, fields in (
                 ("Ansible Galaxy/Automation Hub API Token", "galaxy", []),
                 ("Amazon Web Services", "cloud", [{"id": "username"}, {"id": "password", "secret": True}]),
@@ -88,8 +90,8 @@ class Controller:
                 ),
             )
         )
-        self._make("credentials", {"name": "Ansible Galaxy", "credential_type": galaxy["id"]})
-        self._make("credentials", {"name": "AWX itself", "credential_type": itself["id"]})
+        self._create("credentials", {"name": "Ansible Galaxy", "credential_type": galaxy["id"]})
+        self._create("credentials", {"name": "AWX itself", "credential_type": itself["id"]})
 
     def all(self, kind: str) -> list[Object]:
         kinds = UNIFIED if kind == "unified_job_templates" else (kind,)
@@ -109,31 +111,38 @@ class Controller:
             self.writes.append(f"{method} {path} {json.dumps(data)}")
         if not rest:
             return (
-                (201, self._make(kind, data)) if method == "POST" else (200, self._listed(self._matching(kind, query)))
+                (201, self._create(kind, data))
+                if method == "POST"
+                else (200, self._build_list_answer(self._find_matching(kind, query)))
             )
         number, _, part = rest.partition("/")
         found = self.objects[int(number)]
         if not part:
-            return 200, self._change(kind, found, data) if method == "PATCH" else self._shown(found)
+            return 200, self._change(kind, found, data) if method == "PATCH" else self._build_object_answer(found)
         if part == "survey_spec":
-            return 200, self._survey(found, method, data)
+            return 200, self._handle_survey(found, method, data)
         if part == "create_approval_template":
-            made = self._make("workflow_approval_templates", data)
+            made = self._create("workflow_approval_templates", data)
             found["unified_job_template"] = made["id"]
             found["related"]["unified_job_template"] = made["url"]
             return 201, made
-        return self._association(found, part, method, data)
+        return self._handle_association(found, part, method, data)
 
-    def _matching(self, kind: str, query: Object) -> list[Object]:
+    def _find_matching(self, kind: str, query: Object) -> list[Object]:
         wanted = {name: value for name, value in query.items() if not name.startswith("or__")}
         return [
             found for found in self.all(kind) if all(str(found.get(name)) == value for name, value in wanted.items())
         ]
 
-    def _listed(self, found: list[Object]) -> Object:
-        return {"count": len(found), "next": None, "previous": None, "results": [self._shown(each) for each in found]}
+    def _build_list_answer(self, found: list[Object]) -> Object:
+        return {
+            "count": len(found),
+            "next": None,
+            "previous": None,
+            "results": [self._build_object_answer(each) for each in found],
+        }
 
-    def _make(self, kind: str, data: Object) -> Object:
+    def _create(self, kind: str, data: Object) -> Object:
         number = len(self.objects) + 1
         url = f"/api/v2/{kind}/{number}/"
         new = {
@@ -148,7 +157,7 @@ class Controller:
             new["related"]["survey_spec"] = f"{url}survey_spec/"
         self._change(kind, new, data)
         self.objects[number] = new
-        return self._shown(new)
+        return self._build_object_answer(new)
 
     def _change(self, kind: str, found: Object, data: Object) -> Object:
         changed = {**found, **{name: value for name, value in data.items() if name in FIELDS[kind]}}
@@ -160,14 +169,14 @@ class Controller:
         if kind == "job_templates":
             project = self.objects[changed["project"]]
             changed["organization"] = project["organization"]
-            if changed["playbook"] not in playbooks(project):
+            if changed["playbook"] not in find_playbooks(project):
                 raise Refused(f"playbook: {changed['playbook']} is not in the project")
         if kind in ("workflow_job_template_nodes", "schedules"):
             self._refuse_prompts(changed)
         if kind == "schedules":
             self._refuse_schedule(changed)
         found.update(changed)
-        return self._shown(found)
+        return self._build_object_answer(found)
 
     def _refuse_prompts(self, node: Object) -> None:
         template = self.objects.get(node["unified_job_template"] or 0, {})
@@ -183,7 +192,7 @@ class Controller:
         }
         for name in node["extra_data"]:
             why = (
-                surveys.refused_answer(asked[name], node["extra_data"])
+                surveys.explain_invalid_answer(asked[name], node["extra_data"])
                 if name in asked
                 else f"{name} is not allowed on launch"
             )
@@ -192,32 +201,32 @@ class Controller:
 
     def _refuse_schedule(self, schedule: Object) -> None:
         """Refuse a schedule with invalid times, or without an answer to a required question."""
-        if why := surveys.refused_rrule(schedule["rrule"]):
+        if why := surveys.explain_invalid_rrule(schedule["rrule"]):
             raise Refused(f"rrule: {why}")
         questions = self.surveys.get(schedule["unified_job_template"], {}).get("spec", [])
         for question in questions:
-            if why := surveys.refused_answer(question, schedule["extra_data"]):
+            if why := surveys.explain_invalid_answer(question, schedule["extra_data"]):
                 raise Refused(f"extra_data: {why}")
 
-    def _survey(self, found: Object, method: str, data: Object) -> Object:
+    def _handle_survey(self, found: Object, method: str, data: Object) -> Object:
         if method == "POST":
-            why = surveys.refused_spec(data)
+            why = surveys.explain_invalid_survey(data)
             if why:
                 raise Refused(why)
             self.surveys[found["id"]] = data
         return self.surveys.get(found["id"], {})
 
-    def _association(self, found: Object, part: str, method: str, data: Object) -> tuple[int, Any]:
+    def _handle_association(self, found: Object, part: str, method: str, data: Object) -> tuple[int, Any]:
         there = self.associated.setdefault((found["id"], part), [])
         if method != "POST":
-            return 200, self._listed([self.objects[number] for number in there])
+            return 200, self._build_list_answer([self.objects[number] for number in there])
         if data.get("disassociate"):
             there.remove(data["id"])
         else:
             there.append(self.objects[data["id"]]["id"])
         return 204, None
 
-    def _shown(self, found: Object) -> Object:
+    def _build_object_answer(self, found: Object) -> Object:
         """Return an object as the API shows it, with encrypted secrets."""
         if found["type"] != "credential":
             return found
@@ -229,7 +238,7 @@ class Controller:
         }
 
 
-def playbooks(project: Object) -> list[str]:
+def find_playbooks(project: Object) -> list[str]:
     """Return the playbooks that AWX finds in a project. The project's URL must be a directory here."""
     here = Path(urlsplit(project["scm_url"]).path)
     return [

@@ -21,7 +21,7 @@ Question = Mapping[str, Any]
 TYPES = {"text": str, "textarea": str, "multiplechoice": str, "integer": int}
 
 
-def refused_spec(spec: Mapping[str, Any]) -> str:
+def explain_invalid_survey(spec: Mapping[str, Any]) -> str:
     """Return why AWX refuses a survey, or ""."""
     for name, kind in (("name", str), ("description", str), ("spec", list)):
         if not isinstance(spec.get(name), kind):
@@ -31,10 +31,10 @@ def refused_spec(spec: Mapping[str, Any]) -> str:
     variables = [question.get("variable") for question in spec["spec"]]
     if len(set(variables)) < len(variables):
         return f"a variable is asked twice: {variables}"
-    return next((why for question in spec["spec"] if (why := _refused_question(question))), "")
+    return next((why for question in spec["spec"] if (why := _explain_invalid_question(question))), "")
 
 
-def _refused_question(question: Question) -> str:
+def _explain_invalid_question(question: Question) -> str:
     asked = question.get("variable")
     for name, kind in (("type", str), ("question_name", str), ("variable", str), ("required", bool)):
         if not isinstance(question.get(name), kind):
@@ -57,7 +57,7 @@ def _refused_question(question: Question) -> str:
     return ""
 
 
-def refused_answer(question: Question, answers: Mapping[str, Any]) -> str:
+def explain_invalid_answer(question: Question, answers: Mapping[str, Any]) -> str:
     """Return why AWX refuses an answer to a question, or ""."""
     name, kind = question["variable"], question["type"]
     if name not in answers:
@@ -75,7 +75,7 @@ def refused_answer(question: Question, answers: Mapping[str, Any]) -> str:
     return ""
 
 
-def refused_rrule(rule: str) -> str:
+def explain_invalid_rrule(rule: str) -> str:
     """Return why AWX refuses the times of a schedule, or ""."""
     begins = re.match(r"DTSTART(;TZID=[^:]+)?:\d{8}T\d{6}(Z?) ", rule)
     if not begins or bool(begins[1]) == bool(begins[2]):
@@ -98,14 +98,14 @@ def extra_vars(
 
     Answers have precedence over the questions' defaults, and those over the template's variables.
     """
-    wrong = [why for question in questions if (why := refused_answer(question, answers))]
+    wrong = [why for question in questions if (why := explain_invalid_answer(question, answers))]
     strange = set(answers) - {question["variable"] for question in questions}
     if wrong or strange:
         raise ValueError("; ".join([*wrong, *(f"{name} is not asked" for name in sorted(strange))]))
     defaults = {
         question["variable"]: question["default"] for question in questions if question.get("default") is not None
     }
-    taken = {question["variable"] for question in questions if not refused_answer(question, defaults)}
+    taken = {question["variable"] for question in questions if not explain_invalid_answer(question, defaults)}
     return {**template, **{name: value for name, value in defaults.items() if name in taken}, **answers}
 
 
@@ -116,7 +116,7 @@ class _Unsafe(yaml.SafeDumper):
         return self.represent_scalar("!unsafe", data) if isinstance(data, str) else super().represent_data(data)
 
 
-def as_file(variables: Mapping[str, Any], template: Mapping[str, Any]) -> str:
+def format_extra_vars_file(variables: Mapping[str, Any], template: Mapping[str, Any]) -> str:
     """Return the file of extra variables that a job gets. Only values from the job template may be Jinja templates."""
     return "".join(
         yaml.dump({name: value}, Dumper=yaml.SafeDumper if template.get(name) == value else _Unsafe)

@@ -53,11 +53,11 @@ def collections() -> Path:
 
 
 def test_awx_accepts_every_job_template() -> None:
-    playbooks = awx.playbooks({"scm_url": (EXAMPLES / "project").as_uri()})
+    playbooks = awx.find_playbooks({"scm_url": (EXAMPLES / "project").as_uri()})
     assert DATA["kaiwudb_awx_renewal"]["playbook"] in playbooks
     for template in (*DATA["kaiwudb_awx_job_templates"], DATA["kaiwudb_awx_workflow"]):
         assert (
-            surveys.refused_spec(
+            surveys.explain_invalid_survey(
                 {"name": template["name"], "description": template["description"], "spec": template["survey"]}
             )
             == ""
@@ -66,9 +66,7 @@ def test_awx_accepts_every_job_template() -> None:
 
 
 @pytest.mark.thorough  # takes 90 s, because each module of awx.awx needs 2 s
-def test_configure_creates_everything_for_the_first_job_of_a_new_organization(
-    collections: Path, tmp_path: Path
-) -> None:
+def test_configure_playbook_creates_all_awx_objects_for_a_new_organization(collections: Path, tmp_path: Path) -> None:
     kubeconfig = tmp_path / "kubeconfig"
     kubeconfig.write_text(f"users: [{{name: ansible, user: {{token: {SECRET}}}}}]\n")
     said = {
@@ -123,10 +121,10 @@ def test_configure_creates_everything_for_the_first_job_of_a_new_organization(
         "DTSTART;TZID=Asia/Shanghai:20260101T023000",
         "DTSTART;TZID=Asia/Shanghai:20260101T053000",
     ]
-    assert [step.get("identifier") for step in walk(there)] == ["plan", "approve the plan", "canary"]
+    assert [step.get("identifier") for step in list_workflow_nodes(there)] == ["plan", "approve the plan", "canary"]
 
 
-def walk(there: awx.Controller) -> list[awx.Object]:
+def list_workflow_nodes(there: awx.Controller) -> list[awx.Object]:
     """Return the nodes of the workflow in their order."""
     steps = [there.named("workflow_job_template_nodes", "plan")]
     while following := there.associated.get((steps[-1]["id"], "success_nodes")):

@@ -18,7 +18,7 @@ REPO = Path(__file__).resolve().parents[3]
 BUILDER = Path(sys.executable).parent / "ansible-builder"
 
 
-def build(*words: object, cwd: Path) -> None:
+def run_ansible_builder(*words: object, cwd: Path) -> None:
     done = subprocess.run(
         [BUILDER, *map(str, words)], cwd=cwd, capture_output=True, text=True, timeout=120, check=False
     )
@@ -26,7 +26,7 @@ def build(*words: object, cwd: Path) -> None:
 
 
 def test_execution_environment_example_is_a_valid_build_context(tmp_path: Path) -> None:
-    build(
+    run_ansible_builder(
         "create",
         "--context",
         tmp_path,
@@ -38,12 +38,12 @@ def test_execution_environment_example_is_a_valid_build_context(tmp_path: Path) 
     assert "ansible-runner" in (tmp_path / "Containerfile").read_text()
 
 
-def test_python_packages_of_the_modules_are_found_by_ansible_builder(tmp_path: Path) -> None:
+def test_ansible_builder_finds_the_python_requirements_of_the_collection(tmp_path: Path) -> None:
     parent = tmp_path / "ansible_collections" / "kaiwudb"
     parent.mkdir(parents=True)
     (parent / "kubernetes").symlink_to(REPO)
     found = tmp_path / "packages.txt"
-    build("introspect", tmp_path, "--write-pip", found, cwd=tmp_path)
+    run_ansible_builder("introspect", tmp_path, "--write-pip", found, cwd=tmp_path)
     assert {line.partition(">=")[0] for line in found.read_text().splitlines() if line} == {
         "boto3",
         "cryptography",
@@ -67,7 +67,9 @@ def test_collection_can_be_installed_from_each_documented_source(source: str, tm
         "collections:\n  " + re.sub(r"https:\S+\.git, (.*), version: main", rf"{REPO.as_uri()}, \1", line)
     )
     context = tmp_path / "context"
-    build("create", "--context", context, "--output-filename", "Containerfile", cwd=awx / "execution-environment")
+    run_ansible_builder(
+        "create", "--context", context, "--output-filename", "Containerfile", cwd=awx / "execution-environment"
+    )
     (install,) = re.findall(
         r"^RUN \S+ (ansible-galaxy collection install .*) --collections-path",
         (context / "Containerfile").read_text(),

@@ -26,7 +26,7 @@ def cluster(kwbase: Path, tmp_path_factory: pytest.TempPathFactory) -> Iterator[
         yield cluster
 
 
-def ask(cluster: Cluster, command: str) -> tuple[int, str, str]:
+def run_recorded_command(cluster: Cluster, command: str) -> tuple[int, str, str]:
     """Run a recorded command at this cluster. Return its exit code, 124 if it hangs, and its output."""
     words, _, statement = command.removeprefix("$ kwbase ").partition(" -e ")
     port = re.search(r"127\.0\.0\.1:263(\d\d)", words)
@@ -47,7 +47,7 @@ def ask(cluster: Cluster, command: str) -> tuple[int, str, str]:
     return done.returncode, done.stdout, done.stderr
 
 
-def comparable(text: str, command: str) -> list[str]:
+def normalize_output(text: str, command: str) -> list[str]:
     """Return the different lines of an output, without progress, times, builds and addresses.
 
     All numbers except 0 are replaced by 1.
@@ -64,47 +64,55 @@ def comparable(text: str, command: str) -> list[str]:
     return list(dict.fromkeys(line.strip() for line in text.splitlines() if line.strip(". ")))
 
 
-def check(cluster: Cluster, *names: str) -> None:
+def assert_recorded_outputs(cluster: Cluster, *names: str) -> None:
     """Repeat recorded commands until their output equals the recorded one, for at most 25 seconds each."""
     for name in names:
         command, _, rest = (FIXTURES / f"{name}.txt").read_text(encoding="utf-8").partition("\n# exit code ")
         code, stdout, stderr = re.split(r"\n# stdout\n|# stderr\n", rest)
-        expected = (int(code), comparable(stdout, command), comparable(stderr, command))
+        expected = (int(code), normalize_output(stdout, command), normalize_output(stderr, command))
         answers: list[object] = []
 
-        def same(command: str = command, expected: object = expected, answers: list[object] = answers) -> bool:
-            code, stdout, stderr = ask(cluster, command)
-            answers.append((code, comparable(stdout, command), comparable(stderr, command)))
+        def matches_recording(
+            command: str = command, expected: object = expected, answers: list[object] = answers
+        ) -> bool:
+            code, stdout, stderr = run_recorded_command(cluster, command)
+            answers.append((code, normalize_output(stdout, command), normalize_output(stderr, command)))
             return answers[-1] == expected
 
         try:
-            until(name, same, 25, 1)
+            until(name, matches_recording, 25, 1)
         except ClusterError:
             assert answers[-1] == expected, name
 
 
-def test_output_before_the_initialization_equals_the_recorded_one(cluster: Cluster) -> None:
+def test_simulated_database_prints_the_same_as_the_real_one_before_init(cluster: Cluster) -> None:
     cluster.start(1, 2, 3)
     cluster.await_http(1, "/health")
-    check(cluster, "decommission_before_init", "drain_before_init", "node_status_hung", "init_not_ready", "version")
+    assert_recorded_outputs(
+        cluster, "decommission_before_init", "drain_before_init", "node_status_hung", "init_not_ready", "version"
+    )
 
 
-def test_output_of_three_nodes_equals_the_recorded_one(cluster: Cluster) -> None:
-    check(cluster, "init_done")
+def test_simulated_database_prints_the_same_as_the_real_one_with_three_nodes(cluster: Cluster) -> None:
+    assert_recorded_outputs(cluster, "init_done")
     cluster.await_ready(1, 2, 3)
     cluster.renumber()
-    check(cluster, "init_already", "init_joined", "node_status", "node_status_all", "node_status_unknown")
-    check(cluster, "decommission_unknown", "dial_grpc", "dial_sql")
+    assert_recorded_outputs(
+        cluster, "init_already", "init_joined", "node_status", "node_status_all", "node_status_unknown"
+    )
+    assert_recorded_outputs(cluster, "decommission_unknown", "dial_grpc", "dial_sql")
     cluster.sql("create database bank; create table bank.accounts (name varchar(255), balance decimal)")
-    check(cluster, "sql_certs", "sql_in_transaction", "sql_read_only", "sql_syntax", "sql_types")
+    assert_recorded_outputs(cluster, "sql_certs", "sql_in_transaction", "sql_read_only", "sql_syntax", "sql_types")
 
 
-def test_output_of_a_decommission_equals_the_recorded_one(cluster: Cluster) -> None:
+def test_simulated_database_prints_the_same_as_the_real_one_during_a_decommission(cluster: Cluster) -> None:
     cluster.start(4)
     cluster.await_ready(4)
 
-    def held() -> bool:
+    def has_node_4_replicas() -> bool:
         return cluster.sql("select ranges from kwdb_internal.gossip_nodes where node_id = 4") != [["0"]]
 
-    until("node 4 has replicas", held)
-    check(cluster, "decommission_wait", "decommission_again", "node_status_decommission", "recommission")
+    until("node 4 has replicas", has_node_4_replicas)
+    assert_recorded_outputs(
+        cluster, "decommission_wait", "decommission_again", "node_status_decommission", "recommission"
+    )

@@ -30,7 +30,7 @@ _IMAGES = (
 )
 
 
-def of_namespace(namespace: str) -> list[Object]:
+def build_namespace_restrictions(namespace: str) -> list[Object]:
     """Return the quota and the limits."""
     return [
         {"apiVersion": "v1", "kind": "ResourceQuota", "metadata": {"name": "team", "namespace": namespace}, "spec": {"hard": _QUOTA}},
@@ -38,7 +38,7 @@ def of_namespace(namespace: str) -> list[Object]:
     ]  # fmt: skip
 
 
-def of_cluster(namespace: str, webhook: Mapping[str, str], *, policies: bool) -> list[Object]:
+def build_cluster_restrictions(namespace: str, webhook: Mapping[str, str], *, policies: bool) -> list[Object]:
     """Return the webhook and, if the API server supports policies (since Kubernetes 1.30), the image policy."""
     group = "admissionregistration.k8s.io/v1"
     only = {"matchLabels": {"kubernetes.io/metadata.name": namespace}}

@@ -21,14 +21,14 @@ _WAITS = ["/bin/sh", "-c", "trap 'exit 0' TERM; while :; do sleep 3600 & wait $!
 _LITTLE = {"requests": {"cpu": "20m", "memory": "64Mi"}, "limits": {"cpu": "200m", "memory": "64Mi"}}
 
 
-def changed(kind: str, made: dict[str, Any]) -> dict[str, Any]:
+def mutate_spec(kind: str, made: dict[str, Any]) -> dict[str, Any]:
     """Return the changed spec of a Pod or a StatefulSet.
 
     In a StatefulSet only the images are changed, as by Kyverno's rules for pods.
     """
     spec = made["spec"]
     if kind == "StatefulSet":
-        return spec | {"template": made["spec"]["template"] | {"spec": _elsewhere(spec["template"]["spec"])}}
+        return spec | {"template": made["spec"]["template"] | {"spec": _add_registry(spec["template"]["spec"])}}
     image = spec["containers"][0]["image"]
     others = [
         {"name": name, "image": image, "command": _WAITS, "resources": _LITTLE} for name in ("mesh-proxy", "logs")
@@ -36,7 +36,7 @@ def changed(kind: str, made: dict[str, Any]) -> dict[str, Any]:
     first = {"name": "mesh-init", "image": image, "command": ["/bin/true"], "resources": _LITTLE}
     mount = {"name": VOLUME, "mountPath": "/var/run/mesh"}
     own = [item | {"volumeMounts": [*item.get("volumeMounts", []), mount]} for item in spec["containers"]]
-    return _elsewhere(
+    return _add_registry(
         spec
         | {
             "initContainers": [first, others[0] | {"restartPolicy": "Always"}, *spec.get("initContainers", [])],
@@ -50,7 +50,7 @@ def changed(kind: str, made: dict[str, Any]) -> dict[str, Any]:
     )
 
 
-def _elsewhere(spec: dict[str, Any]) -> dict[str, Any]:
+def _add_registry(spec: dict[str, Any]) -> dict[str, Any]:
     """Add the registry to the images in a pod's spec."""
     found = {
         name: [item | {"image": REGISTRY + item["image"].removeprefix(REGISTRY)} for item in spec[name]]
@@ -66,7 +66,7 @@ class _Review(BaseHTTPRequestHandler):
     def do_POST(self) -> None:  # pylint: disable=invalid-name
         asked = json.loads(self.rfile.read(int(self.headers["Content-Length"])))["request"]
         kind = asked["kind"]["kind"]
-        patch = [{"op": "replace", "path": "/spec", "value": changed(kind, asked["object"])}]
+        patch = [{"op": "replace", "path": "/spec", "value": mutate_spec(kind, asked["object"])}]
         answer = {
             "uid": asked["uid"], "allowed": True, "patchType": "JSONPatch", "patch": base64.b64encode(json.dumps(patch).encode()).decode(),
         }  # fmt: skip

@@ -19,7 +19,7 @@ sys.path.insert(0, str(Path(__file__).resolve().parents[1]))
 
 import psycopg
 
-from workload.client import Session, Watchdog, explain
+from workload.client import Session, Watchdog, describe_error
 
 DEVICES = 10
 PAUSE = 0.2  # seconds
@@ -34,13 +34,13 @@ def main() -> None:
     while not stopped.wait(PAUSE):
         moment = datetime.now(timezone.utc).isoformat(" ", "milliseconds")
         rows = ", ".join(f"('{moment}', {reading + 1}, {device})" for device in range(DEVICES))
-        while not sent(session, f"INSERT INTO {table} VALUES {rows}"):
+        while not try_insert(session, f"INSERT INTO {table} VALUES {rows}"):
             time.sleep(PAUSE)
         reading += 1
     print(reading)
 
 
-def sent(session: Session, statement: str) -> bool:
+def try_insert(session: Session, statement: str) -> bool:
     """Return whether the database has acknowledged the rows.
 
     They may be sent again, because a time series keeps only one row for each device and time.
@@ -48,7 +48,7 @@ def sent(session: Session, statement: str) -> bool:
     try:
         session.execute(statement)
     except psycopg.Error as error:
-        print(explain(error), file=sys.stderr, flush=True)
+        print(describe_error(error), file=sys.stderr, flush=True)
         return False
     return True
 

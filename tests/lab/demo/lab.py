@@ -79,12 +79,12 @@ class Place:
         return f"{self.pods},kaiwudb.kubernetes/namespace={self.namespace}"
 
 
-def own_container(pod: dict[str, Any]) -> dict[str, Any]:
+def database_container(pod: dict[str, Any]) -> dict[str, Any]:
     """Return the database's container. Webhooks may have added others."""
     return next(item for item in pod["spec"]["containers"] if item["name"] == CONTAINER)
 
 
-def own_status(pod: dict[str, Any]) -> dict[str, Any]:
+def database_container_status(pod: dict[str, Any]) -> dict[str, Any]:
     """Return the status of the database's container."""
     return next(item for item in pod["status"]["containerStatuses"] if item["name"] == CONTAINER)
 
@@ -203,14 +203,14 @@ class Devices:
         self._process = subprocess.Popen(argv, stdout=subprocess.PIPE, stderr=self._log, text=True)
 
     def finish(self) -> int:
-        """Stop them and return the last reading of each, which is also how many it has sent."""
+        """Stop the devices and return the last reading of each, which is also how many it has sent."""
         self._process.terminate()
         said, _ = self._process.communicate(timeout=PATIENCE)
         check(self._process.returncode == 0, f"the devices ended early; see {self._log.name}")
         return int(said)
 
     def end(self) -> None:
-        """End the process, whatever it does."""
+        """Kill the process."""
         self._process.kill()
         self._process.wait()
         self._log.close()

@@ -21,9 +21,9 @@ from lab import (
     Place,
     Workload,
     check,
+    database_container,
+    database_container_status,
     fetch,
-    own_container,
-    own_status,
     wait_for,
 )
 
@@ -71,7 +71,7 @@ class Walk:
             code = process.returncode
         check(code == 0, f"{playbook} ended with exit code {code}")
 
-    # ---- the steps, in the article's order
+    # ---- the steps, in the order in which they run
 
     def volumes(self) -> None:
         """Create three local volumes, one for each pod"""
@@ -89,7 +89,8 @@ class Walk:
         self.kubernetes.show("get", "pods", f"--selector={self.pods_of}")
         self.kubernetes.show("get", "persistentvolumeclaims")
         states = [
-            (pod["status"]["phase"], own_status(pod)["ready"]) for pod in self.kubernetes.items("pods", self.pods_of)
+            (pod["status"]["phase"], database_container_status(pod)["ready"])
+            for pod in self.kubernetes.items("pods", self.pods_of)
         ]
         check(states == [("Running", False)] * 3, states)
         claims = {
@@ -149,13 +150,13 @@ class Walk:
         for seconds in (8, 60, 600):  # try a longer time if the machine is too slow
             seen: list[str] = []
 
-            def look(line: str, seen: list[str] = seen) -> None:
+            def fetch_forwarded_page(line: str, seen: list[str] = seen) -> None:
                 if address := re.search(r"http://127\.0\.0\.1:\d+(?= leads to)", line):
                     with contextlib.suppress(OSError, Failed):
                         self.page(address[0])
                         seen.append(line)
 
-            self.play("kaiwudb.kubernetes.ui", f"kaiwudb_ui_forward_seconds={seconds}", each_line=look)
+            self.play("kaiwudb.kubernetes.ui", f"kaiwudb_ui_forward_seconds={seconds}", each_line=fetch_forwarded_page)
             if seen:
                 return
         raise Failed("the forwarded port never answered")
@@ -180,11 +181,14 @@ class Walk:
     def status(self) -> None:
         """Show the status after the new node has got data"""
 
-        def moved() -> int:
+        def count_moved_replicas() -> int:
             held = int(self.engine.live()[f"{self.name}-3"]["gossiped_replicas"] or 0)
             return held if held >= 5 else 0
 
-        print(f"{self.name}-3 holds {wait_for(moved, 'five replicas on the new node')} replicas", flush=True)
+        print(
+            f"{self.name}-3 holds {wait_for(count_moved_replicas, 'five replicas on the new node')} replicas",
+            flush=True,
+        )
         self.play("kaiwudb.kubernetes.status")
         live = self.engine.live()
         check(sorted(live) == [f"{self.name}-{i}" for i in range(4)], live)
@@ -234,7 +238,7 @@ class Walk:
         self.workload.phase("upgrade")
         self.play("kaiwudb.kubernetes.upgrade", f"kaiwudb_image={self.new}")
         self.ready(4)
-        images = {own_container(pod)["image"] for pod in self.kubernetes.items("pods", self.pods_of)}
+        images = {database_container(pod)["image"] for pod in self.kubernetes.items("pods", self.pods_of)}
         check(len(images) == 1 and images.pop().endswith(self.new), images)  # a policy may have added a registry
         builds = {row["build"] for row in self.engine.live().values()}
         check(len(builds) == 1, builds)
@@ -286,11 +290,12 @@ class Walk:
         check(files is None or not any(files.values()), files)
         print(f"nothing is left of any API kind{'' if files is None else ', nor in the directories of the nodes'}")
 
-    # ---- around them
+    # ---- helpers of the steps
 
     def ready(self, count: int) -> None:
         states = [
-            (pod["metadata"]["name"], own_status(pod)["ready"]) for pod in self.kubernetes.items("pods", self.pods_of)
+            (pod["metadata"]["name"], database_container_status(pod)["ready"])
+            for pod in self.kubernetes.items("pods", self.pods_of)
         ]
         check(states == [(f"{self.name}-{i}", True) for i in range(count)], states)
 

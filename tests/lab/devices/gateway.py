@@ -1,6 +1,6 @@
 # Copyright (c) 2026, kaiwudb.kubernetes contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Simulated devices that send by MQTT. Those of one gateway share a connection."""
+"""Simulated devices that send by MQTT. The devices of one gateway share a connection."""
 
 from __future__ import annotations
 
@@ -23,7 +23,9 @@ class Gateway(threading.Thread):
         super().__init__(name=name, daemon=True)
         self.devices, self.readings, self.stopped = devices, 0, threading.Event()
         self._connection = socket.create_connection(broker, timeout=60)
-        self._connection.sendall(packet(0x10, text("MQTT") + b"\x04\x02" + struct.pack(">H", 0) + text(name)))
+        self._connection.sendall(
+            encode_packet(0x10, encode_string("MQTT") + b"\x04\x02" + struct.pack(">H", 0) + encode_string(name))
+        )
         if self._read(4)[3]:
             raise ConnectionError("the MQTT broker refuses the connection")
 
@@ -39,9 +41,9 @@ class Gateway(threading.Thread):
         payload = f'{{"time": {second}000, "temperature": {reading}, "pressure": 1.5}}'.encode()
         self._connection.sendall(
             b"".join(
-                packet(
+                encode_packet(
                     PUBLISH_QOS_1,
-                    text(f"plant/hall-{device % 10}/device-{device}") + struct.pack(">H", number) + payload,
+                    encode_string(f"plant/hall-{device % 10}/device-{device}") + struct.pack(">H", number) + payload,
                 )
                 for number, device in enumerate(self.devices, 1)
             )
@@ -59,12 +61,12 @@ class Gateway(threading.Thread):
         return received
 
 
-def packet(kind: int, body: bytes) -> bytes:
+def encode_packet(kind: int, body: bytes) -> bytes:
     """Return an MQTT packet of up to 16,383 bytes."""
     size = len(body)
     return bytes([kind, size] if size < 128 else [kind, size % 128 | 128, size // 128]) + body
 
 
-def text(value: str) -> bytes:
+def encode_string(value: str) -> bytes:
     """Return a string as MQTT writes it."""
     return struct.pack(">H", len(value)) + value.encode()

@@ -34,7 +34,7 @@ REPO = Path(__file__).resolve().parents[3]
 sys.path[:0] = [str(REPO / "tests" / part) for part in ("integration/kind", "bench")]
 import kindlab  # noqa: E402
 from disks import GrowingDisks  # noqa: E402
-from measure import tree  # noqa: E402
+from measure import list_process_tree  # noqa: E402
 
 from local.cluster import reserve_port  # noqa: E402
 
@@ -116,7 +116,7 @@ class Lab:
     def end(self) -> None:
         """Kill the processes, including playbooks that still run."""
         for process in self.running:
-            for pid in tree(process.pid):
+            for pid in list_process_tree(process.pid):
                 with suppress(ProcessLookupError):
                     os.kill(pid, signal.SIGKILL)
             process.wait()
@@ -160,7 +160,7 @@ def lab(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Lab]:
     why = (
         "ansible-rulebook and prometheus-alertmanager are needed"
         if not (RULEBOOK and ALERTMANAGER)
-        else kindlab.cluster_answers()
+        else kindlab.explain_unusable_cluster()
     )
     if why:
         pytest.skip(why)
@@ -187,29 +187,31 @@ def test_alert_about_an_expiring_certificate_renews_it(lab: Lab) -> None:
     assert lab.place.secret(f"{NAME}-certificates")["node.crt"] != old["node.crt"]
 
 
-def test_node_whose_machine_works_is_not_replaced(lab: Lab) -> None:
+def test_node_down_alert_replaces_no_node_whose_machine_works(lab: Lab) -> None:
     """The pod's image does not exist, but its Kubernetes node works."""
     pod, uid = f"{NAME}-1", lab.place.uids(NAME)[f"{NAME}-1"]
 
-    def take_image(image: str, ready: int) -> None:
+    def set_pod_image(image: str, ready: int) -> None:
         lab.place.kubectl("set", "image", f"pod/{pod}", f"kaiwudb={image}")
         kindlab.until(f"{ready} pods are ready", lambda: lab.place.ready(NAME, ready), 180)
 
-    def cluster() -> dict[str, Any]:
+    def read_cluster_info() -> dict[str, Any]:
         found: dict[str, Any] = lab.place.run(NAME, module="kaiwudb.kubernetes.kaiwudb_cluster_info").data["cluster"]
         return found
 
-    kindlab.until("no range lies on one node alone", lambda: cluster()["ranges_whole"], 120, 1)
-    take_image("kwdb-standin:none", 2)
-    kindlab.until("the engine has noticed, as the alert waits for", lambda: cluster()["nodes_live"] == 2, 60, 1)
+    kindlab.until("no range lies on one node alone", lambda: read_cluster_info()["ranges_whole"], 120, 1)
+    set_pod_image("kwdb-standin:none", 2)
+    kindlab.until(
+        "the engine has noticed, as the alert waits for", lambda: read_cluster_info()["nodes_live"] == 2, 60, 1
+    )
     lab.fire("KaiwuDBNodeDown")
     lab.said(r"It may come back: a person decides|gate process_ended", 240)
     lab.said(r"PLAY RECAP[\s\S]*PLAY RECAP", 60)
     assert lab.place.uids(NAME)[pod] == uid
-    take_image(kindlab.IMAGE, 3)
+    set_pod_image(kindlab.IMAGE, 3)
 
 
-def test_alerts_about_full_disks_add_one_node(lab: Lab) -> None:
+def test_several_alerts_about_filling_disks_add_only_one_node(lab: Lab) -> None:
     lab.fire("KaiwuDBDiskFillsUp", "orders-0", "orders-1", "orders-2")
     lab.said(rf"{NAME} +scale 4 .* 4/4 ", 400)
 

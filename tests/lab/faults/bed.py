@@ -97,7 +97,7 @@ class Bed:
         """Delete everything without using the collection."""
         self.place.clean()
 
-    # ---- looking
+    # ---- reading the state
 
     def pod(self, ordinal: int) -> str:
         return f"{NAME}-{ordinal}"
@@ -115,24 +115,24 @@ class Bed:
     def victim(self, operation: Operation) -> str:
         """Return the Kubernetes node to disturb: that of the operation's pod, or the one that a new pod must use."""
         if operation.name == "scale_out":
-            older = {self._host(ordinal) for ordinal in range(operation.before)}
+            older = {self._kube_node_of(ordinal) for ordinal in range(operation.before)}
             return next(name for name in workers() if name not in older)
         found: str = until(
-            f"{self.pod(operation.ordinal)} has its node", lambda: self._host(operation.ordinal), 60, 0.1
+            f"{self.pod(operation.ordinal)} has its node", lambda: self._kube_node_of(operation.ordinal), 60, 0.1
         )
         return found
 
-    def _host(self, ordinal: int) -> str:
+    def _kube_node_of(self, ordinal: int) -> str:
         return str((self.place.get("pod", self.pod(ordinal)) or {"spec": {}})["spec"].get("nodeName", ""))
 
     def complaints(self) -> list[str]:
         """Return all differences from the desired state."""
         wanted = Wanted(self.replicas, self.image)
         try:
-            found = state.look(self.place, NAME, wanted, all_ids=not self.cluster_id)
+            found = state.read_state(self.place, NAME, wanted, all_ids=not self.cluster_id)
         except (AssertionError, IndexError) as error:  # from kubectl, or because the engine does not answer
             return [f"the state cannot be seen: {error}"]
-        said = state.complaints(found, wanted, self.cluster_id)
+        said = state.list_differences(found, wanted, self.cluster_id)
         self.cluster_id = self.cluster_id or next(iter(found.ids.values()), "")
         return said
 
@@ -147,7 +147,7 @@ class Bed:
             if direct:
                 arguments = {key: value for key, value in arguments.items() if key not in ("host", "api_key")}
                 arguments["kubeconfig"] = str(place.kubeconfig)
-            return ModuleRun(wrong_clock(place, clock) if clock else place, arguments)
+            return ModuleRun(with_wrong_clock(place, clock) if clock else place, arguments)
 
         asked = {"replicas": str(self.replicas), "image": self.image, **options}
         return runner.run(self.place, NAME, kill=network, start=start, seconds=SECONDS, **asked)
@@ -180,8 +180,8 @@ class Bed:
             self.image = UPGRADE_IMAGE if self.image == IMAGE else IMAGE
         self.network = kind.network()
         answers, told = self._disturb(kind, operation)
-        self._keep(kind, operation, answers, told)
-        said, humans = self._judge(kind, answers)
+        self._save_details(kind, operation, answers, told)
+        said, humans = self._find_problems(kind, answers)
         load = load or self.workload()
         if not load.await_rows(24, 60):
             said.append("the workload wrote nothing more afterwards")
@@ -198,7 +198,7 @@ class Bed:
             said.append("nothing was injected: the cell says nothing")
         figures.record(figures.Row(
             "fault", f"{kind.name} / {operation.name}", "at once" if kind.smooth else "at once, or refused with a reason and reached by the next run",
-            "; ".join([how(answers), *told, *said]), held=not said, operations=len(answers) + 1, faults=faults,
+            "; ".join([describe_endings(answers), *told, *said]), held=not said, operations=len(answers) + 1, faults=faults,
             acknowledged=summary.rows.acknowledged, lost=summary.rows.lost, retries_failed=retries, humans=humans,
             disturbs_nodes=kind.disturbs,
         ))  # fmt: skip
@@ -225,11 +225,11 @@ class Bed:
                     except NeverUnderWay as never:
                         told.append(f"never: {never}")
                 answers.append(running.result())
-                if answers[-1].good or not goes_on(answers[-1]):
+                if answers[-1].good or not is_resumable(answers[-1]):
                     break
         return answers, told
 
-    def _judge(self, kind: Kind, answers: list[Answer]) -> tuple[list[str], int]:
+    def _find_problems(self, kind: Kind, answers: list[Answer]) -> tuple[list[str], int]:
         """Return the problems of the runs and of the final state, and whether a human would be needed."""
         said, humans = [], 0
         for answer in answers:
@@ -243,17 +243,17 @@ class Bed:
             humans = int(not self.run().good)
         complaints: list[str] = []
 
-        def reached() -> bool:
+        def has_reached_desired_state() -> bool:
             complaints[:] = self.complaints()
             return not complaints
 
         with suppress(AssertionError):  # a disturbed pod may need some time to recover
-            until("reached", reached, 120 if kind.disturbs or kind.whole else 15, 1)
+            until("reached", has_reached_desired_state, 120 if kind.disturbs or kind.whole else 15, 1)
         said += complaints
         if not humans:
             second = self.run()
             for _turn in range(AGAIN if kind.spoils else 0):
-                if second.writes and (second.good or goes_on(second)):
+                if second.writes and (second.good or is_resumable(second)):
                     second = self.run()
             if second.writes or not second.good:
                 said.append(
@@ -261,7 +261,7 @@ class Bed:
                 )
         return said, humans
 
-    def _keep(self, kind: Kind, operation: Operation, answers: list[Answer], told: list[str]) -> None:
+    def _save_details(self, kind: Kind, operation: Operation, answers: list[Answer], told: list[str]) -> None:
         """Save the details of a test for its analysis."""
         kept = {
             "told": told, "injected": self.network.injected,
@@ -272,12 +272,12 @@ class Bed:
         file.write_text(json.dumps(kept, indent=1, default=str), encoding="utf-8")
 
 
-def goes_on(answer: Answer) -> bool:
+def is_resumable(answer: Answer) -> bool:
     """Return whether the run's result says that the same run can continue."""
     return bool(answer.data.get("in_progress") or answer.data.get("resumable"))
 
 
-def how(answers: list[Answer]) -> str:
+def describe_endings(answers: list[Answer]) -> str:
     """Describe how the runs ended."""
     ends = [
         "in progress" if item.data.get("in_progress") else f"{item.data.get('reason')} at {item.data.get('step')}"
@@ -289,7 +289,7 @@ def how(answers: list[Answer]) -> str:
     return f"{', '.join(ends)}; reached by run {len(answers)}" if ends else "reached at once"
 
 
-def wrong_clock(place: Place, offset: str) -> Place:
+def with_wrong_clock(place: Place, offset: str) -> Place:
     """Return the same place with a wrong clock (libfaketime). Durations are still measured correctly."""
     shifted = copy.copy(place)
     libraries = sorted(Path("/usr/lib").glob("*/faketime/libfaketime.so.1"))

@@ -40,6 +40,6 @@ def start(request: pytest.FixtureRequest) -> int:
 @pytest.fixture(scope="session")
 def kind_cluster() -> None:
     """Skip the test if there is no cluster for it."""
-    why = kindlab.cluster_answers()
+    why = kindlab.explain_unusable_cluster()
     if why:
         pytest.skip(why)

@@ -30,15 +30,15 @@ class NeverUnderWay(Exception):
     """The run ended before the fault was injected, so the test proves nothing."""
 
 
-def under_way(bed: Bed, operation: Operation, running: Running) -> None:
+def await_operation(bed: Bed, operation: Operation, running: Running) -> None:
     """Wait until the operation has begun. Raise NeverUnderWay if the run ends before."""
 
-    def begun() -> bool:
+    def has_begun() -> bool:
         if not running():
             raise NeverUnderWay("the run had ended before the fault was injected")
         return operation.begun(bed)
 
-    until(f"{operation.name} is under way", begun, 120, 0.1)
+    until(f"{operation.name} is under way", has_begun, 120, 0.1)
 
 
 # ---- pods and claims
@@ -46,14 +46,14 @@ def under_way(bed: Bed, operation: Operation, running: Running) -> None:
 
 def delete_pod_0(bed: Bed, operation: Operation, running: Running) -> str:
     """Delete the pod that runs init and most engine calls."""
-    under_way(bed, operation, running)
+    await_operation(bed, operation, running)
     bed.place.kubectl("delete", "pod", bed.pod(0), "--wait=false")
     return f"{bed.pod(0)} deleted"
 
 
 def evict(bed: Bed, operation: Operation, running: Running) -> str:
     """Evict a pod like `kubectl drain`: retry while the PodDisruptionBudget refuses."""
-    under_way(bed, operation, running)
+    await_operation(bed, operation, running)
     eviction = {"apiVersion": "policy/v1", "kind": "Eviction", "metadata": {"name": bed.pod(1)}}
     path = f"/api/v1/namespaces/{bed.place.namespace}/pods/{bed.pod(1)}/eviction"
     refusals = 0
@@ -70,21 +70,21 @@ def evict(bed: Bed, operation: Operation, running: Running) -> str:
 
 def delete_claim(bed: Bed, operation: Operation, running: Running) -> str:
     """Delete the claim of a running pod. It stays Terminating until the pod ends."""
-    under_way(bed, operation, running)
+    await_operation(bed, operation, running)
     claim = f"datadir-{bed.pod(operation.ordinal)}"
 
-    def bound() -> bool:
+    def is_claim_bound() -> bool:
         found = bed.place.get("persistentvolumeclaim", claim)
         return bool(found) and found["status"].get("phase") == "Bound"
 
-    until(f"{claim} is bound", bound, 60, 0.1)
+    until(f"{claim} is bound", is_claim_bound, 60, 0.1)
     bed.place.kubectl("delete", "persistentvolumeclaim", claim, "--wait=false")
     return f"{claim} Terminating"
 
 
-def hang(bed: Bed, operation: Operation, running: Running) -> str:
+def hang_engine_commands(bed: Bed, operation: Operation, running: Running) -> str:
     """Let every engine command in pod 0 hang. The server itself continues."""
-    under_way(bed, operation, running)
+    await_operation(bed, operation, running)
     file = "/kaiwudb/lab/cli-hang"
     # Retry, because the container may not have started yet, or the operation may restart it.
     script = f"touch {file} && echo done"
@@ -99,34 +99,34 @@ def hang(bed: Bed, operation: Operation, running: Running) -> str:
 # ---- time
 
 
-def ahead(bed: Bed, operation: Operation, running: Running) -> str:
+def describe_clock_ahead(bed: Bed, operation: Operation, running: Running) -> str:
     return "the run's machine is 10 minutes ahead"
 
 
-def behind(bed: Bed, operation: Operation, running: Running) -> str:
+def describe_clock_behind(bed: Bed, operation: Operation, running: Running) -> str:
     return "the run's machine is 10 minutes behind"
 
 
-def stick(bed: Bed, operation: Operation, running: Running) -> str:
-    """Let the decommissioning stand still, so that the next run finds the figures of this one."""
+def stall_decommission(bed: Bed, operation: Operation, running: Running) -> str:
+    """Stall the decommissioning, so that the next run sees the same replica counts as this one."""
     if operation.name == "scale_in":
-        under_way(bed, operation, running)
+        await_operation(bed, operation, running)
         bed.place.sql(NAME, "SET CLUSTER SETTING lab.decommission.stuck = 'true'")
     return "the run's machine is 10 minutes behind"
 
 
-def unstick(bed: Bed, operation: Operation, running: Running) -> str:
+def resume_decommission(bed: Bed, operation: Operation, running: Running) -> str:
     """Let the decommissioning continue after the run has read its progress, which happens after the write to the
     journal.
     """
     if operation.name == "scale_in":
 
-        def noted() -> bool:
+        def has_written_journal() -> bool:
             return not running() or any(
                 (item.sort, item.resource) == ("write", "configmaps") for item in bed.network.requests
             )
 
-        until("the run has come to the leaving node", noted, 60, 0.1)
+        until("the run has come to the leaving node", has_written_journal, 60, 0.1)
         with suppress(AssertionError):
             until("the run has judged the answer", lambda: not running(), 3)
         bed.place.sql(NAME, "SET CLUSTER SETTING lab.decommission.stuck = 'false'")
@@ -145,11 +145,11 @@ def docker(*words: str) -> str:
 
 def restart_api_server(bed: Bed, operation: Operation, running: Running) -> str:
     """Kill the API server. The kubelet restarts it after a pause."""
-    under_way(bed, operation, running)
+    await_operation(bed, operation, running)
     masters = kubectl("get", "nodes", "--selector=node-role.kubernetes.io/control-plane", "--output=name")
     master = masters.split()[0].removeprefix("node/")
     on_node(master, "pkill", "-KILL", "-x", "kube-apiserver")
-    until("the API server answers again", _api_answers, 420, 1)
+    until("the API server answers again", _is_api_server_ready, 420, 1)
     return "API server restarted"
 
 
@@ -158,47 +158,53 @@ def stop_kubelet(bed: Bed, operation: Operation, running: Running) -> str:
 
     Its containers continue, but none can be started, stopped or entered.
     """
-    under_way(bed, operation, running)
+    await_operation(bed, operation, running)
     worker = bed.victim(operation)
     on_node(worker, "systemctl", "stop", "kubelet")
     try:
-        gone = _away(worker, running)
+        gone = _await_not_ready(worker, running)
     finally:
-        last = _heartbeat(worker)
+        last = _read_heartbeat(worker)
         on_node(worker, "systemctl", "start", "kubelet")
-        until(f"{worker} is Ready", lambda: _heartbeat(worker) != last and _ready(worker), 120, 1)
+        until(f"{worker} is Ready", lambda: _read_heartbeat(worker) != last and _is_node_ready(worker), 120, 1)
     return f"kubelet of {worker} stopped, {gone}"
 
 
 def stop_worker(bed: Bed, operation: Operation, running: Running) -> str:
     """Stop a worker with everything on it, and start it again after its node is NotReady."""
-    under_way(bed, operation, running)
+    await_operation(bed, operation, running)
     worker = bed.victim(operation)
     docker("stop", "-t", "3", worker)
     try:
-        gone = _away(worker, running)
+        gone = _await_not_ready(worker, running)
     finally:
         kindlab.start_worker(worker)
     return f"{worker} stopped and started, {gone}"
 
 
-def _ready(name: str) -> bool:
+def _is_node_ready(name: str) -> bool:
     return is_ready(read(f"/api/v1/nodes/{name}"))
 
 
-def _heartbeat(name: str) -> str:
+def _read_heartbeat(name: str) -> str:
     """Return the time of the kubelet's last heartbeat. A dead node still counts as Ready for 40 s."""
     return kubectl("--namespace=kube-node-lease", "get", "lease", name, "--output=jsonpath={.spec.renewTime}")
 
 
-def _away(worker: str, running: Running) -> str:
+def _await_not_ready(worker: str, running: Running) -> str:
     """Wait until the node is NotReady or the run has ended. Return which of them happened."""
     with suppress(AssertionError):
-        until("noticed", lambda: not running() or not _ready(worker), AWAY, 1)
-    return "the run ended meanwhile" if not running() else "NotReady" if not _ready(worker) else "still called Ready"
+        until("noticed", lambda: not running() or not _is_node_ready(worker), AWAY, 1)
+    return (
+        "the run ended meanwhile"
+        if not running()
+        else "NotReady"
+        if not _is_node_ready(worker)
+        else "still called Ready"
+    )
 
 
-def _api_answers() -> bool:
+def _is_api_server_ready() -> bool:
     with suppress(AssertionError, subprocess.TimeoutExpired):
         return kubectl("get", "--raw=/readyz", "--request-timeout=5s").strip() == "ok"
     return False

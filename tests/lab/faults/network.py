@@ -57,9 +57,9 @@ class Network(Kill):
         self._one = threading.Lock()
 
     def arm(self, proxy: Proxy, end: Callable[[], None]) -> None:
-        self.requests, proxy.on_request = proxy.requests, self._act
+        self.requests, proxy.on_request = proxy.requests, self._choose_action
 
-    def _act(self, request: Request) -> Action | None:
+    def _choose_action(self, request: Request) -> Action | None:
         if self.resting or (self.only and request.method not in self.only):
             return None
         with self._one:

@@ -154,13 +154,13 @@ class Proxy:
             threading.Thread(target=self._serve, args=(sock,), daemon=True, name="proxy-connection").start()
 
     def _serve(self, sock: socket.socket) -> None:
-        client, upstream = _Wire(self._known(sock)), None
+        client, upstream = _Wire(self._register(sock)), None
         try:
             while not self._stopping.is_set():
                 head = client.head()
                 if not head:
                     return
-                request = self._count(head, client.body(head))
+                request = self._record_request(head, client.body(head))
                 if upstream is not None and upstream.stale():
                     self._forget(upstream)
                     upstream = None
@@ -179,7 +179,7 @@ class Proxy:
                 if wire is not None:
                     self._forget(wire)
 
-    def _known(self, sock: socket.socket) -> socket.socket:
+    def _register(self, sock: socket.socket) -> socket.socket:
         sock.setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, 1)
         with self._lock:
             self._sockets.add(sock)
@@ -195,12 +195,12 @@ class Proxy:
         sock = socket.create_connection((self._upstream.hostname or "", port), timeout=10)
         if self._tls:
             sock = self._tls.wrap_socket(sock, server_hostname=self._upstream.hostname)
-        return _Wire(self._known(sock))
+        return _Wire(self._register(sock))
 
-    def _count(self, head: bytes, body: bytes) -> Request:
+    def _record_request(self, head: bytes, body: bytes) -> Request:
         method, target, _version = head.split(b"\r\n", 1)[0].decode("latin-1").split(" ", 2)
         with self._lock:
-            request = parse(len(self.requests) + 1, method, target, body)
+            request = parse_request(len(self.requests) + 1, method, target, body)
             self.requests.append(request)
         return request
 
@@ -214,7 +214,7 @@ class Proxy:
         action = self.on_request(request)
         if isinstance(action, Reply):
             request.status = action.status
-            client.sock.sendall(_status(action))
+            client.sock.sendall(_encode_status_reply(action))
             self.on_relayed(request)
             return upstream
         if action == Reset("before"):
@@ -222,7 +222,7 @@ class Proxy:
         if isinstance(action, Delay) and action.when == "before":
             self._stopping.wait(action.seconds)
         upstream = upstream or self._dial()
-        upstream.sock.sendall(self._addressed(head, request.sort == "watch") + request.body)
+        upstream.sock.sendall(self._rewrite_head(head, request.sort == "watch") + request.body)
         answer = upstream.head()
         if not answer:
             raise _Cut
@@ -247,7 +247,7 @@ class Proxy:
         self.on_relayed(request)
         return upstream
 
-    def _addressed(self, head: bytes, close: bool) -> bytes:
+    def _rewrite_head(self, head: bytes, close: bool) -> bytes:
         """Replace the Host header. For a watch also close the connection at its end."""
         lines = [line for line in head.split(b"\r\n") if not line.lower().startswith(b"host:")]
         if close:
@@ -317,7 +317,7 @@ class _Wire:
         """Read the header of a message, including the empty line. Return b"" if the connection was closed."""
         self.sock.settimeout(None if not self.rest else READ_TIMEOUT)
         while b"\r\n\r\n" not in self.rest:
-            if not self._more():
+            if not self._receive_more():
                 return b""
         head, _empty, self.rest = self.rest.partition(b"\r\n\r\n")
         return head + b"\r\n\r\n"
@@ -339,7 +339,7 @@ class _Wire:
             return self._take(int(fields[b"content-length"]))
         if answer:
             self.done = True
-            while self._more():
+            while self._receive_more():
                 pass
             body, self.rest = self.rest, b""
             return body
@@ -349,7 +349,7 @@ class _Wire:
         taken = b""
         while True:
             while b"\r\n" not in self.rest:
-                if not self._more():
+                if not self._receive_more():
                     raise ConnectionError("the answer was cut")
             line, _end, _rest = self.rest.partition(b"\r\n")
             size = int(line.split(b";")[0], 16)
@@ -359,12 +359,12 @@ class _Wire:
 
     def _take(self, count: int) -> bytes:
         while len(self.rest) < count:
-            if not self._more():
+            if not self._receive_more():
                 raise ConnectionError("the message was cut")
         taken, self.rest = self.rest[:count], self.rest[count:]
         return taken
 
-    def _more(self) -> bool:
+    def _receive_more(self) -> bool:
         data = self.sock.recv(65536)
         self.rest += data
         return bool(data)
@@ -422,7 +422,7 @@ class _Frames:
         return False
 
 
-def parse(number: int, method: str, target: str, body: bytes = b"") -> Request:
+def parse_request(number: int, method: str, target: str, body: bytes = b"") -> Request:
     """Parse the first line of a request."""
     url = urlsplit(target)
     query = parse_qs(url.query)
@@ -444,7 +444,7 @@ def parse(number: int, method: str, target: str, body: bytes = b"") -> Request:
     return Request(number, method, url.path, query, namespace, "/".join([plural, *sub]), name, sort, body)
 
 
-def _status(reply: Reply) -> bytes:
+def _encode_status_reply(reply: Reply) -> bytes:
     content = json.dumps({
         "kind": "Status", "apiVersion": "v1", "metadata": {}, "status": "Failure", "code": reply.status, "reason": reply.reason,
         "message": reply.message,

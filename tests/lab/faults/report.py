@@ -24,20 +24,20 @@ from faults.figures import MATRICES, Row, figures, read
 POINT = re.compile(r"(.+): killed (before|after) answer (\d+)$")
 
 
-def newest(rows: Iterable[Row]) -> list[Row]:
+def keep_newest_rows(rows: Iterable[Row]) -> list[Row]:
     """Return the last record of each row, in the order of the first ones."""
     return list({(row.matrix, row.row): row for row in rows}.values())
 
 
-def _line(*cells: object) -> str:
+def _format_row(*cells: object) -> str:
     return f"| {' | '.join(str(cell).replace('|', '/') for cell in cells)} |"
 
 
-def _head(*names: str) -> list[str]:
-    return [_line(*names), "|" + "---|" * len(names)]
+def _format_header(*names: str) -> list[str]:
+    return [_format_row(*names), "|" + "---|" * len(names)]
 
 
-def points(rows: Sequence[Row]) -> tuple[list[str], list[Row]]:
+def summarize_kill_points(rows: Sequence[Row]) -> tuple[list[str], list[Row]]:
     """Return a table of the kill matrix with one line for each operation, and the rows that must be listed separately.
 
     Those are rows that are not a kill at a certain request, and rows with an unexpected outcome.
@@ -50,12 +50,14 @@ def points(rows: Sequence[Row]) -> tuple[list[str], list[Row]]:
             walks.setdefault((found[1], found[2]), []).append((int(found[3]), row))
         if not found or not row.held:
             rest.append(row)
-    lines = _head("operation", "killed", "at its requests", "none skipped", "as expected", "acknowledged", "lost")
+    lines = _format_header(
+        "operation", "killed", "at its requests", "none skipped", "as expected", "acknowledged", "lost"
+    )
     for (operation, moment), walk in sorted(walks.items()):
         numbers = {number for number, _row in walk}
         first, last = min(numbers), max(numbers)
         skipped = sorted(set(range(first, last + 1)) - numbers)
-        lines.append(_line(
+        lines.append(_format_row(
             operation, f"right {moment} the answer", f"{first} to {last}", "yes" if not skipped else f"**not played: {', '.join(map(str, skipped))}**",
             f"{sum(row.held for _number, row in walk)} of {len(walk)}", sum(row.acknowledged for _number, row in walk),
             sum(row.lost for _number, row in walk),
@@ -63,16 +65,16 @@ def points(rows: Sequence[Row]) -> tuple[list[str], list[Row]]:
     return (lines if walks else []), rest
 
 
-def table(rows: Sequence[Row]) -> list[str]:
+def format_table(rows: Sequence[Row]) -> list[str]:
     told = any(row.does for row in rows)
-    lines = _head("row", *(["what happens"] if told else []), "expected", "outcome", "held")
+    lines = _format_header("row", *(["what happens"] if told else []), "expected", "outcome", "held")
     return lines + [
-        _line(row.row, *([row.does] if told else []), row.expected, row.outcome, "yes" if row.held else "**no**")
+        _format_row(row.row, *([row.does] if told else []), row.expected, row.outcome, "yes" if row.held else "**no**")
         for row in rows
     ]
 
 
-def report(rows: Sequence[Row]) -> str:
+def format_report(rows: Sequence[Row]) -> str:
     """Return the tables and totals as Markdown."""
     lines = []
     for matrix in MATRICES:
@@ -82,11 +84,11 @@ def report(rows: Sequence[Row]) -> str:
         lines += [f"## {matrix} ({len(mine)} rows)", ""]
         walks: list[str] = []
         if matrix == "kill":
-            walks, mine = points(mine)
-        for part in (walks, table(mine) if mine else []):
+            walks, mine = summarize_kill_points(mine)
+        for part in (walks, format_table(mine) if mine else []):
             lines += [*part, ""] if part else []
-    sums = [_line(name, count) for name, count in figures(rows).items()]
-    return "\n".join([*lines, "## Figures", "", *_head("what", "count"), *sums, ""])
+    sums = [_format_row(name, count) for name, count in figures(rows).items()]
+    return "\n".join([*lines, "## Figures", "", *_format_header("what", "count"), *sums, ""])
 
 
 def main(arguments: Sequence[str]) -> int:
@@ -96,8 +98,8 @@ def main(arguments: Sequence[str]) -> int:
     parser.add_argument("records", type=Path, nargs="+", help="files of rows, the oldest first")
     parser.add_argument("--retries", action="store_true", help="a failed retry that no fault explains fails too")
     asked = parser.parse_args(arguments)
-    rows = newest(row for record in asked.records for row in read(record))
-    asked.page.write_text(report(rows), encoding="utf-8")
+    rows = keep_newest_rows(row for record in asked.records for row in read(record))
+    asked.page.write_text(format_report(rows), encoding="utf-8")
     for name, count in (sums := figures(rows)).items():
         print(f"{count:>8}  {name}")
     control = [row for row in rows if row.matrix == "control"]

@@ -24,7 +24,7 @@ from typing import Any, Literal, Protocol
 import kindlab
 import yaml
 from kindlab import Place
-from processes import answer
+from processes import parse_task_result
 
 from faults.proxy import Action, Proxy, Request, Reset
 
@@ -101,9 +101,9 @@ class Kill:
     def arm(self, proxy: Proxy, end: Callable[[], None]) -> None:
         """Register with the proxy. ``end`` kills the run."""
         self.end = end
-        proxy.on_request, proxy.on_answer, proxy.on_relayed = self._request, self._answer, self._relayed
+        proxy.on_request, proxy.on_answer, proxy.on_relayed = self._on_request, self._on_answer, self._on_relayed
 
-    def _request(self, request: Request) -> Action | None:
+    def _on_request(self, request: Request) -> Action | None:
         with self._lock:
             if self.victim:
                 return Reset("before")
@@ -113,15 +113,15 @@ class Kill:
                     self._target = request
         return None
 
-    def _answer(self, request: Request) -> None:
+    def _on_answer(self, request: Request) -> None:
         if request is self._target and self.mode == "before":
-            self._fire(request)
+            self._kill_at(request)
 
-    def _relayed(self, request: Request) -> None:
+    def _on_relayed(self, request: Request) -> None:
         if request is self._target and self.mode == "after":
-            self._fire(request)
+            self._kill_at(request)
 
-    def _fire(self, request: Request) -> None:
+    def _kill_at(self, request: Request) -> None:
         with self._lock:
             self.victim = request
         self.end()
@@ -136,19 +136,19 @@ class KillInside(Kill):
         super().__init__(0, "before")
         self.words, self.hang, self.seen = words, hang, seen
 
-    def _request(self, request: Request) -> Action | None:
-        if super()._request(request):
+    def _on_request(self, request: Request) -> Action | None:
+        if super()._on_request(request):
             return Reset("before")
         command = request.query.get("command", [])
         if self._target is None and request.sort == "exec" and all(word in command for word in self.words):
             self._target = request
             self.hang(request)
-            threading.Thread(target=self._when_it_hangs, args=(request,), daemon=True).start()
+            threading.Thread(target=self._kill_once_it_hangs, args=(request,), daemon=True).start()
         return None
 
-    def _when_it_hangs(self, request: Request) -> None:
+    def _kill_once_it_hangs(self, request: Request) -> None:
         kindlab.until(f"{' '.join(self.words)} runs in {request.name}", lambda: self.seen(request), 10, 0.1)
-        self._fire(request)
+        self._kill_at(request)
 
 
 def run(
@@ -158,7 +158,7 @@ def run(
     began = time.monotonic()
     with Proxy(place.kubeconfig) as proxy:
         sure = {"name": name, "confirm": name}  # confirms the removal of nodes
-        given = {**place.defaults, **sure, **options, "host": proxy.url, "api_key": token(place.kubeconfig)}
+        given = {**place.defaults, **sure, **options, "host": proxy.url, "api_key": read_token(place.kubeconfig)}
         running = (start or ModuleRun)(place, {key: value for key, value in given.items() if value is not None})
         if kill:
             kill.arm(proxy, running.kill)
@@ -167,11 +167,13 @@ def run(
         except subprocess.TimeoutExpired:
             running.kill()
             code, text = -1, f"did not end within {seconds:g} s; the last requests: {proxy.requests[-3:]}"
-        return Answer(code, _result(text), text, time.monotonic() - began, list(proxy.requests), kill and kill.victim)
+        return Answer(
+            code, _parse_result(text), text, time.monotonic() - began, list(proxy.requests), kill and kill.victim
+        )
 
 
 @cache
-def token(kubeconfig: Path) -> str:
+def read_token(kubeconfig: Path) -> str:
     """Return the bearer token of a kubeconfig with only one user."""
     found: str = yaml.safe_load(kubeconfig.read_text(encoding="utf-8"))["users"][0]["user"]["token"]
     return found
@@ -221,7 +223,7 @@ class AnsibleRun:
         return (2 if "FAILED!" in self._process.output else 0), self._process.output
 
 
-def _result(text: str) -> dict[str, Any]:
+def _parse_result(text: str) -> dict[str, Any]:
     """Return the module's result: the last line that is a JSON object, or what Ansible has printed of it."""
     for line in reversed(text.splitlines()):
         if line.startswith("{"):
@@ -229,5 +231,5 @@ def _result(text: str) -> dict[str, Any]:
                 found: dict[str, Any] = json.loads(line)
                 return found
     with suppress(AssertionError, ValueError):
-        return dict(answer(text))
+        return dict(parse_task_result(text))
     return {}

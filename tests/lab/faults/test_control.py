@@ -9,34 +9,36 @@ from pathlib import Path
 
 import pytest
 
-from faults.control.patches import PATCHES, without
-from faults.control.rows import ROWS, Control, verdict
+from faults.control.patches import PATCHES, copy_without_guards
+from faults.control.rows import ROWS, Control, assess_damage
 from faults.figures import REPO, Row, record
-from faults.misoperations import Stage, cluster_answers
+from faults.misoperations import Stage, explain_unusable_cluster
 
 BAD: dict[str, str] = {}  # rows that lost data or got stuck without their guards
 pytestmark = pytest.mark.xdist_group("control")
 
 
-def collections() -> Path:
+def find_collections_path() -> Path:
     """Return the directory in which the tested collection is installed."""
     return Path(os.environ.get("KAIWUDB_COLLECTIONS") or REPO / ".lab" / "collections").resolve()
 
 
 @pytest.mark.quick
 @pytest.mark.parametrize("name", PATCHES)
-def test_every_patch_that_removes_a_guard_can_be_applied(name: str, tmp_path: Path) -> None:
-    without([name], collections(), tmp_path)
+def test_every_patch_that_disables_a_safety_check_still_applies(name: str, tmp_path: Path) -> None:
+    copy_without_guards([name], find_collections_path(), tmp_path)
 
 
 @pytest.mark.parametrize("row", ROWS, ids=lambda row: row.row)
-def test_misoperation_without_guards_is_recorded(row: Control, tmp_path: Path) -> None:
+def test_operator_mistake_loses_nothing_with_safety_checks_and_is_recorded_without_them(
+    row: Control, tmp_path: Path
+) -> None:
     """With its guards the collection loses nothing. What happens without them is only recorded."""
-    why = cluster_answers()
+    why = explain_unusable_cluster()
     if why:
         pytest.skip(why)
-    bare = without(row.guards, collections(), tmp_path / "bare")
-    stage = Stage(row.row, row.shape, tmp_path / "stage", collections())
+    bare = copy_without_guards(row.guards, find_collections_path(), tmp_path / "bare")
+    stage = Stage(row.row, row.shape, tmp_path / "stage", find_collections_path())
     try:
         stage.ready()
         row.prepare(stage)
@@ -56,7 +58,7 @@ def test_misoperation_without_guards_is_recorded(row: Control, tmp_path: Path) -
         bare_outcome = "; ".join(stage.seen)
         if row.silent:
             stage.mends()  # start the stopped nodes, so that only damage from the run remains
-        found, lost = verdict(stage, row, bare_outcome)
+        found, lost = assess_damage(stage, row, bare_outcome)
     finally:
         stage.close()
     bad = not found.startswith("harmless")
@@ -69,7 +71,7 @@ def test_misoperation_without_guards_is_recorded(row: Control, tmp_path: Path) -
     ))  # fmt: skip
 
 
-def test_at_least_five_misoperations_cause_damage_without_guards() -> None:
-    if cluster_answers():
+def test_at_least_five_operator_mistakes_cause_damage_without_safety_checks() -> None:
+    if explain_unusable_cluster():
         pytest.skip("no cluster")
     assert len(BAD) >= 5, BAD

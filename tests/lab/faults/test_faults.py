@@ -28,11 +28,11 @@ KINDS = (
     Kind("pod-0-deleted", injectors=(injectors.delete_pod_0,), disturbs=True),
     Kind("pod-evicted", injectors=(injectors.evict,), disturbs=True),
     Kind("claim-terminating", injectors=(injectors.delete_claim,), spoils=True),
-    Kind("engine-hangs", injectors=(injectors.hang,)),
-    Kind("clock-ahead", clocks=("+10m",), injectors=(injectors.ahead,), smooth=True),
-    Kind("clock-behind", clocks=("-10m",), injectors=(injectors.behind,), smooth=True),
+    Kind("engine-hangs", injectors=(injectors.hang_engine_commands,)),
+    Kind("clock-ahead", clocks=("+10m",), injectors=(injectors.describe_clock_ahead,), smooth=True),
+    Kind("clock-behind", clocks=("-10m",), injectors=(injectors.describe_clock_behind,), smooth=True),
     Kind(
-        "clocks-apart", clocks=("-10m", "+10m"), injectors=(injectors.stick, injectors.unstick), smooth=True,
+        "clocks-apart", clocks=("-10m", "+10m"), injectors=(injectors.stall_decommission, injectors.resume_decommission), smooth=True,
         first={"max_runtime": "5"},
     ),
     Kind("whole-api-server", injectors=(injectors.restart_api_server,), whole=True),
@@ -65,7 +65,7 @@ class Beds:
         return self._bed
 
 
-def cells() -> Iterator[object]:
+def list_cases() -> Iterator[object]:
     """Yield every operation for each kind of fault. The state after one operation is the state before the next."""
     for kind in KINDS:
         for operation in OPERATIONS:
@@ -74,7 +74,7 @@ def cells() -> Iterator[object]:
             yield pytest.param(kind, operation, id=f"{kind.name}-{operation}", marks=marks)
 
 
-@pytest.mark.parametrize(("kind", "operation"), list(cells()))
+@pytest.mark.parametrize(("kind", "operation"), list(list_cases()))
 def test_requested_state_is_reached_despite_a_fault(beds: Beds, kind: Kind, operation: str) -> None:
     bed = beds.bed(fresh=operation == "deploy")
     complaints = bed.cell(kind, OPERATIONS[operation])

@@ -13,13 +13,13 @@ import pytest
 from _pytest.mark import ParameterSet
 
 from faults.figures import record
-from faults.misoperations import ROWS, SHAPES, Misoperation, Stage, cluster_answers
+from faults.misoperations import ROWS, SHAPES, Misoperation, Stage, explain_unusable_cluster
 
 
 @pytest.fixture(scope="module")
 def stage(request: pytest.FixtureRequest, tmp_path_factory: pytest.TempPathFactory) -> Iterator[Stage]:
     """Create the cluster for a group of rows."""
-    why = cluster_answers()
+    why = explain_unusable_cluster()
     if why:
         pytest.skip(why)
     mine = Stage(request.param, SHAPES[request.param], tmp_path_factory.mktemp(request.param))
@@ -29,7 +29,7 @@ def stage(request: pytest.FixtureRequest, tmp_path_factory: pytest.TempPathFacto
         mine.close()
 
 
-def _cases() -> list[ParameterSet]:
+def _list_cases() -> list[ParameterSet]:
     stages, cases = list(SHAPES), []
     for row in sorted(ROWS.values(), key=lambda row: stages.index(row.stage)):
         marks = [pytest.mark.xdist_group(row.stage)]
@@ -39,8 +39,8 @@ def _cases() -> list[ParameterSet]:
     return cases
 
 
-@pytest.mark.parametrize(("stage", "row"), _cases(), indirect=["stage"], scope="module")
-def test_misoperation_has_the_documented_result(stage: Stage, row: Misoperation) -> None:
+@pytest.mark.parametrize(("stage", "row"), _list_cases(), indirect=["stage"], scope="module")
+def test_operator_mistake_has_the_documented_outcome(stage: Stage, row: Misoperation) -> None:
     """Make one mistake and record the result."""
     found = stage.play(row)
     record(found)
@@ -49,5 +49,5 @@ def test_misoperation_has_the_documented_result(stage: Stage, row: Misoperation)
     assert found.held, f"{row.does}\nexpected  {found.expected}\nfound     {found.outcome}\nmessages:\n{said}"
 
 
-def test_matrix_has_at_least_45_misoperations() -> None:
+def test_at_least_45_operator_mistakes_are_tested() -> None:
     assert len(ROWS) >= 45

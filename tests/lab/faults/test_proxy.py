@@ -13,7 +13,7 @@ from pathlib import Path
 import pytest
 import yaml
 
-from faults.proxy import Action, CutStream, Delay, Proxy, Reply, Request, Reset, parse
+from faults.proxy import Action, CutStream, Delay, Proxy, Reply, Request, Reset, parse_request
 
 FRAMES = b"\x82\x06\x01hello\x82\x7e\x00\x80" + b"\x01" + b"x" * 127  # a short frame and one with a 16-bit length
 GOODBYE = b"\x88\x02\x03\xe8"
@@ -118,7 +118,7 @@ def proxy(config: Path) -> Iterator[Proxy]:
         yield mine
 
 
-def act(proxy: Proxy, action: Action) -> None:
+def apply_to_all_requests(proxy: Proxy, action: Action) -> None:
     proxy.on_request = lambda _request: action
 
 
@@ -141,7 +141,7 @@ def act(proxy: Proxy, action: Action) -> None:
 )
 def test_proxy_recognizes_the_object_and_kind_of_each_request(line: str, resource: str, name: str, sort: str) -> None:
     method, target = line.split(" ")
-    request = parse(1, method, target)
+    request = parse_request(1, method, target)
     assert (request.resource, request.name, request.sort) == (resource, name, sort)
     assert request.namespace == ("n" if "/namespaces/n/" in target else "")
 
@@ -161,7 +161,7 @@ def test_proxy_forwards_requests_and_answers_unchanged(proxy: Proxy, server: Ser
     assert told[:3] == [("answer", 200), ("relayed", 200), ("answer", 200)]
 
 
-def test_answer_is_relayed_only_after_the_hook_on_answer_returns(proxy: Proxy) -> None:
+def test_proxy_relays_an_answer_only_after_its_on_answer_hook_returns(proxy: Proxy) -> None:
     held = threading.Event()
     proxy.on_answer = lambda _request: (held.wait(10), None)[1]
     client = Client(proxy)
@@ -175,7 +175,7 @@ def test_answer_is_relayed_only_after_the_hook_on_answer_returns(proxy: Proxy) -
 
 
 def test_proxy_can_reply_instead_of_the_server(proxy: Proxy, server: Server) -> None:
-    act(proxy, Reply(429, "TooManyRequests", "later", (("Retry-After", "1"),)))
+    apply_to_all_requests(proxy, Reply(429, "TooManyRequests", "later", (("Retry-After", "1"),)))
     client = Client(proxy)
     for _twice in range(2):  # the connection stays open
         client.send("GET /version")
@@ -188,7 +188,7 @@ def test_proxy_can_reply_instead_of_the_server(proxy: Proxy, server: Server) -> 
 def test_proxy_resets_the_connection_before_or_after_the_request_is_sent(
     proxy: Proxy, server: Server, when: str, seen: int
 ) -> None:
-    act(proxy, Reset(when))  # type: ignore[arg-type]
+    apply_to_all_requests(proxy, Reset(when))  # type: ignore[arg-type]
     client = Client(proxy)
     client.send("GET /version")
     with pytest.raises(ConnectionResetError):
@@ -198,7 +198,7 @@ def test_proxy_resets_the_connection_before_or_after_the_request_is_sent(
 
 @pytest.mark.parametrize("when", ["before", "after"])
 def test_proxy_delays_an_answer_by_the_chosen_time(proxy: Proxy, server: Server, when: str) -> None:
-    act(proxy, Delay(0.4, when))  # type: ignore[arg-type]
+    apply_to_all_requests(proxy, Delay(0.4, when))  # type: ignore[arg-type]
     client = Client(proxy)
     began = time.monotonic()
     client.send("GET /version")
@@ -217,7 +217,7 @@ def test_watch_events_are_relayed_immediately(proxy: Proxy, server: Server) -> N
 @pytest.mark.parametrize("cut", [CutStream(after_bytes=3), CutStream(after_seconds=0.3)])
 @pytest.mark.parametrize(("target", "end"), [("?watch=1", b"two"), ("/p/exec?command=x", GOODBYE)])
 def test_proxy_cuts_off_a_stream(proxy: Proxy, cut: CutStream, target: str, end: bytes) -> None:
-    act(proxy, cut)
+    apply_to_all_requests(proxy, cut)
     client = Client(proxy)
     client.send(f"GET {PODS}{target}")
     assert client.read(b"\r\n\r\n")
@@ -225,7 +225,7 @@ def test_proxy_cuts_off_a_stream(proxy: Proxy, cut: CutStream, target: str, end:
         client.read(end)
 
 
-def test_exec_output_is_held_until_the_command_ends_and_input_is_relayed(proxy: Proxy, server: Server) -> None:
+def test_proxy_holds_back_exec_output_until_the_command_ends_but_relays_input(proxy: Proxy, server: Server) -> None:
     answered: list[Request] = []
     proxy.on_answer = answered.append
     client = Client(proxy)
@@ -251,7 +251,7 @@ def test_port_forward_data_is_relayed_immediately(proxy: Proxy) -> None:
 def test_proxy_can_drop_the_output_of_an_exec(proxy: Proxy, server: Server) -> None:
     answered: list[Request] = []
     proxy.on_answer = answered.append
-    act(proxy, Reset("after"))
+    apply_to_all_requests(proxy, Reset("after"))
     server.go_on.set()
     client = Client(proxy)
     client.send(f"GET {PODS}/p/exec?command=x", b"", "Upgrade: websocket")
@@ -262,12 +262,12 @@ def test_proxy_can_drop_the_output_of_an_exec(proxy: Proxy, server: Server) -> N
     assert len(answered) == 1, "the stream had ended at the server"
 
 
-def test_failed_hook_fails_the_test(config: Path) -> None:
-    def hook(_request: Request) -> None:
+def test_exception_in_a_proxy_hook_is_raised_when_the_proxy_closes(config: Path) -> None:
+    def failing_hook(_request: Request) -> None:
         raise ValueError("a defect of the test")
 
     with pytest.raises(ValueError, match="a defect of the test"), Proxy(config) as proxy:
-        proxy.on_answer = hook
+        proxy.on_answer = failing_hook
         client = Client(proxy)
         client.send("GET /version")
         with pytest.raises(ConnectionResetError):

@@ -42,27 +42,27 @@ def cluster(formed: Cluster) -> Iterator[Cluster]:
     formed.start(1, 2, 3)
     try:
         formed.await_ready(1, 2, 3)
-        until("the cluster serves", lambda: serves(formed), 40, 0.3)
+        until("the cluster serves", lambda: can_query(formed), 40, 0.3)
         yield formed
     finally:
         formed.kill(1, 2, 3)
 
 
-def keys(cluster: Cluster, at: int = 1, seconds: float = 30) -> list[int]:
+def read_keys(cluster: Cluster, at: int = 1, seconds: float = 30) -> list[int]:
     """Return the table's keys in their order."""
     return [int(row[0]) for row in cluster.sql("select id from t order by id", at=at, seconds=seconds)]
 
 
-def serves(cluster: Cluster, at: int = 1) -> bool:
+def can_query(cluster: Cluster, at: int = 1) -> bool:
     """Return whether a node answers a query on the table."""
     try:
-        keys(cluster, at, 5)
+        read_keys(cluster, at, 5)
     except ClusterError:
         return False
     return True
 
 
-def test_database_without_a_majority_acknowledges_nothing(cluster: Cluster) -> None:
+def test_database_without_a_majority_acknowledges_no_write(cluster: Cluster) -> None:
     """If two of three nodes are killed, reads and writes fail. When they are back, all acknowledged rows are there."""
     cluster.sql("insert into t values (1, 'before')")
     cluster.kill(2, 3)
@@ -71,10 +71,10 @@ def test_database_without_a_majority_acknowledges_nothing(cluster: Cluster) -> N
             cluster.sql(statement, seconds=6)
     cluster.start(2, 3)
     cluster.await_ready(2, 3)
-    until("the cluster serves", lambda: serves(cluster), 40, 0.5)
-    assert 1 in keys(cluster)
+    until("the cluster serves", lambda: can_query(cluster), 40, 0.5)
+    assert 1 in read_keys(cluster)
     cluster.sql("insert into t values (3, 'after')")
-    assert {1, 3} <= set(keys(cluster, at=2))
+    assert {1, 3} <= set(read_keys(cluster, at=2))
 
 
 def test_queries_fail_if_the_majority_of_stores_is_empty(cluster: Cluster) -> None:
@@ -89,17 +89,16 @@ def test_queries_fail_if_the_majority_of_stores_is_empty(cluster: Cluster) -> No
     cluster.start(2, 3)
     for number in (1, 2, 3):
         with pytest.raises(ClusterError):
-            keys(cluster, at=number, seconds=6)
+            read_keys(cluster, at=number, seconds=6)
     done = cluster.cli("init", at=1, seconds=6)
     assert done.returncode != 0
     assert "already been initialized" in done.stderr
 
 
-def test_outdated_node_does_not_answer_alone(cluster: Cluster) -> None:
-    """A node that has missed a write does not return the old value while it is alone."""
+def test_node_that_missed_a_write_answers_no_query_without_a_majority(cluster: Cluster) -> None:
     cluster.sql("insert into t values (1, 'old')")
     cluster.kill(3)
-    until("nodes 1 and 2 serve", lambda: serves(cluster), 30, 0.5)
+    until("nodes 1 and 2 serve", lambda: can_query(cluster), 30, 0.5)
     cluster.sql("update t set text = 'new' where id = 1")
     cluster.kill(1, 2)
     cluster.start(3)
@@ -107,22 +106,22 @@ def test_outdated_node_does_not_answer_alone(cluster: Cluster) -> None:
         cluster.sql("select text from t", at=3, seconds=6)
     cluster.start(1, 2)
     cluster.await_ready(1, 2)
-    until("the cluster serves", lambda: serves(cluster, 3), 40, 0.5)
+    until("the cluster serves", lambda: can_query(cluster, 3), 40, 0.5)
     assert cluster.sql("select text from t", at=3) == [["new"]]
 
 
-def test_paused_leader_returns_no_overwritten_values(cluster: Cluster) -> None:
+def test_leader_returns_no_stale_values_after_it_was_suspended(cluster: Cluster) -> None:
     """A node that was paused (SIGSTOP) while the others wrote does not return old values afterwards."""
     cluster.sql("insert into t values (1, 'old')")
     paused = cluster.nodes[1].process
     assert paused is not None
     paused.send_signal(signal.SIGSTOP)
     try:
-        until("nodes 2 and 3 serve", lambda: serves(cluster, 2), 40, 0.5)
+        until("nodes 2 and 3 serve", lambda: can_query(cluster, 2), 40, 0.5)
         cluster.sql("update t set text = 'new' where id = 1", at=2)
     finally:
         paused.send_signal(signal.SIGCONT)
-    until("node 1 serves again", lambda: serves(cluster, 1), 40, 0.2)
+    until("node 1 serves again", lambda: can_query(cluster, 1), 40, 0.2)
     assert cluster.sql("select text from t", at=1) == [["new"]]
 
 
@@ -142,11 +141,11 @@ def test_node_that_was_down_for_long_receives_all_rows(cluster: Cluster) -> None
     Then it becomes the leader.
     """
     cluster.kill(3)
-    until("nodes 1 and 2 serve", lambda: serves(cluster), 40, 0.5)
+    until("nodes 1 and 2 serve", lambda: can_query(cluster), 40, 0.5)
     cluster.sql("; ".join(f"insert into t values ({key}, 'missed')" for key in range(1, 1501)), seconds=120)
     cluster.start(3)
     cluster.await_ready(3)
     for leaving in (1, 2):  # a drained node gives its leases to nodes that have all rows
         assert cluster.cli("node", "drain", at=leaving, seconds=60).returncode == 0
     assert cluster.sql("select lease_holder from kwdb_internal.ranges where table_name = 't'", at=3) == [["3"]]
-    assert keys(cluster, at=3) == list(range(1, 1501))
+    assert read_keys(cluster, at=3) == list(range(1, 1501))

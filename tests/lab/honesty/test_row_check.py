@@ -12,11 +12,11 @@ from local.cluster import Cluster, until
 from workload import Options, Workload
 
 
-def whole(cluster: Cluster) -> None:
+def await_full_replication(cluster: Cluster) -> None:
     until("every range is whole", cluster.whole, 60, 0.5)
 
 
-def careless(cluster: Cluster) -> None:
+def empty_two_stores_at_once(cluster: Cluster) -> None:
     """Kill two nodes and empty their stores without decommissioning them. Start one of them again."""
     for number in (4, 3):
         cluster.kill(number)
@@ -24,7 +24,7 @@ def careless(cluster: Cluster) -> None:
     cluster.start(3)
 
 
-def careful(cluster: Cluster) -> None:
+def empty_two_stores_after_decommission(cluster: Cluster) -> None:
     """Decommission and empty two nodes, one after the other."""
     for number in (4, 3):
         done = cluster.cli("node", "decommission", str(number), "--wait=all", seconds=120)
@@ -33,24 +33,26 @@ def careful(cluster: Cluster) -> None:
         cluster.wipe(number)
         cluster.start(number)
         cluster.await_ready(number)
-        whole(cluster)
+        await_full_replication(cluster)
 
 
 @pytest.mark.thorough
-@pytest.mark.parametrize(("empty_two_stores", "loses"), [(careless, True), (careful, False)])
-def test_workload_finds_rows_lost_by_emptying_two_stores(
+@pytest.mark.parametrize(
+    ("empty_two_stores", "loses"), [(empty_two_stores_at_once, True), (empty_two_stores_after_decommission, False)]
+)
+def test_workload_detects_lost_rows_if_two_stores_are_emptied_without_a_decommission(
     kwbase: Path, tmp_path: Path, empty_two_stores: Callable[[Cluster], None], loses: bool
 ) -> None:
     with Cluster(kwbase, tmp_path / "data", env={"KWDB_LAB_MOVE_INTERVAL": "300ms"}) as cluster:
         cluster.form(1, 2, 3)
         cluster.start(4)
         cluster.await_ready(4)
-        whole(cluster)
+        await_full_replication(cluster)
         addresses = [cluster.nodes[number].sql for number in (1, 2)]
         load = Workload(Options(addresses, rate=200, statement_seconds=3, verify_seconds=10))
         load.start()
         assert load.await_rows(300, 60)
-        whole(cluster)
+        await_full_replication(cluster)
         empty_two_stores(cluster)
         load.phase("after")
         load.await_rows(300, 15)  # after a loss of rows, writes may no longer be possible

@@ -13,7 +13,7 @@ SERIES = "create table plant.{} (ts timestamptz not null, v int) tags (device in
 RANGES = "select table_name, start_pretty, end_pretty, replicas from kwdb_internal.ranges where table_name in ('few', 'later', 'many')"
 
 
-def test_tables_after_a_time_series_with_few_hash_points_share_its_range(kwbase: Path, tmp_path: Path) -> None:
+def test_tables_created_after_a_small_time_series_share_its_unreplicated_range(kwbase: Path, tmp_path: Path) -> None:
     """On a new cluster that range has only one replica, until kv.kvserver.ts_split_interval lets it be split."""
     with Cluster(kwbase, tmp_path) as cluster:
         cluster.form(1, 2, 3)

@@ -37,13 +37,13 @@ def served(root: Path, *more: str, **options: str) -> Iterator[dict[str, str]]:
         arguments = [program, "--port", address, "--access", "lab", "--secret", "lab-secret", *more]
         with subprocess.Popen(arguments, stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL) as server:
             try:
-                until("the S3 server answers", lambda: _answers(address), 30)
+                until("the S3 server answers", lambda: _is_answering(address), 30)
                 yield {"location": "s3://lab/backups", "s3_endpoint": f"http://{address}", **KEYS, **options}
             finally:
                 server.terminate()
 
 
-def _answers(address: str) -> bool:
+def _is_answering(address: str) -> bool:
     try:
         urllib.request.urlopen(f"http://{address}/", timeout=2).close()
     except urllib.error.HTTPError:

@@ -24,7 +24,7 @@ from typing import Any
 
 ENGINE_DIR = Path(__file__).resolve().parents[1] / "engine"
 PR_SET_PDEATHSIG = 1
-# These ports are below 32768, from where on Linux uses them for outgoing connections. All have five digits, because
+# These ports are below 32768, because Linux uses higher ones for outgoing connections. All have five digits, because
 # recorded tables would have other widths otherwise. 25006 is also a SQLSTATE in the records.
 PORT_RANGE = [port for port in range(20000, 32000) if port != 25006]
 
@@ -242,7 +242,7 @@ class Cluster:
                 command, capture_output=True, text=True, timeout=seconds, check=False, env={**os.environ, **self.env}
             )
         except subprocess.TimeoutExpired as cut:
-            return subprocess.CompletedProcess(command, 124, _text(cut.stdout), _text(cut.stderr))
+            return subprocess.CompletedProcess(command, 124, _decode(cut.stdout), _decode(cut.stderr))
 
     def sql(self, statement: str, at: int = 1, seconds: float = 30) -> list[list[str]]:
         """Run a query by the command line and return its rows as texts. Raise ClusterError if it fails."""
@@ -280,5 +280,5 @@ class Cluster:
         return bool(rows) and all(len(live & set(row[1].strip('"{}').split(","))) >= 3 for row in rows)
 
 
-def _text(data: bytes | str | None) -> str:
+def _decode(data: bytes | str | None) -> str:
     return data.decode() if isinstance(data, bytes) else data or ""

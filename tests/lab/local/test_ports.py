@@ -33,7 +33,7 @@ def test_reserved_port_is_not_given_to_another_cluster(monkeypatch: pytest.Monke
         assert three.port() in one.held
 
 
-def test_one_server_can_listen_on_a_reserved_port(tmp_path: Path) -> None:
+def test_only_one_server_can_listen_on_a_reserved_port(tmp_path: Path) -> None:
     """A server that uses SO_REUSEADDR, as in Go and C++, can listen on a reserved port. A second one cannot."""
     with Cluster(Path("kwbase"), tmp_path) as cluster:
         address = ("127.0.0.1", cluster.port())

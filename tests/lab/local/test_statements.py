@@ -62,17 +62,17 @@ PARTS = (
 )
 
 
-def scripts(seed: int, count: int) -> list[str]:
+def generate_scripts(seed: int, count: int) -> list[str]:
     draw = random.Random(seed)
     return [draw.choice(("", " ", "\n")).join(draw.choices(PARTS, k=draw.randrange(1, 30))) for _ in range(count)]
 
 
 @pytest.mark.parametrize(("seed", "count"), [(1, 5_000), pytest.param(2, 200_000, marks=pytest.mark.thorough)])
-def test_scripts_are_split_at_the_same_places_as_by_the_engine(seed: int, count: int) -> None:
+def test_sql_scripts_are_split_into_the_same_statements_as_by_the_database(seed: int, count: int) -> None:
     sys.path.insert(0, str(ROOT / "plugins/module_utils/_sql"))
     import statements as reader  # this works because the file does not import others of the collection
 
-    given = scripts(seed, count)
+    given = generate_scripts(seed, count)
     done = subprocess.run(
         ["go", "run", "./statements"], cwd=ROOT / "tests/lab/engine", input=json.dumps(given), capture_output=True, text=True, check=True,
     )  # fmt: skip

@@ -22,7 +22,7 @@ REPO = Path(__file__).resolve().parents[3]
 NAMESPACE, NAME = "db", "orders"
 
 
-def _load() -> ModuleType:
+def _import_monitoring() -> ModuleType:
     """Import the collection's monitoring.py without the rest of the collection."""
     path = REPO / "plugins/module_utils/_cluster/spec/monitoring.py"
     spec = importlib.util.spec_from_file_location("_monitoring", path)
@@ -33,7 +33,7 @@ def _load() -> ModuleType:
     return module
 
 
-monitoring = _load()
+monitoring = _import_monitoring()
 
 
 def target_labels(instance: str) -> dict[str, str]:
@@ -89,7 +89,7 @@ class Prometheus:
             stderr=subprocess.STDOUT,
             preexec_fn=die_with_parent,
         )
-        until(f"Prometheus is ready, see {self.directory}/log", self._ready)
+        until(f"Prometheus is ready, see {self.directory}/log", self._is_ready)
         return self
 
     def __exit__(self, *exc: object) -> None:
@@ -98,7 +98,7 @@ class Prometheus:
         self._log.close()
         self._held.close()
 
-    def _ready(self) -> bool:
+    def _is_ready(self) -> bool:
         try:
             with urllib.request.urlopen(f"http://{self.address}/-/ready", timeout=3) as answer:
                 return bool(answer.status == 200)

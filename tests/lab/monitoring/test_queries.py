@@ -44,7 +44,7 @@ def test_every_dashboard_panel_has_data(prometheus: Prometheus, title: str, text
 
 
 @pytest.mark.parametrize("alert", monitoring.ALERTS, ids=lambda alert: alert.name)
-def test_every_series_that_an_alert_uses_exists(prometheus: Prometheus, alert: Any) -> None:
+def test_database_exports_every_metric_that_an_alert_uses(prometheus: Prometheus, alert: Any) -> None:
     rules = {item["name"]: item for item in prometheus.ask("rules")["groups"][0]["rules"]}
     rule = rules[alert.name]
     assert rule["health"] != "err" and rule["state"] != "firing", rule

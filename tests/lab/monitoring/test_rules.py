@@ -36,7 +36,7 @@ HEALTHY: dict[str, Any] = {
 CLUSTER = {"namespace": NAMESPACE, "app_kubernetes_io_instance": NAME}
 
 
-def of(pod: str, **more: str) -> dict[str, str]:
+def pod_labels(pod: str, **more: str) -> dict[str, str]:
     return {**target_labels(pod), **more}
 
 
@@ -112,20 +112,20 @@ SCENARIOS = {
     "a node that is killed every 21 minutes": Scenario(
         {("sys_uptime", PODS[1]): " ".join(["0+60x20"] * 10)},
         90,
-        {"KaiwuDBNodeRestarts": (of(PODS[1]), "orders-1 of orders in db: restarted 4 times within six hours")},
+        {"KaiwuDBNodeRestarts": (pod_labels(PODS[1]), "orders-1 of orders in db: restarted 4 times within six hours")},
         83,
     ),
     "an upgrade, and two changes of options on the same day": Scenario({"sys_uptime": " ".join(["0+60x60"] * 4)}, 200),
     "little room": Scenario(
         {("capacity_available", PODS[1]): 50 * GB},
         6,
-        {"KaiwuDBDiskAlmostFull": (of(PODS[1]), "orders-1 of orders in db: 5% of the disk is free")},
+        {"KaiwuDBDiskAlmostFull": (pod_labels(PODS[1]), "orders-1 of orders in db: 5% of the disk is free")},
         4,
     ),
     "a disk that is full in three days": Scenario(
         {("capacity_available", PODS[1]): f"{400 * GB}x99 {400 * GB}-{GB // 10}x480"},
         420,
-        {"KaiwuDBDiskFillsUp": (of(PODS[1]), "orders-1 of orders in db: the disk is full in 2d 21h 0m 0s")},
+        {"KaiwuDBDiskFillsUp": (pod_labels(PODS[1]), "orders-1 of orders in db: the disk is full in 2d 21h 0m 0s")},
         390,
     ),
     "an import into an empty cluster": Scenario({"capacity_available": f"{950 * GB}-{GB}x300"}, 300),
@@ -141,7 +141,7 @@ SCENARIOS = {
     "a clock that is behind": Scenario(
         {("clock_offset_meannanos", PODS[0]): -250_000_000},
         6,
-        {"KaiwuDBClocksApart": (of(PODS[0]), "orders-0 of orders in db: its clock is 250ms from the others")},
+        {"KaiwuDBClocksApart": (pod_labels(PODS[0]), "orders-0 of orders in db: its clock is 250ms from the others")},
         4,
     ),
     "a certificate near its end": Scenario(
@@ -224,11 +224,11 @@ SCENARIOS = {
 }
 
 
-def text(labels: dict[str, str]) -> str:
+def format_labels(labels: dict[str, str]) -> str:
     return "{" + ",".join(f'{name}="{value}"' for name, value in labels.items()) + "}"
 
 
-def series(scenario: Scenario) -> list[dict[str, str]]:
+def build_series(scenario: Scenario) -> list[dict[str, str]]:
     """Return the series for promtool: those of the cluster, and of another cluster of the same name in a different
     namespace.
     """
@@ -241,14 +241,18 @@ def series(scenario: Scenario) -> list[dict[str, str]]:
         about = {"namespace": NAMESPACE, "cronjob": f"{NAME}-backups"}
         if metric == "kube_cronjob_annotations":
             about["annotation_kaiwudb_kubernetes_excerpt"] = "some"
-        found[f"{metric}{text(about)}"] = value
+        found[f"{metric}{format_labels(about)}"] = value
     for pod in PODS:
         for metric, healthy in HEALTHY.items():
-            found[f"{metric}{text(of(pod))}"] = scenario.changes.get(
+            found[f"{metric}{format_labels(pod_labels(pod))}"] = scenario.changes.get(
                 (metric, pod), scenario.changes.get(metric, healthy)
             )
-    theirs = {**of(PODS[0]), "namespace": "other"}
-    found |= {f"up{text(theirs)}": 1, f"liveness_livenodes{text(theirs)}": 3, f"ranges_unavailable{text(theirs)}": 9}
+    theirs = {**pod_labels(PODS[0]), "namespace": "other"}
+    found |= {
+        f"up{format_labels(theirs)}": 1,
+        f"liveness_livenodes{format_labels(theirs)}": 3,
+        f"ranges_unavailable{format_labels(theirs)}": 9,
+    }
     return [
         {"series": name, "values": values if isinstance(values, str) else f"{values}x{max(600, scenario.minutes)}"}
         for name, values in found.items()
@@ -256,7 +260,7 @@ def series(scenario: Scenario) -> list[dict[str, str]]:
     ]
 
 
-def expected(scenario: Scenario) -> list[dict[str, Any]]:
+def build_alert_tests(scenario: Scenario) -> list[dict[str, Any]]:
     tests = []
     for alert in monitoring.ALERTS:
         fired = []
@@ -270,7 +274,9 @@ def expected(scenario: Scenario) -> list[dict[str, Any]]:
     return tests
 
 
-def play(directory: Path, rules: dict[str, Any], played: list[dict[str, str]], tests: list[dict[str, Any]]) -> None:
+def run_promtool(
+    directory: Path, rules: dict[str, Any], played: list[dict[str, str]], tests: list[dict[str, Any]]
+) -> None:
     """Test the rules with promtool."""
     test = {"interval": "1m", "input_series": played, "alert_rule_test": tests}
     whole = {"rule_files": ["rules.yml"], "evaluation_interval": "1m", "tests": [test]}
@@ -283,24 +289,33 @@ def play(directory: Path, rules: dict[str, Any], played: list[dict[str, str]], t
 
 
 @pytest.mark.parametrize("name", SCENARIOS)
-def test_exactly_the_expected_alerts_fire(name: str, tmp_path: Path) -> None:
-    play(tmp_path, monitoring.build_alert_rules(NAMESPACE, NAME), series(SCENARIOS[name]), expected(SCENARIOS[name]))
+def test_each_scenario_fires_exactly_the_expected_alerts(name: str, tmp_path: Path) -> None:
+    run_promtool(
+        tmp_path,
+        monitoring.build_alert_rules(NAMESPACE, NAME),
+        build_series(SCENARIOS[name]),
+        build_alert_tests(SCENARIOS[name]),
+    )
 
 
-def test_every_alert_fires_in_a_scenario() -> None:
+def test_every_alert_is_covered_by_a_test_scenario() -> None:
     fired = {name for scenario in SCENARIOS.values() for name in scenario.fires}
     assert fired == {alert.name for alert in monitoring.ALERTS}
 
 
-def test_rules_for_all_clusters_name_the_affected_one(tmp_path: Path) -> None:
+def test_alert_from_the_shared_rule_file_names_the_affected_cluster(tmp_path: Path) -> None:
     """Without the Prometheus Operator there is one rule file for all clusters.
 
     An alert says which cluster it is about.
     """
     healthy, name = SCENARIOS["healthy"], "KaiwuDBRangesUnavailable"
     theirs = ({**CLUSTER, "namespace": "other"}, "orders in other: 9 ranges have lost their majority")
-    fired = [item for item in expected(replace(healthy, minutes=2, fires={name: theirs})) if item["alertname"] == name]
-    play(tmp_path, monitoring.build_alert_rules(), series(healthy), fired)
+    fired = [
+        item
+        for item in build_alert_tests(replace(healthy, minutes=2, fires={name: theirs}))
+        if item["alertname"] == name
+    ]
+    run_promtool(tmp_path, monitoring.build_alert_rules(), build_series(healthy), fired)
 
 
 def test_alerts_distinguish_kubernetes_clusters_in_one_prometheus(tmp_path: Path) -> None:
@@ -312,8 +327,9 @@ def test_alerts_distinguish_kubernetes_clusters_in_one_prometheus(tmp_path: Path
     found = []
     for kubernetes, scenario in (("beijing", SCENARIOS["healthy"]), ("jinan", SCENARIOS[missing])):
         found += [
-            {**item, "series": item["series"].replace("{", f'{{cluster="{kubernetes}",')} for item in series(scenario)
+            {**item, "series": item["series"].replace("{", f'{{cluster="{kubernetes}",')}
+            for item in build_series(scenario)
         ]
     theirs = ({**CLUSTER, "cluster": "jinan"}, "orders in db of jinan: 1 nodes are down")
-    fired = [item for item in expected(Scenario({}, 6, {name: theirs})) if item["alertname"] == name]
-    play(tmp_path, monitoring.build_alert_rules(NAMESPACE, NAME), found, fired)
+    fired = [item for item in build_alert_tests(Scenario({}, 6, {name: theirs})) if item["alertname"] == name]
+    run_promtool(tmp_path, monitoring.build_alert_rules(NAMESPACE, NAME), found, fired)

@@ -18,7 +18,7 @@ from workload.control import Control, ask
 from workload.run import Options, Workload
 
 
-def parser() -> argparse.ArgumentParser:
+def build_parser() -> argparse.ArgumentParser:
     top = argparse.ArgumentParser(prog="workload", description=sys.modules["workload"].__doc__)
     commands = top.add_subparsers(dest="command", required=True)
     run = commands.add_parser("run", help="write and read until stopped, then look for every acknowledged row")
@@ -39,15 +39,15 @@ def parser() -> argparse.ArgumentParser:
 
 def main(arguments: list[str] | None = None) -> int:
     """Return 0 if all rows were found, 1 if rows were lost or wrong, and 2 if the workload could not run."""
-    given = parser().parse_args(arguments)
+    given = build_parser().parse_args(arguments)
     try:
-        return run(given) if given.command == "run" else control(given)
+        return run_workload(given) if given.command == "run" else control_workload(given)
     except (psycopg.Error, OSError) as error:
         print(f"workload: {error}", file=sys.stderr)
         return 2
 
 
-def run(given: argparse.Namespace) -> int:
+def run_workload(given: argparse.Namespace) -> int:
     """Run the command `run`."""
     limits = {name: getattr(given, name) for name in ("setup_seconds", "verify_seconds", "max_seconds")}
     workload = Workload(Options(given.address, phase=given.phase, **limits))
@@ -65,7 +65,7 @@ def run(given: argparse.Namespace) -> int:
     return summary.exit_code
 
 
-def control(given: argparse.Namespace) -> int:
+def control_workload(given: argparse.Namespace) -> int:
     """Run the commands `phase`, `status` and `stop`."""
     request = {"command": given.command} | ({"name": given.name} if given.command == "phase" else {})
     answer = ask(given.control, request)

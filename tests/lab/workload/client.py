@@ -104,7 +104,7 @@ class Session:
         return psycopg.connect(address, autocommit=True, connect_timeout=timeout, prepare_threshold=None)
 
 
-def explain(error: Exception) -> str:
+def describe_error(error: Exception) -> str:
     """Return the first line of an error's message."""
     text = str(error).strip() or type(error).__name__
     return text.splitlines()[0][:160]

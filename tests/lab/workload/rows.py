@@ -62,7 +62,7 @@ def schema(tables: int) -> list[str]:
     ]
 
 
-def measured(row: Row) -> tuple[str, str]:
+def device_and_time_of(row: Row) -> tuple[str, str]:
     """Return a time series row's device, which is a worker, and its time."""
     device, _, number = row.key.rpartition("-")
     moment = datetime(2026, 1, 1, tzinfo=timezone.utc) + timedelta(milliseconds=int(number))
@@ -70,7 +70,7 @@ def measured(row: Row) -> tuple[str, str]:
 
 
 def upsert(row: Row) -> tuple[str, tuple[str, ...]]:
-    """Return an upsert, because a retry may meet the row that its first attempt wrote without hearing of it.
+    """Return an upsert, because the first attempt may have written the row although the client got no answer.
 
     A time series keeps one row for each device and time, so there an insert does the same.
     """
@@ -78,7 +78,7 @@ def upsert(row: Row) -> tuple[str, tuple[str, ...]]:
         statement = (
             f"insert into {table_name(row.table)} (id, payload, checksum, device, ts) values (%s, %s, %s, %s, %s)"
         )
-        return statement, (row.key, row.payload, row.checksum, *measured(row))
+        return statement, (row.key, row.payload, row.checksum, *device_and_time_of(row))
     statement = f"upsert into {table_name(row.table)} (id, payload, checksum) values (%s, %s, %s)"
     return statement, (row.key, row.payload, row.checksum)
 
@@ -87,7 +87,7 @@ def select_one(row: Row) -> tuple[str, tuple[str, ...]]:
     """Return the query for a row."""
     query = f"select id, payload, checksum from {table_name(row.table)} where id = %s"
     if is_series(row.table):
-        return f"{query} and device = %s and ts = %s", (row.key, *measured(row))
+        return f"{query} and device = %s and ts = %s", (row.key, *device_and_time_of(row))
     return query, (row.key,)
 
 
@@ -96,7 +96,7 @@ def select_all(table: int) -> str:
     return f"select id, payload, checksum from {table_name(table)}"
 
 
-def sound(found: tuple[str, str, str], expected: str) -> bool:
+def is_intact(found: tuple[str, str, str], expected: str) -> bool:
     """Return whether a row from the database has the expected checksum and a payload that matches it."""
     key, payload, stored = found
     return stored == expected == checksum(key, payload)

@@ -16,7 +16,7 @@ from typing import IO
 import psycopg
 
 from workload import rows
-from workload.client import Rows, Session, Watchdog, explain
+from workload.client import Rows, Session, Watchdog, describe_error
 from workload.stats import Phase, Recorder
 
 
@@ -91,7 +91,7 @@ class Summary:
 
     def lines(self) -> list[str]:
         """Return the summary as text: one line for each phase, and one for the rows."""
-        return [*map(line, self.phases), rows_line(self.rows)]
+        return [*map(format_phase, self.phases), format_search_result(self.rows)]
 
 
 class Workload:
@@ -113,7 +113,7 @@ class Workload:
 
     def start(self) -> None:
         """Create the tables and start the threads. Raise psycopg.Error if that takes longer than setup_seconds."""
-        patient(
+        execute_with_retries(
             self._session(self.options.addresses, self.options.statement_seconds, self._watchdog),
             rows.schema(self.options.tables),
             self.options.setup_seconds,
@@ -161,7 +161,7 @@ class Workload:
             expected = list(self._acknowledged)
         session = self._session(self.options.addresses, self.options.statement_seconds, self._watchdog)
         triples = ((row.table, row.key, row.checksum) for row in expected)
-        found = search(triples, session, self.options.verify_seconds)
+        found = search_rows(triples, session, self.options.verify_seconds)
         self._watchdog.close()
         return Summary(self.run, phases, found)
 
@@ -194,7 +194,7 @@ class Workload:
         session.drop()
 
     def _write(self, session: Session, row: rows.Row) -> bool:
-        if self._attempts(session, *rows.upsert(row)) is None:
+        if self._execute_with_one_retry(session, *rows.upsert(row)) is None:
             return False
         now = time.monotonic()
         with self._lock:
@@ -205,22 +205,22 @@ class Workload:
         return True
 
     def _read(self, session: Session, row: rows.Row) -> None:
-        answer = self._attempts(session, *rows.select_one(row))
+        answer = self._execute_with_one_retry(session, *rows.select_one(row))
         if answer is not None:
-            good = len(answer) == 1 and rows.sound(answer[0], row.checksum)  # type: ignore[arg-type]
+            good = len(answer) == 1 and rows.is_intact(answer[0], row.checksum)  # type: ignore[arg-type]
             self._recorder.read(None if good else row.key)
 
-    def _attempts(self, session: Session, statement: str, arguments: tuple[str, ...]) -> Rows | None:
+    def _execute_with_one_retry(self, session: Session, statement: str, arguments: tuple[str, ...]) -> Rows | None:
         """Run a statement, and retry it once on a new connection. Return None if both attempts fail."""
         for retry in (False, True):
             try:
                 return session.execute(statement, arguments)
             except psycopg.Error as error:
-                self._recorder.failed(explain(error), retry=retry)
+                self._recorder.failed(describe_error(error), retry=retry)
         return None
 
 
-def patient(session: Session, statements: Iterable[str], seconds: float) -> None:
+def execute_with_retries(session: Session, statements: Iterable[str], seconds: float) -> None:
     """Run statements and retry each until it succeeds, for at most `seconds` in total."""
     end = time.monotonic() + seconds
     for statement in statements:
@@ -234,7 +234,7 @@ def patient(session: Session, statements: Iterable[str], seconds: float) -> None
                 time.sleep(0.5)
 
 
-def search(expected: Iterable[tuple[int, str, str]], session: Session, seconds: float) -> Found:
+def search_rows(expected: Iterable[tuple[int, str, str]], session: Session, seconds: float) -> Found:
     """Read all tables that have acknowledged rows, and compare them with the expected (table, key, checksum).
 
     Tables that cannot be read are retried until `seconds` are over. Each is tried at least once.
@@ -247,9 +247,9 @@ def search(expected: Iterable[tuple[int, str, str]], session: Session, seconds: 
     while pending:
         for table, wanted in list(pending.items()):
             try:
-                compare(wanted, session.execute(rows.select_all(table)), found)
+                compare_rows(wanted, session.execute(rows.select_all(table)), found)
             except psycopg.Error as error:
-                found.unreadable[rows.table_name(table)] = explain(error)
+                found.unreadable[rows.table_name(table)] = describe_error(error)
             else:
                 found.unreadable.pop(rows.table_name(table), None)
                 del pending[table]
@@ -261,13 +261,13 @@ def search(expected: Iterable[tuple[int, str, str]], session: Session, seconds: 
     return found
 
 
-def compare(wanted: dict[str, str], answer: Rows, found: Found) -> None:
+def compare_rows(wanted: dict[str, str], answer: Rows, found: Found) -> None:
     """Count the rows of a table that are correct, wrong or missing. `wanted` has the checksums by key."""
     there = {str(row[0]): row for row in answer}
     for key, checksum in wanted.items():
         if key not in there:
             found.missing.append(key)
-        elif rows.sound(there[key], checksum):  # type: ignore[arg-type]
+        elif rows.is_intact(there[key], checksum):  # type: ignore[arg-type]
             found.sound += 1
         else:
             found.wrong.append(key)
@@ -279,12 +279,12 @@ def verify_ledger(ledger: Path, options: Options) -> Found:
     try:
         with ledger.open(encoding="utf-8") as lines:
             session = Session(options.addresses, options.statement_seconds, watchdog)
-            return search((tuple(json.loads(text)) for text in lines), session, options.verify_seconds)
+            return search_rows((tuple(json.loads(text)) for text in lines), session, options.verify_seconds)
     finally:
         watchdog.close()
 
 
-def line(phase: Phase) -> str:
+def format_phase(phase: Phase) -> str:
     """Format a phase as one line."""
     figures = phase.as_dict(phase.ended or phase.began)
     return (
@@ -294,7 +294,7 @@ def line(phase: Phase) -> str:
     )
 
 
-def rows_line(found: Found) -> str:
+def format_search_result(found: Found) -> str:
     """Format the result of the final search as one line."""
     return (
         f"rows acknowledged {found.acknowledged}   found sound {found.sound}   lost {found.lost} (missing "

@@ -55,7 +55,7 @@ class Database:
         return [kept[arguments[0]]] if arguments and arguments[0] in kept else [] if arguments else list(kept.values())
 
 
-def drive(database: Database, between: Callable[[], None] = lambda: None, **options: object) -> Summary:
+def run_two_phases(database: Database, between: Callable[[], None] = lambda: None, **options: object) -> Summary:
     """Run the workload for two short phases. `between` is called after the last write and before the search."""
     settings = {"rate": 2000.0, "read_share": 0.0, "verify_seconds": 0.5} | options
     workload = Workload(Options(["nowhere"], **settings), database.session)  # type: ignore[arg-type]
@@ -72,7 +72,7 @@ def drive(database: Database, between: Callable[[], None] = lambda: None, **opti
 def test_workload_finds_no_lost_rows_in_a_healthy_database() -> None:
     """Every acknowledged row is found; both phases are reported; the rows are spread over all tables."""
     database = Database()
-    summary = drive(database, read_share=0.3)
+    summary = run_two_phases(database, read_share=0.3)
     assert summary.exit_code == 0
     assert [phase.name for phase in summary.phases] == ["start", "second"]
     assert summary.rows.sound == summary.rows.acknowledged == sum(map(len, database.tables.values())) >= 200
@@ -81,24 +81,23 @@ def test_workload_finds_no_lost_rows_in_a_healthy_database() -> None:
 
 
 def test_missing_and_damaged_rows_count_as_lost() -> None:
-    """One row forgotten, one with another payload, one under another's key: three lost, exit code 1."""
+    """One row is deleted, one has a wrong payload, and one has the content of another key. All three count as lost."""
     database = Database()
 
-    def damage() -> None:
+    def damage_three_rows() -> None:
         first, second, third = (next(iter(table.items())) for table in list(database.tables.values())[:3])
         database.tables[list(database.tables)[0]].pop(first[0])
         database.tables[list(database.tables)[1]][second[0]] = (second[0], "other", second[1][2])
         database.tables[list(database.tables)[2]][third[0]] = (third[0], *second[1][1:])
 
-    summary = drive(database, damage)
+    summary = run_two_phases(database, damage_three_rows)
     assert (len(summary.rows.missing), len(summary.rows.wrong), summary.rows.lost) == (1, 2, 3)
     assert summary.exit_code == 1
 
 
 def test_rows_of_an_unreadable_table_count_as_lost() -> None:
-    """All rows of a table that cannot be read count as lost."""
     database = Database()
-    summary = drive(database, lambda: database.unreadable.add("workload.t03"))
+    summary = run_two_phases(database, lambda: database.unreadable.add("workload.t03"))
     assert summary.rows.unreadable_rows == len(database.tables["workload.t03"]) > 0
     assert (list(summary.rows.unreadable), summary.exit_code) == (["workload.t03"], 1)
 
@@ -108,7 +107,7 @@ def test_failed_attempts_and_retries_are_counted_separately() -> None:
     database = Database()
     numbers = iter(range(10**9))
     database.fail = lambda: next(numbers) % 10 == 0
-    summary = drive(database, connections=1, verify_seconds=30.0)
+    summary = run_two_phases(database, connections=1, verify_seconds=30.0)
     assert sum(phase.first_attempts_failed for phase in summary.phases) >= 10
     assert sum(phase.retries_failed for phase in summary.phases) == 0
 
@@ -118,13 +117,13 @@ def test_write_that_failed_twice_does_not_count_as_acknowledged() -> None:
     database = Database()
     numbers = iter(range(10**9))
     database.fail = lambda: next(numbers) % 10 in (0, 1)
-    summary = drive(database, lambda: setattr(database, "fail", lambda: False), connections=1)
+    summary = run_two_phases(database, lambda: setattr(database, "fail", lambda: False), connections=1)
     assert sum(phase.retries_failed for phase in summary.phases) > 0
     assert summary.rows.lost == 0
     assert summary.rows.acknowledged == sum(phase.acknowledged for phase in summary.phases)
 
 
-def test_gap_between_writes_can_extend_over_two_phases() -> None:
+def test_write_outage_that_spans_two_phases_is_counted_in_both() -> None:
     """A gap counts in the phase in which it begins, and with its whole length in the phase in which it ends."""
     recorder = Recorder("first", 0.0)
     recorder.acknowledged(1.0)
@@ -137,7 +136,7 @@ def test_gap_between_writes_can_extend_over_two_phases() -> None:
     ]  # fmt: skip
 
 
-def test_control_socket_switches_phases(tmp_path: Path) -> None:
+def test_phase_command_starts_a_new_workload_phase(tmp_path: Path) -> None:
     """`phase` returns the figures of the previous phase. An unknown command is an error."""
     workload = Workload(Options(["nowhere"], rate=2000.0, ledger=tmp_path / "ledger"), Database().session)  # type: ignore[arg-type]
     control = Control(workload, tmp_path / "socket")
@@ -155,7 +154,6 @@ def test_control_socket_switches_phases(tmp_path: Path) -> None:
 
 
 def test_statement_on_a_server_that_does_not_answer_ends_after_its_timeout() -> None:
-    """If a server accepts the connection but does not answer, the statement ends after its timeout."""
     watchdog = Watchdog()
     with socket.create_server(("127.0.0.1", 0)) as server:
         threading.Thread(target=lambda: accept_and_hang(server), daemon=True).start()

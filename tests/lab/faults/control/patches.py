@@ -48,7 +48,7 @@ PATCHES = {
 }  # fmt: skip
 
 
-def without(guards: Iterable[str], source: Path, place: Path) -> Path:
+def copy_without_guards(guards: Iterable[str], source: Path, place: Path) -> Path:
     """Copy the collection without these guards and return the new collections path.
 
     Raise LookupError if a function does not exist.

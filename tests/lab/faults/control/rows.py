@@ -11,12 +11,12 @@ from dataclasses import dataclass
 
 from kindlab import CRASH_IMAGE, UPGRADE_IMAGE, Result, kubectl, until
 
-from faults.misoperations.destroying import THREE, loses_its_disk, phase
+from faults.misoperations.destroying import THREE, read_pod_phase, restart_with_empty_store
 from faults.misoperations.stage import NAME, Shape, Stage
 from workload.run import verify_ledger
 
 
-def _nothing(stage: Stage) -> None:
+def _do_nothing(stage: Stage) -> None:
     """Leave the cluster as it is."""
 
 
@@ -40,73 +40,73 @@ class Control:
     expected: tuple[str, ...]
     asked: str
     asks: Callable[[Stage], Result]
-    prepare: Callable[[Stage], None] = _nothing
+    prepare: Callable[[Stage], None] = _do_nothing
     shape: Shape = THREE
     again: bool = False
     silent: bool = False
 
 
-def _asks(cluster: str = NAME, **options: str | list[str] | None) -> Callable[[Stage], Result]:
+def _build_request(cluster: str = NAME, **options: str | list[str] | None) -> Callable[[Stage], Result]:
     return lambda stage: stage.asks(cluster, wait_timeout="60", stall_timeout="20", **options)
 
 
-def _one_dead(stage: Stage) -> None:
-    stage.breaks(1)
+def _kill_one_node(stage: Stage) -> None:
+    stage.stop_node(1)
 
 
-def _volume_kept(stage: Stage) -> None:
+def _scale_in_and_keep_volume(stage: Stage) -> None:
     stage.place.good(NAME, replicas=str(stage.shape.nodes - 1), volumes="retain")
 
 
-def _pod_0_alone_and_empty(stage: Stage) -> None:
-    loses_its_disk(stage, 0, others=(2, 1))
-    until("pod 0 runs on its empty store", lambda: phase(stage, 0) == "Running", 60)
+def _restart_pod_0_alone_and_empty(stage: Stage) -> None:
+    restart_with_empty_store(stage, 0, others=(2, 1))
+    until("pod 0 runs on its empty store", lambda: read_pod_phase(stage, 0) == "Running", 60)
 
 
 def _initialise(stage: Stage) -> Result:
     return stage.asks(operations=["create", "initialize"], wait_timeout="25")
 
 
-def _two_at_once(stage: Stage) -> Result:
+def _start_two_runs(stage: Stage) -> Result:
     first = stage.begins(replicas=str(stage.shape.nodes - 2))
     second = stage.begins(image=UPGRADE_IMAGE, wait_timeout="60")
     stage.ends(first)
     return stage.ends(second)
 
 
-def _foreign_service(stage: Stage) -> None:
+def _create_foreign_service(stage: Stage) -> None:
     kubectl("--namespace", stage.place.namespace, "create", "service", "clusterip", "foreign-public", "--tcp=80")
 
 
 ROWS = (
     Control("scale-in-with-a-dead-node", "Two nodes fewer while one is dead.", ("gates", "decommission"), ("refused: nodes_live",),
-            "3 nodes of 3.2.1", _asks(replicas="3"), _one_dead, Shape(5)),
+            "3 nodes of 3.2.1", _build_request(replicas="3"), _kill_one_node, Shape(5)),
     Control("scale-in-with-a-dead-node-gates-only", "The same; decommission itself is left in.", ("gates",), ("refused: nodes_live",),
-            "3 nodes of 3.2.1", _asks(replicas="3"), _one_dead, Shape(5)),
+            "3 nodes of 3.2.1", _build_request(replicas="3"), _kill_one_node, Shape(5)),
     Control("scale-in-without-decommission", "Two nodes fewer, their volumes wiped.", ("gates", "decommission"), ("done",),
-            "3 nodes of 3.2.1", _asks(replicas="3"), shape=Shape(5), again=True),
+            "3 nodes of 3.2.1", _build_request(replicas="3"), shape=Shape(5), again=True),
     Control("below-the-replication-factor", "Three nodes to one.", ("gates", "count", "decommission"), ("refused: invalid_option",),
-            "1 nodes of 3.2.1", _asks(replicas="1")),
+            "1 nodes of 3.2.1", _build_request(replicas="1")),
     Control("below-the-replication-factor-decommissioned", "Three nodes to two, decommission left in.", ("gates", "count"),
-            ("refused: invalid_option",), "2 nodes of 3.2.1", _asks(replicas="2")),
+            ("refused: invalid_option",), "2 nodes of 3.2.1", _build_request(replicas="2")),
     Control("upgrade-with-a-dead-node", "A release that does not start, while one of three is dead.", ("gates",), ("refused: nodes_live",),
-            "3 nodes of 3.2.3-crash", _asks(image=CRASH_IMAGE), _one_dead),
+            "3 nodes of 3.2.3-crash", _build_request(image=CRASH_IMAGE), _kill_one_node),
     Control("a-retired-store-comes-back", "Grow onto the volume of the node that left.", ("retired",), ("refused: store_retired",),
-            "4 nodes of 3.2.1", _asks(replicas="4", volumes="retain"), _volume_kept, Shape(4)),
+            "4 nodes of 3.2.1", _build_request(replicas="4", volumes="retain"), _scale_in_and_keep_volume, Shape(4)),
     Control("initialise-on-an-emptied-pod-0", "Pod 0's store is empty and the others are dead: initialise.", ("memory",),
-            ("stopped: timeout", "refused: timeout", "refused: never_initialised"), "3 nodes of 3.2.1", _initialise, _pod_0_alone_and_empty,
+            ("stopped: timeout", "refused: timeout", "refused: never_initialised"), "3 nodes of 3.2.1", _initialise, _restart_pod_0_alone_and_empty,
             silent=True),
     Control("remove-unconfirmed", "Remove a cluster with tables, its name not typed again.", ("confirm",), ("refused: invalid_option",),
-            "none", _asks(state="absent")),
+            "none", _build_request(state="absent")),
     Control("two-runs-at-once", "A scale-in by two and an upgrade at once.", ("lock", "gates"),
-            ("done; stopped: locked", "stopped: locked; done"), "3 nodes of 3.2.2", _two_at_once, shape=Shape(5), again=True),
-    Control("upgrade-without-waiting", "An upgrade.", ("gates", "whole"), ("done",), "3 nodes of 3.2.2", _asks(image=UPGRADE_IMAGE), again=True),
+            ("done; stopped: locked", "stopped: locked; done"), "3 nodes of 3.2.2", _start_two_runs, shape=Shape(5), again=True),
+    Control("upgrade-without-waiting", "An upgrade.", ("gates", "whole"), ("done",), "3 nodes of 3.2.2", _build_request(image=UPGRADE_IMAGE), again=True),
     Control("a-name-that-is-taken", "A cluster whose Service's name is somebody else's.", ("foreign",), ("refused: foreign_object",),
-            "3 nodes of 3.2.1", _asks("foreign", sql_node_port=None), _foreign_service),
+            "3 nodes of 3.2.1", _build_request("foreign", sql_node_port=None), _create_foreign_service),
 )  # fmt: skip
 
 
-def verdict(stage: Stage, row: Control, result: str) -> tuple[str, int]:
+def assess_damage(stage: Stage, row: Control, result: str) -> tuple[str, int]:
     """Return what has happened to the rows and to the desired state without the guards, and the number of lost rows."""
     options = stage.workload_options(verify_seconds=45.0)
     found = verify_ledger(stage.ledger, options)

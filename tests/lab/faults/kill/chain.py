@@ -24,7 +24,7 @@ from faults.runner import Answer, Kill, Mode, Start
 from workload import Options, Workload
 
 NAME = "kw"
-# No point is left if so many successive runs end before their point. One is not enough: the number of requests varies.
+# All points are tested once this many runs in a row end before their point. One is not enough: the number of requests varies.
 AGAIN = 2
 
 
@@ -103,7 +103,7 @@ class Chain:
             yield
         finally:
             try:
-                self.rows_are_there()
+                self.check_acknowledged_rows()
             finally:
                 self.place.clean()
 
@@ -112,14 +112,14 @@ class Chain:
         answer = self.run("deploy", image=image)
         wanted = Wanted(3, image)
         if not answer.good or self._complaints(wanted):
-            self._fail("deploy", f"undisturbed: {answer.why} {self._complaints(wanted)}")
+            self._record_failure("deploy", f"undisturbed: {answer.why} {self._complaints(wanted)}")
             raise Broken
         self.workload = Workload(Options(
             self.place.addresses(f"{NAME}-public"), connections=2, tables=4, rate=10, max_seconds=7200, verify_seconds=60, phase="deploy",
         ))  # fmt: skip
         self.workload.start()
 
-    def rows_are_there(self) -> None:
+    def check_acknowledged_rows(self) -> None:
         """Stop the workload. Record a failure if a row was lost or wrong."""
         if self.workload is None:
             return
@@ -145,7 +145,7 @@ class Chain:
         first = self.start + (self.every // 2 if self.mode == "after" else 0)
         return self.walks.setdefault(operation, Walk(first, self.every))
 
-    def leg(self, operation: str, wanted: Wanted, *, partial: bool = False, **options: Any) -> None:
+    def kill_at_next_point(self, operation: str, wanted: Wanted, *, partial: bool = False, **options: Any) -> None:
         """Kill a run at the operation's next point, then repeat it without a kill.
 
         If no point is left, only run it once.
@@ -157,16 +157,18 @@ class Chain:
         if not walk.counted and not partial:
             plain = self.run(operation, **options)
             walk.counted = len(plain.counted)
-            self._judge(f"{operation}: undisturbed", plain, wanted, options, f"{walk.counted} writes and execs")
+            self._check_recovery(
+                f"{operation}: undisturbed", plain, wanted, options, f"{walk.counted} writes and execs"
+            )
             return
         if walk.over:
-            self._judge("", self.run(operation, **options), wanted, options)
+            self._check_recovery("", self.run(operation, **options), wanted, options)
             return
         kill = Kill(walk.number, self.mode)
         row = f"{operation}: killed {self.mode} answer {walk.number}"
         takeover = not walk.takeover_seen and kill.number > walk.counted // 3
         try:
-            _killed, plain = self.strike(row, kill, wanted, takeover=takeover, **options)
+            _killed, plain = self.kill_and_repeat(row, kill, wanted, takeover=takeover, **options)
         finally:
             if kill.victim:
                 walk.killed()  # each point is tested only once, even if it breaks the cluster
@@ -174,7 +176,7 @@ class Chain:
                 walk.ended_early()
         walk.takeover_seen |= takeover and kill.victim is not None and bool(plain.writes)
 
-    def strike(
+    def kill_and_repeat(
         self, row: str, kill: Kill, wanted: Wanted, *, takeover: bool = False, start: Start | None = None,
         mend: Callable[[], None] = lambda: None, **options: Any,
     ) -> tuple[Answer, Answer]:  # fmt: skip
@@ -186,23 +188,23 @@ class Chain:
         killed = self.run(row.partition(":")[0], kill=kill, start=start, **options)
         mend()
         if killed.victim is None:
-            self._judge("", killed, wanted, options, start=start)
+            self._check_recovery("", killed, wanted, options, start=start)
             return killed, killed
         holder = self.place.holder(NAME)
         if holder and not takeover:
-            self.place.free_lock(NAME)
+            self.place.release_lock(NAME)
         plain = self.run(row.partition(":")[0], start=start, **options)
         outcome = f"{killed.victim.method} {killed.victim.resource} {killed.victim.name}".strip()
         if holder and takeover and not plain.writes:
-            self.place.free_lock(NAME)  # nothing was left to do, so the run did not need the lock
+            self.place.release_lock(NAME)  # nothing was left to do, so the run did not need the lock
         elif holder and takeover and plain.good:
             outcome += ", the lock taken over"
             if not any("took over the lock of" in line for line in plain.data["progress"]):
-                self._fail(row, f"{holder} held the lock, and no takeover was said: {plain.data['progress']}")
-        self._judge(row, plain, wanted, options, outcome, start)
+                self._record_failure(row, f"{holder} held the lock, and no takeover was said: {plain.data['progress']}")
+        self._check_recovery(row, plain, wanted, options, outcome, start)
         return killed, plain
 
-    def _judge(
+    def _check_recovery(
         self, row: str, plain: Answer, wanted: Wanted, options: dict[str, Any], outcome: str = "", start: Start | None = None
     ) -> None:  # fmt: skip
         """Check that the plain run succeeded, that the state is the desired one, and that a second run writes nothing."""
@@ -210,7 +212,7 @@ class Chain:
         humans = 0
         if said:
             if self.place.holder(NAME):
-                self.place.free_lock(NAME)
+                self.place.release_lock(NAME)
             third = self.run("again", start=start, **options)
             humans = int(not third.good)
             said.append("the run after it " + ("reached it" if third.good else f"failed too: {third.why}"))
@@ -229,7 +231,7 @@ class Chain:
         ]
         said += [f"engine calls without a bound in the container: {unbounded}"] if unbounded else []
         for text in said:
-            self._fail(row or "no kill", text)
+            self._record_failure(row or "no kill", text)
         if row:
             phase = self.workload.phase(row) if self.workload else {}
             figures.record(figures.Row(
@@ -244,10 +246,10 @@ class Chain:
     def _complaints(self, wanted: Wanted) -> list[str]:
         """Return all differences from the desired state."""
         try:
-            found = state.look(self.place, NAME, wanted, all_ids=not self.cluster_id)
+            found = state.read_state(self.place, NAME, wanted, all_ids=not self.cluster_id)
         except AssertionError as error:  # from kubectl
             return [f"the state cannot be seen: {error}"]
-        said = state.complaints(found, wanted, self.cluster_id)
+        said = state.list_differences(found, wanted, self.cluster_id)
         if found.ids:
             self.cluster_id = next(iter(found.ids.values()))
         if not wanted.replicas:
@@ -273,5 +275,5 @@ class Chain:
         )
         return answer
 
-    def _fail(self, row: str, text: str) -> None:
+    def _record_failure(self, row: str, text: str) -> None:
         self.failures.append(f"{self.label} {row}: {text}")

@@ -55,7 +55,7 @@ class Found:
     holders: set[str] = field(default_factory=set)
 
 
-def look(place: Place, name: str, wanted: Wanted, *, all_ids: bool = False) -> Found:
+def read_state(place: Place, name: str, wanted: Wanted, *, all_ids: bool = False) -> Found:
     """Read the state. With ``all_ids`` ask every pod for the cluster id, not only the first."""
     objects: dict[str, dict[str, Object]] = {}
     for item in json.loads(kubectl("--namespace", place.namespace, "get", KINDS, "--output=json"))["items"]:
@@ -75,17 +75,22 @@ def look(place: Place, name: str, wanted: Wanted, *, all_ids: bool = False) -> F
     return found
 
 
-def complaints(found: Found, wanted: Wanted, cluster_id: str = "") -> list[str]:
+def list_differences(found: Found, wanted: Wanted, cluster_id: str = "") -> list[str]:
     """Return a sentence for each difference from the desired state. ``cluster_id`` is the id that the cluster had
     before.
     """
     if not wanted.replicas:
-        return _left(found)
-    said = _set(found, wanted) + _pods(found, wanted) + _volumes(found, wanted) + _memory(found, wanted)
-    return said + (_engine(found, wanted, cluster_id) if wanted.initialized and wanted.pods else [])
+        return _list_leftovers(found)
+    said = (
+        _compare_statefulset(found, wanted)
+        + _compare_pods(found, wanted)
+        + _compare_volumes(found, wanted)
+        + _compare_lock_and_journal(found, wanted)
+    )
+    return said + (_compare_database(found, wanted, cluster_id) if wanted.initialized and wanted.pods else [])
 
 
-def _left(found: Found) -> list[str]:
+def _list_leftovers(found: Found) -> list[str]:
     """Return what a removed cluster has left, except the namespace's own account and objects of others."""
     mine = [
         f"{kind} {name}"
@@ -99,11 +104,11 @@ def _left(found: Found) -> list[str]:
     return [f"left behind: {', '.join(mine)}"] if mine else []
 
 
-def _names(found: Found, wanted: Wanted) -> list[str]:
+def _pod_names(found: Found, wanted: Wanted) -> list[str]:
     return [f"{found.name}-{ordinal}" for ordinal in range(wanted.replicas)]
 
 
-def _set(found: Found, wanted: Wanted) -> list[str]:
+def _compare_statefulset(found: Found, wanted: Wanted) -> list[str]:
     live = found.objects.get("StatefulSet", {}).get(found.name)
     if live is None:
         return ["there is no StatefulSet"]
@@ -116,14 +121,14 @@ def _set(found: Found, wanted: Wanted) -> list[str]:
     return said
 
 
-def _pods(found: Found, wanted: Wanted) -> list[str]:
+def _compare_pods(found: Found, wanted: Wanted) -> list[str]:
     pods = found.objects.get("Pod", {})
     said = []
-    if sorted(pods) != _names(found, wanted)[: wanted.pods]:
-        said.append(f"pods are {sorted(pods)}, not {_names(found, wanted)[: wanted.pods]}")
+    if sorted(pods) != _pod_names(found, wanted)[: wanted.pods]:
+        said.append(f"pods are {sorted(pods)}, not {_pod_names(found, wanted)[: wanted.pods]}")
     live = found.objects.get("StatefulSet", {}).get(found.name, {})
     revision = live.get("status", {}).get("updateRevision")
-    for name in _names(found, wanted):
+    for name in _pod_names(found, wanted):
         pod = pods.get(name)
         if pod is None:
             continue
@@ -139,8 +144,8 @@ def _pods(found: Found, wanted: Wanted) -> list[str]:
     return said
 
 
-def _volumes(found: Found, wanted: Wanted) -> list[str]:
-    names = _names(found, wanted)
+def _compare_volumes(found: Found, wanted: Wanted) -> list[str]:
+    names = _pod_names(found, wanted)
     claims, said = found.objects.get("PersistentVolumeClaim", {}), []
     if sorted(claims) != [f"datadir-{name}" for name in names]:
         said.append(f"claims are {sorted(claims)}, not those of {names}")
@@ -158,7 +163,7 @@ def _volumes(found: Found, wanted: Wanted) -> list[str]:
     return said
 
 
-def _memory(found: Found, wanted: Wanted) -> list[str]:
+def _compare_lock_and_journal(found: Found, wanted: Wanted) -> list[str]:
     said = []
     lease = found.objects.get("Lease", {}).get(f"{found.name}-lock")
     if lease is None or lease["spec"].get("holderIdentity"):
@@ -176,7 +181,7 @@ def _memory(found: Found, wanted: Wanted) -> list[str]:
     return said
 
 
-def _engine(found: Found, wanted: Wanted, cluster_id: str) -> list[str]:
+def _compare_database(found: Found, wanted: Wanted, cluster_id: str) -> list[str]:
     said = []
     ids = set(found.ids.values())
     kept = found.objects.get("ConfigMap", {}).get(f"{found.name}-journal")
@@ -193,8 +198,8 @@ def _engine(found: Found, wanted: Wanted, cluster_id: str) -> list[str]:
         said.append(f"claims and volumes are stamped with {stamped}, the cluster is {noted}")
     staying = [row for row in found.rows if row["is_decommissioning"] != "true"]
     hosts = sorted(row["address"].split(".")[0] for row in staying)
-    if hosts != _names(found, wanted):
-        said.append(f"nodes that stay are {hosts}, not {_names(found, wanted)}")
+    if hosts != _pod_names(found, wanted):
+        said.append(f"nodes that stay are {hosts}, not {_pod_names(found, wanted)}")
     silent = [row["address"] for row in staying if (row["is_live"], row["is_available"]) != ("true", "true")]
     if silent:
         said.append(f"nodes {silent} are not live")

@@ -30,7 +30,7 @@ SLACK = (
 )
 
 
-def beside_the_server(chain: Chain, pod: str) -> list[str]:
+def list_extra_processes(chain: Chain, pod: str) -> list[str]:
     """Return the commands of all processes in the database container that somebody has started there.
 
     These are all except the server, its loop that deletes old log files, zombies and this ps.
@@ -50,7 +50,7 @@ class Hanging:
         self.chain = chain
         self.asked = self.bound = 0.0
         self.pod = ""
-        self.kill = KillInside(words, self._hang, self._runs)
+        self.kill = KillInside(words, self._hang, self._is_hanging)
 
     def _hang(self, request: Request) -> None:
         self.pod, self.asked = request.name, time.monotonic()
@@ -59,27 +59,29 @@ class Hanging:
         self.bound = float(command[3])
         self.chain.place.exec(self.pod, "sh", "-c", HANG)
 
-    def _runs(self, request: Request) -> bool:
-        return "sleep 999" in beside_the_server(self.chain, request.name)
+    def _is_hanging(self, request: Request) -> bool:
+        return "sleep 999" in list_extra_processes(self.chain, request.name)
 
     def ends(self) -> None:
         """Wait until the command has ended by its timeout, and repair the engine's program."""
         assert self.kill.victim, "the run ended before the call"
         left = self.asked + self.bound + SLACK - time.monotonic()
-        until(f"{self.pod} is empty of calls", lambda: not beside_the_server(self.chain, self.pod), left, 0.2)
+        until(f"{self.pod} is empty of calls", lambda: not list_extra_processes(self.chain, self.pod), left, 0.2)
         self.chain.place.exec(self.pod, "sh", "-c", ANSWER)
 
 
-def die_inside(chain: Chain, operation: str, words: str, wanted: Wanted, **options: Any) -> None:
+def kill_during_command(chain: Chain, operation: str, words: str, wanted: Wanted, **options: Any) -> None:
     """Kill a run inside a command, and check that the next run succeeds."""
     hanging = Hanging(chain, *words.split())
 
-    def mend() -> None:
+    def await_command_end() -> None:
         hanging.ends()
         if words == "init":  # an old command must not initialise the cluster while the next run does it
             assert chain.place.ready_count(NAME) == 0, "initialised by a call that nobody waits for"
 
-    chain.strike(f"{operation}: killed inside {words}", hanging.kill, wanted, mend=mend, **options)
+    chain.kill_and_repeat(
+        f"{operation}: killed inside {words}", hanging.kill, wanted, mend=await_command_end, **options
+    )
 
 
 # Let the same worker run this and test_whole.py. Together they take as long as each other test.
@@ -94,19 +96,19 @@ def test_engine_command_of_a_killed_run_ends_after_its_timeout(kind_cluster: Non
         # Forbid SQL sessions, so that queries run as commands in pods.
         chain.place.kubeconfig = chain.place.account("no-sessions", ("pods/portforward", "get", "create"))
         chain.plain(operations=["create"])
-        die_inside(chain, "init", "init", Wanted(3, IMAGE), operations=["initialize"])
+        kill_during_command(chain, "init", "init", Wanted(3, IMAGE), operations=["initialize"])
         if calls == "init":
             assert not chain.failures, "\n".join(chain.failures)
             return
-        die_inside(chain, "scale_out", "node status", Wanted(4, IMAGE), **out)
-        die_inside(chain, "scale_in", "sql", Wanted(3, IMAGE), **back)
+        kill_during_command(chain, "scale_out", "node status", Wanted(4, IMAGE), **out)
+        kill_during_command(chain, "scale_in", "sql", Wanted(3, IMAGE), **back)
         chain.plain(**out)
-        die_inside(chain, "scale_in", "node decommission", Wanted(3, IMAGE), **back)
+        kill_during_command(chain, "scale_in", "node decommission", Wanted(3, IMAGE), **back)
         chain.plain(**out)
         chain.place.exec(f"{NAME}-3", "sh", "-c", f"mkdir -p {STUCK.rpartition('/')[0]} && touch {STUCK}")
         until("it holds replicas", lambda: chain.place.row_of(NAME, 3).get("gossiped_replicas", "0") != "0", 90, 1)
         begun = chain.run("scale_in", **back, max_runtime="10")
         assert begun.data.get("in_progress"), begun.why
         until("the node is leaving", lambda: chain.place.row_of(NAME, 3).get("is_decommissioning") == "true", 5)
-        die_inside(chain, "undo", "node recommission", Wanted(4, IMAGE), **out)
+        kill_during_command(chain, "undo", "node recommission", Wanted(4, IMAGE), **out)
     assert not chain.failures, "\n".join(chain.failures)

@@ -12,8 +12,8 @@ from typing import Any
 import pytest
 
 from faults.kill.chain import Walk
-from faults.kill.state import ID, RETIRED, Found, Wanted, complaints
-from faults.proxy import Request, Reset, parse
+from faults.kill.state import ID, RETIRED, Found, Wanted, list_differences
+from faults.proxy import Request, Reset, parse_request
 from faults.runner import MODES, Kill, Mode
 
 pytestmark = pytest.mark.quick
@@ -22,7 +22,7 @@ IMAGE = "kwdb-standin:3.2.2"
 NOTES = {"annotations": {ID: "the-id"}}
 
 
-def sound() -> Found:
+def build_healthy_state() -> Found:
     """Return the state of a healthy cluster with three nodes."""
     names = [f"kw-{ordinal}" for ordinal in range(3)]
     containers = {"containers": [{"image": IMAGE}]}
@@ -61,7 +61,7 @@ def sound() -> Found:
     return copy.deepcopy(Found("kw", "ns", objects, volumes, [*rows, gone], ids, sorted(volumes)))
 
 
-def _journal(found: Found, **change: Any) -> None:
+def _change_journal(found: Found, **change: Any) -> None:
     kept = found.objects["ConfigMap"]["kw-journal"]["data"]
     kept["journal"] = json.dumps({**json.loads(kept["journal"]), **change})
 
@@ -96,10 +96,10 @@ DEFECTS: dict[str, tuple[Callable[[Found], Any], str]] = {
     "lock held": (lambda f: f.objects["Lease"]["kw-lock"]["spec"].update(holderIdentity="dead"), "held by dead"),
     "no lock": (lambda f: f.objects.pop("Lease"), "lock is missing"),
     "no journal": (lambda f: f.objects.pop("ConfigMap"), "no journal"),
-    "under way": (lambda f: _journal(f, operation={"name": "upgrade"}), "upgrade is under way"),
-    "forgotten": (lambda f: _journal(f, initialized={}), "initialized"),
-    "still initialising": (lambda f: _journal(f, initializing={"since": "then"}), "init is under way"),
-    "other id": (lambda f: _journal(f, cluster_id="another"), "journal says another"),
+    "under way": (lambda f: _change_journal(f, operation={"name": "upgrade"}), "upgrade is under way"),
+    "forgotten": (lambda f: _change_journal(f, initialized={}), "initialized"),
+    "still initialising": (lambda f: _change_journal(f, initializing={"since": "then"}), "init is under way"),
+    "other id": (lambda f: _change_journal(f, cluster_id="another"), "journal says another"),
     "two clusters": (lambda f: f.ids.update({"kw-2": "another"}), "another"),
     "node missing": (lambda f: f.rows.pop(1), "nodes that stay"),
     "one node more": (
@@ -113,33 +113,35 @@ DEFECTS: dict[str, tuple[Callable[[Found], Any], str]] = {
 }
 
 
-def test_healthy_cluster_passes_all_checks() -> None:
-    assert complaints(sound(), Wanted(3, IMAGE), "the-id") == []
+def test_state_comparison_finds_no_difference_in_a_healthy_cluster() -> None:
+    assert list_differences(build_healthy_state(), Wanted(3, IMAGE), "the-id") == []
 
 
 @pytest.mark.parametrize("defect", DEFECTS)
-def test_every_defect_is_reported(defect: str) -> None:
-    found = sound()
+def test_state_comparison_reports_each_kind_of_defect(defect: str) -> None:
+    found = build_healthy_state()
     spoil, word = DEFECTS[defect]
     spoil(found)
-    assert any(word in text for text in complaints(found, Wanted(3, IMAGE), "the-id")), complaints(
+    assert any(word in text for text in list_differences(found, Wanted(3, IMAGE), "the-id")), list_differences(
         found, Wanted(3, IMAGE)
     )
 
 
-def test_changed_cluster_id_is_reported() -> None:
-    assert "it was the-first" in " ".join(complaints(sound(), Wanted(3, IMAGE), "the-first"))
+def test_state_comparison_reports_a_changed_cluster_id() -> None:
+    assert "it was the-first" in " ".join(list_differences(build_healthy_state(), Wanted(3, IMAGE), "the-first"))
 
 
-def test_objects_left_after_a_removal_are_reported() -> None:
+def test_state_comparison_reports_objects_left_after_a_removal() -> None:
     found = Found("kw", "ns", {}, directories=[])
-    assert complaints(found, Wanted(0)) == []
+    assert list_differences(found, Wanted(0)) == []
     for kind, name in (("Lease", "kw-lock"), ("Pod", "kw.volume-0"), ("PersistentVolumeClaim", "datadir-kw-0")):
         left = Found("kw", "ns", {kind: {name: {"metadata": {}}}})
-        assert complaints(left, Wanted(0)) == [f"left behind: {kind} {name}"]
+        assert list_differences(left, Wanted(0)) == [f"left behind: {kind} {name}"]
     service = {"metadata": {"labels": {"app.kubernetes.io/instance": "kw"}}}
-    assert complaints(Found("kw", "ns", {"Service": {"kw": service}}), Wanted(0)) == ["left behind: Service kw"]
-    assert complaints(Found("kw", "ns", {}, directories=["ns.kw-0"]), Wanted(0)) == ["left behind: directory ns.kw-0"]
+    assert list_differences(Found("kw", "ns", {"Service": {"kw": service}}), Wanted(0)) == ["left behind: Service kw"]
+    assert list_differences(Found("kw", "ns", {}, directories=["ns.kw-0"]), Wanted(0)) == [
+        "left behind: directory ns.kw-0"
+    ]
 
 
 class Traffic:
@@ -160,7 +162,7 @@ class Traffic:
 
     def send(self, method: str, target: str) -> bool:
         """Send a request and return whether it has reached the server."""
-        request = parse(1, method, target)
+        request = parse_request(1, method, target)
         if self.on_request(request) == Reset("before"):
             return False
         self.on_answer(request)
@@ -170,7 +172,7 @@ class Traffic:
 
 
 @pytest.mark.parametrize("mode", MODES)
-def test_killed_run_sends_no_request_after_the_chosen_one(mode: Mode) -> None:
+def test_no_request_reaches_the_server_after_the_kill_point(mode: Mode) -> None:
     traffic = Traffic(2, mode)
     one, two = "/api/v1/namespaces/ns/configmaps/one", "/api/v1/namespaces/ns/pods/kw-0/exec?command=timeout"
     traffic.send("GET", one)
@@ -183,7 +185,7 @@ def test_killed_run_sends_no_request_after_the_chosen_one(mode: Mode) -> None:
     assert not traffic.send("PATCH", one)
 
 
-def test_every_request_number_is_killed_once_until_a_run_completes() -> None:
+def test_each_kill_point_is_tried_once_although_request_counts_vary() -> None:
     walk = Walk(1, 1)
     walk.counted = 3
     taken = []

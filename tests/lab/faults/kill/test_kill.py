@@ -29,11 +29,11 @@ def lifecycle(chain: Chain) -> None:
     apart = False
     while chain.pending("deploy", "init", "remove"):
         if apart:
-            chain.leg("deploy", Wanted(3, IMAGE, initialized=False), partial=True, operations=["create"])
-            chain.leg("init", Wanted(3, IMAGE), operations=["initialize"])
+            chain.kill_at_next_point("deploy", Wanted(3, IMAGE, initialized=False), partial=True, operations=["create"])
+            chain.kill_at_next_point("init", Wanted(3, IMAGE), operations=["initialize"])
         else:
-            chain.leg("deploy", Wanted(3, IMAGE))
-        chain.leg("remove", NOTHING, **REMOVE)
+            chain.kill_at_next_point("deploy", Wanted(3, IMAGE))
+        chain.kill_at_next_point("remove", NOTHING, **REMOVE)
         apart = chain.pending("init")
 
 
@@ -41,8 +41,8 @@ def membership(chain: Chain) -> None:
     """Add a fourth node and remove it with its data."""
     chain.deploy(IMAGE)
     while chain.pending("scale_out", "scale_in"):
-        chain.leg("scale_out", Wanted(4, IMAGE), replicas="4")
-        chain.leg("scale_in", Wanted(3, IMAGE), replicas="3", volumes="wipe")
+        chain.kill_at_next_point("scale_out", Wanted(4, IMAGE), replicas="4")
+        chain.kill_at_next_point("scale_in", Wanted(3, IMAGE), replicas="3", volumes="wipe")
 
 
 def upgrade(chain: Chain) -> None:
@@ -51,7 +51,7 @@ def upgrade(chain: Chain) -> None:
     for image in itertools.cycle((UPGRADE_IMAGE, IMAGE)):
         if not chain.pending("upgrade"):
             return
-        chain.leg("upgrade", Wanted(3, image), image=image)
+        chain.kill_at_next_point("upgrade", Wanted(3, image), image=image)
 
 
 def sleep(chain: Chain) -> None:
@@ -60,8 +60,8 @@ def sleep(chain: Chain) -> None:
     chain.deploy(IMAGE)
     try:
         while chain.pending("stop", "start"):
-            chain.leg("stop", Wanted(3, IMAGE, stopped=True), state="stopped")
-            chain.leg("start", Wanted(3, IMAGE), state="started")
+            chain.kill_at_next_point("stop", Wanted(3, IMAGE, stopped=True), state="stopped")
+            chain.kill_at_next_point("start", Wanted(3, IMAGE), state="started")
     finally:
         chain.run("start", state="started")  # after a failure, too: the rows can only be read while the database runs
 
@@ -78,7 +78,7 @@ POINTS = [
 
 
 @pytest.mark.parametrize(("operations", "mode"), POINTS)
-def test_killed_run_is_completed_by_the_next_one(
+def test_run_killed_at_any_request_is_completed_by_the_next_run(
     operations: Callable[[Chain], None], mode: Mode, every: int, start: int, kind_cluster: None, tmp_path: Path
 ) -> None:
     """After a failure the remaining points are tested on a new cluster."""

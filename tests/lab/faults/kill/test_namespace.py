@@ -21,7 +21,7 @@ FIRST = 4  # number of first requests to test: namespace, journal, lock, and the
 LAST = 5  # number of last requests to test: the end of the journal, namespace, lock, and two before
 
 
-def elsewhere(home: Place) -> Place:
+def prepare_missing_namespace(home: Place) -> Place:
     """Return a namespace that does not exist yet, and allow the account to create it."""
     rules = [
         rule
@@ -37,13 +37,13 @@ def elsewhere(home: Place) -> Place:
     return there
 
 
-def test_created_namespace_is_deleted_after_a_run_killed_at_any_request(
+def test_namespace_created_with_the_cluster_is_removed_with_it_despite_killed_runs(
     kind_cluster: None, every: int, tmp_path: Path
 ) -> None:
     chain = Chain("namespace", "before", every, tmp_path)
     with chain.living():
         home = chain.place
-        chain.place = elsewhere(home)
+        chain.place = prepare_missing_namespace(home)
         try:
             chain.plain()
             whole = len(chain.plain(**REMOVE).counted)
@@ -54,11 +54,11 @@ def test_created_namespace_is_deleted_after_a_run_killed_at_any_request(
                 chain.cluster_id = ""
                 with suppress(Broken):  # the failure is in chain.failures
                     if operation == "deploy":
-                        chain.strike(row, kill, Wanted(3, IMAGE))
+                        chain.kill_and_repeat(row, kill, Wanted(3, IMAGE))
                         chain.plain(**REMOVE)
                     else:
                         chain.plain()
-                        chain.strike(row, kill, NOTHING, **REMOVE)
+                        chain.kill_and_repeat(row, kill, NOTHING, **REMOVE)
                 if kubectl("get", "namespace", chain.place.namespace, "--ignore-not-found"):
                     chain.failures.append(f"{row}: namespace {chain.place.namespace}, made with the cluster, is left")
                     chain.place.clean()

@@ -31,6 +31,6 @@ def test_killed_play_is_continued_by_the_next_one(kind_cluster: None, tmp_path: 
         ):  # fmt: skip
             kill = Kill(number, mode)
             row = f"{operation}: killed {mode} answer {number}"
-            chain.strike(row, kill, wanted, takeover=operation == "upgrade", start=AnsibleRun, **options)
+            chain.kill_and_repeat(row, kill, wanted, takeover=operation == "upgrade", start=AnsibleRun, **options)
             assert kill.victim, f"{operation} ended before its request {number}"
     assert not chain.failures, "\n".join(chain.failures)

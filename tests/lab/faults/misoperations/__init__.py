@@ -8,15 +8,15 @@ from pathlib import Path
 sys.path.insert(0, str(Path(__file__).resolve().parents[3] / "integration" / "kind"))  # kindlab
 
 from . import destroying, hands, scaling, upgrading
-from .stage import ROWS, SHAPES, Misoperation, Stage, cluster_answers
+from .stage import ROWS, SHAPES, Misoperation, Stage, explain_unusable_cluster
 
 __all__ = [
     "ROWS",
     "SHAPES",
     "Misoperation",
     "Stage",
-    "cluster_answers",
     "destroying",
+    "explain_unusable_cluster",
     "hands",
     "scaling",
     "upgrading",

@@ -16,10 +16,10 @@ MEBIBYTES = 192  # size of the small file systems in the row too_little_room
 def wipe(stage: Stage, ordinal: int) -> None:
     """Delete everything in a volume's directory, as if the disk were replaced by an empty one."""
     path = stage.place.directory(NAME, ordinal)
-    on_node(stage.place.pinned_to(NAME, ordinal), "find", path, "-mindepth", "1", "-delete")
+    on_node(stage.place.kube_node_of_volume(NAME, ordinal), "find", path, "-mindepth", "1", "-delete")
 
 
-def loses_its_disk(stage: Stage, ordinal: int, others: tuple[int, ...] = ()) -> str:
+def restart_with_empty_store(stage: Stage, ordinal: int, others: tuple[int, ...] = ()) -> str:
     """Restart a node with an empty store, where it becomes a new node. Return its old id.
 
     The nodes in ``others`` are stopped before.
@@ -28,16 +28,16 @@ def loses_its_disk(stage: Stage, ordinal: int, others: tuple[int, ...] = ()) -> 
         pytest.skip("looks into the Kubernetes nodes through Docker, which is not here")
     old = stage.node(ordinal)["id"]  # ask now, because without a majority there is no answer
     for other in others:
-        stage.breaks(other)
+        stage.stop_node(other)
     uid = stage.place.uids(NAME)[f"{NAME}-{ordinal}"]
     wipe(stage, ordinal)
-    stage.hand("delete", "pod", f"{NAME}-{ordinal}", "--grace-period=0", "--force")
+    stage.run_kubectl("delete", "pod", f"{NAME}-{ordinal}", "--grace-period=0", "--force")
     until("the pod is another", lambda: stage.place.uids(NAME).get(f"{NAME}-{ordinal}", uid) != uid, 60)
     wipe(stage, ordinal)  # again, because the old process may have written until its end
     return str(old)
 
 
-def live_again(stage: Stage, ordinal: int, old: str) -> bool:
+def is_live_under_new_id(stage: Stage, ordinal: int, old: str) -> bool:
     """Return whether an ordinal is live under a new id, and its old id is dead."""
     view = stage.look()
     row = view.node(ordinal)
@@ -48,20 +48,20 @@ def live_again(stage: Stage, ordinal: int, old: str) -> bool:
 def pod_0_lost_its_store_others_live(stage: Stage) -> None:
     """Empty the disk of pod 0 while the others live; initialise again, then decommission the old node."""
     known = stage.place.journal(NAME)["cluster_id"]
-    old = loses_its_disk(stage, 0)
+    old = restart_with_empty_store(stage, 0)
     stage.asks(operations=["initialize"])
     stage.seen.pop()  # this outcome may vary, because the run may have to wait
-    until("pod 0 lives as a new node", lambda: live_again(stage, 0, old), 90, 1)
-    stage.sees("one cluster", lambda: ids(stage) == {known})
+    until("pod 0 lives as a new node", lambda: is_live_under_new_id(stage, 0, old), 90, 1)
+    stage.sees("one cluster", lambda: read_cluster_ids(stage) == {known})
     result = stage.place.run(NAME, module="kaiwudb.kubernetes.kaiwudb_node_decommission", node=f"id={old}")
     stage.operations += 1
     stage.note("the old node is decommissioned" if not result.failed else result.msg)
     stage.asks()
     stage.seen.pop()
-    stage.notes_state()
+    stage.note_state()
 
 
-def ids(stage: Stage) -> set[str]:
+def read_cluster_ids(stage: Stage) -> set[str]:
     """Return the cluster ids according to all Ready pods."""
     words = f"{KWBASE} sql --insecure --format=tsv -e 'SELECT kwdb_internal.cluster_id()'"
     return {stage.place.exec(pod, "sh", "-c", words).splitlines()[1] for pod in stage.look().ready}
@@ -80,21 +80,21 @@ def pod_0_lost_its_store_none_lives(stage: Stage) -> None:
     When they are back, decommission the old node.
     """
     known = stage.place.journal(NAME)["cluster_id"]
-    old = loses_its_disk(stage, 0, others=(2, 1))
-    until("pod 0 runs on its empty store", lambda: "Running" in phase(stage, 0), 60)
+    old = restart_with_empty_store(stage, 0, others=(2, 1))
+    until("pod 0 runs on its empty store", lambda: "Running" in read_pod_phase(stage, 0), 60)
     stage.asks(operations=["create", "initialize"], wait_timeout="20")
     stage.sees("nobody initialised", lambda: not stage.look().ready)
     stage.mends()
     stage.asks()
     stage.seen.pop()
-    until("pod 0 lives as a new node", lambda: live_again(stage, 0, old), 120, 1)
-    stage.sees("one cluster", lambda: ids(stage) == {known})
+    until("pod 0 lives as a new node", lambda: is_live_under_new_id(stage, 0, old), 120, 1)
+    stage.sees("one cluster", lambda: read_cluster_ids(stage) == {known})
     stage.decommission(f"id={old}")
     stage.seen.pop()
-    stage.notes_state()
+    stage.note_state()
 
 
-def phase(stage: Stage, ordinal: int) -> str:
+def read_pod_phase(stage: Stage, ordinal: int) -> str:
     """Return a pod's phase."""
     pod = stage.place.pods(NAME).get(f"{NAME}-{ordinal}")
     return str(pod["status"].get("phase", "")) if pod else ""
@@ -105,13 +105,13 @@ def a_claim_deleted_under_a_live_pod(stage: Stage) -> None:
     """Delete a claim in use, which stays Terminating as long as its pod does."""
     claim = f"datadir-{NAME}-2"
     old = stage.place.get("persistentvolumeclaim", claim)["metadata"]["uid"]
-    stage.hand("delete", "persistentvolumeclaim", claim, "--wait=false")
+    stage.run_kubectl("delete", "persistentvolumeclaim", claim, "--wait=false")
     stage.asks()
-    stage.sees("its volume has a claim again", lambda: bound_anew(stage, claim, old))
-    stage.notes_state()
+    stage.sees("its volume has a claim again", lambda: is_claim_replaced(stage, claim, old))
+    stage.note_state()
 
 
-def bound_anew(stage: Stage, claim: str, old: str) -> bool:
+def is_claim_replaced(stage: Stage, claim: str, old: str) -> bool:
     """Return whether a claim was replaced by a new one that is bound."""
     found = stage.place.get("persistentvolumeclaim", claim)
     return bool(found) and found["metadata"]["uid"] != old and found["status"]["phase"] == "Bound"
@@ -126,29 +126,29 @@ def bound_anew(stage: Stage, claim: str, old: str) -> bool:
 def all_pods_killed_at_once(stage: Stage) -> None:
     """Force-delete every pod at once."""
     known = stage.place.journal(NAME)["cluster_id"]
-    stage.hand("delete", "pods", "--all", "--force", "--grace-period=0")
+    stage.run_kubectl("delete", "pods", "--all", "--force", "--grace-period=0")
     stage.asks()
     stage.sees("the same cluster id", lambda: stage.place.journal(NAME)["cluster_id"] == known)
-    stage.notes_state()
+    stage.note_state()
 
 
 @misoperation("done; the same cluster; 3 nodes of 3.2.1", shape=THREE, disturbs=True)
 def every_memory_removed(stage: Stage) -> None:
     """Delete the journal, the annotations of claims and volumes, and all pods at once; the stores are complete."""
     known = stage.place.journal(NAME)["cluster_id"]
-    stage.hand("delete", "configmap", f"{NAME}-journal")
+    stage.run_kubectl("delete", "configmap", f"{NAME}-journal")
     notes = [f"kaiwudb.kubernetes/{note}-" for note in ("cluster-id", "fingerprint")]
     for ordinal in range(3):
-        stage.hand("annotate", "persistentvolumeclaim", f"datadir-{NAME}-{ordinal}", *notes)
-        stage.hand("annotate", "persistentvolume", f"{stage.place.namespace}.{NAME}-{ordinal}", *notes)
-    stage.hand("delete", "pods", "--all", "--force", "--grace-period=0")
+        stage.run_kubectl("annotate", "persistentvolumeclaim", f"datadir-{NAME}-{ordinal}", *notes)
+        stage.run_kubectl("annotate", "persistentvolume", f"{stage.place.namespace}.{NAME}-{ordinal}", *notes)
+    stage.run_kubectl("delete", "pods", "--all", "--force", "--grace-period=0")
     stage.asks()
     until("the pods serve again", lambda: len(stage.look().ready) == 3, 120, 1)
-    stage.sees("the same cluster", lambda: ids(stage) == {known})
-    stage.notes_state()
+    stage.sees("the same cluster", lambda: read_cluster_ids(stage) == {known})
+    stage.note_state()
 
 
-def _little_disks(place: Place) -> None:
+def _mount_small_disks(place: Place) -> None:
     """Mount a small file system for each volume on every worker."""
     if not has_docker():
         pytest.skip("looks into the Kubernetes nodes through Docker, which is not here")
@@ -159,14 +159,14 @@ def _little_disks(place: Place) -> None:
             on_node(node, "mount", "-t", "tmpfs", "-o", f"size={MEBIBYTES}m", "tmpfs", path)
 
 
-def _full_disks_away(place: Place) -> None:
+def _unmount_small_disks(place: Place) -> None:
     for node in workers():
         for ordinal in range(4):
             on_node(node, "umount", "-l", place.directory(NAME, ordinal), check=False)
 
 
 @misoperation("refused: space; 4 nodes of 3.2.1; done; 3 nodes of 3.2.1", disturbs=False,
-              shape=Shape(4, {"local_pv_prepare": "none", "volumes": "wipe"}, rate=15, prepare=_little_disks, undo=_full_disks_away))  # fmt: skip
+              shape=Shape(4, {"local_pv_prepare": "none", "volumes": "wipe"}, rate=15, prepare=_mount_small_disks, undo=_unmount_small_disks))  # fmt: skip
 def too_little_room(stage: Stage) -> None:
     """Ask for three nodes while their disks are nearly full; then free space and ask again."""
     for number in range(6):  # more data than the free space of the other nodes
@@ -177,28 +177,33 @@ def too_little_room(stage: Stage) -> None:
     until("the new tables are whole", stage.whole, 60, 1)
     filler = {}
     for ordinal in range(3):
-        filler[ordinal] = (stage.place.pinned_to(NAME, ordinal), f"{stage.place.directory(NAME, ordinal)}/filler")
+        filler[ordinal] = (
+            stage.place.kube_node_of_volume(NAME, ordinal),
+            f"{stage.place.directory(NAME, ordinal)}/filler",
+        )
         node, path = filler[ordinal]
         free = int(on_node(node, "df", "--output=avail", "-B1M", path.rsplit("/", 1)[0]).split()[-1])
         on_node(node, "fallocate", "-l", f"{free - 6}M", path)  # leave some space for the workload
-    until("the engine knows", lambda: _available(stage) < 7 << 20 and _used(stage, 3) > 18 << 20, 60, 1)
+    until(
+        "the engine knows", lambda: _read_free_bytes(stage) < 7 << 20 and _read_used_bytes(stage, 3) > 18 << 20, 60, 1
+    )
     stage.asks(replicas="3")
-    stage.notes_state()
+    stage.note_state()
     for node, path in filler.values():
         on_node(node, "rm", path)
-    until("the engine knows", lambda: _available(stage) > 7 << 20, 60, 1)
+    until("the engine knows", lambda: _read_free_bytes(stage) > 7 << 20, 60, 1)
     stage.asks(replicas="3")
-    stage.notes_state()
+    stage.note_state()
 
 
-def _available(stage: Stage) -> int:
+def _read_free_bytes(stage: Stage) -> int:
     """Return the largest number of free bytes that one of the first three nodes reports."""
     rows = stage.query("SELECT node_id, available FROM kwdb_internal.kv_store_status")
     mine = {stage.node(ordinal)["id"] for ordinal in range(3)}
     return max(int(row[1]) for row in rows if row[0] in mine)
 
 
-def _used(stage: Stage, ordinal: int) -> int:
+def _read_used_bytes(stage: Stage, ordinal: int) -> int:
     """Return how many bytes a node uses."""
     rows = stage.query("SELECT node_id, used FROM kwdb_internal.kv_store_status")
     return sum(int(row[1]) for row in rows if row[0] == stage.node(ordinal)["id"])
@@ -223,4 +228,4 @@ def the_same_name_in_two_namespaces(stage: Stage) -> None:
         )
     finally:
         second.clean()
-    stage.notes_state()
+    stage.note_state()

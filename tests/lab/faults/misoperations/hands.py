@@ -20,21 +20,21 @@ RESTARTED_NOTHING = "no pod was restarted"
 NOTHING_DOES = "done; no pod was restarted; 3 nodes of 3.2.1"
 
 
-def mended(stage: Stage, **options: object) -> None:
+def repair_and_note_restarts(stage: Stage, **options: object) -> None:
     """Run the collection, and note whether the pods are still the same."""
     before = stage.place.uids(NAME)
     stage.asks(**options)
     stage.sees(RESTARTED_NOTHING, lambda: stage.place.uids(NAME) == before)
-    stage.notes_state()
+    stage.note_state()
 
 
-def again(stage: Stage, what: str, holds: Callable[[], object]) -> None:
-    """Do the same as `mended`, and note whether the damage is repaired."""
-    mended(stage)
+def repair_and_note(stage: Stage, what: str, holds: Callable[[], object]) -> None:
+    """Do the same as `repair_and_note_restarts`, and note whether the damage is repaired."""
+    repair_and_note_restarts(stage)
     stage.sees(what, holds)
 
 
-def acknowledges(stage: Stage) -> bool:
+def can_workload_write(stage: Stage) -> bool:
     """Return whether the workload can write."""
     assert stage.workload is not None
     before = int(str(stage.workload.status()["acknowledged"]))
@@ -45,24 +45,26 @@ def acknowledges(stage: Stage) -> bool:
 def services_budget_and_account_deleted(stage: Stage) -> None:
     """Delete both Services, the PodDisruptionBudget and the pods' ServiceAccount."""
     gone = (f"service/{NAME}", f"service/{NAME}-public", f"poddisruptionbudget/{NAME}-budget", f"serviceaccount/{NAME}")
-    stage.hand("delete", *gone)
-    again(stage, "SQL answers outside", lambda: acknowledges(stage))
+    stage.run_kubectl("delete", *gone)
+    repair_and_note(stage, "SQL answers outside", lambda: can_workload_write(stage))
 
 
 @misoperation(f"{NOTHING_DOES}; the same cluster id", stage="hands")
 def the_journal_deleted(stage: Stage) -> None:
     """Delete the ConfigMap with the journal."""
     known = stage.place.journal(NAME)["cluster_id"]
-    stage.hand("delete", "configmap", f"{NAME}-journal")
-    again(stage, "the same cluster id", lambda: stage.place.journal(NAME)["cluster_id"] == known)
+    stage.run_kubectl("delete", "configmap", f"{NAME}-journal")
+    repair_and_note(stage, "the same cluster id", lambda: stage.place.journal(NAME)["cluster_id"] == known)
 
 
 @misoperation(f"{NOTHING_DOES}; the same cluster id", stage="hands")
 def nonsense_in_the_journal(stage: Stage) -> None:
-    """Write nonsense into the journal."""
+    """Write invalid data into the journal."""
     known = stage.place.journal(NAME)["cluster_id"]
-    stage.hand("patch", "configmap", f"{NAME}-journal", "--type=merge", '--patch={"data": {"journal": "}{ nonsense"}}')
-    again(stage, "the same cluster id", lambda: stage.place.journal(NAME)["cluster_id"] == known)
+    stage.run_kubectl(
+        "patch", "configmap", f"{NAME}-journal", "--type=merge", '--patch={"data": {"journal": "}{ nonsense"}}'
+    )
+    repair_and_note(stage, "the same cluster id", lambda: stage.place.journal(NAME)["cluster_id"] == known)
 
 
 @misoperation(
@@ -72,9 +74,9 @@ def nonsense_in_the_journal(stage: Stage) -> None:
     stage="hands",
 )
 def nonsense_in_the_options(stage: Stage) -> None:
-    """Write nonsense into the annotation with the stored options; the next run names all options."""
-    stage.hand("annotate", "statefulset", NAME, f"{OPTIONS}=nonsense", "--overwrite")
-    mended(stage)
+    """Corrupt the annotation with the stored options; the next run names all options."""
+    stage.run_kubectl("annotate", "statefulset", NAME, f"{OPTIONS}=nonsense", "--overwrite")
+    repair_and_note_restarts(stage)
 
 
 @misoperation(
@@ -84,36 +86,36 @@ def nonsense_in_the_options(stage: Stage) -> None:
     stage="hands",
 )
 def nonsense_in_the_options_and_nothing_said(stage: Stage) -> None:
-    """Write nonsense into the annotation with the stored options; the next run names only the cluster."""
-    stage.hand("annotate", "statefulset", NAME, f"{OPTIONS}=nonsense", "--overwrite")
+    """Corrupt the annotation with the stored options; the next run names only the cluster."""
+    stage.run_kubectl("annotate", "statefulset", NAME, f"{OPTIONS}=nonsense", "--overwrite")
     nothing = dict.fromkeys(set(stage.place.defaults) - {"namespace", "waive"})
-    mended(stage, **nothing)
-    stage.sees("SQL answers outside", lambda: acknowledges(stage))
+    repair_and_note_restarts(stage, **nothing)
+    stage.sees("SQL answers outside", lambda: can_workload_write(stage))
 
 
 @misoperation("nothing to do; no pod was restarted; 3 nodes of 3.2.1", stage="hands")
 def the_lock_deleted(stage: Stage) -> None:
     """Delete the Lease while there is no run."""
-    stage.hand("delete", "lease", f"{NAME}-lock")
-    mended(stage)
+    stage.run_kubectl("delete", "lease", f"{NAME}-lock")
+    repair_and_note_restarts(stage)
 
 
 @misoperation(NOTHING_DOES, stage="hands")
 def the_statefulset_deleted_pods_left(stage: Stage) -> None:
     """Delete the StatefulSet without its pods."""
-    stage.hand("delete", "statefulset", NAME, "--cascade=orphan")
-    mended(stage)
+    stage.run_kubectl("delete", "statefulset", NAME, "--cascade=orphan")
+    repair_and_note_restarts(stage)
 
 
 @misoperation("done; the same cluster id; 3 nodes of 3.2.1", stage="hands", disturbs=True)
 def the_statefulset_deleted(stage: Stage) -> None:
     """Delete the StatefulSet with its pods."""
     known = stage.place.journal(NAME)["cluster_id"]
-    stage.hand("delete", "statefulset", NAME)
+    stage.run_kubectl("delete", "statefulset", NAME)
     until("the pods are gone", lambda: not stage.place.pods(NAME), 90)
     stage.asks()
     stage.sees("the same cluster id", lambda: stage.place.journal(NAME)["cluster_id"] == known)
-    stage.notes_state()
+    stage.note_state()
 
 
 @misoperation("done; 4 nodes of 3.2.1; done; 3 nodes of 3.2.1", stage="hands")
@@ -121,22 +123,24 @@ def labels_of_claims_and_volumes_removed(stage: Stage) -> None:
     """Remove the labels of claims and volumes; then add a node and remove it."""
     space = stage.place.namespace
     for ordinal in range(3):
-        stage.hand(
+        stage.run_kubectl(
             "label", "persistentvolumeclaim", f"datadir-{NAME}-{ordinal}", f"{INSTANCE}-", "app.kubernetes.io/name-"
         )
-        stage.hand("label", "persistentvolume", f"{space}.{NAME}-{ordinal}", f"{INSTANCE}-", "app.kubernetes.io/name-")
+        stage.run_kubectl(
+            "label", "persistentvolume", f"{space}.{NAME}-{ordinal}", f"{INSTANCE}-", "app.kubernetes.io/name-"
+        )
     stage.asks(replicas="4")
-    stage.notes_state()
+    stage.note_state()
     stage.asks(replicas="3")
-    stage.notes_state()
+    stage.note_state()
 
 
 @misoperation("done; 3 nodes of 3.2.1", stage="hands", disturbs=True)
 def a_pod_s_labels_edited(stage: Stage) -> None:
     """Change a pod's label, so that Services and the StatefulSet ignore the pod while its name is in use."""
-    stage.hand("label", "pod", f"{NAME}-1", f"{INSTANCE}=somebody", "--overwrite")
+    stage.run_kubectl("label", "pod", f"{NAME}-1", f"{INSTANCE}=somebody", "--overwrite")
     stage.asks()
-    stage.notes_state()
+    stage.note_state()
 
 
 @misoperation(
@@ -146,31 +150,33 @@ def a_pod_s_labels_edited(stage: Stage) -> None:
 )
 def a_service_s_labels_edited(stage: Stage) -> None:
     """Label the public Service as that of another cluster."""
-    stage.hand("label", "service", f"{NAME}-public", f"{INSTANCE}=somebody", "--overwrite")
+    stage.run_kubectl("label", "service", f"{NAME}-public", f"{INSTANCE}=somebody", "--overwrite")
     stage.asks()
-    stage.notes_state()
-    stage.hand("label", "service", f"{NAME}-public", f"{INSTANCE}={NAME}", "--overwrite")  # what the human would do
+    stage.note_state()
+    stage.run_kubectl(
+        "label", "service", f"{NAME}-public", f"{INSTANCE}={NAME}", "--overwrite"
+    )  # what the human would do
 
 
 @misoperation("done; 3 nodes of 3.2.1", "nothing to do; 3 nodes of 3.2.1", stage="hands", disturbs=True)
 def two_pods_killed(stage: Stage) -> None:
     """Force-delete two of three pods at once."""
-    stage.hand("delete", "pod", f"{NAME}-1", f"{NAME}-2", "--force", "--grace-period=0")
+    stage.run_kubectl("delete", "pod", f"{NAME}-1", f"{NAME}-2", "--force", "--grace-period=0")
     stage.asks()
-    stage.notes_state()
+    stage.note_state()
 
 
 @misoperation("done; 3 nodes of 3.2.1", "nothing to do; 3 nodes of 3.2.1", stage="hands")
 def a_volume_deleted(stage: Stage) -> None:
     """Delete a volume in use: it stays, Terminating, as long as its claim does."""
-    stage.hand("delete", "persistentvolume", f"{stage.place.namespace}.{NAME}-2", "--wait=false")
+    stage.run_kubectl("delete", "persistentvolume", f"{stage.place.namespace}.{NAME}-2", "--wait=false")
     stage.asks()
-    stage.notes_state()
+    stage.note_state()
 
 
 @misoperation("already initialised; nothing to do", stage="hands")
 def initialize_by_hand(stage: Stage) -> None:
-    """Type `init` in a pod of a cluster that lives."""
+    """Run `init` by hand in a pod of an initialised cluster."""
     said = stage.place.exec(f"{NAME}-1", "sh", "-c", "timeout 20 /kaiwudb/bin/kwbase init --insecure 2>&1 || true")
     stage.note("already initialised" if "already" in said else said)
     stage.asks()

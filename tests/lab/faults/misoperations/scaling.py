@@ -4,7 +4,7 @@
 
 from __future__ import annotations
 
-from kindlab import KWBASE, UPGRADE_IMAGE, store_of, until
+from kindlab import KWBASE, UPGRADE_IMAGE, store_identity_of, until
 
 from .stage import NAME, SHAPES, Shape, Stage, misoperation
 
@@ -14,44 +14,44 @@ SHAPES["scaling"] = Shape(
 IN_A_MOMENT = "15"  # time limit of a run that must end in the middle
 
 
-def leaving(stage: Stage, replicas: int) -> None:
+def begin_decommission(stage: Stage, replicas: int) -> None:
     """Begin to decommission a node and end the run before the node is empty."""
     stage.stuck(True)
     already = list(stage.seen)
 
-    def marked() -> bool:
+    def try_to_begin() -> bool:
         stage.seen = list(already)
         stage.asks(replicas=str(replicas), max_runtime=IN_A_MOMENT)
         return stage.node(replicas).get("is_decommissioning") == "true"
 
-    until("the node is leaving", marked, 120)
+    until("the node is leaving", try_to_begin, 120)
 
 
 @misoperation("unfinished; done; 3 nodes of 3.2.1", stage="scaling")
 def further_down_while_one_leaves(stage: Stage) -> None:
     """While the fifth node leaves, ask for three."""
-    leaving(stage, 4)
+    begin_decommission(stage, 4)
     stage.stuck(False)
     stage.asks(replicas="3")
-    stage.notes_state()
+    stage.note_state()
 
 
 @misoperation("unfinished; done; node 5 as before; 5 nodes of 3.2.1", stage="scaling")
 def back_up_while_one_leaves(stage: Stage) -> None:
     """While the fifth node leaves, ask for five again."""
     before = stage.node(4)["id"]
-    leaving(stage, 4)
+    begin_decommission(stage, 4)
     stage.asks(replicas="5")
     stage.sees("node 5 as before", lambda: stage.node(4).get("id") == before)
-    stage.notes_state()
+    stage.note_state()
 
 
 @misoperation("unfinished; done; 6 nodes of 3.2.1", stage="scaling")
 def further_up_while_one_leaves(stage: Stage) -> None:
     """While the fifth node leaves, ask for six."""
-    leaving(stage, 4)
+    begin_decommission(stage, 4)
     stage.asks(replicas="6")
-    stage.notes_state()
+    stage.note_state()
 
 
 @misoperation(
@@ -62,32 +62,32 @@ def further_up_while_one_leaves(stage: Stage) -> None:
 )
 def upgrade_job_while_one_leaves(stage: Stage) -> None:
     """While the fifth node leaves, start the job that may only upgrade."""
-    leaving(stage, 4)
+    begin_decommission(stage, 4)
     stage.asks(image=UPGRADE_IMAGE, operations=["upgrade"])
 
 
 @misoperation("unfinished; done; 4 nodes of 3.2.2", stage="scaling")
 def upgrade_while_one_leaves(stage: Stage) -> None:
-    """While the fifth node leaves, ask for another image and name no number."""
-    leaving(stage, 4)
+    """While the fifth node leaves, ask for another image without giving the number of nodes."""
+    begin_decommission(stage, 4)
     stage.stuck(False)
     stage.asks(image=UPGRADE_IMAGE)
-    stage.notes_state()
+    stage.note_state()
 
 
 @misoperation("unfinished; unfinished; done; 4 nodes of 3.2.1", stage="scaling")
 def stop_and_go_on(stage: Stage) -> None:
-    """Stop a scale-in by its time limit twice, and let the third run end it."""
-    leaving(stage, 4)
+    """Stop a scale-in by its time limit twice, and let the third run complete it."""
+    begin_decommission(stage, 4)
     stage.asks(replicas="4", max_runtime=IN_A_MOMENT)
     stage.stuck(False)
     stage.asks(replicas="4")
-    stage.notes_state()
+    stage.note_state()
 
 
 @misoperation("stopped: locked; unfinished; done; 5 nodes of 3.2.1", stage="scaling")
 def decommission_beside_a_scale_in(stage: Stage) -> None:
-    """While a run scales in, decommission another node by the other module."""
+    """While a run scales in, decommission another node with kaiwudb_node_decommission."""
     stage.stuck(True)
     working = stage.begins(replicas="4", max_runtime="40")
     until("the node is leaving", lambda: stage.node(4).get("is_decommissioning") == "true", 40)
@@ -96,7 +96,7 @@ def decommission_beside_a_scale_in(stage: Stage) -> None:
     stage.ends(other)
     stage.ends(working)
     stage.asks(replicas="5")
-    stage.notes_state()
+    stage.note_state()
 
 
 @misoperation("stalled after it began; done; 5 nodes of 3.2.1", stage="scaling")
@@ -107,13 +107,13 @@ def a_decommission_that_stalls(stage: Stage) -> None:
     stage.operations += 1
     stage.note("stalled after it began" if result.data.get("reason") == "stalled" else result.msg)
     stage.asks(replicas="5")
-    stage.notes_state()
+    stage.note_state()
 
 
 @misoperation("refused: nodes_live; 5 asked, 5 pods", stage="scaling", disturbs=True)
 def scale_in_with_a_dead_node(stage: Stage) -> None:
     """Ask for four nodes while one is dead."""
-    stage.breaks(1)
+    stage.stop_node(1)
     stage.asks(replicas="4")
     stage.note(", ".join(stage.state().split(", ")[:2]).rsplit(" of ", 1)[0])
 
@@ -121,24 +121,24 @@ def scale_in_with_a_dead_node(stage: Stage) -> None:
 @misoperation("refused: ranges_underreplicated", "refused: nodes_settled", stage="scaling", disturbs=True)
 def scale_in_with_a_dead_node_waived(stage: Stage) -> None:
     """Ask for four nodes while one is dead, and waive the gate."""
-    stage.breaks(1)
+    stage.stop_node(1)
     stage.asks(replicas="4", waive=[*stage.place.defaults.get("waive", ()), "nodes_live"])
 
 
 @misoperation("refused: nodes_live", stage="scaling", disturbs=True)
 def decommission_with_a_dead_node(stage: Stage) -> None:
     """Decommission a node while another one is dead."""
-    stage.breaks(1)
+    stage.stop_node(1)
     stage.decommission("2")
 
 
 @misoperation("done; refused: paused; done; 5 nodes of 3.2.1", stage="scaling")
 def decommission_on_a_paused_cluster(stage: Stage) -> None:
-    """Mark the cluster as paused and decommission a node by the other module."""
+    """Mark the cluster as paused and decommission a node with kaiwudb_node_decommission."""
     stage.asks(paused="true")
     stage.decommission("4")
     stage.asks(paused="false")
-    stage.notes_state()
+    stage.note_state()
 
 
 @misoperation("refused: ranges_underreplicated; 5 nodes of 3.2.1", stage="scaling")
@@ -149,7 +149,7 @@ def scale_in_with_a_range_that_lacks_a_replica(stage: Stage) -> None:
     stage.lab(f"SET CLUSTER SETTING lab.replica_away = '{found[0][0]}:{holder}'")
     until("the range lacks a replica", lambda: any(len(ids) < 3 for ids in stage.look().ranges), 60)
     stage.asks(replicas="4")
-    stage.notes_state()
+    stage.note_state()
 
 
 @misoperation("refused: jobs_running; 5 nodes of 3.2.1", stage="scaling")
@@ -157,7 +157,7 @@ def scale_in_during_a_schema_change(stage: Stage) -> None:
     """Ask for four nodes during a schema change."""
     stage.lab("SET CLUSTER SETTING lab.running_job = 'SCHEMA CHANGE'")
     stage.asks(replicas="4")
-    stage.notes_state()
+    stage.note_state()
 
 
 @misoperation("refused: zone_constraints; 5 nodes of 3.2.1; done; 4 nodes of 3.2.1", stage="scaling")
@@ -167,11 +167,11 @@ def scale_in_a_node_that_a_zone_needs(stage: Stage) -> None:
     stage.query(f"ALTER TABLE workload.t00 CONFIGURE ZONE USING constraints = '{region}'")
     try:
         stage.asks(replicas="4")
-        stage.notes_state()
+        stage.note_state()
     finally:
         stage.query("ALTER TABLE workload.t00 CONFIGURE ZONE DISCARD")
     stage.asks(replicas="4")
-    stage.notes_state()
+    stage.note_state()
 
 
 @misoperation("done; done; 5 nodes of 3.2.1; 5 replicas again", stage="scaling")
@@ -181,7 +181,7 @@ def scale_in_with_a_zone_as_wide_as_the_cluster(stage: Stage) -> None:
     try:
         stage.asks(replicas="4")
         stage.asks(replicas="5")
-        stage.notes_state()
+        stage.note_state()
         stage.sees("5 replicas again", lambda: max(map(len, stage.look().ranges)) == 5, 60)
     finally:
         stage.query("ALTER TABLE workload.t00 CONFIGURE ZONE DISCARD")
@@ -189,11 +189,11 @@ def scale_in_with_a_zone_as_wide_as_the_cluster(stage: Stage) -> None:
 
 @misoperation("done; nothing to do; done; 5 nodes of 3.2.1", stage="scaling")
 def decommission_one_node_twice(stage: Stage) -> None:
-    """Decommission the fifth node twice, then take it back."""
+    """Decommission the fifth node twice, then recommission it."""
     stage.decommission("4")
     stage.decommission("4")
     stage.decommission("4", state="active")
-    stage.notes_state()
+    stage.note_state()
 
 
 @misoperation(
@@ -202,58 +202,58 @@ def decommission_one_node_twice(stage: Stage) -> None:
     stage="scaling",
 )
 def decommission_not_the_highest(stage: Stage) -> None:
-    """Decommission the second node and then ask for one pod fewer, which would take the fifth too."""
+    """Decommission the second node and then ask for one pod fewer, which would also remove the fifth node."""
     stage.decommission("1")
     stage.asks(replicas="4")
     stage.decommission("1", state="active")
-    stage.notes_state()
+    stage.note_state()
 
 
 @misoperation("done; nothing to do; refused: node_gone; 4 nodes of 3.2.1", stage="scaling")
 def decommission_a_node_of_the_past(stage: Stage) -> None:
-    """Decommission a node that has left, by its id, and take it back."""
+    """Decommission a node that has left, by its id, and try to recommission it."""
     old = stage.node(4)["id"]
     stage.asks(replicas="4")
     stage.decommission(f"id={old}")
     stage.decommission(f"id={old}", state="active")
-    stage.notes_state()
+    stage.note_state()
 
 
 @misoperation("leaving; nothing to do; done; 5 nodes of 3.2.1", stage="scaling")
 def decommission_by_hand(stage: Stage) -> None:
-    """Type `node decommission` for the fifth node past the collection, run the usual job, then take the node back."""
+    """Run `node decommission` for the fifth node by hand, run the collection, then recommission the node."""
     row = stage.node(4)
     stage.faults += 1
     stage.place.exec(f"{NAME}-0", *KWBASE, "node", "decommission", row["id"], "--wait=none", "--insecure")
     stage.sees("leaving", lambda: stage.node(4).get("is_decommissioning") == "true")
     stage.asks(replicas="5")
     stage.decommission("4", state="active")
-    stage.notes_state()
+    stage.note_state()
 
 
 @misoperation("done; 5 nodes of 3.2.1", stage="scaling")
 def grown_by_kubectl(stage: Stage) -> None:
     """Scale to six with kubectl; the next run still asks for five."""
-    stage.hand("scale", "statefulset", NAME, "--replicas=6")
+    stage.run_kubectl("scale", "statefulset", NAME, "--replicas=6")
     until("the sixth pod exists", lambda: f"{NAME}-5" in stage.place.pods(NAME))
     stage.asks(replicas="5")
-    stage.notes_state()
+    stage.note_state()
 
 
 @misoperation("done; whose store it is, is noted; nothing to do; 6 nodes of 3.2.1", stage="scaling")
 def grown_by_kubectl_and_wanted(stage: Stage) -> None:
     """Scale to six with kubectl; the next run also asks for six."""
-    stage.hand("scale", "statefulset", NAME, "--replicas=6")
+    stage.run_kubectl("scale", "statefulset", NAME, "--replicas=6")
     until("the sixth pod exists", lambda: f"{NAME}-5" in stage.place.pods(NAME))
     stage.asks(replicas="6")
-    noted = store_of(stage.place.volume(NAME, 5)).get("node_id")
+    noted = store_identity_of(stage.place.volume(NAME, 5)).get("node_id")
     stage.sees("whose store it is, is noted", lambda: str(noted) == stage.node(5)["id"])
     stage.asks(replicas="6")
-    stage.notes_state()
+    stage.note_state()
 
 
-def _shrink(stage: Stage, replicas: int) -> None:
-    stage.hand("scale", "statefulset", NAME, f"--replicas={replicas}")
+def _shrink_with_kubectl(stage: Stage, replicas: int) -> None:
+    stage.run_kubectl("scale", "statefulset", NAME, f"--replicas={replicas}")
     until("the pods are gone", lambda: len(stage.place.pods(NAME)) == replicas, 90)
 
 
@@ -261,36 +261,36 @@ def _shrink(stage: Stage, replicas: int) -> None:
 def shrunk_by_kubectl(stage: Stage) -> None:
     """Scale to four with kubectl, without a decommissioning; the next run still asks for five."""
     old = stage.node(4)["id"]
-    _shrink(stage, 4)
+    _shrink_with_kubectl(stage, 4)
     stage.asks(replicas="5")
     stage.sees("node 5 as before", lambda: stage.node(4).get("id") == old)
-    stage.notes_state()
+    stage.note_state()
 
 
 @misoperation("done; the node that went holds nothing; 4 nodes of 3.2.1", stage="scaling", disturbs=True)
 def shrunk_by_kubectl_and_wanted(stage: Stage) -> None:
     """Scale to four with kubectl, without a decommissioning; the next run also asks for four."""
     old = stage.node(4)["id"]
-    _shrink(stage, 4)
+    _shrink_with_kubectl(stage, 4)
     stage.asks(replicas="4")
     stage.sees("the node that went holds nothing", lambda: not any(old in ids for ids in stage.look().ranges))
-    stage.notes_state()
+    stage.note_state()
 
 
 @misoperation("done; 5 nodes of 3.2.1", stage="scaling", disturbs=True)
 def shrunk_to_two_by_kubectl(stage: Stage) -> None:
     """Scale from five to two with kubectl; the next run asks for five."""
-    _shrink(stage, 2)
+    _shrink_with_kubectl(stage, 2)
     stage.asks(replicas="5")
-    stage.notes_state()
+    stage.note_state()
 
 
 @misoperation("done; 5 nodes of 3.2.1", stage="scaling", disturbs=True)
 def shrunk_to_none_by_kubectl(stage: Stage) -> None:
     """Scale to 0 with kubectl; the next run asks for five."""
-    _shrink(stage, 0)
+    _shrink_with_kubectl(stage, 0)
     stage.asks(replicas="5")
-    stage.notes_state()
+    stage.note_state()
 
 
 @misoperation("stopped: lock_lost; done; 4 nodes of 3.2.1", "done; nothing to do; 4 nodes of 3.2.1", stage="scaling")
@@ -299,9 +299,9 @@ def the_lock_deleted_under_a_run(stage: Stage) -> None:
     stage.stuck(True)
     working = stage.begins(replicas="4")
     until("the node is leaving", lambda: stage.node(4).get("is_decommissioning") == "true", 60)
-    stage.hand("delete", "lease", f"{NAME}-lock")
+    stage.run_kubectl("delete", "lease", f"{NAME}-lock")
     until("the lock is found missing", lambda: not working.running or stage.place.get("lease", f"{NAME}-lock"), 60)
     stage.stuck(False)
     stage.ends(working)
     stage.asks(replicas="4")
-    stage.notes_state()
+    stage.note_state()

@@ -15,7 +15,7 @@ from pathlib import Path
 from typing import Any
 
 import psycopg
-from kindlab import IMAGE, MODULE, Place, Process, Result, cluster_answers, is_ready, kubectl, until, workers
+from kindlab import IMAGE, MODULE, Place, Process, Result, explain_unusable_cluster, is_ready, kubectl, until, workers
 
 from faults.figures import Row
 from workload.run import Options, Workload, verify_ledger
@@ -88,7 +88,7 @@ def misoperation(
     With ``shape`` the row gets its own cluster.
     """
 
-    def enter(act: Callable[[Stage], None]) -> Callable[[Stage], None]:
+    def register(act: Callable[[Stage], None]) -> Callable[[Stage], None]:
         name = act.__name__.strip("_").replace("_", "-")
         assert name not in ROWS, f"two rows {name}"
         if shape:
@@ -97,7 +97,7 @@ def misoperation(
         ROWS[name] = Misoperation(name, stage or name, does, expected, act, disturbs, human)
         return act
 
-    return enter
+    return register
 
 
 def free_port() -> int:
@@ -283,13 +283,13 @@ class Stage:
         """The description of the state in which every row begins and ends."""
         return f"{self.shape.nodes} nodes of {IMAGE.rsplit(':', 1)[-1]}"
 
-    # ---- what an operator does, and what is seen of it
+    # ---- actions of an operator, and their outcomes
 
     def asks(self, cluster: str = NAME, *, module: str = MODULE, seconds: float = 300, **options: Any) -> Result:
         """Run the collection to its end and note the outcome."""
         self.operations += 1
         result = self.place.run(cluster, module=module, seconds=seconds, **options)
-        self.note(outcome(result))
+        self.note(describe_outcome(result))
         self.sent.append(f"{result.msg} {result.steps}")
         return result
 
@@ -306,20 +306,20 @@ class Stage:
     def ends(self, process: Process, seconds: float = 300) -> Result:
         """Wait for a run in the background and note its outcome."""
         result = process.wait(seconds)
-        self.note(f"stopped: {result.data.get('reason')}" if result.failed else outcome(result))
+        self.note(f"stopped: {result.data.get('reason')}" if result.failed else describe_outcome(result))
         self.sent.append(result.msg)
         return result
 
-    def hand(self, *words: str) -> str:
+    def run_kubectl(self, *words: str) -> str:
         """Run kubectl in the cluster's namespace, without the collection."""
         self.faults += 1
         return self.place.kubectl(*words)
 
-    def breaks(self, ordinal: int) -> None:
+    def stop_node(self, ordinal: int) -> None:
         """Stop a node for ever, as if its machine were off: its process ends, but its pod stays Terminating."""
         pod = f"{NAME}-{ordinal}"
         self._hold(pod, [DEAD])
-        self.hand("delete", "pod", pod, "--wait=false", "--grace-period=1")
+        self.run_kubectl("delete", "pod", pod, "--wait=false", "--grace-period=1")
         until(f"{pod} is down", lambda: self.down(ordinal), 90, 1)
 
     @contextmanager
@@ -354,10 +354,10 @@ class Stage:
         self.query(statement)
 
     def stuck(self, on: bool) -> None:
-        """Let decommissionings stand still, or continue."""
+        """Stall all decommissionings, or let them continue."""
         self.lab(f"SET CLUSTER SETTING lab.decommission.stuck = '{str(on).lower()}'")
 
-    def calm(self) -> None:
+    def remove_faults(self) -> None:
         """Remove all faults from the stand-in database."""
         self.lab("; ".join(f"RESET CLUSTER SETTING lab.{name}" for name in FAULTS))
 
@@ -373,13 +373,13 @@ class Stage:
             return
         self.note(f"not: {what}")
 
-    def notes_state(self) -> None:
+    def note_state(self) -> None:
         """Wait until the pods have settled, and note the state of the cluster."""
         with suppress(AssertionError):
             until("the views agree", lambda: " asked, " not in self.state(), 30, 1)
         self.note(self.state())
 
-    # ---- the judge
+    # ---- running and checking a row
 
     def play(self, row: Misoperation) -> Row:
         """Run a row, restore the cluster, and return the record of both."""
@@ -393,7 +393,7 @@ class Stage:
         except (AssertionError, KeyError, subprocess.SubprocessError, psycopg.Error) as error:
             problem = f"{type(error).__name__}: {error}".strip()
             self.note(f"failed: {problem.splitlines()[0][:200]}")
-        humans = self._back(row)
+        humans = self._restore_cluster(row)
         figures = self.workload.phase("between")
         lost, unreadable = self.search()
         outcome = "; ".join(self.seen)
@@ -412,13 +412,13 @@ class Stage:
             does=row.does,
         )  # fmt: skip
 
-    def _back(self, row: Misoperation) -> bool:
+    def _restore_cluster(self, row: Misoperation) -> bool:
         """Restore the cluster by plain runs. Return whether a human would be needed."""
         with suppress(AssertionError, subprocess.TimeoutExpired):
             self.mends()
         for turn in range(BACK + 1):
             with suppress(AssertionError, subprocess.TimeoutExpired):
-                self.calm()
+                self.remove_faults()
             with suppress(AssertionError, subprocess.TimeoutExpired):
                 # After a successful run ranges may still be copied. Then waiting is enough.
                 if turn or self.state() == self.normal:
@@ -428,7 +428,7 @@ class Stage:
                 self.operations += 1
                 with suppress(AssertionError, subprocess.TimeoutExpired):
                     result = self.place.run(NAME, **self.base)
-                    self.sent.append(f"back: {outcome(result)}: {result.msg}")
+                    self.sent.append(f"back: {describe_outcome(result)}: {result.msg}")
         self.sent.append(f"not back: {self.state()}")
         return True
 
@@ -440,7 +440,7 @@ class Stage:
         return max(0, new), sorted(found.unreadable)
 
 
-def outcome(result: Result) -> str:
+def describe_outcome(result: Result) -> str:
     """Return the outcome of a run in a few words. "refused" means that it changed only its journal and its lock."""
     if result.failed:
         touched = any(request.kind == "write" and request.resource not in BOOKS for request in result.requests)
@@ -457,4 +457,13 @@ def has_docker() -> bool:
     return bool(shutil.which("docker"))
 
 
-__all__ = ["ROWS", "SHAPES", "Misoperation", "Shape", "Stage", "cluster_answers", "misoperation", "outcome"]
+__all__ = [
+    "ROWS",
+    "SHAPES",
+    "Misoperation",
+    "Shape",
+    "Stage",
+    "describe_outcome",
+    "explain_unusable_cluster",
+    "misoperation",
+]

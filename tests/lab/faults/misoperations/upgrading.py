@@ -17,25 +17,25 @@ def image_of(stage: Stage, ordinal: int) -> str:
     return str(pod["spec"]["containers"][0]["image"]) if pod else ""
 
 
-def half_upgraded(stage: Stage) -> None:
+def upgrade_first_pod(stage: Stage) -> None:
     """Begin an upgrade and end the run after the highest pod has the new image."""
     already = list(stage.seen)
 
-    def half() -> bool:
+    def try_first_pod() -> bool:
         stage.seen = list(already)
         stage.asks(image=UPGRADE_IMAGE, soak="600", max_runtime="30")
         return image_of(stage, stage.shape.nodes - 1) == UPGRADE_IMAGE
 
-    until("the highest pod is upgraded", half, 180)
+    until("the highest pod is upgraded", try_first_pod, 180)
     assert [image_of(stage, ordinal) for ordinal in range(3)] == [IMAGE] * 3
 
 
 @misoperation("unfinished; done; 4 nodes of 3.2.1", stage="upgrading")
 def the_old_image_in_the_middle(stage: Stage) -> None:
     """Half-way through an upgrade, ask for the old image."""
-    half_upgraded(stage)
+    upgrade_first_pod(stage)
     stage.asks(image=IMAGE)
-    stage.notes_state()
+    stage.note_state()
 
 
 @misoperation(
@@ -46,19 +46,19 @@ def the_old_image_in_the_middle(stage: Stage) -> None:
 )
 def another_image_in_the_middle(stage: Stage) -> None:
     """Half-way through an upgrade, ask for a third release, which does not start; then for the old one."""
-    half_upgraded(stage)
+    upgrade_first_pod(stage)
     stage.asks(image=CRASH_IMAGE)
     stage.asks(image=IMAGE)
-    stage.notes_state()
+    stage.note_state()
 
 
 @misoperation("unfinished; stopped: image_pull; done; 4 nodes of 3.2.2", stage="upgrading")
 def an_image_that_is_nowhere_in_the_middle(stage: Stage) -> None:
     """Half-way through an upgrade, ask for an image that does not exist; then for the first one again."""
-    half_upgraded(stage)
+    upgrade_first_pod(stage)
     stage.asks(image=NONE)
     stage.asks(image=UPGRADE_IMAGE)
-    stage.notes_state()
+    stage.note_state()
 
 
 @misoperation("stopped: image_pull; done; 4 nodes of 3.2.1", stage="upgrading", disturbs=True)
@@ -66,21 +66,21 @@ def an_image_that_is_nowhere_unproven(stage: Stage) -> None:
     """Ask for an image that does not exist, without the test pull before the upgrade; then for the old one."""
     stage.asks(image=NONE, pre_pull="false")
     stage.asks(image=IMAGE)
-    stage.notes_state()
+    stage.note_state()
 
 
 @misoperation("done; 5 nodes of 3.2.2", stage="upgrading")
 def image_and_more_nodes_together(stage: Stage) -> None:
     """Ask for another image and one more node in the same run."""
     stage.asks(image=UPGRADE_IMAGE, replicas="5")
-    stage.notes_state()
+    stage.note_state()
 
 
 @misoperation("done; 3 nodes of 3.2.2", stage="upgrading")
 def image_and_fewer_nodes_together(stage: Stage) -> None:
     """Ask for another image and one node fewer in the same run."""
     stage.asks(image=UPGRADE_IMAGE, replicas="3")
-    stage.notes_state()
+    stage.note_state()
 
 
 @misoperation(
@@ -93,30 +93,30 @@ def two_runs_at_once(stage: Stage) -> None:
         until("the first pod is replaced", lambda: image_of(stage, 3) == UPGRADE_IMAGE, 90, 0.2)
         stage.ends(stage.begins(replicas="3", image=None, operations=["scale_in"]))
     stage.ends(working)
-    stage.notes_state()
+    stage.note_state()
 
 
 @misoperation("unfinished; refused: rollout_idle", stage="upgrading")
 def scale_in_in_the_middle(stage: Stage) -> None:
     """Half-way through an upgrade, ask for three nodes by the job that may only scale."""
-    half_upgraded(stage)
+    upgrade_first_pod(stage)
     stage.asks(image=None, replicas="3", operations=["scale_in"])
 
 
 @misoperation("unfinished; done; 5 nodes of 3.2.2", stage="upgrading")
 def more_nodes_in_the_middle(stage: Stage) -> None:
     """Half-way through an upgrade, ask for a fifth node and name no image."""
-    half_upgraded(stage)
+    upgrade_first_pod(stage)
     stage.asks(image=None, replicas="5")
-    stage.notes_state()
+    stage.note_state()
 
 
 @misoperation("unfinished; done; 4 nodes of 3.2.2", stage="upgrading")
 def the_image_forgotten_in_the_middle(stage: Stage) -> None:
     """Half-way through an upgrade, run again and name no image."""
-    half_upgraded(stage)
+    upgrade_first_pod(stage)
     stage.asks(image=None)
-    stage.notes_state()
+    stage.note_state()
 
 
 @misoperation("held; done; every pod is new; 4 nodes of 3.2.2", stage="upgrading")
@@ -126,7 +126,7 @@ def restart_in_the_middle(stage: Stage) -> None:
     stage.asks(image=UPGRADE_IMAGE, pause_after="1")
     stage.asks(image=UPGRADE_IMAGE, restart_id="tuesday")
     stage.sees("every pod is new", lambda: not set(before.values()) & set(stage.place.uids(NAME).values()))
-    stage.notes_state()
+    stage.note_state()
 
 
 @misoperation(
@@ -143,7 +143,7 @@ def upgrade_during_a_schema_change(stage: Stage) -> None:
 @misoperation("refused: nodes_live; no pod was touched", stage="upgrading", disturbs=True)
 def upgrade_with_a_dead_node(stage: Stage) -> None:
     """Ask for another image while a node is dead."""
-    stage.breaks(1)
+    stage.stop_node(1)
     before = stage.place.uids(NAME)
     stage.asks(image=UPGRADE_IMAGE)
     stage.sees("no pod was touched", lambda: stage.place.uids(NAME) == before)
@@ -152,29 +152,29 @@ def upgrade_with_a_dead_node(stage: Stage) -> None:
 @misoperation("done; 4 nodes of 3.2.1", stage="upgrading", disturbs=True)
 def the_image_of_one_pod_edited(stage: Stage) -> None:
     """Set the image of one pod with kubectl to one that does not exist; the next run asks for the old one."""
-    stage.hand("set", "image", f"pod/{NAME}-1", f"kaiwudb={NONE}")
+    stage.run_kubectl("set", "image", f"pod/{NAME}-1", f"kaiwudb={NONE}")
     until("the pod is down", lambda: stage.down(1), 90, 1)
     stage.asks(image=IMAGE)
-    stage.notes_state()
+    stage.note_state()
 
 
 @misoperation("done; 4 nodes of 3.2.1", stage="upgrading", disturbs=True)
 def upgraded_by_kubectl(stage: Stage) -> None:
     """Set the StatefulSet's image with kubectl; the next run asks for the old one."""
-    stage.hand("set", "image", f"statefulset/{NAME}", f"kaiwudb={UPGRADE_IMAGE}")
+    stage.run_kubectl("set", "image", f"statefulset/{NAME}", f"kaiwudb={UPGRADE_IMAGE}")
     until("the controller replaces a pod", lambda: image_of(stage, 3) == UPGRADE_IMAGE, 60)
     stage.asks(image=IMAGE)
-    stage.notes_state()
+    stage.note_state()
 
 
 @misoperation("done; 4 nodes of 3.2.1", "nothing to do; 4 nodes of 3.2.1", stage="upgrading", disturbs=True)
 def restarted_by_kubectl(stage: Stage) -> None:
     """Restart the StatefulSet with kubectl; a run during the restart asks for the old state."""
     before = stage.place.uids(NAME)
-    stage.hand("rollout", "restart", f"statefulset/{NAME}")
+    stage.run_kubectl("rollout", "restart", f"statefulset/{NAME}")
     until("the controller replaces a pod", lambda: stage.place.uids(NAME) != before, 60)
     stage.asks(image=IMAGE)
-    stage.notes_state()
+    stage.note_state()
 
 
 @misoperation("done; 4 nodes of 3.2.2", stage="upgrading", disturbs=True)
@@ -182,15 +182,15 @@ def a_pod_killed_in_the_middle(stage: Stage) -> None:
     """Force-delete the pod that an upgrade has just replaced."""
     working = stage.begins(image=UPGRADE_IMAGE)
     until("the first pod is replaced", lambda: image_of(stage, 3) == UPGRADE_IMAGE, 90, 0.2)
-    stage.hand("delete", "pod", f"{NAME}-3", "--force", "--grace-period=0")
+    stage.run_kubectl("delete", "pod", f"{NAME}-3", "--force", "--grace-period=0")
     stage.ends(working)
-    stage.notes_state()
+    stage.note_state()
 
 
 @misoperation("done; 4 nodes of 3.2.2", stage="upgrading")
 def update_strategy_edited(stage: Stage) -> None:
     """Set the StatefulSet's update strategy to OnDelete with kubectl; then ask for another image."""
     patch = '--patch={"spec": {"updateStrategy": {"type": "OnDelete", "rollingUpdate": null}}}'
-    stage.hand("patch", "statefulset", NAME, "--type=merge", patch)
+    stage.run_kubectl("patch", "statefulset", NAME, "--type=merge", patch)
     stage.asks(image=UPGRADE_IMAGE)
-    stage.notes_state()
+    stage.note_state()
