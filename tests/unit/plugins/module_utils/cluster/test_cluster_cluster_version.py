@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 # Copyright (c) 2026, kaiwudb.kubernetes contributors
-"""Upgrades and downgrades that are allowed: cluster version, required settings, and formats of time series."""
+"""Upgrades and downgrades that are allowed: the cluster version, required settings, and the gates before finalize."""
 
 from __future__ import annotations
 
@@ -8,7 +8,9 @@ from dataclasses import replace
 from typing import Any
 
 import pytest
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.context.context import Context
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.gates.cluster_version import (
+    check_before_finalizing_upgrade,
+)
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.gates.gate import (
     Gate,
     mark_waived,
@@ -17,6 +19,7 @@ from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.gates.
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.plan import rollout
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.plan.step import ReleaseVersionStep
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.run import planning
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.state.engine_health import Job
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.state.observed import Observed
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.steps.rollout import (
     cluster_version,
@@ -31,10 +34,15 @@ from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.clus
     FAR,
     JOURNAL,
     NEW,
+    OLD,
+    deep,
+    gate,
+    gate_names,
     ids,
     live,
     plan,
     pod,
+    ranges,
     row,
     silent,
     spec,
@@ -47,13 +55,13 @@ from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.clus
 )
 
 
-def built(*builds: str | None, **more: Any) -> Observed:
+def cluster_with_builds(*builds: str | None, **more: Any) -> Observed:
     """Return a cluster whose nodes report these builds."""
     rows = [row(number + 1, number, build=build) for number, build in enumerate(builds)]
     return live(len(builds), nodes=rows, **more)
 
 
-def check_path(seen: Observed, image: str = NEW, **how: Any) -> list[Gate]:
+def version_change_gates(seen: Observed, image: str = NEW, **how: Any) -> list[Gate]:
     """Return the gates that check whether this cluster can change to the image."""
     return restart_gates.check_version_change_allowed(context_with_settings(seen, image=image, **how))
 
@@ -66,8 +74,8 @@ HELD = {"version": "20.1-3", "image": NEW, "since": "09:00", "who": "bob", "set"
 NOT_SET = {**HELD, "set": False}
 
 
-def on_next_release(held: Any = None) -> Observed:
-    return built(*("V3.3.0",) * 3, of=spec(image=FAR), journal=replace(JOURNAL, unfinalized=held or {}))
+def upgraded_cluster(held: Any = None) -> Observed:
+    return cluster_with_builds(*("V3.3.0",) * 3, of=spec(image=FAR), journal=replace(JOURNAL, unfinalized=held or {}))
 
 
 @pytest.mark.parametrize(
@@ -92,13 +100,13 @@ def test_journal_is_corrected_if_the_database_holds_back_another_cluster_version
     ("case", "seen", "asked", "asks"),
     [
         ("settled", live(), {}, False),
-        ("settled after an upgrade", on_next_release(), {}, False),
+        ("settled after an upgrade", upgraded_cluster(), {}, False),
         ("other options", live(), {"cache": "1GiB"}, False),
         ("new image with the same cluster version", live(), {"image": NEW}, False),
         ("new image with a higher cluster version", live(), {"image": FAR}, True),
-        ("version held in the journal", on_next_release(HELD), {}, True),
-        ("finalize requested", on_next_release(), {"operations": ["finalize"]}, True),
-        ("engine does not answer", silent(on_next_release(HELD)), {"operations": ["finalize"]}, False),
+        ("version held in the journal", upgraded_cluster(HELD), {}, True),
+        ("finalize requested", upgraded_cluster(), {"operations": ["finalize"]}, True),
+        ("engine does not answer", silent(upgraded_cluster(HELD)), {"operations": ["finalize"]}, False),
     ],
 )
 def test_database_is_asked_for_a_held_back_cluster_version_only_if_the_plan_depends_on_it(
@@ -109,19 +117,19 @@ def test_database_is_asked_for_a_held_back_cluster_version_only_if_the_plan_depe
     assert (OPTION in ctx.engine.asked) is asks, case  # type: ignore[attr-defined]
 
 
-def planned(seen: Observed, held: str, **asked: Any) -> list[str]:
+def planned_step_ids(seen: Observed, held: str, **asked: Any) -> list[str]:
     ctx = context_with_settings(seen, settings={OPTION: held, "version": "20.1-3"}, **asked)
     return ids(planning.plan_deployment(ctx))
 
 
 def test_upgrade_holds_back_the_cluster_version_again_if_somebody_reset_the_setting() -> None:
-    assert "preserve" in planned(on_next_release(HELD), "", image="kwdb/kwdb:3.4.0")
-    assert "preserve" not in planned(on_next_release(HELD), "20.1-3", image="kwdb/kwdb:3.4.0")
+    assert "preserve" in planned_step_ids(upgraded_cluster(HELD), "", image="kwdb/kwdb:3.4.0")
+    assert "preserve" not in planned_step_ids(upgraded_cluster(HELD), "20.1-3", image="kwdb/kwdb:3.4.0")
 
 
 def test_finalize_raises_a_held_back_cluster_version_that_is_not_in_the_journal() -> None:
-    assert planned(on_next_release(), "20.1-3", operations=["upgrade", "finalize"]) == ["finalize"]
-    assert planned(on_next_release(), "", operations=["upgrade", "finalize"]) == []
+    assert planned_step_ids(upgraded_cluster(), "20.1-3", operations=["upgrade", "finalize"]) == ["finalize"]
+    assert planned_step_ids(upgraded_cluster(), "", operations=["upgrade", "finalize"]) == []
 
 
 @pytest.mark.parametrize(
@@ -132,10 +140,10 @@ def test_finalize_raises_a_held_back_cluster_version_that_is_not_in_the_journal(
         (NOT_SET, "20.2", "20.2", FAR),  # it has risen
     ],
 )
-def test_upgrade_holds_the_database_at_its_active_cluster_version(
+def test_upgrade_keeps_the_cluster_version_from_rising_and_records_it(
     noted: Any, active: str, version: str, image: str
 ) -> None:
-    ctx = context_with_settings(on_next_release(noted), image="kwdb/kwdb:3.4.0", settings={"version": active})
+    ctx = context_with_settings(upgraded_cluster(noted), image="kwdb/kwdb:3.4.0", settings={"version": active})
     cluster_version.hold_cluster_version(ctx, ReleaseVersionStep("preserve", "x", "upgrade"))
     assert ctx.engine.asked == ["version", f"SET CLUSTER SETTING {OPTION} = '{active}'"]  # type: ignore[attr-defined]
     found = ctx.observed.journal.unfinalized
@@ -143,14 +151,16 @@ def test_upgrade_holds_the_database_at_its_active_cluster_version(
 
 
 def test_interrupted_finalize_is_completed_by_the_next_run() -> None:
-    ctx = context_with_settings(on_next_release(HELD), image=FAR, past="broken")
+    ctx = context_with_settings(upgraded_cluster(HELD), image=FAR, past="broken")
     with pytest.raises(EngineError):
         cluster_version.release_cluster_version(
             ctx, ReleaseVersionStep("finalize", "x", "finalize", is_upgrade_undone=True)
         )
     assert ctx.engine.asked == [f"RESET CLUSTER SETTING {OPTION}"]  # type: ignore[attr-defined]
     assert ctx.observed.journal.unfinalized == NOT_SET
-    assert planned(ctx.observed, "", operations=["finalize"]) == ["finalize"], "and is seen through by the next run"
+    assert planned_step_ids(ctx.observed, "", operations=["finalize"]) == ["finalize"], (
+        "and is seen through by the next run"
+    )
 
 
 @pytest.mark.parametrize(
@@ -168,29 +178,29 @@ def test_interrupted_finalize_is_completed_by_the_next_run() -> None:
 def test_upgrade_from_2_x_to_3_x_is_refused(
     builds: tuple[str | None, ...], image: str, value: str, holds: bool
 ) -> None:
-    found = check_path(built(*builds), image)
+    found = version_change_gates(cluster_with_builds(*builds), image)
     assert [(gate.name, gate.value, gate.holds) for gate in found] == [("version_path", value, holds)]
     assert holds or "Export the data" in found[0].sentence
 
 
-def test_image_tag_counts_if_no_node_reports_its_release() -> None:
-    assert check_path(silent(live()))[0].value == "3.2.1→3.2.2"
+def test_running_release_is_taken_from_the_image_tag_if_no_node_answers() -> None:
+    assert version_change_gates(silent(live()))[0].value == "3.2.1→3.2.2"
 
 
-def test_pre_pull_reports_the_release_of_an_image_without_version() -> None:
+def test_release_of_an_image_without_version_tag_is_taken_from_the_pre_pull() -> None:
     latest = "kwdb/kwdb:latest"
     for pulled, value in (
         ({"image": latest, "build": "V2.2.2"}, "3.2.1→2.2.2"),
         ({"image": NEW, "build": "V2.2.2"}, "3.2.1→unknown"),
         ({}, "3.2.1→unknown"),
     ):
-        (found,) = check_path(built(*SAME, journal=replace(JOURNAL, pulled=pulled)), latest)
+        (found,) = version_change_gates(cluster_with_builds(*SAME, journal=replace(JOURNAL, pulled=pulled)), latest)
         assert found.value == value and found.holds is (value == "3.2.1→unknown")
 
 
 @pytest.mark.parametrize(("value", "holds"), [("0s", True), ("00:00:00", True), ("10s", False), ("", False)])
 def test_upgrade_is_refused_until_a_required_setting_is_changed(value: str, holds: bool) -> None:
-    path, need = check_path(built(*OLDER), settings={PERIOD: value})
+    path, need = version_change_gates(cluster_with_builds(*OLDER), settings={PERIOD: value})
     assert path.holds and need.name == "setting_lasts" and need.may_pass_later and need.holds is holds
     if not holds:  # check mode shows it, and the first step of the run corrects it
         assert summaries([need]) == [("setting_lasts", f"ts.raft_log.sync_period = {value}", "= 0s for 300 s", False)]
@@ -203,15 +213,15 @@ def test_upgrade_is_refused_until_a_required_setting_is_changed(value: str, hold
 )  # fmt: skip
 def test_upgrade_waits_until_a_required_setting_has_lasted_five_minutes(past: str | None, left: int) -> None:
     """If the engine does not report since when the setting has its value, the run waits for the whole time."""
-    found = check_path(built(*OLDER), settings={PERIOD: "0s"}, past=past)[-1]
+    found = version_change_gates(cluster_with_builds(*OLDER), settings={PERIOD: "0s"}, past=past)[-1]
     assert summaries([found]) == [("setting_lasts", f"{left} s left" if left else "long enough", "300 s", not left)]
     assert found.is_waited_for is bool(left)
     if left:
         assert PERIOD in found.sentence and f"{left} s " in found.sentence
 
 
-def test_time_of_a_setting_counts_from_the_first_check_if_the_engine_does_not_know_it(clock: Clock) -> None:
-    ctx = context_with_settings(built(*OLDER), image=NEW, settings={PERIOD: "0s"}, past="default")
+def test_age_of_a_required_setting_counts_from_the_first_check_if_the_database_does_not_know_it(clock: Clock) -> None:
+    ctx = context_with_settings(cluster_with_builds(*OLDER), image=NEW, settings={PERIOD: "0s"}, past="default")
     values = []
     for _turn in range(3):
         values.append(restart_gates.check_version_change_allowed(ctx)[-1].value)
@@ -224,7 +234,7 @@ def test_time_of_a_setting_counts_from_the_first_check_if_the_engine_does_not_kn
     [("20.1-3", True), ("20.1-1", True), ("20.1", True), ("20.1-4", False), ("20.2", False), ("20.1-10", False)],
 )
 def test_downgrade_is_refused_after_the_cluster_version_has_risen(active: str, holds: bool) -> None:
-    path, back = check_path(on_next_release(), settings={"version": active})
+    path, back = version_change_gates(upgraded_cluster(), settings={"version": active})
     assert path.holds and summaries([back]) == [("version_path", f"cluster version {active}", "≤ 20.1-3", holds)]
     assert active in back.sentence and NEW in back.sentence
     assert mark_waived([back], ["version_path"])[0].waived is False
@@ -242,7 +252,7 @@ def test_downgrade_is_refused_after_the_cluster_version_has_risen(active: str, h
 def test_downgrade_is_refused_if_a_table_uses_a_type_that_is_too_new(
     found: list[dict[str, str]] | EngineError, sentence: str
 ) -> None:
-    ctx = context_with_settings(built(*SAME), image="kwdb/kwdb:3.1.0", settings={"version": "20.1-3"})
+    ctx = context_with_settings(cluster_with_builds(*SAME), image="kwdb/kwdb:3.1.0", settings={"version": "20.1-3"})
 
     def rows(statement: str) -> list[dict[str, str]]:
         if "system.descriptor" not in statement:
@@ -255,92 +265,6 @@ def test_downgrade_is_refused_if_a_table_uses_a_type_that_is_too_new(
     refusing = [gate for gate in restart_gates.check_version_change_allowed(ctx) if not gate.holds]
     assert [gate.name for gate in refusing] == (["version_path"] if sentence else [])
     assert sentence in "".join(gate.sentence for gate in refusing)
-
-
-WAS, NOW = "kwdb/kwdb:3.1.0", "kwdb/kwdb:3.2.1"
-
-
-def with_series(ctx: Context, *tables: str) -> Context:
-    """Add time series tables to the run's cluster."""
-    rows = [{"database_name": "plant", "table_name": name} for name in tables]
-    ctx.engine.run_query = lambda statement: rows if "TS_RANGE" in statement else []  # type: ignore[method-assign]
-    return ctx
-
-
-def canary(*last_build: str, **last_pod: Any) -> Observed:
-    """Return a cluster of three nodes with 3.1.0, in which the last one runs 3.2.1, or has tried to start with it."""
-    pods = [pod(0, image=WAS), pod(1, image=WAS), pod(2, image=NOW, revision="r2", **last_pod)]
-    return built("V3.1.0", "V3.1.0", *last_build, of=spec(image=NOW), pods=pods)
-
-
-RUNNING = canary("V3.2.1")
-CRASHED = canary(ready=False, waiting=("CrashLoopBackOff", "back-off"), restarts=2)
-UNPULLED = canary(ready=False, waiting=("ImagePullBackOff", "back-off"))
-
-
-@pytest.mark.parametrize(
-    ("case", "seen", "image", "refuses"),
-    [
-        ("downgrade", built(*SAME, of=spec(image=NOW)), WAS, ["version_path"]),
-        ("downgrade after a canary", RUNNING, WAS, ["version_path"]),
-        ("downgrade after the first pod crashed", CRASHED, WAS, ["series_readable"]),
-        ("downgrade after a failed image pull", UNPULLED, WAS, []),
-        ("downgrade to a release with the same format", built(*("V3.2.2",) * 3, of=spec(image=NEW)), NOW, []),
-        ("upgrade continued", RUNNING, NOW, []),
-        ("upgrade continued after a crash", CRASHED, NOW, []),
-    ],
-)
-def test_downgrade_is_refused_if_time_series_would_be_unreadable(
-    case: str, seen: Observed, image: str, refuses: list[str]
-) -> None:
-    for tables, names in ((["meters"], refuses), ([], [])):  # without time series, nothing prevents a downgrade
-        ctx = with_series(
-            context_with_settings(seen, image=image, settings={"version": "20.1-3", PERIOD: "0s"}), *tables
-        )
-        found = refusing_gates(restart_gates.check_version_change_allowed(ctx))
-        assert [gate.name for gate in found if gate.name != "setting_lasts"] == names, case
-
-
-def test_refusal_of_a_downgrade_explains_the_reason_and_the_alternatives() -> None:
-    ctx = context_with_settings(built(*SAME), image=WAS, settings={"version": "20.1-3"})
-    with_series(ctx, "meters", "states", "a", "b", "c")
-    (found,) = refusing_gates(restart_gates.check_version_change_allowed(ctx))
-    causes = ("version update type: 11", "block version 2", "plant.meters, plant.states, plant.a and 2 more")
-    assert all(part in found.sentence for part in (*causes, "image to kwdb/kwdb:3.2.1", "restore a backup"))
-
-
-def test_downgrade_is_refused_if_it_is_unknown_whether_time_series_exist() -> None:
-    found = check_path(built(*SAME), "kwdb/kwdb:3.2.0", past="broken", settings={"version": "20.1-3"})
-    assert "time series" in refusing_gates(found)[0].sentence
-
-
-@pytest.mark.parametrize(
-    ("asked", "words"),
-    [
-        ({}, ["from 3.1.0 to 3.2.1", "plant.meters"]),
-        ({"pause_after": 1}, ["queries on time series"]),
-        ({"on_failure": "rollback"}, ["on_failure=rollback"]),
-    ],
-)
-def test_upgrade_warns_if_time_series_will_prevent_a_downgrade(asked: dict[str, Any], words: list[str]) -> None:
-    def warnings(image: str, *tables: str) -> tuple[str, ...]:
-        seen = built(*OLDER, of=spec(image=WAS))
-        return planning.plan_deployment(
-            with_series(context_with_settings(seen, image=image, **asked), *tables), is_first=True
-        ).warnings
-
-    (found,) = warnings(NOW, "meters")
-    assert all(word in found for word in words)
-    assert warnings(NOW) == warnings("kwdb/kwdb:3.1.1", "meters") == ()
-
-
-@pytest.mark.parametrize(("value", "warned"), [("2", True), ("3", False), (None, False)])
-def test_upgrade_warns_of_a_setting_whose_value_gets_another_meaning(value: str | None, warned: bool) -> None:
-    ctx = context_with_settings(built(*OLDER, of=spec(image=WAS)), image=NOW)
-    rows = [{"value": value}] if value else []
-    ctx.engine.run_query = lambda statement: rows if "ts.compress.stage" in statement else []  # type: ignore[method-assign]
-    text = "ts.compress.stage is 2. From 3.2 on 3 means the same: set it after the upgrade, also in settings."
-    assert planning.plan_deployment(ctx, is_first=True).warnings == ((text,) if warned else ())
 
 
 # What KWDB 3.2.1 stored of these tables: SELECT encode(descriptor, 'hex') FROM system.descriptor
@@ -358,9 +282,9 @@ def test_column_type_is_found_in_stored_table_descriptors() -> None:
 
 
 def test_upgrade_changes_a_required_setting_in_its_first_step() -> None:
-    old = built(*OLDER)
+    old = cluster_with_builds(*OLDER)
     assert ids(plan(old, image=NEW))[0] == "setting/ts.raft_log.sync_period"
-    assert ids(plan(built(*SAME), image=NEW))[0] == "prepull"
+    assert ids(plan(cluster_with_builds(*SAME), image=NEW))[0] == "prepull"
     said: list[str] = []
     ctx = context_with_settings(old, image=NEW, settings={PERIOD: "10s"})
     ctx.engine.sql = lambda statement, **_how: said.append(statement)  # type: ignore[method-assign,assignment,return-value]
@@ -369,23 +293,75 @@ def test_upgrade_changes_a_required_setting_in_its_first_step() -> None:
 
 
 def test_upgrade_without_required_settings_reads_no_setting() -> None:
-    ctx = context_with_settings(built(*SAME), image=FAR)
+    ctx = context_with_settings(cluster_with_builds(*SAME), image=FAR)
     assert len(restart_gates.check_version_change_allowed(ctx)) == 1 and ctx.engine.asked == []  # type: ignore[attr-defined]
 
 
 @pytest.mark.parametrize("place", range(3))
 @pytest.mark.parametrize(("build", "settings"), [("V3.3.0", {"version": "20.2"}), ("V3.1.0", {PERIOD: "10s"})])
-def test_one_node_of_another_release_is_enough_to_check_the_settings(
+def test_version_gates_are_checked_even_if_only_one_node_runs_another_release(
     place: int, build: str, settings: dict[str, str]
 ) -> None:
     """Two nodes already run the requested release. The third one needs a downgrade, or an upgrade that requires a setting."""
     builds = ["V3.2.2"] * 3
     builds[place] = build
-    found = check_path(built(*builds, of=spec(image=FAR)), settings=settings)
+    found = version_change_gates(cluster_with_builds(*builds, of=spec(image=FAR)), settings=settings)
     assert [gate.holds for gate in found] == [True, False]
 
 
-def test_downgrade_between_releases_of_unknown_format_is_allowed() -> None:
-    seen = built("release2.1", of=spec(engine="bini", image="bini/bini:release2.1"))
-    found = check_path(seen, "bini/bini:release2.0", settings={"version": "20.1"})
+def test_downgrade_is_allowed_if_the_storage_formats_of_the_releases_are_unknown() -> None:
+    seen = cluster_with_builds("release2.1", of=spec(engine="bini", image="bini/bini:release2.1"))
+    found = version_change_gates(seen, "bini/bini:release2.0", settings={"version": "20.1"})
     assert [gate.holds for gate in found] == [True]
+
+
+RIGHT = ("V3.3.0",) * 3
+
+
+@pytest.mark.parametrize(
+    ("builds", "version", "value", "holds"),
+    [
+        (RIGHT, (3, 3, 0), "V3.3.0", True),
+        (("V3.3.0-28-gabc",) * 3, (3, 3, 0), "V3.3.0-28-gabc", True),
+        pytest.param(RIGHT, (3, 3), "V3.3.0", True, id="tag-with-two-numbers"),
+        pytest.param(RIGHT, None, "V3.3.0", True, id="tag-without-version"),
+        (("V3.3.0", "V3.3.0", "V3.2.2"), (3, 3, 0), "V3.2.2, V3.3.0", False),
+        (("V3.3.0", "V3.3.0", None), (3, 3, 0), "V3.3.0, unknown", False),
+        (("V3.2.2",) * 3, (3, 3, 0), "V3.2.2", False),
+        (("V3.3.1",) * 3, (3, 3, 0), "V3.3.1", False),
+        ((None,) * 3, None, "unknown", False),
+        ((None,) * 3, (3, 3, 0), "unknown", False),
+    ],
+)
+def test_finalize_needs_the_requested_build_on_every_node(
+    builds: tuple[str | None, ...], version: tuple[int, ...] | None, value: str, holds: bool
+) -> None:
+    found = check_before_finalizing_upgrade(cluster_with_builds(*builds, of=spec(image=FAR)), deep(), version)
+    assert gate(found, "one_build") == (value, "one", holds)
+    assert gate_names(found) == ["engine_answers", "nodes_live", "nodes_settled", "ranges_unavailable", "one_build"]
+
+
+def test_finalize_is_refused_while_pods_run_the_old_image() -> None:
+    """The new image has no version in its name, so the images of the pods are compared."""
+    image, pods = f"kwdb/kwdb@sha256:{'a' * 64}", [pod(number, image=OLD) for number in range(3)]
+    found = check_before_finalizing_upgrade(
+        cluster_with_builds(*("V3.2.1",) * 3, of=spec(image=image), pods=pods), deep(), None
+    )
+    assert gate(found, "one_build") == ("V3.2.1", "one", False)
+
+
+def test_finalize_needs_live_nodes_but_ignores_jobs_and_missing_replicas() -> None:
+    seen = cluster_with_builds(*RIGHT)
+    busy = deep(ranges((1, 2)), jobs=[Job("7", "IMPORT")], apart=15.0)
+    assert refusing_gates(check_before_finalizing_upgrade(seen, busy, (3, 3, 0))) == []
+    rows = [*(seen.nodes or ())[:2], row(3, 2, build="V3.3.0", is_live=False)]
+    dead = check_before_finalizing_upgrade(replace(seen, nodes=rows), deep(), (3, 3, 0))
+    assert gate_names(refusing_gates(dead)) == ["nodes_live"]
+
+
+def test_finalize_is_refused_if_no_database_node_answers() -> None:
+    found = check_before_finalizing_upgrade(silent(live()), None, (3, 3, 0))
+    assert [(item.name, item.value) for item in refusing_gates(found)] == [
+        ("engine_answers", "unknown"),
+        ("one_build", "unknown"),
+    ]

@@ -27,7 +27,7 @@ THEN = 1.7e9
         (5399, "90 min"), (5400, "2 h"), (7200, "2 h"), (90000, "25 h"),
     ],
 )  # fmt: skip
-def test_rounded_duration_has_one_unit(seconds: float, text: str) -> None:
+def test_duration_is_rounded_to_seconds_minutes_or_hours(seconds: float, text: str) -> None:
     assert format_rounded_duration(seconds) == text
 
 
@@ -86,7 +86,7 @@ def test_countdown_reports_fast_progress_at_intervals_and_at_its_end() -> None:
     )
 
 
-def test_rising_count_is_no_stall_and_gives_no_negative_rate() -> None:
+def test_rising_count_resets_the_stall_time_and_gives_a_rate_of_zero() -> None:
     """The count rises when ranges split while a node leaves."""
     progress, messages = countdown_after([(10, 0), (14, 20)])
     assert (
@@ -99,7 +99,7 @@ def test_rising_count_is_no_stall_and_gives_no_negative_rate() -> None:
 
 
 def test_rate_is_calculated_over_at_least_one_second() -> None:
-    progress, _said = countdown_after([(100, 0), (90, 0.001)])
+    progress, _messages = countdown_after([(100, 0), (90, 0.001)])
     assert progress.items_per_second == 10.0
 
 
@@ -107,7 +107,7 @@ def test_rate_is_calculated_over_at_least_one_second() -> None:
 
 
 def test_next_call_of_a_run_continues_the_progress_of_the_previous_one() -> None:
-    first, _said = countdown_after([(341, 0), (241, 50)])
+    first, _messages = countdown_after([(341, 0), (241, 50)])
     second = Countdown("replicas", "r1", first.state_for_journal())
     assert second.record_count(241, THEN + 80) == ""
     assert second.seconds_without_progress(THEN + 80) == 30.0
@@ -116,7 +116,7 @@ def test_next_call_of_a_run_continues_the_progress_of_the_previous_one() -> None
 
 
 def test_later_readings_do_not_change_a_saved_countdown() -> None:
-    progress, _said = countdown_after([(5, 0)])
+    progress, _messages = countdown_after([(5, 0)])
     kept = progress.state_for_journal()
     progress.record_count(4, THEN + 1)
     assert kept["left"] == 5 and progress.seconds_without_progress(THEN) == 0.0
@@ -128,7 +128,7 @@ def test_later_readings_do_not_change_a_saved_countdown() -> None:
 @pytest.mark.parametrize("ahead", [-100000.0, -400.0, 400.0, 100000.0])
 def test_clock_difference_between_two_runs_causes_no_stall(ahead: float) -> None:
     """A run is killed, and the next one starts on a machine whose clock is ahead or behind."""
-    first, _said = countdown_after([(341, 0), (241, 50)], run="r1")
+    first, _messages = countdown_after([(341, 0), (241, 50)], run="r1")
     second = Countdown("replicas", "r2", first.state_for_journal())
     assert second.record_count(241, THEN + ahead) == "241 of 341 replicas left"
     assert second.seconds_without_progress(THEN + ahead) == 0.0 and second.items_per_second == 0.0
@@ -138,7 +138,7 @@ def test_clock_difference_between_two_runs_causes_no_stall(ahead: float) -> None
 
 
 def test_rate_does_not_include_progress_between_two_runs() -> None:
-    first, _said = countdown_after([(341, 0), (41, 10)], run="r1")
+    first, _messages = countdown_after([(341, 0), (41, 10)], run="r1")
     second = Countdown("replicas", "r2", first.state_for_journal())
     second.record_count(31, THEN + 1000)
     assert second.items_per_second == 0.0 and second.progress_text == "31 of 341 replicas left"
@@ -151,26 +151,26 @@ def test_stall_is_found_across_several_short_runs() -> None:
     """
     known: dict[str, Any] = {}
     for run, began in (("r1", 0.0), ("r2", -5e6), ("r3", 4e4), ("r4", 9e4), ("r5", 10.0)):
-        progress, _said = countdown_after([(7, began), (7, began + 60)], run=run, known=known)
+        progress, _messages = countdown_after([(7, began), (7, began + 60)], run=run, known=known)
         assert progress.items_per_second == 0.0
         known = json.loads(json.dumps(progress.state_for_journal()))
     assert progress.seconds_without_progress(THEN + 70) == 300.0
-    later, _said = countdown_after([(7, 0), (6, 1)], run="r6", known=known)
+    later, _messages = countdown_after([(7, 0), (6, 1)], run="r6", known=known)
     assert later.seconds_without_progress(THEN + 1) == 0.0
-    moved, _said = countdown_after([(6, 0)], run="r6", known=known)
+    moved, _messages = countdown_after([(6, 0)], run="r6", known=known)
     assert moved.seconds_without_progress(THEN) == 0.0
 
 
 def test_time_without_progress_restarts_from_zero_after_a_reported_stall() -> None:
-    first, _said = countdown_after([(7, 0), (7, 300)])
+    first, _messages = countdown_after([(7, 0), (7, 300)])
     first.reset_stall_time_for_next_run()
-    second, _said = countdown_after([(7, 0)], run="r2", known=first.state_for_journal())
+    second, _messages = countdown_after([(7, 0)], run="r2", known=first.state_for_journal())
     assert second.seconds_without_progress(THEN) == 0.0
 
 
 @pytest.mark.parametrize("nonsense", ["x", None, [], -5.0, float("nan")])
 def test_invalid_saved_time_without_progress_counts_as_zero(nonsense: Any) -> None:
-    progress, _said = countdown_after([(7, 0)], known={"run": "r0", "left": 7, "first": 7, "still": nonsense})
+    progress, _messages = countdown_after([(7, 0)], known={"run": "r0", "left": 7, "first": 7, "still": nonsense})
     assert progress.seconds_without_progress(THEN) == 0.0
 
 

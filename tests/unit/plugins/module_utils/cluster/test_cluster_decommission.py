@@ -52,7 +52,7 @@ def test_recommissioned_node_is_not_removed_by_the_next_run(clock: Clock, marked
 
 
 @pytest.mark.parametrize("replaced", [False, True])
-def test_recommission_removes_the_mark_of_a_removed_node_from_claim_and_volume(clock: Clock, replaced: bool) -> None:
+def test_recommission_removes_the_retired_annotation_from_claim_and_volume(clock: Clock, replaced: bool) -> None:
     """A marked store of an active node could be given up when its pod restarts.
 
     A replacement that is under way removes the mark itself.
@@ -84,9 +84,7 @@ def test_stalled_scale_in_with_rollback_recommissions_the_node_and_ends(clock: C
 
 
 @pytest.mark.parametrize(("operation", "offered"), [("scale_in", True), ("decommission", False)])
-def test_stalled_scale_in_offers_replicas_as_remedy_but_decommission_does_not(
-    clock: Clock, operation: str, offered: bool
-) -> None:
+def test_only_a_stalled_scale_in_advises_to_set_replicas_back(clock: Clock, operation: str, offered: bool) -> None:
     ctx, _client = context_and_server(FIVE, clock)
     ctx.known = deep()
     step = Step(f"{operation}/kw-4", "", operation, pod="kw-4")
@@ -147,7 +145,7 @@ def test_decommission_reports_a_stall_even_if_each_run_is_shorter_than_the_limit
     seen = FIVE
     step = Step("scale_in/kw-4", "", "scale_in", pod="kw-4")
 
-    def relaunched(number: int, seen: Observed) -> tuple[str, Observed]:
+    def run_for_90_seconds(number: int, seen: Observed) -> tuple[str, Observed]:
         ctx, _client = context_and_server(seen, clock)
         ctx.call.run_id, ctx.deadline = f"r{number}", clock.now + 90
         ctx.engine, ctx.known = Engine(), deep()  # type: ignore[assignment]
@@ -161,7 +159,7 @@ def test_decommission_reports_a_stall_even_if_each_run_is_shorter_than_the_limit
 
     told = []
     for number in range(6):
-        reason, seen = relaunched(number, seen)
+        reason, seen = run_for_90_seconds(number, seen)
         told.append(reason)
         clock.now += 1e5  # no run is active meanwhile
     assert told == ["paused", "paused", "paused", "stalled", "paused", "paused"]

@@ -33,7 +33,7 @@ from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.clus
 )
 
 
-def four_nodes(**fields: Any) -> Observed:
+def cluster_whose_third_node_has(**fields: Any) -> Observed:
     """Return a cluster of four nodes, in which the third has these fields."""
     return live(4, nodes=[row(1, 0), row(2, 1), row(3, 2, **fields), row(4, 3)])
 
@@ -77,11 +77,11 @@ def test_no_other_gate_is_checked_if_no_database_node_answers(
 
 @pytest.mark.parametrize("fields", [{"is_live": False}, {"is_available": False}, {"is_live": None}], ids=str)
 def test_gate_nodes_live_fails_if_a_node_is_not_live(fields: dict[str, Any]) -> None:
-    found = check_before_disruption(four_nodes(**fields), deep())
+    found = check_before_disruption(cluster_whose_third_node_has(**fields), deep())
     assert gate(found, "nodes_live") == ("3 of 4", "all", False)
     text = gate_sentence(found, "nodes_live")
     assert text.startswith("Node 3 ") and "kaiwudb_node=kw-2" in text
-    itself = check_before_disruption(four_nodes(**fields), deep(), 3)
+    itself = check_before_disruption(cluster_whose_third_node_has(**fields), deep(), 3)
     assert gate(itself, "nodes_live") == ("3 of 3 others", "all", True)
 
 
@@ -119,8 +119,8 @@ def test_gate_nodes_live_ignores_decommissioned_nodes() -> None:
 @pytest.mark.parametrize(
     ("seen", "subject"),
     [
-        pytest.param(four_nodes(is_decommissioning=True), "node 3 (kw-2)", id="decommissioning"),
-        pytest.param(four_nodes(is_draining=True), "node 3 (kw-2)", id="draining"),
+        pytest.param(cluster_whose_third_node_has(is_decommissioning=True), "node 3 (kw-2)", id="decommissioning"),
+        pytest.param(cluster_whose_third_node_has(is_draining=True), "node 3 (kw-2)", id="draining"),
         pytest.param(live(4, pods=[pod(0), pod(1), pod(3)]), "kw-2", id="pod-missing"),
     ],
 )
@@ -151,7 +151,7 @@ def test_gate_ranges_underreplicated_fails_if_a_range_lacks_a_replica() -> None:
     ("whole_for", "value", "holds"),
     [(0.0, "0 s", False), (14.4, "14 s", False), (15.0, "15 s", True), (40.2, "40 s", True)],
 )
-def test_gate_ranges_steady_needs_fully_replicated_ranges_in_two_readings(
+def test_gate_ranges_steady_passes_once_ranges_were_fully_replicated_for_long_enough(
     whole_for: float, value: str, holds: bool
 ) -> None:
     """One reading is not enough: a node that has just died may still count as live."""
@@ -185,7 +185,7 @@ def test_gate_jobs_running_counts_jobs_of_users_but_no_background_jobs(kind: str
         ((2,), (), "4"), ((2,), ("ranges_underreplicated",), "4"),
     ],
 )  # fmt: skip
-def test_waiving_other_gates_does_not_waive_the_majority(
+def test_gate_majority_kept_still_fails_if_other_gates_are_waived(
     replicas: tuple[int, ...], waive: tuple[str, ...], short: str
 ) -> None:
     """One of four nodes is dead, and node 2 is about to stop too."""
@@ -210,7 +210,7 @@ def test_gate_claims_kept_fails_if_a_claim_is_missing_deleted_or_lost() -> None:
     assert disruption.check_pods_have_volumes(live(extra=[LOST])).value == "1"
 
 
-def test_lost_dynamic_volume_needs_decommission_and_replace_node() -> None:
+def test_gate_claims_kept_advises_decommission_and_replacement_for_a_lost_dynamic_volume() -> None:
     text = disruption.check_pods_have_volumes(live(of=spec(storage="dynamic"), extra=[LOST])).sentence
     assert "datadir-kw-1" in text and re.search("playbook decommission.* replace_node", text)
     assert "playbook deploy" not in text

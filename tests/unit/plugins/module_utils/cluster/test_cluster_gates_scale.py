@@ -48,13 +48,13 @@ def scale_in_gates(seen: Observed, known: EngineHealth | None, ordinal: int, lat
     return scale.check_before_scale_in(seen, known, ordinal + 1, f"kw-{ordinal}", later)
 
 
-def nodes_in(*localities: str) -> Observed:
+def cluster_with_localities(*localities: str) -> Observed:
     """Return a cluster with one node in each locality."""
     count = len(localities)
     return live(count, nodes=[row(number + 1, number, locality=text) for number, text in enumerate(localities)])
 
 
-def health_with_zone(config: str, wanted: int = 3, **more: Any) -> EngineHealth:
+def health_with_constraints(config: str, wanted: int = 3, **more: Any) -> EngineHealth:
     """Return the engine's health with a zone that has these constraints."""
     known = parse_constraints("TABLE bank.accounts", f"ALTER …\n\tconstraints = {config},\n\tx = 1", wanted)
     return deep(ranges(wanted=wanted), constraints=tuple(known), **more)
@@ -81,7 +81,9 @@ def test_scale_in_checks_no_other_gate_if_no_database_node_answers(seen: Observe
         (5, ranges(wanted=5), 3, 5), (3, ranges(wanted=1), 3, 1), (4, ranges(wanted=1), 3, 1), (3, [], 3, 3),
     ],
 )  # fmt: skip
-def test_scale_in_keeps_enough_nodes_for_the_replicas(replicas: int, known: Any, needed: int, present: int) -> None:
+def test_gate_nodes_needed_fails_if_too_few_nodes_remain_for_the_replicas(
+    replicas: int, known: Any, needed: int, present: int
+) -> None:
     found, left = scale_in_gates(live(replicas), deep(known), replicas - 1), replicas - 1
     assert gate(found, "nodes_needed") == (str(left), f"≥ {needed}", left >= needed)
     text = gate_sentence(found, "nodes_needed")
@@ -148,20 +150,11 @@ def test_scale_in_waits_until_the_free_space_is_known(stores: list[Any]) -> None
     assert next(item for item in found if item.name == "space").is_waited_for
 
 
-def test_only_live_remaining_nodes_provide_free_space() -> None:
-    """The database lists the stores of dead and former nodes for a long time, and shows them as empty or full."""
-    rows = [row(1, 0), row(2, 1), row(3, 2), row(4, 3, is_decommissioning=True), row(5, 4), gone(6), gone(7)]
-    others = [store(4, available=10**6), store(6, available=10**6), store(7, capacity=0)]
-    known = deep(stores=[*FOUR[:3], store(5, used=217), *others])
-    assert known.bytes_to_move_and_free_bytes(live(5, nodes=rows), {5}) == (217, 225)
-    assert deep(stores=FOUR[:3]).bytes_to_move_and_free_bytes(DEAD_FOUR, {4}) == (0, 225), "a dead node does not report"
-
-
-def test_scale_in_checks_all_nodes_of_one_run_together() -> None:
+def test_scale_in_gates_consider_all_nodes_that_the_run_will_remove() -> None:
     """Node 5 alone could leave, but the run would then have to stop at node 4."""
     stores = [*(store(number, available=30) for number in range(1, 4)), store(4, 40, 60), store(5, 20, 80)]
-    known = health_with_zone("'{+region=d: 1}'", stores=stores)
-    seen = nodes_in("region=a", "region=b", "region=c", "region=d", "region=e")
+    known = health_with_constraints("'{+region=d: 1}'", stores=stores)
+    seen = cluster_with_localities("region=a", "region=b", "region=c", "region=d", "region=e")
     alone = scale_in_gates(seen, known, 4)
     assert gate(alone, "space") == ("20 B", "≤ 90 B", True)
     assert gate(alone, "nodes_needed")[2] and gate(alone, "zone_constraints")[2]
@@ -217,8 +210,8 @@ EU4 = ("region=eu",) * 4
 def test_node_that_a_zone_constraint_needs_cannot_leave(
     localities: tuple[str, ...], config: str, wanted: int, leaves: int, figures: str
 ) -> None:
-    known = health_with_zone(config, wanted)
-    found = scale.check_before_scale_in(nodes_in(*localities), known, leaves, f"kw-{leaves - 1}")
+    known = health_with_constraints(config, wanted)
+    found = scale.check_before_scale_in(cluster_with_localities(*localities), known, leaves, f"kw-{leaves - 1}")
     assert gate(found, "zone_constraints") == ("1" if figures else "0", "≤ 0", not figures)
     text = gate_sentence(found, "zone_constraints")
     assert not figures or (text.startswith("TABLE bank.accounts ") and figures in text)
@@ -229,16 +222,16 @@ def test_gate_zone_constraints_names_every_constraint_that_needs_the_node() -> N
         *parse_constraints("TABLE a", "constraints = '[+region=d]'", 3),
         *parse_constraints("TABLE b", "constraints = '{+region=d: 1}'", 3),
     )
-    seen = nodes_in("region=a", "region=b", "region=c", "region=d")
+    seen = cluster_with_localities("region=a", "region=b", "region=c", "region=d")
     found = scale_in_gates(seen, deep(constraints=known), 3)
     assert gate(found, "zone_constraints") == ("2", "≤ 0", False)
     assert re.search("TABLE a .*3 on .*; TABLE b .*1 on ", gate_sentence(found, "zone_constraints"))
 
 
-def test_only_remaining_nodes_satisfy_a_constraint() -> None:
+def test_leaving_nodes_do_not_count_towards_a_zone_constraint() -> None:
     rows = [row(1, 0, locality="region=a"), row(2, 1, locality="region=b"), row(3, 2, locality=None)]
     leaving = row(4, 3, locality="region=a", is_decommissioning=True)
-    known = health_with_zone("'{+region=a: 1}'")
+    known = health_with_constraints("'{+region=a: 1}'")
     seen = live(5, nodes=[*rows, leaving, row(5, 4, locality="region=a")])
     assert gate(scale_in_gates(seen, known, 4), "zone_constraints")[2]
     assert gate(scale_in_gates(seen, known, 0), "zone_constraints")[2]
@@ -246,7 +239,7 @@ def test_only_remaining_nodes_satisfy_a_constraint() -> None:
     assert not gate(scale_in_gates(seen, known, 0), "zone_constraints")[2]
     assert gate(scale.check_before_scale_in(seen, known, None, "kw-9"), "zone_constraints")[2]
     going = live(4, nodes=[*rows, replace(leaving, locality="region=d")])
-    assert not gate(scale_in_gates(going, health_with_zone("'{+region=d: 1}'"), 3), "zone_constraints")[2]
+    assert not gate(scale_in_gates(going, health_with_constraints("'{+region=d: 1}'"), 3), "zone_constraints")[2]
 
 
 def test_dead_node_can_leave_although_its_own_replicas_are_missing() -> None:
@@ -286,7 +279,7 @@ def test_dead_node_can_leave_during_a_rollout() -> None:
     ("revisions", "old"),
     [("1111", "kw-0, kw-1, kw-2, kw-3"), ("1122", "kw-0, kw-1"), ("2221", "kw-3"), ("2222", ""), ("222", "")],
 )
-def test_scale_in_waits_for_a_rollout(revisions: str, old: str) -> None:
+def test_gate_rollout_idle_fails_while_pods_have_the_old_template(revisions: str, old: str) -> None:
     pods = [pod(ordinal, revision=f"r{number}") for ordinal, number in enumerate(revisions)]
     found = scale_in_gates(live(4, pods=pods, sts=HALFWAY), deep(), 3)
     assert gate(found, "rollout_idle") == ("no" if old else "yes", "yes", not old)

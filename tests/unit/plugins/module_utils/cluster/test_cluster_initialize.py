@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 # Copyright (c) 2026, kaiwudb.kubernetes contributors
-"""Existing stores that a new cluster refuses."""
+"""The initialisation of a cluster: it happens once, and stores of other clusters are refused."""
 
 from __future__ import annotations
 
@@ -8,28 +8,40 @@ import contextlib
 from types import SimpleNamespace
 
 import pytest
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.gates.initialize import (
+    check_before_initialization,
+)
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.plan.step import Step
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.state.journal import Journal
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.state.observed import Observed
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.steps import initialize
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._kube.errors import ExecResult, KubeError
 from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.factories import (
     ID,
+    JOURNAL,
+    claim,
+    gate,
+    gate_sentence,
     live,
+    observed,
     pod,
     row,
+    silent,
     volume,
 )
 from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.fakes import Clock
-from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.runs import refused
+from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.runs import do, failure, refused
 from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.single_steps import (
     STORE,
     THREE,
     Engine,
+    context,
     context_and_server,
 )
 
 
 @pytest.mark.parametrize("begun", [{}, {"since": "2026-11-23T09:00:00Z", "who": "bob"}])
-def test_journal_notes_the_first_initialization_before_it_begins(
+def test_start_of_the_initialization_is_written_to_the_journal_before_init_runs(
     clock: Clock, monkeypatch: pytest.MonkeyPatch, begun: dict[str, str]
 ) -> None:
     """If the run is killed during it, later runs know that the volumes may have data."""
@@ -113,3 +125,41 @@ def test_initialized_cluster_is_never_initialized_again(clock: Clock) -> None:
     assert client.sent == [] and initialize.gates_before_init(ctx, Step("initialize", "")) == []
     ctx.observed = live(pods=[pod(0, ready=False)], nodes=[], journal=Journal())
     assert initialize.gates_before_init(ctx, Step("initialize", "")) != []
+
+
+def test_pod_that_crashes_before_initialization_is_reported_as_a_crash(clock: Clock) -> None:
+    """Its container is running at first, but is gone when the init command starts in it."""
+    ctx, client = context(clock)
+    three = [pod(number, ready=False) for number in range(3)]
+    ctx.observed = silent(live(pods=three, nodes=[], journal=Journal()))
+    for each in three:
+        client.put(each)
+
+    def crash(_pod: str, _argv: list[str]) -> ExecResult:
+        client.put(pod(0, ready=False, waiting=("CrashLoopBackOff", "back-off 10s"), restarts=1))
+        raise KubeError(0, "ExecFailed", 'unable to upgrade connection: container not found ("kaiwudb")')
+
+    client.on_exec = crash
+    client.log_text = {True: "no licence", False: ""}
+    error = failure(do, ctx, Step("initialize", "once"))
+    assert error.reason == "container_crash" and "kw-0" in error.msg
+
+
+@pytest.mark.parametrize(
+    ("seen", "trace"),
+    [
+        (observed(), ""),
+        (observed(pod(0, ready=False)), ""),
+        (observed(journal=Journal(initializing={"since": "t"})), ""),
+        (observed(journal=JOURNAL), f"cluster id {ID}"),
+        (observed(journal=Journal(initialized={"at": "t"})), "journal"),
+        (observed(claim(1, **{"kaiwudb.kubernetes/cluster-id": "id"})), "cluster id id"),
+        (observed(volume(2, **{"kaiwudb.kubernetes/cluster-id": "id"})), "cluster id id"),
+        (observed(pod(0)), "a pod that serves"),
+        (observed(nodes=[row(1, 0)]), "a pod that serves"),
+    ],
+)
+def test_gate_never_initialised_fails_on_any_evidence_of_an_earlier_init(seen: Observed, trace: str) -> None:
+    found = check_before_initialization(seen)
+    assert gate(found, "never_initialised") == (trace or "no trace", "no trace", not trace)
+    assert not trace or f"({trace})" in gate_sentence(found, "never_initialised")

@@ -9,7 +9,6 @@ from dataclasses import replace
 from typing import Any
 
 import pytest
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.run import journal_entries
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.state.journal import (
     FORMAT,
     INTERRUPTING_OPERATIONS,
@@ -19,27 +18,20 @@ from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.state.
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._common.errors import TaskError
 from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.factories import (
     JOURNAL,
-    OLD,
-    during,
-    live,
     observed,
-    row,
     spec,
     statefulset,
 )
-from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.fakes import Clock
-from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.runs import context, go
-from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.world import World
 
 UNFINALIZED = {"version": "20.1-3", "image": "kwdb/kwdb:3.2.1", "since": "09:00", "who": "ann"}
 
 
-def read(**fields: Any) -> Journal:
+def parse_journal(**fields: Any) -> Journal:
     """Read a journal from a ConfigMap with these fields."""
     return Journal.read({"data": {"journal": json.dumps(fields)}})
 
 
-def begun(name: str = "upgrade", since: str = "10:00", **details: Any) -> Journal:
+def journal_with_operation(name: str = "upgrade", since: str = "10:00", **details: Any) -> Journal:
     """Return the journal after this operation has begun."""
     return Journal().begin_operation(name, "ann", since, **details)
 
@@ -80,31 +72,33 @@ BEFORE = {"image": "kwdb/kwdb:3.2.1", "replicas": 3}
 FAILED = {"name": "upgrade", "image": "kwdb/kwdb:9.9.9", "step": "upgrade/kw-2", "was": BEFORE}
 
 
-def test_journal_field_from_is_read_as_origin() -> None:
-    around = read(
+def test_former_field_name_from_is_converted_to_origin() -> None:
+    around = parse_journal(
         operation={"name": "decommission", "within": {**FAILED, "from": FORMER}},
         history=[{**FAILED, "from": FORMER, "outcome": "interrupted"}],
     )
-    assert read(operation={**FAILED, "from": FORMER}).operation.origin == FORMER
+    assert parse_journal(operation={**FAILED, "from": FORMER}).operation.origin == FORMER
     assert around.operation.within and around.operation.within.origin == around.history[0].origin == FORMER
 
 
-def test_journal_with_the_failed_image_as_upgrade_origin_is_corrected() -> None:
+def test_old_journal_that_would_roll_back_to_the_failed_image_is_corrected() -> None:
     """A release that could not read C(from) wrote this origin when it continued a failed upgrade."""
     wrong = {**FORMER, "image": "kwdb/kwdb:9.9.9"}
-    assert read(operation={**FAILED, "origin": wrong}).operation.origin == FORMER
-    assert read(format=2, operation={**FAILED, "origin": wrong}).operation.origin == wrong
+    assert parse_journal(operation={**FAILED, "origin": wrong}).operation.origin == FORMER
+    assert parse_journal(format=2, operation={**FAILED, "origin": wrong}).operation.origin == wrong
 
 
 def test_journal_with_a_later_format_is_refused() -> None:
     assert json.loads(Journal().to_configmap_data()["journal"])["format"] == FORMAT
     with pytest.raises(TaskError, match=r"journal has format 3, .* up to 2.* Update the collection") as error:
-        read(format=FORMAT + 1)
+        parse_journal(format=FORMAT + 1)
     assert (error.value.reason, error.value.facts) == ("format", {"resumable": False})
 
 
 def test_continued_operation_keeps_its_start_time_and_gets_new_details() -> None:
-    again = begun("scale_in", step="a", replicas=3).begin_operation("scale_in", "bob", "11:00", step="b")
+    again = journal_with_operation("scale_in", step="a", replicas=3).begin_operation(
+        "scale_in", "bob", "11:00", step="b"
+    )
     assert again.operation == Operation("scale_in", "bob", "10:00", step="b", replicas=3)
     other = again.begin_operation("upgrade", "bob", "12:00", step="c")
     assert other.operation == Operation("upgrade", "bob", "12:00", step="c")
@@ -135,25 +129,29 @@ def test_history_keeps_only_the_last_20_operations() -> None:
 
 
 def test_duration_of_an_operation_includes_all_runs_and_is_never_negative() -> None:
-    journal = begun(since="2026-11-23T23:30:00Z").begin_operation("upgrade", "bob", "2026-11-23T23:45:00Z")
+    journal = journal_with_operation(since="2026-11-23T23:30:00Z").begin_operation(
+        "upgrade", "bob", "2026-11-23T23:45:00Z"
+    )
     assert journal.end_operation("2026-11-24T00:30:00Z", "done").history[-1].took == 3600.0
     assert journal.end_operation("2026-11-23T22:00:00Z", "done").history[-1].took == 0.0
     for nonsense in ("10:00", 5, None, [1]):
-        ended = read(operation={"name": "upgrade", "since": nonsense}).end_operation("2026-11-23T22:00:00Z", "done")
+        ended = parse_journal(operation={"name": "upgrade", "since": nonsense}).end_operation(
+            "2026-11-23T22:00:00Z", "done"
+        )
         assert ended.history[-1].took is None
 
 
 @pytest.mark.parametrize("nonsense", ["x", 5, 1.5, True, [], [1], None, [["image", "x"]]])
 @pytest.mark.parametrize("name", ["options", "unfinalized", "leaving", "pulled"])
 def test_invalid_journal_field_is_ignored_and_the_others_are_kept(name: str, nonsense: Any) -> None:
-    found = read(cluster_id="id", history=[{"name": "create"}, 7], **{name: nonsense})
+    found = parse_journal(cluster_id="id", history=[{"name": "create"}, 7], **{name: nonsense})
     assert found == Journal(cluster_id="id", history=(Operation("create"),))
 
 
 @pytest.mark.parametrize("nonsense", ["x", 5, True, [], [1], None])
 @pytest.mark.parametrize("name", ["moving", "origin", "was", "undoing", "options", "within"])
 def test_invalid_field_of_an_operation_is_ignored(name: str, nonsense: Any) -> None:
-    found = read(operation={"name": "upgrade", "step": "upgrade/kw-2", name: nonsense})
+    found = parse_journal(operation={"name": "upgrade", "step": "upgrade/kw-2", name: nonsense})
     assert found.operation == Operation("upgrade", step="upgrade/kw-2")
 
 
@@ -165,14 +163,14 @@ STEP = {"step": "upgrade/kw-2", "seconds": 3.5, "at": "t"}
     [*((nonsense, ()) for nonsense in ("x", 5, True, {"a": 1}, None)), ([STEP, 5, "x", {}, {"step": "upgrade/kw-1"}, {"seconds": 4}, None], (STEP,))],
 )  # fmt: skip
 def test_steps_without_name_or_duration_are_ignored(stored: Any, steps: tuple[Any, ...]) -> None:
-    assert read(operation={"name": "upgrade", "steps": stored}).operation == Operation("upgrade", steps=steps)
+    assert parse_journal(operation={"name": "upgrade", "steps": stored}).operation == Operation("upgrade", steps=steps)
 
 
 def test_valid_fields_of_an_operation_are_kept() -> None:
     sound = {"name": "upgrade", "who": "ann", "since": "10:00", "step": "upgrade/kw-2", "image": "x:1", "replicas": 3, "pod": "kw-3",
              "moving": {"node": 4, "left": 7}, "origin": {"image": "x:0", "options": {}}, "down": ["kw-1"],
              "undoing": {"run": "r"}, "within": {"name": "scale_in", "step": "scale_in/kw-3"}, "steps": [{"step": "a", "seconds": 1}]}  # fmt: skip
-    assert read(operation=sound).operation.to_dict() == sound
+    assert parse_journal(operation=sound).operation.to_dict() == sound
 
 
 # ---- leaving pods
@@ -210,8 +208,8 @@ def test_cancelled_removal_of_a_pod_also_keeps_pods_with_lower_ordinals(pod: str
 @pytest.mark.parametrize(
     "nonsense", [{}, {"pods": None}, {"pods": "kw-3"}, {"pods": {"kw-3": 1}}, {"pods": 3}, {"replicas": 3}]
 )
-def test_invalid_list_of_leaving_pods_is_empty(nonsense: dict[str, Any]) -> None:
-    assert read(leaving=nonsense).leaving_pods == []
+def test_invalid_list_of_leaving_pods_is_read_as_empty(nonsense: dict[str, Any]) -> None:
+    assert parse_journal(leaving=nonsense).leaving_pods == []
 
 
 # ---- the steps of an operation and their times
@@ -219,7 +217,7 @@ def test_invalid_list_of_leaving_pods_is_empty(nonsense: dict[str, Any]) -> None
 
 def test_completed_steps_of_several_runs_are_added_to_the_same_operation() -> None:
     one, two, three = ({"step": f"upgrade/kw-{number}", "at": "t", "seconds": 4.0} for number in (2, 1, 0))
-    journal = begun().add_completed_steps([one]).add_completed_steps([two, three])
+    journal = journal_with_operation().add_completed_steps([one]).add_completed_steps([two, three])
     assert journal.operation.steps == (one, two, three)
     assert journal.begin_operation("upgrade", "bob", "11:00").operation.steps == (one, two, three)
     assert journal.end_operation("12:00", "done").history[-1].steps == (one, two, three)
@@ -227,13 +225,13 @@ def test_completed_steps_of_several_runs_are_added_to_the_same_operation() -> No
 
 
 def test_journal_stays_unchanged_without_an_operation_or_completed_steps() -> None:
-    idle, busy = Journal(), begun()
+    idle, busy = Journal(), journal_with_operation()
     assert idle.add_completed_steps([{"step": "a", "seconds": 1}]) is idle and busy.add_completed_steps([]) is busy
 
 
 def test_operation_keeps_only_its_last_60_steps() -> None:
     many = [{"step": str(number), "seconds": 1} for number in range(61)]
-    journal = begun().add_completed_steps(many[:-1]).add_completed_steps(many[-1:])
+    journal = journal_with_operation().add_completed_steps(many[:-1]).add_completed_steps(many[-1:])
     assert list(journal.operation.steps) == many[1:]
 
 
@@ -249,7 +247,7 @@ def test_history_omits_fields_that_only_a_running_operation_needs(outcome: str) 
         "down": ("kw-1",),
         "undoing": {"run": "r"},
     }
-    journal = begun(image="x:2", replicas=3, **passing)
+    journal = journal_with_operation(image="x:2", replicas=3, **passing)
     assert journal.end_operation("11:00", outcome).history == (
         Operation("upgrade", "ann", "10:00", image="x:2", replicas=3, until="11:00", outcome=outcome),
     )
@@ -258,7 +256,7 @@ def test_history_omits_fields_that_only_a_running_operation_needs(outcome: str) 
 def test_history_keeps_the_former_options_of_a_paused_upgrade() -> None:
     """The run that continues finds the new template in place. Only the history contains the previous options."""
     origin = {"image": "kwdb/kwdb:3.2.1", "options": {"cache": "1GiB"}}
-    held = begun(origin=origin, moving={"node": 4}).end_operation("11:00", "held")
+    held = journal_with_operation(origin=origin, moving={"node": 4}).end_operation("11:00", "held")
     assert held.history[-1].origin == origin and not held.history[-1].moving
 
 
@@ -269,7 +267,7 @@ def test_pulled_images_are_remembered_until_the_upgrade_ends(outcome: str) -> No
     The next upgrade does, because Kubernetes nodes delete unused images.
     """
     pulled = {"image": "x:2", "nodes": ["w1"]}
-    scaled = replace(begun("scale_out"), pulled=pulled).end_operation("10:30", "done")
+    scaled = replace(journal_with_operation("scale_out"), pulled=pulled).end_operation("10:30", "done")
     upgrade = scaled.begin_operation("upgrade", "ann", "11:00")
     assert scaled.pulled == upgrade.pulled == pulled and upgrade.end_operation("12:00", outcome).pulled == {}
 
@@ -286,7 +284,7 @@ def test_only_the_newest_operation_keeps_its_gate_results() -> None:
 
 
 def test_upgrade_that_returns_to_its_first_image_ends_as_undone() -> None:
-    upgrade = begun(image="kwdb:2", was={"image": "kwdb:1"})
+    upgrade = journal_with_operation(image="kwdb:2", was={"image": "kwdb:1"})
     back = upgrade.begin_operation("upgrade", "ann", "10:04", image="kwdb:1")
     for journal, outcome, noted in (
         (upgrade, "done", "done"),
@@ -296,52 +294,7 @@ def test_upgrade_that_returns_to_its_first_image_ends_as_undone() -> None:
         assert journal.end_operation("10:05", outcome).history[-1].outcome == noted
 
 
-def test_upgrade_whose_image_was_never_applied_ends_as_undone(world: World) -> None:
-    """The image could not be pulled, and the next run asks for the old one again."""
-    begun = world.journal.begin_operation("upgrade", "ann", "2026-11-24T10:00:00Z", image="kwdb:9", was={"image": OLD})
-    world["ConfigMap/kw-journal"]["data"] = begun.to_configmap_data()
-    assert go(world, asked={"image": OLD, "operations": ["upgrade"]})["steps"] == ["close"]
-    assert world.journal.history[-1].outcome == "undone"
-
-
-@pytest.mark.parametrize(("changed", "kept"), [(False, False), (True, True)])
-def test_refused_operation_is_forgotten_unless_the_run_did_something_before(changed: bool, kept: bool) -> None:
-    """After a transient error, a run plans again, and that plan may be refused."""
-    ctx = context(World(Clock()), live(journal=during("reconfigure", "reconfigure/kw-2")))
-    ctx.handover.notes["begins"], ctx.handover.changed = True, changed
-    journal_entries.cancel_unstarted_operation(ctx)
-    assert bool(ctx.observed.journal.operation) is kept
-
-
 LEAVING, REPLACING = {"pods": ["kw-2"], "replicas": 2}, {"kw-1": {"who": "ann"}, "kw-2": {"who": "ben"}}
-
-
-@pytest.mark.parametrize(
-    ("name", "rows", "leaving", "replacing"),
-    [
-        ("replace_node", [row(3, 2)], LEAVING, {"kw-1": {"who": "ann"}}),
-        ("scale_in", [row(3, 2)], {}, REPLACING),
-        ("scale_in", [row(3, 2, is_decommissioning=True)], LEAVING, REPLACING),
-        ("scale_in", [], LEAVING, REPLACING),  # the node has left already
-        ("upgrade", [row(3, 2)], LEAVING, REPLACING),
-    ],
-)
-def test_refused_operation_takes_its_notes_along(
-    name: str, rows: list[Any], leaving: dict[str, Any], replacing: dict[str, Any]
-) -> None:
-    outer = Operation("maintain_node", "ann", "09:00")
-    begun = during(name, pod="kw-2", within=outer)
-    journal = replace(begun, leaving=LEAVING, replacing=REPLACING)
-    seen = live(journal=journal, nodes=[row(1, 0), row(2, 1), *rows])
-    for begins, steps, expected in (
-        (False, [], journal),
-        (True, ["settle"], journal),
-        (True, [], replace(journal, operation=outer, leaving=leaving, replacing=replacing)),
-    ):
-        ctx = context(World(Clock()), seen)
-        ctx.handover.notes["begins"], ctx.handover.steps = begins, steps
-        journal_entries.cancel_unstarted_operation(ctx)
-        assert replace(ctx.observed.journal, options={}) == expected
 
 
 def test_changed_options_are_noted_with_the_time_of_their_operation() -> None:
@@ -356,7 +309,7 @@ def test_changed_options_are_noted_with_the_time_of_their_operation() -> None:
         )
 
 
-def test_end_of_a_replacement_keeps_that_of_another_pod() -> None:
+def test_ending_one_pod_replacement_keeps_the_others_in_the_journal() -> None:
     assert Journal(replacing=REPLACING).end_pod_replacement("kw-2").replacing == {"kw-1": {"who": "ann"}}
 
 

@@ -26,7 +26,6 @@ from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.run.tr
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.spec import manifests
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.spec.names import AT_WORK
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.state.journal import Journal, Operation
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.state.run_progress import RunProgress
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.steps.actions import PARTS
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._common.call import Handover
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._common.errors import TaskError
@@ -59,53 +58,55 @@ def client(clock: Clock) -> Client:
 
 
 @pytest.fixture
-def own(client: Client) -> Lock:
+def own_lock(client: Client) -> Lock:
     """Return the lock of this run, which does not have it yet."""
     return Lock(client, NAMES, "ann/1")
 
 
-def take(held: Lock, progress: list[str] | None = None) -> None:
+def take_lock(held: Lock, progress: list[str] | None = None) -> None:
     held.take(lambda: "scale_in kw-3", (progress if progress is not None else []).append)
 
 
-def lease(client: Client) -> dict[str, Any]:
+def lease_spec(client: Client) -> dict[str, Any]:
     return client.objects["Lease", "kw-lock"]["spec"]
 
 
 def holder_of(client: Client) -> Any:
-    return lease(client)["holderIdentity"]
+    return lease_spec(client)["holderIdentity"]
 
 
 def verbs_sent_to(client: Client) -> list[str]:
     return [verb for verb, _kind, _name in client.sent]
 
 
-def let_hold(client: Client, holder: str) -> None:
+def give_lock_to(client: Client, holder: str) -> None:
     client.put(manifests.build_lock_lease(NAMES, holder, THEN, LEASE_SECONDS))
 
 
-def test_missing_lock_is_created_and_taken(client: Client, own: Lock) -> None:
-    take(own)
-    assert holder_of(client) == "ann/1" and lease(client)["leaseDurationSeconds"] == LEASE_SECONDS
+def test_missing_lock_is_created_and_taken(client: Client, own_lock: Lock) -> None:
+    take_lock(own_lock)
+    assert holder_of(client) == "ann/1" and lease_spec(client)["leaseDurationSeconds"] == LEASE_SECONDS
     assert verbs_sent_to(client) == ["get", "create", "patch"]
-    assert own._thread is not None and own._thread.daemon, "a renewal that hangs does not keep the process alive"
+    assert own_lock._thread is not None and own_lock._thread.daemon, (
+        "a renewal that hangs does not keep the process alive"
+    )
 
 
-def test_released_lock_is_taken_without_waiting(client: Client, own: Lock) -> None:
-    let_hold(client, "")
-    take(own)
-    assert holder_of(client) == "ann/1" and lease(client)["renewTime"] != THEN
-    assert lease(client)["acquireTime"] == lease(client)["renewTime"]
+def test_released_lock_is_taken_without_waiting(client: Client, own_lock: Lock) -> None:
+    give_lock_to(client, "")
+    take_lock(own_lock)
+    assert holder_of(client) == "ann/1" and lease_spec(client)["renewTime"] != THEN
+    assert lease_spec(client)["acquireTime"] == lease_spec(client)["renewTime"]
     assert "watch" not in verbs_sent_to(client)
 
 
-def test_next_call_of_the_same_run_keeps_the_lock(client: Client, own: Lock) -> None:
-    take(own)
-    own.stop_renewing()
+def test_next_call_of_the_same_run_keeps_the_lock(client: Client, own_lock: Lock) -> None:
+    take_lock(own_lock)
+    own_lock.stop_renewing()
     assert holder_of(client) == "ann/1"
-    acquired = lease(client)["acquireTime"]
-    take(Lock(client, NAMES, "ann/1"))
-    assert lease(client)["acquireTime"] == acquired
+    acquired = lease_spec(client)["acquireTime"]
+    take_lock(Lock(client, NAMES, "ann/1"))
+    assert lease_spec(client)["acquireTime"] == acquired
 
 
 @pytest.mark.parametrize(
@@ -118,15 +119,17 @@ def test_next_call_of_the_same_run_keeps_the_lock(client: Client, own: Lock) -> 
     ],
 )
 @pytest.mark.parametrize("renews", [True, False])
-def test_lost_lock_is_not_taken_again(client: Client, holder: str | None, lost: str, renews: bool) -> None:
+def test_run_does_not_take_back_a_lock_that_it_has_lost(
+    client: Client, holder: str | None, lost: str, renews: bool
+) -> None:
     """Neither the thread that renews the lock nor the next call takes it.
 
     The machine may have slept for hours before that call.
     """
     if holder is not None:
-        let_hold(client, holder)
+        give_lock_to(client, holder)
     found = (
-        renewed_lock(client, 3).lost if renews else Lock(client, NAMES, "ann/1", is_already_held=True).read_new_holder()
+        run_renewals(client, 3).lost if renews else Lock(client, NAMES, "ann/1", is_already_held=True).read_new_holder()
     )
     assert lost in found and bool(found) is bool(lost)
     assert (("patch", "Lease", "kw-lock") in client.sent) is (not lost)
@@ -134,9 +137,11 @@ def test_lost_lock_is_not_taken_again(client: Client, holder: str | None, lost: 
 
 @pytest.mark.parametrize("refused", [True, False])
 @pytest.mark.parametrize("kept", [True, False])
-def test_call_that_ends_early_releases_the_lock_of_the_previous_call(client: Client, refused: bool, kept: bool) -> None:
+def test_call_that_is_refused_or_has_nothing_to_do_releases_the_lock_kept_for_it(
+    client: Client, refused: bool, kept: bool
+) -> None:
     """Otherwise the next run would wait for a run that has ended."""
-    let_hold(client, "ann/1")
+    give_lock_to(client, "ann/1")
     ends = TaskError("gate nodes_live", "nodes_live") if refused else Plan("kw: nothing to do", ())
     how = {"run_id": "1", "handover": Handover(locked=kept), "made": lambda: ends}
     if refused:
@@ -147,22 +152,22 @@ def test_call_that_ends_early_releases_the_lock_of_the_previous_call(client: Cli
     assert ("Lease" in [kind for _verb, kind, _name in client.sent]) is kept
 
 
-def conflict(reason: str = "api_conflict", **facts: Any) -> TaskError:
+def api_error(reason: str = "api_conflict", **facts: Any) -> TaskError:
     return TaskError("x", reason, **facts)
 
 
 @pytest.mark.parametrize(
     ("turns", "passes"),
     [
-        *(([conflict(reason), None], True) for reason in TEMPORARY_API_REASONS),
+        *(([api_error(reason), None], True) for reason in TEMPORARY_API_REASONS),
         ([KubeError(0, "ConnectionFailed", "refused"), None], True),
         ([EngineError("cut", "no exit code"), None], True),
-        *(([conflict(reason), None], False) for reason in ("image_pull", "locked", "timeout", "engine_sql")),
-        ([conflict(resumable=False), None], False),
+        *(([api_error(reason), None], False) for reason in ("image_pull", "locked", "timeout", "engine_sql")),
+        ([api_error(resumable=False), None], False),
         ([*(EngineError("cut", "no exit code") for _turn in range(9)), None], True),
-        ([*(conflict() for _turn in range(MAX_TEMPORARY_ERRORS)), None], True),
-        ([*(conflict() for _turn in range(MAX_TEMPORARY_ERRORS + 1)), None], False),
-        pytest.param([conflict(), conflict(), None, conflict(), conflict(), None], True, id="success-in-between"),
+        ([*(api_error() for _turn in range(MAX_TEMPORARY_ERRORS)), None], True),
+        ([*(api_error() for _turn in range(MAX_TEMPORARY_ERRORS + 1)), None], False),
+        pytest.param([api_error(), api_error(), None, api_error(), api_error(), None], True, id="success-in-between"),
     ],
 )
 def test_run_keeps_its_lock_while_it_retries_after_a_transient_error(
@@ -203,7 +208,12 @@ def test_connection_error_before_the_first_step_ends_the_run(client: Client) -> 
 
 @pytest.mark.parametrize(
     ("goes_on", "error", "kept"),
-    [(True, None, True), (False, None, False), (False, conflict("image_pull"), False), (False, Interrupted(15), False)],
+    [
+        (True, None, True),
+        (False, None, False),
+        (False, api_error("image_pull"), False),
+        (False, Interrupted(15), False),
+    ],
 )
 def test_lock_is_kept_only_if_another_call_follows(
     client: Client, monkeypatch: pytest.MonkeyPatch, goes_on: bool, error: BaseException | None, kept: bool
@@ -223,7 +233,7 @@ def test_lock_is_kept_only_if_another_call_follows(
 
 
 def test_next_call_is_refused_if_another_run_had_the_lock_in_between(client: Client) -> None:
-    let_hold(client, "")
+    give_lock_to(client, "")
     with refused("lock_lost"), lock.hold_lock(context(client, run_id="1", handover=Handover(locked=True))):
         pass
     assert verbs_sent_to(client) == ["get"]
@@ -232,13 +242,15 @@ def test_next_call_is_refused_if_another_run_had_the_lock_in_between(client: Cli
 def test_run_notices_that_another_run_has_taken_its_lock(client: Client, clock: Clock) -> None:
     ctx = context(client, run_id="1")
     with refused("lock_lost"), lock.hold_lock(ctx):
-        let_hold(client, "eve/9")
+        give_lock_to(client, "eve/9")
         clock.now += LEASE_SECONDS + 1
         ctx.raise_if_lock_lost()
     assert holder_of(client) == "eve/9"
 
 
-def test_renewal_ends_before_the_lock_is_released(client: Client, own: Lock, monkeypatch: pytest.MonkeyPatch) -> None:
+def test_renewal_ends_before_the_lock_is_released(
+    client: Client, own_lock: Lock, monkeypatch: pytest.MonkeyPatch
+) -> None:
     """Otherwise a late renewal could take the lock again."""
     holders = []
 
@@ -248,74 +260,74 @@ def test_renewal_ends_before_the_lock_is_released(client: Client, own: Lock, mon
         holders.append(holder_of(client))
 
     monkeypatch.setattr(Lock, "_renew_repeatedly", renew)
-    take(own)
-    own.release()
+    take_lock(own_lock)
+    own_lock.release()
     assert holders == ["ann/1"] and holder_of(client) == ""
 
 
 def test_call_that_only_releases_the_lock_does_nothing_else(client: Client) -> None:
-    let_hold(client, "ann/1")
+    give_lock_to(client, "ann/1")
     assert go(client, Planned, REQUIRED, run_id="1", only_releases_lock=True, made=pytest.fail) == {}
     assert holder_of(client) == "" and verbs_sent_to(client) == ["get", "patch"]
 
 
-def test_release_ignores_an_unreachable_api_server(client: Client, own: Lock) -> None:
-    take(own)
+def test_release_ignores_an_unreachable_api_server(client: Client, own_lock: Lock) -> None:
+    take_lock(own_lock)
     client.fail["get", "Lease"] = KubeError(0, "ConnectionFailed", "refused")
-    own.release()
+    own_lock.release()
 
 
-def test_run_is_refused_while_another_run_renews_the_lock(client: Client, clock: Clock, own: Lock) -> None:
-    let_hold(client, "bob on awx/7")
+def test_run_is_refused_while_another_run_renews_the_lock(client: Client, clock: Clock, own_lock: Lock) -> None:
+    give_lock_to(client, "bob on awx/7")
     client.on_watch = lambda: client.objects["Lease", "kw-lock"]["spec"].update(renewTime="2026-11-23T09:45:00.000000Z")
     since, renewed = "2026-11-23T09:41:00", "2026-11-23T09:45:00"
     with refused("locked", rf"{since} UTC \(scale_in kw-3\).*{renewed} UTC", holder="bob on awx", resumable=True):
-        take(own)
+        take_lock(own_lock)
     assert clock.now == 1002.0 and ("patch", "Lease", "kw-lock") not in client.sent
 
 
-def test_run_is_refused_if_a_third_run_takes_the_lock_first(client: Client, own: Lock) -> None:
-    let_hold(client, "bob/7")
-    client.on_watch = lambda: let_hold(client, "eve/9")
+def test_run_is_refused_if_a_third_run_takes_the_lock_first(client: Client, own_lock: Lock) -> None:
+    give_lock_to(client, "bob/7")
+    client.on_watch = lambda: give_lock_to(client, "eve/9")
     with refused("locked", holder="eve"):
-        take(own)
+        take_lock(own_lock)
 
 
 @pytest.mark.parametrize("deleted", [True, False])
-def test_lock_that_is_released_during_the_wait_is_taken(client: Client, own: Lock, deleted: bool) -> None:
-    let_hold(client, "bob/7")
-    client.on_watch = client.objects.clear if deleted else lambda: let_hold(client, "")
-    take(own)
+def test_lock_that_is_released_during_the_wait_is_taken(client: Client, own_lock: Lock, deleted: bool) -> None:
+    give_lock_to(client, "bob/7")
+    client.on_watch = client.objects.clear if deleted else lambda: give_lock_to(client, "")
+    take_lock(own_lock)
     assert holder_of(client) == "ann/1"
 
 
-def test_lock_of_a_dead_run_is_taken_over_after_its_duration(client: Client, clock: Clock, own: Lock) -> None:
+def test_lock_of_a_dead_run_is_taken_over_after_its_duration(client: Client, clock: Clock, own_lock: Lock) -> None:
     """Its renew time is ignored, because the clocks of two machines may differ by minutes."""
     client.put(manifests.build_lock_lease(NAMES, "bob/7", "2036-01-01T00:00:00.000000Z", LEASE_SECONDS))
     progress: list[str] = []
-    take(own, progress)
+    take_lock(own_lock, progress)
     (line,) = progress
     assert "bob/7" in line and f"{LEASE_SECONDS} s" in line
     assert holder_of(client) == "ann/1"
-    assert lease(client)["acquireTime"] == lease(client)["renewTime"] != THEN
+    assert lease_spec(client)["acquireTime"] == lease_spec(client)["renewTime"] != THEN
     assert LEASE_SECONDS < clock.now - 1000.0 <= LEASE_SECONDS + 4
     client.sent.clear()
-    assert own.read_new_holder() == "" and client.sent == [], "it was renewed after the wait"
+    assert own_lock.read_new_holder() == "" and client.sent == [], "it was renewed after the wait"
 
 
 def test_watch_of_an_old_lease_starts_at_the_current_resource_version(
-    client: Client, own: Lock, monkeypatch: pytest.MonkeyPatch
+    client: Client, own_lock: Lock, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     """The API server may no longer know the Lease's own version."""
-    let_hold(client, "bob/7")
+    give_lock_to(client, "bob/7")
     client.version, watch, since = 100, client.watch, set[str]()
     monkeypatch.setattr(client, "watch", lambda *what, **how: since.add(how["resource_version"]) or watch(*what, **how))
-    take(own)
+    take_lock(own_lock)
     assert since == {"100"}
 
 
 def test_wait_for_another_run_lasts_until_its_lock_changes(
-    client: Client, clock: Clock, own: Lock, monkeypatch: pytest.MonkeyPatch
+    client: Client, clock: Clock, own_lock: Lock, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     """A watch sends its request only when its first event is read."""
     watch = client.watch
@@ -324,7 +336,7 @@ def test_wait_for_another_run_lasts_until_its_lock_changes(
         yield from watch(*what, **how)
 
     monkeypatch.setattr(client, "watch", watch_lazily)
-    own._wait_for_lease_change()
+    own_lock._wait_for_lease_change()
     assert clock.now == 1002.0
 
 
@@ -332,62 +344,62 @@ def let_another_run_win(client: Client, monkeypatch: pytest.MonkeyPatch) -> None
     """Let another run take the lock from now on, at the moment when this run writes it."""
     patch = client.patch
 
-    def late(*args: Any, **how: Any) -> Any:
-        let_hold(client, "eve/9")
+    def patch_after_other_run(*args: Any, **how: Any) -> Any:
+        give_lock_to(client, "eve/9")
         return patch(*args, **how)
 
-    monkeypatch.setattr(client, "patch", late)
+    monkeypatch.setattr(client, "patch", patch_after_other_run)
 
 
 def test_only_one_of_two_simultaneous_runs_takes_the_lock(
-    client: Client, own: Lock, monkeypatch: pytest.MonkeyPatch
+    client: Client, own_lock: Lock, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    let_hold(client, "")
+    give_lock_to(client, "")
     let_another_run_win(client, monkeypatch)
     with refused("locked", "scale_in kw-3", holder="eve"):
-        take(own)
+        take_lock(own_lock)
     assert holder_of(client) == "eve/9"
 
 
 def test_run_is_refused_if_another_run_creates_the_lock_first(
-    client: Client, own: Lock, monkeypatch: pytest.MonkeyPatch
+    client: Client, own_lock: Lock, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    def beaten(obj: Any) -> Any:
-        let_hold(client, "eve/9")
+    def create_after_other_run(obj: Any) -> Any:
+        give_lock_to(client, "eve/9")
         raise KubeError(409, "AlreadyExists", "it is there")
 
-    monkeypatch.setattr(client, "create", beaten)
+    monkeypatch.setattr(client, "create", create_after_other_run)
     client.on_watch = lambda: client.objects["Lease", "kw-lock"]["spec"].update(renewTime="later")
     with pytest.raises(TaskError, match="eve"):
-        take(own)
+        take_lock(own_lock)
 
 
-def test_missing_right_to_write_the_lock_is_an_error(client: Client, own: Lock) -> None:
+def test_missing_right_to_write_the_lock_is_an_error(client: Client, own_lock: Lock) -> None:
     for verb in ("create", "patch"):
         client.fail = {(verb, "Lease"): KubeError(403, "Forbidden", "no")}
         with pytest.raises(KubeError) as error:
-            take(own)
+            take_lock(own_lock)
         assert error.value.status == 403
 
 
-def test_release_leaves_the_lock_of_another_run(client: Client, own: Lock) -> None:
-    take(own)
-    own.release()
+def test_release_leaves_the_lock_of_another_run(client: Client, own_lock: Lock) -> None:
+    take_lock(own_lock)
+    own_lock.release()
     assert holder_of(client) == ""
-    let_hold(client, "eve/9")
-    own.release()
+    give_lock_to(client, "eve/9")
+    own_lock.release()
     assert holder_of(client) == "eve/9"
     client.objects.clear()
-    own.release()
-    let_hold(client, "ann/1")
+    own_lock.release()
+    give_lock_to(client, "ann/1")
     client.fail["patch", "Lease"] = KubeError(409, "Conflict", "late")
-    own.release()
+    own_lock.release()
 
 
 # ---- renewal
 
 
-class Turns:
+class RenewalTimer:
     """A stand-in for the event on which the renewal of the lock waits. It ends after that many renewals."""
 
     def __init__(self, count: int) -> None:
@@ -399,24 +411,24 @@ class Turns:
         return self.count < 0
 
 
-def renewed_lock(client: Client, turns: int, at_work: Callable[[], str] = str) -> Lock:
+def run_renewals(client: Client, turns: int, at_work: Callable[[], str] = str) -> Lock:
     held = Lock(client, NAMES, "ann/1", describe_progress=at_work)
-    held._stop = Turns(turns)  # type: ignore[assignment]
+    held._stop = RenewalTimer(turns)  # type: ignore[assignment]
     RENEW_REPEATEDLY(held)
     return held
 
 
 def test_held_lock_is_renewed(client: Client) -> None:
-    let_hold(client, "ann/1")
-    assert renewed_lock(client, 3).lost == ""
+    give_lock_to(client, "ann/1")
+    assert run_renewals(client, 3).lost == ""
     assert verbs_sent_to(client) == ["get", "patch"] * 3
-    assert lease(client)["renewTime"] != THEN and lease(client)["acquireTime"] == THEN
+    assert lease_spec(client)["renewTime"] != THEN and lease_spec(client)["acquireTime"] == THEN
 
 
 def test_new_progress_is_written_before_the_next_renewal(client: Client) -> None:
-    let_hold(client, "ann/1")
+    give_lock_to(client, "ann/1")
     texts = iter(["3 left", "3 left", "3 left", "2 left", "2 left", "2 left", "2 left", "2 left"])
-    renewed_lock(client, 3, lambda: next(texts, "2 left"))
+    run_renewals(client, 3, lambda: next(texts, "2 left"))
     notes = client.objects["Lease", "kw-lock"]["metadata"]["annotations"]
     assert notes[AT_WORK] == "2 left"
     assert verbs_sent_to(client).count("patch") == 5, "two of them early"
@@ -426,20 +438,20 @@ def test_lock_is_renewed_even_if_the_progress_annotation_is_refused(
     client: Client, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     """A policy of the Kubernetes cluster may forbid the annotation."""
-    let_hold(client, "ann/1")
+    give_lock_to(client, "ann/1")
     patch = client.patch
 
-    def strict(kind: str, name: str, namespace: str, body: Any) -> Any:
+    def refuse_annotation(kind: str, name: str, namespace: str, body: Any) -> Any:
         if body["metadata"]["annotations"][AT_WORK]:
             raise KubeError(403, "Forbidden", "admission webhook denied the request")
         return patch(kind, name, namespace, body)
 
-    monkeypatch.setattr(client, "patch", strict)
-    assert renewed_lock(client, 1, lambda: "3 left").lost == "" and lease(client)["renewTime"] != THEN
+    monkeypatch.setattr(client, "patch", refuse_annotation)
+    assert run_renewals(client, 1, lambda: "3 left").lost == "" and lease_spec(client)["renewTime"] != THEN
 
 
 def test_lock_is_renewed_after_an_error_in_the_progress_report(client: Client) -> None:
-    let_hold(client, "ann/1")
+    give_lock_to(client, "ann/1")
     looks = iter(range(2))
 
     def at_work() -> str:
@@ -447,97 +459,82 @@ def test_lock_is_renewed_after_an_error_in_the_progress_report(client: Client) -
             raise TypeError("no JSON")
         return ""
 
-    renewed_lock(client, 3, at_work)
-    assert lease(client)["renewTime"] != THEN
+    run_renewals(client, 3, at_work)
+    assert lease_spec(client)["renewTime"] != THEN
 
 
 @pytest.mark.parametrize(("conflicts", "taken"), [(1, True), (2, True), (3, False)])
-def test_late_renewal_by_the_same_run_keeps_the_lock(
+def test_conflict_with_a_late_renewal_of_the_same_run_is_retried(
     client: Client, monkeypatch: pytest.MonkeyPatch, conflicts: int, taken: bool
 ) -> None:
     """The previous call kept the lock, and the API server processed its last renewals late."""
-    let_hold(client, "ann/1")
+    give_lock_to(client, "ann/1")
     patch, late = client.patch, iter(range(conflicts))
 
-    def slow(*args: Any, **how: Any) -> Any:
+    def patch_with_conflicts(*args: Any, **how: Any) -> Any:
         if next(late, None) is not None:
-            let_hold(client, "ann/1")
+            give_lock_to(client, "ann/1")
             raise KubeError(409, "Conflict", "late")
         return patch(*args, **how)
 
-    monkeypatch.setattr(client, "patch", slow)
+    monkeypatch.setattr(client, "patch", patch_with_conflicts)
     with contextlib.nullcontext() if taken else refused("locked", holder="ann"):
-        take(Lock(client, NAMES, "ann/1", describe_progress=lambda: "3 left"))
+        take_lock(Lock(client, NAMES, "ann/1", describe_progress=lambda: "3 left"))
     notes = client.objects["Lease", "kw-lock"]["metadata"].get("annotations") or {}
-    assert (notes.get(AT_WORK), lease(client)["renewTime"] != THEN) == (("3 left", True) if taken else (None, False))
-
-
-def test_progress_in_the_lease_has_a_size_limit() -> None:
-    gates = tuple({"name": f"gate_{number}", "holds": False, "text": "r" * 100_000} for number in range(20))
-    later = tuple(f"upgrade/kw-{number}" for number in range(900))
-    text = RunProgress("upgrade/kw-1", "", "w" * 300_000, gates, later).to_json()
-    assert len(text) < 20_000 and len(RunProgress.read({"metadata": {"annotations": {AT_WORK: text}}}).gates) == 20
-
-
-def test_progress_is_read_back_from_the_lease() -> None:
-    gates = ({"name": "a", "holds": True, "text": "1"},)
-    work = RunProgress("upgrade/kw-1", "2026-12-21T10:00:00Z", "3 ranges", gates, ("upgrade/kw-0",))
-    assert RunProgress.read({"metadata": {"annotations": {AT_WORK: work.to_json()}}}) == work
-    for text in (RunProgress().to_json(), "[1]", '{"later": 3}', '{"gates": [1]}', "nonsense"):
-        assert (
-            RunProgress.read({"metadata": {"annotations": {AT_WORK: text}}}) == RunProgress() == RunProgress.read(None)
-        )
+    assert (notes.get(AT_WORK), lease_spec(client)["renewTime"] != THEN) == (
+        ("3 left", True) if taken else (None, False)
+    )
 
 
 def test_lock_is_kept_during_a_short_outage_of_the_api_server(client: Client) -> None:
-    let_hold(client, "ann/1")
+    give_lock_to(client, "ann/1")
     client.fail["get", "Lease"] = KubeError(0, "ConnectionFailed", "refused")
-    assert renewed_lock(client, 3).lost == ""
+    assert run_renewals(client, 3).lost == ""
 
 
 @pytest.mark.parametrize(("holder", "lost"), [("eve/9", "eve/9"), ("", "another run"), ("ann/1", "")])
 @pytest.mark.parametrize("sleeps", [True, False])
 def test_lease_is_checked_after_the_machine_slept(
-    client: Client, clock: Clock, own: Lock, monkeypatch: pytest.MonkeyPatch, holder: str, lost: str, sleeps: bool
+    client: Client, clock: Clock, own_lock: Lock, monkeypatch: pytest.MonkeyPatch, holder: str, lost: str, sleeps: bool
 ) -> None:
     """The monotonic clock may stop during sleep, and the system clock may be set back. Therefore both are compared."""
-    take(own)
-    let_hold(client, holder)
+    take_lock(own_lock)
+    give_lock_to(client, holder)
     client.sent.clear()
-    assert own.read_new_holder() == "" and client.sent == []
+    assert own_lock.read_new_holder() == "" and client.sent == []
     monkeypatch.setattr(clock, "time" if sleeps else "monotonic", lambda: 1.7e9 + 2000.0)
-    found = own.read_new_holder()
+    found = own_lock.read_new_holder()
     assert lost in found and bool(found) is bool(lost)
     assert verbs_sent_to(client) == (["get"] if lost else ["get", "patch"])
     client.sent.clear()
-    assert own.read_new_holder() == found and client.sent == []
+    assert own_lock.read_new_holder() == found and client.sent == []
 
 
-def test_overdue_renewal_fails_if_the_lease_cannot_be_read(client: Client, clock: Clock, own: Lock) -> None:
-    take(own)
+def test_overdue_renewal_fails_if_the_lease_cannot_be_read(client: Client, clock: Clock, own_lock: Lock) -> None:
+    take_lock(own_lock)
     clock.now += LEASE_SECONDS + 1
     client.fail["get", "Lease"] = KubeError(0, "ConnectionFailed", "refused")
     with pytest.raises(KubeError):
-        own.read_new_holder()
+        own_lock.read_new_holder()
 
 
 def test_lock_is_lost_if_another_run_takes_it_during_the_renewal(
-    client: Client, clock: Clock, own: Lock, monkeypatch: pytest.MonkeyPatch
+    client: Client, clock: Clock, own_lock: Lock, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    take(own)
+    take_lock(own_lock)
     clock.now += LEASE_SECONDS + 1
     let_another_run_win(client, monkeypatch)
-    assert own.read_new_holder() == "eve/9" and holder_of(client) == "eve/9"
+    assert own_lock.read_new_holder() == "eve/9" and holder_of(client) == "eve/9"
 
 
-def test_run_counts_as_active_while_its_lease_is_renewed(client: Client, own: Lock) -> None:
+def test_run_counts_as_active_while_its_lease_is_renewed(client: Client, own_lock: Lock) -> None:
     operation = Operation("upgrade", "ann", "2026-11-23T09:41:00Z")
     client.put(manifests.build_journal_configmap(NAMES, Journal(operation=operation).to_configmap_data()))
     assert not lock.may_have_active_run(client, NAMES)
-    take(own)
-    lease(client)["renewTime"] = format_lease_time()
+    take_lock(own_lock)
+    lease_spec(client)["renewTime"] = format_lease_time()
     assert lock.may_have_active_run(client, NAMES)
-    lease(client)["renewTime"] = format_lease_time(lock.time.time() - 600)  # it was killed
+    lease_spec(client)["renewTime"] = format_lease_time(lock.time.time() - 600)  # it was killed
     assert not lock.may_have_active_run(client, NAMES)
     client.fail["get", "Lease"] = KubeError(403, "Forbidden", "no", "get", "Lease")
     assert lock.may_have_active_run(client, NAMES)

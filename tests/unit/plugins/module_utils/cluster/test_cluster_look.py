@@ -40,14 +40,16 @@ from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.clus
 FORBIDDEN, BROKEN = KubeError(403, "Forbidden", "no"), KubeError(500, "InternalError", "no")
 
 
-def server(*objects: Any) -> Any:
+def client_with(*objects: Any) -> Any:
     """Return a client of an API server with the cluster's namespace and these objects."""
     return Client(Clock(), {"kind": "Namespace", "metadata": {"name": "db"}}, *objects)
 
 
 def test_only_objects_with_the_labels_of_the_cluster_are_read() -> None:
     services = {"kw": LABELS, "foreign": {"app": "x"}}.items()
-    client = server(*({"kind": "Service", "metadata": {"name": name, "labels": labels}} for name, labels in services))
+    client = client_with(
+        *({"kind": "Service", "metadata": {"name": name, "labels": labels}} for name, labels in services)
+    )
     seen = read_cluster_objects(client, NAMES)
     assert list(seen.objects["Service"]) == ["kw"] and seen.namespace is not None
     assert [verb for verb, _kind, _name in client.sent] == ["get"] + ["list"] * 7 + ["get", "list"]
@@ -95,7 +97,7 @@ def test_missing_namespace_is_distinguished_from_an_unreadable_one() -> None:
 def test_right_to_list_volumes_is_needed_only_for_local_storage(
     storage: str | None, volumes: bool | None, raises: bool
 ) -> None:
-    client = server(*([statefulset(spec(storage=storage))] if storage else []))
+    client = client_with(*([statefulset(spec(storage=storage))] if storage else []))
     client.fail["list", "PersistentVolume"] = FORBIDDEN
     with pytest.raises(KubeError) if raises else nullcontext():
         assert read_cluster_objects(client, NAMES, needs_volumes=volumes).volumes == {}
@@ -104,14 +106,14 @@ def test_right_to_list_volumes_is_needed_only_for_local_storage(
 def test_missing_namespace_does_not_mean_that_secrets_are_unreadable() -> None:
     """Otherwise a cluster that is recreated from its volumes would get no connection Secret, without any warning."""
     without_namespace: Any = Client(Clock(), volume(0))
-    for client, is_denied in ((without_namespace, False), (server(volume(0)), True)):
+    for client, is_denied in ((without_namespace, False), (client_with(volume(0)), True)):
         client.fail["get", "Secret"] = FORBIDDEN
         assert read_cluster_objects(client, NAMES).secret_denied is is_denied
 
 
 def test_interrupted_removal_with_dynamic_storage_needs_no_right_to_list_volumes() -> None:
     removing = replace(JOURNAL, operation=Operation("remove", options={"storage": "dynamic"}))
-    client = server(build_journal_configmap(NAMES, removing.to_configmap_data()))
+    client = client_with(build_journal_configmap(NAMES, removing.to_configmap_data()))
     client.fail["list", "PersistentVolume"] = FORBIDDEN
     assert read_cluster_objects(client, NAMES).volumes == {}
     client.fail["list", "PersistentVolume"] = BROKEN
@@ -142,7 +144,7 @@ def test_pods_whose_address_several_nodes_share_are_asked_for_their_node_id() ->
     assert (found.database_node_of("kw-1"), found.database_node_of("kw-2")) == (rows[1], rows[4])
 
 
-def test_health_contains_jobs_and_stores_and_has_defaults_for_missing_values() -> None:
+def test_null_values_in_zones_ranges_jobs_and_stores_get_defaults() -> None:
     stores = [{"node_id": "1", "store_id": "1", "capacity": "100", "available": "9e1", "used": None}]
     silent_zone = dict.fromkeys(("target", "range_name", "database_name", "table_name", "raw_config_sql"))
     unheld = range_row(None, "/Table/1", "", "")

@@ -15,7 +15,6 @@ from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.run.st
 )
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.spec.names import STOPPED
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.state.journal import Journal, Operation
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.state.ranges import Range
 from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.factories import (
     ID,
     JOURNAL,
@@ -27,7 +26,6 @@ from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.clus
     live,
     observed,
     pod,
-    ranges,
     row,
     silent,
     spec,
@@ -53,7 +51,7 @@ def test_node_belongs_to_the_pod_with_exactly_its_address_and_port() -> None:
         ([row(4, 3), gone(5, 3)], {"kw-3": 5}, 5), ([row(4, 3), row(5, 3)], {"kw-3": 99}, 5),
     ],
 )  # fmt: skip
-def test_address_of_two_nodes_belongs_to_the_one_that_the_pod_reports_or_the_newest_live_one(
+def test_pod_with_two_nodes_at_its_address_gets_the_one_it_reports_else_the_newest_live_one(
     rows: list[Any], reported: dict[str, int], chosen: int
 ) -> None:
     found = live(4, nodes=[row(1, 0), *rows], ids=reported).database_node_of("kw-3")
@@ -131,24 +129,6 @@ def test_dead_decommissioned_node_is_no_member_although_its_pod_exists(
     assert (4 in [item.id for item in seen.member_nodes()]) is member
 
 
-def test_ranges_count_as_fully_replicated_if_the_remaining_nodes_have_all_replicas() -> None:
-    rows = [row(1, 0), row(2, 1), row(3, 2), row(4, 3, is_decommissioning=True)]
-    with_leaving_node = [Range(1, "a.b", frozenset({1, 2, 4}), 3)]
-    assert deep(with_leaving_node).replication(live(4, nodes=rows)).is_complete
-    assert not deep(with_leaving_node).replication(live(3, nodes=rows)).is_complete
-    five = [Range(1, "", frozenset({1, 2, 3}), 5)]
-    assert deep(five).replication(live(4, nodes=rows)).is_complete
-    assert not deep(five).replication(live(5)).is_complete
-
-
-def test_replication_can_count_one_dead_node_as_live() -> None:
-    seen = live(4, nodes=[row(1, 0), row(2, 1), row(3, 2), row(4, 3, is_available=False)])
-    lacking = deep(ranges((1, 2, 4)))
-    assert not lacking.replication(seen).is_complete and lacking.replication(seen, assumed_live=4).is_complete
-    assert not lacking.replication(seen, assumed_live=3).is_complete
-    assert not deep(ranges((1, 2))).replication(seen, assumed_live=4).is_complete
-
-
 @pytest.mark.parametrize(
     ("leaving", "replicas"),
     [
@@ -158,6 +138,7 @@ def test_replication_can_count_one_dead_node_as_live() -> None:
         ({"pods": [], "replicas": 3}, 5),
         ({"replicas": 3}, 5),
         pytest.param({"pods": ["kw-4"]}, 5, id="target-is-unknown"),
+        pytest.param({"pods": ["kw-0", "kw-1"], "replicas": 1}, 5, id="target-would-keep-a-leaving-pod"),
         ({}, 5),
     ],
 )
@@ -228,7 +209,9 @@ def test_missing_or_unreadable_namespace_was_not_created_for_the_cluster() -> No
         pytest.param([pod(0)], replace(JOURNAL, options={"cache": "1GiB"}), id="journal-with-some-options"),
     ],
 )
-def test_no_options_are_remembered_without_pods_or_a_complete_journal(pods: list[Any], journal: Journal) -> None:
+def test_options_are_unknown_without_statefulset_if_pods_or_journal_options_are_missing(
+    pods: list[Any], journal: Journal
+) -> None:
     assert observed(*pods, journal=journal).options_in_force is None
 
 
@@ -262,11 +245,15 @@ def test_stopped_cluster_keeps_its_replicas_and_the_time_of_the_stop(
 
 
 def test_interrupted_removal_keeps_its_options() -> None:
-    def left(operation: Operation) -> dict[str, Any]:
+    def removal_options_during(operation: Operation) -> dict[str, Any]:
         return observed(journal=Journal(operation=operation)).removal_options
 
-    assert left(Operation("remove", options={"image": OLD})) == {"image": OLD}
-    assert left(Operation("remove")) == left(Operation("create", options={"a": 1})) == {}
+    assert removal_options_during(Operation("remove", options={"image": OLD})) == {"image": OLD}
+    assert (
+        removal_options_during(Operation("remove"))
+        == removal_options_during(Operation("create", options={"a": 1}))
+        == {}
+    )
 
 
 def test_cluster_id_is_read_from_volumes_if_the_journal_is_lost() -> None:

@@ -39,12 +39,12 @@ from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.clus
 from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.runs import failure
 
 
-def _orphans(*ordinals: int) -> Observed:
+def cluster_without_statefulset(*ordinals: int) -> Observed:
     """Return a state with pods whose StatefulSet was deleted."""
     return live(pods=[pod(number) for number in ordinals], without=["StatefulSet/kw"])
 
 
-def _leaving() -> Observed:
+def cluster_with_leaving_node() -> Observed:
     """Return a state in which kw-3 is leaving the cluster."""
     journal = replace(during("scale_in", "scale_in/kw-3"), leaving={"pods": ["kw-3"], "replicas": 3})
     return live(4, nodes=[row(1, 0), row(2, 1), row(3, 2), row(4, 3, is_decommissioning=True)], journal=journal)
@@ -55,14 +55,14 @@ def _leaving() -> Observed:
     [
         (observed(), {"single_node": True, "replicas": 1}, f"create 1 node of {OLD} in db"),
         (observed(), {"replicas": 5}, f"create 5 nodes of {OLD} in db"),
-        (_orphans(0, 1, 2), {}, "take over 3 pods"),
-        (_orphans(0, 2), {}, f"take over 2 pods, create 1 node of {OLD} in db"),
+        (cluster_without_statefulset(0, 1, 2), {}, "take over 3 pods"),
+        (cluster_without_statefulset(0, 2), {}, f"take over 2 pods, create 1 node of {OLD} in db"),
         (live(), {}, "nothing to do"),
         (live(), {"paused": True}, "pause, 1 step"),
         (live(), {"replicas": 4}, "scale out 3→4, 2 steps"),
         (live(4), {"replicas": 3}, "scale in 4→3, 1 step"),
-        (_leaving(), {"replicas": 4}, "kw-3 stays, 1 step"),
-        (_leaving(), {"replicas": 5}, "kw-3 stays, scale out 4→5, 3 steps"),
+        (cluster_with_leaving_node(), {"replicas": 4}, "kw-3 stays, 1 step"),
+        (cluster_with_leaving_node(), {"replicas": 5}, "kw-3 stays, scale out 4→5, 3 steps"),
         (live(4, journal=during("scale_out", "scale_out/kw-3", replicas=4)), {}, "complete a scale out, 1 step"),
         (live(extra=[claim(3)]), {}, "complete a scale in, 1 step"),
         (mid_upgrade(), {}, f"upgrade to {NEW}, 3 steps"),
@@ -105,7 +105,7 @@ def test_run_with_only_operation_initialize_creates_no_objects() -> None:
     assert ids(plan(silent(waiting), operations=["initialize"])) == ["initialize"]
 
 
-def _plan(*operations: str, asked: str = "", remaining: str = "") -> Plan:
+def plan_with_operations(*operations: str, asked: str = "", remaining: str = "") -> Plan:
     """Return a plan with one step for each operation, which has the same name. An empty name needs no permission."""
     steps = tuple(Step(name or "settle", "x", name, requested=name == asked != "") for name in operations)
     return Plan("kw", steps, tuple(Step(name, "x") for name in remaining.split()), held=bool(remaining))
@@ -114,16 +114,16 @@ def _plan(*operations: str, asked: str = "", remaining: str = "") -> Plan:
 @pytest.mark.parametrize(
     ("found", "allowed", "steps", "remaining"),
     [
-        (_plan("upgrade", "scale_out"), "upgrade,scale_out", ["upgrade", "scale_out"], []),
-        (_plan("upgrade", "scale_out"), "scale_out", ["scale_out"], ["upgrade"]),
-        (_plan("upgrade", "scale_out"), "upgrade", ["upgrade"], ["scale_out"]),
-        (_plan("upgrade", "", "scale_out"), "create", ["settle"], ["upgrade", "scale_out"]),
+        (plan_with_operations("upgrade", "scale_out"), "upgrade,scale_out", ["upgrade", "scale_out"], []),
+        (plan_with_operations("upgrade", "scale_out"), "scale_out", ["scale_out"], ["upgrade"]),
+        (plan_with_operations("upgrade", "scale_out"), "upgrade", ["upgrade"], ["scale_out"]),
+        (plan_with_operations("upgrade", "", "scale_out"), "create", ["settle"], ["upgrade", "scale_out"]),
         # what needs an initialised cluster does not come before it
-        (_plan("create", "initialize", "scale_out"), "create,scale_out", ["create"], ["initialize", "scale_out"]),
-        (_plan("create", "initialize", "scale_out"), "scale_out", [], ["create", "initialize", "scale_out"]),
+        (plan_with_operations("create", "initialize", "scale_out"), "create,scale_out", ["create"], ["initialize", "scale_out"]),
+        (plan_with_operations("create", "initialize", "scale_out"), "scale_out", [], ["create", "initialize", "scale_out"]),
         # what is held for later comes after what may not run now
-        (_plan("upgrade", "reconfigure", remaining="upgrade/kw-1"), "upgrade", ["upgrade"], ["reconfigure", "upgrade/kw-1"]),
-        (_plan("upgrade", "finalize"), "upgrade", ["upgrade"], ["finalize"]),
+        (plan_with_operations("upgrade", "reconfigure", remaining="upgrade/kw-1"), "upgrade", ["upgrade"], ["reconfigure", "upgrade/kw-1"]),
+        (plan_with_operations("upgrade", "finalize"), "upgrade", ["upgrade"], ["finalize"]),
     ],
 )  # fmt: skip
 def test_plan_is_split_into_allowed_and_remaining_steps(
@@ -136,7 +136,7 @@ def test_plan_is_split_into_allowed_and_remaining_steps(
 
 @pytest.mark.parametrize(("operation", "playbook"), [("scale_out", "deploy"), ("scale_in", "scale")])
 def test_refusal_names_the_requested_step_and_its_playbook(operation: str, playbook: str) -> None:
-    found = _plan("create", "upgrade", operation, asked=operation)
+    found = plan_with_operations("create", "upgrade", operation, asked=operation)
     error = failure(exclude_disallowed_steps, found, spec(operations="create"))
     assert f"playbook {playbook}." in error.msg and found.steps[-1].title in error.msg
     assert error.facts == {"step": operation, "resumable": False}
@@ -197,7 +197,7 @@ def test_step_id_contains_its_kind_and_ordinal(step: Step, kind: str, ordinal: i
     [({"held": True}, "left for a later run"), ({"paused": True}, "left for a later run"), ({}, "not allowed in this run")],
     ids=["canary", "pause", "other operation"],
 )  # fmt: skip
-def test_plan_says_why_steps_remain(more: dict[str, bool], why: str) -> None:
+def test_plan_text_says_why_steps_are_left_out(more: dict[str, bool], why: str) -> None:
     remaining = (Step("upgrade/kw-1", "node 2", "upgrade"), Step("upgrade/kw-0", "node 1", "upgrade"))
     found = Plan("kw", (), remaining, **more)  # type: ignore[arg-type]
     assert found.format_plan_lines()[-1] == f"  {why}: upgrade/kw-1, upgrade/kw-0"
@@ -205,6 +205,6 @@ def test_plan_says_why_steps_remain(more: dict[str, bool], why: str) -> None:
 
 
 @pytest.mark.parametrize(("step", "writes"), [("settle", False), ("close", True), ("pause", True), ("resume", True)])
-def test_plan_has_writing_steps_unless_all_of_them_only_wait(step: str, writes: bool) -> None:
+def test_plan_counts_as_changing_the_cluster_unless_its_steps_only_wait(step: str, writes: bool) -> None:
     steps = (Step(step, "x"),)
     assert Plan("", steps).has_writing_steps is writes and not Plan("", (), steps).has_writing_steps

@@ -58,7 +58,7 @@ STAMP = {CLUSTER_ID: ID}
 UNINITIALIZED = silent(live(pods=[pod(number, ready=False) for number in range(3)], nodes=[], journal=FRESH))
 
 
-def leaving(**more: Any) -> Observed:
+def cluster_with_leaving_node(**more: Any) -> Observed:
     """Return a cluster from which kw-3 is being removed. C(more) has other fields of its journal."""
     rows = [row(1, 0), row(2, 1), row(3, 2), row(4, 3, is_decommissioning=True)]
     return live(4, nodes=rows, journal=replace(SCALING_IN, **{"leaving": {"pods": ["kw-3"], "replicas": 3}, **more}))
@@ -107,16 +107,20 @@ PLANS: dict[str, tuple[Observed, dict[str, Any], list[str]]] = {
     ),
     # ---- nodes that leave
     "five nodes, replicas not given": (live(5), {}, []),
-    "scale-in under way, replicas not given": (leaving(), {}, ["scale_in/kw-3"]),
-    "scale-in under way, same replicas requested": (leaving(), {"replicas": 3}, ["scale_in/kw-3"]),
+    "scale-in under way, replicas not given": (cluster_with_leaving_node(), {}, ["scale_in/kw-3"]),
+    "scale-in under way, same replicas requested": (cluster_with_leaving_node(), {"replicas": 3}, ["scale_in/kw-3"]),
     "scale-in interrupted by an upgrade": (
-        leaving(operation=Operation("upgrade", step="prepull", image=OLD)),
+        cluster_with_leaving_node(operation=Operation("upgrade", step="prepull", image=OLD)),
         {},
         ["scale_in/kw-3"],
     ),
-    "scale-in recorded only as leaving nodes": (leaving(operation=Operation()), {}, ["scale_in/kw-3"]),
+    "scale-in recorded only as leaving nodes": (
+        cluster_with_leaving_node(operation=Operation()),
+        {},
+        ["scale_in/kw-3"],
+    ),
     "recorded scale-in cancelled by the old replicas": (
-        leaving(operation=Operation()),
+        cluster_with_leaving_node(operation=Operation()),
         {"replicas": 4},
         ["recommission/kw-3"],
     ),
@@ -125,7 +129,7 @@ PLANS: dict[str, tuple[Observed, dict[str, Any], list[str]]] = {
         {"replicas": 4},
         ["scale_in/kw-4"],
     ),
-    "node decommissioned by hand": (leaving(operation=Operation(), leaving={}), {}, []),
+    "node decommissioned by hand": (cluster_with_leaving_node(operation=Operation(), leaving={}), {}, []),
     "scale-in killed before it deleted the claim": (
         live(3, extra=[claim(3), volume(3, uid="claim-3")], journal=SCALING_IN),
         {},
@@ -150,7 +154,11 @@ PLANS: dict[str, tuple[Observed, dict[str, Any], list[str]]] = {
         ["create/Service/kw", SET],
     ),
     "initialize interrupted": (live(journal=during("initialize", "initialize")), {}, ["initialize"]),
-    "scale-out interrupted while the node joins": (live(4, journal=during("scale_out", "scale_out/kw-3")), {}, ["scale_out/kw-3"]),
+    "scale-out interrupted while the node joins": (
+        live(4, journal=during("scale_out", "scale_out/kw-3")),
+        {},
+        ["scale_out/kw-3"],
+    ),
     "repair interrupted, scale-out requested": (
         live(journal=REPAIRING),
         {"replicas": 4},
@@ -200,7 +208,7 @@ def test_missing_namespace_is_refused_unless_it_may_be_created() -> None:
     assert made.changes["Namespace/db"] == (None, "created")
 
 
-def test_newer_collection_restarts_no_pod() -> None:
+def test_template_from_an_older_collection_release_causes_no_restart() -> None:
     """Only changed options count. Other differences from the template that it renders, such as another probe, do not."""
     changed = statefulset(spec())
     changed["spec"]["template"]["spec"]["containers"][0]["command"].append("--of-an-older-collection")
@@ -232,7 +240,7 @@ def test_too_few_kubernetes_nodes_are_refused() -> None:
      {"step": "scale_out/kw-3"}, {"step": "reclaim/kw-3"}, {"step": "create/Service/kw"},
      {"step": "initialize/kw-0"}, {"step": "prepull"}, {"step": "preserve"}, {"step": "finalize"}],
 )  # fmt: skip
-def test_interrupted_step_that_is_no_longer_needed_is_closed(operation: dict[str, Any]) -> None:
+def test_interrupted_operation_with_nothing_left_to_do_is_closed_in_the_journal(operation: dict[str, Any]) -> None:
     """Otherwise, the journal would keep its operation under way for ever."""
     found = plan(live(journal=replace(JOURNAL, operation=Operation("x", **operation))))
     title = "x of an earlier run is over"
@@ -243,7 +251,7 @@ def test_interrupted_step_that_is_no_longer_needed_is_closed(operation: dict[str
     "operation",
     [Operation("decommission", step="decommission/4"), Operation("recommission"), Operation(step="upgrade/kw-0")],
 )
-def test_operation_of_another_module_is_not_closed(operation: Operation) -> None:
+def test_deploy_does_not_close_an_unfinished_decommission_in_the_journal(operation: Operation) -> None:
     """Only kaiwudb_node_decommission ends its own operations."""
     assert ids(plan(live(journal=replace(JOURNAL, operation=operation)))) == []
 
@@ -265,24 +273,26 @@ def test_scale_out_is_refused_if_the_cluster_must_be_initialized_first() -> None
     assert left(plan(begun, operations=["scale_out"])) == ["initialize"], "nothing was asked for"
 
 
-def pods_without_set(**options: Any) -> Observed:
+def cluster_without_statefulset(**options: Any) -> Observed:
     made = spec(replicas=4, **options)
     return live(4, of=made, without=["StatefulSet/kw"], journal=replace(JOURNAL, options=made.options_to_record()))
 
 
 def test_new_statefulset_takes_over_running_pods_with_their_options() -> None:
-    found = plan(pods_without_set(cache="1GiB"))
+    found = plan(cluster_without_statefulset(cache="1GiB"))
     assert ids(found) == [SET, "settle"]
     assert found.steps[0].title == f"4 pods of {OLD}, with the pods that run already"
     assert found.changes == {"StatefulSet/kw spec.replicas": (None, 4), "StatefulSet/kw image": (None, OLD)}
-    assert spec_over(pods_without_set(cache="1GiB")).cache == "1GiB", "with the options that the journal kept"
+    assert spec_over(cluster_without_statefulset(cache="1GiB")).cache == "1GiB", (
+        "with the options that the journal kept"
+    )
 
 
 @pytest.mark.parametrize(
     ("make", "storage"),
     [(lambda number, **notes: volume(number, uid=f"c{number}", **notes), "local"), (claim, "dynamic")],
 )
-def test_new_statefulset_may_not_leave_out_kept_stores(make: Any, storage: str) -> None:
+def test_new_statefulset_with_fewer_replicas_than_kept_volumes_is_refused(make: Any, storage: str) -> None:
     kept = [make(number, **STAMP) for number in range(5)]
     error = refusal(observed(*kept), storage=storage)
     assert "-4 " in error.msg and "replicas to 5" in error.msg
@@ -292,12 +302,12 @@ def test_new_statefulset_may_not_leave_out_kept_stores(make: Any, storage: str) 
     assert SET in ids(plan(observed(*kept[:3], *others), storage=storage))
 
 
-def test_new_statefulset_may_not_leave_out_running_pods() -> None:
-    error = refusal(pods_without_set(), replicas=3)
+def test_new_statefulset_with_fewer_replicas_than_running_pods_is_refused() -> None:
+    error = refusal(cluster_without_statefulset(), replicas=3)
     assert (error.reason, error.facts) == ("orphaned_pods", {"resumable": False})
     assert "kw-3" in error.msg and "replicas to 4" in error.msg
-    assert ids(plan(pods_without_set(), replicas=5))[-2:] == [SET, "settle"], "a bigger one ends nobody"
-    gap = pods_without_set()
+    assert ids(plan(cluster_without_statefulset(), replicas=5))[-2:] == [SET, "settle"], "a bigger one ends nobody"
+    gap = cluster_without_statefulset()
     del gap.objects["Pod"]["kw-1"]
     assert refusal(gap, replicas=3).reason == "orphaned_pods"
 
@@ -306,7 +316,7 @@ SINCE = "2026-11-24T09:00:00Z by ann"
 UPGRADE = ["prepull", "upgrade/kw-2", "upgrade/kw-1", "upgrade/kw-0"]
 
 
-def paused(note: str = SINCE, **more: Any) -> Observed:
+def paused_cluster(note: str = SINCE, **more: Any) -> Observed:
     marked = statefulset(spec())
     marked["metadata"]["annotations"]["kaiwudb.kubernetes/paused"] = note
     return live(sts=marked, **more)
@@ -319,12 +329,12 @@ def paused(note: str = SINCE, **more: Any) -> Observed:
         (live(), {"paused": True, "image": NEW}, ["pause"], UPGRADE),
         (live(), {"paused": True, "image": NEW, "pause_after": 1}, ["pause"], UPGRADE),
         (live(), {"paused": True, "operations": ["scale_out"]}, ["pause"], []),  # a pause needs no permission
-        (paused(), {"paused": True, "image": NEW}, [], UPGRADE),
-        (paused(without=["Service/kw"]), {}, [], ["create/Service/kw"]),
-        (paused(), {}, [], []),
-        (paused(pods=[pod(0), pod(1)]), {}, ["settle"], []),  # waiting writes nothing
-        (paused(), {"paused": False, "image": NEW}, ["resume", *UPGRADE], []),
-        (paused(), {"paused": False, "operations": ["scale_out"]}, ["resume"], []),
+        (paused_cluster(), {"paused": True, "image": NEW}, [], UPGRADE),
+        (paused_cluster(without=["Service/kw"]), {}, [], ["create/Service/kw"]),
+        (paused_cluster(), {}, [], []),
+        (paused_cluster(pods=[pod(0), pod(1)]), {}, ["settle"], []),  # waiting writes nothing
+        (paused_cluster(), {"paused": False, "image": NEW}, ["resume", *UPGRADE], []),
+        (paused_cluster(), {"paused": False, "operations": ["scale_out"]}, ["resume"], []),
         (live(), {"paused": False}, [], []),
     ],
 )
@@ -337,16 +347,16 @@ def test_pause_leaves_all_other_changes_for_later(
 
 def test_diff_of_a_paused_cluster_shows_only_changes_of_this_run() -> None:
     assert plan(paused=True, image=NEW).changes == {"StatefulSet/kw paused": (None, "paused")}
-    assert plan(paused(without=["Service/kw"])).changes == {}
+    assert plan(paused_cluster(without=["Service/kw"])).changes == {}
     going_on = {"StatefulSet/kw paused": ("paused", None), "StatefulSet/kw image": (OLD, NEW)}
-    assert plan(paused(), paused=False, image=NEW).changes == going_on
+    assert plan(paused_cluster(), paused=False, image=NEW).changes == going_on
 
 
 def test_deploy_refuses_changes_of_a_paused_cluster() -> None:
-    error = refusal(paused(), image=NEW)
+    error = refusal(paused_cluster(), image=NEW)
     assert SINCE in error.msg and "kaiwudb_pause=false" in error.msg
     assert (error.reason, error.facts) == ("paused", {"step": "prepull", "resumable": False})
-    assert "somebody" in refusal(paused(""), replicas=4).msg
+    assert "somebody" in refusal(paused_cluster(""), replicas=4).msg
 
 
 def test_missing_cluster_cannot_be_paused() -> None:

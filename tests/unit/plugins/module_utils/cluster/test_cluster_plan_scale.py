@@ -76,7 +76,7 @@ def test_scale_out_refuses_the_store_of_a_removed_node_unless_option_volumes_cle
         assert ids(plan(seen, replicas=4, volumes="delete")) == ["drop/kw-3", "scale_out/kw-3"]
 
 
-def left_by_hand(storage: str = "local", *, noted: bool = True, **more: Any) -> Observed:
+def cluster_scaled_in_by_hand(storage: str = "local", *, noted: bool = True, **more: Any) -> Observed:
     """Return a cluster that somebody has made smaller by hand.
 
     Node 4 was decommissioned with playbook decommission, and its pod removed with C(kubectl scale). Its claim and
@@ -91,7 +91,7 @@ def left_by_hand(storage: str = "local", *, noted: bool = True, **more: Any) -> 
 @pytest.mark.parametrize("noted", [False, True])
 @pytest.mark.parametrize(("storage", "what"), [("local", "volume db.kw-3"), ("dynamic", "claim datadir-kw-3")])
 def test_scale_out_refuses_an_unmarked_store_of_a_decommissioned_node(storage: str, what: str, noted: bool) -> None:
-    seen = left_by_hand(storage, noted=noted)
+    seen = cluster_scaled_in_by_hand(storage, noted=noted)
     error = refusal(seen, replicas=4)
     assert what in error.msg and "node 4" in error.msg
     assert (error.reason, error.facts) == ("store_retired", {"node": "kw-3", "resumable": False})
@@ -100,8 +100,8 @@ def test_scale_out_refuses_an_unmarked_store_of_a_decommissioned_node(storage: s
     assert step_of(found, ids(found)[0]).decommissioned_id == 4 and found.steps[-1].title == "replicas 3 → 4"
 
 
-def test_store_identity_names_the_decommissioned_node_after_a_full_restart() -> None:
-    nameless = left_by_hand(nodes=[row(1, 0), row(2, 1), row(3, 2), gone(4)])
+def test_store_of_a_decommissioned_node_is_refused_even_if_the_database_forgot_its_address() -> None:
+    nameless = cluster_scaled_in_by_hand(nodes=[row(1, 0), row(2, 1), row(3, 2), gone(4)])
     error = refusal(nameless, replicas=4)
     assert error.reason == "store_retired" and "node 4" in error.msg
 
@@ -116,13 +116,15 @@ def test_store_identity_names_the_decommissioned_node_after_a_full_restart() -> 
     ids=["decommission not complete", "earlier node at the same address decommissioned", "no store identity recorded"],
 )
 def test_scale_out_uses_a_store_whose_node_was_not_decommissioned(more: dict[str, Any]) -> None:
-    assert ids(plan(left_by_hand(**more), replicas=4)) == ["scale_out/kw-3"]
+    assert ids(plan(cluster_scaled_in_by_hand(**more), replicas=4)) == ["scale_out/kw-3"]
 
 
 LEAVING_FOUR = (row(1, 0), row(2, 1), row(3, 2), row(4, 3, is_decommissioning=True))
 
 
-def brought_back(rows: Sequence[NodeRow] = LEAVING_FOUR, storage: str = "dynamic", **more: Any) -> Observed:
+def cluster_scaled_out_by_hand(
+    rows: Sequence[NodeRow] = LEAVING_FOUR, storage: str = "dynamic", **more: Any
+) -> Observed:
     """Return a cluster that somebody has enlarged by hand.
 
     It was scaled in with the claim kept. After C(kubectl scale), the new pod has mounted the old claim.
@@ -134,13 +136,13 @@ def brought_back(rows: Sequence[NodeRow] = LEAVING_FOUR, storage: str = "dynamic
 
 @pytest.mark.parametrize(("storage", "what"), [("dynamic", "claim datadir-kw-3"), ("local", "volume db.kw-3")])
 def test_deploy_refuses_a_pod_that_came_back_with_the_store_of_a_removed_node(storage: str, what: str) -> None:
-    seen = brought_back(storage=storage)
+    seen = cluster_scaled_out_by_hand(storage=storage)
     for asked in ({}, {"replicas": 4}, {"replicas": 5}, {"image": NEW}, {"volumes": "wipe"}):
         error = refusal(seen, **asked)
         assert all(part in error.msg for part in (what, "node 4", "replicas=3", "kaiwudb_node_state=active"))
         assert (error.reason, error.facts) == ("store_retired", {"node": "kw-3", "resumable": False})
     assert ids(plan(seen, replicas=3)) == ["scale_in/kw-3"], "the way back"
-    assert ids(plan(brought_back([*LEAVING_FOUR[:3], row(4, 3)], storage))) == [], "put back"
+    assert ids(plan(cluster_scaled_out_by_hand([*LEAVING_FOUR[:3], row(4, 3)], storage))) == [], "put back"
 
 
 @pytest.mark.parametrize(
@@ -149,10 +151,10 @@ def test_deploy_refuses_a_pod_that_came_back_with_the_store_of_a_removed_node(st
 def test_pod_with_the_store_of_a_removed_node_is_accepted_during_its_scale_in_or_replacement(
     journal: dict[str, Any],
 ) -> None:
-    assert "scale_in/kw-3" not in ids(plan(brought_back(journal=replace(JOURNAL, **journal)), replicas=4))
+    assert "scale_in/kw-3" not in ids(plan(cluster_scaled_out_by_hand(journal=replace(JOURNAL, **journal)), replicas=4))
 
 
-def test_removed_node_below_the_highest_ordinal_can_only_be_recommissioned() -> None:
+def test_refusal_of_a_removed_node_below_the_highest_ordinal_advises_only_to_recommission_it() -> None:
     more = live(5, of=spec(storage="dynamic", replicas=5), nodes=[*LEAVING_FOUR, row(5, 4)],
                 extra=[claim(3, **stamped(3), **RETIRED)])  # fmt: skip
     assert "kaiwudb_node_state=active" in refusal(more).msg and "replicas=" not in refusal(more).msg
@@ -194,12 +196,14 @@ def test_cancelled_scale_in_is_closed_in_the_journal() -> None:
 def test_scale_out_is_refused_until_an_interrupted_scale_in_is_complete() -> None:
     """Playbook deploy may scale out, but not in. Without this check, kw-3 would start with a store that is to be retired."""
     under_way = replace(during("scale_in", "scale_in/kw-3", replicas=3), leaving={"pods": ["kw-3"], "replicas": 3})
-    seen = left_by_hand(journal=under_way)
+    seen = cluster_scaled_in_by_hand(journal=under_way)
     assert ids(plan(seen, replicas=4)) == ["scale_in/kw-3", "scale_out/kw-3"]
     error = refusal(seen, replicas=4, operations=["create", "initialize", "reconfigure", "scale_out"])
     assert "scale_in/kw-3" in error.msg and "playbook scale," in error.msg
     assert error.facts == {"step": "scale_out/kw-3", "node": "kw-3", "resumable": False}
-    other = left_by_hand(journal=replace(under_way, operation=Operation("upgrade", "ben", step="upgrade/kw-1")))
+    other = cluster_scaled_in_by_hand(
+        journal=replace(under_way, operation=Operation("upgrade", "ben", step="upgrade/kw-1"))
+    )
     assert refusal(other, replicas=4).reason == "store_retired", "no run continues the scale-in"
     assert ids(plan(other, replicas=3))[-1] == "scale_in/kw-3"
 

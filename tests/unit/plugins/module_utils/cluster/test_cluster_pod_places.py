@@ -29,18 +29,18 @@ from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.clus
 LATER_PODS = ("kw-1", "kw-0")
 
 
-def node(name: str, memory: str = "25Gi", **more: Any) -> dict[str, Any]:
+def node_with_memory(name: str, memory: str = "25Gi", **more: Any) -> dict[str, Any]:
     made = kube_node(name, **more)
     made["status"]["allocatable"] = {"cpu": "8", "memory": memory, "pods": "110"}
     return {"apiVersion": "v1", "kind": "Node", **made}
 
 
-WORKERS = node("w1"), node("w2"), node("w3")
+WORKERS = node_with_memory("w1"), node_with_memory("w2"), node_with_memory("w3")
 CLAIM = claim(2)
 CLAIM["spec"]["volumeName"] = "pv-2"
 
 
-def place_gate(*nodes: Any, seen: Observed | None = None, refuse: str = "", **asked: Any) -> Gate:
+def rescheduling_gate(*nodes: Any, seen: Observed | None = None, refuse: str = "", **asked: Any) -> Gate:
     """Return the gate before the restart of kw-2 and then of the others, for a run with these options.
 
     Args:
@@ -58,90 +58,94 @@ def place_gate(*nodes: Any, seen: Observed | None = None, refuse: str = "", **as
 
 
 def test_restart_is_refused_if_the_node_of_a_later_pod_is_cordoned() -> None:
-    found = place_gate(node("w1", cordoned=True), image=NEW)
+    found = rescheduling_gate(node_with_memory("w1", cordoned=True), image=NEW)
     assert (found.value, found.holds, found.is_waited_for) == ("1", False, False)
     assert found.sentence.startswith("kw-0 ") and "kubectl uncordon w1" in found.sentence
-    assert place_gate(image=NEW).holds
+    assert rescheduling_gate(image=NEW).holds
 
 
 def test_restart_is_refused_after_a_new_taint_or_a_removed_label() -> None:
-    new = node("w3", taints=[{"key": "dedicated", "value": "web", "effect": "NoSchedule"}])
-    assert "dedicated:NoSchedule" in place_gate(new, image=NEW).sentence
-    nodes = node("w3", disk="hdd"), node("w2", disk="ssd"), node("w1", disk="ssd")
-    assert "node_selector={'disk': 'ssd'}" in place_gate(*nodes, node_selector={"disk": "ssd"}).sentence
+    new = node_with_memory("w3", taints=[{"key": "dedicated", "value": "web", "effect": "NoSchedule"}])
+    assert "dedicated:NoSchedule" in rescheduling_gate(new, image=NEW).sentence
+    nodes = node_with_memory("w3", disk="hdd"), node_with_memory("w2", disk="ssd"), node_with_memory("w1", disk="ssd")
+    assert "node_selector={'disk': 'ssd'}" in rescheduling_gate(*nodes, node_selector={"disk": "ssd"}).sentence
 
 
 def test_restart_waits_for_a_node_that_is_not_ready() -> None:
-    found = place_gate(node("w3", ready=False), image=NEW)
+    found = rescheduling_gate(node_with_memory("w3", ready=False), image=NEW)
     assert not found.holds and found.is_waited_for
 
 
 @pytest.mark.parametrize("memory", ["64Gi", "26Gi"])
 def test_restart_is_refused_if_no_node_has_the_requested_memory(memory: str) -> None:
-    found = place_gate(*WORKERS, memory=memory, cache="1GiB")
+    found = rescheduling_gate(*WORKERS, memory=memory, cache="1GiB")
     assert found.value == "3" and not found.is_waited_for
     assert "25.0 GiB" in found.sentence and f"{memory[:2]}.0 GiB" in found.sentence
     assert f"memory={memory}" in found.sentence and "forget=memory" in found.sentence
-    assert place_gate(*WORKERS, memory="24Gi").holds
+    assert rescheduling_gate(*WORKERS, memory="24Gi").holds
 
 
-def _neighbour(memory: str, **status: str) -> dict[str, Any]:
+def other_pod_requesting(memory: str, **status: str) -> dict[str, Any]:
     body = {"nodeName": "w3", "containers": [{"name": "web", "resources": {"requests": {"memory": memory}}}]}
     return {"kind": "Pod", "metadata": {"name": "web", "namespace": "shop"}, "spec": body, "status": status}
 
 
 def test_restart_is_refused_if_larger_requests_do_not_fit_beside_other_pods() -> None:
-    nodes = [node("w3"), _neighbour("20Gi")]
-    found = place_gate(*nodes, memory="8Gi")
+    nodes = [node_with_memory("w3"), other_pod_requesting("20Gi")]
+    found = rescheduling_gate(*nodes, memory="8Gi")
     assert re.findall(r"[\d.]+ GiB", found.sentence)[:3] == ["25.0 GiB", "20.0 GiB", "8.0 GiB"]
-    assert place_gate(*nodes, memory="5Gi").holds
-    assert place_gate(node("w3"), _neighbour("20Gi", phase="Succeeded"), memory="8Gi").holds
-    assert place_gate(*nodes, memory="8Gi", refuse="Pod").holds, "whoever may not see them knows what the node has"
-    assert place_gate(*nodes, image=NEW).holds, "what it has already is free once it has ended"
+    assert rescheduling_gate(*nodes, memory="5Gi").holds
+    assert rescheduling_gate(
+        node_with_memory("w3"), other_pod_requesting("20Gi", phase="Succeeded"), memory="8Gi"
+    ).holds
+    assert rescheduling_gate(*nodes, memory="8Gi", refuse="Pod").holds, (
+        "whoever may not see them knows what the node has"
+    )
+    assert rescheduling_gate(*nodes, image=NEW).holds, "what it has already is free once it has ended"
 
 
 def test_restart_is_allowed_if_only_pods_of_lower_priority_take_the_room() -> None:
     seen = live()
     seen.pods["kw-2"]["spec"]["priority"] = 1000
-    assert place_gate(node("w3"), _neighbour("20Gi"), seen=seen, memory="8Gi").holds
-    equal = _neighbour("20Gi")
+    assert rescheduling_gate(node_with_memory("w3"), other_pod_requesting("20Gi"), seen=seen, memory="8Gi").holds
+    equal = other_pod_requesting("20Gi")
     equal["spec"]["priority"] = 1000
-    assert not place_gate(node("w3"), equal, seen=seen, memory="8Gi").holds
+    assert not rescheduling_gate(node_with_memory("w3"), equal, seen=seen, memory="8Gi").holds
 
 
 def test_restart_is_allowed_by_a_toleration_that_an_admission_policy_added() -> None:
     """Only the pods have it, not their template."""
-    kept = node("w3", taints=[{"key": "dedicated", "value": "db", "effect": "NoSchedule"}])
+    kept = node_with_memory("w3", taints=[{"key": "dedicated", "value": "db", "effect": "NoSchedule"}])
     given = {"key": "dedicated", "operator": "Exists"}
     seen = live()
     seen.pods["kw-2"]["spec"]["tolerations"] = [given]
-    assert place_gate(kept, seen=seen, image=NEW).holds
-    assert place_gate(kept, seen=seen, memory="8Gi").holds
+    assert rescheduling_gate(kept, seen=seen, image=NEW).holds
+    assert rescheduling_gate(kept, seen=seen, memory="8Gi").holds
     seen.existing_statefulset["spec"]["template"]["spec"]["tolerations"] = [given]
-    assert not place_gate(kept, seen=seen, tolerations=[]).holds, "what the template itself lets go of is gone"
+    assert not rescheduling_gate(kept, seen=seen, tolerations=[]).holds, "what the template itself lets go of is gone"
 
 
 def test_pod_that_tolerates_everything_may_restart_on_a_cordoned_node() -> None:
     seen = live(of=spec(tolerations=[{"operator": "Exists"}]))
-    assert place_gate(node("w3", cordoned=True), seen=seen, image=NEW).holds
+    assert rescheduling_gate(node_with_memory("w3", cordoned=True), seen=seen, image=NEW).holds
 
 
-def test_refusal_shows_the_option_without_secrets() -> None:
+def test_refusal_masks_secrets_in_the_option_that_it_blames() -> None:
     container = {"name": "beside", "image": "x", "env": [{"name": "DB_PASSWORD", "value": "correct horse"}]}
     overrides = {"spec": {"nodeSelector": {"disk": "ssd"}, "containers": [container]}}
-    sentence = place_gate(node("w3"), pod_overrides=overrides).sentence
+    sentence = rescheduling_gate(node_with_memory("w3"), pod_overrides=overrides).sentence
     assert "Correct pod_overrides={" in sentence and "DB_PASSWORD" in sentence and "horse" not in sentence
 
 
 def test_placement_of_a_pod_without_a_statefulset_is_checked_with_its_own_spec() -> None:
-    ctx = context(Client(Clock(), node("w3", cordoned=True)), live(without=["StatefulSet/kw"]))
+    ctx = context(Client(Clock(), node_with_memory("w3", cordoned=True)), live(without=["StatefulSet/kw"]))
     assert not pod_places.check_restart_possible(ctx, ["kw-2"], ctx.observed.pods["kw-2"], {}).holds
 
 
-def test_pods_of_unfit_nodes_are_not_listed() -> None:
+def test_pods_are_not_listed_on_kubernetes_nodes_that_are_too_small_anyway() -> None:
     """A volume that can follow its pod may have hundreds of nodes to choose from."""
     volume = {"kind": "PersistentVolume", "metadata": {"name": "pv-2"}, "spec": {}}
-    client = Client(Clock(), volume, *(node(f"w{number}") for number in range(3, 30)))
+    client = Client(Clock(), volume, *(node_with_memory(f"w{number}") for number in range(3, 30)))
     ctx = context(client, live(extra=[CLAIM]))
     large = {"spec": {"containers": [{"resources": {"requests": {"memory": "64Gi"}}}]}}
     assert not pod_places.check_restart_possible(ctx, ["kw-2"], large, {}).holds
@@ -155,19 +159,19 @@ def test_restart_is_refused_if_a_shared_node_has_no_room_for_all_pods() -> None:
         made["kind"], made["spec"]["nodeName"] = "Pod", "w1"
         made["spec"]["containers"][0]["resources"] = {"requests": {"memory": "4Gi"}}
     seen = live(of=spec(anti_affinity="preferred"), pods=shared)
-    assert place_gate(node("w1"), *shared, seen=seen, memory="8Gi").holds
-    found = place_gate(node("w1"), *shared, seen=seen, memory="10Gi")
+    assert rescheduling_gate(node_with_memory("w1"), *shared, seen=seen, memory="8Gi").holds
+    found = rescheduling_gate(node_with_memory("w1"), *shared, seen=seen, memory="10Gi")
     assert re.findall(r"[\d.]+ GiB", found.sentence)[:3] == ["25.0 GiB", "20.0 GiB", "10.0 GiB"]
 
 
 def test_restart_is_allowed_if_nodes_cannot_be_read() -> None:
-    found = place_gate(node("w1", cordoned=True), image=NEW, refuse="Node")
+    found = rescheduling_gate(node_with_memory("w1", cordoned=True), image=NEW, refuse="Node")
     assert found.holds and found.format_gate_line() == "place_kept nodes may not be read (≤ 0)"
 
 
 def test_cordoned_node_of_a_missing_pod_does_not_prevent_a_restart() -> None:
     down = live(pods=[pod(0), pod(1)])
-    assert place_gate(node("w3", cordoned=True), seen=down, image=NEW).holds
+    assert rescheduling_gate(node_with_memory("w3", cordoned=True), seen=down, image=NEW).holds
 
 
 def test_restart_is_allowed_if_the_volume_can_move_to_another_node() -> None:
@@ -175,13 +179,15 @@ def test_restart_is_allowed_if_the_volume_can_move_to_another_node() -> None:
     disk = {"required": {"nodeSelectorTerms": [{"matchExpressions": [zoned]}]}}
     volume = {"kind": "PersistentVolume", "metadata": {"name": "pv-2"}, "spec": {"nodeAffinity": disk}}
     seen = live(extra=[CLAIM])
-    home = node("w3", cordoned=True, zone="a")
-    assert not place_gate(home, volume, node("w4", zone="a"), seen=seen, image=NEW).holds, "its zone has another label"
-    other = node("w4")
+    home = node_with_memory("w3", cordoned=True, zone="a")
+    assert not rescheduling_gate(home, volume, node_with_memory("w4", zone="a"), seen=seen, image=NEW).holds, (
+        "its zone has another label"
+    )
+    other = node_with_memory("w4")
     other["metadata"]["labels"]["zone"] = "a"
-    assert place_gate(home, volume, other, seen=seen, image=NEW).holds
+    assert rescheduling_gate(home, volume, other, seen=seen, image=NEW).holds
     other["metadata"]["name"] = "w2"
-    assert not place_gate(home, volume, other, seen=seen, image=NEW).holds, "kw-1 is there"
+    assert not rescheduling_gate(home, volume, other, seen=seen, image=NEW).holds, "kw-1 is there"
 
 
 @pytest.mark.parametrize(("used", "holds"), [("13", True), ("14", False)])

@@ -22,7 +22,6 @@ from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.steps.
 )
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._common.call import Handover, ModuleCall
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._engine.profiles import PROFILES
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._kube.errors import KubeError
 from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.factories import (
     NEW,
     deep,
@@ -38,8 +37,7 @@ from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.clus
     with_managed_fields,
 )
 from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.fakes import Client, Clock
-from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.runs import context, do, refused
-from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.world import World
+from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.runs import do, refused
 
 STEP = RestartStep("upgrade/kw-2", "x", "upgrade", pod="kw-2")
 UNDER_WAY = during("upgrade", "upgrade/kw-2", image=NEW)
@@ -67,12 +65,12 @@ class FakeCluster:
         return self.clock.now - self.started
 
     def seen(self) -> Observed:
-        def one(number: int) -> Any:
+        def node_row(number: int) -> Any:
             alive, ended = number in self.live(), f"kw-{number - 1}" in self.ended
             build = "V3.2.2" if number == 3 or ended else "V3.2.1"
             return row(number, number - 1, build=build, is_live=alive, is_available=alive)
 
-        rows = [one(number) for number in (1, 2, 3)]
+        rows = [node_row(number) for number in (1, 2, 3)]
         return live(of=spec(image=NEW), sts=self.set, pods=list(self.pods()), nodes=rows, journal=self.journal)
 
 
@@ -144,7 +142,7 @@ def run_step(
     raise AssertionError(f"still under way after {world.past:.0f} s and {turns} calls")
 
 
-def stopping() -> Any:
+def terminating_pod() -> Any:
     """Return the old pod, which is being deleted and whose grace period is not over."""
     made = pod(2, ready=False, deleting=True)
     later = datetime.now(timezone.utc) + timedelta(minutes=5)
@@ -166,14 +164,14 @@ def test_restart_waits_for_the_whole_soak_time_over_many_calls(world: FakeCluste
     assert soak <= took <= soak + 20
 
 
-def test_soak_starts_again_after_an_outage_without_a_timeout(world: FakeCluster) -> None:
+def test_outage_restarts_a_long_soak_time_but_causes_no_timeout(world: FakeCluster) -> None:
     """Health that lasts longer than wait_timeout counts as progress, even if an outage follows."""
     world.live = lambda: {2, 3} if any(begin <= world.past < begin + 20 for begin in (650, 1400)) else {1, 2, 3}
     _ctx, took = run_step(world, soak=900, wait_timeout=600, limit=3000.0)
     assert 1420 + 900 <= took <= 1420 + 940
 
 
-def test_restart_times_out_if_health_never_lasts(world: FakeCluster) -> None:
+def test_restart_times_out_if_the_cluster_never_stays_healthy_for_the_soak_time(world: FakeCluster) -> None:
     world.live = lambda: {2, 3} if world.past % 100 < 20 else {1, 2, 3}
     with refused("timeout", "unchanged for"):
         run_step(world, soak=300, wait_timeout=600, limit=3000.0)
@@ -190,9 +188,11 @@ def test_restart_times_out_if_ranges_stay_underreplicated(world: FakeCluster) ->
     ("third_pod", "live_before"),
     [
         pytest.param(lambda past: restarted_pod(ready=past >= 100), {1, 2}, id="it-starts-slowly"),
-        pytest.param(lambda past: stopping() if past < 100 else restarted_pod(), {1, 2, 3}, id="it-stops-slowly"),
         pytest.param(
-            lambda past: pod(2, ready=False) if past <= 2 else stopping() if past < 100 else restarted_pod(),
+            lambda past: terminating_pod() if past < 100 else restarted_pod(), {1, 2, 3}, id="it-stops-slowly"
+        ),
+        pytest.param(
+            lambda past: pod(2, ready=False) if past <= 2 else terminating_pod() if past < 100 else restarted_pod(),
             {1, 2},
             id="it-hangs",
         ),
@@ -228,7 +228,7 @@ def test_pod_that_was_down_before_does_not_stop_the_rollout(world: FakeCluster) 
         (("ImagePullBackOff", ""), "image_pull"),
     ],
 )
-def test_pod_that_was_down_is_skipped_only_for_its_volume_or_node(
+def test_pod_that_stays_down_is_skipped_after_a_volume_error_but_not_after_a_crash_or_pull_error(
     world: FakeCluster, waiting: tuple[str, str], reason: str
 ) -> None:
     """The new template could be the reason for a crash, and would then stop the other pods, too."""
@@ -290,7 +290,9 @@ def test_pod_whose_image_a_webhook_rewrites_is_restarted_at_most_once(
 
 
 @pytest.mark.parametrize("noted", [(), ("kw-2",)])
-def test_restart_waits_for_a_pod_that_was_live_before_its_turn(world: FakeCluster, noted: tuple[str, ...]) -> None:
+def test_pod_that_served_until_its_restart_is_not_skipped_if_it_stays_down(
+    world: FakeCluster, noted: tuple[str, ...]
+) -> None:
     """Neither the state in Kubernetes nor the state at the start of the operation matters. While this pod is down, no other one may stop."""
     world.journal = during("upgrade", "upgrade/kw-2", image=NEW, down=noted)
     world.third_pod = lambda: pod(2, ready=False) if world.past < 8 else restarted_pod(ready=False)
@@ -308,12 +310,12 @@ def test_restart_waits_until_the_controller_has_seen_the_template(world: FakeClu
     world.set = unseen
     world.third_pod = lambda: restarted_pod() if world.past > 30 else pod(2)
 
-    def sees() -> set[int]:
+    def live_nodes_and_let_controller_catch_up() -> set[int]:
         if world.past > 12:
             world.set = after
         return {1, 2, 3}
 
-    world.live = sees
+    world.live = live_nodes_and_let_controller_catch_up
     _ctx, took = run_step(world, waive=["ranges_steady"])
     assert took > 30, "the pod's own turn, not only the template's"
 
@@ -338,23 +340,3 @@ def test_crashing_pod_returns_to_the_previous_template(world: FakeCluster) -> No
 
     ctx, _took = run_step(world, step, act, image="kwdb/kwdb:3.2.1")
     assert gone == [("Pod", "kw-1", "pod-1")] and ctx.handover.lines[-1] == "kw-1 runs kwdb/kwdb:3.2.1 again"
-
-
-def test_journal_forgets_pods_that_were_down_when_the_operation_ends() -> None:
-    noted = during("upgrade", "upgrade/kw-2", image=NEW, down=("kw-2",))
-    assert noted.end_operation("10:00", "done").history[-1].down == ()
-
-
-def test_new_image_in_the_statefulset_restarts_no_pod(clock: Clock, monkeypatch: pytest.MonkeyPatch) -> None:
-    """The StatefulSet controller checks no gates, so the partition of the update stops it."""
-    world = World(clock)
-    monkeypatch.setattr(statefulset_step, "wait_until_template_processed", lambda *_what: None)
-    ctx = context(world, of=spec(image=NEW))
-    ctx.refresh_objects()
-    statefulset_step.write_template_without_restart(ctx, STEP)
-    written = world["StatefulSet/kw"]["spec"]
-    assert written["template"]["spec"]["containers"][0]["image"] == NEW
-    assert written["updateStrategy"] == {"type": "RollingUpdate", "rollingUpdate": {"partition": 3}}
-    world["StatefulSet/kw"]["metadata"]["generation"] = 99
-    with pytest.raises(KubeError, match="during this run"):  # changed since the last read
-        statefulset_step.write_template_without_restart(ctx, STEP)

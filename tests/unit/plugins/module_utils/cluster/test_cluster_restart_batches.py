@@ -47,7 +47,7 @@ from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.clus
 TOGETHER = {"image": NEW, "restart_together": "zone"}
 
 
-def placed(*replicas: Sequence[int]) -> list[Range]:
+def ranges_on(*replicas: Sequence[int]) -> list[Range]:
     return [Range(number, "bank.accounts", frozenset(ids), 3) for number, ids in enumerate(replicas, 1)]
 
 
@@ -104,11 +104,11 @@ def test_largest_batch_that_keeps_all_majorities_is_chosen_in_random_clusters() 
 
 def test_zone_with_two_replicas_of_a_range_does_not_restart_at_once() -> None:
     zones = {1: "a", 2: "b", 3: "c", 4: "a", 5: "b", 6: "c", 7: "a"}
-    spread = placed((1, 2, 3), (4, 5, 6), (7, 2, 6))
+    spread = ranges_on((1, 2, 3), (4, 5, 6), (7, 2, 6))
     assert choose_restart_batch([7, 4, 1], zones, spread, zones).nodes == (7, 4, 1)
-    batch = choose_restart_batch([7, 4, 1], zones, [*spread, *placed((1, 4, 5))], zones)
+    batch = choose_restart_batch([7, 4, 1], zones, [*spread, *ranges_on((1, 4, 5))], zones)
     assert len(batch.nodes) == 2 and [sorted(item.replicas) for item in batch.endangered_ranges] == [[1, 4, 5]]
-    assert choose_restart_batch([4, 1], zones, placed((1, 4, 5)), zones).nodes == (4,)
+    assert choose_restart_batch([4, 1], zones, ranges_on((1, 4, 5)), zones).nodes == (4,)
 
 
 def test_node_without_a_zone_restarts_alone() -> None:
@@ -122,7 +122,7 @@ def test_restart_batch_of_90_nodes_is_chosen_quickly() -> None:
     chance = random.Random(1)
     nodes = list(range(1, 91))
     zones = {node: "abc"[node % 3] for node in nodes}
-    found = placed(*(chance.sample(nodes, 3) for _number in range(5000)))
+    found = ranges_on(*(chance.sample(nodes, 3) for _number in range(5000)))
     batch = choose_restart_batch(nodes, zones, found, nodes)
     assert batch.nodes and keeps_majorities(found, nodes, batch.nodes)
 
@@ -144,7 +144,7 @@ def test_locality_is_cut_after_its_zone(locality: str | None, zone: str) -> None
 # ---- whole runs
 
 
-def zoned(clock: Clock) -> LivingWorld:
+def cluster_in_three_zones(clock: Clock) -> LivingWorld:
     """Create a cluster of six nodes in three zones, whose ranges have a replica in each zone."""
     made = LivingWorld(clock, 6, 8)
     made.zones = 3
@@ -153,10 +153,10 @@ def zoned(clock: Clock) -> LivingWorld:
 
 @pytest.fixture
 def world(clock: Clock) -> LivingWorld:
-    return zoned(clock)
+    return cluster_in_three_zones(clock)
 
 
-def batches(result: dict[str, Any]) -> list[str]:
+def restart_step_ids(result: dict[str, Any]) -> list[str]:
     return [step for step in result["steps"] if step.startswith(("upgrade/", "reconfigure/"))]
 
 
@@ -179,7 +179,7 @@ def test_all_pods_of_a_zone_restart_together(world: LivingWorld) -> None:
         f"together with kw-{low} (region=eu,zone=z{low}): {OLD} → {NEW}" for low in (2, 1, 0)
     ]
     result = go(world, asked=TOGETHER)
-    assert batches(result) == ["upgrade/kw-5", "upgrade/kw-4", "upgrade/kw-3"]
+    assert restart_step_ids(result) == ["upgrade/kw-5", "upgrade/kw-4", "upgrade/kw-3"]
     assert deleted_together(world) == [["kw-5", "kw-2"], ["kw-4", "kw-1"], ["kw-3", "kw-0"]]
     assert world.images() == {NEW} and strategy(world) == DONE
     assert go(world, asked=TOGETHER)["steps"] == []
@@ -197,7 +197,7 @@ def test_plan_says_why_fewer_pods_restart_together(world: LivingWorld) -> None:
 
 @pytest.mark.parametrize("again", [TOGETHER, {"image": NEW}], ids=["together", "one-by-one"])
 def test_killed_restart_of_whole_zones_is_completed_by_the_next_run(clock: Clock, again: dict[str, str]) -> None:
-    for at, world in kills(lambda: zoned(clock), lambda world: go(world, asked=TOGETHER)):
+    for at, world in kills(lambda: cluster_in_three_zones(clock), lambda world: go(world, asked=TOGETHER)):
         go(world, asked=again)
         assert world.images() == {NEW} and world.whole(), at
         assert strategy(world) == DONE, at
@@ -206,11 +206,11 @@ def test_killed_restart_of_whole_zones_is_completed_by_the_next_run(clock: Clock
 
 def test_run_waits_if_another_node_dies_while_a_zone_restarts(world: LivingWorld) -> None:
 
-    def dies() -> None:
+    def kill_node_after_first_deletion() -> None:
         if any(write.startswith("delete Pod/kw-") for write in world.writes) and world.lives(0):
             world.node_dies("w1")
 
-    world.meanwhile = dies
+    world.meanwhile = kill_node_after_first_deletion
     failure(go, world, asked={**TOGETHER, "wait_timeout": 60})
     new = {name for name in world.uids() if world["Pod/" + name]["spec"]["containers"][0]["image"] == NEW}
     assert new == {"kw-5", "kw-2"}, "no other pod has restarted"
@@ -233,8 +233,8 @@ def test_zone_whose_pods_do_not_start_with_a_new_image_is_rolled_back(world: Liv
 
 
 def test_canary_restarts_alone_and_the_others_together(world: LivingWorld) -> None:
-    assert batches(go(world, asked={**TOGETHER, "pause_after": 1})) == ["upgrade/kw-5"]
-    assert batches(go(world, asked=TOGETHER)) == ["upgrade/kw-4", "upgrade/kw-3", "upgrade/kw-2"]
+    assert restart_step_ids(go(world, asked={**TOGETHER, "pause_after": 1})) == ["upgrade/kw-5"]
+    assert restart_step_ids(go(world, asked=TOGETHER)) == ["upgrade/kw-4", "upgrade/kw-3", "upgrade/kw-2"]
     assert world.images() == {NEW}
 
 
@@ -249,7 +249,7 @@ def test_canary_after_a_killed_run_stays_the_only_new_pod(world: LivingWorld) ->
     assert [world[f"Pod/kw-{at}"]["spec"]["containers"][0]["image"] for at in (4, 5)] == [OLD, NEW]
 
 
-def test_pod_that_stays_down_does_not_keep_the_update_strategy(world: LivingWorld) -> None:
+def test_update_strategy_returns_to_rolling_update_even_if_a_pod_stays_down(world: LivingWorld) -> None:
     world.disk_dies(5)
     assert failure(go, world, asked=TOGETHER).reason == "nodes_live"
     assert strategy(world) == {"type": "RollingUpdate", "rollingUpdate": {"partition": 5}}

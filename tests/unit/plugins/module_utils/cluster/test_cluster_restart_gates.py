@@ -42,7 +42,7 @@ from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.clus
 )
 
 
-def upgrade(*pre_pull: str, pod: str = "kw-2") -> RestartStep:
+def upgrade_step(*pre_pull: str, pod: str = "kw-2") -> RestartStep:
     return RestartStep(f"upgrade/{pod}", "x", "upgrade", pod=pod, pre_pull=pre_pull)
 
 
@@ -70,7 +70,7 @@ def test_restart_waits_until_the_image_has_run_on_every_node(
     nodes: list[str], image: str, value: str, holds: bool, missing: str
 ) -> None:
     seen = live(journal=replace(JOURNAL, pulled={"image": image, "nodes": nodes}))
-    found = gates_before(seen, upgrade("w1", "w2", "w3"))[-1]
+    found = gates_before(seen, upgrade_step("w1", "w2", "w3"))[-1]
     assert summaries([found]) == [("image_pullable", value, "all", holds)] and found.is_waited_for is not holds
     assert holds or f" {missing} " in found.sentence
 
@@ -78,8 +78,8 @@ def test_restart_waits_until_the_image_has_run_on_every_node(
 def test_restart_of_a_healthy_pod_has_exactly_these_gates() -> None:
     common = gate_names(disruption.check_before_disruption(live(), deep()))
     expected = [*common, "claims_kept", "place_kept", "version_path"]
-    assert gate_names(gates_before(live(), upgrade())) == expected
-    assert gate_names(gates_before(live(), upgrade("w3"))) == [*expected, "image_pullable"]
+    assert gate_names(gates_before(live(), upgrade_step())) == expected
+    assert gate_names(gates_before(live(), upgrade_step("w3"))) == [*expected, "image_pullable"]
 
 
 @pytest.mark.parametrize("down", [pod(2, ready=False), None])
@@ -87,38 +87,38 @@ def test_restart_of_a_pod_that_is_down_needs_no_health_gates(down: Any) -> None:
     """Its own failure is the reason for the incomplete ranges, so its restart makes nothing worse."""
     pods = [pod(0), pod(1), *([down] if down else [])]
     seen = live(pods=pods, nodes=[row(1, 0), row(2, 1), row(3, 2, is_live=False)])
-    assert gate_names(gates_before(seen, upgrade("w3"))) == ["version_path", "image_pullable"]
-    assert failing_gates(seen, upgrade()) == []
-    assert "nodes_live" in failing_gates(seen, upgrade(pod="kw-1"))
+    assert gate_names(gates_before(seen, upgrade_step("w3"))) == ["version_path", "image_pullable"]
+    assert failing_gates(seen, upgrade_step()) == []
+    assert "nodes_live" in failing_gates(seen, upgrade_step(pod="kw-1"))
 
 
 def test_restart_of_an_unready_pod_needs_health_gates_while_its_node_is_live() -> None:
     """kw-0 is dead, and the kubelet of kw-2 does not answer. The end of kw-2 would stop the second of three nodes."""
     seen = live(pods=[pod(0), pod(1), pod(2, ready=False)], nodes=[row(1, 0, is_live=False), row(2, 1), row(3, 2)])
-    assert "nodes_live" in failing_gates(seen, upgrade())
-    assert "nodes_live" in failing_gates(seen, replace(upgrade(), id="revert/kw-2"))
+    assert "nodes_live" in failing_gates(seen, upgrade_step())
+    assert "nodes_live" in failing_gates(seen, replace(upgrade_step(), id="revert/kw-2"))
 
 
 def test_only_a_crashing_pod_may_restart_while_the_engine_does_not_answer() -> None:
     """A new template may be the only way to repair pods that crash. For pods that run, it is unknown which ranges need them."""
     slow = [pod(number, ready=False) for number in range(3)]
-    assert failing_gates(silent(live(pods=slow)), upgrade()) == ["engine_answers"]
+    assert failing_gates(silent(live(pods=slow)), upgrade_step()) == ["engine_answers"]
     crashing = pod(2, ready=False, waiting=("CrashLoopBackOff", ""), restarts=5)
-    assert gate_names(gates_before(silent(live(pods=[*slow[:2], crashing])), upgrade())) == ["version_path"]
+    assert gate_names(gates_before(silent(live(pods=[*slow[:2], crashing])), upgrade_step())) == ["version_path"]
 
 
-def test_ending_pod_needs_health_gates_until_its_template_is_written() -> None:
+def test_terminating_pod_needs_health_gates_until_the_new_template_is_written() -> None:
     stopping = [pod(0), pod(1), pod(2, ready=False, deleting=True)]
     nodes = [row(1, 0, is_live=False), row(2, 1), row(3, 2, is_draining=True)]
-    assert "nodes_live" in failing_gates(live(pods=stopping, nodes=nodes), upgrade())
+    assert "nodes_live" in failing_gates(live(pods=stopping, nodes=nodes), upgrade_step())
     written = statefulset(spec(image=NEW), partition=2)
     written["status"]["updateRevision"] = "r2"
     seen = live(sts=written, pods=stopping, nodes=nodes)
-    assert failing_gates(seen, upgrade()) == [], "this operation ended it, and only waits for it"
+    assert failing_gates(seen, upgrade_step()) == [], "this operation ended it, and only waits for it"
 
 
 @pytest.mark.parametrize(("is_written", "pods"), [(False, ("kw-2", "kw-1", "kw-0")), (True, ("kw-2",))])
-def test_all_pods_must_have_a_place_before_a_new_template_is_written(
+def test_all_pods_must_be_schedulable_before_a_new_template_is_written(
     monkeypatch: pytest.MonkeyPatch, is_written: bool, pods: tuple[str, ...]
 ) -> None:
     """From then on, any pod that ends starts with the new template."""
@@ -129,27 +129,27 @@ def test_all_pods_must_have_a_place_before_a_new_template_is_written(
     )
     written = statefulset(spec(image=NEW), partition=2)
     written["status"]["updateRevision"] = "r2"
-    gates_before(live(sts=written) if is_written else live(), replace(upgrade(), later_pods=("kw-1", "kw-0")))
+    gates_before(live(sts=written) if is_written else live(), replace(upgrade_step(), later_pods=("kw-1", "kw-0")))
     assert checked == [pods]
 
 
 def test_pod_that_has_already_restarted_needs_no_gates() -> None:
     seen = replace(mid_upgrade(), nodes=(row(1, 0), row(2, 1), row(3, 2, is_live=False)))
-    assert gates_before(seen, upgrade()) == [], "kw-2 has the new template already"
-    assert "nodes_live" in failing_gates(seen, upgrade(pod="kw-1"))
+    assert gates_before(seen, upgrade_step()) == [], "kw-2 has the new template already"
+    assert "nodes_live" in failing_gates(seen, upgrade_step(pod="kw-1"))
 
 
-def test_silent_engine_ends_the_checks_before_a_restart() -> None:
-    assert gate_names(gates_before(silent(live()), upgrade())) == ["engine_answers", "claims_kept"]
+def test_restart_checks_no_further_gates_if_the_database_does_not_answer() -> None:
+    assert gate_names(gates_before(silent(live()), upgrade_step())) == ["engine_answers", "claims_kept"]
 
 
-def reconfiguring(seen: Observed, **asked: Any) -> tuple[Context, RestartStep]:
+def context_and_reconfigure_step(seen: Observed, **asked: Any) -> tuple[Context, RestartStep]:
     ctx = context_with_settings(seen, **asked)
     options = tuple(name for name in asked if name != "image")
     return ctx, RestartStep("reconfigure/kw-2", "x", "reconfigure", pod="kw-2", options=options)
 
 
-def edited(change: Any, **options: Any) -> Observed:
+def cluster_with_edited_template(change: Any, **options: Any) -> Observed:
     """Return a cluster whose pod template was changed by hand, or written by an older version of the collection."""
     made = statefulset(spec(**options))
     change(made["spec"]["template"])
@@ -159,7 +159,7 @@ def edited(change: Any, **options: Any) -> Observed:
 def template_gate(change: Any, **options: Any) -> Gate:
     """Return the gate template_expected before another C(cache) for a cluster with a changed template."""
     (found,) = restart_gates.check_no_unrequested_template_changes(
-        *reconfiguring(edited(change, **options), cache="1GiB")
+        *context_and_reconfigure_step(cluster_with_edited_template(change, **options), cache="1GiB")
     )
     return found
 
@@ -173,8 +173,8 @@ def template_gate(change: Any, **options: Any) -> Gate:
         {"node_selector": {"a": "b"}}, {"pod_overrides": {"spec": {"hostNetwork": True}}}, {"cache": "1GiB", "image": NEW},
     ],
 )  # fmt: skip
-def test_template_changes_of_requested_options_are_expected(asked: dict[str, Any]) -> None:
-    ctx, step = reconfiguring(live(), **asked)
+def test_gate_template_expected_accepts_changes_that_the_options_cause(asked: dict[str, Any]) -> None:
+    ctx, step = context_and_reconfigure_step(live(), **asked)
     (found,) = restart_gates.check_no_unrequested_template_changes(ctx, step)
     assert (found.name, found.holds, found.limit) == ("template_expected", True, "0 others")
     assert found.value.startswith("0 of ") and not found.value.endswith(" of 0"), "something does change"
@@ -182,16 +182,16 @@ def test_template_changes_of_requested_options_are_expected(asked: dict[str, Any
 
 
 def test_changed_value_of_an_option_is_no_unexpected_template_change() -> None:
-    ctx, step = reconfiguring(live(of=spec(memory="2Gi", cache="1GiB")), memory="4Gi")
+    ctx, step = context_and_reconfigure_step(live(of=spec(memory="2Gi", cache="1GiB")), memory="4Gi")
     assert restart_gates.check_no_unrequested_template_changes(ctx, step)[0].holds
 
 
 def test_restart_is_refused_if_it_would_revert_manual_changes() -> None:
-    def by_hand(template: dict[str, Any]) -> None:
+    def edit_by_hand(template: dict[str, Any]) -> None:
         template["spec"]["containers"][0]["livenessProbe"]["periodSeconds"] = 99
         template["spec"]["hostNetwork"] = True
 
-    found = template_gate(by_hand)
+    found = template_gate(edit_by_hand)
     assert (found.value, found.holds) == ("2 of 3", False)
     assert "spec.containers[0].livenessProbe.periodSeconds, spec.hostNetwork." in found.sentence
     assert mark_waived([found], ["template_expected"])[0].waived
@@ -199,10 +199,12 @@ def test_restart_is_refused_if_it_would_revert_manual_changes() -> None:
 
 @pytest.mark.parametrize("options", [{}, {"run_as": "restricted"}, {"security": "generated"}])
 @pytest.mark.parametrize("nothing", [{}, None])
-def test_template_differences_of_earlier_releases_are_expected(options: dict[str, str], nothing: Any) -> None:
+def test_gate_template_expected_accepts_a_template_of_an_earlier_collection_release(
+    options: dict[str, str], nothing: Any
+) -> None:
     """They had other probes, no group for root, no /tmp, no policy for the owner of files, and a start script that deleted no log files."""
 
-    def earlier(template: dict[str, Any]) -> None:
+    def render_like_earlier_release(template: dict[str, Any]) -> None:
         pod = template["spec"]
         container = pod["containers"][0]
         container["readinessProbe"] |= {"periodSeconds": 2, "failureThreshold": 2}
@@ -211,36 +213,36 @@ def test_template_differences_of_earlier_releases_are_expected(options: dict[str
         container["volumeMounts"] = [item for item in container["volumeMounts"] if item["mountPath"] != "/tmp"]
         pod["volumes"] = [item for item in pod.get("volumes", ()) if item["name"] != "kaiwudb-tmp"] or nothing
 
-    found = template_gate(earlier, **options)
+    found = template_gate(render_like_earlier_release, **options)
     assert found.holds, found.sentence
 
 
 @pytest.mark.parametrize(("count", "says"), [(5, "added4. Somebody edited it"), (7, "added4 …. Somebody edited it")])
 def test_long_list_of_unexpected_changes_is_shortened(count: int, says: str) -> None:
-    def much(template: dict[str, Any]) -> None:
+    def add_fields(template: dict[str, Any]) -> None:
         template["spec"].update({f"added{number}": 1 for number in range(count)})
 
-    found = template_gate(much)
+    found = template_gate(add_fields)
     assert found.value == f"{count} of {count + 1}" and says in found.sentence and "added5" not in found.sentence
 
 
-def test_defaults_that_the_api_server_adds_are_expected() -> None:
-    def defaults(template: dict[str, Any]) -> None:
+def test_gate_template_expected_accepts_defaults_that_the_api_server_adds() -> None:
+    def add_defaults(template: dict[str, Any]) -> None:
         template["spec"]["dnsPolicy"] = "ClusterFirst"
         template["spec"]["containers"][0]["terminationMessagePath"] = "/dev/termination-log"
 
-    ctx, step = reconfiguring(edited(defaults), cache="1GiB")
+    ctx, step = context_and_reconfigure_step(cluster_with_edited_template(add_defaults), cache="1GiB")
 
-    def server(obj: dict[str, Any]) -> dict[str, Any]:
-        defaults(obj["spec"]["template"])
+    def dry_run_with_defaults(obj: dict[str, Any]) -> dict[str, Any]:
+        add_defaults(obj["spec"]["template"])
         return obj
 
-    ctx.client.on_dry_run = server  # type: ignore[attr-defined]
+    ctx.client.on_dry_run = dry_run_with_defaults  # type: ignore[attr-defined]
     assert restart_gates.check_no_unrequested_template_changes(ctx, step)[0].holds
 
 
 def test_dry_run_of_a_new_pod_template_keeps_replicas_and_partition() -> None:
-    ctx, step = reconfiguring(live(5, of=spec(replicas=5)), cache="1GiB", replicas=3)
+    ctx, step = context_and_reconfigure_step(live(5, of=spec(replicas=5)), cache="1GiB", replicas=3)
     seen: list[dict[str, Any]] = []
     ctx.client.on_dry_run = lambda obj: (seen.append(copy.deepcopy(obj)), obj)[1]  # type: ignore[attr-defined]
     restart_gates.check_no_unrequested_template_changes(ctx, step)
@@ -248,7 +250,7 @@ def test_dry_run_of_a_new_pod_template_keeps_replicas_and_partition() -> None:
 
 
 def test_template_is_not_checked_without_options_or_after_it_was_written() -> None:
-    ctx, step = reconfiguring(live(), cache="1GiB")
+    ctx, step = context_and_reconfigure_step(live(), cache="1GiB")
     assert restart_gates.check_no_unrequested_template_changes(ctx, replace(step, options=())) == []
     written = live(of=spec(cache="1GiB"))
     ctx = context_with_settings(written, cache="1GiB")
@@ -264,7 +266,7 @@ def test_template_is_not_checked_without_options_or_after_it_was_written() -> No
         ("spec.a.b", "spec.a.c", False),
     ],
 )  # fmt: skip
-def test_expected_change_of_a_field_includes_its_parents_and_children(expected: str, path: str, covers: bool) -> None:
+def test_field_paths_overlap_if_they_are_equal_or_nested(expected: str, path: str, covers: bool) -> None:
     assert restart_gates._paths_overlap(expected, path) is covers
 
 

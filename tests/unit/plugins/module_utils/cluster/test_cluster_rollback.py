@@ -29,7 +29,6 @@ from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.spec.s
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.state.journal import Journal, Operation
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.state.observed import Observed
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.steps.actions import PARTS
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.steps.close import end_interrupted_operation
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.steps.rollout import rollback
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.steps.rollout.rollback import (
     ROLLBACK_REASONS,
@@ -79,13 +78,13 @@ WAS = spec(cache="1GiB", image_pull_secrets=["a"], pod_labels={"a": "b"})
 ORIGIN = {"image": OLD, "options": WAS.options_to_record()}
 
 
-def upgrading(origin: Any = None) -> Journal:
+def journal_during_upgrade(origin: Any = None) -> Journal:
     return during("upgrade", "upgrade/kw-2", origin=ORIGIN if origin is None else origin)
 
 
 def test_rollback_restores_image_and_options_together() -> None:
     asked = {"cache": "2GiB", "memory": "4Gi", "pod_labels": {"a": "c"}, "restart_id": "1"}
-    back = build_earlier_spec(spec(image=NEW, image_pull_secrets=["a"], **asked), upgrading())
+    back = build_earlier_spec(spec(image=NEW, image_pull_secrets=["a"], **asked), journal_during_upgrade())
     assert (back.image, back.cache, back.pod_labels) == (OLD, "1GiB", {"a": "b"})
     assert (back.memory, back.restart_id) == (None, None), "what was not set is not set"
     assert back.image_pull_secrets == ("a",), "as a value of its kind, not as the journal's JSON has it"
@@ -103,25 +102,25 @@ def test_rollback_restores_a_secret_that_a_later_run_changed(ended: str) -> None
         seen, seen.journal, "upgrade", spec(image=NEW, env={"TOKEN": "first"})
     )
     assert "first" not in str(begun)
-    journal = upgrading(begun).end_operation("10:00", ended) if ended else upgrading(begun)
+    journal = journal_during_upgrade(begun).end_operation("10:00", ended) if ended else journal_during_upgrade(begun)
     kept = rollback.find_image_and_options_for_rollback(seen, journal, "upgrade", later)
-    assert build_earlier_spec(later, upgrading(kept)).env == {"TOKEN": "first"}
+    assert build_earlier_spec(later, journal_during_upgrade(kept)).env == {"TOKEN": "first"}
     changed = live(of=later)
-    assert rollback.find_image_and_options_for_rollback(changed, upgrading(kept), "upgrade", later) == kept, (
-        "while it goes on"
-    )
+    assert (
+        rollback.find_image_and_options_for_rollback(changed, journal_during_upgrade(kept), "upgrade", later) == kept
+    ), "while it goes on"
 
 
-def test_rollback_requests_only_options_that_were_changed() -> None:
+def test_rollback_marks_only_the_options_that_it_changes_as_requested() -> None:
     wanted = spec_over(live(of=WAS), image=NEW)
-    back = build_earlier_spec(wanted, upgrading())
+    back = build_earlier_spec(wanted, journal_during_upgrade())
     assert back.requested == {"name", "namespace", "image"} and back.values["cache"] == "1GiB"
 
 
 def test_rollback_keeps_options_that_do_not_affect_pods() -> None:
     asked = {"replicas": 5, "ui": "nodeport", "volumes": "wipe", "storage_size": "20Gi", "soak": 7}
     wanted = spec(image=NEW, pause_after=1, **asked)
-    back = build_earlier_spec(wanted, upgrading())
+    back = build_earlier_spec(wanted, journal_during_upgrade())
     assert {name: back.values[name] for name in asked} == asked and back.operations == wanted.operations
     assert back.pause_after == 0, "going back holds nowhere"
 
@@ -130,7 +129,7 @@ def test_rollback_keeps_options_that_do_not_affect_pods() -> None:
 def test_rollback_without_recorded_options_restores_only_the_image(origin: dict[str, Any]) -> None:
     """Defaults could differ from both the old and the new options."""
     wanted = spec(image=NEW, cache="2GiB", sql_port=26258)
-    back = build_earlier_spec(wanted, upgrading(origin))
+    back = build_earlier_spec(wanted, journal_during_upgrade(origin))
     assert (
         dict(back.values) == {**wanted.values, "image": origin.get("image", NEW)} and back.requested == wanted.requested
     )
@@ -146,22 +145,22 @@ def test_rollback_restarts_only_upgraded_pods() -> None:
 STEP = RestartStep("upgrade/kw-2", "x", "upgrade", True, "kw-2")
 
 
-def run_on(seen: Any, *, run_id: str = "r1", **asked: Any) -> Context:
+def upgrade_context(seen: Any, *, run_id: str = "r1", **asked: Any) -> Context:
     """Return the context of a running upgrade of this cluster."""
     ctx = context(Client(Clock()), seen, spec(**{"image": NEW, **asked}), run_id=run_id)
     ctx.observe = lambda: ctx.observed  # type: ignore[method-assign]
     return ctx
 
 
-def roll_back(ctx: Context, reason: str = "image_pull", step: Step = STEP) -> Spec | None:
+def fail_step(ctx: Context, reason: str = "image_pull", step: Step = STEP) -> Spec | None:
     """Let the step fail with this reason. Return the options to which the run goes back; None if it does not."""
     return begin_rollback_if_possible(ctx, step, TaskError("pod kw-2 cannot start.", reason, node="kw-2"))
 
 
 @pytest.mark.parametrize("reason", ROLLBACK_REASONS)
 def test_upgrade_is_rolled_back_if_a_pod_cannot_start(reason: str) -> None:
-    ctx = run_on(mid_upgrade(origin=ORIGIN), on_failure="rollback", cache="2GiB")
-    earlier = roll_back(ctx, reason)
+    ctx = upgrade_context(mid_upgrade(origin=ORIGIN), on_failure="rollback", cache="2GiB")
+    earlier = fail_step(ctx, reason)
     assert earlier and (earlier.image, earlier.cache) == (OLD, "1GiB")
     assert ctx.observed.journal.operation.undoing == {
         "run": "r1", "reason": reason, "msg": "pod kw-2 cannot start.", "step": "upgrade/kw-2", "node": "kw-2",
@@ -187,8 +186,8 @@ def test_upgrade_is_rolled_back_if_a_pod_cannot_start(reason: str) -> None:
 def test_upgrade_is_not_rolled_back_after_other_failures(
     case: str, on_failure: str, step: Step, reason: str, operation: dict[str, Any]
 ) -> None:
-    ctx = run_on(mid_upgrade(**operation), on_failure=on_failure)
-    assert not roll_back(ctx, reason, step), case
+    ctx = upgrade_context(mid_upgrade(**operation), on_failure=on_failure)
+    assert not fail_step(ctx, reason, step), case
     assert ctx.spec.image == NEW and ctx.client.sent == [] and ctx.handover.lines == []
 
 
@@ -196,7 +195,7 @@ def test_upgrade_is_not_rolled_back_after_other_failures(
 def test_upgrade_is_not_rolled_back_if_time_series_would_be_unreadable(tables: list[str], undone: bool) -> None:
     was, now = "kwdb/kwdb:3.2.0", "kwdb/kwdb:3.2.1"
     seen = mid_upgrade(now, origin={**ORIGIN, "image": was})
-    ctx = run_on(seen, image=now, on_failure="rollback")
+    ctx = upgrade_context(seen, image=now, on_failure="rollback")
     rows = [{"database_name": "plant", "table_name": name} for name in tables]
     ctx.engine = SimpleNamespace(run_query=lambda _statement: rows)  # type: ignore[assignment]
     error = TaskError("pod kw-2 cannot start.", "container_crash", node="kw-2")
@@ -214,13 +213,13 @@ def record_step(ctx: Context, steps: Iterable[Step], step: Step, task: Task = CL
     journal_entries.write_step(task, ctx, Plan("kw", tuple(steps)), step)
 
 
-def recorded(ctx: Context, step: Step = STEP) -> Operation:
+def operation_recorded_for(ctx: Context, step: Step = STEP) -> Operation:
     """Return the operation in the journal before the step."""
     record_step(ctx, [step], step)
     return ctx.observed.journal.operation
 
 
-HELD = upgrading().end_operation("10:00", "held")
+HELD = journal_during_upgrade().end_operation("10:00", "held")
 UNREADABLE = [Operation.read({"name": "upgrade", "outcome": "held", "origin": item}) for item in ("x", [1], 5)]
 OPTIONS = during("reconfigure", "reconfigure/kw-2", origin={"image": "x:1", "options": {}})
 
@@ -237,7 +236,9 @@ OPTIONS = during("reconfigure", "reconfigure/kw-2", origin={"image": "x:1", "opt
         ),
         replace(
             mid_upgrade(),
-            journal=upgrading().end_operation("10:00", "interrupted").begin_operation("scale_out", "ben", "10:05"),
+            journal=journal_during_upgrade()
+            .end_operation("10:00", "interrupted")
+            .begin_operation("scale_out", "ben", "10:05"),
         ),
         # No origin was recorded, but the pods still show it.
         live(of=WAS, journal=during("upgrade", "upgrade/kw-2", image=NEW)),
@@ -248,18 +249,18 @@ OPTIONS = during("reconfigure", "reconfigure/kw-2", origin={"image": "x:1", "opt
 )
 def test_upgrade_records_the_image_for_a_rollback_before_its_first_write(seen: Observed) -> None:
     for run_id in ("r1", "r2"):  # killed in the middle, and run again
-        ctx = run_on(seen, run_id=run_id, on_failure="rollback")
-        operation = recorded(ctx, Step("prepull", "x", "upgrade"))
+        ctx = upgrade_context(seen, run_id=run_id, on_failure="rollback")
+        operation = operation_recorded_for(ctx, Step("prepull", "x", "upgrade"))
         assert (operation.name, operation.step, operation.image) == ("upgrade", "prepull", NEW)
         assert operation.origin == ORIGIN
-        assert recorded(ctx).origin == ORIGIN
-        earlier = roll_back(ctx)
+        assert operation_recorded_for(ctx).origin == ORIGIN
+        earlier = fail_step(ctx)
         assert earlier and earlier.image == OLD
 
 
 def test_upgrade_can_be_rolled_back_after_a_repair_in_between() -> None:
     """The creation of a deleted Service is a separate operation. The upgrade continues after it."""
-    ctx = run_on(mid_upgrade(origin=ORIGIN), run_id="r2")
+    ctx = upgrade_context(mid_upgrade(origin=ORIGIN), run_id="r2")
     repair, rest = Step("create/Service/kw-public", "x", "reconfigure"), STEP
     record_step(ctx, [repair, rest], repair)
     assert (
@@ -272,35 +273,28 @@ def test_upgrade_can_be_rolled_back_after_a_repair_in_between() -> None:
 
 @pytest.mark.parametrize("outcome", ["done", "undone", "rolled back"])
 def test_upgrade_after_a_completed_one_starts_from_the_current_image(outcome: str) -> None:
-    seen = live(of=spec(image=NEW), journal=upgrading().end_operation("10:00", outcome))
-    assert recorded(run_on(seen, image="kwdb/kwdb:3.2.3")).origin["image"] == NEW
+    seen = live(of=spec(image=NEW), journal=journal_during_upgrade().end_operation("10:00", outcome))
+    assert operation_recorded_for(upgrade_context(seen, image="kwdb/kwdb:3.2.3")).origin["image"] == NEW
 
 
 def test_scale_out_records_no_image_for_a_rollback() -> None:
-    assert recorded(run_on(live()), Step("scale_out/kw-3", "x", "scale_out", pod="kw-3")).origin == {}
+    assert (
+        operation_recorded_for(upgrade_context(live()), Step("scale_out/kw-3", "x", "scale_out", pod="kw-3")).origin
+        == {}
+    )
 
 
-def test_journal_keeps_image_and_replicas_from_before_an_operation() -> None:
-    ctx = run_on(live(5, of=spec(replicas=5)), replicas=3)
-    first = Step("scale_in/kw-4", "x", "scale_in", pod="kw-4")
-    assert recorded(ctx, first).was == {"image": OLD, "replicas": 5}
-    ctx.observed = replace(live(4, of=spec(replicas=4)), journal=ctx.observed.journal)  # one has left since
-    assert recorded(ctx, replace(first, id="scale_in/kw-3", pod="kw-3")).was["replicas"] == 5
-    done = ctx.observed.journal.end_operation("10:00", "done").history[-1]
-    assert (done.was["replicas"], done.replicas) == (5, 3)
-
-
-def test_continued_canary_keeps_the_image_from_before_it() -> None:
-    assert recorded(run_on(live(of=spec(image=NEW), journal=HELD))).was["image"] == OLD
+def test_continued_canary_upgrade_still_records_the_original_image() -> None:
+    assert operation_recorded_for(upgrade_context(live(of=spec(image=NEW), journal=HELD))).was["image"] == OLD
 
 
 @pytest.mark.parametrize(("run_id", "still"), [("r1", True), ("r2", False)])
 def test_next_run_does_not_continue_a_killed_rollback(run_id: str, still: bool) -> None:
     """It follows its own options, and may be rolled back itself."""
     why = {"run": "r1", "reason": "image_pull", "msg": "x", "step": "upgrade/kw-2"}
-    ctx = run_on(mid_upgrade(origin=ORIGIN, undoing=why), run_id=run_id, on_failure="rollback")
-    assert bool(recorded(ctx).undoing) is still
-    assert (roll_back(ctx) is None) is still
+    ctx = upgrade_context(mid_upgrade(origin=ORIGIN, undoing=why), run_id=run_id, on_failure="rollback")
+    assert bool(operation_recorded_for(ctx).undoing) is still
+    assert (fail_step(ctx) is None) is still
 
 
 FAILED = {"reason": "image_pull", "msg": "pod kw-2 cannot start.", "step": "upgrade/kw-2", "node": "kw-2"}
@@ -308,7 +302,7 @@ WHY = {**FAILED, "run": "r1", "target": {"image": NEW, "cache": "2GiB"}}
 SAME = {"image": NEW, "cache": "2GiB", "on_failure": "rollback"}
 
 
-def interrupted(**why: Any) -> Observed:
+def cluster_during_rollback(**why: Any) -> Observed:
     """Return a cluster in the middle of a rollback. Its highest pod is next."""
     return mid_upgrade(origin=ORIGIN, undoing={**WHY, **why})
 
@@ -320,12 +314,12 @@ def do_steps(ctx: Context, *steps: Step) -> dict[str, Any]:
 
 
 @pytest.mark.parametrize(("run_id", "mark"), [("r1", {"paused": True}), ("r2", {})])
-def test_rollback_is_marked_as_paused_if_the_time_of_its_own_run_is_over(run_id: str, mark: dict[str, bool]) -> None:
-    ctx = run_on(interrupted(), run_id=run_id, **SAME)
+def test_rollback_is_marked_as_paused_if_its_run_reaches_the_time_limit(run_id: str, mark: dict[str, bool]) -> None:
+    ctx = upgrade_context(cluster_during_rollback(), run_id=run_id, **SAME)
     ctx.deadline = 0.0
     assert do_steps(ctx, Step("settle", "x"))["in_progress"]
     assert ctx.observed.journal.operation.undoing == {**WHY, **mark}
-    assert "paused" not in recorded(ctx).undoing, "one that is killed afterwards was not cut by its time"
+    assert "paused" not in operation_recorded_for(ctx).undoing, "one that is killed afterwards was not cut by its time"
 
 
 def begin_run(task: Task, seen: Observed, run_id: str) -> Context:
@@ -352,20 +346,22 @@ def begin_run(task: Task, seen: Observed, run_id: str) -> Context:
 def test_paused_rollback_continues_only_with_the_same_options(
     case: str, run_id: str, paused: bool, asked: dict[str, Any], goes: bool
 ) -> None:
-    ctx = begin_run(ClusterTask(parse_requested_options({**KW, **SAME, **asked})), interrupted(paused=paused), run_id)
+    ctx = begin_run(
+        ClusterTask(parse_requested_options({**KW, **SAME, **asked})), cluster_during_rollback(paused=paused), run_id
+    )
     assert (ctx.spec.image == OLD) is goes, case
     assert bool(read_current_rollback(ctx)) is goes
     assert len(ctx.handover.lines) == (goes and run_id == "r2")
     assert all("upgrade/kw-2" in line and OLD in line for line in ctx.handover.lines)
-    assert recorded(ctx).undoing == ({**WHY, "run": run_id} if goes else {})
+    assert operation_recorded_for(ctx).undoing == ({**WHY, "run": run_id} if goes else {})
 
 
 def test_paused_rollback_continues_after_an_interrupted_decommission() -> None:
     """The decommission began during the rollback. Its end does not end the rollback."""
-    seen = interrupted(paused=True)
+    seen = cluster_during_rollback(paused=True)
     seen = replace(seen, journal=seen.journal.begin_operation("decommission", "eve", "10:00", step="decommission/4"))
     ctx = begin_run(ClusterTask(parse_requested_options({**KW, **SAME})), seen, "r2")
-    assert ctx.spec.image == OLD and recorded(ctx).undoing == {**WHY, "run": "r2"}
+    assert ctx.spec.image == OLD and operation_recorded_for(ctx).undoing == {**WHY, "run": "r2"}
 
 
 ROLLBACK = {**KW, "on_failure": "rollback"}
@@ -375,7 +371,7 @@ OTHERS = [DecommissionTask(ROLLBACK, node="id=3", state="decommissioned"), Remov
 @pytest.mark.parametrize("task", [*OTHERS, ClusterTask(ROLLBACK, volumes_only=True)])
 def test_run_that_restarts_no_pod_does_not_continue_a_rollback(task: Task) -> None:
     """Its on_failure only concerns itself. Without an image of its own, it seems to request the one that failed."""
-    ctx = begin_run(task, interrupted(paused=True, target={"image": NEW}), "r2")
+    ctx = begin_run(task, cluster_during_rollback(paused=True, target={"image": NEW}), "r2")
     assert ctx.spec.image == NEW and not read_current_rollback(ctx) and ctx.handover.lines == []
 
 
@@ -385,7 +381,7 @@ def test_run_that_restarts_no_pod_does_not_continue_a_rollback(task: Task) -> No
 def test_continued_rollback_fails_with_the_reason_of_the_first_run(
     monkeypatch: pytest.MonkeyPatch, ready: bool, ends: str
 ) -> None:
-    ctx = run_on(interrupted(paused=True), run_id="r2", **SAME)
+    ctx = upgrade_context(cluster_during_rollback(paused=True), run_id="r2", **SAME)
     ctx.resumed_rollback_id, ctx.spec = "r1", build_earlier_spec(ctx.spec, ctx.observed.journal)
     ctx.health = lambda: None  # type: ignore[method-assign]
     ctx.observed = ctx.observed.with_replaced_objects(Pod=named(pod(0), pod(1), pod(2, ready=ready)))
@@ -404,7 +400,7 @@ def test_call_that_ends_during_its_first_step_reports_a_change(monkeypatch: pyte
 
     part = Part(ends, ends if waits else None)
     monkeypatch.setitem(PARTS, "upgrade", [part])
-    ctx = run_on(live())
+    ctx = upgrade_context(live())
     assert do_steps(ctx, STEP)["changed"] is not waits
     ctx.call.check = True
     assert not build_run_result(ctx, Plan("kw", ()))["changed"]
@@ -435,14 +431,6 @@ def test_paused_rollback_is_kept_during_maintenance_or_replacement_of_a_node(
     assert {(item.name, item.outcome) for item in world.journal.history} == {(name, "done")}
 
 
-def test_times_of_steps_are_written_to_the_journal_with_the_next_step() -> None:
-    ctx = run_on(live())
-    recorded(ctx)
-    done = {"step": "upgrade/kw-2", "at": "10:00", "seconds": 4.0}
-    ctx.handover.times = [done]
-    assert recorded(ctx, replace(STEP, id="upgrade/kw-1", pod="kw-1")).steps == (done,) and ctx.handover.times == []
-
-
 @pytest.mark.parametrize(
     ("at", "planned", "done"),
     [
@@ -456,7 +444,7 @@ def test_step_of_an_earlier_call_counts_as_done_if_it_is_no_longer_planned(
     at: str, planned: tuple[str, ...], done: list[str]
 ) -> None:
     """Only the next call of the same run counts it."""
-    ctx = run_on(live(journal=during("upgrade", "upgrade/kw-2")))
+    ctx = upgrade_context(live(journal=during("upgrade", "upgrade/kw-2")))
     ctx.handover.at = {"id": at, "since": time.time() - 9} if at else {}
     found = Plan("kw", tuple(Step(name, "x", "upgrade") for name in planned))
     run._mark_interrupted_step_done(ctx, found)
@@ -465,60 +453,15 @@ def test_step_of_an_earlier_call_counts_as_done_if_it_is_no_longer_planned(
     assert all(item["seconds"] >= 9 for item in ctx.handover.times)
 
 
-def test_nodes_that_will_leave_are_recorded_before_a_scale_in() -> None:
-    ctx = run_on(live(5, of=spec(replicas=5)), replicas=3)
-    steps = tuple(Step(f"scale_in/kw-{number}", "x", "scale_in", pod=f"kw-{number}") for number in (4, 3))
-    record_step(ctx, steps, steps[0])
-    assert ctx.observed.journal.leaving == {"pods": ["kw-3", "kw-4"], "replicas": 3}
-    recorded(ctx, Step("recommission/kw-3", "x", "scale_in", pod="kw-3"))
-    assert ctx.observed.journal.leaving_pods == ["kw-3", "kw-4"], "putting one back adds nobody"
-
-
-@pytest.mark.parametrize(
-    ("replicas", "asked", "still"),
-    [(5, 3, ["kw-3", "kw-4"]), (5, 4, ["kw-4"]), (5, 5, []), (4, 3, ["kw-3"]), (4, 4, []), (3, 3, [])],
-)
-def test_journal_forgets_leaving_nodes_that_are_gone_or_stay(replicas: int, asked: int, still: list[str]) -> None:
-    """Otherwise, the next run would remove a node that this one was told to keep."""
-    leaving = {"pods": ["kw-3", "kw-4"], "replicas": 3}
-    seen = live(replicas, of=spec(replicas=replicas), journal=replace(during("scale_in"), leaving=leaving))
-    ctx = run_on(seen, replicas=asked)
-    end_interrupted_operation(ctx, Step("close", "x"))
-    assert ctx.observed.journal.leaving_pods == still
-    assert ctx.observed.journal.operation == Operation() and ctx.observed.journal.history[-1].outcome == "done"
-
-
-@pytest.mark.parametrize(
-    ("step", "task"),
-    [
-        (Step("settle", "x"), CLUSTER),
-        (Step("close", "x"), CLUSTER),
-        (Step("pause", "x"), CLUSTER),
-        (Step("remove/pods", "x", "remove"), RemovalTask(KW)),
-        (Step("volume/kw-3", "x", "create"), ClusterTask(KW, volumes_only=True)),
-    ],
-)
-def test_step_without_an_operation_is_not_recorded(step: Step, task: Task) -> None:
-    ctx = run_on(live())
-    record_step(ctx, [step], step, task)
-    assert ctx.client.sent == [] and ctx.observed.journal == JOURNAL
-
-
-def test_plan_that_only_waits_records_nothing() -> None:
-    ctx = run_on(live())
-    record_step(ctx, [Step("settle", "x")], STEP)
-    assert ctx.client.sent == []
-
-
-def restarts(*ordinals: int) -> list[Step]:
+def restart_steps(*ordinals: int) -> list[Step]:
     return [replace(STEP, id=f"upgrade/kw-{number}", pod=f"kw-{number}") for number in ordinals]
 
 
-def grows(ordinal: int) -> Step:
+def scale_out_step(ordinal: int) -> Step:
     return Step(f"scale_out/kw-{ordinal}", "x", "scale_out", pod=f"kw-{ordinal}")
 
 
-LATER = [*restarts(2, 1, 0), Step("finalize", "x", "finalize"), grows(5), Step("release", "x", "upgrade")]
+LATER = [*restart_steps(2, 1, 0), Step("finalize", "x", "finalize"), scale_out_step(5), Step("release", "x", "upgrade")]
 TWO = {"upgrade/kw-4": 30.0, "upgrade/kw-3": 50.0, "prepull": 500.0}
 # The upgrade of kw-2 includes the minutes for which the setting had to last.
 WAITED = {"setting/ts.raft_log.sync_period": 0.2, "upgrade/kw-2": 320.0}
@@ -527,14 +470,14 @@ WAITED = {"setting/ts.raft_log.sync_period": 0.2, "upgrade/kw-2": 320.0}
 @pytest.mark.parametrize(
     ("step", "later", "done", "said"),
     [
-        (*restarts(3), LATER, TWO, "2 of 5 pods done   about 2 min left"),
-        (*restarts(2), restarts(1, 0), WAITED, "1 of 3 pods done"),
-        (*restarts(1), restarts(0), {**WAITED, "upgrade/kw-1": 30.0}, "2 of 3 pods done   about 30 s left"),
+        (*restart_steps(3), LATER, TWO, "2 of 5 pods done   about 2 min left"),
+        (*restart_steps(2), restart_steps(1, 0), WAITED, "1 of 3 pods done"),
+        (*restart_steps(1), restart_steps(0), {**WAITED, "upgrade/kw-1": 30.0}, "2 of 3 pods done   about 30 s left"),
         # An interrupted run had already restarted kw-2.
-        (*restarts(2), restarts(1, 0), {"upgrade/kw-2": 0.0}, "1 of 3 pods done"),
-        (*restarts(0), [], {"upgrade/kw-0": 4.0}, ""),  # it was the last pod
-        (Step("prepull", "x", "upgrade"), restarts(2), {"upgrade/kw-2": 4.0}, ""),
-        (grows(3), [grows(4)], {"scale_out/kw-3": 4.0}, ""),
+        (*restart_steps(2), restart_steps(1, 0), {"upgrade/kw-2": 0.0}, "1 of 3 pods done"),
+        (*restart_steps(0), [], {"upgrade/kw-0": 4.0}, ""),  # it was the last pod
+        (Step("prepull", "x", "upgrade"), restart_steps(2), {"upgrade/kw-2": 4.0}, ""),
+        (scale_out_step(3), [scale_out_step(4)], {"scale_out/kw-3": 4.0}, ""),
     ],
 )
 @pytest.mark.parametrize("earlier", [False, True])
@@ -548,7 +491,7 @@ def test_progress_after_a_restart_shows_pods_done_and_time_left(
         for name, seconds in done.items()
     )
     journal = during("upgrade", "upgrade/kw-1", steps=times) if earlier else JOURNAL
-    ctx = run_on(live(replicas, of=spec(replicas=replicas), journal=journal), replicas=replicas)
+    ctx = upgrade_context(live(replicas, of=spec(replicas=replicas), journal=journal), replicas=replicas)
     ctx.handover.times = [] if earlier else list(times)
     run._report_restart_progress(ctx, step, later)
     assert ctx.handover.lines == ([said] if said else [])

@@ -16,7 +16,6 @@ from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.plan.r
     outdated_pods,
 )
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.plan.step import RestartStep
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.run import planning
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.state import revisions
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.state.journal import Journal, Operation
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.state.observed import Observed
@@ -55,24 +54,24 @@ PULLED = {"image": NEW, "nodes": ["w1", "w2", "w3"]}
 EVERYTHING = ["scale_out", "scale_in", "upgrade", "reconfigure", "finalize"]
 
 
-def built(build: str | None) -> Observed:
+def cluster_with_build(build: str | None) -> Observed:
     """Return a cluster whose nodes report this build of the database."""
     return live(nodes=[row(number + 1, number, build=build) for number in range(3)])
 
 
-def upgraded(image: str = FAR, journal: Journal = HELD) -> Observed:
+def upgraded_cluster(image: str = FAR, journal: Journal = HELD) -> Observed:
     """Return a cluster in which all pods run the new release, and the cluster version is still the old one."""
-    nodes = built(f"V{image.rpartition(':')[2]}").nodes
+    nodes = cluster_with_build(f"V{image.rpartition(':')[2]}").nodes
     return replace(live(of=spec(image=image), journal=journal), nodes=nodes)
 
 
-def newer(sts: Any, revision: str = "r2") -> Any:
+def with_newer_revision(sts: Any, revision: str = "r2") -> Any:
     """Return the StatefulSet with a newer template than that of its pods."""
     sts["status"]["updateRevision"] = revision
     return sts
 
 
-def cluster_of(engine: str, image: str) -> Observed:
+def cluster_of_engine(engine: str, image: str) -> Observed:
     return live(of=spec(engine=engine, image=image), nodes=[row(1, 0, build=f"V{image.rpartition(':')[2]}")])
 
 
@@ -157,7 +156,7 @@ def test_changed_options_restart_pods_one_by_one() -> None:
     assert both.changes == {"StatefulSet/kw image": (OLD, NEW), "StatefulSet/kw cache": (".25", "1GiB")}
 
 
-def test_old_image_during_an_upgrade_restarts_only_upgraded_pods() -> None:
+def test_requesting_the_old_image_during_an_upgrade_restarts_only_upgraded_pods() -> None:
     found = plan(UNDER_WAY, image=OLD)
     assert ids(found) == ["prepull", "upgrade/kw-2"] and found.changes == {"StatefulSet/kw image": (NEW, OLD)}
     assert step_of(found, "prepull").kube_node_by_pod == {"kw-2": "w3"}, "only where the old image is needed again"
@@ -178,9 +177,9 @@ def test_image_that_a_policy_rewrites_in_the_statefulset_causes_no_restart() -> 
 
 
 def test_outdated_pods_are_found_by_their_revision() -> None:
-    unseen = newer(statefulset(spec(), seen=False), "r0")
+    unseen = with_newer_revision(statefulset(spec(), seen=False), "r0")
     assert outdated_pods(spec(), live(sts=unseen)) == [], "what the controller has not seen yet says nothing"
-    seen = live(sts=newer(statefulset(spec())))
+    seen = live(sts=with_newer_revision(statefulset(spec())))
     assert outdated_pods(spec(), seen) == ["kw-2", "kw-1", "kw-0"] and outdated_pods(spec(), observed()) == []
     assert [step.title for step in plan(seen).steps] == [f"node {number}: new template" for number in (3, 2, 1)]
 
@@ -205,7 +204,9 @@ def test_edited_pods_that_are_down_are_deleted_without_gates() -> None:
         ("pod has an older template", edited_pod(1, revision="r0"), "upgrade"),
     ],
 )
-def test_edited_pod_that_is_not_simply_down_restarts_with_gates(case: str, other: Any, by: str) -> None:
+def test_pod_with_an_edited_image_restarts_with_gates_unless_it_is_certainly_down(
+    case: str, other: Any, by: str
+) -> None:
     assert ids(plan(live(pods=[pod(0), other, pod(2)])))[-1] == f"{by}/kw-1", case
     assert find_pods_broken_by_edit(live(pods=[pod(0), other, pod(2)])) == [], case
 
@@ -252,7 +253,7 @@ def test_change_of_options_is_no_upgrade_although_a_webhook_rewrites_images(held
     ]
     seen = live(
         of=made,
-        sts=newer(statefulset(made, partition=2)),
+        sts=with_newer_revision(statefulset(made, partition=2)),
         pods=pods,
         journal=journal.end_operation("10:00", "held") if held else journal,
     )
@@ -265,12 +266,12 @@ def test_missing_pod_restarts_in_its_turn_during_an_upgrade() -> None:
     assert ids(half) == ["upgrade/kw-1", "upgrade/kw-0"] and half.steps[0].title == f"node 2: no pod → {NEW}"
 
 
-def test_missing_pod_restarts_first_with_new_memory() -> None:
+def test_pod_missing_for_too_much_memory_is_restarted_first_with_the_corrected_value() -> None:
     """It requests more memory than the quota allows. In its turn, the template is written again with the new value."""
     wrong = spec(memory="64Gi")
     seen = live(
         of=wrong,
-        sts=newer(statefulset(wrong, partition=2)),
+        sts=with_newer_revision(statefulset(wrong, partition=2)),
         pods=[pod(0), pod(1)],
         nodes=[row(1, 0), row(2, 1), row(3, 2, is_live=False)],
         journal=during("reconfigure", CHANGED[0], origin={"image": OLD, "options": spec().options_to_record()}),
@@ -282,11 +283,11 @@ def test_missing_pod_restarts_first_with_new_memory() -> None:
 DOWN_ON_NEW = pod(1, image=NEW, revision="r2", ready=False, waiting=("CrashLoopBackOff", ""), restarts=4)
 
 
-def crashed(middle: Any, sts: Any = None) -> Observed:
+def cluster_with_crashed_pod(middle: Any, sts: Any = None) -> Observed:
     """Return a cluster in the middle of an upgrade: the highest pod serves with the new image, and the next one does not start."""
     nodes = [row(1, 0), row(2, 1, is_live=False, is_available=False), row(3, 2, build="V3.2.2")]
     return live(
-        sts=sts or newer(statefulset(spec(image=NEW), partition=1)),
+        sts=sts or with_newer_revision(statefulset(spec(image=NEW), partition=1)),
         pods=[pod(0), *([middle] if middle else []), pod(2, image=NEW, revision="r2")],
         nodes=nodes,
         journal=replace(during("upgrade", "upgrade/kw-1", image=NEW), pulled=PULLED),
@@ -296,10 +297,13 @@ def crashed(middle: Any, sts: Any = None) -> Observed:
 @pytest.mark.parametrize(
     ("seen", "image"),
     [
-        (crashed(DOWN_ON_NEW), OLD),
-        (crashed(DOWN_ON_NEW), "kwdb/kwdb:3.2.3"),
-        (crashed(None), OLD),
-        (crashed(DOWN_ON_NEW, statefulset(spec(), partition=3)), OLD),  # the template is written already
+        (cluster_with_crashed_pod(DOWN_ON_NEW), OLD),
+        (cluster_with_crashed_pod(DOWN_ON_NEW), "kwdb/kwdb:3.2.3"),
+        (cluster_with_crashed_pod(None), OLD),
+        (
+            cluster_with_crashed_pod(DOWN_ON_NEW, statefulset(spec(), partition=3)),
+            OLD,
+        ),  # the template is written already
     ],
 )
 def test_crashing_second_pod_returns_to_the_old_revision_first(seen: Observed, image: str) -> None:
@@ -310,8 +314,10 @@ def test_crashing_second_pod_returns_to_the_old_revision_first(seen: Observed, i
     assert (step.pod, step.operation, step.ordinal, step.options) == ("kw-1", "upgrade", 1, ())
 
 
-def test_pod_is_not_reverted_for_the_same_image_or_from_the_old_revision() -> None:
-    assert ids(plan(crashed(DOWN_ON_NEW))) == ["upgrade/kw-1", "upgrade/kw-0"], "it goes on with the same release"
+def test_down_pod_is_not_reverted_if_the_upgrade_continues_or_it_has_the_old_revision() -> None:
+    assert ids(plan(cluster_with_crashed_pod(DOWN_ON_NEW))) == ["upgrade/kw-1", "upgrade/kw-0"], (
+        "it goes on with the same release"
+    )
     before = live(pods=[pod(0), pod(1, ready=False), pod(2)])
     assert "revert/kw-1" not in ids(plan(before, image=NEW)), "it is of the revision before already"
 
@@ -350,22 +356,22 @@ def test_pre_pull_is_repeated_only_if_a_node_lacks_the_image(pulled: Any, again:
 @pytest.mark.parametrize(
     ("seen", "image", "held"),
     [
-        (built("V3.2.1"), NEW, False),  # both have cluster version 20.1-3
-        (built("V3.2.1"), FAR, True),  # the cluster version of 3.3 is unknown
-        (built("V3.2.2-28-gabc"), FAR, True),
-        (built(None), FAR, True),  # the image tag shows the running release
+        (cluster_with_build("V3.2.1"), NEW, False),  # both have cluster version 20.1-3
+        (cluster_with_build("V3.2.1"), FAR, True),  # the cluster version of 3.3 is unknown
+        (cluster_with_build("V3.2.2-28-gabc"), FAR, True),
+        (cluster_with_build(None), FAR, True),  # the image tag shows the running release
         (silent(live()), FAR, True),
         (silent(live()), NEW, False),
-        (built("V3.3.0"), FAR, False),  # the same release
-        (built("V3.4.0"), FAR, False),  # an older release raises nothing
-        (built("V3.2.1"), LATEST, True),  # the release is unknown
-        (built("V3.2.1"), f"kwdb/kwdb@sha256:{'a' * 64}", True),
-        (built("V3.3.0"), "kwdb/kwdb:3.3.1", True),
+        (cluster_with_build("V3.3.0"), FAR, False),  # the same release
+        (cluster_with_build("V3.4.0"), FAR, False),  # an older release raises nothing
+        (cluster_with_build("V3.2.1"), LATEST, True),  # the release is unknown
+        (cluster_with_build("V3.2.1"), f"kwdb/kwdb@sha256:{'a' * 64}", True),
+        (cluster_with_build("V3.3.0"), "kwdb/kwdb:3.3.1", True),
         # The running release counts, not that of the template.
-        (live(sts=newer(statefulset(spec(image=FAR), partition=3))), FAR, True),
-        (cluster_of(*BINI), "bini/bini:release2.1", True),
-        (cluster_of("kwdb2", "kwdb/kwdb:2.0.4"), "kwdb/kwdb:2.1.0", True),  # 20.1 and 20.1-1
-        (cluster_of("kwdb2", "kwdb/kwdb:2.2.0"), "kwdb/kwdb:2.2.2", False),  # 20.1-1 both
+        (live(sts=with_newer_revision(statefulset(spec(image=FAR), partition=3))), FAR, True),
+        (cluster_of_engine(*BINI), "bini/bini:release2.1", True),
+        (cluster_of_engine("kwdb2", "kwdb/kwdb:2.0.4"), "kwdb/kwdb:2.1.0", True),  # 20.1 and 20.1-1
+        (cluster_of_engine("kwdb2", "kwdb/kwdb:2.2.0"), "kwdb/kwdb:2.2.2", False),  # 20.1-1 both
         (live(journal=HELD), FAR, False),  # a killed run already holds it
         (live(1, of=spec(single_node=True)), FAR, False),
     ],
@@ -380,7 +386,7 @@ def test_cluster_version_is_held_back_if_the_new_release_may_raise_it(seen: Obse
 
 def test_change_of_options_does_not_hold_back_the_cluster_version() -> None:
     """This also applies if the versions of the engine are unknown, because the image stays."""
-    assert ids(plan(cluster_of(*BINI), cache="1GiB")) == CHANGED
+    assert ids(plan(cluster_of_engine(*BINI), cache="1GiB")) == CHANGED
 
 
 @pytest.mark.parametrize(("done", "steps"), [(False, ["preserve", *DOWN, "finalize"]), (True, [*DOWN, "finalize"])])
@@ -410,16 +416,31 @@ def test_finalize_runs_last_and_only_if_it_is_allowed() -> None:
 @pytest.mark.parametrize(
     ("seen", "asked", "steps", "later"),
     [
-        (upgraded(), {}, [], ["finalize"]),
-        (upgraded(), {"operations": ["finalize"]}, ["finalize"], []),
-        (upgraded(journal=JOURNAL), {}, [], []),
+        (upgraded_cluster(), {}, [], ["finalize"]),
+        (upgraded_cluster(), {"operations": ["finalize"]}, ["finalize"], []),
+        (upgraded_cluster(journal=JOURNAL), {}, [], []),
         # Other steps run all the same.
-        (replace(upgraded(), nodes=(row(1, 0), row(2, 1), row(3, 2, is_live=False))), {}, ["settle"], ["finalize"]),
-        (upgraded(journal=replace(HELD, operation=Operation("reconfigure", "ann"))), {}, ["close"], ["finalize"]),
+        (
+            replace(upgraded_cluster(), nodes=(row(1, 0), row(2, 1), row(3, 2, is_live=False))),
+            {},
+            ["settle"],
+            ["finalize"],
+        ),
+        (
+            upgraded_cluster(journal=replace(HELD, operation=Operation("reconfigure", "ann"))),
+            {},
+            ["close"],
+            ["finalize"],
+        ),
         # After a rollback, the hold is only released.
         (live(journal=HELD), {}, ["release"], []),
         (live(journal=HELD), {"operations": ["scale_out"]}, [], ["release"]),
-        (upgraded(LATEST, replace(JOURNAL, unfinalized={**HELD.unfinalized, "image": LATEST})), {}, ["release"], []),
+        (
+            upgraded_cluster(LATEST, replace(JOURNAL, unfinalized={**HELD.unfinalized, "image": LATEST})),
+            {},
+            ["release"],
+            [],
+        ),
         (replace(mid_upgrade(FAR), journal=HELD), {"image": OLD}, ["prepull", "upgrade/kw-2", "release"], []),
     ],
 )
@@ -444,7 +465,7 @@ def test_cluster_version_needs_no_finalize_if_the_new_release_has_the_same_one(
     image: str, version: str, last: str
 ) -> None:
     held = replace(JOURNAL, unfinalized={**HELD.unfinalized, "version": version})
-    found = plan(upgraded(image, held), operations=EVERYTHING)
+    found = plan(upgraded_cluster(image, held), operations=EVERYTHING)
     step = step_of(found, last)
     assert ids(found) == [last] and step.is_upgrade_undone is step.operation.startswith("upgrade") is (
         last == "release"
@@ -458,7 +479,9 @@ def test_cluster_version_needs_no_finalize_if_the_new_release_has_the_same_one(
 )
 def test_paused_change_of_options_does_not_prevent_a_scale_out(asked: dict[str, Any], refused: bool) -> None:
     made = spec(cpu="2")
-    held = live(of=made, sts=newer(statefulset(made, partition=2)), pods=[pod(0), pod(1), pod(2, revision="r2")])
+    held = live(
+        of=made, sts=with_newer_revision(statefulset(made, partition=2)), pods=[pod(0), pod(1), pod(2, revision="r2")]
+    )
     if refused:
         assert refusal(held, operations=["scale_out"], **asked).facts["step"] == "reconfigure/kw-2"
         return
@@ -482,13 +505,13 @@ def test_upgrade_is_complete_though_a_webhook_renames_the_image(monkeypatch: pyt
     world = LivingWorld(stop_clocks(monkeypatch))
     patch = world.patch
 
-    def renamed(kind: str, name: str, namespace: str | None, body: Any, **how: Any) -> Any:
+    def patch_and_rename_image(kind: str, name: str, namespace: str | None, body: Any, **how: Any) -> Any:
         for change in body if isinstance(body, list) else ():
             if change["path"].endswith("/image"):
                 change["value"] = f"mirror.example/{change['value']}"
         return patch(kind, name, namespace, body, **how)
 
-    monkeypatch.setattr(world, "patch", renamed)
+    monkeypatch.setattr(world, "patch", patch_and_rename_image)
     go(world, asked={"image": NEW})
     assert world.images() == {f"mirror.example/{NEW}"} and go(world, asked={"image": NEW})["steps"] == []
 
@@ -509,14 +532,3 @@ def test_interrupted_restart_continues_and_restarts_each_pod_once(monkeypatch: p
         assert sorted(pod for pod, _uid in had - before.items()) == sorted(before), at
     assert any(first["restart_id"] in line for line in told)
     assert len(go(world, asked=later)["steps"]) == 3, "the next restart is another one"
-
-
-def test_warnings_about_an_upgrade_are_collected_once_and_only_before_an_upgrade(
-    monkeypatch: pytest.MonkeyPatch,
-) -> None:
-    world, calls = LivingWorld(stop_clocks(monkeypatch)), []
-    monkeypatch.setattr(planning.upgrade_warnings, "list_upgrade_warnings", lambda ctx: calls.append(ctx) or ())
-    go(world, asked={"restart_id": "7"}, check=True)
-    assert calls == []
-    go(world, asked={"image": NEW})
-    assert len(calls) == 1

@@ -5,7 +5,6 @@
 from __future__ import annotations
 
 import contextlib
-from dataclasses import replace
 from typing import Any
 
 import pytest
@@ -14,28 +13,22 @@ from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.gates 
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.gates.gate import refusing_gates
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.plan.step import NodeStep, Step
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.state.engine_health import EngineHealth
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.state.journal import Journal, Operation
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.state.observed import Observed
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.state.ranges import Constraint
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.steps import decommission, remove, scale
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.steps.close import end_interrupted_operation
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._common.errors import Refusal
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._kube.errors import KubeError
 from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster import runs
 from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.factories import (
     ID,
-    JOURNAL,
     NAMES,
     claim,
     deep,
     during,
-    ids,
     live,
-    plan,
     pod,
     ranges,
     row,
-    silent,
     store,
     volume,
 )
@@ -69,12 +62,12 @@ def replicas_of(client: Server) -> Any:
 def remove_last_pod(ctx: ContextWithFixedEngine, client: Server) -> None:
     """Run the step that removes the last of four pods, until it ends or is refused."""
 
-    def follow() -> None:
+    def delete_pod_like_controller() -> None:
         """Delete the removed pod, like the StatefulSet controller."""
         if replicas_of(client) <= 3:
             client.objects.pop(("Pod", "kw-3"), None)
 
-    client.on_watch = follow
+    client.on_watch = delete_pod_like_controller
     runs.do(ctx, LAST)
 
 
@@ -118,16 +111,16 @@ def test_scale_in_is_refused_if_a_pod_may_have_data_but_its_node_is_unknown(
 def test_pod_that_joins_while_its_gates_are_checked_is_decommissioned(
     clock: Clock, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    def leaves(_ctx: Context, _step: Step, node: int) -> None:
+    def refuse_decommission(_ctx: Context, _step: Step, node: int) -> None:
         raise Refusal(f"node {node} leaves", "leaves")
 
-    def joined(ctx: ContextWithFixedEngine) -> Observed:
+    def refresh_with_joined_pod(ctx: ContextWithFixedEngine) -> Observed:
         ctx.rows = [*THREE, row(4, 3)]
         return look(ctx)
 
     look = ContextWithFixedEngine.refresh_database_nodes
-    monkeypatch.setattr(ContextWithFixedEngine, "refresh_database_nodes", joined)
-    monkeypatch.setattr(decommission, "decommission_node", leaves)
+    monkeypatch.setattr(ContextWithFixedEngine, "refresh_database_nodes", refresh_with_joined_pod)
+    monkeypatch.setattr(decommission, "decommission_node", refuse_decommission)
     with refused("leaves", "node 4"):
         scale_in_from_four_pods(clock, NEVER)
 
@@ -160,12 +153,12 @@ def test_scale_in_reads_replicas_again_after_the_decommission(
     clock: Clock, monkeypatch: pytest.MonkeyPatch, size: int, after: int
 ) -> None:
     """A decommission takes long enough for somebody to scale the StatefulSet meanwhile."""
-    monkeypatch.setattr(decommission, "decommission_node", lambda _ctx, _step, _node: scaled(size))
+    monkeypatch.setattr(decommission, "decommission_node", lambda _ctx, _step, _node: set_replicas(size))
     monkeypatch.setattr(gates_of_scale, "check_before_scale_in", lambda *_args: [])
     monkeypatch.setattr(gates_of_scale, "check_node_is_empty", lambda *_args: [])
     ctx, client = context_and_server(live(4), clock, volumes="delete")
 
-    def scaled(count: int) -> None:
+    def set_replicas(count: int) -> None:
         client.objects["StatefulSet", "kw"]["spec"]["replicas"] = count
 
     with refused("scaled_meanwhile") if size == 7 else contextlib.nullcontext():
@@ -193,15 +186,15 @@ def test_scale_in_that_lost_its_lock_sends_no_more_commands_and_writes(
     ctx.known = HEALTHY
     judged = decommission.gates_for_leaving_node
 
-    def taken(*args: Any) -> Any:
+    def lose_lock(*args: Any) -> Any:
         ctx.find_lock_taker = lambda: "bob/2"
         return judged(*args) if args else None
 
     ctx.engine = engine = Engine()  # type: ignore[assignment]
     if before:
-        client.on_watch = taken
+        client.on_watch = lose_lock
     else:
-        monkeypatch.setattr(decommission, "gates_for_leaving_node", taken)
+        monkeypatch.setattr(decommission, "gates_for_leaving_node", lose_lock)
     with refused("lock_lost"):
         runs.do(ctx, LAST)
     assert engine.told == before and client.writes == []
@@ -228,40 +221,6 @@ def test_scale_in_of_two_nodes_does_not_begin_if_the_second_cannot_leave(
         assert client.writes == []
     other = NodeStep("decommission/5", "", "scale_in", pod="kw-4", node_id=5)
     assert refusing_gates(decommission.gates_before_decommission(ctx, other)) == [], "it asks for one node alone"
-
-
-FOUR_TO_THREE = replace(during("scale_in", "scale_in/kw-3"), leaving={"pods": ["kw-3"], "replicas": 3})
-
-
-def journal_after_cancelled_scale_in(clock: Clock, seen: Observed) -> Journal:
-    """Return the journal after a run that asks for four nodes again while the cluster is scaled from four to three."""
-    ctx, client = context_and_server(seen, clock, replicas=4)
-    end_interrupted_operation(ctx, Step("close", ""))
-    return Journal.read(client.objects["ConfigMap", "kw-journal"])
-
-
-@pytest.mark.parametrize(
-    "seen",
-    [
-        silent(live(4, journal=FOUR_TO_THREE)),
-        live(4, journal=FOUR_TO_THREE, nodes=[*THREE, row(4, 3, is_decommissioning=True)]),
-        live(4, journal=FOUR_TO_THREE, nodes=THREE),
-    ],
-)
-def test_cancelled_scale_in_recommissions_the_node_when_the_database_answers(clock: Clock, seen: Observed) -> None:
-    """The journal keeps the node until then, otherwise it would stay decommissioning.
-
-    The next run without options uses the replicas that were requested last.
-    """
-    known = journal_after_cancelled_scale_in(clock, seen)
-    assert known.leaving == {"pods": ["kw-3"], "replicas": 4} and known.operation == Operation()
-    answering = live(4, journal=known, nodes=[*THREE, row(4, 3, is_decommissioning=True)])
-    assert ids(plan(answering)) == ["recommission/kw-3"]
-
-
-@pytest.mark.parametrize("seen", [live(4, journal=FOUR_TO_THREE), live(3, journal=FOUR_TO_THREE)])
-def test_journal_forgets_a_cancelled_scale_in_if_the_node_is_active_or_gone(clock: Clock, seen: Observed) -> None:
-    assert journal_after_cancelled_scale_in(clock, seen).leaving == {}
 
 
 def test_killed_scale_in_is_completed_once_if_the_next_run_wants_the_pod_again(clock: Clock) -> None:
@@ -317,13 +276,6 @@ def test_killed_scale_in_can_be_reversed_without_journal_or_statefulset(clock: C
         assert world.whole()
         ends = at
     assert ends > 4, "the node was told to leave"
-
-
-def test_invalid_journal_entry_does_not_reduce_replicas() -> None:
-    odd = replace(JOURNAL, leaving={"pods": ["kw-0", "kw-1"], "replicas": 1})
-    assert (live(journal=odd).options_in_force or {})["replicas"] == 3
-    good = replace(JOURNAL, leaving={"pods": ["kw-3", "kw-4"], "replicas": 3})
-    assert (live(5, journal=good).options_in_force or {})["replicas"] == 3
 
 
 def test_wipe_in_a_service_mesh_waits_until_the_store_is_erased(clock: Clock) -> None:

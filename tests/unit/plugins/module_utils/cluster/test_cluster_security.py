@@ -200,7 +200,7 @@ def single(world: MixedSecurityWorld) -> MixedSecurityWorld:
     return world
 
 
-def images(world: MixedSecurityWorld) -> set[str]:
+def images_of(world: MixedSecurityWorld) -> set[str]:
     return {pod["spec"]["containers"][0]["image"] for pod in world._database_pods()}
 
 
@@ -208,7 +208,7 @@ UPGRADE = {"image": NEW, "pre_pull": False}
 
 
 def test_upgrade_of_a_single_replica_cluster_restarts_all_pods_together(single: MixedSecurityWorld) -> None:
-    assert "full_stop/kw" in go(single, asked=UPGRADE)["steps"] and images(single) == {NEW}
+    assert "full_stop/kw" in go(single, asked=UPGRADE)["steps"] and images_of(single) == {NEW}
     ended = [write for write in single.writes if write.startswith("delete Pod/kw-")]
     assert len(ended) == 3 and single.journal.switching == {}
     before = list(single.writes)
@@ -220,19 +220,19 @@ def test_next_run_completes_a_killed_full_stop_of_a_single_replica_cluster(singl
         with killed(single, 3 + turn):
             go(single, asked={**UPGRADE, "image": image})
         go(single, asked={**UPGRADE, "image": image, "operations": ["upgrade", "scale_out"]})
-        assert images(single) == {image} and single.journal.switching == {}, turn
+        assert images_of(single) == {image} and single.journal.switching == {}, turn
 
 
 def test_upgrade_of_a_single_replica_cluster_is_rolled_back_if_pods_do_not_start(single: MixedSecurityWorld) -> None:
     starts = single._engine
 
     def engine() -> None:
-        single.broken = "insecure" if images(single) == {NEW} else ""
+        single.broken = "insecure" if images_of(single) == {NEW} else ""
         starts()
 
     single._engine = engine  # type: ignore[method-assign]
     error = failure(go, single, asked=UPGRADE)
-    assert error.facts["rolled_back"] and images(single) == {OLD} and single.journal.switching == {}
+    assert error.facts["rolled_back"] and images_of(single) == {OLD} and single.journal.switching == {}
     assert f"rolled back to {OLD}." in error.msg
 
 
@@ -249,4 +249,4 @@ def test_full_stop_is_refused_if_pods_could_start_without_their_data(single: Mix
     for asked in (UPGRADE, SECURE):
         error = failure(go, single, asked=asked)
         assert error.reason == "claims_kept" and "could start" not in error.msg and "without its data" in error.msg
-    assert images(single) == {OLD}
+    assert images_of(single) == {OLD}

@@ -47,31 +47,31 @@ DEPLOY = {"image": OLD, "security": "insecure"}
 WHO = {"name": "kw", "namespace": "db"}
 
 
-def sleep(world: World, state: str, **how: Any) -> dict[str, Any]:
+def set_state(world: World, state: str, **how: Any) -> dict[str, Any]:
     return go(world, SleepTask, state=state, **how)
 
 
-def pods(world: World) -> list[str]:
+def pod_names(world: World) -> list[str]:
     return sorted(name for kind, name in world.objects if kind == "Pod")
 
 
-def look(world: World) -> dict[str, Any]:
+def read_status(world: World) -> dict[str, Any]:
     return status.read_cluster_info(world, WHO, ModuleCall(who="ann", run_id="r"))  # type: ignore[arg-type]
 
 
-def stopped(clock: Clock) -> LivingWorld:
+def stopped_world(clock: Clock) -> LivingWorld:
     world = LivingWorld(clock)
-    sleep(world, "stopped")
+    set_state(world, "stopped")
     return world
 
 
 def test_stop_ends_all_pods_and_keeps_everything_else(world: World) -> None:
     before = {key for key in world.objects if key[0] not in ("Pod", "Lease")}
-    result = sleep(world, "stopped")
-    assert result["steps"] == ["stop/kw"] and pods(world) == []
+    result = set_state(world, "stopped")
+    assert result["steps"] == ["stop/kw"] and pod_names(world) == []
     assert before <= set(world.objects)
     assert any("Still costs money: 3 volumes" in line for line in result["progress"])
-    assert sleep(world, "stopped")["steps"] == []
+    assert set_state(world, "stopped")["steps"] == []
 
 
 def test_stop_keeps_claims_and_lets_each_node_drain(world: World, monkeypatch: pytest.MonkeyPatch) -> None:
@@ -79,20 +79,20 @@ def test_stop_keeps_claims_and_lets_each_node_drain(world: World, monkeypatch: p
     live_set, graces, delete = world["StatefulSet/kw"]["spec"], list[Any](), world.delete
     live_set["persistentVolumeClaimRetentionPolicy"] = {"whenScaled": "Delete"}
 
-    def noted(kind: str, name: str, namespace: str | None = None, **how: Any) -> bool:
+    def record_grace_period(kind: str, name: str, namespace: str | None = None, **how: Any) -> bool:
         graces.extend([(name, how.get("grace"), live_set["replicas"])] if kind == "Pod" else [])
         return delete(kind, name, namespace, **how)
 
-    def forbid(obj: Any) -> None:
+    def forbid_stop(obj: Any) -> None:
         raise KubeError(403, "Forbidden", "no cluster may stop")
 
-    monkeypatch.setattr(world, "delete", noted)
-    monkeypatch.setattr(world, "refused", forbid)
+    monkeypatch.setattr(world, "delete", record_grace_period)
+    monkeypatch.setattr(world, "refused", forbid_stop)
     with pytest.raises(TaskError, match="no cluster may stop"):
-        sleep(world, "stopped")
+        set_state(world, "stopped")
     assert graces == [] and world.whole()
     monkeypatch.setattr(world, "refused", lambda _obj: None)
-    sleep(world, "stopped")
+    set_state(world, "stopped")
     seconds = spec().pre_stop_seconds + 15
     assert graces == [(f"kw-{ordinal}", seconds, 3) for ordinal in range(3)]
     assert "persistentVolumeClaimRetentionPolicy" not in world["StatefulSet/kw"]["spec"]
@@ -120,25 +120,25 @@ def test_status_of_a_stopped_cluster_names_its_remaining_costs() -> None:
 
 def test_start_brings_back_the_same_data(world: World) -> None:
     before = dict(world.stores)
-    sleep(world, "stopped")
-    assert sleep(world, "started")["steps"] == ["start/kw"]
-    assert pods(world) == ["kw-0", "kw-1", "kw-2"] and world.whole() and world.stores == before
-    assert sleep(world, "started")["steps"] == [] and go(world, asked=DEPLOY)["steps"] == []
+    set_state(world, "stopped")
+    assert set_state(world, "started")["steps"] == ["start/kw"]
+    assert pod_names(world) == ["kw-0", "kw-1", "kw-2"] and world.whole() and world.stores == before
+    assert set_state(world, "started")["steps"] == [] and go(world, asked=DEPLOY)["steps"] == []
 
 
 def test_start_repairs_the_headless_service_before_it_starts_pods(world: World) -> None:
     """No pod becomes ready before it has found the others, and DNS usually leaves out pods that are not ready."""
     world["Service/kw"]["spec"]["publishNotReadyAddresses"] = False
-    sleep(world, "stopped")
-    assert sleep(world, "started")["steps"] == ["repair/Service/kw", "start/kw"]
+    set_state(world, "stopped")
+    assert set_state(world, "started")["steps"] == ["repair/Service/kw", "start/kw"]
     assert world["Service/kw"]["spec"]["publishNotReadyAddresses"] is True
 
 
 def test_start_gives_a_local_volume_the_claim_that_somebody_deleted(world: World) -> None:
     before = dict(world.stores)
-    sleep(world, "stopped")
+    set_state(world, "stopped")
     del world.objects["PersistentVolumeClaim", NAMES.claim_name(1)]
-    assert sleep(world, "started")["steps"] == ["free/kw-1", "start/kw"]
+    assert set_state(world, "started")["steps"] == ["free/kw-1", "start/kw"]
     assert world.whole() and world.stores == before
 
 
@@ -147,54 +147,54 @@ def test_start_gives_a_local_volume_the_claim_that_somebody_deleted(world: World
     [([1], "nodes_live", "kaiwudb_node=kw-1"), ([0, 1], "claims_kept", "restore a backup into a new cluster")],
 )
 def test_start_is_refused_if_a_pod_would_have_no_data(world: World, lost: list[int], gate: str, advice: str) -> None:
-    sleep(world, "stopped")
+    set_state(world, "stopped")
     for ordinal in lost:
         del world.objects["PersistentVolumeClaim", NAMES.claim_name(ordinal)]
         del world.objects["PersistentVolume", NAMES.volume_name(ordinal)]
     world.writes.clear()
     with refused(gate, advice, untouched=world):
-        sleep(world, "started")
+        set_state(world, "started")
 
 
 @pytest.mark.parametrize("before", [True, False])
 @pytest.mark.parametrize("then", ["stopped", "started"])
 def test_killed_stop_can_be_completed_or_undone(clock: Clock, before: bool, then: str) -> None:
-    for _at, world in kills(lambda: LivingWorld(clock), lambda world: sleep(world, "stopped"), before=before):
-        sleep(world, then)
-        assert len(pods(world)) == (3 if then == "started" else 0)
-        assert look(world)["journal"]["operation"] is None
-        sleep(world, "started")
+    for _at, world in kills(lambda: LivingWorld(clock), lambda world: set_state(world, "stopped"), before=before):
+        set_state(world, then)
+        assert len(pod_names(world)) == (3 if then == "started" else 0)
+        assert read_status(world)["journal"]["operation"] is None
+        set_state(world, "started")
         assert world.whole() and go(world, asked=DEPLOY)["steps"] == []
 
 
 @pytest.mark.parametrize("before", [True, False])
 def test_killed_start_is_completed_by_the_next_one(clock: Clock, before: bool) -> None:
-    for _at, world in kills(lambda: stopped(clock), lambda world: sleep(world, "started"), before=before):
-        sleep(world, "started")
-        assert len(pods(world)) == 3 and world.whole() and go(world, asked=DEPLOY)["steps"] == []
+    for _at, world in kills(lambda: stopped_world(clock), lambda world: set_state(world, "started"), before=before):
+        set_state(world, "started")
+        assert len(pod_names(world)) == 3 and world.whole() and go(world, asked=DEPLOY)["steps"] == []
 
 
 def test_stop_fails_if_a_controller_starts_the_pods_again(world: World) -> None:
-    def set_back() -> None:
+    def scale_up_again() -> None:
         live = world.objects["StatefulSet", "kw"]
         live["spec"]["replicas"] = live["spec"]["replicas"] or 3
 
-    world.meanwhile = set_back
+    world.meanwhile = scale_up_again
     with refused("scaled_meanwhile", "Argo CD"):
-        sleep(world, "stopped")
+        set_state(world, "stopped")
     world.meanwhile = lambda: None
-    assert sleep(world, "started") is not None and world.whole() and go(world, asked=DEPLOY)["steps"] == []
+    assert set_state(world, "started") is not None and world.whole() and go(world, asked=DEPLOY)["steps"] == []
 
 
 def test_paused_cluster_is_neither_stopped_nor_started(world: World) -> None:
     go(world, asked={"paused": True})
     world.writes.clear()
     with refused("paused", untouched=world):
-        sleep(world, "stopped")
+        set_state(world, "stopped")
 
 
 def test_other_runs_say_how_to_start_a_stopped_cluster(world: World) -> None:
-    sleep(world, "stopped")
+    set_state(world, "stopped")
     world.writes.clear()
     with refused("stopped", r"kw was stopped at \S+ by ann.*run playbook start", untouched=world):
         go(world, asked=DEPLOY)
@@ -203,20 +203,20 @@ def test_other_runs_say_how_to_start_a_stopped_cluster(world: World) -> None:
 
 
 def test_stopped_cluster_can_be_removed_without_deletion_protection(world: World) -> None:
-    sleep(world, "stopped")
+    set_state(world, "stopped")
     go(world, RemovalTask, {"deletion_protection": False})
     assert not world.has("StatefulSet/kw")
 
 
 def test_sql_on_a_stopped_cluster_says_how_to_start_it(world: World) -> None:
-    sleep(world, "stopped")
+    set_state(world, "stopped")
     with refused("stopped", "run playbook start"):
         list_running_pods(world, NAMES)  # type: ignore[arg-type]
 
 
 def test_status_of_a_stopped_cluster_shows_no_fault(world: World) -> None:
-    sleep(world, "stopped")
-    found = look(world)
+    set_state(world, "stopped")
+    found = read_status(world)
     assert "stopped since" in found["status"][0] and found["drift"] == []
     assert found["cluster"]["replicas"] == 3 and found["cluster"]["stopped"].endswith(" by ann")
     text = "\n".join(found["status"])
@@ -237,10 +237,10 @@ def test_offline_upgrade_ends_every_old_pod_before_a_new_one_starts(clock: Clock
     assert go(world, asked={"image": NEWER})["steps"] == []
 
 
-def test_killed_offline_upgrade_is_completed_by_the_same_run(clock: Clock) -> None:
+def test_killed_offline_upgrade_is_completed_by_running_it_again(clock: Clock) -> None:
     for _at, world in kills(lambda: LivingWorld(clock), lambda world: go(world, asked=OFFLINE)):
         go(world, asked=OFFLINE)
-        assert world.images() == {NEWER} and len(pods(world)) == 3 and world.whole()
+        assert world.images() == {NEWER} and len(pod_names(world)) == 3 and world.whole()
         assert go(world, asked={"image": NEWER})["steps"] == []
 
 

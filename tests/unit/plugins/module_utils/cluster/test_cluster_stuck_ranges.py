@@ -31,26 +31,19 @@ from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.steps.
     check_missing_replicas,
 )
 from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.factories import (
-    JOURNAL,
     Engine,
     deep,
     gate_sentence,
-    ids,
     live,
-    plan,
     range_row,
     row,
-    spec,
     store,
 )
 from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.fakes import Client, Clock
 from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.runs import (
     context,
     failure,
-    go,
-    refused,
 )
-from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.world import World
 
 TABLES = ("plant.states", "shop.events")
 UNSPLIT = {SPLIT_INTERVAL: "10", REPLACE_DEAD: "true"}
@@ -75,7 +68,7 @@ def test_range_contains_the_tables_between_its_keys(start: str, end: str, found:
     assert list_tables_sharing_range(start, end, {number: f"a.t{number}" for number in (84, 85, 86)}) == found
 
 
-def test_tables_of_a_range_are_queried_only_if_a_setting_can_block_it() -> None:
+def test_tables_in_ranges_are_queried_only_if_a_setting_can_block_copying() -> None:
     series = [{"range_id": "7", "start_pretty": "/Table/84", "end_pretty": "/Max"}]
     tables = [{"table_id": str(number), "database_name": "plant", "name": f"t{number}"} for number in (84, 85)]
 
@@ -159,49 +152,3 @@ def test_wait_for_a_stuck_range_ends_with_the_cause(monkeypatch: pytest.MonkeyPa
     monkeypatch.setattr(ctx, "health", lambda: STUCK)
     error = failure(decommission._fail_stalled_decommission, ctx, Step("decommission/1", "", pod="kw-0"), 1, 1, 300.0)
     assert "5 min" in error.msg and "Range 75 (plant.states, shop.events)" in error.msg
-
-
-# ---- the correction of the setting that blocks ranges
-
-
-def test_split_setting_is_corrected_once_per_cluster(world: World) -> None:
-    """Check mode only shows the change. A value that a user sets later stays."""
-    world.settings[SPLIT_INTERVAL] = "10"
-    world.forget_settings()
-    checked = go(world, check=True)
-    assert checked["steps"] == ["spread"] and world.settings[SPLIT_INTERVAL] == "10"
-    assert f"setting/{SPLIT_INTERVAL}: 0" in checked["diff"]["after"]
-    assert go(world)["steps"] == ["spread"] and world.settings[SPLIT_INTERVAL] == "0"
-    world.settings[SPLIT_INTERVAL] = "10"
-    assert go(world)["steps"] == [] and world.settings[SPLIT_INTERVAL] == "10"
-
-
-def test_restart_corrects_the_split_setting_before_it_checks_gates(
-    world: World, monkeypatch: pytest.MonkeyPatch
-) -> None:
-    """Otherwise, the gates would refuse the restart forever."""
-    world.settings[SPLIT_INTERVAL] = "10"
-    world.forget_settings()
-    monkeypatch.setattr(look, "_read_time_series_ranges", lambda _engine: {1: TABLES})
-    world.ranges[1] = {1}
-    checked = go(world, asked={"cache": "1GiB"}, check=True)
-    assert checked["steps"][:2] == ["spread", "reconfigure/kw-2"]
-    gate = next(item for item in checked["plan"]["gates"] if item["name"] == "ranges_underreplicated")
-    assert gate["waits"] and not gate["holds"]
-    go(world)
-    assert world.settings[SPLIT_INTERVAL] == "0"
-    world.settings[SPLIT_INTERVAL] = "10"  # set by a user
-    with refused("ranges_underreplicated", "Range 1 "):
-        go(world, asked={"cache": "1GiB"}, check=True)
-
-
-def test_database_without_the_split_setting_is_not_changed(world: World) -> None:
-    world.forget_settings()
-    assert go(world)["steps"] == ["spread"] and SPLIT_INTERVAL not in world.settings
-    assert go(world)["steps"] == []
-
-
-def test_split_setting_of_a_single_node_is_not_corrected() -> None:
-    uncorrected = replace(JOURNAL, settings={})
-    assert ids(plan(live(journal=uncorrected))) == ["spread"]
-    assert ids(plan(live(1, of=spec(single_node=True, replicas=1), journal=uncorrected))) == []

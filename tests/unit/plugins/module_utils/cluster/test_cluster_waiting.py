@@ -13,25 +13,17 @@ from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.contex
     SECONDS_BEFORE_REPORT,
     wait_until_done,
 )
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.plan.step import Step
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.spec.names import REMINDER
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.state.journal import Journal, Operation
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.state.pods import (
-    check_database_container_running,
-)
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.state.verdict import DONE, Verdict
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._common.call import Handover, Timers
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._common.errors import TaskError
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._common.times import format_utc
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._kube.errors import ExecResult, KubeError
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._kube.errors import KubeError
 from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.factories import (
     kube_node,
     live,
-    pod,
-    silent,
 )
 from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.fakes import Clock
-from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.runs import do, failure
+from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.runs import failure
 from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.single_steps import (
     LATER,
     context,
@@ -56,61 +48,6 @@ def test_wait_returns_when_its_condition_holds(clock: Clock) -> None:
     assert ctx.handover.lines == [], "quiet while it is short"
 
 
-def test_pod_that_crashes_before_initialization_is_reported_as_a_crash(clock: Clock) -> None:
-    """Its container is running at first, but is gone when the init command starts in it."""
-    ctx, client = context(clock)
-    three = [pod(number, ready=False) for number in range(3)]
-    ctx.observed = silent(live(pods=three, nodes=[], journal=Journal()))
-    for each in three:
-        client.put(each)
-
-    def crash(_pod: str, _argv: list[str]) -> ExecResult:
-        client.put(pod(0, ready=False, waiting=("CrashLoopBackOff", "back-off 10s"), restarts=1))
-        raise KubeError(0, "ExecFailed", 'unable to upgrade connection: container not found ("kaiwudb")')
-
-    client.on_exec = crash
-    client.log_text = {True: "no licence", False: ""}
-    error = failure(do, ctx, Step("initialize", "once"))
-    assert error.reason == "container_crash" and "kw-0" in error.msg
-
-
-@pytest.mark.parametrize("made", [1, -30])  # seconds after the run began, by a clock that may be behind
-@pytest.mark.parametrize("mended", [True, False])
-def test_pod_that_failed_before_this_run_is_recreated_once(clock: Clock, mended: bool, made: float) -> None:
-    """The cause may be corrected, but the kubelet would only retry after minutes."""
-    ctx, client = context(clock)
-    old, new = pod(2, ready=False), pod(2, ready=False)
-    old["metadata"]["creationTimestamp"] = format_utc(clock.time() - 60)
-    new["metadata"] |= {"uid": "new", "creationTimestamp": format_utc(clock.time() + made)}
-    client.put(old)
-    ended: list[str] = []
-
-    def delete(_kind: str, _name: str, _namespace: str, uid: str) -> bool:
-        ended.append(uid)
-        client.put(new)
-        return True
-
-    client.delete = delete  # type: ignore[method-assign, assignment]
-    if mended:
-        wait(ctx, CRASH, LATER, DONE)
-    else:
-        error = failure(wait, ctx, CRASH)
-        assert error.reason == "container_crash"
-    assert ended == ["pod-2"]
-    (line,) = ctx.handover.lines
-    assert "kw-2" in line and "container_crash" in line
-
-
-def test_crash_is_reported_if_the_run_may_not_delete_the_pod(clock: Clock) -> None:
-    ctx, client = context(clock)
-    old = pod(2, ready=False)
-    old["metadata"]["creationTimestamp"] = format_utc(clock.time() - 60)
-    client.put(old)
-    client.fail["delete", "Pod"] = KubeError(403, "Forbidden", "cannot delete pods")
-    with pytest.raises(TaskError, match="cannot start"):
-        wait(ctx, replace(PULL, patience=0.0))
-
-
 def test_long_wait_reports_its_cause_once(clock: Clock) -> None:
     ctx, _client = context(clock)
     wait(ctx, *[LATER] * 12, Verdict(False, "another"), DONE)
@@ -130,11 +67,11 @@ def test_kubernetes_node_that_fails_during_a_wait_is_named_within_a_minute(clock
     ctx.observed = live()
     failed = clock.now + 40.0
 
-    def fail() -> None:
+    def fail_node_later() -> None:
         if clock.now > failed:
             client.put({"kind": "Node", **kube_node("w3", ready=False)})
 
-    client.on_watch = fail
+    client.on_watch = fail_node_later
 
     def judge() -> Verdict:
         named = any("w3 is not ready" in line for line in ctx.handover.lines)
@@ -142,26 +79,6 @@ def test_kubernetes_node_that_fails_during_a_wait_is_named_within_a_minute(clock
 
     wait_until_done(ctx, judge, "upgrade/kw-2")
     assert clock.now - failed < 30.0
-
-
-def test_missing_pod_is_reported_with_its_creation_error(clock: Clock) -> None:
-    """Only events of the StatefulSet contain this error. Events about another pod or a removed cluster do not count."""
-    ctx, client = context(clock, wait_timeout=60)
-    ctx.observed = live(pods=[pod(0), pod(1)])
-    client.put({"kind": "StatefulSet", "metadata": {"name": "kw"}})
-    full = 'pods "kw-2" is forbidden: exceeded quota: team, requested: pods=1, used: pods=2, limited: pods=2'
-    client.event_list = [
-        {"reason": "FailedCreate", "message": f"create Pod {name} in StatefulSet kw failed error: {why}"}
-        for name, why in (("kw-2", full), ("kw-1", "another"), ("kw-2", "of the one before"))
-    ]
-    client.event_list[-1]["involvedObject"] = {"uid": "of the one before"}
-    error = failure(wait, ctx, Verdict(False, "pod kw-2 does not exist yet", pod="kw-2"))
-    (line,) = ctx.handover.lines
-    assert line.endswith(full)
-    # An annotation made the controller try again, because the quota may have room by now. Then it was removed.
-    assert [verb for verb, kind, _name in client.sent if kind == "StatefulSet"].count("patch") == 2
-    assert not client.objects["StatefulSet", "kw"]["metadata"].get("annotations", {}).get(REMINDER)
-    assert error.reason == "timeout" and full in error.msg
 
 
 def test_wait_for_a_pod_that_cannot_start_ends_soon_with_its_events_and_log(clock: Clock) -> None:
@@ -179,7 +96,7 @@ def test_wait_for_a_pod_that_cannot_start_ends_soon_with_its_events_and_log(cloc
     assert facts["evidence"] == {"events": events, "log": ["old line", "last line"]}
 
 
-def test_pod_without_enough_memory_names_the_option_to_reduce(clock: Clock) -> None:
+def test_error_for_insufficient_memory_names_the_option_to_reduce(clock: Clock) -> None:
     ctx, _client = context(clock, memory="64Gi")
     full = Verdict(False, "pod kw-2 cannot be scheduled: 4 Insufficient memory", "unschedulable", 8.0, "kw-2")
     error = failure(wait, ctx, full)
@@ -201,39 +118,6 @@ def test_run_waits_longer_for_an_unbound_claim_of_a_local_volume(clock: Clock, s
     text = "pod kw-2 cannot be scheduled: 0/5 nodes are available: pod has unbound immediate PersistentVolumeClaims"
     error = failure(wait, ctx, Verdict(False, text, "unschedulable", 14.0, "kw-2"))
     assert error.reason == "unschedulable" and until - 1 <= clock.now - 1000.0 <= until
-
-
-UNBOUND = "0/5 nodes are available: pod has unbound immediate PersistentVolumeClaims"
-
-
-@pytest.mark.parametrize(
-    ("phase", "place", "again"), [("Bound", None, True), ("Pending", None, False), ("Bound", "w2", False)]
-)
-def test_unscheduled_pod_is_recreated_if_its_claim_is_bound(
-    clock: Clock, phase: str, place: str | None, again: bool
-) -> None:
-    """The cause is over, but the scheduler would only retry after five minutes."""
-    ctx, client = context(clock)
-    waiting = pod(2, ready=False, phase="Pending", unschedulable=UNBOUND)
-    waiting["spec"].update(nodeName=place, volumes=[{"persistentVolumeClaim": {"claimName": "datadir-kw-2"}}])
-    client.put({"kind": "Pod", **waiting})
-    claim = {"name": "datadir-kw-2", "namespace": "db"}
-    client.put({"kind": "PersistentVolumeClaim", "metadata": claim, "status": {"phase": phase}})
-
-    def found() -> Verdict:
-        return (
-            check_database_container_running(client.get("Pod", "kw-2", "db"), "kw-2")
-            if ("Pod", "kw-2") in client.objects
-            else DONE
-        )
-
-    if again:
-        wait_until_done(ctx, found, "create/StatefulSet/kw")
-        assert 10 <= clock.now - 1000.0 <= 12
-    else:
-        with pytest.raises(TaskError, match="unbound immediate"):
-            wait_until_done(ctx, found, "create/StatefulSet/kw")
-    assert (("delete", "Pod", "kw-2") in client.sent) == again
 
 
 def test_time_before_giving_up_starts_again_if_the_error_disappears(clock: Clock) -> None:
@@ -305,7 +189,7 @@ def test_mount_error_of_a_helper_pod_ends_the_wait(clock: Clock) -> None:
         assert error.reason == "volume_mount" and message in error.msg
 
 
-def test_wait_for_no_specific_pod_reads_no_events(clock: Clock) -> None:
+def test_wait_that_is_not_about_one_pod_reads_no_events(clock: Clock) -> None:
     ctx, client = context(clock)
     wait(ctx, *[Verdict(False, "3 pods are ending")] * 12, DONE)
     assert ("events", "Event", "") not in client.sent and ctx.handover.lines == ["upgrade/kw-2   3 pods are ending"]
@@ -317,7 +201,7 @@ def test_wait_without_progress_ends_after_wait_timeout(clock: Clock) -> None:
     assert error.reason == "timeout" and error.facts["waited"] == 62 and error.facts["node"] == "kw-2"
 
 
-def test_isolated_database_node_names_the_connections_to_allow(clock: Clock) -> None:
+def test_timeout_of_a_node_that_reaches_no_peers_names_the_ports_to_allow(clock: Clock) -> None:
     """For example, a NetworkPolicy blocks all outgoing connections. The pod has no other visible problem."""
     ctx, client = context(clock, wait_timeout=60)
     client.log_text = {
@@ -328,14 +212,14 @@ def test_isolated_database_node_names_the_connections_to_allow(clock: Clock) -> 
     assert "26257 and 27257" in error.msg
 
 
-def test_progress_restarts_wait_timeout(clock: Clock) -> None:
+def test_progress_resets_the_wait_timeout(clock: Clock) -> None:
     ctx, _client = context(clock, wait_timeout=60)
     moving = [Verdict(False, f"{number} left") for number in range(40) for _again in range(20)]
     wait(ctx, *moving, DONE)
     assert clock.now == 1000.0 + 2 * len(moving)
 
 
-def test_alternating_errors_do_not_restart_wait_timeout(clock: Clock) -> None:
+def test_alternating_errors_do_not_reset_the_wait_timeout(clock: Clock) -> None:
     """Neither does an error whose text changes at each read, for example because it contains a port."""
     silent_again = [Verdict(False, "SQL does not answer"), Verdict(False, "a gate refuses", kind="gate 3")]
     ports = [Verdict(False, f"no node answers: read 10.0.0.7:{port}", kind="silence") for port in range(40000, 40500)]
@@ -401,7 +285,7 @@ def test_time_before_giving_up_starts_again_in_the_next_wait(clock: Clock) -> No
     assert ctx.handover.timers == Timers()
 
 
-def test_completed_wait_does_not_shorten_the_next_one(clock: Clock) -> None:
+def test_second_wait_of_the_same_step_gets_the_full_timeout(clock: Clock) -> None:
     """An upgrade that is rolled back restarts a pod twice in one run: the same step waits for the same cause."""
     ctx, _client = context(clock, seconds=50, wait_timeout=60)
     with pytest.raises(CallTimeOver):
@@ -416,11 +300,22 @@ def test_completed_wait_does_not_shorten_the_next_one(clock: Clock) -> None:
 def test_progress_of_several_pods_is_reported_when_it_changes(clock: Clock) -> None:
     ctx, _client = context(clock)
 
-    def at(done: int) -> Verdict:
+    def progress_verdict(done: int) -> Verdict:
         return Verdict(False, f"pod kw-{done} is Pending", progress=f"{done} of 5 pods ready")
 
-    wait(ctx, at(1), at(1), at(2), at(3), at(3), at(3), at(4), DONE, poll_seconds=2.0)
-    wait(ctx, at(4), *[LATER] * 4, DONE, poll_seconds=1.0)
+    wait(
+        ctx,
+        progress_verdict(1),
+        progress_verdict(1),
+        progress_verdict(2),
+        progress_verdict(3),
+        progress_verdict(3),
+        progress_verdict(3),
+        progress_verdict(4),
+        DONE,
+        poll_seconds=2.0,
+    )
+    wait(ctx, progress_verdict(4), *[LATER] * 4, DONE, poll_seconds=1.0)
     # Not reported: 1, where the wait began, 3, which came within five seconds of 2, and verdicts without a count.
     assert ctx.handover.lines == [
         "upgrade/kw-2   2 of 5 pods ready",

@@ -1,0 +1,84 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+# Copyright (c) 2026, kaiwudb.kubernetes contributors
+"""The step that ends an operation which an earlier run left open in the journal."""
+
+from __future__ import annotations
+
+from dataclasses import replace
+
+import pytest
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.plan.step import Step
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.state.journal import (
+    Journal,
+    Operation,
+)
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.state.observed import Observed
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.steps.close import end_interrupted_operation
+from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.factories import (
+    OLD,
+    during,
+    ids,
+    live,
+    plan,
+    row,
+    silent,
+    spec,
+)
+from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.fakes import Client, Clock
+from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.runs import (
+    context,
+    go,
+)
+from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.single_steps import (
+    THREE,
+)
+from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.world import World
+
+FOUR_TO_THREE = replace(during("scale_in", "scale_in/kw-3"), leaving={"pods": ["kw-3"], "replicas": 3})
+
+
+def journal_after_close(seen: Observed, replicas: int) -> Journal:
+    """Return the journal after the closing step of a run that asks for this number of nodes."""
+    ctx = context(Client(Clock()), seen, spec(replicas=replicas))
+    end_interrupted_operation(ctx, Step("close", ""))
+    return ctx.observed.journal
+
+
+@pytest.mark.parametrize(
+    ("replicas", "asked", "still"),
+    [(5, 3, ["kw-3", "kw-4"]), (5, 4, ["kw-4"]), (5, 5, []), (4, 3, ["kw-3"]), (4, 4, []), (3, 3, [])],
+)
+def test_journal_forgets_leaving_nodes_that_are_gone_or_stay(replicas: int, asked: int, still: list[str]) -> None:
+    """Otherwise, the next run would remove a node that this one was told to keep."""
+    leaving = {"pods": ["kw-3", "kw-4"], "replicas": 3}
+    seen = live(replicas, of=spec(replicas=replicas), journal=replace(during("scale_in"), leaving=leaving))
+    journal = journal_after_close(seen, asked)
+    assert journal.leaving == ({"pods": still, "replicas": asked} if still else {})
+    assert journal.operation == Operation() and journal.history[-1].outcome == "done"
+
+
+def test_upgrade_whose_image_was_never_applied_ends_as_undone(world: World) -> None:
+    """The image could not be pulled, and the next run asks for the old one again."""
+    begun = world.journal.begin_operation("upgrade", "ann", "2026-11-24T10:00:00Z", image="kwdb:9", was={"image": OLD})
+    world["ConfigMap/kw-journal"]["data"] = begun.to_configmap_data()
+    assert go(world, asked={"image": OLD, "operations": ["upgrade"]})["steps"] == ["close"]
+    assert world.journal.history[-1].outcome == "undone"
+
+
+@pytest.mark.parametrize(
+    "seen",
+    [
+        silent(live(4, journal=FOUR_TO_THREE)),
+        live(4, journal=FOUR_TO_THREE, nodes=[*THREE, row(4, 3, is_decommissioning=True)]),
+        live(4, journal=FOUR_TO_THREE, nodes=THREE),
+    ],
+)
+def test_cancelled_scale_in_recommissions_the_node_when_the_database_answers(seen: Observed) -> None:
+    """The journal keeps the node until then, otherwise it would stay decommissioning.
+
+    The next run without options uses the replicas that were requested last.
+    """
+    known = journal_after_close(seen, 4)
+    assert known.leaving == {"pods": ["kw-3"], "replicas": 4} and known.operation == Operation()
+    answering = live(4, journal=known, nodes=[*THREE, row(4, 3, is_decommissioning=True)])
+    assert ids(plan(answering)) == ["recommission/kw-3"]

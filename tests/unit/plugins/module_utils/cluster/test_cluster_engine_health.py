@@ -1,0 +1,46 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+# Copyright (c) 2026, kaiwudb.kubernetes contributors
+"""What follows from the database's ranges and stores."""
+
+from __future__ import annotations
+
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.state.ranges import Range
+from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.factories import (
+    deep,
+    gone,
+    live,
+    ranges,
+    row,
+    store,
+)
+
+
+def test_ranges_count_as_fully_replicated_if_the_remaining_nodes_have_all_replicas() -> None:
+    rows = [row(1, 0), row(2, 1), row(3, 2), row(4, 3, is_decommissioning=True)]
+    with_leaving_node = [Range(1, "a.b", frozenset({1, 2, 4}), 3)]
+    assert deep(with_leaving_node).replication(live(4, nodes=rows)).is_complete
+    assert not deep(with_leaving_node).replication(live(3, nodes=rows)).is_complete
+    five = [Range(1, "", frozenset({1, 2, 3}), 5)]
+    assert deep(five).replication(live(4, nodes=rows)).is_complete
+    assert not deep(five).replication(live(5)).is_complete
+
+
+def test_replication_can_be_assessed_as_if_one_dead_node_were_live() -> None:
+    seen = live(4, nodes=[row(1, 0), row(2, 1), row(3, 2), row(4, 3, is_available=False)])
+    lacking = deep(ranges((1, 2, 4)))
+    assert not lacking.replication(seen).is_complete and lacking.replication(seen, assumed_live=4).is_complete
+    assert not lacking.replication(seen, assumed_live=3).is_complete
+    assert not deep(ranges((1, 2))).replication(seen, assumed_live=4).is_complete
+
+
+FOUR = [store(number) for number in range(1, 5)]
+DEAD_FOUR = live(4, nodes=[row(1, 0), row(2, 1), row(3, 2), row(4, 3, is_live=False, is_available=False)])
+
+
+def test_only_live_remaining_nodes_provide_free_space() -> None:
+    """The database lists the stores of dead and former nodes for a long time, and shows them as empty or full."""
+    rows = [row(1, 0), row(2, 1), row(3, 2), row(4, 3, is_decommissioning=True), row(5, 4), gone(6), gone(7)]
+    others = [store(4, available=10**6), store(6, available=10**6), store(7, capacity=0)]
+    known = deep(stores=[*FOUR[:3], store(5, used=217), *others])
+    assert known.bytes_to_move_and_free_bytes(live(5, nodes=rows), {5}) == (217, 225)
+    assert deep(stores=FOUR[:3]).bytes_to_move_and_free_bytes(DEAD_FOUR, {4}) == (0, 225), "a dead node does not report"

@@ -1,0 +1,18 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+# Copyright (c) 2026, kaiwudb.kubernetes contributors
+"""When all pods count as serving."""
+
+from __future__ import annotations
+
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.steps import health
+from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.factories import live, row
+from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.fakes import Clock
+from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.single_steps import (
+    context_and_server,
+)
+
+
+def test_ready_pod_is_waited_for_until_its_database_node_is_live(clock: Clock) -> None:
+    ctx, _server = context_and_server(live(nodes=[row(1, 0), row(2, 1, is_live=False), row(3, 2)]), clock)
+    found = health.check_pods_serve(ctx)
+    assert (found.done, found.pod) == (False, "kw-1")

@@ -1,0 +1,140 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+# Copyright (c) 2026, kaiwudb.kubernetes contributors
+"""What a run writes into the journal before a step, after its last one, and after a refusal."""
+
+from __future__ import annotations
+
+from collections.abc import Iterable
+from dataclasses import replace
+from typing import Any
+
+import pytest
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.context.context import Context
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.plan.plan import Plan
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.plan.step import RestartStep, Step
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.run import journal_entries
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.run.task import Task
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.state.journal import (
+    Operation,
+)
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.state.observed import Observed
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._modules.kaiwudb_cluster import (
+    ClusterTask,
+    RemovalTask,
+)
+from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.factories import (
+    JOURNAL,
+    NEW,
+    OLD,
+    during,
+    live,
+    row,
+    spec,
+)
+from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.fakes import Client, Clock
+from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.runs import (
+    KW,
+    context,
+)
+
+LEAVING, REPLACING = {"pods": ["kw-2"], "replicas": 2}, {"kw-1": {"who": "ann"}, "kw-2": {"who": "ben"}}
+
+
+@pytest.mark.parametrize(
+    ("name", "rows", "leaving", "replacing"),
+    [
+        ("replace_node", [row(3, 2)], LEAVING, {"kw-1": {"who": "ann"}}),
+        ("scale_in", [row(3, 2)], {}, REPLACING),
+        ("scale_in", [row(3, 2, is_decommissioning=True)], LEAVING, REPLACING),
+        ("scale_in", [], LEAVING, REPLACING),  # the node has left already
+        ("upgrade", [row(3, 2)], LEAVING, REPLACING),
+    ],
+)
+def test_refused_operation_is_removed_from_the_journal_with_its_leaving_and_replaced_pods(
+    name: str, rows: list[Any], leaving: dict[str, Any], replacing: dict[str, Any]
+) -> None:
+    outer = Operation("maintain_node", "ann", "09:00")
+    begun = during(name, pod="kw-2", within=outer)
+    journal = replace(begun, leaving=LEAVING, replacing=REPLACING)
+    seen = live(journal=journal, nodes=[row(1, 0), row(2, 1), *rows])
+    for begins, steps, changed, expected in (
+        (False, [], False, journal),  # an earlier run began it
+        (True, ["settle"], False, journal),
+        (True, [], True, journal),  # the plan after a transient error was refused
+        (True, [], False, replace(journal, operation=outer, leaving=leaving, replacing=replacing)),
+    ):
+        ctx = context(Client(Clock()), seen)
+        ctx.handover.notes["begins"], ctx.handover.steps, ctx.handover.changed = begins, steps, changed
+        journal_entries.cancel_unstarted_operation(ctx)
+        assert replace(ctx.observed.journal, options={}) == expected
+
+
+STEP = RestartStep("upgrade/kw-2", "x", "upgrade", True, "kw-2")
+
+
+def upgrade_context(seen: Observed, **asked: Any) -> Context:
+    return context(Client(Clock()), seen, spec(image=NEW, **asked))
+
+
+CLUSTER = ClusterTask(KW)
+
+
+def record_step(ctx: Context, steps: Iterable[Step], step: Step, task: Task = CLUSTER) -> None:
+    """Write the journal as a run does before one of these steps."""
+    journal_entries.write_step(task, ctx, Plan("kw", tuple(steps)), step)
+
+
+def operation_recorded_for(ctx: Context, step: Step = STEP) -> Operation:
+    """Return the operation in the journal before the step."""
+    record_step(ctx, [step], step)
+    return ctx.observed.journal.operation
+
+
+def test_journal_keeps_image_and_replicas_from_before_an_operation() -> None:
+    ctx = upgrade_context(live(5, of=spec(replicas=5)), replicas=3)
+    first = Step("scale_in/kw-4", "x", "scale_in", pod="kw-4")
+    assert operation_recorded_for(ctx, first).was == {"image": OLD, "replicas": 5}
+    ctx.observed = replace(live(4, of=spec(replicas=4)), journal=ctx.observed.journal)  # one has left since
+    assert operation_recorded_for(ctx, replace(first, id="scale_in/kw-3", pod="kw-3")).was["replicas"] == 5
+    done = ctx.observed.journal.end_operation("10:00", "done").history[-1]
+    assert (done.was["replicas"], done.replicas) == (5, 3)
+
+
+def test_times_of_steps_are_written_to_the_journal_with_the_next_step() -> None:
+    ctx = upgrade_context(live())
+    operation_recorded_for(ctx)
+    done = {"step": "upgrade/kw-2", "at": "10:00", "seconds": 4.0}
+    ctx.handover.times = [done]
+    assert operation_recorded_for(ctx, replace(STEP, id="upgrade/kw-1", pod="kw-1")).steps == (done,)
+    assert ctx.handover.times == []
+
+
+def test_nodes_that_will_leave_are_recorded_before_a_scale_in() -> None:
+    ctx = upgrade_context(live(5, of=spec(replicas=5)), replicas=3)
+    steps = tuple(Step(f"scale_in/kw-{number}", "x", "scale_in", pod=f"kw-{number}") for number in (4, 3))
+    record_step(ctx, steps, steps[0])
+    assert ctx.observed.journal.leaving == {"pods": ["kw-3", "kw-4"], "replicas": 3}
+    operation_recorded_for(ctx, Step("recommission/kw-3", "x", "scale_in", pod="kw-3"))
+    assert ctx.observed.journal.leaving_pods == ["kw-3", "kw-4"], "putting one back adds nobody"
+
+
+@pytest.mark.parametrize(
+    ("step", "task"),
+    [
+        (Step("settle", "x"), CLUSTER),
+        (Step("close", "x"), CLUSTER),
+        (Step("pause", "x"), CLUSTER),
+        (Step("remove/pods", "x", "remove"), RemovalTask(KW)),
+        (Step("volume/kw-3", "x", "create"), ClusterTask(KW, volumes_only=True)),
+    ],
+)
+def test_step_without_an_operation_is_not_recorded(step: Step, task: Task) -> None:
+    ctx = upgrade_context(live())
+    record_step(ctx, [step], step, task)
+    assert ctx.client.sent == [] and ctx.observed.journal == JOURNAL
+
+
+def test_plan_that_only_waits_records_nothing() -> None:
+    ctx = upgrade_context(live())
+    record_step(ctx, [Step("settle", "x")], STEP)
+    assert ctx.client.sent == []

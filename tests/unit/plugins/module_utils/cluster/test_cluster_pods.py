@@ -1,0 +1,242 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+# Copyright (c) 2026, kaiwudb.kubernetes contributors
+"""What the status of one pod means: running, ready, terminating, or unable to start."""
+
+from __future__ import annotations
+
+from dataclasses import replace
+from datetime import datetime, timezone
+from typing import Any
+
+import pytest
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.state.pods import (
+    check_database_container_running,
+    check_pod_ready,
+    check_pre_pull_pod_succeeded,
+    check_volume_prepared,
+    database_container,
+    describe_overdue_pod,
+    extract_cause,
+    find_start_failure,
+)
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.state.verdict import (
+    DONE,
+    Verdict,
+)
+from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.factories import OLD, pod
+
+
+@pytest.mark.parametrize(
+    ("reason", "code", "patience"),
+    [
+        ("ErrImagePull", "image_pull", 8.0), ("ImagePullBackOff", "image_pull", 3.0), ("InvalidImageName", "image_pull", 0.0),
+        ("ErrImageNeverPull", "image_pull", 0.0), ("CreateContainerConfigError", "container_config", 8.0),
+        ("CreateContainerError", "container_config", 8.0), ("RunContainerError", "container_crash", 8.0),
+        ("CrashLoopBackOff", "container_crash", 0.0),
+    ],
+)  # fmt: skip
+def test_each_waiting_reason_of_a_container_gives_a_reason_code_and_a_time_limit(
+    reason: str, code: str, patience: float
+) -> None:
+    image = f"image {OLD}: " if code == "image_pull" else ""
+    expected = Verdict(False, f"pod kw-1 cannot start: {image}{reason}: said so", code, patience, "kw-1", "kaiwudb")
+    stuck = pod(1, phase="Pending", waiting=(reason, "said so"), restarts=2)
+    assert find_start_failure(stuck) == check_pod_ready(stuck, "kw-1") == expected
+    for judge, own in ((check_volume_prepared, "volume"), (check_pre_pull_pod_succeeded, "pull")):
+        stuck["status"]["containerStatuses"][0]["name"] = own
+        assert judge(stuck, "kw-1") == replace(expected, container=own)
+
+
+def test_pod_that_cannot_be_scheduled_is_waited_for_only_eight_seconds() -> None:
+    found = find_start_failure(pod(2, phase="Pending", unschedulable="0/5 nodes are available"))
+    why = "pod kw-2 cannot be scheduled: 0/5 nodes are available"
+    assert found == Verdict(False, why, "unschedulable", 8.0, "kw-2")
+
+
+@pytest.mark.parametrize(
+    ("ended", "restarts", "crashes"), [(7, 1, True), (7, 0, False), (0, 3, False), (None, 3, False)]
+)
+def test_container_counts_as_crashing_after_its_second_failure(ended: int | None, restarts: int, crashes: bool) -> None:
+    crash = Verdict(False, "pod kw-0 crashes: exit code 7", "container_crash", 3.0, "kw-0", "kaiwudb")
+    assert find_start_failure(pod(0, ended=ended, restarts=restarts)) == (crash if crashes else None)
+
+
+@pytest.mark.parametrize(
+    ("message", "says"),
+    [  # as containerd and Docker write them
+        (
+            'failed to pull and unpack image "docker.io/kwdb/kwdb:9": failed to resolve reference "docker.io/kwdb/kwdb:9": failed to do request: Head '
+            '"https://registry-1.docker.io/v2/kwdb/kwdb/manifests/9": dial tcp: lookup registry-1.docker.io on 172.18.0.1:53: no such host',
+            "lookup registry-1.docker.io on 172.18.0.1:53: no such host",
+        ),
+        (
+            'rpc error: code = NotFound desc = failed to pull and unpack image "docker.io/kwdb/kwdb:9": failed to resolve reference '
+            '"docker.io/kwdb/kwdb:9": docker.io/kwdb/kwdb:9: not found',
+            "not found",
+        ),
+        (
+            "rpc error: code = Unknown desc = Error response from daemon: pull access denied for kwdb, repository does not exist",
+            "pull access denied for kwdb, repository does not exist",
+        ),
+        ('Back-off pulling image "kwdb/kwdb:9"', ""),
+        ('secret "login" not found', 'secret "login" not found'),
+        ('OCI runtime create failed: exec: "nope": not found', 'OCI runtime create failed: exec: "nope": not found'),
+    ],
+)
+def test_kubelet_message_is_reduced_to_its_cause(message: str, says: str) -> None:
+    assert extract_cause(message) == says
+
+
+def test_failed_image_pull_names_the_new_image() -> None:
+    """The container status still has the image that the pod ran before."""
+    changed = pod(1, ready=False, image="kwdb/kwdb:9", waiting=("ErrImagePull", "not found"))
+    changed["status"]["containerStatuses"][0]["image"] = "docker.io/kwdb/kwdb:3.2.1"
+    assert find_start_failure(changed).why == "pod kw-1 cannot start: image kwdb/kwdb:9: ErrImagePull: not found"
+
+
+def test_init_container_that_cannot_start_is_reported() -> None:
+    stuck = pod(0, phase="Pending")
+    stuck["status"]["initContainerStatuses"] = [container_status("first", waiting={"reason": "InvalidImageName"})]
+    why = "pod kw-0 cannot start: image mesh:1: InvalidImageName"
+    assert find_start_failure(stuck) == Verdict(False, why, "image_pull", 0.0, "kw-0", "first")
+
+
+@pytest.mark.parametrize(
+    ("found", "why"),
+    [
+        (None, "pod kw-0 does not exist yet"),
+        (pod(0, deleting=True), "pod kw-0 is stopping"),
+        (pod(0, phase="Pending"), "pod kw-0 is Pending"),
+        (pod(0, phase="Pending", waiting=("ContainerCreating", "")), "pod kw-0 is Pending (ContainerCreating)"),
+        (pod(0, waiting=("PodInitializing", "")), "pod kw-0 is Running (PodInitializing)"),
+        ({"metadata": {"name": "kw-0"}, "spec": pod(0)["spec"]}, "pod kw-0 is Pending"),
+    ],
+)
+def test_missing_stopping_or_pending_pod_is_not_running(found: Any, why: str) -> None:
+    assert (
+        check_database_container_running(found, "kw-0")
+        == check_pod_ready(found, "kw-0")
+        == Verdict(False, why, pod="kw-0")
+    )
+
+
+def test_running_pod_is_not_necessarily_ready() -> None:
+    waiting = pod(0, ready=False)
+    assert check_database_container_running(waiting, "kw-0") is DONE
+    assert check_pod_ready(waiting, "kw-0") == Verdict(False, "pod kw-0 runs but is not ready", pod="kw-0")
+
+
+def test_pod_with_an_old_template_is_not_ready() -> None:
+    assert check_pod_ready(pod(0, revision="r2"), "kw-0", "r2") is DONE
+    old = check_pod_ready(pod(0, revision="r1"), "kw-0", "r2")
+    assert old == Verdict(False, "pod kw-0 still runs the old template", pod="kw-0")
+    assert check_pod_ready(pod(0, revision="r1"), "kw-0") is DONE
+
+
+def helper_pod(phase: str, code: int | None = None, message: str = "", *, what: str = "volume") -> dict[str, Any]:
+    found = pod(0, phase=phase)
+    state = {"terminated": {"exitCode": code, "message": message}} if code is not None else {}
+    found["status"]["containerStatuses"] = [{"name": what, "image": "x:1", "restartCount": 0, "state": state}]
+    return found
+
+
+EVICTED = {"metadata": {"name": "x"}, "status": {"phase": "Failed", "message": "Evicted"}}
+
+
+@pytest.mark.parametrize(("what", "judge"), [("volume", check_volume_prepared), ("pull", check_pre_pull_pod_succeeded)])
+def test_helper_pod_is_done_when_its_container_has_succeeded(what: str, judge: Any) -> None:
+    assert judge(helper_pod("Succeeded", 0, what=what), "x") is DONE
+    assert judge(helper_pod("Running", 0, what=what), "x") is DONE, "the phase comes later"
+    assert judge(helper_pod("Running", what=what), "x") == Verdict(False, "pod x is Running", pod="x")
+    assert judge({"metadata": {"name": "x"}}, "x") == Verdict(False, "pod x is Pending", pod="x")
+    assert judge(None, "x") == Verdict(False, "pod x does not exist yet", pod="x")
+
+
+@pytest.mark.parametrize(
+    ("ended", "never", "of_volume", "of_image"),
+    [
+        (("Running", 1, "denied"), "volume_prepare", "denied", "denied"),
+        (("Failed", 3, "not empty:\nfile\n"), "volume_not_empty", "not empty:\nfile", "not empty:\nfile"),
+        (("Failed", 132), "volume_prepare", "", "exit code 132"),
+        (None, "volume_prepare", "Evicted", "Evicted"),
+    ],
+)
+def test_failed_helper_pod_reports_its_message(ended: Any, never: str, of_volume: str, of_image: str) -> None:
+    """C(never) is the reason for a pod that prepares a volume."""
+    volume, image = (helper_pod(*ended, what=what) if ended else EVICTED for what in ("volume", "pull"))
+    assert check_volume_prepared(volume, "x") == Verdict(False, of_volume, never, 0.0, "x", "volume")
+    why = f"the image does not run: {of_image}"
+    assert check_pre_pull_pod_succeeded(image, "x") == Verdict(False, why, "container_crash", 0.0, "x", "pull")
+
+
+def container_status(name: str, restarts: int = 0, **state: Any) -> dict[str, Any]:
+    return {"name": name, "image": "mesh:1", "restartCount": restarts, "state": state}
+
+
+DONE_INIT = container_status("mesh-init", terminated={"exitCode": 0, "message": "routes are set"})
+RUNS = container_status("mesh-proxy", running={})  # a native sidecar's status stands among the init containers
+CRASHES = container_status("mesh-proxy", 3, waiting={"reason": "CrashLoopBackOff", "message": "back-off"})
+
+
+def with_mesh_containers(
+    found: dict[str, Any], *, before: Any = (DONE_INIT, RUNS), beside: Any = (RUNS,)
+) -> dict[str, Any]:
+    """Return the pod with the containers that a service mesh adds. Its proxy comes first in the list of containers."""
+    own = found["status"].get("containerStatuses", ())
+    status = {**found["status"], "initContainerStatuses": [*before], "containerStatuses": [*beside, *own]}
+    spec = {**found["spec"], "containers": [{"name": "mesh-proxy", "image": "mesh:1"}, *found["spec"]["containers"]]}
+    return {**found, "spec": spec, "status": status}
+
+
+def test_helper_pod_in_a_mesh_is_done_when_its_own_container_has_succeeded() -> None:
+    for judge, what in ((check_volume_prepared, "volume"), (check_pre_pull_pod_succeeded, "pull")):
+        busy = with_mesh_containers(helper_pod("Running", what=what))
+        assert judge(busy, "x") == Verdict(False, "pod x is Running", pod="x")
+        assert judge(with_mesh_containers(helper_pod("Running", 0, what=what)), "x") is DONE, "its proxy never ends"
+        proxy_failed = [container_status("mesh-proxy", terminated={"exitCode": 2})]
+        assert judge(with_mesh_containers(helper_pod("Failed", 0, what=what), beside=proxy_failed), "x") is DONE
+        assert not judge(
+            with_mesh_containers(helper_pod("Failed", 1, "denied", what=what), beside=[DONE_INIT]), "x"
+        ).done
+
+
+def test_failed_init_container_of_a_helper_pod_is_named() -> None:
+    failed = container_status("mesh-init", terminated={"exitCode": 2, "message": "no iptables\n"})
+    found = check_volume_prepared(with_mesh_containers(helper_pod("Failed"), before=[failed], beside=[]), "kw.volume-0")
+    assert found.why == "its init container mesh-init failed before it, with exit code 2: no iptables"
+    assert found.never == "volume_prepare"
+
+
+def test_database_pod_in_a_mesh_is_running_and_ready() -> None:
+    assert check_pod_ready(with_mesh_containers(pod(0)), "kw-0") is DONE
+    starting = with_mesh_containers(pod(0, phase="Pending", waiting=("PodInitializing", "")))
+    assert check_database_container_running(starting, "kw-0").why == "pod kw-0 is Pending (PodInitializing)"
+
+
+def test_crashing_sidecar_makes_a_database_pod_unready_but_still_running() -> None:
+    for broken in (
+        with_mesh_containers(pod(0, ready=False), beside=[CRASHES]),
+        with_mesh_containers(pod(0, ready=False), before=[CRASHES]),
+    ):
+        assert check_database_container_running(broken, "kw-0") is DONE and find_start_failure(broken) is None
+        found = check_pod_ready(broken, "kw-0")
+        assert (found.never, found.container) == ("container_crash", "mesh-proxy")
+    assert check_pod_ready(with_mesh_containers(pod(0), beside=[CRASHES]), "kw-0") is DONE
+
+
+def test_database_container_is_found_by_its_name_or_volume() -> None:
+    named = with_mesh_containers(pod(0))
+    assert database_container(named)["name"] == "kaiwudb"
+    named["spec"]["containers"][1] = {"name": "db", "volumeMounts": [{"name": "datadir", "mountPath": "/data"}]}
+    assert database_container(named)["name"] == "db"
+
+
+# When a pod of factories.pod(deleting=True) should have ended.
+DUE = datetime(2026, 11, 23, 10, 0, tzinfo=timezone.utc).timestamp()
+
+
+@pytest.mark.parametrize(("after", "late"), [(-60, False), (0, False), (29, False), (31, True), (86400, True)])
+def test_pod_that_should_have_ended_names_its_kubernetes_node_and_a_remedy(after: float, late: bool) -> None:
+    text = describe_overdue_pod([pod(0), pod(3, deleting=True)], DUE + after)
+    for value in ("Kubernetes node w4 ", "kubectl -n db delete pod --force kw-3"):
+        assert (value in text) is bool(text) is late

@@ -1,0 +1,70 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+# Copyright (c) 2026, kaiwudb.kubernetes contributors
+"""The cluster setting that lets the database split and replicate the ranges of small time series tables."""
+
+from __future__ import annotations
+
+from dataclasses import replace
+
+import pytest
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.state import look
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.state.stuck_ranges import (
+    SPLIT_INTERVAL,
+)
+from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.factories import (
+    JOURNAL,
+    ids,
+    live,
+    plan,
+    spec,
+)
+from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.runs import (
+    go,
+    refused,
+)
+from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.world import World
+
+TABLES = ("plant.states", "shop.events")
+
+
+def test_split_setting_is_corrected_once_per_cluster(world: World) -> None:
+    """Check mode only shows the change. A value that a user sets later stays."""
+    world.settings[SPLIT_INTERVAL] = "10"
+    world.forget_settings()
+    checked = go(world, check=True)
+    assert checked["steps"] == ["spread"] and world.settings[SPLIT_INTERVAL] == "10"
+    assert f"setting/{SPLIT_INTERVAL}: 0" in checked["diff"]["after"]
+    assert go(world)["steps"] == ["spread"] and world.settings[SPLIT_INTERVAL] == "0"
+    world.settings[SPLIT_INTERVAL] = "10"
+    assert go(world)["steps"] == [] and world.settings[SPLIT_INTERVAL] == "10"
+
+
+def test_restart_corrects_the_split_setting_before_it_checks_gates(
+    world: World, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    """Otherwise, the gates would refuse the restart forever."""
+    world.settings[SPLIT_INTERVAL] = "10"
+    world.forget_settings()
+    monkeypatch.setattr(look, "_read_time_series_ranges", lambda _engine: {1: TABLES})
+    world.ranges[1] = {1}
+    checked = go(world, asked={"cache": "1GiB"}, check=True)
+    assert checked["steps"][:2] == ["spread", "reconfigure/kw-2"]
+    gate = next(item for item in checked["plan"]["gates"] if item["name"] == "ranges_underreplicated")
+    assert gate["waits"] and not gate["holds"]
+    go(world)
+    assert world.settings[SPLIT_INTERVAL] == "0"
+    world.settings[SPLIT_INTERVAL] = "10"  # set by a user
+    with refused("ranges_underreplicated", "Range 1 "):
+        go(world, asked={"cache": "1GiB"}, check=True)
+
+
+def test_database_without_the_split_setting_is_not_changed(world: World) -> None:
+    world.forget_settings()
+    assert go(world)["steps"] == ["spread"] and SPLIT_INTERVAL not in world.settings
+    assert go(world)["steps"] == []
+
+
+def test_split_setting_of_a_single_node_is_not_corrected() -> None:
+    uncorrected = replace(JOURNAL, settings={})
+    assert ids(plan(live(journal=uncorrected))) == ["spread"]
+    assert ids(plan(live(1, of=spec(single_node=True, replicas=1), journal=uncorrected))) == []

@@ -1,0 +1,152 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+# Copyright (c) 2026, kaiwudb.kubernetes contributors
+"""Whether an older release can read the time series, and the warnings before an upgrade."""
+
+from __future__ import annotations
+
+from typing import Any
+
+import pytest
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.context.context import Context
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.gates.gate import (
+    Gate,
+    refusing_gates,
+)
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.run import planning
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.state.observed import Observed
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.steps.rollout import (
+    restart_gates,
+)
+from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.factories import (
+    NEW,
+    live,
+    pod,
+    row,
+    spec,
+)
+from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.living_world import LivingWorld
+from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.runs import go
+from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.single_steps import (
+    context_with_settings,
+)
+from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.world import stop_clocks
+
+
+def cluster_with_builds(*builds: str | None, **more: Any) -> Observed:
+    """Return a cluster whose nodes report these builds."""
+    rows = [row(number + 1, number, build=build) for number, build in enumerate(builds)]
+    return live(len(builds), nodes=rows, **more)
+
+
+def version_change_gates(seen: Observed, image: str = NEW, **how: Any) -> list[Gate]:
+    """Return the gates that check whether this cluster can change to the image."""
+    return restart_gates.check_version_change_allowed(context_with_settings(seen, image=image, **how))
+
+
+OLDER = ("V3.1.0",) * 3
+SAME = ("V3.2.1",) * 3
+PERIOD = "ts.raft_log.sync_period"
+
+
+WAS, NOW = "kwdb/kwdb:3.1.0", "kwdb/kwdb:3.2.1"
+
+
+def add_time_series_tables(ctx: Context, *tables: str) -> Context:
+    """Add time series tables to the run's cluster."""
+    rows = [{"database_name": "plant", "table_name": name} for name in tables]
+    ctx.engine.run_query = lambda statement: rows if "TS_RANGE" in statement else []  # type: ignore[method-assign]
+    return ctx
+
+
+def cluster_with_canary(*last_build: str, **last_pod: Any) -> Observed:
+    """Return a cluster of three nodes with 3.1.0, in which the last one runs 3.2.1, or has tried to start with it."""
+    pods = [pod(0, image=WAS), pod(1, image=WAS), pod(2, image=NOW, revision="r2", **last_pod)]
+    return cluster_with_builds("V3.1.0", "V3.1.0", *last_build, of=spec(image=NOW), pods=pods)
+
+
+RUNNING = cluster_with_canary("V3.2.1")
+CRASHED = cluster_with_canary(ready=False, waiting=("CrashLoopBackOff", "back-off"), restarts=2)
+UNPULLED = cluster_with_canary(ready=False, waiting=("ImagePullBackOff", "back-off"))
+
+
+@pytest.mark.parametrize(
+    ("case", "seen", "image", "refuses"),
+    [
+        ("downgrade", cluster_with_builds(*SAME, of=spec(image=NOW)), WAS, ["version_path"]),
+        ("downgrade after a canary", RUNNING, WAS, ["version_path"]),
+        ("downgrade after the first pod crashed", CRASHED, WAS, ["series_readable"]),
+        ("downgrade after a failed image pull", UNPULLED, WAS, []),
+        (
+            "downgrade to a release with the same format",
+            cluster_with_builds(*("V3.2.2",) * 3, of=spec(image=NEW)),
+            NOW,
+            [],
+        ),
+        ("upgrade continued", RUNNING, NOW, []),
+        ("upgrade continued after a crash", CRASHED, NOW, []),
+    ],
+)
+def test_downgrade_is_refused_if_time_series_would_be_unreadable(
+    case: str, seen: Observed, image: str, refuses: list[str]
+) -> None:
+    for tables, names in ((["meters"], refuses), ([], [])):  # without time series, nothing prevents a downgrade
+        ctx = add_time_series_tables(
+            context_with_settings(seen, image=image, settings={"version": "20.1-3", PERIOD: "0s"}), *tables
+        )
+        found = refusing_gates(restart_gates.check_version_change_allowed(ctx))
+        assert [gate.name for gate in found if gate.name != "setting_lasts"] == names, case
+
+
+def test_refusal_of_a_downgrade_explains_the_reason_and_the_alternatives() -> None:
+    ctx = context_with_settings(cluster_with_builds(*SAME), image=WAS, settings={"version": "20.1-3"})
+    add_time_series_tables(ctx, "meters", "states", "a", "b", "c")
+    (found,) = refusing_gates(restart_gates.check_version_change_allowed(ctx))
+    causes = ("version update type: 11", "block version 2", "plant.meters, plant.states, plant.a and 2 more")
+    assert all(part in found.sentence for part in (*causes, "image to kwdb/kwdb:3.2.1", "restore a backup"))
+
+
+def test_downgrade_is_refused_if_it_is_unknown_whether_time_series_exist() -> None:
+    found = version_change_gates(
+        cluster_with_builds(*SAME), "kwdb/kwdb:3.2.0", past="broken", settings={"version": "20.1-3"}
+    )
+    assert "time series" in refusing_gates(found)[0].sentence
+
+
+@pytest.mark.parametrize(
+    ("asked", "words"),
+    [
+        ({}, ["from 3.1.0 to 3.2.1", "plant.meters"]),
+        ({"pause_after": 1}, ["queries on time series"]),
+        ({"on_failure": "rollback"}, ["on_failure=rollback"]),
+    ],
+)
+def test_upgrade_warns_if_time_series_will_prevent_a_downgrade(asked: dict[str, Any], words: list[str]) -> None:
+    def warnings(image: str, *tables: str) -> tuple[str, ...]:
+        seen = cluster_with_builds(*OLDER, of=spec(image=WAS))
+        return planning.plan_deployment(
+            add_time_series_tables(context_with_settings(seen, image=image, **asked), *tables), is_first=True
+        ).warnings
+
+    (found,) = warnings(NOW, "meters")
+    assert all(word in found for word in words)
+    assert warnings(NOW) == warnings("kwdb/kwdb:3.1.1", "meters") == ()
+
+
+@pytest.mark.parametrize(("value", "warned"), [("2", True), ("3", False), (None, False)])
+def test_upgrade_warns_of_a_setting_whose_value_gets_another_meaning(value: str | None, warned: bool) -> None:
+    ctx = context_with_settings(cluster_with_builds(*OLDER, of=spec(image=WAS)), image=NOW)
+    rows = [{"value": value}] if value else []
+    ctx.engine.run_query = lambda statement: rows if "ts.compress.stage" in statement else []  # type: ignore[method-assign]
+    text = "ts.compress.stage is 2. From 3.2 on 3 means the same: set it after the upgrade, also in settings."
+    assert planning.plan_deployment(ctx, is_first=True).warnings == ((text,) if warned else ())
+
+
+def test_warnings_about_an_upgrade_are_collected_once_and_only_before_an_upgrade(
+    monkeypatch: pytest.MonkeyPatch,
+) -> None:
+    world, calls = LivingWorld(stop_clocks(monkeypatch)), []
+    monkeypatch.setattr(planning.upgrade_warnings, "list_upgrade_warnings", lambda ctx: calls.append(ctx) or ())
+    go(world, asked={"restart_id": "7"}, check=True)
+    assert calls == []
+    go(world, asked={"image": NEW})
+    assert len(calls) == 1
