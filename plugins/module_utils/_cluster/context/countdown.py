@@ -14,9 +14,9 @@ REPORT_INTERVAL = 5.0  # minimum seconds between two progress lines about the sa
 class Countdown:
     """The number of items that some work has left, such as replicas to move.
 
-    C(earlier_state) is the result of C(state_for_journal) in an earlier call or run. From another run only the counts and the
-    seconds without progress are used, because its clock may differ. Without those seconds, a run that is restarted again and
-    again would never notice a stall.
+    C(earlier_state) is the result of C(state_for_journal) in an earlier call or run. From another run only the counts
+    and the seconds without progress are used, because its clock may differ. Without those seconds, a run that is
+    restarted again and again would never notice a stall.
     """
 
     def __init__(self, unit: str, run_id: str, earlier_state: t.Mapping[str, t.Any] | None = None) -> None:

@@ -205,7 +205,7 @@ def _build_permanent_failure_error(
     crash_cause = find_crash_cause("\n".join(evidence["log"]))[0]
     if NO_SPACE in crash_cause and verdict.pod in ctx.observed.expected_pods():
         advice = growth.explain_full_volume(ctx.spec, ctx.observed)
-        remedy = advice.replace(advice[0], advice[0].upper(), 1) + "."
+        remedy = advice[:1].upper() + advice[1:] + "."
     elif "permission denied" in crash_cause and not ctx.spec.container_security_context:
         remedy = (
             f"With this storage class only root can write into the volumes: set {user_option_name('run_as')} to "
@@ -227,26 +227,25 @@ def _build_permanent_failure_error(
 
 
 def _describe_remedy_for_reason(reason_code: str) -> str:
-    """Return what the user should do about the failure with this reason code."""
-    volumes = f"set {user_option_name('volumes')} to archive or wipe"
+    image, clear_volume = user_option_name("image"), f"set {user_option_name('volumes')} to archive or wipe"
     return {
-        "image_pull": f"Correct {user_option_name('image')}, the registry or {user_option_name('image_pull_secrets')}, and run "
-        "again. The other pods of a running cluster keep serving. To undo the change, set "
-        f"{user_option_name('image')} back to the old value.",
+        "image_pull": f"Correct {image}, the registry or {user_option_name('image_pull_secrets')}, and run again. The "
+        f"other pods of a running cluster keep serving. To undo the change, set {image} back to the old value.",
         "unschedulable": "Provide a Kubernetes node for the pod (volume, taints, resources), or set "
         f"{user_option_name('anti_affinity')} to preferred if there are too few, and run again.",
         "container_crash": "Correct the error that the last log line shows, and run again.",
-        "container_config": f"Correct the pod's configuration (env, {user_option_name('pod_overrides')}, secrets) and run again.",
+        "container_config": f"Correct the pod's configuration (env, {user_option_name('pod_overrides')}, secrets) and "
+        "run again.",
         "majority_lost": majority_loss_remedy(),
         "not_issued": "Correct the cause, or choose another issuer, and run again. The certificates are then requested "
         "again.",
-        "resize_failed": "The pod keeps running with the old size. Correct the cause (a quota, or the largest volume of "
-        "the storage driver) and run again.",
-        "store_returned": f"Nothing in it was touched. Move the directory away, or {volumes}, and run again.",
+        "resize_failed": "The pod keeps running with the old size. Correct the cause (a quota, or the largest volume "
+        "of the storage driver) and run again.",
+        "store_returned": f"Nothing in it was touched. Move the directory away, or {clear_volume}, and run again.",
         "store_retired": "Scale in to the old number of replicas, or keep the node (playbook decommission, "
         "kaiwudb_node_state=active).",
-        "volume_not_empty": f"Nothing in it was touched. Move the data away, choose another {user_option_name('local_path')}, or "
-        f"{volumes}.",
+        "volume_not_empty": "Nothing in it was touched. Move the data away, choose another "
+        f"{user_option_name('local_path')}, or {clear_volume}.",
     }.get(reason_code, "Correct the cause and run again.")
 
 

@@ -158,9 +158,9 @@ def check_pods_have_volumes(observed: Observed) -> Gate:
     ]
     if claims_without_volume and (observed.options_in_force or {}).get("storage") == "dynamic":
         explanation = (
-            f"Somebody deleted the PersistentVolume of claim {', '.join(claims_without_volume)}, and it cannot be created "
-            "again. Its pod still runs, but would not start again. Move its data away and give it another volume "
-            "(playbook decommission, then replace_node)."
+            f"Somebody deleted the PersistentVolume of claim {', '.join(claims_without_volume)}, and it cannot be "
+            "created again. Its pod still runs, but would not start again. Move its data away and give it another "
+            "volume (playbook decommission, then replace_node)."
         )
     else:
         explanation = (

@@ -31,8 +31,8 @@ def check_before_scale_in(
 ) -> list[Gate]:
     """Return the gates before one database node is decommissioned.
 
-    C(later_node_ids) are the ids of the nodes that the same run removes after this one. Whether enough nodes remain is judged
-    without all of them, so that no run begins which would have to stop half-way.
+    C(later_node_ids) are the ids of the nodes that the same run removes after this one. Whether enough nodes remain is
+    judged without all of them, so that no run begins which would have to stop half-way.
 
     An unfinished rollout prevents the removal of a live node, but not of a dead one, because the rollout may be waiting
     for that very node.
@@ -112,9 +112,8 @@ def _check_zone_constraints(observed: Observed, health: EngineHealth, leaving_id
         staying = [node for node in matching_nodes if node.id not in leaving_ids]
         needed_nodes = ranges.needed_replicas(rule.count, remaining_count) if rule.is_for_all_replicas else rule.count
         if len(staying) < min(needed_nodes, len(matching_nodes)):
-            unmet_constraints.append(
-                f"{rule.target} requires {needed_nodes} on {rule.zone_config_text}, but {len(staying)} such nodes would remain"
-            )
+            requirement = f"{rule.target} requires {needed_nodes} on {rule.zone_config_text}"
+            unmet_constraints.append(f"{requirement}, but {len(staying)} such nodes would remain")
     remedy = "Change the constraint first (… CONFIGURE ZONE = 'constraints: …'), or keep the node."
     return build_affected_items_gate("zone_constraints", unmet_constraints, f"{'; '.join(unmet_constraints)}. {remedy}")
 

@@ -194,8 +194,8 @@ def _plan_statefulset_creation(
 def _plan_initialization(spec: Spec, observed: Observed, interrupted_id: str) -> list[Step]:
     """Return the step that initialises the cluster, or that records an earlier initialisation in the journal.
 
-    If neither is needed, return a step that waits for the pods of a new StatefulSet. C(interrupted_id) is the id of the step in
-    which an earlier run was interrupted.
+    If neither is needed, return a step that waits for the pods of a new StatefulSet. C(interrupted_id) is the id of the
+    step in which an earlier run was interrupted.
     """
     if (not observed.initialized and not spec.single_node) or interrupted_id == "initialize":
         return [Step("initialize", f"once, at {observed.names.pod_name(0)}", "initialize")]
@@ -264,7 +264,8 @@ def _postpone_steps_if_paused(
 ) -> tuple[list[Step], list[Step]]:
     """Return the steps that this run may do if the cluster is paused, and those that wait for the end of the pause.
 
-    Also add the step that begins or ends the pause. Raise Refusal (reason C(paused)) if the user asked for a step that has to wait.
+    Also add the step that begins or ends the pause. Raise Refusal (reason C(paused)) if the user asked for a step that
+    has to wait.
     """
     desired = spec.paused if "paused" in spec.requested else None
     key = f"StatefulSet/{spec.name} paused"

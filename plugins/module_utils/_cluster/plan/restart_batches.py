@@ -2,8 +2,8 @@
 # SPDX-License-Identifier: Apache-2.0
 """Chooses the pods that can restart at the same time: pods of one zone, without which every range keeps a live majority. Pure. PRIVATE.
 
-The database spreads the replicas of a range over the zones, so usually all pods of a zone can restart together. This is not
-assumed: the lists of replicas decide.
+The database spreads the replicas of a range over the zones, so usually all pods of a zone can restart together. This is
+not assumed: the lists of replicas decide.
 """
 
 from __future__ import annotations

@@ -40,8 +40,8 @@ _TIME = re.compile(r"\d{4}-\d\d-\d\dT\d\d:\d\d:\d\dZ")
 def changed_template_options(spec: Spec, observed: Observed) -> list[str]:
     """Return the requested options, except C(image), that change the pod template and differ from those in force.
 
-    This compares options, not templates. So no pod restarts because a new release of the collection renders the template
-    differently.
+    This compares options, not templates. So no pod restarts because a new release of the collection renders the
+    template differently.
     """
     current_options, requested_options = observed.stored_options, spec.options_to_record()
     return [
@@ -58,8 +58,8 @@ def changed_template_options(spec: Spec, observed: Observed) -> list[str]:
 def restart_id_to_continue(requested_options: t.Mapping[str, t.Any], observed: Observed) -> str:
     """Return the C(restart_id) of an interrupted restart that this run continues; "" if there is none.
 
-    Playbook restart uses the current time as C(restart_id). After an interruption, it must continue with the former one instead of
-    restarting all pods again.
+    Playbook restart uses the current time as C(restart_id). After an interruption, it must continue with the former one
+    instead of restarting all pods again.
     """
     journal, former_id = observed.journal, str(observed.stored_options.get("restart_id") or "")
     are_times = all(map(_TIME.fullmatch, (former_id, str(requested_options.get("restart_id")))))

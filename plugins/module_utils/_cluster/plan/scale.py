@@ -25,8 +25,8 @@ if t.TYPE_CHECKING:
 def refuse_fewer_replicas_than_pods_or_volumes(spec: Spec, observed: Observed) -> None:
     """Raise Refusal if a new StatefulSet would have fewer replicas than there are running pods or kept volumes.
 
-    The StatefulSet controller would delete the surplus pods. Nodes whose volumes no pod uses would count as dead. In both cases,
-    replicas of the data would be missing.
+    The StatefulSet controller would delete the surplus pods. Nodes whose volumes no pod uses would count as dead. In
+    both cases, replicas of the data would be missing.
     """
     needed_replicas = max(volumes.ordinals_of(observed.pods), default=-1) + 1
     if needed_replicas > spec.replicas:
@@ -121,8 +121,8 @@ def plan_scale_in(spec: Spec, observed: Observed, changes: Changes) -> list[Step
 def refuse_or_warn_of_unconfirmed_scale_in(spec: Spec, observed: Observed, steps: t.Sequence[Step]) -> tuple[str, ...]:
     """Check that the user has confirmed how many nodes leave, because a mistyped number must not shrink a cluster.
 
-    Raise Refusal if the confirmation is wrong. If it is missing, return a warning, or raise Refusal with option C(strict). From 2.0.0
-    on, it must never be missing. Nodes that are already leaving need no confirmation.
+    Raise Refusal if the confirmation is wrong. If it is missing, return a warning, or raise Refusal with option
+    C(strict). From 2.0.0 on, it must never be missing. Nodes that are already leaving need no confirmation.
     """
     leaving = {step.pod for step in steps if step.kind_properties.removes_node}
     pods = [pod for pod in observed.expected_pods() if pod in leaving and pod not in observed.journal.leaving_pods]
@@ -146,8 +146,8 @@ def refuse_or_warn_of_unconfirmed_scale_in(spec: Spec, observed: Observed, steps
 def plan_scale_out(spec: Spec, observed: Observed, changes: Changes) -> list[Step]:
     """Return the steps that add nodes, one after the other, because only one node can join at a time.
 
-    Pods whose claims still have data were removed by somebody else, for example with C(kubectl scale). They come back together,
-    because they may have no quorum without each other.
+    Pods whose claims still have data were removed by somebody else, for example with C(kubectl scale). They come back
+    together, because they may have no quorum without each other.
     """
     new_ordinals = ordinals_to_add(spec, observed)
     returning_ordinals = [

@@ -2,9 +2,9 @@
 # SPDX-License-Identifier: Apache-2.0
 """Handles clusters that keep only one copy of all data (C(start-single-replica)). Pure. PRIVATE to the collection.
 
-With KWDB 3.2.1, inserts fail and queries hang while any node is down, and nothing answers while the first node is down. A
-rolling restart would be one outage after the other, so all pods restart together. No node can leave, because the database does
-not move its data to other nodes.
+With KWDB 3.2.1, inserts fail and queries hang while any node is down, and nothing answers while the first node is down.
+A rolling restart would be one outage after the other, so all pods restart together. No node can leave, because the
+database does not move its data to other nodes.
 """
 
 from __future__ import annotations

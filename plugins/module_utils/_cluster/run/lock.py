@@ -58,8 +58,8 @@ def is_operation_uninterrupted(client: Client, names: Names, lease: Object | Non
 class Lock:
     """The lock of one run on one cluster.
 
-    Another run's lock is taken over if its renew time does not change for C(LEASE_SECONDS) seconds. That is observed, and
-    not calculated from this machine's clock, which may be wrong by minutes.
+    Another run's lock is taken over if its renew time does not change for C(LEASE_SECONDS) seconds. That is observed,
+    and not calculated from this machine's clock, which may be wrong by minutes.
 
     C(holder) has the form C(who/run id). When the same run comes back with its next call, it still holds the lock.
     C(is_already_held) says whether an earlier call has kept the lock for this one. C(describe_progress) returns what
@@ -87,8 +87,8 @@ class Lock:
     def take(self, describe_operation: t.Callable[[], str], show_message: t.Callable[[str], None]) -> None:
         """Take the lock, or raise TaskError (locked), which names the run that holds it.
 
-        C(describe_operation) returns what that run is doing, for the error message. The lock of a dead run is taken over, and
-        C(show_message) reports it.
+        C(describe_operation) returns what that run is doing, for the error message. The lock of a dead run is taken
+        over, and C(show_message) reports it.
         """
         self._describe_operation = describe_operation
         lease = self._read_lease() or self._create_lease()

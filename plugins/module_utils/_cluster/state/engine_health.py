@@ -86,8 +86,8 @@ class EngineHealth:
     ) -> Replication:
         """Return which ranges are unavailable or lack replicas. In a cluster with a single copy, none lacks replicas.
 
-        C(assumed_live) is the id of a dead node that counts as live here, and C(assumed_dead) the id of a live node that counts as
-        dead.
+        C(assumed_live) is the id of a dead node that counts as live here, and C(assumed_dead) the id of a live node
+        that counts as dead.
         """
         members = observed.member_nodes()
         live_ids = {node.id for node in members if node.is_up or node.id == assumed_live} - {assumed_dead}

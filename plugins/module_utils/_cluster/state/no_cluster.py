@@ -66,7 +66,8 @@ def _describe_other_clusters(client: Client, namespace: str) -> str:
     for place, scope in (("there", None), (f"in namespace {namespace}", namespace)):
         clusters = _list_clusters(client, scope)
         if clusters is not None:
-            return f"Clusters {place}: {_format_shortened_list([f'{name} in {where}' for name, where in clusters]) or 'none'}."
+            names = _format_shortened_list([f"{name} in {where}" for name, where in clusters])
+            return f"Clusters {place}: {names or 'none'}."
     return ""
 
 
@@ -86,8 +87,8 @@ def warn_of_same_name_in_other_namespace(client: Client, names: Names) -> tuple[
     if not namespaces:
         return ()
     return (
-        f"there is already a cluster {names.name} in namespace {_format_shortened_list(namespaces)}. This run creates another "
-        f"one, in the new namespace {names.namespace}. If you meant the existing one, correct the namespace.",
+        f"there is already a cluster {names.name} in namespace {_format_shortened_list(namespaces)}. This run creates "
+        f"another one, in the new namespace {names.namespace}. If you meant the existing one, correct the namespace.",
     )
 
 

@@ -67,8 +67,8 @@ def _describe_unbound_claim(observed: Observed, pod: str) -> str:
 def describe_pod_trouble(observed: Observed, pod: str, other_findings: str = "") -> str:
     """Return why a pod does not start, and how often it was restarted; "" if nothing is known.
 
-    Problems of its Kubernetes node are left out, because C(describe_kube_node_problem) returns them. C(other_findings) is
-    appended: a text from the pod's log or from the StatefulSet's events.
+    Problems of its Kubernetes node are left out, because C(describe_kube_node_problem) returns them. C(other_findings)
+    is appended: a text from the pod's log or from the StatefulSet's events.
     """
     live_pod, claim = observed.pods.get(pod), _describe_unbound_claim(observed, pod)
     if observed.stopped_since and not claim:

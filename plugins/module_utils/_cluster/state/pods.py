@@ -120,8 +120,8 @@ def claim_names_of(pod: Object) -> list[str]:
 def find_start_failure(pod: Object, container_name: str = "") -> Verdict | None:
     """Return a verdict that says why the database container cannot start; None if waiting may help.
 
-    C(container_name) is the name of another container to judge. An init container may prevent its start, but the pod's other
-    containers cannot.
+    C(container_name) is the name of another container to judge. An init container may prevent its start, but the pod's
+    other containers cannot.
     """
     name = pod["metadata"]["name"]
     scheduled = find_condition(pod, "PodScheduled")

@@ -44,9 +44,9 @@ class Replication:
 def needed_replicas(desired_replicas: int, node_count: int) -> int:
     """Return how many replicas of a range the database keeps in a cluster with this number of nodes.
 
-    C(desired_replicas) is the number in the range's zone, and C(node_count) the number of nodes that are not leaving. With
-    fewer nodes than C(desired_replicas), the allocator keeps one replica on each, but an odd number, and at least 3 if
-    C(desired_replicas) allows (GetNeededReplicas, kvserver/allocator.go). A zone with one replica keeps one.
+    C(desired_replicas) is the number in the range's zone, and C(node_count) the number of nodes that are not leaving.
+    With fewer nodes than C(desired_replicas), the allocator keeps one replica on each, but an odd number, and at least
+    3 if C(desired_replicas) allows (GetNeededReplicas, kvserver/allocator.go). A zone with one replica keeps one.
     """
     if desired_replicas <= 1:
         return 1
@@ -60,7 +60,8 @@ def find_ranges_lacking_replicas(
 ) -> Replication:
     """Return which ranges are unavailable, and which lack replicas.
 
-    C(live_node_ids) are the ids of the live nodes. C(node_count) is the number of nodes that are neither leaving nor gone.
+    C(live_node_ids) are the ids of the live nodes. C(node_count) is the number of nodes that are neither leaving nor
+    gone.
     """
     ranges = tuple(ranges)
     alive = {item.id: len(item.replicas.intersection(live_node_ids)) for item in ranges}

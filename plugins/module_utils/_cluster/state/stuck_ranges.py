@@ -77,8 +77,8 @@ class StuckRanges:
             "unsplit": f"the database does not split it while {self.setting} is {self.value}",
             "dead_kept": f"the database leaves time series on a dead node, because {self.setting} is {self.value}",
             "disks_full": "the disks of all other nodes are full",
-            "one_copy": f"the nodes were started with {START_SINGLE_REPLICA}, which keeps one copy of everything. Only a "
-            "new cluster, into which you restore a backup, has more",
+            "one_copy": f"the nodes were started with {START_SINGLE_REPLICA}, which keeps one copy of everything. "
+            "Only a new cluster, into which you restore a backup, has more",
         }[self.cause]
         ids = ", ".join(str(item.id) for item in self.ranges[:5]) + (" …" if self.ranges[5:] else "")
         tables = ", ".join(self.tables[:5]) + (f" and {len(self.tables) - 5} more" if self.tables[5:] else "")

@@ -36,8 +36,8 @@ def has_partition_replica_counts(zones: t.Iterable[Row]) -> bool:
 def build_desired_replicas_lookup(zones: t.Iterable[Row], partitions: t.Iterable[Row] = ()) -> t.Callable[[Row], int]:
     """Return a function that returns how many replicas a range should have.
 
-    A zone configuration without a number inherits it from the next wider one: partition, index, table, database, default.
-    C(partitions) are the rows of C(kwdb_internal.partitions).
+    A zone configuration without a number inherits it from the next wider one: partition, index, table, database,
+    default. C(partitions) are the rows of C(kwdb_internal.partitions).
     """
     zone_counts: dict[tuple[str, ...], int] = {}
     partition_counts: dict[tuple[str, ...], dict[str, int]] = {}  # by database and table

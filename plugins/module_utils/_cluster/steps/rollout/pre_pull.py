@@ -41,7 +41,8 @@ def pre_pull_image(ctx: Context, step: PullImageStep) -> None:
         pod, node = pod_and_node_by_helper.get(str(error.facts.get("node")), ("", "?"))
         cause = f"Kubernetes node {node} cannot run {ctx.spec.image}, but {pod or 'a pod'} needs it there: {error.why}"
         facts = {**error.facts, "node": pod or error.facts.get("node")}
-        raise TaskError(cause, error.reason, f"{error.remedy} No pod was restarted.".lstrip(), **facts) from error
+        error.add_remedy("No pod was restarted.")
+        raise TaskError(cause, error.reason, error.remedy, **facts) from error
     nodes, build = sorted(set(step.kube_node_by_pod.values())), ", ".join(sorted(filter(None, set(builds))))
     ctx.write_journal(replace(ctx.observed.journal, pulled={"image": ctx.spec.image, "nodes": nodes, "build": build}))
     ctx.report_progress(f"{ctx.spec.image} runs on {', '.join(nodes)}" + (f" as {build}" if build else ""))

@@ -2,7 +2,8 @@
 # SPDX-License-Identifier: Apache-2.0
 """The rolling restart: pods get a new image or new options, from the highest ordinal down. PRIVATE to the collection.
 
-They restart one by one, or with the option C(restart_together) several pods of a zone at a time (C(plan/restart_batches.py)).
+They restart one by one, or with the option C(restart_together) several pods of a zone at a time
+(C(plan/restart_batches.py)).
 
 Before an upgrade begins, the new image has run on every Kubernetes node that needs it. The database keeps its cluster
 version until somebody finalises the upgrade, so the upgrade can be undone until then.
@@ -159,8 +160,8 @@ def _timeout_for_down_pod(ctx: Context, pod: str) -> float:
 def _record_pods_down_before_restart(ctx: Context, restarting_pod: str) -> list[str]:
     """Find the pods that were down before this operation restarted them. Note them in the journal, and return them.
 
-    C(restarting_pod) is the pod to restart now. Once it runs on the new template, pods on that template are no longer added to
-    the list: the restart itself may have stopped them.
+    C(restarting_pod) is the pod to restart now. Once it runs on the new template, pods on that template are no longer
+    added to the list: the restart itself may have stopped them.
     """
     journal = ctx.observed.journal
     noted = journal.operation.down
