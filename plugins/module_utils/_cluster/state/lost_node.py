@@ -23,7 +23,7 @@ if t.TYPE_CHECKING:
 
 # Annotation of a claim: the Kubernetes node that the scheduler chose for its volume.
 SELECTED_NODE = "volume.kubernetes.io/selected-node"
-OUT_OF_SERVICE = "node.kubernetes.io/out-of-service"  # taint of a Kubernetes node that is shut down for
+OUT_OF_SERVICE = "node.kubernetes.io/out-of-service"  # taint of a Kubernetes node that is shut down for good
 # Kinds of loss that the user must confirm before the pod is given up, because its data may come back.
 _NEEDS_CONFIRMATION = ("node_silent", "unknown", "cordoned", "kept_off", "unstarted")
 # Kinds of loss in which no kubelet answers, so that none can end the pod.

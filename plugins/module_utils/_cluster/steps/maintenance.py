@@ -168,10 +168,8 @@ def wait_until_ranges_available(ctx: Context, step: MaintenanceStep) -> None:
         engine_health = ctx.health()
         if engine_health is None or ctx.observed.nodes is None:
             return verdict.Verdict(False, ctx.observed.engine_silence or "SQL does not answer", kind="silence")
-        unavailable = engine_health.replication(ctx.observed).unavailable
-        return (
-            verdict.Verdict(False, f"{len(unavailable)} ranges have no live majority") if unavailable else verdict.DONE
-        )
+        count = len(engine_health.replication(ctx.observed).unavailable)
+        return verdict.Verdict(False, f"{count} ranges have no live majority") if count else verdict.DONE
 
     wait_until_done(ctx, check_ranges_available, step.id)
 

@@ -131,13 +131,9 @@ def delete_pods_and_wait(ctx: Context, step: Step) -> None:
         _delete_cluster_objects_of_kind(ctx, "PersistentVolumeClaim")
 
     def check_pods_gone() -> Verdict:
-        remaining_pods = ctx.refresh_pods()
-        if not remaining_pods:
-            return DONE
-        return Verdict(
-            False,
-            describe_overdue_pod(remaining_pods.values(), time.time()) or f"{len(remaining_pods)} pods are stopping",
-        )
+        pods = ctx.refresh_pods()
+        why = describe_overdue_pod(pods.values(), time.time()) or f"{len(pods)} pods are stopping"
+        return Verdict(False, why) if pods else DONE
 
     wait_until_done(ctx, check_pods_gone, step.id, poll_seconds=5.0)
     ctx.report_progress("pods deleted")

@@ -49,17 +49,15 @@ def gates_before_volume_release(ctx: Context, step: ReplaceStep) -> list[Gate]:
     return gates_before_replacement(ctx, step, node_ids)
 
 
-def gates_before_replacement(
-    ctx: Context, step: ReplaceStep, must_be_dead: tuple[int, ...] | None = None
-) -> list[Gate]:
+def gates_before_replacement(ctx: Context, step: ReplaceStep, dead_ids: tuple[int, ...] | None = None) -> list[Gate]:
     """Return the gates before the lost node is decommissioned. Fewer gates apply once its claim is being deleted.
 
-    C(must_be_dead) has node ids; by default those that the pod had before its replacement began.
+    C(dead_ids) are the nodes that must be dead; by default those that the pod had before its replacement began.
     """
     lost = step.lost_node
     has_begun = lost_node.has_begun_storage_deletion(ctx.observed, lost)
     is_released = has_begun and lost_node.is_old_storage_deleted(ctx.observed, lost)
-    lost = lost if must_be_dead is None else replace(lost, before=must_be_dead)
+    lost = lost if dead_ids is None else replace(lost, before=dead_ids)
     gates = check_before_replacement(ctx.observed, ctx.health(), lost, step.loss)
     if is_released:
         return [gate for gate in gates if gate.name == "node_dead"]
@@ -139,12 +137,10 @@ def _retain_provisioned_volume_by_policy(ctx: Context, step: ReplaceStep) -> Non
 
     Without the right to do so, C(archive) fails, and C(retain) continues and loses the volume.
     """
-    policy = ctx.spec.volumes
-    if policy == "archive":
-        claims.retain_provisioned_volume(ctx, step.ordinal)
-    elif policy == "retain" and (
-        kept := fallback_if_forbidden(lambda: claims.retain_provisioned_volume(ctx, step.ordinal), "")
-    ):
+    retain = partial(claims.retain_provisioned_volume, ctx, step.ordinal)
+    if ctx.spec.volumes == "archive":
+        retain()
+    elif ctx.spec.volumes == "retain" and (kept := fallback_if_forbidden(retain, "")):
         ctx.report_progress(f"volume {kept} with the old data of {step.pod} is kept")
 
 
@@ -193,9 +189,8 @@ def _delete_pod_and_explain_wait(ctx: Context, step: ReplaceStep, pod: Object, c
     else:
         return Verdict(False, f"{claim_verdict.why}; pod {name} is stopping", pod=name)
     remedy = f"If {node_name} will never run it again, set {user_option_name('lost')}=true"
-    return Verdict(
-        False, f"pod {name} on {node_name} cannot be deleted: {cause}. {remedy}", "pod_stays", patience, name
-    )
+    why = f"pod {name} on {node_name} cannot be deleted: {cause}. {remedy}"
+    return Verdict(False, why, "pod_stays", patience, name)
 
 
 def _archive_or_erase_directory(ctx: Context, step: ReplaceStep, volume: Object) -> str:

@@ -90,21 +90,16 @@ def plan_volumes(spec: Spec, observed: Observed, kube_nodes: t.Sequence[Object] 
         steps.append(build_volume_step(spec, ordinal, choice, kube_nodes, previous_volume, operation))
         volume_name = observed.names.volume_name(ordinal)
         changes[f"PersistentVolume/{volume_name}"] = (None, f"{spec.storage_size} on {choice.node}")
-    # No helper pod can check a directory on a Kubernetes node that is not ready. The other volumes do not wait for that.
+    # No helper pod can check a directory on a Kubernetes node that is not ready.
     ready_nodes = {node["metadata"]["name"] for node in kube_nodes or () if is_kube_node_ready(node)}
-    return steps + [
-        plan_volume_reuse(
-            spec,
-            observed,
-            ordinal,
-            volume,
-            can_check_directory=kube_nodes is None or kube_node_of(volume) in ready_nodes,
-        )
-        for ordinal in ordinals
-        if (volume := usable_volumes.get(ordinal)) is not None
-        and (volume["spec"].get("claimRef", {}).get("uid") or _is_volume_too_small(spec, volume))
-        and find_reusable_claim(observed, ordinal) is None
-    ]
+    for ordinal in ordinals:
+        volume = usable_volumes.get(ordinal)
+        if volume is None or find_reusable_claim(observed, ordinal):
+            continue
+        if volume["spec"].get("claimRef", {}).get("uid") or _is_volume_too_small(spec, volume):
+            can_check = kube_nodes is None or kube_node_of(volume) in ready_nodes
+            steps.append(plan_volume_reuse(spec, observed, ordinal, volume, can_check_directory=can_check))
+    return steps
 
 
 def plan_volume_reuse(

@@ -64,7 +64,7 @@ def plan_old_data_removal(
 
 
 def decommissioned_owners_by_ordinal(spec: Spec, observed: Observed) -> dict[int, NodeRow]:
-    """Return, for each pod to be added whose volume has the data of a decommissioned node, the row of that node."""
+    """Return the decommissioned nodes whose data is on the volumes of pods that are to be added, by ordinal."""
     rows = {ordinal: find_decommissioned_owner(spec, observed, ordinal) for ordinal in ordinals_to_add(spec, observed)}
     return {ordinal: row for ordinal, row in rows.items() if row is not None}
 
@@ -140,14 +140,10 @@ def refuse_pods_with_decommissioned_data(spec: Spec, observed: Observed, exempt_
     """
     returned_nodes: dict[int, tuple[Object, NodeRow]] = {}
     for ordinal, pod in enumerate(observed.expected_pods()):
-        store, row = (
-            find_local_volume_or_claim(spec, observed, ordinal),
-            find_decommissioned_owner(spec, observed, ordinal),
-        )
-        is_exempt = (
-            ordinal in exempt_ordinals or pod in observed.journal.leaving_pods or pod in observed.journal.replacing
-        )
-        if store is not None and is_retired(store) and row is not None and not is_exempt:
+        if ordinal in exempt_ordinals or pod in observed.journal.leaving_pods or pod in observed.journal.replacing:
+            continue
+        store = find_local_volume_or_claim(spec, observed, ordinal)
+        if store and is_retired(store) and (row := find_decommissioned_owner(spec, observed, ordinal)):
             returned_nodes[ordinal] = store, row
     if not returned_nodes or min(returned_nodes) >= spec.replicas:
         return

@@ -66,7 +66,7 @@ def _is_expansion_unfinished(claim: Object | None, desired_size: str) -> bool:
 
 def plan_larger_claims(spec: Spec, observed: Observed, can_expand_volumes: bool, changes: Changes) -> list[Step]:
     """Return the steps that enlarge the existing claims. C(can_expand_volumes) is a property of their storage class."""
-    steps, sizes_to_expand, unfinished, local = [], [], 0, spec.storage == "local"
+    steps, small_sizes, unfinished, local = [], [], 0, spec.storage == "local"
     is_requested = "storage_size" in spec.requested
     for ordinal in reversed(range(min(observed.replicas, spec.replicas))):
         pod, claim = observed.names.pod_name(ordinal), observed.claim(ordinal)
@@ -78,7 +78,7 @@ def plan_larger_claims(spec: Spec, observed: Observed, can_expand_volumes: bool,
             continue  # step reclaim already replaces this claim
         changes[f"PersistentVolumeClaim/{claim['metadata']['name']} storage"] = (former_size, spec.storage_size)
         if can_expand_volumes and not local:
-            sizes_to_expand.append(former_size)
+            small_sizes.append(former_size)
             continue
         kind, summary = "renew", "an empty volume: the node leaves first and joins again"
         if local:
@@ -86,13 +86,11 @@ def plan_larger_claims(spec: Spec, observed: Observed, can_expand_volumes: bool,
         title = f"{former_size} → {spec.storage_size}, with {summary}"
         steps.append(Step(f"{kind}/{pod}", title, "reconfigure", is_requested, pod, local=local))
     # One step for all claims: they grow at the same time, and the plan stays the same when some of them are ready.
-    if sizes_to_expand or unfinished:
-        former_sizes = ", ".join(sorted(set(sizes_to_expand), key=quantities.parse_quantity))
-        growth = f"{former_sizes} → {spec.storage_size}, " if sizes_to_expand else ""
-        title = f"{growth}{len(sizes_to_expand) + unfinished} claims, expanded by their storage class"
-        steps.append(
-            Step(f"expand/{spec.name}", title, "reconfigure", requested=is_requested and bool(sizes_to_expand))
-        )
+    if small_sizes or unfinished:
+        former_sizes = ", ".join(sorted(set(small_sizes), key=quantities.parse_quantity))
+        growth = f"{former_sizes} → {spec.storage_size}, " if small_sizes else ""
+        title = f"{growth}{len(small_sizes) + unfinished} claims, expanded by their storage class"
+        steps.append(Step(f"expand/{spec.name}", title, "reconfigure", requested=is_requested and bool(small_sizes)))
     return steps
 
 
@@ -109,14 +107,9 @@ def build_recreated_statefulset(existing: Object, size: str, options_annotation:
     """
     spec = copy.deepcopy(dict(existing["spec"]))
     claim = spec["volumeClaimTemplates"][0]
-    claim_metadata = {
-        key: claim["metadata"][key] for key in ("name", "labels", "annotations") if key in claim["metadata"]
-    }
+    metadata = {key: value for key, value in claim["metadata"].items() if key in ("name", "labels", "annotations")}
     claim["spec"]["resources"]["requests"]["storage"] = size
-    spec["volumeClaimTemplates"] = [
-        {"metadata": claim_metadata, "spec": claim["spec"]},
-        *spec["volumeClaimTemplates"][1:],
-    ]
+    spec["volumeClaimTemplates"][0] = {"metadata": metadata, "spec": claim["spec"]}
     spec["template"].get("metadata", {}).pop("creationTimestamp", None)  # always null
     spec["updateStrategy"] = {"type": "RollingUpdate", "rollingUpdate": {"partition": spec["replicas"]}}
     metadata = {key: existing["metadata"][key] for key in ("name", "namespace")}

@@ -93,9 +93,8 @@ def give_volume_to_new_claim(ctx: Context, step: Step) -> None:
         record_store_identities(ctx)
     lost_stores = describe_lost_stores(ctx.observed)
     state = "serves again with its data" if ctx.observed.initialized else "starts again"
-    ctx.report_progress(
-        f"{pod} {'serves again' if pod in lost_stores else state}   volume {volume} is bound to its new claim"
-    )
+    state = "serves again" if pod in lost_stores else state
+    ctx.report_progress(f"{pod} {state}   volume {volume} is bound to its new claim")
     if pod in lost_stores:
         ctx.report_progress(lost_stores[pod])
 

@@ -80,7 +80,8 @@ def _search_for_store(ctx: Context, step: Step, claim: Object, nodes: t.Sequence
             if not others:
                 return DataDirectory(step.ordinal, node_name, path)
             # With a wrong path, the pod could not start again.
-            cause = f"that of {ctx.names.pod_name(min(others))} is in {others[min(others)]}"
+            other_pod, other_path = ctx.names.pod_name(min(others)), others[min(others)]
+            cause = f"that is uncertain, because the data of {other_pod} is in {other_path}"
         cause += f", and {user_option_name('local_pv_prepare')} allows no pod to search for it"
         raise _build_missing_store_error(step, path, cause)
     if not node_name and nodes is None:
@@ -93,19 +94,16 @@ def _search_for_store(ctx: Context, step: Step, claim: Object, nodes: t.Sequence
     def is_own_store(directory: DataDirectory, content: str) -> bool:
         identity = store_identity.parse_identity(content)
         is_expected = recorded.is_same_store(identity) if recorded and identity else directory.path == path
-        return (
-            content not in ("", MISSING, EMPTY) and is_expected and not find_reuse_obstacle(ctx, content, recorded)[0]
-        )
+        has_data = content not in ("", MISSING, EMPTY)
+        return has_data and is_expected and not find_reuse_obstacle(ctx, content, recorded)[0]
 
     searched = [DataDirectory(step.ordinal, name, each) for each in paths for name in names]
-    stores = [
-        directory
-        for directory, content in read_directory_contents(ctx, searched, step.id).items()
-        if is_own_store(directory, content)
-    ]
+    contents = read_directory_contents(ctx, searched, step.id)
+    stores = [directory for directory, content in contents.items() if is_own_store(directory, content)]
     if len(stores) != 1:
-        found_on = ", ".join(directory.node for directory in stores) or "none"
-        cause = f"found on {found_on} of {', '.join(names) or 'no Kubernetes node'}"
+        cause = f"it was not found on {', '.join(names) or 'any Kubernetes node'}"
+        if stores:
+            cause = f"it was found more than once, on {', '.join(store.node for store in stores)}"
         raise _build_missing_store_error(step, " or ".join(dict.fromkeys(paths)), cause)
     return stores[0]
 

@@ -83,10 +83,8 @@ def reuse_kept_volumes(ctx: Context, steps: t.Sequence[ReuseVolumeStep]) -> None
     volumes = {step.ordinal: ctx.observed.volumes[ctx.names.volume_name(step.ordinal)] for step in steps}
     # First wait for claims that are being deleted. Their pods may still write, and a volume that is made available too
     # early would bind to its old claim again.
-    deleted_claims = [
-        name for name in map(ctx.names.claim_name, volumes) if is_being_deleted(ctx.observed.claims.get(name))
-    ]
-    wait_until_deleted(ctx, "PersistentVolumeClaim", deleted_claims, steps[0].id)
+    deleted = [name for name in map(ctx.names.claim_name, volumes) if is_being_deleted(ctx.observed.claims.get(name))]
+    wait_until_deleted(ctx, "PersistentVolumeClaim", deleted, steps[0].id)
     if ctx.spec.local_pv_prepare == "pod":
         checked = {}
         for step in steps:
@@ -108,12 +106,5 @@ def _refuse_unusable_stores(ctx: Context, volumes: t.Mapping[DataDirectory, Obje
         reason, problem = find_reuse_obstacle(ctx, content, recorded)
         if reason:
             cause = f"directory {directory.path} on {directory.node} {problem}"
-            pod = ctx.names.pod_name(directory.ordinal)
-            raise Refusal(
-                cause,
-                reason,
-                _describe_remedy_for_unusable_store(reason),
-                untouched=UNTOUCHED,
-                node=pod,
-                resumable=False,
-            )
+            pod, remedy = ctx.names.pod_name(directory.ordinal), _describe_remedy_for_unusable_store(reason)
+            raise Refusal(cause, reason, remedy, untouched=UNTOUCHED, node=pod, resumable=False)

@@ -102,7 +102,7 @@ def test_node_replacement_is_refused_if_only_the_persistent_volume_object_was_de
 
 def test_deleted_volume_is_not_recreated_over_data_of_another_cluster(world: World) -> None:
     world.beside["w2:" + STORE] = StoreIdentity("0d8b0000-0000-0000-0000-000000000000", 2).to_json()
-    with refused("store_missing", f"{STORE}: found on none of w2"):
+    with refused("store_missing", f"{STORE}: .*not found on w2"):
         go(world)
     assert not world.has("PersistentVolume/db.kw-1")
 
@@ -112,7 +112,7 @@ def test_deleted_volume_is_not_recreated_if_its_store_is_found_on_two_nodes(worl
     world.delete("Pod", "kw-1", "db")
     for place in ("w2:" + STORE, "w4:" + STORE):
         world.stores[place], world.beside[place] = 2, StoreIdentity(ID, 2).to_json()
-    with refused("store_missing", f"{STORE}: found on w2, w4 of"):
+    with refused("store_missing", f"{STORE}: .* on w2, w4"):
         go(world)
     assert not world.has("PersistentVolume/db.kw-1")
 
@@ -152,7 +152,7 @@ def test_search_for_a_lost_store_tries_at_most_three_guessed_directories(clock: 
         spec["local"]["path"] = f"/mnt/{'abcdefg'[ordinal]}{ordinal * ordinal}"
         world.stores[f"w{ordinal + 1}:" + spec["local"]["path"]] = number
     world.volume_goes(1)
-    with refused("store_missing", "on none of w2"):
+    with refused("store_missing", "not found on w2"):
         go(world)
     assert len(created_helper_pods(world)) == 4
 
