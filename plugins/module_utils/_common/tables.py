@@ -31,10 +31,9 @@ def format_table(
     cells = [["" if cell is None else " ".join(str(cell).split()) for cell in row] for row in rows]
     cells = [[*(shorten_text(cell, max_width) for cell in row[:-1]), row[-1]] for row in cells]
     shown = [index for index in range(len(cells[0])) if any(row[index] for row in cells)]
-    lines = [[row[index] for index in shown] for row in ([header] if header else []) + cells]
-    widths = [max(map(display_width, column)) for column in zip(*lines, strict=True)]
-    layout = [(size, index in right_aligned) for size, index in zip(widths, shown, strict=True)]
-    padded_rows = ([pad_text(cell, *column) for cell, column in zip(row, layout, strict=True)] for row in lines)
+    lines: t.Sequence[t.Sequence[str]] = [header, *cells] if header else cells
+    widths = {index: max(display_width(row[index]) for row in lines) for index in shown}
+    padded_rows = ([pad_text(row[index], widths[index], index in right_aligned) for index in shown] for row in lines)
     return ["  ".join(row).rstrip() for row in padded_rows]
 
 

@@ -247,11 +247,11 @@ class Engine:
         A command that is not C(repeatable) goes to the next pod only if it has certainly not run.
         """
         deadline = time.monotonic() + max(self.total_timeout, self._adaptive_timeout.seconds)
-        command = " ".join(word for word in arguments[:2] if not word.startswith("-") and not word.isdigit())
+        command = " ".join(word for word in arguments[:2] if not word.startswith("-"))
         last_error: EngineError | None = None
         pods_to_try = self._list_pods_to_try(pods)
-        for attempt, pod in enumerate(pods_to_try * (2 if repeatable else 1)):
-            # Try all pods a second time only if the last failure was a lost connection.
+        for attempt, pod in enumerate(pods_to_try * 2):
+            # Try the pods again only after a lost connection, which only a repeatable command survives.
             is_second_round = attempt >= len(pods_to_try)
             if last_error and (time.monotonic() >= deadline or (is_second_round and last_error.reason != "cut")):
                 break

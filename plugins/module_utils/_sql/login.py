@@ -64,8 +64,8 @@ def open_logged_in_session(
     """
     with ExitStack() as stack:
         with _add_cluster_certificates(client, names, target, login) as completed:  # afterwards its files are deleted
-            session = WireSession(client, names.namespace, target, completed, statement_timeout=statement_timeout)
-            stack.enter_context(session)
+            opening = WireSession(client, names.namespace, target, completed, statement_timeout=statement_timeout)
+            session = stack.enter_context(opening)
         yield session
 
 

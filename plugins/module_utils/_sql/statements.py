@@ -90,7 +90,7 @@ class Statement:
 
     @property
     def sets_cluster_setting(self) -> bool:
-        return self.words[1:3] == ("CLUSTER", "SETTING") and self.keyword in ("SET", "RESET")
+        return self.words[1:] == ("CLUSTER", "SETTING") and self.keyword in ("SET", "RESET")
 
     @property
     def has_side_effects(self) -> bool:
@@ -138,26 +138,26 @@ def _scan_quoted_token(text: str, start: int, opening: str) -> tuple[str, int]:
     if opening[0] == "/":
         kind, description, end = "blank", "comment", _find_comment_end(text, inside)
     elif opening[0] == "$":
-        position = text.find(opening, inside)
-        kind, description, end = "dollar", f"text after {opening}", position + len(opening) if position >= 0 else -1
+        closing = re.compile(re.escape(opening)).search(text, inside)
+        kind, description, end = "dollar", f"text after {opening}", closing.end() if closing else None
     else:
         kind, description = ("name", "name in quotes") if opening == '"' else ("string", "string")
         quotes = _QUOTES["\\" if len(opening) == 2 else opening]
-        end = next((match.end() for match in quotes.finditer(text, inside) if match[0] == opening[-1]), -1)
-    if end < 0:
+        end = next((match.end() for match in quotes.finditer(text, inside) if match[0] == opening[-1]), None)
+    if end is None:
         line = text.count("\n", 0, start) + 1
         raise SplitError(f"line {line}: this {description} is not closed")
     return kind, end
 
 
-def _find_comment_end(text: str, inside: int) -> int:
-    """Return the position after a block comment, which may contain nested ones; -1 if it is not closed."""
+def _find_comment_end(text: str, inside: int) -> int | None:
+    """Return the position after a block comment, which may contain nested ones; None if it is not closed."""
     depth = 1
     for match in re.compile(r"/\*|\*/").finditer(text, inside):
         depth += 1 if match[0] == "/*" else -1
         if depth == 0:
             return match.end()
-    return -1
+    return None
 
 
 def split_statements(text: str, first_number: int = 1) -> list[Statement]:
@@ -172,7 +172,7 @@ def split_statements(text: str, first_number: int = 1) -> list[Statement]:
     delimiter = ""
     while start is not None:
         end, next_start, next_delimiter = _find_statement_end(text, start, delimiter)
-        statement = text[start:end].strip(_BLANKS + _INVISIBLE) if end > start else ""
+        statement = text[start:end].strip(_BLANKS + _INVISIBLE)
         if statement:
             begin = text.index(statement[0], start)
             line, counted = line + text.count("\n", counted, begin), begin
@@ -182,20 +182,20 @@ def split_statements(text: str, first_number: int = 1) -> list[Statement]:
 
 
 def _find_statement_end(text: str, start: int, delimiter: str) -> tuple[int, int | None, str]:
-    """Find the end of the statement that begins at C(start).
+    """Find the end of the statement that begins at C(start). An empty statement ends at C(start).
 
-    Return its end, the start of the next statement (None if there is none), and the delimiter in force there. The end is -1 if the statement is empty.
+    Return its end, the start of the next statement (None if there is none), and the delimiter in force there.
     """
     has_content = False  # whether there is more than blanks and comments
     previous_word, is_routine, depth = "", False, 0
     for kind, begin, end in tokenize(text, start, delimiter):
         if kind == "mark" or (kind == "sign" and depth == 0 and text[begin] == ";"):
-            return (begin if has_content else -1), end, delimiter
+            return (begin if has_content else start), end, delimiter
         if kind == "word":
             word = text[begin:end].upper() if end - begin <= len("ENDHANDLER") else ""
             delimiter_line = None if has_content or word != "DELIMITER" else _DELIMITER.match(text, begin)
             if delimiter_line:
-                return -1, delimiter_line.end(), "" if delimiter_line[1] == ";" else delimiter_line[1]
+                return start, delimiter_line.end(), "" if delimiter_line[1] == ";" else delimiter_line[1]
             is_routine = is_routine or (previous_word == "CREATE" and word in ("PROCEDURE", "TRIGGER"))
             if is_routine:
                 depth += 1 if word in ("BEGIN", "CASE") else -1 if depth and word in ("END", "ENDHANDLER") else 0
@@ -203,7 +203,7 @@ def _find_statement_end(text: str, start: int, delimiter: str) -> tuple[int, int
         elif kind != "blank":
             previous_word = ""
         has_content = has_content or kind != "blank"
-    return (len(text) if has_content else -1), None, delimiter
+    return (len(text) if has_content else start), None, delimiter
 
 
 def add_limit_all(query: str) -> str:
@@ -215,9 +215,9 @@ def add_limit_all(query: str) -> str:
     if Statement(0, query).keyword not in ("SELECT", "WITH"):
         return query
     depth = 0
-    for kind, start, end in tokenize(query):
-        depth += {"(": 1, ")": -1}.get(query[start:end], 0) if kind == "sign" else 0
-        if depth == 0 and kind == "word" and query[start:end].upper() == "LIMIT":
+    for text in (query[start:end] for _kind, start, end in tokenize(query)):
+        depth += (text == "(") - (text == ")")
+        if depth == 0 and text.upper() == "LIMIT":
             return query
     return f"{query} LIMIT ALL"
 
@@ -226,7 +226,7 @@ def refuse_client_commands_and_lookalikes(statement: Statement) -> None:
     """Raise SplitError for a psql command such as C(\\d), or a character that only looks like a space or semicolon."""
     text = statement.text
     if text[0] == "\\":
-        command = text.split(None, 1)[0]
+        command = text.split()[0]
         why = f"{command} is a command of a client program, not of the database; leave it out"
         raise SplitError(f"line {statement.line}: {why}")
     if not _LOOKALIKE.search(text):

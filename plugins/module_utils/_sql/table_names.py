@@ -164,7 +164,7 @@ class _TableRenamer:
         text = self.text[word.start : word.end]
         mark = text[: text.index("$", 1) + 1]
         body = text[len(mark) : -len(mark)]
-        if body.upper().split(None, 1)[:1] == ["BEGIN"]:
+        if body.upper().split()[:1] == ["BEGIN"]:
             self._replace_word(word, f"{mark}{rename_tables(body, self.rename)}{mark}")
 
     def _replace_word(self, word: _Word, text: str) -> None:

@@ -66,13 +66,12 @@ def _parse_duration_option(entry: OptionReader, name: str, minimum: int) -> int 
     text = entry.get_text(name)
     if text is None:
         return None
-    duration = 0.0 if text.strip() == "0" else times.parse_duration(text)
-    seconds = int(duration) if duration is not None and duration == int(duration) else -1
-    if not minimum <= seconds <= _MAX_SECONDS or seconds % (minimum or 1):
+    seconds = 0.0 if text.strip() == "0" else times.parse_duration(text)
+    if seconds is None or not minimum <= seconds <= _MAX_SECONDS or seconds % (minimum or 1):
         units = "d, w, mon or y" if minimum else "s, m, h, d, w, mon or y, or 0 for ever"
         advice = f"write a duration of up to 1000 years, such as 30d: a whole number with {units}"
         raise entry.build_input_error(name, f"{text!r} is not allowed; {advice}")
-    return seconds
+    return int(seconds)
 
 
 def plan_database_changes(desired: Sequence[Database], run_query: RunQuery) -> list[Change]:

@@ -90,7 +90,9 @@ def _parse_constraints(entry: OptionReader) -> Any:
     counts = {key: values.parse_integer(count) for key, count in value.items()} if isinstance(value, Mapping) else None
     keys = value if isinstance(value, (Mapping, list, tuple)) else [""]
     words = [word.strip() for key in keys for word in str(key).split(",")]
-    if not all(map(_CONSTRAINT.fullmatch, words)) or any(not count or count < 1 for count in (counts or {}).values()):
+    if not all(map(_CONSTRAINT.fullmatch, words)) or any(
+        count is None or count < 1 for count in (counts or {}).values()
+    ):
         advice = 'write a list such as ["+region=east"], or numbers of replicas such as {"+region=east": 2}'
         raise entry.build_input_error("constraints", f"{value!r} is not allowed; {advice}")
     return words if counts is None else {"".join(str(key).split()): count for key, count in counts.items()}
