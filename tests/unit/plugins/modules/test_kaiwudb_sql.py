@@ -4,13 +4,125 @@
 
 from __future__ import annotations
 
+import sys
+from pathlib import Path
+from types import SimpleNamespace
+from typing import Any
+
 import pytest
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._modules.kaiwudb_sql import build_statement_request
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._kube.errors import ExecResult
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._modules import kaiwudb_sql
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._sql.run import StatementRequest
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._sql.statements import Statement
+from ansible_collections.kaiwudb.kubernetes.plugins.plugin_utils import in_process
 from ansible_collections.kaiwudb.kubernetes.tests.unit.failures import fails_with
+from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.sql.pods import pod
+
+DEFAULTS = {name: option.get("default") for name, option in kaiwudb_sql.ARGUMENTS.items()} | {"query": "SELECT 1"}
+SELECT = Statement(1, "SELECT 1")
 
 
-def test_missing_query_is_refused_with_the_names_of_its_variables(monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setenv("KAIWUDB_OPTION_VARIABLES", '{"query": "kaiwudb_query", "src": "kaiwudb_sql_file"}')
-    with fails_with("input", "kaiwudb_query") as error:
-        build_statement_request({"query": None, "src": None}, check_mode=False)
-    assert "kaiwudb_sql_file" in str(error.value)
+@pytest.mark.parametrize(("options", "expected"), [
+    ({"statement_timeout": 0, "connect_timeout": 1, "max_rows": 0}, StatementRequest([SELECT])),
+    ({"positional_args": [5]}, StatementRequest([SELECT], [5])),
+    ({"named_args": {"a": 5}, "single_transaction": True}, StatementRequest([SELECT], {"a": 5}, None, True)),
+    ({"unless": "SELECT 2;"}, StatementRequest([SELECT], unless=Statement(0, "SELECT 2"))),
+    ({"query": ["SELECT 1;", "BEGIN"], "transport": "exec"}, StatementRequest([SELECT, Statement(2, "BEGIN")])),
+])  # fmt: skip
+def test_options_are_converted_to_a_request(options: dict[str, Any], expected: StatementRequest) -> None:
+    assert kaiwudb_sql.build_statement_request(DEFAULTS | options, check_mode=False) == expected
+
+
+@pytest.mark.parametrize(("options", "named"), [
+    ({"query": None}, "kaiwudb_sql_file"), ({"query": "-- nothing"}, "query"), ({"query": [1]}, "int"),
+    ({"query": "SELECT 1; \\dt"}, "\\dt"), ({"query": "SELECT 1; SELECT 2", "named_args": {"a": 1}}, "2"),
+    ({"transport": "exec", "password": "x"}, "password"), ({"unless": "SELECT 1; SELECT 2"}, "unless"),
+    ({"statement_timeout": -1}, "statement_timeout"), ({"connect_timeout": 0}, "connect_timeout"),
+    ({"query": "COMMIT", "single_transaction": True}, "COMMIT"), ({"max_rows": -1}, "max_rows"),
+])  # fmt: skip
+def test_invalid_option_is_refused(options: dict[str, Any], named: str, monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setenv("KAIWUDB_OPTION_VARIABLES", '{"src": "kaiwudb_sql_file"}')
+    with fails_with("input", named):
+        kaiwudb_sql.build_statement_request(DEFAULTS | options, check_mode=False)
+
+
+@pytest.fixture
+def commands(monkeypatch: pytest.MonkeyPatch) -> list[tuple[str, list[str]]]:
+    """Give the module a cluster with two pods and no psycopg, and return the commands that it runs in them."""
+    seen: list[tuple[str, list[str]]] = []
+
+    def run_in_pod(_namespace: str, name: str, container: str, argv: list[str], **_how: float) -> ExecResult:
+        seen.append((f"{name}/{container}", argv))
+        if argv[-1].endswith("SELECT"):
+            return ExecResult(1, "", "ERROR: syntax error\nSQLSTATE: 42601\n")
+        return ExecResult(0, "a\n1\n2\n" if "SELECT" in argv[-1] else "INSERT 3\n", "")
+
+    pods = [pod("kw-0"), pod("kw-1")]
+    client = SimpleNamespace(server="https://fake", list=lambda *_where, **_how: (pods, "1"), exec=run_in_pod)
+    monkeypatch.setattr(kaiwudb_sql, "Client", lambda _connection: client)
+    monkeypatch.setattr(kaiwudb_sql, "connection_options_of", lambda _module: None)
+    monkeypatch.setitem(sys.modules, "psycopg", None)
+    return seen
+
+
+def run_module(query: str, **options: Any) -> dict[str, Any]:
+    given = {"name": "kw", "namespace": "db", "transport": "exec", "query": query, **options}
+    result = in_process.run_in_process(kaiwudb_sql.MODULE, given, print)
+    return {key: value for key, value in result.items() if key != "invocation"}
+
+
+def test_result_has_the_last_rows_and_the_outcome_of_each_statement(commands: list[tuple[str, list[str]]]) -> None:
+    columns = [{"name": "a", "type": "text"}]
+    assert run_module("SELECT a; INSERT", pod="1", database="shop", user="ann", max_rows=2) == {
+        "changed": True, "msg": "kw-1: 2 rows, INSERT 3", "pod": "kw-1", "server": "https://fake", "rowcount": 2,
+        "rows": [{"a": "1"}, {"a": "2"}], "columns": columns, "truncated": False, "skipped_by_unless": False,
+        "results": [
+            {"statement": 1, "tag": None, "rowcount": 2, "columns": columns},
+            {"statement": 2, "tag": "INSERT 3", "rowcount": 3, "columns": []},
+        ],
+    }  # fmt: skip
+    container, argv = commands[0]
+    assert container == "kw-1/kaiwudb" and {"300", "--database=shop", "--user=ann"} < set(argv)
+
+
+@pytest.mark.usefixtures("commands")
+def test_rows_beyond_max_rows_go_only_to_the_result_file(tmp_path: Path) -> None:
+    file = tmp_path / "rows"
+    result = run_module("SELECT a; SELECT a", max_rows=1, result_file=str(file))
+    assert (result["truncated"], result["rows"], result["results"][0]["rows"]) == (True, [{"a": "1"}], [{"a": "1"}])
+    assert (result["changed"], file.read_text()) == (False, '{"a": "1"}\n{"a": "2"}\n')
+
+
+def test_no_statement_runs_if_the_result_file_cannot_be_written(commands: list[Any], tmp_path: Path) -> None:
+    assert run_module("INSERT", result_file=str(tmp_path / "missing" / "rows"))["option"] == "result_file"
+    assert commands == []
+
+
+@pytest.mark.parametrize(("query", "options", "expected"), [
+    ("INSERT", {}, {"msg": "kw-0: INSERT 3", "rowcount": 3, "rows": [], "columns": []}),
+    ("INSERT;" * 5, {}, {"msg": "kw-0: " + ", ".join(["INSERT 3"] * 5)}),
+    ("INSERT;" * 6, {}, {"msg": "kw-0: " + "INSERT 3, " * 5 + "and 1 more"}),
+    ("INSERT", {"unless": "SELECT a"}, {"changed": False, "skipped_by_unless": True, "rowcount": 0}),
+    ("CANCEL JOB 1", {"_ansible_check_mode": True}, {"msg": "kw-0: would change something", "unjudged": [1]}),
+    ("SELECT", {}, {"reason": "syntax", "sqlstate": "42601", "statement": 1, "pod": "kw-0"}),
+    ("INSERT", {"pod": "7"}, {"reason": "no_pod"}),
+    ("INSERT", {"transport": "wire"}, {"reason": "library_missing"}),
+])  # fmt: skip
+@pytest.mark.usefixtures("commands")
+def test_result_says_what_ran_or_why_not(query: str, options: dict[str, Any], expected: dict[str, Any]) -> None:
+    result = run_module(query, **options)
+    assert {key: result[key] for key in expected} == expected
+
+
+@pytest.mark.usefixtures("commands")
+@pytest.mark.parametrize(("query", "has_hint"), [("SELECT", True), ("SELECT SELECT", False)])
+def test_syntax_error_in_a_query_of_one_word_suggests_quotes(query: str, has_hint: bool) -> None:
+    assert ("quotes" in run_module(query)["msg"]) is has_hint
+
+
+@pytest.mark.parametrize(("option", "value"), [("positional_args", ["a", "pw"]), ("named_args", {"x": "a", "y": "pw"})])
+def test_statement_arguments_are_hidden_in_the_parameters_but_not_masked_in_rows(option: str, value: Any) -> None:
+    params = {"positional_args": None, "named_args": None, "password": "pw", "api_key": None}
+    module = SimpleNamespace(params=params | {option: value}, no_log_values={"a", "pw"})
+    assert kaiwudb_sql._hide_statement_arguments(module) == {"a", "pw"}
+    assert (module.params, module.no_log_values) == (params | {option: "VALUE_SPECIFIED_IN_NO_LOG_PARAMETER"}, {"pw"})

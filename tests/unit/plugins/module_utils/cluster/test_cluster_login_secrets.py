@@ -10,7 +10,6 @@ from typing import Any
 
 import pytest
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.steps import login_secrets, sql_objects
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._common.errors import InputError
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._kube.secrets import decode_secret
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._sql.objects.change import Change, Row
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._sql.objects.declared import (
@@ -57,7 +56,7 @@ def world(clock: Clock, monkeypatch: pytest.MonkeyPatch) -> WorldWithUsers:
 def test_login_secret_is_created_only_once(world: WorldWithUsers) -> None:
     asked = {"users": [WRITER]}
     assert go(world, asked=asked, check=True)["steps"] == ["sql/user/writer", "sql/user/writer/secret"]
-    assert go(world, asked=asked)["changed"]
+    assert "devices/plant-writer" in str(go(world, asked=asked)["progress"])
     made = world.get("Secret", "plant-writer", "devices")
     uri = "postgresql://writer@kw-public.db.svc.cluster.local:26257/plant?sslmode=disable"
     assert decode_secret(made)["uri"] == uri
@@ -78,14 +77,18 @@ def build_secure_context_and_users(password: str | None) -> tuple[Any, DeclaredO
     return context(Client(Clock()), live(of=of), of), wanted.with_passwords({"writer": password} if password else {})
 
 
-def test_login_secret_of_a_secure_cluster_requires_tls() -> None:
+def test_login_secret_of_a_secure_cluster_requires_tls_and_has_the_ca(monkeypatch: pytest.MonkeyPatch) -> None:
     ctx, wanted = build_secure_context_and_users("p@ss")
-    made = decode_secret(login_secrets._build_login_secret(ctx, wanted.users[0]))
-    assert made["uri"] == "postgresql://writer:p%40ss@kw-public.db.svc.cluster.local:26257/plant?sslmode=require"
+    monkeypatch.setattr(ctx, "certificate_files", lambda: {"ca.crt": "CA"})
+    login_secrets.update_login_secrets(ctx, wanted)
+    made = ctx.client.get("Secret", "plant-writer", "db")
+    uri = "postgresql://writer:p%40ss@kw-public.db.svc.cluster.local:26257/plant?sslmode=require"
+    assert (decode_secret(made)["uri"], decode_secret(made)["ca.crt"]) == (uri, "CA")
+    assert (made["metadata"]["namespace"], made["metadata"]["labels"]["app.kubernetes.io/instance"]) == ("db", "kw")
 
 
 def test_login_secret_is_refused_if_the_password_is_unknown() -> None:
-    with pytest.raises(InputError, match="give password or password_secret"):
+    with refused("invalid_option", "writer", option="users"):
         login_secrets.list_login_secret_changes(*build_secure_context_and_users(None))
 
 

@@ -6,26 +6,29 @@ from __future__ import annotations
 
 import base64
 import re
+import sys
 from contextlib import nullcontext
+from dataclasses import replace
 from types import SimpleNamespace
 from typing import Any
+from unittest.mock import Mock
 
 import pytest
-from ansible.module_utils.basic import AnsibleModule
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.context.context import Context
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.state.journal import Journal
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.steps import sql_objects
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._common.call import ModuleCall
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._common.errors import InputError, Refusal
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._modules import kaiwudb_db
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._modules import sql_objects as module_of_sql_objects
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._modules.kaiwudb_cluster import MODULE
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._modules.module import Module
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._modules.sql_objects import limit_no_log_to_secrets
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._common.errors import InputError, Refusal, TaskError
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._kube.secrets import decode_secret
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._sql.errors import SqlError
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._sql.objects.change import Change, Row
-from ansible_collections.kaiwudb.kubernetes.plugins.plugin_utils import in_process
-from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.factories import observed, spec
+from ansible_collections.kaiwudb.kubernetes.tests.unit.failures import fails_with, refuses_option
+from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.factories import (
+    live,
+    observed,
+    spec,
+)
 from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.fakes import Client, Clock
-from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.runs import KW, context, failure, go
+from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.runs import context, failure, go
 from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.world import World, csv_of
 
 ASKED = {"databases": [{"name": "shop"}], "settings": {"audit.enabled": True}}
@@ -38,6 +41,7 @@ class SqlObjectsWorld(World):
         super().__init__(clock)
         self.databases, self.stored, self.statements = ["defaultdb"], dict[str, str](), list[str]()
         self.retentions = dict[str, int]()  # retention times of time series databases
+        self.passwords = dict[str, str]()
 
     def rows_as_text(self, statement: str) -> list[Row]:
         if statement.startswith("SHOW DATABASES"):
@@ -45,7 +49,9 @@ class SqlObjectsWorld(World):
             return [{"database_name": name, "engine_type": kind, "comment": "NULL"} for name, kind in names.items()]
         if shown := re.match('SHOW CREATE DATABASE "(.*)"', statement):
             return [{"create_statement": f"CREATE TS DATABASE {shown[1]} retentions {self.retentions[shown[1]]}s"}]
-        if "kwdb_retention" in statement:
+        if "system.users" in statement:
+            return [{"username": "existing", "hashedPassword": None}]
+        if re.search("kwdb_retention|role_options", statement):
             return []
         if statement == "SHOW ALL CLUSTER SETTINGS":
             return [{"variable": "audit.enabled"}]
@@ -58,6 +64,8 @@ class SqlObjectsWorld(World):
             self.databases.append(made[1])
         elif put := re.match("SET CLUSTER SETTING (.*) = '(.*)'", change.statement):
             self.stored[put[1]] = put[2]
+        elif "PASSWORD" in change.statement:
+            self.passwords[change.arguments[0]] = change.arguments[1]
         elif keeps := re.match('ALTER TS DATABASE "(.*)" SET RETENTIONS = (.*)s', change.statement):
             self.retentions[keeps[1]] = int(keeps[2])
 
@@ -81,7 +89,7 @@ def test_missing_database_and_setting_are_created_once(world: SqlObjectsWorld) -
     assert would["steps"] == ["sql/setting/audit.enabled", "sql/database/shop"] and not world.statements
     assert would["diff"]["after"] == "database/shop: created\nsetting/audit.enabled: true\n"
     result = go(world, asked=ASKED)
-    assert result["changed"] and "database shop" in str(result["progress"])
+    assert result["changed"] and "database shop" in str(result["progress"]) and "kw-users" not in str(result)
     assert world.statements == ["SET CLUSTER SETTING audit.enabled = 'true'", 'CREATE DATABASE "shop"']
     assert not go(world, asked=ASKED)["changed"] and len(world.statements) == 2
 
@@ -92,14 +100,16 @@ def test_unknown_setting_is_refused_also_in_check_mode(world: SqlObjectsWorld) -
             go(world, asked={"settings": {"audit.enabld": True}}, check=check)
 
 
-def test_error_names_the_sql_change_that_failed(world: SqlObjectsWorld, monkeypatch: pytest.MonkeyPatch) -> None:
-    def fail_to_create_database(change: Change) -> None:
-        if change.id == "database/shop":
-            raise SqlError("resources", "disk full")
+def test_error_names_the_first_step_if_the_login_fails(world: SqlObjectsWorld, monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setattr(sql_objects, "open_admin_session", Mock(side_effect=SqlError("login", "no")))
+    with fails_with("login", step="sql/setting/audit.enabled"):
+        go(world, asked=ASKED)
 
-    monkeypatch.setattr(world, "apply_change", fail_to_create_database)
-    error = failure(go, world, asked=ASKED)
-    assert error.msg.startswith("sql/database/shop: disk full") and error.facts["step"] == "sql/database/shop"
+
+def test_error_names_the_sql_change_that_failed(world: SqlObjectsWorld, monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setattr(world, "apply_change", Mock(side_effect=[None, SqlError("resources", "disk full")]))
+    with fails_with("resources", "sql/database/shop: disk full", step="sql/database/shop"):
+        go(world, asked=ASKED)
 
 
 def test_sql_change_is_reported_as_remaining_if_the_run_may_only_scale_out(world: SqlObjectsWorld) -> None:
@@ -125,21 +135,6 @@ def test_shorter_retention_is_refused_without_confirmation(world: SqlObjectsWorl
     assert not go(world, asked=SHORTER)["changed"]
 
 
-def test_module_kaiwudb_db_also_refuses_shorter_retention_without_confirmation(
-    world: SqlObjectsWorld, monkeypatch: pytest.MonkeyPatch
-) -> None:
-    world.retentions, world.pod = {"plant": 31536000}, "kw-0"  # type: ignore[attr-defined]
-    monkeypatch.setattr(module_of_sql_objects, "open_admin_session", lambda *_where: nullcontext(world))
-    monkeypatch.setattr(module_of_sql_objects, "list_running_pods", lambda *_where, **_how: [])
-    monkeypatch.setattr(module_of_sql_objects, "Client", lambda _connection: SimpleNamespace(server="https://fake"))
-    monkeypatch.setattr(module_of_sql_objects, "connection_options_of", lambda _module: None)
-    asked = {**KW, "db": "plant", "engine": "time_series", "retentions": "12m"}
-    refused = in_process.run_in_process(kaiwudb_db.MODULE, asked, print)
-    assert refused["failed"] and refused["reason"] == "invalid_option" and "'plant'" in refused["msg"]
-    confirmed = in_process.run_in_process(kaiwudb_db.MODULE, {**asked, "confirm": "plant"}, print)
-    assert confirmed["changed"] and world.retentions == {"plant": 720}
-
-
 def test_shorter_retention_needs_no_confirmation_if_the_run_may_only_scale_out(world: SqlObjectsWorld) -> None:
     world.retentions = {"plant": 31536000}
     result = go(world, asked={**SHORTER, "operations": ("scale_out",)})
@@ -152,7 +147,7 @@ def test_insecure_cluster_refuses_a_user_with_a_password(world: SqlObjectsWorld)
 
 
 @pytest.mark.parametrize(
-    ("password", "problem"), [("S3cret!", ""), ("x" * 73, "72 bytes"), ("", "no key"), (None, "no key")]
+    ("password", "problem"), [("x" * 72, ""), ("x" * 73, "72 bytes"), ("", "no key"), (None, "no key")]
 )
 def test_user_password_is_read_from_a_secret_and_checked(clock: Clock, password: str | None, problem: str) -> None:
     asked = {"security": "generated", "users": [{"name": "plant", "password_secret": "logins/password"}]}
@@ -168,23 +163,6 @@ def test_user_password_is_read_from_a_secret_and_checked(clock: Clock, password:
         assert (change.title, change.diff["user/plant password"]) == ("create user plant", (None, "(set)"))
 
 
-def test_module_result_masks_passwords_but_not_user_names_or_plain_settings() -> None:
-    """Ansible would otherwise hide every text in an option that has no_log."""
-
-    def return_message_with_secrets(module: AnsibleModule, _call: ModuleCall) -> dict[str, Any]:
-        limit_no_log_to_secrets(module)
-        return {"msg": "report and app join readers; s3cret geheim 4f1c pr0xy true UTC {password: in a text}"}
-
-    arguments = {
-        "name": "kw", "namespace": "db",
-        "users": [{"name": "report", "member_of": ["readers"], "password": "s3cret", "pasword": "geheim"}, "app", "{password: in a text}"],
-        "settings": {"cluster.secret": "4f1c", "audit.enabled": "true"}, "env": {"PROXY_PASSWORD": "pr0xy", "TZ": "UTC"},
-    }  # fmt: skip
-    result = in_process.run_in_process(Module(MODULE.arguments, return_message_with_secrets), arguments, print)
-    assert result["msg"] == "report and app join readers; ******** ******** ******** ******** true UTC ********"
-    assert not any(secret in str(result) for secret in ("s3cret", "geheim", "4f1c", "pr0xy"))
-
-
 def test_plan_says_that_a_stream_waits_for_missing_tables() -> None:
     query = "SELECT first(ts) AS ts, last(ts) AS until, device AS device FROM plant.m GROUP BY device, time_bucket(ts, '1h')"
     wanted = spec(streams=[{"name": "hourly", "table": "history.hourly", "query": query}])
@@ -192,3 +170,62 @@ def test_plan_says_that_a_stream_waits_for_missing_tables() -> None:
     (warning,) = sql_objects.warn_of_waiting_streams(ctx)
     assert "history.hourly, plant.m" in warning
     assert sql_objects.list_sql_changes(ctx) == []
+
+
+def test_nothing_is_planned_while_the_database_does_not_answer() -> None:
+    wanted = spec(**ASKED, streams=[{"name": "s", "table": "a.b", "query": "SELECT 1 FROM a.c"}])
+    ctx = context(None, replace(live(of=wanted), nodes=None), wanted)
+    assert (sql_objects.list_sql_changes(ctx), sql_objects.warn_of_waiting_streams(ctx)) == ([], ())
+
+
+def test_setting_that_a_maintenance_has_raised_is_left_alone() -> None:
+    wanted = spec(settings={"server.time_until_store_dead": "5m", "audit.enabled": True})
+    for window, count in (({}, 2), ({"node": "w1"}, 1)):
+        changes = sql_objects.list_sql_changes(context(None, observed(journal=Journal(window=window)), wanted))
+        assert (len(changes), changes[-1].id) == (count, "setting/audit.enabled")
+
+
+def test_psycopg_is_needed_only_if_there_are_changes(monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setitem(sys.modules, "psycopg", None)
+    assert sql_objects.list_sql_changes(context(None, observed(), spec(databases=[{"name": "defaultdb"}]))) == []
+    with fails_with("library_missing", resumable=False):
+        sql_objects.list_sql_changes(context(None, observed(), spec(**ASKED)))
+
+
+def test_grant_may_name_the_user_app_only_in_a_secure_cluster() -> None:
+    grants = [{"roles": "app", "database": "defaultdb", "privs": "SELECT"}]
+    assert sql_objects.list_sql_changes(context(None, observed(), spec(grants=grants, security="generated")))
+    with fails_with("not_found", "app"):
+        sql_objects.list_sql_changes(context(None, observed(), spec(grants=grants)))
+
+
+def apply_declared_objects(world: SqlObjectsWorld, *secrets: Any, **options: Any) -> Any:
+    """Do the step for SQL objects without a plan before it, and return its context."""
+    ctx = context(world, observed(*secrets), spec(**options))
+    sql_objects.apply_sql_changes(ctx, [SimpleNamespace(id="sql/first")])  # type: ignore[list-item]
+    return ctx
+
+
+def test_passwords_are_generated_and_stored_for_new_users_that_log_in(world: SqlObjectsWorld) -> None:
+    secret = {"kind": "Secret", "metadata": {"name": "kw-users"}, "data": {"stored": "b2xk"}}
+    users: list[dict[str, Any]] = [{"name": name} for name in ("new", "stored", "existing", "app")]
+    users += [{"name": "role", "role": True}, {"name": "gone", "state": "absent"}]
+    users += [{"name": "locked", "role_attr_flags": "NOLOGIN"}, {"name": "own", "password": "mine"}]
+    ctx = apply_declared_objects(world, secret, users=users, security="generated")
+    stored = decode_secret(world.get("Secret", "kw-users", "db"))
+    assert stored == {"stored": "old", "new": world.passwords["new"]} and len(stored["new"]) == 32
+    assert world.passwords == stored | {"own": "mine"} and "kw-users" in ctx.handover.lines[-1]
+
+
+def test_retention_that_has_grown_since_the_plan_is_not_shortened_without_confirmation(world: SqlObjectsWorld) -> None:
+    world.retentions = {"plant": 31536000}
+    with refuses_option("confirm"):
+        apply_declared_objects(world, **SHORTER)
+    assert not world.statements
+
+
+def test_nothing_is_changed_after_the_lock_is_lost(world: SqlObjectsWorld, monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setattr(Context, "raise_if_lock_lost", Mock(side_effect=[None, TaskError("taken over", "lock_lost")]))
+    with fails_with("lock_lost"):
+        apply_declared_objects(world, **ASKED)
+    assert len(world.statements) == 1

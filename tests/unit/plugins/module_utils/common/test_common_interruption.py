@@ -10,9 +10,9 @@ import subprocess
 import sys
 import threading
 import time
-from pathlib import Path
 
 import pytest
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._common import interruption
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._common.interruption import (
     SIGNALS,
     Interrupted,
@@ -76,6 +76,29 @@ def test_signal_is_not_delayed_by_a_write_of_another_thread() -> None:
         thread.join()
 
 
+def test_further_signals_are_ignored_until_the_cleanup_deadline() -> None:
+    with interrupt_on_signal():
+        assert interruption.cleanup_deadline() == float("inf")
+        with pytest.raises(Interrupted):
+            signal.raise_signal(signal.SIGTERM)
+        signal.raise_signal(signal.SIGTERM)
+        assert 0 < interruption.cleanup_deadline() - time.monotonic() <= interruption.CLEANUP_SECONDS
+
+
+def test_caller_is_watched_until_its_output_is_closed_or_the_block_ends(monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setattr(interruption, "CALLER_CHECK_SECONDS", 0.001)
+    reader, writer = os.pipe()
+    earlier_threads = set(threading.enumerate())
+    with interrupt_on_signal(os.getppid(), writer):
+        (watcher,) = set(threading.enumerate()) - earlier_threads
+    watcher.join(2)
+    assert watcher.daemon and not watcher.is_alive()
+    with pytest.raises(Interrupted), interrupt_on_signal(os.getppid(), writer):
+        os.close(reader)
+        threading.Event().wait(2)
+    os.close(writer)
+
+
 SCRIPT = """
 import os, time
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._common.interruption import Interrupted, interrupt_on_signal
@@ -88,36 +111,13 @@ except Interrupted as ended:
 """
 
 
-def start_script_below_a_shell(script: str) -> subprocess.Popen[str]:
-    shell = subprocess.Popen(
-        ["sh", "-c", '"$0" -c "$1"; :', sys.executable, script],
-        stdout=subprocess.PIPE,
-        text=True,
-        env=os.environ | {"PYTHONPATH": os.pathsep.join(path for path in sys.path if path)},
-    )
-    assert shell.stdout is not None and shell.stdout.readline() == "begun\n"
-    return shell
-
-
 def test_module_process_ends_when_its_parent_is_killed() -> None:
     """If a job is killed, nobody sends a signal to the processes that it has started."""
-    with start_script_below_a_shell(SCRIPT) as shell:
-        assert shell.stdout is not None
+    command = ["sh", "-c", '"$0" -c "$1"; :', sys.executable, SCRIPT]
+    environment = os.environ | {"PYTHONPATH": os.pathsep.join(path for path in sys.path if path)}
+    with subprocess.Popen(command, stdout=subprocess.PIPE, text=True, env=environment) as shell:
+        assert shell.stdout is not None and shell.stdout.readline() == "begun\n"
         shell.kill()
         killed = time.monotonic()
         assert shell.stdout.read() == "ended by SIGTERM\n"
         assert time.monotonic() - killed < 2
-
-
-def test_module_process_ends_when_its_output_is_closed(tmp_path: Path) -> None:
-    """If a play is stopped, the shell between Ansible and the module keeps running."""
-    output = tmp_path / "said"
-    script = SCRIPT.replace("os.getppid()", "os.getppid(), output_descriptor=1").replace(
-        "print(ended)", f"open({str(output)!r}, 'w').write(str(ended))"
-    )
-    with start_script_below_a_shell(script) as shell:
-        assert shell.stdout is not None
-        shell.stdout.close()
-        closed = time.monotonic()
-        assert shell.wait(10) == 0 and output.read_text() == "ended by SIGTERM"
-        assert time.monotonic() - closed < 3

@@ -21,7 +21,7 @@ def test_task_queue_runs_added_tasks_and_stops_at_the_first_failure() -> None:
             queue.add_first(number - 1)
 
     queue.run(4, lambda _number: nullcontext(count_down), lambda: None)
-    assert done == [3, 2, 1, 0]
+    assert done == [3, 2, 1, 0] and queue.ended.is_set()
 
     def fail(number: int) -> None:
         raise ValueError(number)
@@ -41,3 +41,30 @@ def test_run_parallel_starts_all_calls_together_and_keeps_their_order() -> None:
         list(run_parallel(wait_for_other_thread, [2, 1]).items()) == [(2, 20), (1, 10)]
         and run_parallel(wait_for_other_thread, []) == {}
     )
+
+
+def test_task_queue_reports_progress_while_tasks_run_in_daemon_threads() -> None:
+    reported, daemons = threading.Event(), []
+
+    def repeat_until_reported(attempts_left: int) -> None:
+        daemons.append(threading.current_thread().daemon)
+        if attempts_left and not reported.wait(0.001):
+            queue.add_first(attempts_left - 1)
+
+    queue = TaskQueue([2000])
+    queue.run(1, lambda _number: nullcontext(repeat_until_reported), reported.set)
+    assert reported.is_set() and all(daemons)
+
+
+def test_failure_of_a_task_tells_running_tasks_to_end() -> None:
+    were_told = []
+
+    def wait_or_fail(must_fail: bool) -> None:
+        if must_fail:
+            raise ValueError
+        were_told.append(queue.ended.wait(2))
+
+    queue = TaskQueue([False, True])
+    with pytest.raises(ValueError):
+        queue.run(2, lambda _number: nullcontext(wait_or_fail), lambda: None)
+    assert were_told == [True]

@@ -30,3 +30,9 @@ def test_parallel_writers_with_the_file_lock_lose_no_update(tmp_path):
 def test_unwritable_path_is_refused_with_its_option(tmp_path):
     with refuses_option("dest"), hold_file_lock(str(tmp_path / "missing" / "file")):
         pass
+
+
+def test_file_and_its_lock_are_private(tmp_path):
+    with hold_file_lock(str(tmp_path / "file")):
+        write_private_file(str(tmp_path / "file"), b"")
+        assert [item.stat().st_mode & 0o7777 for item in tmp_path.iterdir()] == [0o600, 0o600]

@@ -5,7 +5,6 @@
 from __future__ import annotations
 
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._common.tables import (
-    MAX_CELL_WIDTH,
     UNLIMITED_WIDTH,
     display_width,
     format_table,
@@ -33,10 +32,7 @@ def test_table_without_a_header_has_only_rows() -> None:
 
 
 def test_long_cells_are_cut_off_except_the_last_column() -> None:
+    assert [shorten_text(text, 4) for text in ("abcd", "abcde", "单单单")] == ["abcd", "abc…", "单…"]
     long = "单" * 50
-    assert display_width(shorten_text(long, 60)) <= 60 and shorten_text(long, 60).endswith("…")
-    assert (
-        format_table((), [(long, long)]) == [f"{shorten_text(long, MAX_CELL_WIDTH)}  {long}"]
-        and display_width(long) > MAX_CELL_WIDTH
-    )
+    assert format_table((), [(long, long)]) == [f"{'单' * 29}…  {long}"]
     assert format_table((), [(long, "x")], max_width=UNLIMITED_WIDTH) == [f"{long}  x"]

@@ -24,7 +24,10 @@ def test_text_with_a_byte_order_mark_is_decoded(encoding: str) -> None:
     [
         ("-- 1\n-- 订单编号\n".encode("gbk"), "line 2, column 4", "GBK"),
         ("select 'Köln, Straße'".encode("cp1252"), "line 1, column 10", "Windows-1252"),
-        (b"\x89PNG " + b"pixels " * 9 + b"\0", "line 1, column 1", "binary"),
+        ("-- 是 a 否".encode("gbk"), "line 1, column 4", "GBK"),
+        ("Größe für Köln".encode("cp1252"), "line 1, column 3", "Windows-1252"),  # also valid in GBK
+        ("Größe für".encode("cp1252"), "line 1, column 3", "Windows-1252"),
+        (b"\x89PN\0", "line 1, column 1", "binary"),
         (b"select '\x80\xff'", "line 1, column 9", "Windows-1252"),  # no text in GBK at all
         ("select 1".encode("utf-16-le"), "", "UTF-16 without a byte order mark"),
         (b"\x30\x82\x03\x10\x00\x00", "line 1, column 2", "DER or PKCS #12"),
@@ -41,5 +44,6 @@ def test_undecodable_text_is_refused_with_its_position_and_probable_format(
 
 def test_too_large_file_is_refused_before_it_is_read(tmp_path: Path) -> None:
     (tmp_path / "a.sql").write_bytes(b"x" * 2_000_001)
+    assert read_text_file(str(tmp_path / "a.sql"), 2_000_001)
     with pytest.raises(ValueError, match="2 MB"):
         read_text_file(str(tmp_path / "a.sql"), 10**6)

@@ -10,6 +10,8 @@ from datetime import date, datetime, timedelta, timezone
 import pytest
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._common.times import (
     find_time_zone,
+    format_exact_duration,
+    format_rounded_duration,
     parse_duration,
     parse_time,
 )
@@ -18,8 +20,8 @@ MEANT = "2026-12-21T06:30:00+00:00"
 
 
 @pytest.mark.parametrize("typed", [
-    "2026-12-21 06:30", "2026-12-21T06:30:00Z", " 2026-12-21 06:30:00.000 utc ", "2026-12-21T14:30+08:00", "2026-12-21 14:30 +0800",
-    "2026-12-21 14:30:00+08", "2026-12-21 01:00-05:30", "2026/12/21 14:30 Asia/Shanghai", "2026-12-21 01:30 America/New_York",
+    "2026-12-21 06:30", "2026-12-21T06:30:00Z", " 2026-12-21 06:30:00.000000999 utc ", "2026-12-21T14:30+08:00", "2026-12-21 14:30 +0800",
+    "2026-12-21 14:30:00+08", "2026-12-21 00:31-05:59", "2026/12/21 14:30 Asia/Shanghai", "2026-12-21 01:30 America/New_York",
     datetime(2026, 12, 21, 6, 30), datetime(2026, 12, 21, 14, 30, tzinfo=timezone(timedelta(hours=8))),
 ])  # fmt: skip
 def test_time_is_parsed_in_all_usual_forms(typed: object) -> None:
@@ -38,7 +40,8 @@ def test_date_without_a_time_means_midnight_utc() -> None:
         "2026-13-01",
         "2026-12-21 14:30 CST",  # China's, or Chicago's
         "2026-12-21 14:30 Asia/Shangri-La",
-        "2026-12-21 14:30+99:00",
+        "2026-12-21 14:30+15:00",
+        "2026-12-21 14:30+08:60",
         "2026-10-25 02:30 Europe/Berlin",  # exists twice
         "2026-03-29 02:30 Europe/Berlin",  # does not exist
     ],
@@ -80,3 +83,10 @@ def test_time_zone_is_none_if_it_is_not_given() -> None:
 )  # fmt: skip
 def test_duration_is_parsed_in_the_forms_of_users_and_of_the_engine(text: str, seconds: float | None) -> None:
     assert parse_duration(text) == (None if seconds is None else pytest.approx(seconds))
+
+
+def test_duration_is_formatted_in_a_suitable_unit() -> None:
+    rounded = {0: "1 s", 89: "89 s", 90: "2 min", 5400: "2 h", 3 * 86400 - 1: "72 h", 3 * 86400: "3 days"}
+    assert {seconds: format_rounded_duration(seconds) for seconds in rounded} == rounded
+    exact = {0: "0 seconds", 61: "61 seconds", 5400: "90 minutes", 3600: "1 hour", 86400: "1 day"}
+    assert {seconds: format_exact_duration(seconds) for seconds in exact} == exact

@@ -5,13 +5,16 @@
 from __future__ import annotations
 
 from collections.abc import Callable, Sequence
+from types import SimpleNamespace
 from typing import TypeAlias
 
 import pytest
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._engine import engine as engine_module
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._engine import parse
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._engine.engine import Engine
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._engine.errors import EngineError, NoSession
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._engine.profiles import PROFILES
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._engine.timeouts import AdaptiveTimeout
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._kube.errors import ExecResult, KubeError
 from ansible_collections.kaiwudb.kubernetes.tests.unit.failures import fails_with
 
@@ -79,10 +82,9 @@ def test_engine_command_uses_certificates_binary_and_port_of_the_pod() -> None:
         ExecResult(1, "", DIAL),
         KILLED,
         ExecResult(1, "", "ERROR: server is shutting down\nSQLSTATE: 57P01\n"),
-        KubeError(404, "NotFound", 'pods "kw-0" not found'),
+        *(KubeError(status, "Failure", "the pod does not run") for status in (400, 404, 409, 500)),
         CUT,
         KubeError(0, "ConnectionFailed", "connection reset by peer"),  # the handshake of this call
-        KubeError(500, "InternalError", "container not found"),
     ],
 )
 def test_next_pod_is_tried_if_the_first_fails(failure: Answer) -> None:
@@ -114,12 +116,38 @@ def test_refused_engine_command_is_not_retried() -> None:
 def test_timeout_doubles_while_the_database_is_slow() -> None:
     pods = FakePods(kw_0=[KILLED, KILLED, KILLED, succeed_with(STATUS)])
     busy = build_engine(pods, timeout=8.0)
-    for _turn in range(3):
-        with pytest.raises(EngineError, match="timeout"):
+    for seconds in (8, 16, 30):
+        with fails_with("timeout", f"({seconds} s)"):
             busy.node_status()
     busy.node_status()
     busy.node_status()
     assert [argv[3] for _pod, argv, _timeout in pods.calls] == ["8", "16", "30", "30", "8"]
+
+
+def test_timeout_does_not_grow_after_other_failures_or_an_explicit_limit() -> None:
+    pods = FakePods(kw_0=[KILLED, ExecResult(1, "", DIAL), succeed_with(STATUS)])
+    engine = build_engine(pods, timeout=8.0)
+    with fails_with("timeout"):
+        engine.sql("SELECT 1", timeout=0.1)
+    with fails_with("unreachable", pod="kw-0", command="sql"):
+        engine.sql("SELECT 1")
+    engine.node_status()
+    assert [argv[3] for _pod, argv, _timeout in pods.calls] == ["1", "8", "8"]
+
+
+@pytest.mark.parametrize(("seconds", "timeout"), [(3.9, 8), (4.0, 16)])
+def test_timeout_is_reset_only_by_an_answer_within_half_of_its_first_value(seconds: float, timeout: int) -> None:
+    adaptive = AdaptiveTimeout(8)
+    adaptive.double_after_timeout()
+    adaptive.reset_if_answer_was_quick(seconds)
+    assert adaptive.seconds == timeout
+
+
+def test_no_further_pod_is_tried_after_the_total_timeout(monkeypatch: pytest.MonkeyPatch) -> None:
+    pods = FakePods(kw_0=KILLED, kw_1=KILLED, kw_2=KILLED)
+    monkeypatch.setattr(engine_module, "time", SimpleNamespace(monotonic=lambda: 8.0 * len(pods.calls)))
+    with fails_with("timeout", pod="kw-1"):
+        build_engine(pods, timeout=8.0, total_timeout=16.0).node_status()
 
 
 @pytest.mark.parametrize(("failure", "reason"), [(KILLED, "timeout"), (CUT, "cut")])
@@ -219,9 +247,11 @@ def test_node_id_cluster_id_setting_and_rows_are_read_from_csv(
     assert query(build_engine(FakePods(kw_0=succeed_with(stdout)))) == answer
 
 
-@pytest.mark.parametrize("query", [lambda e: e.node_id("kw-0"), lambda e: e.cluster_id(), lambda e: e.node_status()])
+@pytest.mark.parametrize(
+    "query", [lambda e: e.node_id("kw-0"), lambda e: e.cluster_id("kw-0"), lambda e: e.node_status()]
+)
 def test_unreadable_output_is_an_error(query: Callable[[Engine], object]) -> None:
-    with fails_with("output"):
+    with fails_with("output", pod="kw-0"):
         query(build_engine(FakePods(kw_0=succeed_with("x\ny\n"))))
 
 

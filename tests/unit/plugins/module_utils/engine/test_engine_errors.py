@@ -76,10 +76,15 @@ goroutine 99 [running]:
          "open /data: not a directory", 2),
         (FATAL, "[n2,s2] while ingesting 5.ingested: Corruption: bad checksum", 20),
         ("starting\npanic: runtime error: index out of range\n\ngoroutine 1 [running]:\nmain.main()\n", "runtime error: index out of range", 4),
-        ("one\ntwo\n", "two", 2),
+        ("one\ntwo\n\nFailed running\n", "two", 4),
         ("", "no output", 0),
     ],
 )  # fmt: skip
 def test_crash_cause_is_found_in_the_log_of_a_container(log: str, why: str, lines: int) -> None:
     cause, kept = errors.find_crash_cause(log)
     assert (cause, len(kept)) == (why, lines)
+
+
+def test_error_message_has_pod_and_sqlstate_if_they_are_known() -> None:
+    assert str(errors.EngineError("sql", "no", "kw-0", "sql", "42601")) == "sql at kw-0: no (SQLSTATE 42601) [sql]"
+    assert str(errors.EngineError("no_pod", "no")) == "engine: no [no_pod]"

@@ -19,7 +19,7 @@ def parse_recorded_status(name: str) -> list[parse.NodeRow]:
 def test_node_status_is_parsed_by_column_name() -> None:
     _first, second, _third = parse_recorded_status("node_status")
     assert (second.id, second.address, second.locality) == (2, "127.0.0.1:26302", "region=NODE2")
-    assert (second.build, second.start_mode) == ("V3.2.1-28-ga5c90efc1", "start")
+    assert (second.build, second.start_mode, str(second.started_at)[:4]) == ("V3.2.1-28-ga5c90efc1", "start", "2026")
     assert second.is_available is True and second.is_live is True and second.is_decommissioning is None
     whole, leaving = parse_recorded_status("node_status_all")[0], parse_recorded_status("node_status_decommission")[-1]
     assert (whole.gossiped_replicas, whole.is_decommissioning, whole.is_draining) == (58, False, False)
@@ -57,7 +57,7 @@ def test_node_status_from_sql_is_the_same_as_from_the_command() -> None:
     ("liveness", "available"),
     [
         ({}, [1, 4]),
-        ({"now": "1795403764.0"}, [1]),  # the other one's liveness expired
+        ({"now": "1795403763.813421003"}, [1]),  # the other one's liveness expires just then
         ({"expiration": None}, []),
         ({"upgrading": "true"}, []),
         ({"upgrading": None}, [1, 4]),  # releases without that column
@@ -91,7 +91,7 @@ def test_output_with_too_few_results_is_an_error(text: str, count: int) -> None:
 
 
 @pytest.mark.parametrize(
-    "text", ["id,is_live\n1\n", "id,is_live\nx,true\n", "id,is_live\n1,perhaps\n", "address\nkw-0:26257\n"]
+    "text", ["id,is_live\n1\n", "id,gossiped_replicas\n1,x\n", "id,is_live\n1,perhaps\n", "address\nkw-0:26257\n"]
 )
 def test_unexpected_node_status_is_an_error(text: str) -> None:
     with pytest.raises(parse.OutputError):
@@ -136,7 +136,7 @@ def test_decommission_output_without_a_table_is_an_error() -> None:
 )
 def test_outcome_of_init_is_read_from_its_output(name: str, outcome: str) -> None:
     assert parse.parse_init_outcome(read_recorded_result(name)) == outcome
-    assert parse.parse_init_outcome(ExecResult(137, "", "")) == "not_ready"
+    assert [parse.parse_init_outcome(ExecResult(rc, "", "")) for rc in (137, 0)] == ["not_ready", "refused"]
 
 
 def test_version_and_command_tag_are_parsed() -> None:

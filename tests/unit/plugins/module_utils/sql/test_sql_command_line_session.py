@@ -61,7 +61,7 @@ def test_sql_over_exec_checks_a_statement_in_a_read_only_transaction() -> None:
     ],
 )
 def test_sql_over_exec_has_the_reasons_of_sql_errors(error: EngineError, reason: str, may_have_run: bool) -> None:
-    with fails_with(reason, may_have_run=may_have_run, pod="kw-0"):
+    with fails_with(reason, may_have_run=may_have_run, pod="kw-0", statement=1):
         build_session(FakeEngine(error)).run(Statement(1, "INSERT INTO t VALUES (1)"), None)
 
 

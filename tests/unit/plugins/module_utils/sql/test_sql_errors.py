@@ -4,6 +4,8 @@
 
 from __future__ import annotations
 
+from typing import Any
+
 import pytest
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._sql import errors
 
@@ -26,6 +28,10 @@ def test_reason_code_follows_from_sqlstate_or_message(sqlstate: str | None, mess
     assert errors.reason_code_of(sqlstate, message) == reason
 
 
-def test_error_message_has_statement_line_and_sqlstate() -> None:
-    error = errors.SqlError("syntax", "at or near", sqlstate="42601", statement=2, line=7, may_have_run=True)
-    assert str(error).startswith("statement 2 (line 7): at or near (SQLSTATE 42601)")
+@pytest.mark.parametrize(("facts", "message"), [
+    ({"statement": 3, "line": 2, "sqlstate": "42601"}, "statement 3 (line 2): no (SQLSTATE 42601)"),
+    ({"statement": 3, "line": 1}, "statement 3: no"),
+    ({"line": 2, "may_have_run": True}, "no. The answer was lost, so the statement may have taken effect"),
+])  # fmt: skip
+def test_error_message_has_statement_line_and_sqlstate(facts: dict[str, Any], message: str) -> None:
+    assert str(errors.SqlError("syntax", "no", **facts)) == message

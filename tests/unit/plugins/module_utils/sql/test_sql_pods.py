@@ -16,7 +16,7 @@ def test_ready_pods_are_tried_first() -> None:
     found = list_database_pods([pod("kw-0", ready=False), pod("kw-1"), pod("kw-2", phase="Pending"), leaving, new])
     assert [(item.pod, item.ready) for item in found] == [("kw-1", True), ("kw-0", False)]
     assert found[0].insecure and found[0].binary == "/kaiwudb/bin/kwbase" and found[0].container == "kaiwudb"
-    assert found[0].tls_name == "kw-1.kw.db.svc"
+    assert (found[0].tls_name, found[0].port) == ("kw-1.kw.db.svc", 26257)
 
 
 @pytest.mark.parametrize(("chosen", "found"), [("1", ["kw-1"]), ("kw-0", ["kw-0"]), ("7", [])])

@@ -9,29 +9,31 @@ import socket
 import ssl
 import struct
 import threading
-from collections.abc import Iterator
 from datetime import datetime, timezone
 from pathlib import Path
 from types import SimpleNamespace
 from typing import Any
+from unittest.mock import Mock
 
 import pytest
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._sql import psycopg_session
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._sql.errors import SqlError
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._sql.pods import DatabasePod
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._sql.psycopg_session import WireSession
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._sql.session import Login
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._sql.session import Login, Outcome
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._sql.statements import Statement
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._tls.certificates import (
-    CertificateAndKey,
     create_ca,
     issue_certificate,
 )
+from ansible_collections.kaiwudb.kubernetes.tests.unit.failures import fails_with
 
 pytest.importorskip("psycopg")
 pytest.importorskip("cryptography")
 
 TARGET = DatabasePod("kw-0", 26257, False, True, "db", None, "/certs", "kw-0.db")
 NOW = datetime.now(timezone.utc)
+CA = create_ca("ours", days=2, now=NOW)
 
 
 def encode_message(kind: bytes, *parts: bytes) -> bytes:
@@ -40,70 +42,93 @@ def encode_message(kind: bytes, *parts: bytes) -> bytes:
     return kind + (len(content) + 4).to_bytes(4, "big") + content
 
 
-def encode_column(name: bytes) -> bytes:
-    """Return the description of a result with one column of type INT4."""
-    return encode_message(b"T", b"\0\1", name, b"\0", struct.pack(">IHIhih", 0, 0, 23, 4, -1, 0))
+def encode_result(columns: dict[str, int], *rows: list[str], tag: str = "SELECT") -> bytes:
+    """Return the messages of a result. `columns` has the OID of each column's type."""
+    fields = [name.encode() + b"\0" + struct.pack(">IHIhih", 0, 0, oid, -1, -1, 0) for name, oid in columns.items()]
+    count = struct.pack(">H", len(columns))
+    data = [
+        encode_message(b"D", count, *(struct.pack(">I", len(text)) + text.encode() for text in row)) for row in rows
+    ]
+    end = encode_message(b"C", tag.encode(), b"\0") if tag else b""
+    return encode_message(b"T", count, *fields) + b"".join(data) + end
 
 
-def encode_row(value: bytes) -> bytes:
-    return encode_message(b"D", b"\0\1", len(value).to_bytes(4, "big"), value)
+def encode_error(sqlstate: str, text: str, detail: str = "", hint: str = "") -> bytes:
+    fields = {"S": "ERROR", "C": sqlstate, "M": text, "D": detail, "H": hint}
+    return encode_message(b"E", *(f"{key}{value}\0".encode() for key, value in fields.items() if value), b"\0")
 
 
+INT4 = 23
+HANG_UP = b"hang up"
+PREPARED = encode_message(b"1") + encode_message(b"2")
 READY = encode_message(b"Z", b"I")
 WELCOME = encode_message(b"R", b"\0\0\0\0") + encode_message(b"K", b"\0\0\0\1\0\0\0\2") + READY
 
 
 class Server:
-    """A server with TLS that refuses each login unless it has an answer. `logins` has the clients' certificates and startup messages."""
+    """A database server with TLS, and also the client and relay that lead to it."""
 
-    def __init__(self, folder: Path, ca: CertificateAndKey) -> None:
-        self.answer = b""  # to the one statement of a session
-        self.statement = b""  # that statement
-        made = issue_certificate(ca, "node", dns=["kw-0.db"], server=True, client=False, days=1, now=NOW)
+    def __init__(self, folder: Path) -> None:
+        self.greeting = WELCOME  # the answer to the login
+        self.answers: list[bytes] = []  # to the statements, in their order
+        self.logins: list[tuple[Any, bytes]] = []  # the client's certificate and startup message
+        self.received = b""  # after the login
+        self.disconnected = threading.Event()
+        self.relay_events: list[Any] = []
+        self.error: Any = None  # of the relay
+        made = issue_certificate(CA, "node", dns=["kw-0.db"], server=True, client=False, days=1, now=NOW)
         (folder / "server.pem").write_text(made.certificate + made.key)
-        (folder / "ca.pem").write_text(ca.certificate)
+        (folder / "ca.pem").write_text(CA.certificate)
         self._tls = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
         self._tls.load_cert_chain(folder / "server.pem")
         self._tls.load_verify_locations(folder / "ca.pem")
         self._tls.verify_mode = ssl.CERT_OPTIONAL
         self._listener = socket.create_server(("127.0.0.1", 0))
-        self.logins: list[tuple[Any, bytes]] = []
         threading.Thread(target=self._serve, daemon=True).start()
 
     def _serve(self) -> None:
         while True:
             connection, _peer = self._listener.accept()
             with contextlib.suppress(OSError), connection:
-                connection.recv(8)  # the wish for TLS
+                connection.recv(8)  # the request for TLS
                 connection.sendall(b"S")
                 with self._tls.wrap_socket(connection, server_side=True) as secure:
                     self.logins.append((secure.getpeercert(), secure.recv(1000)))
-                    if self.answer:
-                        secure.sendall(WELCOME)
-                        self.statement = secure.recv(1000)
-                        secure.sendall(self.answer)
-                        secure.recv(1000)
-                    else:
-                        secure.sendall(encode_message(b"E", b"SFATAL\0C28P01\0Mnobody may\0\0"))
+                    answer = self.greeting
+                    while answer != HANG_UP:
+                        secure.sendall(answer)
+                        request = secure.recv(1000)
+                        self.received += request
+                        answer = self.answers.pop(0) + READY if request and self.answers else HANG_UP
+            self.disconnected.set()
 
-    @contextlib.contextmanager
-    def _yield_address(self) -> Iterator[Any]:
-        yield self._listener.getsockname()
+    def port_forward(self, *_where: object, bind: object) -> Server:
+        self.relay_events.append(bind)
+        return self
 
-    def port_forward(self, *_args: Any, **_more: Any) -> Any:
-        """Return the server's address like the client's method of this name."""
-        relay = self._yield_address()
-        relay.error = None  # type: ignore[attr-defined]
-        return relay
+    def __enter__(self) -> Any:
+        return self._listener.getsockname()
+
+    def __exit__(self, *_exc: object) -> None:
+        self.relay_events.append("closed")
+
+    def cut(self) -> None:
+        self.relay_events.append("cut")
 
 
 @pytest.fixture
 def server(tmp_path: Path) -> Server:
-    return Server(tmp_path, create_ca("ours", days=2, now=NOW))
+    return Server(tmp_path)
 
 
-def build_session(server: Server, **login: Any) -> WireSession:
-    return WireSession(server, "db", TARGET, Login(**login))  # type: ignore[arg-type]
+def build_session(server: Server, statement_timeout: int = 0, **login: Any) -> WireSession:
+    return WireSession(server, "db", TARGET, Login(**login), statement_timeout=statement_timeout)  # type: ignore[arg-type]
+
+
+def run_statement(server: Server, text: str, *answers: bytes) -> Outcome:
+    server.answers = list(answers)
+    with build_session(server) as session:
+        return session.run(Statement(1, text), None)
 
 
 def catch_login_error(server: Server, **login: Any) -> SqlError:
@@ -130,15 +155,55 @@ def test_connection_ignores_libpq_files_and_variables_of_the_machine(
     monkeypatch.setenv("HOME", str(home.parent))
     monkeypatch.setenv("PGSERVICE", "nowhere")
     monkeypatch.setenv("PGOPTIONS", "-c search_path=elsewhere")
-    assert catch_login_error(server, password="x").reason == "login"
+    with build_session(server, password="x"):
+        pass
     certificate, startup_message = server.logins[0]
     assert not certificate and b"user\0root\0" in startup_message and b"elsewhere" not in startup_message
 
 
-@pytest.mark.parametrize("password", ["hunter2\0x", "hunter2\udcff"])
-def test_password_with_invalid_characters_is_not_in_the_error(server: Server, password: str) -> None:
-    assert "hunter2" not in str(catch_login_error(server, password=password))
-    assert server.logins == []
+def test_session_presents_its_certificate_and_verifies_the_name_of_the_server(server: Server, tmp_path: Path) -> None:
+    root = issue_certificate(CA, "root", server=False, client=True, days=1, now=NOW)
+    file = tmp_path / "root.pem"
+    file.write_text(root.certificate + root.key)
+    file.chmod(0o600)
+    login = {"tls_mode": "verify-full", "tls_ca": str(tmp_path / "ca.pem"), "tls_cert": str(file), "tls_key": str(file)}
+    with build_session(server, 0, **login):
+        assert server.logins[0][0]["subject"] == ((("commonName", "root"),),)
+    assert catch_login_error(server, **login, tls_name="kw-1.db").reason == "connection"
+
+
+def test_end_of_a_session_closes_connection_and_relay(server: Server) -> None:
+    with build_session(server) as _session:
+        assert server.relay_events == [("127.0.0.1", 0)]
+    assert server.relay_events[1:] == ["closed"] and server.disconnected.wait(2)
+
+
+def test_relay_is_closed_if_the_connection_is_lost_right_after_the_login(server: Server) -> None:
+    assert catch_login_error(server, statement_timeout=9).reason == "connection"
+    assert server.relay_events[1:] == ["closed"]
+
+
+@pytest.mark.parametrize(("greeting", "relay_error", "reason", "cause"), [
+    (encode_error("28P01", "wrong password"), "", "login", "wrong password"),
+    (encode_error("28000", "role x does not exist"), "", "login", "role x"),
+    (encode_error("3D000", "database x does not exist"), "", "not_found", "database x"),
+    (encode_error("57P01", "server is not accepting clients"), "", "draining", "kw-0"),
+    (HANG_UP, "dial tcp: connection refused", "connection", "port 26257"),
+    (HANG_UP, "the pod is gone", "connection", "the pod is gone"),
+])  # fmt: skip
+def test_failed_login_has_its_reason(
+    server: Server, greeting: bytes, relay_error: str, reason: str, cause: str
+) -> None:
+    server.greeting, server.error = greeting, SimpleNamespace(message=relay_error)
+    with fails_with(reason, cause, pod="kw-0"), build_session(server):
+        pass
+    assert server.relay_events[1:] == ["closed"]
+
+
+@pytest.mark.parametrize(("password", "reason"), [("hunter2\0x", "login"), ("hunter2\udcff", "connection")])
+def test_password_with_invalid_characters_is_neither_sent_nor_shown(server: Server, password: str, reason: str) -> None:
+    error = catch_login_error(server, password=password)
+    assert (error.reason, server.logins) == (reason, []) and "hunter2" not in str(error)
 
 
 @pytest.mark.parametrize(
@@ -151,56 +216,72 @@ def test_password_with_invalid_characters_is_not_in_the_error(server: Server, pa
     ],
 )
 def test_password_is_masked_in_a_syntax_error(server: Server, statement: str, near: str, shown: str) -> None:
-    session = build_session(server)
-    session._connection = SimpleNamespace(broken=False)
-    diag = SimpleNamespace(
-        message_primary=f'at or near "{near}": syntax error',
-        message_detail=f"source SQL:\n{statement}\n               ^",
-        message_hint=None,
-    )
-    found = session._build_statement_error(SimpleNamespace(diag=diag, sqlstate="42601"), Statement(1, statement))
-    assert (found.message, found.detail) == (f'at or near "{shown}": syntax error', "source SQL:\n(masked)")
+    error = encode_error("42601", f'at or near "{near}": syntax error', f"source SQL:\n{statement}\n   ^", "try again")
+    facts = {"message": f'at or near "{shown}": syntax error', "detail": "source SQL:\n(masked)", "hint": "try again"}
+    with fails_with("syntax", sqlstate="42601", statement=1, **facts):
+        run_statement(server, statement, error)
 
 
 @pytest.mark.parametrize(("text", "may_have_run"), [("INSERT INTO t VALUES (1)", True), ("SELECT 1", False)])
 def test_only_a_write_may_have_run_after_a_lost_connection(server: Server, text: str, may_have_run: bool) -> None:
     """Otherwise the write would be repeated at another pod."""
-    session = build_session(server)
-    session._connection, session._relay = SimpleNamespace(broken=True), SimpleNamespace(error=None)
-    for session._timed_out, reason in ((False, "connection"), (True, "timeout")):
-        found = session._build_statement_error(SimpleNamespace(sqlstate=None), Statement(1, text))
-        assert (found.reason, found.may_have_run) == (reason, may_have_run)
+    with fails_with("connection", may_have_run=may_have_run):
+        run_statement(server, text)
+
+
+@pytest.mark.parametrize(("text", "may_have_run"), [("INSERT INTO t VALUES (1)", True), ("SELECT 1", False)])
+def test_connection_is_cut_if_the_server_is_silent_beyond_the_statement_timeout(
+    server: Server, text: str, may_have_run: bool, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    timers: list[Any] = []
+
+    def build_timer(seconds: float, cut_connection: Any) -> Any:
+        timers.append(Mock(seconds=seconds, start=cut_connection if timers else Mock()))  # the second one runs out
+        return timers[-1]
+
+    monkeypatch.setattr(psycopg_session, "threading", SimpleNamespace(Timer=build_timer))
+    server.answers = [encode_message(b"C", b"SET\0")]
+    with fails_with("timeout", may_have_run=may_have_run), build_session(server, statement_timeout=9) as session:
+        session.run(Statement(1, text), None)
+    assert b"statement_timeout = '9s'" in server.received and server.relay_events[1:] == ["cut", "closed"]
+    assert all(timer.seconds > 9 and timer.daemon is True and timer.cancel.called for timer in timers)
+
+
+def test_result_has_json_values_and_the_names_of_their_types(server: Server) -> None:
+    answer = encode_result(
+        {"a": INT4, "b": 1700, "c": 1114, "d": 1007, "e": 99999}, ["1", "1.50", "0044-03-15 12:00:00 BC", "{2}", "x"]
+    )
+    row = {"a": 1, "b": "1.50", "c": "0044-03-15T12:00:00 BC", "d": [2], "e": "x"}
+    columns = [("a", "int4"), ("b", "numeric"), ("c", "timestamp"), ("d", "int4[]"), ("e", "99999")]
+    assert run_statement(server, "SELECT *", answer) == Outcome(1, "SELECT", 1, columns, [row])
 
 
 def test_procedure_returns_several_results(server: Server) -> None:
     """KWDB 3.2.1 sends an empty result first."""
-    server.answer = b"".join(
-        [encode_message(b"T", b"\0\0"), encode_column(b"a"), encode_row(b"1"), encode_message(b"C", b"CALL PROCEDURE result1 0\0"),
-         encode_column(b"b"), encode_row(b"2"), encode_row(b"3"), encode_message(b"C", b"CALL PROCEDURE\0"), READY]
-    )  # fmt: skip
-    with build_session(server) as session:
-        found = session.run(Statement(1, "CALL p()"), None)
+    answer = encode_result({}, tag="") + encode_result({"a": INT4}, ["1"], tag="CALL PROCEDURE result1 0")
+    found = run_statement(server, "CALL p()", answer + encode_result({"b": INT4}, ["2"], ["3"], tag="CALL PROCEDURE"))
     assert [found.rows, *(each.rows for each in found.further)] == [[{"a": 1}], [{"b": 2}, {"b": 3}]]
 
 
-def test_error_within_a_result_sends_no_cancel_request(
+def test_streamed_rows_are_text_and_an_error_among_them_sends_no_cancel_request(
     server: Server, tmp_path: Path, caplog: pytest.LogCaptureFixture
 ) -> None:
     """The engine does not support it, and the certificate files for another connection are deleted."""
-    wrong = encode_message(b"E", b"SERROR\0C22012\0Mdivision by zero\0\0")
-    server.answer = b"".join(
-        [encode_message(b"1"), encode_message(b"2"), encode_column(b"a"), encode_row(b"1"), wrong, READY]
-    )
+    error = encode_error("XXUUU", "division by zero")
+    server.answers = [
+        PREPARED + encode_result({"a": INT4}, ["1"], tag=tag) + end for tag, end in (("SELECT", b""), ("", error))
+    ]
     with build_session(server, tls_ca=str(tmp_path / "ca.pem")) as session:
         (tmp_path / "ca.pem").unlink()
-        with pytest.raises(SqlError, match="division by zero"):
+        assert list(session.stream_text_rows(Statement(1, "SELECT a FROM t"))) == [("1",)]
+        with fails_with("sql", "division by zero", sqlstate=None):
             list(session.stream_text_rows(Statement(1, "SELECT a FROM t")))
     assert (caplog.messages, len(server.logins)) == ([], 1)
 
 
-@pytest.mark.parametrize(("number", "limited"), [(0, b"t LIMIT ALL\0"), (1, b"t\0")])
-def test_only_queries_of_the_collection_get_limit_all(server: Server, number: int, limited: bytes) -> None:
-    server.answer = encode_column(b"a") + encode_row(b"1") + encode_message(b"C", b"SELECT 1\0") + READY
+def test_only_queries_of_the_collection_get_limit_all(server: Server) -> None:
+    server.answers = [encode_result({"a": INT4}, ["1"])] * 2
     with build_session(server) as session:
-        session.run(Statement(number, "SELECT a FROM t"), None)
-    assert b"SELECT a FROM " + limited in server.statement
+        assert session.rows_as_text("SELECT a FROM own") == [{"a": "1"}]
+        session.run(Statement(1, "SELECT a FROM users"), None)
+    assert b"FROM own LIMIT ALL\0" in server.received and b"FROM users\0" in server.received

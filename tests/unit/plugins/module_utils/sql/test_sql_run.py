@@ -91,13 +91,11 @@ def test_statements_run_in_order_on_one_pod() -> None:
     assert report.changed and report.pod == "kw-0" and [item.number for item in report.outcomes] == [1, 2]
 
 
-def test_statements_that_only_read_report_no_change() -> None:
-    report = run_script(Server(SELECT=[[{"a": 1}]], SHOW="SHOW"), "SELECT 1; SHOW DATABASES")
-    assert (
-        not report.changed
-        and report.last_result_with_rows is not None
-        and report.last_result_with_rows.rows == [{"a": 1}]
-    )
+def test_statements_that_read_or_match_no_row_report_no_change() -> None:
+    for single_transaction in (False, True):
+        server = Server(SELECT=[[{"a": 1}]], UPDATE="UPDATE 0")
+        report = run_script(server, "SELECT 1; UPDATE t SET a = 1", single_transaction=single_transaction)
+        assert not report.changed and report.last_result_with_rows == report.outcomes[0]
 
 
 @pytest.mark.parametrize(
@@ -109,7 +107,9 @@ def test_next_pod_is_tried_if_no_statement_ran(failure: Exception) -> None:
     assert server.log[0] == "kw-1"
 
 
-@pytest.mark.parametrize("failure", [SqlError("login", "no"), KubeError(403, "Forbidden", "no")])
+@pytest.mark.parametrize(
+    "failure", [SqlError("login", "no"), KubeError(401, "Unauthorized", "no"), KubeError(403, "Forbidden", "no")]
+)
 def test_login_and_permission_errors_are_not_retried_at_another_pod(failure: Exception) -> None:
     server = Server(kw_0=failure)
     with pytest.raises(type(failure)):
@@ -196,7 +196,7 @@ def test_single_transaction_is_repeated_whole_after_a_serialization_failure() ->
 
 def test_single_transaction_runs_at_the_next_pod_if_the_connection_is_lost_before_commit() -> None:
     server = Server(INSERT=[SqlError("connection", "lost", may_have_run=True), "INSERT 0 1"])
-    assert run_script(server, "INSERT INTO t VALUES (1)", single_transaction=True).pod == "kw-1"
+    assert run_script(server, "DELETE FROM t; INSERT INTO t VALUES (1)", single_transaction=True).pod == "kw-1"
 
 
 def test_single_transaction_may_have_run_if_its_commit_was_lost() -> None:
@@ -209,7 +209,7 @@ def test_single_transaction_may_have_run_if_its_commit_was_lost() -> None:
 def test_check_mode_runs_statements_in_a_read_only_transaction() -> None:
     server = Server(INSERT=READ_ONLY, SELECT=[[{"a": 1}]])
     report = run_script(server, "BEGIN; INSERT INTO t VALUES (1); SELECT 1; COMMIT", check=True)
-    assert report.changed and report.unjudged == []
+    assert report.changed and report.unjudged == [] and [item.rows for item in report.outcomes] == [[{"a": 1}]]
     assert server.log == ["kw-0", "read-only INSERT INTO t VALUES (1)", "read-only SELECT 1", "closed"]
 
 

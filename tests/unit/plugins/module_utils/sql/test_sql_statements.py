@@ -27,6 +27,7 @@ from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._sql.statements
         ("\ufeffselect 1;\xa0\n\u200bselect 2\x1a", ["select 1", "select 2"]),  # what joined files leave between them
         ("select 1；\u3000select 2", ["select 1；\u3000select 2"]),
         ("select $e'\\'; select 2", ["select $e'\\'", "select 2"]),  # letters behind a dollar belong to it
+        ("select /* a /* b */ ; */ 1; -- c\n; select 2", ["select /* a /* b */ ; */ 1", "select 2"]),
         ("select $1xE$$; select 2", ["select $1xE$$", "select 2"]),
     ],
 )
@@ -58,6 +59,8 @@ end test"""
             "create trigger t after insert on a for each row begin insert into b values (1); end; select 1",
             ["create trigger t after insert on a for each row begin insert into b values (1); end", "select 1"],
         ),
+        ("drop procedure begin; create table begin; end", ["drop procedure begin", "create table begin", "end"]),
+        ("select a as\ndelimiter x\n; select 2", ["select a as\ndelimiter x", "select 2"]),
         (
             "select delimiter from t; select 'a\ndelimiter x\n'",
             ["select delimiter from t", "select 'a\ndelimiter x\n'"],
@@ -85,8 +88,8 @@ def test_splitting_a_long_script_needs_little_memory() -> None:
 @pytest.mark.parametrize(
     ("text", "position", "character"),
     [
-        ("select 1;\nselect\xa01", "line 2, column 7", "U+00A0"),
-        ("select a from t；", "line 1, column 16", "U+FF1B"),
+        ("select 1;\nselect\xa01", "line 2, column 7", "(U+00A0) only looks like a space"),
+        ("select a from t；", "line 1, column 16", "(U+FF1B) only looks like a semicolon"),
         ("select 1,\n\u30002", "line 2, column 1", "U+3000"),
         ("select 1;\n\\dt", "line 2", "\\dt"),
     ],
@@ -111,7 +114,12 @@ def test_split_statements_know_their_number_and_first_line() -> None:
 
 @pytest.mark.parametrize(
     ("text", "line", "what"),
-    [("select 1;\nselect 'abc", 2, "string"), ('select "a', 1, "name"), ("\n\n/* a /* b */", 3, "comment")],
+    [
+        ("select 1;\nselect 'abc", 2, "string"),
+        ('select "a', 1, "name"),
+        ("select $$a", 1, "text"),
+        ("\n\n/* a /* b */", 3, "comment"),
+    ],
 )
 def test_unclosed_quote_or_comment_is_refused_with_its_line(text: str, line: int, what: str) -> None:
     with pytest.raises(SplitError, match=f"^line {line}: this {what}"):
@@ -123,10 +131,10 @@ def parse_statement(text: str) -> Statement:
 
 
 def test_statement_is_classified_by_its_keywords() -> None:
-    assert parse_statement("-- c\n(select 1)").keyword == "SELECT"
+    assert parse_statement("-- c\n(select 1 from t)").words == ("SELECT",)
     assert parse_statement("begin").is_transaction_control and parse_statement("Rollback to x").is_transaction_control
     assert (
-        parse_statement("set cluster setting a = 1").sets_cluster_setting
+        parse_statement("set cluster setting a to on").sets_cluster_setting
         and parse_statement("reset cluster setting a").sets_cluster_setting
     )
     assert not parse_statement("set statement_timeout = 1").sets_cluster_setting
@@ -146,7 +154,7 @@ def test_statement_is_classified_by_its_keywords() -> None:
 @pytest.mark.parametrize(("tag", "changed"), [
     ("SELECT 3", False), ("SHOW", False), ("EXPLAIN", False), ("SET", False), ("BEGIN", False), ("COMMIT", False), ("INSERT 0 3", True),
     ("INSERT 3", True), ("INSERT 0 0", False), ("UPDATE 0", False), ("DELETE 1", True), ("UPSERT 1", True), ("CREATE TABLE", True),
-    ("SET CLUSTER SETTING", True), ("CONFIGURE ZONE 1", True), ("GRANT", True), (None, False),
+    ("SET CLUSTER SETTING 1", True), ("CONFIGURE ZONE 1", True), ("GRANT", True), (None, False),
 ])  # fmt: skip
 def test_command_tag_shows_whether_a_statement_changed_data(tag: str | None, changed: bool) -> None:
     assert is_changing_command(tag) is changed
@@ -158,7 +166,7 @@ def test_command_tag_shows_whether_a_statement_changed_data(tag: str | None, cha
         ("SELECT a FROM t ORDER BY a", "SELECT a FROM t ORDER BY a LIMIT ALL"),
         ("SELECT a FROM (SELECT a FROM t LIMIT 1)", "SELECT a FROM (SELECT a FROM t LIMIT 1) LIMIT ALL"),
         ("SELECT 1 FROM t WHERE a = 'no LIMIT'", "SELECT 1 FROM t WHERE a = 'no LIMIT' LIMIT ALL"),
-        ("SELECT 1 FROM t LIMIT 1 OFFSET 9", "SELECT 1 FROM t LIMIT 1 OFFSET 9"),
+        ("SELECT max(a) FROM t limit 1 OFFSET 9", "SELECT max(a) FROM t limit 1 OFFSET 9"),
         ("SHOW DATABASES", "SHOW DATABASES"),
         ("INSERT INTO t SELECT 1", "INSERT INTO t SELECT 1"),
     ],

@@ -37,6 +37,9 @@ def rename_shop_to_old(name: TableName) -> TableName:
         "CREATE PROCEDURE p () $$BEGIN SELECT 'shop.a' FROM {}.items; END$$",
         "CREATE TRIGGER t AFTER UPDATE ON {}.items FOR EACH ROW BEGIN INSERT INTO {}.log VALUES (NEW.id, $$shop.log.x$$); END",
         "SELECT $$BEGIN shop.public.x$$ FROM {}.items FOR UPDATE",
+        "SELECT a, b, c, trigger, $$BEGIN shop.public.x$$, lower('shop.x') FROM {}.items",
+        "CREATE TRIGGER t AFTER INSERT ON {}.a BEGIN SELECT 1 FROM b JOIN c ON shop.id = 1; END",
+        "SELECT 1) FROM {}.items, x.",
     ],
 )
 def test_names_of_tables_change_but_strings_and_comments_stay(text: str) -> None:
@@ -53,9 +56,16 @@ def test_unquoted_names_are_compared_in_lower_case() -> None:
     )
 
 
-def test_all_tables_of_a_view_are_found() -> None:
-    text = 'CREATE VIEW v AS SELECT a FROM shop.public.items LEFT JOIN "Other".public.x ON x.a = items.a'
-    assert list_table_names(text) == [("v",), ("shop", "public", "items"), ("Other", "public", "x")]
+@pytest.mark.parametrize(("text", "names"), [
+    ('CREATE VIEW v AS SELECT a FROM shop.public.items JOIN "B".x ON x.a = 1', ["v", "shop.public.items", "B.x"]),
+    ("SELECT shop.public.items.a, shop.items.b, items.c", ["shop.public.items", "shop.items"]),
+    ("COMMENT ON COLUMN items.price IS ''", ["items"]),
+    ("DROP TABLE IF EXISTS items", ["items"]),
+    ("SELECT 1 FROM (SELECT 1 FROM items)", ["items"]),
+    ("SELECT 1 FROM a.b.1", ["a.b"]),
+])  # fmt: skip
+def test_table_names_are_listed_without_columns_and_keywords(text: str, names: list[str]) -> None:
+    assert [".".join(name) for name in list_table_names(text)] == names
 
 
 def test_strings_that_contain_table_names_stay_unchanged() -> None:

@@ -7,6 +7,7 @@ from __future__ import annotations
 import importlib.util
 import sys
 from datetime import datetime, timedelta, timezone
+from functools import partial
 from itertools import product
 from types import ModuleType
 
@@ -53,6 +54,14 @@ def test_issued_certificates_have_no_faults(dns: list[str], ips: list[str], days
     assert facts.names == (*dns, *ips)
 
 
+def test_ca_may_only_sign_leaves_and_constraints_are_critical() -> None:
+    [ca], [node] = parse_certificates(CA.certificate), parse_certificates(issue_node().certificate)
+    assert (ca.is_ca, ca.path_length, node.is_ca) == (True, 0, False)
+    for facts in (ca, node):
+        critical = [type(extension.value).__name__ for extension in facts.x509.extensions if extension.critical]
+        assert critical == ["BasicConstraints", "KeyUsage"]
+
+
 def test_certificate_does_not_outlive_its_ca() -> None:
     [facts] = parse_certificates(issue_node(days=5000).certificate)
     assert facts.not_after == NOW + 100 * DAY
@@ -92,8 +101,13 @@ def test_missing_cryptography_library_is_reported_with_the_command_to_install_it
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:
     monkeypatch.setattr(certificates, "_IMPORT_ERROR", ImportError("No module named 'cryptography'"))
-    with fails_with("library_missing", certificates.INSTALL_HINT):
-        create_ca("kw", days=1, now=NOW)
+    for use_library in (
+        partial(create_ca, "kw", days=1, now=NOW),
+        partial(parse_certificates, CA.certificate),
+        partial(certificates.parse_private_key, CA.key, "key"),
+    ):
+        with fails_with("library_missing", certificates.INSTALL_HINT):
+            use_library()
 
 
 class PanicException(BaseException):

@@ -10,6 +10,7 @@ from ipaddress import ip_address, ip_network
 from typing import Any
 
 import pytest
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._tls import expiry
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._tls.certificates import (
     CertificateAndKey,
     _build_key_usage,
@@ -19,6 +20,7 @@ from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._tls.certificat
 )
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._tls.checks import find_certificate_faults
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._tls.expiry import days_until_expiry, expiry_times
+from ansible_collections.kaiwudb.kubernetes.tests.unit.failures import fails_with
 from cryptography import x509
 from cryptography.hazmat.primitives import hashes
 from cryptography.hazmat.primitives.asymmetric import ec, ed25519, rsa
@@ -155,6 +157,7 @@ def encrypt_node_key(form: PrivateFormat) -> str:
         ("node.key", "key_mismatch", VALID["client.root.key"]),
         ("client.root.key", "key_mismatch", VALID["node.key"]),
         ("ca.crt", "not_a_ca", VALID["client.root.crt"]),
+        ("ca.crt", "not_a_ca", sign_unchecked().certificate),  # self-signed, but without the extension of a CA
     ],
     ids=lambda value: value[:15],
 )
@@ -224,6 +227,36 @@ def test_certificate_chain_must_end_at_a_root() -> None:
     assert list_faults(issue_files(low, both)) == [("ca.crt", "ca_limits")]
 
 
+def test_ca_with_name_constraints_may_sign_for_names_within_any_of_them() -> None:
+    permitted = [*map(x509.DNSName, ("localhost", "svc", ".cluster.local"))]
+    networks = [x509.IPAddress(ip_network(network)) for network in ("127.0.0.0/8", "::1/128")]
+    ca = create_ca_with(
+        None, "ca", x509.NameConstraints([*permitted, *networks], [x509.IPAddress(ip_network("10.0.0.0/8"))]), length=0
+    )
+    assert list_faults(issue_files(ca, ca.certificate)) == []
+
+
+def test_search_for_a_chain_ends_at_a_root_that_is_not_trusted() -> None:
+    node = issue_node(OTHER_CA)
+    files = VALID | {"node.crt": node.certificate + OTHER_CA.certificate, "node.key": node.key}
+    assert list_faults(files) == [("node.crt", "unknown_ca")]
+
+
+def test_ca_without_the_key_usage_for_certificates_issues_none() -> None:
+    with fails_with("certificates_invalid", fault="not_a_ca"):
+        issue_node(create_ca_with(None, "ca", _build_key_usage("digital_signature")))
+
+
+@pytest.mark.parametrize(("files", "cause"), [
+    ({"node.crt": "LS0tLS1CRUdJTiBD"}, "base64"),
+    ({"node.crt": CA.certificate + VALID["node.crt"]}, "must come first"),
+    (pair_to_files("node", issue_node(CA, "kw-0")), "issued to kw-0"),
+    (pair_to_files("node", sign_unchecked(CA, key=ed25519.Ed25519PrivateKey.generate())), "Ed25519"),
+], ids=["base64", "order", "user", "key"])  # fmt: skip
+def test_fault_message_names_the_cause(files: Files, cause: str) -> None:
+    assert any(cause in fault.text for fault in find_certificate_faults(VALID | files, NAMES, NOW))
+
+
 def test_signing_ca_may_come_before_or_after_its_root_in_the_file() -> None:
     top = create_ca_with(None, "top")
     below = create_ca_with(top, "below")
@@ -236,10 +269,26 @@ def test_signing_ca_may_come_before_or_after_its_root_in_the_file() -> None:
 def test_certificates_of_old_and_new_ca_are_valid_during_a_rotation() -> None:
     """This also holds if the old CA has expired."""
     old = create_ca_with(None, "kw", end=NOW - DAY)
-    files = VALID | {"ca.crt": join_certificates(old.certificate, CA.certificate, OTHER_CA.certificate)}
+    files = VALID | {
+        "ca.crt": join_certificates(old.certificate, CA.certificate, OTHER_CA.certificate, VALID["node.crt"])
+    }
     assert list_faults(files) == list_faults(files | pair_to_files("node", issue_node(OTHER_CA))) == []
     assert expiry_times(files) == {"ca.crt": NOW - DAY, "node.crt": NOW + 365 * DAY, "client.root.crt": NOW + 365 * DAY}
     assert (days_until_expiry(files, NOW), days_until_expiry(VALID, NOW), days_until_expiry({}, NOW)) == (-1, 365, None)
+
+
+def test_renewal_is_due_after_two_thirds_of_a_certificates_lifetime_and_four_fifths_of_a_cas() -> None:
+    """Both lifetimes include the day by which they are backdated."""
+    second, ca = timedelta(seconds=1), create_ca("kw", days=99, now=NOW).certificate
+    assert [bool(expiry.renewal_reason(VALID, NOW + 243 * DAY + late * second)) for late in (0, 1)] == [False, True]
+    assert [expiry.needs_new_ca(ca, NOW + 79 * DAY + late * second) for late in (0, 1)] == [False, True]
+
+
+def test_switch_to_a_new_ca_is_due_with_the_first_certificate_that_must_be_renewed() -> None:
+    """An earlier certificate of the same CA does not count."""
+    earlier_ca = create_ca_with(None, "kw", key=load_pem_private_key(CA.key.encode(), None), end=NOW + DAY)
+    files = VALID | pair_to_files("node", issue_node(CA, days=89)) | {"ca.crt": earlier_ca.certificate + CA.certificate}
+    assert expiry.ca_replacement_time(files, NOW, NOW) == NOW + 59 * DAY
 
 
 @pytest.mark.parametrize(

@@ -49,3 +49,22 @@ def test_grants_on_a_database_that_will_be_created_are_planned() -> None:
         "CREATE USER %s",
         'GRANT ALL ON DATABASE "new" TO "bob"',
     ]
+
+
+def test_later_grant_builds_on_an_earlier_one() -> None:
+    on_database = {**GRANT, "type": "database"}
+    grants = [{**on_database, "privs": "INSERT"}, {**on_database, "privs": "INSERT, DELETE"}]
+    assert [change.title for change in plan_changes(grants=grants)] == [
+        "app gets INSERT on database shop",
+        "app gets DELETE on database shop",
+    ]
+
+
+def test_tables_are_read_only_for_databases_with_grants_on_tables() -> None:
+    """There is no recorded answer about the tables of plant."""
+    grants = [{**GRANT, "database": "plant", "type": "database"}, {**GRANT, "privs": "DROP", "type": "table"}]
+    changes = plan_changes({'SHOW GRANTS ON DATABASE "plant"': []}, grants=grants)
+    assert [change.title for change in changes] == [
+        "app gets SELECT on database plant",
+        "app gets DROP on 2 tables of shop",
+    ]

@@ -10,6 +10,7 @@ import pytest
 import yaml
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._sql.objects import (
     declared,
+    missing,
     password_hashes,
 )
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._sql.statements import split_statements
@@ -87,7 +88,7 @@ def test_empty_declaration_sends_no_query() -> None:
 def test_unknown_role_database_or_setting_is_refused_with_similar_existing_names(
     given: dict[str, Any], location: str, name: str, similar: str
 ) -> None:
-    with fails_with("not_found", f": {similar}") as error:
+    with fails_with("not_found", f": {similar}", resumable=False) as error:
         plan_changes(**given)
     assert error.value.args[0].startswith(f"{location}: ") and f" {name} " in error.value.args[0]
 
@@ -161,13 +162,12 @@ def test_invalid_name_is_refused(text: str) -> None:
         ({"users": [{"name": "a"}, {"name": "A"}]}, "users"),
         ({"users": [{"name": "a", "role_attr_flags": "LOGIN,NOLOGIN"}]}, "users[0].role_attr_flags"),
         ({"users": [{"name": "a", "expires": "soon"}]}, "users[0].expires"),
+        ({"users": [{"name": "a", "password_secret": "logins"}]}, "users[0].password_secret"),
         ({"users": {"a": 1}}, "users"),
         ({"databases": ["shop"]}, "databases[0]"),
         ({"databases": [{"name": "a"}, {"name": "a"}]}, "databases"),
         ({"streams": [{"name": "s", "table": "a.b", "query": "SELECT 1 FROM a.c"}] * 2}, "streams"),
         ({"zones": [{"database": "a", "num_replicas": 3}, {"database": "a", "num_replicas": 5}]}, "zones"),
-        ({"zones": [{"table": "a.b.c.d", "num_replicas": 3}]}, "zones[0].table"),
-        ({"zones": [{"database": "a", "num_replicas": "three"}]}, "zones[0].num_replicas"),
         ({"databases": [{"name": "a", "engine": "time_series", "retentions": "soon"}]}, "databases[0].retentions"),
         ({"databases": [{"name": "a", "engine": "time_series", "retentions": "1001y"}]}, "databases[0].retentions"),
         ({"databases": [{"name": "a", "retentions": "1d"}]}, "databases[0].retentions"),
@@ -180,11 +180,29 @@ def test_invalid_name_is_refused(text: str) -> None:
         ({"settings": {"a; DROP": 1}}, "settings"),
         ({"settings": {"version": "20.1"}}, "settings"),
         ({"settings": {"audit.enabled": ["on"]}}, "settings"),
-        ({"zones": [{"database": "a", "num_replicas": 2}]}, "zones[0].num_replicas"),
-        ({"zones": [{"database": "a", "constraints": ["region=x"]}]}, "zones[0].constraints"),
-        ({"zones": [{"database": "a", "table": "a.b", "num_replicas": 3}]}, "zones[0].database"),
+        ({"settings": {"a" * 201: 1}}, "settings"),
     ],
 )
 def test_invalid_value_in_a_declaration_is_refused_with_its_option(given: dict[str, Any], option: str) -> None:
     with refuses_option(option):
+        declared.parse_declared_objects(given)
+
+
+def test_longest_names_and_password_are_accepted() -> None:
+    users = [{"name": "a" * 63, "password": "x" * 72}]
+    declared.parse_declared_objects({"users": users, "databases": [{"name": "a" * 63}], "settings": {"a" * 200: 1}})
+
+
+@pytest.mark.parametrize(("count", "end"), [(10, "i, j."), (11, "i, j and 1 more.")])
+def test_refusal_of_an_unknown_name_lists_at_most_ten_existing_ones(count: int, end: str) -> None:
+    with fails_with("not_found", end):
+        missing.refuse_unknown_name("table", "z", list("abcdefghijk"[:count]), "grants")
+
+
+@pytest.mark.parametrize(("given", "advice"), [
+    ({"users": [{"name": "root"}]}, "without TLS"), ({"grants": [{**GRANT, "privs": "usage"}]}, "USAGE"),
+    ({"databases": [{"name": "a", "engine": "time_series", "retentions": "1.5s"}]}, "0 for ever"),
+])  # fmt: skip
+def test_refusal_of_a_value_explains_its_special_case(given: dict[str, Any], advice: str) -> None:
+    with fails_with("invalid_option", advice):
         declared.parse_declared_objects(given)

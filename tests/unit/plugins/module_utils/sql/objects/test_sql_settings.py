@@ -4,6 +4,7 @@
 
 from __future__ import annotations
 
+import pytest
 from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.sql.objects.recorded_database import (
     plan_changes,
 )
@@ -27,3 +28,14 @@ def test_only_settings_that_differ_are_written() -> None:
     ]
     assert changes[0].diff == {"setting/server.time_until_store_dead": ("45m0s", "5m")}
     assert changes[1].diff == {"setting/cluster.secret": ("(set)", "(another one)")}
+
+
+@pytest.mark.parametrize(("kind", "stored", "declared", "is_same"), [
+    ("z", "-16000000", "16 MB", False), ("d", "300ms", "100ms200ms", True), ("d", "1ns", "2ns", False),
+])  # fmt: skip
+def test_values_are_compared_by_their_meaning(kind: str, stored: str, declared: str, is_same: bool) -> None:
+    rows = [{"name": "new.one", "value": stored, "valueType": kind}]
+    changes = plan_changes(
+        {'SELECT name, value, "valueType" FROM system.settings': rows}, settings={"new.one": declared}
+    )
+    assert (changes == []) is is_same

@@ -84,7 +84,7 @@ def test_only_an_existing_stream_is_dropped() -> None:
 
 
 def test_stream_with_a_missing_table_is_refused() -> None:
-    with fails_with("not_found", "history.hourly"):
+    with fails_with("not_found", "history.hourly", resumable=False):
         plan_statements(tables=TABLES[:1])
 
 
@@ -98,7 +98,7 @@ def test_deploy_leaves_out_streams_whose_tables_are_missing() -> None:
 
 @pytest.mark.parametrize(("given", "option"), [
     ({"query": "DROP TABLE a.b"}, "query"), ({"query": "SELECT 1 FROM m"}, "query"), ({"query": "SELECT 1 FROM a.b, c.d"}, "query"),
-    ({"table": "hourly"}, "table"), ({"options": {"synctime": "1m"}}, "options"), ({"options": ["a"]}, "options"), ({"every": "1h"}, "every"),
+    ({"table": "hourly"}, "table"), ({"options": {"synctime": "1m"}}, "options"), ({"options": ["enable"]}, "options"), ({"every": "1h"}, "every"),
 ])  # fmt: skip
 def test_invalid_stream_option_is_refused(given: dict[str, Any], option: str) -> None:
     with refuses_option(f"streams[0].{option}"):

@@ -97,6 +97,12 @@ def test_only_exclusive_membership_removes_other_roles() -> None:
     ]
 
 
+def test_expiry_of_a_password_is_passed_as_an_argument() -> None:
+    (change,) = plan_changes(users=[{"name": "app", "expires": "2031-01-01"}])
+    assert change.statement == "ALTER USER %s WITH VALID UNTIL %s"
+    assert change.arguments == ("app", "2031-01-01 00:00:00+00:00")
+
+
 def test_all_options_of_a_user_change_in_one_statement() -> None:
     (change,) = plan_changes(users=[{"name": "app", "role_attr_flags": "NOLOGIN,NOCREATEROLE", "expires": "infinity"}])
     assert (change.statement, change.arguments) == (

@@ -7,7 +7,9 @@ from __future__ import annotations
 from typing import Any
 
 import pytest
+from ansible_collections.kaiwudb.kubernetes.tests.unit.failures import refuses_option
 from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.sql.objects.recorded_database import (
+    plan_changes,
     plan_statements,
 )
 
@@ -36,3 +38,25 @@ def test_constraints_of_a_zone_may_be_typed_as_text(typed: Any) -> None:
     assert plan_statements(zones=[{"database": "shop", "constraints": typed}]) == [
         'ALTER DATABASE "shop" CONFIGURE ZONE = \'{"constraints": ["-region=east", "+disk=ssd"]}\''
     ]
+
+
+def test_diff_of_a_zone_has_its_old_and_new_values() -> None:
+    rows = [{"target": "TABLE shop.own.t", "raw_config_yaml": "num_replicas: 5\nconstraints: [+region=东]"}]
+    zone = {"table": "shop.own.t", "num_replicas": 1, "gc_ttlseconds": "1m", "constraints": ["+region=西"]}
+    changes = plan_changes({"SELECT target, raw_config_yaml FROM kwdb_internal.zones": rows}, zones=[zone])
+    assert [change.diff for change in changes] == [
+        {"zone/shop.own.t num_replicas": ("5", "1"), "zone/shop.own.t gc.ttlseconds": (None, "60")},
+        {"zone/shop.own.t constraints": ('["+region=东"]', '["+region=西"]')},
+    ]
+
+
+@pytest.mark.parametrize(("given", "option"), [
+    ({"num_replicas": "three"}, "num_replicas"), ({"num_replicas": 2}, "num_replicas"), ({"table": "a.b"}, "database"),
+    ({"database": None, "table": "a.b.c.d"}, "table"), ({"database": None, "table": "a."}, "table"),
+    ({"database": None, "range": "other"}, "range"), ({"gc_ttlseconds": 0}, "gc_ttlseconds"),
+    ({"range_min_bytes": "64Mi", "range_max_bytes": "64Mi"}, "range_min_bytes"),
+    ({"constraints": ["+ssd", "region=x"]}, "constraints"), ({"constraints": {"+ssd": 0}}, "constraints"),
+])  # fmt: skip
+def test_invalid_zone_option_is_refused(given: dict[str, Any], option: str) -> None:
+    with refuses_option(f"zones[0].{option}"):
+        plan_changes(zones=[{"database": "shop", "num_replicas": 3, **given}])

@@ -1,0 +1,106 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+# Copyright (c) 2026, kaiwudb.kubernetes contributors
+"""What the modules for users, databases and settings share: login, result, check mode and secrets."""
+
+from __future__ import annotations
+
+import sys
+from contextlib import nullcontext
+from types import SimpleNamespace
+from typing import Any
+
+import pytest
+from ansible.module_utils.basic import AnsibleModule
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._common.call import ModuleCall
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._modules import (
+    kaiwudb_db,
+    kaiwudb_setting,
+    kaiwudb_user,
+    sql_objects,
+)
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._modules.kaiwudb_cluster import MODULE
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._modules.module import Module
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._sql.session import Login
+from ansible_collections.kaiwudb.kubernetes.plugins.plugin_utils import in_process
+from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.sql.objects.recorded_database import LIVE
+from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.sql.pods import pod
+
+PLANT = {"db": "plant", "engine": "time_series"}
+
+
+@pytest.fixture
+def session(monkeypatch: pytest.MonkeyPatch) -> SimpleNamespace:
+    """Give the modules an insecure cluster, and return its session with the `applied` changes and the `login`."""
+    made = SimpleNamespace(pod="kw-0", applied=[], rows_as_text=LIVE.__getitem__)
+    made.apply_change = made.applied.append
+
+    def open_session(_client: object, _names: object, _pods: object, login: Login) -> Any:
+        made.login = login
+        return nullcontext(made)
+
+    client = SimpleNamespace(server="https://fake", list=lambda *_where, **_how: ([pod("kw-0")], "1"))
+    monkeypatch.setattr(sql_objects, "open_admin_session", open_session)
+    monkeypatch.setattr(sql_objects, "Client", lambda _connection: client)
+    monkeypatch.setattr(sql_objects, "connection_options_of", lambda _module: None)
+    return made
+
+
+def run_module(file: Any, **options: Any) -> dict[str, Any]:
+    return in_process.run_in_process(file.MODULE, {"name": "kw", "namespace": "db", **options}, print)
+
+
+def test_module_logs_in_as_root_and_reports_that_nothing_differs(session: SimpleNamespace) -> None:
+    result = run_module(kaiwudb_db, db="shop")
+    assert (result["changed"], result["msg"], session.login) == (False, "kw-0: nothing to do", Login("system", "root"))
+
+
+def test_check_mode_lists_the_changes_without_applying_them(session: SimpleNamespace) -> None:
+    result = run_module(kaiwudb_db, **PLANT, retentions="1y", comment="new", _ansible_check_mode=True)
+    assert (result["changed"], len(result["queries"]), session.applied) == (True, 4, [])
+    assert result["msg"] == f"kw-0: would: {'; '.join(result['changes'][:3])}, and 1 more change"
+
+
+def test_shorter_retention_is_applied_only_with_confirmation(session: SimpleNamespace) -> None:
+    refused = run_module(kaiwudb_db, **PLANT, retentions="12m")
+    assert (refused["reason"], refused["option"], session.applied) == ("invalid_option", "confirm", [])
+    result = run_module(kaiwudb_db, **PLANT, retentions="12m", confirm="plant")
+    assert result["msg"] == f"kw-0: {'; '.join(change.title for change in session.applied)}"
+
+
+@pytest.mark.parametrize("option", ["password", "login_password"])
+def test_password_is_refused_by_an_insecure_cluster(session: SimpleNamespace, option: str) -> None:
+    assert run_module(kaiwudb_user, user="ann", **{option: "s3cret"})["reason"] == "security"
+
+
+def test_setting_needs_a_value_or_reset(session: SimpleNamespace) -> None:
+    assert run_module(kaiwudb_setting, setting="audit.enabled")["option"] == "value"
+    result = run_module(kaiwudb_setting, setting="audit.enabled", reset=True)
+    assert result["queries"] == ["RESET CLUSTER SETTING audit.enabled"]
+
+
+@pytest.mark.parametrize(("setting", "is_shown"), [("cluster.secret", False), ("new.one", True)])
+def test_only_the_value_of_a_secret_setting_is_masked(session: SimpleNamespace, setting: str, is_shown: bool) -> None:
+    result = run_module(kaiwudb_setting, setting=setting, value="kw-0")
+    assert (result["pod"] == "kw-0") is is_shown
+
+
+def test_module_fails_without_psycopg(session: SimpleNamespace, monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setitem(sys.modules, "psycopg", None)
+    assert run_module(kaiwudb_db, db="shop")["reason"] == "library_missing"
+
+
+def test_module_result_masks_passwords_but_not_user_names_or_plain_settings() -> None:
+    """Ansible would otherwise hide every text in an option that has no_log."""
+
+    def return_message_with_secrets(module: AnsibleModule, _call: ModuleCall) -> dict[str, Any]:
+        sql_objects.limit_no_log_to_secrets(module)
+        return {"msg": "report and app join readers; s3cret geheim 4f1c pr0xy true UTC {password: in a text}"}
+
+    arguments = {
+        "name": "kw", "namespace": "db",
+        "users": [{"name": "report", "member_of": ["readers"], "password": "s3cret", "pasword": "geheim"}, "app", "{password: in a text}"],
+        "settings": {"cluster.secret": "4f1c", "audit.enabled": "true"}, "env": {"PROXY_PASSWORD": "pr0xy", "TZ": "UTC"},
+    }  # fmt: skip
+    result = in_process.run_in_process(Module(MODULE.arguments, return_message_with_secrets), arguments, print)
+    assert result["msg"] == "report and app join readers; ******** ******** ******** ******** true UTC ********"
+    assert not any(secret in str(result) for secret in ("s3cret", "geheim", "4f1c", "pr0xy"))
