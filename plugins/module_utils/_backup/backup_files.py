@@ -59,7 +59,7 @@ class Backup(AnyBackup):
     verified: dict[str, t.Any] | None = None  # time and result of the last complete restore
 
     @property
-    def rows(self) -> int:
+    def row_count(self) -> int:
         """The number of rows in the backup; 0 if it is unfinished."""
         return sum(part.rows for parts in self.parts.values() for part in parts)
 
@@ -91,8 +91,8 @@ class Backup(AnyBackup):
             lies_with=sorted({file.backup for part in self._own_and_reusable_parts for file in part.files} - {""}),
             verified=self.verified,
             databases=[database.name for database in self.catalogue.databases],
-            tables=sum(item.kind == "table" for item in self.catalogue.items),
-            rows=self.rows,
+            tables=len(self.catalogue.tables),
+            rows=self.row_count,
             size=self.size,
             added=self.size_of_new_files,
             left_out=self.catalogue.left_out,
@@ -119,7 +119,7 @@ class Backup(AnyBackup):
     def as_dict(self) -> dict[str, t.Any]:
         """Return the content of C(begun.json) or C(manifest.json)."""
         return _build_json_content(
-            self, at=self.formatted_time, rows=self.rows, size=self.size, added=self.size_of_new_files
+            self, at=self.formatted_time, rows=self.row_count, size=self.size, added=self.size_of_new_files
         )
 
 

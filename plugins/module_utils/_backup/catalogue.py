@@ -62,6 +62,10 @@ class Catalogue:
     mark: str = ""  # the result of C(_query_checksum_of_definitions); empty if an earlier release made the backup
 
     @property
+    def tables(self) -> list[Item]:
+        return [item for item in self.items if item.kind == "table"]
+
+    @property
     def left_out_warnings(self) -> list[str]:
         return [f"not in the backup: {name} ({explanation})" for name, explanation in self.left_out.items()]
 

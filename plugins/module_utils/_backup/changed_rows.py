@@ -110,7 +110,7 @@ def parse_group_checksums(rows: t.Iterable[tuple[str | None, ...]]) -> SliceChec
     groups: dict[int, int] = {}
     row_count = 0
     for number, group_size, checksum in rows:
-        groups[int(number or 0)] = int(checksum[2 : 2 + 2 * _DIGITS], 16) if checksum else 0  # \x3031…
+        groups[int(number or 0)] = int(checksum[2:][: 2 * _DIGITS], 16) if checksum else 0  # \x3031…
         row_count += int(group_size or 0)
     return SliceChecksums(row_count, groups)
 

@@ -10,7 +10,6 @@ from dataclasses import dataclass, field, replace
 
 from .._common.errors import TaskError
 from .._common.parallel import TaskQueue
-from .._sql.statements import Statement
 from . import changed_rows, check_constraints, comparison, saved_rows, series, table_csv, tags
 from .backup_files import Backup
 from .comparison import Differences, Row
@@ -18,7 +17,7 @@ from .destination import Destination
 from .items import Item
 from .pace import Progress
 from .parts import Part
-from .reconnecting_session import REFUSAL_REASONS, OpenSession, RetryingSession, run_in_parallel_sessions
+from .reconnecting_session import REFUSAL_REASONS, OpenSession, RetryingSession, TextRows, run_in_parallel_sessions
 from .restore_plan import RestoredItem
 
 T = t.TypeVar("T")
@@ -64,7 +63,7 @@ def list_table_parts(backup: Backup, tables: t.Iterable[RestoredItem]) -> list[T
     return parts
 
 
-def has_same_rows_as_backup(retrying_session: RetryingSession, table_part: TablePart) -> bool:
+def has_same_rows_as_backup(session: RetryingSession, table_part: TablePart) -> bool:
     """Return whether the cluster has exactly the rows of a part of the backup, by their checksums.
 
     The result can be False for equal rows if two releases of the database format their values differently.
@@ -72,15 +71,13 @@ def has_same_rows_as_backup(retrying_session: RetryingSession, table_part: Table
     table, part, after = table_part
     name = table.temporary_sql_name
     if part.mark and table.item.series:
-        rows = series.read_rows_of_time_window(retrying_session, table_part.saved_definition, name, after, part.last)
+        rows = series.read_rows_of_time_window(session, table_part.saved_definition, name, after, part.last)
         return rows.checksum == part.mark
     if part.mark:
-        query = Statement(0, table_csv.build_group_checksums_query(table.item, name, after, part.last))
-        loaded = retrying_session.run_with_retries(
-            lambda session: changed_rows.parse_group_checksums(session.stream_text_rows(query))
-        )
+        query = table_csv.build_group_checksums_query(table.item, name, after, part.last)
+        loaded = session.stream_query_result(query, changed_rows.parse_group_checksums)
         return (loaded.rows, loaded.checksum_of_all_rows) == (part.rows, part.mark)
-    [row] = retrying_session.run_sql(table_csv.build_checksum_query(table.item, name, after, part.last))
+    [row] = session.run_sql(table_csv.build_checksum_query(table.item, name, after, part.last))
     return (row["rows"], int(row["sum"])) == (part.rows, part.sum)
 
 
@@ -224,7 +221,7 @@ class TableLoader:
 
     def _compare_rows_in_key_range(
         self,
-        retrying_session: RetryingSession,
+        session: RetryingSession,
         table: RestoredItem,
         item: Item,
         after: tuple[str, ...] | None,
@@ -233,12 +230,10 @@ class TableLoader:
     ) -> Differences:
         """Compare the rows of the backup in a range of keys with those in the cluster, in the columns of C(item)."""
         item = replace(item, database=table.database, name=table.temporary_name)
-        [now] = retrying_session.run_sql("SELECT cluster_logical_timestamp()::STRING AS moment")
-        query = Statement(0, table_csv.build_slice_query(item, now["moment"], after, last))
-        return retrying_session.run_with_retries(
-            lambda session: comparison.compare_rows(
-                item, read_saved_rows(), _convert_rows_to_backup_format(item, session.stream_text_rows(query))
-            )
+        [now] = session.run_sql("SELECT cluster_logical_timestamp()::STRING AS moment")
+        return session.stream_query_result(
+            table_csv.build_slice_query(item, now["moment"], after, last),
+            lambda rows: comparison.compare_rows(item, read_saved_rows(), _convert_rows_to_backup_format(item, rows)),
         )
 
     def _read_saved_rows(self, table_part: TablePart) -> t.Iterator[Row]:
@@ -277,6 +272,6 @@ def _insert_or_return_error(session: RetryingSession, table: RestoredItem, state
     return error_message
 
 
-def _convert_rows_to_backup_format(item: Item, values: t.Iterator[tuple[str | None, ...]]) -> t.Iterator[Row]:
+def _convert_rows_to_backup_format(item: Item, values: TextRows) -> t.Iterator[Row]:
     while rows := list(itertools.islice(values, _ROWS_AT_A_TIME)):
         yield from zip(*table_csv.convert_rows_to_text(item, rows), strict=True)

@@ -14,9 +14,8 @@ from .._common.wording import user_option_name
 from .._sql.errors import SqlError
 from .._sql.objects.change import quote_identifier, quote_literal
 from .._sql.psycopg_session import WireSession
-from .._sql.statements import Statement
 from .as_of import add_decimal_point, format_in_typed_time_zone
-from .reconnecting_session import RetryingSession
+from .reconnecting_session import RetryingSession, execute_sql
 
 _FIRST_ATTEMPT_SECONDS = 1.0  # seconds before now for the first attempt
 # Each attempt is that many times as long ago as the one before. The second finds a table that existed only briefly.
@@ -126,7 +125,7 @@ def _is_table_readable(session: WireSession, table: str, moment: str) -> bool:
     sql_name = quote_identifier(*table.split("."))
     query = f"SELECT 1 AS one FROM {sql_name} AS OF SYSTEM TIME {quote_literal(moment)} LIMIT 1"
     try:
-        session.run(Statement(0, query), None)
+        execute_sql(session, query)
     except SqlError as failure:
         if failure.reason in _UNREADABLE_REASONS:
             return False

@@ -18,8 +18,6 @@ from dataclasses import dataclass, field, replace
 from tempfile import SpooledTemporaryFile
 
 from .._common.parallel import TaskQueue
-from .._sql.psycopg_session import WireSession
-from .._sql.statements import Statement
 from . import backup_files, changed_rows, series, table_csv
 from .backup_files import Backup
 from .changed_rows import SliceChecksums
@@ -27,7 +25,7 @@ from .destination import Destination
 from .items import Item
 from .nearest_node import find_node_storing_rows
 from .parts import UNKNOWN, ChangedRows, Part
-from .reconnecting_session import RetryingSession
+from .reconnecting_session import RetryingSession, TextRows
 from .slices import Slice
 
 Key = tuple[str, ...]
@@ -264,21 +262,17 @@ class SliceReader:
         query = table_csv.build_group_checksums_query(
             slice.table, slice.table.sql_name, slice.after, slice.until, shift_bits, self.backup.moment
         )
-        return session.run_with_retries(
-            lambda wire: changed_rows.parse_group_checksums(wire.stream_text_rows(Statement(0, query)))
-        )
+        return session.stream_query_result(query, changed_rows.parse_group_checksums)
 
     def _read_rows(
-        self, retrying_session: RetryingSession, slice: Slice, last: Key | None, condition: str = ""
+        self, session: RetryingSession, slice: Slice, last: Key | None, condition: str = ""
     ) -> CompressedRows:
         """Read the rows of a slice that come before or at the key C(last) and satisfy the SQL C(condition)."""
-        query = Statement(0, table_csv.build_slice_query(slice.table, self.backup.moment, slice.after, last, condition))
-        return retrying_session.run_with_retries(
-            lambda session: self._query_rows_as_compressed_csv(session, slice.table, query)
-        )
+        query = table_csv.build_slice_query(slice.table, self.backup.moment, slice.after, last, condition)
+        return session.stream_query_result(query, lambda rows: self._compress_rows_as_csv(slice.table, rows))
 
-    def _query_rows_as_compressed_csv(self, session: WireSession, table: Item, query: Statement) -> CompressedRows:
-        """Run a query, and return its rows as compressed CSV with their checksums."""
+    def _compress_rows_as_csv(self, table: Item, result_rows: TextRows) -> CompressedRows:
+        """Write the rows of a query to a temporary file as compressed CSV, and compute their checksums."""
         content = t.cast(t.BinaryIO, SpooledTemporaryFile(_MAX_BYTES_IN_MEMORY))  # noqa: SIM115  the caller closes it
         rows = crc_sum = size = 0
         collector = changed_rows.ChecksumCollector()
@@ -286,7 +280,6 @@ class SliceReader:
             # Omit file name and time, so that equal rows result in equal files.
             with gzip.GzipFile("", "wb", 1, content, mtime=0) as gzip_file:
                 gzip_file.write(table_csv.format_csv_header(table).encode() + b"\n")
-                result_rows = session.stream_text_rows(query)
                 while values := list(itertools.islice(result_rows, _LINES_AT_A_TIME)):
                     texts = table_csv.convert_rows_to_text(table, values)
                     lines = [line.encode() for line in table_csv.format_csv_lines(table, texts)]

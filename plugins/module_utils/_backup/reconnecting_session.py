@@ -20,7 +20,8 @@ from .._sql.statements import Statement
 from .table_csv import SESSION_STATEMENTS
 
 T = t.TypeVar("T")
-# Opens a session. The number spreads sessions over the pods; the address, if any, selects a node if that can be reached.
+TextRows = t.Iterator[tuple[str | None, ...]]
+# Opens a session. The number spreads sessions over the pods; the address, if any, selects a node if it is reachable.
 OpenSession = t.Callable[[int, "str | None"], AbstractContextManager[WireSession]]
 
 MOST_SECONDS_OF_RETRIES = 300.0  # seconds without success before giving up; a replaced pod returns sooner
@@ -77,29 +78,28 @@ class RetryingSession:
 
     def run_sql(self, statement: str) -> list[dict[str, t.Any]]:
         """Run any statement, and return the rows of its result as typed values; an empty list if it has none."""
-        return self._execute_statement(statement).rows or []
+        return self.run_with_retries(lambda session: execute_sql(session, statement)).rows or []
 
-    def query_as_text(self, statement: str) -> list[dict[str, str | None]]:
-        return self._execute_statement(statement).text_rows
+    def query_as_text(self, query: str) -> list[dict[str, str | None]]:
+        return self.run_with_retries(lambda session: execute_sql(session, query)).text_rows
 
-    def _execute_statement(self, statement: str) -> Outcome:
-        return self.run_with_retries(lambda session: session.run(Statement(0, statement), None))
+    def stream_query_result(self, query: str, process: t.Callable[[TextRows], T]) -> T:
+        """Run a query, and return what C(process) makes of its rows as they arrive. A retry calls C(process) again."""
+        return self.run_with_retries(lambda session: process(session.stream_text_rows(Statement(0, query))))
 
     def run_in_database(self, database: str, schemas: t.Sequence[str], *statements: str) -> None:
         """Set the session's default database and search path, and run the statements."""
         settings = (f"SET database = {quote_literal(database)}", f"SET search_path = {quote_identifiers(schemas)}")
-        self.run_with_retries(
-            lambda session: [session.run(Statement(0, text), None) for text in (*settings, *statements)]
-        )
+        self.run_with_retries(lambda session: [execute_sql(session, text) for text in (*settings, *statements)])
 
     def apply_change(self, change: Change) -> None:
-        self.run_with_retries(lambda session: session.run(Statement(0, change.statement), change.arguments or None))
+        self.run_with_retries(lambda session: execute_sql(session, change.statement, change.arguments))
 
     def _open_session(self) -> WireSession:
         self._context = self._open(self._number, self._address)
         self._session = self._context.__enter__()
         for statement in SESSION_STATEMENTS:
-            self._session.run(Statement(0, statement), None)
+            execute_sql(self._session, statement)
         return self._session
 
     def _close_session(self) -> None:
@@ -107,6 +107,10 @@ class RetryingSession:
         if context is not None:
             with suppress(SqlError, KubeError, OSError):
                 context.__exit__(None, None, None)
+
+
+def execute_sql(session: WireSession, statement: str, arguments: t.Sequence[str] = ()) -> Outcome:
+    return session.run(Statement(0, statement), arguments or None)
 
 
 def run_in_parallel_sessions(

@@ -96,7 +96,7 @@ def _was_renamed_by_interrupted_restore(
 ) -> bool:
     """Return whether an interrupted restore of single tables has already given this table its final name."""
     are_others_loading = any(
-        (other.item.schema, other.temporary_name) in existing[other.database]
+        (other.item.schema, other.temporary_name) in existing.get(other.database, ())
         for other in plan.targets
         if other != target
     )

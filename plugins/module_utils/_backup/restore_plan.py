@@ -122,10 +122,9 @@ def plan_restore(
         databases: New names by the names in the backup; likewise C(tables).
         include: What to restore beside tables, such as C(users).
     """
-    items = backup.catalogue.items
     left_out = dict(backup.catalogue.left_out)
     if tables:
-        saved_tables = {item.display_name: item for item in items if item.kind == "table"}
+        saved_tables = {item.display_name: item for item in backup.catalogue.tables}
         targets = []
         for saved_name, new_name in tables.items():
             item = saved_tables.get(normalize_table_name(saved_name))
@@ -148,7 +147,8 @@ def plan_restore(
     # Create sequences first, because a column's default may use a sequence that is newer than the table.
     kinds = ("sequence", "table", "view")
     ordered = sorted(
-        (item for item in items if item.database in chosen), key=lambda item: (kinds.index(item.kind), item.id)
+        (item for item in backup.catalogue.items if item.database in chosen),
+        key=lambda item: (kinds.index(item.kind), item.id),
     )
     restored = tuple(
         RestoredItem(item, chosen[item.database], item.name, _choose_temporary_name(item, item.name, backup))

@@ -31,7 +31,7 @@ def read_rows_of_part(
         replaced = set[int]().union(*groups_of_changes[position:])
         file_rows = _read_rows_of_file(destination, backup, table, file)
         if not replaced:
-            yield from file_rows
+            yield from file_rows  # faster, because it computes no group numbers
             continue
         while rows := list(islice(file_rows, _ROWS_AT_A_TIME)):
             numbers = changed_rows.convert_keys_to_numbers(table, list(zip(*rows, strict=True)))
@@ -65,7 +65,7 @@ def _read_rows_of_file(
     with content, gzip.open(content) as packed, io.TextIOWrapper(packed, "utf-8", newline="\n") as lines:
         rows = table_csv.parse_csv_rows(lines)
         header, names = next(rows, []), [column.name for column in table.columns]
-        if not table.series or header == names:
+        if header == names or not table.series:
             yield from rows
             return
         positions = [header.index(name) for name in names]

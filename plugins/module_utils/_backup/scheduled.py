@@ -126,7 +126,7 @@ def make_scheduled_backup(settings: t.Mapping[str, t.Any], say: t.Callable[[str]
     return {
         "name": backup.name,
         "at": backup.formatted_time,
-        "rows": backup.rows,
+        "rows": backup.row_count,
         "size": backup.size,
         **{name: len(backup.asked.get(name) or ()) for name in ("databases", "tables")},  # 0: all
         "where": f"{settings.get('claim') or destination.url}/{backup.folder}",
@@ -144,6 +144,14 @@ def end_meshes(meshes: t.Iterable[tuple[int, str]] = MESHES) -> None:
         proxy.close()
 
 
+def format_termination_message(result: t.Mapping[str, t.Any]) -> str:
+    """Return the result as JSON. Shorten a long error message, because Kubernetes would cut the JSON off."""
+    text = json.dumps(result, ensure_ascii=False)
+    if len(text.encode()) <= _MAX_MESSAGE_BYTES:
+        return text
+    return json.dumps({**result, "failed": result["failed"][: _MAX_MESSAGE_BYTES // 4]}, ensure_ascii=False)
+
+
 def main() -> int:
     """Make a backup with the pod's settings, and write the result to the termination message. Return the exit code."""
     with suppress(OSError):  # so that messages name the Ansible variables that set the options
@@ -155,15 +163,9 @@ def main() -> int:
         result = make_scheduled_backup(settings, lambda line: print(line, flush=True))
     except TaskError as error:
         result = {"failed": error.msg, "reason": error.reason}
-    text = json.dumps(result, ensure_ascii=False)
-    print(text, flush=True)
+    print(json.dumps(result, ensure_ascii=False), flush=True)
     with suppress(OSError):
-        TERMINATION_LOG.write_text(
-            text
-            if len(text.encode()) <= _MAX_MESSAGE_BYTES
-            else json.dumps({**result, "failed": result["failed"][: _MAX_MESSAGE_BYTES // 4]}),
-            encoding="utf-8",
-        )
+        TERMINATION_LOG.write_text(format_termination_message(result), encoding="utf-8")
     return 1 if "failed" in result else 0
 
 

@@ -21,12 +21,10 @@ from decimal import Decimal
 from hashlib import sha256
 
 from .._common.times import format_utc, parse_time
-from .._sql.psycopg_session import WireSession
-from .._sql.statements import Statement
 from . import backup_files, table_csv
 from .items import Item
 from .parts import Part
-from .reconnecting_session import RetryingSession
+from .reconnecting_session import RetryingSession, TextRows
 from .slices import Slice
 
 # Devices send most values within this time. So the newest rows get a separate window, which the next backup reads again.
@@ -195,7 +193,7 @@ def choose_time_window_end(
 
 
 def read_rows_of_time_window(
-    retrying_session: RetryingSession,
+    session: RetryingSession,
     table: Item,
     table_name: str,
     after: Key | None,
@@ -204,15 +202,15 @@ def read_rows_of_time_window(
 ) -> SeriesRows:
     """Read the rows of a time window as CSV. Call C(on_progress) with the rows and bytes of each batch."""
 
-    def read_csv_lines(session: WireSession) -> list[str]:
-        query = Statement(0, table_csv.build_slice_query(table, "", after, last, table_name=table_name))
-        result_rows, lines = session.stream_text_rows(query), list[str]()
+    def read_csv_lines(result_rows: TextRows) -> list[str]:
+        lines: list[str] = []
         while rows := list(itertools.islice(result_rows, _ROWS_AT_A_TIME)):
             lines += table_csv.format_csv_lines(table, table_csv.convert_rows_to_text(table, rows))
             on_progress(len(rows), len(rows) * len(lines[-1]))
         return lines
 
-    lines = sorted(retrying_session.run_with_retries(read_csv_lines))
+    query = table_csv.build_slice_query(table, "", after, last, table_name=table_name)
+    lines = sorted(session.stream_query_result(query, read_csv_lines))
     return SeriesRows(len(lines), "\n".join((table_csv.format_csv_header(table), *lines, "")).encode())
 
 

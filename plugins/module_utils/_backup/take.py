@@ -18,7 +18,6 @@ from .._common.quantities import format_bytes
 from .._common.wording import pluralize, user_option_name
 from .._sql.objects.change import quote_literal
 from .._sql.psycopg_session import WireSession
-from .._sql.statements import Statement
 from . import backup_files, series, slices, tags, unchanged_slices
 from .backup_files import Backup
 from .catalogue import Catalogue, read_catalogue
@@ -29,7 +28,7 @@ from .nearest_node import read_node_addresses
 from .pace import ProgressReporter
 from .parts import UNKNOWN, Part
 from .reading import SliceReader
-from .reconnecting_session import OpenSession, RetryingSession, run_in_parallel_sessions
+from .reconnecting_session import OpenSession, RetryingSession, execute_sql, run_in_parallel_sessions
 from .slices import Slice
 from .summary import AnyBackup
 
@@ -86,7 +85,7 @@ def _plan_new_backup(
 
     def plan_in_one_transaction(session: WireSession) -> Backup:
         def run_query(statement: str) -> list[dict[str, t.Any]]:
-            return session.run(Statement(0, statement), None).rows or []
+            return execute_sql(session, statement).rows or []
 
         def query_current_timestamp() -> str:
             return str(run_query("SELECT cluster_logical_timestamp()::STRING AS moment")[0]["moment"])
@@ -185,7 +184,7 @@ def save_planned_backup(
     if not is_begun:
         backup_files.mark_as_begun(destination, backup)
     older = _find_intact_reusable_parts(destination, backup, warn)
-    tables = [tags.remove_secondary_tags(item) for item in backup.catalogue.items if item.kind == "table"]
+    tables = [tags.remove_secondary_tags(item) for item in backup.catalogue.tables]
     written_ranges = unchanged_slices.find_written_key_ranges(
         open_session, session_count, backup, [item for item in tables if item.id in older and not item.series]
     )
@@ -221,11 +220,9 @@ def save_planned_backup(
             if slice.number not in parts[slice.table.id]:
                 queue.add_first(slice)
         run_in_parallel_sessions(open_session, queue, session_count, reader.save_slice, report_progress)
-        time_series = [item for item in backup.catalogue.items if item.series and item.kind == "table"]
-        tag_slices = [slices.build_device_tags_slice(item, older.get(item.id, ())) for item in time_series]
-        run_in_parallel_sessions(
-            open_session, TaskQueue(tag_slices), session_count, reader.save_device_tags, report_progress
-        )
+        time_series = [item for item in backup.catalogue.tables if item.series]
+        tag_slices = TaskQueue(slices.build_device_tags_slice(item, older.get(item.id, ())) for item in time_series)
+        run_in_parallel_sessions(open_session, tag_slices, session_count, reader.save_device_tags, report_progress)
     except TaskError as error:
         if error.reason != "too_old":
             raise

@@ -18,12 +18,11 @@ from .._sql.objects.password_hashes import decode_password_hash
 from .._sql.objects.settings import Setting
 from .._sql.objects.users import User
 from .._sql.psycopg_session import WireSession
-from .._sql.statements import Statement
 from .._sql.table_names import list_table_names
 from . import functions_and_triggers
 from .functions_and_triggers import KINDS, StoredProgram
 from .items import Item
-from .reconnecting_session import RetryingSession
+from .reconnecting_session import RetryingSession, execute_sql
 from .refusals import catch_and_record_refusal, ignore_failures
 from .restore_plan import RestorePlan, parse_first_identifier, replace_database_names
 
@@ -134,7 +133,7 @@ def _create_user(retrying_session: RetryingSession, saved_user: dict[str, t.Any]
     def run_in_transaction(session: WireSession) -> None:
         session.begin()
         for text, arguments in statements:
-            session.run(Statement(0, text), arguments or None)
+            execute_sql(session, text, arguments)
         session.commit()
 
     with ignore_failures("exists"):  # the response to COMMIT was lost, or somebody has created the user meanwhile

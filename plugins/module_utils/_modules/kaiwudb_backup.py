@@ -68,7 +68,7 @@ def run_module(module: AnsibleModule, call: ModuleCall) -> Result:
         "location": url,
         "continued": was_continued,
         "removed": removed,
-        "did": f"{pluralize(backup.rows, 'row')}, {format_bytes(backup.size)}" if backup.finished else "",
+        "did": f"{pluralize(backup.row_count, 'row')}, {format_bytes(backup.size)}" if backup.finished else "",
         "took": format_duration(time.monotonic() - began),
         "msg": f"{params['name']}: {format_result_message(backup, location.url, removed)}",
         "warnings": [*backup.catalogue.left_out_warnings, *warnings],
@@ -106,12 +106,12 @@ def _record_backup(client: Client, backup: Backup, location: str, max_age: float
 
 
 def format_result_message(backup: Backup, url: str, removed_backups: t.Sequence[str]) -> str:
-    tables = pluralize(sum(item.kind == "table" for item in backup.catalogue.items), "table")
+    tables = pluralize(len(backup.catalogue.tables), "table")
     databases = pluralize(len(backup.catalogue.databases), "database")
     if not backup.finished:
         return f"would back up {tables} of {databases} as of {backup.formatted_time} to {url}"
     removed = f"; removed {pluralize(len(removed_backups), 'older backup')}" if removed_backups else ""
-    rows = f"{pluralize(backup.rows, 'row')}, {format_bytes(backup.size)}"
+    rows = f"{pluralize(backup.row_count, 'row')}, {format_bytes(backup.size)}"
     return f"{tables} of {databases} as of {backup.formatted_time}, {rows}, in {url}/{backup.folder}{removed}"
 
 

@@ -1,0 +1,58 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+# Copyright (c) 2026, kaiwudb.kubernetes contributors
+"""The program in the pods of scheduled backups."""
+
+from __future__ import annotations
+
+import json
+import time
+from pathlib import Path
+from unittest.mock import Mock
+
+import pytest
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup import run, scheduled
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup.destination import Directory
+from ansible_collections.kaiwudb.kubernetes.tests.unit.failures import fails_with
+from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.backup.factories import HOUR, create_backup
+
+
+@pytest.mark.parametrize(("hours", "backup_count"), [(24, 2), (0, 1)])
+def test_scheduled_run_that_completes_an_old_backup_also_makes_a_new_one(
+    directory: Directory, monkeypatch: pytest.MonkeyPatch, hours: int, backup_count: int
+) -> None:
+    continued, new = (create_backup(directory, int(time.time() / HOUR) + 1 - age) for age in (hours, 0))
+    results = [run.BackupResult(continued, True, ["a"], ["damaged"]), run.BackupResult(new, False, ["b"], [])]
+    monkeypatch.setattr(run, "make_backup", make_backup := Mock(side_effect=results))
+    monkeypatch.setattr(scheduled, "CA_FILE", Path(__file__))
+    settings = {"name": "orders", "namespace": "shop", "domain": "lab", "options": {"location": directory.url}}
+    lines = list[str]()
+    report = scheduled.make_scheduled_backup(settings, lines.append)
+    name = results[backup_count - 1].backup.name
+    assert {"name": name, "removed": backup_count, "databases": 0, "tables": 0}.items() <= report.items()
+    assert len(lines) == backup_count and lines[-1] == "damaged"
+    assert make_backup.call_args.args[2]["s3_ca_cert"] == __file__
+
+
+def test_backup_volume_without_write_access_is_reported_with_its_claim(
+    tmp_path: Path, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    """The pod does not know the variable in which the user named the claim."""
+    monkeypatch.setattr(scheduled, "CLAIM", tmp_path)
+    monkeypatch.setattr(scheduled.os, "access", lambda *_what: False)
+    settings = {"name": "orders", "namespace": "shop", "domain": "lab", "options": {}, "claim": "night"}
+    with fails_with("destination", "PersistentVolumeClaim night"):
+        scheduled.make_scheduled_backup(settings, print)
+
+
+@pytest.mark.parametrize(
+    ("error", "length"), [("x" * 3969, 3969), ("x" * 3970, 1000), ("订" * 2000, 1000)], ids=["fits", "long", "Chinese"]
+)
+def test_long_error_is_shortened_to_fit_into_the_termination_message(error: str, length: int) -> None:
+    message = scheduled.format_termination_message({"failed": error, "reason": "sql"})
+    assert json.loads(message) == {"failed": error[:length], "reason": "sql"} and len(message.encode()) <= 4000
+
+
+def test_connection_to_a_mesh_proxy_has_a_timeout_and_is_closed(monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setattr(scheduled, "HTTPConnection", connect := Mock())
+    scheduled.end_meshes([(1, "/quit")])
+    assert connect.call_args.kwargs["timeout"] and connect.return_value.close.called
