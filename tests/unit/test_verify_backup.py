@@ -17,23 +17,25 @@ from jinja2 import Environment
 PLAYBOOK = Path(__file__).parents[2] / "playbooks/verify_backup.yml"
 
 
-def temporary_name(name: str) -> str:
-    known = yaml.safe_load(PLAYBOOK.read_text())[0]["vars"]
+def render_temporary_cluster_name(name: str) -> str:
+    variables = yaml.safe_load(PLAYBOOK.read_text())[0]["vars"]
     templates = Environment()
     templates.filters["hash"] = lambda text, kind: hashlib.new(kind, text.encode()).hexdigest()
-    proven = templates.from_string(known["__kaiwudb_proven"]).render(kaiwudb_name=name)
-    return templates.from_string(known["__kaiwudb_scratch"]).render(__kaiwudb_proven=proven)
+    proven = templates.from_string(variables["__kaiwudb_proven"]).render(kaiwudb_name=name)
+    return templates.from_string(variables["__kaiwudb_scratch"]).render(__kaiwudb_proven=proven)
 
 
 @pytest.mark.parametrize("length", [1, 33, 34, 40])
 def test_temporary_cluster_has_a_valid_name_for_any_length_of_the_original(length: int) -> None:
     name = "a" * length
-    found = temporary_name(name)
-    assert parse_requested_options({"name": found, "namespace": "shop"})["name"] == found and found.endswith("-verify")
-    assert found.startswith(name if length < 34 else name[:26])
+    temporary_name = render_temporary_cluster_name(name)
+    assert parse_requested_options({"name": temporary_name, "namespace": "shop"})[
+        "name"
+    ] == temporary_name and temporary_name.endswith("-verify")
+    assert temporary_name.startswith(name if length < 34 else name[:26])
 
 
 def test_temporary_clusters_of_two_long_names_have_different_names() -> None:
-    assert temporary_name("orders-of-the-european-warehouses-1") != temporary_name(
+    assert render_temporary_cluster_name("orders-of-the-european-warehouses-1") != render_temporary_cluster_name(
         "orders-of-the-european-warehouses-2"
     )

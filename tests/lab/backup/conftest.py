@@ -34,7 +34,7 @@ class Killed(BaseException):
     """An exception that ends a run like a signal: no code catches it."""
 
 
-class Way(contextlib.AbstractContextManager):
+class LocalAddress(contextlib.AbstractContextManager):
     """A replacement for a port-forward: the address of a local node."""
 
     error = None
@@ -60,29 +60,29 @@ class Side:
             "stand-in" in cluster.cli("sql", "-e", "SHOW BACKUP 'x'").stderr
         )  # the stand-in for the product mentions itself in this error
 
-    def port_forward(self, _namespace: str, pod: str, _port: int, *, bind: object = None) -> Way:
-        return Way(self.cluster.nodes[int(pod)].sql)
+    def port_forward(self, _namespace: str, pod: str, _port: int, *, bind: object = None) -> LocalAddress:
+        return LocalAddress(self.cluster.nodes[int(pod)].sql)
 
     def session(self, number: int, address: str | None = None) -> WireSession:
         nodes = [each for each, node in self.cluster.nodes.items() if node.sql == address] or sorted(self.cluster.nodes)
         target = DatabasePod(str(nodes[number % len(nodes)]), 0, True, True, "kaiwudb", None, None, "")
         return WireSession(self, "", target, Login(database="system"), statement_timeout=60)  # type: ignore[arg-type]
 
-    def steady(self) -> RetryingSession:
+    def open_retrying_session(self) -> RetryingSession:
         return RetryingSession(self.session)
 
     def run(self, *statements: str) -> list[dict[str, Any]]:
         """Run statements, and return the rows of the last one."""
         rows: list[dict[str, Any]] = []
-        with self.steady() as steady:
+        with self.open_retrying_session() as retrying_session:
             for statement in statements:
-                rows = steady.run_sql(statement)
+                rows = retrying_session.run_sql(statement)
         return rows
 
     def back_up(self, place: Destination, say: Callable[[str], None] = print, **wanted: Any) -> Backup:
         asked = take.BackupRequest({"name": "orders", "namespace": "shop"}, **wanted)
-        with self.steady() as steady:
-            backup, begun = take.plan_backup(steady, asked, place)
+        with self.open_retrying_session() as retrying_session:
+            backup, begun = take.plan_backup(retrying_session, asked, place)
         return take.save_planned_backup(self.session, place, backup, begun, 2, say, say)
 
     def restore(self, place: Destination, backup: Backup, **wanted: Any) -> list[loading.TableComparison]:
@@ -93,7 +93,7 @@ class Side:
         return list(restore.restore_backup(self.session, place, plan, 2, print, wanted.get("accept", False)).tables)
 
 
-def formed(kwbase: Path, root: Path, *nodes: int) -> Iterator[Side]:
+def start_cluster(kwbase: Path, root: Path, *nodes: int) -> Iterator[Side]:
     """Start a cluster with these node numbers, and stop it at the end."""
     with Cluster(kwbase, root, env={"KWBASE_SKIP_ENABLING_DIAGNOSTIC_REPORTING": "true"}) as cluster:
         cluster.form(*nodes)
@@ -102,18 +102,18 @@ def formed(kwbase: Path, root: Path, *nodes: int) -> Iterator[Side]:
 
 @pytest.fixture(scope="session")
 def live(kwbase: Path, tmp_path_factory: pytest.TempPathFactory) -> Iterator[Side]:
-    yield from formed(kwbase, tmp_path_factory.mktemp("live"), 1, 2, 3)
+    yield from start_cluster(kwbase, tmp_path_factory.mktemp("live"), 1, 2, 3)
 
 
 @pytest.fixture(scope="session")
 def other(kwbase: Path, tmp_path_factory: pytest.TempPathFactory) -> Iterator[Side]:
-    yield from formed(kwbase, tmp_path_factory.mktemp("other"), 1, 2, 3)
+    yield from start_cluster(kwbase, tmp_path_factory.mktemp("other"), 1, 2, 3)
 
 
 @pytest.fixture
 def alone(kwbase: Path, tmp_path: Path) -> Iterator[Side]:
     """Start a cluster with one node, because some builds of the database support time series only there."""
-    yield from formed(kwbase, tmp_path / "alone", 1)
+    yield from start_cluster(kwbase, tmp_path / "alone", 1)
 
 
 @pytest.fixture
@@ -122,7 +122,7 @@ def place(tmp_path: Path) -> Directory:
 
 
 @pytest.fixture(autouse=True)
-def small_parts(monkeypatch: pytest.MonkeyPatch) -> None:
+def use_small_slices(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(table_csv, "ROWS_PER_SLICE", 50)
 
 

@@ -37,7 +37,7 @@ from local.cluster import until
 ACCOUNTS = 120
 
 
-class Fragile(Directory):
+class FailingDirectory(Directory):
     """A directory that fails at one of its writes.
 
     Args:
@@ -83,10 +83,12 @@ class Traffic:
         self.whole = not live.stand_in
         self.done, self.failures = 0, list[str]()
         self._over = threading.Event()
-        self._threads = [threading.Thread(target=self._move, args=(worker,), daemon=True) for worker in (1, 2)]
+        self._threads = [
+            threading.Thread(target=self._transfer_until_stopped, args=(worker,), daemon=True) for worker in (1, 2)
+        ]
 
     @property
-    def loose(self) -> int:
+    def max_incomplete_transfers(self) -> int:
         """How many transfers may be incomplete at any moment: none for the product, one for each worker and lost session of the stand-in."""
         return 0 if self.whole else len(self._threads) + len(self.failures)
 
@@ -104,7 +106,7 @@ class Traffic:
         for thread in self._threads:
             thread.join(60)
 
-    def _move(self, worker: int) -> None:
+    def _transfer_until_stopped(self, worker: int) -> None:
         chance, numbers = random.Random(worker), itertools.count(worker * 10_000_000)
         while not self._over.is_set():
             try:
@@ -128,7 +130,7 @@ class Traffic:
             session.run(Statement(0, text), None)
 
 
-def adds_up(side: Side, traffic: Traffic) -> None:
+def check_accounts_match_transfers(side: Side, traffic: Traffic) -> None:
     """Check that each account matches its log, that each transfer has both entries, and that the total amount is unchanged."""
     wrong, ends = 0, Counter[int]()
     money = 0
@@ -142,12 +144,12 @@ def adds_up(side: Side, traffic: Traffic) -> None:
         money += sum(balances.values())
     halves = sum(count != 2 for count in ends.values())
     print(
-        f"{len(ends)} transfers, {halves} half done, {wrong} accounts that differ from their log, {traffic.loose} allowed"
+        f"{len(ends)} transfers, {halves} half done, {wrong} accounts that differ from their log, {traffic.max_incomplete_transfers} allowed"
     )
     assert len(ends) >= 20
-    assert halves <= traffic.loose
-    assert wrong <= traffic.loose
-    assert abs(money - 2 * ACCOUNTS * 1000) <= 9 * traffic.loose
+    assert halves <= traffic.max_incomplete_transfers
+    assert wrong <= traffic.max_incomplete_transfers
+    assert abs(money - 2 * ACCOUNTS * 1000) <= 9 * traffic.max_incomplete_transfers
 
 
 def test_backup_during_transfers_is_consistent_after_a_restore(
@@ -160,7 +162,7 @@ def test_backup_during_transfers_is_consistent_after_a_restore(
         moved = traffic.done - before
     compared = other.restore(place, backup)
     assert [item.same for item in compared] == [True] * 4
-    adds_up(other, traffic)
+    check_accounts_match_transfers(other, traffic)
     assert moved > 0, "nothing moved during the backup, which proves nothing"
     assert any(len(parts) > 1 for parts in backup.parts.values()), "no table was cut into slices"
 
@@ -177,12 +179,12 @@ def test_interrupted_backup_is_completed_with_the_same_moment(
             runs += 1
             assert runs < 100
             with suppress(error):
-                live.back_up(Fragile(root, 1 + runs % 6, error, before=runs % 2 == 0), databases=databases)
+                live.back_up(FailingDirectory(root, 1 + runs % 6, error, before=runs % 2 == 0), databases=databases)
             moments |= {known.moment for known in read_all_backups(Directory(root))}
     assert moments == {found[0].moment}
     assert runs > 5
     other.restore(Directory(root), found[0])
-    adds_up(other, traffic)
+    check_accounts_match_transfers(other, traffic)
 
 
 def test_backup_is_complete_although_a_node_is_killed(live: Side, other: Side, place: Directory, name: str) -> None:
@@ -205,7 +207,7 @@ def test_backup_is_complete_although_a_node_is_killed(live: Side, other: Side, p
             live.cluster.await_ready(2, seconds=60)
     assert killed.is_set()
     other.restore(place, backup)
-    adds_up(other, traffic)
+    check_accounts_match_transfers(other, traffic)
 
 
 def test_damaged_backup_file_is_found_before_the_restore_begins(
@@ -271,8 +273,8 @@ def test_values_of_every_type_are_restored_unchanged(live: Side, other: Side, pl
     backup = live.back_up(place, databases=(name,))
     [item] = backup.catalogue.items
     parts = loading.list_table_parts(backup, [restore_plan.RestoredItem(item, name, item.name, item.name)])
-    with live.steady() as steady:
-        assert all(loading.has_same_rows_as_backup(steady, one) for one in parts), (
+    with live.open_retrying_session() as retrying_session:
+        assert all(loading.has_same_rows_as_backup(retrying_session, one) for one in parts), (
             "marks of rows that were read are the database's"
         )
     assert [item.same for item in other.restore(place, backup)] == [True]
@@ -394,7 +396,7 @@ def test_table_is_recovered_as_of_a_time_in_any_time_zone(live: Side, place: Dir
         f"{then.astimezone(timezone.utc).replace(tzinfo=None)}",
     ):
         backup = live.back_up(place, tables=(f"{name}.lost",), as_of=parse_past_moment("as_of", typed, time.time()))
-        assert backup.rows == 2, typed
+        assert backup.row_count == 2, typed
 
 
 def test_users_and_grants_are_restored(live: Side, other: Side, place: Directory, name: str) -> None:

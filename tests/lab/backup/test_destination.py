@@ -24,7 +24,7 @@ from local.bucket import served
 
 
 @pytest.fixture(scope="session", autouse=True)
-def nobody_else() -> Iterator[None]:
+def disable_aws_metadata_service() -> Iterator[None]:
     """Prevent boto3 from looking for access keys in the metadata service."""
     with pytest.MonkeyPatch.context() as patch:
         patch.setenv("AWS_EC2_METADATA_DISABLED", "true")

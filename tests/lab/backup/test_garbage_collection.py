@@ -17,7 +17,7 @@ from local.cluster import until
 KEPT = 20  # seconds for which the database keeps old rows; a backup must not take longer
 
 
-def collect(side: Side, name: str) -> None:
+def run_garbage_collection(side: Side, name: str) -> None:
     """Run the garbage collection for all ranges of a database, and wait for its end."""
     node = next(iter(side.cluster.nodes.values()))
     for row in side.run(f"SELECT range_id FROM kwdb_internal.ranges_no_leases WHERE database_name = '{name}'"):
@@ -29,7 +29,7 @@ def collect(side: Side, name: str) -> None:
         urllib.request.urlopen(request, timeout=60).close()
 
 
-def forgotten(side: Side, table: str, moment: str) -> bool:
+def is_garbage_collected(side: Side, table: str, moment: str) -> bool:
     """Return whether the table can no longer be read as of the moment."""
     try:
         side.run(f"SELECT count(*) FROM {table} AS OF SYSTEM TIME '{moment}'")
@@ -63,8 +63,8 @@ def test_backup_after_a_garbage_collection_has_exactly_the_current_rows(
             f"UPDATE {table} SET amount = {hour} WHERE id % 100 = {hour}",
             f"UPDATE {table} SET note = NULL WHERE id = {hour * 100 + 50}",
         )
-        until("old rows may go", lambda then=then: forgotten(alone, table, then), 10 * KEPT, 1)
-        collect(alone, name)
+        until("old rows may go", lambda then=then: is_garbage_collected(alone, table, then), 10 * KEPT, 1)
+        run_garbage_collection(alone, name)
         backup, copy = alone.back_up(place, databases=(name,)), f"{name}_{hour}"
         assert all(item.same for item in other.restore(place, backup, databases={name: copy}))
         asked = "SELECT * FROM {}.things ORDER BY id"

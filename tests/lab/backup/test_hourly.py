@@ -30,19 +30,19 @@ from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._sql.statements
 from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.backup.factories import read_all_backups
 
 from backup.conftest import Killed, Side
-from backup.test_backup import Fragile
+from backup.test_backup import FailingDirectory
 
 ROWS = 1000  # twenty slices
 _COPIES = itertools.count()
 
 
 @pytest.fixture(autouse=True)
-def small(monkeypatch: pytest.MonkeyPatch) -> None:
+def use_small_row_groups(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(changed_rows, "ROWS_PER_GROUP", 2)
     monkeypatch.setattr(unchanged_slices, "_TOLERANCE", 0)  # otherwise all rows of the first minute count as changed
 
 
-def filled(live: Side, name: str, key: str = "id INT8 PRIMARY KEY", value: str = "i") -> str:
+def create_filled_table(live: Side, name: str, key: str = "id INT8 PRIMARY KEY", value: str = "i") -> str:
     """Create a database with one table, and return the name of the table."""
     table = f"{name}.things"
     live.run(
@@ -53,23 +53,23 @@ def filled(live: Side, name: str, key: str = "id INT8 PRIMARY KEY", value: str =
     return table
 
 
-def rows(side: Side, table: str) -> list[dict[str, Any]]:
+def read_rows(side: Side, table: str) -> list[dict[str, Any]]:
     return side.run(f"SELECT * FROM {table} ORDER BY id")
 
 
-def restored(other: Side, place: Directory, backup: Backup, name: str) -> list[dict[str, Any]]:
+def restore_and_read_rows(other: Side, place: Directory, backup: Backup, name: str) -> list[dict[str, Any]]:
     """Restore a backup with a single table, and return its rows."""
     copy = f"{name}_{next(_COPIES)}"
     assert [item.same for item in other.restore(place, backup, databases={name: copy})] == [True]
-    return rows(other, f"{copy}.things")
+    return read_rows(other, f"{copy}.things")
 
 
 def test_every_hourly_backup_can_be_restored_and_saves_only_changes(
     live: Side, other: Side, place: Directory, name: str
 ) -> None:
-    table, chance = filled(live, name), random.Random(11)
+    table, chance = create_filled_table(live, name), random.Random(11)
     first = live.back_up(place, databases=(name,))
-    held = {first.name: rows(live, table)}
+    held = {first.name: read_rows(live, table)}
     hours: dict[str, Callable[[], str]] = {
         "nothing": lambda: "SELECT 1",
         "one row": lambda: f"UPDATE {table} SET name = 'other' WHERE id = {chance.randint(1, ROWS)}",
@@ -85,16 +85,16 @@ def test_every_hourly_backup_can_be_restored_and_saves_only_changes(
     for what, change in hours.items():
         live.run(change())
         backup = live.back_up(place, databases=(name,))
-        held[backup.name] = rows(live, table)
+        held[backup.name] = read_rows(live, table)
         added[what] = backup.size_of_new_files / first.size
     print({what: round(share, 3) for what, share in added.items()})
     assert added["nothing"] == 0
     assert added["one row"] < 0.05 and added["new at the end"] < 0.1 and added["scattered"] < 0.5
     for backup in read_all_backups(place):
-        assert restored(other, place, backup, name) == held[backup.name]
+        assert restore_and_read_rows(other, place, backup, name) == held[backup.name]
     last = read_all_backups(place)[0]
     assert len(retention.remove_old_backups(place, last, 1, None)) == len(hours)
-    assert restored(other, place, last, name) == held[last.name]
+    assert restore_and_read_rows(other, place, last, name) == held[last.name]
 
 
 @pytest.mark.parametrize(
@@ -114,7 +114,7 @@ def test_scattered_changes_are_saved_for_each_kind_of_primary_key(
 ) -> None:
     """After changes to a few scattered rows, a backup saves only these rows and their neighbours."""
     monkeypatch.setattr(table_csv, "ROWS_PER_SLICE", ROWS // 2)
-    table = filled(live, name, key, value)
+    table = create_filled_table(live, name, key, value)
     first = live.back_up(place, databases=(name,))
     for hour in (1, 2):
         live.run(
@@ -137,7 +137,7 @@ def test_table_with_changes_everywhere_is_read_without_a_comparison(
     """A comparison would cost the database more than reading all rows, in vain. When fewer rows change, they are compared again."""
     asked, real = [], table_csv.build_group_checksums_query
     monkeypatch.setattr(table_csv, "build_group_checksums_query", lambda *wanted: asked.append(wanted) or real(*wanted))  # type: ignore[func-returns-value]
-    table = filled(live, name, key, value)
+    table = create_filled_table(live, name, key, value)
     hours = ["amount + 1"] * 3 + ["amount"] * 2
     compared, added = [], []
     for change in ["amount", *hours]:
@@ -171,7 +171,7 @@ def test_changed_row_is_found_in_a_table_that_only_had_new_rows_before(
         live.run(*change.split("; "))
         backup = live.back_up(place, databases=(name,))
         assert 0 < backup.size_of_new_files < backup.size / 2
-        assert restored(other, place, backup, name) == rows(live, table)
+        assert restore_and_read_rows(other, place, backup, name) == read_rows(live, table)
 
 
 def test_swapped_values_with_the_same_sum_of_checksums_are_saved(
@@ -183,11 +183,11 @@ def test_swapped_values_with_the_same_sum_of_checksums_are_saved(
         sum(zlib.crc32(f'{number},"{text}",0'.encode()) for number, text in rows.items()) for rows in (before, after)
     }
     assert len(sums) == 1
-    table = filled(live, name)
+    table = create_filled_table(live, name)
     for held in (before, after):
         live.run(*(f"UPSERT INTO {table} VALUES ({number}, '{text}', 0)" for number, text in held.items()))
         backup = live.back_up(place, databases=(name,))
-    assert restored(other, place, backup, name) == rows(live, table)
+    assert restore_and_read_rows(other, place, backup, name) == read_rows(live, table)
 
 
 def test_rows_whose_joined_columns_look_alike_are_distinguished(live: Side, place: Directory, name: str) -> None:
@@ -211,14 +211,14 @@ def test_rows_whose_joined_columns_look_alike_are_distinguished(live: Side, plac
 def test_altered_or_recreated_table_is_saved_correctly(
     live: Side, other: Side, place: Directory, name: str, change: str
 ) -> None:
-    table = filled(live, name)
+    table = create_filled_table(live, name)
     live.back_up(place, databases=(name,))
     live.run(*change.format(table=table).split("; "))
-    assert restored(other, place, live.back_up(place, databases=(name,)), name) == rows(live, table)
+    assert restore_and_read_rows(other, place, live.back_up(place, databases=(name,)), name) == read_rows(live, table)
 
 
 def test_next_backup_contains_every_schema_change(live: Side, place: Directory, name: str) -> None:
-    table = filled(live, name)
+    table = create_filled_table(live, name)
     live.back_up(place, databases=(name,))
     changes = [f"ALTER TABLE {table} ADD COLUMN more INT8", f"CREATE TABLE {name}.other (id INT8 PRIMARY KEY)"]
     if not live.stand_in:
@@ -231,14 +231,14 @@ def test_next_backup_contains_every_schema_change(live: Side, place: Directory, 
     for change in changes:
         live.run(change)
         found = live.back_up(place, databases=(name,)).catalogue
-        with live.steady() as steady:
-            assert found.items == catalogue.read_catalogue(steady.run_sql, [name], None, False).items, change
+        with live.open_retrying_session() as retrying_session:
+            assert found.items == catalogue.read_catalogue(retrying_session.run_sql, [name], None, False).items, change
 
 
 def test_incremental_backup_killed_at_any_write_is_completed_by_the_next_run(
     live: Side, other: Side, place: Directory, name: str
 ) -> None:
-    table = filled(live, name)
+    table = create_filled_table(live, name)
     live.back_up(place, databases=(name,))
     live.run(f"UPDATE {table} SET amount = -1 WHERE id % 300 = 7")
     runs = 0
@@ -246,15 +246,15 @@ def test_incremental_backup_killed_at_any_write_is_completed_by_the_next_run(
         runs += 1
         assert runs < 50
         with suppress(Killed):
-            live.back_up(Fragile(place.url, 1 + runs % 4, Killed, before=runs % 2 == 0), databases=(name,))
+            live.back_up(FailingDirectory(place.url, 1 + runs % 4, Killed, before=runs % 2 == 0), databases=(name,))
     assert runs > 3
-    assert restored(other, place, read_all_backups(place)[0], name) == rows(live, table)
+    assert restore_and_read_rows(other, place, read_all_backups(place)[0], name) == read_rows(live, table)
 
 
 def test_missing_file_of_an_older_backup_is_reported_and_its_rows_are_read_again(
     live: Side, other: Side, place: Directory, name: str
 ) -> None:
-    table, told = filled(live, name), list[str]()
+    table, told = create_filled_table(live, name), list[str]()
     first = live.back_up(place, databases=(name,))
     lost, cut = first.parts[next(iter(first.parts))][:2]
     Path(place.url, first.path_of_data_file(lost)).unlink()
@@ -262,7 +262,7 @@ def test_missing_file_of_an_older_backup_is_reported_and_its_rows_are_read_again
     backup = live.back_up(place, told.append, databases=(name,))
     [line] = told
     assert f"backup {first.name} is damaged" in line and lost.file in line and "and 1 more" in line
-    assert restored(other, place, backup, name) == rows(live, table)
+    assert restore_and_read_rows(other, place, backup, name) == read_rows(live, table)
     with pytest.raises(TaskError, match=f"{lost.file} is missing"):
         other.restore(place, first, databases={name: f"{name}_first"})
     Path(place.url, backup.path_of_data_file(backup.parts[next(iter(first.parts))][-1])).unlink()
@@ -274,7 +274,7 @@ def test_backup_fails_if_an_older_file_disappears_meanwhile_and_the_next_is_comp
     live: Side, other: Side, place: Directory, name: str
 ) -> None:
     """One file belongs to a changed slice, and one to an unchanged slice."""
-    table = filled(live, name)
+    table = create_filled_table(live, name)
     first = live.back_up(place, databases=(name,))
     live.run(f"UPDATE {table} SET amount = 0 WHERE id = 7")
     files = [Path(place.url, first.path_of_data_file(part)) for part in first.parts[next(iter(first.parts))][:2]]
@@ -289,13 +289,13 @@ def test_backup_fails_if_an_older_file_disappears_meanwhile_and_the_next_is_comp
     with pytest.raises(TaskError, match="and 1 more of an older backup disappeared during this backup"):
         live.back_up(Shared(place.url), databases=(name,))
     backup = live.back_up(place, databases=(name,))
-    assert restored(other, place, backup, name) == rows(live, table)
+    assert restore_and_read_rows(other, place, backup, name) == read_rows(live, table)
 
 
 def test_backups_in_the_first_and_the_current_format_share_a_location(
     live: Side, other: Side, place: Directory, name: str
 ) -> None:
-    table = filled(live, name)
+    table = create_filled_table(live, name)
     first = live.back_up(place, databases=(name,))
     path = Path(place.url, first.folder, "manifest.json")
     data = json.loads(path.read_text())
@@ -310,12 +310,12 @@ def test_backups_in_the_first_and_the_current_format_share_a_location(
     # Only the product reports when rows were written. Rows that were written in the same second as the backup count as changed.
     assert backup.size_of_new_files == backup.size or (not live.stand_in and backup.size_of_new_files == 0)
     for known in read_all_backups(place):
-        assert restored(other, place, known, name) == rows(live, table)
+        assert restore_and_read_rows(other, place, known, name) == read_rows(live, table)
 
 
 def test_rows_written_during_a_backup_are_saved_by_the_next_one(live: Side, place: Directory, name: str) -> None:
     """The table has many ranges. Slow transactions write to a few of them at a time."""
-    table, over, failures = filled(live, name), threading.Event(), list[str]()
+    table, over, failures = create_filled_table(live, name), threading.Event(), list[str]()
     if not live.stand_in:
         live.run(f"ALTER TABLE {table} SPLIT AT SELECT i * 100 FROM generate_series(1, 9) AS g(i)")
 

@@ -65,14 +65,14 @@ CREATE TABLE texts (a INT PRIMARY KEY, b STRING DEFAULT 'It''s Überall', c STRI
 """
 
 
-def statements(text: str, name: str) -> list[str]:
+def format_statements(text: str, name: str) -> list[str]:
     return [line.format(name) for line in text.strip().splitlines()]
 
 
-def held(side: Side, name: str) -> dict[str, Any]:
+def read_definitions(side: Side, name: str) -> dict[str, Any]:
     """Return the definitions in a database as a backup has them, without properties that differ between equal databases, such as ids."""
-    with side.steady() as steady:
-        found = catalogue.read_catalogue(steady.run_sql, [name], None, False)
+    with side.open_retrying_session() as retrying_session:
+        found = catalogue.read_catalogue(retrying_session.run_sql, [name], None, False)
     items = [{key: value for key, value in vars(item).items() if key != "id"} for item in found.items]
     people = [row for row in found.users if row["name"].startswith(f"{name}_")]
     zones = [row for row in found.zones if name in row["target"]]
@@ -88,8 +88,8 @@ def held(side: Side, name: str) -> dict[str, Any]:
 def test_functions_triggers_audits_and_schedules_are_restored(
     live: Side, other: Side, place: Directory, name: str
 ) -> None:
-    live.run(f"CREATE DATABASE {name}", *statements(TABLES, name))
-    live.run(f"SET database = {name}", *statements(PROGRAMS + ("" if live.stand_in else OF_THE_PRODUCT), name))
+    live.run(f"CREATE DATABASE {name}", *format_statements(TABLES, name))
+    live.run(f"SET database = {name}", *format_statements(PROGRAMS + ("" if live.stand_in else OF_THE_PRODUCT), name))
     backup = live.back_up(place, databases=(name,))
     assert backup.catalogue.left_out == {}
     kinds = {program.kind for program in backup.catalogue.programs}
@@ -97,30 +97,30 @@ def test_functions_triggers_audits_and_schedules_are_restored(
     # The trigger must not fire while rows are loaded. So the log stays empty, as in the backup.
     other.restore(place, backup, include=users_and_settings.INCLUDE)
     assert other.run(f"SELECT count(*) AS n FROM {name}.audit_log") == [{"n": 0}]
-    assert held(other, name) == held(live, name)
+    assert read_definitions(other, name) == read_definitions(live, name)
     # After an interruption, the next run finds the existing programs, and reports nothing.
     plan = restore_plan.plan_restore(backup, None, None, users_and_settings.INCLUDE)
-    with other.steady() as steady:
-        assert users_and_settings.create_stored_programs(steady, plan, users_and_settings.KINDS) == {}
-    assert held(other, name) == held(live, name)
+    with other.open_retrying_session() as retrying_session:
+        assert users_and_settings.create_stored_programs(retrying_session, plan, users_and_settings.KINDS) == {}
+    assert read_definitions(other, name) == read_definitions(live, name)
 
 
 def test_database_with_functions_is_restored_under_another_name(live: Side, place: Directory, name: str) -> None:
     """The names of schedules and audits are unique in a cluster. The restore keeps existing ones, and reports that."""
-    live.run(f"CREATE DATABASE {name}", *statements(TABLES, name))
-    live.run(f"SET database = {name}", *statements(PROGRAMS + ("" if live.stand_in else OF_THE_PRODUCT), name))
-    before = held(live, name)
+    live.run(f"CREATE DATABASE {name}", *format_statements(TABLES, name))
+    live.run(f"SET database = {name}", *format_statements(PROGRAMS + ("" if live.stand_in else OF_THE_PRODUCT), name))
+    before = read_definitions(live, name)
     backup, copy = live.back_up(place, databases=(name,)), f"{name}_copy"
     plan = restore_plan.plan_restore(backup, {name: copy}, None, ())
     live.restore(place, backup, databases={name: copy})
-    with live.steady() as steady:
-        left_out = users_and_settings.create_stored_programs(steady, plan, users_and_settings.KINDS)
+    with live.open_retrying_session() as retrying_session:
+        left_out = users_and_settings.create_stored_programs(retrying_session, plan, users_and_settings.KINDS)
     taken = (
         []
         if live.stand_in
         else [f"audit {copy}.{name}_table", f"schedule {copy}.{name}_s1", f"schedule {copy}.{name}_s2"]
     )
     assert list(left_out) == taken
-    assert held(live, name) == before
-    found = {program.display_name: program for program in held(live, copy)["programs"]}
+    assert read_definitions(live, name) == before
+    found = {program.display_name: program for program in read_definitions(live, copy)["programs"]}
     assert f"{copy}.public.orders" in found[f"trigger {copy}.orders.my_trigger"].create or live.stand_in

@@ -43,7 +43,7 @@ _FAR = [-(1 << 63), (1 << 63) - 1, -1, 0, 1 << 62, -(1 << 62)]
 
 
 @pytest.fixture(autouse=True)
-def small(monkeypatch: pytest.MonkeyPatch) -> None:
+def use_small_row_groups(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(changed_rows, "ROWS_PER_GROUP", 2)
     monkeypatch.setattr(unchanged_slices, "_TOLERANCE", 0)  # otherwise all rows of the first minute count as changed
 
@@ -129,7 +129,7 @@ class Changes:
         self.live.run(f"IMPORT INTO {table} (id, n, a) CSV DATA ('nodelocal://1/rows.csv')")
 
 
-def kept(place: Directory, backup: Backup) -> dict[str, Counter[tuple[str | None, ...]]]:
+def read_rows_of_backup(place: Directory, backup: Backup) -> dict[str, Counter[tuple[str | None, ...]]]:
     """Return the rows of each table in a backup."""
     return {
         item.name: Counter(
@@ -141,7 +141,7 @@ def kept(place: Directory, backup: Backup) -> dict[str, Counter[tuple[str | None
     }
 
 
-def there(live: Side, backup: Backup) -> dict[str, Counter[tuple[str | None, ...]]]:
+def read_rows_of_cluster(live: Side, backup: Backup) -> dict[str, Counter[tuple[str | None, ...]]]:
     """Return the rows of each table in the cluster, as of the backup's moment."""
     found = {}
     for item in backup.catalogue.items:
@@ -176,7 +176,7 @@ def test_backup_after_random_changes_has_exactly_the_current_rows(
             for _ in range(chance.choice([1, 1, 2, 5])):
                 changes.one(kind)
         backup = live.back_up(place, databases=(name,))
-        now, before = there(live, backup), kept(place, backup)
+        now, before = read_rows_of_cluster(live, backup), read_rows_of_backup(place, backup)
         for table, rows in now.items():
             assert before[table] == rows, (hour, table, changes.done - done, rows - before[table], before[table] - rows)
     print(changes.done, untouched)
@@ -206,4 +206,4 @@ def test_backup_is_complete_after_a_primary_key_was_changed_and_changed_back(
         f"ALTER TABLE {table} SPLIT AT VALUES (100)",
     )
     backup = live.back_up(place, databases=(name,))
-    assert kept(place, backup) == there(live, backup)
+    assert read_rows_of_backup(place, backup) == read_rows_of_cluster(live, backup)

@@ -23,7 +23,7 @@ from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.back
 from backup.conftest import Side
 
 
-def unpacked(made_by: str, folder: Path) -> Directory:
+def unpack_backups(made_by: str, folder: Path) -> Directory:
     """Unpack an archive, and return the destination with its backups."""
     with zipfile.ZipFile(Path(__file__).parent / "released" / f"{made_by}.zip") as kept:
         kept.extractall(folder)
@@ -32,7 +32,7 @@ def unpacked(made_by: str, folder: Path) -> Directory:
 
 @pytest.mark.parametrize("made_by", ["d5d7d12"])
 def test_backup_of_an_earlier_release_is_restored(other: Side, tmp_path: Path, made_by: str) -> None:
-    place = unpacked(made_by, tmp_path)
+    place = unpack_backups(made_by, tmp_path)
     [backup] = read_all_backups(place, "orders")
     # The stand-in does not support sequences, foreign keys and views.
     names = ["bank", "kinds"] if other.stand_in else ["bank", "kinds", "shop"]
@@ -54,7 +54,7 @@ def test_backup_of_an_earlier_release_is_restored(other: Side, tmp_path: Path, m
 
 
 def test_time_series_of_an_earlier_release_is_restored_with_its_newest_tags(other: Side, tmp_path: Path) -> None:
-    place = unpacked("911faa0", tmp_path)
+    place = unpack_backups("911faa0", tmp_path)
     newest, first = read_all_backups(place, "orders")
     for backup, rows, hall in ((newest, 482, "hall-9"), (first, 480, "hall-1")):
         names = {name: f"{name}_of_{rows}" for name in ("plant", "store")}
@@ -70,7 +70,7 @@ def test_time_series_of_an_earlier_release_is_restored_with_its_newest_tags(othe
 def test_time_series_of_kwdb_3_1_are_restored(other: Side, tmp_path: Path) -> None:
     if other.stand_in:
         pytest.skip("it does not have all types of time series")
-    place = unpacked("kwdb-3.1.0", tmp_path)
+    place = unpack_backups("kwdb-3.1.0", tmp_path)
     expected = json.loads((tmp_path / "expected.json").read_text())
     newest, _first = read_all_backups(place, "orders")
     compared = other.restore(place, newest, databases={"plant": "plant_of_3_1"})

@@ -36,7 +36,7 @@ ROWS = 120
 TABLES = ("items", "log")
 
 
-class Mortal:
+class KilledSessions:
     """Sessions of a restore that is killed at one of its writes, before or after the database executes it.
 
     Args:
@@ -116,7 +116,7 @@ class Application:
                     assert error.reason in ("not_found", "serialization"), error
 
 
-def shop(side: Side, name: str, rows: int = ROWS) -> None:
+def create_shop_database(side: Side, name: str, rows: int = ROWS) -> None:
     """Create a database with two tables."""
     side.run(
         f"CREATE DATABASE {name}",
@@ -128,13 +128,13 @@ def shop(side: Side, name: str, rows: int = ROWS) -> None:
     )
 
 
-def begun(side: Side, place: Directory, backup: Backup, last: int | None, **wanted: Any) -> int:
+def start_and_kill_restore(side: Side, place: Directory, backup: Backup, last: int | None, **wanted: Any) -> int:
     """Start a restore that is killed at a write. Return the number of its writes.
 
     Args:
         last: The number of the write at which to kill it. None: let it finish.
     """
-    mortal = Mortal(side, last)
+    mortal = KilledSessions(side, last)
     plan = restore_plan.plan_restore(backup, wanted.get("databases"), wanted.get("tables"), ())
     if last is None:
         restore.restore_backup(mortal.session, place, plan, 2, print)
@@ -144,12 +144,14 @@ def begun(side: Side, place: Directory, backup: Backup, last: int | None, **want
     return mortal.writes
 
 
-def killed_and_written(side: Side, place: Directory, backup: Backup, name: str, turn: int, write: int) -> None:
+def check_killed_restore_loses_no_rows(
+    side: Side, place: Directory, backup: Backup, name: str, turn: int, write: int
+) -> None:
     """Kill a restore, and repeat it, while an application writes to the new database and to another one. No row may be lost."""
     copy, used = f"{name}_{turn}", f"{name}_used_{turn}"
-    shop(side, used, 10)
+    create_shop_database(side, used, 10)
     with Application(side, (copy, used), turn) as application:
-        begun(side, place, backup, write, databases={name: copy})
+        start_and_kill_restore(side, place, backup, write, databases={name: copy})
         application.write(20)
         side.restore(place, backup, databases={name: copy})
         application.write(20)
@@ -176,21 +178,21 @@ def test_restore_killed_at_any_write_is_completed_without_lost_rows(
 ) -> None:
     """Run twenty restores, each killed at another write. The quick variant runs every fifth one."""
     monkeypatch.setattr(table_csv, "ROWS_PER_SLICE", 15 if share == 1 else 50)
-    shop(other, name)
+    create_shop_database(other, name)
     backup = other.back_up(place, databases=(name,))
-    writes = begun(other, place, backup, None, databases={name: f"{name}_whole"})
+    writes = start_and_kill_restore(other, place, backup, None, databases={name: f"{name}_whole"})
     assert writes >= 20 / share
     for turn in range(1, 21, share):
-        killed_and_written(other, place, backup, name, turn, 1 + (turn - 1) * (writes - 1) // 19)
+        check_killed_restore_loses_no_rows(other, place, backup, name, turn, 1 + (turn - 1) * (writes - 1) // 19)
 
 
 def test_restore_keeps_tables_that_a_user_created_in_the_unfinished_database(
     other: Side, place: Directory, name: str
 ) -> None:
-    shop(other, name)
+    create_shop_database(other, name)
     backup = other.back_up(place, databases=(name,))
     copy = f"{name}_copy"
-    begun(other, place, backup, 6, databases={name: copy})
+    start_and_kill_restore(other, place, backup, 6, databases={name: copy})
     other.run(f"CREATE TABLE {copy}.mine (id INT8 PRIMARY KEY)", f"INSERT INTO {copy}.mine VALUES (1)")
     other.restore(place, backup, databases={name: copy})
     assert other.run(f"SELECT id FROM {copy}.mine") == [{"id": 1}]
@@ -200,10 +202,10 @@ def test_restore_keeps_tables_that_a_user_created_in_the_unfinished_database(
 def test_continued_restore_refuses_an_existing_table_before_any_change(
     other: Side, place: Directory, name: str
 ) -> None:
-    shop(other, name)
+    create_shop_database(other, name)
     backup = other.back_up(place, databases=(name,))
     copy = f"{name}_copy"
-    begun(other, place, backup, 6, databases={name: copy})
+    start_and_kill_restore(other, place, backup, 6, databases={name: copy})
     other.run(f"CREATE TABLE {copy}.items (id INT8 PRIMARY KEY)", f"INSERT INTO {copy}.items VALUES (7)")
     before = other.run(f"SHOW TABLES FROM {copy}")
     with pytest.raises(TaskError, match=f"table {copy}.items exists.*may have rows that were written since") as refused:
@@ -215,10 +217,10 @@ def test_continued_restore_refuses_an_existing_table_before_any_change(
 
 def test_unfinished_restore_of_an_earlier_release_is_not_changed(other: Side, place: Directory, name: str) -> None:
     """Earlier releases loaded tables under their final names. Only the database's comment marked the unfinished restore."""
-    shop(other, name)
+    create_shop_database(other, name)
     backup = other.back_up(place, databases=(name,))
     copy = f"{name}_copy"
-    shop(other, copy, 5)
+    create_shop_database(other, copy, 5)
     mark = restore_plan.plan_restore(backup, {name: copy}, None, ()).comment_while_loading
     other.run(f"COMMENT ON DATABASE {copy} IS {quote_literal(mark)}")
     with pytest.raises(TaskError, match="may have rows that were written since"):
@@ -227,21 +229,21 @@ def test_unfinished_restore_of_an_earlier_release_is_not_changed(other: Side, pl
 
 
 def test_unfinished_restore_cannot_continue_with_another_backup(other: Side, place: Directory, name: str) -> None:
-    shop(other, name)
+    create_shop_database(other, name)
     first, second = (other.back_up(place, databases=(name,)) for _turn in range(2))
     copy = f"{name}_copy"
-    begun(other, place, first, 6, databases={name: copy})
+    start_and_kill_restore(other, place, first, 6, databases={name: copy})
     with pytest.raises(
         TaskError, match=f"half restored: a restore of backup {first.folder}.*run again with .*backup={first.name}"
     ):
         other.restore(place, second, databases={name: copy})
 
 
-def changed(side: Side, name: str, copy: str, place: Directory) -> Backup:
+def interrupt_restore_and_change_rows(side: Side, name: str, copy: str, place: Directory) -> Backup:
     """Return the backup of an interrupted restore, after somebody has changed one row and added another in a table that was being loaded."""
-    shop(side, name)
+    create_shop_database(side, name)
     backup = side.back_up(place, databases=(name,))
-    begun(side, place, backup, 9, databases={name: copy})
+    start_and_kill_restore(side, place, backup, 9, databases={name: copy})
     loading = f'{copy}."items {backup.name}"'
     side.run(f"UPSERT INTO {loading} VALUES (7, 'changed'), (5000, 'new')")
     return backup
@@ -251,7 +253,7 @@ def test_table_with_differences_needs_confirmation_and_the_others_are_restored(
     other: Side, place: Directory, name: str
 ) -> None:
     copy = f"{name}_copy"
-    backup = changed(other, name, copy, place)
+    backup = interrupt_restore_and_change_rows(other, name, copy, place)
     with pytest.raises(TaskError) as told:
         other.restore(place, backup, databases={name: copy})
     assert told.value.reason == "differs"
@@ -273,16 +275,21 @@ def test_table_with_differences_needs_confirmation_and_the_others_are_restored(
 def test_interrupted_restore_of_single_tables_is_continued(
     other: Side, place: Directory, name: str, write: int
 ) -> None:
-    shop(other, name)
+    create_shop_database(other, name)
     backup = other.back_up(place, databases=(name,))
     wanted = {f"{name}.{table}": f"{table}_before" for table in TABLES}
-    begun(other, place, backup, write, tables=wanted)
+    start_and_kill_restore(other, place, backup, write, tables=wanted)
     other.restore(place, backup, tables=wanted)
     for table in TABLES:
         assert other.run(f"SELECT count(*) AS rows FROM {name}.{table}_before") == [{"rows": ROWS}]
     assert len(other.run(f"SHOW TABLES FROM {name}")) == 4
-    with other.steady() as steady, pytest.raises(TaskError, match="exists, and a restore never overwrites anything"):
-        restore_obstacles.check_target_and_find_leftovers(steady, restore_plan.plan_restore(backup, None, wanted, ()))
+    with (
+        other.open_retrying_session() as retrying_session,
+        pytest.raises(TaskError, match="exists, and a restore never overwrites anything"),
+    ):
+        restore_obstacles.check_target_and_find_leftovers(
+            retrying_session, restore_plan.plan_restore(backup, None, wanted, ())
+        )
 
 
 def test_rows_that_violate_a_not_valid_constraint_are_restored(other: Side, place: Directory, name: str) -> None:
@@ -309,7 +316,7 @@ def test_table_that_the_database_refuses_does_not_stop_the_restore_of_others(
     other: Side, place: Directory, name: str
 ) -> None:
     """For example, another release has no such type, or the engine writes a wrong CREATE TABLE."""
-    shop(other, name)
+    create_shop_database(other, name)
     backup, copy = other.back_up(place, databases=(name,)), f"{name}_copy"
     items = [
         replace(item, create=f"CREATE TABLE {item.name} (id NOSUCHTYPE)") if item.name == "log" else item

@@ -30,12 +30,12 @@ Key = tuple[int, int]  # a Unix time in milliseconds, and a device
 
 
 @pytest.fixture(autouse=True)
-def small(monkeypatch: pytest.MonkeyPatch, alone: Side) -> None:
+def use_small_time_windows(monkeypatch: pytest.MonkeyPatch, alone: Side) -> None:
     monkeypatch.setattr(table_csv, "ROWS_PER_SLICE", 1000)
     monkeypatch.setattr(series, "LATE_ROWS_SECONDS", 2)
 
 
-def made(side: Side, name: str) -> str:
+def create_time_series(side: Side, name: str) -> str:
     """Create a time series database with one table, and return the name of the table."""
     side.run(
         f"CREATE TS DATABASE {name}",
@@ -45,7 +45,7 @@ def made(side: Side, name: str) -> str:
     return f"{name}.meters"
 
 
-def at(milliseconds: int) -> str:
+def format_timestamp(milliseconds: int) -> str:
     """Format milliseconds of a Unix time as a timestamp."""
     return f"{format_utc(milliseconds // 1000)[:-1]}.{milliseconds % 1000:03}Z"
 
@@ -102,7 +102,7 @@ class Devices:
         known = sorted(key for key in self.now()[0] if key[1] == device)
         if what < 0.03 and known:
             key = known[int(len(known) * hot)]
-            run(f"DELETE FROM {self.table} WHERE ts = '{at(key[0])}' AND device = {device}")  # type: ignore[operator]
+            run(f"DELETE FROM {self.table} WHERE ts = '{format_timestamp(key[0])}' AND device = {device}")  # type: ignore[operator]
             written: dict[Key, int | None] = {key: None}
         elif what < 0.05:
             place = f"hall {chance.randrange(1000)}"
@@ -119,7 +119,7 @@ class Devices:
             if what < 0.15 and known:
                 written[known[int(len(known) * hot)]] = chance.randrange(10**9)
             rows = ", ".join(
-                f"('{at(time_)}', {number} / 7, {number}, 'note {number}', {device}, 'hall {device}', 1.5)"
+                f"('{format_timestamp(time_)}', {number} / 7, {number}, 'note {number}', {device}, 'hall {device}', 1.5)"
                 for (time_, _device), number in written.items()
             )
             run(f"INSERT INTO {self.table} VALUES {rows.replace(' / 7', '.25')}")  # type: ignore[operator]
@@ -128,7 +128,7 @@ class Devices:
             self.places.setdefault(device, f"hall {device}")
 
 
-def loaded(side: Side, table: str) -> tuple[dict[Key, int], dict[int, str]]:
+def read_values_and_places(side: Side, table: str) -> tuple[dict[Key, int], dict[int, str]]:
     """Return all values of a table by key, and the place of each device."""
     rows = side.run(f"SELECT ts, number, device, place FROM {table}")
     values = {(round(parse_time(row["ts"]).timestamp() * 1000), row["device"]): row["number"] for row in rows}
@@ -136,14 +136,14 @@ def loaded(side: Side, table: str) -> tuple[dict[Key, int], dict[int, str]]:
     return values, {row["device"]: row["place"] for row in rows}
 
 
-def missing(before: dict[Key, int | None], after: dict[Key, int | None], found: dict[Key, int]) -> list[Key]:
+def list_wrong_values(before: dict[Key, int | None], after: dict[Key, int | None], found: dict[Key, int]) -> list[Key]:
     """Return the keys of restored values that are wrong, although they were acknowledged before the backup and not changed during it."""
     return [key for key, value in before.items() if after[key] == value and found.get(key) != value]
 
 
 @pytest.mark.thorough
 def test_backup_of_time_series_has_every_acknowledged_value(alone: Side, place: Directory, name: str) -> None:
-    table = made(alone, name)
+    table = create_time_series(alone, name)
     chance = random.Random(5)
     with Devices(alone, table) as devices:
         for turn in range(ROUNDS):
@@ -153,18 +153,18 @@ def test_backup_of_time_series_has_every_acknowledged_value(alone: Side, place: 
             after, later = devices.now()
             copy = f"{name}_copy{turn}"
             [compared] = alone.restore(place, backup, databases={name: copy})
-            found, where = loaded(alone, f"{copy}.meters")
-            lost = missing(before, after, found)
+            found, where = read_values_and_places(alone, f"{copy}.meters")
+            lost = list_wrong_values(before, after, found)
             moved = [device for device, its in places.items() if later[device] == its != where.get(device, its)]
             print(
-                f"{turn}: {len(before)} values, {backup.rows} in the backup, {backup.size_of_new_files} of {backup.size} bytes new"
+                f"{turn}: {len(before)} values, {backup.row_count} in the backup, {backup.size_of_new_files} of {backup.size} bytes new"
             )
             assert (lost, moved, compared.differences, backup.catalogue.left_out) == ([], [], "", {})
             alone.run(f"DROP DATABASE {copy} CASCADE")
     assert not devices.failures
 
 
-def rows_of(place: Directory, backup: Backup) -> Iterator[list[str | None]]:
+def read_saved_rows(place: Directory, backup: Backup) -> Iterator[list[str | None]]:
     [item] = backup.catalogue.items
     for part in backup.parts[item.id]:
         if part.devices is None:
@@ -177,19 +177,19 @@ def rows_of(place: Directory, backup: Backup) -> Iterator[list[str | None]]:
 def test_cluster_settings_do_not_reduce_the_rows_of_a_backup(
     alone: Side, place: Directory, name: str, setting: str
 ) -> None:
-    table = made(alone, name)
+    table = create_time_series(alone, name)
     values = ", ".join(
         f"('2026-12-{1 + number % 20} 01:00:00', 1.5, {number}, NULL, {number}, 'hall', 1)" for number in range(500)
     )
     alone.run(f"INSERT INTO {table} VALUES {values}")
     alone.run(f"SET CLUSTER SETTING {setting}")
     backup = alone.back_up(place, databases=(name,))
-    assert sorted(int(row[2] or 0) for row in rows_of(place, backup)) == list(range(500))
+    assert sorted(int(row[2] or 0) for row in read_saved_rows(place, backup)) == list(range(500))
     assert [compared.rows for compared in alone.restore(place, backup, databases={name: f"{name}_copy"})] == [500]
 
 
 def test_devices_are_restored_with_their_tags_even_without_rows(alone: Side, place: Directory, name: str) -> None:
-    table = made(alone, name)
+    table = create_time_series(alone, name)
     alone.run(f"INSERT INTO {table} VALUES ('2026-12-01 01:00:00', 1.5, 1, NULL, 1, 'hall-1', 0.1)")
     alone.run(f"INSERT INTO {table} (device, place) VALUES (2, 'hall-2')")
     first = alone.back_up(place, databases=(name,))
@@ -209,12 +209,12 @@ def test_values_swapped_between_two_devices_are_saved_by_the_next_backup(
     alone: Side, place: Directory, name: str
 ) -> None:
     """This happens if two sensors were connected the wrong way round. Number, sum, minimum and maximum of all rows stay the same."""
-    table = made(alone, name)
+    table = create_time_series(alone, name)
     rows = "('2026-12-01 {0:02}:00:00', {1}.5, {1}, NULL, {2}, 'hall', 1)"
     for wrong in (True, False):
         values = (rows.format(hour, hour + 100 * (device ^ wrong), device) for hour in range(24) for device in (0, 1))
         alone.run(f"INSERT INTO {table} VALUES {', '.join(values)}")
         backup = alone.back_up(place, databases=(name,))
-        assert {(row[2], row[4]) for row in rows_of(place, backup)} == {
+        assert {(row[2], row[4]) for row in read_saved_rows(place, backup)} == {
             (str(hour + 100 * (device ^ wrong)), str(device)) for hour in range(24) for device in (0, 1)
         }

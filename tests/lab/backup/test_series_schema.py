@@ -29,7 +29,7 @@ MORE = (
 )
 
 
-def described(side: Side, database: str) -> dict[str, Any]:
+def read_table_descriptors(side: Side, database: str) -> dict[str, Any]:
     """Return the engine's descriptions of a database's tables, without properties that always differ, such as ids."""
     found = {}
     for row in side.run(
@@ -59,7 +59,7 @@ def test_time_series_table_is_restored_with_all_its_properties(
     restored = restore.restore_backup(other.session, place, plan, 2, print)
     assert {table.same for table in restored.tables} == {True}
     assert {why for what, why in restored.left_out.items() if name in what} == set()
-    assert described(other, f"{name}_new") == described(live, name) != {}
+    assert read_table_descriptors(other, f"{name}_new") == read_table_descriptors(live, name) != {}
     zones = "SELECT target, raw_config_sql FROM kwdb_internal.zones WHERE target LIKE '%{0}%' ORDER BY target"
     then, now = (side.run(zones.format(f"{name}{suffix}")) for side, suffix in ((live, ""), (other, "_new")))
     assert json.dumps(now).replace(f"{name}_new", name) == json.dumps(then)

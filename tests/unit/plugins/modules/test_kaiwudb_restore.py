@@ -1,66 +1,131 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 # Copyright (c) 2026, kaiwudb.kubernetes contributors
-"""Choice of the backup to restore, and new names of databases and tables."""
+"""Choice of the backup to restore, new names of databases and tables, and the lock against other runs."""
 
 from __future__ import annotations
 
 from dataclasses import replace
 from pathlib import Path
+from types import SimpleNamespace
 from typing import Any
 
 import pytest
 import yaml
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup import backup_files, retention
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup import backup_files
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup.backup_files import Backup
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup.catalogue import Catalogue
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup.destination import Directory
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup.summary import Summary
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._modules import kaiwudb_restore
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._modules.kaiwudb_restore import (
+    add_lock_check_to_progress,
     choose_cluster_and_backup,
     parse_old_and_new_names,
+    select_backups_of_cluster,
 )
 from ansible_collections.kaiwudb.kubernetes.tests.unit.failures import fails_with, refuses_option
 from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.backup.factories import (
+    TABLE,
     build_backup,
-    build_table,
+    build_unfinished_backup,
+    create_backup,
 )
 
 ONE = "orders-1c2d3e4f/20261219T080000Z-5a2b"
 
 
 @pytest.fixture
-def place(tmp_path: Path) -> Directory:
+def directory(tmp_path: Path) -> Directory:
     return Directory(str(tmp_path))
 
 
-def test_partial_backup_is_not_the_latest_and_does_not_replace_a_full_one(place: Directory) -> None:
-    whole = replace(build_backup(build_table()), asked={"databases": None, "tables": None})
-    excerpt = replace(whole, folder="orders-1/b", seconds=2.0, asked={"databases": None, "tables": ["shop.orders"]})
-    for known in (whole, excerpt):
-        backup_files.finish_backup(place, known, {})
-    assert retention.remove_old_backups(place, excerpt, 1, 1.0) == []
-    assert kaiwudb_restore.load_chosen_backup(place, "orders", "latest", print, "").name == "a"
-    assert kaiwudb_restore.load_chosen_backup(place, "orders", "b", print, "").name == "b"
-
-
-def test_restore_names_the_backup_or_cluster_that_has_the_missing_data(place: Directory) -> None:
+def load_backup(directory: Directory, name: str = "latest", cluster: str = "orders") -> tuple[Backup, list[str]]:
+    """Return the backup that a restore chooses, and the warnings."""
     warnings = list[str]()
-    whole = replace(build_backup(build_table()), asked={"databases": None})
-    catalogue = replace(whole.catalogue, databases=whole.catalogue.databases[:1])
-    some = replace(whole, folder="orders-1/b", seconds=2.0, asked={"databases": ["shop"]}, catalogue=catalogue)
-    for each in (whole, some):
-        backup_files.finish_backup(place, each, {})
-    assert kaiwudb_restore.load_chosen_backup(place, "orders", "latest", warnings.append, "").name == "b"
-    [warning] = warnings
-    assert "backup=a" in warning
-    with fails_with("not_found", "backup=a"):
-        kaiwudb_restore.plan_restore(place, some, {"bank": "bank"}, None, ())
-    for cluster, existing in (("crm", "only of orders."), ("orders-2", "only of orders-1.")):
-        with fails_with("not_found", existing):
-            kaiwudb_restore.load_chosen_backup(place, cluster, "latest", print, "")
+    return kaiwudb_restore.load_chosen_backup(directory, cluster, name, warnings.append, ""), warnings
+
+
+def test_backup_of_single_tables_is_the_latest_only_if_there_is_no_other(directory: Directory) -> None:
+    partial = create_backup(directory, 2, asked={"tables": ["shop.orders"]})
+    assert load_backup(directory) == (partial, [])
+    full = create_backup(directory, 1)
+    assert load_backup(directory) == (full, []) and load_backup(directory, partial.name) == (partial, [])
+
+
+def test_restore_of_a_partial_backup_names_an_older_one_that_has_the_missing_databases(directory: Directory) -> None:
+    full = create_backup(directory, 1)
+    partial = create_backup(directory, 2, asked={"databases": ["crm"]}, catalogue=Catalogue())
+    backup, [warning] = load_backup(directory)
+    assert backup == partial and f"backup={full.name}" in warning
+    create_backup(directory, 0)
+    with fails_with("not_found", f"backup={full.name}") as error:
+        kaiwudb_restore.plan_restore(directory, partial, {"shop": "shop"}, None, ())
+    assert str(error.value).count("backup=") == 1
+
+
+def test_damaged_or_unfinished_backup_is_refused_by_name_and_is_not_the_latest(directory: Directory) -> None:
+    older_damaged, intact, damaged = (create_backup(directory, hour) for hour in (1, 2, 3))
+    for backup in (older_damaged, damaged):
+        Path(directory.url, backup.folder, "manifest.json").write_text("{")
+    backup_files.mark_as_begun(directory, unfinished := build_unfinished_backup(directory, 4, TABLE))
+    backup, [warning] = load_backup(directory)
+    assert backup == intact and damaged.name in warning
+    for name, reason, named in (
+        (damaged.name, "damaged", damaged.name),
+        (unfinished.name, "unfinished", unfinished.name),
+        ("2025", "not_found", intact.name),
+    ):
+        with fails_with(reason, named, resumable=False):
+            load_backup(directory, name)
+
+
+@pytest.mark.parametrize(("cluster", "existing"), [("crm", "only of orders."), ("orders-2", "of orders-0a1b2c3d.")])
+def test_cluster_without_backups_is_refused_with_those_that_have_some(
+    directory: Directory, cluster: str, existing: str
+) -> None:
+    create_backup(directory, 1)
+    with fails_with("not_found", existing, resumable=False):
+        load_backup(directory, cluster=cluster)
     with fails_with("not_found", "no directory /nowhere"):
-        kaiwudb_restore.load_chosen_backup(Directory("/nowhere"), "orders", "latest", print, "")
+        load_backup(Directory("/nowhere"))
 
 
-def test_restore_uses_the_backup_that_is_part_of_the_location() -> None:
+def build_summary(id: str, day: int, tables: int = 3) -> Summary:
+    cluster, folder = {"name": "orders", "id": id * 8}, f"orders-{id * 8}/2026122{day}T000000Z-0001"
+    return replace(build_backup().summary, folder=folder, cluster=cluster, tables=tables)
+
+
+NEW, LOST, OTHER = build_summary("a", 3), build_summary("b", 2), build_summary("c", 1)
+
+
+@pytest.mark.parametrize(
+    ("backups", "own", "chosen", "mentioned"),
+    [
+        ([NEW, LOST], "a" * 8, [NEW], "orders-bbbbbbbb"),
+        ([NEW, LOST], "b" * 8, [LOST], "orders-aaaaaaaa"),
+        ([NEW], "a" * 8, [NEW], None),
+        ([LOST], "a" * 8, [LOST], None),  # restore into a new cluster
+        ([LOST], "", [LOST], None),
+        # A schedule has saved the new, empty cluster before the data of the lost one was restored.
+        ([build_summary("a", 4, tables=0), LOST], "a" * 8, [LOST], "orders-bbbbbbbb"),
+        ([], "a" * 8, [], None),
+    ],
+)
+def test_restore_uses_the_backups_of_one_cluster_and_mentions_others(
+    backups: list[Summary], own: str, chosen: list[Summary], mentioned: str | None
+) -> None:
+    warnings = list[str]()
+    assert select_backups_of_cluster(backups, "orders", own, warnings.append) == chosen
+    assert len(warnings) == bool(mentioned) and all(str(mentioned) in warning for warning in warnings)
+
+
+def test_restore_is_refused_if_several_other_clusters_have_the_same_name() -> None:
+    with refuses_option("cluster", "orders-bbbbbbbb") as error:
+        select_backups_of_cluster([LOST, OTHER], "orders", "a" * 8, print)
+    assert "orders-cccccccc" in str(error.value)
+
+
+def test_location_that_ends_with_a_backup_folder_selects_that_backup() -> None:
     asked = {"location": f"/backup/{ONE}", "name": "orders-new", "cluster": None, "backup": "latest"}
     assert choose_cluster_and_backup(asked) == ("orders-1c2d3e4f", "20261219T080000Z-5a2b")
     assert choose_cluster_and_backup(asked | {"backup": "another", "cluster": "orders"}) == ("orders", "another")
@@ -89,8 +154,20 @@ def test_new_names_can_be_a_dictionary_json_or_plain_text(typed: Any, names: dic
         ("{shop: on}", "databases.shop"),
         ("{on: shop}", "databases"),
         ("{a: x, b: x}", "databases"),
+        ("[shop, 2024]", "databases"),
+        ("2024", "databases"),
     ],
 )
 def test_new_names_that_are_equal_or_that_yaml_has_converted_are_refused(typed: str, option: str) -> None:
     with refuses_option(option):
         parse_old_and_new_names("databases", yaml.safe_load(typed))
+
+
+def test_restore_stops_if_another_run_has_taken_the_lock() -> None:
+    takers, reported = ["", "ben/2"], list[str]()
+    lock: Any = SimpleNamespace(read_new_holder=lambda: takers.pop(0))
+    say = add_lock_check_to_progress(lock, "orders", reported.append)
+    say("half loaded")
+    with fails_with("lock_lost", "ben/2"):
+        say("more")
+    assert reported == ["half loaded"]

@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 # Copyright (c) 2026, kaiwudb.kubernetes contributors
-"""The table of backups, and the names by which a user chooses one."""
+"""The table of backups."""
 
 from __future__ import annotations
 
@@ -8,40 +8,42 @@ from dataclasses import replace
 from datetime import datetime, timezone
 from typing import Any
 
-import pytest
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup.backup_files import Backup
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup.catalogue import Catalogue
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup.parts import Part
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._modules.backups import (
     backup_to_dict,
-    find_backup_by_name_prefix,
 )
 from ansible_collections.kaiwudb.kubernetes.plugins.plugin_utils.backups_table import format_backups_table
-from ansible_collections.kaiwudb.kubernetes.tests.unit.failures import refuses_option
 
 NOW = datetime(2026, 12, 21, 23, 0, tzinfo=timezone.utc)
 
 
-def backup(name: str, at: datetime, **more: Any) -> Backup:
+def build_backup(name: str, at: datetime, **more: Any) -> Backup:
     parts = {7: (Part("data/7/1.csv.gz", 1234567, 0, 50331648, ""),)}
     cluster = {"name": "orders", "id": "1"}
     empty = Catalogue((), (), {})
-    made = Backup(f"orders-1/{name}", cluster, "1.0", at.timestamp(), 90000, {}, empty, "then", parts)
-    return replace(made, **more)
+    backup = Backup(f"orders-1/{name}", cluster, "1.0", at.timestamp(), 90000, {}, empty, "then", parts)
+    return replace(backup, **more)
 
 
-PROOF = {"good": True, "at": "2026-12-21T03:10:00Z", "cluster": "orders-verify in orders", "tables": []}
-SOME = {"databases": None, "tables": [f"shop.t{number}" for number in range(5)]}
-THERE = [
-    backup("20261221T220000Z-5a2b", NOW.replace(hour=22)),
-    backup("20261221T020000Z-77c1", NOW.replace(hour=2), verified=PROOF),
-    backup("20261219T020000Z-0001", NOW.replace(day=19, hour=2), finished=None, verified=None),
-    backup("20261211T020000Z-0002", NOW.replace(day=11, hour=2), verified={**PROOF, "good": False}, asked=SOME),
+VERIFICATION = {"good": True, "at": "2026-12-21T03:10:00Z", "cluster": "orders-verify in orders", "tables": []}
+FIVE_TABLES = {"databases": None, "tables": [f"shop.t{number}" for number in range(5)]}
+BACKUPS = [
+    build_backup("20261221T220000Z-5a2b", NOW.replace(hour=22)),
+    build_backup("20261221T020000Z-77c1", NOW.replace(hour=2), verified=VERIFICATION),
+    build_backup("20261219T020000Z-0001", NOW.replace(day=19, hour=2), finished=None, verified=None),
+    build_backup(
+        "20261211T020000Z-0002",
+        NOW.replace(day=11, hour=2),
+        verified={**VERIFICATION, "good": False},
+        asked=FIVE_TABLES,
+    ),
 ]
 
 
 def test_table_of_backups_shows_time_size_and_verification() -> None:
-    assert format_backups_table([backup_to_dict(each.summary) for each in THERE], NOW) == [
+    assert format_backups_table([backup_to_dict(each.summary) for each in BACKUPS], NOW) == [
         "backup                 moment (UTC)      age      rows       size      verified",
         "20261221T220000Z-5a2b  2026-12-21 22:00  60 min   1,234,567  48.0 MiB  -",
         "20261221T020000Z-77c1  2026-12-21 02:00  21 h     1,234,567  48.0 MiB  2026-12-21 03:10",
@@ -53,31 +55,12 @@ def test_table_of_backups_shows_time_size_and_verification() -> None:
 
 
 def test_table_of_backups_names_clusters_if_there_are_several() -> None:
-    other = replace(THERE[0], cluster={"name": "billing", "id": "2"})
-    table = format_backups_table([backup_to_dict(THERE[1].summary), backup_to_dict(other.summary)], NOW)
+    other = replace(BACKUPS[0], cluster={"name": "billing", "id": "2"})
+    table = format_backups_table([backup_to_dict(BACKUPS[1].summary), backup_to_dict(other.summary)], NOW)
     assert [line.split()[0] for line in table] == ["cluster", "orders", "billing"]
-    namesake = replace(THERE[0], cluster={"name": "orders", "id": "1c2d3e4f-5a6b"})
-    table = format_backups_table([backup_to_dict(THERE[1].summary), backup_to_dict(namesake.summary)], NOW)
+    namesake = replace(BACKUPS[0], cluster={"name": "orders", "id": "1c2d3e4f-5a6b"})
+    table = format_backups_table([backup_to_dict(BACKUPS[1].summary), backup_to_dict(namesake.summary)], NOW)
     assert [line.split()[0] for line in table] == ["cluster", "orders-1", "orders-1c2d3e4f"]
     assert format_backups_table([backup_to_dict(namesake.summary)], NOW, has_namesakes=True)[1].startswith(
         "orders-1c2d3e4f "
     )
-
-
-@pytest.mark.parametrize(
-    "typed",
-    [
-        "20261221T020000Z-77c1",
-        "20261221T02",
-        "orders-1/20261221T020000Z-77c1",
-        "s3://b/orders-1/20261221T020000Z-77c1/",
-    ],
-)
-def test_backup_is_found_by_a_unique_beginning_of_its_name(typed: str) -> None:
-    assert find_backup_by_name_prefix(THERE, typed) is THERE[1]
-
-
-def test_ambiguous_name_of_a_backup_is_refused_with_its_matches() -> None:
-    with refuses_option("backup", "20261221T220000Z-5a2b, 20261221T020000Z-77c1"):
-        find_backup_by_name_prefix(THERE, "20261221")
-    assert find_backup_by_name_prefix(THERE, "2025") is None and find_backup_by_name_prefix(THERE, "/") is None

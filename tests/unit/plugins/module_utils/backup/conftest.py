@@ -11,6 +11,13 @@ from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup.destina
 
 
 @pytest.fixture
-def place(tmp_path: Path) -> Directory:
-    """Return an empty directory for backups."""
+def directory(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Directory:
+    """Return an empty directory for backups. Its files are not synced to disk, which would take most of the time."""
+    monkeypatch.setattr("os.fsync", lambda _handle: None)
     return Directory(str(tmp_path))
+
+
+@pytest.fixture(autouse=True)
+def disable_aws_metadata_service(monkeypatch: pytest.MonkeyPatch) -> None:
+    """Keep boto3 from asking the machine's metadata service for keys, even if a check of the options is broken."""
+    monkeypatch.setenv("AWS_EC2_METADATA_DISABLED", "true")

@@ -5,7 +5,8 @@
 from __future__ import annotations
 
 import io
-from collections.abc import Sequence
+from collections.abc import Iterator, Sequence
+from contextlib import nullcontext
 from dataclasses import replace
 from typing import Any
 
@@ -15,52 +16,54 @@ from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup.catalog
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup.destination import Destination, Directory
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup.items import Column, Item
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup.parts import Part
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._sql.session import Outcome
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._sql.statements import Statement
 
 TABLE = Item("shop", "public", "orders", "table", 54, "", columns=(Column("id", "INT8"),), key=("id",))
 HOUR = 3600.0
 
 
-def part(last: str | None, rows: int = 5, file: str = "data/54/000001.csv.gz", lies_with: str = "") -> Part:
-    return Part(file, rows, 0, 1, "", last and (last,), lies_with, "0")  # type: ignore[arg-type]
+def build_part(last: str | None, rows: int = 5, file: str = "data/54/000001.csv.gz", backup: str = "") -> Part:
+    return Part(file, rows, 0, 1, "", last and (last,), backup, "0")  # type: ignore[arg-type]
 
 
-def build_unfinished_backup(place: Directory, hour: float, *tables: Item) -> Backup:
+def build_unfinished_backup(directory: Directory, hour: float, *tables: Item) -> Backup:
     """Return a backup of that hour without parts."""
     cluster = {"name": "orders", "namespace": "shop", "id": "0a1b2c3d-1", "version": "3.2.1"}
-    known = Catalogue((SavedDatabase(tables[0].database),), tables)
+    catalogue = Catalogue((SavedDatabase(tables[0].database),), tables)
     asked = {"databases": None, "tables": None}
-    folder = backup_files.choose_new_folder(place, cluster, hour * HOUR, asked)
-    return Backup(folder, cluster, f"{hour}", hour * HOUR, 90000, asked, known)
+    folder = backup_files.choose_new_folder(directory, cluster, hour * HOUR, asked)
+    return Backup(folder, cluster, f"{hour}", hour * HOUR, 90000, asked, catalogue)
 
 
-def create_backup(place: Directory, hour: int, *parts: Part, follows: str = "") -> Backup:
+def create_backup(directory: Directory, hour: int, *parts: Part, follows: str = "", **fields: Any) -> Backup:
     """Create a finished backup of that hour, whose own files have one byte each."""
-    backup = replace(build_unfinished_backup(place, hour, TABLE), follows=follows)
-    backup_files.mark_as_begun(place, backup)
-    for one in parts:
-        if not one.backup:
-            place.write_file(f"{backup.folder}/{one.file}", io.BytesIO(b"x"))
-    return backup_files.finish_backup(place, backup, {54: parts})
+    backup = replace(build_unfinished_backup(directory, hour, TABLE), follows=follows, **fields)
+    backup_files.mark_as_begun(directory, backup)
+    for part in parts:
+        if not part.backup:
+            directory.write_file(f"{backup.folder}/{part.file}", io.BytesIO(b"x"))
+    return backup_files.finish_backup(directory, backup, {54: parts})
 
 
-def read_all_backups(place: Destination, cluster: str = "") -> list[Backup]:
+def read_all_backups(directory: Destination, cluster: str = "") -> list[Backup]:
     """Load all readable backups, the newest first."""
-    summaries = backup_files.list_backups(place, cluster).backups
-    return [backup for summary in summaries if (backup := backup_files.read_backup(place, summary.folder))]
+    summaries = backup_files.list_backups(directory, cluster).backups
+    return [backup for summary in summaries if (backup := backup_files.read_backup(directory, summary.folder))]
 
 
-def is_complete(place: Directory, backup: Backup) -> bool:
-    return backup.paths_of_needed_files <= set(place.list_files())
+def has_all_needed_files(directory: Directory, backup: Backup) -> bool:
+    return backup.paths_of_needed_files <= set(directory.list_files())
 
 
-def create_backup_chain(place: Directory) -> list[Backup]:
+def create_backup_chain(directory: Directory) -> list[Backup]:
     """Create four backups. Each one reuses a file of the previous backup, which may itself have reused it."""
     second = "data/54/000002.csv.gz"
-    one = create_backup(place, 1, part("1"), part(None, file=second))
-    first = part("1", lies_with=one.name)
-    two = create_backup(place, 2, first, part(None, file=second), follows=one.name)
-    three = create_backup(place, 3, first, part(None, file=second, lies_with=two.name), follows=two.name)
-    return [one, two, three, create_backup(place, 4, first, part(None, file=second), follows=three.name)]
+    one = create_backup(directory, 1, build_part("1"), build_part(None, file=second))
+    first = build_part("1", backup=one.name)
+    two = create_backup(directory, 2, first, build_part(None, file=second), follows=one.name)
+    three = create_backup(directory, 3, first, build_part(None, file=second, backup=two.name), follows=two.name)
+    return [one, two, three, create_backup(directory, 4, first, build_part(None, file=second), follows=three.name)]
 
 
 class Killed(BaseException):
@@ -70,20 +73,20 @@ class Killed(BaseException):
 class KilledDirectory(Directory):
     """A directory whose user is killed at one of its writes or deletions."""
 
-    left = 10**9
+    writes_left = 10**9
 
     def write_file(self, name: str, content: Any) -> None:
-        self._count()
+        self._count_write()
         super().write_file(name, content)
 
     def delete_files(self, names: Sequence[str]) -> None:
         for name in names:
-            self._count()
+            self._count_write()
             super().delete_files([name])
 
-    def _count(self) -> None:
-        self.left -= 1
-        if self.left < 0:
+    def _count_write(self) -> None:
+        self.writes_left -= 1
+        if self.writes_left < 0:
             raise Killed
 
 
@@ -95,5 +98,28 @@ def build_table(name: str = "orders", **more: Any) -> Item:
 
 
 def build_backup(*items: Item, parts_of: dict[int, tuple[Part, ...]] | None = None) -> Backup:
-    known = Catalogue((SavedDatabase("shop"), SavedDatabase("bank")), items, {"plant": "time series"})
-    return Backup("orders-1/a", {"name": "orders", "id": "1"}, "1.0", 1.0, 90000, {}, known, "then", parts_of or {})
+    catalogue = Catalogue((SavedDatabase("shop"), SavedDatabase("bank")), items, {"plant": "time series"})
+    return Backup("orders-1/a", {"name": "orders", "id": "1"}, "1.0", 1.0, 90000, {}, catalogue, "then", parts_of or {})
+
+
+class FakeDatabase:
+    """The base of simulated databases. It records statements, and the node addresses of the sessions."""
+
+    def __init__(self) -> None:
+        self.statements: list[str] = []
+        self.addresses: list[str | None] = []
+
+    def open_session(self, _number: int, address: str | None) -> Any:
+        self.addresses.append(address)
+        return nullcontext(self)
+
+    def answer(self, sql: str) -> list[Any]:
+        """Return the rows of a statement: dictionaries, or tuples of texts if the rows are streamed."""
+        return []
+
+    def run(self, statement: Statement, _arguments: object) -> Outcome:
+        return Outcome(0, None, 0, rows=list(self.stream_text_rows(statement)))
+
+    def stream_text_rows(self, statement: Statement) -> Iterator[Any]:
+        self.statements.append(statement.text)
+        return iter(self.answer(statement.text))

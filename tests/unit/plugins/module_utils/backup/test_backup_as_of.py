@@ -8,6 +8,7 @@ from datetime import datetime, timedelta, timezone
 import pytest
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup.as_of import (
     explain_assumed_time_zone,
+    format_in_typed_time_zone,
     parse_past_moment,
 )
 from ansible_collections.kaiwudb.kubernetes.tests.unit.failures import refuses_option
@@ -25,6 +26,8 @@ CHINA = timezone(timedelta(hours=8))
         ("2026-12-19 08:00:00", "2026-12-19 08:00:00+00:00"),
         ("-2h", "-7200s"),
         ("-2 hours", "-7200s"),
+        ("-1s", "-1s"),
+        ("2026-12-21 12:00", "2026-12-21 12:00:00+00:00"),  # now
         ("-1h30m", "-5400s"),  # the database itself would read this as 30 minutes
         ("2h ago", "-7200s"),
         ("90 min ago", "-5400s"),
@@ -60,3 +63,7 @@ def test_as_of_without_a_time_zone_gives_a_hint_if_the_machine_does_not_use_utc(
         (None, CHINA),
     ):
         assert explain_assumed_time_zone(typed, zone) is None
+
+
+def test_time_is_shown_in_local_time_if_as_of_is_relative() -> None:
+    assert datetime.fromisoformat(format_in_typed_time_zone("-2h", NOW).replace("Z", "+00:00")).timestamp() == NOW

@@ -4,11 +4,13 @@
 from __future__ import annotations
 
 import base64
+import errno
 import hashlib
 import io
 import os
 import socket
 import ssl
+import tempfile
 import threading
 import xml.sax.saxutils
 from collections.abc import Iterator
@@ -16,12 +18,12 @@ from datetime import datetime, timezone
 from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
 from pathlib import Path
 from typing import Any
+from unittest.mock import Mock
 from urllib.parse import parse_qs, unquote, urlsplit
 
 import pytest
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup.bucket import (
     Bucket,
-    _suggest_remedy,
     parse_endpoint_options,
 )
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._tls import certificates
@@ -30,51 +32,35 @@ from ansible_collections.kaiwudb.kubernetes.tests.unit.failures import fails_wit
 pytest.importorskip("boto3")
 
 HOST = "s3.oss-cn-hangzhou.aliyuncs.com"
+ERROR_CODES = {"unknown-key": "InvalidAccessKeyId", "expired": "ExpiredToken", "denied": "AccessDenied"}  # by bucket
 KEYS = {"s3_access_key": "LTAI-lab", "s3_secret_key": "lab-secret"}
 
 
 @pytest.mark.parametrize(
-    ("options", "meant"),
+    ("host", "region", "style"),
     [
-        ({}, (None, None, None)),
-        ({"s3_region": "cn-north-1"}, (None, "cn-north-1", None)),
-        ({"s3_endpoint": " http://minio:9000 "}, ("http://minio:9000", "us-east-1", "path")),
-        (
-            {"s3_endpoint": "http://10.0.0.5:7480", "s3_addressing_style": "virtual"},
-            ("http://10.0.0.5:7480", "us-east-1", "virtual"),
-        ),
-        ({"s3_endpoint": f"https://{HOST}"}, (f"https://{HOST}", "cn-hangzhou", "virtual")),
-        (
-            {"s3_endpoint": "https://lab.oss-cn-beijing-internal.aliyuncs.com"},
-            ("https://oss-cn-beijing-internal.aliyuncs.com", "cn-beijing", "virtual"),
-        ),
-        (
-            {"s3_endpoint": f"https://{HOST}", "s3_addressing_style": "path", "s3_region": "x"},
-            (f"https://{HOST}", "x", "path"),
-        ),
-        (
-            {"s3_endpoint": "https://cos.ap-beijing.myqcloud.com"},
-            ("https://cos.ap-beijing.myqcloud.com", "ap-beijing", "virtual"),
-        ),
-        (
-            {"s3_endpoint": "https://s3.us-west-004.backblazeb2.com"},
-            ("https://s3.us-west-004.backblazeb2.com", "us-west-004", "path"),
-        ),
-        (
-            {"s3_endpoint": "https://s3.cn-north-1.amazonaws.com.cn"},
-            ("https://s3.cn-north-1.amazonaws.com.cn", "cn-north-1", "path"),
-        ),
-        (
-            {"s3_endpoint": "https://lab.s3.eu-central-1.amazonaws.com"},
-            ("https://s3.eu-central-1.amazonaws.com", "eu-central-1", "path"),
-        ),
-        ({"s3_endpoint": "https://lab.example.com"}, ("https://lab.example.com", "us-east-1", "path")),
+        ("minio:9000", "us-east-1", "path"),
+        ("lab.example.com", "us-east-1", "path"),
+        (HOST, "cn-hangzhou", "virtual"),
+        ("cos.ap-beijing.myqcloud.com", "ap-beijing", "virtual"),
+        ("s3.us-west-004.backblazeb2.com", "us-west-004", "path"),
+        ("s3.cn-north-1.amazonaws.com.cn", "cn-north-1", "path"),
     ],
 )
-def test_s3_endpoint_determines_region_and_addressing_style(
-    options: dict[str, str], meant: tuple[str | None, str | None, str | None]
+def test_s3_endpoint_determines_region_and_addressing_style_unless_they_are_given(
+    host: str, region: str, style: str
 ) -> None:
-    assert parse_endpoint_options("lab", options) == meant
+    url = f"https://{host}"
+    assert parse_endpoint_options("lab", {"s3_endpoint": f" {url} "}) == (url, region, style)
+    for given_style in ("path", "virtual"):
+        options = {"s3_endpoint": url, "s3_region": "x", "s3_addressing_style": given_style}
+        assert parse_endpoint_options("lab", options) == (url, "x", given_style)
+
+
+@pytest.mark.parametrize("host", ["oss-cn-beijing-internal.aliyuncs.com", "s3.cn-beijing-1.amazonaws.com"])
+def test_bucket_name_is_removed_from_the_endpoint_of_a_known_store(host: str) -> None:
+    endpoint, region, _style = parse_endpoint_options("lab", {"s3_endpoint": f"https://lab.{host}"})
+    assert endpoint == f"https://{host}" and region in ("cn-beijing", "cn-beijing-1")
 
 
 @pytest.mark.parametrize(
@@ -100,13 +86,14 @@ class Oss(BaseHTTPRequestHandler):
     """The parts of Aliyun OSS that backups use.
 
     Attributes: C(files) has the content by bucket and name, C(cuts) the numbers of bytes after which the next downloads
-    break off, and C(sent) the headers of the last upload.
+    break off, and C(upload_headers) the headers of the last upload.
     """
 
     protocol_version = "HTTP/1.1"
     files: dict[str, bytes]
-    sent: dict[str, str]
+    upload_headers: dict[str, str]
     cuts: list[int]
+    supports_ranges = True
 
     def log_message(self, *_more: Any) -> None: ...
 
@@ -115,8 +102,7 @@ class Oss(BaseHTTPRequestHandler):
         for name, value in {"Content-Length": str(len(content)), "ETag": '"0"', **headers}.items():
             self.send_header(name.replace("_", "-"), value)
         self.end_headers()
-        if self.command != "HEAD":
-            self.wfile.write(content)
+        self.wfile.write(content)
 
     def refuse(self, status: int, code: str, message: str) -> None:
         self.answer(status, f"<Error><Code>{code}</Code><Message>{message}</Message></Error>".encode())
@@ -126,11 +112,13 @@ class Oss(BaseHTTPRequestHandler):
         self.refuse(417, "ExpectationFailed", "Send the file at once.")
         return False
 
-    def name(self) -> str | None:
+    def requested_file(self) -> str | None:
         """Return the requested file as bucket and name. Return None if the request was refused."""
         bucket, _dot, host = self.headers["Host"].partition(":")[0].partition(".")
         if host != HOST:
             return self.refuse(403, "SecondLevelDomainForbidden", "Please use virtual hosted style to access.")
+        if bucket != "lab":
+            return self.refuse(403, ERROR_CODES[bucket], "Refused.")
         if "/cn-hangzhou/s3/aws4_request" not in self.headers["Authorization"]:
             return self.refuse(403, "InvalidArgument", "wrong region")
         return f"{bucket}{unquote(urlsplit(self.path).path)}"
@@ -141,9 +129,9 @@ class Oss(BaseHTTPRequestHandler):
             self.refuse(400, "InvalidArgument", "aws-chunked encoding is not supported")
         elif headers["Content-MD5"] != base64.b64encode(hashlib.md5(content).digest()).decode():
             self.refuse(400, "InvalidRequest", "Content-MD5 is required for a bucket with object lock")
-        elif name := self.name():
+        elif name := self.requested_file():
             self.files[name] = content
-            Oss.sent = {key.lower(): value for key, value in headers.items()}
+            Oss.upload_headers = {key.lower(): value for key, value in headers.items()}
             self.answer(200)
 
     def do_POST(self) -> None:
@@ -157,12 +145,8 @@ class Oss(BaseHTTPRequestHandler):
         result = f"<AssumeRoleWithWebIdentityResult>{credentials}</AssumeRoleWithWebIdentityResult>"
         self.answer(200, f"<AssumeRoleWithWebIdentityResponse>{result}</AssumeRoleWithWebIdentityResponse>".encode())
 
-    def do_HEAD(self) -> None:
-        if name := self.name():
-            self.answer(200, self.files[name]) if name in self.files else self.answer(404)
-
     def do_GET(self) -> None:
-        name = self.name()
+        name = self.requested_file()
         if name and "list-type" in self.path:
             prefix = parse_qs(urlsplit(self.path).query).get("prefix", [""])[0]
             keys = (file.partition("/")[2] for file in sorted(self.files))
@@ -175,10 +159,8 @@ class Oss(BaseHTTPRequestHandler):
         elif name and name not in self.files:
             self.refuse(404, "NoSuchKey", "The specified key does not exist.")
         elif name:
-            content = self.files[name]
-            if requested := self.headers.get("Range"):
-                first, _dash, last = requested.removeprefix("bytes=").partition("-")
-                content = content[int(first) : int(last) + 1 if last else None]
+            requested = self.headers.get("Range", "") if self.supports_ranges else ""
+            content = self.files[name][int(requested.removeprefix("bytes=").rstrip("-") or 0) :]
             if self.cuts:
                 self.send_response(206 if requested else 200)
                 self.send_header("Content-Length", str(len(content)))
@@ -189,7 +171,7 @@ class Oss(BaseHTTPRequestHandler):
                 self.answer(206 if requested else 200, content)
 
     def do_DELETE(self) -> None:
-        if name := self.name():
+        if name := self.requested_file():
             self.files.pop(name, None)
             self.answer(204)
 
@@ -213,9 +195,9 @@ def oss(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Iterator[dict[str, s
     monkeypatch.setenv("AWS_EC2_METADATA_DISABLED", "true")
     monkeypatch.setenv("AWS_CONFIG_FILE", str(tmp_path / "none"))
     monkeypatch.setenv("AWS_SHARED_CREDENTIALS_FILE", str(tmp_path / "none"))
-    found = socket.getaddrinfo
+    resolve = socket.getaddrinfo
     monkeypatch.setattr(
-        socket, "getaddrinfo", lambda _host, port, *more, **others: found("127.0.0.1", port, *more, **others)
+        socket, "getaddrinfo", lambda _host, port, *more, **others: resolve("127.0.0.1", port, *more, **others)
     )
     Oss.files, Oss.cuts = {}, []
     own, trusted = create_certificate_files(tmp_path)
@@ -223,7 +205,7 @@ def oss(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Iterator[dict[str, s
         context = ssl.create_default_context(ssl.Purpose.CLIENT_AUTH)
         context.load_cert_chain(own)
         server.socket = context.wrap_socket(server.socket, server_side=True)
-        thread = threading.Thread(target=server.serve_forever, args=(0.05,))
+        thread = threading.Thread(target=server.serve_forever, args=(0.005,))
         thread.start()
         try:
             yield {"s3_endpoint": f"https://{HOST}:{server.server_port}", "s3_ca_cert": str(trusted), **KEYS}
@@ -245,10 +227,15 @@ def test_bucket_in_aliyun_oss_can_be_written_read_listed_and_emptied(oss: dict[s
     assert bucket.list_files() == []
 
 
+def test_html_file_is_uploaded_with_its_content_type(oss: dict[str, str]) -> None:
+    Bucket("lab", "", oss).write_file("report.html", io.BytesIO(b"1"))
+    assert Oss.upload_headers["content-type"] == "text/html; charset=utf-8"
+
+
 def test_upload_has_headers_for_token_encryption_and_storage_class(oss: dict[str, str]) -> None:
     options = {"s3_session_token": "short", "s3_kms_key": "alias/backups", "s3_storage_class": "standard_ia"}
     Bucket("lab", "", oss | options).write_file("one", io.BytesIO(b"1"))
-    assert {name: value for name, value in Oss.sent.items() if name.startswith("x-amz-s")} == {
+    assert {name: value for name, value in Oss.upload_headers.items() if name.startswith("x-amz-s")} == {
         "x-amz-security-token": "short",
         "x-amz-server-side-encryption": "aws:kms",
         "x-amz-server-side-encryption-aws-kms-key-id": "alias/backups",
@@ -263,7 +250,7 @@ def test_session_token_of_the_environment_is_used_only_with_its_access_key(
     for key, token in (("LTAI-lab", "of-now"), ("another", None)):
         monkeypatch.setenv("AWS_ACCESS_KEY_ID", key)
         Bucket("lab", "", oss).write_file("one", io.BytesIO(b"1"))
-        assert Oss.sent.get("x-amz-security-token") == token
+        assert Oss.upload_headers.get("x-amz-security-token") == token
 
 
 def test_bucket_without_keys_uses_the_role_of_the_service_account(
@@ -277,32 +264,51 @@ def test_bucket_without_keys_uses_the_role_of_the_service_account(
     monkeypatch.setenv("AWS_ENDPOINT_URL_STS", oss["s3_endpoint"])
     monkeypatch.setenv("AWS_CA_BUNDLE", oss["s3_ca_cert"])
     Bucket("lab", "", oss | {"s3_access_key": "", "s3_secret_key": ""}).write_file("one", io.BytesIO(b"1"))
-    assert Oss.sent["x-amz-security-token"] == "of-the-role"
+    assert Oss.upload_headers["x-amz-security-token"] == "of-the-role"
 
 
 @pytest.mark.parametrize(
-    ("code", "lacks_token", "option"),
+    ("bucket", "options", "remedy"),
     [
-        ("InvalidAccessKeyId", True, "s3_session_token"),
-        ("InvalidAccessKeyId", False, "s3_region"),
-        ("ExpiredToken", False, "session token"),
+        ("unknown-key", {"s3_access_key": "ASIA1"}, "s3_session_token"),
+        ("unknown-key", {"s3_access_key": "ASIA1", "s3_session_token": "short"}, "s3_region"),
+        ("unknown-key", {}, "s3_region"),
+        ("expired", {}, "new session token"),
+        ("denied", {}, "s3_encryption"),
+        ("lab", {"s3_addressing_style": "path"}, "s3_addressing_style"),
+        ("lab", {"s3_access_key": "", "s3_secret_key": ""}, "s3_access_key and s3_secret_key"),
     ],
 )
-def test_error_code_of_the_store_has_a_remedy(code: str, lacks_token: bool, option: str) -> None:
-    assert option in _suggest_remedy(code, "read", lacks_token)
-    assert _suggest_remedy("AccessDenied", "read", lacks_token) == ""
+def test_refused_request_is_reported_with_the_option_to_change(
+    oss: dict[str, str], bucket: str, options: dict[str, str], remedy: str
+) -> None:
+    with fails_with("destination", remedy):
+        Bucket(bucket, "", oss | options).delete_files(["one"])
 
 
-def test_refused_addressing_style_is_reported_with_the_option_to_change(oss: dict[str, str]) -> None:
-    with fails_with("destination", "s3_addressing_style"):
-        Bucket("lab", "", oss | {"s3_addressing_style": "path"}).list_files()
+@pytest.mark.parametrize(("host", "attempts"), [(HOST, 0), ("s3.eu-central-1.amazonaws.com", 1)])
+def test_metadata_service_is_asked_for_keys_only_if_the_store_is_aws(
+    monkeypatch: pytest.MonkeyPatch, host: str, attempts: int
+) -> None:
+    monkeypatch.delenv("AWS_METADATA_SERVICE_NUM_ATTEMPTS", raising=False)
+    monkeypatch.setattr("boto3.Session", create_session := Mock())
+    Bucket("lab", "", KEYS | {"s3_endpoint": f"https://{host}"})
+    session = create_session.call_args.kwargs["botocore_session"]
+    assert session.get_config_variable("metadata_service_num_attempts") == attempts
 
 
-def test_interrupted_download_is_continued(oss: dict[str, str]) -> None:
-    content = Oss.files["lab/one"] = os.urandom(300_000)
-    Oss.cuts = [200_000, 0, 70_000]
-    found = Bucket("lab", "", oss).open_file("one")
-    assert found is not None and found.read() == content and not Oss.cuts
+@pytest.mark.parametrize(
+    ("supports_ranges", "cuts"),
+    [(True, [*[0] * 4, 200_000, *[0] * 4, 70_000]), (True, [70_000] * 6), (False, [200_000, 70_000])],
+)
+def test_interrupted_download_is_continued(
+    oss: dict[str, str], monkeypatch: pytest.MonkeyPatch, supports_ranges: bool, cuts: list[int]
+) -> None:
+    monkeypatch.setattr(Oss, "supports_ranges", supports_ranges)
+    content = Oss.files["lab/one"] = os.urandom(500_000)
+    Oss.cuts = list(cuts)
+    file = Bucket("lab", "", oss).open_file("one")
+    assert file is not None and file.read() == content and not Oss.cuts
 
 
 def test_download_fails_after_several_interruptions_without_progress(oss: dict[str, str]) -> None:
@@ -312,17 +318,21 @@ def test_download_fails_after_several_interruptions_without_progress(oss: dict[s
         Bucket("lab", "", oss).open_file("one")
 
 
-def test_access_keys_are_hidden_in_errors_of_the_s3_library(
-    oss: dict[str, str], monkeypatch: pytest.MonkeyPatch
+@pytest.mark.parametrize(
+    ("failure", "shown"),
+    [
+        (ValueError("Invalid header value b'AWS4 LTAI-lab lab-secret'"), "AWS4 LTAI-lab …"),
+        (OSError(errno.ENOSPC, "lab-secret"), tempfile.gettempdir()),
+        (OSError(errno.EIO, "I/O error"), "I/O error"),
+    ],
+)
+def test_error_of_the_s3_library_is_reported_without_the_secret_key(
+    oss: dict[str, str], monkeypatch: pytest.MonkeyPatch, failure: Exception, shown: str
 ) -> None:
     bucket = Bucket("lab", "", oss)
-
-    def fail(*_more: Any, **_others: Any) -> None:
-        raise ValueError("Invalid header value b'AWS4 LTAI-lab lab-secret'")
-
-    monkeypatch.setattr(bucket._client, "delete_object", fail)
-    with fails_with("destination", "AWS4 LTAI-lab …") as error:
-        bucket.delete_files(["one"])
+    monkeypatch.setattr(bucket._client, "get_object", Mock(side_effect=failure))
+    with fails_with("destination", shown) as error:
+        bucket.open_file("one")
     assert "lab-secret" not in str(error.value) and error.value.__cause__ is None
 
 
@@ -333,13 +343,8 @@ def test_access_keys_are_hidden_in_errors_of_the_s3_library(
         ({"s3_region": "eu-central-1"}, "https://s3.eu-central-1.amazonaws.com"),
     ],
 )
-def test_aws_endpoint_belongs_to_the_given_region(
+def test_aws_endpoint_is_chosen_by_region_if_none_is_given(
     oss: dict[str, str], options: dict[str, str], url: str, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     monkeypatch.setenv("AWS_DEFAULT_REGION", "cn-north-1")
     assert Bucket("lab", "", oss | {"s3_endpoint": ""} | options)._client.meta.endpoint_url == url
-
-
-def test_missing_access_keys_are_reported_with_the_options_for_them(oss: dict[str, str]) -> None:
-    with fails_with("destination", "s3_access_key and s3_secret_key"):
-        Bucket("lab", "", oss | {"s3_access_key": "", "s3_secret_key": ""}).list_files()

@@ -4,13 +4,18 @@
 
 from __future__ import annotations
 
+from dataclasses import asdict, replace
+
+import pytest
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup import catalogue
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup.catalogue import Catalogue
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup.items import Column
+from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.backup.factories import TABLE
 
 
 def test_column_defaults_are_restored_with_correct_text() -> None:
     """KWDB 3.2.1 prints them with lost capitals, a wrong letter for an umlaut, and unbalanced quotes."""
-    shown = r"""CREATE TABLE d (
+    printed = r"""CREATE TABLE d (
     id INT8 NOT NULL,
     a STRING NULL DEFAULT '\ufffdrweisung',
     b VARCHAR(9) NOT NULL DEFAULT 'it\'s',
@@ -21,14 +26,14 @@ def test_column_defaults_are_restored_with_correct_text() -> None:
     CONSTRAINT "primary" PRIMARY KEY (id ASC)
 )""".replace("\n    ", "\n\t")
     defaults = {"a": r"e'\u00DCberweisung'", "b": r"e'It\'s'", "C d": r"e'Back\\slash'", "e": r"e'\U0000672A' || 'B'"}
-    made = catalogue.correct_create_statement({"create_nofks": shown}, (), defaults).split("\n")
-    assert [line.partition(" DEFAULT ")[2] for line in made[2:8]] == [
+    corrected = catalogue.correct_create_statement({"create_nofks": printed}, (), defaults).split("\n")
+    assert [line.partition(" DEFAULT ")[2] for line in corrected[2:8]] == [
         *(f"{default}," for default in defaults.values()),
         "'Plain',",
         r"lower(e'\u00DC\'s':::STRING),",
     ]
-    older = catalogue.correct_create_statement({"create_nofks": shown}, (), {}).split("\n")
-    assert [line.strip() for line in older[3:5]] == [
+    of_earlier_release = catalogue.correct_create_statement({"create_nofks": printed}, (), {}).split("\n")
+    assert [line.strip() for line in of_earlier_release[3:5]] == [
         r"b VARCHAR(9) NOT NULL DEFAULT e'it\'s',",
         r""""C d" STRING NULL DEFAULT e'back\\slash',""",
     ]
@@ -43,3 +48,21 @@ def test_materialized_view_is_created_without_its_hidden_columns() -> None:
         catalogue.correct_create_statement(row, columns, {})
         == 'CREATE MATERIALIZED VIEW small ("id", "a, b) AS ") AS SELECT id, (b) AS b FROM d.public.t'
     )
+
+
+def test_backup_of_an_earlier_release_lists_functions_and_triggers_as_left_out() -> None:
+    data = asdict(Catalogue(left_out={"meters": "time series"}))
+    del data["programs"]
+    found = catalogue.parse_catalogue(data)
+    assert found.programs == () and found.left_out["meters"] == "time series"
+    assert "procedures, triggers" in " ".join(found.left_out)
+
+
+@pytest.mark.parametrize(
+    ("clause", "left_out"), [("", ["tag indexes, hash points and partitions of time series"]), (" WITH HASH(30)", [])]
+)
+def test_backup_of_an_earlier_release_lists_tag_indexes_and_partitions_as_left_out(
+    clause: str, left_out: list[str]
+) -> None:
+    meters = replace(TABLE, create=f"CREATE TABLE meters (v INT8){clause}", series=True)
+    assert list(catalogue.parse_catalogue(asdict(Catalogue(items=(TABLE, meters)))).left_out) == left_out

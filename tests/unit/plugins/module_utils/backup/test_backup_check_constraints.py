@@ -17,41 +17,41 @@ CREATE = "CREATE TABLE prices (\n\tprice INT8 NULL,\n\tCONSTRAINT positive CHECK
 TABLE = RestoredItem(Item("shop", "public", "prices", "table", 54, CREATE), "shop", "prices", "prices x")
 
 
-class Engine:
+class DatabaseWithConstraint:
     """The constraints of one table, by name: whether all rows were validated.
 
     Args:
-        ends: The keyword of the statement at which the run is killed.
+        killed_at: The keyword of the statement at which the run is killed.
     """
 
-    def __init__(self, ends: str = "") -> None:
-        self.constraints, self.ends = {"positive": True}, ends
+    def __init__(self, killed_at: str = "") -> None:
+        self.constraints, self.killed_at = {"positive": True}, killed_at
 
     def run_sql(self, statement: str) -> list[dict[str, Any]]:
-        found = re.fullmatch(
+        match = re.fullmatch(
             r'ALTER TABLE "shop"."public"."prices x" (ADD|DROP|VALIDATE) CONSTRAINT (?:IF EXISTS )?(\w+).*', statement
         )
-        assert found, statement
-        what, name = found.groups()
-        if what == self.ends:
+        assert match, statement
+        keyword, name = match.groups()
+        if keyword == self.killed_at:
             raise KeyboardInterrupt
-        if what == "ADD" and name in self.constraints:
+        if keyword == "ADD" and name in self.constraints:
             raise TaskError(f"duplicate constraint name: {name}", "exists")
-        if what == "DROP":
+        if keyword == "DROP":
             self.constraints.pop(name, None)
         else:
-            self.constraints[name] = what == "VALIDATE"
+            self.constraints[name] = keyword == "VALIDATE"
         return []
 
 
-@pytest.mark.parametrize("ends", ["ADD", "VALIDATE"])
-def test_check_constraint_is_restored_and_validated_after_a_killed_run(ends: str) -> None:
-    engine = Engine(ends)
-    session: Any = engine
+@pytest.mark.parametrize("killed_at", ["ADD", "VALIDATE"])
+def test_check_constraint_is_restored_and_validated_after_a_killed_run(killed_at: str) -> None:
+    database = DatabaseWithConstraint(killed_at)
+    session: Any = database
     check_constraints.drop_check_constraints(session, TABLE)
-    assert engine.constraints == {}
+    assert database.constraints == {}
     with pytest.raises(KeyboardInterrupt):
         check_constraints.restore_check_constraints(session, TABLE)
-    engine.ends = ""
+    database.killed_at = ""
     check_constraints.restore_check_constraints(session, TABLE)
-    assert engine.constraints == {"positive": True}
+    assert database.constraints == {"positive": True}

@@ -4,6 +4,8 @@
 
 from __future__ import annotations
 
+from dataclasses import replace
+
 import pytest
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup.comparison import Differences, compare_rows
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup.items import Column, Item
@@ -29,7 +31,17 @@ def test_changed_float8_value_is_a_difference(now: str) -> None:
 
 
 def test_differences_from_a_backup_are_described_with_examples_of_rows() -> None:
-    found = compare_rows(KINDS, SAVED, [["1", "1.2", "1.1", "ARRAY[0.1,NULL]"], SAVED[1], ["4", None, None, None]])
-    assert found == Differences(1, 1, 1, ("id 1", "id 3")) and not found.has_all_saved_rows
-    assert found.description.endswith("(such as id 1; id 3)")
+    differences = compare_rows(
+        KINDS, SAVED, [["1", "1.2", "1.1", "ARRAY[0.1,NULL]"], SAVED[1], ["4", None, None, None]]
+    )
+    assert differences == Differences(1, 1, 1, ("id 1", "id 3")) and not differences.has_all_saved_rows
+    assert differences.description.endswith("(such as id 1; id 3)")
     assert compare_rows(KINDS, SAVED, [*SAVED, ["5", None, None, None]]).has_all_saved_rows
+
+
+def test_changed_row_of_a_time_series_counts_as_missing_and_added() -> None:
+    """Its key is only the timestamp, which several devices share. The tags of a device do have a key."""
+    series, changed = replace(KINDS, series=True), [["1", "1.2", None, None], *SAVED[1:]]
+    assert compare_rows(series, SAVED, changed) == Differences(missing=1, added=1)
+    assert compare_rows(replace(series, kind="tags"), SAVED, changed) == Differences(changed=1, keys=("id 1",))
+    assert "2 devices" in Differences(tags=2).description

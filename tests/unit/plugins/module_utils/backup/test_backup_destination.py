@@ -5,9 +5,11 @@ from __future__ import annotations
 
 import io
 import os
+import stat
 from pathlib import Path
 
 import pytest
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup import destination
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup.destination import (
     Directory,
     open_destination,
@@ -18,13 +20,28 @@ from ansible_collections.kaiwudb.kubernetes.tests.unit.failures import refuses_o
 ONE = "orders-1c2d3e4f/20261219T080000Z-5a2b"
 
 
-def test_location_of_one_backup_is_split_into_directory_and_backup() -> None:
-    assert split_off_backup_folder(f"/backup/{ONE}/") == ("/backup", ONE)
-    assert split_off_backup_folder(f"S3://lab/kaiwudb/{ONE}") == ("s3://lab/kaiwudb", ONE)
-    assert split_off_backup_folder(f"s3://lab/{ONE}") == ("s3://lab", ONE)
-    assert split_off_backup_folder(f"/{ONE}") == ("/", ONE)
-    assert split_off_backup_folder(" /backup/ ") == ("/backup", None)
-    assert split_off_backup_folder("/backup/orders-1c2d3e4f") == ("/backup/orders-1c2d3e4f", None)
+@pytest.mark.parametrize(
+    ("typed", "url", "folder"),
+    [
+        (f"/backup/{ONE}/", "/backup", ONE),
+        (f"S3://lab/kaiwudb/{ONE}", "s3://lab/kaiwudb", ONE),
+        (f"s3://lab/{ONE}", "s3://lab", ONE),
+        (f"/{ONE}", "/", ONE),
+        ("//", "/", None),
+        (" /backup/ ", "/backup", None),
+        ("/backup/orders-1c2d3e4f", "/backup/orders-1c2d3e4f", None),
+    ],
+)
+def test_location_is_split_into_destination_and_backup_folder(typed: str, url: str, folder: str | None) -> None:
+    assert split_off_backup_folder(typed) == (url, folder)
+
+
+@pytest.mark.parametrize(("location", "prefix"), [("s3://lab", ""), (f"s3://lab/kaiwudb/a/{ONE}", "kaiwudb/a")])
+def test_s3_location_is_opened_as_bucket_and_prefix(
+    monkeypatch: pytest.MonkeyPatch, location: str, prefix: str
+) -> None:
+    monkeypatch.setattr(destination, "Bucket", lambda *arguments: arguments[:2])
+    assert open_destination({"location": location}) == ("lab", prefix)
 
 
 @pytest.mark.parametrize(
@@ -39,16 +56,26 @@ def test_invalid_location_is_refused_and_creates_no_directory(
     assert not list(tmp_path.iterdir())
 
 
-def test_written_file_is_closed_and_listed_only_when_it_is_complete(place: Directory) -> None:
+def test_written_file_is_closed_and_listed_only_when_it_is_complete(directory: Directory) -> None:
     seen_while_writing = []
 
     class Content(io.BytesIO):
         def read(self, size: int | None = -1) -> bytes:
-            seen_while_writing.append((place.list_files(), len(os.listdir(f"{place.url}/a"))))
+            seen_while_writing.append((directory.list_files(), len(os.listdir(f"{directory.url}/a"))))
             return super().read(size)
 
     open_files = os.listdir("/proc/self/fd")
-    place.write_file("a/b", Content(b"x"))
+    directory.write_file("a/b", Content(b"x"))
     # The temporary file is in the same folder, because a file cannot be renamed to another filesystem.
-    assert seen_while_writing == [([], 1)] * 2 and place.list_files() == ["a/b"]
+    assert seen_while_writing == [([], 1)] * 2 and directory.list_files() == ["a/b"]
     assert len(os.listdir("/proc/self/fd")) == len(open_files)
+
+
+def test_written_file_is_private_and_is_synced_to_disk_with_its_folder(
+    directory: Directory, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    synced = list[os.stat_result]()
+    monkeypatch.setattr(os, "fsync", lambda handle: synced.append(os.fstat(handle)))
+    directory.write_file("a/b", io.BytesIO(b"abc"))
+    file, folder = synced
+    assert (file.st_size, stat.filemode(file.st_mode), stat.filemode(folder.st_mode)) == (3, "-rw-------", "drwx------")

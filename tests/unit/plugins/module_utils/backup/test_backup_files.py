@@ -7,85 +7,143 @@ from __future__ import annotations
 import io
 import json
 import re
+import time
 from contextlib import suppress
-from dataclasses import replace
+from dataclasses import asdict, replace
 from pathlib import Path
 
+import pytest
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup import backup_files, older_formats, retention
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup.destination import Directory
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup.parts import Part
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup.slices import Slice
 from ansible_collections.kaiwudb.kubernetes.tests.unit.failures import fails_with
 from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.backup.factories import (
     HOUR,
+    TABLE,
     Killed,
     KilledDirectory,
     build_backup,
+    build_part,
     build_table,
+    build_unfinished_backup,
     create_backup,
     create_backup_chain,
-    part,
     read_all_backups,
 )
 
 
-def test_summary_that_does_not_match_its_manifest_is_ignored(place: Directory) -> None:
-    *_older, four = create_backup_chain(place)
-    killed = KilledDirectory(place.url)
-    killed.left = 1
+def test_summary_that_does_not_match_its_manifest_is_ignored(directory: Directory) -> None:
+    *_older, four = create_backup_chain(directory)
+    killed = KilledDirectory(directory.url)
+    killed.writes_left = 1
     with suppress(Killed):
         backup_files.save_verification_result(killed, four, {"good": True})
-    assert backup_files.list_backups(place).backups[0].verified is None
-    backup_files.save_verification_result(place, four, {"good": True})
-    assert backup_files.list_backups(place).backups[0].verified == {"good": True}
+    assert backup_files.list_backups(directory).backups[0].verified is None
+    backup_files.save_verification_result(directory, four, {"good": True})
+    assert backup_files.list_backups(directory).backups[0].verified == {"good": True}
 
 
-def test_manifest_of_another_program_is_not_listed_as_a_backup(place: Directory) -> None:
-    place.write_file("orders-web/dist/manifest.json", io.BytesIO(b'{"name": "app"}'))
-    assert backup_files.list_backups(place) == ([], {})
+def test_manifest_of_another_program_is_not_listed_as_a_backup(directory: Directory) -> None:
+    directory.write_file("orders-web/dist/manifest.json", io.BytesIO(b'{"name": "app"}'))
+    assert backup_files.list_backups(directory) == ([], {})
 
 
-def test_backup_in_a_newer_format_is_refused_and_an_older_one_is_converted(place: Directory) -> None:
-    one = create_backup(place, 1, part(None))
-    path = Path(place.url, one.folder, "manifest.json")
+def test_backup_in_a_newer_format_is_refused_and_an_older_one_is_converted(directory: Directory) -> None:
+    one = create_backup(directory, 1, build_part(None))
+    path = Path(directory.url, one.folder, "manifest.json")
     data = json.loads(path.read_text())
     path.write_text(json.dumps(data | {"format": older_formats.FORMAT + 1}))
-    assert one.folder in backup_files.list_backups(place).unreadable
-    with fails_with("format"):
-        backup_files.read_backup(place, one.folder)
+    assert one.folder in backup_files.list_backups(directory).unreadable
+    with fails_with("format", resumable=False):
+        backup_files.read_backup(directory, one.folder)
     first = {name: value for name, value in data.items() if name not in ("added", "before", "follows")}
-    flat = ("file", "rows", "sum", "size", "sha256", "last")
-    first["parts"] = {"54": [{name: known[name] for name in flat} for known in data["parts"]["54"]]}
+    first_fields = ("file", "rows", "sum", "size", "sha256", "last")
+    first["parts"] = {"54": [{name: part[name] for name in first_fields} for part in data["parts"]["54"]]}
     path.write_text(json.dumps(first | {"format": 1}))
-    lifted = backup_files.read_backup(place, one.folder)
-    assert lifted == replace(one, parts={54: (replace(one.parts[54][0], mark=""),)})
+    converted = backup_files.read_backup(directory, one.folder)
+    assert converted == replace(one, parts={54: (replace(one.parts[54][0], mark=""),)})
     # The release that created the backup can still read it after this release has verified it.
-    backup_files.save_verification_result(place, lifted, {"good": True})
+    backup_files.save_verification_result(directory, converted, {"good": True})
     assert json.loads(path.read_text()) == first | {"format": 1, "verified": {"good": True}}
-    assert backup_files.list_backups(place).backups == [replace(lifted, verified={"good": True}).summary]
+    assert backup_files.list_backups(directory).backups == [replace(converted, verified={"good": True}).summary]
 
 
-def test_backups_of_the_same_moment_have_different_folders(place: Directory) -> None:
+def test_backups_of_the_same_moment_have_different_folders(directory: Directory) -> None:
     """For example, two databases are saved as of the same time."""
     cluster = {"name": "orders", "id": "0a1b2c3d-1"}
     asked: list[dict[str, object]] = [{"databases": ["shop"]}, {"databases": ["crm"]}]
-    begun_at_once = {backup_files.choose_new_folder(place, cluster, HOUR, one) for one in asked}
+    begun_at_once = {backup_files.choose_new_folder(directory, cluster, HOUR, one) for one in asked}
     assert len(begun_at_once) == 2
     folders = set[str]()
     for _turn in range(3):
-        folder = backup_files.choose_new_folder(place, cluster, HOUR, asked[0])
-        place.write_file(f"{folder}/removed.json", io.BytesIO(b"{}"))
+        folder = backup_files.choose_new_folder(directory, cluster, HOUR, asked[0])
+        directory.write_file(f"{folder}/removed.json", io.BytesIO(b"{}"))
         folders.add(folder)
     assert len(folders) == 3 and all(
         re.fullmatch(r"orders-0a1b2c3d/19700101T010000Z-[0-9a-f]{4}", one) for one in folders
     )
 
 
-def test_finished_backup_is_read_as_it_was_written_until_it_is_removed(place: Directory) -> None:
-    whole = build_backup(build_table(), parts_of={54: (Part("data/54/000001.csv.gz", 2, 3, 4, "ab", ("9",)),)})
-    backup_files.mark_as_begun(place, whole)
-    assert backup_files.finish_backup(place, whole, whole.parts) == read_all_backups(place, "orders")[0]
-    assert read_all_backups(place, "order") == []
-    backup_files.mark_as_removed(place, whole)
-    assert read_all_backups(place) == []
-    retention.delete_unneeded_files(place, "orders-1")
-    assert place.list_files() == []
+def test_finished_backup_is_read_as_it_was_written_until_it_is_removed(directory: Directory) -> None:
+    backup = build_backup(build_table(), parts_of={54: (Part("data/54/000001.csv.gz", 2, 3, 4, "ab", ("9",)),)})
+    backup_files.mark_as_begun(directory, backup)
+    assert backup_files.finish_backup(directory, backup, backup.parts) == read_all_backups(directory, "orders")[0]
+    assert read_all_backups(directory, "order") == []
+    backup_files.mark_as_removed(directory, backup)
+    assert read_all_backups(directory) == []
+    retention.delete_unneeded_files(directory, "orders-1")
+    assert directory.list_files() == []
+
+
+def test_summary_counts_tables_rows_and_own_and_reused_bytes(directory: Directory) -> None:
+    one, two, three, _four = create_backup_chain(directory)
+    assert [(each.size, each.added) for each in (one.summary, two.summary, three.summary)] == [(2, 2), (2, 1), (2, 0)]
+    assert (three.summary.tables, three.summary.rows, three.summary.lies_with) == (1, 10, [one.name, two.name])
+
+
+def test_abandoned_backup_cannot_be_continued(directory: Directory) -> None:
+    backup = build_unfinished_backup(directory, time.time() / HOUR, build_table("订单"))
+    backup_files.mark_as_begun(directory, backup)
+    assert "订单" in Path(directory.url, backup.folder, "begun.json").read_text(encoding="utf-8")
+    assert backup_files.list_backups(directory).backups[0].can_be_continued
+    backup_files.mark_as_abandoned(directory, backup, "too old")
+    assert backup_files.list_backups(directory).backups == [replace(backup.summary, window=0)]
+
+
+def test_manifest_without_the_cluster_id_is_damaged(directory: Directory) -> None:
+    backup = create_backup(directory, 1, cluster={"name": "orders"})
+    with fails_with("damaged", "manifest.json", resumable=False):
+        backup_files.read_backup(directory, backup.folder)
+
+
+def test_damaged_file_of_an_older_backup_is_named_with_that_backup(directory: Directory) -> None:
+    one, two, *_newer = create_backup_chain(directory)
+    reused, own = (backup_files.describe_damaged_files(directory, two, part) for part in two.parts[54])
+    assert f"000001.csv.gz of backup {one.name} has" in reused and "000002.csv.gz has" in own
+
+
+@pytest.mark.parametrize(
+    ("is_series", "checksum", "is_used"), [(False, "", True), (True, "1", True), (True, "", False)]
+)
+def test_part_of_an_interrupted_run_is_used_unless_it_has_time_series_in_an_old_format(
+    directory: Directory, is_series: bool, checksum: str, is_used: bool
+) -> None:
+    backup, part = build_unfinished_backup(directory, 1, TABLE), replace(build_part(None), mark=checksum)
+    slice = Slice(replace(TABLE, series=is_series), after=("5",))
+    backup_files.write_part_metadata(directory, backup, slice, part, {})
+    assert backup_files.read_part_of_interrupted_run(directory, backup, slice) == (part if is_used else None)
+    # Release 1.0 did not save where a part begins. That is known only for a relational table.
+    Path(directory.url, backup.folder, "data/54/000001.json").write_text(json.dumps(asdict(part)))
+    assert backup_files.read_part_of_interrupted_run(directory, backup, slice) == (None if is_series else part)
+
+
+@pytest.mark.parametrize(("format_number", "reusable"), [(2, ["54"]), (3, ["80", "54"])])
+def test_unfinished_backup_of_an_earlier_release_reads_time_series_again(
+    format_number: int, reusable: list[str]
+) -> None:
+    items = [{"id": 80, "series": True}, {"id": 54}]
+    data = {"format": format_number, "catalogue": {"items": items}, "before": {"80": [], "54": []}}
+    assert list(older_formats.convert_to_current_format(data)["before"]) == reusable
+    with fails_with("format", "99", resumable=False):
+        older_formats.convert_to_current_format({"format": 99})

@@ -11,75 +11,56 @@ import json
 from dataclasses import asdict
 from typing import Any
 
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup import catalogue, functions_and_triggers
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup.catalogue import Catalogue
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup.items import Item
+import pytest
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup import functions_and_triggers
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup.functions_and_triggers import StoredProgram
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup.items import Item, Rows
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._sql.errors import SqlError
 
-ANSWERS: dict[str, list[dict[str, Any]]] = {
+AUDIT_COLUMNS = ("audit_name", "target_type", "target_id", "operations", "operators", "enable")
+FUNCTION = {
+    "argumentTypes": [10, 3],
+    "returnType": [5],
+    "typesLength": [20, 0, 0],
+    "functionBody": """function shout(a, n) return a .. "'!" end""",
+}
+STREAM = {"name": "cpu", "target": 7, "query": "SELECT 1 FROM raw.public.cpu, loads"}
+TRIGGER = "CREATE TRIGGER first BEFORE INSERT ON shop.public.orders FOR EACH ROW {}\nBEGIN\nDELETE FROM seen;\nEND;"
+ORDERS = Item("shop", "public", "orders", "table", 7, "CREATE TABLE orders (id INT8)")
+ANSWERS: dict[str, Rows] = {
     "information_schema.tables": [{"table_name": "kwdb_procedures"}],
-    "system.user_defined_routine": [
-        {
-            "name": "shout",
-            "about": '{"argumentTypes": [10, 3], "dbName": "shop", "functionBody": "function shout(a, n) return a .. \\"\'!\\" end", "functionType": 1,'
-            ' "language": "LUA", "name": "shout", "returnType": [5], "typesLength": [20, 0, 0]}',
-        }
+    "system.user_defined_routine": [{"name": "shout", "about": json.dumps(FUNCTION)}],
+    "system.comments": [{"object_id": 9, "comment": "pays"}],
+    "information_schema.procedure_privileges": [
+        {"procedure_schema": "crm", "procedure_name": "pay", "grantee": user, "privilege_type": "EXECUTE"}
+        for user in ("root", "ben")
+    ],
+    "kwdb_internal.kwdb_procedures": [
+        {"procedure_id": 9, "schema_name": "crm", "procedure_name": "pay", "procedure_body": "CREATE PROCEDURE pay"}
     ],
     "kwdb_internal.kwdb_triggers": [
         {
             "schema_name": "public",
             "table_name": "orders",
             "trigger_name": "first",
-            "create_statement": 'CREATE TRIGGER first BEFORE INSERT ON shop.public.orders FOR EACH ROW PRECEDES "my trigger"\nBEGIN\nDELETE FROM seen;\nEND;',
+            "create_statement": TRIGGER.format('PRECEDES "my trigger"'),
         }
     ],
-    "kwdb_internal.kwdb_streams": [
-        {
-            "name": "cpu",
-            "target": 7,
-            "options": '{"enable":"off","max_delay":"24h"}',
-            "query": "SELECT 1 FROM raw.public.cpu WHERE 1 = 1",
-        }
-    ],
+    "kwdb_internal.kwdb_streams": [STREAM | {"options": '{"enable":"off","max_delay":"24h"}'}],
     "kwdb_internal.audit_policies": [
-        {
-            "audit_name": "a",
-            "target_type": "TABLE",
-            "target_id": 7,
-            "operations": "SELECT, INSERT",
-            "operators": "root, app",
-            "enable": True,
-        },
-        {
-            "audit_name": "b",
-            "target_type": "ALL",
-            "target_id": 0,
-            "operations": "ALL",
-            "operators": "ALL",
-            "enable": False,
-        },
-        {
-            "audit_name": "of another database",
-            "target_type": "TABLE",
-            "target_id": 8,
-            "operations": "ALL",
-            "operators": "ALL",
-            "enable": False,
-        },
+        dict(zip(AUDIT_COLUMNS, values, strict=True))
+        for values in (
+            ("a", "TABLE", 7, "SELECT, INSERT", "root, app", True),
+            ("b", "ALL", 0, "ALL", "ALL", False),
+            ("of another database", "TABLE", 8, "ALL", "ALL", False),
+        )
     ],
     "system.scheduled_jobs": [
         {
             "name": name,
             "times": "@hourly",
             "paused": name == "s1",
-            "runs": json.dumps(
-                {
-                    "args": {
-                        "@type": "type.googleapis.com/SqlStatementExecutionArg",
-                        "statement": f"DELETE FROM {database}.t1",
-                    }
-                }
-            ),
+            "runs": json.dumps({"args": {"statement": f"DELETE FROM {database}.t1"}}),
             "rules": '{"onError": "PAUSE_SCHED", "wait": "NO_WAIT"}',
         }
         for name, database in (("s1", "shop"), ("s2", "other"))
@@ -87,84 +68,69 @@ ANSWERS: dict[str, list[dict[str, Any]]] = {
 }
 
 
-def ask(statement: str) -> list[dict[str, Any]]:
-    return next((rows for what, rows in ANSWERS.items() if f" {what}" in statement or f".{what}" in statement), [])
+def read_programs(answers: dict[str, Rows]) -> tuple[dict[str, StoredProgram], list[str]]:
+    """Return the programs by name, and the names of those that are left out. C(answers) are by system table."""
+
+    def run_query(statement: str) -> Rows:
+        return next((rows for table, rows in answers.items() if table in statement), [])
+
+    left_out: dict[str, str] = {}
+    programs = functions_and_triggers.read_stored_programs(run_query, ["shop"], [ORDERS], left_out)
+    return {program.display_name: program for program in programs}, list(left_out)
 
 
 def test_create_statements_are_built_from_system_tables() -> None:
-    left_out: dict[str, str] = {}
-    found = functions_and_triggers.read_stored_programs(
-        ask, ["shop"], [Item("shop", "public", "orders", "table", 7, "CREATE TABLE orders (id INT8)")], left_out
-    )
-    assert {program.display_name: program.create for program in found} == {
-        "function shout": 'CREATE FUNCTION "shout" (a1 VARCHAR(20), a2 INT8) RETURNS FLOAT8 LANGUAGE LUA BEGIN'
-        " 'function shout(a, n) return a .. \"''!\" end' END",
-        "trigger shop.orders.first": "CREATE TRIGGER first BEFORE INSERT ON shop.public.orders FOR EACH ROW \nBEGIN\nDELETE FROM seen;\nEND;",
-        "stream shop.cpu": 'CREATE STREAM "cpu" INTO "shop"."public"."orders" WITH OPTIONS (enable = \'off\', max_delay = \'24h\') AS'
-        " SELECT 1 FROM raw.public.cpu WHERE 1 = 1",
-        "audit shop.a": 'CREATE AUDIT "a" ON TABLE "shop"."public"."orders" FOR SELECT, INSERT TO "root", "app"',
-        "audit b": 'CREATE AUDIT "b" ON ALL FOR ALL TO ALL',
-        "schedule shop.s1": "DELETE FROM shop.t1",
+    programs, left_out = read_programs(ANSWERS)
+    assert {name: (program.create, *program.then) for name, program in programs.items()} == {
+        "function shout": (
+            'CREATE FUNCTION "shout" (a1 VARCHAR(20), a2 INT8) RETURNS FLOAT8 LANGUAGE LUA BEGIN'
+            " 'function shout(a, n) return a .. \"''!\" end' END",
+        ),
+        "procedure shop.crm.pay": ("CREATE PROCEDURE pay", "COMMENT ON PROCEDURE \"pay\" IS 'pays'"),
+        "trigger shop.orders.first": (TRIGGER.format(""),),
+        "stream shop.cpu": (
+            f"CREATE STREAM \"cpu\" INTO {ORDERS.sql_name} WITH OPTIONS (enable = 'off', max_delay = '24h')"
+            " AS SELECT 1 FROM raw.public.cpu, loads",
+        ),
+        "audit shop.a": (
+            f'CREATE AUDIT "a" ON TABLE {ORDERS.sql_name} FOR SELECT, INSERT TO "root", "app"',
+            'ALTER AUDIT "a" ENABLE',
+        ),
+        "audit b": ('CREATE AUDIT "b" ON ALL FOR ALL TO ALL',),
+        "schedule shop.s1": ("DELETE FROM shop.t1", 'PAUSE SCHEDULE "s1"'),
     }
-    audits = [program.then for program in found if program.kind == "audit"]
-    assert audits == [('ALTER AUDIT "a" ENABLE',), ()]
-    [schedule] = [program for program in found if program.kind == "schedule"]
-    assert schedule.rest.endswith("on_execution_failure = 'pause', on_previous_running = 'start'")
-    assert schedule.then == ('PAUSE SCHEDULE "s1"',)
-    assert catalogue.parse_catalogue(asdict(Catalogue(programs=found))).programs == found
+    assert programs["procedure shop.crm.pay"].grants == (("ben", "EXECUTE"),) and not left_out
+    assert programs["stream shop.cpu"].databases == ("shop", "raw")
+    assert programs["schedule shop.s1"].rest.endswith("on_execution_failure = 'pause', on_previous_running = 'start'")
+    assert functions_and_triggers.parse_stored_programs(map(asdict, programs.values())) == tuple(programs.values())
 
 
-def test_running_stream_is_restored_as_stopped_and_started_afterwards() -> None:
+def test_running_stream_is_created_stopped_and_started_afterwards() -> None:
     """KWDB 3.2.1 refuses the option process_history if the target table has rows, and a restored table has rows."""
-    row = {
-        "name": "cpu",
-        "target": 7,
-        "query": "SELECT 1",
-        "options": '{"enable":"on","process_history":"on","sync_time":"1m"}',
-    }
-
-    def running(statement: str) -> list[dict[str, Any]]:
-        return [row] if "kwdb_streams" in statement else ask(statement)
-
-    item = Item("shop", "public", "orders", "table", 7, "CREATE TABLE orders (id INT8)")
-    found = functions_and_triggers.read_stored_programs(running, ["shop"], [item], {})
-    [stream] = [program for program in found if program.kind == "stream"]
+    running = STREAM | {"options": '{"enable":"on","process_history":"on","sync_time":"1m"}'}
+    stream = read_programs(ANSWERS | {"kwdb_internal.kwdb_streams": [running]})[0]["stream shop.cpu"]
     assert "WITH OPTIONS (enable = 'off', process_history = 'off', sync_time = '1m')" in stream.create
-    assert stream.then == (
-        "ALTER STREAM \"cpu\" SET OPTIONS (process_history = 'on')", "ALTER STREAM \"cpu\" SET OPTIONS (enable = 'on')")  # fmt: skip
+    assert stream.then == tuple(
+        f"ALTER STREAM \"cpu\" SET OPTIONS ({option} = 'on')" for option in ("process_history", "enable")
+    )
 
 
-def test_function_without_a_readable_definition_is_listed_as_left_out() -> None:
-    def old(statement: str) -> list[dict[str, Any]]:
-        names = {"information_schema.tables": "table_name", "kwdb_internal.kwdb_functions": "function_name"}
-        return [{column: "kwdb_functions"} for table, column in names.items() if table in statement]
-
-    left_out: dict[str, str] = {}
-    assert functions_and_triggers.read_stored_programs(old, ["shop"], [], left_out) == ()
-    assert list(left_out) == ["function kwdb_functions"]
-
-    def new(statement: str) -> list[dict[str, Any]]:
-        rows = ask(statement) if "tables" in statement or "routine" in statement else []
-        return [row | {"about": row["about"].replace("[10, 3]", "[10, 77]")} if "about" in row else row for row in rows]
-
-    assert functions_and_triggers.read_stored_programs(new, [], [], left_out) == ()
-    assert "function shout" in left_out
-
-
-def test_backup_without_functions_and_triggers_lists_them_as_left_out() -> None:
-    data = asdict(Catalogue(left_out={"meters": "time series"}))
-    del data["programs"]
-    found = catalogue.parse_catalogue(data)
-    assert found.programs == () and found.left_out["meters"] == "time series"
-    assert "procedures, triggers" in " ".join(found.left_out)
+@pytest.mark.parametrize("view", ["kwdb_functions", "kwdb_procedures"])
+def test_function_of_an_old_database_release_or_with_an_unknown_type_is_listed_as_left_out(view: str) -> None:
+    answers: dict[str, Rows] = {
+        "information_schema.tables": [{"table_name": view}],
+        "kwdb_internal.kwdb_functions": [{"function_name": "shout"}],
+        "system.user_defined_routine": [{"name": "shout", "about": json.dumps(FUNCTION | {"returnType": [12]})}],
+    }
+    assert read_programs(answers) == ({}, ["function shout"])
 
 
 def test_pipes_are_listed_even_if_the_database_does_not_know_publications() -> None:
     """Only commercial releases know these statements."""
 
-    def ask(statement: str) -> list[dict[str, Any]]:
+    def run_query(statement: str) -> list[dict[str, Any]]:
         if statement == "SHOW PIPES":
             return [{"name": "ts_table_a_pipe_a"}]
         raise SqlError("syntax", 'at or near "publications": syntax error')
 
-    assert list(functions_and_triggers.list_pipes_and_publications(ask)) == ["pipe ts_table_a_pipe_a"]
+    assert list(functions_and_triggers.list_pipes_and_publications(run_query)) == ["pipe ts_table_a_pipe_a"]

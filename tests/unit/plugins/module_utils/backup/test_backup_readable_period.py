@@ -10,7 +10,6 @@ from typing import Any
 
 import pytest
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup.as_of import (
-    format_in_typed_time_zone,
     parse_past_moment,
 )
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup.readable_period import (
@@ -25,11 +24,18 @@ NOW = datetime(2026, 12, 22, 10, 0, tzinfo=timezone.utc).timestamp()
 DAY = 90000.0
 
 
-@pytest.mark.parametrize(("made", "dropped"), [(840, 60), (840, 0), (80000, 3600), (95000, 7200), (10, 3)])
-def test_readable_period_of_a_table_is_found_to_the_second(made: float, dropped: float) -> None:
-    found = find_readable_period(lambda moment: NOW - made <= moment <= NOW - dropped and moment > NOW - DAY, NOW, DAY)
-    assert found is not None
-    assert abs(found.first - (NOW - min(made, DAY))) < 1 and abs(found.last - (NOW - dropped)) < 1
+@pytest.mark.parametrize(("created", "dropped"), [(840, 60), (840, 0), (80000, 3600), (95000, 7200), (10, 3)])
+def test_latest_readable_period_of_a_table_is_found_to_the_second(created: float, dropped: float) -> None:
+    """The numbers are seconds before now. Long before, there was another table with the same name."""
+    ages = list[float]()
+
+    def is_readable(moment: float) -> bool:
+        ages.append(NOW - moment)
+        return dropped <= ages[-1] <= created or ages[-1] > 2.1 * created
+
+    period = find_readable_period(is_readable, NOW, DAY)
+    assert period == pytest.approx((NOW - min(created, DAY), NOW - dropped), abs=0.9)
+    assert 0 <= min(ages) <= max(ages) <= DAY and len(ages) < 80
     assert find_readable_period(lambda _moment: False, NOW, DAY) is None
 
 
@@ -47,7 +53,7 @@ class Cluster:
             raise SqlError("sql", "batch timestamp must be after replica GC threshold")
 
 
-def explain(error: TaskError, moment: str, typed: str, *tables: str) -> TaskError:
+def add_period_to_error(error: TaskError, moment: str, typed: str, *tables: str) -> TaskError:
     cluster: Any = Cluster()
     return add_readable_period_to_error(error, cluster, tables, moment, typed, NOW, DAY)
 
@@ -65,30 +71,31 @@ def parse_utc(text: str) -> float:
     ],
 )
 def test_last_readable_moment_is_offered_in_the_time_zone_that_was_typed(typed: str, last: str) -> None:
-    found = explain(TaskError("GC threshold", "too_old"), "-7200s", typed, "shop.items")
-    minute = found.facts["last"]
-    assert abs(parse_utc(minute) - parse_utc(last)) <= 1 and minute[19:] == last[19:]
-    assert f"as_of={minute}" in found.msg
-    assert parse_past_moment("as_of", minute, NOW)
-
-
-def test_readable_moment_is_in_local_time_if_as_of_is_relative() -> None:
-    assert parse_utc(format_in_typed_time_zone("-2h", NOW)) == NOW
+    error = add_period_to_error(TaskError("GC threshold", "too_old"), "-7200s", typed, "shop.items")
+    offered = error.facts["last"]
+    assert abs(parse_utc(offered) - parse_utc(last)) <= 1 and offered[19:] == last[19:]
+    assert f"as_of={offered}" in error.msg and error.facts["resumable"] is False
+    assert parse_past_moment("as_of", offered, NOW)
 
 
 def test_table_that_never_existed_is_reported_as_not_found() -> None:
-    found = explain(TaskError("x", "not_found"), "-7200s", "-2h", "shop.nosuch")
-    assert found.reason == "not_found" and "shop.nosuch" in found.msg and "25 h" in found.msg
+    error = add_period_to_error(TaskError("x", "not_found"), "-7200s", "-2h", "shop.nosuch")
+    assert (error.reason, error.facts) == ("not_found", {"resumable": False})
+    assert "shop.nosuch" in error.msg and "25 h" in error.msg
     other = TaskError("no answer", "timeout")
-    assert explain(other, "-7200s", "-2h", "shop.items") is other
+    assert add_period_to_error(other, "-7200s", "-2h", "shop.items") is other
 
 
-def test_backup_as_of_a_moment_before_the_cluster_names_its_first_readable_moment() -> None:
+def test_as_of_before_the_cluster_existed_is_refused_with_the_first_possible_time() -> None:
     """The database itself only says that "" is not a table."""
     refused = TaskError('show-audits: "" is not a table', "sql")
-    assert abs(parse_utc(explain(refused, "-3600s", "-1h").facts["first"]) - (NOW - 840)) < 2
-    assert explain(refused, "-120s", "-2m") is refused
+    error = add_period_to_error(refused, "-3600s", "-1h")
+    assert abs(parse_utc(error.facts["first"]) - (NOW - 840)) < 2 and "as_of=" not in error.msg
+    assert add_period_to_error(refused, "-120s", "-2m") is refused
 
 
-def test_backup_as_of_a_past_moment_names_the_table_that_is_unreadable() -> None:
-    assert "shop.items" in explain(TaskError("x", "not_found"), "-30s", "-30s", "shop.orders", "shop.items").msg
+def test_error_for_several_tables_names_the_one_that_is_unreadable() -> None:
+    assert (
+        "shop.items"
+        in add_period_to_error(TaskError("x", "not_found"), "-30s", "-30s", "shop.orders", "shop.items").msg
+    )

@@ -8,13 +8,15 @@ from typing import Any
 
 import pytest
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup import reconnecting_session
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup.table_csv import SESSION_STATEMENTS
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._common.errors import TaskError
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._sql.errors import SqlError, reason_code_of
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._sql.run import Outcome
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._sql.session import Outcome
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._sql.statements import Statement
+from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.backup.factories import FakeDatabase
 
 
-class Node:
+class FailingNode:
     """A session that fails once with this SQLSTATE."""
 
     def __init__(self, sqlstate: str) -> None:
@@ -40,28 +42,24 @@ def test_statement_is_repeated_on_the_next_node_after_a_transient_error(
     sqlstate: str, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     monkeypatch.setattr(reconnecting_session, "_RETRY_PAUSE_SECONDS", 0)
-    node = Node(sqlstate)
+    node = FailingNode(sqlstate)
     with reconnecting_session.RetryingSession(node.open) as session:
         assert session.run_sql("INSERT INTO t VALUES (1)") == []
     assert (node.opened, node.closed) == ([0, 1], 2)
 
 
 def test_permanent_sql_error_is_reported_without_a_retry() -> None:
-    node = Node("23505")
+    node = FailingNode("23505")
     with reconnecting_session.RetryingSession(node.open) as session, pytest.raises(TaskError) as error:
         session.run_sql("INSERT INTO t VALUES (1)")
     assert error.value.reason == "constraint" and (node.opened, node.closed) == ([0], 1)
 
 
 def test_session_is_opened_again_only_for_another_node() -> None:
-    opened = list[Any]()
-
-    def open_session(_number: int, address: str | None) -> Any:
-        opened.append(address)
-        return closing(Node("40001"))
-
-    with reconnecting_session.RetryingSession(open_session) as session:
+    database = FakeDatabase()
+    with reconnecting_session.RetryingSession(database.open_session) as session:
         for address in (None, "a", "a", None, "b"):
             session.switch_to_node(address)
             session.run_sql("SELECT 1")
-    assert opened == [None, "a", "b"]
+    assert database.addresses == [None, "a", "b"]
+    assert database.statements[:5] == [*SESSION_STATEMENTS, "SELECT 1"]

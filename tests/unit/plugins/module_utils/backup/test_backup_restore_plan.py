@@ -9,6 +9,7 @@ from typing import Any
 
 import pytest
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup import restore_plan
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup.functions_and_triggers import StoredProgram
 from ansible_collections.kaiwudb.kubernetes.tests.unit.failures import fails_with
 from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.backup.factories import (
     build_backup,
@@ -24,6 +25,7 @@ from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.back
             'CREATE VIEW v AS SELECT a FROM "new shop".public.orders, "new shop".public.items, workshop.public.x'
             " WHERE b = nextval('\"new shop\".public.s')",
         ),
+        ("CREATE VIEW v AS SELECT a FROM shop", "CREATE VIEW v AS SELECT a FROM shop"),  # a table with that name
         ("DEFAULT nextval('shop.numbers':::STRING)", """DEFAULT nextval('"new shop".numbers':::STRING)"""),
     ],
 )
@@ -31,18 +33,45 @@ def test_views_and_defaults_refer_to_the_new_name_of_a_restored_database(saved: 
     assert restore_plan.replace_database_names(saved, {"shop": "new shop"}) == restored
 
 
-def test_foreign_key_to_a_table_that_is_not_restored_is_listed_as_left_out() -> None:
-    key = "ALTER TABLE orders ADD CONSTRAINT fk FOREIGN KEY (id) REFERENCES {} (id)"
-    check = ("ALTER TABLE orders VALIDATE CONSTRAINT fk",)
-    inside = build_table(alter=(key.format("orders"),), validate=check)
-    outside = build_table(alter=(key.format("bank.public.accounts"),), validate=check)
-    assert restore_plan.plan_restore(build_backup(inside), {"shop": "shop"}, None, ()).targets[0].item.validate == check
-    found = restore_plan.plan_restore(build_backup(outside), {"shop": "shop"}, None, ())
-    assert found.targets[0].item.alter == found.targets[0].item.validate == ()
-    assert "foreign key of shop.orders to bank.accounts" in found.left_out
-    namesake = build_table(alter=(key.format("shop.crm.orders"),), validate=check)
-    found = restore_plan.plan_restore(build_backup(namesake), {"shop": "shop"}, None, ())
-    assert "foreign key of shop.orders to shop.crm.orders" in found.left_out
+@pytest.mark.parametrize(
+    ("referenced", "left_out"),
+    [
+        ("orders", ""),
+        ("shop.orders", ""),
+        ("bank.orders", "bank.orders"),
+        ("bank.public.accounts", "bank.accounts"),
+        ("shop.crm.orders", "shop.crm.orders"),
+    ],
+)
+def test_foreign_key_to_a_table_that_is_not_restored_is_listed_as_left_out(referenced: str, left_out: str) -> None:
+    alter = (f'ALTER TABLE orders ADD CONSTRAINT "fk" FOREIGN KEY (id) REFERENCES {referenced} (id)',)
+    table = build_table(alter=alter, validate=("ALTER TABLE orders VALIDATE CONSTRAINT fk",))
+    plan = restore_plan.plan_restore(build_backup(table), {"shop": "shop"}, None, ())
+    assert plan.targets[0].item == (build_table() if left_out else table)
+    assert list(plan.left_out) == ["plant", *([f"foreign key of shop.orders to {left_out}"] if left_out else [])]
+
+
+@pytest.mark.parametrize(("name", "left_out"), [("orders", ["foreign keys", "triggers"]), ("items", [])])
+def test_foreign_keys_and_triggers_of_a_single_table_are_listed_as_left_out(name: str, left_out: list[str]) -> None:
+    backup = build_backup(build_table(alter=("ALTER TABLE orders …",)), build_table("items"))
+    programs = (
+        StoredProgram("trigger", "orders.first", ("shop",), ""),
+        StoredProgram("trigger", "items.first", ("bank",), ""),
+        StoredProgram("trigger", "items.first", ("shop",), "", schema="crm"),
+        StoredProgram("procedure", "items.count", ("shop",), ""),
+    )
+    backup = replace(backup, catalogue=replace(backup.catalogue, programs=programs))
+    plan = restore_plan.plan_restore(backup, None, {f"shop.{name}": "before"}, ())
+    assert list(plan.left_out) == ["plant", *(f"{kind} of shop.{name}" for kind in left_out)]
+
+
+@pytest.mark.parametrize(("databases", "new_name"), [(None, "shop"), ({"shop": "copy"}, "copy")])
+def test_sequences_are_restored_first_and_only_tables_get_temporary_names(databases: Any, new_name: str) -> None:
+    view, sequence = (replace(build_table(kind), kind=kind) for kind in ("view", "sequence"))
+    backup = build_backup(view, build_table("x" * 98), build_table("y" * 99), sequence)
+    targets = restore_plan.plan_restore(backup, databases, None, ()).targets
+    assert [target.temporary_name for target in targets] == ["sequence", "x" * 98 + " a", "54 a", "view"]
+    assert {target.database for target in targets} == {new_name}
 
 
 @pytest.mark.parametrize(
@@ -65,18 +94,43 @@ def test_new_table_name_may_include_a_schema(schema: str, old: str, new: str, ti
     assert restored.display_name == title
 
 
+def test_new_name_of_a_table_with_a_dot_in_its_name_may_have_one_too() -> None:
+    plan = restore_plan.plan_restore(build_backup(build_table("v1.0")), None, {"shop.v1.0": "bank.v1.1"}, ())
+    assert plan.targets[0].final_sql_name == '"bank"."public"."v1.1"'
+
+
+@pytest.mark.parametrize(
+    ("owner", "referenced", "restored"),
+    [
+        (0, "shop.public.items", 'ALTER TABLE "a" ADD FOREIGN KEY (id) REFERENCES "copy".public."b 2026" (id)'),
+        (1, "shop.crm.items", 'ALTER TABLE "b 2026" ADD FOREIGN KEY (id) REFERENCES "copy".crm."a" (id)'),
+        (1, "bank.public.items", 'ALTER TABLE "b 2026" ADD FOREIGN KEY (id) REFERENCES bank.public.items (id)'),
+    ],
+)
+def test_tables_with_the_same_name_in_two_schemas_are_not_confused(owner: int, referenced: str, restored: str) -> None:
+    """Only the first one has its final name already."""
+    tables = tuple(
+        restore_plan.RestoredItem(replace(build_table("items"), schema=schema, id=id), "copy", name, f"{name} 2026")
+        for schema, id, name in (("crm", 54, "a"), ("public", 55, "b"))
+    )
+    plan = restore_plan.RestorePlan(build_backup(), {"shop": "copy"}, tables, {})
+    saved = f"ALTER TABLE items ADD FOREIGN KEY (id) REFERENCES {referenced} (id)"
+    assert plan.replace_database_and_table_names(saved, tables[owner], {54}) == restored
+
+
 def test_tables_with_the_same_name_can_be_restored_into_one_schema() -> None:
     """They need different temporary names. Otherwise, one of them would have no table for its rows."""
     both = build_backup(build_table(), replace(build_table(), schema="crm", id=55))
     plan = restore_plan.plan_restore(both, None, {"shop.orders": "before", "shop.crm.orders": "shop.public.old"}, ())
-    made = [plan.replace_database_and_table_names(target.item.create, target, ()) for target in plan.targets]
+    statements = [plan.replace_database_and_table_names(target.item.create, target, ()) for target in plan.targets]
     assert (
-        made == [f'CREATE TABLE "{target.temporary_name}" (id INT8)' for target in plan.targets] and len(set(made)) == 2
+        statements == [f'CREATE TABLE "{target.temporary_name}" (id INT8)' for target in plan.targets]
+        and len(set(statements)) == 2
     )
 
 
 @pytest.mark.parametrize(("databases", "tables"), [({"nosuch": "x"}, None), (None, {"shop.nosuch": "x"})])
 def test_missing_database_or_table_is_refused_with_the_content_of_the_backup(databases: Any, tables: Any) -> None:
-    with fails_with("not_found", "nosuch") as error:
+    with fails_with("not_found", "nosuch", resumable=False) as error:
         restore_plan.plan_restore(build_backup(build_table()), databases, tables, ())
     assert "shop" in str(error.value)

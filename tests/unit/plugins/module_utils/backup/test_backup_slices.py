@@ -4,17 +4,45 @@
 
 from __future__ import annotations
 
+from dataclasses import replace
+from itertools import pairwise
+
 import pytest
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup import slices, table_csv
-from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.backup.factories import TABLE, part
+from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.backup.factories import TABLE, build_part
 
 
-def test_slices_keep_their_bounds_and_small_ones_are_merged(monkeypatch: pytest.MonkeyPatch) -> None:
+@pytest.mark.parametrize(
+    ("sizes", "ends"),
+    [
+        ([], []),
+        ([100, 100, 90], [0, 1]),
+        ([100, *[10] * 10, 1], [0, 10]),
+        ([100, *[10] * 9, 11], list(range(10))),
+        ([100, *[1] * 10], [0]),
+    ],
+)
+def test_slices_keep_their_bounds_and_ten_or_more_small_ones_are_merged(
+    monkeypatch: pytest.MonkeyPatch, sizes: list[int], ends: list[int]
+) -> None:
+    """C(ends) are the positions of the previous backup's parts after which a slice still ends."""
     monkeypatch.setattr(table_csv, "ROWS_PER_SLICE", 100)
-    large = [part(str(number), 100) for number in range(3)]
-    small = [part(str(number), 5) for number in range(3, 15)]
-    found = slices.divide_into_slices(TABLE, [*large, *small, part(None, 90)])
-    assert [known.until for known in found] == [("0",), ("1",), ("2",), ("14",), None]
-    assert [known.older is None for known in found] == [False, False, False, True, False]
-    assert [known.after for known in found] == [None, ("0",), ("1",), ("2",), ("14",)]
-    assert [known.until for known in slices.divide_into_slices(TABLE, [])] == [None]
+    parts = [build_part(str(number) if number < len(sizes) - 1 else None, rows) for number, rows in enumerate(sizes)]
+    result = slices.divide_into_slices(TABLE, parts)
+    bounds = [None, *((str(end),) for end in ends), None]
+    assert [(slice.after, slice.until) for slice in result] == list(pairwise(bounds))
+    are_unmerged = [last - before == 1 for before, last in pairwise([-1, *ends, len(sizes) - 1])]
+    assert [slice.older is not None for slice in result] == are_unmerged
+
+
+def test_rest_of_a_divided_slice_gets_a_file_name_that_no_other_slice_has() -> None:
+    first, last = slices.divide_into_slices(TABLE, [build_part("5"), build_part(None)])
+    rest = first.build_slice_after_key(("1",), None)
+    ordered = [first, rest, rest.build_slice_after_key(("2",), None), last, last.build_slice_after_key(("9",), None)]
+    assert [slice.file_name_prefix for slice in ordered] == ["000001", "000001-1", "000001-2", "000002", "000003"]
+
+
+def test_device_tags_are_compared_only_with_an_existing_file_of_tags() -> None:
+    rows, tags = build_part(None), replace(build_part(None), devices=3)
+    assert slices.build_device_tags_slice(TABLE, [rows, tags]).older is tags
+    assert slices.build_device_tags_slice(TABLE, [rows, replace(tags, size=-1)]).older is None

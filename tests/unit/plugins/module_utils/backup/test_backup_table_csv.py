@@ -14,7 +14,8 @@ from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup import 
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup.items import Column, Item
 from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.backup.factories import TABLE, build_table
 
-NASTY = ["a,b", 'say "hi"', "line\nbreak\r\nand more", "", "密码", '"', '""', ",", "\n"]
+SPECIAL_TEXTS = ["a,b", 'say "hi"', "line\nbreak\r\nand more", "", "密码", '"', '""', ",", "\n"]
+AS_OF = "AS OF SYSTEM TIME '1.0'"
 
 
 def format_rows(item: Item, values: list[Any]) -> list[str]:
@@ -22,24 +23,25 @@ def format_rows(item: Item, values: list[Any]) -> list[str]:
 
 
 def test_csv_keeps_special_characters_and_distinguishes_empty_text_from_null() -> None:
-    values = [*((str(number), value) for number, value in enumerate(NASTY)), ("9", None)]
+    values = [*((str(number), value) for number, value in enumerate(SPECIAL_TEXTS)), ("9", None)]
     text = "".join(f"{line}\n" for line in format_rows(build_table(), values))
-    found = list(table_csv.parse_csv_rows(io.StringIO(text, newline="\n")))
-    assert found == [[str(number), value] for number, value in enumerate(NASTY)] + [["9", None]]
+    result = list(table_csv.parse_csv_rows(io.StringIO(text, newline="\n")))
+    assert result == [[str(number), value] for number, value in enumerate(SPECIAL_TEXTS)] + [["9", None]]
     assert [row[1] or None for row in csv.reader(io.StringIO(text, newline=""))] == [
-        value or None for value in NASTY
+        value or None for value in SPECIAL_TEXTS
     ] + [None]
 
 
 def test_values_are_written_in_the_text_form_of_the_database() -> None:
     kinds = ("BOOL", "TIMESTAMP", "TIMESTAMPTZ(3)", "TIMESTAMP[]", "INTERVAL")
-    several = replace(build_table(), columns=tuple(Column(f"c{number}", kind) for number, kind in enumerate(kinds)))
+    table = replace(build_table(), columns=tuple(Column(f"c{number}", kind) for number, kind in enumerate(kinds)))
     values = [
         ("t", "2026-12-19 01:02:03.5", "0044-03-15 12:00:00+00:00 BC", "{2026-12-19}", "01:00:00"),
         ("f", *[None] * 4),
         (None,) * 5,
     ]
-    assert format_rows(several, values) == [
+    assert format_rows(table, values[:1]) == format_rows(table, values)[:1]
+    assert format_rows(table, values) == [
         'true,2026-12-19 01:02:03.5+00:00,-0043-03-15 12:00:00+00:00,"{2026-12-19}",01:00:00',
         "false,,,,",
         ",,,,",
@@ -68,31 +70,66 @@ def test_csv_that_ends_within_a_quoted_value_is_refused() -> None:
     assert list(table_csv.parse_csv_rows(["1,a"])) == [["1", "a"]]  # a file may end without a line break
 
 
-def test_neighbouring_slices_have_neither_gap_nor_overlap() -> None:
-    first = table_csv.build_slice_query(build_table(), "1.0", None, ("100",))
-    second = table_csv.build_slice_query(build_table(), "1.0", ("100",), None)
-    table = 'FROM "shop"."public"."orders" AS OF SYSTEM TIME \'1.0\''
-    assert first.endswith(f"""{table} WHERE "id" <= '100':::INT8 ORDER BY "id\"""")
-    assert second.endswith(f"""{table} WHERE "id" > '100':::INT8 ORDER BY "id\"""")
+@pytest.mark.parametrize(
+    ("changes", "bounds", "rest"),
+    [
+        ({}, (None, ("9",)), f"""{AS_OF} WHERE "id" <= '9':::INT8 AND true ORDER BY "id\""""),
+        ({}, (("9",), None), f"""{AS_OF} WHERE "id" > '9':::INT8 AND true ORDER BY "id\""""),
+        ({"key": ()}, (None, None), f"{AS_OF} WHERE true"),
+        ({"series": True}, (("1",), ("9",)), """WHERE "id" >= '1':::INT8 AND "id" < '9':::INT8 AND true"""),
+        (
+            {"key": ("id", "x")},
+            (("9", "1.5"), None),
+            f"""{AS_OF} WHERE ("id", "x") > ('9':::INT8, '1.5':::FLOAT4) AND true ORDER BY "id", "x\"""",
+        ),
+    ],
+)
+def test_slice_query_selects_a_key_range_without_gap_or_overlap(
+    changes: dict[str, Any], bounds: Any, rest: str
+) -> None:
+    table = replace(TABLE, columns=(Column("id", "INT8"), Column("x", "FLOAT4")), **changes)
+    query = table_csv.build_slice_query(table, "1.0", bounds[0], bounds[1], "true")
+    assert query == f'SELECT "id", "x"::STRING FROM "shop"."public"."orders" {rest}'
 
 
-def test_insert_statement_has_at_most_500_rows() -> None:
-    found = list(
-        table_csv.build_insert_statements(
-            build_table(), '"shop"."orders"', ([str(number), None] for number in range(1200))
-        )
+@pytest.mark.parametrize("rows", [[("1",)], [("1", "a"), ("2", "b", "c")]])
+def test_rows_with_a_wrong_number_of_values_are_refused_instead_of_cut_off(rows: list[Any]) -> None:
+    with pytest.raises(ValueError):
+        table_csv.convert_rows_to_text(build_table(), rows)
+
+
+@pytest.mark.parametrize("convert", [table_csv.format_csv_lines, table_csv.compute_row_checksums])
+@pytest.mark.parametrize("columns", [[["1"]], [["1", "2"], ["a"]]])
+def test_missing_columns_or_values_are_refused_instead_of_cut_off(convert: Any, columns: list[list[str]]) -> None:
+    with pytest.raises(ValueError):
+        convert(build_table(), columns)
+
+
+def test_row_checksum_distinguishes_empty_text_from_null() -> None:
+    assert len(set(table_csv.compute_row_checksums(build_table(), [["1", "1"], ["", None]]))) == 2
+
+
+@pytest.mark.parametrize(
+    ("text", "row_count", "sizes"),
+    [(None, 1200, [500, 500, 200]), ("x" * (2**19 - 9), 5, [2, 2, 1]), ("x" * (2**19 - 10), 6, [3, 3])],
+    ids=["short", "half a MiB", "less"],
+)
+def test_insert_statement_ends_after_500_rows_or_one_mebibyte(
+    text: str | None, row_count: int, sizes: list[int]
+) -> None:
+    statements = list(table_csv.build_insert_statements(build_table(), "orders", [["0", text]] * row_count))
+    assert [len(rows) for _statement, rows in statements] == sizes
+    assert statements[0][0].startswith(
+        'INSERT INTO orders ("id", "text") SELECT c0::INT8, c1::STRING FROM (VALUES (\'0\', '
     )
-    assert [len(rows) for _text, rows in found] == [500, 500, 200]
-    assert found[0][0].startswith(
-        'INSERT INTO "shop"."orders" ("id", "text") SELECT c0::INT8, c1::STRING FROM (VALUES (\'0\', NULL)'
-    )
 
 
-def test_many_scattered_changes_are_selected_by_group_and_not_by_range() -> None:
+def test_few_changed_groups_are_selected_by_key_range_and_many_by_group_number() -> None:
     """The database takes longer to plan a query with thousands of ranges than to read the slice."""
     assert (
         table_csv.build_condition_for_row_groups(TABLE, [2, 3, 9], 4)
         == '(("id" >= 32 AND "id" <= 63) OR ("id" >= 144 AND "id" <= 159))'
     )
+    assert table_csv.build_condition_for_row_groups(TABLE, [2], 4) == '(("id" >= 32 AND "id" <= 47))'
     scattered = table_csv.build_condition_for_row_groups(TABLE, range(0, 6000, 2), 4)
     assert scattered.startswith('"id" >> 4 IN (0, 2, 4, ') and " OR " not in scattered

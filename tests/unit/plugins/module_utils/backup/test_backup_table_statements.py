@@ -4,12 +4,9 @@
 
 from __future__ import annotations
 
-from dataclasses import asdict, replace
 from typing import Any
 
 import pytest
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup import catalogue
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup.items import Item
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup.table_statements import (
     add_missing_quotes,
     complete_series_create_statement,
@@ -34,7 +31,7 @@ def build_descriptor(**more: Any) -> dict[str, Any]:
     (OF_3_0, (3, 0, 0), OF_3_0), (OF_3_0, (3, 1, 0), OF_3_0.replace("\tpartition interval 10d", "")),
     (OF_3_0, (3, 2, 1), METERS.format("") + "\n\n"), (OF_3_1, (3, 1, 0), OF_3_1), (OF_3_1, (3, 2, 1), METERS.format("") + "\n\n\t"),
     (OF_3_1, None, METERS.format("") + "\n\n\t"), (OF_3_2, (3, 2, 0), OF_3_2), (OF_3_2, (3, 1, 0), METERS.format("") + " WITH HASH(30)"),
-    (OF_3_2, (2, 2, 2), METERS.format("")),
+    (OF_3_2, (2, 2, 2), METERS.format("")), (OF_3_2, (3, 2), OF_3_2),
 ])  # fmt: skip
 def test_create_statement_has_only_clauses_that_the_target_release_accepts(
     written: str, release: Any, accepted: str
@@ -95,13 +92,3 @@ def test_names_of_partitions_and_their_columns_are_quoted() -> None:
     text = written.format("RANGE", "id", "Low", "FROM (1) TO (10)")
     assert add_missing_quotes(text) == text.replace("(id)", '("id")').replace("Low", '"Low"')
     assert add_missing_quotes(add_missing_quotes(text)) == add_missing_quotes(text)
-
-
-def test_backup_of_an_earlier_release_lists_missing_tag_indexes_and_partitions() -> None:
-    item = Item("plant", "public", "meters", "table", 54, METERS.format(""), series=True)
-    of_then = asdict(catalogue.Catalogue(items=(item,)))
-    assert list(catalogue.parse_catalogue(of_then).left_out) == [
-        "tag indexes, hash points and partitions of time series"
-    ]
-    whole = replace(item, create=complete_series_create_statement(item.create, build_descriptor()))
-    assert catalogue.parse_catalogue(asdict(catalogue.Catalogue(items=(whole,)))).left_out == {}

@@ -7,35 +7,40 @@ from __future__ import annotations
 from dataclasses import replace
 from types import SimpleNamespace
 from typing import Any
+from unittest.mock import Mock
 
 import pytest
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup import take
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup import pace, series, take, unchanged_slices
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup.destination import Directory
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup.items import Column, Item
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup.unchanged_slices import WrittenKeyRanges
 from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.backup.factories import (
     HOUR,
     TABLE,
+    FakeDatabase,
+    build_part,
+    build_unfinished_backup,
     create_backup,
     create_backup_chain,
-    part,
     read_all_backups,
 )
 
 
-def test_backup_as_of_a_past_moment_reuses_only_files_of_older_backups(place: Directory) -> None:
+def test_backup_as_of_a_past_moment_reuses_only_files_of_older_backups(directory: Directory) -> None:
     """The cleanup relies on this if a manifest is damaged."""
-    _one, two, _three, four = create_backup_chain(place)
+    _one, two, _three, four = create_backup_chain(directory)
     past = replace(four, seconds=2.5 * HOUR, finished=None, parts={})
-    assert take._find_backup_to_reuse(place, past, read_all_backups(place)) == two
+    assert take._find_backup_to_reuse(directory, past, read_all_backups(directory)) == two
+    assert take._find_backup_to_reuse(directory, two, read_all_backups(directory)) == two
 
 
-def test_backup_reuses_the_last_one_with_the_same_databases(place: Directory) -> None:
-    of_all, of_one = (create_backup(place, hour, part(None)) for hour in (1, 2))
+def test_backup_reuses_the_last_one_with_the_same_databases(directory: Directory) -> None:
+    full, partial = (create_backup(directory, hour, build_part(None)) for hour in (1, 2))
     selection = {"databases": ["shop"], "tables": None}
-    finished = [replace(of_one, asked=selection), of_all]
-    new = replace(of_all, seconds=3 * HOUR)
-    assert take._find_backup_to_reuse(place, new, finished) == of_all
-    assert take._find_backup_to_reuse(place, replace(new, asked=selection), finished) == of_one
+    finished = [replace(partial, asked=selection), full]
+    new = replace(full, seconds=3 * HOUR)
+    assert take._find_backup_to_reuse(directory, new, finished) == full
+    assert take._find_backup_to_reuse(directory, replace(new, asked=selection), finished) == partial
 
 
 @pytest.mark.parametrize(
@@ -47,8 +52,10 @@ def test_backup_reuses_the_last_one_with_the_same_databases(place: Directory) ->
         (replace(TABLE, series=True), False),  # an earlier release saved its tags with each row
     ],
 )
-def test_table_that_was_created_again_or_changed_is_read_completely(place: Directory, item: Item, reused: bool) -> None:
-    last = create_backup(place, 1, part("1"), part(None))
+def test_table_that_was_created_again_or_changed_is_read_completely(
+    directory: Directory, item: Item, reused: bool
+) -> None:
+    last = create_backup(directory, 1, build_part("1"), build_part(None))
     new = replace(last, catalogue=replace(last.catalogue, items=(item,)))
     assert list(take._add_reusable_parts(new, last).before) == [item.id] * reused
     assert not take._add_reusable_parts(new, replace(last, parts={54: ()})).before
@@ -59,3 +66,25 @@ def test_expected_size_of_a_backup_is_that_of_its_tables() -> None:
     rows = [{"start_pretty": key, "range_size": size} for key, size in sizes.items()]
     session: Any = SimpleNamespace(run_sql=lambda _statement: rows)
     assert take._estimate_size_of_tables(session, {54}) == 15
+
+
+@pytest.mark.parametrize(("has_older", "progress"), [(False, "0 rows, 0 B of about 4.0 KiB"), (True, "0 rows, 0 B")])
+def test_expected_size_is_reported_in_a_first_backup_and_written_ranges_are_queried_in_later_ones(
+    directory: Directory, monkeypatch: pytest.MonkeyPatch, has_older: bool, progress: str
+) -> None:
+    """Only a relational table that the older backup has can be checked by its ranges."""
+    meters, new_table = replace(TABLE, id=55, series=True), replace(TABLE, id=56)
+    backup = build_unfinished_backup(directory, 2, TABLE, meters, new_table)
+    older = {54: (build_part(None),), 55: (build_part(None),)} if has_older else {}
+    sizes = {54: 1024, 55: 100_000, 56: 2048}
+    monkeypatch.setattr(take, "_find_intact_reusable_parts", lambda *_arguments: older)
+    monkeypatch.setattr(take, "_estimate_size_of_tables", lambda _session, ids: sum(sizes[id] for id in ids))
+    monkeypatch.setattr(series, "query_aggregates", Mock(return_value=Mock(rows=8)))
+    reader = Mock(rows=0, size=0, missing={}, estimate_series_size=lambda rows: rows * 128)
+    monkeypatch.setattr(take, "SliceReader", Mock(return_value=reader))
+    monkeypatch.setattr(unchanged_slices, "find_written_key_ranges", find := Mock(return_value=WrittenKeyRanges()))
+    monkeypatch.setattr(pace, "MESSAGE_INTERVAL", 0)
+    monkeypatch.setattr(take, "run_in_parallel_sessions", lambda *arguments: arguments[-1]())
+    lines = list[str]()
+    take.save_planned_backup(FakeDatabase().open_session, directory, backup, False, 1, lines.append, pytest.fail)
+    assert set(lines) == {progress} and find.call_args.args[3] == [TABLE] * has_older

@@ -6,11 +6,16 @@ from __future__ import annotations
 
 import re
 from collections.abc import Callable
+from dataclasses import replace
 from types import SimpleNamespace
 from typing import Any
+from unittest.mock import Mock
 
 import pytest
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup import users_and_settings
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup import (
+    functions_and_triggers,
+    users_and_settings,
+)
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup.catalogue import Catalogue
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup.functions_and_triggers import StoredProgram
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._common.errors import TaskError
@@ -36,26 +41,26 @@ class Database:
     """A session that keeps only committed statements, and kills the run before one of them."""
 
     def __init__(self) -> None:
-        self.kept, self.open, self.left = list[str](), list[str](), 10**6
+        self.committed, self.pending, self.statements_left = list[str](), list[str](), 10**6
 
     def run_with_retries(self, work: Callable[[Any], Any]) -> Any:
-        return work(SimpleNamespace(begin=self.open.clear, run=self._note, commit=self._commit))
+        return work(SimpleNamespace(begin=self.pending.clear, run=self._execute, commit=self._commit))
 
     def _commit(self) -> None:
-        self.kept += self.open
+        self.committed += self.pending
 
-    def _note(self, statement: Any, arguments: Any) -> None:
-        self.left -= 1
-        if self.left < 0:
+    def _execute(self, statement: Any, arguments: Any) -> None:
+        self.statements_left -= 1
+        if self.statements_left < 0:
             raise Killed
         text = statement.text.replace("%s", '"{}"').format(*arguments or ())
         for role in re.findall(r'^GRANT "(\w+)" TO', text):
-            assert any(f'CREATE ROLE "{role}"' in known for known in self.kept)
-        self.open.append(text)
+            assert any(f'CREATE ROLE "{role}"' in known for known in self.committed)
+        self.pending.append(text)
 
     def run_sql(self, statement: str) -> list[dict[str, Any]]:
         if not statement.startswith(("GRANT", "UPDATE")):
-            made = [re.findall(r'^CREATE \w+ "(\w+)"', text) for text in self.kept]
+            made = [re.findall(r'^CREATE \w+ "(\w+)"', text) for text in self.committed]
             known = [{"username": name, "hashedPassword": "$2a$10$x"} for names in made for name in names]
             return known if "system.users" in statement else []
         self.apply_change(SimpleNamespace(statement=statement, arguments=None))
@@ -64,11 +69,11 @@ class Database:
     query_as_text = run_sql
 
     def run_in_database(self, database: str, _schemas: Any, statement: str) -> None:
-        self.kept.append(f"in {database}: {statement}")
+        self.committed.append(f"in {database}: {statement}")
 
     def apply_change(self, change: Any) -> None:
-        self.open.clear()
-        self._note(SimpleNamespace(text=change.statement), change.arguments)
+        self.pending.clear()
+        self._execute(SimpleNamespace(text=change.statement), change.arguments)
         self._commit()
 
 
@@ -81,23 +86,23 @@ def build_plan(*include: str, databases: dict[str, str] | None = None, **catalog
 @pytest.mark.parametrize("statements", range(10))
 def test_restore_after_a_killed_run_creates_all_users_with_password_and_roles(statements: int) -> None:
     """The next run does not change existing users, and creates the others."""
-    wanted = build_plan("users", users=PEOPLE)
-    whole, ended = Database(), Database()
-    users_and_settings.restore_users_and_settings(whole, wanted)  # type: ignore[arg-type]
-    assert len(whole.kept) == 10
-    ended.left = statements
+    plan = build_plan("users", users=PEOPLE)
+    uninterrupted, killed = Database(), Database()
+    users_and_settings.restore_users_and_settings(uninterrupted, plan)  # type: ignore[arg-type]
+    assert len(uninterrupted.committed) == 10
+    killed.statements_left = statements
     with pytest.raises(Killed):
-        users_and_settings.restore_users_and_settings(ended, wanted)  # type: ignore[arg-type]
-    ended.left = 10**6
-    assert users_and_settings.restore_users_and_settings(ended, wanted) == {}  # type: ignore[arg-type]
-    assert sorted(ended.kept) == sorted(whole.kept)
+        users_and_settings.restore_users_and_settings(killed, plan)  # type: ignore[arg-type]
+    killed.statements_left = 10**6
+    assert users_and_settings.restore_users_and_settings(killed, plan) == {}  # type: ignore[arg-type]
+    assert sorted(killed.committed) == sorted(uninterrupted.committed)
 
 
 def test_existing_user_without_the_saved_password_is_reported() -> None:
     """A run may have been killed between creating the user and setting the password. Existing users are not changed."""
     stored = {"root": None, "ann": "$2a$10$x", "ben": None, "reader": None}
 
-    def ask(statement: str) -> list[dict[str, Any]]:
+    def run_query(statement: str) -> list[dict[str, Any]]:
         return (
             [{"username": name, "hashedPassword": kept} for name, kept in stored.items()]
             if "system.users" in statement
@@ -108,16 +113,17 @@ def test_existing_user_without_the_saved_password_is_reported() -> None:
         {"name": name, "role": name == "reader", "options": {}, "member_of": [], "admin_of": [], "hash": kept}
         for name, kept in (("ann", "$2a$10$x"), ("ben", "$2a$10$y"), ("reader", "\\x"))
     ]
-    session: Any = SimpleNamespace(query_as_text=ask, run_sql=ask, apply_change=None)
+    session: Any = SimpleNamespace(query_as_text=run_query, run_sql=run_query, apply_change=None)
     plan = build_plan("users", users=people)
     assert list(users_and_settings.restore_users_and_settings(session, plan)) == ["password of ben"]
 
 
-def test_refused_settings_and_zones_are_reported_and_the_restore_continues() -> None:
+@pytest.mark.parametrize("unknown", [[], ["ts.count_recalc.cycle"]])
+def test_refused_settings_and_zones_are_reported_and_the_restore_continues(unknown: list[str]) -> None:
     """Two limits that depend on each other are restored in any order. Durations in a zone get quotes."""
     live, zones = {"ts.rows_per_block.min_limit": 512, "ts.rows_per_block.max_limit": 4096}, list[str]()
 
-    def do(change: Any) -> None:
+    def apply_change(change: Any) -> None:
         name, value = re.findall(r"SETTING (\S+) = '(.*)'", change.statement)[0]
         if name not in live:
             raise TaskError(f"unknown cluster setting '{name}'", "sql")
@@ -126,13 +132,13 @@ def test_refused_settings_and_zones_are_reported_and_the_restore_continues() -> 
             raise TaskError("invalid value", "sql")
         live.update(wanted)
 
-    def rows(statement: str) -> list[dict[str, Any]]:
+    def run_sql(statement: str) -> list[dict[str, Any]]:
         if "region" in statement:
             raise TaskError("matches no existing nodes", "constraint")
         zones.append(statement)
         return []
 
-    values = {"ts.count_recalc.cycle": 5, "ts.rows_per_block.max_limit": 400, "ts.rows_per_block.min_limit": 100}
+    values = {**dict.fromkeys(unknown, 5), "ts.rows_per_block.max_limit": 400, "ts.rows_per_block.min_limit": 100}
     using = "ALTER {} CONFIGURE ZONE USING\n\t{}"
     plan = build_plan(
         *("settings", "zones"),
@@ -146,9 +152,9 @@ def test_refused_settings_and_zones_are_reported_and_the_restore_continues() -> 
             )
         ],
     )
-    session: Any = SimpleNamespace(query_as_text=lambda _statement: [], run_sql=rows, apply_change=do)
+    session: Any = SimpleNamespace(query_as_text=lambda _statement: [], run_sql=run_sql, apply_change=apply_change)
     assert users_and_settings.restore_users_and_settings(session, plan) == {
-        "cluster setting ts.count_recalc.cycle": "unknown cluster setting 'ts.count_recalc.cycle'",
+        **{f"cluster setting {name}": f"unknown cluster setting '{name}'" for name in unknown},
         "zone of TABLE plant.public.meters": "matches no existing nodes",
     }
     assert live == {"ts.rows_per_block.min_limit": 100, "ts.rows_per_block.max_limit": 400}
@@ -198,7 +204,7 @@ def test_restore_grants_privileges_and_creates_programs_only_in_restored_databas
     database, plan = Database(), build_plan("users", "grants", databases={"shop": "copy"}, **catalogue)
     left_out = users_and_settings.restore_users_and_settings(database, plan)  # type: ignore[arg-type]
     assert list(left_out) == ["stream shop.cpu"]
-    assert database.kept == [
+    assert database.committed == [
         'CREATE USER "ben" WITH CREATEROLE',
         "UPDATE system.users SET \"hashedPassword\" = '$2a$10$y'::BYTES WHERE username = 'ben'",
         "in copy: CREATE PROCEDURE pay",
@@ -209,3 +215,35 @@ def test_restore_grants_privileges_and_creates_programs_only_in_restored_databas
         'in copy: GRANT SELECT ON SCHEMA "archive" TO "ben"',
         'in copy: GRANT EXECUTE ON PROCEDURE "pay" TO "ben"',
     ]
+
+
+AUDIT = StoredProgram("audit", "a", (), "CREATE AUDIT a", then=("ENABLE",))
+STREAM = StoredProgram("stream", "s", ("shop",), "CREATE STREAM s", then=("ENABLE",))
+
+
+@pytest.mark.parametrize(
+    ("saved", "existing", "follow_up", "is_left_out"),
+    [
+        (AUDIT, None, ["ENABLE"], False),
+        (AUDIT, AUDIT, [], False),
+        (AUDIT, replace(AUDIT, then=()), [], True),
+        (STREAM, replace(STREAM, then=()), ["ENABLE"], False),  # an interrupted run has created it
+        (STREAM, replace(STREAM, create="CREATE STREAM s AS …"), [], True),
+        (replace(STREAM, kind="procedure"), STREAM, ["ENABLE"], False),
+        (replace(AUDIT, kind="function"), AUDIT, [], False),
+    ],
+)
+def test_existing_program_is_completed_if_the_restore_created_it_and_reported_if_it_differs(
+    monkeypatch: pytest.MonkeyPatch,
+    saved: StoredProgram,
+    existing: StoredProgram | None,
+    follow_up: list[str],
+    is_left_out: bool,
+) -> None:
+    exists = TaskError("it already exists", "sql") if existing else None
+    session = Mock(run_sql=Mock(return_value=[]), run_in_database=Mock(side_effect=[exists, None]))
+    in_cluster = [replace(AUDIT, name="another"), existing]
+    monkeypatch.setattr(functions_and_triggers, "read_stored_programs", Mock(return_value=in_cluster))
+    plan = build_plan(*["settings"] * (saved.kind == "audit"), databases={"shop": "shop"}, programs=(saved,))
+    assert bool(users_and_settings.create_stored_programs(session, plan, [saved.kind])) is is_left_out
+    assert [call.args[2] for call in session.run_in_database.call_args_list] == [saved.create, *follow_up]

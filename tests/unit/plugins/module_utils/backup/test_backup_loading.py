@@ -1,0 +1,74 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+# Copyright (c) 2026, kaiwudb.kubernetes contributors
+"""Inserting the rows of a backup into a database that refuses some of them."""
+
+from __future__ import annotations
+
+import re
+from dataclasses import replace
+from typing import Any
+
+import pytest
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup import loading, table_csv
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup.restore_plan import RestoredItem
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._common.errors import TaskError
+from ansible_collections.kaiwudb.kubernetes.tests.unit.failures import fails_with
+from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.backup.factories import TABLE
+
+CHECK = "CREATE TABLE orders (\n\tid INT8,\n\tCONSTRAINT small CHECK (id < 5)\n)"
+ORDERS = RestoredItem(replace(TABLE, create=CHECK), "shop", "orders", "orders 2026")
+
+
+class StrictDatabase:
+    """A table that refuses rows with the keys in C(refusals), each for a reason."""
+
+    def __init__(self, refusals: dict[int, str]) -> None:
+        self.refusals, self.keys, self.statement_count = refusals, list[int](), 0
+        self.has_check = True
+
+    def run_sql(self, statement: str) -> None:
+        self.statement_count += 1
+        self.has_check &= "DROP CONSTRAINT" not in statement
+        keys = [int(key) for key in re.findall(r"\('(\d+)'\)", statement)]
+        for key in keys:
+            if (reason := self.refusals.get(key)) and (self.has_check or reason != "constraint"):
+                raise TaskError(f"refused {key}", reason)
+            if key in self.keys and "ON CONFLICT DO NOTHING" not in statement:
+                raise TaskError("duplicate key", "constraint")
+        self.keys += set(keys).difference(self.keys)
+
+    def insert(self, row_count: int) -> list[str]:
+        """Insert rows with the keys from 0 on, and return the errors of refused rows."""
+        unused: Any = None
+        session: Any = self
+        loader = loading.TableLoader(unused, unused, unused, [], 1, print)
+        for statement, rows in table_csv.build_insert_statements(TABLE, "t", ([str(key)] for key in range(row_count))):
+            loader._insert_rows_skipping_refused(session, ORDERS, statement, rows)
+        return loader.refused.get(TABLE.id, [])
+
+
+def test_refused_rows_do_not_prevent_the_restore_of_other_rows() -> None:
+    database = StrictDatabase({3: "value", 25: "value"})
+    assert database.insert(40) == ["refused 3", "refused 25"]
+    assert sorted(database.keys) == sorted(set(range(40)) - {3, 25}) and database.has_check
+
+
+def test_rows_are_not_tried_one_by_one_after_many_were_refused(monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setattr(loading, "_MOST_REFUSED_ROWS", 4)
+    database = StrictDatabase(dict.fromkeys(range(500), "value"))
+    assert len(database.insert(510)) < 15
+    assert sorted(database.keys) == list(range(500, 510)) and database.statement_count < 30
+
+
+@pytest.mark.parametrize(("refusals", "has_check"), [({}, True), ({7: "constraint"}, False)])
+def test_existing_rows_are_skipped_and_check_constraints_are_dropped_only_if_a_row_violates_them(
+    refusals: dict[int, str], has_check: bool
+) -> None:
+    database = StrictDatabase(refusals)
+    assert database.insert(3) == database.insert(10) == []
+    assert sorted(database.keys) == list(range(10)) and database.has_check == has_check
+
+
+def test_failure_that_is_no_refusal_of_a_row_ends_the_restore() -> None:
+    with fails_with("connection"):
+        StrictDatabase({1: "connection"}).insert(3)

@@ -1,0 +1,57 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+# Copyright (c) 2026, kaiwudb.kubernetes contributors
+"""What the modules for backups share: their sessions, the choice of a backup, and options of backup pods."""
+
+from __future__ import annotations
+
+from dataclasses import replace
+from unittest.mock import Mock
+
+import pytest
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._common.errors import TaskError
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._modules import backups
+from ansible_collections.kaiwudb.kubernetes.tests.unit.failures import fails_with, refuses_option
+from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.backup.factories import build_backup
+
+OPTIONS = {"name": "orders", "namespace": "db", "parallel": 1, "login_user": None, "login_password": None}
+NAMES = ["20261221T220000Z-5a2b", "20261221T020000Z-77c1", "20261219T020000Z-0001"]
+SUMMARIES = [replace(build_backup().summary, folder=f"orders-1/{name}") for name in NAMES]
+
+
+def test_backup_reports_that_the_cluster_was_removed_during_the_run(monkeypatch: pytest.MonkeyPatch) -> None:
+    """The message for a missing cluster suggests to deploy it, which is wrong in this case."""
+    gone = TaskError("there is no KaiwuDB cluster orders. Run playbook deploy.", "no_cluster")
+    monkeypatch.setattr(backups, "list_running_pods", Mock(side_effect=[[], gone]))
+    open_session = backups.build_session_opener(Mock(), OPTIONS)
+    with fails_with("no_cluster") as error:
+        open_session(0, None)
+    assert "deploy" not in str(error.value)
+
+
+@pytest.mark.parametrize(
+    ("parallel", "reason"), [(0, "invalid_option"), (33, "invalid_option"), (32, "library_missing")]
+)
+def test_invalid_session_count_or_missing_driver_is_reported_before_any_request(
+    monkeypatch: pytest.MonkeyPatch, parallel: int, reason: str
+) -> None:
+    monkeypatch.setattr(backups, "import_psycopg", Mock(side_effect=TaskError("no psycopg", "library_missing")))
+    with fails_with(reason):
+        backups.build_session_opener(Mock(spec=[]), OPTIONS | {"parallel": parallel})
+
+
+@pytest.mark.parametrize("typed", [NAMES[1], "20261221T02", f"orders-1/{NAMES[1]}", f"s3://b/orders-1/{NAMES[1]}/"])
+def test_backup_is_found_by_a_unique_beginning_of_its_name(typed: str) -> None:
+    assert backups.find_backup_by_name_prefix(SUMMARIES, typed) is SUMMARIES[1]
+
+
+def test_ambiguous_name_of_a_backup_is_refused_with_its_matches() -> None:
+    with refuses_option("backup", f"{NAMES[0]}, {NAMES[1]}"):
+        backups.find_backup_by_name_prefix(SUMMARIES, "20261221")
+    assert [backups.find_backup_by_name_prefix(SUMMARIES, typed) for typed in ("2025", "/")] == [None, None]
+
+
+def test_schedule_with_an_invalid_bucket_is_refused() -> None:
+    with refuses_option("location", "ftp://host"):
+        backups.prepare_options_for_backup_pods(
+            {"backup_schedule": "daily", "backup_options": {"location": "ftp://host"}}
+        )

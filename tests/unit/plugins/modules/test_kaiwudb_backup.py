@@ -1,0 +1,30 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+# Copyright (c) 2026, kaiwudb.kubernetes contributors
+"""The module that makes a backup: its options, and the record of the backup in the cluster."""
+
+from __future__ import annotations
+
+from dataclasses import replace
+from unittest.mock import Mock
+
+import pytest
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup import run
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._common.call import ModuleCall
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._modules import kaiwudb_backup
+from ansible_collections.kaiwudb.kubernetes.tests.unit.failures import refuses_option
+from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.backup.factories import build_backup
+
+
+@pytest.mark.parametrize("option", ["as_of", "keep_for", "max_age"])
+def test_invalid_option_is_refused_before_the_location_is_opened(monkeypatch: pytest.MonkeyPatch, option: str) -> None:
+    monkeypatch.setattr(kaiwudb_backup, "open_destination", lambda _params: pytest.fail("opened"))
+    params = {**run.DEFAULTS, "name": "orders", "namespace": "db", "max_age": None, option: "soon"}
+    with refuses_option(option, "soon"):
+        kaiwudb_backup.run_module(Mock(params=params), ModuleCall())
+
+
+@pytest.mark.parametrize(("max_age", "due"), [(3600, "1970-01-01T01:00:01"), (None, "")])
+def test_lease_records_when_the_next_backup_is_due(max_age: int | None, due: str) -> None:
+    client, backup = Mock(), replace(build_backup(), cluster={"name": "orders", "namespace": "db"})
+    kaiwudb_backup._record_backup(client, backup, "/backups", max_age)
+    assert client.apply.call_args.args[0]["spec"].get("renewTime", "")[:19] == due

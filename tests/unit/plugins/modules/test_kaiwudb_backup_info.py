@@ -1,0 +1,104 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+# Copyright (c) 2026, kaiwudb.kubernetes contributors
+"""The list of backups in a location, and the check of their age."""
+
+from __future__ import annotations
+
+import json
+import time
+from pathlib import Path
+from typing import Any
+from unittest.mock import Mock
+
+import pytest
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup import backup_files
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup.destination import Directory
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._common.call import ModuleCall
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._modules import kaiwudb_backup_info
+from ansible_collections.kaiwudb.kubernetes.tests.unit.failures import fails_with
+from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.backup.factories import (
+    HOUR,
+    TABLE,
+    build_unfinished_backup,
+    create_backup,
+)
+
+
+@pytest.fixture(autouse=True)
+def create_client(monkeypatch: pytest.MonkeyPatch) -> Mock:
+    """Replace the Kubernetes client by one that finds no objects."""
+    monkeypatch.setattr(kaiwudb_backup_info, "connection_options_of", Mock())
+    monkeypatch.setattr(kaiwudb_backup_info, "Client", create := Mock(return_value=Mock(get=Mock(return_value=None))))
+    return create
+
+
+def run_module(directory: Path, **options: str) -> dict[str, Any]:
+    params = dict.fromkeys(kaiwudb_backup_info.ARGUMENTS) | {"location": str(directory), **options}
+    return kaiwudb_backup_info.run_module(Mock(params=params), ModuleCall())
+
+
+def create_backups(path: Path) -> list[str]:
+    """Create an unfinished backup, one of yesterday, and a verified one of ten days ago. Return their names."""
+    directory, now = Directory(str(path)), int(time.time() / HOUR)
+    backup_files.mark_as_begun(directory, unfinished := build_unfinished_backup(directory, now, TABLE))
+    newest, verified = create_backup(directory, now - 24), create_backup(directory, now - 240, verified={"good": True})
+    return [unfinished.name, newest.name, verified.name]
+
+
+def test_all_backups_are_listed_with_the_newest_finished_and_the_newest_verified(
+    tmp_path: Path, create_client: Mock
+) -> None:
+    names = create_backups(tmp_path)
+    result = run_module(tmp_path, cluster="orders", max_age="26h", max_verified_age="11d")
+    assert [backup["name"] for backup in result["backups"]] == names
+    assert [result["newest"], result["newest_verified"]] == result["backups"][1:]
+    assert (result["changed"], result["others"], result["schedule"], create_client.called) == (False, [], None, False)
+    assert result["msg"].startswith("2 backups in") and result["msg"].endswith("10 days old")
+
+
+@pytest.mark.parametrize(
+    ("options", "named"),
+    [
+        ({"max_age": "23h"}, "too old: newest: "),
+        ({"max_verified_age": "9d", "cluster": "orders"}, "too old: newest verified: 10 days old. "),
+        ({"max_age": "9d", "cluster": "crm"}, "backups of crm "),
+        ({"max_age": "9d", "cluster": "orders", "namespace": "test"}, "orders-0a1b2c3d"),
+    ],
+)
+def test_module_fails_if_the_newest_backup_is_too_old_or_missing(
+    tmp_path: Path, options: dict[str, str], named: str
+) -> None:
+    create_backups(tmp_path)
+    with fails_with("backup_too_old", named):
+        run_module(tmp_path, **options)
+
+
+def test_location_without_backups_of_the_cluster_is_explained(tmp_path: Path) -> None:
+    create_backups(tmp_path)
+    assert "no backups of crm, only of orders" in run_module(tmp_path, cluster="crm")["msg"]
+
+
+@pytest.mark.parametrize(("cluster_id", "others"), [("bbbbbbbb", "ac"), (None, "c")])
+def test_backups_of_other_clusters_with_the_same_name_do_not_count(
+    tmp_path: Path, create_client: Mock, cluster_id: str | None, others: str
+) -> None:
+    """Without a journal, the namespace distinguishes the clusters."""
+    for hour, (letter, namespace) in enumerate([("a", "db"), ("b", "db"), ("c", "test")]):
+        cluster = {"name": "orders", "namespace": namespace, "id": letter * 8}
+        create_backup(Directory(str(tmp_path)), hour, cluster=cluster, folder=f"orders-{letter * 8}/{hour}")
+    journal = cluster_id and {"data": {"journal": json.dumps({"format": 1, "cluster_id": cluster_id})}}
+    create_client.return_value.get = lambda kind, *_name: journal if kind == "ConfigMap" else None
+    result = run_module(tmp_path, cluster="orders", namespace="db")
+    assert result["others"] == [f"orders-{letter * 8}" for letter in others] and "orders-cccccccc" in result["msg"]
+    assert result["newest"]["cluster"]["id"] == "bbbbbbbb"
+    assert {"retry_seconds": 0, "first_retry_seconds": 0}.items() <= create_client.call_args.kwargs.items()
+
+
+@pytest.mark.parametrize(("is_own_cronjob", "said"), [(True, ["failed"]), (False, [])])
+def test_problems_of_the_backup_schedule_are_returned_without_the_first_line_of_its_status(
+    tmp_path: Path, monkeypatch: pytest.MonkeyPatch, create_client: Mock, is_own_cronjob: bool, said: list[str]
+) -> None:
+    create_client.return_value.get = lambda kind, *_name: {"kind": kind} if kind == "CronJob" else None
+    monkeypatch.setattr(kaiwudb_backup_info, "has_cluster_labels", lambda _job, _names: is_own_cronjob)
+    monkeypatch.setattr(kaiwudb_backup_info, "backups", Mock(format_backup_state=lambda *_state: ["newest", "failed"]))
+    assert run_module(tmp_path, cluster="orders", namespace="db")["said"] == said
