@@ -18,11 +18,11 @@ _SUFFIX = {
 _QUANTITY = re.compile(r"([+-]?\d+(?:\.\d*)?|[+-]?\.\d+)(?:([eE][+-]?\d+)|([numkMGTPE]|[KMGTPE]i)?)")
 
 
-def parse_quantity(text: object) -> Decimal:
+def parse_quantity(value: object) -> Decimal:
     """Parse a Kubernetes quantity such as C(500m) or C(1Gi) as a number. Raise ValueError for anything else."""
-    match = _QUANTITY.fullmatch(str(text))
+    match = _QUANTITY.fullmatch(str(value))
     if not match:
-        raise ValueError(f"{text!r} is not a quantity such as 500m or 2Gi")
+        raise ValueError(f"{value!r} is not a quantity such as 500m or 2Gi")
     number, exponent, suffix = match.groups()
     return Decimal(number + exponent) if exponent else Decimal(number) * _SUFFIX[suffix or ""]
 

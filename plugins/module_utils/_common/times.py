@@ -89,17 +89,17 @@ def parse_time(value: object) -> datetime:
     """
     if isinstance(value, date) and not isinstance(value, datetime):
         value = datetime.combine(value, day_time())
-    text = (value.isoformat() if isinstance(value, datetime) else str(value)).strip()
-    match = _TIME_PATTERN.fullmatch(text)
+    typed_time = (value.isoformat() if isinstance(value, datetime) else str(value)).strip()
+    match = _TIME_PATTERN.fullmatch(typed_time)
     if not match:
-        raise ValueError(f"{text!r} is not a time; {TIME_EXAMPLES}")
+        raise ValueError(f"{typed_time!r} is not a time; {TIME_EXAMPLES}")
     year, _dash, month, day, hour, minute, second, fraction, zone = match.groups()
     try:
         local = datetime(int(year), int(month), int(day), int(hour or 0), int(minute or 0), int(second or 0))
         local = local.replace(microsecond=int((fraction or "")[:6].ljust(6, "0")))
         return _add_time_zone(local, zone or "UTC").astimezone(timezone.utc)
     except (ValueError, OverflowError) as error:
-        raise ValueError(f"{text!r} is not a time ({error}); {TIME_EXAMPLES}") from None
+        raise ValueError(f"{typed_time!r} is not a time ({error}); {TIME_EXAMPLES}") from None
 
 
 @lru_cache(4096)

@@ -97,26 +97,26 @@ def parse_text_list(option: str, value: t.Any) -> tuple[str, ...]:
 
 def parse_list_or_dict(option: str, value: t.Any, expected_type: type) -> t.Any:
     """Return the value as the expected list or dict. Text, which AWX surveys give, is parsed as JSON or YAML."""
+    type_name = expected_type.__name__
     if isinstance(value, str):
         try:
             value = json.loads(value)
         except (ValueError, RecursionError):
-            value = _parse_yaml(option, value, expected_type)
+            value = _parse_yaml_or_none(value)
+            if not isinstance(value, expected_type):
+                raise InputError(option, f"is neither a {type_name} nor JSON or YAML for one") from None
     if not isinstance(value, expected_type):
-        raise InputError(option, f"must be a {expected_type.__name__}")
+        raise InputError(option, f"must be a {type_name}")
     return value
 
 
-def _parse_yaml(option: str, text: str, expected_type: type) -> t.Any:
+def _parse_yaml_or_none(text: str) -> t.Any:
     import yaml  # slow to import, and most runs do not need it
 
     try:
-        value = yaml.safe_load(text)
+        return yaml.safe_load(text)
     except (yaml.YAMLError, ValueError, RecursionError):
-        value = None
-    if not isinstance(value, expected_type):
-        raise InputError(option, f"is neither a {expected_type.__name__} nor JSON or YAML for one")
-    return value
+        return None
 
 
 def is_ip_address(text: str) -> bool:

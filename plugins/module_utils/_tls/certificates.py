@@ -112,7 +112,8 @@ def require_cryptography() -> None:
         import_error = str(_IMPORT_ERROR).strip().partition("\n")[0]
         problem = f"cannot import it ({import_error})"
     elif not hasattr(x509.Certificate, "verify_directly_issued_by"):
-        problem = f"has only the old version {cryptography.__version__}"
+        installed_version = cryptography.__version__
+        problem = f"has only the old version {installed_version}"
     else:
         return
     cause = f"A secure cluster needs the library cryptography, but {sys.executable} {problem}"

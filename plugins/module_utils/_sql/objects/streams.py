@@ -25,8 +25,8 @@ _HISTORY = "process_history"
 _DEFAULTS = {_HISTORY: "on", "ignore_expired": "off"}
 # Of KWDB/KWDB sql/sqlutil/stream_utils.go.
 STREAM_OPTIONS = (
-    "enable", "max_delay", "sync_time", _HISTORY, "ignore_expired", "ignore_update", "max_retries", "checkpoint_interval", "heartbeat_interval",
-    "recalculate_delay_rounds", "buffer_size",
+    "enable", "max_delay", "sync_time", _HISTORY, "ignore_expired", "ignore_update", "max_retries",
+    "checkpoint_interval", "heartbeat_interval", "recalculate_delay_rounds", "buffer_size",
 )  # fmt: skip
 _STREAMS_QUERY = "SELECT name, target_table_name, options, query, status FROM kwdb_internal.kwdb_streams"
 _TABLES_QUERY = "SELECT database_name, schema_name, name FROM kwdb_internal.tables WHERE state = 'PUBLIC' LIMIT ALL"

@@ -106,7 +106,7 @@ def test_no_statement_runs_if_the_result_file_cannot_be_written(commands: list[A
     ("CANCEL JOB 1", {"_ansible_check_mode": True}, {"msg": "kw-0: would change something", "unjudged": [1]}),
     ("SELECT", {}, {"reason": "syntax", "sqlstate": "42601", "statement": 1, "pod": "kw-0"}),
     ("INSERT", {"pod": "7"}, {"reason": "no_pod"}),
-    ("INSERT", {"transport": "wire"}, {"reason": "library_missing"}),
+    ("INSERT", {"transport": "wire", "pod": "7"}, {"reason": "library_missing"}),
 ])  # fmt: skip
 @pytest.mark.usefixtures("commands")
 def test_result_says_what_ran_or_why_not(query: str, options: dict[str, Any], expected: dict[str, Any]) -> None:

@@ -112,11 +112,6 @@ def test_error_names_the_sql_change_that_failed(world: SqlObjectsWorld, monkeypa
         go(world, asked=ASKED)
 
 
-def test_sql_change_is_reported_as_remaining_if_the_run_may_only_scale_out(world: SqlObjectsWorld) -> None:
-    result = go(world, asked={**ASKED, "operations": ("scale_out",)})
-    assert (result["steps"], result["remaining"]) == ([], ["sql/setting/audit.enabled", "sql/database/shop"])
-
-
 SHORTER = {
     **ASKED,
     "databases": [{"name": "plant", "engine": "time_series", "retentions": "12m"}],
@@ -135,10 +130,15 @@ def test_shorter_retention_is_refused_without_confirmation(world: SqlObjectsWorl
     assert not go(world, asked=SHORTER)["changed"]
 
 
-def test_shorter_retention_needs_no_confirmation_if_the_run_may_only_scale_out(world: SqlObjectsWorld) -> None:
+def test_run_that_may_only_scale_out_leaves_sql_changes_undone_and_needs_no_confirmation(
+    world: SqlObjectsWorld,
+) -> None:
     world.retentions = {"plant": 31536000}
     result = go(world, asked={**SHORTER, "operations": ("scale_out",)})
-    assert "sql/database/plant/retentions" in result["remaining"]
+    assert (result["steps"], result["remaining"]) == (
+        [],
+        ["sql/setting/audit.enabled", "sql/database/plant/retentions"],
+    )
 
 
 def test_insecure_cluster_refuses_a_user_with_a_password(world: SqlObjectsWorld) -> None:

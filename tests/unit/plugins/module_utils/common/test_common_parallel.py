@@ -44,7 +44,7 @@ def test_run_parallel_starts_all_calls_together_and_keeps_their_order() -> None:
 
 
 def test_task_queue_reports_progress_while_tasks_run_in_daemon_threads() -> None:
-    reported, daemons = threading.Event(), []
+    reported, daemons = threading.Event(), list[bool]()
 
     def repeat_until_reported(attempts_left: int) -> None:
         daemons.append(threading.current_thread().daemon)
@@ -57,7 +57,7 @@ def test_task_queue_reports_progress_while_tasks_run_in_daemon_threads() -> None
 
 
 def test_failure_of_a_task_tells_running_tasks_to_end() -> None:
-    were_told = []
+    were_told: list[bool] = []
 
     def wait_or_fail(must_fail: bool) -> None:
         if must_fail:
@@ -68,3 +68,16 @@ def test_failure_of_a_task_tells_running_tasks_to_end() -> None:
     with pytest.raises(ValueError):
         queue.run(2, lambda _number: nullcontext(wait_or_fail), lambda: None)
     assert were_told == [True]
+
+
+def test_added_task_starts_in_an_idle_thread_while_its_parent_runs() -> None:
+    both = threading.Barrier(2, timeout=2)
+
+    def meet_added_task(is_parent: bool) -> None:
+        if is_parent:
+            threading.Event().wait(0.01)  # lets the other thread become idle
+            queue.add_first(False)
+        both.wait()
+
+    queue = TaskQueue([True])
+    queue.run(2, lambda _number: nullcontext(meet_added_task), lambda: None)

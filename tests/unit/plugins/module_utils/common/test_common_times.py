@@ -28,6 +28,10 @@ def test_time_is_parsed_in_all_usual_forms(typed: object) -> None:
     assert parse_time(typed).isoformat() == MEANT
 
 
+def test_fraction_of_a_second_is_parsed() -> None:
+    assert parse_time("2026-12-21 06:30:00.5").microsecond == 500_000
+
+
 def test_date_without_a_time_means_midnight_utc() -> None:
     assert parse_time("2026-12-21") == parse_time(date(2026, 12, 21)) == datetime(2026, 12, 21, tzinfo=timezone.utc)
 

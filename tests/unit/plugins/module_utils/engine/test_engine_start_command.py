@@ -8,6 +8,7 @@ import os
 import signal
 import subprocess
 from pathlib import Path
+from typing import Any
 
 import pytest
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._engine.profiles import PROFILES
@@ -52,19 +53,12 @@ def test_start_command_of_a_single_node_has_no_join_and_no_brpc() -> None:
 
 
 def test_start_command_has_chosen_ports_certificates_and_extra_arguments() -> None:
-    words = build_start_command(
-        PROFILES["kwdb"],
-        advertise="kw-0.kw",
-        join=["kw-0.kw"],
-        certs_dir="/certs",
-        sql_port=1,
-        http_port=2,
-        brpc_port=3,
-        extra=["--x=y"],
-    )
-    assert "--certs-dir=/certs" in words and "--insecure" not in words
-    assert "--advertise-addr=kw-0.kw:1" in words and "--http-addr=0.0.0.0:2" in words
-    assert "--brpc-addr=0.0.0.0:3" in words and words[-1] == "--x=y"
+    ports: dict[str, Any] = {"sql_port": 1, "http_port": 2, "brpc_port": 3}
+    words = build_start_command(PROFILES["kwdb"], advertise="kw-0.kw", certs_dir="/certs", extra=["--x=y"], **ports)
+    assert {"--certs-dir=/certs", "--advertise-addr=kw-0.kw:1", "--http-addr=0.0.0.0:2", "--brpc-addr=0.0.0.0:3"} < {
+        *words
+    }
+    assert "--insecure" not in words and words[-1] == "--x=y"
 
 
 # ---- read back

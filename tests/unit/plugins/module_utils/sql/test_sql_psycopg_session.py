@@ -285,3 +285,8 @@ def test_only_queries_of_the_collection_get_limit_all(server: Server) -> None:
         assert session.rows_as_text("SELECT a FROM own") == [{"a": "1"}]
         session.run(Statement(1, "SELECT a FROM users"), None)
     assert b"FROM own LIMIT ALL\0" in server.received and b"FROM users\0" in server.received
+
+
+def test_missing_argument_is_not_mistaken_for_a_lost_connection(server: Server) -> None:
+    with build_session(server) as session, fails_with("sql", "placeholders", may_have_run=False):
+        session.run(Statement(1, "INSERT INTO t VALUES (%s, %s)"), [1])

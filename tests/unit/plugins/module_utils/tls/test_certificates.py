@@ -6,7 +6,7 @@ from __future__ import annotations
 
 import importlib.util
 import sys
-from datetime import datetime, timedelta, timezone
+from datetime import datetime
 from functools import partial
 from itertools import product
 from types import ModuleType
@@ -22,9 +22,13 @@ from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._tls.certificat
 )
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._tls.checks import find_certificate_faults
 from ansible_collections.kaiwudb.kubernetes.tests.unit.failures import fails_with
+from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.tls.certificate_files import (
+    DAY,
+    NOW,
+    create_ca_with,
+    pair_to_files,
+)
 
-NOW = datetime(2026, 12, 17, 12, tzinfo=timezone.utc)
-DAY = timedelta(days=1)
 CA = create_ca("kw", days=100, now=NOW)
 
 
@@ -40,13 +44,7 @@ def test_issued_certificates_have_no_faults(dns: list[str], ips: list[str], days
     now = NOW + later * DAY
     node = issue_certificate(CA, "node", dns=dns, ips=ips, server=True, client=True, days=days, now=now)
     client = issue_certificate(CA, "root", server=False, client=True, days=days, now=now)
-    files = {
-        "ca.crt": CA.certificate,
-        "node.crt": node.certificate,
-        "node.key": node.key,
-        "client.root.crt": client.certificate,
-        "client.root.key": client.key,
-    }
+    files = {"ca.crt": CA.certificate, **pair_to_files("node", node), **pair_to_files("client.root", client)}
     for moment in (now - DAY, now, min(now + days * DAY, NOW + 100 * DAY)):
         assert find_certificate_faults(files, [*dns, *ips], moment) == []
     [facts] = parse_certificates(node.certificate)
@@ -55,7 +53,7 @@ def test_issued_certificates_have_no_faults(dns: list[str], ips: list[str], days
 
 
 def test_ca_may_only_sign_leaves_and_constraints_are_critical() -> None:
-    [ca], [node] = parse_certificates(CA.certificate), parse_certificates(issue_node().certificate)
+    ca, node = parse_certificates(create_ca("kw", days=1, now=NOW).certificate + issue_node().certificate)
     assert (ca.is_ca, ca.path_length, node.is_ca) == (True, 0, False)
     for facts in (ca, node):
         critical = [type(extension.value).__name__ for extension in facts.x509.extensions if extension.critical]
@@ -76,6 +74,8 @@ def test_ca_with_a_foreign_key_or_without_the_right_to_sign_is_refused() -> None
         issue_node(CertificateAndKey(CA.certificate, other.key))
     with fails_with("certificates_invalid", "CN=node", fault="not_a_ca"):
         issue_node(other)
+    with fails_with("certificates_invalid", fault="not_a_ca"):
+        issue_node(create_ca_with(None, "ca", certificates._build_key_usage("digital_signature")))
 
 
 def test_joined_certificates_have_no_duplicates() -> None:

@@ -4,44 +4,45 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable, Sequence
-from datetime import datetime, timedelta, timezone
-from ipaddress import ip_address, ip_network
-from typing import Any
+from collections.abc import Callable
+from datetime import timedelta
+from ipaddress import ip_network
 
 import pytest
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._tls import expiry
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._tls.certificates import (
     CertificateAndKey,
     _build_key_usage,
-    create_ca,
-    issue_certificate,
     join_certificates,
 )
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._tls.checks import find_certificate_faults
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._tls.expiry import days_until_expiry, expiry_times
-from ansible_collections.kaiwudb.kubernetes.tests.unit.failures import fails_with
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._tls.expiry import expiry_times
+from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.tls.certificate_files import (
+    BOTH,
+    CA,
+    DAY,
+    DNS,
+    IPS,
+    NAMES,
+    NOW,
+    OTHER_CA,
+    SANS,
+    VALID,
+    Files,
+    create_ca_with,
+    encode_key,
+    issue_files,
+    issue_node,
+    issue_root,
+    pair_to_files,
+    sign_unchecked,
+)
 from cryptography import x509
-from cryptography.hazmat.primitives import hashes
 from cryptography.hazmat.primitives.asymmetric import ec, ed25519, rsa
 from cryptography.hazmat.primitives.serialization import (
-    BestAvailableEncryption,
-    Encoding,
-    NoEncryption,
     PrivateFormat,
     load_pem_private_key,
 )
-from cryptography.x509.oid import ExtendedKeyUsageOID, NameOID
 
-NOW = datetime(2026, 12, 17, 12, tzinfo=timezone.utc)
-DAY = timedelta(days=1)
-DNS = ("localhost", "*.kw.db.svc.cluster.local", "kw-public.db.svc")
-IPS = ("127.0.0.1", "::1")
-ADVERTISED = "kw-0.kw.db.svc.cluster.local"
-NAMES = (*DNS, *IPS, ADVERTISED)
-BOTH = (ExtendedKeyUsageOID.SERVER_AUTH, ExtendedKeyUsageOID.CLIENT_AUTH)
-SANS = x509.SubjectAlternativeName([*map(x509.DNSName, DNS), *(x509.IPAddress(ip_address(ip)) for ip in IPS)])
-Files = dict[str, str]
 OPENSSL_ROOT = """\
 -----BEGIN CERTIFICATE-----
 MIIBFTCBvAIUVDxEu/26BiTZh8joMZpOcLkcY8wwCQYHKoZIzj0EATANMQswCQYD
@@ -62,70 +63,6 @@ MEQCIAYI3JHTlsSndcfGxbw/iD5JAjun5Cc/RUtN9B9IJFbnAiA4a2IK1WbsUi7K
 tR5DnkELMHxMDvd++wsbH4/TsVhCcA==
 -----END CERTIFICATE-----
 """
-
-
-def issue_node(ca: CertificateAndKey, common_name: str = "node", **changes: Any) -> CertificateAndKey:
-    how = {"dns": DNS, "ips": IPS, "server": True, "client": True, "days": 365, "now": NOW, **changes}
-    return issue_certificate(ca, common_name, **how)
-
-
-def issue_root(ca: CertificateAndKey, common_name: str = "root", **changes: Any) -> CertificateAndKey:
-    return issue_certificate(ca, common_name, **{"server": False, "client": True, "days": 365, "now": NOW, **changes})
-
-
-def pair_to_files(name: str, pair: CertificateAndKey) -> Files:
-    return {f"{name}.crt": pair.certificate, f"{name}.key": pair.key}
-
-
-CA = create_ca("kw", days=3650, now=NOW)
-OTHER_CA = create_ca("kw", days=3650, now=NOW)  # of the same name, as after its replacement
-VALID = {
-    "ca.crt": CA.certificate,
-    **pair_to_files("node", issue_node(CA)),
-    **pair_to_files("client.root", issue_root(CA)),
-}
-
-
-def sign_unchecked(
-    by: CertificateAndKey | None = None,
-    common_name: str = "node",
-    *,
-    key: Any = None,
-    end: datetime = NOW + 365 * DAY,
-    extensions: Sequence[x509.ExtensionType] = (SANS,),
-) -> CertificateAndKey:
-    """Sign a certificate that `issue_certificate` would not create. Without `by` it signs itself."""
-    key = key or ec.generate_private_key(ec.SECP256R1())
-    name = x509.Name([x509.NameAttribute(NameOID.COMMON_NAME, common_name)])
-    issuer = x509.load_pem_x509_certificate(by.certificate.encode()).subject if by else name
-    builder = x509.CertificateBuilder(issuer, name, key.public_key(), x509.random_serial_number(), NOW - DAY, end)
-    for extension in extensions:
-        builder = builder.add_extension(extension, critical=False)
-    signer = load_pem_private_key(by.key.encode(), None) if by else key
-    certificate = builder.sign(signer, None if isinstance(signer, ed25519.Ed25519PrivateKey) else hashes.SHA256())
-    return CertificateAndKey(certificate.public_bytes(Encoding.PEM).decode(), encode_key(key))
-
-
-def encode_key(key: Any, form: PrivateFormat = PrivateFormat.PKCS8, password: bytes = b"") -> str:
-    how = BestAvailableEncryption(password) if password else NoEncryption()
-    return key.private_bytes(Encoding.PEM, form, how).decode()
-
-
-def create_ca_with(
-    by: CertificateAndKey | None, common_name: str, *more: x509.ExtensionType, length: int | None = None, **how: Any
-) -> CertificateAndKey:
-    return sign_unchecked(by, common_name, extensions=(x509.BasicConstraints(True, length), *more), **how)
-
-
-def issue_files(ca: CertificateAndKey, trusted: str) -> Files:
-    """Return files with certificates of any CA, even of one that `issue_certificate` refuses."""
-    intermediate = "" if ca.certificate in trusted else ca.certificate
-    leaves = {"node": sign_unchecked(ca), "client.root": sign_unchecked(ca, "root", extensions=())}
-    return {"ca.crt": trusted} | {
-        key: text + intermediate * key.endswith(".crt")
-        for name, pair in leaves.items()
-        for key, text in pair_to_files(name, pair).items()
-    }
 
 
 def list_faults(files: Files) -> list[tuple[str, str]]:
@@ -242,11 +179,6 @@ def test_search_for_a_chain_ends_at_a_root_that_is_not_trusted() -> None:
     assert list_faults(files) == [("node.crt", "unknown_ca")]
 
 
-def test_ca_without_the_key_usage_for_certificates_issues_none() -> None:
-    with fails_with("certificates_invalid", fault="not_a_ca"):
-        issue_node(create_ca_with(None, "ca", _build_key_usage("digital_signature")))
-
-
 @pytest.mark.parametrize(("files", "cause"), [
     ({"node.crt": "LS0tLS1CRUdJTiBD"}, "base64"),
     ({"node.crt": CA.certificate + VALID["node.crt"]}, "must come first"),
@@ -273,22 +205,6 @@ def test_certificates_of_old_and_new_ca_are_valid_during_a_rotation() -> None:
         "ca.crt": join_certificates(old.certificate, CA.certificate, OTHER_CA.certificate, VALID["node.crt"])
     }
     assert list_faults(files) == list_faults(files | pair_to_files("node", issue_node(OTHER_CA))) == []
-    assert expiry_times(files) == {"ca.crt": NOW - DAY, "node.crt": NOW + 365 * DAY, "client.root.crt": NOW + 365 * DAY}
-    assert (days_until_expiry(files, NOW), days_until_expiry(VALID, NOW), days_until_expiry({}, NOW)) == (-1, 365, None)
-
-
-def test_renewal_is_due_after_two_thirds_of_a_certificates_lifetime_and_four_fifths_of_a_cas() -> None:
-    """Both lifetimes include the day by which they are backdated."""
-    second, ca = timedelta(seconds=1), create_ca("kw", days=99, now=NOW).certificate
-    assert [bool(expiry.renewal_reason(VALID, NOW + 243 * DAY + late * second)) for late in (0, 1)] == [False, True]
-    assert [expiry.needs_new_ca(ca, NOW + 79 * DAY + late * second) for late in (0, 1)] == [False, True]
-
-
-def test_switch_to_a_new_ca_is_due_with_the_first_certificate_that_must_be_renewed() -> None:
-    """An earlier certificate of the same CA does not count."""
-    earlier_ca = create_ca_with(None, "kw", key=load_pem_private_key(CA.key.encode(), None), end=NOW + DAY)
-    files = VALID | pair_to_files("node", issue_node(CA, days=89)) | {"ca.crt": earlier_ca.certificate + CA.certificate}
-    assert expiry.ca_replacement_time(files, NOW, NOW) == NOW + 59 * DAY
 
 
 @pytest.mark.parametrize(

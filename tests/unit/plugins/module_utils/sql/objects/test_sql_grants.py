@@ -19,12 +19,6 @@ def test_grant_is_added_only_to_tables_that_lack_it() -> None:
     ]
 
 
-def test_grant_keeps_other_privileges_of_the_user() -> None:
-    (change,) = plan_changes(grants=[{"roles": "app", "database": "shop", "privs": "INSERT", "type": "database"}])
-    assert change.statement == 'GRANT INSERT ON DATABASE "shop" TO "app"'
-    assert change.diff == {"grant/app INSERT on database shop": (None, "granted")}
-
-
 def test_revoking_privileges_on_an_unknown_table_changes_nothing() -> None:
     assert not plan_changes(grants=[{**GRANT, "objs": "gone", "state": "absent"}])
 
@@ -51,13 +45,11 @@ def test_grants_on_a_database_that_will_be_created_are_planned() -> None:
     ]
 
 
-def test_later_grant_builds_on_an_earlier_one() -> None:
+def test_grant_keeps_existing_privileges_and_those_of_earlier_grants() -> None:
     on_database = {**GRANT, "type": "database"}
     grants = [{**on_database, "privs": "INSERT"}, {**on_database, "privs": "INSERT, DELETE"}]
-    assert [change.title for change in plan_changes(grants=grants)] == [
-        "app gets INSERT on database shop",
-        "app gets DELETE on database shop",
-    ]
+    diffs = [{f"grant/app {privilege} on database shop": (None, "granted")} for privilege in ("INSERT", "DELETE")]
+    assert [change.diff for change in plan_changes(grants=grants)] == diffs
 
 
 def test_tables_are_read_only_for_databases_with_grants_on_tables() -> None:

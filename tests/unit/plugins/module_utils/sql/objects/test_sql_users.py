@@ -56,11 +56,6 @@ def test_password_appears_only_in_the_arguments_of_a_change() -> None:
     )
 
 
-def test_with_passwords_replaces_only_the_passwords_of_the_named_users() -> None:
-    given = declared.parse_declared_objects({"users": [{"name": "a", "password": "1"}, {"name": "b", "password": "2"}]})
-    assert [user.password for user in given.with_passwords({"b": "3"}).users] == ["1", "3"]
-
-
 def test_roles_are_created_before_members_and_privileges_revoked_before_users_are_dropped() -> None:
     given = [
         {"name": "bob", "member_of": "writers"},

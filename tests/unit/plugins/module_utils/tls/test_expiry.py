@@ -1,0 +1,55 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+# Copyright (c) 2026, kaiwudb.kubernetes contributors
+"""When certificates expire, and when they and their CA are renewed."""
+
+from __future__ import annotations
+
+from datetime import timedelta
+
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._tls import expiry
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._tls.certificates import (
+    create_ca,
+)
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._tls.checks import find_certificate_faults
+from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.tls.certificate_files import (
+    CA,
+    DAY,
+    NAMES,
+    NOW,
+    VALID,
+    create_ca_with,
+    issue_node,
+    pair_to_files,
+)
+from cryptography.hazmat.primitives.serialization import (
+    load_pem_private_key,
+)
+
+
+def test_each_file_expires_with_its_earliest_certificate() -> None:
+    files = VALID | {"ca.crt": CA.certificate + create_ca_with(None, "kw", end=NOW - DAY).certificate}
+    assert expiry.expiry_times(files) == {
+        "ca.crt": NOW - DAY,
+        "node.crt": NOW + 365 * DAY,
+        "client.root.crt": NOW + 365 * DAY,
+    }
+    assert (
+        expiry.days_until_expiry(files, NOW),
+        expiry.days_until_expiry(VALID, NOW),
+        expiry.days_until_expiry({}, NOW),
+    ) == (-1, 365, None)
+
+
+def test_renewal_is_due_after_two_thirds_of_a_certificates_lifetime_and_four_fifths_of_a_cas() -> None:
+    """Both lifetimes include the day by which they are backdated."""
+    second, ca = timedelta(seconds=1), create_ca("kw", days=99, now=NOW).certificate
+    assert [bool(expiry.renewal_reason(VALID, NOW + 243 * DAY + late * second)) for late in (0, 1)] == [False, True]
+    assert [expiry.needs_new_ca(ca, NOW + 79 * DAY + late * second) for late in (0, 1)] == [False, True]
+
+
+def test_switch_to_a_new_ca_is_due_with_the_first_certificate_that_must_be_renewed() -> None:
+    """An earlier certificate of the same CA does not count."""
+    earlier_ca = create_ca_with(None, "kw", key=load_pem_private_key(CA.key.encode(), None), end=NOW - DAY / 2)
+    files = VALID | pair_to_files("node", issue_node(CA, days=89)) | {"ca.crt": earlier_ca.certificate + CA.certificate}
+    assert find_certificate_faults(files, NAMES, NOW) == []
+    assert expiry.ca_replacement_time(files, NOW, NOW) == NOW + 59 * DAY
