@@ -8,7 +8,7 @@ from __future__ import annotations
 import typing as t
 from datetime import datetime
 
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup.items import format_first_few
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup.items import join_first_few
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._common.quantities import format_bytes
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._common.tables import format_table
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._common.times import (
@@ -61,7 +61,7 @@ def _format_restrictions(backup: BackupFacts) -> str:
     """Return a note that the backup is incomplete or has only some databases or tables; else an empty text."""
     if not backup["finished"]:
         return "incomplete: cannot be restored"
-    return f"only {format_first_few(backup['only'], 3)}" if backup["only"] else ""
+    return f"only {join_first_few(backup['only'], 3)}" if backup["only"] else ""
 
 
 def _format_verification(verification: BackupFacts | None) -> str:

@@ -118,12 +118,12 @@ class Backup(AnyBackup):
 
     def as_dict(self) -> dict[str, t.Any]:
         """Return the content of C(begun.json) or C(manifest.json)."""
-        return _build_json_content(
+        return _convert_to_json_dict(
             self, at=self.formatted_time, rows=self.row_count, size=self.size, added=self.size_of_new_files
         )
 
 
-def _build_json_content(backup: Backup | Summary, **more_fields: t.Any) -> dict[str, t.Any]:
+def _convert_to_json_dict(backup: Backup | Summary, **more_fields: t.Any) -> dict[str, t.Any]:
     fields = asdict(backup)
     del fields["folder"]
     return {"format": older_formats.FORMAT, **more_fields, **fields}
@@ -188,7 +188,7 @@ def _write_summary_and_manifest(destination: Destination, backup: Backup, data: 
     summary is ignored.
     """
     manifest = _encode_json(data)
-    summary = _build_json_content(backup.summary, manifest=len(manifest))
+    summary = _convert_to_json_dict(backup.summary, manifest=len(manifest))
     _write_json(destination, f"{backup.folder}/summary.json", summary)
     destination.write_file(f"{backup.folder}/manifest.json", io.BytesIO(manifest))
 
@@ -211,7 +211,7 @@ def read_backup(destination: Destination, folder: str) -> Backup | None:
     for file_name in ("manifest.json", "begun.json"):
         try:
             if data := _read_json(destination, f"{folder}/{file_name}"):
-                return _parse_backup(folder, data) if "format" in data else None
+                return _build_backup_from_json(folder, data) if "format" in data else None
         except TaskError as error:
             raise TaskError(f"backup {folder} cannot be read: {error.msg}", error.reason, resumable=False) from error
         except (ValueError, KeyError, TypeError, AttributeError) as error:
@@ -224,14 +224,14 @@ def read_backup(destination: Destination, folder: str) -> Backup | None:
     return None
 
 
-def _parse_backup(folder: str, data: dict[str, t.Any]) -> Backup:
+def _build_backup_from_json(folder: str, data: dict[str, t.Any]) -> Backup:
     """Create a backup from the content of its manifest. Damaged data causes a KeyError, TypeError or similar."""
     data = older_formats.convert_to_current_format(data)
     if not {"name", "id"} <= data["cluster"].keys():
         raise KeyError("cluster")
     names = ("cluster", "moment", "seconds", "window", "asked", "finished", "follows", "verified")
     parts, before = (
-        {int(table_id): tuple(map(_parse_part, table_parts)) for table_id, table_parts in data[name].items()}
+        {int(table_id): tuple(map(_build_part_from_json, table_parts)) for table_id, table_parts in data[name].items()}
         for name in ("parts", "before")
     )
     return Backup(
@@ -294,7 +294,7 @@ def _read_valid_summary(destination: Destination, folder: str, file_sizes: t.Map
 
     C(file_sizes) has the sizes of the files in the folder, by name.
     """
-    if not file_sizes.keys() >= {"summary.json", "manifest.json"}:
+    if "summary.json" not in file_sizes:
         return None
     try:
         data = _read_json(destination, f"{folder}/summary.json") or {}
@@ -321,7 +321,7 @@ def read_part_of_interrupted_run(destination: Destination, backup: Backup, slice
         if not data:
             return None
         after = data.pop("after", None if slice.table.series else slice.after)  # release 1.0 did not save it
-        part = _parse_part(data)
+        part = _build_part_from_json(data)
         if slice.table.series and not part.mark:
             return None  # an earlier release saved all tags with each row
         needs_older = any(file.backup for file in part.files)
@@ -427,7 +427,7 @@ def _compute_sha256_and_size(content: t.BinaryIO) -> tuple[str, int]:
     return digest.hexdigest(), size
 
 
-def _parse_part(data: t.Mapping[str, t.Any]) -> Part:
+def _build_part_from_json(data: t.Mapping[str, t.Any]) -> Part:
     last = None if data["last"] is None else tuple(data["last"])
     changes = tuple(ChangedRows(**change) for change in data.get("changes", ()))
     return Part(**{**data, "last": last, "changes": changes, "seen": tuple(data.get("seen", ()))})

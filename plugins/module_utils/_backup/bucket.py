@@ -205,24 +205,26 @@ class Bucket:
         try:
             yield
         except self._errors as error:
-            from botocore.exceptions import NoCredentialsError
-
-            cause = str(error) or type(error).__name__
-            if isinstance(error, self._interruptions):
-                cause = f"the download was interrupted several times ({cause})"
-            elif isinstance(error, NoCredentialsError):
-                cause = (
-                    f"there are no access keys; give {user_option_name('s3_access_key')} and "
-                    f"{user_option_name('s3_secret_key')}, or set them up as for the AWS command line"
-                )
-            elif isinstance(error, OSError) and error.errno in (errno.ENOSPC, errno.EDQUOT):
-                cause = f"{tempfile.gettempdir()} on this machine does not have enough space"
-            for secret in self._secrets:
-                cause = cause.replace(secret, "…")
+            cause = self._describe_failure(error)
             advice = _suggest_remedy(_parse_status_and_error_code(error)[1], operation, self._lacks_token)
-            cause = cause.rstrip(".")
             # Omit the original error, because its message may contain the secret key.
             raise TaskError(f"{self.url} cannot be {operation}: {cause}.", "destination", advice) from None
+
+    def _describe_failure(self, error: BaseException) -> str:
+        """Return the cause of a failure for a message, without the secret key and the session token."""
+        from botocore.exceptions import NoCredentialsError
+
+        cause = str(error) or type(error).__name__
+        if isinstance(error, self._interruptions):
+            cause = f"the download was interrupted several times ({cause})"
+        elif isinstance(error, NoCredentialsError):
+            options = f"{user_option_name('s3_access_key')} and {user_option_name('s3_secret_key')}"
+            cause = f"there are no access keys. Set {options}, or configure them as for the AWS command line"
+        elif isinstance(error, OSError) and error.errno in (errno.ENOSPC, errno.EDQUOT):
+            cause = f"{tempfile.gettempdir()} on this machine does not have enough space"
+        for secret in self._secrets:
+            cause = cause.replace(secret, "…")
+        return cause.rstrip(".")
 
 
 def _parse_upload_options(options: t.Mapping[str, t.Any]) -> dict[str, str]:

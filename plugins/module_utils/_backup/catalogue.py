@@ -15,7 +15,7 @@ from .._sql.objects import settings
 from .._sql.objects.change import quote_identifier, quote_identifiers, quote_literal
 from . import functions_and_triggers
 from .functions_and_triggers import StoredProgram
-from .items import Column, Item, Rows, RunQuery, format_first_few, group_rows_by_columns
+from .items import Column, Item, Rows, RunQuery, group_rows_by_columns, join_first_few
 from .table_statements import add_missing_quotes, complete_series_create_statement, has_all_series_clauses
 
 T = TypeVar("T")
@@ -164,10 +164,8 @@ def read_catalogue(
             SavedDatabase(name, row["comment"] or "", _read_time_series_options(run_query, name) if is_series else "")
         )
         items += database_items
-    saved_names = {database.name for database in databases}
-    programs = (
-        () if tables else functions_and_triggers.read_stored_programs(run_query, sorted(saved_names), items, left_out)
-    )
+    saved_names = sorted(database.name for database in databases)
+    programs = () if tables else functions_and_triggers.read_stored_programs(run_query, saved_names, items, left_out)
     return Catalogue(
         tuple(databases),
         tuple(items),
@@ -182,10 +180,8 @@ def read_catalogue(
 
 
 def _build_not_found_error(object_kind: str, name: str, existing: Iterable[str]) -> TaskError:
-    existing_names = format_first_few(sorted(existing), 10) or "none"
-    explanation = (
-        f"there is no {object_kind} {name}. Nothing was written. Check the name; these exist: {existing_names}."
-    )
+    existing_names = join_first_few(sorted(existing), 10) or "none"
+    explanation = f"there is no {object_kind} {name}. Nothing was written. These exist: {existing_names}."
     return TaskError(explanation, "not_found", resumable=False)
 
 
@@ -233,15 +229,7 @@ def _read_tables_views_and_sequences(run_query: RunQuery, database: str, is_seri
     descriptors = _read_table_descriptors(run_query, [row["descriptor_id"] for row in rows if is_series])
     for row in rows:
         item_columns = column_rows.get((row["schema_name"], row["descriptor_name"]), [])
-        columns = tuple(
-            Column(
-                column["column_name"],
-                column["kwdb_sql_type"],
-                column["is_hidden"] == "YES",
-                column["is_generated"] == "YES",
-            )
-            for column in item_columns
-        )
+        columns = tuple(map(_build_column, item_columns))
         defaults = {column["column_name"]: column["column_default"] or "" for column in item_columns}
         text_defaults = {name: default for name, default in defaults.items() if default.startswith("e'")}
         create = correct_create_statement(row, columns, text_defaults)
@@ -269,6 +257,10 @@ def _read_tables_views_and_sequences(run_query: RunQuery, database: str, is_seri
         items.append(_add_current_value_if_sequence(run_query, item))
     has_other_schemas = any(item.schema != "public" for item in items)
     return _add_schemas_to_foreign_keys(run_query, database, items) if has_other_schemas else items
+
+
+def _build_column(row: Mapping[str, Any]) -> Column:
+    return Column(row["column_name"], row["kwdb_sql_type"], row["is_hidden"] == "YES", row["is_generated"] == "YES")
 
 
 def _add_current_value_if_sequence(run_query: RunQuery, item: Item) -> Item:
@@ -302,9 +294,7 @@ def _add_schemas_to_foreign_keys(run_query: RunQuery, database: str, items: list
 
     def qualify_referenced_table(statement: str, item: Item) -> str:
         for name, referenced in foreign_keys.get(item.id, ()):
-            if any(
-                f" ADD CONSTRAINT {spelling} FOREIGN KEY " in statement for spelling in (name, quote_identifier(name))
-            ):
+            if any(f" ADD CONSTRAINT {text} FOREIGN KEY " in statement for text in (name, quote_identifier(name))):
                 schema = quote_identifier(database, referenced.schema)
                 return statement.replace(") REFERENCES ", f") REFERENCES {schema}.", 1)
         return statement
@@ -402,10 +392,10 @@ def _read_users(run_query: RunQuery, include_passwords: bool) -> Rows:
     ]
 
 
-def _read_grants(run_query: RunQuery, databases: set[str]) -> Rows:
+def _read_grants(run_query: RunQuery, databases: Sequence[str]) -> Rows:
     """Read all privileges on these databases, their schemas and tables, except those of root and admin."""
     grants: dict[tuple[str, str, str, str], list[str]] = {}
-    for database in sorted(databases):
+    for database in databases:
         for kind, target in (("DATABASE", quote_identifier(database)), ("TABLE", f"{quote_identifier(database)}.*")):
             for row in run_query(f"SHOW GRANTS ON {kind} {target}"):
                 table = row.get("table_name") or ""
@@ -414,14 +404,8 @@ def _read_grants(run_query: RunQuery, databases: set[str]) -> Rows:
                     key = (row["grantee"], database, "" if is_on_database else row["schema_name"], table)
                     grants.setdefault(key, []).append(row["privilege_type"])
     return [
-        {
-            "grantee": grantee,
-            "database": database,
-            "schema": schema,
-            "table": table,
-            "privileges": sorted(set(privileges)),
-        }
-        for (grantee, database, schema, table), privileges in grants.items()
+        {"grantee": user, "database": database, "schema": schema, "table": table, "privileges": sorted(set(privileges))}
+        for (user, database, schema, table), privileges in grants.items()
     ]
 
 

@@ -94,7 +94,7 @@ def read_stored_programs(
     return (*programs, *_read_audits(run_query, tables), *_read_schedules(run_query, databases, left_out))
 
 
-def list_pipes_and_publications(run_query: RunQuery) -> dict[str, str]:
+def read_unsaved_pipes_and_publications(run_query: RunQuery) -> dict[str, str]:
     """Return the names of the cluster's pipes and publications, each with a note that backups do not contain it.
 
     Only commercial releases have them (KWDB/docs, pipe-sql.md and pub-sql.md). Other releases answer with an error,

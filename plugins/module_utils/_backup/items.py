@@ -28,7 +28,7 @@ def format_object_name(database: str, schema: str, name: str) -> str:
     return ".".join(filter(None, (database, "" if schema == "public" else schema, name)))
 
 
-def format_first_few(texts: Sequence[str], count: int, separator: str = ", ") -> str:
+def join_first_few(texts: Sequence[str], count: int, separator: str = ", ") -> str:
     """Join the first C(count) texts, and say how many were omitted: C(a, b and 3 more)."""
     return separator.join(texts[:count]) + (f" and {len(texts) - count} more" if texts[count:] else "")
 

@@ -7,6 +7,7 @@ from __future__ import annotations
 import itertools
 import typing as t
 from dataclasses import dataclass, field, replace
+from functools import partial
 
 from .._common.errors import TaskError
 from .._common.parallel import TaskQueue
@@ -46,8 +47,8 @@ class TablePart(t.NamedTuple):
     after: tuple[str, ...] | None  # the last key before its first row
 
     @property
-    def saved_definition(self) -> Item:
-        """The table with only the columns that are saved for each row: without the secondary tags of a time series."""
+    def without_secondary_tags(self) -> Item:
+        """The table with only the columns that the backup saves for each row."""
         return tags.remove_secondary_tags(self.table.item)
 
 
@@ -71,7 +72,7 @@ def has_same_rows_as_backup(session: RetryingSession, table_part: TablePart) -> 
     table, part, after = table_part
     name = table.temporary_sql_name
     if part.mark and table.item.series:
-        rows = series.read_rows_of_time_window(session, table_part.saved_definition, name, after, part.last)
+        rows = series.read_rows_of_time_window(session, table_part.without_secondary_tags, name, after, part.last)
         return rows.checksum == part.mark
     if part.mark:
         query = table_csv.build_group_checksums_query(table.item, name, after, part.last)
@@ -145,7 +146,7 @@ class TableLoader:
 
     def _read_rows_with_required_tags(self, table_part: TablePart) -> tuple[Item, t.Iterator[Row]]:
         """Return the columns and the rows of a part, with the NOT NULL tags of its device added to each row."""
-        item, rows = table_part.saved_definition, self._read_saved_rows(table_part)
+        item, rows = table_part.without_secondary_tags, self._read_saved_rows(table_part)
         devices = self.required_tags.get(item.id)
         if devices is None:
             return item, rows
@@ -167,10 +168,8 @@ class TableLoader:
             reasons.append(error_message)
             return
         for half in (rows[: len(rows) // 2], rows[len(rows) // 2 :]):
-            for half_statement, half_rows in table_csv.build_insert_statements(
-                table.item, table.temporary_sql_name, half
-            ):
-                self._insert_rows_skipping_refused(session, table, half_statement, half_rows)
+            for insert, batch in table_csv.build_insert_statements(table.item, table.temporary_sql_name, half):
+                self._insert_rows_skipping_refused(session, table, insert, batch)
 
     def compare_tables(self) -> dict[int, TableComparison]:
         """Compare the rows of the backup with those in the cluster. Return the result for each table, by table id."""
@@ -183,14 +182,8 @@ class TableLoader:
             # Equal rows may have different checksums, because these depend on the text format of values, which differs
             # between releases. So compare the rows before reporting a difference.
             if not has_same_rows_as_backup(session, table_part):
-                part_differences = self._compare_rows_in_key_range(
-                    session,
-                    table,
-                    table_part.saved_definition,
-                    after,
-                    part.last,
-                    lambda: self._read_saved_rows(table_part),
-                )
+                item, read_rows = table_part.without_secondary_tags, partial(self._read_saved_rows, table_part)
+                part_differences = self._compare_rows_in_key_range(session, table, item, after, part.last, read_rows)
             differences.setdefault(table.item.id, []).append(part_differences)
             progress.add_to_done_count()
 
@@ -237,7 +230,9 @@ class TableLoader:
         )
 
     def _read_saved_rows(self, table_part: TablePart) -> t.Iterator[Row]:
-        return saved_rows.read_rows_of_part(self.destination, self.backup, table_part.saved_definition, table_part.part)
+        return saved_rows.read_rows_of_part(
+            self.destination, self.backup, table_part.without_secondary_tags, table_part.part
+        )
 
     def _read_device_tags(self, table: RestoredItem) -> t.Iterator[Row]:
         return saved_rows.read_device_tags(self.destination, self.backup, table.item)

@@ -12,9 +12,9 @@ FORMAT = 3
 SUMMARY_FORMATS = (2, 3)  # formats with the current form of C(summary.json)
 
 
-def convert_to_current_format(data: dict[str, t.Any]) -> dict[str, t.Any]:
+def convert_to_current_format(manifest: dict[str, t.Any]) -> dict[str, t.Any]:
     """Convert the content of a manifest to the current format. Raise TaskError (format) if a newer release wrote it."""
-    format_number = data["format"]
+    format_number = manifest["format"]
     if format_number not in range(1, FORMAT + 1):
         raise TaskError(
             f"a newer release of this collection made this backup (format {format_number}; this release reads up to "
@@ -23,11 +23,11 @@ def convert_to_current_format(data: dict[str, t.Any]) -> dict[str, t.Any]:
             resumable=False,
         )
     if format_number == 1:  # no backup reused parts of older ones
-        data = {**data, "follows": "", "before": {}}
+        manifest = {**manifest, "follows": "", "before": {}}
     if format_number < 3:  # rows of time series had all tags, and there were no aggregates to find changes
-        series_ids = {str(item["id"]) for item in data["catalogue"]["items"] if item.get("series")}
-        data = {
-            **data,
-            "before": {table_id: parts for table_id, parts in data["before"].items() if table_id not in series_ids},
+        series_ids = {str(item["id"]) for item in manifest["catalogue"]["items"] if item.get("series")}
+        manifest = {
+            **manifest,
+            "before": {table_id: parts for table_id, parts in manifest["before"].items() if table_id not in series_ids},
         }
-    return data
+    return manifest

@@ -147,17 +147,8 @@ class SliceReader:
                 return replace(older, busy=False)
             saved = backup_files.save_data_file(self.destination, self.backup, slice, lines.content)
         is_busy = older is not None and self._have_too_many_rows_changed(older, lines)
-        part = Part(
-            saved.file,
-            lines.rows,
-            lines.sum,
-            saved.size,
-            saved.sha256,
-            last,
-            mark=checksum,
-            bits=lines.bits,
-            busy=is_busy,
-        )
+        part = Part(saved.file, lines.rows, lines.sum, saved.size, saved.sha256, last)
+        part = replace(part, mark=checksum, bits=lines.bits, busy=is_busy)
         return backup_files.write_part_metadata(self.destination, self.backup, slice, part, lines.checksums.groups)
 
     def _save_all_series_rows(self, session: RetryingSession, slice: Slice) -> Part:

@@ -22,7 +22,7 @@ from .._sql.statements import split_statements
 from .._sql.table_names import TableName, list_table_names, rename_tables
 from . import backup_files, check_constraints, loading, restore_obstacles, users_and_settings
 from .destination import Destination
-from .items import format_first_few
+from .items import join_first_few
 from .loading import TableComparison, TableLoader
 from .pace import Progress
 from .parts import Part
@@ -53,15 +53,15 @@ def refuse_damaged_files(destination: Destination, plan: RestorePlan, thread_cou
     damaged: list[str] = []
     progress = Progress(say, len(parts), "part", "checked")
 
-    def check_part_files(part: Part) -> None:
+    def record_damage_of_part(part: Part) -> None:
         if damage := backup_files.describe_damaged_files(destination, plan.backup, part):
             damaged.append(damage)
         progress.add_to_done_count()
 
-    TaskQueue(parts).run(thread_count, lambda _number: nullcontext(check_part_files), progress.report_progress)
+    TaskQueue(parts).run(thread_count, lambda _number: nullcontext(record_damage_of_part), progress.report_progress)
     if damaged:
         damaged.sort()
-        damaged_files = format_first_few(damaged, 3, "; ")
+        damaged_files = join_first_few(damaged, 3, "; ")
         explanation = f"backup {plan.backup.folder} is damaged: {damaged_files}"
         raise Refusal(explanation, "damaged", "Restore another backup.", damaged=damaged, resumable=False)
 
@@ -104,7 +104,9 @@ def restore_backup(
             for table in plan.tables
             if not accept_differences and table.item.id in compared and not compared[table.item.id].whole
         ]
-        missing = {table.saved_name for table in plan.tables if table in differing_tables or table.item.id in refused}
+        missing = {
+            table.name_in_backup for table in plan.tables if table in differing_tables or table.item.id in refused
+        }
         left_out |= _finish_restore(session, created, leftovers, differing_tables, missing, say)
     if differing_tables:
         raise _build_tables_differ_error(differing_tables, compared, refused, left_out)
@@ -117,11 +119,11 @@ def _build_tables_differ_error(
     refused: t.Container[int],
     left_out: dict[str, str],
 ) -> TaskError:
-    differences = format_first_few([comparisons[table.item.id].differences for table in differing_tables], 3, "; ")
+    differences = join_first_few([comparisons[table.item.id].differences for table in differing_tables], 3, "; ")
     exceptions = f", except {', '.join(left_out)}" if left_out else ""
     remedy = f"If the differences are acceptable, run again with {user_option_name('accept_differences')}=true."
     if loaded := [table.temporary_sql_name for table in differing_tables if table.item.id not in refused]:
-        temporary_names = format_first_few(loaded, 3)
+        temporary_names = join_first_few(loaded, 3)
         remedy += f" Until then these tables keep their temporary names: {temporary_names}."
         remedy += " To restore them once more, drop them and run again."
     return TaskError(
@@ -260,7 +262,7 @@ def _create_view(
         with catch_and_record_refusal(left_out, title):
             _create_object_if_absent(session, view, replace_database_names(view.item.create, plan.databases))
     if left_out:
-        missing.add(view.saved_name)
+        missing.add(view.name_in_backup)
     return left_out
 
 
@@ -306,7 +308,7 @@ def _rename_tables_to_final_names(session: RetryingSession, loaded_tables: t.Seq
         with ignore_failures("exists", "not_found"):
             session.run_in_database(table.database, (table.item.schema,), statement)
     existing = {
-        database: restore_obstacles.list_tables(session, database)
+        database: restore_obstacles.read_table_names(session, database)
         for database in {table.database for table in loaded_tables}
     }
     for table in loaded_tables:

@@ -39,7 +39,9 @@ def check_target_and_find_leftovers(session: RetryingSession, plan: RestorePlan)
     """
     comments = {row["database_name"]: row["comment"] or "" for row in session.run_sql("SHOW DATABASES WITH COMMENT")}
     existing = {
-        name: list_tables(session, name) for name in {target.database for target in plan.targets} if name in comments
+        name: read_table_names(session, name)
+        for name in {target.database for target in plan.targets}
+        if name in comments
     }
     for saved_name, name in plan.databases.items():
         if existing.get(name) and comments[name] not in (plan.comment_while_loading, plan.comment_while_renaming):
@@ -82,7 +84,7 @@ def check_target_and_find_leftovers(session: RetryingSession, plan: RestorePlan)
     return Leftovers(frozenset(partly_loaded), frozenset(completed), tuple(of_others))
 
 
-def list_tables(session: RetryingSession, database: str) -> set[tuple[str, str]]:
+def read_table_names(session: RetryingSession, database: str) -> set[tuple[str, str]]:
     """Return the schema and name of each table and view in a database."""
     rows = session.run_sql(
         f"SELECT table_schema, table_name FROM {quote_identifier(database)}.information_schema.tables"

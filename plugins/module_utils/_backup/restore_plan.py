@@ -13,7 +13,7 @@ from .._common.errors import Refusal, TaskError
 from .._sql.objects.change import quote_identifier
 from .._sql.table_names import TableName, list_table_names, rename_tables
 from .backup_files import Backup
-from .items import Item, format_first_few, format_object_name, normalize_table_name
+from .items import Item, format_object_name, join_first_few, normalize_table_name
 
 _NAME = r'(?:"(?:[^"]|"")+"|[^\s.(]+)'  # an SQL identifier
 _MAX_TEMPORARY_NAME_LENGTH = 100  # names of time series can have 128 characters
@@ -48,8 +48,8 @@ class RestoredItem:
         return format_object_name(self.database, self.item.schema, self.name)
 
     @property
-    def saved_name(self) -> SavedName:
-        """The database, schema and name that the object has in the backup."""
+    def name_in_backup(self) -> SavedName:
+        """The object's database, schema and name in the backup."""
         return self.item.database, self.item.schema, self.item.name
 
     def resolve_table_name(self, name: TableName) -> tuple[SavedName, ...]:
@@ -84,8 +84,8 @@ class RestorePlan:
         return f"{RENAMING_COMMENT}{self.backup.folder}"
 
     @cached_property
-    def _tables_by_saved_name(self) -> dict[SavedName, RestoredItem]:
-        return {target.saved_name: target for target in self.tables}
+    def _tables_by_name_in_backup(self) -> dict[SavedName, RestoredItem]:
+        return {target.name_in_backup: target for target in self.tables}
 
     def replace_database_and_table_names(
         self, statement: str, target: RestoredItem, already_renamed: t.Container[int]
@@ -97,8 +97,10 @@ class RestorePlan:
 
         def convert_to_current_name(name: TableName) -> TableName:
             candidates = target.resolve_table_name(name)
-            table = next(filter(None, map(self._tables_by_saved_name.get, candidates)), None)
-            if target.saved_name in candidates:  # tables with the same name may be restored from two schemas into one
+            table = next(filter(None, map(self._tables_by_name_in_backup.get, candidates)), None)
+            if (
+                target.name_in_backup in candidates
+            ):  # tables with the same name may be restored from two schemas into one
                 table = target
             new_name = name[-1]
             if table:
@@ -169,7 +171,7 @@ def _choose_temporary_name(item: Item, name: str, backup: Backup) -> str:
 
 
 def _build_not_found_error(backup: Backup, object_kind: str, name: str, existing: t.Iterable[str]) -> TaskError:
-    existing_names = format_first_few(sorted(existing), 10) or "none"
+    existing_names = join_first_few(sorted(existing), 10) or "none"
     explanation = f"backup {backup.folder} has no {object_kind} {name}; it contains: {existing_names}"
     return Refusal(explanation, "not_found", resumable=False)
 
@@ -177,7 +179,7 @@ def _build_not_found_error(backup: Backup, object_kind: str, name: str, existing
 def _remove_dangling_foreign_keys(plan: RestorePlan) -> RestorePlan:
     """Remove foreign keys to tables that are not restored, and add them to C(left_out)."""
     left_out, targets = dict(plan.left_out), []
-    restored = {target.saved_name for target in plan.targets}
+    restored = {target.name_in_backup for target in plan.targets}
     for target in plan.targets:
         kept = []
         for statement in target.item.alter:

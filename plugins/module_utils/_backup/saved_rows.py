@@ -30,14 +30,12 @@ def read_rows_of_part(
     for position, file in enumerate(part.files):
         replaced = set[int]().union(*groups_of_changes[position:])
         file_rows = _read_rows_of_file(destination, backup, table, file)
-        if not replaced:
-            yield from file_rows  # faster, because it computes no group numbers
-            continue
-        while rows := list(islice(file_rows, _ROWS_AT_A_TIME)):
+        while replaced and (rows := list(islice(file_rows, _ROWS_AT_A_TIME))):
             numbers = changed_rows.convert_keys_to_numbers(table, list(zip(*rows, strict=True)))
             yield from (
                 row for row, number in zip(rows, numbers, strict=True) if number >> (part.bits or 0) not in replaced
             )
+        yield from file_rows  # all of them, if none was replaced
 
 
 def read_device_tags(destination: Destination, backup: Backup, table: Item) -> t.Iterator[list[str | None]]:

@@ -22,8 +22,8 @@ from . import backup_files, series, slices, tags, unchanged_slices
 from .backup_files import Backup
 from .catalogue import Catalogue, read_catalogue
 from .destination import Destination
-from .functions_and_triggers import list_pipes_and_publications
-from .items import format_first_few
+from .functions_and_triggers import read_unsaved_pipes_and_publications
+from .items import join_first_few
 from .nearest_node import read_node_addresses
 from .pace import ProgressReporter
 from .parts import UNKNOWN, Part
@@ -91,7 +91,7 @@ def _plan_new_backup(
             return str(run_query("SELECT cluster_logical_timestamp()::STRING AS moment")[0]["moment"])
 
         moment = request.as_of or query_current_timestamp()
-        unsaved = {} if request.tables else list_pipes_and_publications(run_query)
+        unsaved = {} if request.tables else read_unsaved_pipes_and_publications(run_query)
         run_query(f"BEGIN AS OF SYSTEM TIME {quote_literal(moment)}")
         try:
             # Use a fixed moment, because an interval such as C(-2h) means another moment in every statement.
@@ -185,7 +185,7 @@ def save_planned_backup(
         backup_files.mark_as_begun(destination, backup)
     older = _find_intact_reusable_parts(destination, backup, warn)
     tables = [tags.remove_secondary_tags(item) for item in backup.catalogue.tables]
-    written_ranges = unchanged_slices.find_written_key_ranges(
+    written_ranges = unchanged_slices.query_written_key_ranges(
         open_session, session_count, backup, [item for item in tables if item.id in older and not item.series]
     )
     parts: dict[int, dict[tuple[int, int], Part]] = {item.id: {} for item in tables}
@@ -267,7 +267,7 @@ def _raise_if_reused_files_are_missing(destination: Destination, backup: Backup)
     needed = {backup.path_of_data_file(file) for file in backup.data_files if file.backup}
     missing = sorted(needed.difference(destination.list_files(f"{backup.cluster_folder}/"))) if needed else []
     if missing:
-        missing_files = format_first_few(missing, 1)
+        missing_files = join_first_few(missing, 1)
         raise TaskError(
             f"{missing_files} of an older backup disappeared during this backup. Find out what deletes files in "
             f"{destination.url}. Then run again: the backup continues and reads these rows from the database.",
@@ -305,7 +305,7 @@ def _find_intact_reusable_parts(
     }
     for backup_name, files in sorted(damaged_by_backup.items()):
         warn(
-            f"backup {backup_name} has missing or incomplete files: {format_first_few(files, 1)}. This run reads their "
+            f"backup {backup_name} has missing or incomplete files: {join_first_few(files, 1)}. This run reads their "
             "rows again. That backup, and others that need these files, can no longer be restored completely."
         )
     return checked_parts

@@ -59,7 +59,7 @@ class WrittenKeyRanges:
         return not any(low <= last and first <= high for low, high in self.spans[table_id])
 
 
-def find_written_key_ranges(
+def query_written_key_ranges(
     open_session: OpenSession, session_count: int, backup: Backup, tables: t.Sequence[Item]
 ) -> WrittenKeyRanges:
     """Return the key ranges of these tables that were written to since the previous backup, and their row counts.
@@ -76,7 +76,7 @@ def find_written_key_ranges(
         tables = [item for item in tables if item.id in indexes]
 
         def query_written_key_spans(items: t.Sequence[Item]) -> None:
-            ranges = _list_written_ranges(session, since)
+            ranges = _query_recently_written_ranges(session, since)
             for item in items:
                 written.spans[item.id] = _clip_ranges_to_table(ranges, item.id, indexes[item.id][0])
 
@@ -113,7 +113,7 @@ def _read_primary_indexes(
     }
 
 
-def _list_written_ranges(session: RetryingSession, since: int) -> list[tuple[KeyPosition, KeyPosition]]:
+def _query_recently_written_ranges(session: RetryingSession, since: int) -> list[tuple[KeyPosition, KeyPosition]]:
     """Return the first and last key of each range that may have been written to after C(since) (Unix nanoseconds).
 
     This includes ranges with unfinished writes, and those without statistics.

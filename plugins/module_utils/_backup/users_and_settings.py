@@ -89,7 +89,7 @@ def _apply_cluster_settings(session: RetryingSession, desired: t.Sequence[Settin
     for change in settings.plan_setting_changes(desired, session.query_as_text):
         with catch_and_record_refusal(refused, change.id.removeprefix("setting/")):
             session.apply_change(change)
-    if 0 < len(refused) < len(desired):
+    if refused and len(refused) < len(desired):
         return _apply_cluster_settings(session, [setting for setting in desired if setting.name in refused])
     return {f"cluster setting {name}": error_message for name, error_message in refused.items()}
 
@@ -203,7 +203,7 @@ def create_stored_programs(session: RetryingSession, plan: RestorePlan, kinds: t
                 "procedure",
                 "trigger",
             )
-            existing = None if is_created or program.kind == "function" else _find_existing_program(session, renamed)
+            existing = None if is_created or program.kind == "function" else _read_existing_program(session, renamed)
             # An equal one in a restored database was created by an interrupted run, or its response was lost.
             if is_created or (
                 existing and databases and (existing.create, existing.rest) == (renamed.create, renamed.rest)
@@ -228,7 +228,7 @@ def _create_if_absent(session: RetryingSession, database: str, schema: str, crea
     return True
 
 
-def _find_existing_program(session: RetryingSession, wanted: StoredProgram) -> StoredProgram | None:
+def _read_existing_program(session: RetryingSession, wanted: StoredProgram) -> StoredProgram | None:
     """Return the cluster's function, trigger or other program of this kind and name; None if there is none."""
     rows = session.run_sql(
         "SELECT table_id, name, database_name, schema_name FROM kwdb_internal.tables WHERE database_name IS NOT NULL"

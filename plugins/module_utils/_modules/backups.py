@@ -15,7 +15,7 @@ from .._backup import backup_files
 from .._backup.backup_files import Backup
 from .._backup.bucket import S3_ARGS
 from .._backup.destination import Destination, open_destination
-from .._backup.items import format_first_few
+from .._backup.items import join_first_few
 from .._backup.reconnecting_session import OpenSession
 from .._backup.run import parse_duration_option
 from .._backup.summary import Summary
@@ -114,8 +114,8 @@ def find_backup_by_name_prefix(backups: t.Sequence[Summary], name: str) -> Summa
     matches = [backup for backup in backups if typed_name and backup.name.startswith(typed_name)]
     exact_matches = [backup for backup in matches if backup.name == typed_name]
     if len(matches) > 1 and not exact_matches:
-        examples = ", ".join(backup.name for backup in matches[:5])
-        raise InputError("backup", f"{name!r} matches {len(matches)} backups, such as {examples}. Give the full name.")
+        matching_names = join_first_few([backup.name for backup in matches], 5)
+        raise InputError("backup", f"{name!r} matches several backups: {matching_names}. Give the full name.")
     return next(iter(exact_matches or matches), None)
 
 
@@ -129,7 +129,7 @@ def explain_missing_backups(location: Destination, cluster: str) -> str:
         for backup in backup_files.list_backups(location).backups
     }
     explanation = f"{location.url} has no backups of {cluster}"
-    if other_clusters := format_first_few(sorted(names - {cluster}), 10):
+    if other_clusters := join_first_few(sorted(names - {cluster}), 10):
         return f"{explanation}, only of {other_clusters}. To use those, set {user_option_name('cluster')} to that name."
     return explanation
 

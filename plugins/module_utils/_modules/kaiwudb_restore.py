@@ -113,7 +113,7 @@ def select_backups_of_cluster(backups: t.Sequence[Summary], cluster: str, own_id
     return by_folder[others[0]]
 
 
-def load_chosen_backup(location: Destination, cluster: str, name: str, warn: Show, own_id: str) -> Backup:
+def read_chosen_backup(location: Destination, cluster: str, name: str, warn: Show, own_id: str) -> Backup:
     """Read a cluster's backup by its name or C(latest). Raise Refusal if it is missing, unfinished or damaged.
 
     C(own_id) is the id of the cluster to restore into.
@@ -181,7 +181,7 @@ def plan_restore(
         raise
 
 
-def add_lock_check_to_progress(lock: Lock, cluster_name: str, show: Show) -> Show:
+def wrap_show_with_lock_check(lock: Lock, cluster_name: str, show: Show) -> Show:
     """Return a function that shows a progress line, but raises TaskError if another run has taken the lock."""
 
     def show_or_raise_if_lock_is_lost(line: str) -> None:
@@ -199,7 +199,7 @@ def run_module(module: AnsibleModule, call: ModuleCall) -> Result:
     location = open_destination(params)
     client = Client(connection_options_of(module))
     own_id = read_cluster_id(client, Names(params["name"], params["namespace"]))
-    backup = load_chosen_backup(location, *choose_cluster_and_backup(params), module.warn, own_id)
+    backup = read_chosen_backup(location, *choose_cluster_and_backup(params), module.warn, own_id)
     plan = plan_restore(location, backup, databases, tables, params["include"])
     open_session = build_session_opener(client, params)
     with RetryingSession(open_session) as session:
@@ -243,7 +243,7 @@ def _check_files_and_restore(
     lock = Lock(client, Names(params["name"], params["namespace"]), call.lock_holder)
     lock.take(lambda: "", call.show)
     try:
-        show = add_lock_check_to_progress(lock, params["name"], call.show)
+        show = wrap_show_with_lock_check(lock, params["name"], call.show)
         restored = restore.restore_backup(
             open_session, location, plan, params["parallel"], show, params["accept_differences"]
         )

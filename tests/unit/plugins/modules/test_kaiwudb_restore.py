@@ -18,10 +18,10 @@ from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup.destina
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup.summary import Summary
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._modules import kaiwudb_restore
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._modules.kaiwudb_restore import (
-    add_lock_check_to_progress,
     choose_cluster_and_backup,
     parse_old_and_new_names,
     select_backups_of_cluster,
+    wrap_show_with_lock_check,
 )
 from ansible_collections.kaiwudb.kubernetes.tests.unit.failures import fails_with, refuses_option
 from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.backup.factories import (
@@ -42,7 +42,7 @@ def directory(tmp_path: Path) -> Directory:
 def load_backup(directory: Directory, name: str = "latest", cluster: str = "orders") -> tuple[Backup, list[str]]:
     """Return the backup that a restore chooses, and the warnings."""
     warnings = list[str]()
-    return kaiwudb_restore.load_chosen_backup(directory, cluster, name, warnings.append, ""), warnings
+    return kaiwudb_restore.read_chosen_backup(directory, cluster, name, warnings.append, ""), warnings
 
 
 def test_backup_of_single_tables_is_the_latest_only_if_there_is_no_other(directory: Directory) -> None:
@@ -166,7 +166,7 @@ def test_new_names_that_are_equal_or_that_yaml_has_converted_are_refused(typed: 
 def test_restore_stops_if_another_run_has_taken_the_lock() -> None:
     takers, reported = ["", "ben/2"], list[str]()
     lock: Any = SimpleNamespace(read_new_holder=lambda: takers.pop(0))
-    say = add_lock_check_to_progress(lock, "orders", reported.append)
+    say = wrap_show_with_lock_check(lock, "orders", reported.append)
     say("half loaded")
     with fails_with("lock_lost", "ben/2"):
         say("more")

@@ -286,6 +286,12 @@ def test_refused_request_is_reported_with_the_option_to_change(
         Bucket(bucket, "", oss | options).delete_files(["one"])
 
 
+def test_denied_read_is_not_blamed_on_encryption(oss: dict[str, str]) -> None:
+    with fails_with("destination", "AccessDenied") as error:
+        Bucket("denied", "", oss).open_file("one")
+    assert "s3_encryption" not in str(error.value)
+
+
 @pytest.mark.parametrize(("host", "attempts"), [(HOST, 0), ("s3.eu-central-1.amazonaws.com", 1)])
 def test_metadata_service_is_asked_for_keys_only_if_the_store_is_aws(
     monkeypatch: pytest.MonkeyPatch, host: str, attempts: int

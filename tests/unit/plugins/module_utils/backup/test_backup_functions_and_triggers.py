@@ -133,4 +133,4 @@ def test_pipes_are_listed_even_if_the_database_does_not_know_publications() -> N
             return [{"name": "ts_table_a_pipe_a"}]
         raise SqlError("syntax", 'at or near "publications": syntax error')
 
-    assert list(functions_and_triggers.list_pipes_and_publications(run_query)) == ["pipe ts_table_a_pipe_a"]
+    assert list(functions_and_triggers.read_unsaved_pipes_and_publications(run_query)) == ["pipe ts_table_a_pipe_a"]

@@ -54,9 +54,9 @@ def test_refused_rows_do_not_prevent_the_restore_of_other_rows() -> None:
 
 
 def test_rows_are_not_tried_one_by_one_after_many_were_refused(monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setattr(loading, "_MOST_REFUSED_ROWS", 4)
+    monkeypatch.setattr(loading, "_MOST_REFUSED_ROWS", 1)
     database = StrictDatabase(dict.fromkeys(range(500), "value"))
-    assert len(database.insert(510)) < 15
+    assert len(database.insert(510)) == 9, "the first row, and the other half of each of 8 divisions"
     assert sorted(database.keys) == list(range(500, 510)) and database.statement_count < 30
 
 

@@ -10,6 +10,7 @@ import random
 import re
 import zlib
 from collections import Counter
+from collections.abc import Iterator
 from dataclasses import replace
 from pathlib import Path
 from typing import Any
@@ -27,9 +28,11 @@ from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup.destina
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup.items import Column, Item
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup.parts import Part
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup.reconnecting_session import (
+    RetryingSession,
     run_in_parallel_sessions,
 )
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._common.parallel import TaskQueue
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._sql.errors import SqlError
 from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.backup.factories import (
     TABLE,
     FakeDatabase,
@@ -174,7 +177,9 @@ def test_slice_is_read_completely_after_too_many_files_with_changes(
 def test_slice_is_read_completely_if_its_checksum_file_is_unusable(shop: Shop, content: bytes | None) -> None:
     shop.back_up()
     [file] = Path(shop.directory.url).rglob("*.marks")
-    file.write_bytes(content) if content else file.unlink()
+    file.unlink()
+    if content:
+        file.write_bytes(content)
     shop.values[0] = "changed"
     assert shop.back_up().rows == 16
 
@@ -223,6 +228,26 @@ def test_rows_are_read_from_the_node_that_stores_them(shop: Shop, monkeypatch: p
     shop.back_up()
     first_words = [sql.split()[1] for sql in shop.statements if "application_name" in sql or '"value" FROM' in sql]
     assert shop.addresses == [None, "db-0"] and first_words == ["application_name"] * 2 + ['"id",'] * 2
+
+
+def test_rest_of_a_slice_is_read_from_the_same_node_by_another_session(shop: Shop) -> None:
+    reader = reading.SliceReader(shop.directory, build_unfinished_backup(shop.directory, 1, ORDERS), TaskQueue([]), {})
+    with RetryingSession(shop.open_session) as session:
+        reader.save_slice(session, slices.Slice(ORDERS).build_slice_after_key(("5",), "db-2"))
+    assert shop.addresses == ["db-2"]
+
+
+def test_rows_of_an_interrupted_query_do_not_count_as_progress(shop: Shop, monkeypatch: pytest.MonkeyPatch) -> None:
+    def return_one_row_and_fail() -> Iterator[tuple[str, str, str]]:
+        yield "1", "c1", "a"
+        raise SqlError("connection", "lost")
+
+    monkeypatch.setattr(reading, "_LINES_AT_A_TIME", 1)
+    reader = shop.back_up()
+    progress = reader.rows, reader.size
+    with pytest.raises(SqlError):
+        reader._compress_rows_as_csv(ORDERS, return_one_row_and_fail())
+    assert (reader.rows, reader.size) == progress
 
 
 def test_continued_backup_does_not_read_saved_slices_again(shop: Shop, monkeypatch: pytest.MonkeyPatch) -> None:

@@ -28,9 +28,9 @@ def test_grants_and_zones_are_omitted_only_for_the_missing_one_of_two_tables_wit
     zones = [{"target": "TABLE shop.public.items", "sql": ""}, {"target": "INDEX shop.public.items@x", "sql": ""}]
     backup = replace(build_backup(), catalogue=Catalogue(grants=grants, zones=zones))
     plan = RestorePlan(backup, {"shop": "shop"}, (missing, restored), {})
-    remaining = restore._omit_grants_and_zones_of_missing_tables(plan, {missing.saved_name}).backup.catalogue
+    remaining = restore._omit_grants_and_zones_of_missing_tables(plan, {missing.name_in_backup}).backup.catalogue
     assert (remaining.grants, remaining.zones) == (grants[1:], zones)
-    remaining = restore._omit_grants_and_zones_of_missing_tables(plan, {restored.saved_name}).backup.catalogue
+    remaining = restore._omit_grants_and_zones_of_missing_tables(plan, {restored.name_in_backup}).backup.catalogue
     assert (remaining.grants, remaining.zones) == (grants[:1], [])
 
 

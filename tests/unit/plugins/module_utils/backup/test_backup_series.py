@@ -140,7 +140,7 @@ def read_saved_rows(directory: Directory, backup: Backup) -> dict[tuple[int, int
     return dict(rows)
 
 
-@pytest.mark.parametrize(("key", "value"), [((7200, 1), 7200), ((7200, 3), 5), ((7200, 1), -5), ((7200, 2), None)])
+@pytest.mark.parametrize(("key", "value"), [((7200, 1), 7200), ((36000, 3), 5), ((7200, 1), -5), ((7200, 2), None)])
 def test_hourly_backup_reads_only_new_and_changed_time_windows(
     directory: Directory, database: Database, key: tuple[int, int], value: int | None
 ) -> None:
@@ -148,6 +148,7 @@ def test_hourly_backup_reads_only_new_and_changed_time_windows(
     first = back_up(directory, database, 48)
     assert read_saved_rows(directory, first) == database.rows and len(first.data_files) == 8
     assert database.count_statements(READ_ROWS) == 7
+    assert Path(directory.url, first.path_of_data_file(first.data_files[0])).read_bytes()[4:8] == bytes(4), "no time"
     is_changed = database.rows.get(key) != value
     database.rows |= {(second, 1): 0 for second in range(48 * HOUR, 49 * HOUR, 600)}
     database.rows = {key: value for key, value in (database.rows | {key: value}).items() if value is not None}
@@ -189,9 +190,10 @@ def test_rows_inserted_during_a_backup_are_saved_by_the_next_one(directory: Dire
 def test_backup_reports_rows_that_the_database_counts_but_does_not_return(
     directory: Directory, database: Database
 ) -> None:
-    database.rows, database.held_back = dict.fromkeys(((60, device) for device in range(9)), 0), 2
+    database.rows = {(second, device): 0 for second in (60, 6000) for device in range(9)}  # two time windows
+    database.held_back = 2
     backup = back_up(directory, database, 48)
-    assert list(backup.catalogue.left_out) == ["2 rows of plant.meters"] and database.count_statements(READ_ROWS) == 5
+    assert list(backup.catalogue.left_out) == ["4 rows of plant.meters"] and database.count_statements(READ_ROWS) == 10
     database.held_back = 0
     assert read_saved_rows(directory, back_up(directory, database, 49, backup)) == database.rows
 
@@ -271,6 +273,14 @@ def test_rows_are_not_counted_again_for_each_time_window(monkeypatch: pytest.Mon
     window_count = len(list_window_sizes(database, now=2 * 10**9))
     assert window_count < 60 and database.count_statements("GROUP BY") < 2 * window_count
     assert sum("GROUP BY" in sql and " < " not in sql for sql in database.statements) < 10
+
+
+def test_unchanged_time_windows_are_read_again_on_different_days_of_the_second_week() -> None:
+    parts = [replace(build_part(str(end)), seen=(1,), read="20261201T000000Z") for end in range(40)]
+    given = [slices.Slice(METERS, until=part.last, older=part) for part in parts]
+    read_at = backup_files.parse_backup_time(parts[0].read)
+    reusable = [len(series.group_adjacent_series_slices(given, read_at + days * 24 * HOUR)) for days in (7, 10, 14)]
+    assert 40 == reusable[0] > reusable[1] > reusable[2] == 0
 
 
 def test_only_adjacent_slices_of_one_time_series_are_compared_together(monkeypatch: pytest.MonkeyPatch) -> None:
@@ -358,7 +368,7 @@ def test_backup_is_not_finished_if_row_counts_differ_or_a_reused_file_disappears
             return unchanged_slices.WrittenKeyRanges()
         return unchanged_slices.WrittenKeyRanges(rows={80: len(database.rows) + 1})
 
-    monkeypatch.setattr(unchanged_slices, "find_written_key_ranges", count_rows)
+    monkeypatch.setattr(unchanged_slices, "query_written_key_ranges", count_rows)
     with fails_with(reason):
         back_up(directory, database, 49, first)
     newest, _first = backup_files.list_backups(directory).backups

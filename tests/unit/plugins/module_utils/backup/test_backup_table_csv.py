@@ -133,3 +133,17 @@ def test_few_changed_groups_are_selected_by_key_range_and_many_by_group_number()
     assert table_csv.build_condition_for_row_groups(TABLE, [2], 4) == '(("id" >= 32 AND "id" <= 47))'
     scattered = table_csv.build_condition_for_row_groups(TABLE, range(0, 6000, 2), 4)
     assert scattered.startswith('"id" >> 4 IN (0, 2, 4, ') and " OR " not in scattered
+
+
+@pytest.mark.parametrize(("key", "group"), [("id", '"id"'), ("text", 'crc32ieee(concat("text"::STRING))')])
+def test_database_computes_group_checksums_as_of_the_backup_and_marks_null_in_texts(key: str, group: str) -> None:
+    query = table_csv.build_group_checksums_query(replace(build_table(), key=(key,)), "t", None, None, 4, "1.0")
+    assert query == (
+        f"""SELECT {group} >> 4, count(*), xor_agg(md5("id"::STRING, '|Qm5vX2kd|', """
+        f"""COALESCE("text"::STRING, '|N8hZt4wc|'))::BYTES) FROM t {AS_OF} GROUP BY 1"""
+    )
+
+
+def test_database_quotes_only_texts_in_the_csv_lines_of_its_checksum() -> None:
+    query = table_csv.build_checksum_query(build_table(), "t", None, None)
+    assert """concat(COALESCE("id"::STRING, ''), ',', COALESCE('"' || replace("text"::STRING,""" in query

@@ -82,7 +82,7 @@ def test_expected_size_is_reported_in_a_first_backup_and_written_ranges_are_quer
     monkeypatch.setattr(series, "query_aggregates", Mock(return_value=Mock(rows=8)))
     reader = Mock(rows=0, size=0, missing={}, estimate_series_size=lambda rows: rows * 128)
     monkeypatch.setattr(take, "SliceReader", Mock(return_value=reader))
-    monkeypatch.setattr(unchanged_slices, "find_written_key_ranges", find := Mock(return_value=WrittenKeyRanges()))
+    monkeypatch.setattr(unchanged_slices, "query_written_key_ranges", find := Mock(return_value=WrittenKeyRanges()))
     monkeypatch.setattr(pace, "MESSAGE_INTERVAL", 0)
     monkeypatch.setattr(take, "run_in_parallel_sessions", lambda *arguments: arguments[-1]())
     lines = list[str]()

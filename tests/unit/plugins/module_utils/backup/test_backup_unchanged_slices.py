@@ -82,7 +82,7 @@ class DatabaseWithRangeStats(FakeDatabase):
 def find_written_ranges(database: FakeDatabase, *tables: Item) -> unchanged_slices.WrittenKeyRanges:
     """Find out where tables were written to between two backups of hour 1."""
     backup = replace(build_backup(), seconds=HOUR, follows="19700101T010000Z-0000")
-    return unchanged_slices.find_written_key_ranges(database.open_session, 1, backup, tables)
+    return unchanged_slices.query_written_key_ranges(database.open_session, 1, backup, tables)
 
 
 @pytest.mark.parametrize(
