@@ -55,25 +55,22 @@ JOURNAL = {
 }
 
 
-def changed(ready: int | None = 3, **spec: object) -> dict:
-    made = copy.deepcopy(STATEFULSET)
-    made["spec"].update(spec)
-    made["status"] = {} if ready is None else {"readyReplicas": ready}
-    return made
+def build_statefulset(ready: int | None = 3) -> dict:
+    return copy.deepcopy(STATEFULSET) | {"status": {} if ready is None else {"readyReplicas": ready}}
 
 
-def configmap(**journal: object) -> dict:
+def journal_configmap(**journal: object) -> dict:
     meta = {"name": "orders-journal", "namespace": "db", "uid": "a-map", "labels": LABELS}
     return {"kind": "ConfigMap", "metadata": meta, "data": {"journal": json.dumps({**JOURNAL, **journal})}}
 
 
-def live(statefulset: dict, *maps: dict) -> dict:
+def live_state(statefulset: dict, *maps: dict) -> dict:
     (cluster,) = cluster_list.build_cluster_entries([statefulset], maps, NOW)
     return cluster["live"]
 
 
-def test_inventory_has_the_state_of_a_settled_cluster():
-    assert cluster_list.build_cluster_entries([STATEFULSET], [configmap()], NOW) == [
+def test_inventory_entry_of_a_healthy_cluster_has_its_whole_state():
+    assert cluster_list.build_cluster_entries([STATEFULSET], [journal_configmap()], NOW) == [
         {
             "uid": "5d1c6c4e-7c0f-4f0e-8d0b-0c1f5a1f2b3c",
             "name": "orders",
@@ -98,38 +95,38 @@ def test_inventory_has_the_state_of_a_settled_cluster():
 
 @pytest.mark.parametrize(
     ("ready", "maps", "health"),
-    [(3, [configmap()], "ready"), (1, [configmap()], "degraded"), (None, [configmap()], "down"), (None, [], "new")],
+    [(3, [journal_configmap()], "ready"), (1, [journal_configmap()], "degraded"), (None, [journal_configmap()], "down"), (None, [], "new")],
 )
 def test_health_follows_from_the_number_of_ready_pods(ready, maps, health):
-    assert live(changed(ready), *maps)["health"] == health and health in cluster_list.HEALTH_STATES
+    assert live_state(build_statefulset(ready), *maps)["health"] == health and health in cluster_list.HEALTH_STATES
 
 
 def test_inventory_has_the_running_operation():
     operation = {"name": "upgrade", "who": "ann", "since": "2026-11-23T11:00:00Z", "step": "upgrade/orders-2"}
-    assert live(STATEFULSET, configmap(operation=operation | {"image": "x:1"}))["operation"] == operation
+    assert live_state(STATEFULSET, journal_configmap(operation=operation | {"image": "x:1"}))["operation"] == operation
 
 
 def test_cluster_is_found_while_its_statefulset_is_recreated():
     away = {key: STATEFULSET[key] for key in ("apiVersion", "kind", "metadata", "spec")}
     away["metadata"] = {key: value for key, value in away["metadata"].items() if key != "uid"}
-    (cluster,) = cluster_list.build_cluster_entries([], [configmap(recreate=away)], NOW)
+    (cluster,) = cluster_list.build_cluster_entries([], [journal_configmap(recreate=away)], NOW)
     assert (cluster["name"], cluster["uid"], cluster["live"]["health"]) == ("orders", "a-map", "down")
-    assert len(cluster_list.build_cluster_entries([STATEFULSET], [configmap(recreate=away)], NOW)) == 1
+    assert len(cluster_list.build_cluster_entries([STATEFULSET], [journal_configmap(recreate=away)], NOW)) == 1
 
 
-def test_inventory_contains_no_templates_from_kubernetes():
+def test_jinja_syntax_in_kubernetes_objects_is_removed_from_the_inventory():
     """Ansible would render them on the user's machine."""
-    evil = changed()
+    evil = build_statefulset()
     evil["spec"]["template"]["spec"]["containers"][0]["image"] = "{{lookup('pipe','id')}}"
     operation = {"name": "{% set x = 1 %}", "who": "{{ 1 }}", "since": "", "step": "{# #}"}
-    texts = json.dumps(live(evil, configmap(operation=operation))).split('"')
+    texts = json.dumps(live_state(evil, journal_configmap(operation=operation))).split('"')
     assert not {"{{", "{%", "{#"} & {text[:2] for text in texts}
 
 
 # ---- an API server
 
 
-class Server:
+class FakeClient:
     """A stand-in for the client. With `forbidden`, only the account's own namespace can be read."""
 
     def __init__(self, forbidden: bool = False) -> None:
@@ -139,41 +136,42 @@ class Server:
         self.asked.append((kind, namespace))
         if self.forbidden and namespace != "db":
             raise KubeError(403, "Forbidden", "cannot list", "list", kind)
-        return ([STATEFULSET] if kind == "StatefulSet" else [configmap()]), "1"
+        return ([STATEFULSET] if kind == "StatefulSet" else [journal_configmap()]), "1"
 
 
 def test_inventory_needs_two_requests_for_each_context():
-    server = Server()
+    server = FakeClient()
     assert [cluster["name"] for cluster in cluster_list.list_clusters(server)] == ["orders"]
     assert server.asked == [("StatefulSet", None), ("ConfigMap", None)]
 
 
 def test_account_with_rights_in_one_namespace_sees_its_clusters():
-    assert len(cluster_list.list_clusters(Server(forbidden=True), own_namespace="db")) == 1
+    assert len(cluster_list.list_clusters(FakeClient(forbidden=True), own_namespace="db")) == 1
     for more in ({}, {"namespaces": ["others"], "own_namespace": "db"}):
         with pytest.raises(KubeError):
-            cluster_list.list_clusters(Server(forbidden=True), **more)
+            cluster_list.list_clusters(FakeClient(forbidden=True), **more)
 
 
 # ---- many contexts
 
 
-def test_contexts_that_do_not_answer_end_at_the_timeout():
+def test_silent_contexts_time_out_without_blocking_the_others():
     silent, over = [KubeContext("", f"dead-{number}") for number in range(20)], threading.Event()
 
-    def question(place: KubeContext) -> str:
-        if place.name == "wrong":
+    def query(context: KubeContext) -> str:
+        if context.name == "wrong":
             raise KubeError(401, "Unauthorized", "no")
-        if place in silent:
+        if context in silent:
             over.wait(30)
-        return place.name
+        return context.name
 
     began = time.monotonic()
-    answers = contexts.query_contexts_in_parallel([*silent, KubeContext("", "eu"), KubeContext("", "wrong")], question, 1.0)
+    answering = [KubeContext("", "eu"), KubeContext("", "wrong")]
+    answers = contexts.query_contexts_in_parallel([*silent, *answering], query, 1.0)
     over.set()
     assert time.monotonic() - began < 10
     assert answers[KubeContext("", "eu")] == "eu" and isinstance(answers[KubeContext("", "wrong")], KubeError)
-    assert {str(answers[place]) for place in silent} == {"no answer within 1 s"}
+    assert {str(answers[context]) for context in silent} == {"no answer within 1 s"}
 
 
 def kubeconfig(*names: str) -> str:
@@ -197,7 +195,7 @@ def test_contexts_are_selected_by_kubeconfig_and_pattern(tmp_path, monkeypatch):
         contexts.select_contexts([a, b], ["prod-eu", "test"])
 
 
-def names(*found: tuple[str, str, str, str], full: bool = False) -> list[str]:
+def host_names(*found: tuple[str, str, str, str], full: bool = False) -> list[str]:
     """Return the host names of clusters, each given as name, namespace, context and kubeconfig."""
     clusters = [
         (KubeContext(file, context), {"name": name, "namespace": namespace, "uid": f"{number}0000000-1"})
@@ -206,14 +204,14 @@ def names(*found: tuple[str, str, str, str], full: bool = False) -> list[str]:
     return contexts.choose_unique_host_names(clusters, full)
 
 
-def test_host_names_are_unique_and_short():
+def test_clusters_with_the_same_name_get_the_shortest_unique_host_names():
     one, two = ("orders", "db", "eu", "/k/a"), ("sales", "db", "eu", "/k/a")
-    assert names(one, two) == ["orders", "sales"]
-    assert names(one, two, full=True) == ["orders.db.eu", "sales.db.eu"]
-    assert names(one, ("orders", "test", "eu", "/k/a"), two) == ["orders.db", "orders.test", "sales"]
-    assert names(one, ("orders", "db", "arn:aws:eks/us", "/k/a")) == ["orders.eu", "orders.arn_aws_eks_us"]
-    assert names(one, ("orders", "db", "eu", "/k/b")) == ["orders.a", "orders.b"]
-    assert names(one, ("orders", "test", "eu", "/k/a"), ("orders", "db", "us", "/k/a")) == [
+    assert host_names(one, two) == ["orders", "sales"]
+    assert host_names(one, two, full=True) == ["orders.db.eu", "sales.db.eu"]
+    assert host_names(one, ("orders", "test", "eu", "/k/a"), two) == ["orders.db", "orders.test", "sales"]
+    assert host_names(one, ("orders", "db", "arn:aws:eks/us", "/k/a")) == ["orders.eu", "orders.arn_aws_eks_us"]
+    assert host_names(one, ("orders", "db", "eu", "/k/b")) == ["orders.a", "orders.b"]
+    assert host_names(one, ("orders", "test", "eu", "/k/a"), ("orders", "db", "us", "/k/a")) == [
         "orders.db.eu", "orders.test.eu", "orders.db.us",
     ]  # fmt: skip
-    assert names(one, ("orders", "db", "eu", "/other/a")) == ["orders.db.eu.a.00000000", "orders.db.eu.a.10000000"]
+    assert host_names(one, ("orders", "db", "eu", "/other/a")) == ["orders.db.eu.a.00000000", "orders.db.eu.a.10000000"]

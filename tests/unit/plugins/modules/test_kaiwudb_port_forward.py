@@ -21,7 +21,7 @@ def test_forward_goes_to_the_named_port_of_a_ready_pod():
     assert find_pod_and_port_number([], "http") is None
 
 
-def test_only_the_default_port_is_replaced_if_it_is_in_use():
+def test_busy_local_port_is_replaced_by_a_free_one_only_if_it_is_the_default():
     with socket.socket() as other:
         try:
             other.bind(("127.0.0.1", DEFAULT_PORT))

@@ -17,7 +17,7 @@ from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._modules.module
 from ansible_collections.kaiwudb.kubernetes.plugins.plugin_utils import in_process
 
 
-def call_with(**arguments: Any) -> ModuleCall:
+def capture_module_call(**arguments: Any) -> ModuleCall:
     """Return the Call that a long module gets with these arguments."""
     calls: list[ModuleCall] = []
 
@@ -29,19 +29,19 @@ def call_with(**arguments: Any) -> ModuleCall:
     return calls[0]
 
 
-def test_run_in_one_call_has_the_limit_of_max_runtime() -> None:
-    assert (call_with().seconds, call_with(max_runtime="90").seconds, call_with(max_runtime="soon").seconds) == (
+def test_max_runtime_becomes_the_time_limit_of_the_call() -> None:
+    assert (capture_module_call().seconds, capture_module_call(max_runtime="90").seconds, capture_module_call(max_runtime="soon").seconds) == (
         None,
         90,
         None,
     )
-    alone = call_with(_ansible_check_mode=True)
+    alone = capture_module_call(_ansible_check_mode=True)
     assert alone.check and alone.run_id and not alone.again and alone.show is print
 
 
-def test_next_call_of_a_run_continues_with_its_handover() -> None:
+def test_remote_call_passes_run_id_time_limit_and_state_of_the_previous_call() -> None:
     told = {"run_id": "r1", "seconds": 5.0, "again": True, "handover": {"locked": True, "steps": ["x"]}}
-    call = call_with(max_runtime="90", remote_call=told)
+    call = capture_module_call(max_runtime="90", remote_call=told)
     assert (call.run_id, call.seconds, call.again) == ("r1", 5.0, True)
     assert call.handover.locked and call.handover.steps == ["x"]
 
@@ -67,7 +67,7 @@ def test_failure_of_any_kind_has_the_same_fields(error: Exception, reason: str) 
     assert ("Nothing was changed" in long["msg"]) is not isinstance(error, TaskError)
 
 
-def test_holder_of_the_lock_is_the_awx_job_or_the_user(monkeypatch: pytest.MonkeyPatch) -> None:
+def test_caller_is_named_after_the_awx_job_or_else_the_user(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(module.socket, "gethostname", lambda: "awx-7")
     for name in ("AWX_JOB_ID", "JOB_ID"):
         monkeypatch.delenv(name, raising=False)

@@ -25,7 +25,7 @@ MODULES = {
     for path in sorted(Path(str(_modules.__file__)).parent.glob("kaiwudb_*.py"))
 }
 # Required options of each module, so that only the option under test can be invalid.
-NEEDED: dict[str, dict[str, Any]] = {
+REQUIRED_OPTIONS: dict[str, dict[str, Any]] = {
     "kaiwudb_cluster": {"image": "kwdb/kwdb:3.2.1", "security": "insecure"},
     "kaiwudb_db": {"db": "shop"},
     "kaiwudb_live_page": {"clusters": [{"name": "kw", "namespace": "db"}]},
@@ -40,9 +40,9 @@ NEEDED: dict[str, dict[str, Any]] = {
     "kaiwudb_zone": {"database": "shop", "num_replicas": 3},
 }
 # Failures that are not about an option: there is no kubeconfig and no backup.
-ELSE = ("api_configinvalid", "not_found")
+UNRELATED_REASONS = ("api_configinvalid", "not_found")
 # Messages without the option: the first one names the setting, and Ansible does not name a list of dictionaries.
-OTHERWISE = (("kaiwudb_setting", "value"), ("kaiwudb_live_page", "clusters"))
+NOT_NAMED_IN_MESSAGE = (("kaiwudb_setting", "value"), ("kaiwudb_live_page", "clusters"))
 ENDLESS = (float("inf"), 10**400, "9" * 5000)  # Ansible's own check of numbers fails with them
 ALL = [
     (name, option, value)
@@ -64,7 +64,7 @@ def without_kubernetes(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
 
 def run_module_with(name: str, option: str, value: Any) -> dict[str, Any]:
     module = MODULES[name]
-    base = {"name": "kw", "namespace": "db", "location": "backups", "dest": "file"} | NEEDED.get(name, {})
+    base = {"name": "kw", "namespace": "db", "location": "backups", "dest": "file"} | REQUIRED_OPTIONS.get(name, {})
     given = {key: each for key, each in base.items() if key in module.arguments} | {option: value}
     arguments = normalize_arguments(module.arguments, given)
     if said := explain_invalid_values(module.arguments, arguments, {}):
@@ -79,6 +79,6 @@ def test_invalid_value_is_refused_with_the_name_of_its_option(given: list[tuple[
     for name, option, value in given:
         found = run_module_with(name, option, value)
         hidden = MODULES[name].arguments[option].get("no_log")  # also in the message
-        if found.get("failed") and found.get("reason") not in ELSE:
-            named = option in found["msg"] or (name, option) in OTHERWISE
+        if found.get("failed") and found.get("reason") not in UNRELATED_REASONS:
+            named = option in found["msg"] or (name, option) in NOT_NAMED_IN_MESSAGE
             assert named or hidden, (name, option, value, found["msg"][:500])

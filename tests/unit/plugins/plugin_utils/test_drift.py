@@ -88,7 +88,7 @@ def test_drift_names_who_changed_the_cluster_by_hand(world: World) -> None:
     assert any(line.endswith("kubectl-edit 2026-12-01T10:00:00Z") for line in found["lines"])
 
 
-def test_drift_does_not_name_who_changed_another_field(world: World) -> None:
+def test_drift_is_not_blamed_on_somebody_who_edited_another_field(world: World) -> None:
     ours = OURS | {"fieldsV1": {"f:spec": {"f:type": {}}}}
     edit = {"manager": "kubectl-edit", "fieldsV1": {"f:spec": {"f:sessionAffinity": {}}}}
     status = {"manager": "cloud-controller-manager", "subresource": "status", "fieldsV1": {"f:status": {"f:type": {}}}}
@@ -138,7 +138,7 @@ def test_fields_that_were_added_by_hand_are_drift(world: World) -> None:
     }
 
 
-def test_different_password_is_drift_without_its_value(world: World) -> None:
+def test_changed_password_is_reported_as_drift_without_showing_it(world: World) -> None:
     asked = ASKED | {"env": {"DB_PASSWORD": "hunter1x"}}
     go(world, asked=asked)
     (container,) = world["StatefulSet/kw"]["spec"]["template"]["spec"]["containers"]
@@ -176,9 +176,9 @@ NEW = {"what": "StatefulSet/a", "field": "spec.replicas", "live": None, "wanted"
         ({"plan": {"steps": [], "remaining": [], "kept": [KEPT]}}, "kept", "ann"),
         ({"plan": {"steps": [{"id": "initialize", "title": ""}], "remaining": []}, "differences": [NEW]}, "missing", "created"),
     ],
-    ids=["what waits for a paused cluster", "what is in force and stands nowhere", "a cluster that is missing"],
+    ids=["change of a paused cluster", "option that the inventory lacks", "missing cluster"],
 )  # fmt: skip
-def test_paused_change_kept_option_or_missing_cluster_is_one_difference(
+def test_paused_change_remembered_option_and_missing_cluster_each_give_one_row(
     result: dict[str, Any], kind: str, word: str
 ) -> None:
     found = build_drift_report({"a": result})

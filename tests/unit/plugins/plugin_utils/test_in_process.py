@@ -21,7 +21,7 @@ from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.plugin_utils impo
 BASE = {"count": "7", "password": "hunter2-hunter2"}
 
 
-def own_process(arguments: Result) -> Result:
+def run_in_own_process(arguments: Result) -> Result:
     done = subprocess.run(  # pylint: disable=subprocess-run-check
         [sys.executable, trial.__file__],
         input=json.dumps({"ANSIBLE_MODULE_ARGS": arguments}),
@@ -45,7 +45,7 @@ def warned(monkeypatch: pytest.MonkeyPatch) -> list[str]:
     return messages
 
 
-def here(arguments: Result) -> Result:
+def run_in_this_process(arguments: Result) -> Result:
     return in_process.run_in_process(trial.MODULE, arguments, lambda _line: None)
 
 
@@ -55,7 +55,7 @@ def here(arguments: Result) -> Result:
 ])  # fmt: skip
 def test_in_process_result_equals_that_of_a_separate_process(arguments: Result, warned: list[str]) -> None:
     given = {**BASE, "_ansible_module_name": "trial", **arguments}
-    there, found = own_process(given), here(given)
+    there, found = run_in_own_process(given), run_in_this_process(given)
     warned += found.pop("warnings", [])
     # Ansible reads both a text and its own data since 2.19.
     assert warned == [item if isinstance(item, str) else item["event"]["msg"] for item in there.pop("warnings", [])]
@@ -64,30 +64,30 @@ def test_in_process_result_equals_that_of_a_separate_process(arguments: Result, 
 
 
 def test_result_does_not_contain_the_warnings_of_the_previous_loop_item(warned: list[str]) -> None:
-    warnings = [here({**BASE, **more}).get("warnings", []) for more in ({"warns": "Mind the gap."}, {})]
+    warnings = [run_in_this_process({**BASE, **more}).get("warnings", []) for more in ({"warns": "Mind the gap."}, {})]
     assert [*warned, *warnings[0]] == ["Mind the gap."] and warnings[1] == []
 
 
 def test_progress_is_shown_at_once_and_other_output_is_hidden(capsys: pytest.CaptureFixture[str]) -> None:
     lines: list[str] = []
 
-    def talkative(module: AnsibleModule, call: ModuleCall) -> Result:
+    def print_and_show(module: AnsibleModule, call: ModuleCall) -> Result:
         print("noise")
         call.show("at work")
         return {"seen": list(lines)}
 
-    assert in_process.run_in_process(Module({}, talkative), {}, lines.append)["seen"] == ["at work"]
+    assert in_process.run_in_process(Module({}, print_and_show), {}, lines.append)["seen"] == ["at work"]
     assert capsys.readouterr().out == ""
 
 
 def test_temporary_files_of_a_module_are_deleted() -> None:
     """Ansible's workers skip Python's exit handlers."""
 
-    def leaves(module: AnsibleModule, _call: ModuleCall) -> Result:
+    def leave_a_temporary_file(module: AnsibleModule, _call: ModuleCall) -> Result:
         Path(module.tmpdir, "x").write_text("")
         return {"where": module.tmpdir}
 
-    assert not Path(in_process.run_in_process(Module({}, leaves), {}, print)["where"]).exists()
+    assert not Path(in_process.run_in_process(Module({}, leave_a_temporary_file), {}, print)["where"]).exists()
 
 
 # ---- what the process has in common with other tasks

@@ -30,7 +30,7 @@ from ansible_collections.kaiwudb.kubernetes.plugins.plugin_utils.inventory_files
         ("group_vars/web.yml", ""),
     ],
 )
-def test_ignored_file_with_variables_is_reported(
+def test_misplaced_or_misnamed_file_of_variables_is_reported(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch, file: str, hint: str
 ) -> None:
     monkeypatch.chdir(tmp_path)
@@ -40,14 +40,14 @@ def test_ignored_file_with_variables_is_reported(
     (tmp_path / "inventories/prod.yml").touch()
     (tmp_path / "inventories/test.yml").write_text("kaiwudb: {hosts: {orders2: }}")
 
-    def look() -> list[str]:
+    def explain() -> list[str]:
         return explain_ignored_variable_files(
             [str(tmp_path / "inventories/prod.yml")], "/collection/playbooks", ["all", "kaiwudb"], ["orders"]
         )
 
-    assert [line for line in look() if hint in line] == look() and bool(look()) is bool(hint)
+    assert [line for line in explain() if hint in line] == explain() and bool(explain()) is bool(hint)
     (tmp_path / file).write_text("http_port: 80\n")
-    assert not look()
+    assert not explain()
 
 
 def test_unreadable_files_do_not_fail_the_run(tmp_path: Path) -> None:
@@ -62,18 +62,18 @@ def test_unreadable_files_do_not_fail_the_run(tmp_path: Path) -> None:
     assert not explain_unreadable_inventories([hosts])
 
 
-def test_many_unmatched_files_are_not_reported(tmp_path: Path) -> None:
+def test_host_vars_files_are_not_reported_as_typos_if_many_match_no_host(tmp_path: Path) -> None:
     """They belong to another inventory. Comparing a thousand files with a thousand hosts would take minutes."""
     (tmp_path / "host_vars").mkdir()
     (tmp_path / "prod.yml").touch()
 
-    def hints(files: int) -> int:
+    def count_hints(files: int) -> int:
         for number in range(files):
             (tmp_path / f"host_vars/orders-{number}-test.yml").write_text("kaiwudb_cache: .1\n")
         hosts = [f"orders-{number}-prod" for number in range(files)] + ["orders-0-tests"]
         return len(explain_ignored_variable_files([str(tmp_path / "prod.yml")], "/collection/playbooks", [], hosts))
 
-    assert (hints(1), hints(20)) == (1, 0)
+    assert (count_hints(1), count_hints(20)) == (1, 0)
 
 
 @pytest.mark.parametrize(

@@ -45,12 +45,12 @@ def test_value_that_ansible_cuts_off_at_a_space_is_reported(typed: str, right: s
     assert message.endswith(f" {right}")
 
 
-def test_complete_values_are_not_reported() -> None:
+def test_quoted_json_and_foreign_extra_vars_are_not_reported_as_cut_off() -> None:
     whole = ["kaiwudb_as_of='2026-12-21 14:30' kaiwudb_name=kw", '{"kaiwudb_name": "a b"}', "@file with blanks"]
     assert explain_values_cut_at_a_space([*whole, "mine=1 2", ""]) == []
 
 
-def test_variable_that_the_playbook_does_not_read_is_reported_with_its_synonym() -> None:
+def test_mix_up_of_kaiwudb_pause_and_kaiwudb_paused_is_reported() -> None:
     for typed, read in (("kaiwudb_paused", "kaiwudb_pause"), ("kaiwudb_pause", "kaiwudb_paused")):
         [message] = explain_wrong_pause_variable({typed: "true"}, read)
         assert message.startswith(f"{typed}: ") and message.endswith(f"-e {read}=…")

@@ -70,7 +70,7 @@ class Action(ModuleAction):
         self.now += (module_args or {}).get("remote_call", {}).get("seconds", 0)
         return self.answers.pop(0)
 
-    def run_here(self, **variables: Any) -> Result:
+    def run_with_this_python(self, **variables: Any) -> Result:
         """Run the task with the Python of this process."""
         return dict(self.run(task_vars={**THIS, **variables}))
 
@@ -119,7 +119,7 @@ def lines(monkeypatch: pytest.MonkeyPatch) -> list[str]:
 
 def test_module_runs_in_process_on_the_same_machine_with_the_same_python(local: CreateAction, lines: list[str]) -> None:
     action = local()
-    result = action.run_here()
+    result = action.run_with_this_python()
     assert not action.calls and (result["base"], result["changed"], result["told"]) == (True, True, "by the task")
     assert lines == ["kw    kw-2 waits"] and "TOLD" not in os.environ
 
@@ -130,7 +130,7 @@ def test_module_does_not_run_in_process_with_another_python(local: CreateAction,
 
 
 def test_module_does_not_run_in_process_over_a_remote_connection(remote: CreateAction) -> None:
-    assert remote([{"as": "module"}]).run_here()["as"] == "module"
+    assert remote([{"as": "module"}]).run_with_this_python()["as"] == "module"
 
 
 @pytest.mark.parametrize(
@@ -145,7 +145,7 @@ def test_module_does_not_run_in_process_as_another_user(
     monkeypatch.setattr(module_action, "pwd", SimpleNamespace(getpwnam=known.__getitem__))
     action = local()
     action._connection.become = SimpleNamespace(get_option=lambda _name: user)
-    assert ("as" not in action.run_here()) is here
+    assert ("as" not in action.run_with_this_python()) is here
 
 
 def test_delegated_task_uses_the_python_of_its_target(local: CreateAction, lines: list[str]) -> None:
@@ -177,7 +177,7 @@ def test_messages_name_variables_instead_of_options(
     monkeypatch.setattr(
         action, "_compute_environment_string", lambda wanted: wanted.update(action._task.environment[-1])
     )
-    message = action.run_here()["msg"]
+    message = action.run_with_this_python()["msg"]
     assert 'column "replicas" does not exist: set replicas to 3' in message
     assert message.endswith("set kaiwudb_pause to false. Or cpu to 2.")
     there = remote([dict(DONE)], **how)
@@ -197,9 +197,9 @@ def test_task_of_a_role_reads_variables_instead_of_module_defaults(remote: Creat
         assert action._task.args == wanted
 
 
-def test_async_task_runs_as_a_module(local: CreateAction) -> None:
+def test_async_task_does_not_run_in_process(local: CreateAction) -> None:
     action = local(async_val=60)
-    action.run_here()
+    action.run_with_this_python()
     assert [call["wrap_async"] for call in action.calls] == [60] and "remote_call" not in action.calls[0]
 
 
@@ -225,7 +225,7 @@ def test_signal_ends_the_module_and_then_the_worker(local: CreateAction, monkeyp
             action, "MODULE", Module(ARGUMENTS, lambda _module, _call: os.kill(os.getpid(), signal.SIGTERM))
         )
         with pytest.raises(interruption.Interrupted):
-            action.run_here()
+            action.run_with_this_python()
     finally:
         signal.signal(signal.SIGTERM, before)
     assert heard == [signal.SIGTERM]
@@ -243,7 +243,7 @@ def test_every_module_has_an_action_plugin(name: str) -> None:
 # ---- one run in several calls
 
 
-def going(*lines: str, **handover: Any) -> Result:
+def unfinished_answer(*lines: str, **handover: Any) -> Result:
     return {"in_progress": True, "progress": list(lines), "handover": {"locked": True, **handover}}
 
 
@@ -252,7 +252,7 @@ DONE = {"in_progress": False, "changed": True, "steps": ["upgrade/kw-2"]}
 
 def test_remote_module_is_called_until_the_run_is_complete(remote: CreateAction, lines: list[str]) -> None:
     progress = ["kw-2 waits", "kw-2 runs", "kw-1 waits", "kw-1 runs"]
-    answers = [going(*progress[:count]) for count in (1, 3, 3, 3, 3)]
+    answers = [unfinished_answer(*progress[:count]) for count in (1, 3, 3, 3, 3)]
     action = remote([*answers, {**DONE, "progress": progress}])
     result = action.run()
     assert [call["seconds"] for call in action.remote_calls] == [5.0, 10.0, 20.0, 30.0, 30.0, 30.0]
@@ -262,29 +262,29 @@ def test_remote_module_is_called_until_the_run_is_complete(remote: CreateAction,
     assert lines == [f"kw    {line}" for line in progress]
 
 
-def test_handover_reaches_the_next_call_but_not_the_result(remote: CreateAction) -> None:
-    action = remote([going(waiting={"for": "x"}), going(), dict(DONE)])
+def test_state_of_a_remote_call_is_passed_to_the_next_one_and_left_out_of_the_result(remote: CreateAction) -> None:
+    action = remote([unfinished_answer(waiting={"for": "x"}), unfinished_answer(), dict(DONE)])
     result = action.run()
     handovers = [None, {"locked": True, "waiting": {"for": "x"}}, {"locked": True}]
     assert [call["handover"] for call in action.remote_calls] == handovers
     assert "handover" not in result and not result["in_progress"]
 
 
-def test_failure_ends_the_calls_of_a_run(remote: CreateAction, lines: list[str]) -> None:
+def test_remote_module_is_not_called_again_after_a_failure(remote: CreateAction, lines: list[str]) -> None:
     failed = {"failed": True, "msg": "no", "progress": ["a", "b"]}
-    action = remote([going("a"), failed, dict(DONE)])
+    action = remote([unfinished_answer("a"), failed, dict(DONE)])
     assert action.run()["failed"] and len(action.calls) == 2 and lines == ["kw    a", "kw    b"]
 
 
 @pytest.mark.parametrize(
     ("limit", "calls"), [("18", [(5.0, True), (10.0, True), (3.0, False)]), (3, [(3.0, False)]), (5, [(5.0, False)])]
 )
-def test_last_call_before_max_runtime_releases_the_lock(
+def test_remote_calls_end_at_max_runtime_and_the_last_one_is_marked(
     remote: CreateAction, limit: Any, calls: list[tuple[float, bool]]
 ) -> None:
-    """No further call of this run follows."""
+    """The module releases the lock in the last call."""
     unfinished = {"in_progress": True, "at": "x"}
-    action = remote([*(going() for _number in calls[1:]), unfinished], {"max_runtime": limit})
+    action = remote([*(unfinished_answer() for _number in calls[1:]), unfinished], {"max_runtime": limit})
     result = action.run()
     assert [(call["seconds"], call["again"]) for call in action.remote_calls] == calls
     assert result["in_progress"] and not result.get("failed")
@@ -304,7 +304,7 @@ def test_short_module_is_called_once_without_remote_call(remote: CreateAction, m
     assert action.calls == [{"task_vars": {"a": 1}}]
 
 
-# ---- for a person
+# ---- output
 
 
 def test_check_mode_shows_the_plan_as_one_text(remote: CreateAction, lines: list[str]) -> None:
@@ -324,11 +324,11 @@ def test_shown_plan_contains_the_name_of_the_cluster_once(remote: CreateAction, 
 def test_task_with_no_log_shows_nothing(remote: CreateAction, local: CreateAction, lines: list[str]) -> None:
     answer = {**DONE, "plan_lines": ["kw: upgrade"], "progress": ["a"]}
     remote([answer], check_mode=True, no_log=True).run()
-    local(no_log=True).run_here()
+    local(no_log=True).run_with_this_python()
     assert lines == []
 
 
-def test_undefined_variable_in_the_inventory_does_not_fail_a_complete_run(
+def test_undefined_variable_in_the_inventory_does_not_fail_the_comparison_with_extra_vars(
     remote: CreateAction, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     def undefined(_text: str) -> str:
@@ -354,13 +354,13 @@ def test_progress_lines_begin_with_the_inventory_host(
     """Two clusters may have the same name."""
     variables = {} if host is None else {"inventory_hostname": host}
     remote([{**DONE, "progress": ["kw-2 waits"]}]).run(task_vars=variables)
-    local().run_here(**variables)
+    local().run_with_this_python(**variables)
     assert lines == [f"{label}    kw-2 waits"] * 2
     remote([{**DONE, "plan_lines": ["kw: upgrade", "  1 kw: x"]}], check_mode=True).run(task_vars=variables)
     assert lines[2:] == [f"{label}: upgrade\n  1 kw: x"]
 
 
-def test_module_that_shows_commands_gets_the_inventory(
+def test_inventory_path_and_host_are_passed_to_modules_that_have_these_options(
     remote: CreateAction, monkeypatch: pytest.MonkeyPatch, tmp_path: Path
 ) -> None:
     monkeypatch.chdir(tmp_path)

@@ -63,7 +63,7 @@ def read(variables: dict[str, Any], reads: tuple[str, ...] = ("*",), written: tu
     )
 
 
-def test_option_is_traced_to_its_variable() -> None:
+def test_variable_in_the_template_of_an_argument_is_found() -> None:
     written = find_written_arguments(TASK, "kaiwudb.kubernetes.kaiwudb_cluster")
     found = map_options_to_variables(written, {})
     assert VARIABLES.items() <= found.items() and not {"image", "namespace"} & found.keys()
@@ -71,7 +71,7 @@ def test_option_is_traced_to_its_variable() -> None:
     assert find_written_arguments(TASK, "kaiwudb.kubernetes.kaiwudb_sql") == find_written_arguments(None, "x") == {}
 
 
-def test_task_of_a_user_reads_no_variables() -> None:
+def test_task_without_kaiwudb_reads_takes_no_option_from_variables() -> None:
     assert find_variables_to_read(CLUSTER, (), {}) == map_options_to_variables({"image": "i"}, {}) == {}
 
 
@@ -102,7 +102,7 @@ def test_values_keep_their_type_and_templates_are_evaluated() -> None:
     assert read(known, written=("image", "env")) == {"replicas": 3}
 
 
-def test_omitted_and_undefined_variables_are_not_given() -> None:
+def test_omitted_and_undefined_variables_set_no_option() -> None:
     assert read({"kaiwudb_image": "{{ omit }}", "kaiwudb_cpu": "{{ nowhere }}", "kaiwudb_memory": "1Gi"}) == {
         "memory": "1Gi"
     }
@@ -124,14 +124,14 @@ def test_empty_answer_of_a_survey_gives_no_connection_option(empty: Any) -> None
     assert read({"kaiwudb_backup_schedule": empty, "kaiwudb_proxy": False})["backup_schedule"] == empty
 
 
-def test_false_is_a_value_for_booleans_of_the_connection() -> None:
+def test_false_is_passed_on_only_for_boolean_connection_options() -> None:
     assert read({f"kaiwudb_{name}": False for name in ("validate_certs", "in_cluster", "proxy", "expect_server")}) == {
         "validate_certs": False,
         "in_cluster": False,
     }
 
 
-def test_schedule_gets_the_variables_of_backups() -> None:
+def test_backup_variables_become_backup_options_only_with_a_schedule() -> None:
     backup = {"kaiwudb_backup_location": "s3://b", "kaiwudb_s3_region": "r", "kaiwudb_backup_passwords": False}
     assert read(backup) == {}
     found = read({**backup, "kaiwudb_backup_schedule": "daily", "kaiwudb_databases": [{"name": "shop"}]})

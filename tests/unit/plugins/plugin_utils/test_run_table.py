@@ -24,7 +24,7 @@ DONE: dict[str, Any] = {"did": "upgrade ×3", "took": "41 s", "cluster": CLUSTER
 IMAGE = {"kaiwudb_image": {"wanted": "kwdb/kwdb:3.2.2", "inventory": "kwdb/kwdb:3.2.1"}}
 
 
-def test_cluster_without_statefulset_is_as_large_as_its_number_of_pods() -> None:
+def test_total_of_nodes_is_the_number_of_ready_pods_if_the_statefulset_is_missing() -> None:
     orphans = {"did": "would: create", "cluster": {"nodes_live": 3, "replicas": 0, "ready": 4}}
     assert "3/4" in format_run_summary({"orders": orphans}, "deploy")[1]
 
@@ -78,7 +78,7 @@ def test_only_changed_options_of_the_cluster_are_suggested_for_the_inventory() -
     }
 
 
-def test_unsafe_texts_of_ansible_are_written_as_plain_yaml() -> None:
+def test_ansible_unsafe_strings_are_shown_as_plain_yaml() -> None:
     class Unsafe(str):
         """The type of variables in ansible-core before 2.19."""
 

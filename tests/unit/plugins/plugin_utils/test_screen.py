@@ -64,7 +64,7 @@ def test_plain_callback_prints_a_failure_once(tmp_path: Path) -> None:
     assert said == ["fatal: [b]: so it is"] and done.returncode == 2, done.stdout + done.stderr
 
 
-def test_failure_of_an_unknown_ansible_release_is_printed_whole(monkeypatch: pytest.MonkeyPatch) -> None:
+def test_whole_result_is_printed_if_ansibles_callback_lacks_an_expected_attribute(monkeypatch: pytest.MonkeyPatch) -> None:
     shown = []
     monkeypatch.setattr(short_failures, "_PRINT_WHOLE_RESULT", lambda _callback, result, _ignored: shown.append(result))
     task = SimpleNamespace(action="kaiwudb.kubernetes.kaiwudb_cluster", loop=None, _uuid="1")

@@ -18,7 +18,7 @@ NOW = datetime(2026, 12, 22, 4, tzinfo=timezone.utc)
 UPGRADE = {"name": "upgrade", "step": "upgrade/kw-2"}
 
 
-def look(
+def cluster_info(
     name: str = "kw", *, ready: int = 3, operation: Any = None, interrupted: bool = False, **cluster: Any
 ) -> dict[str, Any]:
     """Return a result of kaiwudb_cluster_info for a cluster of three nodes."""
@@ -43,11 +43,11 @@ def look(
 
 
 def test_table_of_clusters_shows_those_with_problems_first() -> None:
-    fleet: dict[str, Any] = {f"shop-{number:02}": look() for number in range(16)}
-    fleet["eu"] = look(ready=2)
-    fleet["us"] = look(operation=UPGRADE, ready=2)
+    fleet: dict[str, Any] = {f"shop-{number:02}": cluster_info() for number in range(16)}
+    fleet["eu"] = cluster_info(ready=2)
+    fleet["us"] = cluster_info(operation=UPGRADE, ready=2)
     fleet["north"] = {"failed": False, "msg": "https://north:6443\ncannot be reached", "reason": "api_connectionfailed"}
-    fleet["south"] = look(ready=1, ranges="unavailable")
+    fleet["south"] = cluster_info(ready=1, ranges="unavailable")
     lines = format_status(fleet, "", NOW)
     assert len(lines) == 22 and max(map(display_width, lines[3:])) <= 120
     assert re.split("  +", lines[0]) == [
@@ -65,21 +65,21 @@ def test_table_of_clusters_shows_those_with_problems_first() -> None:
 @pytest.mark.parametrize(
     ("found", "state", "note"),
     [
-        (look(), "healthy", ""),
-        (look(operation=UPGRADE, ready=2, interrupted=True), "needs attention", "upgrade was interrupted"),
-        (look(certificate_days=20), "needs attention", "certificates end in 20 days"),
-        (look(certificate_days=-1), "trouble", "certificates ended 1 day ago"),
-        (look(nodes_live=None, ranges=None), "trouble", "No database node answers"),
-        (look(ranges="under-replicated"), "needs attention", "1 range with too few replicas"),
-        (look(paused="ann"), "healthy", ""),
-        (look(nodes_live=None, ranges=None, ready=0, stopped="2026-12-21T20:00:00Z by ann"), "stopped", "Stopped since 2026-12-21T20:00:00Z by ann"),
-        (look() | {"backup": {"last": None, "failed": "2026-12-21T23:00:00Z", "why": "denied"}}, "needs attention", "the last backup failed"),
-        (look() | {"backup": {"last": None, "overdue": 7200.0}}, "needs attention", "a new backup is 2 h overdue"),
-        (look(initialized=False, nodes_live=None), "needs attention", "Not initialised yet"),
+        (cluster_info(), "healthy", ""),
+        (cluster_info(operation=UPGRADE, ready=2, interrupted=True), "needs attention", "upgrade was interrupted"),
+        (cluster_info(certificate_days=20), "needs attention", "certificates end in 20 days"),
+        (cluster_info(certificate_days=-1), "trouble", "certificates ended 1 day ago"),
+        (cluster_info(nodes_live=None, ranges=None), "trouble", "No database node answers"),
+        (cluster_info(ranges="under-replicated"), "needs attention", "1 range with too few replicas"),
+        (cluster_info(paused="ann"), "healthy", ""),
+        (cluster_info(nodes_live=None, ranges=None, ready=0, stopped="2026-12-21T20:00:00Z by ann"), "stopped", "Stopped since 2026-12-21T20:00:00Z by ann"),
+        (cluster_info() | {"backup": {"last": None, "failed": "2026-12-21T23:00:00Z", "why": "denied"}}, "needs attention", "the last backup failed"),
+        (cluster_info() | {"backup": {"last": None, "overdue": 7200.0}}, "needs attention", "a new backup is 2 h overdue"),
+        (cluster_info(initialized=False, nodes_live=None), "needs attention", "Not initialised yet"),
     ],
 )  # fmt: skip
 def test_state_and_note_are_the_same_as_on_the_web_page(found: dict[str, Any], state: str, note: str) -> None:
-    line = next(line for line in format_status({"a": found, "b": look()}, False, NOW) if line.startswith("a  "))
+    line = next(line for line in format_status({"a": found, "b": cluster_info()}, False, NOW) if line.startswith("a  "))
     assert re.split("  +", line)[1] == state and note in line
     web_page_cluster = pages.cluster("a", report=pages.build_report(found, "kw"), insight=None)
     if "interrupted" not in note:  # the live page has that from the run's own notes
@@ -89,8 +89,8 @@ def test_state_and_note_are_the_same_as_on_the_web_page(found: dict[str, Any], s
 def test_backup_of_some_tables_is_marked_as_partial() -> None:
     """This holds in the table and on the web page, for one cluster and for all."""
     last = {"at": "2026-12-21T23:00:00Z", "where": "", "rows": None, "size": None, "databases": 0, "tables": 2}
-    some = look() | {"backup": pages.info()["backup"] | {"last": last}}
-    lines = format_status({"orders": some, "shop": look()}, False, NOW)
+    some = cluster_info() | {"backup": pages.info()["backup"] | {"last": last}}
+    lines = format_status({"orders": some, "shop": cluster_info()}, False, NOW)
     assert [" 5 h ago, in part " in line for line in lines[1:3]] == [True, False]
     web_page_cluster = pages.cluster("orders", report=pages.build_report(some, "kw"), insight=None)
     for cluster, told_there in (("", "in part"), ("orders", "only some tables: 2")):
@@ -98,9 +98,9 @@ def test_backup_of_some_tables_is_marked_as_partial() -> None:
 
 
 def test_status_shows_several_clusters_in_full_only_with_details() -> None:
-    assert format_status({"kw": look()}, "", NOW) == ["kw   KaiwuDB V3.2.1", "  SQL"]
+    assert format_status({"kw": cluster_info()}, "", NOW) == ["kw   KaiwuDB V3.2.1", "  SQL"]
     several = ["kw   KaiwuDB V3.2.1", "  SQL", "", "shop   KaiwuDB V3.2.1", "  SQL"]
-    assert format_status({"kw": look(), "shop": look("shop")}, "true", NOW) == several
+    assert format_status({"kw": cluster_info(), "shop": cluster_info("shop")}, "true", NOW) == several
     assert format_status({"north": {"msg": "no way"}}, "", NOW) == ["north   no way"]
 
 
@@ -114,7 +114,7 @@ def test_missing_cluster_is_shown_with_the_names_of_existing_ones() -> None:
         "journal": None,
     }
     missing["status"] = [f"kw   {message}"]
-    assert format_status({"a": missing, "b": look()}, "", NOW)[1].endswith(f"  {message}")
+    assert format_status({"a": missing, "b": cluster_info()}, "", NOW)[1].endswith(f"  {message}")
 
 
 def test_table_of_clusters_omits_hosts_that_were_not_reached() -> None:

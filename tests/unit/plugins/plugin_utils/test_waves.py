@@ -21,7 +21,7 @@ from ansible_collections.kaiwudb.kubernetes.plugins.plugin_utils.waves import (
 )
 
 
-def at(text: str) -> datetime:
+def utc(text: str) -> datetime:
     return datetime.fromisoformat(text).replace(tzinfo=timezone.utc)
 
 
@@ -49,8 +49,8 @@ CHRISTMAS = {"from": "2026-12-24", "to": "2026-12-25"}
         ([{"days": "Thursday, fri"}], "2026-12-24T05:00", "2026-12-26T00:00"),
     ],
 )
-def test_freeze_ends_at_the_end_of_its_last_window(windows: Any, now: str, until: str | None) -> None:
-    assert find_freeze_end(windows, at(now)) == (at(until) if until else None)
+def test_freeze_lasts_until_the_end_of_all_adjoining_windows(windows: Any, now: str, until: str | None) -> None:
+    assert find_freeze_end(windows, utc(now)) == (utc(until) if until else None)
 
 
 @pytest.mark.parametrize("windows", [
@@ -60,7 +60,7 @@ def test_freeze_ends_at_the_end_of_its_last_window(windows: Any, now: str, until
 ])  # fmt: skip
 def test_invalid_freeze_window_is_refused_with_advice(windows: Any) -> None:
     with pytest.raises(ValueError, match=r"; (write|leave) "):
-        find_freeze_end(windows, at("2026-12-24T12:00"))
+        find_freeze_end(windows, utc("2026-12-24T12:00"))
 
 
 # ---- variables
@@ -182,7 +182,7 @@ def test_stopped_cluster_is_left_out_of_a_rollout_without_a_failure() -> None:
 
 
 @pytest.mark.parametrize(("limit", "wanted"), [("", "!dead"), ("eu", "eu:!dead"), ("eu,us", "eu,us,!dead")])
-def test_command_without_the_broken_clusters_keeps_the_limit_of_the_run(limit: str, wanted: str) -> None:
+def test_suggested_limit_excludes_broken_clusters_and_keeps_the_current_limit(limit: str, wanted: str) -> None:
     looks = {"well": cluster_status(), "dead": {"msg": "cannot be reached"}}
     assert f"--limit '{wanted}'," in find_clusters_to_leave_out(looks, limit)["lines"][-1]
     assert find_clusters_to_leave_out({"dead": looks["dead"]}, limit)["lines"] == ["dead  cannot be reached"]

@@ -35,9 +35,9 @@ class Machine:
         self.fstab.write_text("UUID=SYS / ext4 defaults 0 1\n")
         self.fstab.chmod(0o640)
         self.commands: list[list[str]] = []
-        self.made = ""
+        self.uuid = ""
         self.mounted = False
-        self.dies_at = ""
+        self.killed_at = ""
         self.parse_errors = 0
         self.maps, self.sysctl = tmp_path / "data" / "max_map_count", tmp_path / "sysctl.d" / "kaiwudb.conf"
         self.maps.parent.mkdir()
@@ -65,26 +65,26 @@ class Machine:
 
     def run(self, args: list[str], **_options: Any) -> tuple[int, str, str]:
         self.commands.append(args)
-        if args[0] == self.dies_at:
+        if args[0] == self.killed_at:
             raise KeyboardInterrupt
         if args[0] == "lsblk":
             return 0, LSBLK, ""
         if args[0] == "blkid":
-            return (0, f"TYPE=ext4\nUUID={self.made}\n", "") if self.made else (2, "", "")
+            return (0, f"TYPE=ext4\nUUID={self.uuid}\n", "") if self.uuid else (2, "", "")
         if args[0] == "wipefs":
-            return 0, f"0x438,{self.made},,ext4\n" if self.made else "", ""
+            return 0, f"0x438,{self.uuid},,ext4\n" if self.uuid else "", ""
         if args[0] == "findfs":
-            known = self.made and args[1] == f"UUID={self.made}"
+            known = self.uuid and args[1] == f"UUID={self.uuid}"
             return (0, "/dev/sdz\n", "") if known else (1, "", "unable to resolve")
         if args[0] == "findmnt":
             wrong = self.parse_errors if args[-1] != str(self.fstab) else 0
             return 1, f"{wrong} parse errors, 1 error, 0 warnings\n", ""
         if args[0] == "mkfs.ext4":
-            self.made = args[args.index("-U") + 1]
+            self.uuid = args[args.index("-U") + 1]
             return 0, "", ""
         if args[0] == "mount":
             lines = [entry for entry in parse.parse_fstab(self.fstab.read_text()) if entry.target == args[1]]
-            if [entry.source for entry in lines] != [f"UUID={self.made}"]:
+            if [entry.source for entry in lines] != [f"UUID={self.uuid}"]:
                 return 32, "", "mount: can't find it in /etc/fstab"
             self.mounted = True
             return 0, "", ""
@@ -92,14 +92,14 @@ class Machine:
             return 0, "", ""
         raise AssertionError(args)
 
-    def work(self, check_mode: bool = False, **options: Any) -> dict[str, Any]:
-        wish = StorageSpec(str(self.path), device="/dev/sdz", huge_pages="ignore", **options)
+    def prepare_disk(self, check_mode: bool = False, **options: Any) -> dict[str, Any]:
+        spec = StorageSpec(str(self.path), device="/dev/sdz", huge_pages="ignore", **options)
         try:
-            return module.prepare_disk(self.node, wish, check_mode)
+            return module.prepare_disk(self.node, spec, check_mode)
         except TaskError as error:
             return {**error.result(), "failed": True}
 
-    def programs(self, *names: str) -> list[str]:
+    def list_programs_run(self, *names: str) -> list[str]:
         return [args[0] for args in self.commands if args[0] in names]
 
 
@@ -109,69 +109,69 @@ def machine(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Machine:
 
 
 def test_empty_disk_is_prepared_and_a_second_run_changes_nothing(machine: Machine) -> None:
-    result = machine.work(directories=("db.kw-0",))
+    result = machine.prepare_disk(directories=("db.kw-0",))
     steps = ["directory", "intent", "filesystem", "fstab", "mount", "directory/db.kw-0"]
     assert result["steps"] == steps and result["changed"]
-    line = f"UUID={machine.made} {machine.path} ext4 noatime,nofail 0 2\n"
+    line = f"UUID={machine.uuid} {machine.path} ext4 noatime,nofail 0 2\n"
     assert machine.fstab.read_text() == "UUID=SYS / ext4 defaults 0 1\n" + line
-    storage = {"mount": str(machine.path), "source": "/dev/sdz", "fstype": "ext4", "uuid": machine.made}
+    storage = {"mount": str(machine.path), "source": "/dev/sdz", "fstype": "ext4", "uuid": machine.uuid}
     assert storage.items() <= result["storage"].items()
     assert result["diff"]["after"].endswith(f"{machine.path}/db.kw-0: directory 0:0 0755\n")
     machine.commands.clear()
-    again = machine.work(directories=("db.kw-0",))
+    again = machine.prepare_disk(directories=("db.kw-0",))
     assert (again["changed"], again["steps"], again["msg"]) == (False, [], f"{machine.path}: nothing to do")
-    assert machine.programs("mkfs.ext4", "mount", "findmnt") == []
+    assert machine.list_programs_run("mkfs.ext4", "mount", "findmnt") == []
 
 
 def test_systemd_is_reloaded_after_a_change_of_fstab(machine: Machine, tmp_path: Path) -> None:
     (tmp_path / "systemd").mkdir()
-    machine.work()
-    assert machine.programs("systemctl", "mkfs.ext4", "mount") == ["systemctl", "mkfs.ext4", "systemctl", "mount"]
+    machine.prepare_disk()
+    assert machine.list_programs_run("systemctl", "mkfs.ext4", "mount") == ["systemctl", "mkfs.ext4", "systemctl", "mount"]
 
 
 def test_check_mode_changes_nothing_on_the_node(machine: Machine) -> None:
     before = machine.fstab.read_text()
-    result = machine.work(check_mode=True)
+    result = machine.prepare_disk(check_mode=True)
     assert result["steps"] == ["directory", "intent", "filesystem", "fstab", "mount"] and result["changed"]
     assert "would do" in result["msg"]
-    assert machine.fstab.read_text() == before and not machine.path.exists() and not machine.made
+    assert machine.fstab.read_text() == before and not machine.path.exists() and not machine.uuid
     assert {args[0] for args in machine.commands} <= {"lsblk", "blkid", "wipefs", "findfs"}
 
 
 @pytest.mark.parametrize("moment", ["findmnt", "mkfs.ext4", "mount"])
 def test_next_run_completes_a_killed_node_preparation(machine: Machine, moment: str) -> None:
-    machine.dies_at = moment
+    machine.killed_at = moment
     with pytest.raises(KeyboardInterrupt):
-        machine.work()
+        machine.prepare_disk()
     assert sorted(path.name for path in machine.fstab.parent.iterdir()) == ["data", "fstab"]
-    machine.dies_at = ""
+    machine.killed_at = ""
     intended = parse.find_planned_fstab_entry(machine.fstab.read_text(), str(machine.path))
-    result = machine.work()
+    result = machine.prepare_disk()
     assert not result.get("failed") and result["steps"][-1] == "mount"
     if moment == "mkfs.ext4":
-        assert intended is not None and intended.source == f"UUID={machine.made}"
-    assert machine.work()["changed"] is False
+        assert intended is not None and intended.source == f"UUID={machine.uuid}"
+    assert machine.prepare_disk()["changed"] is False
 
 
-def test_next_run_keeps_the_filesystem_of_a_killed_one(machine: Machine) -> None:
-    machine.work()
-    made, machine.mounted = machine.made, False
+def test_filesystem_created_by_a_killed_run_is_mounted_without_formatting_again(machine: Machine) -> None:
+    machine.prepare_disk()
+    uuid, machine.mounted = machine.uuid, False
     text = machine.fstab.read_text()
-    machine.fstab.write_text(text.replace(f"UUID={made}", f"{parse.INTENT_PREFIX}UUID={made}"))
-    assert machine.work()["steps"] == ["fstab", "mount"] and machine.made == made
+    machine.fstab.write_text(text.replace(f"UUID={uuid}", f"{parse.INTENT_PREFIX}UUID={uuid}"))
+    assert machine.prepare_disk()["steps"] == ["fstab", "mount"] and machine.uuid == uuid
     assert machine.fstab.read_text() == text
 
 
-def test_uuid_in_an_fstab_comment_is_traced_to_its_device(machine: Machine) -> None:
+def test_uuid_that_a_killed_run_noted_in_fstab_is_resolved_to_its_device(machine: Machine) -> None:
     intended = parse.FstabEntry(f"UUID={UUID}", str(machine.path), "ext4", ("noatime", "nofail"), 0, 2)
     machine.fstab.write_text(parse.replace_fstab_entry(machine.fstab.read_text(), intended, as_comment=True))
-    wish = StorageSpec(str(machine.path), device="/dev/sdz")
-    assert machine.node.read_state(wish).sources == {"UUID=SYS": None, f"UUID={UUID}": None}
-    machine.made = UUID
-    assert machine.node.read_state(wish).sources[f"UUID={UUID}"] == "/dev/sdz"
+    spec = StorageSpec(str(machine.path), device="/dev/sdz")
+    assert machine.node.read_state(spec).sources == {"UUID=SYS": None, f"UUID={UUID}": None}
+    machine.uuid = UUID
+    assert machine.node.read_state(spec).sources[f"UUID={UUID}"] == "/dev/sdz"
 
 
-def test_missing_programs_sources_and_ambiguous_signatures_are_part_of_the_state(
+def test_node_state_records_missing_mkfs_unresolved_uuids_and_ambiguous_signatures(
     machine: Machine, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     monkeypatch.setattr(node, "_find_program", lambda name: None if name == "mkfs.xfs" else name)
@@ -193,7 +193,7 @@ def test_free_space_is_that_of_the_nearest_existing_directory(tmp_path: Path, mo
 def test_new_files_are_readable_whatever_the_umask_is(machine: Machine) -> None:
     before = os.umask(0o077)
     try:
-        assert machine.work(directories=("db.kw-0",))["changed"]
+        assert machine.prepare_disk(directories=("db.kw-0",))["changed"]
         machine.fstab.unlink()
         machine.node._write_fstab("")
     finally:
@@ -210,47 +210,47 @@ def test_owner_and_group_are_changed_only_if_they_are_given(machine: Machine, mo
     assert changed == [("/x", 7, -1), ("/x", -1, 0)]
 
 
-def test_disk_that_was_just_filled_is_not_formatted(machine: Machine, monkeypatch: pytest.MonkeyPatch) -> None:
+def test_disk_that_gets_a_filesystem_after_planning_is_not_formatted(machine: Machine, monkeypatch: pytest.MonkeyPatch) -> None:
     """mkfs.ext4 overwrites existing data if there is no terminal to ask."""
     write = machine.node._write_fstab
 
-    def meanwhile(text: str) -> None:
-        machine.made = "SOMEBODY"
+    def write_while_somebody_formats(text: str) -> None:
+        machine.uuid = "SOMEBODY"
         write(text)
 
-    monkeypatch.setattr(machine.node, "_write_fstab", meanwhile)
-    result = machine.work()
-    assert result["failed"] and result["reason"] == "device_changed" and machine.programs("mkfs.ext4") == []
+    monkeypatch.setattr(machine.node, "_write_fstab", write_while_somebody_formats)
+    result = machine.prepare_disk()
+    assert result["failed"] and result["reason"] == "device_changed" and machine.list_programs_run("mkfs.ext4") == []
     assert result["steps"] == ["directory", "intent"]
 
 
 def test_invalid_fstab_is_not_written(machine: Machine) -> None:
     machine.parse_errors = 1
     before = machine.fstab.read_text()
-    result = machine.work()
+    result = machine.prepare_disk()
     assert (result["reason"], result["changed"], result["steps"]) == ("fstab", True, ["directory"])
     assert machine.fstab.read_text() == before
-    assert machine.programs("mkfs.ext4") == [] and not list(machine.fstab.parent.glob(".fstab*"))
+    assert machine.list_programs_run("mkfs.ext4") == [] and not list(machine.fstab.parent.glob(".fstab*"))
 
 
 def test_warnings_of_the_node_preparation_are_in_the_result(machine: Machine, monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(node, "is_clock_synchronised", lambda: False)
-    assert [line.partition(":")[0] for line in machine.work(clock="warn")["warnings"]] == ["clock"]
+    assert [line.partition(":")[0] for line in machine.prepare_disk(clock="warn")["warnings"]] == ["clock"]
 
 
-def test_limit_of_memory_maps_is_raised_now_and_after_a_reboot(machine: Machine) -> None:
-    assert machine.work()["host"]["max_map_count"] == 65530 and not machine.sysctl.exists()
-    assert machine.work(max_map_count=10_000_000)["steps"] == ["max_map_count"]
+def test_max_map_count_is_raised_in_the_kernel_and_in_the_sysctl_file(machine: Machine) -> None:
+    assert machine.prepare_disk()["host"]["max_map_count"] == 65530 and not machine.sysctl.exists()
+    assert machine.prepare_disk(max_map_count=10_000_000)["steps"] == ["max_map_count"]
     assert (machine.maps.read_text(), machine.sysctl.read_text()) == ("10000000", "vm.max_map_count = 10000000\n")
-    assert machine.work(max_map_count=10_000_000)["steps"] == machine.work(max_map_count=262144)["steps"] == []
-    assert machine.work(max_map_count=20_000_000)["steps"] == ["max_map_count"] and machine.maps.read_text() == "20000000"
+    assert machine.prepare_disk(max_map_count=10_000_000)["steps"] == machine.prepare_disk(max_map_count=262144)["steps"] == []
+    assert machine.prepare_disk(max_map_count=20_000_000)["steps"] == ["max_map_count"] and machine.maps.read_text() == "20000000"
 
 
 @pytest.mark.parametrize("encoding", ["utf-16", "utf-16-le"])
 def test_fstab_in_utf_16_is_not_changed(machine: Machine, encoding: str) -> None:
     before = machine.fstab.read_text().encode(encoding)
     machine.fstab.write_bytes(before)
-    result = machine.work()
+    result = machine.prepare_disk()
     assert result["failed"] and result["reason"] == "fstab" and result["changed"] is False
     assert machine.fstab.read_bytes() == before
 
@@ -258,44 +258,44 @@ def test_fstab_in_utf_16_is_not_changed(machine: Machine, encoding: str) -> None
 def test_node_preparation_keeps_windows_line_ends_in_fstab(machine: Machine) -> None:
     before = machine.fstab.read_bytes().replace(b"\n", b"\r\n")
     machine.fstab.write_bytes(before)
-    assert machine.work()["steps"][-1] == "mount" and machine.fstab.read_bytes().startswith(before)
+    assert machine.prepare_disk()["steps"][-1] == "mount" and machine.fstab.read_bytes().startswith(before)
 
 
 def test_mount_by_systemd_in_the_meantime_is_no_error(machine: Machine, monkeypatch: pytest.MonkeyPatch) -> None:
     run = machine.run
 
-    def faster(args: list[str], **options: Any) -> tuple[int, str, str]:
+    def mount_after_systemd(args: list[str], **options: Any) -> tuple[int, str, str]:
         if args[0] == "mount":
             machine.mounted = True
             return 32, "", "already mounted"
         return run(args, **options)
 
-    machine.node._run_command = faster
-    assert machine.work()["steps"][-1] == "mount"
+    machine.node._run_command = mount_after_systemd
+    assert machine.prepare_disk()["steps"][-1] == "mount"
     machine.mounted = False
     mountinfo = machine.mountinfo
     monkeypatch.setattr(machine, "mountinfo", lambda: mountinfo().replace("8:400", "8:999"))  # another disk was faster
-    assert machine.work()["reason"] == "command_failed"
+    assert machine.prepare_disk()["reason"] == "command_failed"
     monkeypatch.setattr(machine, "mountinfo", mountinfo)
     machine.mounted = False
     machine.node._run_command = lambda args, **options: (
         (32, "", "wrong fs type") if args[0] == "mount" else run(args, **options)
     )
-    result = machine.work()
+    result = machine.prepare_disk()
     assert result["failed"] and result["reason"] == "command_failed" and "wrong fs type" in result["msg"]
 
 
 def test_ownership_is_changed_after_the_mount(machine: Machine) -> None:
-    machine.work()
+    machine.prepare_disk()
     machine.mounted = False
     owner, group = os.getuid(), os.getgid()
-    assert machine.work(owner=owner, group=group, mode=0o700)["steps"] == ["mount", "ownership"]
+    assert machine.prepare_disk(owner=owner, group=group, mode=0o700)["steps"] == ["mount", "ownership"]
     assert stat.S_IMODE(machine.path.stat().st_mode) == 0o700
 
 
 def test_node_preparation_fails_if_a_step_has_no_effect(machine: Machine, monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(os, "chmod", lambda *_args, **_more: None)
-    result = machine.work(mode=0o711)
+    result = machine.prepare_disk(mode=0o711)
     assert result["failed"] and result["reason"] == "not_settled"
 
 
@@ -357,7 +357,7 @@ def test_synchronisation_of_the_clock_is_read_from_the_kernel(
     assert node.is_clock_synchronised() is expected
 
 
-def test_owner_and_group_are_names_or_numbers() -> None:
+def test_owner_and_group_may_be_given_by_name_or_number() -> None:
     params = {name: option.get("default") for name, option in module.ARGUMENTS.items()}
     assert module.parse_storage_spec({**params, "owner": "root", "group": "12"}) == StorageSpec(
         "/var/lib/kaiwudb", owner=0, group=12

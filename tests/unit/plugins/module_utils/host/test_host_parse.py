@@ -60,7 +60,7 @@ def test_device_and_its_partitions_are_read_from_lsblk() -> None:
     assert parse.parse_lsblk(LSBLK_GPT.replace("false", "true")).read_only
 
 
-def test_device_is_read_from_lsblk_before_release_2_33() -> None:
+def test_output_of_old_lsblk_with_numbers_as_strings_is_parsed() -> None:
     text = (
         '{"blockdevices": [{"name": "sdb", "maj:min": "8:16 ", "type": "disk", "size": "64", "ro": "1", '
         '"children": [{"name": "a", "type": "lvm", "children": [{"name": "b", "type": "crypt"}]}]}]}'
@@ -126,7 +126,7 @@ def test_valid_lines_of_fstab_are_read() -> None:
     )
 
 
-def test_new_line_in_fstab_keeps_all_others() -> None:
+def test_adding_or_replacing_an_fstab_entry_keeps_all_other_lines() -> None:
     entry = FstabEntry("UUID=3", "/data/new one", "ext4", ("noatime", "nofail"), 0, 2)
     line = "UUID=3 /data/new\\040one ext4 noatime,nofail 0 2\n"
     assert parse.replace_fstab_entry(FSTAB, entry) == FSTAB + line
@@ -148,7 +148,7 @@ def test_fstab_with_special_blanks_and_line_ends_is_kept() -> None:
     assert parse.parse_mountinfo("2 1 7:1 / /data/a\u00a0b rw - ext4 /dev/loop1 rw\n")[0].target == "/data/a\u00a0b"
 
 
-def test_fstab_line_is_a_comment_until_the_filesystem_exists() -> None:
+def test_planned_fstab_entry_is_written_as_a_comment_and_later_replaced() -> None:
     entry = FstabEntry("UUID=3", "/data", "ext4", ("nofail",), 0, 2)
     with_intent = parse.replace_fstab_entry(FSTAB, entry, as_comment=True)
     assert with_intent == FSTAB + "# kaiwudb_host_storage makes: UUID=3 /data ext4 nofail 0 2\n"

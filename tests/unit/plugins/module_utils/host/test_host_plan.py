@@ -123,12 +123,12 @@ def test_prepared_node_needs_no_step() -> None:
 def test_node_with_volumes_in_use_needs_no_step() -> None:
     """While pods run, the kubelet mounts directories of the device elsewhere, and the path is not empty."""
     bound = Mount("/var/lib/kubelet/pods/1/volumes/kubernetes.io~local-volume/db.kw-0", "/dev/sdb", "ext4", "8:16")
-    there = prepared_state(
+    state = prepared_state(
         mounts=(ROOT, MOUNTED, bound),
         path=replace(EMPTY, empty=False),
         children={"db.kw-0": replace(EMPTY, empty=False)},
     )
-    assert step_ids(disk_spec(directories=("db.kw-0",)), there) == []
+    assert step_ids(disk_spec(directories=("db.kw-0",)), state) == []
 
 
 @pytest.mark.parametrize(
@@ -225,8 +225,8 @@ def test_unknown_filesystem_on_the_device_is_refused() -> None:
 
 def test_device_mounted_elsewhere_is_refused() -> None:
     elsewhere = (ROOT, replace(MOUNTED, target="/mnt"))
-    for there in (prepared_state(mounts=elsewhere), host_state(mounts=elsewhere)):
-        check_refusal(disk_spec(), there, "device_mounted", "device", "/mnt")
+    for state in (prepared_state(mounts=elsewhere), host_state(mounts=elsewhere)):
+        check_refusal(disk_spec(), state, "device_mounted", "device", "/mnt")
 
 
 def test_device_that_fstab_mounts_elsewhere_is_refused() -> None:
@@ -250,9 +250,9 @@ def test_path_with_another_mounted_device_is_refused() -> None:
         check_refusal(disk_spec(), prepared_state(mounts=mounts), "other_mount", "path", "/dev/sdc")
 
 
-def test_path_that_fstab_gives_to_another_device_is_refused() -> None:
-    there = host_state(fstab=LINE, sources={"UUID=OLD": "/dev/sdc"})
-    check_refusal(disk_spec(), there, "fstab", "path")
+def test_path_for_which_fstab_lists_another_device_is_refused() -> None:
+    state = host_state(fstab=LINE, sources={"UUID=OLD": "/dev/sdc"})
+    check_refusal(disk_spec(), state, "fstab", "path")
     gone = host_state(fstab=LINE, sources={"UUID=OLD": None})
     check_refusal(disk_spec(), gone, "fstab", "path", "another disk")
     mounted = prepared_state(fstab=LINE.replace("OLD", "GONE"), sources={"UUID=GONE": None})
@@ -261,13 +261,13 @@ def test_path_that_fstab_gives_to_another_device_is_refused() -> None:
 
 
 def test_existing_filesystem_of_another_type_is_refused() -> None:
-    for there in (prepared_state(), unmounted_state(), unmounted_state(fstab=INTENT)):
-        check_refusal(disk_spec(fstype="xfs"), there, "other_filesystem", "fstype")
+    for state in (prepared_state(), unmounted_state(), unmounted_state(fstab=INTENT)):
+        check_refusal(disk_spec(fstype="xfs"), state, "other_filesystem", "fstype")
 
 
 def test_mount_over_a_directory_with_files_is_refused() -> None:
-    for there in (host_state(path=replace(EMPTY, empty=False)), unmounted_state(path=replace(EMPTY, empty=False))):
-        check_refusal(disk_spec(), there, "path_not_empty", "path")
+    for state in (host_state(path=replace(EMPTY, empty=False)), unmounted_state(path=replace(EMPTY, empty=False))):
+        check_refusal(disk_spec(), state, "path_not_empty", "path")
 
 
 def test_path_that_is_no_directory_is_refused() -> None:
@@ -283,17 +283,17 @@ def test_path_below_an_unmounted_disk_is_refused() -> None:
     """With nofail a node starts without the disk, and new directories would be on the system disk."""
     above = "UUID=BIG /data/ ext4 noatime,nofail 0 2\n"
     big = Mount("/data", "/dev/sdc", "ext4", "8:32")
-    for wanted, there in (
+    for wanted, state in (
         (directory_spec(new_directories=("db.kw-0",)), host_state()),
         (disk_spec(), host_state()),
         (disk_spec(), prepared_state()),
     ):
-        away = replace(there, fstab=there.fstab + above)
+        away = replace(state, fstab=state.fstab + above)
         check_refusal(wanted, away, "not_mounted", "path", "UUID=BIG")
-        back = replace(away, mounts=(there.mounts[0], big, *there.mounts[1:]))
-        assert step_ids(wanted, back) == step_ids(wanted, there)
-        unasked = replace(there, fstab=there.fstab + above.replace("nofail", "noauto"))
-        assert step_ids(wanted, unasked) == step_ids(wanted, there)
+        back = replace(away, mounts=(state.mounts[0], big, *state.mounts[1:]))
+        assert step_ids(wanted, back) == step_ids(wanted, state)
+        unasked = replace(state, fstab=state.fstab + above.replace("nofail", "noauto"))
+        assert step_ids(wanted, unasked) == step_ids(wanted, state)
     for other in ("/data/kaiwudb/db.kw-0", "/data/kai", "none", "/"):
         fstab = SYSTEM.replace("SYS / ", f"SYS {other} ")
         assert step_ids(directory_spec(), host_state(fstab=fstab, mounts=())) == ["directory"]
@@ -302,17 +302,17 @@ def test_path_below_an_unmounted_disk_is_refused() -> None:
 # ---- without a device
 
 
-def test_directory_without_a_device_is_created_and_owned() -> None:
+def test_path_without_a_device_is_created_and_gets_its_owner_and_mode() -> None:
     assert step_ids(directory_spec(), host_state()) == ["directory"]
     steps = ["directory", "ownership", "directory/a", "ownership/a"]
     assert step_ids(directory_spec(mode=0o700, directories=("a",)), host_state()) == steps
-    there = host_state(path=replace(EMPTY, uid=5, empty=False), children={"a": EMPTY})
-    assert step_ids(directory_spec(directories=("a",)), there) == []
-    assert step_ids(directory_spec(owner=0, directories=("a",)), there) == ["ownership"]
+    state = host_state(path=replace(EMPTY, uid=5, empty=False), children={"a": EMPTY})
+    assert step_ids(directory_spec(directories=("a",)), state) == []
+    assert step_ids(directory_spec(owner=0, directories=("a",)), state) == ["ownership"]
     assert step_ids(directory_spec(owner=0, group=0, mode=0o755), host_state(path=EMPTY)) == []
 
 
-def test_path_on_a_network_or_memory_filesystem_is_reported() -> None:
+def test_path_on_nfs_causes_a_warning_and_on_tmpfs_is_refused() -> None:
     nfs = Mount("/data", "nas:/x", "nfs4", "0:60")
     (warning,) = plan_storage(directory_spec(), host_state(mounts=(ROOT, nfs)), "NEW").warnings
     assert warning.startswith("path: ") and "nfs4" in warning
@@ -337,7 +337,7 @@ def test_directory_of_a_new_volume_must_be_empty() -> None:
     check_refusal(disk_spec(directories=("a",)), linked, "path_kind", "directories")
 
 
-def test_too_little_space_is_refused_before_and_reported_after_preparation() -> None:
+def test_too_little_space_is_refused_for_new_directories_and_otherwise_only_a_warning() -> None:
     check_refusal(disk_spec(min_free=200 * GIB), host_state(), "too_small", "min_free", "100.0 GiB free")
     assert step_ids(disk_spec(min_free=100 * GIB), host_state())[0] == "directory"
     check_refusal(disk_spec(min_free=60 * GIB, new_directories=("a",)), prepared_state(), "too_small", "min_free")
@@ -380,7 +380,7 @@ def test_huge_pages_and_clock_cause_a_warning_or_an_error_as_requested(
         *(({"mount_options": (word,)}, "mount_options") for word in ("", "a b", "noauto", "ro", "a#b")),
     ],
 )  # fmt: skip
-def test_invalid_host_storage_options_are_refused_with_allowed_values(options: dict[str, Any], option: str) -> None:
+def test_invalid_host_storage_option_is_refused_by_name(options: dict[str, Any], option: str) -> None:
     with refuses_option(option):
         refuse_invalid_spec(disk_spec(**options))
 

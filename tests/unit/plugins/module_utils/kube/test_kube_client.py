@@ -31,7 +31,7 @@ POD = {"apiVersion": "v1", "kind": "Pod", "metadata": {"name": "a", "namespace":
 CUT = "cut"
 
 
-def status(code: int, reason: str, message: str = "said the server") -> tuple[int, dict[str, Any]]:
+def error_status(code: int, reason: str, message: str = "said the server") -> tuple[int, dict[str, Any]]:
     return code, {"kind": "Status", "code": code, "reason": reason, "message": message}
 
 
@@ -81,8 +81,7 @@ class Api:
         return Client({"host": self.url, "api_key": "s3cr3t"}, **patience)
 
 
-def run_true(client: Client) -> None:
-    """Run a command in a container."""
+def exec_in_pod(client: Client) -> None:
     client.exec("db", "a", "kaiwudb", ["true"], timeout=5)
 
 
@@ -113,26 +112,26 @@ def test_get_sends_the_token_and_counts_a_read(api: Api) -> None:
     assert client.server == api.url and client.context is None
 
 
-def test_list_restarts_if_its_pages_expire(api: Api) -> None:
+def test_paged_list_starts_again_if_its_continue_token_expires(api: Api) -> None:
     first = {"metadata": {"continue": "c", "resourceVersion": "7"}, "items": [{"metadata": {"name": "a"}}]}
     last = {"metadata": {"resourceVersion": "8"}, "items": [{"metadata": {"name": "b"}}]}
-    api.answers = [(200, first), status(410, "Expired"), (200, first), (200, last)]
+    api.answers = [(200, first), error_status(410, "Expired"), (200, first), (200, last)]
     items, version = api.client().list("Pod", "db", {"a": "1", "b": "2"}, {"x": "y"})
     named = [{"apiVersion": "v1", "kind": "Pod", "metadata": {"name": name}} for name in "ab"]
     assert (items, version) == (named, "8")
     start = {"limit": ["500"], "labelSelector": ["a=1,b=2"], "fieldSelector": ["x=y"]}
     more = start | {"continue": ["c"]}
     assert [query for _method, _path, query, *_rest in api.requests] == [start, more, start, more]
-    api.answers = [status(410, "Expired")]
+    api.answers = [error_status(410, "Expired")]
     with fails_with("Expired", status=410):
         api.client().list("Pod", "db")
     api.answers = [(200, {"items": None})]
     assert api.client().list("Pod") == ([], "")
 
 
-def test_objects_that_do_not_exist_are_no_error(api: Api) -> None:
+def test_missing_object_is_no_error_for_get_delete_and_logs(api: Api) -> None:
     client = api.client()
-    api.answers = [status(404, "NotFound")]
+    api.answers = [error_status(404, "NotFound")]
     assert client.get("Pod", "a", "db") is None and client.delete("Pod", "a", "db") is False
     assert client.logs("db", "a", "kaiwudb") == ""
     with fails_with("NotFound", kind="Pod", name="a", namespace="db", verb="update"):
@@ -164,9 +163,10 @@ def test_changes_are_sent_with_field_manager_and_patch_type(api: Api) -> None:
     assert dict(client.counts) == {"reads": 0, "writes": 4, "execs": 0, "dry_runs": 3}
 
 
-def test_permissions_versions_and_tokens_are_read_from_their_answers(api: Api) -> None:
+def test_can_i_server_version_and_create_token_send_their_requests_and_parse_the_answers(api: Api) -> None:
     client = api.client()
-    api.answers = [(201, {"status": {"allowed": True}}), (201, {"status": {}}), (200, {"major": "1"}), (201, {"status": {"token": "t"}})]
+    api.answers = [(201, {"status": {"allowed": True}}), (201, {"status": {}})]
+    api.answers += [(200, {"major": "1"}), (201, {"status": {"token": "t"}})]
     assert client.can_i("create", "pods/exec", namespace="db") is True
     assert client.can_i("get", "leases", "coordination.k8s.io") is False
     assert client.server_version() == {"major": "1"} and client.create_token("ci", "db", 600) == "t"
@@ -186,7 +186,7 @@ def test_permissions_versions_and_tokens_are_read_from_their_answers(api: Api) -
 
 def test_failed_precondition_of_a_patch_is_a_conflict(api: Api) -> None:
     """For a failed test in a patch, the server only says that the request is invalid."""
-    api.answers = [status(422, "Invalid")]
+    api.answers = [error_status(422, "Invalid")]
     test = {"op": "test", "path": "/metadata/generation", "value": 3}
     with fails_with("Conflict", "somebody else has changed", status=409):
         api.client().patch("StatefulSet", "kw", "db", [test], type="json")
@@ -206,7 +206,7 @@ def test_delete_sends_its_options(api: Api) -> None:
     }
 
 
-@pytest.mark.parametrize("trouble", [CUT, status(503, "Unavailable"), status(429, "TooManyRequests"), (502, b"x")])
+@pytest.mark.parametrize("trouble", [CUT, error_status(503, "Unavailable"), error_status(429, "TooManyRequests"), (502, b"x")])
 def test_reads_applies_and_deletes_of_one_object_are_retried_after_a_temporary_error(api: Api, trouble: Any) -> None:
     client = api.client()
     for send in (
@@ -220,7 +220,7 @@ def test_reads_applies_and_deletes_of_one_object_are_retried_after_a_temporary_e
 
 
 @pytest.mark.parametrize(
-    ("trouble", "reason"), [(CUT, "ConnectionFailed"), (status(503, "ServiceUnavailable"), "ServiceUnavailable")]
+    ("trouble", "reason"), [(CUT, "ConnectionFailed"), (error_status(503, "ServiceUnavailable"), "ServiceUnavailable")]
 )
 def test_creates_and_patches_that_may_have_taken_effect_are_not_retried(api: Api, trouble: Any, reason: str) -> None:
     api.answers = [trouble]
@@ -239,7 +239,7 @@ def test_creates_and_patches_that_may_have_taken_effect_are_not_retried(api: Api
 
 
 def test_creates_are_retried_after_status_429(api: Api) -> None:
-    api.answers = [(*status(429, "TooManyRequests"), {"Retry-After": "0"}), (201, POD)]
+    api.answers = [(*error_status(429, "TooManyRequests"), {"Retry-After": "0"}), (201, POD)]
     assert api.client().create(POD) == POD and len(api.requests) == 2
 
 
@@ -255,7 +255,7 @@ def test_eviction_is_limited_to_the_uid_of_the_pod(api: Api) -> None:
 
 def test_eviction_refused_by_a_disruption_budget_is_not_retried(api: Api) -> None:
     why = "Cannot evict pod as it would violate the pod's disruption budget."
-    api.answers = [(*status(429, "TooManyRequests", why), {"Retry-After": "10"})]
+    api.answers = [(*error_status(429, "TooManyRequests", why), {"Retry-After": "10"})]
     with fails_with("TooManyRequests", status=429):
         api.client().evict("a", "db", uid="u")
     assert len(api.requests) == 1
@@ -271,14 +271,14 @@ def test_eviction_refused_by_a_disruption_budget_is_not_retried(api: Api) -> Non
 )
 def test_permanent_server_error_is_not_retried(api: Api, message: str) -> None:
     """Its status is 500, as if the server had a temporary problem."""
-    api.answers = [status(500, "Unknown", message)]
+    api.answers = [error_status(500, "Unknown", message)]
     with pytest.raises(KubeError, match=message):
         api.client().apply(POD, dry_run=True)
     assert len(api.requests) == 1
 
 
 def test_request_fails_when_its_time_for_retries_is_over(api: Api) -> None:
-    api.answers = [status(503, "ServiceUnavailable")]
+    api.answers = [error_status(503, "ServiceUnavailable")]
     with fails_with("ServiceUnavailable", status=503):
         api.client(retry_seconds=0.5, first_retry_seconds=0.5).get("Pod", "a", "db")
     assert len(api.requests) < 6
@@ -287,7 +287,7 @@ def test_request_fails_when_its_time_for_retries_is_over(api: Api) -> None:
 def test_unreachable_server_is_reported_after_retries(refusing_url: str) -> None:
     """This holds for requests and streams."""
     client = Client({"host": refusing_url}, first_retry_seconds=0.5)
-    for ask in (lambda: client.get("Pod", "a", "db"), lambda: run_true(client)):
+    for ask in (lambda: client.get("Pod", "a", "db"), lambda: exec_in_pod(client)):
         with fails_with("ConnectionFailed", "Connection refused", unsent=True) as caught:
             ask()
         assert "object at 0x" not in str(caught.value) and not caught.value.is_outcome_unknown  # type: ignore[attr-defined]
@@ -297,8 +297,8 @@ def test_unreachable_server_is_reported_after_retries(refusing_url: str) -> None
 @pytest.mark.parametrize(
     ("answer", "reason"),
     [
-        (status(409, "AlreadyExists"), "AlreadyExists"),
-        (status(422, "Invalid"), "Invalid"),
+        (error_status(409, "AlreadyExists"), "AlreadyExists"),
+        (error_status(422, "Invalid"), "Invalid"),
         ((400, b"<html>"), "Bad Request"),
     ],
 )
@@ -326,7 +326,7 @@ BOUND = "a ClusterRole with a ClusterRoleBinding needs verb 'list' on resource"
 def test_forbidden_request_is_reported_with_the_missing_right(
     api: Api, message: str, kind: str, namespace: str | None, words: str
 ) -> None:
-    api.answers = [status(403, "Forbidden", message)]
+    api.answers = [error_status(403, "Forbidden", message)]
     with pytest.raises(KubeError) as caught:
         api.client().list(kind, namespace)
     assert words in str(caught.value) and "s3cr3t" not in str(caught.value)
@@ -357,7 +357,7 @@ def test_lost_exec_connection_is_not_reported_as_a_certificate_error() -> None:
             {"host": f"https://127.0.0.1:{server.getsockname()[1]}", "validate_certs": False}, first_retry_seconds=0
         )
         with fails_with("ConnectionFailed"):
-            run_true(client)
+            exec_in_pod(client)
 
 
 def test_websocket_for_exec_goes_to_the_api_server_of_the_client(api: Api) -> None:
@@ -369,7 +369,7 @@ def test_exec_that_may_have_started_is_not_retried(api: Api) -> None:
     api.answers = [CUT]
     client = api.client()
     with pytest.raises(KubeError) as caught:
-        run_true(client)
+        exec_in_pod(client)
     assert not caught.value.unsent and caught.value.is_outcome_unknown and client.counts["execs"] == 1
 
 
@@ -377,7 +377,7 @@ def test_exec_does_not_follow_redirects(api: Api) -> None:
     """It would send the credentials to the other server."""
     api.answers = [(302, {}, {"Location": f"{api.url}/take"})]
     with pytest.raises(KubeError):
-        run_true(api.client())
+        exec_in_pod(api.client())
     assert len(api.requests) == 1
 
 
@@ -389,11 +389,11 @@ def test_credentials_are_renewed_once_after_401(api: Api, monkeypatch: pytest.Mo
         f"{Client.__module__}.build_connection_from_options", lambda _options: Connection(api.url, user, TlsSettings())
     )
     client = Client({})
-    refused = status(401, "Unauthorized")
-    api.answers = [refused, (201, {}), refused, status(403, "Forbidden"), refused]
+    refused = error_status(401, "Unauthorized")
+    api.answers = [refused, (201, {}), refused, error_status(403, "Forbidden"), refused]
     client.create(POD)
     with fails_with("Forbidden"):
-        run_true(client)
+        exec_in_pod(client)
     assert [headers["authorization"][7:] for *_rest, headers in api.requests] == ["old", "new", "new", "newer"]
     with pytest.raises(KubeError, match="does not accept the credentials"):
         client.get("Pod", "a", "db")
@@ -403,13 +403,13 @@ def test_credentials_are_renewed_once_after_401(api: Api, monkeypatch: pytest.Mo
 @pytest.mark.parametrize("verb", ["get", "create"])
 def test_forbidden_exec_is_reported_with_the_missing_verb(api: Api, verb: str) -> None:
     why = f'pods "a" is forbidden: User "ci" cannot {verb} resource "pods/exec" in API group ""'
-    api.answers = [status(403, "Forbidden", why)]
+    api.answers = [error_status(403, "Forbidden", why)]
     with fails_with("Forbidden", f"verb '{verb}' on resource 'pods/exec'", status=403):
-        run_true(api.client())
+        exec_in_pod(api.client())
 
 
-def test_watch_of_an_old_version_is_expired(api: Api) -> None:
-    api.answers = [(200, json.dumps({"type": "ERROR", "object": status(410, "Expired")[1]}).encode() + b"\n")]
+def test_watch_yields_complete_events_and_fails_if_its_resource_version_has_expired(api: Api) -> None:
+    api.answers = [(200, json.dumps({"type": "ERROR", "object": error_status(410, "Expired")[1]}).encode() + b"\n")]
     with fails_with("Expired", status=410):
         list(api.client().watch("Pod", "db", resource_version="1", timeout=1))
     changes = [{"type": "ADDED", "object": POD}, {"type": "BOOKMARK", "object": {}}]
@@ -426,7 +426,7 @@ def test_watch_of_an_old_version_is_expired(api: Api) -> None:
 def test_logs_of_a_container_that_never_ran_are_empty(api: Api) -> None:
     api.answers = [(200, "gr\u00fc\u00df\n".encode())]
     assert api.client().logs("db", "a", "kaiwudb", tail=5) == "gr\u00fc\u00df\n"
-    api.answers = [status(400, "BadRequest", "previous terminated container not found")]
+    api.answers = [error_status(400, "BadRequest", "previous terminated container not found")]
     assert api.client().logs("db", "a", "kaiwudb", previous=True) == ""
     assert [query for _method, _path, query, *_rest in api.requests] == [
         {"container": ["kaiwudb"], "tailLines": ["5"]},
@@ -442,15 +442,15 @@ def test_events_are_sorted_by_time(api: Api) -> None:
     assert api.requests[0][2]["fieldSelector"] == ["involvedObject.name=a"]
 
 
-def test_signal_during_a_request_waits_only_for_writes(api: Api, monkeypatch: pytest.MonkeyPatch) -> None:
+def test_signal_interrupts_a_read_at_once_but_lets_a_write_finish(api: Api, monkeypatch: pytest.MonkeyPatch) -> None:
     client = api.client()
     request = client._sender.transport.request
 
-    def ended(*what: Any, **how: Any) -> Any:
+    def request_after_sigterm(*what: Any, **how: Any) -> Any:
         signal.raise_signal(signal.SIGTERM)
         return request(*what, **how)
 
-    monkeypatch.setattr(client._sender.transport, "request", ended)
+    monkeypatch.setattr(client._sender.transport, "request", request_after_sigterm)
     with pytest.raises(interruption.Interrupted), interruption.interrupt_on_signal():
         client.create(POD)
     with pytest.raises(interruption.Interrupted), interruption.interrupt_on_signal():
@@ -458,7 +458,7 @@ def test_signal_during_a_request_waits_only_for_writes(api: Api, monkeypatch: py
     assert [method for method, *_more in api.requests] == ["POST"]
 
 
-def test_ending_run_does_not_wait_for_an_unreachable_server(refusing_url: str) -> None:
+def test_run_interrupted_by_a_signal_stops_retrying_an_unreachable_server(refusing_url: str) -> None:
     """It could not release its lock anyway."""
     client = Client({"host": refusing_url}, retry_seconds=60, first_retry_seconds=60)
     with interruption.interrupt_on_signal():

@@ -1,8 +1,8 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 # Copyright (c) 2026, kaiwudb.kubernetes contributors
-"""Which server, as whom and by which way, and that no text holds a secret. Nothing here sends a request.
+"""The choice of server, credentials and proxy, and messages without secrets. Nothing here sends a request.
 
-What kubectl makes of the same kubeconfigs: tests/integration/test_like_kubectl.py.
+A comparison with kubectl: tests/integration/test_like_kubectl.py.
 """
 
 from __future__ import annotations
@@ -37,7 +37,7 @@ pytest.importorskip("cryptography")
 
 
 @pytest.fixture(autouse=True)
-def no_environment(monkeypatch: pytest.MonkeyPatch, tmp_path: Path) -> None:
+def clear_proxy_and_kubeconfig_variables(monkeypatch: pytest.MonkeyPatch, tmp_path: Path) -> None:
     for name in list(os.environ):
         if name.lower().endswith("_proxy") or name == "KUBECONFIG":
             monkeypatch.delenv(name)
@@ -69,7 +69,7 @@ def authorization(client: Client) -> str:
     return client.connection.identity.current_credentials().authorization
 
 
-# ---- which server
+# ---- server and proxy
 
 
 def test_client_connects_to_the_named_context() -> None:
@@ -84,7 +84,7 @@ def test_host_option_ignores_the_default_kubeconfig(file: str, monkeypatch: pyte
     assert client.context is None and authorization(client) == ""
 
 
-def test_in_cluster_credentials_are_not_a_fallback(monkeypatch: pytest.MonkeyPatch) -> None:
+def test_service_account_of_the_pod_is_not_used_without_in_cluster(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setenv("KUBERNETES_SERVICE_HOST", "10.0.0.1")
     monkeypatch.setenv("KUBERNETES_SERVICE_PORT", "443")
     with fails_with("ConfigInvalid"):
@@ -174,10 +174,10 @@ def test_system_certificates_are_loaded_only_for_verification(monkeypatch: pytes
     assert len(read) == verify
 
 
-# ---- what cannot be used
+# ---- invalid options
 
 
-def certified(data: str) -> dict[str, Any]:
+def kubeconfig_with_certificate(data: str) -> dict[str, Any]:
     return kubeconfig(user={"client-certificate-data": data, "client-key-data": data})
 
 
@@ -198,8 +198,8 @@ def certified(data: str) -> dict[str, Any]:
         ({"host": "https://me:hunter2@a.example"}, "user or password"),
         ({"host": "https://me:hunter2/x@a.example"}, "URL"),
         ({"host": "me:hunter2/x@a.example"}, "URL"),
-        ({"kubeconfig": certified("hunter2")}, "base64"),
-        ({"kubeconfig": certified("aHVudGVyMg==")}, "certificate"),
+        ({"kubeconfig": kubeconfig_with_certificate("hunter2")}, "base64"),
+        ({"kubeconfig": kubeconfig_with_certificate("aHVudGVyMg==")}, "certificate"),
         ({"kubeconfig": kubeconfig(user={"token": 1234567})}, "in quotes"),
         ({"kubeconfig": kubeconfig(user={"as": "hunter2\nX-Remote-User: admin"})}, "Impersonate-User"),
         ({"kubeconfig": kubeconfig(user={**TOKEN, "username": "ann"})}, "password"),
@@ -225,7 +225,7 @@ def test_invalid_kubeconfig_is_refused_with_its_path(file: str, monkeypatch: pyt
     assert "hunter2" not in str(error.value)
 
 
-def test_kubeconfig_for_others_verifies_the_server_as_this_connection_does() -> None:
+def test_exported_kubeconfig_entry_has_the_tls_settings_of_the_connection() -> None:
     entries = [
         Client({"host": "https://a.example", "validate_certs": verify}).kubeconfig_cluster_entry() for verify in (True, False)
     ]
@@ -257,13 +257,13 @@ WRONG: tuple[Any, ...] = (
 )  # fmt: skip
 
 
-def changed(value: Any, chance: random.Random) -> Any:
-    """Return a copy of a kubeconfig in which some random parts are changed or missing."""
+def damage_randomly(value: Any, chance: random.Random) -> Any:
+    """Return a copy of a kubeconfig in which some random parts are wrong or missing."""
     if chance.random() < 0.04:
         return copy.deepcopy(chance.choice(WRONG))
     if isinstance(value, dict):
-        return {key: changed(item, chance) for key, item in value.items() if chance.random() > 0.04}
-    return [changed(item, chance) for item in value] if isinstance(value, list) else value
+        return {key: damage_randomly(item, chance) for key, item in value.items() if chance.random() > 0.04}
+    return [damage_randomly(item, chance) for item in value] if isinstance(value, list) else value
 
 
 @pytest.mark.parametrize("seed", range(4))
@@ -275,7 +275,7 @@ def test_random_connection_options_are_refused_without_a_crash(seed: int) -> Non
         more = {name: chance.choice(WRONG) for name in ("proxy", "host") if chance.random() < 0.1}
         try:
             connection.build_connection_from_options(
-                {"kubeconfig": changed(FULL, chance), **more}
+                {"kubeconfig": damage_randomly(FULL, chance), **more}
             ).identity.current_credentials()
             usable += 1
         except KubeError as error:
@@ -283,7 +283,7 @@ def test_random_connection_options_are_refused_without_a_crash(seed: int) -> Non
     assert 0 < usable < 500
 
 
-# ---- as whom
+# ---- credentials
 
 
 @pytest.mark.parametrize("typed", ["t0ken\n", "t0ken\r\n", "  t0ken", "\ufefft0ken", "Bearer t0ken", "bearer  t0ken\n"])
@@ -311,7 +311,7 @@ def test_token_file_is_read_again_after_a_minute(tmp_path: Path, monkeypatch: py
         assert user.current_credentials().authorization == f"Bearer {token}"
 
 
-def program(folder: Path, script: str) -> dict[str, Any]:
+def write_login_program(folder: Path, script: str) -> dict[str, Any]:
     """Return the C(exec) entry of a kubeconfig that runs this script."""
     file = folder / "login"
     file.write_text(f"#!/bin/sh\n{script}; exit 7\n")
@@ -320,7 +320,7 @@ def program(folder: Path, script: str) -> dict[str, Any]:
 
 
 def test_failed_login_program_is_reported_without_its_secrets(tmp_path: Path) -> None:
-    user = {"exec": program(tmp_path, 'echo "no session; password=hunter2" >&2')}
+    user = {"exec": write_login_program(tmp_path, 'echo "no session; password=hunter2" >&2')}
     with fails_with("ConfigInvalid", "7: no session") as error:
         authorization(Client({"kubeconfig": kubeconfig(user=user)}))
     assert "hunter2" not in str(error.value)
@@ -333,10 +333,10 @@ def test_failed_login_program_is_reported_without_its_secrets(tmp_path: Path) ->
         ("HTTPS://A.example:6443/", "HTTPS://A.example:6443/"),
     ],
 )
-def test_login_program_gets_the_server_as_from_kubectl(tmp_path: Path, server: str, sent: str) -> None:
+def test_login_program_gets_the_same_server_url_as_kubectl_would_pass(tmp_path: Path, server: str, sent: str) -> None:
     with pytest.raises(KubeError):
         login_program.run_credential_plugin(
-            program(tmp_path, f'printf %s "$KUBERNETES_EXEC_INFO" >{tmp_path}/info'), {"server": server}
+            write_login_program(tmp_path, f'printf %s "$KUBERNETES_EXEC_INFO" >{tmp_path}/info'), {"server": server}
         )
     assert json.loads((tmp_path / "info").read_text())["spec"]["cluster"] == {"server": sent}
 
@@ -350,7 +350,7 @@ def test_token_of_an_openid_auth_provider_is_used() -> None:
         authorization(Client({"kubeconfig": kubeconfig(user={"auth-provider": {"name": "azure"}})}))
 
 
-def test_only_secrets_of_the_connection_are_hidden() -> None:
+def test_no_log_hides_only_the_secrets_of_a_kubeconfig_and_not_its_other_values() -> None:
     """Otherwise texts such as v1 and default would be hidden in the whole result."""
     program = {"command": "login", "args": ["get-token", "--client-secret", "s1", "--password=s2"]}
     given = kubeconfig(user={**TOKEN, "exec": program}, **{"proxy-url": "http://me:s3@proxy.example"})

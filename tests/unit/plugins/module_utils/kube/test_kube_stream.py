@@ -19,13 +19,13 @@ from ansible_collections.kaiwudb.kubernetes.tests.unit.failures import fails_wit
 
 websocket = pytest.importorskip("websocket")
 
-SUBJECT = ("kw-0", "db")
+POD = ("kw-0", "db")
 FAILED = {"status": "Failure", "details": {"causes": [{"reason": "ExitCode", "message": "7"}]}}
 
 
 def test_exit_code_is_read_from_the_exec_status() -> None:
-    assert stream.parse_exit_code(b'{"metadata":{},"status":"Success"}', SUBJECT) == 0
-    assert stream.parse_exit_code(json.dumps(FAILED).encode(), SUBJECT) == 7
+    assert stream.parse_exit_code(b'{"metadata":{},"status":"Success"}', POD) == 0
+    assert stream.parse_exit_code(json.dumps(FAILED).encode(), POD) == 7
 
 
 @pytest.mark.parametrize(
@@ -38,7 +38,7 @@ def test_exit_code_is_read_from_the_exec_status() -> None:
 )
 def test_status_without_an_exit_code_is_an_error(status: bytes, reason: str) -> None:
     with fails_with(reason) as caught:
-        stream.parse_exit_code(status, SUBJECT)
+        stream.parse_exit_code(status, POD)
     assert "kw-0" in str(caught.value)
 
 
@@ -63,10 +63,10 @@ class EchoSocket:
         self.sock.sendall(len(data).to_bytes(4, "big") + data)
 
     def recv_data_frame(self, _control: bool) -> tuple[int, Frame]:
-        size = int.from_bytes(self._exactly(4), "big")
-        return websocket.ABNF.OPCODE_BINARY, Frame(self._exactly(size))
+        size = int.from_bytes(self._receive_exactly(4), "big")
+        return websocket.ABNF.OPCODE_BINARY, Frame(self._receive_exactly(size))
 
-    def _exactly(self, count: int) -> bytes:
+    def _receive_exactly(self, count: int) -> bytes:
         data = b""
         while len(data) < count:
             piece = self.sock.recv(count - len(data))
@@ -119,7 +119,7 @@ def test_port_forward_works_if_the_directory_for_temporary_files_has_a_long_path
     assert not list(long.iterdir())
 
 
-def test_port_forward_closes_its_connections_when_it_is_cut() -> None:
+def test_open_connections_end_when_the_port_forward_is_closed() -> None:
     relay = stream.PortForwarder(EchoSocket, 1, ("127.0.0.1", 0))
     with relay as address, socket.create_connection(address) as connection:
         assert echo(connection, b"x") == b"x"
@@ -145,7 +145,7 @@ def test_refused_port_forward_is_reported_at_once() -> None:
         pass
 
 
-def test_error_channel_of_a_port_forward_is_not_data() -> None:
+def test_message_on_the_error_channel_of_a_port_forward_raises_a_connection_error() -> None:
     frames = [(websocket.ABNF.OPCODE_BINARY, Frame(data)) for data in (b"\0abc", b"\1", b"\1connection refused")]
     scripted = type("Scripted", (), {"recv_data_frame": lambda *_how: frames.pop(0)})()
     assert (stream._receive_forwarded_data(scripted), stream._receive_forwarded_data(scripted)) == (b"abc", b"")
