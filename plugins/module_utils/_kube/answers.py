@@ -88,10 +88,11 @@ def may_retry_succeed(failure: KubeError) -> bool:
     Some answers with status 500 are final: a webhook has refused the object, or its schema lacks a field. Status 429
     is final here if a PodDisruptionBudget refuses an eviction, because the caller waits for that itself.
     """
-    if failure.status == 429:
-        return "disruption budget" not in failure.message
-    final = ("webhook", "failed to create typed patch object", "failed to convert new object")
-    return failure.status != 500 or not any(text in failure.message for text in final)
+    final_causes = {
+        429: ("disruption budget",),
+        500: ("webhook", "failed to create typed patch object", "failed to convert new object"),
+    }
+    return not any(text in failure.message for text in final_causes.get(failure.status, ()))
 
 
 def _parse_retry_after(response: Any) -> float:
@@ -110,9 +111,7 @@ def classify_connection_error(error: Exception, server: str, timeout: float) -> 
     import urllib3
 
     ex = urllib3.exceptions
-    cause: BaseException = error
-    if isinstance(error, ex.MaxRetryError) and error.reason is not None:
-        cause = error.reason
+    cause: BaseException = (error.reason or error) if isinstance(error, ex.MaxRetryError) else error
     unsent = isinstance(cause, (ex.NewConnectionError, ex.ConnectTimeoutError, ex.ProxyError))
     if _is_tls_failure(cause):
         return errors.TLS, f"TLS to {server} failed: {cause}", unsent

@@ -58,7 +58,7 @@ class RequestSender:
             try:
                 result = action()
             except KubeError as error:
-                self._answered = self._answered or error.status > 0
+                self._answered = self._answered or bool(error.status)
                 if error.status == 401 and not renewed and self.transport.renew_credentials():
                     renewed = True  # the server has refused the request, so any request may be retried
                     continue

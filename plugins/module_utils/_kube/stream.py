@@ -251,7 +251,7 @@ class PortForwarder:
         self._stop, self._stopped = socket.socketpair()
         if self.bind is not None:
             self._listener = socket.create_server(self.bind)
-            host, port = self._listener.getsockname()[:2]
+            host, port = self._listener.getsockname()
             return str(host), int(port)
         self._directory = tempfile.mkdtemp(prefix="kaiwudb-")  # mode 0700: only this user may connect
         if len(self._directory) > 80:  # the path of a Unix socket must not be longer than 107 bytes

@@ -4,24 +4,31 @@
 
 from __future__ import annotations
 
+import base64
+import hashlib
 import json
 import signal
 import socket
 import ssl
 import threading
 import time
+import warnings
 from collections.abc import Iterator
+from datetime import datetime, timezone
 from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
-from typing import Any
-from urllib.parse import parse_qs, urlsplit
+from pathlib import Path
+from types import SimpleNamespace
+from typing import Any, NamedTuple
+from urllib.parse import parse_qs
 
 import pytest
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._common import interruption
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._kube.answers import classify_connection_error
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._kube import answers, retries
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._kube.client import Client
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._kube.connection import Connection, TlsSettings
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._kube.credentials import Credentials, Identity
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._kube.errors import KubeError
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._kube.errors import ExecResult, KubeError
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._tls.certificates import create_ca, issue_certificate
 from ansible_collections.kaiwudb.kubernetes.tests.unit.failures import fails_with
 
 urllib3 = pytest.importorskip("urllib3")
@@ -35,12 +42,23 @@ def error_status(code: int, reason: str, message: str = "said the server") -> tu
     return code, {"kind": "Status", "code": code, "reason": reason, "message": message}
 
 
+class Request(NamedTuple):
+    method: str
+    path: str  # a proxy gets the whole URL
+    query: dict[str, list[str]]
+    body: Any
+    headers: dict[str, str]
+
+
 class Api:
-    """A server that answers requests from a script and records them. The last answer repeats."""
+    """A server that answers requests from a script and records them. The last answer repeats.
+
+    An answer is CUT, a tuple of status, body and headers, or a list with the frames of a WebSocket.
+    """
 
     def __init__(self) -> None:
         self.answers: list[Any] = [(200, {})]
-        self.requests: list[tuple[str, str, dict[str, list[str]], Any, dict[str, str]]] = []
+        self.requests: list[Request] = []
         api = self
 
         class Handler(BaseHTTPRequestHandler):
@@ -49,13 +67,15 @@ class Api:
             def answer(self) -> None:
                 size = int(self.headers.get("Content-Length") or 0)
                 body = json.loads(self.rfile.read(size)) if size else None
-                url = urlsplit(self.path)
-                headers = {key.lower(): value for key, value in self.headers.items()}
-                api.requests.append((self.command, url.path, parse_qs(url.query), body, headers))
+                path, _mark, query = self.path.partition("?")
+                headers = {key.lower(): ", ".join(self.headers.get_all(key, [])) for key in self.headers}
+                api.requests.append(Request(self.command, path, parse_qs(query), body, headers))
                 answer = api.answers.pop(0) if len(api.answers) > 1 else api.answers[0]
-                if answer == CUT:
+                if isinstance(answer, list):
+                    self.send_frames(answer)
+                if isinstance(answer, list) or answer == CUT:
                     self.close_connection = True
-                    self.connection.shutdown(socket.SHUT_RDWR)
+                    self.connection.shutdown(socket.SHUT_WR)
                     return
                 code, data, *more = answer
                 raw = data if isinstance(data, bytes) else json.dumps(data).encode()
@@ -66,7 +86,16 @@ class Api:
                 self.end_headers()
                 self.wfile.write(raw)
 
-            do_GET = do_POST = do_PUT = do_PATCH = do_DELETE = answer
+            def send_frames(self, frames: list[bytes | None]) -> None:
+                """Accept a WebSocket (RFC 6455) and send binary frames. None is the frame that closes it."""
+                key = hashlib.sha1(f"{self.headers['Sec-WebSocket-Key']}258EAFA5-E914-47DA-95CA-C5AB0DC85B11".encode())
+                self.wfile.write(
+                    b"HTTP/1.1 101 OK\r\nUpgrade: websocket\r\nConnection: Upgrade\r\n"
+                    + b"Sec-WebSocket-Accept: %s\r\n\r\n" % base64.b64encode(key.digest())
+                    + b"".join(b"\x88\0" if data is None else bytes([0x82, len(data)]) + data for data in frames)
+                )
+
+            do_GET = do_POST = do_PUT = do_PATCH = do_DELETE = do_CONNECT = answer
 
             def log_message(self, *_args: Any) -> None:
                 pass
@@ -93,6 +122,18 @@ def api() -> Iterator[Api]:
     made.server.server_close()
 
 
+@pytest.fixture(autouse=True)
+def pauses(monkeypatch: pytest.MonkeyPatch) -> list[float]:
+    """Return the pauses between retries. They take no real time, and no proxy of this machine is used."""
+    slept: list[float] = []
+    began = time.monotonic()
+    monkeypatch.setattr(retries, "time", SimpleNamespace(monotonic=lambda: began + sum(slept), sleep=slept.append))
+    for name in ("http_proxy", "https_proxy", "no_proxy"):
+        monkeypatch.delenv(name, raising=False)
+        monkeypatch.delenv(name.upper(), raising=False)
+    return slept
+
+
 @pytest.fixture
 def refusing_url() -> Iterator[str]:
     """Return the URL of a port that refuses connections. It is bound, so that no other program can listen there."""
@@ -105,9 +146,9 @@ def test_get_sends_the_token_and_counts_a_read(api: Api) -> None:
     api.answers = [(200, POD)]
     client = api.client()
     assert client.get("Pod", "a", "db") == POD
-    method, path, _query, _body, headers = api.requests[0]
+    [(method, path, _query, _body, headers)] = api.requests
     assert (method, path) == ("GET", "/api/v1/namespaces/db/pods/a")
-    assert headers["authorization"] == "Bearer s3cr3t"
+    assert headers["authorization"] == "Bearer s3cr3t" and "content-type" not in headers
     assert dict(client.counts) == {"reads": 1, "writes": 0, "execs": 0, "dry_runs": 0}
     assert client.server == api.url and client.context is None
 
@@ -121,7 +162,7 @@ def test_paged_list_starts_again_if_its_continue_token_expires(api: Api) -> None
     assert (items, version) == (named, "8")
     start = {"limit": ["500"], "labelSelector": ["a=1,b=2"], "fieldSelector": ["x=y"]}
     more = start | {"continue": ["c"]}
-    assert [query for _method, _path, query, *_rest in api.requests] == [start, more, start, more]
+    assert [sent.query for sent in api.requests] == [start, more, start, more]
     api.answers = [error_status(410, "Expired")]
     with fails_with("Expired", status=410):
         api.client().list("Pod", "db")
@@ -136,9 +177,7 @@ def test_missing_object_is_no_error_for_get_delete_and_logs(api: Api) -> None:
     assert client.logs("db", "a", "kaiwudb") == ""
     with fails_with("NotFound", kind="Pod", name="a", namespace="db", verb="update"):
         client.replace(POD)
-    assert [body for *_rest, body, _headers in api.requests] == [
-        None, {"apiVersion": "v1", "kind": "DeleteOptions"}, None, POD
-    ]  # fmt: skip
+    assert [sent.body for sent in api.requests] == [None, {"apiVersion": "v1", "kind": "DeleteOptions"}, None, POD]
 
 
 def test_changes_are_sent_with_field_manager_and_patch_type(api: Api) -> None:
@@ -180,7 +219,7 @@ def test_can_i_server_version_and_create_token_send_their_requests_and_parse_the
         ("GET", "/version"),
         ("POST", "/api/v1/namespaces/db/serviceaccounts/ci/token"),
     ]
-    assert api.requests[3][3]["spec"] == {"expirationSeconds": 600}
+    assert api.requests[3].body["spec"] == {"expirationSeconds": 600}
     assert (client.counts["reads"], client.counts["writes"]) == (3, 1)
 
 
@@ -189,7 +228,7 @@ def test_failed_precondition_of_a_patch_is_a_conflict(api: Api) -> None:
     api.answers = [error_status(422, "Invalid")]
     test = {"op": "test", "path": "/metadata/generation", "value": 3}
     with fails_with("Conflict", "somebody else has changed", status=409):
-        api.client().patch("StatefulSet", "kw", "db", [test], type="json")
+        api.client().patch("StatefulSet", "kw", "db", [test, {"op": "remove", "path": "/spec"}], type="json")
     for body, how in (([{"op": "remove", "path": "/spec"}], "json"), ({"spec": {}}, "merge")):
         with fails_with("Invalid", status=422):
             api.client().patch("StatefulSet", "kw", "db", body, type=how)  # type: ignore[arg-type]
@@ -197,7 +236,7 @@ def test_failed_precondition_of_a_patch_is_a_conflict(api: Api) -> None:
 
 def test_delete_sends_its_options(api: Api) -> None:
     assert api.client().delete("Pod", "a", "db", grace=1, propagation="Orphan", uid="u") is True
-    assert api.requests[0][3] == {
+    assert api.requests[0].body == {
         "apiVersion": "v1",
         "kind": "DeleteOptions",
         "gracePeriodSeconds": 1,
@@ -238,9 +277,12 @@ def test_creates_and_patches_that_may_have_taken_effect_are_not_retried(api: Api
         assert len(api.requests) == seen + 1
 
 
-def test_creates_are_retried_after_status_429(api: Api) -> None:
-    api.answers = [(*error_status(429, "TooManyRequests"), {"Retry-After": "0"}), (201, POD)]
-    assert api.client().create(POD) == POD and len(api.requests) == 2
+@pytest.mark.parametrize(("asked", "pause"), [("0", 0.2), ("2", 2.0), ("3600", 10.0), ("tomorrow", 0.2)])
+def test_create_is_retried_after_status_429_and_the_pause_that_the_server_asks_for(
+    api: Api, pauses: list[float], asked: str, pause: float
+) -> None:
+    api.answers = [(*error_status(429, "TooManyRequests"), {"Retry-After": asked}), (201, POD)]
+    assert api.client(first_retry_seconds=10).create(POD) == POD and pauses == [pause]
 
 
 def test_eviction_is_limited_to_the_uid_of_the_pod(api: Api) -> None:
@@ -255,7 +297,7 @@ def test_eviction_is_limited_to_the_uid_of_the_pod(api: Api) -> None:
 
 def test_eviction_refused_by_a_disruption_budget_is_not_retried(api: Api) -> None:
     why = "Cannot evict pod as it would violate the pod's disruption budget."
-    api.answers = [(*error_status(429, "TooManyRequests", why), {"Retry-After": "10"})]
+    api.answers = [error_status(429, "TooManyRequests", why)]
     with fails_with("TooManyRequests", status=429):
         api.client().evict("a", "db", uid="u")
     assert len(api.requests) == 1
@@ -277,11 +319,28 @@ def test_permanent_server_error_is_not_retried(api: Api, message: str) -> None:
     assert len(api.requests) == 1
 
 
-def test_request_fails_when_its_time_for_retries_is_over(api: Api) -> None:
-    api.answers = [error_status(503, "ServiceUnavailable")]
+@pytest.mark.parametrize("first_answer", [(200, POD), error_status(404, "NotFound")])
+def test_retries_back_off_and_last_longer_once_the_server_has_answered(
+    api: Api, pauses: list[float], first_answer: Any
+) -> None:
+    client = api.client(retry_seconds=10, first_retry_seconds=0)
+    api.answers = [CUT, CUT, first_answer, error_status(503, "ServiceUnavailable")]
+    for _attempt in range(2):
+        with fails_with("ConnectionFailed"):
+            client.get("Pod", "a", "db")
+    client.get("Pod", "a", "db")
     with fails_with("ServiceUnavailable", status=503):
-        api.client(retry_seconds=0.5, first_retry_seconds=0.5).get("Pod", "a", "db")
-    assert len(api.requests) < 6
+        client.get("Pod", "a", "db")
+    assert pauses == [0.2, 0.4, 0.8, 1.6, 3.0, 3.0]
+
+
+def test_silent_server_times_out_after_answer_seconds() -> None:
+    with socket.create_server(("127.0.0.1", 0)) as silent:
+        client = Client({"host": f"http://127.0.0.1:{silent.getsockname()[1]}"}, answer_seconds=0.02)
+        began = time.monotonic()
+        with fails_with("Timeout", unsent=False):
+            client.create(POD)
+    assert time.monotonic() - began < 1
 
 
 def test_unreachable_server_is_reported_after_retries(refusing_url: str) -> None:
@@ -295,17 +354,19 @@ def test_unreachable_server_is_reported_after_retries(refusing_url: str) -> None
 
 
 @pytest.mark.parametrize(
-    ("answer", "reason"),
+    ("answer", "reason", "message"),
     [
-        (error_status(409, "AlreadyExists"), "AlreadyExists"),
-        (error_status(422, "Invalid"), "Invalid"),
-        ((400, b"<html>"), "Bad Request"),
+        (error_status(409, "AlreadyExists"), "AlreadyExists", "said the server"),
+        ((400, b"x" * 1000), "Bad Request", "x" * 200),
+        ((300, b""), "Multiple Choices", "HTTP 300"),
+        ((307, b"", {"Location": "/take"}), "Temporary Redirect", "HTTP 307"),  # a redirect is not followed
     ],
 )
-def test_error_has_the_reason_of_the_server(api: Api, answer: Any, reason: str) -> None:
+def test_error_has_status_reason_and_message_of_the_server(api: Api, answer: Any, reason: str, message: str) -> None:
     api.answers = [answer]
-    with fails_with(reason, name="a"):
+    with fails_with(reason) as caught:
         api.client().create(POD)
+    assert str(caught.value) == f"create Pod a in namespace db: {message} (HTTP {answer[0]}, {reason})"
     assert len(api.requests) == 1
 
 
@@ -334,14 +395,61 @@ def test_forbidden_request_is_reported_with_the_missing_right(
 
 
 @pytest.mark.parametrize(
-    ("cause", "reason"),
+    ("error", "reason", "is_quoted"),
     [
-        (ssl.SSLEOFError(8, "EOF occurred in violation of protocol"), "ConnectionFailed"),  # this machine slept
-        (ssl.SSLCertVerificationError(1, "certificate verify failed"), "TlsFailed"),
+        (urllib3.exceptions.SSLError(ssl.SSLEOFError(8, "cause")), "ConnectionFailed", True),  # this machine slept
+        (urllib3.exceptions.SSLError(ssl.SSLCertVerificationError(1, "cause")), "TlsFailed", True),
+        (urllib3.exceptions.MaxRetryError(None, "/", ssl.SSLError("cause")), "TlsFailed", True),
+        (urllib3.exceptions.LocationValueError("cause"), "ConnectionFailed", True),
+        (OSError("cause"), "ConnectionFailed", True),
+        (ValueError("cause"), "ConnectionFailed", False),  # it may quote a header with a token
     ],
 )
-def test_lost_tls_connection_is_not_reported_as_a_certificate_error(cause: ssl.SSLError, reason: str) -> None:
-    assert classify_connection_error(urllib3.exceptions.SSLError(cause), "https://k", 30)[0] == reason
+def test_connection_error_gets_a_reason_and_quotes_its_cause_if_that_is_safe(
+    error: Exception, reason: str, is_quoted: bool
+) -> None:
+    found_reason, message, unsent = answers.classify_connection_error(error, "https://k", 30)
+    assert (found_reason, "cause" in message, unsent) == (reason, is_quoted, False)
+
+
+def test_tls_verifies_the_server_and_sends_the_client_certificate(api: Api, tmp_path: Path) -> None:
+    now, pem = datetime.now(timezone.utc), tmp_path / "server.pem"
+    ca, other_ca = create_ca("ca", days=1, now=now), create_ca("other", days=1, now=now)
+    issued = issue_certificate(ca, "api", dns=["api.test"], server=True, client=True, days=1, now=now)
+    pem.write_text(issued.certificate + issued.key)
+    context = ssl.create_default_context(ssl.Purpose.CLIENT_AUTH, cadata=ca.certificate)
+    context.load_cert_chain(pem)
+    context.verify_mode = ssl.CERT_REQUIRED
+    api.server.socket = context.wrap_socket(api.server.socket, server_side=True)
+    anonymous, login = Identity(Credentials), Identity(lambda: Credentials(certificate=pem.read_text()))
+
+    def send_request(user: Identity, **tls: Any) -> None:
+        connection = Connection(api.url.replace("http", "https"), user, TlsSettings(**tls))
+        retries.RequestSender(connection, 0, 0, None).send("/version", ("get", "version", None, None))
+
+    with warnings.catch_warnings(record=True) as warned:
+        warnings.simplefilter("always", urllib3.exceptions.InsecureRequestWarning)
+        send_request(anonymous, authorities=ca.certificate, name="api.test", certificate=pem.read_text())
+        send_request(login, verify=False)
+    assert not [each for each in warned if each.category is urllib3.exceptions.InsecureRequestWarning]
+    for authority, name in ((other_ca, "api.test"), (ca, "")):
+        with fails_with("TlsFailed"):
+            send_request(login, authorities=authority.certificate, name=name)
+    assert len(api.requests) == 2
+
+
+@pytest.mark.parametrize(("login", "header"), [("", None), ("me@", "Basic bWU6"), ("me:a%40b@", "Basic bWU6YUBi")])
+def test_proxy_gets_plain_requests_whole_and_tunnels_tls(api: Api, refusing_url: str, login: str, header: Any) -> None:
+    proxy, address = api.url.replace("//", f"//{login}"), refusing_url.removeprefix("http://")
+    api.answers = [(200, {}), (403, b"")]
+    Client({"host": refusing_url, "proxy": proxy}).server_version()
+    secure = Client({"host": f"https://{address}", "proxy": proxy, "validate_certs": False}, first_retry_seconds=0)
+    with fails_with("ConnectionFailed", f"(through the proxy {api.url.removeprefix('http://')})", unsent=True):
+        secure.server_version()
+    assert [(sent.method, sent.path, sent.headers.get("proxy-authorization")) for sent in api.requests] == [
+        ("GET", f"{refusing_url}/version", header),
+        ("CONNECT", address, header),
+    ]
 
 
 def test_lost_exec_connection_is_not_reported_as_a_certificate_error() -> None:
@@ -360,9 +468,32 @@ def test_lost_exec_connection_is_not_reported_as_a_certificate_error() -> None:
             exec_in_pod(client)
 
 
-def test_websocket_for_exec_goes_to_the_api_server_of_the_client(api: Api) -> None:
-    with api.client()._sender.transport.open_socket(5) as connection:
-        assert connection.getpeername() == api.server.server_address
+SUCCESS = b'\3{"status":"Success"}'
+
+
+@pytest.mark.parametrize("end", [[None], []], ids=["closed", "cut after the exit code"])
+def test_exec_returns_exit_code_and_output_of_both_channels(api: Api, end: list[None]) -> None:
+    api.answers = [[b"\1gr\xc3", b"", b"\2oops", b"\7unknown channel", b"\1\xbc", SUCCESS, *end]]
+    assert api.client().exec("db", "a", "kaiwudb", ["ls", "-l"], timeout=5) == ExecResult(0, "gr\u00fc", "oops")
+    [(_method, path, query, _body, headers)] = api.requests
+    assert path == "/api/v1/namespaces/db/pods/a/exec"
+    assert query == {"container": ["kaiwudb"], "stdout": ["true"], "stderr": ["true"], "command": ["ls", "-l"]}
+    assert headers["authorization"] == "Bearer s3cr3t" and "origin" not in headers
+
+
+@pytest.mark.parametrize(
+    ("frames", "seconds", "reason"), [([b"\1x"], 5, "ExecCut"), ([None], 5, "ExecCut"), ([SUCCESS], 0, "ExecTimeout")]
+)
+def test_exec_without_an_exit_code_in_time_fails(api: Api, frames: list[Any], seconds: float, reason: str) -> None:
+    api.answers = [frames]
+    with fails_with(reason, "pod a in namespace db", status=0, unsent=False):
+        api.client().exec("db", "a", "kaiwudb", ["true"], timeout=seconds)
+
+
+def test_exec_is_retried_a_second_after_status_429(api: Api, pauses: list[float]) -> None:
+    api.answers = [error_status(429, "TooManyRequests"), [SUCCESS]]
+    exec_in_pod(api.client())
+    assert pauses == [1.0]
 
 
 def test_exec_that_may_have_started_is_not_retried(api: Api) -> None:
@@ -395,7 +526,7 @@ def test_credentials_are_renewed_once_after_401(api: Api, monkeypatch: pytest.Mo
     with fails_with("Forbidden"):
         exec_in_pod(client)
     assert [headers["authorization"][7:] for *_rest, headers in api.requests] == ["old", "new", "new", "newer"]
-    with pytest.raises(KubeError, match="does not accept the credentials"):
+    with fails_with("Unauthorized", "(HTTP 401): get Pod a in namespace db"):
         client.get("Pod", "a", "db")
     assert len(api.requests) == 6
 
@@ -404,8 +535,9 @@ def test_credentials_are_renewed_once_after_401(api: Api, monkeypatch: pytest.Mo
 def test_forbidden_exec_is_reported_with_the_missing_verb(api: Api, verb: str) -> None:
     why = f'pods "a" is forbidden: User "ci" cannot {verb} resource "pods/exec" in API group ""'
     api.answers = [error_status(403, "Forbidden", why)]
-    with fails_with("Forbidden", f"verb '{verb}' on resource 'pods/exec'", status=403):
+    with fails_with("Forbidden", f"verb '{verb}' on resource 'pods/exec'", status=403) as caught:
         exec_in_pod(api.client())
+    assert f"{verb} pods/exec a in namespace db" in str(caught.value)
 
 
 def test_watch_yields_complete_events_and_fails_if_its_resource_version_has_expired(api: Api) -> None:
@@ -417,10 +549,20 @@ def test_watch_yields_complete_events_and_fails_if_its_resource_version_has_expi
     found = list(api.client().watch("Pod", "db", {"a": "1"}, {"b": "2"}, timeout=2.5))
     assert found == [("ADDED", POD), ("BOOKMARK", {})]
     always = {"watch": ["1"], "allowWatchBookmarks": ["true"]}
-    assert [query for _method, _path, query, *_rest in api.requests] == [
+    assert [sent.query for sent in api.requests] == [
         always | {"timeoutSeconds": ["1"], "resourceVersion": ["1"]},
         always | {"timeoutSeconds": ["3"], "labelSelector": ["a=1"], "fieldSelector": ["b=2"]},
     ]
+
+
+def test_watch_waits_for_data_only_until_its_deadline(monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setattr(answers, "time", SimpleNamespace(monotonic=iter([100.0, 109.5, 110.0]).__next__))
+    timeouts: list[float] = []
+    response = SimpleNamespace(
+        connection=SimpleNamespace(sock=SimpleNamespace(settimeout=timeouts.append)),
+        stream=lambda *_size, **_how: iter([b"one\nt", b"wo\n", b"late\n"]),
+    )
+    assert list(answers.read_response_lines(response, 110.0)) == [b"one", b"two"] and timeouts == [10.0, 0.5]
 
 
 def test_logs_of_a_container_that_never_ran_are_empty(api: Api) -> None:
@@ -428,7 +570,7 @@ def test_logs_of_a_container_that_never_ran_are_empty(api: Api) -> None:
     assert api.client().logs("db", "a", "kaiwudb", tail=5) == "gr\u00fc\u00df\n"
     api.answers = [error_status(400, "BadRequest", "previous terminated container not found")]
     assert api.client().logs("db", "a", "kaiwudb", previous=True) == ""
-    assert [query for _method, _path, query, *_rest in api.requests] == [
+    assert [sent.query for sent in api.requests] == [
         {"container": ["kaiwudb"], "tailLines": ["5"]},
         {"container": ["kaiwudb"], "tailLines": ["50"], "previous": ["true"]},
     ]
@@ -439,7 +581,7 @@ def test_events_are_sorted_by_time(api: Api) -> None:
     older = {"metadata": {"name": "1"}, "eventTime": "2026-01-01T00:00:00Z"}
     api.answers = [(200, {"metadata": {}, "items": [newer, older]})]
     assert [event["metadata"]["name"] for event in api.client().events("db", "a")] == ["1", "2"]
-    assert api.requests[0][2]["fieldSelector"] == ["involvedObject.name=a"]
+    assert api.requests[0].query["fieldSelector"] == ["involvedObject.name=a"]
 
 
 def test_signal_interrupts_a_read_at_once_but_lets_a_write_finish(api: Api, monkeypatch: pytest.MonkeyPatch) -> None:
@@ -458,13 +600,14 @@ def test_signal_interrupts_a_read_at_once_but_lets_a_write_finish(api: Api, monk
     assert [method for method, *_more in api.requests] == ["POST"]
 
 
-def test_run_interrupted_by_a_signal_stops_retrying_an_unreachable_server(refusing_url: str) -> None:
+def test_run_interrupted_by_a_signal_stops_retrying_an_unreachable_server(
+    refusing_url: str, pauses: list[float]
+) -> None:
     """It could not release its lock anyway."""
     client = Client({"host": refusing_url}, retry_seconds=60, first_retry_seconds=60)
     with interruption.interrupt_on_signal():
-        began = time.monotonic()
         with pytest.raises(interruption.Interrupted):
             signal.raise_signal(signal.SIGTERM)
         with pytest.raises(KubeError):
             client.get("Lease", "kw-lock", "db")
-    assert time.monotonic() - began < interruption.CLEANUP_SECONDS + 1
+    assert sum(pauses) < interruption.CLEANUP_SECONDS + 1

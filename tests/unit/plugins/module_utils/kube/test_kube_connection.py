@@ -84,11 +84,26 @@ def test_host_option_ignores_the_default_kubeconfig(file: str, monkeypatch: pyte
     assert client.context is None and authorization(client) == ""
 
 
-def test_service_account_of_the_pod_is_not_used_without_in_cluster(monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setenv("KUBERNETES_SERVICE_HOST", "10.0.0.1")
-    monkeypatch.setenv("KUBERNETES_SERVICE_PORT", "443")
+@pytest.mark.parametrize("missing", ["", "KUBERNETES_SERVICE_HOST", "KUBERNETES_SERVICE_PORT", "token"])
+def test_service_account_of_the_pod_is_used_only_with_in_cluster_and_only_in_a_pod(
+    tmp_path: Path, monkeypatch: pytest.MonkeyPatch, missing: str
+) -> None:
+    monkeypatch.setattr(connection, "_SERVICE_ACCOUNT_DIRECTORY", str(tmp_path))
+    for name, value in (("KUBERNETES_SERVICE_HOST", "fd00::1"), ("KUBERNETES_SERVICE_PORT", "443")):
+        monkeypatch.setenv(name, "" if name == missing else value)
+    for name in {"token", "ca.crt"} - {missing}:
+        (tmp_path / name).write_text(f"my-{name}")
     with fails_with("ConfigInvalid"):
-        Client({})
+        connection.build_connection_from_options({"in_cluster": bool(missing)})
+    if not missing:
+        found = connection.build_connection_from_options({"in_cluster": True})
+        assert (found.server, found.tls.authorities) == ("https://[fd00::1]:443", "my-ca.crt")
+        assert found.identity.current_credentials().authorization == "Bearer my-token"
+
+
+def test_default_kubeconfig_may_begin_with_a_tilde(file: str, monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setenv("KUBECONFIG", "~/kubeconfig")
+    assert Client({}).context == "one"
 
 
 def test_expect_server_refuses_any_other_server(file: str) -> None:
@@ -188,7 +203,15 @@ def kubeconfig_with_certificate(data: str) -> dict[str, Any]:
         ({"kubeconfig": "/nonexistent"}, "/nonexistent"),
         ({"kubeconfig": {"users": BOTH["users"]}}, "current-context"),
         ({"kubeconfig": BOTH, "context": "three"}, "one, two"),
-        ({"kubeconfig": {**BOTH, "clusters": []}}, "kubeconfig"),
+        ({"kubeconfig": {**BOTH, "clusters": []}}, "has no server"),
+        ({"kubeconfig": {**BOTH, "clusters": [{"cluster": {}}]}}, "an entry of clusters has no name"),
+        ({"kubeconfig": "token: hunter2\n"}, "must be a path"),
+        ({"kubeconfig": '{"token": "hunter2"}'}, "must be a path"),
+        ({"host": "https://a.example:0"}, "URL"),
+        ({"host": "https://a.example", "api_key": "\n"}, "api_key: the token is empty"),
+        ({"kubeconfig": kubeconfig_with_certificate("/w==")}, "client-certificate-data is not"),
+        ({"kubeconfig": kubeconfig(user={"as": "ann", "as-groups": "admins"})}, "as-groups"),
+        ({"kubeconfig": kubeconfig(user={"as-groups": ["admins"]})}, "'as'"),
         ({"kubeconfig": ["hunter2"]}, "kubeconfig"),
         ({"kubeconfig": BOTH, "ca_cert": "/nonexistent"}, "ca_cert"),
         ({"in_cluster": True}, "in_cluster"),
@@ -207,7 +230,7 @@ def kubeconfig_with_certificate(data: str) -> dict[str, Any]:
     ],
 )
 def test_invalid_connection_options_are_refused_without_their_secrets(options: dict[str, Any], cause: str) -> None:
-    with fails_with("ConfigInvalid", cause) as error:
+    with fails_with("ConfigInvalid", cause, status=0) as error:
         Client(options)
     assert not re.search("hunter2|1234567|aHVudGVyMg", str(error.value))
 
@@ -300,6 +323,20 @@ def test_invalid_token_is_refused_without_showing_it(typed: str, what: str) -> N
     assert str(caught.value).startswith("api_key: character 6 of") and "t0ken" not in str(caught.value)
 
 
+def test_credentials_of_a_kubeconfig_are_not_sent_without_tls_but_impersonation_is() -> None:
+    user = {**TOKEN, "as": "Ann Lee", "as-uid": 7, "as-groups": ["a", "b"], "as-user-extra": {"x/y": ["z"], "no": None}}
+    options = {"kubeconfig": kubeconfig(user=user, server="http://a.example")}
+    identity = Client(options).connection.identity
+    assert identity.build_auth_headers(identity.current_credentials()) == (
+        ("Impersonate-User", "Ann Lee"),
+        ("Impersonate-Uid", "7"),
+        ("Impersonate-Group", "a"),
+        ("Impersonate-Group", "b"),
+        ("Impersonate-Extra-x%2Fy", "z"),
+    )
+    assert authorization(Client({**options, "api_key": "given"})) == "Bearer given"
+
+
 def test_token_file_is_read_again_after_a_minute(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     now = SimpleNamespace(time=lambda: now.seconds, seconds=0.0)
     monkeypatch.setattr(credentials, "time", now)
@@ -319,33 +356,54 @@ def write_login_program(folder: Path, script: str) -> dict[str, Any]:
     return {"apiVersion": "client.authentication.k8s.io/v1", "command": str(file), "provideClusterInfo": True}
 
 
-def test_failed_login_program_is_reported_without_its_secrets(tmp_path: Path) -> None:
-    user = {"exec": write_login_program(tmp_path, 'echo "no session; password=hunter2" >&2')}
-    with fails_with("ConfigInvalid", "7: no session") as error:
+@pytest.mark.parametrize(
+    ("changes", "cause"),
+    [
+        ({}, "exit code 7: no session"),
+        ({"command": "/nonexistent", "installHint": "Get it."}, "started: No such file or directory. Get it."),
+        ({"apiVersion": ""}, "without command or apiVersion"),
+    ],
+)
+def test_failed_login_program_is_reported_without_its_secrets(tmp_path: Path, changes: Any, cause: str) -> None:
+    user = {"exec": write_login_program(tmp_path, 'echo "no session; password=hunter2" >&2') | changes}
+    with fails_with("ConfigInvalid", cause) as error:
         authorization(Client({"kubeconfig": kubeconfig(user=user)}))
     assert "hunter2" not in str(error.value)
 
 
+def test_login_program_beside_the_kubeconfig_gives_the_token_unless_the_user_has_a_certificate(tmp_path: Path) -> None:
+    script = """printf '{"apiVersion": "v1", "status": {"token": "%s"}}' "$MINE"; exit 0"""
+    plugin = write_login_program(tmp_path, script) | {"command": "./login", "apiVersion": "v1"}
+    plugin["env"] = [{"name": "MINE", "value": "t0ken"}]
+    certificate = {"client-certificate-data": base64.b64encode(b"PRIVATE KEY").decode()}
+    for more, expected in (({}, "Bearer t0ken"), (certificate, "")):
+        (tmp_path / "config").write_text(json.dumps(kubeconfig(user={"exec": plugin, **more})))
+        identity = connection.build_connection_from_options({"kubeconfig": str(tmp_path / "config")}).identity
+        assert identity.current_credentials().authorization == expected
+
+
 @pytest.mark.parametrize(
     ("server", "sent"),
-    [
-        ("HTTPS://A.example:6443/k8s/c-1/?x=1", "https://A.example:6443/k8s/c-1/"),
-        ("HTTPS://A.example:6443/", "HTTPS://A.example:6443/"),
-    ],
+    [("HTTPS://A.example:6443/k?x=1", "https://A.example:6443/k"), ("HTTPS://A.example/", "HTTPS://A.example/")],
 )
-def test_login_program_gets_the_same_server_url_as_kubectl_would_pass(tmp_path: Path, server: str, sent: str) -> None:
+def test_login_program_gets_the_same_cluster_info_as_from_kubectl(tmp_path: Path, server: str, sent: str) -> None:
+    (tmp_path / "ca").write_text("CA")
+    extensions = [{"name": "client.authentication.k8s.io/exec", "extension": {"a": 1}}, {"name": "other"}]
+    cluster = {"server": server, "certificate-authority": str(tmp_path / "ca"), "extensions": extensions}
+    plugin = write_login_program(tmp_path, f'printf %s "$KUBERNETES_EXEC_INFO" >{tmp_path}/info')
     with pytest.raises(KubeError):
-        login_program.run_credential_plugin(
-            write_login_program(tmp_path, f'printf %s "$KUBERNETES_EXEC_INFO" >{tmp_path}/info'), {"server": server}
-        )
-    assert json.loads((tmp_path / "info").read_text())["spec"]["cluster"] == {"server": sent}
+        login_program.run_credential_plugin(plugin, cluster)
+    info = {"server": sent, "certificate-authority-data": "Q0E=", "config": {"a": 1}}
+    assert json.loads((tmp_path / "info").read_text())["spec"] == {"interactive": False, "cluster": info}
 
 
 def test_token_of_an_openid_auth_provider_is_used() -> None:
     parts = ({"alg": "none"}, {"exp": 4102444800})
     token = ".".join(base64.urlsafe_b64encode(json.dumps(part).encode()).decode().rstrip("=") for part in parts) + ".x"
     given = {"name": "oidc", "config": {"id-token": token}}
-    assert authorization(Client({"kubeconfig": kubeconfig(user={"auth-provider": given})})) == f"Bearer {token}"
+    identity = Client({"kubeconfig": kubeconfig(user={"auth-provider": given})}).connection.identity
+    first = identity.current_credentials()
+    assert first.authorization == f"Bearer {token}" and identity.current_credentials() is first
     with fails_with("ConfigInvalid", "auth-provider"):
         authorization(Client({"kubeconfig": kubeconfig(user={"auth-provider": {"name": "azure"}})}))
 
@@ -359,6 +417,7 @@ def test_no_log_hides_only_the_secrets_of_a_kubeconfig_and_not_its_other_values(
     options = connection_options.connection_options_of(SimpleNamespace(params=params, no_log_values=hidden))  # type: ignore[arg-type]
     assert options == {**dict.fromkeys(connection_options.AUTH_ARGS), **params}
     assert hidden == {"hunter2", "s1", "--password=s2", "me:s3", "me:s4", "password-of-sql"}
-    path = {"/home/me/.kube/config"}
-    connection_options.connection_options_of(SimpleNamespace(params={"kubeconfig": min(path)}, no_log_values=path))  # type: ignore[arg-type]
-    assert path == set()
+    for text, still_hidden in (("/home/me/.kube/config", set()), ("token: x\n", {"token: x\n"})):
+        module: Any = SimpleNamespace(params={"kubeconfig": text}, no_log_values={text})
+        connection_options.connection_options_of(module)
+        assert module.no_log_values == still_hidden

@@ -11,6 +11,8 @@ from typing import Any
 
 import pytest
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._kube import masking
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._kube.masking import MASK
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._kube.secrets import encode_secret
 
 KEY = "".join(f"{line * 64}\n" for line in "QRST")
 PEM = f"-----BEGIN EC PRIVATE KEY-----\n{KEY}-----END EC PRIVATE KEY-----\n"
@@ -25,7 +27,7 @@ PEM = f"-----BEGIN EC PRIVATE KEY-----\n{KEY}-----END EC PRIVATE KEY-----\n"
 ])  # fmt: skip
 def test_secret_in_a_text_is_masked(text: str) -> None:
     masked = masking.mask_text(text)
-    assert "hunter2x" not in masked and masking.MASK in masked
+    assert "hunter2x" not in masked and MASK in masked
 
 
 @pytest.mark.parametrize("text", [
@@ -39,7 +41,7 @@ def test_harmless_text_is_not_masked(text: str) -> None:
 
 def test_private_key_is_masked_whole_and_in_parts() -> None:
     cut = masking.mask_text(f"{PEM[40:]}[after]")  # a log's last lines begin anywhere
-    assert cut == f"{masking.MASK}\n[after]"
+    assert cut == f"{MASK}\n[after]"
     for text in (PEM, PEM[:200], json.dumps(PEM), base64.b64encode(PEM.encode()).decode()):
         masked = masking.mask_text(f"before\n{text}\n[after]")
         assert not re.search(r"Q{20}|R{20}|LS0t", masked) and "before" in masked and "[after]" in masked
@@ -47,7 +49,7 @@ def test_private_key_is_masked_whole_and_in_parts() -> None:
 
 def test_pod_without_secrets_is_not_masked() -> None:
     pod = {
-        "metadata": {"name": "kw-0", "managedFields": [{"manager": "kubelet"}]},
+        "metadata": {"name": "kw-0"},
         "spec": {
             "automountServiceAccountToken": False,
             "imagePullSecrets": [{"name": "registry"}],
@@ -56,23 +58,52 @@ def test_pod_without_secrets_is_not_masked() -> None:
             "volumes": [{"name": "certs", "secret": {"secretName": "kw-certificates", "defaultMode": 288}}],
         },
     }  # fmt: skip
-    del pod["metadata"]["managedFields"]
     assert masking.mask_secrets({**pod, "metadata": {**pod["metadata"], "managedFields": []}}) == pod
 
 
 def test_all_values_under_a_secret_name_are_masked() -> None:
     beside = {"env": [{"name": "X_KEY", "value": "abc"}], "args": ["--pwd", "abc"]}
+    beside |= {"credentials": [{"ann": "abc"}], "imagePullSecrets": [{"name": "registry"}, "abc"]}
     masked = masking.mask_secrets({"password": 123456, "tokens": ["abc"], "secret": {"ann": "abc"}, **beside})
     assert "abc" not in str(masked) and "123456" not in str(masked)
+
+
+def test_reference_to_a_secret_is_masked_if_it_has_other_fields() -> None:
+    assert masking.mask_secrets([{"name": "a", "x": "b"}], "imagePullSecrets") == [{"name": MASK, "x": MASK}]
+
+
+def test_json_in_an_annotation_is_masked_as_an_object() -> None:
+    annotation = ' [{"name": "PW", "value": "abc"}, "订单"]'
+    assert masking.mask_secrets(annotation) == '[{"name": "PW", "value": "(masked)"}, "订单"]'
+
+
+def test_masked_environment_variables_are_restored_or_else_left_out() -> None:
+    stored = masking.mask_env_secrets({"env": {"TZ": "UTC", "PASSWORD": "a", "TOKEN": "b", "SECRET": "c"}})
+    assert stored == {"env": {"TZ": "UTC", "PASSWORD": MASK, "TOKEN": MASK, "SECRET": MASK}}
+    restored = masking.restore_env_secrets(stored, {"PASSWORD": "a", "SECRET": None})
+    assert restored == {"env": {"TZ": "UTC", "PASSWORD": "a", "SECRET": None}}
+
+
+def test_values_to_mask_are_the_long_values_of_a_secret_and_their_secret_parts() -> None:
+    key, registry = f"{'k' * 40}\n{'e' * 39}", '{"auths": {"r": {"password": "inner1"}, "s": {"user": "nobody"}}}'
+    texts = {"username": "postgres", "pin": "12345", "password": "123456\n", "key": key, "config": registry}
+    assert masking.list_decoded_secrets({"data": encode_secret(texts)}) == {"123456", key, "k" * 40, registry, "inner1"}
+
+
+@pytest.mark.parametrize("written", ['a"/ü', 'a\\"/ü', 'a\\"/\\u00fc', "YSIvw7w=", "a%22/%C3%BC", "a%22%2F%C3%BC"])
+def test_known_secret_is_masked_in_json_base64_and_urls(written: str) -> None:
+    masker = masking.Masker(['a"/ü', 'a"'])
+    assert masker.mask_text(f"<{written}>") == f"<{MASK}>"
+    assert masker.mask_data({written: [written, 1]}) == {MASK: [MASK, 1]}
 
 
 @pytest.mark.parametrize(
     ("live", "wanted", "shown"),
     [
-        ({"PASSWORD": "a"}, {"PASSWORD": "b"}, ({"PASSWORD": masking.MASK}, {"PASSWORD": masking.CHANGED_MASK})),
-        ({"TZ": "UTC"}, {"TZ": "UTC", "PASSWORD": "b"}, ({"TZ": "UTC"}, {"TZ": "UTC", "PASSWORD": masking.MASK})),
-        ({"PASSWORD": "a"}, None, ({"PASSWORD": masking.MASK}, None)),
-        (["--token=a"], ["--token=b"], ([f"--token={masking.MASK}"], masking.CHANGED_MASK)),
+        ({"PASSWORD": "a"}, {"PASSWORD": "b"}, ({"PASSWORD": MASK}, {"PASSWORD": masking.CHANGED_MASK})),
+        ({"TZ": "UTC"}, {"TZ": "UTC", "PASSWORD": "b"}, ({"TZ": "UTC"}, {"TZ": "UTC", "PASSWORD": MASK})),
+        ({"PASSWORD": "a"}, None, ({"PASSWORD": MASK}, None)),
+        (["--token=a"], ["--token=b"], ([f"--token={MASK}"], masking.CHANGED_MASK)),
         (3, 5, (3, 5)),
     ],
 )

@@ -10,6 +10,7 @@ import socket
 import stat
 import threading
 from pathlib import Path
+from types import SimpleNamespace
 from typing import Any
 
 import pytest
@@ -29,17 +30,16 @@ def test_exit_code_is_read_from_the_exec_status() -> None:
 
 
 @pytest.mark.parametrize(
-    ("status", "reason"),
+    ("status", "reason", "cause"),
     [
-        (b"", "ExecCut"),
-        (b"command terminated", "ExecFailed"),
-        (b'{"status":"Failure","message":"executable file not found"}', "ExecFailed"),
+        (b"", "ExecCut", "the stream ended without an exit code"),
+        (b"x" * 1000, "ExecFailed", "x" * 300),
+        (b'{"status":"Failure","message":"executable file not found"}', "ExecFailed", "executable file not found"),
     ],
 )
-def test_status_without_an_exit_code_is_an_error(status: bytes, reason: str) -> None:
-    with fails_with(reason) as caught:
+def test_status_without_an_exit_code_is_an_error(status: bytes, reason: str, cause: str) -> None:
+    with fails_with(reason, message=f"pod kw-0 in namespace db: {cause}"):
         stream.parse_exit_code(status, POD)
-    assert "kw-0" in str(caught.value)
 
 
 class Frame:
@@ -111,7 +111,7 @@ def test_port_forward_works_if_the_directory_for_temporary_files_has_a_long_path
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     """The path of a Unix socket has at most 107 bytes."""
-    long = tmp_path / ("x" * 100)
+    long = tmp_path / "x".ljust(100 - len(str(tmp_path)), "x")
     long.mkdir()
     monkeypatch.setattr("tempfile.tempdir", str(long))
     with stream.PortForwarder(EchoSocket, 26257, None) as (directory, port):
@@ -119,13 +119,41 @@ def test_port_forward_works_if_the_directory_for_temporary_files_has_a_long_path
     assert not list(long.iterdir())
 
 
-def test_open_connections_end_when_the_port_forward_is_closed() -> None:
+@pytest.mark.parametrize("is_closed_early", [True, False])
+def test_closing_a_port_forward_ends_its_connections_threads_and_sockets(is_closed_early: bool) -> None:
     relay = stream.PortForwarder(EchoSocket, 1, ("127.0.0.1", 0))
-    with relay as address, socket.create_connection(address) as connection:
-        assert echo(connection, b"x") == b"x"
-        relay.cut()
+    with socket.socket() as connection:
         connection.settimeout(5)
-        assert connection.recv(1) == b""
+        with relay as address:
+            connection.connect(address)
+            assert echo(connection, b"x") == b"x"
+            if is_closed_early:
+                relay.cut()
+                assert connection.recv(1) == b""
+        assert not [thread for thread in threading.enumerate() if thread.name == "kaiwudb-port-forward"]
+        assert connection.recv(1) == b"" and relay.error is None
+    assert {each.fileno() for each in vars(relay).values() if isinstance(each, socket.socket)} == {-1}
+
+
+def test_client_that_does_not_read_cannot_block_the_end_of_a_port_forward() -> None:
+    """Nor can the pod fill this machine's memory meanwhile."""
+    (local, client), (stop, stopped), pod = socket.socketpair(), socket.socketpair(), EchoSocket()
+    frames = [Frame(b"\0" + bytes(65536))] * 30
+    pod.send_binary(b"\0")  # keeps its socket readable
+    pod.recv_data_frame = lambda _control: (websocket.ABNF.OPCODE_BINARY, frames.pop())  # type: ignore[method-assign]
+    relay = threading.Thread(target=stream.relay_until_closed, args=(local, pod, stopped), daemon=True)
+    with local, client, stop, stopped:
+        relay.start()
+        relay.join(0.1)
+        stop.close()
+        relay.join(5)
+        assert not relay.is_alive() and frames and pod.sock.gettimeout() == stream.IDLE_TIMEOUT
+
+
+@pytest.mark.parametrize(("decrypted", "encrypted", "expected"), [(0, 0, False), (1, 0, True), (0, 1, True)])
+def test_data_buffered_by_tls_through_a_proxy_is_noticed(decrypted: int, encrypted: int, expected: bool) -> None:
+    tls, incoming = SimpleNamespace(pending=lambda: decrypted), SimpleNamespace(pending=encrypted)
+    assert stream._has_buffered_data(SimpleNamespace(sslobj=tls, incoming=incoming)) is expected
 
 
 def test_stopped_port_forward_ends_without_an_error() -> None:
@@ -145,12 +173,15 @@ def test_refused_port_forward_is_reported_at_once() -> None:
         pass
 
 
-def test_message_on_the_error_channel_of_a_port_forward_raises_a_connection_error() -> None:
-    frames = [(websocket.ABNF.OPCODE_BINARY, Frame(data)) for data in (b"\0abc", b"\1", b"\1connection refused")]
-    scripted = type("Scripted", (), {"recv_data_frame": lambda *_how: frames.pop(0)})()
-    assert (stream._receive_forwarded_data(scripted), stream._receive_forwarded_data(scripted)) == (b"abc", b"")
-    with pytest.raises(ConnectionError, match="connection refused"):
-        stream._receive_forwarded_data(scripted)
+def test_message_on_the_error_channel_ends_the_connection_and_becomes_the_error_of_the_port_forward() -> None:
+    pod = EchoSocket()
+    relay = stream.PortForwarder(lambda: pod, 1, ("127.0.0.1", 0))
+    with relay as address, socket.create_connection(address, timeout=5) as connection:
+        pod.send_binary(b"\1")  # an empty message is no error
+        assert echo(connection, b"abc") == b"abc"
+        pod.send_binary(b"\1!")
+        assert connection.recv(1) == b""
+    assert relay.error and (relay.error.status, relay.error.reason, relay.error.message) == (0, "ConnectionFailed", "!")
 
 
 def test_error_of_an_unreachable_kubelet_does_not_repeat_the_command_line() -> None:
@@ -164,7 +195,17 @@ def test_error_of_an_unreachable_kubelet_does_not_repeat_the_command_line() -> N
     )
 
 
-def test_refused_exec_has_the_reason_of_its_http_status() -> None:
-    reasons = {400: "BadRequest", 401: "Unauthorized", 403: "Forbidden", 404: "NotFound", 502: "Unknown"}
-    found = {status: stream._build_handshake_error(status, b"", "exec", ("kw-1", "db")).reason for status in reasons}
-    assert found == reasons
+@pytest.mark.parametrize(
+    ("status", "body", "reason", "message"),
+    [
+        (400, b"", "BadRequest", "HTTP 400"),
+        (401, b"{}", "Unauthorized", "HTTP 401"),
+        (403, b"no\n", "Forbidden", "no"),
+        (404, b"x" * 1000, "NotFound", "x" * 300),
+        (500, b'{"reason": "InternalError", "message": "no"}', "InternalError", "no"),
+        (502, None, "Unknown", "HTTP 502"),
+    ],
+)
+def test_refused_exec_has_reason_and_message_of_the_answer(status: int, body: Any, reason: str, message: str) -> None:
+    error = stream._build_handshake_error(status, body, "exec", POD)
+    assert (error.reason, error.message, error.pause) == (reason, message, 0)
