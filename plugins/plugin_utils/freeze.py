@@ -73,10 +73,8 @@ def _build_weekly_window(days: t.Collection[int], begin: timedelta, end: timedel
 
     def find_end_of_current_window(now: datetime) -> datetime | None:
         today = datetime.combine(now.date(), time(), timezone.utc)
-        return max(
-            (day + end for day in (today - _DAY, today) if day.weekday() in days and day + begin <= now < day + end),
-            default=None,
-        )
+        days_of_window = (day for day in (today, today - _DAY) if day.weekday() in days)
+        return next((day + end for day in days_of_window if day + begin <= now < day + end), None)
 
     return find_end_of_current_window
 

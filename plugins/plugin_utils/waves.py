@@ -62,7 +62,7 @@ def refuse_invalid_variables(variables: t.Mapping[str, t.Any], directory: str) -
             raise ValueError(f"{name}: {error}") from error
     for name in ("kaiwudb_soak", "kaiwudb_wave_soak"):
         soak_time = _get_variable_as_text(variables, name)
-        seconds = values.parse_number_or_duration(soak_time) if soak_time else 0
+        seconds = values.parse_number_or_duration(soak_time or "0")
         if seconds is None or seconds < 0:
             raise ValueError(f"{name}: {soak_time} is not a whole number of seconds; write it like 0, 300 or 5m")
     query, url, tasks_file = (
@@ -83,12 +83,12 @@ def _get_variable_as_text(variables: t.Mapping[str, t.Any], name: str) -> str:
 def assign_waves(hosts: t.Sequence[str], serial: t.Sequence[Wave]) -> dict[str, int]:
     """Return the number of the wave for each host, counted from 1. As in Ansible's C(serial), the last size repeats."""
     wave_of: dict[str, int] = {}
-    for wave in range(1, len(hosts) + 1):
+    wave = 0
+    while len(wave_of) < len(hosts):
+        wave += 1
         size = serial[min(wave, len(serial)) - 1]
         count = size if isinstance(size, int) else int(int(size.rstrip("%")) / 100 * len(hosts)) or 1
         wave_of.update(dict.fromkeys(hosts[len(wave_of) : len(wave_of) + count], wave))
-        if len(wave_of) == len(hosts):
-            break
     return wave_of
 
 

@@ -224,7 +224,7 @@ def is_clock_synchronised() -> bool | None:
     """Return whether the system clock is synchronised, like timedatectl (adjtimex(2)); None if this is unknown."""
     buffer = ctypes.create_string_buffer(512)  # struct timex, with modes 0: read only
     try:
-        state = ctypes.CDLL(None, use_errno=True).adjtimex(buffer)
+        state = ctypes.CDLL(None).adjtimex(buffer)
     except (OSError, AttributeError):
         return None
     if state < 0:

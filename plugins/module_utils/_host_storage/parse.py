@@ -106,7 +106,7 @@ def parse_lsblk(text: str) -> BlockDevice:
         str(device["maj:min"]).strip(),
         str(device["type"]),
         int(device["size"]),  # older versions of lsblk write numbers as text
-        device["ro"] in (True, 1, "1"),
+        device["ro"] in (True, "1"),
         tuple(list_descendant_devices(device)),
     )
 

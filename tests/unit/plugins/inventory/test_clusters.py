@@ -161,8 +161,8 @@ def test_silent_contexts_time_out_without_blocking_the_others():
     def query(context: KubeContext) -> str:
         if context.name == "wrong":
             raise KubeError(401, "Unauthorized", "no")
-        if context in silent:
-            over.wait(30)
+        assert threading.current_thread().daemon  # otherwise Ansible could not exit while a query hangs
+        over.wait(30 if context in silent else 0.05)
         return context.name
 
     began = time.monotonic()
@@ -184,7 +184,7 @@ def test_contexts_are_selected_by_kubeconfig_and_pattern(tmp_path, monkeypatch):
     a, b = str(tmp_path / "a"), str(tmp_path / "b")
     Path(a).write_text(kubeconfig("prod-eu", "prod-us", "dev"))
     Path(b).write_text(kubeconfig("prod-eu"))
-    assert contexts.select_contexts([a, b], ["prod-*"]) == [
+    assert contexts.select_contexts([a, b], ["prod-*", "*-us"]) == [
         KubeContext(a, "prod-eu", "ns-prod-eu"),
         KubeContext(a, "prod-us", "ns-prod-us"),
         KubeContext(b, "prod-eu", "ns-prod-eu"),
@@ -211,6 +211,7 @@ def test_clusters_with_the_same_name_get_the_shortest_unique_host_names():
     assert host_names(one, ("orders", "test", "eu", "/k/a"), two) == ["orders.db", "orders.test", "sales"]
     assert host_names(one, ("orders", "db", "arn:aws:eks/us", "/k/a")) == ["orders.eu", "orders.arn_aws_eks_us"]
     assert host_names(one, ("orders", "db", "eu", "/k/b")) == ["orders.a", "orders.b"]
+    assert host_names(one, ("orders", "db", "eu", "/k/b"), full=True) == ["orders.db.eu.a", "orders.db.eu.b"]
     assert host_names(one, ("orders", "test", "eu", "/k/a"), ("orders", "db", "us", "/k/a")) == [
         "orders.db.eu", "orders.test.eu", "orders.db.us",
     ]  # fmt: skip

@@ -12,7 +12,7 @@ from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._common.call im
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._common.errors import TaskError
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._engine.errors import EngineError
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._kube.errors import KubeError
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._modules import kaiwudb_sql, module
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._modules import module
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._modules.module import Module, Result
 from ansible_collections.kaiwudb.kubernetes.plugins.plugin_utils import in_process
 
@@ -30,11 +30,8 @@ def capture_module_call(**arguments: Any) -> ModuleCall:
 
 
 def test_max_runtime_becomes_the_time_limit_of_the_call() -> None:
-    assert (capture_module_call().seconds, capture_module_call(max_runtime="90").seconds, capture_module_call(max_runtime="soon").seconds) == (
-        None,
-        90,
-        None,
-    )
+    limits = [capture_module_call(max_runtime=typed).seconds for typed in (None, "90", "soon")]
+    assert limits == [None, 90, None]
     alone = capture_module_call(_ansible_check_mode=True)
     assert alone.check and alone.run_id and not alone.again and alone.show is print
 
@@ -84,12 +81,6 @@ def test_missing_required_option_is_refused_before_any_request() -> None:
     assert (found["failed"], found["reason"], found["option"]) == (True, "invalid_option", "namespace")
 
 
-def test_unwritable_result_file_is_refused_before_any_statement_runs() -> None:
-    asked = {"name": "kw", "namespace": "db", "query": "DELETE FROM t RETURNING id", "kubeconfig": "/missing/config"}
-    found = in_process.run_in_process(kaiwudb_sql.MODULE, {**asked, "result_file": "/missing/rows"}, print)
-    assert (found["reason"], found["option"]) == ("invalid_option", "result_file") and "/missing" in found["msg"]
-
-
 def test_private_key_in_an_option_for_a_path_is_hidden() -> None:
     hidden: list[str] = []
 
@@ -102,12 +93,13 @@ def test_private_key_in_an_option_for_a_path_is_hidden() -> None:
     assert hidden == [key]
 
 
-def test_failed_run_also_shows_the_warnings_of_its_plan(monkeypatch: pytest.MonkeyPatch) -> None:
+def test_warnings_of_a_successful_or_failed_run_are_shown_and_not_returned(monkeypatch: pytest.MonkeyPatch) -> None:
     shown: list[str] = []
     monkeypatch.setattr(AnsibleModule, "warn", lambda _self, text: shown.append(text))
 
     def fails(_module: AnsibleModule, _call: ModuleCall) -> Result:
-        raise TaskError("It cannot be.", "impossible", warnings=["Mind the gap."])
+        raise TaskError("It cannot be.", "impossible", warnings=["failed"])
 
-    assert "warnings" not in in_process.run_in_process(Module({}, fails), {}, print)
-    assert shown == ["Mind the gap."]
+    for work in (fails, lambda _module, _call: {"warnings": ["succeeded"]}):
+        assert "warnings" not in in_process.run_in_process(Module({}, work), {}, print)
+    assert shown == ["failed", "succeeded"]

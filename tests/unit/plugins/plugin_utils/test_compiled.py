@@ -4,9 +4,12 @@
 
 from __future__ import annotations
 
+import sys
 from importlib.machinery import SourceFileLoader
 from pathlib import Path
+from types import SimpleNamespace
 
+import pytest
 from ansible_collections.kaiwudb.kubernetes.plugins.plugin_utils import compiled
 
 COMMON = Path(compiled.__file__).parents[1] / "module_utils" / "_common"
@@ -23,3 +26,10 @@ def test_other_files_are_left_to_ansibles_loader() -> None:
     assert find(f"{compiled.PACKAGE}_common.nothing", [str(COMMON)]) is None
     assert find("ansible_collections.kaiwudb.kubernetes.plugins.action.errors", [str(COMMON)]) is None
     assert find("errors", None) is None
+
+
+def test_caching_finder_comes_first_but_only_during_the_import(monkeypatch: pytest.MonkeyPatch) -> None:
+    before = list(sys.meta_path)
+    monkeypatch.setattr(compiled, "import_module", lambda _name: SimpleNamespace(MODULE=sys.meta_path[0]))
+    assert isinstance(compiled.import_module_code("kaiwudb_sql"), compiled.ModuleUtilsFinder)
+    assert sys.meta_path == before

@@ -85,6 +85,7 @@ def test_drift_names_who_changed_the_cluster_by_hand(world: World) -> None:
         ("template", "reconfigure/kw-1"): None,
     }
     assert found["differ"] == ["kw"] and found["lines"][-1] == "1 of 2 clusters are as the inventory says"
+    assert [line.startswith("kw ") for line in found["lines"][-4:-1]] == [True, False, False]
     assert any(line.endswith("kubectl-edit 2026-12-01T10:00:00Z") for line in found["lines"])
 
 
@@ -156,6 +157,7 @@ def test_changed_password_is_reported_as_drift_without_showing_it(world: World) 
 def test_cluster_that_cannot_be_compared_is_unknown() -> None:
     found = build_drift_report({"a": {"failed": True, "msg": "no way there", "reason": "unreachable"}, "b": {}})
     assert found["unknown"] == ["a", "b"] and "a: could not be compared: no way there" in found["lines"]
+    assert found["lines"][-1].startswith("0 of 2 clusters")
 
 
 def test_stopped_cluster_is_neither_different_nor_unknown() -> None:
@@ -199,12 +201,13 @@ def test_every_kind_of_step_is_classified_as_drift_or_not() -> None:
     assert set(KINDS_BY_OBJECT) - inside <= set(KINDS)
 
 
-def test_missing_object_is_drift_of_the_feature_that_it_belongs_to() -> None:
+@pytest.mark.parametrize("verb", ["create", "repair"])
+def test_missing_or_edited_object_is_drift_of_the_feature_that_it_belongs_to(verb: str) -> None:
     kinds = {
         "Secret/kw-ca": "certificates", "Secret/kw-backups": "backups", "Secret/kw-app": "account",
         "ServiceAccount/kw-backups": "backups", "ServiceAccount/kw": "service",
         "ConfigMap/kw-dashboard": "monitoring", "ConfigMap/kw-backups": "topology",
     }  # fmt: skip
-    steps = [{"id": f"create/{what}", "title": ""} for what in kinds]
+    steps = [{"id": f"{verb}/{what}", "title": ""} for what in kinds]
     found = [build_drift_report({"a": {"plan": {"steps": [step], "remaining": []}}}) for step in steps]
     assert [each["clusters"]["a"]["kinds"] for each in found] == [[kind] for kind in kinds.values()]

@@ -10,6 +10,7 @@ import os
 import subprocess
 import sys
 from pathlib import Path
+from types import SimpleNamespace
 
 import pytest
 from ansible.module_utils.basic import AnsibleModule
@@ -66,6 +67,12 @@ def test_in_process_result_equals_that_of_a_separate_process(arguments: Result, 
 def test_result_does_not_contain_the_warnings_of_the_previous_loop_item(warned: list[str]) -> None:
     warnings = [run_in_this_process({**BASE, **more}).get("warnings", []) for more in ({"warns": "Mind the gap."}, {})]
     assert [*warned, *warnings[0]] == ["Mind the gap."] and warnings[1] == []
+
+
+def test_warnings_that_older_ansible_keeps_in_the_process_are_cleared(monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setattr(in_process, "warnings", SimpleNamespace(_global_warnings=["Mind the gap."]))
+    run_in_this_process(BASE)
+    assert in_process.warnings._global_warnings == []
 
 
 def test_progress_is_shown_at_once_and_other_output_is_hidden(capsys: pytest.CaptureFixture[str]) -> None:

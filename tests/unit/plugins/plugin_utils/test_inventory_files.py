@@ -36,6 +36,7 @@ def test_misplaced_or_misnamed_file_of_variables_is_reported(
     monkeypatch.chdir(tmp_path)
     (tmp_path / file).parent.mkdir(parents=True)
     (tmp_path / file).write_text("kaiwudb_cache: .1\n")
+    (tmp_path / file).with_name("README").touch()
     (tmp_path / "inventories").mkdir(exist_ok=True)
     (tmp_path / "inventories/prod.yml").touch()
     (tmp_path / "inventories/test.yml").write_text("kaiwudb: {hosts: {orders2: }}")
@@ -73,7 +74,7 @@ def test_host_vars_files_are_not_reported_as_typos_if_many_match_no_host(tmp_pat
         hosts = [f"orders-{number}-prod" for number in range(files)] + ["orders-0-tests"]
         return len(explain_ignored_variable_files([str(tmp_path / "prod.yml")], "/collection/playbooks", [], hosts))
 
-    assert (count_hints(1), count_hints(20)) == (1, 0)
+    assert (count_hints(5), count_hints(6)) == (5, 0)
 
 
 @pytest.mark.parametrize(
@@ -83,7 +84,13 @@ def test_host_vars_files_are_not_reported_as_typos_if_many_match_no_host(tmp_pat
         ("a.yml", "kaiwudb：\n  hosts:\n", "a.yml, line 1, character 8: '：'"),
         ("a.yml", "all: {a: b，c: d:e, f: g}\n", "a.yml, line 1, character 11: '，'"),
         ("a.yml", "all:\n  vars:\n    note: a: b\n", "a.yml, line 3, character 12: .*quotes"),
+        ("a.yml", "a: 订，单\nb: 1\nc: d: e\nf: 订，单\n", "a.yml, line 3, character 5: .*quotes"),  # not their commas
+        ("a.yml", "a: b: c", "a.yml, line 1, character 5: "),
+        ("a.yml", "\ufeffall: {}\n", "a.yml must be saved as UTF-8"),
+        ("a.yml", "a\0l\0l\0", "a.yml must be saved as UTF-8"),
         ("a.ini", "[kaiwudb]\norders kaiwudb_namespace = orders\n", "a.ini, line 2: "),
+        ("a.ini", "[kaiwudb]\norders more\n", "a.ini: .*key=value"),
+        ("a.ini", "[kaiwudb:wrong]\n", "a.ini: .*wrong"),
         ("a.ini", "[kaiwudb]\norders kaiwudb_namespace=orders\n", ""),
         ("a.yml", "all:\n  vars:\n    word: !vault |\n      $ANSIBLE_VAULT;1.1;AES256\n", ""),
     ],

@@ -24,7 +24,7 @@ def test_unknown_variable_is_reported_with_the_nearest_known_one() -> None:
     "name", ["kaiwdb_replicas", "kwdb_replicas", "kaiwudb-replicas", "KaiwuDB_replicas", "kaiwu_replicas"]
 )
 def test_misspelt_prefix_of_a_variable_is_reported(name: str) -> None:
-    others = ["kube_context", "kafka_replicas", "k8s_namespace", "kubeconfig", "kaiwudb_image", "replicas"]
+    others = ["kube_context", "kafka_replicas", "k8s_namespace", "kubeconfig", "kaiwudb_imag", "_kaiwudb_cpu"]
     [message] = explain_misspelt_prefixes([name, *others])
     assert message.startswith(f"{name} ") and message.endswith(" kaiwudb_replicas?")
     # With both, it is the user's own variable, from which the other one is made.
@@ -37,7 +37,7 @@ def test_misspelt_prefix_of_a_variable_is_reported(name: str) -> None:
         ('kaiwudb_restore_databases={"shop": "old"}', """-e '{"kaiwudb_restore_databases": {"shop": "old"}}'"""),
         ("kaiwudb_as_of=2026-12-21 14:30", '-e \'{"kaiwudb_as_of": "2026-12-21 14:30"}\''),
         ("a=1 kaiwudb_as_of=2026-12-21T14:30 +08:00 b=2", '-e \'{"kaiwudb_as_of": "2026-12-21T14:30 +08:00"}\''),
-        ("kaiwudb_backup_databases=shop, crm", '-e \'{"kaiwudb_backup_databases": "shop, crm"}\''),
+        ("kaiwudb_backup_databases=shop, crm, 订单", '-e \'{"kaiwudb_backup_databases": "shop, crm, 订单"}\''),
     ],
 )
 def test_value_that_ansible_cuts_off_at_a_space_is_reported(typed: str, right: str) -> None:
@@ -46,7 +46,7 @@ def test_value_that_ansible_cuts_off_at_a_space_is_reported(typed: str, right: s
 
 
 def test_quoted_json_and_foreign_extra_vars_are_not_reported_as_cut_off() -> None:
-    whole = ["kaiwudb_as_of='2026-12-21 14:30' kaiwudb_name=kw", '{"kaiwudb_name": "a b"}', "@file with blanks"]
+    whole = ["kaiwudb_as_of='2026-12-21 14:30' kaiwudb_name=kw", '{"kaiwudb_name": "a b"}', "@my kaiwudb_x=a b"]
     assert explain_values_cut_at_a_space([*whole, "mine=1 2", ""]) == []
 
 

@@ -26,7 +26,7 @@ from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._common.wording
 )
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._engine.errors import EngineError
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._modules.module import Module
-from ansible_collections.kaiwudb.kubernetes.plugins.plugin_utils import module_action, unsaved_extra_vars
+from ansible_collections.kaiwudb.kubernetes.plugins.plugin_utils import module_action
 from ansible_collections.kaiwudb.kubernetes.plugins.plugin_utils.module_action import (
     ModuleAction,
     Result,
@@ -41,7 +41,7 @@ ARGUMENTS = {name: {"type": "str"} for name in KW}
 
 def work(_module: AnsibleModule, call: ModuleCall) -> Result:
     call.show("kw-2 waits")
-    return {"changed": True, "told": os.environ.get("TOLD")}
+    return {"changed": True, "told": os.environ.get("TOLD"), "plan_lines": [f"kw: check mode is {call.check}"]}
 
 
 class Action(ModuleAction):
@@ -55,7 +55,8 @@ class Action(ModuleAction):
         self._task = SimpleNamespace(args={**KW, **(args or {})}, **{**usual, **task})
         self._connection = SimpleNamespace(transport="ssh", become=None)
         self._templar = SimpleNamespace(template=lambda text: text)
-        self._display = SimpleNamespace(vvv=lambda *_args, **_more: None)
+        self._loader, self.warnings = None, []
+        self._display = SimpleNamespace(vvv=lambda *_args, **_more: None, warning=self.warnings.append)
         self.answers, self.now = answers, 100.0
         self.calls: list[Result] = []
 
@@ -277,7 +278,8 @@ def test_remote_module_is_not_called_again_after_a_failure(remote: CreateAction,
 
 
 @pytest.mark.parametrize(
-    ("limit", "calls"), [("18", [(5.0, True), (10.0, True), (3.0, False)]), (3, [(3.0, False)]), (5, [(5.0, False)])]
+    ("limit", "calls"),
+    [("18", [(5.0, True), (10.0, True), (3.0, False)]), (5, [(5.0, False)]), (6, [(5.0, True), (1.0, False)])],
 )
 def test_remote_calls_end_at_max_runtime_and_the_last_one_is_marked(
     remote: CreateAction, limit: Any, calls: list[tuple[float, bool]]
@@ -307,17 +309,18 @@ def test_short_module_is_called_once_without_remote_call(remote: CreateAction, m
 # ---- output
 
 
-def test_check_mode_shows_the_plan_as_one_text(remote: CreateAction, lines: list[str]) -> None:
+def test_check_mode_shows_the_plan_as_one_text(remote: CreateAction, local: CreateAction, lines: list[str]) -> None:
     answer = {**DONE, "plan_lines": ["kw: upgrade", "  1 upgrade/kw-2"]}
     remote([dict(answer)], check_mode=True).run()
     assert lines == ["kw: upgrade\n  1 upgrade/kw-2"]
     remote([dict(answer)]).run()
-    assert len(lines) == 1
+    local(check_mode=True).run_with_this_python()
+    assert lines[1:] == ["kw    kw-2 waits", "kw: check mode is True"]
 
 
 def test_shown_plan_contains_the_name_of_the_cluster_once(remote: CreateAction, lines: list[str]) -> None:
     answer = {**DONE, "cluster": {"name": "kw"}, "plan_lines": ["kw: nothing to do"]}
-    remote([answer], {"namespace": "shop"}, check_mode=True).run(task_vars={"inventory_hostname": "orders"})
+    remote([answer], {"name": None}, check_mode=True).run(task_vars={"inventory_hostname": "orders"})
     assert lines == ["orders: nothing to do"]
 
 
@@ -328,20 +331,14 @@ def test_task_with_no_log_shows_nothing(remote: CreateAction, local: CreateActio
     assert lines == []
 
 
-def test_undefined_variable_in_the_inventory_does_not_fail_the_comparison_with_extra_vars(
-    remote: CreateAction, monkeypatch: pytest.MonkeyPatch
+@pytest.mark.parametrize(("path", "is_hidden"), [(f"{PLUGINS.parent}/roles/x.yml:3", True), ("/mine.yml:3", False)])
+@pytest.mark.parametrize("failed", [True, False])
+def test_yaml_of_a_task_is_hidden_only_if_it_belongs_to_the_collection_and_fails(
+    remote: CreateAction, path: str, is_hidden: bool, failed: bool
 ) -> None:
-    def undefined(_text: str) -> str:
-        raise errors.AnsibleUndefinedVariable("'nowhere' is undefined")
-
-    made = remote([DONE])
-    made._variable_names, made._loader, made._variables = {"image": "kaiwudb_image"}, None, {}
-    made._templar = SimpleNamespace(template=undefined)
-    monkeypatch.setattr(module_action, "load_extra_vars", lambda _loader: {"kaiwudb_image": "kwdb/kwdb:3.2.2"})
-    monkeypatch.setattr(
-        unsaved_extra_vars, "read_inventory_variables", lambda _variables: {"kaiwudb_image": "{{ nowhere }}"}
-    )
-    assert made._find_extra_vars_to_save() == {}
+    action = remote([{"failed": failed}], get_path=lambda: path, _ds="yaml")
+    action.run()
+    assert (action._task._ds is None) is (is_hidden and failed)
 
 
 @pytest.mark.parametrize(
@@ -379,3 +376,68 @@ def test_inventory_path_and_host_are_passed_to_modules_that_have_these_options(
     action = remote([{}])
     action.run(task_vars={"inventory_hostname": "orders-eu"})
     assert action._task.args == KW
+    monkeypatch.setenv("JOB_ID", "7")  # the files of an AWX job are gone afterwards
+    assert module_action.format_inventory_arguments(["/runner/inventory"]) == ""
+
+
+# ---- variables of the user
+
+ROLE_TASK = {"vars": {"__kaiwudb_reads": ["*"]}}
+OPTIONS = {"replicas": {"type": "int"}, "image": {}, "cpu": {}, "paused": {}, "operations": {}}
+
+
+@pytest.mark.parametrize(
+    ("variables", "reason", "problem"),
+    [
+        ({"kaiwudb_replicas": "three"}, "invalid_option", "kaiwudb_replicas: 'three'"),
+        ({"kaiwudb_pause": "true"}, "invalid_option", "-e kaiwudb_paused="),
+        ({"kaiwudb_report_file": "s3://b/report.html"}, "invalid_option", "s3://b"),
+        ({"kaiwudb_replica": 3, "kaiwudb_strict": "true"}, "unknown_variable", "kaiwudb_replica;"),
+        ({"kaiwudb_replica": 3}, None, "kaiwudb_replica;"),
+        ({"kaiwdb_replicas": 3, "kaiwudb_strict": "true"}, None, "kaiwdb_replicas has no effect"),
+    ],
+)
+def test_bad_variable_is_refused_before_the_module_runs_or_causes_a_warning(
+    remote: CreateAction, monkeypatch: pytest.MonkeyPatch, variables: Result, reason: str | None, problem: str
+) -> None:
+    monkeypatch.setattr(module_action, "load_extra_vars", lambda _loader: variables)
+    monkeypatch.setattr(Action, "MODULE", Module(OPTIONS, work))
+    action = remote([{}], **ROLE_TASK)
+    result = action.run(task_vars=variables)
+    if reason:
+        assert (result["failed"], result["changed"], result["reason"], action.calls) == (True, False, reason, [])
+        assert problem in result["msg"] and result["resumable"] is (reason == "unknown_variable")
+    else:
+        assert [problem in warning for warning in action.warnings] == [True] and len(action.calls) == 1
+
+
+def test_task_of_a_user_gets_no_warnings_about_variables(remote: CreateAction) -> None:
+    action = remote([{}])
+    assert "failed" not in action.run(task_vars={"kaiwudb_replica": 3, "kaiwudb_strict": True}) and not action.warnings
+
+
+@pytest.mark.parametrize(
+    ("saved", "check_mode", "expected"),
+    [
+        ("a:1", False, {"kaiwudb_image": {"wanted": "a:2", "inventory": "a:1"}}),
+        ("{{ nowhere }}", False, {}),
+        ("a:1", True, None),
+    ],
+)
+def test_run_that_changes_the_cluster_reports_extra_vars_that_differ_from_the_inventory(
+    remote: CreateAction, monkeypatch: pytest.MonkeyPatch, saved: str, check_mode: bool, expected: Any
+) -> None:
+    def render(value: Any) -> Any:
+        if value == "{{ nowhere }}":
+            raise errors.AnsibleUndefinedVariable("'nowhere' is undefined")
+        return value
+
+    extra_vars, inventory = {"kaiwudb_image": "a:2", "kaiwudb_replicas": 4}, {"kaiwudb_image": saved, "kaiwudb_cpu": 1}
+    manager = SimpleNamespace(_extra_vars=extra_vars)
+    hostvars = SimpleNamespace(_variable_manager=manager, raw_get=lambda _host: inventory | manager._extra_vars)
+    monkeypatch.setattr(module_action, "load_extra_vars", lambda _loader: extra_vars)
+    monkeypatch.setattr(Action, "MODULE", Module(OPTIONS, work))
+    action = remote([{"changed": True}], check_mode=check_mode, **ROLE_TASK)
+    action._templar.template = render
+    result = action.run(task_vars={"hostvars": hostvars, "inventory_hostname": "kw", **extra_vars})
+    assert result.get("inventory") == expected and manager._extra_vars is extra_vars

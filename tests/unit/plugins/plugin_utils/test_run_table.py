@@ -19,7 +19,7 @@ from ansible_collections.kaiwudb.kubernetes.plugins.plugin_utils.unsaved_extra_v
 )
 from ansible_collections.kaiwudb.kubernetes.tests.unit.ansible_playbook import run_playbook
 
-CLUSTER = {"nodes_live": 3, "replicas": 3, "ranges": "whole"}
+CLUSTER = {"nodes_live": 3, "ready": 3, "replicas": 3, "ranges": "whole"}
 DONE: dict[str, Any] = {"did": "upgrade ×3", "took": "41 s", "cluster": CLUSTER}
 IMAGE = {"kaiwudb_image": {"wanted": "kwdb/kwdb:3.2.2", "inventory": "kwdb/kwdb:3.2.1"}}
 
@@ -43,10 +43,12 @@ def test_messages_of_failures_are_repeated_below_a_table_of_several_clusters() -
     several = format_run_summary({"orders": DONE, "billing": broken}, "upgrade")
     assert several[-1] == "billing: pod billing-2 cannot start"
     assert len(format_run_summary({"billing": broken}, "upgrade")) == 2
+    last_lines = [format_run_summary(dict.fromkeys(hosts, broken), "upgrade")[-1] for hosts in ("abcde", "abcdef")]
+    assert last_lines == ["e: pod billing-2 cannot start", "and 1 more"]
 
 
 def test_paused_change_says_how_to_continue() -> None:
-    (line,) = format_run_summary({"orders": DONE | {"held": True, "inventory": IMAGE}}, "upgrade")[3:]
+    (line,) = format_run_summary({"orders": DONE | {"held": True, "inventory": IMAGE}, "other": DONE}, "upgrade")[4:]
     assert "run the same command without kaiwudb_pause_after" in line
 
 
@@ -78,12 +80,16 @@ def test_only_changed_options_of_the_cluster_are_suggested_for_the_inventory() -
     }
 
 
-def test_ansible_unsafe_strings_are_shown_as_plain_yaml() -> None:
+def test_values_for_the_inventory_are_shown_as_plain_yaml_on_one_line() -> None:
     class Unsafe(str):
         """The type of variables in ansible-core before 2.19."""
 
-    in_inventory = {"kaiwudb_ui": {"wanted": Unsafe("nodeport"), "inventory": Unsafe("none")}}
-    assert format_inventory_lines(in_inventory) == ["    kaiwudb_ui: nodeport  # instead of none"]
+    in_inventory: dict[str, Any] = {"kaiwudb_ui": {"wanted": Unsafe("nodeport"), "inventory": Unsafe("none")}}
+    in_inventory["kaiwudb_labels"] = {"wanted": {"team": "订单 " * 50 + "x"}, "inventory": {"team": "账单"}}
+    assert format_inventory_lines(in_inventory) == [
+        "    kaiwudb_ui: nodeport  # instead of none",
+        f'    kaiwudb_labels: {{team: {"订单 " * 50}x}}  # instead of {{"team": "账单"}}',
+    ]
 
 
 PLAY = """

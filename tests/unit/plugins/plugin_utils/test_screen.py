@@ -64,10 +64,29 @@ def test_plain_callback_prints_a_failure_once(tmp_path: Path) -> None:
     assert said == ["fatal: [b]: so it is"] and done.returncode == 2, done.stdout + done.stderr
 
 
-def test_whole_result_is_printed_if_ansibles_callback_lacks_an_expected_attribute(monkeypatch: pytest.MonkeyPatch) -> None:
-    shown = []
-    monkeypatch.setattr(short_failures, "_PRINT_WHOLE_RESULT", lambda _callback, result, _ignored: shown.append(result))
-    task = SimpleNamespace(action="kaiwudb.kubernetes.kaiwudb_cluster", loop=None, _uuid="1")
-    result = SimpleNamespace(task=task, host=None, result={"msg": "so it is"})
-    short_failures.print_failure(SimpleNamespace(_display=SimpleNamespace(verbosity=0)), result)
-    assert shown == [result]
+@pytest.mark.parametrize(
+    ("action", "prefix", "verbosity", "expected"),
+    [
+        ("kaiwudb.kubernetes.kaiwudb_cluster", "", 0, ["banner", "warnings", "fatal: [kw]: no", "...ignoring"]),
+        ("kaiwudb.kubernetes.kaiwudb_cluster", "_", 0, ["banner", "warnings", "fatal: [kw]: no", "...ignoring"]),
+        ("kaiwudb.kubernetes.kaiwudb_cluster", "", 1, ["whole result"]),
+        ("kaiwudb.kubernetes.kaiwudb_cluster", "renamed_", 0, ["whole result"]),  # by a later release of Ansible
+        ("ansible.builtin.fail", "", 0, ["whole result"]),
+    ],
+)
+def test_failure_of_the_collection_is_printed_as_one_line_and_any_other_in_full(
+    monkeypatch: pytest.MonkeyPatch, action: str, prefix: str, verbosity: int, expected: list[str]
+) -> None:
+    shown: list[str] = []
+    monkeypatch.setattr(short_failures, "_PRINT_WHOLE_RESULT", lambda *_failure: shown.append("whole result"))
+    callback = SimpleNamespace(
+        _display=SimpleNamespace(verbosity=verbosity, display=lambda line, **_how: shown.append(line)),
+        _last_task_banner="of another task",
+        _print_task_banner=lambda _task: shown.append("banner"),
+        _handle_warnings=lambda _result: shown.append("warnings"),
+        get_option=lambda _name: False,
+    )
+    task, host = SimpleNamespace(action=action, loop=None, _uuid="1"), SimpleNamespace(get_name=lambda: "kw")
+    result = SimpleNamespace(**{f"{prefix}task": task, f"{prefix}host": host, f"{prefix}result": {"msg": "no"}})
+    short_failures.print_failure(callback, result, ignore_errors=True)
+    assert shown == expected

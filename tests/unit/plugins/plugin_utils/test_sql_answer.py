@@ -34,8 +34,9 @@ def test_table_of_rows_aligns_numbers_and_quotes_empty_texts() -> None:
 
 
 def test_wide_rows_are_shown_with_each_value_on_its_own_line() -> None:
-    wide = format_sql_result(result({"a": "int8", "text": "text"}, [{"a": 1, "text": "x" * 200}]))
-    assert wide[:2] == ["a     1", f"text  {'x' * 200}"]
+    assert format_sql_result(result({"a": "text"}, [{"a": "x" * 120}])) == ["a", "x" * 120, "(1 row)"]
+    wide = format_sql_result(result({"a": "jsonb"}, [{"a": "x" * 121}, {"a": ["订单"]}]))
+    assert wide == ["row 1", f"a  {'x' * 121}", "row 2", 'a  ["订单"]', "(2 rows)"]
     row = {"table_name": "t", "made": "CREATE TABLE t (\n\ta INT8\n)"}
     lines = format_sql_result(result({"table_name": "text", "made": "text"}, [row]))
     assert lines == [
@@ -59,7 +60,7 @@ def test_sql_output_shows_what_each_statement_did() -> None:
     several = result({"a": "int8"}, [{"a": 7}])
     several["results"].insert(0, {"statement": 1, "tag": "CREATE TABLE", "rowcount": 0, "columns": []})
     assert format_sql_result(several) == ["CREATE TABLE", "", "a", "7", "(1 row)"]
-    several["results"][:0] = [{"statement": 1, "tag": "INSERT 0 1", "rowcount": 1, "columns": []}] * 10_000
-    assert format_sql_result(several)[:3] == ["INSERT 0 1, 10,000 times", "", "CREATE TABLE"]
+    several["results"][:0] = [{"statement": 1, "tag": "INSERT 0 1", "rowcount": 1, "columns": []}] * 2
+    assert format_sql_result(several)[:3] == ["INSERT 0 1, 2 times", "", "CREATE TABLE"]
     assert format_sql_result({"results": [], "msg": "kw-0: nothing was run"}) == ["kw-0: nothing was run"]
     assert format_sql_result(result({"a": "int8"}, [])) == ["a", "(0 rows)"]

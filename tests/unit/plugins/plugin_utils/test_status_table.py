@@ -86,6 +86,23 @@ def test_state_and_note_are_the_same_as_on_the_web_page(found: dict[str, Any], s
         assert document.render_main_part(pages.page([web_page_cluster]), language="en", cluster="").count(note)
 
 
+STOPPED = cluster_info(nodes_live=None, ranges=None, ready=0, stopped="2026-12-21T20:00:00Z by ann")
+
+
+@pytest.mark.parametrize(
+    ("info", "cells"),
+    [
+        (STOPPED, ["0/3", "kept", "5 h ago", "300 days"]),
+        (cluster_info(nodes_live=None, ranges=None, certificate_days=0), ["?/3", "?", "5 h ago", "0 days"]),
+        (cluster_info(certificate_days=-1) | {"drift": ["x"]}, ["3/3", "whole", "5 h ago", "ended", "1 step"]),
+        (cluster_info(operation=UPGRADE) | {"drift": ["x"]}, ["3/3", "whole", "upgrade kw-2", "5 h ago", "300 days"]),
+    ],
+)
+def test_row_shows_nodes_data_operation_backup_certificates_and_drift(info: dict[str, Any], cells: list[str]) -> None:
+    row = re.split("  +", format_status({"a": info, "b": info}, False, NOW)[1])
+    assert row[3 : 3 + len(cells)] == cells and ("1 step" in row) is ("1 step" in cells)
+
+
 def test_backup_of_some_tables_is_marked_as_partial() -> None:
     """This holds in the table and on the web page, for one cluster and for all."""
     last = {"at": "2026-12-21T23:00:00Z", "where": "", "rows": None, "size": None, "databases": 0, "tables": 2}
@@ -106,14 +123,8 @@ def test_status_shows_several_clusters_in_full_only_with_details() -> None:
 
 def test_missing_cluster_is_shown_with_the_names_of_existing_ones() -> None:
     message = "there is no such cluster; there are: shop"
-    missing = {
-        "exists": False,
-        "cluster": {"name": "kw", "namespace": "shop"},
-        "nodes": [],
-        "ranges": None,
-        "journal": None,
-    }
-    missing["status"] = [f"kw   {message}"]
+    missing = {"exists": False, "cluster": {"name": "kw", "namespace": "shop"}, "status": [f"kw   {message}"]}
+    missing |= {"nodes": [], "ranges": None, "journal": None}
     assert format_status({"a": missing, "b": cluster_info()}, "", NOW)[1].endswith(f"  {message}")
 
 

@@ -46,6 +46,8 @@ def test_arguments_are_converted_from_texts_with_blanks_and_units() -> None:
         ("a.b = a.c", {"a.b": "a.c"}),
         ("a.b=a.c d.e=d.f", "a.b=a.c d.e=d.f"),  # Ansible's own form
         ('{"a.b": "a.c"}', '{"a.b": "a.c"}'),
+        ({"a.b": "a.c"}, {"a.b": "a.c"}),
+        (["a.b", {"c.d": "e.f"}], ["a.b", {"c.d": "e.f"}]),  # Ansible refuses it
     ):
         assert normalize_arguments(tables, {"tables": typed}) == {"tables": meant}
 
@@ -59,6 +61,7 @@ def test_arguments_are_converted_from_texts_with_blanks_and_units() -> None:
         ({"type": "str", "choices": ["drained", "ready"]}, "drain", "drained, ready"),
         ({"type": "list", "choices": ["users"]}, ["users", "user"], "'user'"),
         ({"type": "dict", "options": {"mode": {}}}, True, "mode"),
+        ({"type": "dict", "options": {"mode": {}}}, "fast", "mode"),
         ({"type": "str"}, "a\0b", "NUL"),
         ({"type": "list"}, ["a", "\0"], "NUL"),
     ],

@@ -45,6 +45,7 @@ CHRISTMAS = {"from": "2026-12-24", "to": "2026-12-25"}
         ([{"hours": "08:00-18:00"}], "2026-12-24T18:00", None),
         ([{"days": "thu", "hours": "22:00-06:00"}], "2026-12-25T05:00", "2026-12-25T06:00"),
         ([{"days": "thu", "hours": "22:00-06:00"}], "2026-12-24T05:00", None),
+        ([{"days": "thu", "hours": "08:30-08:30"}], "2026-12-25T05:00", "2026-12-25T08:30"),
         ('[{"days": "thu"}]', "2026-12-24T05:00", "2026-12-25T00:00"),
         ([{"days": "Thursday, fri"}], "2026-12-24T05:00", "2026-12-26T00:00"),
     ],
@@ -54,9 +55,9 @@ def test_freeze_lasts_until_the_end_of_all_adjoining_windows(windows: Any, now: 
 
 
 @pytest.mark.parametrize("windows", [
-    "weekends", {"days": "sat"}, ["sat"], [{}], [{"days": "saturn"}], [{"hours": "8-18"}], [{"from": "2026-12-24"}],
+    "weekends", {"days": "sat"}, ["sat"], [{}], [{"days": "sun, saturn"}], [{"hours": "8-18"}],
     [{"from": "2026-12-24", "to": "2026-12-23"}], [{"from": "christmas", "to": "2026-12-23"}], [{"days": "sat", "until": "sun"}],
-    [{"hours": "00:00-24:00"}],
+    [{"from": "2026-12-24"}], [{"hours": "00:00-24:00"}],
 ])  # fmt: skip
 def test_invalid_freeze_window_is_refused_with_advice(windows: Any) -> None:
     with pytest.raises(ValueError, match=r"; (write|leave) "):
@@ -139,6 +140,8 @@ def test_table_of_a_stopped_rollout_shows_each_wave() -> None:
     assert found["over"] and found["stopped"] == ["b"]
     assert [line.split("  ")[0] for line in found["lines"]] == ["wave", "1", "2", "2", "3"]
     assert "no image" in found["lines"][2] and "nothing to do" in found["lines"][3] and "not begun" in found["lines"][4]
+    refused = build_rollout_summary({"a": {"failed": True, "reason": "paused"}, "b": {"held": True}}, ["x", ""], [1])
+    assert [line.split()[-1] for line in refused["lines"]] == ["note", "paused", "held"]
     assert not build_rollout_summary({"a": done, "b": {}}, ["", ""], [1])["over"]
     assert build_rollout_summary({"a": done, "b": done}, ["", ""], [1])["over"]
     assert "not begun  frozen" in build_rollout_summary({"a": {"skipped": True}}, ["frozen"], [1])["lines"][1]

@@ -224,13 +224,26 @@ def test_disk_that_gets_a_filesystem_after_planning_is_not_formatted(machine: Ma
     assert result["steps"] == ["directory", "intent"]
 
 
-def test_invalid_fstab_is_not_written(machine: Machine) -> None:
+@pytest.mark.parametrize("has_fstab", [True, False])
+def test_invalid_fstab_is_not_written(machine: Machine, has_fstab: bool) -> None:
     machine.parse_errors = 1
-    before = machine.fstab.read_text()
+    if not has_fstab:
+        machine.fstab.unlink()
+    before = has_fstab and machine.fstab.read_text()
     result = machine.prepare_disk()
     assert (result["reason"], result["changed"], result["steps"]) == ("fstab", True, ["directory"])
-    assert machine.fstab.read_text() == before
+    assert result["msg"].endswith(": directory.") and (machine.fstab.exists() and machine.fstab.read_text()) == before
     assert machine.list_programs_run("mkfs.ext4") == [] and not list(machine.fstab.parent.glob(".fstab*"))
+
+
+def test_new_fstab_is_synced_to_disk_before_it_replaces_the_old_one(
+    machine: Machine, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    synced: list[tuple[int, str]] = []
+    before = machine.fstab.read_text()
+    monkeypatch.setattr(os, "fsync", lambda file: synced.append((os.fstat(file).st_size, machine.fstab.read_text())))
+    machine.node._write_fstab("# new\n")
+    assert synced == [(6, before)]
 
 
 def test_warnings_of_the_node_preparation_are_in_the_result(machine: Machine, monkeypatch: pytest.MonkeyPatch) -> None:
@@ -242,8 +255,10 @@ def test_max_map_count_is_raised_in_the_kernel_and_in_the_sysctl_file(machine: M
     assert machine.prepare_disk()["host"]["max_map_count"] == 65530 and not machine.sysctl.exists()
     assert machine.prepare_disk(max_map_count=10_000_000)["steps"] == ["max_map_count"]
     assert (machine.maps.read_text(), machine.sysctl.read_text()) == ("10000000", "vm.max_map_count = 10000000\n")
-    assert machine.prepare_disk(max_map_count=10_000_000)["steps"] == machine.prepare_disk(max_map_count=262144)["steps"] == []
-    assert machine.prepare_disk(max_map_count=20_000_000)["steps"] == ["max_map_count"] and machine.maps.read_text() == "20000000"
+    assert [machine.prepare_disk(max_map_count=minimum)["steps"] for minimum in (10_000_000, 262144)] == [[], []]
+    assert machine.prepare_disk(max_map_count=20_000_000)["host"]["max_map_count"] == 20_000_000
+    machine.maps.unlink()  # the kernel has no such setting
+    assert machine.prepare_disk(max_map_count=30_000_000)["host"]["max_map_count"] is None
 
 
 @pytest.mark.parametrize("encoding", ["utf-16", "utf-16-le"])
@@ -251,7 +266,8 @@ def test_fstab_in_utf_16_is_not_changed(machine: Machine, encoding: str) -> None
     before = machine.fstab.read_text().encode(encoding)
     machine.fstab.write_bytes(before)
     result = machine.prepare_disk()
-    assert result["failed"] and result["reason"] == "fstab" and result["changed"] is False
+    assert (result["reason"], result["changed"], result["resumable"]) == ("fstab", False, False)
+    assert result["msg"].endswith("Nothing was changed.")
     assert machine.fstab.read_bytes() == before
 
 
@@ -331,12 +347,8 @@ def test_directory_with_only_lost_and_found_counts_as_empty(tmp_path: Path, name
 def test_missing_path_file_and_link_are_distinguished(tmp_path: Path) -> None:
     (tmp_path / "f").write_text("")
     (tmp_path / "l").symlink_to("d")
-    assert (
-        node._read_path_state(str(tmp_path / "none")) is None
-        and node._read_path_state(str(tmp_path / "f" / "x")) is None
-    )
-    assert node._read_path_state(str(tmp_path / "f")) == PathState("file")
-    assert node._read_path_state(str(tmp_path / "l")) == PathState("link")
+    states = [node._read_path_state(str(tmp_path / name)) for name in ("none", "f/x", "f", "l")]
+    assert states == [None, None, PathState("file"), PathState("link")]
 
 
 @pytest.mark.parametrize(
@@ -357,11 +369,12 @@ def test_synchronisation_of_the_clock_is_read_from_the_kernel(
     assert node.is_clock_synchronised() is expected
 
 
-def test_owner_and_group_may_be_given_by_name_or_number() -> None:
+def test_module_options_are_parsed_with_owner_and_group_by_name_or_number() -> None:
     params = {name: option.get("default") for name, option in module.ARGUMENTS.items()}
-    assert module.parse_storage_spec({**params, "owner": "root", "group": "12"}) == StorageSpec(
-        "/var/lib/kaiwudb", owner=0, group=12
+    given = {"owner": "root", "group": "0", "device": "/dev/sdz", "mount_options": [" noatime"], "min_free": "1Ki"}
+    assert module.parse_storage_spec(params | given) == StorageSpec(
+        "/var/lib/kaiwudb", "/dev/sdz", mount_options=("noatime",), owner=0, group=0, min_free=1024
     )
-    assert module.parse_storage_spec({**params, "mount_options": ["noatime"], "min_free": "1Ki"}).min_free == 1024
-    with refuses_option("owner"):
-        module.parse_storage_spec({**params, "owner": "nobody-of-that-name"})
+    for option, value in (("owner", "nobody-of-that-name"), ("path", "/etc")):
+        with refuses_option(option):
+            module.parse_storage_spec(params | {option: value})

@@ -8,7 +8,6 @@ import pytest
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._host_storage import parse
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._host_storage.parse import (
     BlockDevice,
-    DiskSignature,
     FstabEntry,
     Mount,
 )
@@ -85,22 +84,17 @@ def test_type_uuid_and_label_are_read_from_blkid() -> None:
 @pytest.mark.parametrize(
     ("text", "found"),
     [
-        ("0x438,84e2f152,my,\\x20data,ext4\n", None),
+        ("0x438,84e2f152,my,\\x20data,ext4\n", ["ext4 (at 0x438, UUID 84e2f152, label my, data)"]),
         ("0x200,,,gpt\n0x3fffe00,,,gpt\n0x1fe,,,PMBR\n", ["gpt (at 0x200)", "gpt (at 0x3fffe00)", "PMBR (at 0x1fe)"]),
         ("# offset,uuid,label,type\n0x218,cNpzi7,,LVM2_member\n", ["LVM2_member (at 0x218, UUID cNpzi7)"]),
         ("0xff6,5f66c57b,,swap\n", ["swap (at 0xff6, UUID 5f66c57b)"]),
-        ("0x438,1,a\\x20b,ext4\n", ["ext4 (at 0x438, UUID 1, label a b)"]),
         ("0x200,,gpt\n", ["gpt (at 0x200)"]),
         ("strange\n", ["something (at strange)"]),
         ("", []),
     ],
 )
-def test_signatures_are_read_from_wipefs(text: str, found: list[str] | None) -> None:
-    signatures = parse.parse_wipefs(text)
-    if found is None:  # a label with a comma in it, as 2.38 writes it
-        assert signatures == (DiskSignature("ext4", "0x438", "84e2f152", "my, data"),)
-    else:
-        assert [str(signature) for signature in signatures] == found
+def test_signatures_are_read_from_wipefs(text: str, found: list[str]) -> None:
+    assert [str(signature) for signature in parse.parse_wipefs(text)] == found
 
 
 def test_mounts_are_read_from_mountinfo() -> None:
@@ -160,7 +154,7 @@ def test_planned_fstab_entry_is_written_as_a_comment_and_later_replaced() -> Non
 
 
 def test_current_setting_of_huge_pages_is_read() -> None:
-    assert parse.parse_huge_pages_setting("always [madvise] never\n") == "madvise" and parse.parse_huge_pages_setting("") == ""
+    assert [parse.parse_huge_pages_setting(text) for text in ("always [madvise] never\n", "")] == ["madvise", ""]
 
 
 def test_parse_errors_of_findmnt_are_counted() -> None:

@@ -112,7 +112,8 @@ def test_ownership_of_a_new_filesystem_is_changed_if_requested() -> None:
     assert found[5:] == ["ownership", "directory/db.kw-0", "ownership/db.kw-0"]
     assert step_ids(disk_spec(owner=0, group=0, mode=0o755), host_state())[5:] == []
     hidden = host_state(path=replace(EMPTY, uid=1000), children={"a": EMPTY})  # the mount hides the old directory
-    assert step_ids(disk_spec(owner=1000, new_directories=("a",)), hidden)[4:] == ["ownership", "directory/a", "ownership/a"]
+    found = step_ids(disk_spec(owner=1000, new_directories=("a",)), hidden)
+    assert found[4:] == ["ownership", "directory/a", "ownership/a"]
 
 
 def test_prepared_node_needs_no_step() -> None:
@@ -202,7 +203,7 @@ def test_existing_line_of_fstab_is_kept_or_corrected(
         (replace(BLANK, signatures=(DiskSignature("gpt", "0x200"), DiskSignature("PMBR", "0x1fe"))), "device_signature", "gpt (at 0x200), PMBR (at 0x1fe)"),
         (replace(BLANK, fstype="xfs", uuid="X"), "device_signature", "xfs"),
         (replace(BLANK, ambiguous=True), "device_signature", "more than one"),
-        (replace(BLANK, swap=True), "device_in_use", "swap"),
+        (replace(BLANK, swap=True), "device_in_use", f"{NAME} (/dev/sdb) is used as swap"),
         (replace(BLANK, holders=("dm-0", "md0")), "device_in_use", "dm-0, md0"),
         (replace(BLANK, busy=True), "device_in_use", "program"),
         (replace(BLANK, block=BlockDevice("8:16", "disk", GIB, False, ("sdb1 (part)",))), "device_in_use", "sdb1 (part)"),
@@ -212,6 +213,11 @@ def test_existing_line_of_fstab_is_kept_or_corrected(
 )  # fmt: skip
 def test_missing_or_used_device_is_refused_with_the_cause(device: Device | None, reason: str, cause: str) -> None:
     check_refusal(disk_spec(), host_state(device=device), reason, "device", cause)
+
+
+def test_device_of_the_minimum_size_is_formatted() -> None:
+    smallest = replace(BLANK, block=BlockDevice("8:16", "disk", 16 * 1024**2, False))
+    assert "filesystem" in step_ids(disk_spec(), host_state(device=smallest))
 
 
 def test_unknown_filesystem_on_the_device_is_refused() -> None:
@@ -252,7 +258,7 @@ def test_path_with_another_mounted_device_is_refused() -> None:
 
 def test_path_for_which_fstab_lists_another_device_is_refused() -> None:
     state = host_state(fstab=LINE, sources={"UUID=OLD": "/dev/sdc"})
-    check_refusal(disk_spec(), state, "fstab", "path")
+    check_refusal(disk_spec(), state, "fstab", "path", "UUID=OLD (/dev/sdc)")
     gone = host_state(fstab=LINE, sources={"UUID=OLD": None})
     check_refusal(disk_spec(), gone, "fstab", "path", "another disk")
     mounted = prepared_state(fstab=LINE.replace("OLD", "GONE"), sources={"UUID=GONE": None})
@@ -349,21 +355,21 @@ def test_too_little_space_is_refused_for_new_directories_and_otherwise_only_a_wa
 
 
 @pytest.mark.parametrize(
-    ("option", "facts", "reason", "name"),
+    ("reason", "facts", "name", "finding"),
     [
-        ("huge_pages", {"huge_pages": "always"}, "huge_pages", "transparent_hugepages"),
-        ("clock", {"synchronised": False}, "clock", "clock"),
-        ("clock", {"synchronised": None}, "clock", "clock"),
+        ("huge_pages", {"huge_pages": "always"}, "transparent_hugepages", "'always'"),
+        ("clock", {"synchronised": False}, "clock", "is not synchronised"),
+        ("clock", {"synchronised": None}, "clock", "does not report"),
     ],
 )
 def test_huge_pages_and_clock_cause_a_warning_or_an_error_as_requested(
-    option: str, facts: dict[str, Any], reason: str, name: str
+    reason: str, facts: dict[str, Any], name: str, finding: str
 ) -> None:
     (warning,) = plan_storage(disk_spec(), prepared_state(**facts), "NEW").warnings
-    assert warning.startswith(f"{name}: ")
-    assert plan_storage(disk_spec(**{option: "ignore"}), prepared_state(**facts), "NEW").warnings == ()
-    check_refusal(disk_spec(**{option: "fail"}), prepared_state(**facts), reason, name)
-    assert plan_storage(disk_spec(**{option: "fail"}), prepared_state(), "NEW").steps == ()
+    assert warning.startswith(f"{name}: ") and finding in warning
+    assert plan_storage(disk_spec(**{reason: "ignore"}), prepared_state(**facts), "NEW").warnings == ()
+    check_refusal(disk_spec(**{reason: "fail"}), prepared_state(**facts), reason, name)
+    assert plan_storage(disk_spec(**{reason: "fail"}), prepared_state(), "NEW").steps == ()
 
 
 # ---- input
@@ -388,11 +394,12 @@ def test_invalid_host_storage_option_is_refused_by_name(options: dict[str, Any],
 def test_valid_host_storage_options_are_accepted() -> None:
     options = ("noatime", "x-systemd.device-timeout=5s")
     for path in ("/data", "/var/lib/kaiwudb", "/mnt/disk1", "/tmpfs"):
-        refuse_invalid_spec(disk_spec(path=path, directories=("db.kw-0",), new_directories=("a_b",), mount_options=options))
+        refuse_invalid_spec(disk_spec(path=path, directories=("db.kw-0", "a_b"), mount_options=options))
+    refuse_invalid_spec(disk_spec(max_map_count=65530))
 
 
 def test_quantities_and_file_modes_are_parsed() -> None:
-    assert parse_bytes("min_free", "1.5Gi") == 3 * GIB // 2 and parse_bytes("min_free", "") is None
+    assert [parse_bytes("min_free", size) for size in ("1.5Gi", "0", "")] == [3 * GIB // 2, 0, None]
     assert parse_optional_file_mode("0750") == 0o750 and parse_optional_file_mode(None) is None
     for bad in ("750", "488", "0800", "u=rwx", "00750"):
         with refuses_option("mode"):
