@@ -85,7 +85,7 @@ def test_drift_names_who_changed_the_cluster_by_hand(world: World) -> None:
         ("template", "reconfigure/kw-1"): None,
     }
     assert found["differ"] == ["kw"] and found["lines"][-1] == "1 of 2 clusters are as the inventory says"
-    assert [line.startswith("kw ") for line in found["lines"][-4:-1]] == [True, False, False]
+    assert sum(line.startswith("kw ") for line in found["lines"]) == 1  # only the first row names the cluster
     assert any(line.endswith("kubectl-edit 2026-12-01T10:00:00Z") for line in found["lines"])
 
 

@@ -19,6 +19,7 @@ from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
 from pathlib import Path
 from types import SimpleNamespace
 from typing import Any, NamedTuple
+from unittest.mock import Mock, call
 from urllib.parse import parse_qs
 
 import pytest
@@ -101,7 +102,7 @@ class Api:
                 pass
 
         self.server = ThreadingHTTPServer(("127.0.0.1", 0), Handler)
-        self.server.daemon_threads = True
+        self.server.handle_error = lambda *_client: None  # type: ignore[method-assign]  # it has hung up
         threading.Thread(target=self.server.serve_forever, args=(0.01,), daemon=True).start()
         self.url = f"http://127.0.0.1:{self.server.server_address[1]}"
 
@@ -563,6 +564,14 @@ def test_watch_waits_for_data_only_until_its_deadline(monkeypatch: pytest.Monkey
         stream=lambda *_size, **_how: iter([b"one\nt", b"wo\n", b"late\n"]),
     )
     assert list(answers.read_response_lines(response, 110.0)) == [b"one", b"two"] and timeouts == [10.0, 0.5]
+
+
+def test_watch_that_is_left_early_closes_its_connection(api: Api, monkeypatch: pytest.MonkeyPatch) -> None:
+    """Otherwise the next request would read the rest of the stream as its answer."""
+    client, response = api.client(), Mock(stream=lambda *_size, **_how: iter([b'{"type": "ADDED", "object": {}}\n']))
+    monkeypatch.setattr(client._sender, "send", lambda *_request, **_how: response)
+    assert next(client.watch("Pod", "db", timeout=5)) == ("ADDED", {})
+    assert response.method_calls[-2:] == [call.close(), call.release_conn()]
 
 
 def test_logs_of_a_container_that_never_ran_are_empty(api: Api) -> None:

@@ -37,11 +37,12 @@ pytest.importorskip("cryptography")
 
 
 @pytest.fixture(autouse=True)
-def clear_proxy_and_kubeconfig_variables(monkeypatch: pytest.MonkeyPatch, tmp_path: Path) -> None:
+def isolate_from_this_machine(monkeypatch: pytest.MonkeyPatch, tmp_path: Path) -> None:
     for name in list(os.environ):
         if name.lower().endswith("_proxy") or name == "KUBECONFIG":
             monkeypatch.delenv(name)
     monkeypatch.setenv("HOME", str(tmp_path))
+    monkeypatch.setattr("ssl.SSLContext.load_default_certs", lambda _context: None)  # 50 ms for each client
 
 
 def kubeconfig(name: str = "a", user: dict[str, Any] | None = None, **cluster: Any) -> dict[str, Any]:

@@ -138,7 +138,7 @@ def test_closing_a_port_forward_ends_its_connections_threads_and_sockets(is_clos
 def test_client_that_does_not_read_cannot_block_the_end_of_a_port_forward() -> None:
     """Nor can the pod fill this machine's memory meanwhile."""
     (local, client), (stop, stopped), pod = socket.socketpair(), socket.socketpair(), EchoSocket()
-    frames = [Frame(b"\0" + bytes(65536))] * 30
+    frames = [Frame(b"\0" + bytes(600_000))] * 5
     pod.send_binary(b"\0")  # keeps its socket readable
     pod.recv_data_frame = lambda _control: (websocket.ABNF.OPCODE_BINARY, frames.pop())  # type: ignore[method-assign]
     relay = threading.Thread(target=stream.relay_until_closed, args=(local, pod, stopped), daemon=True)
@@ -148,6 +148,18 @@ def test_client_that_does_not_read_cannot_block_the_end_of_a_port_forward() -> N
         stop.close()
         relay.join(5)
         assert not relay.is_alive() and frames and pod.sock.gettimeout() == stream.IDLE_TIMEOUT
+
+
+def test_data_that_tls_has_buffered_is_forwarded_although_the_socket_is_silent(monkeypatch: pytest.MonkeyPatch) -> None:
+    (local, client), (stop, stopped), pod = socket.socketpair(), socket.socketpair(), EchoSocket()
+    frames = [(websocket.ABNF.OPCODE_CLOSE, Frame(b"")), (websocket.ABNF.OPCODE_BINARY, Frame(b"\0abc"))]
+    monkeypatch.setattr(pod, "recv_data_frame", lambda _control: frames.pop())
+    monkeypatch.setattr(stream, "_has_buffered_data", lambda _sock: True)
+    relay = threading.Thread(target=stream.relay_until_closed, args=(local, pod, stopped), daemon=True)
+    with local, client, stop, stopped:
+        relay.start()
+        relay.join(5)
+        assert not relay.is_alive() and client.recv(9) == b"abc"
 
 
 @pytest.mark.parametrize(("decrypted", "encrypted", "expected"), [(0, 0, False), (1, 0, True), (0, 1, True)])
