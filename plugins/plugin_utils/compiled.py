@@ -25,7 +25,7 @@ PACKAGE = "ansible_collections.kaiwudb.kubernetes.plugins.module_utils."
 
 
 def import_module_code(name: str) -> Module:
-    """Import the code of the module with this name."""
+    """Import C(module_utils/_modules/NAME.py) with Python's caching loader, and return its C(MODULE)."""
     finder = ModuleUtilsFinder()
     sys.meta_path.insert(0, finder)
     try:

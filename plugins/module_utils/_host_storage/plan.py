@@ -128,12 +128,12 @@ def _check_huge_pages_and_clock(spec: StorageSpec, observed: HostState) -> list[
     """Check transparent huge pages and the clock. Return warnings, or raise TaskError if the spec says C(fail)."""
     failures = []
     if observed.huge_pages == "always":
-        problem = "they are 'always' on this node; transparent huge pages cost the database memory and cause pauses"
-        advice = (
+        finding = "they are 'always' on this node; transparent huge pages cost the database memory and cause pauses"
+        remedy = (
             "Set them to madvise (/sys/kernel/mm/transparent_hugepage/enabled, and transparent_hugepage=madvise on "
             "the kernel's command line)."
         )
-        failures.append((spec.huge_pages, build_refusal("transparent_hugepages", "huge_pages", problem, advice)))
+        failures.append((spec.huge_pages, build_refusal("transparent_hugepages", "huge_pages", finding, remedy)))
     if not observed.synchronised:
         problem = "the kernel says that this node's clock is not synchronised"
         if observed.synchronised is None:
@@ -398,6 +398,6 @@ def _check_free_space(spec: StorageSpec, capacity: int, steps: t.Sequence[HostSt
     size, minimum = (quantities.format_bytes(count) for count in (capacity, spec.min_free))
     problem = f"{spec.path} has {size} free, less than {minimum}"
     if any(step.kind in ("directory", "filesystem", "mount") for step in steps):
-        advice = "Choose a larger device, delete files, or lower min_free."
+        advice = "Choose a larger device, free some space, or lower min_free."
         raise build_refusal("min_free", "too_small", problem, advice)
     return [f"{user_option_name('min_free')}: {problem}."]

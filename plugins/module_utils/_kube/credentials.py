@@ -186,7 +186,7 @@ def _require_text_field(user: KubeconfigEntry, key: str, source: str) -> str:
 
 
 def _build_impersonation_headers(user: KubeconfigEntry) -> Headers:
-    """Return the headers for the user whom the kubeconfig's user impersonates.
+    """Return the Impersonate-* headers for the fields as, as-uid, as-groups and as-user-extra of a kubeconfig's user.
 
     https://kubernetes.io/docs/reference/access-authn-authz/authentication/#user-impersonation
     """

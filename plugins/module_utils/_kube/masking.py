@@ -149,10 +149,7 @@ def mask_env_secrets(options: t.Mapping[str, t.Any]) -> dict[str, t.Any]:
 
 
 def restore_env_secrets(options: t.Mapping[str, t.Any], env: t.Mapping[str, t.Any]) -> dict[str, t.Any]:
-    """Restore the values that C(mask_env_secrets) has masked.
-
-    C(env) has the environment variables by name. Masked ones that it lacks are left out.
-    """
+    """Replace masked environment variables in a cluster's options by their values in C(env), or else drop them."""
     variables = options.get("env")
     if not isinstance(variables, t.Mapping):
         return dict(options)
