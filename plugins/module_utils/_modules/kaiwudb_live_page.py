@@ -86,10 +86,11 @@ def parse_watched_clusters(module: AnsibleModule) -> list[WatchedCluster]:
 
 
 def run_module(module: AnsibleModule, call: ModuleCall) -> Result:
-    params = module.params
-    for option, minimum, maximum in (("port", 0, 65535), ("seconds", 1, 65535**2)):
-        if (number := params[option]) is not None and not minimum <= number <= maximum:
-            raise InputError(option, f"{number} is out of range. Write a number from {minimum} to {maximum}")
+    params, port, seconds = module.params, module.params["port"], module.params["seconds"]
+    if port is not None and not 0 <= port <= 65535:
+        raise InputError("port", f"{port} is not a port. Write 1 to 65535, or 0 for any free port")
+    if seconds is not None and seconds < 1:
+        raise InputError("seconds", f"{seconds} is too small. Write 1 or more, or leave it out to serve until Ctrl-C")
     clusters = parse_watched_clusters(module)
     with ThreadPoolExecutor(max_workers=64) as pool:
         have_admin_ui = list(pool.map(detect_admin_ui, clusters))
@@ -103,12 +104,12 @@ def run_module(module: AnsibleModule, call: ModuleCall) -> Result:
     if not shown:
         return {**result, "msg": "each of these clusters has its own Admin UI"}
     count = pluralize(len(shown), "cluster")
-    is_served = params["seconds"] is not None if params["serve"] is None else params["serve"]
+    is_served = seconds is not None if params["serve"] is None else params["serve"]
     if module.check_mode:
         return {**result, "msg": f"would {'serve' if is_served else 'write'} the page of {count}"}
     fleet = Fleet(shown, call, live=is_served, inventory=params["inventory"])
     if is_served:
-        return {**result, **_serve_page(fleet, call, params["port"], params["seconds"], count)}
+        return {**result, **_serve_page(fleet, call, port, seconds, count)}
     return {**result, **_write_page_to_file(fleet, params["dest"], count)}
 
 

@@ -66,13 +66,13 @@ def _compute_x_position(moment: float, moments: t.Sequence[float]) -> float:
 def _render_line_path(values: Values, moments: t.Sequence[float]) -> Html:
     """Return the line of a chart, with a gap where no node answered. A value between two gaps is a dot."""
     # A little above the highest value, so that a steady line runs near the top, and a line of zeros at the bottom.
-    upper_limit = max((value for value in values if value is not None), default=0.0) * 1.08 or 1.0
+    upper_limit = max(filter(None, values), default=1.0) * 1.08
     segments, continues = [], False
     for moment, value in zip(moments, values, strict=True):
         if value is None:
             continues = False
             continue
-        x, y = _compute_x_position(moment, moments), _HEIGHT - 1 - (_HEIGHT - 3) * max(0.0, value) / upper_limit
+        x, y = _compute_x_position(moment, moments), _HEIGHT - 1 - (_HEIGHT - 3) * value / upper_limit
         segments.append(f"L{x:.1f} {y:.1f}" if continues else f"M{x:.1f} {y:.1f}h.1")
         continues = True
     return Html(f'<path d="{"".join(segments)}"/>')

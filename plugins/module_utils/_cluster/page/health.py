@@ -5,9 +5,10 @@
 from __future__ import annotations
 
 import re
+import time
 import typing as t
 
-from ..._common.times import format_utc, to_unix_time
+from ..._common.times import format_utc
 from ..spec.names import Names
 from . import report
 from .attention import BAD, GOOD, HINT, STOPPED, UNKNOWN, WARNING, build_concern
@@ -72,11 +73,9 @@ def _translate_problems(cluster: ClusterData, translator: Translator) -> list[st
 
 def describe_cluster_problems(cluster_info: ClusterInfo) -> list[str]:
     """Return a cluster's problems as sentences, the worst first, from the result of kaiwudb_cluster_info."""
-    summary, now = cluster_info["cluster"], format_utc()
-    report_data = report.build_report(
-        cluster_info, {}, {}, created_at=now, names=Names(summary["name"], summary["namespace"]), server=""
-    )
-    work = build_current_operation(cluster_info["journal"], cluster_info["nodes"], now=to_unix_time(now) or 0.0)
+    names, now = Names(cluster_info["cluster"]["name"], cluster_info["cluster"]["namespace"]), format_utc()
+    report_data = report.build_report(cluster_info, {}, {}, created_at=now, names=names, server="")
+    work = build_current_operation(cluster_info["journal"], cluster_info["nodes"], now=time.time())
     cluster: ClusterData = {"host": "", "seen": "", "trouble": "", "report": report_data, "work": work, "insight": None}
     translator, problems = Translator("en", now), []
     if state_of(cluster) not in CALM_STATES and report_data["state"] != GOOD:
@@ -139,8 +138,8 @@ def format_version(report: Report) -> str:
 def mark_nodes_stopped_by_step(cluster: ClusterData) -> Report | None:
     """Return the cluster's report with the state C(work) for each node that the current step has stopped on purpose."""
     report, step_targets = cluster["report"], _format_current_step_and_pods(cluster)
-    if not report or not step_targets:
-        return report
+    if report is None:
+        return None
     nodes = [
         {**node, "state": WORK}
         if node["pod"] and _is_caused_by_current_step(node["condition"], node["pod"], step_targets)

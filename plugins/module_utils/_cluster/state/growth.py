@@ -91,16 +91,16 @@ def _estimate_table_growth(series: t.Sequence[SeriesTable]) -> list[tuple[float,
     The growth ends when as many rows expire as are added; without retention the seconds are infinite. Return None if it
     is not known which tables receive rows, or how large a row is.
     """
-    written = [item for item in series if item.rate]
-    measured = [item for item in written if item.rows and item.size]
+    written = [(item, item.rate) for item in series if item.rate]
+    measured = [(item.size, item.rows) for item, _rate in written if item.size and item.rows]
     if not written:
         return [] if series and all(item.rate is not None for item in series) else None
     if not measured:
         return None
-    mean_row_size = sum(item.size or 0 for item in measured) / sum(item.rows or 0 for item in measured)
+    mean_row_size = sum(size for size, _rows in measured) / sum(rows for _size, rows in measured)
     estimates = []
-    for item in written:
-        rate, rows = item.rate or 0.0, item.rows or 0
+    for item, rate in written:
+        rows = item.rows or 0
         row_size = item.size / rows if item.size and rows else mean_row_size
         estimates.append((rate * row_size, item.kept - rows / rate if item.kept else float("inf")))
     return estimates
