@@ -22,9 +22,9 @@ from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._common.times i
 Object = dict[str, Any]
 NOW = "2026-12-21T09:41:30Z"
 AT = to_unix_time(NOW) or 0.0
-# What the status tells of backups where there are none.
+# The state of backups if there are none.
 BACKUP: Object = BackupState().to_dict()
-EVIL = "<script>alert(1)</script>\"'><img src=x onerror=alert(1)>"
+MARKUP = "<script>alert(1)</script>\"'><img src=x onerror=alert(1)>"
 
 
 def ago(seconds: float) -> str:
@@ -39,7 +39,7 @@ def info(
     Args:
         down: The ordinal of a pod that is down.
         away: Whether it is down because its Kubernetes node is.
-        old: How many nodes run the previous release.
+        old: How page_of_many_clusters nodes run the previous release.
     """
     gib = 1024**3
     rows = [
@@ -88,7 +88,7 @@ def info(
         "stores": stores,
         "volumes": [],
         "ranges": {"total": 341, "unavailable": [], "underreplicated": [] if down is None else list(range(118))},
-        "journal": {"operation": None, "history": [deployed(), upgraded()]},
+        "journal": {"operation": None, "history": [past_deployment(), past_upgrade()]},
         "backup": BACKUP | {"schedule": "0 */6 * * * UTC", "last": last, "proved": ago(2 * 86400)},
         "drift": [],
         "status": [],
@@ -96,7 +96,7 @@ def info(
     }
 
 
-def deployed() -> Object:
+def past_deployment() -> Object:
     steps = [
         {"step": f"create/{kind}/orders", "at": ago(40 * 86400), "seconds": 0.4} for kind in ("ConfigMap", "Service")
     ]
@@ -105,7 +105,7 @@ def deployed() -> Object:
             "outcome": "done", "steps": steps}  # fmt: skip
 
 
-def upgraded() -> Object:
+def past_upgrade() -> Object:
     steps = [
         {"step": f"upgrade/orders-{4 - place}", "at": ago(19 * 86400 - 45 * place), "seconds": 44.0 - place}
         for place in range(5)
@@ -114,12 +114,14 @@ def upgraded() -> Object:
             "steps": steps, "image": "kwdb/kwdb:3.2.1", "was": {"image": "kwdb/kwdb:3.2.0"}}  # fmt: skip
 
 
-def lines(level: float = 2100.0, *, points: int = 120, gap: range = range(0)) -> MetricLines:
+def metric_lines(level: float = 2100.0, *, points: int = 120, gap: range = range(0)) -> MetricLines:
     at = [AT - 5 * (points - 1 - place) for place in range(points)]
 
-    def line(value: float, swing: float, odd: float) -> list[float | None]:
+    def line(value: float, swing: float, period: float) -> list[float | None]:
         return [
-            None if place in gap else max(0.0, value + swing * (math.sin(place / odd) + 0.4 * math.sin(place * odd)))
+            None
+            if place in gap
+            else max(0.0, value + swing * (math.sin(place / period) + 0.4 * math.sin(place * period)))
             for place in range(points)
         ]
 
@@ -134,7 +136,7 @@ def lines(level: float = 2100.0, *, points: int = 120, gap: range = range(0)) ->
     }
 
 
-def insight(mark: str = "", *, lacking: int = 0, **of_lines: Any) -> Insight:
+def insight(mark: str = "", *, lacking: int = 0, **chart_options: Any) -> Insight:
     """Return figures about tables, statements and jobs.
 
     Args:
@@ -160,18 +162,18 @@ def insight(mark: str = "", *, lacking: int = 0, **of_lines: Any) -> Insight:
     ]  # fmt: skip
     job = {"id": 7, "type": "IMPORT", "description": f"shop.customers from nodelocal{mark}", "state": "running"}
     job |= {"done": 0.64, "since": ago(300)}
-    made: Any = {
-        "lines": lines(**of_lines),
+    data: Any = {
+        "lines": metric_lines(**chart_options),
         "tables": tables,
         "more_tables": 34,
         "statements": statements,
         "jobs": [job],
         "causes": [("42703", 441), (f"XX000{mark}", 2)],
     }
-    return made  # type: ignore[no-any-return]
+    return data  # type: ignore[no-any-return]
 
 
-def upgrade(*, stopped: bool = False) -> CurrentOperation:
+def running_upgrade(*, stopped: bool = False) -> CurrentOperation:
     lacking = {"name": "ranges_underreplicated", "holds": False, "text": "118 (≤ 0)"}
     gates = [{"name": "nodes_live", "holds": True, "text": "4 of 5"}, lacking]
     ids = [("prepull", None), *((f"upgrade/orders-{ordinal}", ordinal + 1) for ordinal in (4, 3, 2, 1, 0))]
@@ -197,51 +199,51 @@ def upgrade(*, stopped: bool = False) -> CurrentOperation:
     }
 
 
-def build_report(found: Object | None, name: str = "orders", **objects: Any) -> Object:
+def build_report(cluster_info: Object | None, name: str = "orders", **objects: Any) -> Object:
     """Return a cluster's report in the form that the page receives."""
     return report.build_report(
-        found, objects, {}, created_at=NOW, names=Names(name, "orders"), server="https://eu-1:6443"
+        cluster_info, objects, {}, created_at=NOW, names=Names(name, "orders"), server="https://eu-1:6443"
     )
 
 
-def cluster(host: str, found: Object | None = None, **more: Any) -> ClusterData:
-    """Return a cluster on the page. C(found) is its result of kaiwudb_cluster_info; by default it is healthy."""
-    made: Any = {
-        "host": host, "seen": ago(1), "trouble": "", "report": build_report(found or info()), "work": None, "insight": insight(), **more
+def cluster(host: str, cluster_info: Object | None = None, **fields: Any) -> ClusterData:
+    """Return a cluster on the page. By default it is healthy."""
+    data: Any = {
+        "host": host, "seen": ago(1), "trouble": "", "report": build_report(cluster_info or info()), "work": None, "insight": insight(), **fields
     }  # fmt: skip
-    return made  # type: ignore[no-any-return]
+    return data  # type: ignore[no-any-return]
 
 
-def upgrading(host: str) -> ClusterData:
+def upgrading_cluster(host: str) -> ClusterData:
     """Return a cluster in the middle of an upgrade, while another node than the one being upgraded is down."""
     image = {"image": "kwdb/kwdb:3.2.2", "was": {"image": "kwdb/kwdb:3.2.1"}}
     operation = {"name": "upgrade", "who": "awx-job-4711", "since": ago(160), "step": "upgrade/orders-2", **image}
-    found = info(down=4, old=3, journal={"operation": operation, "history": [deployed(), upgraded()]})
+    cluster_info = info(down=4, old=3, journal={"operation": operation, "history": [past_deployment(), past_upgrade()]})
     event = {"type": "Warning", "reason": "NodeNotReady", "message": "Node is not ready", "count": 3, "lastTimestamp": ago(118),
              "involvedObject": {"name": "orders-4"}, "metadata": {}}  # fmt: skip
-    machines = [
+    kube_nodes = [
         {"metadata": {"name": f"worker-{number}", "labels": {"topology.kubernetes.io/zone": "abc"[(number - 1) % 3]}}, "spec": {},
          "status": {"conditions": [{"type": "Ready", "status": "False" if number == 5 else "True"}]}}
         for number in range(1, 6)
     ]  # fmt: skip
-    report, lines = build_report(found, Event=[event], Node=machines), insight(lacking=41, gap=range(96, 100))
-    return cluster(host, report=report, work=upgrade(), insight=lines)
+    report, lines = build_report(cluster_info, Event=[event], Node=kube_nodes), insight(lacking=41, gap=range(96, 100))
+    return cluster(host, report=report, work=running_upgrade(), insight=lines)
 
 
 def page(clusters: list[ClusterData], *, live: bool = True) -> PageData:
     return {"made": NOW, "live": live, "inventory": "fleet.yml", "clusters": clusters}
 
 
-def few(*, live: bool = True) -> PageData:
-    evil = cluster("orders-test", info(name=f"o{EVIL}", nodes=3), insight=insight(EVIL))
+def page_of_four_clusters(*, live: bool = True) -> PageData:
+    with_markup = cluster("orders-test", info(name=f"o{MARKUP}", nodes=3), insight=insight(MARKUP))
     away = cluster("orders-us", seen=ago(290), trouble="https://us-1:6443 cannot be reached: no route to host")
-    return page([cluster("orders-asia"), upgrading("orders-eu"), away, evil], live=live)
+    return page([cluster("orders-asia"), upgrading_cluster("orders-eu"), away, with_markup], live=live)
 
 
-def many(count: int = 100, *, live: bool = True) -> PageData:
+def page_of_many_clusters(count: int = 100, *, live: bool = True) -> PageData:
     clusters = [cluster(f"shop-{number:03}", insight=insight(level=37.0 * number)) for number in range(1, count + 1)]
-    clusters[16:17] = [upgrading("shop-017")]
+    clusters[16:17] = [upgrading_cluster("shop-017")]
     clusters[41] = cluster("shop-042", seen=ago(290), trouble="https://us-1:6443 cannot be reached: no route to host")
-    clusters[57] = cluster("shop-058", work=upgrade())
+    clusters[57] = cluster("shop-058", work=running_upgrade())
     clusters[77] = cluster("shop-078", seen="", report=None, insight=None, trouble="")
     return page(clusters, live=live)

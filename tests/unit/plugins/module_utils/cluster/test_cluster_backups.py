@@ -43,7 +43,7 @@ def pod(ended: str, report: dict[str, Any] | str, code: int = 0) -> dict[str, An
     return {"metadata": {}, "status": status}
 
 
-def lines_about(job: Any, *pods: Any, lease: Any = None) -> list[str]:
+def status_lines(job: Any, *pods: Any, lease: Any = None) -> list[str]:
     """Return the lines about backups in the status."""
     return format_backup_state(build_backup_state(lease, job, pods, NOW), NOW)
 
@@ -55,7 +55,7 @@ WORKING_CRONJOB = cronjob(lastScheduleTime=STARTED, lastSuccessfulTime=ENDED)
 
 
 def test_status_shows_age_size_and_location_of_the_newest_backup() -> None:
-    assert lines_about(WORKING_CRONJOB, SUCCEEDED_POD) == [
+    assert status_lines(WORKING_CRONJOB, SUCCEEDED_POD) == [
         "  backup   the newest is 9 h old, 1,234 rows, 48.0 MiB, in s3://backups/kw-1/2026; schedule 30 2 * * * UTC"
     ]
 
@@ -65,9 +65,9 @@ def test_status_shows_age_size_and_location_of_the_newest_backup() -> None:
 )
 def test_status_marks_a_partial_scheduled_backup(some: dict[str, int], extent: str) -> None:
     """After the pod is deleted, the annotation of the CronJob says that the backup is partial."""
-    [line] = lines_about(cronjob(lastSuccessfulTime=ENDED), pod(ENDED, REPORT | some))
+    [line] = status_lines(cronjob(lastSuccessfulTime=ENDED), pod(ENDED, REPORT | some))
     assert f" 9 h old, only {extent}, 1,234 rows" in line
-    [line] = lines_about(cronjob(excerpt=json.dumps(some), lastSuccessfulTime=ENDED))
+    [line] = status_lines(cronjob(excerpt=json.dumps(some), lastSuccessfulTime=ENDED))
     assert f" 9 h old, only {extent}; " in line
 
 
@@ -80,13 +80,19 @@ def test_partial_schedule_does_not_hide_an_overdue_full_backup(some: dict[str, i
 
 @pytest.mark.parametrize("note", ["two", "[1]"])
 def test_status_ignores_an_invalid_annotation_of_the_cronjob(note: str) -> None:
-    assert " 9 h old; " in lines_about(cronjob(excerpt=note, lastSuccessfulTime=ENDED))[0]
+    assert " 9 h old; " in status_lines(cronjob(excerpt=note, lastSuccessfulTime=ENDED))[0]
+
+
+@pytest.mark.parametrize(("due_in", "warning"), [(None, ""), (3600, ""), (-3600, "; A NEW ONE IS 60 min OVERDUE")])
+def test_manual_backup_is_overdue_after_the_time_in_its_lease(due_in: int | None, warning: str) -> None:
+    lease = manifests.build_backup_lease(NAMES, NOW - 7200, due_in and NOW + due_in, "s3://backups")
+    assert status_lines(None, lease=lease) == [f"  backup   the newest is 2 h old, in s3://backups{warning}"]
 
 
 def test_status_shows_a_newer_manual_backup_and_the_last_verification() -> None:
     lease = manifests.build_backup_lease(NAMES, NOW - 3600, NOW - 60, "/backups/kw-1/2027")
     lease["metadata"]["annotations"][PROVED] = "2026-12-19T12:00:00Z"
-    [line] = lines_about(WORKING_CRONJOB, SUCCEEDED_POD, lease=lease)
+    [line] = status_lines(WORKING_CRONJOB, SUCCEEDED_POD, lease=lease)
     assert "60 min old, in /backups/kw-1/2027; " in line and "verified 48 h ago; " in line
 
 
@@ -113,21 +119,33 @@ def test_status_shows_a_failed_backup_until_one_succeeds() -> None:
     why = "s3://backups cannot be written: Access Denied."
     bad = pod("2026-12-21T02:30:20Z", {"failed": why, "reason": "destination"}, 1)
     before = cronjob(lastScheduleTime=STARTED, lastSuccessfulTime="2026-12-20T02:31:00Z")
-    found = build_backup_state(None, before, [bad], NOW)
-    assert format_backup_state(found, NOW)[1] == f"  backup   THE LAST ONE FAILED 9 h ago: {why}"
-    assert found.last and found.last.at == "2026-12-20T02:31:00Z"
+    state = build_backup_state(None, before, [bad], NOW)
+    assert format_backup_state(state, NOW)[1] == f"  backup   THE LAST ONE FAILED 9 h ago: {why}"
+    assert state.last and state.last.at == "2026-12-20T02:31:00Z"
     again = cronjob(lastScheduleTime=STARTED, lastSuccessfulTime="2026-12-21T03:31:00Z")
     assert not build_backup_state(None, again, [bad], NOW).failed
+    at_once = build_backup_state(None, cronjob(lastScheduleTime=STARTED, lastSuccessfulTime=STARTED), [], NOW)
+    assert at_once.failed == at_once.why == ""
+    assert not build_backup_state(None, before, [SUCCEEDED_POD, bad], NOW).why.startswith("s3"), "the newer pod counts"
 
 
-@pytest.mark.parametrize(("text", "why"), [("Traceback\n  x\nMemoryError", "MemoryError"), ("", "no output")])
-def test_backup_pod_that_ends_without_a_report_has_failed(text: str, why: str) -> None:
-    assert build_backup_state(None, cronjob(lastScheduleTime=STARTED), [pod(ENDED, text, 137)], NOW).why == why
+@pytest.mark.parametrize(
+    ("text", "exit_code", "why"),
+    [("Traceback\n  x\nMemoryError", 137, "MemoryError"), ("", 0, "no output"), ('{"at": "1"}', 1, '{"at": "1"}')],
+)
+def test_backup_pod_that_ends_without_a_report_or_with_an_error_has_failed(text: str, exit_code: int, why: str) -> None:
+    assert build_backup_state(None, cronjob(lastScheduleTime=STARTED), [pod(ENDED, text, exit_code)], NOW).why == why
+
+
+def test_running_backup_is_shown_and_not_the_one_that_waits_for_it() -> None:
+    times = {"Pending": ENDED, "Running": STARTED}
+    pods = [{"metadata": {"creationTimestamp": at}, "status": {"phase": phase}} for phase, at in times.items()]
+    assert build_backup_state(None, cronjob(active=[{}]), pods, NOW).running == STARTED
 
 
 def test_backup_whose_pod_is_missing_has_failed() -> None:
-    found = build_backup_state(None, cronjob(lastScheduleTime=STARTED), [], NOW)
-    assert found.failed == STARTED and "events" in found.why
+    state = build_backup_state(None, cronjob(lastScheduleTime=STARTED), [], NOW)
+    assert state.failed == STARTED and "events" in state.why
 
 
 @pytest.mark.parametrize("scheduled", [True, False])
@@ -140,13 +158,14 @@ def test_status_shows_why_a_backup_pod_cannot_start(scheduled: bool) -> None:
         "conditions": [condition | ({"status": "True", "reason": "Other"} if scheduled else {})],
     }
     stuck = {"metadata": {"creationTimestamp": STARTED}, "status": status}
-    lines = lines_about(cronjob(lastScheduleTime=STARTED, active=[{}]), stuck)
+    lines = status_lines(cronjob(lastScheduleTime=STARTED, active=[{}]), stuck)
     assert len(lines) == 2 and lines[1].endswith(" 10 h: ImagePullBackOff: no such image")
 
 
 def test_backup_is_overdue_if_the_schedule_never_ran() -> None:
     """The CronJob is suspended, or its controller does not run."""
-    [line] = lines_about(cronjob())
+    assert build_backup_state(None, cronjob(), [], NOW).overdue == (20.5 * 24 - 31) * 3600, "due after 31 hours"
+    [line] = status_lines(cronjob())
     assert line.startswith("  backup   there is none yet; A NEW ONE IS 19 days OVERDUE")
 
 
@@ -181,7 +200,7 @@ def test_backup_ends_with_its_own_container_and_not_with_sidecars() -> None:
     own = still["status"]["containerStatuses"][0] | {"name": "backup"}
     mesh = {"name": "a-proxy", "state": {"running": {}}}
     still["status"] = {"phase": "Running", "containerStatuses": [mesh, own]}
-    newest, blocked = lines_about(cronjob(lastScheduleTime=STARTED, active=[{}]), still)
+    newest, blocked = status_lines(cronjob(lastScheduleTime=STARTED, active=[{}]), still)
     assert " 1,234 rows" in newest and "container a-proxy of pod kw-backups-1 " in blocked
     kaiwudb_backup.refuse_during_scheduled_backup(SimpleNamespace(list=lambda *_what, **_how: ([still], "")), NAMES)
 

@@ -22,6 +22,7 @@ from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.run.co
         ({"nodes_live": None, "ranges": None}, False, "silent", "bad", "no database node answers"),
         ({"ranges": None}, False, "data_unknown", "warning", "the state of its ranges is unknown"),
         ({"initialized": False}, False, "uninitialised", "warning", "the cluster is not initialised"),
+        ({"stopped": "09:00 by ann", "nodes_live": None}, True, "stopped", "stopped", ""),
     ],
 )
 def test_cluster_condition_follows_from_its_nodes_and_ranges(
@@ -29,5 +30,5 @@ def test_cluster_condition_follows_from_its_nodes_and_ranges(
 ) -> None:
     cluster = {"initialized": True, "nodes_live": 3, "replicas": 3, "ranges": "whole"} | changes
     nodes = [{"pod": "kw-1", "ready": True, "live": True}, {"pod": "kw-2", "ready": not down, "live": True}]
-    found = condition_of({"exists": True, "cluster": cluster, "nodes": nodes})
-    assert (found.code, found.state, found.explanation) == (code, state, why)
+    condition = condition_of({"exists": True, "cluster": cluster, "nodes": nodes})
+    assert (condition.code, condition.state, condition.explanation, condition.ranges) == (code, state, why, 0)

@@ -1,49 +1,38 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 # Copyright (c) 2026, kaiwudb.kubernetes contributors
-"""The live page: figures from the nodes' metrics, the running operation, how often a database is queried, and access to the page."""
+"""The data of the live page: metrics of nodes, tables and statements, lines at the terminal, and its HTTP server."""
 
 from __future__ import annotations
 
 import http.client
 import socket
-import threading
-import time
-from collections.abc import Callable, Iterator
+from collections.abc import Iterator
 from dataclasses import replace
+from functools import partial
 from itertools import pairwise
+from math import inf
 from typing import Any
+from unittest.mock import ANY
 
 import pytest
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.live import (
     admin_ui,
     database,
     metrics,
-    node_answers,
     server,
-    view,
-    watcher,
 )
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.live.fleet import (
-    Fleet,
     StateChanges,
     WatchedCluster,
 )
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.live.node_answers import NodeStatistics
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.live.polling import QuerySchedule
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.page.operation_data import (
-    build_current_operation as under_way,
-)
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.run.figures import Figures
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.spec import manifests
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.spec.names import Names
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.state import each_node
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.state.engine_health import EngineHealth
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.state.journal import Operation
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.state.ranges import Range
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.state.run_progress import RunProgress
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.state.series import SeriesReport, SeriesTable
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._common.call import ModuleCall
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._common.times import format_lease_time, format_utc
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._engine.errors import EngineError, NoSession
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._common.times import format_utc
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._engine.errors import NoSession
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._kube.errors import KubeError
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._kube.masking import Masker
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._sql.engine_queries import QueryRunner
@@ -51,13 +40,14 @@ from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.clus
 from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.factories import (
     NAMES,
     live,
+    named,
     observed,
+    pod,
     row,
     spec,
     statefulset,
 )
 from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.fakes import Client, Clock
-from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.world import World, stop_clocks
 
 AT = 1797985200.0
 
@@ -82,7 +72,7 @@ capacity{store="1"} 2.70553174016e+11
 """
 
 
-def test_metrics_text_of_a_node_is_parsed():
+def test_prometheus_text_of_a_node_is_parsed_and_other_text_is_ignored():
     sample = metrics.parse_metrics(TEXT, 5.0)
     latency = {7340031.0: 1.0, 17825791.0: 2.0, float("inf"): 2.0}
     assert sample == metrics.Sample(5.0, 80.0, 19.0, 3.0, 2.0, 1.72483, (7.0, 0.0, 1.0), latency)
@@ -99,16 +89,14 @@ def metric_lines(rounds: list[metrics.MetricsRound]) -> Any:
 
 
 def test_rates_and_connections_are_summed_over_all_nodes():
-    rounds = [
-        (10.0, {"kw-0": sample(10, 100, errors=1), "kw-1": sample(10, 50)}),
-        (20.0, {"kw-0": sample(20, 200, errors=2, connections=3), "kw-1": sample(20, 60, connections=1, clock=0.5)}),
-    ]
-    found = metric_lines(rounds)
-    assert found["at"] == [20.0] and found["statements"] == [11.0] and found["errors"] == [0.1]
-    assert found["connections"] == [4.0] and found["clock"] == [0.5] and found["latency"] == [None]
+    before = {"kw-0": sample(10, 100, errors=1), "kw-1": sample(10, 50)}
+    now = {"kw-0": sample(13, 200, errors=2, connections=3), "kw-1": sample(13, 60, connections=1, clock=0.51234)}
+    point = metrics.compute_chart_point((10.0, before), (13.04, now))
+    assert point == metrics.Point(13.0, statements=36.67, errors=0.33, latency=None, connections=4, clock=0.512)
+    assert metrics.compute_chart_point((13.0, now), (13.0, now)).statements is None, "no time has passed"
 
 
-def test_restarted_node_counts_from_0_and_missing_node_leaves_a_gap():
+def test_rate_restarts_from_zero_after_a_node_restart_and_has_a_gap_without_answers():
     rounds = [
         (10.0, {"kw-0": sample(10, 1000, uptime=500)}),
         (20.0, {"kw-0": sample(20, 30, uptime=4)}),
@@ -121,81 +109,80 @@ def test_restarted_node_counts_from_0_and_missing_node_leaves_a_gap():
     assert metric_lines([])["at"] == metric_lines(rounds[:1])["at"] == []
 
 
-def test_latency_is_that_of_the_slowest_node_since_the_last_reading():
-    """Nodes omit empty buckets, so two readings of one node can have different buckets."""
+def latency_between(before: dict[float, int], now: dict[float, int], uptime: int = 6, statements: int = 6) -> Any:
+    """Return the latency between two histograms of a node, which first reports 5 seconds and 5 statements."""
 
-    def node(at: float, **latency: float) -> metrics.Sample:
-        return replace(sample(at, at), latency={float(bound[1:]) * 1e6: count for bound, count in latency.items()})
+    def node(at: float, uptime: int, statements: int, histogram: dict[float, int]) -> metrics.Sample:
+        return metrics.Sample(at, uptime, statements, latency={ms * 1e6: count for ms, count in histogram.items()})
 
-    rounds = [
-        (1.0, {"kw-0": node(1, _2=100, _900=101, _inf=101), "kw-1": node(1)}),
-        (2.0, {"kw-0": node(2, _2=150, _5=199, _8=200, _900=201, _inf=201), "kw-1": node(2, _1=1, _inf=1)}),
-    ]
-    assert metric_lines(rounds)["latency"] == [5.0]
+    rounds = (1.0, {"kw-0": node(1, 5, 5, before)}), (2.0, {"kw-0": node(2, uptime, statements, now)})
+    return metrics.compute_chart_point(*rounds).latency
+
+
+@pytest.mark.parametrize(
+    ("before", "now", "latency"),
+    [
+        pytest.param({2: 100, 900: 101, inf: 101}, {2: 150, 5: 199, 8: 200, 900: 201, inf: 201}, 5, id="new-buckets"),
+        pytest.param({}, {1.23456: 1, inf: 1}, 1.235, id="first-statement"),
+        pytest.param({}, {2: 98, 5: 99, 8: 100, inf: 100}, 5, id="one-in-a-hundred-is-slower"),
+        pytest.param({}, {2: 1, inf: 100}, 2, id="beyond-the-highest-bucket"),
+        pytest.param({2: 7, inf: 7}, {2: 7, inf: 7}, None, id="no-new-statement"),
+        pytest.param({}, {}, None, id="no-statement-ever"),
+    ],
+)
+def test_latency_is_the_99th_percentile_since_the_last_reading(before, now, latency):
+    assert latency_between(before, now) == latency
+
+
+@pytest.mark.parametrize(("uptime", "statements", "latency"), [(5, 5, None), (4, 6, 2), (6, 4, 2)])
+def test_latency_starts_anew_if_uptime_or_statements_of_a_node_have_dropped(uptime, statements, latency):
+    assert latency_between({2: 7, inf: 7}, {2: 7, inf: 7}, uptime, statements) == latency
+
+
+def test_latency_is_that_of_the_slowest_node():
+    before = {pod: sample(1, 1) for pod in ("kw-0", "kw-1")}
+    now = {pod: replace(sample(2, 2), latency={bound: 1}) for pod, bound in (("kw-0", 1e6), ("kw-1", 5e6))}
+    assert metrics.compute_chart_point((1.0, before), (2.0, now)).latency == 5
 
 
 # ---- how often a database is queried
 
 
 def test_slow_database_is_queried_less_often():
-    pace = QuerySchedule(3)
-    assert pace.is_due(100.0)
-    pace.schedule_next_query(100.0, 100.001)
-    assert not pace.is_due(102.9) and pace.is_due(103.1)
-    pace.make_due_within(101.0, 0.5)
-    assert pace.is_due(101.5)
-    pace.schedule_next_query(200.0, 200.1)
-    pace.make_due_within(201.0, 1.0)
-    assert not pace.is_due(209.0) and pace.is_due(210.2)
-    pace.schedule_next_query(300.0, 330.0)
-    assert pace.is_due(451.0)
-
-
-# ---- the operation under way
-
-
-def test_live_page_shows_done_current_and_next_steps_of_an_operation():
-    begun, before = "2026-12-21T10:00:00Z", {"image": "kwdb/kwdb:3.2.1"}
-    done = {"step": "upgrade/kw-2", "at": begun, "seconds": 20.0, "gates": {"nodes_live": "3 of 3"}}
-    operation = Operation("upgrade", "ann", begun, "upgrade/kw-1", "kwdb/kwdb:3.2.2", 3, before, steps=(done,))
-    gate = {"name": "ranges_whole", "holds": False, "text": "3 ranges lack replicas"}
-    progress = RunProgress("upgrade/kw-1", "2026-12-21T10:00:21Z", "3 ranges", (gate,), ("upgrade/kw-0",))
-    now = 1797847230.0  # 2026-12-21T10:00:30Z
-    journal = {"operation": operation.to_dict(), "interrupted": False}
-    nodes = [{"pod": f"kw-{ordinal}", "id": ordinal + 1} for ordinal in range(3)]
-    found = under_way(journal, nodes, progress, now=now)
-    assert found is not None and found["change"] == "3.2.1 → 3.2.2" and not found["stopped"]
-    assert [(step["id"], step["node"], step["state"], step["seconds"], step["waits"]) for step in found["steps"]] == [
-        ("upgrade/kw-2", 3, "done", 20.0, ""),
-        ("upgrade/kw-1", 2, "now", 9.0, "3 ranges"),
-        ("upgrade/kw-0", 1, "next", None, ""),
-    ]
-    assert found["steps"][0]["gates"] == [{"name": "nodes_live", "holds": True, "text": "3 of 3"}]
-    assert found["steps"][1]["gates"] == [gate]
-    # The run's progress report is some seconds old: the journal is already one step ahead.
-    progress = replace(progress, step="upgrade/kw-2", later=("upgrade/kw-1", "upgrade/kw-0"))
-    late = under_way({**journal, "interrupted": True}, nodes, progress, now=now)
-    assert late is not None and late["stopped"]
-    steps = [(step["state"], step["seconds"], step["waits"]) for step in late["steps"][1:]]
-    assert steps == [("now", 10.0, ""), ("next", None, "")]
-    assert under_way({"operation": None}, nodes, progress, now=now) is None and under_way(None, (), now=now) is None
+    schedule = QuerySchedule(3)
+    assert schedule.is_due(100.0)
+    schedule.schedule_next_query(100.0, 100.001)
+    assert not schedule.is_due(102.9) and schedule.is_due(103.1)
+    schedule.make_due_within(101.0, 0.5)
+    assert schedule.is_due(101.5) and not schedule.is_due(101.4)
+    schedule.schedule_next_query(200.0, 200.1)
+    schedule.make_due_within(201.0, 1.0)
+    assert not schedule.is_due(209.0) and schedule.is_due(210.2)
+    schedule.schedule_next_query(300.0, 330.0)
+    assert schedule.is_due(451.0)
 
 
 # ---- answers of the database
 
 
-def test_live_page_lists_the_largest_tables_first():
-    sizes = [{"database_name": "shop", "table_name": "orders", "size": "75"}]
-    sizes.append({**sizes[0], "table_name": "a.b", "size": "900"})
-    found, more = database.build_table_summaries(sizes, None, observed(), Figures())
-    assert [(item["name"], item["size"], item["ranges"]) for item in found] == [("a.b", 900, 0), ("orders", 75, 0)]
-    assert more == 0
+def test_tables_are_listed_by_size_without_those_of_the_system():
+    sizes = [
+        {"database_name": "shop", "table_name": name, "size": size}
+        for name, size in (("empty", None), ("tiny", "1"), ("a.b", "900"))
+    ]
+    names = ("shop.a.b", "system.jobs", "/Meta2", "shop.system")
+    health = EngineHealth(tuple(Range(1, name, frozenset({1, 2, 3}), 3) for name in names), (), ())
+    tables, left_out = database.build_table_summaries(sizes, health, observed(), Figures())
+    assert [(item["name"], item["size"], item["ranges"], item["unavailable"]) for item in tables] == [
+        ("a.b", 900, 1, 0), ("tiny", 1, 0, 0), ("empty", 0, 0, 0), ("system", None, 1, 0),
+    ]  # fmt: skip
+    assert left_out == 0 and {item["database"] for item in tables} == {"shop"}
 
 
 @pytest.mark.parametrize(
     ("replicas", "unavailable", "underreplicated"), [((1, 2, 4), 0, 0), ((1, 2, 3), 0, 1), ((1, 3, 5), 1, 1)]
 )
-def test_live_page_counts_the_ranges_of_a_table_that_lack_replicas(replicas, unavailable, underreplicated):
+def test_table_summary_counts_the_ranges_that_lack_replicas(replicas, unavailable, underreplicated):
     """Nodes 3 and 5 are dead."""
     rows = [row(number, number - 1, is_live=number not in (3, 5)) for number in range(1, 6)]
     health = EngineHealth((Range(1, "shop.orders", frozenset(replicas), 3),), (), ())
@@ -203,37 +190,24 @@ def test_live_page_counts_the_ranges_of_a_table_that_lack_replicas(replicas, una
     assert (table["ranges"], table["unavailable"], table["underreplicated"]) == (1, unavailable, underreplicated)
 
 
-def test_live_page_omits_dropped_tables_and_shows_the_size_of_time_series_on_disk():
-    """The database lists the ranges of a dropped table for another day.
-
-    For time series it reports the size before compression.
-    """
+def test_tables_omit_dropped_ones_and_have_the_compressed_size_of_time_series():
+    """The database lists the ranges of a dropped table for another day, and reports their size before compression."""
     names = ("orders", "dropped", "meters", "states")
     sizes = [{"database_name": "plant", "table_name": name, "size": "45800000"} for name in names]
     ranges = tuple(Range(number, f"plant.{name}", frozenset({1, 2, 3}), 3) for number, name in enumerate(names))
-    meters = SeriesTable("plant", "meters", newest=AT - 1, rate=3000.0, rows=1_000_000, size=17_000_000)
-    states = SeriesTable("plant", "states", newest=AT - 7200, rate=0.0, steady=True)
-    look = SeriesReport(AT, (meters, states), frozenset(("plant", name) for name in names if name != "dropped"))
-    found, more = database.build_table_summaries(sizes, EngineHealth(ranges, (), ()), observed(), Figures(look))
-    rows = [(item["name"], item["size"], item["newest"], item["rate"], item["silent"]) for item in found]
-    assert more == 0 and rows == [
-        ("states", 45800000, format_utc(AT - 7200), 0.0, True),
-        ("orders", 45800000, None, None, False),
-        ("meters", 17_000_000 // 3, format_utc(AT - 1), 3000.0, False),
+    series = (
+        SeriesTable("plant", "meters", newest=AT + 1, rate=3000.0, rows=1_000_000, size=17_000_000),
+        SeriesTable("plant", "states", newest=AT - 7200, rate=0.0, steady=True),
+        SeriesTable("plant", "new", empty=True, size=900),
+    )
+    report = SeriesReport(AT, series, frozenset(("plant", name) for name in ("orders", "meters", "states", "new")))
+    tables, _left_out = database.build_table_summaries(sizes, EngineHealth(ranges, (), ()), observed(), Figures(report))
+    assert [tuple(item[key] for key in ("name", "size", "newest", "age", "rate", "silent")) for item in tables] == [
+        ("states", 45800000, format_utc(AT - 7200), 7200, 0.0, True),
+        ("orders", 45800000, None, None, None, False),
+        ("meters", 17_000_000 // 3, format_utc(AT + 1), 0, 3000.0, False),
+        ("new", 900, "", None, None, False),
     ]
-    assert database.build_table_summaries(None, EngineHealth(ranges, (), ()), observed(), Figures())[0][0]["size"] is None
-
-
-def test_live_page_lists_tables_only_if_it_can_omit_dropped_ones():
-    """Otherwise dropped tables would be shown too, because their ranges still exist."""
-    ranges = (Range(1, "shop.dropped", frozenset({1, 2, 3}), 3),)
-    engine = view.EngineAnswers(nodes=(), health=EngineHealth(ranges, (), ()))
-    for at, tables in ((0.0, None), (AT, [])):
-        seen = view.ClusterSnapshot(
-            objects=observed(), engine=replace(engine, series=SeriesReport(at, (), frozenset()))
-        )
-        found = view._build_database_statistics(seen, seen.build_observed_state(), Figures(SeriesReport(at, (), frozenset())), Masker(()))
-        assert found is not None and found["tables"] == tables
 
 
 def test_error_rate_counts_the_errors_that_clients_received():
@@ -253,119 +227,109 @@ def test_error_rate_counts_the_errors_that_clients_received():
     ]  # kw-1 did not answer
 
 
-def test_node_that_does_not_answer_is_asked_again_after_a_minute(monkeypatch: pytest.MonkeyPatch, clock: Clock):
-    asked, closed = [], []
-    troubles = {"kw-1": NoSession("no pod serves"), "kw-2": EngineError("sql", "no such table", "kw-2", "sql")}
+@pytest.fixture
+def asked(monkeypatch: pytest.MonkeyPatch) -> list[str]:
+    """Let each node report five errors and a slow statement, except kw-2. Return the pods that have been queried."""
+    pods = []
 
-    def answer(node: Any, _statement: str) -> list[str]:
-        asked.append(node._pods()[0]["metadata"]["name"])
-        clock.now += 1.0
-        if trouble := troubles.get(asked[-1]):
-            raise trouble
-        return [asked[-1]]
-
-    def query(*names: str, **how: float) -> tuple[list[str], Any, str]:
-        asked.clear()
-        found = nodes.query_each_node("SELECT 1", {name: {"metadata": {"name": name}} for name in names}, **how)
-        return list(asked), found, nodes.last_error
-
-    monkeypatch.setattr(QueryRunner, "__call__", answer)
-    monkeypatch.setattr(QueryRunner, "close", lambda node: closed.append(node._pods))
-    nodes = each_node.NodeSessions(Any, "db", dict)  # type: ignore[arg-type]
-    first = {"kw-0": ["kw-0"]}
-    assert query("kw-0", "kw-2", "kw-1") == (["kw-0", "kw-2", "kw-1"], first, "no pod serves")
-    assert query("kw-0", "kw-1") == (["kw-0"], first, "no pod serves") and len(closed) == 1
-    assert query("kw-0", "kw-2") == (["kw-0", "kw-2"], first, str(troubles["kw-2"])), "another query may succeed"
-    clock.now += 60.0
-    assert query("kw-1", "kw-0", time_limit=1.0) == (["kw-1"], {}, "no pod serves"), "no time is left for the second"
-    before = len(closed)
-    nodes.close()
-    nodes.close()
-    assert len(closed) == before + 2
-
-
-def test_statements_and_errors_are_collected_from_all_nodes(monkeypatch: pytest.MonkeyPatch):
-    """An application may have all its connections to one node. If a node stops answering, its last errors are kept."""
-    asked = []
-
-    def answer(node: Any, statement: str) -> list[dict[str, str]]:
-        pod = node._pods()[0]["metadata"]["name"]
-        asked.append((pod, "feature_usage" in statement))
-        if pod == "kw-2":
+    def answer(session: Any, statement: str) -> list[dict[str, str]]:
+        pods.append(session._pods()[0]["metadata"]["name"])
+        if pods[-1] == "kw-2":
             raise NoSession("no pod serves")
-        if "feature_usage" in statement:
-            return [{"feature_name": "errorcodes.42703", "usage_count": "5"}]
-        return [{"key": f"SELECT {pod}", "database": "shop", "count": "1", "service_lat_avg": "0.1"}]
+        errors = {"feature_name": "errorcodes.42703", "usage_count": "5"}
+        return [errors if "feature_usage" in statement else {"key": f"SELECT {pods[-1]}"}]
 
     monkeypatch.setattr(QueryRunner, "__call__", answer)
-    pods = {name: {"metadata": {"name": name}} for name in ("kw-0", "kw-1", "kw-2")}
-    nodes = node_answers.NodeStatistics(Any, "db", "kwdb_internal", dict)  # type: ignore[arg-type]
-    samples = {name: sample(10, 1) for name in pods}
-    assert {name: item.client_errors for name, item in nodes.query_and_add_error_counts((10.0, samples), pods)[1].items()} == {
-        "kw-0": 5.0, "kw-1": 5.0, "kw-2": None,
-    }  # fmt: skip
-    nodes.refresh_slow_statements_if_due(pods)
-    assert [row["key"] for row in nodes.statements or ()] == ["SELECT kw-0", "SELECT kw-1"] and not nodes.last_error
-    assert nodes.error_counts_by_sqlstate == (("42703", 10),) and asked.count(("kw-2", True)) == 1 and ("kw-2", False) not in asked
-    nodes.query_and_add_error_counts((20.0, {}), {"kw-0": pods["kw-0"]})
-    assert nodes.error_counts_by_sqlstate == (("42703", 5),)
-    silent = node_answers.NodeStatistics(Any, "db", "kwdb_internal", dict)  # type: ignore[arg-type]
-    silent.query_and_add_error_counts((10.0, {}), {"kw-2": pods["kw-2"]})
-    silent.refresh_slow_statements_if_due({"kw-2": pods["kw-2"]})
-    assert (silent.statements, silent.last_error) == (None, "no pod serves") and asked.count(("kw-2", True)) == 2
+    return pods
+
+
+def test_errors_of_all_nodes_are_added_and_kept_until_their_pod_is_gone(asked: list[str]):
+    statistics, pods = NodeStatistics(Any, "db", "kwdb_internal", dict), named(pod(0), pod(1), pod(2))
+    at, samples = statistics.query_and_add_error_counts((10.0, dict.fromkeys(pods, sample(10, 1))), pods)
+    assert (at, [item.client_errors for item in samples.values()]) == (10.0, [5, 5, None])
+    assert statistics.error_counts_by_sqlstate == (("42703", 10),)
+    statistics.query_and_add_error_counts((20.0, {}), {"kw-0": pod(2)})  # kw-0 no longer answers
+    assert statistics.error_counts_by_sqlstate == (("42703", 5),)
+
+
+def test_slow_statements_are_read_from_all_nodes_twice_a_minute(asked: list[str], clock: Clock):
+    statistics = NodeStatistics(Any, "db", "kwdb_internal", dict)
+    statistics.refresh_slow_statements_if_due(named(pod(2)))
+    assert (statistics.statements, statistics.last_error) == (None, "no pod serves")
+    for seconds, queried in ((29, ["kw-2"]), (1, ["kw-2", "kw-0", "kw-1"])):
+        clock.now += seconds
+        statistics.refresh_slow_statements_if_due(named(pod(0), pod(1), pod(2)))
+        assert asked == queried
+    assert (statistics.statements, statistics.last_error) == (({"key": "SELECT kw-0"}, {"key": "SELECT kw-1"}), "")
+
+
+def test_job_has_its_progress_and_start_if_the_database_tells_them():
+    job = {"job_id": "7", "job_type": "IMPORT", "description": "shop", "status": "running"}
+    job |= {"created": "2026-12-21 09:36:30.123456+00:00", "fraction_completed": "0.5"}
+    assert database.build_job_entries([job, dict.fromkeys(job)], str.upper) == [
+        {"id": 7, "type": "IMPORT", "description": "SHOP", "state": "running", "done": 0.5, "since": "2026-12-21T09:36:30Z"},
+        {"id": 0, "type": "", "description": "", "state": "", "done": None, "since": ""},
+    ]  # fmt: skip
 
 
 def test_equal_statements_are_merged_and_passwords_are_hidden():
-    row = {"key": "SELECT _", "database": "shop", "count": "3", "service_lat_avg": "0.010"}
-    other = {**row, "key": "ALTER USER a WITH PASSWORD 'hunter2'", "service_lat_avg": "0.001"}
-    rows = [row, {**row, "count": "1", "service_lat_avg": "0.050"}, other]
-    found = database.list_slowest_statements(rows, Masker(()).mask_text)
-    assert found[0] == {"text": "SELECT _", "database": "shop", "count": 4, "mean": 20.0}
-    assert "hunter2" not in found[1]["text"]
+    select = {"key": "SELECT _", "database": "shop", "count": "3", "service_lat_avg": "0.010"}
+    alter = {**select, "key": "ALTER USER a WITH PASSWORD 'hunter2'", "count": "1", "service_lat_avg": "0.0012345"}
+    unmeasured = [{**select, "key": "SHOW a", "count": None}, {**select, "key": "SHOW b", "service_lat_avg": None}]
+    rows = [*unmeasured, alter, select, {**select, "count": "1", "service_lat_avg": "0.050"}]
+    statements = database.list_slowest_statements(rows, Masker(()).mask_text)
+    assert statements[0] == {"text": "SELECT _", "database": "shop", "count": 4, "mean": 20.0}
+    assert [(item["count"], item["mean"]) for item in statements[1:]] == [(1, 1.23), (0, 0), (3, 0)]
+    assert "hunter2" not in statements[1]["text"]
 
 
-@pytest.mark.parametrize(("image", "has"), [("kwdb/kwdb:3.2.1", False), ("registry/bini:release2.0", True)])
-def test_admin_ui_of_a_foreign_cluster_is_recognized_by_image(image: str, has: bool):
+@pytest.mark.parametrize(("image", "has_ui"), [("kwdb/kwdb:3.2.1", False), ("registry/bini:release2.0", True)])
+def test_admin_ui_of_a_foreign_cluster_is_recognized_by_image(image: str, has_ui: bool):
     template = {"spec": {"containers": [{"name": "db", "image": image}]}}
-    assert admin_ui.supports_admin_ui({"metadata": {}, "spec": {"template": template}}) is has
+    assert admin_ui.supports_admin_ui({"metadata": {}, "spec": {"template": template}}) is has_ui
 
 
-@pytest.mark.parametrize("problem", [None, KubeError(0, "ConnectionFailed", "refused")])
-def test_search_for_an_admin_ui_closes_its_connection(monkeypatch: pytest.MonkeyPatch, problem: KubeError | None):
-    client, closed = Client(Clock(), statefulset(spec(engine="bini", image="bini:release2.0"))), []
-    client.fail = {("get", "StatefulSet"): problem} if problem else {}
-    monkeypatch.setattr(client, "close", lambda: closed.append(client), raising=False)
-    monkeypatch.setattr(admin_ui, "Client", lambda *_where, **_patience: client)
-    assert admin_ui.detect_admin_ui(WatchedCluster("eu", NAMES, {})) is (problem is None) and closed == [client]
+@pytest.mark.parametrize(
+    ("engine", "error", "has_ui"),
+    [("bini", None, True), ("kwdb", None, False), (None, None, False), ("bini", KubeError(0, "Timeout", ""), False)],
+)
+def test_admin_ui_is_detected_by_the_stored_engine_with_one_request(monkeypatch, engine, error, has_ui):
+    """There are no retries, because the page waits for all clusters."""
+    client, events = Client(Clock(), *([statefulset(spec(engine=engine))] if engine else [])), []
+    client.fail = {("get", "StatefulSet"): error} if error else {}
+    monkeypatch.setattr(client, "close", lambda: events.append("closed"), raising=False)
+    monkeypatch.setattr(admin_ui, "Client", lambda _connection, **limits: events.append(limits) or client)
+    assert admin_ui.detect_admin_ui(WatchedCluster("eu", NAMES, {})) is has_ui
+    assert events == [{"retry_seconds": 0, "first_retry_seconds": 0, "answer_seconds": ANY}, "closed"]
 
 
 # ---- terminal output
 
 
 def test_terminal_shows_a_line_only_when_the_cluster_state_changes():
-    news = StateChanges()
-    whole = pages.cluster("eu")
+    changes = StateChanges()
+    healthy = pages.cluster("eu")
     down = pages.cluster("eu", pages.info(down=4, away=False))
-    away = pages.cluster("eu", trouble="connection refused", seen="")
-    upgraded = pages.cluster("eu", pages.info(down=2, away=False), work=pages.upgrade())
-    unseen = pages.cluster("eu", report=None)
+    unreachable = pages.cluster("eu", trouble="connection refused", seen="")
+    upgrading = pages.cluster("eu", pages.info(down=2, away=False), work=pages.running_upgrade())
+    unread = pages.cluster("eu", report=None)
     lacking = "118 ranges with too few replicas · orders-4 not ready"
-    well = "All 5 nodes live, all data fully replicated"
+    all_well = "All 5 nodes live, all data fully replicated"
     for cluster, line in (
-        (unseen, ""),
-        (whole, ""),
-        (whole, ""),
+        (unread, ""),
+        (healthy, ""),
+        (healthy, ""),
         (down, lacking),
         (down, ""),
-        (away, "cannot be read: connection refused"),
-        (away, ""),
+        (unreachable, "cannot be read: connection refused"),
+        (unreachable, ""),
         (down, lacking),
-        (whole, well),
-        (upgraded, "upgrade 3.2.1 → 3.2.2"),
-        (upgraded, ""),
-        (whole, well),
+        (healthy, all_well),
+        (upgrading, "upgrade 3.2.1 → 3.2.2"),
+        (upgrading, ""),
+        (healthy, all_well),
     ):
-        assert news.format_if_state_changed(cluster) == line
+        assert changes.format_if_state_changed(cluster) == line
 
 
 # ---- access to the page
@@ -373,19 +337,20 @@ def test_terminal_shows_a_line_only_when_the_cluster_state_changes():
 
 @pytest.fixture
 def page() -> Iterator[server.PageServer]:
-    def render(asked: server.PageRequest) -> str | None:
-        if asked.cluster == "nobody":
+    def render(request: server.PageRequest) -> str | None:
+        if request.cluster == "nobody":
             return None
-        return f"{asked.language} {asked.cluster or 'all'} {'part' if asked.is_refresh else 'whole'}"
+        return f"{request.language} {request.cluster or 'all'} {'part' if request.is_refresh else 'whole'}"
 
-    made = server.create_page_server(render, 0)
-    made.serve_in_background()
-    yield made
-    made.shutdown()
-    made.server_close()
+    page_server = server.create_page_server(render, 0)
+    page_server.serve_forever = partial(page_server.serve_forever, poll_interval=0.01)  # for a quick shutdown
+    page_server.serve_in_background()
+    yield page_server
+    page_server.shutdown()
+    page_server.server_close()
 
 
-def ask(page: server.PageServer, path: str, method: str = "GET", **headers: str) -> tuple[int, str, dict[str, str]]:
+def request(page: server.PageServer, path: str, method: str = "GET", **headers: str) -> tuple[int, str, dict[str, str]]:
     connection = http.client.HTTPConnection(server.ADDRESS, page.server_port, timeout=10)
     try:
         connection.request(method, path, headers={name.replace("_", "-"): value for name, value in headers.items()})
@@ -396,26 +361,42 @@ def ask(page: server.PageServer, path: str, method: str = "GET", **headers: str)
 
 
 def test_page_is_served_at_its_secret_address(page: server.PageServer):
-    status, text, headers = ask(page, f"/{page.secret}/")
+    status, text, headers = request(page, f"/{page.secret}/")
     assert (status, text) == (200, "en all whole")
     assert headers["Cache-Control"] == "no-store" and "frame-ancestors 'none'" in headers["Content-Security-Policy"]
     assert "default-src 'none'" in headers["Content-Security-Policy"] and headers["Referrer-Policy"] == "no-referrer"
-    assert ask(page, f"/{page.secret}/a%2Fb?part=main&lang=zh")[1] == "zh a/b part"
-    assert ask(page, f"/{page.secret}/", Accept_Language="zh-CN,zh;q=0.9")[1] == "zh all whole"
-    assert ask(page, f"/{page.secret}/", "HEAD")[:2] == (200, "")
-    assert ask(page, f"/{page.secret}/", If_None_Match=headers["ETag"])[:2] == (304, "")
-    assert ask(page, f"/{page.secret}/nobody")[0] == 404
+    assert request(page, f"/{page.secret}/a%2Fb?part=main&lang=zh")[1] == "zh a/b part"
+    assert request(page, f"/{page.secret}/", Accept_Language="zh-CN,zh;q=0.9")[1] == "zh all whole"
+    assert request(page, f"/{page.secret}/", "HEAD")[:2] == (200, "")
+    assert request(page, f"/{page.secret}/", If_None_Match=headers["ETag"])[:2] == (304, "")
+    assert request(page, f"/{page.secret}/nobody")[:2] == (404, "Not Found\n")
+    assert headers["Content-Type"] == "text/html; charset=utf-8" and "Allow" not in headers
+
+
+def test_answers_to_head_and_to_unchanged_pages_have_no_body(page: server.PageServer):
+    """A browser would take a body for the beginning of the next answer. A refused method ends the connection."""
+    etag, host = request(page, f"/{page.secret}/")[2]["ETag"], f"{server.ADDRESS}:{page.server_port}"
+    requests = (("HEAD", "other"), ("GET", etag), ("POST", etag), ("GET", "other"))
+    with socket.create_connection((server.ADDRESS, page.server_port), timeout=5) as connection:
+        texts = (
+            f"{verb} /{page.secret}/ HTTP/1.1\r\nHost: {host}\r\nIf-None-Match: {tag}\r\n\r\n" for verb, tag in requests
+        )
+        connection.sendall("".join(texts).encode())
+        answers = connection.makefile(newline="").read().split("HTTP/1.1 ")[1:]
+    bodies = [(answer[:3], answer.partition("\r\n\r\n")[2]) for answer in answers]
+    assert bodies == [("200", ""), ("304", ""), ("405", "Method Not Allowed\n")]
+    assert "Allow: GET, HEAD" in answers[2] and "Content-Length" not in answers[1]
 
 
 def test_page_refuses_wrong_addresses_hosts_and_methods(page: server.PageServer):
     for path in ("/", "/favicon.ico", f"/{page.secret[:-1]}/", f"/x{page.secret}/", f"/{page.secret}", "/%00/", "//[/"):
-        status, text, _headers = ask(page, path)
+        status, text, _headers = request(page, path)
         assert status in (400, 404) and page.secret not in text
     # A foreign host name that resolves to this machine.
     for host in ("evil.example", f"evil.example:{page.server_port}", server.ADDRESS, ""):
-        assert ask(page, f"/{page.secret}/", Host=host)[0] == 403
+        assert request(page, f"/{page.secret}/", Host=host)[0] == 403
     for method in ("POST", "PUT", "DELETE", "OPTIONS", "PATCH"):
-        assert ask(page, f"/{page.secret}/", method)[0] == 405
+        assert request(page, f"/{page.secret}/", method)[0] == 405
 
 
 def test_server_listens_only_on_loopback_and_avoids_a_port_in_use(page: server.PageServer):
@@ -431,144 +412,5 @@ def test_server_listens_only_on_loopback_and_avoids_a_port_in_use(page: server.P
         else:
             other.listen()
         found = server.create_page_server(lambda _asked: "", None)
-        assert found.server_port != server.DEFAULT_PORT
+        assert found.server_port != server.DEFAULT_PORT and found.server_port > 1023
         found.server_close()
-
-
-# ---- a hundred clusters
-
-
-class Kubernetes:
-    """A stand-in for the client of an API server that has no cluster, or does not answer until C(over) is set."""
-
-    over = threading.Event()
-
-    server = "https://kubernetes.example"
-    context = None
-
-    def __init__(self, connection: dict[str, str], **_patience: float) -> None:
-        self._dead = connection["host"] == "dead"
-
-    def list(self, *_what: object, **_which: object) -> tuple[list[object], str]:
-        return [], "1"
-
-    def get(self, *_what: object) -> None:
-        if self._dead:
-            self.over.wait()
-            raise KubeError(0, "Timeout", "did not answer within 5 s")
-
-
-def wait_for(what: Callable[[], bool]) -> None:
-    end = time.monotonic() + 60
-    while not what():
-        assert time.monotonic() < end
-        time.sleep(0.02)
-
-
-def test_unreachable_clusters_do_not_delay_others(monkeypatch: pytest.MonkeyPatch):
-    monkeypatch.setattr(watcher, "Client", Kubernetes)
-    hosts = {f"kw-{number}": "dead" if number % 5 == 0 else "there" for number in range(100)}
-    fleet = Fleet([WatchedCluster(host, Names("kw", "db"), {"host": how}) for host, how in hosts.items()], ModuleCall())
-    fleet.ready_hosts = lambda: [host for host, each in fleet.watchers.items() if each.is_ready_to_show]
-    fleet.start()
-    try:
-        wait_for(lambda: len(fleet.ready_hosts()) == 80)
-        assert {hosts[host] for host in fleet.ready_hosts()} == {"there"}
-        assert "kw-0" in (fleet.render_page(server.PageRequest("", "en", True)) or "")
-        Kubernetes.over.set()
-        wait_for(lambda: len(fleet.ready_hosts()) == 100)
-        assert "did not answer" in fleet.watchers["kw-0"].build_cluster_data()["trouble"]
-    finally:
-        Kubernetes.over.set()
-        fleet.stop()
-
-
-# ---- changes of a watched cluster
-
-
-@pytest.fixture
-def world(monkeypatch: pytest.MonkeyPatch) -> World:
-    made = World(stop_clocks(monkeypatch))
-    monkeypatch.setattr(watcher, "Client", lambda *_where, **_patience: made)
-    return made
-
-
-@pytest.fixture
-def eu(world: World) -> watcher.Watcher:
-    """Return the watcher of this cluster. Its threads do not run."""
-    fleet = Fleet([WatchedCluster("eu", NAMES, {})], ModuleCall())
-    fleet.turns.release()
-    return fleet.watchers["eu"]
-
-
-def test_run_that_starts_or_ends_between_two_reads_is_not_shown_as_interrupted(
-    world: World, eu: watcher.Watcher, monkeypatch: pytest.MonkeyPatch
-):
-    """The journal and the Lease are two objects, which are read at different times."""
-    eu._poll_kubernetes()
-    noted = world[f"ConfigMap/{NAMES.journal}"]
-    still = world.journal
-    begun = replace(still, operation=Operation("upgrade", "ann", "2026-12-21T10:00:00Z", "upgrade/kw-2"))
-    world._put({**noted, "data": begun.to_configmap_data()})
-    world._put(manifests.build_lock_lease(NAMES, "ann/1", format_lease_time(), 20))
-    shown: list[view.ClusterSnapshot] = []
-    note = eu._update_snapshot
-
-    def noting(**parts: Any) -> None:
-        note(**parts)
-        shown.append(eu._snapshot)
-
-    monkeypatch.setattr(eu, "_update_snapshot", noting)
-    eu._poll_kubernetes()
-    assert [seen.is_run_active for seen in shown if seen.objects and seen.objects.journal.operation]
-    assert all(seen.is_run_active for seen in shown if seen.objects and seen.objects.journal.operation)
-    # The run ends after its journal was read, and releases the lock.
-    world._put(manifests.build_lock_lease(NAMES, "", format_lease_time(), 20))
-    world._put({**noted, "data": still.to_configmap_data()})
-    eu._refresh_run_progress(eu._client)  # type: ignore[arg-type]
-    assert eu._snapshot.is_run_active
-    world._put({**noted, "data": begun.to_configmap_data()})
-    eu._refresh_run_progress(eu._client)  # type: ignore[arg-type]
-    assert not eu._snapshot.is_run_active
-
-
-def test_page_shows_only_pods_of_the_cluster_itself(world: World, eu: watcher.Watcher):
-    """Another tool may give its pods the same instance and component."""
-    eu._poll_kubernetes()
-    pods = world.list("Pod", "db", labels=NAMES.pod_selector)[0]
-    foreign = {**pods[0], "metadata": {"name": "theirs-0", "labels": NAMES.pod_selector, "resourceVersion": "x"}}
-    eu._update_changed_pods_and_journal(world, [*pods, foreign], world[f"ConfigMap/{NAMES.journal}"])  # type: ignore[arg-type]
-    assert eu._snapshot.objects is not None and sorted(eu._snapshot.objects.pods) == ["kw-0", "kw-1", "kw-2"]
-
-
-def test_new_cluster_does_not_show_data_of_a_removed_one_with_the_same_name(world: World, eu: watcher.Watcher):
-    eu._poll_kubernetes()
-    points = (metrics.Point(1.0, 2.0, 0.0, 1.0, 3.0, 0.0),)
-    eu._update_snapshot(engine=view.EngineAnswers(silence="of then"), points=points)
-    world.objects = {key: item for key, item in world.objects.items() if key[0] == "Node"}
-    eu._needs_full_read = True
-    eu._poll_kubernetes()
-    assert eu._snapshot.spec is None and eu._poll_database() == 0.5
-    assert eu._snapshot.engine is None and eu._snapshot.points == () and eu.is_ready_to_show
-
-
-def test_page_shows_the_last_error_until_the_next_successful_read(eu: watcher.Watcher):
-    eu._record_task_failure(eu._poll_kubernetes, OSError("connection refused"))
-    failed = eu.build_cluster_data()
-    assert (failed["trouble"], failed["seen"]) == ("connection refused", "")
-    assert eu._poll_kubernetes() == 1.0
-    recovered = eu.build_cluster_data()
-    assert recovered["trouble"] == "" and recovered["seen"]
-
-
-def test_kubeconfig_is_read_again_after_its_token_was_refused(
-    world: World, eu: watcher.Watcher, monkeypatch: pytest.MonkeyPatch
-):
-    made, closed = [], []
-    monkeypatch.setattr(watcher, "Client", lambda *_where, **_patience: made.append(world) or world)
-    monkeypatch.setattr(world, "close", lambda: closed.append(world), raising=False)
-    eu._poll_kubernetes()
-    for status, clients in ((503, 1), (401, 2)):
-        eu._record_task_failure(eu._poll_kubernetes, KubeError(status, "", "no"))
-        eu._poll_kubernetes()
-        assert (len(made), len(closed)) == (clients, clients - 1)

@@ -7,8 +7,12 @@ from __future__ import annotations
 import re
 
 import pytest
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.run.memory_maps import read_memory_map_warning
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.run.status import read_cluster_info
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._common.call import ModuleCall
+from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.factories import spec
+from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.fakes import Client, Clock
+from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.runs import context
 from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.world import World
 
 
@@ -21,3 +25,8 @@ def test_status_warns_when_half_of_the_memory_maps_are_used(world: World, maps: 
     if warns:
         assert re.search("kw-0 .*32,765 .*65,530 .* w1 ", line)
         assert line.endswith("sysctl -w vm.max_map_count=10000000")
+
+
+def test_memory_maps_are_not_read_on_an_engine_without_mapped_files() -> None:
+    client = Client(Clock())
+    assert read_memory_map_warning(context(client, of=spec(engine="bini"))) == client.sent == []

@@ -13,15 +13,22 @@ from pathlib import Path
 from typing import Any
 
 import pytest
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.page import document, health, words
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.page.language import Translator
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.page import (
+    charts,
+    document,
+    health,
+    operations,
+    words,
+)
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.page.language import Translator, format_number
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.page.style import STYLE
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.plan.step_kinds import STEP_KINDS
 from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster import pages
 
-EMPTY = ("meta", "link", "input", "br")
+VOID_ELEMENTS = ("meta", "link", "input", "br")
 BLOCKS = ("button", "details", "div", "h1", "h2", "h3", "li", "p", "section", "summary", "svg", "tr")
-SHOWN = Path(__file__).parents[3] / "fixtures" / "page.txt"
+STORED_PAGE = Path(__file__).parents[3] / "fixtures" / "page.txt"
+STORED_ATTRIBUTES = ("title", "aria-current", "data-title", "start", "open", "style")
 
 
 class Parsed(HTMLParser):
@@ -35,26 +42,32 @@ class Parsed(HTMLParser):
         self.headings: list[int] = []
         self.ids: list[str] = []
         self.text = ""
-        self.lines: list[list[str]] = [[]]  # texts and tooltips that stand side by side
+        self.lines: list[list[str]] = [[]]  # texts, CSS classes and attributes of each block
         self.feed(text)
         assert self.open == []
 
     def handle_starttag(self, tag: str, attrs: Any) -> None:
-        known = dict(attrs)
+        attributes = dict(attrs)
         self.tags.add(tag)
-        self.links += [known[name] for name in ("src", "href") if name in known]
-        self.ids += [known["id"]] if "id" in known else []
-        self.lines += [[]] if tag in BLOCKS else []
-        self.lines[-1] += [f"[{known[name]}]" for name in ("title", "aria-current") if known.get(name)]
-        assert not any(name.startswith("on") for name in known)
+        self.links += [attributes[name] for name in ("src", "href") if name in attributes]
+        self.ids += [attributes["id"]] if "id" in attributes else []
+        self._end_line_at_block(tag)
+        self.lines[-1] += [f".{attributes['class']}"] if "class" in attributes else []
+        self.lines[-1] += [f"[{attributes[name]}]" for name in STORED_ATTRIBUTES if name in attributes]
+        self.lines[-1] += [f"[{attributes['aria-label']}]"] if tag == "svg" and "aria-label" in attributes else []
+        assert not any(name.startswith("on") for name in attributes)
         if re.fullmatch("h[1-6]", tag):
             self.headings.append(int(tag[1]))
-        if tag not in EMPTY:
+        if tag not in VOID_ELEMENTS:
             self.open.append(tag)
 
     def handle_endtag(self, tag: str) -> None:
         assert self.open.pop() == tag
-        self.lines += [[]] if tag in BLOCKS else []
+        self._end_line_at_block(tag)
+
+    def _end_line_at_block(self, tag: str) -> None:
+        has_text = any(not part.startswith((".", "[")) for part in self.lines[-1])
+        self.lines += [[]] if tag in BLOCKS and has_text else []
 
     def handle_data(self, data: str) -> None:
         if self.open and self.open[-1] not in ("style", "script"):
@@ -62,10 +75,14 @@ class Parsed(HTMLParser):
             self.lines[-1] += [" ".join(data.split())] if data.strip() else []
 
 
-def page_text(found: Any = None, host: str = "eu", language: str = "en", **more: Any) -> str:
-    """Return the text of a page that shows a cluster with this result of kaiwudb_cluster_info."""
-    made = pages.page([pages.cluster("eu", found, **more)])
-    return " ".join(Parsed(document.render_document(made, cluster=host, language=language)).text.split())
+def page_html(cluster_info: Any = None, host: str = "eu", language: str = "en", **fields: Any) -> str:
+    """Return the served page with one cluster, C(eu), which has this result of kaiwudb_cluster_info."""
+    page = pages.page([pages.cluster("eu", cluster_info, **fields)])
+    return document.render_document(page, cluster=host, language=language)
+
+
+def page_text(cluster_info: Any = None, **options: Any) -> str:
+    return " ".join(Parsed(page_html(cluster_info, **options)).text.split())
 
 
 def placeholders(text: str) -> set[str]:
@@ -92,66 +109,124 @@ def test_numbers_and_times_are_formatted_for_their_language() -> None:
     assert english("no_majority", ranges=1).startswith("1 range without")
     assert english("event", count=3, at=pages.ago(7200)) == "3 ×, last 2 h ago"
     assert chinese("since", since=pages.ago(300)) == "5 分钟前开始"
-    assert (english.format_exact_duration(192), chinese.format_exact_duration(192)) == ("3 min 12 s", "3 分钟 12 秒")
+    assert chinese.format_exact_duration(192) == "3 分钟 12 秒"
     twice: Any = [{"code": "data_all", "figures": {}}] * 2
     assert english.translate_and_join(twice).count("; ") == chinese.translate_and_join(twice).count("；") == 1
+    assert list(map(format_number, (3.0, 19.94, 20.4, 12480.2))) == ["3", "19.9", "20", "12,480"]
+
+
+@pytest.mark.parametrize(
+    ("seconds", "exact", "rounded"),
+    [(-5, "< 1 s", "0 s"), (1, "1 s", "1 s"), (89, "1 min 29 s", "89 s"), (90, "1 min 30 s", "2 min"),
+     (5399, "1 h 29 min", "90 min"), (5400, "1 h 30 min", "2 h"), (172800, "48 h", "2 days")],
+)  # fmt: skip
+def test_duration_is_shown_in_the_units_that_fit_its_length(seconds: int, exact: str, rounded: str) -> None:
+    english = Translator("en")
+    assert (english.format_exact_duration(seconds), english.format_rounded_duration(seconds)) == (exact, rounded)
 
 
 def test_placeholders_in_values_are_not_replaced() -> None:
     assert Translator("en")("waits", why="{0} {why:day}") == "waits: {0} {why:day}"
 
 
-def test_page_shows_the_same_values_as_the_stored_page(monkeypatch: pytest.MonkeyPatch) -> None:
-    """The stored page has the code of each text instead of its words. After a change of the page, copy the lines from the failure."""
+def test_overview_and_cluster_view_equal_the_stored_page(monkeypatch: pytest.MonkeyPatch) -> None:
+    """The stored page has the codes of texts, not their words. After a change, copy the lines from the failure."""
     for code, (english, chinese) in words.WORDS.items():
         fields = [f"{{{name}:{how}}}" for _before, name, how, _conversion in string.Formatter().parse(english) if name]
         monkeypatch.setitem(words.WORDS, code, (" ".join((code, *fields)), chinese))
     monkeypatch.setattr(Translator, "describe_step", lambda _self, step, node=None: f"{step} {node}")
-    away = pages.cluster("orders-us", seen=pages.ago(290), trouble="no route to host")
-    made = pages.page([pages.upgrading("orders-eu"), away])
-    parts = [document.render_main_part(made, language="en", cluster=host) for host in ("", "orders-eu")]
-    shown = [" | ".join(line)[:200] for part in parts for line in Parsed(part).lines if line]
-    assert shown == SHOWN.read_text(encoding="utf-8").splitlines()
+    upgrading = {
+        **pages.upgrading_cluster("orders-eu"),
+        "insight": pages.insight(lacking=41, points=4, gap=range(2, 3)),
+    }
+    unreachable = pages.cluster("orders-us", report=None, insight=None, trouble="no route to host")
+    page = pages.page([upgrading, unreachable, pages.cluster("orders-asia", pages.info(nodes=1), insight=None)])
+    parts = [document.render_main_part(page, language="en", cluster=host) for host in ("", "orders-eu")]
+    shown = [" | ".join(line) for part in parts for line in Parsed(part).lines if line]
+    assert shown == STORED_PAGE.read_text(encoding="utf-8").splitlines()
 
 
 @pytest.mark.parametrize("live", [True, False])
 @pytest.mark.parametrize("language", list(words.LANGUAGES))
 def test_markup_in_names_is_escaped(live: bool, language: str) -> None:
-    made = pages.few(live=live)
+    page_data = pages.page_of_four_clusters(live=live)
     for host in ("", "orders-eu", "orders-test", "orders-us"):
-        text = document.render_document(made, language=language, cluster=host)
+        text = document.render_document(page_data, language=language, cluster=host)
         page = Parsed(text)
         assert not {"img", "iframe"} & page.tags and text.count("<script") == live
-        assert host != "orders-test" or pages.EVIL in page.text
+        assert host != "orders-test" or pages.MARKUP in page.text
         assert len(page.ids) == len(set(page.ids))
 
 
 def test_saved_page_loads_nothing_and_served_page_only_from_its_server() -> None:
-    frozen = document.render_document(pages.few(live=False))
-    assert all(link == "data:," or link.startswith("#") for link in Parsed(frozen).links)
-    assert "url(" not in frozen and "default-src &#x27;none&#x27;" in frozen and "script-src" not in frozen
-    served = Parsed(document.render_document(pages.few(), cluster="orders-eu"))
-    assert all(link.startswith(("./", "?", "#", "data:,")) for link in served.links)
+    saved, served = (document.render_document(pages.page_of_four_clusters(live=live)) for live in (False, True))
+    assert all(link == "data:," or link.startswith("#") for link in Parsed(saved).links)
+    assert "url(" not in saved and "default-src &#x27;none&#x27;" in saved and "script-src" not in saved
+    assert all(link.startswith(("./", "?", "#", "data:,")) for link in Parsed(served).links) and "script-src" in served
 
 
-def test_saved_page_contains_both_languages_and_all_clusters() -> None:
-    text = Parsed(document.render_document(pages.few(live=False))).text
-    assert "Placement" in text and "需要处理" in text and text.count("awx-job-4702") >= 4
-    assert "https://eu-1:6443" in text
+@pytest.mark.parametrize(
+    ("hosts", "views"), [(["eu"], [("c1", "view first")]), (["eu", "us"], [("all", "view first"), ("c1", "view"), ("c2", "view")])]
+)  # fmt: skip
+def test_saved_page_has_each_cluster_in_both_languages_and_an_overview_if_there_are_several(hosts, views) -> None:
+    html = document.render_document(pages.page(list(map(pages.cluster, hosts)), live=False), language="zh")
+    assert re.findall(r'<div id="(\w+)" class="(view[ \w]*)"', html) == views
+    assert re.findall(r'<div lang="(\w+)"', html) == ["zh", "en"] * len(views)
+    assert re.findall(r'name="language" value="(\w+)"( checked)?', html) == [("en", ""), ("zh", " checked")]
+    assert html.count('href="#all"') == 2 * (len(views) - 1) and html.count("<footer>") == 2 * len(views)
+    assert html.count("https://eu-1:6443") == html.count(' open="open"') == 2 * len(hosts), (
+        "the newest operation is open"
+    )
+    assert html.index(' open="open"') < html.index("awx-job-4702") and "Placement" in html and "分布" in html
+
+
+@pytest.mark.parametrize(
+    ("host", "title", "has_way_back"), [("", "KaiwuDB clusters", False), ("eu", "eu · KaiwuDB", True)]
+)
+def test_served_page_has_a_title_and_links_to_the_overview_and_the_other_language(host, title, has_way_back) -> None:
+    html = page_html(host=host)
+    assert f"<title>{title}</title>" in html and ("./?lang=en" in Parsed(html).links) is has_way_back
+    assert re.findall(r'lang="(\w+)" aria-current', html) == ["en"]
+
+
+@pytest.mark.parametrize(("count", "live", "has_tooltips"), [(5, False, True), (6, False, False), (6, True, True)])
+def test_charts_have_no_tooltips_in_a_saved_page_of_many_clusters(count: int, live: bool, has_tooltips: bool) -> None:
+    page = pages.page([pages.cluster(f"c{number}") for number in range(count)], live=live)
+    assert ("<rect" in document.render_main_part(page, language="en", cluster="c0")) is has_tooltips
+
+
+@pytest.mark.parametrize(("count", "panels", "titles"), [(6, 6, 0), (7, 0, 0), (23, 0, 0), (24, 0, 4)])
+def test_overview_has_panels_for_few_clusters_and_columns_for_many(count: int, panels: int, titles: int) -> None:
+    page = pages.page([pages.cluster(f"c{number}", insight=None) for number in range(count)])
+    html = document.render_main_part(page, language="en", cluster="")
+    assert (html.count("<section"), html.count("<p><span>Cluster</span><span>Version</span>")) == (panels, titles)
+    assert f'data-title="{words.WORDS["clusters"][0]}"' in html and f">{count} healthy<" in html
+
+
+def test_chart_scales_its_values_and_leaves_a_gap_where_no_node_answered() -> None:
+    values, moments = [0.0, 10.0, None, 5.0], [100.0, 110.0, 120.0, 140.0]
+    assert 'd="M0.0 47.0h.1L60.0 5.3M240.0 26.2h.1"' in charts.render_sparkline(values, moments)
+    assert 'd="M0.0 47.0h.1"' in charts.render_sparkline([0.0], [100.0])
+    for points, places in (
+        (1, [("-120.0", "240.0")]),
+        (3, [("-60.0", "120.0"), ("60.0", "120.0"), ("180.0", "120.0")]),
+    ):
+        html = charts.render_all_charts(pages.metric_lines(points=points), Translator("en"), with_tooltips=True)
+        assert re.findall(r'<rect x="(\S+)" width="(\S+)"', html) == places * 5
 
 
 @pytest.mark.parametrize("host", ["", "orders-eu", "orders-us"])
 def test_page_headings_skip_no_level(host: str) -> None:
-    headings = Parsed(document.render_document(pages.few(), cluster=host)).headings
+    headings = Parsed(document.render_document(pages.page_of_four_clusters(), cluster=host)).headings
     assert headings[0] == 1 and headings.count(1) == 1
     assert all(after <= before + 1 for before, after in pairwise(headings))
 
 
 def test_refreshed_part_equals_the_main_element_of_the_page() -> None:
-    made = pages.few()
+    page_data = pages.page_of_four_clusters()
     for host in ("", "orders-eu"):
-        part = document.render_main_part(made, language="zh", cluster=host)
-        assert f'<main id="main">{part}</main>' in document.render_document(made, language="zh", cluster=host)
+        part = document.render_main_part(page_data, language="zh", cluster=host)
+        assert f'<main id="main">{part}</main>' in document.render_document(page_data, language="zh", cluster=host)
 
 
 def test_link_to_a_cluster_escapes_its_host_name() -> None:
@@ -160,109 +235,118 @@ def test_link_to_a_cluster_escapes_its_host_name() -> None:
 
 
 def test_clusters_with_problems_are_listed_first() -> None:
-    text = document.render_main_part(pages.many(), language="en", cluster="")
+    text = document.render_main_part(pages.page_of_many_clusters(), language="en", cluster="")
     rows = re.findall(r'<tr role="row" class="(\w+)" data-key="([\w-]+)"', text)
     assert [host for _state, host in rows[:4]] == ["shop-042", "shop-078", "shop-017", "shop-058"]
     assert len(rows) == 100 and {state for state, _host in rows[4:]} == {"good"}
 
 
-def test_state_of_a_cluster_shows_the_worst_problem_and_the_number_of_others() -> None:
-    found = pages.info(down=4, away=False)
-    for store in found["stores"][:2]:
-        store["available"] = 1024**3  # of 500 GiB
-    cluster, translator = pages.cluster("eu", found), Translator("en")
-    problems = health._translate_problems(cluster, translator)
-    line = health.format_state_line(cluster, translator)
-    assert len(problems) > 2 and line.endswith(f"{problems[0]} · and {len(problems) - 1} more")
+@pytest.mark.parametrize(
+    ("full_disks", "line"), [(0, "healthy"), (1, "orders-0 its disk is 100 % full"), (2, "orders-0 its disk is 100 % full · and 1 more")]
+)  # fmt: skip
+def test_state_line_shows_the_worst_problem_and_the_number_of_others(full_disks: int, line: str) -> None:
+    info = pages.info()
+    for store in info["stores"][:full_disks]:
+        store["available"] = 0
+    assert health.format_state_line(pages.cluster("eu", info), Translator("en")) == line
 
 
-def test_pod_stopped_by_the_current_step_is_not_shown_as_a_problem() -> None:
-    """While pod 2 is upgraded, it is down on purpose. Another pod or a Kubernetes node that is down is a problem."""
-    for down, away, state, about in (
-        (2, False, "work", []),
-        (4, False, "warning", ["orders-4"]),
-        (2, True, "warning", ["orders-2"]),
-    ):
-        cluster = pages.cluster("eu", pages.info(down=down, away=away), work=pages.upgrade())
-        assert (health.state_of(cluster), [item["about"] for item in health.find_unexpected_concerns(cluster)]) == (state, about)
-        eased = health.mark_nodes_stopped_by_step(cluster)
-        assert eased and eased["nodes"][down]["state"] == ("work" if state == "work" else "bad")
+def test_problems_begin_with_the_verdict_unless_the_cluster_is_healthy_or_stopped() -> None:
+    verdict, pod = health.describe_cluster_problems(pages.info(down=4, away=False))
+    assert verdict.startswith("4 of 5 nodes live; 118 ranges ") and pod.startswith("orders-4 ")
+    stopped = pages.info()
+    stopped["cluster"]["stopped"] = "09:00 by ann"
+    assert health.describe_cluster_problems(stopped) == health.describe_cluster_problems(pages.info()) == []
 
 
-def test_pods_that_restart_together_are_not_shown_as_problems() -> None:
-    work = {**pages.upgrade(), "pods": "orders-2, orders-4"}
-    cluster = pages.cluster("eu", pages.info(down=4, away=False), work=work)
-    assert (health.state_of(cluster), health.find_unexpected_concerns(cluster)) == ("work", [])
+def test_version_is_the_image_if_no_node_reports_one() -> None:
+    assert health.format_version({"nodes": [], "cluster": {"version": None, "image": "kwdb:3"}}) == "kwdb:3"
 
 
-def test_each_problem_shows_the_command_that_solves_it() -> None:
+@pytest.mark.parametrize(
+    ("down", "is_kube_node_down", "restarted_together", "problems"),
+    [(2, False, "", []), (4, False, "", ["orders-4"]), (2, True, "", ["orders-2"]), (4, False, "orders-2, orders-4", [])],
+)  # fmt: skip
+def test_pod_stopped_by_the_current_step_is_not_shown_as_a_problem(
+    down, is_kube_node_down, restarted_together, problems
+):
+    """The current step upgrades pod 2."""
+    work = {**pages.running_upgrade(), "pods": restarted_together}
+    cluster = pages.cluster("eu", pages.info(down=down, away=is_kube_node_down), work=work)
+    assert [item["about"] for item in health.find_unexpected_concerns(cluster)] == problems
+    states = health.state_of(cluster), health.mark_nodes_stopped_by_step(cluster)["nodes"][down]["state"]
+    assert states == (("warning", "bad") if problems else ("work", "work"))
+
+
+@pytest.mark.parametrize(("count", "pieces"), [(40, 40), (41, 0)])
+def test_long_operation_shows_three_steps_around_the_current_one_and_folds_the_others(count: int, pieces: int) -> None:
+    work = pages.running_upgrade(stopped=True)
+    done, current, coming = work["steps"][2:5]
+    work["steps"] = [*[done] * 10, {**current, "waits": "for 118 (≤ 0)"}, *[coming] * (count - 11)]
+    html = operations.render_current_operation(work, Translator("en"))
+    assert re.findall(r"<summary>(\d+) ", html) == ["7", str(count - 14)] and ' start="8"' in html
+    assert html.count("<i ") == pieces and f"10 of {count} steps" in html and 'class="work stopped"' in html
+    assert html.count("118 (≤ 0)") == 1, "what the step waits for is not shown beside the same text of its gate"
+
+
+def test_interrupted_operation_shows_the_command_that_continues_it() -> None:
     operation = {"name": "upgrade", "who": "ann", "since": pages.ago(900), "image": "kwdb/kwdb:3.2.2"}
-    found = pages.info(journal={"operation": operation, "history": []})
-    stopped = pages.cluster("eu", found, work=pages.upgrade(stopped=True))
-    made = pages.page([stopped, pages.upgrading("orders-eu")])
-    text = Parsed(document.render_document(made, cluster="eu")).text
+    info = pages.info(journal={"operation": operation, "history": []})
     command = "ansible-playbook -i fleet.yml kaiwudb.kubernetes.upgrade --limit eu -e kaiwudb_image=kwdb/kwdb:3.2.2"
-    assert command in text
-    text = Parsed(document.render_document(made, cluster="orders-eu")).text
-    assert "kaiwudb.kubernetes.replace_node --limit orders-eu -e kaiwudb_node=orders-4 --check" in text
+    assert command in page_text(info, work=pages.running_upgrade(stopped=True))
 
 
-def test_report_warns_of_failed_and_overdue_backups() -> None:
-    backup = pages.BACKUP | {"failed": pages.ago(6 * 3600), "why": "Access Denied.", "overdue": 18000}
-    told = pages.build_report(pages.info(backup=backup, status=["orders", "  backup   there is none yet"]))
-    assert told["backup"] == "there is none yet"
-    assert told["warnings"] == ["the last backup failed 6 h ago: Access Denied.", "a new backup is 5 h overdue"]
-
-
-def test_missing_figures_are_shown_as_text() -> None:
-    """Two nodes have answered, and no statement has run. Before that, no node had answered."""
-    quiet = pages.lines(points=3, gap=range(1))
-    quiet["latency"] = [None, None, None]
-    found = {**pages.insight(), "lines": quiet, "statements": [], "tables": [], "more_tables": 0}
-    text = page_text(insight=found)
+def test_charts_and_tables_without_values_say_why_they_have_none() -> None:
+    """No node answered at first. Then the nodes answered twice, but no statement ran."""
+    lines = {**pages.metric_lines(points=3, gap=range(1)), "latency": [None] * 3}
+    text = page_text(insight={**pages.insight(), "lines": lines, "statements": [], "tables": [], "more_tables": 0})
     assert text.count("None yet.") == 2 and text.count("no statement ran") >= 3
-    assert text.count("UTC no answer") == 5, "one of each line"
+    assert text.count("UTC no answer") == 5, "once in each chart"
 
 
-def test_timeline_places_steps_by_their_times() -> None:
-    steps = [{"step": "upgrade/kw-1", "at": "2026-11-23T09:00:00Z", "seconds": 30.0},
-             {"step": "upgrade/kw-0", "at": "2026-11-23T09:00:30Z", "seconds": 10.0}]  # fmt: skip
-    timeless = {**pages.upgraded(), "since": "?", "steps": [{"step": "upgrade/kw-1", "seconds": 5.0}]}
-    history = [{**pages.upgraded(), "since": "2026-11-23T09:00:00Z", "steps": steps}, timeless]
-    cluster = pages.cluster("eu", pages.info(journal={"history": history}))
-    text = document.render_document(pages.page([cluster]), cluster="eu")
-    assert "upgrade 3.2.0 → 3.2.1" in text and "left:0.0%;width:75.0%" in text and "left:75.0%;width:25.0%" in text
-    assert "left:0.0%;width:100.0%" in text
+def test_tables_that_lack_replicas_are_never_folded_and_plain_tables_have_no_columns_of_time_series() -> None:
+    table = pages.insight()["tables"][0]
+    tables = [{**table, "underreplicated": 1}] * 5 + [{**table, "unavailable": 1}] * 5 + [table] * 3
+    text = page_text(insight={**pages.insight(), "tables": tables})
+    assert "3 smaller tables" in text and "Newest value" not in text
+
+
+@pytest.mark.parametrize(
+    ("steps", "bars"),
+    [
+        ([(0, 30.0), (30, 10.0)], [("0.0", "75.0"), ("75.0", "25.0")]),
+        ([(0, 0.5)], [("0.0", "50.0")]),
+        pytest.param([(0, 40.0), (40, 0.0)], [("0.0", "100.0"), ("99.0", "1.0")], id="short-step-stays-visible"),
+        pytest.param([(None, 5.0)], [("0.0", "100.0")], id="unknown-time"),
+    ],
+)
+def test_timeline_places_steps_by_their_start_and_duration(steps: Any, bars: Any) -> None:
+    entries = [
+        {"step": "prepull", "at": "?" if at is None else pages.ago(99 - at), "seconds": took} for at, took in steps
+    ]
+    history = [{**pages.past_upgrade(), "since": entries[0]["at"], "steps": entries}]
+    assert re.findall(r'"left:(\S+)%;width:(\S+)%"', page_html(pages.info(journal={"history": history}))) == bars
 
 
 def test_page_of_a_hundred_clusters_is_small_and_fast() -> None:
     """The limits are ten times what an idle machine needs. They detect work that grows quadratically."""
-    made = pages.many()
+    page_data = pages.page_of_many_clusters()
     for host, most, seconds in (("", 400_000, 0.5), ("shop-017", 200_000, 0.1)):
         began = time.process_time()
-        text = document.render_main_part(made, language="en", cluster=host)
+        text = document.render_main_part(page_data, language="en", cluster=host)
         assert time.process_time() - began < seconds and len(text) < most
 
 
-def test_disk_usage_is_shown_in_percent_of_the_disk_and_not_of_the_volume() -> None:
-    """Several local volumes can share a disk, so the size of one volume would be wrong. The panels of all clusters show the figure, too."""
-    found = pages.info(nodes=3)
-    assert "node 1 disk 56 % of 500.0 GiB" in page_text(found)
-    assert "node 1 disk 56 %" in page_text(found, host="")
+def test_disk_that_is_85_percent_full_is_marked_and_suggests_another_node() -> None:
+    info = pages.info(nodes=3)
+    info["stores"][0]["available"] = 75 * 1024**3  # of 500 GiB
+    assert "scale --limit eu -e kaiwudb_replicas=4 --check" in page_text(info) and '"bar full"' in page_html(info)
 
 
-def test_disk_that_is_85_percent_full_needs_another_node() -> None:
-    found = pages.info(nodes=3)
-    found["stores"][0]["available"] = 75 * 1024**3  # of 500 GiB
-    assert "scale --limit eu -e kaiwudb_replicas=4 --check" in page_text(found)
-
-
-def test_pod_whose_disk_usage_is_unknown_shows_the_size_of_its_volume() -> None:
-    """Its node has not reported a disk yet."""
-    found = pages.info(nodes=3)
-    found["stores"].pop(1)
-    page = document.render_main_part(pages.page([pages.cluster("eu", found)]), language="en", cluster="eu")
-    assert '<span class="dim">node 2</span> <small>volume of 500Gi</small>' in page
+def test_pod_that_has_not_joined_shows_the_size_of_its_volume_and_no_node_id() -> None:
+    info = pages.info(nodes=3)
+    info["nodes"][1]["id"] = None
+    assert "orders-1</strong>  <small>volume of 500Gi</small>" in page_html(info)
     assert ".pod small { display: block; }" in STYLE
 
 
@@ -273,34 +357,21 @@ def test_page_shows_why_slow_statements_cannot_be_read() -> None:
     assert why in text and "Slow statements" not in text and "None yet." not in text
 
 
-def test_page_mentions_possible_backups_of_an_earlier_cluster() -> None:
-    """After the playbooks remove and deploy, the backups still exist, but the new cluster does not know them."""
-    text = page_text(pages.info(backup=pages.BACKUP))
-    assert words.WORDS["no_backup"][0] in text
-    assert "there is no backup yet" not in text
-
-
-def test_warnings_during_successful_operations_are_hidden() -> None:
-    def event(pod: str, seconds: float) -> dict[str, Any]:
-        about = {"involvedObject": {"name": pod}, "metadata": {}, "lastTimestamp": pages.ago(seconds)}
-        return {"type": "Warning", "reason": "Unhealthy", "message": "Readiness probe failed", "count": 1, **about}
-
-    upgrade = {**pages.upgraded(), "since": pages.ago(900), "until": pages.ago(600)}
-    failed = {**upgrade, "since": pages.ago(3000), "until": pages.ago(2900), "outcome": "interrupted"}
-    events = [event("kw-0", 700), event("kw-1", 560), event("kw-2", 60), event("kw-3", 2950)]
-    journal = {"operation": None, "history": [failed, upgrade]}
-    told = pages.build_report(pages.info(journal=journal), Event=events)
-    assert [item["about"] for item in told["events"]] == ["kw-2", "kw-3"]
+def test_backups_are_shown_as_never_verified_only_if_there_are_any() -> None:
+    unverified = pages.info()["backup"] | {"proved": ""}
+    for backup, is_shown in ((pages.BACKUP, False), (unverified, True)):
+        assert ("Verified by a restorenever" in page_text(pages.info(backup=backup))) is is_shown
 
 
 @pytest.mark.parametrize(
-    ("language", "texts"),
+    ("forecast", "language", "text"),
     [
-        ("en", ("62 %, full on 2027-03-15", "receives nothing", "no such column 42703", "Newest value")),
-        ("zh", ("已用 62%，2027-03-15 写满", "没有收到数据", "列不存在 42703", "最新值")),
+        ({}, "en", "62 % full"),
+        ({"levels_at": "2027-03-15T04:00:00Z", "levels_at_percent": 70}, "en", "62 %, levels off at 70 %"),
+        ({"full_at": "2027-03-15T04:00:00Z"}, "en", "62 %, full on 2027-03-15"),
+        ({"full_at": "2027-03-15T04:00:00Z"}, "zh", "已用 62%，2027-03-15 写满"),
     ],
 )
-def test_time_series_report_is_shown_in_both_languages(language: str, texts: tuple[str, ...]) -> None:
-    disks = {"percent": 62, "full_at": "2027-03-15T04:00:00Z", "days_left": 83, "levels_at_percent": None}
-    text = page_text(pages.info(disks=disks), language=language)
-    assert [words for words in texts if words not in text] == []
+def test_summary_shows_when_the_disks_are_full_or_stop_growing(forecast: Any, language: str, text: str) -> None:
+    disks = {"percent": 62, "full_at": None, "levels_at": None, "levels_at_percent": None, **forecast}
+    assert text in page_text(pages.info(disks=disks), language=language)

@@ -11,14 +11,17 @@ from typing import Any
 import pytest
 import yaml
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.run import status
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.run.figures import Figures
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.run.result import range_state_of
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.run.status_lines import (
+    _format_security,
     format_data_kept_after_removal,
 )
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.spec import manifests, names, volume_manifests
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.state import backups, store_identity
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.state.journal import Journal, Operation
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._common.call import ModuleCall
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._common.times import format_lease_time
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._kube.errors import KubeError
 from ansible_collections.kaiwudb.kubernetes.plugins.modules import kaiwudb_cluster_info
 from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.factories import (
@@ -47,31 +50,32 @@ from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.clus
 from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.world import World, stop_clocks
 
 
-def lines_of(seen: Any, known: Any = None, drift: Any = (), **requested: Any) -> list[str]:
-    ctx = context(Client(Clock()), seen, spec(**requested))
-    return status.format_status_lines(ctx, status.build_node_entries(seen, {"w1": "a"}), known, drift)
+def status_lines(cluster: Any, health: Any = None, drift: Any = (), **requested: Any) -> list[str]:
+    ctx = context(Client(Clock()), cluster, spec(**requested))
+    return status.format_status_lines(ctx, status.build_node_entries(cluster, {"w1": "a"}), health, drift)
 
 
-def lines_with(word: str, seen: Any, **requested: Any) -> list[str]:
-    """Return the lines of the status that begin with this word."""
-    return [line for line in lines_of(seen, **requested) if line.split()[0] == word]
+def lines_beginning_with(word: str, cluster: Any, **requested: Any) -> list[str]:
+    return [line for line in status_lines(cluster, **requested) if line.split()[0] == word]
 
 
 def test_commands_in_the_status_contain_nothing_that_json_escapes() -> None:
     """The Ansible module C(debug) prints the lines as JSON, so that users would copy the backslashes too."""
-    lines = lines_of(live(), security="generated")
+    lines = status_lines(live(), security="generated")
     assert any("PGPASSWORD=$(" in line for line in lines)
     assert not [line for line in lines if json.dumps(line, ensure_ascii=False) != f'"{line}"']
 
 
 def test_commands_in_the_status_fit_ports_login_and_context_of_the_cluster() -> None:
     options = {"security": "generated", "sql_port": 5432, "http_port": 9090, "ui": "nodeport", "ui_node_port": 30080}
-    seen = live(of=spec(**options), pods=[pod(0, ready=False), pod(1), pod(2)])
-    for item in seen.pods.values():
+    cluster = live(of=spec(**options), pods=[pod(0, ready=False), pod(1), pod(2)])
+    for item in cluster.pods.values():
         item["status"]["hostIP"] = "2001:db8::1"
     client = Client(Clock())
     client.context = "my lab"
-    lines = [line.strip() for line in status.format_status_lines(context(client, seen, spec(**options)), [], None, [])]
+    lines = [
+        line.strip() for line in status.format_status_lines(context(client, cluster, spec(**options)), [], None, [])
+    ]
     kubectl = "kubectl --context 'my lab' -n db"
     shell = f"{kubectl} exec -it kw-1 -- /kaiwudb/bin/kwbase sql --certs-dir=/kaiwudb/certs --host=localhost:5432"
     assert shell in lines and f"{kubectl} port-forward service/kw-public 5432 9090" in lines
@@ -83,7 +87,11 @@ def test_figures_of_time_series_are_read_only_on_request(
     world: World, monkeypatch: pytest.MonkeyPatch, limits: Any
 ) -> None:
     asked: list[Any] = []
-    monkeypatch.setattr(status.figures, "read_series_and_error_statistics", lambda *what: asked.append(what[2]) or status.figures.Figures())
+    monkeypatch.setattr(
+        status.figures,
+        "read_series_and_error_statistics",
+        lambda *what: asked.append(what[2]) or status.figures.Figures(),
+    )
     status.read_cluster_info(world, KW, ModuleCall(), limits)  # type: ignore[arg-type]
     assert asked == ([] if limits is None else [{}])
 
@@ -91,25 +99,18 @@ def test_figures_of_time_series_are_read_only_on_request(
 def test_status_shows_a_volume_that_is_being_deleted() -> None:
     going = volume(1, uid="claim-1")
     going["metadata"]["deletionTimestamp"] = "2026-11-24T10:00:00Z"
-    (line,) = lines_with("volume", live(extra=[going]))
-    assert line.startswith("  volume   PersistentVolume db.kw-1 ") and lines_with("volume", live()) == []
+    (line,) = lines_beginning_with("volume", live(extra=[going]))
+    assert line.startswith("  volume   PersistentVolume db.kw-1 ") and lines_beginning_with("volume", live()) == []
 
 
 @pytest.mark.parametrize(
-    ("replicas", "away", "spread"),
-    [
-        ((1, 2, 3), False, "whole"),
-        ((1,), False, "spreading"),
-        ((1, 2, 3), True, "under-replicated"),
-        ((3,), True, "unavailable"),
-    ],
-)
-def test_ranges_of_a_new_cluster_are_spreading_and_not_under_replicated(
-    replicas: tuple[int, ...], away: bool, spread: str
-) -> None:
-    seen, known = live(nodes=[row(1, 0), row(2, 1), row(3, 2, is_live=not away)]), deep(ranges(replicas))
-    assert range_state_of(known, seen) == spread
-    assert ("spreading" in lines_of(seen, known)[0]) is (spread == "spreading")
+    ("replicas", "is_node_3_live", "state"),
+    [((1, 2, 3), True, "whole"), ((1,), True, "spreading"), ((1, 2, 3), False, "under-replicated"), ((3,), False, "unavailable")],
+)  # fmt: skip
+def test_missing_replicas_count_as_spreading_only_if_all_nodes_are_live(replicas, is_node_3_live, state) -> None:
+    cluster, health = live(nodes=[row(1, 0), row(2, 1), row(3, 2, is_live=is_node_3_live)]), deep(ranges(replicas))
+    assert range_state_of(health, cluster) == state
+    assert ("spreading" in status_lines(cluster, health)[0]) is (state == "spreading")
 
 
 def test_status_shows_nodes_operations_and_connection_commands() -> None:
@@ -122,15 +123,15 @@ def test_status_shows_nodes_operations_and_connection_commands() -> None:
         gone(8),  # history: the engine lists it for ever
         gone(9, gossiped_replicas=3),
     ]
-    seen = live(nodes=rows, journal=working, pods=[pod(0), pod(1, ready=False), pod(2)])
-    lines = lines_of(seen, deep(ranges((1, 2, 7), 4)), ["settle"])
+    cluster = live(nodes=rows, journal=working, pods=[pod(0), pod(1, ready=False), pod(2)])
+    lines = status_lines(cluster, deep(ranges((1, 2, 7), 4)), ["settle"])
     ranges_lack = "ranges 4, 0 unavailable, 4 under-replicated"
     assert lines[0] == f"kw   KaiwuDB V3.2.1 · 1 of 3 nodes live · {ranges_lack} · insecure (!)"
-    head, first, second, third, stray = (" ".join(line.split()) for line in lines[1:6])
+    head, first, second, third, podless = (" ".join(line.split()) for line in lines[1:6])
     assert head == "pod node kubernetes node zone volume size build live replicas started"
     assert first == "kw-0 1 w1 a db.kw-0 10Gi V3.2.1 yes 20 2026-11-23 09:00:01+00:00"
     assert second == "kw-1 2 w2 - db.kw-1 10Gi V3.2.1 no 20 - not ready"
-    assert third.endswith(" leaving") and stray.startswith("- 9 ")
+    assert third.endswith(" leaving") and podless.startswith("- 9 ")
     assert lines[6] == (
         "  last     upgrade done, 09:12, awx-job-1     running  scale_in at scale_in/kw-2 since 09:41, ann     drift  settle"
     )
@@ -160,83 +161,128 @@ def test_status_shows_nodes_operations_and_connection_commands() -> None:
 )  # fmt: skip
 def test_status_shows_change_and_duration_of_the_last_operation(last: dict[str, Any], change: str) -> None:
     ended = Operation.read({**last, "outcome": "done", "until": "2026-11-23T09:12:00Z", "who": "ann"})
-    lines = lines_with("last", live(journal=replace(JOURNAL, history=(ended,))))
+    lines = lines_beginning_with("last", live(journal=replace(JOURNAL, history=(ended,))))
     assert lines == [f"  last     {change}2026-11-23T09:12:00Z, ann     running  nothing     drift  none"]
 
 
-def test_sql_command_in_the_status_uses_the_first_ready_pod() -> None:
-    for ready, shown in ((1, "kw-1"), (None, "kw-0")):
-        seen = live(pods=[pod(ordinal, ready=ordinal == ready) for ordinal in range(3)])
-        assert any(f"exec -it {shown} --" in line for line in lines_of(seen))
+def test_sql_command_in_the_status_uses_the_first_pod_if_none_is_ready() -> None:
+    cluster = live(pods=[pod(ordinal, ready=False) for ordinal in range(3)])
+    assert any("exec -it kw-0 --" in line for line in status_lines(cluster))
 
 
-def test_status_distinguishes_silent_from_uninitialized_clusters() -> None:
-    assert " · no node answers: cannot dial server · " in lines_of(silent(live()))[0]
+@pytest.mark.parametrize(("days", "validity"), [(0, "for 0 days"), (-1, "expired 1 day ago (!)")])
+def test_certificates_count_as_expired_only_after_their_last_day(days: int, validity: str) -> None:
+    assert _format_security("generated", days) == f"generated certificates {validity}"
+
+
+def test_status_names_the_pods_that_a_majority_lacks_without_repeating_why() -> None:
+    (line,) = lines_beginning_with("majority", silent(live(pods=[pod(0)])))
+    assert "2 of 3 database nodes are down (kw-1, kw-2)." in line
+
+
+def test_status_has_lines_about_a_maintenance_a_replacement_and_missing_copies_only_if_they_apply() -> None:
+    journal = replace(JOURNAL, window={"node": "w2"}, replacing={"kw-1": {"who": "ann"}})
+    cluster = live(journal=journal, nodes=[row(1, 0, start_mode="start-single-replica")])
+    for word, value in (("window", "w2"), ("replace", "kw-1"), ("copies", "3 nodes")):
+        assert value in lines_beginning_with(word, cluster)[0] and lines_beginning_with(word, live()) == []
+
+
+def test_headline_tells_a_cluster_that_does_not_answer_from_one_that_is_not_initialized() -> None:
+    assert " · no node answers: cannot dial server · " in status_lines(silent(live()))[0]
     fresh = silent(live(pods=[pod(number, ready=False) for number in range(3)], journal=Journal()))
-    assert lines_of(fresh)[0] == f"kw   KaiwuDB {OLD} · not initialised · insecure (!)"
-    assert lines_with("last", live()) == ["  last     nothing     running  nothing     drift  none"]
+    assert status_lines(fresh)[0] == f"kw   KaiwuDB {OLD} · not initialised · insecure (!)"
+    assert lines_beginning_with("last", live()) == ["  last     nothing     running  nothing     drift  none"]
 
 
 def test_status_shows_a_pause_and_a_version_that_is_not_finalized() -> None:
     marked = statefulset(spec())
     marked["metadata"]["annotations"]["kaiwudb.kubernetes/paused"] = "09:00 by ann"
     held = replace(JOURNAL, unfinalized={"version": "20.1-3", "image": OLD, "since": "08:00", "who": "ann"})
-    seen = live(sts=marked, journal=held)
-    (paused,), (version,) = lines_with("paused", seen), lines_with("version", seen)
+    cluster = live(sts=marked, journal=held)
+    (paused,), (version,) = lines_beginning_with("paused", cluster), lines_beginning_with("version", cluster)
     assert "09:00 by ann" in paused and "kaiwudb_pause=false" in paused
     assert "20.1-3 since 08:00" in version and OLD in version
-    assert lines_with("paused", live()) == lines_with("version", live()) == []
-    (rising,) = lines_with("version", live(journal=replace(JOURNAL, unfinalized={**held.unfinalized, "set": False})))
+    assert lines_beginning_with("paused", live()) == lines_beginning_with("version", live()) == []
+    (rising,) = lines_beginning_with(
+        "version", live(journal=replace(JOURNAL, unfinalized={**held.unfinalized, "set": False}))
+    )
     assert "20.1-3" in rising and OLD not in rising
 
 
 def test_status_of_a_lost_store_names_the_playbook_to_run() -> None:
     lost = live(nodes=[row(1, 0), row(2, 1, is_live=False), row(3, 2), row(4, 1)])
-    (line,) = lines_with("lost", lost)
-    assert line.endswith("node 2, run playbook replace_node with kaiwudb_node=kw-1") and lines_with("lost", live()) == []
+    (line,) = lines_beginning_with("lost", lost)
+    assert (
+        line.endswith("node 2, run playbook replace_node with kaiwudb_node=kw-1")
+        and lines_beginning_with("lost", live()) == []
+    )
 
 
 def test_status_omits_a_dead_node_without_ranges() -> None:
     """The database never updates the replica count that the node reported last."""
-    seen = live(nodes=[row(1, 0), row(3, 2), row(4, 1), gone(2, gossiped_replicas=28)])
-    assert [node["id"] for node in status.build_node_entries(seen, {}, deep(ranges((1, 3, 4))))] == [1, 4, 3]
-    assert [node["id"] for node in status.build_node_entries(seen, {}, deep(ranges((1, 2, 4))))] == [1, 4, 3, 2]
+    cluster = live(nodes=[row(1, 0), row(3, 2), row(4, 1), gone(2, gossiped_replicas=28)])
+    assert [node["id"] for node in status.build_node_entries(cluster, {}, deep(ranges((1, 3, 4))))] == [1, 4, 3]
+    assert [node["id"] for node in status.build_node_entries(cluster, {}, deep(ranges((1, 2, 4))))] == [1, 4, 3, 2]
 
 
 def test_status_shows_dynamically_provisioned_volumes() -> None:
     made = claim(0)
     made["spec"]["volumeName"], made["status"] = "pvc-1", {"capacity": {"storage": "20Gi"}}
-    seen = live(of=spec(storage="dynamic"), extra=[made], without=["PersistentVolume/db.kw-0"])
-    assert [(node["volume"], node["size"]) for node in status.build_node_entries(seen, {})][0] == ("pvc-1", "20Gi")
-
-
-def test_status_shows_an_operation_without_a_run_as_interrupted() -> None:
-    ctx = context(Client(Clock()), live(journal=during("upgrade", "prepull", since="09:41")))
-    lines = status.format_status_lines(ctx, [], None, [], has_active_run=False)
-    (line,) = (item for item in lines if item.startswith("  last"))
-    assert "interrupted: upgrade at prepull since 09:41, ann" in line
+    cluster = live(of=spec(storage="dynamic"), extra=[made], without=["PersistentVolume/db.kw-0"])
+    assert [(node["volume"], node["size"]) for node in status.build_node_entries(cluster, {})][0] == ("pvc-1", "20Gi")
 
 
 @pytest.mark.parametrize(
-    ("hours", "due", "shown"), [(2, None, "2 h old{}"), (2, 1, "2 h old{}"), (26, -1, "26 h old{}; A NEW ONE IS 60 min OVERDUE")]
-)  # fmt: skip
-def test_status_shows_the_newest_backup_and_whether_the_next_is_overdue(
-    hours: int, due: int | None, shown: str
-) -> None:
-    """C(hours) is the age of the backup. The next one is due in C(due) hours."""
-    ctx = context(Client(Clock()))
-    now = ctx.observed.at.timestamp()
-    lease = manifests.build_backup_lease(
-        NAMES, now - hours * 3600, None if due is None else now + due * 3600, "s3://backups"
+    ("step", "holder", "interrupted"), [("", "", False), ("prepull", "ann/1", False), ("prepull", "", True)]
+)
+def test_operation_without_a_run_that_holds_the_lock_is_shown_as_interrupted(world: World, step, holder, interrupted):
+    journal = during("upgrade", step, since="09:41") if step else JOURNAL
+    world._put(manifests.build_journal_configmap(NAMES, journal.to_configmap_data()))
+    world._put(manifests.build_lock_lease(NAMES, holder, format_lease_time(), 20))
+    info = status.read_cluster_info(world, KW, ModuleCall())  # type: ignore[arg-type]
+    assert info["journal"]["interrupted"] is interrupted and info["msg"] == info["status"][0]
+    assert ("interrupted: upgrade at prepull since 09:41, ann" in str(info["status"])) is interrupted
+
+
+def test_paused_cluster_shows_the_drift_that_waits_for_the_end_of_the_pause(world: World) -> None:
+    world["StatefulSet/kw"]["metadata"]["annotations"][names.PAUSED] = "09:00 by ann"
+    info = status.read_cluster_info(world, {**KW, "cache": ".1"}, ModuleCall())  # type: ignore[arg-type]
+    assert info["cluster"]["paused"] == "09:00 by ann" and "reconfigure/kw-0" in info["drift"]
+
+
+@pytest.mark.parametrize(("replicas", "overdue"), [(3, 60), (0, 0)])
+def test_backup_of_a_stopped_cluster_is_never_overdue(replicas: int, overdue: int) -> None:
+    stateful_set = statefulset(spec(), replicas=replicas)
+    stateful_set["metadata"]["annotations"][names.STOPPED] = '{"since": "09:00", "who": "ann"}'
+    ctx, backup = context(Client(Clock()), live(sts=stateful_set)), backups.BackupState(overdue=60)
+    info = status.build_cluster_info(
+        ctx, None, {}, status.NO_PLAN, backup, has_active_run=True, database_figures=Figures()
     )
-    lines = status.format_status_lines(ctx, [], None, [], backup=backups.build_backup_state(lease, None, (), now))
-    assert f"  backup   the newest is {shown.format(', in s3://backups')}" in lines
+    assert info["backup"]["overdue"] == overdue
+    assert ("stopped since 09:00 by ann" in info["msg"]) is ("OVERDUE" not in str(info["status"])) is (replicas == 0)
+
+
+@pytest.mark.parametrize(
+    ("changes", "source"),
+    [
+        ({"ready": True, "restarts": 2}, ""),
+        ({"restarts": 1}, "log"),
+        ({"waiting": ("ImagePullBackOff", "no such image"), "restarts": 1}, ""),
+        ({"phase": "Pending", "waiting": ("ContainerCreating", "")}, "events"),
+        ({}, ""),
+    ],
+)
+def test_log_is_read_only_for_a_crashed_pod_and_events_only_for_one_that_never_started(changes, source) -> None:
+    client, troubled = Client(Clock()), pod(0, **{"ready": False, **changes})
+    client.log_text[True], client.event_list = "ERROR: log", [{"reason": "FailedMount", "message": "events"}]
+    problem = status._read_pod_start_problem(context(client), "kw-0", troubled)
+    assert problem.rpartition(" ")[2] == source
 
 
 def test_status_of_a_removed_cluster_names_its_kept_volumes() -> None:
     assert format_data_kept_after_removal(observed()) == []
     (line,) = format_data_kept_after_removal(observed(volume(0), volume(1)))
-    assert "db.kw-0, db.kw-1" in line
+    assert "db.kw-0, db.kw-1" in line and NAMES.users not in line
     client = Client(Clock())
     client.put({"kind": "PersistentVolume", **volume(0)})
     lines = status.read_cluster_info(client, KW, ModuleCall())["status"]
@@ -244,30 +290,27 @@ def test_status_of_a_removed_cluster_names_its_kept_volumes() -> None:
 
 
 def test_status_shows_the_http_address() -> None:
-    seen = live(of=spec(ui="nodeport", ui_node_port=30080))
-    assert "http://NODE:30080/health " in lines_with("HTTP", seen)[0]
-    assert "http://NODE:30080 " in lines_with("HTTP", seen, engine="bini")[0]  # it has an Admin UI
+    cluster = live(of=spec(ui="nodeport", ui_node_port=30080))
+    assert "http://NODE:30080/health " in lines_beginning_with("HTTP", cluster)[0]
+    assert "http://NODE:30080 " in lines_beginning_with("HTTP", cluster, engine="bini")[0]  # it has an Admin UI
     for address, host in (("172.18.0.3", "172.18.0.3"), ("fd00::3", "[fd00::3]")):
-        for each in seen.pods.values():
+        for each in cluster.pods.values():
             each["status"]["hostIP"] = address
-        assert f"http://{host}:30080/health" in lines_with("HTTP", seen)[0]
+        assert f"http://{host}:30080/health" in lines_beginning_with("HTTP", cluster)[0]
 
 
 def test_node_list_includes_nodes_without_pod_and_missing_pods() -> None:
     rows = [row(1, 0), row(2, 1), row(3, 2), gone(7), gone(8, gossiped_replicas=1)]
-    first, *_rest, stray = status.build_node_entries(live(nodes=rows), {"w1": "a"})
+    first, *_rest, podless = status.build_node_entries(live(nodes=rows), {"w1": "a"})
     assert first == {
         "pod": "kw-0", "ordinal": 0, "id": 1, "kubernetes_node": "w1", "zone": "a", "ready": True, "volume": "db.kw-0", "size": "10Gi", "image": OLD,
         "address": "kw-0.kw.db.svc.cluster.local:26257", "build": "V3.2.1", "live": True, "available": True, "replicas": 20, "decommissioning": False,
         "draining": False, "started_at": None, "locality": None, "waits_for": None, "restarts": 0, "trouble": None,
     }  # fmt: skip
-    assert (stray["pod"], stray["id"], stray["decommissioning"]) == (None, 8, True)
+    assert (podless["pod"], podless["id"], podless["ready"], podless["decommissioning"]) == (None, 8, False, True)
     missing = status.build_node_entries(live(pods=[pod(0), pod(1, image=NEW)]), {})
-    assert [(item["pod"], item["image"], item["ready"]) for item in missing] == [
-        ("kw-0", OLD, True),
-        ("kw-1", NEW, True),
-        ("kw-2", None, False),
-    ]
+    pods = [(item["pod"], item["image"], item["ready"], item["restarts"]) for item in missing]
+    assert pods == [("kw-0", OLD, True, 0), ("kw-1", NEW, True, 0), ("kw-2", None, False, 0)]
 
 
 def test_status_returns_volumes_as_documented() -> None:
@@ -284,7 +327,7 @@ def test_status_returns_volumes_as_documented() -> None:
     assert list(returned["fingerprint"]) == list(documented["contains"]["fingerprint"]["contains"])
 
 
-def test_status_compares_options_only_if_some_are_given(monkeypatch: pytest.MonkeyPatch) -> None:
+def test_status_lists_options_that_the_inventory_lacks_only_if_it_gives_any(monkeypatch: pytest.MonkeyPatch) -> None:
     """A user who gives only the cluster's name does not mean that the inventory lacks all other options."""
     world = LivingWorld(stop_clocks(monkeypatch))
     go(world, asked={"cache": "1GiB"})
@@ -295,7 +338,7 @@ def test_status_compares_options_only_if_some_are_given(monkeypatch: pytest.Monk
     assert [[item["option"] for item in plan["kept"]] for plan in plans] == [[], ["cache"]]
 
 
-def test_status_returns_the_options_and_the_held_version_that_are_in_force(world: World) -> None:
+def test_status_returns_options_and_held_version_of_the_live_cluster_and_not_of_the_inventory(world: World) -> None:
     """The inventory has another option, and somebody has released the version without the journal."""
     journal = replace(world.journal, unfinalized={"version": "20.1-3", "image": OLD})
     world._put(manifests.build_journal_configmap(NAMES, journal.to_configmap_data()))

@@ -11,9 +11,11 @@ import re
 import tarfile
 from collections.abc import Callable
 from dataclasses import replace
+from types import SimpleNamespace
 from typing import Any
 
 import pytest
+from ansible.module_utils.common.arg_spec import ArgumentSpecValidator
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.page import report
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.spec.names import AT_WORK, Names
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.state.journal import Journal, Operation
@@ -23,20 +25,27 @@ from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.suppor
     SupportBundle,
     collect_support_bundle,
 )
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.support.reading import TolerantClient
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._common.call import ModuleCall
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._kube.errors import KubeError
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._kube.secrets import encode_secret
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._modules import kaiwudb_support_bundle
-from ansible_collections.kaiwudb.kubernetes.tests.unit.failures import refuses_option
-from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.factories import NAMES
+from ansible_collections.kaiwudb.kubernetes.tests.unit.failures import fails_with, refuses_option
+from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.factories import (
+    NAMES,
+    kube_node,
+    named,
+    volume,
+)
 from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.fakes import Clock
 from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.world import World
 
 Object = dict[str, Any]
-MADE = "2026-11-23T10:00:00Z"
+CREATED_AT = "2026-11-23T10:00:00Z"
 KEY = "".join(f"{line * 64}\n" for line in "QRST")
 PEM = f"-----BEGIN EC PRIVATE KEY-----\n{KEY}-----END EC PRIVATE KEY-----\n"
 PLANTED = "Pl4nted-"
+FORBIDDEN = KubeError(403, "Forbidden", "ann cannot\nlist it")
 
 
 class WorldWithSecrets(World):
@@ -102,7 +111,7 @@ def world(clock: Clock) -> WorldWithSecrets:
 
 def create_bundle(world: Any, names: Names = NAMES, **more: Any) -> SupportBundle:
     return collect_support_bundle(
-        world, names, ModuleCall(), **{"created_at": MADE, "time_limit": 300, "log_lines": 100, **more}
+        world, names, ModuleCall(), **{"created_at": CREATED_AT, "time_limit": 300, "log_lines": 100, **more}
     )
 
 
@@ -123,23 +132,71 @@ def test_support_archive_contains_no_secret(world: WorldWithSecrets) -> None:
     assert {f"kw/{name}" for name in files} <= set(texts)
     (secret,) = json.loads(texts["kw/kubernetes/Secret.json"])
     assert secret == {"name": "kw-app", "type": "Opaque", "keys": ["password", "tls.key"]}
-    assert "not ours" not in texts["kw/kubernetes/Event.json"] and bundle.missing == {}
+    assert bundle.missing == {}
+
+
+def objects_in(bundle: SupportBundle, kind: str) -> dict[str, Object]:
+    return named(*json.loads(bundle.files[f"kubernetes/{kind}.json"]))
+
+
+def test_bundle_has_only_the_events_volumes_and_kubernetes_nodes_of_the_cluster(world: WorldWithSecrets) -> None:
+    """Pod kw-7 no longer exists. Kubernetes node w4 has no pod of the cluster, but a volume."""
+    for about in ("kw-public", "kw-7", "datadir-kw-7", "kw-public-7"):
+        world._plant("Event", about, involvedObject={"name": about}, message="磁盘")
+    world._put(volume(3))
+    world._plant("PersistentVolume", "pvc-1", spec={"capacity": {"storage": "10Gi"}})
+    world["PersistentVolumeClaim/datadir-kw-0"]["spec"]["volumeName"] = "pvc-1"
+    world._put({"kind": "Node", **kube_node("w5")})
+    world["Node/w1"]["status"]["images"] = [{"names": ["kwdb"]}]
+    bundle = create_bundle(world)
+    assert set(objects_in(bundle, "Event")) == {"e1", "kw-public", "kw-7", "datadir-kw-7"}
+    assert "pvc-1" in objects_in(bundle, "PersistentVolume") and "磁盘" in bundle.files["kubernetes/Event.json"]
+    nodes = {name: list(node["status"]) for name, node in objects_in(bundle, "Node").items()}
+    assert nodes == {name: ["conditions"] for name in ("w1", "w2", "w3", "w4")}
+
+
+@pytest.mark.parametrize(("is_forbidden", "facts"), [(False, {"exists": False}), (True, {"keys": None})])
+def test_bundle_lists_each_secret_that_pods_need_even_if_it_is_missing_or_forbidden(world, is_forbidden, facts) -> None:
+    pod_spec = world["StatefulSet/kw"]["spec"]["template"]["spec"]
+    pod_spec["imagePullSecrets"] = [{"name": "a"}]
+    projected = {"name": "w", "projected": {"sources": [{"secret": {"name": "c"}}]}}
+    pod_spec["volumes"] = [{"name": "v", "secret": {"secretName": "b"}}, projected]
+    variable = {"name": "X", "valueFrom": {"secretKeyRef": {"name": "e"}}}
+    pod_spec["containers"][0] |= {"envFrom": [{"secretRef": {"name": "d"}}], "env": [variable]}
+    world.refuses = {"Secret": FORBIDDEN} if is_forbidden else {}
+    secrets = json.loads(create_bundle(world).files["kubernetes/Secret.json"])
+    assert [item for item in secrets if "type" not in item] == [{"name": name, **facts} for name in "abcde"]
+
+
+@pytest.mark.parametrize(
+    ("restarts", "state", "logs"),
+    [(0, "running", ["kaiwudb.log"]), (0, "waiting", []), (1, "waiting", ["kaiwudb.log", "kaiwudb.previous.log"])],
+)
+def test_bundle_has_the_logs_of_containers_that_have_run(world: WorldWithSecrets, restarts, state, logs) -> None:
+    world["Pod/kw-2"]["status"]["containerStatuses"][0] |= {"restartCount": restarts, "state": {state: {"reason": ""}}}
+    assert [path.removeprefix("logs/kw-2/") for path in create_bundle(world).files if "/kw-2/" in path] == logs
+
+
+@pytest.mark.parametrize(("status", "requests"), [(403, 6), (504, 3)])
+def test_no_further_log_of_a_pod_is_requested_if_its_kubelet_does_not_answer(world, status, requests) -> None:
+    world.refuses = {"log": KubeError(status, "", "no")}
+    assert sum(what.startswith("log of ") for what in create_bundle(world).missing) == requests
 
 
 def test_support_report_shows_running_and_completed_steps(world: WorldWithSecrets) -> None:
-    noted = world[f"ConfigMap/{NAMES.journal}"]
-    operation = Operation("upgrade", "ann", MADE, "upgrade/kw-1")
-    noted["data"] = replace(Journal.read(noted), operation=operation).to_configmap_data()
-    told = RunProgress("upgrade/kw-1", MADE, f"3 ranges left, says {world.known}", (), ("upgrade/kw-0",))
-    world["Lease/kw-lock"]["metadata"]["annotations"] = {AT_WORK: told.to_json()}
+    configmap = world[f"ConfigMap/{NAMES.journal}"]
+    operation = Operation("upgrade", "ann", "2026-11-23T09:59:18Z", "upgrade/kw-1")
+    configmap["data"] = replace(Journal.read(configmap), operation=operation).to_configmap_data()
+    progress = RunProgress("upgrade/kw-1", operation.since, f"3 ranges left, says {world.known}", (), ("upgrade/kw-0",))
+    world["Lease/kw-lock"]["metadata"]["annotations"] = {AT_WORK: progress.to_json()}
     html = create_bundle(world).files["report.html"]
     assert "upgrade kw-1 (node 2)" in html and "upgrade kw-0 (node 1)" in html and "3 ranges left, says " in html
-    assert world.known not in html
+    assert world.known not in html and ">42 s<" in html
 
 
 def test_support_bundle_lists_objects_that_cannot_be_read(world: WorldWithSecrets) -> None:
     kinds = ("Node", "Secret", "Event", "log", "PersistentVolume")
-    world.refuses = dict.fromkeys(kinds, KubeError(403, "Forbidden", "ann cannot\nlist it"))
+    world.refuses = dict.fromkeys(kinds, FORBIDDEN)
     bundle = create_bundle(world)
     assert {"Node", "Secret", "Event", "PersistentVolume", "log of kw-0/kaiwudb"} <= set(bundle.missing)
     assert "status.json" in bundle.files and not any("\n" in why for why in bundle.missing.values())
@@ -171,12 +228,52 @@ def test_support_bundle_stops_reading_at_max_runtime(world: WorldWithSecrets) ->
     assert world.counts["reads"] < 10
 
 
-def test_support_bundle_fails_if_the_api_server_cannot_be_reached(world: WorldWithSecrets) -> None:
-    gone = KubeError(0, "ConnectionFailed", "cannot be reached", unsent=True)
-    world.refuses = dict.fromkeys(("Namespace", "StatefulSet"), gone)
-    with pytest.raises(KubeError, match="cannot be reached"):
+@pytest.mark.parametrize(
+    "error", [KubeError(0, "ConnectionFailed", "no", unsent=True), KubeError(401, "Unauthorized", "")]
+)
+def test_support_bundle_fails_at_once_if_the_api_server_is_unreachable_or_rejects_the_login(world, error) -> None:
+    world.refuses = dict.fromkeys(("Namespace", "StatefulSet"), error)
+    with fails_with(error.reason):
         create_bundle(world)
     assert world.counts["reads"] == 0
+
+
+def test_support_bundle_is_created_even_if_every_request_is_forbidden(world: WorldWithSecrets) -> None:
+    def refuse(*_request: str) -> None:
+        raise FORBIDDEN
+
+    world._asked = refuse
+    assert {"Namespace", "StatefulSet", "Lease"} <= set(create_bundle(world).missing)
+
+
+def test_tolerant_client_raises_only_errors_that_its_callers_handle(world: WorldWithSecrets) -> None:
+    client = TolerantClient(world, 60)  # type: ignore[arg-type]
+    world.refuses = dict.fromkeys(("Namespace", "Service", "Lease"), KubeError(500, "InternalError", "etcd is slow"))
+    world.refuses["Certificate"] = KubeError(404, "NotFound", "no such kind")
+    assert (client.get("Namespace", "db"), client.get("Service", "kw"), client.list("Service")[0]) == ({}, None, [])
+    with fails_with("InternalError", status=403):
+        client.get("Lease", "kw-lock")
+    with fails_with("NotFound"):
+        client.list("Certificate")
+    assert client.get("Pod", "kw-0") and not client.get("Secret", "none") and client.secrets == []
+
+
+@pytest.mark.parametrize("option", ["log_lines", "max_runtime"])
+def test_module_refuses_a_negative_limit_and_takes_zero(world: WorldWithSecrets, monkeypatch, tmp_path, option) -> None:
+    def run(value: int) -> dict[str, Any]:
+        options = {"name": "kw", "namespace": "db", "dest": f"{tmp_path}/x.tar.gz", option: value}
+        params = ArgumentSpecValidator(kaiwudb_support_bundle.MODULE.arguments).validate(options).validated_parameters
+        module: Any = SimpleNamespace(params=params, check_mode=False, no_log_values=set())
+        return kaiwudb_support_bundle.run_module(module, ModuleCall())
+
+    monkeypatch.setattr(kaiwudb_support_bundle, "Client", lambda *_connection, **_limits: world)
+    with refuses_option(option, "-1"):
+        run(-1)
+    result = run(0)
+    assert (result["changed"], result["missing"]) == (True, {})
+    assert ("logs/kw-0/kaiwudb.log" in result["files"]) is (option == "max_runtime")
+    with tarfile.open(result["dest"]) as archive:
+        assert sorted(archive.getnames()) == [f"x/{name}" for name in result["files"]]
 
 
 def test_support_bundle_has_a_report_even_if_the_cluster_is_missing(world: WorldWithSecrets) -> None:
@@ -185,13 +282,13 @@ def test_support_bundle_has_a_report_even_if_the_cluster_is_missing(world: World
 
 
 def test_support_bundle_goes_to_a_file_or_an_existing_directory(tmp_path: Any) -> None:
-    def place(dest: str) -> str:
-        return kaiwudb_support_bundle.choose_destination({"dest": dest, "content": "bundle"}, NAMES, MADE)[0]
+    def destination(dest: str) -> str:
+        return kaiwudb_support_bundle.choose_destination({"dest": dest, "content": "bundle"}, NAMES, CREATED_AT)[0]
 
-    assert place(str(tmp_path)) == f"{tmp_path}/db.kw-support-20261123T100000Z.tar.gz"
-    assert place(f"{tmp_path}/x.tar.gz") == f"{tmp_path}/x.tar.gz"
+    assert destination(str(tmp_path)) == f"{tmp_path}/db.kw-support-20261123T100000Z.tar.gz"
+    assert destination(f"{tmp_path}/x.tar.gz") == f"{tmp_path}/x.tar.gz"
     with refuses_option("dest", "there is no directory"):
-        place(f"{tmp_path}/gone/")
+        destination(f"{tmp_path}/gone/")
 
 
 def test_report_can_be_written_to_an_s3_bucket(monkeypatch: pytest.MonkeyPatch) -> None:
@@ -205,11 +302,11 @@ def test_report_can_be_written_to_an_s3_bucket(monkeypatch: pytest.MonkeyPatch) 
             stored[f"{self.url}/{name}"] = content.read()
 
     monkeypatch.setattr(kaiwudb_support_bundle, "open_destination", lambda options, _option: Store(options))
-    for dest, place in {
+    for dest, destination in {
         "s3://backups/support/": "s3://backups/support/db.kw-report-20261123T100000Z.html",
         " s3://backups": "s3://backups/db.kw-report-20261123T100000Z.html",
         "s3://backups/today/kw.json": "s3://backups/today/kw.json",
     }.items():
-        told, write = kaiwudb_support_bundle.choose_destination({"dest": dest, "content": "report"}, NAMES, MADE)
+        url, write = kaiwudb_support_bundle.choose_destination({"dest": dest, "content": "report"}, NAMES, CREATED_AT)
         write(b"all well")
-        assert told == place and stored.pop(place) == b"all well"
+        assert url == destination and stored.pop(destination) == b"all well"

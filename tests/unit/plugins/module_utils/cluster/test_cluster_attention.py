@@ -1,0 +1,84 @@
+# Copyright (c) 2026, kaiwudb.kubernetes contributors
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""What needs attention in a cluster, and the playbook that the page suggests for it."""
+
+from __future__ import annotations
+
+from typing import Any
+
+import pytest
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.page.attention import (
+    find_concerns,
+    suggest_playbook_to_continue,
+)
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.state.journal import Operation
+from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster import pages
+
+SILENT = {"database": "plant", "table": "meters", "silent": True, "newest": pages.NOW}
+SCALE_OUT = "scale -e kaiwudb_replicas=1 --check"
+END_MAINTENANCE = "maintain_node -e kaiwudb_kubernetes_node=w1 -e kaiwudb_maintenance_state=ready"
+
+
+@pytest.mark.parametrize(
+    ("cluster_info", "concerns"),
+    [
+        ({"cluster": {"stopped": "09:00"}, "drift": ["prepull"]}, [("hint", "asleep", "start")]),
+        ({"cluster": {"paused": "ann"}}, [("hint", "paused", "pause -e kaiwudb_pause=false")]),
+        ({"cluster": {"certificate_days": -1}}, [("bad", "certificates_ended", "deploy")]),
+        ({"cluster": {"certificate_days": 0}}, [("warning", "certificates_end", "deploy")]),
+        ({"cluster": {"certificate_days": 21}}, []),
+        ({"drift": ["prepull"]}, [("hint", "drift", "deploy --check --diff")]),
+        ({"drift": ["prepull"], "journal": {"operation": {"name": "upgrade"}}}, []),
+        ({"journal": {"unfinalized": {"version": "20.1"}}}, [("hint", "version_held", "finalize")]),
+        ({"journal": {"unfinalized": {"version": "20.1", "set": False}}}, []),
+        ({"journal": {"window": {"node": "w1"}}}, [("warning", "window", END_MAINTENANCE)]),
+        ({"journal": {"replacing": {"kw-1": {}}}}, [("warning", "replacing", "replace_node -e kaiwudb_node=kw-1")]),
+        ({"status": ["kw", "  CA       old", "  volume   gone"]}, [("hint", "ca_before", "finalize"), ("hint", "volume", "")]),
+        ({"disks": {"days_left": 29, "full_at": pages.NOW}}, [("warning", "disks_fill", SCALE_OUT)]),
+        ({"disks": {"days_left": 30, "full_at": pages.NOW}}, []),
+        ({"time_series": [SILENT | {"newest": None}]}, [("warning", "table_empty", "")]),
+        ({"time_series": [SILENT] * 6}, [*[("warning", "table_silent", "")] * 5, ("warning", "tables_silent", "")]),
+        ({"backup": pages.BACKUP}, [("hint", "no_backup", "backup")]),
+    ],
+)  # fmt: skip
+def test_each_concern_has_a_severity_and_a_playbook(cluster_info: Any, concerns: Any) -> None:
+    assert [(item["state"], item["code"], item["remedy"]) for item in find_concerns(cluster_info, [])] == concerns
+
+
+@pytest.mark.parametrize(
+    ("changes", "code", "remedy"),
+    [
+        ({"live": False}, "not_live", "replace_node -e kaiwudb_node=orders-2 --check"),
+        ({"ready": False, "id": None}, "not_ready", ""),
+        ({"draining": True}, "draining", ""),
+        ({"pod": None}, "podless", "decommission -e kaiwudb_node=id=3 --check"),
+        ({"pod": None, "address": "orders-0.orders:27257"}, "store_lost", "replace_node -e kaiwudb_node=orders-0"),
+    ],
+)
+def test_node_with_a_problem_gets_a_playbook_only_if_it_may_be_lost(changes: Any, code: str, remedy: str) -> None:
+    info = pages.info(nodes=3)
+    info["nodes"][2] |= changes
+    assert [(item["code"], item["remedy"]) for item in pages.build_report(info)["attention"]] == [(code, remedy)]
+
+
+@pytest.mark.parametrize(("tables", "listed"), [("abcde", "a, b, c, d, e"), ("abcdef", "a, b, c, d, e …")])
+def test_warning_of_stuck_ranges_names_at_most_five_tables(tables: str, listed: str) -> None:
+    stuck = {"tables": list(tables), "cause": "disks_full", "setting": "", "value": "", "remedy": ""}
+    assert find_concerns({"ranges": {"stuck": [stuck]}}, [])[0]["figures"]["tables"] == listed
+
+
+@pytest.mark.parametrize(
+    ("operation", "playbook"),
+    [
+        (Operation("upgrade", image="kwdb:3", replicas=5), "upgrade -e kaiwudb_image=kwdb:3"),
+        (Operation("reconfigure", image="kwdb:3", replicas=5), "deploy"),
+        (Operation("scale_in", replicas=4), "scale -e kaiwudb_replicas=4 -e kaiwudb_confirm=1"),
+        (Operation("scale_out", replicas=5), "scale -e kaiwudb_replicas=5"),
+        (Operation("replace_node", pod="kw-1"), "replace_node -e kaiwudb_node=kw-1"),
+        (Operation("recommission", pod="kw-1"), "decommission -e kaiwudb_node=kw-1 -e kaiwudb_node_state=active"),
+        (Operation("decommission"), ""),
+    ],
+)
+def test_interrupted_operation_is_continued_with_the_options_in_its_journal_entry(operation, playbook) -> None:
+    """The cluster has five pods at present."""
+    assert suggest_playbook_to_continue(operation, 5) == playbook

@@ -1,0 +1,43 @@
+# Copyright (c) 2026, kaiwudb.kubernetes contributors
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Who is named as the last editor of a field that differs from the inventory."""
+
+from __future__ import annotations
+
+from typing import Any
+
+import pytest
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.plan.plan import Plan
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.run.differences import build_differences
+from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.factories import (
+    observed,
+    spec,
+    statefulset,
+)
+
+AT = "2026-12-01T10:00:00Z"
+CONTROLLER = {"manager": "kube-controller-manager", "time": AT, "fieldsV1": {"f:spec": {"f:replicas": {}}}}
+
+
+@pytest.mark.parametrize(("subresource", "editor"), [("scale", "kube-controller-manager"), (None, None)])
+def test_controller_of_kubernetes_is_named_only_if_it_has_scaled_the_cluster(subresource: Any, editor: Any) -> None:
+    live = statefulset(spec())
+    live["metadata"]["managedFields"] = [CONTROLLER | {"subresource": subresource}]
+    plan = Plan("kw", (), changes={"StatefulSet/kw spec.replicas": (5, 3)})
+    [row] = build_differences(plan, observed(live), dict)
+    assert (row["live"], row["wanted"], row.get("by")) == (5, 3, editor)
+
+
+def test_list_item_that_somebody_added_is_shown_with_the_time_and_edits_of_the_collection_are_not() -> None:
+    live = statefulset(spec())
+    live["spec"]["template"]["spec"] |= {"imagePullSecrets": [{"name": "own"}], "hostname": "ours"}
+    fields = {
+        "kubectl-edit": {"f:imagePullSecrets": {'k:{"name":"own"}': {}}},
+        "kaiwudb.kubernetes": {"f:hostname": {}},
+    }
+    live["metadata"]["managedFields"] = [
+        {"manager": manager, "time": AT, "fieldsV1": {"f:spec": {"f:template": {"f:spec": owned}}}}
+        for manager, owned in fields.items()
+    ]
+    [row] = build_differences(Plan("kw", ()), observed(live), lambda: statefulset(spec()))
+    assert (row["field"], row["by"], row["at"]) == ("template.spec.imagePullSecrets.own", "kubectl-edit", AT)

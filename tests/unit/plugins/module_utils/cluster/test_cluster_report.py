@@ -1,0 +1,55 @@
+# Copyright (c) 2026, kaiwudb.kubernetes contributors
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""The report on a cluster as data, which the page shows and the support bundle contains as JSON."""
+
+from __future__ import annotations
+
+from typing import Any
+
+import pytest
+from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster import pages
+from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.factories import pod
+
+
+def warning_event(about: str, seconds_ago: float, **fields: Any) -> dict[str, Any]:
+    event = {"type": "Warning", "reason": "Unhealthy", "lastTimestamp": pages.ago(seconds_ago)}
+    return {**event, "involvedObject": {"name": about}, **fields}
+
+
+@pytest.mark.parametrize(("nodes", "code"), [(1, "one_whole"), (2, "all_whole")])
+def test_verdict_on_a_single_node_does_not_speak_of_all_nodes(nodes: int, code: str) -> None:
+    assert [sentence["code"] for sentence in pages.build_report(pages.info(nodes=nodes))["verdict"]] == [code]
+
+
+def test_report_warns_of_failed_and_overdue_backups() -> None:
+    backup = pages.BACKUP | {"failed": pages.ago(6 * 3600), "why": "Access Denied.", "overdue": 18000}
+    report = pages.build_report(pages.info(backup=backup, status=["orders", "  backup   there is none yet"]))
+    assert report["backup"] == "there is none yet"
+    assert report["warnings"] == ["the last backup failed 6 h ago: Access Denied.", "a new backup is 5 h overdue"]
+
+
+def test_report_has_restarts_of_each_pod_unused_volumes_and_time_series() -> None:
+    volumes = [{"name": f"orders.kw-{ordinal}", "kubernetes_node": "worker-1"} for ordinal in (0, 7)]
+    info = pages.info("kw", nodes=2, volumes=volumes, time_series=[{"table": "meters", "silent": False}])
+    report = pages.build_report(info, Pod=[pod(0, restarts=3), pod(1)])
+    assert [node["restarts"] for node in report["nodes"]] == [3, 0] and report["time_series"] == info["time_series"]
+    assert report["zones"][0]["kubernetes_nodes"] == [
+        {"name": "worker-1", "wrong": [], "note": "", "pods": ["kw-0"], "unused_volumes": ["orders.kw-7"]}
+    ]
+
+
+def test_warnings_from_a_second_before_until_a_minute_after_a_successful_operation_are_hidden() -> None:
+    upgrade = {**pages.past_upgrade(), "since": pages.ago(900), "until": pages.ago(600)}
+    failed = {**upgrade, "since": pages.ago(3000), "until": pages.ago(2900), "outcome": "interrupted"}
+    events = [warning_event(str(seconds), seconds) for seconds in (2950, 902, 901, 700, 540, 539)]
+    report = pages.build_report(
+        pages.info(journal={"history": [pages.past_deployment(), failed, upgrade]}), Event=events
+    )
+    assert [item["about"] for item in report["events"]] == ["539", "902", "2950"]
+
+
+def test_warnings_with_the_same_object_and_reason_are_counted_together() -> None:
+    events = [warning_event("kw-0", 9, message="newest"), warning_event("kw-0", 50, count=4)]
+    events.append(warning_event("kw-0", 70, series={"count": 2}))
+    [merged] = pages.build_report(pages.info(), Event=[*events, warning_event("kw-1", 5, type="Normal")])["events"]
+    assert merged == {"about": "kw-0", "reason": "Unhealthy", "message": "newest", "count": 7, "at": pages.ago(9)}

@@ -1,0 +1,163 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+# Copyright (c) 2026, kaiwudb.kubernetes contributors
+"""Queries about tables of time series, and which of them count as silent. The answers are those of KWDB 3.2.1."""
+
+from __future__ import annotations
+
+import re
+from types import SimpleNamespace
+from typing import Any
+
+import pytest
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.state import series
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.state.series import DAY, HOUR, SeriesTable
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._common.times import to_unix_time
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._engine.errors import EngineError
+from ansible_collections.kaiwudb.kubernetes.tests.unit.failures import refuses_option
+from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.fakes import Clock
+
+NOW = to_unix_time("2026-12-23T00:20:00Z") or 0.0
+
+
+class Database:
+    """A database that answers queries by the tables that they name.
+
+    Args:
+        hours: For how many hours before its newest value a table received rows.
+        seconds: How long each query takes.
+        silence: The seconds since the newest value, by table; None for an empty one.
+    """
+
+    profile = SimpleNamespace(virtual_schema="kwdb_internal")
+
+    def __init__(self, clock: Clock, hours: int = 24, seconds: float = 0.0, **silence: float | None) -> None:
+        self.clock, self.silence, self.hours, self.seconds = clock, silence, hours, seconds
+        self.asked: list[str] = []
+
+    def run_queries(self, query: str) -> list[list[dict[str, str | None]]]:
+        self.asked.append(query)
+        self.clock.now += self.seconds
+        if "kwdb_retention" in query:
+            relational = {"database_name": "shop", "name": "orders", "column_name": "id", "lifetime": None}
+            tables = [
+                {"database_name": "plant", "name": name, "column_name": "ts", "lifetime": "86400"}
+                for name in self.silence
+            ]
+            return [[relational, *tables]]
+        table = re.findall(r'"plant"."public"."(\w+)"', query)[0]
+        silence = self.silence[table]
+        if table == "dropped":
+            raise EngineError("sql", 'relation "plant.public.dropped" does not exist', "", "sql")
+        if "last_row" in query:
+            return [[{"newest": None if silence is None else str(NOW - silence)}]]
+        if "DISTRIBUTION" in query:
+            return [[{"size": "1350000"}]]
+        if spans := re.findall(r"> '(\S+)'", query):
+            age = NOW - (silence or 0) - (to_unix_time(spans[0]) or 0)
+            return [[{"count": "60" if age <= self.hours * HOUR else "0"}]]
+        return [[{"count": "18001" if "now()" in query else "30000"}]]
+
+
+@pytest.fixture
+def clock(clock: Clock) -> Clock:
+    clock.now = NOW - 1.7e9
+    return clock
+
+
+def tables_in(database: Database) -> dict[str, SeriesTable]:
+    """Return the tables of time series by name, as they are queried within five seconds."""
+    return {item.table: item for item in series.query_series_tables(database, 5.0).series}
+
+
+def test_series_report_has_newest_value_rate_rows_and_size_of_each_table(clock: Clock) -> None:
+    measured: dict[str, Any] = {"rows": 30000, "size": 1350000}
+    assert tables_in(Database(clock, meters=2.0, states=7200.0, new=None, dropped=1.0)) == {
+        "meters": SeriesTable("plant", "meters", DAY, NOW - 2, rate=300.02, **measured),
+        "states": SeriesTable("plant", "states", DAY, NOW - 7200, rate=0.0, steady=True, **measured),
+        "new": SeriesTable("plant", "new", DAY, empty=True, rate=0.0, **measured),
+        "dropped": SeriesTable("plant", "dropped", DAY),
+    }
+    assert series.query_series_tables(Database(clock, new=None)).tables == {("shop", "orders"), ("plant", "new")}
+
+
+def test_series_report_of_400_tables_ends_at_the_time_limit(clock: Clock) -> None:
+    tables = tables_in(Database(clock, seconds=1 / 32, **{f"t{number}": 1.0 for number in range(400)}))
+    assert clock.time() - NOW <= 5.1 and len(tables) == 400
+    # Tables without an answer do not count as silent.
+    assert sum(item.newest is not None for item in tables.values()) == 80
+    assert sum(item.rate is not None for item in tables.values()) == 48
+    assert not series.find_silent_tables(tables.values(), {}, NOW)
+
+
+@pytest.mark.parametrize(
+    ("silence", "hours", "is_silent"),
+    [
+        (120.0, 24, False),
+        (HOUR, 24, False),
+        (2 * HOUR, 21, True),
+        pytest.param(2 * HOUR, 20, False, id="pause-of-four-hours"),
+        pytest.param(2 * HOUR, 1, False, id="monthly-import"),
+        pytest.param(2 * DAY, 24, False, id="silent-for-days"),
+    ],
+)
+def test_table_is_reported_as_silent_only_if_it_received_values_around_the_clock(
+    silence: float, hours: int, is_silent: bool, clock: Clock
+) -> None:
+    tables = tables_in(Database(clock, hours, states=silence))
+    assert bool(series.find_silent_tables(tables.values(), {}, NOW)) == is_silent is tables["states"].steady
+    assert tables["states"].rate == 0
+
+
+def test_repeated_report_queries_rows_and_size_of_a_table_only_every_ten_minutes(clock: Clock) -> None:
+    """The live page queries the tables continuously, even if the database is slow."""
+    database = Database(clock, states=7200.0)
+    first = series.query_series_tables(database)
+    asked = len(database.asked)
+    assert series.query_series_tables(database, previous=first).series == first.series
+    assert asked == 10 and len(database.asked) - asked == 2
+    clock.now += 600
+    assert series.query_series_tables(database, previous=first).measured_at == first.measured_at
+    clock.now += 1
+    assert len(series.query_series_tables(database, previous=first).series) == 1
+    assert len(database.asked) - asked == 8
+
+
+def test_slow_database_is_first_queried_about_silent_tables(clock: Clock) -> None:
+    tables = tables_in(Database(clock, seconds=0.5, meters=1.0, states=7200.0))
+    assert tables["meters"].rate is None and tables["states"].steady
+    assert not series.SeriesReport(NOW, tuple(tables.values())).is_complete
+    assert series.SeriesReport(NOW, (tables["states"],)).is_complete
+    assert tables_in(Database(clock, seconds=0.7, states=7200.0))["states"].steady is None, "time is left for sizes"
+
+
+def test_slow_database_is_first_queried_about_the_size_of_growing_tables(clock: Clock) -> None:
+    """The other table is queried first about its rate, because it may have stopped receiving rows."""
+    tables = tables_in(Database(clock, hours=0, seconds=0.9, states=7200.0, meters=1.0))
+    assert (tables["meters"].size, tables["states"].size) == (1350000, None)
+
+
+def test_rows_and_sizes_of_the_last_query_are_kept_if_the_database_is_slow(clock: Clock) -> None:
+    """The newest value is not kept, because an old one would look like silence."""
+    database = Database(clock, meters=1.0)
+    whole = series.query_series_tables(database)
+    database.seconds = 2.6  # the first answer takes half of the time, the second one the rest
+    assert tables_in(database)["meters"].rows is None
+    assert series.query_series_tables(database, previous=whole).series == whole.series
+    assert series.query_series_tables(database, 0.0, whole).series[0].newest is None
+
+
+def test_table_is_silent_beyond_the_limit_of_its_longest_matching_pattern() -> None:
+    bills = SeriesTable("plant", "bills", newest=NOW - 40 * DAY)
+    history = SeriesTable("plant", "history", newest=NOW - 5, steady=True)
+    lab = SeriesTable("lab", "probes", empty=True)
+    given = series.parse_silence_limits({"plant.*": "10m", "plant.history": "1s", "lab.*": "never"})
+    assert series.find_silent_tables([history, bills, lab], given, NOW) == [bills, history]
+    assert (
+        series.find_silent_tables([history], {"*": 5}, NOW)
+        == series.find_silent_tables([history], {}, NOW + 3595)
+        == []
+    )
+    assert series.find_silent_tables([bills, lab], series.parse_silence_limits("45d"), NOW) == [lab]
+    assert series.parse_silence_limits(None) == series.parse_silence_limits("") == {}
+    with refuses_option("max_silence", "'soon'"):
+        series.parse_silence_limits("soon")

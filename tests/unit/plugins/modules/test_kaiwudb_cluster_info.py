@@ -1,0 +1,26 @@
+# Copyright (c) 2026, kaiwudb.kubernetes contributors
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Module kaiwudb_cluster_info: it either lists a cluster's problems, or checks that it stays healthy."""
+
+from __future__ import annotations
+
+from types import SimpleNamespace
+from typing import Any
+
+import pytest
+from ansible.module_utils.common.arg_spec import ArgumentSpecValidator
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._common.call import ModuleCall
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._modules import kaiwudb_cluster_info
+from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.world import World, stop_clocks
+
+
+@pytest.mark.parametrize(("healthy_for", "problems"), [(None, []), (0, None)])
+def test_module_lists_problems_unless_it_checks_health_and_hides_only_secrets(monkeypatch, healthy_for, problems):
+    world, env = World(stop_clocks(monkeypatch)), {"TZ": "UTC", "DB_PASSWORD": "s3cret-enough"}
+    monkeypatch.setattr(kaiwudb_cluster_info, "Client", lambda _connection: world)
+    options = {"name": "kw", "namespace": "db", "env": env, "healthy_for": healthy_for}
+    checked = ArgumentSpecValidator(kaiwudb_cluster_info.MODULE.arguments).validate(options)
+    module: Any = SimpleNamespace(params=checked.validated_parameters, no_log_values=checked._no_log_values)
+    result = kaiwudb_cluster_info.run_module(module, ModuleCall())
+    assert (result["changed"], result.get("problems"), result["requests"]["writes"]) == (False, problems, 0)
+    assert module.no_log_values == {"s3cret-enough"}
