@@ -30,6 +30,8 @@ def write_step(task: Task, ctx: Context, plan: Plan, step: Step) -> None:
         pods = {item.pod for item in plan.steps if item.kind_properties.removes_node} | set(journal.leaving_pods)
         journal = replace(journal, leaving={"pods": sorted(pods), "replicas": ctx.spec.replicas})
     details: dict[str, t.Any] = {"step": step.id, "image": ctx.spec.image, "replicas": ctx.spec.replicas}
+    if name in ("decommission", "recommission"):
+        details["pod"] = step.pod
     if plan.lost_node is not None:
         journal = journal.begin_replacement(plan.lost_node.to_dict(), who, format_utc())
         details.update(pod=plan.lost_node.pod, why=plan.lost_node.why)

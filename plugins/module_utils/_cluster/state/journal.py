@@ -65,7 +65,7 @@ class Operation:
     down: tuple[str, ...] = ()  # pods that were already down before their restart
     moving: t.Mapping[str, t.Any] = field(default_factory=dict)  # progress of a leaving node
     steps: tuple[t.Mapping[str, t.Any], ...] = ()  # completed steps, with their times and gates
-    pod: str = ""  # of a replacement: the pod
+    pod: str = ""  # of an operation on one node: its pod
     why: str = ""  # of a replacement: the reason
     options: t.Mapping[str, t.Any] = field(default_factory=dict)  # of a removal: the options of the cluster
     within: Operation | None = None  # the interrupted operation, which is the current one again when this one ends

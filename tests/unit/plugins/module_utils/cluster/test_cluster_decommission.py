@@ -4,6 +4,7 @@
 
 from __future__ import annotations
 
+import re
 from dataclasses import replace
 from typing import Any
 
@@ -24,19 +25,30 @@ from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.clus
     RETIRED,
     claim,
     deep,
+    during,
     ids,
     live,
+    observed,
     plan,
+    ranges,
     row,
     volume,
 )
-from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.fakes import Clock
-from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.runs import failure, go, go_in_calls
+from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.fakes import Client, Clock
+from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.runs import (
+    KW,
+    context,
+    failure,
+    go,
+    go_in_calls,
+    refused,
+)
 from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.single_steps import (
     FIVE_TO_THREE,
     THREE,
     Engine,
     context_and_server,
+    context_with_settings,
 )
 from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.world import World
 
@@ -64,7 +76,7 @@ def test_recommission_removes_the_retired_annotation_from_claim_and_volume(clock
     decommission.recommission_node(ctx, NodeStep("recommission/4", "", "recommission", True, "kw-3", node_id=4))
     for key in (("PersistentVolumeClaim", "datadir-kw-3"), ("PersistentVolume", "db.kw-3")):
         assert bool(client.objects[key]["metadata"]["annotations"]) is replaced
-    assert engine.back == [4]
+    assert engine.back == [4] and ctx.handover.lines == ["node 4 (kw-3) is active again"]
     decommission.recommission_node(
         ctx, NodeStep("recommission/4", "", "recommission", True, node_id=4)
     )  # one without a pod
@@ -73,12 +85,95 @@ def test_recommission_removes_the_retired_annotation_from_claim_and_volume(clock
 FIVE = live(5, nodes=[*THREE, row(4, 3), row(5, 4, is_decommissioning=True)], journal=FIVE_TO_THREE)
 
 
+LAST = Step("scale_in/kw-4", "", "scale_in", pod="kw-4")
+
+
+class DrainingEngine(Engine):
+    """An engine whose leaving node has this number of replicas from each second on. C(reads) has the time of each read."""
+
+    def __init__(self, clock: Clock, replicas_by_second: dict[float, int]) -> None:
+        super().__init__()
+        self.clock, self.replicas_by_second, self.reads = clock, replicas_by_second, list[float]()
+
+    def read_decommission_state(self, node_id: int) -> tuple[bool, int]:
+        self.reads.append(self.clock.now - 1000)
+        self.left = [count for second, count in self.replicas_by_second.items() if second <= self.reads[-1]][-1]
+        return super().read_decommission_state(node_id)
+
+    def decommission(self, ids: list[int], **how: Any) -> Any:
+        assert how["pods"] == ["kw-0", "kw-1", "kw-2", "kw-3"], "the leaving node may stop answering"
+        return super().decommission(ids)
+
+
+def draining_context(clock: Clock, replicas_by_second: dict[float, int], **asked: Any) -> Any:
+    ctx, _client = context_and_server(FIVE, clock, **asked)
+    ctx.engine, ctx.known = DrainingEngine(clock, replicas_by_second), deep()  # type: ignore[assignment]
+    return ctx
+
+
+@pytest.mark.parametrize(
+    ("replicas_by_second", "reads"),
+    [
+        pytest.param({0: 5, 4: 4, 5: 0}, [0, 2, 4, 4.5, 5, 5.5], id="only-the-last-replicas-are-polled-quickly"),
+        pytest.param({0: 1, 14: 0}, [*(half / 2 for half in range(21)), 12, 14, 14.5], id="not-during-a-long-pause"),
+        pytest.param({0: 0, 0.5: 1, 1: 0}, [0, 0.5, 1, 1.5], id="a-replica-appears-again"),
+    ],
+)
+def test_decommission_polls_until_two_readings_in_a_row_find_no_replica(
+    clock: Clock, replicas_by_second: dict[float, int], reads: list[float]
+) -> None:
+    ctx = draining_context(clock, replicas_by_second)
+    decommission.decommission_node(ctx, LAST, 5)
+    assert ctx.engine.reads == reads and ctx.handover.confirmed == 0
+
+
+def test_decommission_reports_its_progress_and_pauses_at_growing_intervals(clock: Clock) -> None:
+    ctx, shown_to_others = draining_context(clock, {0: 9, 50: 8, 220: 0}), set()
+    ctx.client.on_watch = lambda: shown_to_others.add(ctx.run_progress.waits[:6])
+    decommission.decommission_node(ctx, LAST, 5)
+    lines = [re.findall(r"\d of 9|no change for \d+ \w+|no replicas left", line) for line in ctx.handover.lines]
+    assert lines == [
+        ["9 of 9"],
+        ["9 of 9", "no change for 42 s"],
+        ["8 of 9"],
+        *(["8 of 9", f"no change for {pause}"] for pause in ("42 s", "82 s", "3 min")),
+        ["no replicas left"],
+    ]
+    assert shown_to_others == {"9 of 9", "8 of 9", ""}
+
+
+@pytest.mark.parametrize(("asked", "seconds"), [({}, 384), ({"stall_timeout": 20}, 20)])
+def test_stall_timeout_is_the_option_or_follows_from_range_size_and_snapshot_rate(
+    clock: Clock, asked: dict[str, int], seconds: int
+) -> None:
+    ctx = draining_context(clock, {0: 7}, on_failure="rollback", **asked)
+    ctx.known, ctx.engine.run_query = deep(max_range_size=128 * 2**20), lambda _statement: [{"value": "1 MiB"}]
+    with refused("stalled", waited=seconds):
+        decommission.decommission_node(ctx, LAST, 5)
+    assert ctx.engine.reads[-1] == seconds + 2 and ctx.observed.journal.operation == Operation()
+
+
+def test_decommission_sends_no_command_after_it_has_lost_the_lock(clock: Clock) -> None:
+    ctx = draining_context(clock, {0: 7})
+    ctx.find_lock_taker = lambda: "bob/2"
+    with refused("lock_lost"):
+        decommission.decommission_node(ctx, LAST, 5)
+    assert ctx.engine.told == []
+
+
+def test_decommissioned_node_is_not_recommissioned_by_a_run_that_asks_for_the_same_replicas(clock: Clock) -> None:
+    world = World(clock, 4)
+    go(world, DecommissionTask, node="kw-1", state="decommissioned")
+    assert go(world, asked={"replicas": 4})["steps"] == [] and world.engine[2]["leaving"]
+
+
 def test_stalled_scale_in_with_rollback_recommissions_the_node_and_ends(clock: Clock) -> None:
     ctx, client = context_and_server(FIVE, clock, on_failure="rollback")
     engine = Engine()
     ctx.engine, ctx.known = engine, deep()  # type: ignore[assignment]
     error = failure(decommission._fail_stalled_decommission, ctx, Step("scale_in/kw-4", "", pod="kw-4"), 5, 7, 60.0)
     assert error.facts["undone"] and engine.back == [5] and ctx.observed.journal.leaving == {}
+    assert [line.startswith("node 5 is active again") for line in ctx.handover.lines] == [True]
     after = replace(live(5), journal=Journal.read(client.objects["ConfigMap", "kw-journal"]))
     assert ids(plan(after)) == []
 
@@ -137,20 +232,16 @@ def test_completed_decommission_succeeds_if_the_database_does_not_answer_afterwa
     assert go(World(clock, 4), DecommissionTask, node="kw-3", state="decommissioned")["node"]["id"] == 4
 
 
-def test_decommission_reports_a_stall_even_if_each_run_is_shorter_than_the_limit(
-    clock: Clock, monkeypatch: pytest.MonkeyPatch
-) -> None:
+def test_decommission_reports_a_stall_even_if_each_run_is_shorter_than_the_limit(clock: Clock) -> None:
     """The journal keeps the time without progress. After the report, a new run has the whole limit again."""
-    monkeypatch.setattr(decommission, "_read_stall_timeout", lambda _ctx: 300.0)
     seen = FIVE
-    step = Step("scale_in/kw-4", "", "scale_in", pod="kw-4")
 
     def run_for_90_seconds(number: int, seen: Observed) -> tuple[str, Observed]:
         ctx, _client = context_and_server(seen, clock)
         ctx.call.run_id, ctx.deadline = f"r{number}", clock.now + 90
         ctx.engine, ctx.known = Engine(), deep()  # type: ignore[assignment]
         try:
-            decommission.decommission_node(ctx, step, 5)
+            decommission.decommission_node(ctx, LAST, 5)
         except CallTimeOver:
             return "paused", ctx.observed
         except TaskError as error:
@@ -163,3 +254,50 @@ def test_decommission_reports_a_stall_even_if_each_run_is_shorter_than_the_limit
         told.append(reason)
         clock.now += 1e5  # no run is active meanwhile
     assert told == ["paused", "paused", "paused", "stalled", "paused", "paused"]
+
+
+@pytest.mark.parametrize("node", ["kw-9-3", "id=x", "-1", "other-1"])
+def test_invalid_node_is_refused(node: str) -> None:
+    with refused("invalid_option", node, option="node"):
+        DecommissionTask(KW, node=node, state="active")
+
+
+def test_decommission_in_a_missing_cluster_is_refused(clock: Clock) -> None:
+    with refused("no_cluster"):
+        DecommissionTask(KW, node="1", state="active").plan(context(Client(clock), observed()), is_first=True)
+
+
+EMPTY = {"is_decommissioning": True, "gossiped_replicas": 0}
+
+
+@pytest.mark.parametrize(
+    ("state", "fields", "holders", "last_step", "steps"),
+    [
+        ("decommissioned", {"gossiped_replicas": 0}, (1, 2, 3), "", ["decommission/4"]),
+        ("decommissioned", EMPTY, (1, 2, 4), "", ["decommission/4"]),  # gossip is outdated
+        ("decommissioned", EMPTY, (1, 2, 3), "", []),
+        ("decommissioned", EMPTY, (1, 2, 3), "decommission/4", ["close"]),
+        ("decommissioned", EMPTY, (1, 2, 3), "decommission/14", []),
+        ("active", EMPTY, (1, 2, 3), "", ["recommission/4"]),
+        ("active", {}, (1, 2, 3), "", []),
+    ],
+)
+def test_module_plans_only_what_is_left_to_do_for_its_node(
+    state: str, fields: dict[str, Any], holders: tuple[int, ...], last_step: str, steps: list[str]
+) -> None:
+    journal = during("decommission", last_step) if last_step else JOURNAL
+    ctx = context_with_settings(
+        live(4, nodes=[*THREE, row(4, 3, **fields)], journal=journal), known=deep(ranges(holders))
+    )
+    found = DecommissionTask(KW, node="3", state=state)._plan_decommission_or_recommission(ctx, row(4, 3, **fields))
+    assert [(step.id, step.requested) for step in found.steps] == [(name, name != "close") for name in steps]
+
+
+@pytest.mark.parametrize(
+    ("node", "state", "advice"),
+    [("3", "decommissioned", "scale in by one"), ("2", "decommissioned", "replace_node"), ("id=5", "decommissioned", "no pod"), ("3", "active", "^$")],
+)  # fmt: skip
+def test_result_says_what_to_do_with_the_pod_of_the_node(clock: Clock, node: str, state: str, advice: str) -> None:
+    world = World(clock, 4)
+    world.engine[5] = {"ordinal": 4, "leaving": True, "live": False}
+    assert re.search(advice, go(world, DecommissionTask, node=node, state=state, check=True)["follows"])
