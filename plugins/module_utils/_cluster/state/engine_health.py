@@ -52,7 +52,7 @@ class Store:
     @property
     def is_full(self) -> bool:
         """Whether the store is so full that the database puts no more replicas on it."""
-        return self.used > 0 and self.used * 100 > (self.used + self.available) * _ALLOCATOR_MAX_PERCENT
+        return self.used * 100 > (self.used + self.available) * _ALLOCATOR_MAX_PERCENT
 
     @property
     def free_bytes_for_moved_replicas(self) -> int:

@@ -262,7 +262,11 @@ def read_stores(engine: Engine) -> tuple[Store, ...]:
 
 
 def _parse_store(row: Row) -> Store:
-    return Store(*(int(float(row[key] or 0)) for key in ("node_id", "capacity", "available", "used")))
+    return Store(*(_parse_integer(row[key]) for key in ("node_id", "capacity", "available", "used")))
+
+
+def _parse_integer(cell: str | None) -> int:
+    return int(float(cell or 0))
 
 
 def read_engine_health(engine: Engine, observed: Observed) -> EngineHealth | None:
@@ -285,13 +289,13 @@ def read_engine_health(engine: Engine, observed: Observed) -> EngineHealth | Non
     partitions = _read_table_partitions(engine) if zones.has_partition_replica_counts(zone_rows) else []
     replicas_for = zones.build_desired_replicas_lookup(zone_rows, partitions)
     # Ranges list the ids of stores, which may differ from those of nodes.
-    node_of_store = {int(row["store_id"] or 0): int(row["node_id"] or 0) for row in stores}
+    node_of_store = {_parse_integer(row["store_id"]): _parse_integer(row["node_id"]) for row in stores}
 
     def parse_range(row: Row) -> Range:
         store_ids = map(int, re.findall(r"\d+", row["replicas"] or ""))
         name = ".".join(filter(None, (row["database_name"], row["table_name"])))
         nodes = frozenset(node_of_store.get(store, store) for store in store_ids)
-        range_id = int(row["range_id"] or 0)
+        range_id = _parse_integer(row["range_id"])
         return Range(range_id, name, nodes, replicas_for(row), range_id in series, series.get(range_id, ()))
 
     def parse_zone_constraints(zone: Row) -> list[Constraint]:
@@ -321,8 +325,8 @@ def _read_time_series_ranges(engine: Engine) -> dict[int, tuple[str, ...]]:
         )
     except EngineError:  # a release without time series may lack these columns
         return {}
-    names = {int(row["table_id"] or 0): f"{row['database_name']}.{row['name']}" for row in tables}
-    bounds = {int(row["range_id"] or 0): (row["start_pretty"] or "", row["end_pretty"] or "") for row in rows}
+    names = {_parse_integer(row["table_id"]): f"{row['database_name']}.{row['name']}" for row in tables}
+    bounds = {_parse_integer(row["range_id"]): (row["start_pretty"] or "", row["end_pretty"] or "") for row in rows}
     return {range_id: stuck_ranges.list_tables_sharing_range(*keys, names) for range_id, keys in bounds.items()}
 
 

@@ -244,8 +244,9 @@ class Observed:
 
     def all_database_nodes_of(self, pod: str) -> list[NodeRow]:
         """Return the database nodes with exactly the pod's address, also those that ran there earlier."""
-        ordinal = ordinal_in_name(pod)
-        address = self.names.pod_address(ordinal if ordinal is not None else -1, self.sql_port)
+        if (ordinal := ordinal_in_name(pod)) is None:
+            return []
+        address = self.names.pod_address(ordinal, self.sql_port)
         return [node for node in self.nodes or () if node.address == address]
 
     def database_node_of(self, pod: str) -> NodeRow | None:

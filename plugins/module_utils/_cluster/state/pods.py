@@ -165,7 +165,7 @@ def _find_container_that_cannot_start(pod: Object, statuses: t.Iterable[Object])
             detail = f"image {_image_in_pod_spec(pod, status)}: " if code == "image_pull" else ""
             why = f"pod {name} cannot start: {detail}{reason}: {extract_cause(waiting.get('message', ''))}".rstrip(": ")
             return Verdict(False, why, code, patience, name, status["name"])
-        if ended.get("exitCode") and status.get("restartCount", 0) >= 1:
+        if ended.get("exitCode") and status.get("restartCount"):
             why = f"pod {name} crashes: exit code {ended['exitCode']}"
             return Verdict(False, why, "container_crash", 3.0, name, status["name"])
     return None
@@ -252,7 +252,7 @@ def _check_helper_pod_result(
     status = pod.get("status", {})
     ended = _container_state(pod, "terminated", container_name)
     if ended.get("exitCode") == 0:
-        return DONE, 0, ""
+        return DONE, None, ""
     phase = status.get("phase", "Pending")
     if not ended and phase not in ("Succeeded", "Failed"):
         return find_start_failure(pod, container_name) or Verdict(False, f"pod {name} is {phase}", pod=name), None, ""

@@ -48,11 +48,9 @@ def needed_replicas(desired_replicas: int, node_count: int) -> int:
     With fewer nodes than C(desired_replicas), the allocator keeps one replica on each, but an odd number, and at least
     3 if C(desired_replicas) allows (GetNeededReplicas, kvserver/allocator.go). A zone with one replica keeps one.
     """
-    if desired_replicas <= 1:
-        return 1
     if node_count >= desired_replicas:
         return desired_replicas
-    return max(node_count - (node_count + 1) % 2, min(desired_replicas, 3))
+    return max(node_count if node_count % 2 else node_count - 1, min(desired_replicas, 3))
 
 
 def find_ranges_lacking_replicas(

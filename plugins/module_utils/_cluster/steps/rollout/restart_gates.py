@@ -89,7 +89,7 @@ def check_volumes_follow_pods(ctx: Context) -> Gate:
         lambda: {name: ctx.client.get("PersistentVolume", volume) or {} for name, volume in bound.items()}, {}
     )
     unpinned = [name for name, volume in volumes.items() if is_unpinned_host_path(volume)]
-    if unpinned and len(list_objects_if_allowed(ctx.client, "Node") or (1, 2)) == 1:
+    if unpinned and len(list_objects_if_allowed(ctx.client, "Node") or ()) == 1:
         unpinned = []  # there is no other Kubernetes node
     return disruption.check_no_volume_lacks_node_affinity(unpinned)
 

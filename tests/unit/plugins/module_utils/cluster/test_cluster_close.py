@@ -7,7 +7,7 @@ from __future__ import annotations
 from dataclasses import replace
 
 import pytest
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.plan.step import Step
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.plan.step import CloseOperationStep, Step
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.state.journal import (
     Journal,
     Operation,
@@ -15,6 +15,7 @@ from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.state.
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.state.observed import Observed
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.steps.close import end_interrupted_operation
 from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.factories import (
+    NEW,
     OLD,
     during,
     ids,
@@ -30,6 +31,7 @@ from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.clus
     go,
 )
 from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.single_steps import (
+    FIVE_TO_THREE,
     THREE,
 )
 from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.world import World
@@ -82,3 +84,28 @@ def test_cancelled_scale_in_recommissions_the_node_when_the_database_answers(see
     assert known.leaving == {"pods": ["kw-3"], "replicas": 4} and known.operation == Operation()
     answering = live(4, journal=known, nodes=[*THREE, row(4, 3, is_decommissioning=True)])
     assert ids(plan(answering)) == ["recommission/kw-3"]
+
+
+@pytest.mark.parametrize(
+    ("operation", "outcome"),
+    [(during("upgrade", image=NEW), "undone"), (during("upgrade", image=OLD), "done"), (during("scale_out", image=NEW), "done")],
+)  # fmt: skip
+def test_closed_upgrade_counts_as_undone_if_its_image_is_not_in_use(operation: Journal, outcome: str) -> None:
+    assert journal_after_close(live(journal=operation), 3).history[-1].outcome == outcome
+
+
+@pytest.mark.parametrize(
+    ("operation", "pod_name", "stays", "leaving", "current"),
+    [
+        ("scale_in", "kw-4", True, [], ""),
+        ("scale_in", "kw-3", True, ["kw-4"], "scale_in"),
+        ("scale_in", "kw-4", False, ["kw-3", "kw-4"], "scale_in"),
+        ("upgrade", "kw-4", True, [], "upgrade"),
+    ],
+)
+def test_closing_a_recommission_ends_the_scale_in_only_if_no_pod_leaves_any_more(
+    operation: str, pod_name: str, stays: bool, leaving: list[str], current: str
+) -> None:
+    ctx = context(Client(Clock()), live(5, journal=replace(FIVE_TO_THREE, operation=Operation(operation))))
+    end_interrupted_operation(ctx, CloseOperationStep("close", "", pod=pod_name, pod_stays=stays))
+    assert (ctx.observed.journal.leaving_pods, ctx.observed.journal.operation.name) == (leaving, current)

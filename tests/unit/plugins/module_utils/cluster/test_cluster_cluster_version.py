@@ -4,6 +4,7 @@
 
 from __future__ import annotations
 
+import contextlib
 from dataclasses import replace
 from typing import Any
 
@@ -34,12 +35,13 @@ from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.clus
     FAR,
     JOURNAL,
     NEW,
-    OLD,
     deep,
     gate,
     gate_names,
+    gone,
     ids,
     live,
+    mid_upgrade,
     plan,
     pod,
     ranges,
@@ -49,7 +51,9 @@ from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.clus
     step_of,
 )
 from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.fakes import Clock
+from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.runs import refused
 from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.single_steps import (
+    THREE,
     context_with_settings,
     summaries,
 )
@@ -104,6 +108,7 @@ def test_journal_is_corrected_if_the_database_holds_back_another_cluster_version
         ("other options", live(), {"cache": "1GiB"}, False),
         ("new image with the same cluster version", live(), {"image": NEW}, False),
         ("new image with a higher cluster version", live(), {"image": FAR}, True),
+        ("upgrade under way", mid_upgrade(FAR), {}, True),
         ("version held in the journal", upgraded_cluster(HELD), {}, True),
         ("finalize requested", upgraded_cluster(), {"operations": ["finalize"]}, True),
         ("engine does not answer", silent(upgraded_cluster(HELD)), {"operations": ["finalize"]}, False),
@@ -148,6 +153,39 @@ def test_upgrade_keeps_the_cluster_version_from_rising_and_records_it(
     assert ctx.engine.asked == ["version", f"SET CLUSTER SETTING {OPTION} = '{active}'"]  # type: ignore[attr-defined]
     found = ctx.observed.journal.unfinalized
     assert (found["version"], found["image"], found["set"]) == (version, image, True)
+    assert [version in line for line in ctx.handover.lines] == [True]
+
+
+def test_journal_notes_a_hold_of_the_cluster_version_whose_statement_was_interrupted() -> None:
+    ctx = context_with_settings(live(), image=FAR, settings={"version": "20.1-3"}, past="broken")
+    with pytest.raises(EngineError):
+        cluster_version.hold_cluster_version(ctx, ReleaseVersionStep("preserve", "x", "upgrade"))
+    assert ctx.observed.journal.unfinalized.items() >= {"version": "20.1-3", "set": False}.items()
+
+
+@pytest.mark.parametrize(
+    ("departed", "is_undone", "rises_after", "waited", "result"),
+    [
+        pytest.param([], False, 30, 30, "20.2, was 20.1-3", id="rises"),
+        pytest.param([], True, 999, 0, "20.1-3, as before", id="upgrade-was-undone"),
+        pytest.param([], False, 100, 61, "timeout", id="rises-too-late"),
+        pytest.param([gone(4)], False, 400, 400, "20.2, was 20.1-3", id="former-node-still-counts"),
+        pytest.param([gone(4)], False, 999, 425, "timeout", id="too-late-even-for-a-former-node"),
+    ],
+)
+def test_finalize_waits_until_the_cluster_version_has_risen(
+    clock: Clock, departed: list[Any], is_undone: bool, rises_after: int, waited: int, result: str
+) -> None:
+    """A node that has left delays that until the database counts its store as dead, here five minutes."""
+    seen = live(nodes=[*THREE, *departed], journal=replace(JOURNAL, unfinalized=HELD))
+    settings = {"version": "20.1-3", "server.time_until_store_dead": "5m0s"}
+    ctx: Any = context_with_settings(seen, settings=settings, wait_timeout=60)
+    ctx.client.clock, ctx.engine.run_query = clock, lambda _statement: [{"v": "20.2"}]
+    ctx.client.on_watch = lambda: settings.update(version="20.2") if clock.now - 1000 >= rises_after else None
+    with refused("timeout") if result == "timeout" else contextlib.nullcontext():
+        cluster_version.release_cluster_version(ctx, ReleaseVersionStep("finalize", "", is_upgrade_undone=is_undone))
+        assert ctx.handover.lines[-1] == f"cluster version {result}" and ctx.observed.journal.unfinalized == {}
+    assert clock.now - 1000 == waited
 
 
 def test_interrupted_finalize_is_completed_by_the_next_run() -> None:
@@ -244,7 +282,7 @@ def test_downgrade_is_refused_after_the_cluster_version_has_risen(active: str, h
     ("found", "sentence"),
     [
         ([{"id": "78", "named": "shop.public.people"}], "shop.public.people"),
-        ([{"id": "79", "named": ""}], "gc.ttlseconds"),
+        ([{"id": "78", "named": "shop.public.people"}, {"id": "79", "named": ""}], "1 dropped table "),
         (EngineError("sql", "relation does not exist"), "CITEXT"),
         ([], ""),
     ],
@@ -285,11 +323,10 @@ def test_upgrade_changes_a_required_setting_in_its_first_step() -> None:
     old = cluster_with_builds(*OLDER)
     assert ids(plan(old, image=NEW))[0] == "setting/ts.raft_log.sync_period"
     assert ids(plan(cluster_with_builds(*SAME), image=NEW))[0] == "prepull"
-    said: list[str] = []
-    ctx = context_with_settings(old, image=NEW, settings={PERIOD: "10s"})
-    ctx.engine.sql = lambda statement, **_how: said.append(statement)  # type: ignore[method-assign,assignment,return-value]
-    cluster_version.set_required_setting(ctx, step_of(plan(old, image=NEW), "setting/ts.raft_log.sync_period"))
-    assert said == ["SET CLUSTER SETTING ts.raft_log.sync_period = '0s'"]
+    ctx: Any = context_with_settings(old, image=NEW, settings={PERIOD: "10s"})
+    cluster_version.set_required_setting(ctx, step_of(plan(old, image=NEW), f"setting/{PERIOD}"))
+    assert ctx.engine.asked == [PERIOD, f"SET CLUSTER SETTING {PERIOD} = '0s'"]
+    assert [f"{PERIOD} is 0s, was 10s" in line for line in ctx.handover.lines] == [True]
 
 
 def test_upgrade_without_required_settings_reads_no_setting() -> None:
@@ -341,9 +378,10 @@ def test_finalize_needs_the_requested_build_on_every_node(
     assert gate_names(found) == ["engine_answers", "nodes_live", "nodes_settled", "ranges_unavailable", "one_build"]
 
 
-def test_finalize_is_refused_while_pods_run_the_old_image() -> None:
+def test_finalize_is_refused_while_any_pod_runs_the_old_image() -> None:
     """The new image has no version in its name, so the images of the pods are compared."""
-    image, pods = f"kwdb/kwdb@sha256:{'a' * 64}", [pod(number, image=OLD) for number in range(3)]
+    image = f"kwdb/kwdb@sha256:{'a' * 64}"
+    pods = [pod(0), pod(1), pod(2, image=image)]
     found = check_before_finalizing_upgrade(
         cluster_with_builds(*("V3.2.1",) * 3, of=spec(image=image), pods=pods), deep(), None
     )

@@ -134,7 +134,8 @@ def test_clock_difference_between_two_runs_causes_no_stall(ahead: float) -> None
     assert second.seconds_without_progress(THEN + ahead) == 0.0 and second.items_per_second == 0.0
     assert second.seconds_without_progress(THEN + ahead + 299) == 299.0
     second.record_count(231, THEN + ahead + 300)
-    assert second.items_per_second == pytest.approx(10 / 300) and second.to_module_result()["replicas_at_start"] == 341
+    assert second.items_per_second == pytest.approx(10 / 300)
+    assert second.to_module_result() == {"replicas_left": 231, "replicas_at_start": 341, "per_second": 0.03}
 
 
 def test_rate_does_not_include_progress_between_two_runs() -> None:

@@ -4,6 +4,8 @@
 
 from __future__ import annotations
 
+import pytest
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.state.engine_health import may_hold_replicas
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.state.ranges import Range
 from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.factories import (
     deep,
@@ -44,3 +46,13 @@ def test_only_live_remaining_nodes_provide_free_space() -> None:
     known = deep(stores=[*FOUR[:3], store(5, used=217), *others])
     assert known.bytes_to_move_and_free_bytes(live(5, nodes=rows), {5}) == (217, 225)
     assert deep(stores=FOUR[:3]).bytes_to_move_and_free_bytes(DEAD_FOUR, {4}) == (0, 225), "a dead node does not report"
+
+
+@pytest.mark.parametrize(("used", "available", "is_full"), [(96, 4, True), (95, 5, False), (0, 0, False)])
+def test_store_is_full_above_95_percent(used: int, available: int, is_full: bool) -> None:
+    assert store(1, used, available).is_full is is_full
+
+
+def test_node_may_hold_replicas_unless_no_range_lists_it() -> None:
+    health = deep([*ranges((1, 2, 3)), *ranges((1, 2, 4))])
+    assert may_hold_replicas(health, 4) and may_hold_replicas(None, 5) and not may_hold_replicas(health, 5)

@@ -56,6 +56,8 @@ def test_gate_is_formatted_for_the_plan_and_for_the_module_result() -> None:
     assert replace(recovers, holds=True).format_gate_line() == "jobs_running 1 (≤ 0)"
     fields = {"name": "space", "value": "3", "limit": "≤ 2", "holds": False, "sentence": "too little", "waived": False}
     assert found.to_module_result() == {**fields, "waits": False}
+    assert found.to_progress_entry() == {"name": "space", "holds": False, "text": "too little"}
+    assert replace(found, waived=True).to_progress_entry() == {"name": "space", "holds": True, "text": "3 (≤ 2)"}
 
 
 def test_gate_catalog_contains_every_gate() -> None:

@@ -63,6 +63,7 @@ CRASHED = pod(0, ready=False, waiting=("CrashLoopBackOff", "back-off 5m0s"))
         pytest.param(silent(live(), "timed out"), deep(), "unknown", "timed out", id="database-is-busy"),
         pytest.param(live(), None, "unknown", "SQL", id="sql-does-not-answer"),
         pytest.param(silent(live(pods=UNREADY), "timed out"), deep(), "unknown", "timed out", id="probes-fail-too"),
+        pytest.param(silent(live(pods=[CRASHED, *UNREADY[1:]]), "late"), None, "unknown", "late", id="one-pod-crashes"),
         pytest.param(silent(live(pods=[CRASHED]), "no pod"), None, "no", "CrashLoopBackOff", id="pods-crash"),
     ],
 )
@@ -207,10 +208,17 @@ def test_gate_claims_kept_fails_if_a_claim_is_missing_deleted_or_lost() -> None:
     going["metadata"]["deletionTimestamp"] = "2026-11-24T10:00:00Z"
     found = disruption.check_pods_have_volumes(live(without=["PersistentVolumeClaim/datadir-kw-0"], extra=[going]))
     assert (found.value, found.holds) == ("2", False) and "datadir-kw-0, datadir-kw-2" in found.sentence
-    assert disruption.check_pods_have_volumes(live(extra=[LOST])).value == "1"
+    found = disruption.check_pods_have_volumes(live(extra=[LOST]))
+    assert found.value == "1" and "playbook deploy" in found.sentence
 
 
 def test_gate_claims_kept_advises_decommission_and_replacement_for_a_lost_dynamic_volume() -> None:
     text = disruption.check_pods_have_volumes(live(of=spec(storage="dynamic"), extra=[LOST])).sentence
     assert "datadir-kw-1" in text and re.search("playbook decommission.* replace_node", text)
     assert "playbook deploy" not in text
+
+
+@pytest.mark.parametrize(("obstacle", "waits"), [("is not ready", True), ("is cordoned", False)])
+def test_gate_place_kept_is_waited_for_only_if_all_obstacles_are_unready_nodes(obstacle: str, waits: bool) -> None:
+    found = disruption.build_gate_from_restart_obstacles({"kw-0": ("w1", "is not ready"), "kw-1": ("w2", obstacle)})
+    assert (found.holds, found.is_waited_for) == (False, waits)

@@ -78,7 +78,8 @@ def test_scale_in_checks_no_other_gate_if_no_database_node_answers(seen: Observe
     ("replicas", "known", "needed", "present"),
     [
         (4, ranges(), 3, 3), (3, ranges(), 3, 3), (4, ranges(wanted=5), 3, 3), (6, ranges(wanted=5), 5, 5),
-        (5, ranges(wanted=5), 3, 5), (3, ranges(wanted=1), 3, 1), (4, ranges(wanted=1), 3, 1), (3, [], 3, 3),
+        (5, ranges(wanted=5), 3, 5), (3, ranges(wanted=1), 3, 1), (4, ranges(wanted=1), 3, 1), (6, [], 3, 3),
+        (6, [*ranges(), *ranges(wanted=5)], 5, 5),
     ],
 )  # fmt: skip
 def test_gate_nodes_needed_fails_if_too_few_nodes_remain_for_the_replicas(

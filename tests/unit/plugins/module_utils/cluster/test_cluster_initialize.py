@@ -6,6 +6,7 @@ from __future__ import annotations
 
 import contextlib
 from types import SimpleNamespace
+from typing import Any
 
 import pytest
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.gates.initialize import (
@@ -84,7 +85,7 @@ def test_initialization_refuses_pods_with_stores_of_another_cluster(
     ctx, client = context_and_server(live(extra=[volume(0, **STORE)]), clock)
     ctx.engine = Engine()  # type: ignore[assignment]
     monkeypatch.setattr(ctx.engine, "cluster_id", lambda pod: ids[int(pod[-1])])
-    with refused(reason, says):
+    with refused(reason, says, resumable=False):
         initialize.record_initialization(ctx, Step("remember", ""))
     assert client.writes == []
 
@@ -163,3 +164,20 @@ def test_gate_never_initialised_fails_on_any_evidence_of_an_earlier_init(seen: O
     found = check_before_initialization(seen)
     assert gate(found, "never_initialised") == (trace or "no trace", "no trace", not trace)
     assert not trace or f"({trace})" in gate_sentence(found, "never_initialised")
+
+
+def test_initialization_waits_for_running_pods_before_init_and_for_serving_pods_after_it(clock: Clock) -> None:
+    """Pod 0 is ready before the others."""
+    pending = [pod(number, ready=False, phase="Pending") for number in range(3)]
+    ctx: Any = context_and_server(silent(live(pods=pending, nodes=[], journal=Journal())), clock)[0]
+    changes = [[pod(number, ready=False) for number in range(3)], [pod(0)], [pod(1), pod(2)]]
+    changes_left_at_init = []
+    ctx.client.on_watch = lambda: [ctx.client.put(item) for item in changes.pop(0)]
+    ctx.engine, ctx.rows = Engine(), THREE
+    ctx.engine.init = lambda _pod: changes_left_at_init.append(len(changes)) or ("initialized", "")  # type: ignore[func-returns-value]
+    step = Step("initialize", "")
+    initialize.wait_until_pods_run(ctx, step)
+    initialize.initialize_cluster(ctx, step)
+    assert (changes_left_at_init, ctx.observed.ready_pods, ctx.observed.nodes) == ([2], ["kw-0"], THREE)
+    initialize.record_initialization(ctx, step)
+    assert changes == [] and ctx.handover.lines[-1] == f"cluster {ID}: 3 nodes live"

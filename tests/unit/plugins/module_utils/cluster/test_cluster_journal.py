@@ -50,6 +50,8 @@ def test_written_journal_is_read_back_unchanged() -> None:
     )
     assert Journal.read({"data": journal.to_configmap_data()}) == journal
     assert list(journal.to_configmap_data()) == ["journal"]
+    reordered = replace(journal, options=dict(reversed(list(journal.options.items()))))
+    assert reordered.to_configmap_data() == journal.to_configmap_data()
 
 
 @pytest.mark.parametrize(
@@ -323,3 +325,8 @@ def test_journal_omits_secrets_of_environment_variables() -> None:
     earlier = replace(journal, options=note)  # as an earlier release wrote it
     assert earlier.note_options_in_force(note, "ben", "friday").given == {}
     assert observed(made, journal=journal).stored_options == note
+
+
+def test_replacement_that_is_begun_again_keeps_its_first_time_and_user() -> None:
+    first = Journal().begin_replacement({"pod": "kw-1"}, "ann", "10:00")
+    assert first.begin_replacement({"pod": "kw-1"}, "ben", "11:00") == first

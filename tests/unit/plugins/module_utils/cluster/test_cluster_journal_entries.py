@@ -37,7 +37,7 @@ from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.clus
     context,
 )
 
-LEAVING, REPLACING = {"pods": ["kw-2"], "replicas": 2}, {"kw-1": {"who": "ann"}, "kw-2": {"who": "ben"}}
+LEAVING, REPLACING = {"pods": ["kw-1", "kw-2"], "replicas": 1}, {"kw-1": {"who": "ann"}, "kw-2": {"who": "ben"}}
 
 
 @pytest.mark.parametrize(
@@ -138,3 +138,20 @@ def test_plan_that_only_waits_records_nothing() -> None:
     ctx = upgrade_context(live())
     record_step(ctx, [Step("settle", "x")], STEP)
     assert ctx.client.sent == []
+
+
+@pytest.mark.parametrize(
+    ("operation", "steps", "outcome", "leaving"),
+    [
+        ("scale_in", ["recommission/kw-3", "settle"], "undone", []),
+        ("scale_in", ["settle"], "done", []),
+        ("decommission", ["decommission/2"], "done", ["kw-3"]),  # it does not know how many nodes are wanted
+    ],
+)
+def test_end_of_an_operation_records_its_outcome_and_forgets_pods_that_stay(
+    operation: str, steps: list[str], outcome: str, leaving: list[str]
+) -> None:
+    journal = replace(during(operation), leaving={"pods": ["kw-3"], "replicas": 3})
+    ctx = upgrade_context(live(4, journal=journal), replicas=4)
+    journal_entries.write_operation_end(ctx, Plan("kw", tuple(Step(name, "") for name in steps)), operation, {})
+    assert (ctx.observed.journal.history[-1].outcome, ctx.observed.journal.leaving_pods) == (outcome, leaving)

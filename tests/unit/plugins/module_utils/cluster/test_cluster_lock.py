@@ -434,20 +434,22 @@ def test_new_progress_is_written_before_the_next_renewal(client: Client) -> None
     assert verbs_sent_to(client).count("patch") == 5, "two of them early"
 
 
-def test_lock_is_renewed_even_if_the_progress_annotation_is_refused(
-    client: Client, monkeypatch: pytest.MonkeyPatch
+@pytest.mark.parametrize(("status", "is_renewed"), [(400, True), (403, True), (500, False)])
+def test_lock_is_renewed_without_the_progress_annotation_if_that_is_refused(
+    client: Client, monkeypatch: pytest.MonkeyPatch, status: int, is_renewed: bool
 ) -> None:
-    """A policy of the Kubernetes cluster may forbid the annotation."""
+    """A policy of the Kubernetes cluster may forbid the annotation. A server error is no such refusal."""
     give_lock_to(client, "ann/1")
     patch = client.patch
 
     def refuse_annotation(kind: str, name: str, namespace: str, body: Any) -> Any:
         if body["metadata"]["annotations"][AT_WORK]:
-            raise KubeError(403, "Forbidden", "admission webhook denied the request")
+            raise KubeError(status, "Forbidden", "admission webhook denied the request")
         return patch(kind, name, namespace, body)
 
     monkeypatch.setattr(client, "patch", refuse_annotation)
-    assert run_renewals(client, 1, lambda: "3 left").lost == "" and lease_spec(client)["renewTime"] != THEN
+    assert run_renewals(client, 1, lambda: "3 left").lost == ""
+    assert (lease_spec(client)["renewTime"] != THEN) is is_renewed
 
 
 def test_lock_is_renewed_after_an_error_in_the_progress_report(client: Client) -> None:
@@ -532,9 +534,9 @@ def test_run_counts_as_active_while_its_lease_is_renewed(client: Client, own_loc
     client.put(manifests.build_journal_configmap(NAMES, Journal(operation=operation).to_configmap_data()))
     assert not lock.may_have_active_run(client, NAMES)
     take_lock(own_lock)
-    lease_spec(client)["renewTime"] = format_lease_time()
+    lease_spec(client)["renewTime"] = format_lease_time(lock.time.time() - LEASE_SECONDS - 59)  # clocks may differ
     assert lock.may_have_active_run(client, NAMES)
-    lease_spec(client)["renewTime"] = format_lease_time(lock.time.time() - 600)  # it was killed
+    lease_spec(client)["renewTime"] = format_lease_time(lock.time.time() - LEASE_SECONDS - 61)  # it was killed
     assert not lock.may_have_active_run(client, NAMES)
     client.fail["get", "Lease"] = KubeError(403, "Forbidden", "no", "get", "Lease")
     assert lock.may_have_active_run(client, NAMES)

@@ -16,6 +16,7 @@ from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.state.
     read_cluster_objects,
     read_database_nodes,
     read_engine_health,
+    volumes_by_standard_name,
 )
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.state.ranges import Range
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._kube.errors import KubeError
@@ -24,6 +25,7 @@ from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.clus
     LABELS,
     NAMES,
     Engine,
+    claim,
     health_of,
     live,
     observed,
@@ -58,6 +60,45 @@ def test_only_objects_with_the_labels_of_the_cluster_are_read() -> None:
     client.sent.clear()
     read_cluster_objects(client, NAMES, needs_volumes=False)
     assert ("list", "PersistentVolume", "") not in client.sent
+
+
+@pytest.mark.parametrize(
+    ("objects", "requested", "how", "secrets"),
+    [
+        pytest.param([], {}, {}, [], id="no-cluster"),
+        pytest.param([volume(0)], {}, {}, [NAMES.users], id="volume-of-a-removed-cluster"),
+        pytest.param([claim(0)], {}, {}, [NAMES.users], id="claim-of-a-removed-cluster"),
+        pytest.param([statefulset(spec()), claim(0)], {}, {}, [], id="insecure-cluster"),
+        pytest.param([], {}, {"needs_schedule": True}, [NAMES.scheduled_backups], id="schedule-requested"),
+        ([], {"security": "generated", "certificates_secret": "own"}, {}, [NAMES.certificates, NAMES.ca, NAMES.users]),
+        ([], {"security": "provided", "certificates_secret": "own"}, {}, [NAMES.certificates, NAMES.ca, NAMES.users, "own"]),
+    ],
+)  # fmt: skip
+def test_only_the_secrets_that_the_options_need_are_read(
+    objects: list[Any], requested: dict[str, str], how: dict[str, Any], secrets: list[str]
+) -> None:
+    client = client_with(*objects)
+    read_cluster_objects(client, NAMES, requested, **how)
+    assert [name for _verb, kind, name in client.sent if kind == "Secret"] == [NAMES.app, *secrets]
+
+
+@pytest.mark.parametrize(("requested", "port"), [({}, 26257), ({"sql_port": 26258}, 26258)])
+def test_nodes_are_looked_for_at_the_requested_sql_port(requested: dict[str, int], port: int) -> None:
+    assert read_cluster_objects(client_with(), NAMES, requested).sql_port == port
+
+
+def test_volume_created_by_hand_is_found_by_the_claim_of_its_pod() -> None:
+    claims = {"disk-7": {"name": "datadir-kw-1"}, "disk-8": {"name": "backups-2"}, "disk-9": None}
+    volumes = [{"metadata": {"name": name}, "spec": {"claimRef": reference}} for name, reference in claims.items()]
+    assert list(volumes_by_standard_name(volumes, NAMES)) == ["db.kw-1", "disk-8", "disk-9"]
+
+
+def test_pod_that_is_created_between_two_requests_is_not_taken_for_a_relabelled_one() -> None:
+    client, late = client_with(statefulset(spec())), pod(1)
+    del late["metadata"]["labels"]["controller-revision-hash"]
+    get = client.get
+    client.get = lambda kind, name, *where: late if (kind, name) == ("Pod", "kw-1") else get(kind, name, *where)
+    assert read_cluster_objects(client, NAMES).strays == {}
 
 
 @pytest.mark.parametrize("lost", ["name", "instance", "component", "managed-by"])
@@ -153,6 +194,7 @@ def test_null_values_in_zones_ranges_jobs_and_stores_get_defaults() -> None:
     assert found.jobs == (Job("5", "IMPORT"),) and found.stores == (Store(1, 100, 90, 0),)
     assert found.ranges == (Range(7, "", frozenset(), 3),)  # 3 replicas are the engine's default
     assert (found.constraints, found.max_range_size, found.whole_for, found.apart) == ((), 0, 0.0, 0.0)
+    assert health_of().max_range_size == 0
 
 
 def test_store_ids_of_a_range_are_converted_to_node_ids() -> None:

@@ -11,12 +11,17 @@ import pytest
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.page import report
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.run import status
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.run.status_lines import _format_node_note
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.state.not_serving import explain_pod_outage
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.state.not_serving import (
+    describe_lost_stores,
+    describe_pod_trouble,
+    explain_pod_outage,
+)
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._common.call import ModuleCall
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._common.errors import TaskError
 from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.factories import (
     NAMES,
     NEW,
+    gone,
     kube_node,
     live,
     pod,
@@ -97,6 +102,7 @@ def test_status_shows_how_often_and_why_a_pod_was_restarted() -> None:
 def test_status_names_the_claim_that_has_no_volume() -> None:
     unbound = cluster_with(unscheduled_pod("pod has unbound immediate PersistentVolumeClaims"), kube_node("w2"))
     unbound.claims["datadir-kw-1"]["status"] = {"phase": "Pending"}
+    assert describe_pod_trouble(unbound, "kw-0") == ""
     assert note_in_status(unbound) == "not ready; claim datadir-kw-1 is Pending"
     assert explain_pod_outage(unbound, "kw-1") == "kw-1 has no volume, because claim datadir-kw-1 is Pending"
 
@@ -163,3 +169,10 @@ def test_status_shows_that_a_volume_cannot_be_mounted(world: World) -> None:
     world.events = lambda *_of: [{"reason": "FailedMount", "message": failed}]
     troubles = [item["trouble"] for item in status.read_cluster_info(world, KW, ModuleCall())["nodes"]]
     assert troubles == [None, None, 'cannot mount its volume: path "/data/db.kw-2" does not exist']
+
+
+@pytest.mark.parametrize(
+    ("old_node", "pods"), [(row(2, 1, is_live=False), ["kw-1"]), (row(2, 1), []), (gone(2, 1), [])], ids=["dead", "live", "decommissioned"]
+)  # fmt: skip
+def test_pod_has_lost_its_data_if_it_serves_at_the_address_of_a_dead_node(old_node: Any, pods: list[str]) -> None:
+    assert list(describe_lost_stores(live(nodes=[row(1, 0), old_node, row(3, 2), row(4, 1)]))) == pods

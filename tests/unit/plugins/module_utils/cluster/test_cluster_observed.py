@@ -15,6 +15,7 @@ from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.run.st
 )
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.spec.names import STOPPED
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.state.journal import Journal, Operation
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.state.observed import is_settled
 from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.factories import (
     ID,
     JOURNAL,
@@ -139,6 +140,8 @@ def test_dead_decommissioned_node_is_no_member_although_its_pod_exists(
         ({"replicas": 3}, 5),
         pytest.param({"pods": ["kw-4"]}, 5, id="target-is-unknown"),
         pytest.param({"pods": ["kw-0", "kw-1"], "replicas": 1}, 5, id="target-would-keep-a-leaving-pod"),
+        pytest.param({"pods": ["kw-1"], "replicas": 1}, 1, id="down-to-one"),
+        pytest.param({"pods": ["kw-4"], "replicas": -1}, 5, id="target-is-negative"),
         ({}, 5),
     ],
 )
@@ -280,3 +283,16 @@ def test_dead_decommissioning_node_is_counted_in_the_status() -> None:
     rows = [row(1, 0), row(2, 1), row(3, 2), row(4, 3, is_live=False, is_available=False, is_decommissioning=True)]
     ctx = context(Client(Clock()), live(4, nodes=rows))
     assert " 3 of 4 nodes live " in format_status_lines(ctx, build_node_entries(ctx.observed, {}), deep(), [])[0]
+
+
+def test_ready_pods_are_sorted_by_ordinal() -> None:
+    assert observed(pod(10), pod(2), pod(1), pod(0), pod(3, ready=False)).ready_pods == [
+        "kw-0",
+        "kw-1",
+        "kw-2",
+        "kw-10",
+    ]
+
+
+def test_ready_pod_does_not_count_as_serving_while_its_node_is_dead() -> None:
+    assert is_settled(live()) and not is_settled(live(nodes=[row(1, 0), row(2, 1), row(3, 2, is_live=False)]))

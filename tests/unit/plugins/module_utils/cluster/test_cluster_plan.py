@@ -59,6 +59,7 @@ def cluster_with_leaving_node() -> Observed:
         (cluster_without_statefulset(0, 2), {}, f"take over 2 pods, create 1 node of {OLD} in db"),
         (live(), {}, "nothing to do"),
         (live(), {"paused": True}, "pause, 1 step"),
+        (live(), {"paused": True, "image": NEW, "pause_after": 1}, "pause, 1 step"),
         (live(), {"replicas": 4}, "scale out 3→4, 2 steps"),
         (live(4), {"replicas": 3}, "scale in 4→3, 1 step"),
         (cluster_with_leaving_node(), {"replicas": 4}, "kw-3 stays, 1 step"),
@@ -171,7 +172,8 @@ def test_plan_is_available_as_text_diff_and_data() -> None:
 def test_columns_of_a_long_plan_are_aligned() -> None:
     steps = tuple(Step(f"create/{'x' * number}", "it does not exist", "create") for number in range(1, 41, 4))
     lines = Plan("kw: create", steps).format_plan_lines()[1:]
-    assert len(lines) == 10 and {line.index("it does not exist") for line in lines} == {len("  10  create/") + 37 + 2}
+    assert {line.index("it does not exist") for line in lines} == {len("  10  create/") + 37 + 2}
+    assert (lines[0][:13], lines[-1][:13]) == ("   1  create/", "  10  create/")
 
 
 @pytest.mark.parametrize(

@@ -4,15 +4,19 @@
 
 from __future__ import annotations
 
+import re
 from dataclasses import replace
 from typing import Any
 
 import pytest
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.plan.cluster import plan_cluster
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.plan.step import Step, VolumeStep
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.plan.volumes.placement import KubeNodeChoice
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.spec.names import CLUSTER_ID
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.state.journal import Journal, Operation
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.state.observed import Observed
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._engine.profiles import PROFILES
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._sql.objects.change import Change
 from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.factories import (
     ID,
     JOURNAL,
@@ -38,6 +42,7 @@ from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.clus
     step_of,
     volume,
 )
+from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.runs import refused
 
 OBJECTS = [
     "create/ServiceAccount/kw",
@@ -159,6 +164,11 @@ PLANS: dict[str, tuple[Observed, dict[str, Any], list[str]]] = {
         {},
         ["scale_out/kw-3"],
     ),
+    "scale-out interrupted, and its pod not wanted any more": (
+        live(4, journal=during("scale_out", "scale_out/kw-3")),
+        {"replicas": 3},
+        ["scale_in/kw-3"],
+    ),
     "repair interrupted, scale-out requested": (
         live(journal=REPAIRING),
         {"replicas": 4},
@@ -227,7 +237,11 @@ def test_too_few_kubernetes_nodes_are_refused() -> None:
     assert error.reason == "no_node" and "kw-2" in error.msg and "w3 is cordoned" in error.msg
     dynamic = live(of=spec(**DYNAMIC))
     says = "4 replicas need as many Kubernetes nodes with anti_affinity=required, but only 3 can be used"
-    assert refusal(dynamic, WORKERS[:3], replicas=4).msg.startswith(says)
+    assert refusal(dynamic, WORKERS[:3], replicas=4).why == says
+    assert (
+        refusal(dynamic, [*WORKERS[:3], kube_node("w4", cordoned=True)], replicas=4).why == f"{says} (w4 is cordoned)"
+    )
+    assert ids(plan(dynamic, WORKERS[:2])) == [], "no pod is added"
     assert ids(plan(dynamic, None, replicas=4)) == ["scale_out/kw-3"], "nobody knows, so nobody refuses"
     together = live(of=spec(**DYNAMIC, anti_affinity="preferred"))
     assert ids(plan(together, WORKERS[:3], replicas=4)) == ["scale_out/kw-3"]
@@ -294,7 +308,7 @@ def test_new_statefulset_takes_over_running_pods_with_their_options() -> None:
 )
 def test_new_statefulset_with_fewer_replicas_than_kept_volumes_is_refused(make: Any, storage: str) -> None:
     kept = [make(number, **STAMP) for number in range(5)]
-    error = refusal(observed(*kept), storage=storage)
+    error = refusal(observed(*kept), storage=storage, replicas=4)
     assert "-4 " in error.msg and "replicas to 5" in error.msg
     assert (error.reason, error.facts["resumable"]) == ("orphaned_volumes", False)
     assert SET in ids(plan(observed(*kept), storage=storage, replicas=5))
@@ -331,6 +345,8 @@ def paused_cluster(note: str = SINCE, **more: Any) -> Observed:
         (live(), {"paused": True, "operations": ["scale_out"]}, ["pause"], []),  # a pause needs no permission
         (paused_cluster(), {"paused": True, "image": NEW}, [], UPGRADE),
         (paused_cluster(without=["Service/kw"]), {}, [], ["create/Service/kw"]),
+        (paused_cluster(without=["Service/kw", "Pod/kw-2"]), {}, [], ["create/Service/kw", "settle"]),
+        (live(without=["Pod/kw-2"]), {"paused": True}, ["pause"], ["settle"]),
         (paused_cluster(), {}, [], []),
         (paused_cluster(pods=[pod(0), pod(1)]), {}, ["settle"], []),  # waiting writes nothing
         (paused_cluster(), {"paused": False, "image": NEW}, ["resume", *UPGRADE], []),
@@ -354,11 +370,38 @@ def test_diff_of_a_paused_cluster_shows_only_changes_of_this_run() -> None:
 
 def test_deploy_refuses_changes_of_a_paused_cluster() -> None:
     error = refusal(paused_cluster(), image=NEW)
-    assert SINCE in error.msg and "kaiwudb_pause=false" in error.msg
+    assert all(part in error.msg for part in (SINCE, "prepull and 3 more", "kaiwudb_pause=false"))
     assert (error.reason, error.facts) == ("paused", {"step": "prepull", "resumable": False})
-    assert "somebody" in refusal(paused_cluster(""), replicas=4).msg
+    assert re.search("somebody.* volume/kw-3 and 1 more", refusal(paused_cluster(""), replicas=4).msg)
 
 
 def test_missing_cluster_cannot_be_paused() -> None:
     assert refusal(observed(), paused=True).facts["option"] == "paused"
     assert ids(plan(observed(), paused=False))[-1] == "initialize"
+
+
+@pytest.mark.parametrize(("seen", "operation"), [(live(), "reconfigure"), (UNINITIALIZED, "initialize")])
+def test_sql_changes_come_last_and_need_a_confirmation_if_they_delete_data(seen: Observed, operation: str) -> None:
+    change = Change("database/plant", "shorter retention", "ALTER …", deletes_in="plant")
+    how: Any = {"kube_nodes": WORKERS, "sql_changes": [change]}
+    found = plan_cluster(spec_over(seen, confirm="plant"), seen, PROFILES["kwdb"], **how)
+    assert found.steps[-1] == Step("sql/database/plant", "shorter retention", operation)
+    with refused("invalid_option", option="confirm"):
+        plan_cluster(spec_over(seen), seen, PROFILES["kwdb"], **how)
+
+
+def test_plan_for_volumes_only_neither_waits_for_pods_nor_warns() -> None:
+    seen = live(of=spec(single_replica=True), without=["Pod/kw-2"])
+    found = plan_cluster(spec_over(seen), seen, PROFILES["kwdb"], kube_nodes=WORKERS, volumes_only=True)
+    assert (found.steps, found.warnings) == ((), ())
+
+
+@pytest.mark.parametrize(
+    ("journal", "reason"),
+    [({"replacing": {"kw-2": {"who": "ann"}}}, "replace_interrupted"), ({"window": {"node": "w3"}}, "maintenance")],
+)
+def test_deploy_and_scale_out_are_refused_while_a_pod_is_down_for_a_replacement_or_maintenance(
+    journal: dict[str, Any], reason: str
+) -> None:
+    seen = live(without=["Pod/kw-2"], journal=replace(JOURNAL, **journal))
+    assert refusal(seen).reason == refusal(seen, replicas=4).reason == reason

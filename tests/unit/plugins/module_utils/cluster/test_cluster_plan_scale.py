@@ -9,6 +9,7 @@ from dataclasses import replace
 from typing import Any
 
 import pytest
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.plan.scale import plan_recommissioning
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.plan.step import NodeStep, ScaleOutStep, Step
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.state.journal import Operation
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.state.observed import Observed
@@ -28,6 +29,7 @@ from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.clus
     refusal,
     row,
     spec,
+    spec_over,
     stamped,
     statefulset,
     step_of,
@@ -241,3 +243,31 @@ def test_nodes_removed_by_kubectl_scale_start_again_together() -> None:
     assert outs[0].title == "replicas 0 → 5, with the data that is still there" and outs[5].title == "replicas 5 → 6"
     left_over = plan(live(3, extra=[claim(3, **RETIRED)]), replicas=5, volumes="wipe")
     assert [step.replicas for step in left_over.steps if isinstance(step, ScaleOutStep)] == [4, 5]
+
+
+def node_history(*operations: tuple[str, str]) -> dict[str, Any]:
+    return {"history": tuple(Operation(name, pod=name_of_pod) for name, name_of_pod in operations)}
+
+
+@pytest.mark.parametrize(
+    ("journal", "asked", "is_recommissioned"),
+    [
+        ({}, {"replicas": 4}, True),
+        ({}, {}, False),
+        ({"replacing": {"kw-3": {"who": "ann"}}}, {"replicas": 4}, False),
+        (node_history(("decommission", "kw-3"), ("recommission", "kw-2")), {"replicas": 4}, False),
+        (node_history(("decommission", "kw-3"), ("recommission", "kw-3")), {"replicas": 4}, True),
+    ],
+)
+def test_node_that_leaves_for_an_unknown_reason_is_recommissioned_if_replicas_include_it(
+    journal: dict[str, Any], asked: dict[str, Any], is_recommissioned: bool
+) -> None:
+    seen = live(4, nodes=LEAVING_FOUR, journal=replace(JOURNAL, **journal))
+    steps = plan_recommissioning(spec_over(seen, **asked), seen)
+    expected = [("recommission/kw-3", "scale_in", False)] if is_recommissioned else []
+    assert [(step.id, step.operation, step.requested) for step in steps] == expected
+
+
+def test_leaving_node_is_recommissioned_before_a_lost_statefulset_is_created_again() -> None:
+    seen = live(4, nodes=LEAVING_FOUR, without=["StatefulSet/kw"])
+    assert [(step.pod, step.operation) for step in plan_recommissioning(spec(replicas=4), seen)] == [("kw-3", "create")]

@@ -231,3 +231,12 @@ def test_restart_is_refused_if_the_quota_has_no_room_for_all_pods() -> None:
     assert found.sentence.startswith("kw-2, kw-1, kw-0 ")
     assert all(part in found.sentence for part in ("quota: team", "memory=512Mi", "forget=memory"))
     assert pod_places.check_restart_possible(ctx, ["kw-0"], large, {}).holds
+
+
+@pytest.mark.parametrize(
+    ("asked", "holds"), [({"cpu": "1", "memory": "4Gi"}, True), ({"cpu": "1", "memory": "8Gi"}, False)]
+)
+def test_other_pods_on_the_node_only_count_if_a_request_grows(asked: dict[str, str], holds: bool) -> None:
+    seen = live()
+    seen.pods["kw-2"]["spec"]["containers"][0]["resources"] = {"requests": {"cpu": "1", "memory": "4Gi"}}
+    assert rescheduling_gate(node_with_memory("w3"), other_pod_requesting("24Gi"), seen=seen, **asked).holds is holds

@@ -18,6 +18,7 @@ from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.state.
     describe_overdue_pod,
     extract_cause,
     find_start_failure,
+    store_path,
 )
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.state.verdict import (
     DONE,
@@ -47,10 +48,12 @@ def test_each_waiting_reason_of_a_container_gives_a_reason_code_and_a_time_limit
         assert judge(stuck, "kw-1") == replace(expected, container=own)
 
 
-def test_pod_that_cannot_be_scheduled_is_waited_for_only_eight_seconds() -> None:
-    found = find_start_failure(pod(2, phase="Pending", unschedulable="0/5 nodes are available"))
-    why = "pod kw-2 cannot be scheduled: 0/5 nodes are available"
-    assert found == Verdict(False, why, "unschedulable", 8.0, "kw-2")
+@pytest.mark.parametrize(
+    ("message", "seconds"), [("0/5 nodes are available", 8.0), ("unbound PersistentVolumeClaims", 14.0)]
+)
+def test_pod_that_cannot_be_scheduled_is_waited_for_only_a_few_seconds(message: str, seconds: float) -> None:
+    found = find_start_failure(pod(2, phase="Pending", unschedulable=message))
+    assert found == Verdict(False, f"pod kw-2 cannot be scheduled: {message}", "unschedulable", seconds, "kw-2")
 
 
 @pytest.mark.parametrize(
@@ -229,13 +232,14 @@ def test_database_container_is_found_by_its_name_or_volume() -> None:
     assert database_container(named)["name"] == "kaiwudb"
     named["spec"]["containers"][1] = {"name": "db", "volumeMounts": [{"name": "datadir", "mountPath": "/data"}]}
     assert database_container(named)["name"] == "db"
+    assert (store_path(named), store_path(pod(0)), store_path(None)) == ("/data", "", "")
 
 
 # When a pod of factories.pod(deleting=True) should have ended.
 DUE = datetime(2026, 11, 23, 10, 0, tzinfo=timezone.utc).timestamp()
 
 
-@pytest.mark.parametrize(("after", "late"), [(-60, False), (0, False), (29, False), (31, True), (86400, True)])
+@pytest.mark.parametrize(("after", "late"), [(-60, False), (0, False), (30, False), (31, True), (86400, True)])
 def test_pod_that_should_have_ended_names_its_kubernetes_node_and_a_remedy(after: float, late: bool) -> None:
     text = describe_overdue_pod([pod(0), pod(3, deleting=True)], DUE + after)
     for value in ("Kubernetes node w4 ", "kubectl -n db delete pod --force kw-3"):

@@ -21,7 +21,7 @@ from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.state.
 @pytest.mark.parametrize(
     ("wanted", "nodes", "kept"),
     [
-        (0, 3, 1), (1, 1, 1), (1, 5, 1),
+        (1, 0, 1), (1, 1, 1), (1, 5, 1),
         (2, 1, 2), (2, 2, 2), (2, 3, 2),
         (3, 1, 3), (3, 2, 3), (3, 3, 3), (3, 4, 3), (3, 9, 3),
         (4, 3, 3), (4, 4, 4), (4, 5, 4),  # an even number is kept if there are enough nodes
@@ -73,6 +73,7 @@ def test_long_list_of_ranges_is_shortened() -> None:
     many = [range_on(number) for number in range(7)]
     assert format_ranges(many).endswith("4 (bank.accounts) and 2 more")
     assert format_ranges(many, limit=1) == "0 (bank.accounts) and 6 more"
+    assert format_ranges(many[:1], limit=1) == "0 (bank.accounts)"
 
 
 def test_ranges_are_grouped_by_table() -> None:

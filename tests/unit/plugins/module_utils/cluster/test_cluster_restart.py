@@ -17,13 +17,22 @@ import pytest
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.context.context import CallTimeOver, Context
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.plan.step import RestartStep, Step
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.state.observed import Observed
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.state.revisions import (
+    rolling_update_partition,
+)
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.steps.rollout import (
     statefulset as statefulset_step,
+)
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.steps.rollout.restart import (
+    restart_pods,
+    return_pod_to_old_template,
 )
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._common.call import Handover, ModuleCall
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._engine.profiles import PROFILES
 from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.factories import (
+    FAR,
     NEW,
+    OLD,
     deep,
     during,
     live,
@@ -37,7 +46,8 @@ from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.clus
     with_managed_fields,
 )
 from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.fakes import Client, Clock
-from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.runs import do, refused
+from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.living_world import LivingWorld
+from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.runs import context, do, refused
 
 STEP = RestartStep("upgrade/kw-2", "x", "upgrade", pod="kw-2")
 UNDER_WAY = during("upgrade", "upgrade/kw-2", image=NEW)
@@ -160,8 +170,8 @@ SKIPPED = "was down before and is still down"
 
 @pytest.mark.parametrize("soak", [0, 20, 40, 200])
 def test_restart_waits_for_the_whole_soak_time_over_many_calls(world: FakeCluster, soak: int) -> None:
-    _ctx, took = run_step(world, soak=soak)
-    assert soak <= took <= soak + 20
+    ctx, took = run_step(world, soak=soak)
+    assert soak <= took < soak + 1 and ctx.handover.lines[-1].startswith("kw-2 (node 3) runs V3.2.2 ")
 
 
 def test_outage_restarts_a_long_soak_time_but_causes_no_timeout(world: FakeCluster) -> None:
@@ -320,23 +330,65 @@ def test_restart_waits_until_the_controller_has_seen_the_template(world: FakeClu
     assert took > 30, "the pod's own turn, not only the template's"
 
 
-def test_crashing_pod_returns_to_the_previous_template(world: FakeCluster) -> None:
-    world.set = statefulset(spec(), partition=3)  # the old template again
-    world.set["status"].update(updateRevision="r1", currentRevision="r1")
-    gone: list[tuple[str, str, str]] = []
+def test_restart_resets_the_time_of_health(clock: Clock) -> None:
+    """Otherwise the time before the restart would count towards the soak time."""
+    world = LivingWorld(clock)
+    ctx = context(world, of=spec(image=NEW, soak=30))
+    ctx.observe()
+    ctx.handover.timers.ranges_whole[""] = clock.time() - 600
+    restart_pods(ctx, STEP)
+    assert clock.now == 1030.0
 
-    def pods() -> list[Any]:
-        crashing = pod(1, image=NEW, revision="r2", ready=False, waiting=("CrashLoopBackOff", ""), restarts=5)
-        return [pod(0), pod(1, ready=world.past > 6) if gone else crashing, restarted_pod()]
 
-    world.pods = pods
-    world.live = lambda: {1, 2, 3} if gone and world.past > 6 else {1, 3}
-    step = RestartStep("revert/kw-1", "x", "upgrade", pod="kw-1")
+def cluster_with_crashing_second_pod(clock: Clock) -> LivingWorld:
+    """Return a cluster in which kw-2 serves with the new image, and kw-1 crashes with it."""
+    world = LivingWorld(clock)
+    fails = world._fails
+    world._fails = lambda item, place: fails(item, place) or (item["metadata"]["name"], image_of(item)) == ("kw-1", NEW)  # type: ignore[method-assign, assignment]
+    change = world["StatefulSet/kw"]["spec"]
+    change["template"]["spec"]["containers"][0]["image"], change["updateStrategy"]["rollingUpdate"]["partition"] = (
+        NEW,
+        1,
+    )
+    for _restart in range(3):
+        world.settle()
+    return world
 
-    def act(ctx: FakeContext, this: Step) -> None:
-        ctx.client.delete = lambda kind, name, _namespace, uid: gone.append((kind, name, uid))  # type: ignore[assignment, method-assign, misc]
-        ctx.engine.setting = lambda _name: "20.1-3"  # type: ignore[method-assign]
-        do(ctx, this)
 
-    ctx, _took = run_step(world, step, act, image="kwdb/kwdb:3.2.1")
-    assert gone == [("Pod", "kw-1", "pod-1")] and ctx.handover.lines[-1] == "kw-1 runs kwdb/kwdb:3.2.1 again"
+def image_of(item: Any) -> Any:
+    return item["spec"]["containers"][0]["image"]
+
+
+@pytest.mark.parametrize("image", [OLD, NEW], ids=["template-is-not-written-yet", "template-is-written"])
+def test_crashing_pod_returns_to_the_previous_template_and_no_other_pod_restarts(clock: Clock, image: str) -> None:
+    world = cluster_with_crashing_second_pod(clock)
+    ctx, before = context(world, of=spec(image=image)), world.uids()
+    ctx.observe()
+    return_pod_to_old_template(ctx, RestartStep("revert/kw-1", "x", "upgrade", pod="kw-1"))
+    assert [name for name, uid in world.uids().items() if uid != before[name]] == ["kw-1"]
+    assert ctx.observed.is_serving("kw-1") and ctx.handover.lines[-1] == f"kw-1 runs {OLD} again"
+    assert ctx.observed.image == image and rolling_update_partition(world["StatefulSet/kw"]) == 3
+
+
+@pytest.mark.parametrize(
+    ("old_pod", "is_deleted"),
+    [
+        (pod(2, ready=False, waiting=("CrashLoopBackOff", "")), True),
+        (pod(2, unschedulable="no room"), False),
+        (pod(2), False),
+    ],
+)
+def test_run_deletes_an_old_pod_itself_only_if_its_container_cannot_start(
+    world: FakeCluster, old_pod: Any, is_deleted: bool
+) -> None:
+    """The StatefulSet controller would wait for such a pod for ever. It replaces the others by itself."""
+    world.third_pod = lambda: pod(2) if world.past < 1 else old_pod if world.past < 5 else restarted_pod()
+    _ctx, took = run_step(world)
+    assert world.ended == ({"kw-2"} if is_deleted else set()) and took >= 5
+
+
+def test_restart_fails_if_the_node_reports_another_build_than_the_image(world: FakeCluster) -> None:
+    world.set["spec"]["template"]["spec"]["containers"][0]["image"] = FAR
+    world.third_pod = lambda: pod(2, image=FAR, revision="r2")
+    with refused("build", "V3.2.2", node="kw-2"):
+        run_step(world, image=FAR)

@@ -12,23 +12,30 @@ from typing import Any
 
 import pytest
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.plan.restart_batches import (
+    RestartBatch,
     choose_restart_batch,
     cut_locality_after_zone,
 )
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.plan.rollout import plan_rollout
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.plan.step import RestartStep
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.run import run
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.state.observed import Observed
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.state.ranges import Range
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.steps.rollout.restart import restart_pods
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._engine.profiles import PROFILES
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._modules.kaiwudb_node_maintenance import (
     MaintenanceTask,
 )
 from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.factories import (
     NEW,
     OLD,
+    deep,
     live,
     mid_upgrade,
     pod,
+    row,
     spec,
+    spec_over,
 )
 from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.fakes import Client, Clock
 from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.living_world import (
@@ -111,6 +118,29 @@ def test_zone_with_two_replicas_of_a_range_does_not_restart_at_once() -> None:
     assert choose_restart_batch([4, 1], zones, ranges_on((1, 4, 5)), zones).nodes == (4,)
 
 
+def test_node_with_a_range_that_has_no_spare_replica_stays_out_of_the_batch() -> None:
+    zones, fragile = dict.fromkeys((1, 4, 7), "a"), ranges_on((7, 2))
+    assert choose_restart_batch([7, 4, 1], zones, fragile, range(1, 8)) == RestartBatch((4, 1), 7, tuple(fragile))
+    assert choose_restart_batch([7, 4, 1], zones, fragile, range(1, 8), limit=2) == RestartBatch((4, 1))
+
+
+@pytest.mark.parametrize(
+    ("asked", "batches"),
+    [
+        ({"restart_together": "zone"}, [(5, 2), (4, 1), (3, 0)]),
+        ({"restart_together": 2}, [(5, 2), (4, 1), (3, 0)]),
+        ({"restart_together": 1}, [(5,), (4,), (3,), (2,), (1,), (0,)]),
+        ({"restart_together": "zone", "pause_after": 4}, [(5,), (4,), (3,), (2,)]),
+    ],
+)
+def test_each_restart_step_has_its_batch_and_the_pods_after_it(asked: dict[str, Any], batches: list[Any]) -> None:
+    seen = live(6, nodes=[row(number + 1, number, locality=f"zone=z{number % 3}") for number in range(6)])
+    steps: Any = plan_rollout(spec_over(seen, cache="1GiB", **asked), seen, PROFILES["kwdb"], {}, deep())[0]
+    expected = [tuple(f"kw-{ordinal}" for ordinal in batch) for batch in batches]
+    assert [step.batch or (step.pod,) for step in steps] == expected
+    assert steps[0].later_pods == tuple(itertools.chain(*expected[1:]))
+
+
 def test_node_without_a_zone_restarts_alone() -> None:
     assert (
         choose_restart_batch([3, 2, 1], {}, [], {1, 2, 3}).nodes == (3,)
@@ -182,7 +212,16 @@ def test_all_pods_of_a_zone_restart_together(world: LivingWorld) -> None:
     assert restart_step_ids(result) == ["upgrade/kw-5", "upgrade/kw-4", "upgrade/kw-3"]
     assert deleted_together(world) == [["kw-5", "kw-2"], ["kw-4", "kw-1"], ["kw-3", "kw-0"]]
     assert world.images() == {NEW} and strategy(world) == DONE
+    assert any(line.startswith("kw-5, kw-2 run V3.2.2 ") for line in result["progress"])
     assert go(world, asked=TOGETHER)["steps"] == []
+
+
+def test_batch_shrinks_if_replicas_have_moved_since_the_plan(world: LivingWorld) -> None:
+    world.ranges[7] = {6, 3, 1}  # the nodes of kw-5 and kw-2
+    ctx = context(world, of=spec(replicas=6, **TOGETHER))
+    ctx.observe()
+    restart_pods(ctx, RestartStep("upgrade/kw-5", "", "upgrade", pod="kw-5", batch=("kw-5", "kw-2")))
+    assert deleted_together(world) == [["kw-5"]] and ctx.handover.lines[0].startswith("kw-2 ")
 
 
 def test_plan_says_why_fewer_pods_restart_together(world: LivingWorld) -> None:

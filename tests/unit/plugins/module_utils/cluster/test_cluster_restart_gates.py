@@ -25,6 +25,7 @@ from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.clus
     JOURNAL,
     NEW,
     OLD,
+    WORKERS,
     claim,
     deep,
     gate_names,
@@ -90,6 +91,11 @@ def test_restart_of_a_pod_that_is_down_needs_no_health_gates(down: Any) -> None:
     assert gate_names(gates_before(seen, upgrade_step("w3"))) == ["version_path", "image_pullable"]
     assert failing_gates(seen, upgrade_step()) == []
     assert "nodes_live" in failing_gates(seen, upgrade_step(pod="kw-1"))
+
+
+def test_batch_needs_health_gates_unless_all_its_pods_are_down() -> None:
+    seen = live(pods=[pod(0), pod(1)], nodes=[row(1, 0), row(2, 1), row(3, 2, is_live=False)])
+    assert "nodes_live" in failing_gates(seen, replace(upgrade_step(), batch=("kw-2", "kw-1")))
 
 
 def test_restart_of_an_unready_pod_needs_health_gates_while_its_node_is_live() -> None:
@@ -270,14 +276,23 @@ def test_field_paths_overlap_if_they_are_equal_or_nested(expected: str, path: st
     assert restart_gates._paths_overlap(expected, path) is covers
 
 
-@pytest.mark.parametrize(("volume", "refused"), [({"hostPath": {"path": "/tmp/a"}}, True), ({"csi": {}}, False)])
+@pytest.mark.parametrize(
+    ("volume", "kube_nodes", "refused"),
+    [
+        ({"hostPath": {"path": "/tmp/a"}}, 2, True),
+        ({"hostPath": {"path": "/tmp/a"}}, 1, False),
+        ({"csi": {}}, 2, False),
+    ],
+)
 @pytest.mark.parametrize("gates_of", [restart_gates.gates_before_restart, maintenance.gates_before_eviction])
 def test_pod_of_a_single_node_may_move_only_if_its_volume_moves_with_it(
-    volume: dict[str, Any], refused: bool, gates_of: Any
+    volume: dict[str, Any], kube_nodes: int, refused: bool, gates_of: Any
 ) -> None:
     """The volumes of some storage classes are a directory on whichever Kubernetes node the pod starts."""
     only = spec(single_node=True, storage="dynamic", replicas=1)
     ctx = context_with_settings(live(1, of=only, extra=[{**claim(0), "spec": {"volumeName": "pv"}}]), image=NEW)
+    for node in WORKERS[:kube_nodes]:
+        ctx.client.put({"kind": "Node", **node})  # type: ignore[attr-defined]
     objects = {"PersistentVolume": {"spec": volume}}
     ctx.client.get = lambda kind, *_how: objects.get(kind)  # type: ignore[method-assign]
     kind = RestartStep if gates_of is restart_gates.gates_before_restart else MaintenanceStep

@@ -111,6 +111,14 @@ def test_rollback_restores_a_secret_that_a_later_run_changed(ended: str) -> None
     ), "while it goes on"
 
 
+@pytest.mark.parametrize("token", ["first", "second"])
+def test_rollback_ends_with_the_old_secret_whether_or_not_the_upgrade_changed_it(token: str) -> None:
+    seen, wanted = live(of=spec(env={"TOKEN": "first"})), spec(image=NEW, env={"TOKEN": token})
+    origin = rollback.find_image_and_options_for_rollback(seen, seen.journal, "upgrade", wanted)
+    earlier = build_earlier_spec(wanted, journal_during_upgrade(origin))
+    assert (origin["image"], earlier.env) == (OLD, {"TOKEN": "first"})
+
+
 def test_rollback_marks_only_the_options_that_it_changes_as_requested() -> None:
     wanted = spec_over(live(of=WAS), image=NEW)
     back = build_earlier_spec(wanted, journal_during_upgrade())

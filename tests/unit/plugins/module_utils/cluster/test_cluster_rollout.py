@@ -12,8 +12,10 @@ from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.gates.
     check_before_finalizing_upgrade,
 )
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.plan.rollout import (
+    changed_template_options,
     find_pods_broken_by_edit,
     outdated_pods,
+    restart_id_to_continue,
 )
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.plan.step import RestartStep
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.state import revisions
@@ -38,6 +40,7 @@ from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.clus
     row,
     silent,
     spec,
+    spec_over,
     statefulset,
     step_of,
     with_managed_fields,
@@ -314,6 +317,11 @@ def test_crashing_second_pod_returns_to_the_old_revision_first(seen: Observed, i
     assert (step.pod, step.operation, step.ordinal, step.options) == ("kw-1", "upgrade", 1, ())
 
 
+def test_missing_first_pod_is_not_reverted_while_it_is_below_the_partition() -> None:
+    seen = mid_upgrade().with_replaced_objects(Pod=named(pod(1), pod(2, image=NEW, revision="r2")))
+    assert ids(plan(seen, image=OLD, pre_pull=False))[:2] == ["upgrade/kw-2", "upgrade/kw-0"]
+
+
 def test_down_pod_is_not_reverted_if_the_upgrade_continues_or_it_has_the_old_revision() -> None:
     assert ids(plan(cluster_with_crashed_pod(DOWN_ON_NEW))) == ["upgrade/kw-1", "upgrade/kw-0"], (
         "it goes on with the same release"
@@ -500,6 +508,12 @@ def test_uninitialized_cluster_gets_the_new_template_at_once(pods: list[Any], as
     assert refusal(fresh, operations=["initialize"], **asked).facts["step"] == "create/StatefulSet/kw"
 
 
+def test_security_changes_with_the_template_before_the_initialization() -> None:
+    fresh = silent(live(pods=[], nodes=[], journal=Journal()))
+    assert changed_template_options(spec_over(fresh, security="generated", ui="nodeport"), fresh) == ["security"]
+    assert "security/kw" not in ids(plan(fresh, security="generated"))
+
+
 def test_upgrade_is_complete_though_a_webhook_renames_the_image(monkeypatch: pytest.MonkeyPatch) -> None:
     """Otherwise, every later run would find another image than the requested one, and restart all pods again."""
     world = LivingWorld(stop_clocks(monkeypatch))
@@ -532,3 +546,31 @@ def test_interrupted_restart_continues_and_restarts_each_pod_once(monkeypatch: p
         assert sorted(pod for pod, _uid in had - before.items()) == sorted(before), at
     assert any(first["restart_id"] in line for line in told)
     assert len(go(world, asked=later)["steps"]) == 3, "the next restart is another one"
+
+
+EARLIER, LATER = "2026-12-22T20:00:00Z", "2026-12-22T20:05:00Z"
+
+
+@pytest.mark.parametrize(
+    ("operation", "recorded_since", "requested", "continued"),
+    [
+        pytest.param("reconfigure", "10:00", LATER, EARLIER, id="interrupted"),
+        pytest.param("reconfigure", None, LATER, EARLIER, id="killed-before-it-recorded-the-id"),
+        pytest.param("reconfigure", "09:00", LATER, "", id="id-of-a-completed-restart"),
+        pytest.param("reconfigure", "10:00", "ticket-7", "", id="id-chosen-by-the-user"),
+        pytest.param("upgrade", "10:00", LATER, "", id="other-operation"),
+    ],
+)
+def test_restart_keeps_the_id_of_an_interrupted_restart(
+    operation: str, recorded_since: str | None, requested: str, continued: str
+) -> None:
+    journal = during(operation, since="10:00")
+    if recorded_since:
+        journal = replace(journal, options={"restart_id": EARLIER}, given={"restart_id": {"since": recorded_since}})
+    seen = live(of=spec(restart_id=EARLIER), journal=journal)
+    assert restart_id_to_continue({"restart_id": requested}, seen) == continued
+
+
+def test_pod_with_an_edited_image_restarts_with_all_others_if_options_change() -> None:
+    seen = silent(live(pods=[pod(0), pod(1), edited_pod(2)]))
+    assert outdated_pods(spec_over(seen, cache="1GiB"), seen) == ["kw-2", "kw-1", "kw-0"]

@@ -17,8 +17,8 @@ def test_progress_in_the_lease_has_a_size_limit() -> None:
 
 def test_progress_is_read_back_from_the_lease() -> None:
     gates = ({"name": "a", "holds": True, "text": "1"},)
-    work = RunProgress("upgrade/kw-1", "2026-12-21T10:00:00Z", "3 ranges", gates, ("upgrade/kw-0",))
-    assert RunProgress.read({"metadata": {"annotations": {AT_WORK: work.to_json()}}}) == work
+    work = RunProgress("upgrade/kw-1", "2026-12-21T10:00:00Z", "≥ 3 ranges", gates, ("upgrade/kw-0",))
+    assert RunProgress.read({"metadata": {"annotations": {AT_WORK: work.to_json()}}}) == work and "≥" in work.to_json()
     for text in (RunProgress().to_json(), "[1]", '{"later": 3}', '{"gates": [1]}', "nonsense"):
         assert (
             RunProgress.read({"metadata": {"annotations": {AT_WORK: text}}}) == RunProgress() == RunProgress.read(None)

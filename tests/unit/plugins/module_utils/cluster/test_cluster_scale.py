@@ -11,12 +11,12 @@ import pytest
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.context.context import Context
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.gates import scale as gates_of_scale
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.gates.gate import refusing_gates
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.plan.step import NodeStep, Step
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.plan.step import NodeStep, ScaleOutStep, Step
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.state.engine_health import EngineHealth
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.state.observed import Observed
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.state.ranges import Constraint
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.steps import decommission, remove, scale
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._common.errors import Refusal
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._common.errors import Refusal, TaskError
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._kube.errors import KubeError
 from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster import runs
 from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.factories import (
@@ -139,12 +139,15 @@ def test_wait_for_a_pod_that_does_not_end_names_its_kubernetes_node(
     assert [("Kubernetes node w4" in item.why, item.done) for item in said] == [(late, False)] * 2
 
 
-def test_scale_in_is_refused_if_somebody_has_added_pods_meanwhile(clock: Clock) -> None:
+@pytest.mark.parametrize("is_leaving", [False, True])
+def test_scale_in_is_refused_if_somebody_has_added_pods_meanwhile(clock: Clock, is_leaving: bool) -> None:
     """A scale-in from five to three nodes has removed kw-4. Then somebody scales to seven, and kw-3 is next."""
-    ctx, client = context_and_server(live(7), clock, replicas=3)
+    nodes = [row(number + 1, number, is_decommissioning=is_leaving and number == 3) for number in range(7)]
+    ctx, client = context_and_server(live(7, nodes=nodes), clock, replicas=3)
     ctx.known = HEALTHY
-    with refused("scaled_meanwhile", "kw-4, kw-5, kw-6"):
-        runs.do(ctx, LAST)
+    error = runs.failure(runs.do, ctx, LAST)
+    assert error.reason == "scaled_meanwhile" and "kw-4, kw-5, kw-6" in error.why
+    assert ("kaiwudb_node=id=4" in error.remedy) is is_leaving
     assert client.writes == []
 
 
@@ -285,3 +288,28 @@ def test_wipe_in_a_service_mesh_waits_until_the_store_is_erased(clock: Clock) ->
     there = set(world.stores)
     go(world, asked={"replicas": 3, "volumes": "wipe"})
     assert len(there - set(world.stores)) == 1 and len(world.stores) == 3
+
+
+@pytest.mark.parametrize(("planned", "replicas"), [(0, 4), (5, 5)], ids=["interrupted-step", "pods-return-together"])
+def test_scale_out_sets_the_replicas_and_waits_until_the_pods_serve(clock: Clock, planned: int, replicas: int) -> None:
+    ctx, client = context_and_server(live(), clock)
+    ctx.engine, ctx.rows = Engine(), [*THREE, row(4, 3), row(5, 4)]  # type: ignore[assignment]
+    client.on_watch = lambda: [client.put(pod(number)) for number in range(3, replicas)]  # type: ignore[assignment, return-value]
+    scale.add_pod(ctx, ScaleOutStep("scale_out/kw-3", "", replicas=planned))
+    assert replicas_of(client) == replicas and ctx.observed.is_serving("kw-3")
+
+
+def test_scale_out_fails_if_the_new_pod_has_the_store_of_a_decommissioned_node(clock: Clock) -> None:
+    ctx, _client = context_and_server(live(4, nodes=[*THREE, row(4, 3, is_decommissioning=True)]), clock)
+    with pytest.raises(TaskError, match="node 4") as error:
+        scale.add_pod(ctx, ScaleOutStep("scale_out/kw-3", ""))
+    assert (error.value.reason, error.value.facts["node"]) == ("store_retired", "kw-3")
+
+
+@pytest.mark.parametrize("replicas", [4, 3])
+def test_removal_of_a_pod_writes_the_replicas_once_and_resets_the_time_of_health(clock: Clock, replicas: int) -> None:
+    ctx, client = context_and_server(live(replicas, pods=[pod(0), pod(1), pod(2)]), clock, volumes="delete")
+    ctx.handover.timers.ranges_whole.measure_seconds()
+    scale.remove_last_pod(ctx, LAST)
+    assert client.writes.count("patch StatefulSet/kw") == replicas - 3
+    assert bool(ctx.handover.timers.ranges_whole) is (replicas == 3)

@@ -11,7 +11,9 @@ from collections.abc import Sequence
 from typing import Any
 
 import pytest
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.plan.step import RestartStep
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.spec.names import OPTIONS
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.steps import security
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._engine.errors import NoSession
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._kube.errors import ExecResult
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._sql.engine_queries import QueryRunner
@@ -20,11 +22,31 @@ from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.clus
     NAMES,
     NEW,
     OLD,
+    during,
+    gate_names,
+    live,
     mid_upgrade,
+    plan,
     refusal,
+    silent,
+    spec,
+    step_of,
 )
 from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.fakes import Clock
-from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.runs import failure, go, killed
+from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.living_world import (
+    BROKEN,
+    LivingWorld,
+)
+from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.runs import (
+    context,
+    failure,
+    go,
+    killed,
+    refused,
+)
+from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.single_steps import (
+    context_with_settings,
+)
 from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.world import (
     World,
 )
@@ -114,7 +136,10 @@ def world(clock: Clock, monkeypatch: pytest.MonkeyPatch) -> MixedSecurityWorld:
 def assert_settled(world: MixedSecurityWorld, kind: str) -> None:
     """Check that all pods have this mode, and that the next run has nothing to do."""
     assert world.security_modes() == {kind} and world.journal.switching == {} and world.whole()
-    assert world["StatefulSet/kw"]["spec"]["updateStrategy"]["type"] == "RollingUpdate"
+    assert world["StatefulSet/kw"]["spec"]["updateStrategy"] == {
+        "type": "RollingUpdate",
+        "rollingUpdate": {"partition": 0},
+    }
     assert sorted(world.stores.values()) == [1, 2, 3], "the same stores serve"
     secure = kind == "secure"
     assert (NAMES.certificates in world.secrets()) is secure and world.has("NetworkPolicy/kw") is secure
@@ -125,7 +150,8 @@ def assert_settled(world: MixedSecurityWorld, kind: str) -> None:
 
 def test_cluster_becomes_secure_and_insecure_again(world: MixedSecurityWorld) -> None:
     steps = ["certificates/issue", "security/kw", "account/kw-app", "create/NetworkPolicy/kw"]
-    assert go(world, asked=SECURE)["steps"] == steps
+    result = go(world, asked=SECURE)
+    assert result["steps"] == steps and "every pod is generated now" in result["progress"]
     assert_settled(world, "secure")
     assert go(world, asked=INSECURE)["steps"] == ["security/kw", "repair/Secret/kw-app"]
     assert_settled(world, "insecure")
@@ -144,8 +170,8 @@ def test_next_run_completes_a_security_change_that_was_killed_at_any_write(world
     Each run is killed one write later, until the journal no longer has the data for a rollback.
     """
     for turn in range(13):
-        to, security = ("insecure", INSECURE) if turn % 2 else ("secure", SECURE)
-        asked = {**security, "waive": "ranges_steady"}
+        to, option = ("insecure", INSECURE) if turn % 2 else ("secure", SECURE)
+        asked = {**option, "waive": "ranges_steady"}
         with killed(world, 3 + turn):
             go(world, asked=asked)
         go(world, asked=asked)
@@ -183,8 +209,13 @@ def test_security_change_needs_confirmation_and_allows_no_other_change() -> None
     assert refusal(operations=["upgrade"], **SECURE).reason == "operation_not_allowed"
 
 
-def test_security_change_is_refused_during_an_upgrade() -> None:
+def test_security_change_is_refused_during_an_upgrade_or_a_scale_out() -> None:
     assert "such as upgrade/kw-1" in refusal(mid_upgrade(), image=NEW, **SECURE).msg
+    assert "such as scale_out/kw-2" in refusal(live(journal=during("scale_out", "scale_out/kw-2")), **SECURE).msg
+
+
+def test_plan_of_a_security_change_announces_the_outage() -> None:
+    assert step_of(plan(**SECURE), "security/kw").title.startswith("insecure → generated: THE WHOLE CLUSTER STOPS")
 
 
 def record_options(world: World, **options: Any) -> None:
@@ -233,7 +264,7 @@ def test_upgrade_of_a_single_replica_cluster_is_rolled_back_if_pods_do_not_start
     single._engine = engine  # type: ignore[method-assign]
     error = failure(go, single, asked=UPGRADE)
     assert error.facts["rolled_back"] and images_of(single) == {OLD} and single.journal.switching == {}
-    assert f"rolled back to {OLD}." in error.msg
+    assert f"rolled back to {OLD}." in error.msg and single.journal.history[-1].outcome == "rolled back"
 
 
 def test_full_stop_is_refused_if_pods_could_start_without_their_data(single: MixedSecurityWorld) -> None:
@@ -250,3 +281,46 @@ def test_full_stop_is_refused_if_pods_could_start_without_their_data(single: Mix
         error = failure(go, single, asked=asked)
         assert error.reason == "claims_kept" and "could start" not in error.msg and "without its data" in error.msg
     assert images_of(single) == {OLD}
+
+
+def test_full_restart_ends_its_sql_session_and_waits_for_replicas_with_a_new_time_of_health(clock: Clock) -> None:
+    """An admission policy rewrites the image, which the journal has to note."""
+    world, closed = LivingWorld(clock), list[bool]()
+    ctx, apply = context(world, of=spec(image=NEW)), world.apply
+
+    def apply_with_mirror(item: Any, **how: Any) -> Any:
+        return apply(json.loads(json.dumps(item).replace(f'"image": "{NEW}"', f'"image": "mirror/{NEW}"')), **how)
+
+    world.apply, ctx.sql_session.close = apply_with_mirror, lambda: closed.append(True)  # type: ignore[method-assign, assignment]
+    ctx.observe()
+    ctx.handover.timers.ranges_whole[""] = 0.0
+    security.restart_all_pods_or_roll_back(ctx, RestartStep("full_stop/kw", "", "upgrade"))
+    assert world.journal.rewritten == {f"mirror/{NEW}": NEW} and closed
+    assert ctx.handover.timers.ranges_whole[""] >= 1.7e9
+    assert ctx.handover.lines == ["every range has all its replicas"]
+
+
+def test_rollback_of_a_full_restart_is_continued_by_the_next_call(clock: Clock) -> None:
+    world = LivingWorld(clock)
+    ctx, step = context(world, of=spec(image=BROKEN)), RestartStep("full_stop/kw", "", "upgrade")
+    ctx.observe()
+    with killed(world, after=lambda: "failed" in world.journal.switching):
+        security.restart_all_pods_or_roll_back(ctx, step)
+    ctx.observe()
+    with refused("container_crash", rolled_back=True):
+        security.restart_all_pods_or_roll_back(ctx, step)
+    assert world.images() == {OLD} and ["(container_crash)" in line for line in ctx.handover.lines] == [True]
+
+
+@pytest.mark.parametrize(("is_single_replica", "checks_nodes"), [(False, True), (True, False)])
+def test_offline_upgrade_needs_live_nodes_unless_the_cluster_keeps_a_single_copy(
+    is_single_replica: bool, checks_nodes: bool
+) -> None:
+    ctx = context_with_settings(live(of=spec(single_replica=is_single_replica)), image=NEW, upgrade_offline=True)
+    gates = security.gates_before_full_restart(ctx, RestartStep("full_stop/kw", "", "upgrade"))
+    assert ("nodes_live" in gate_names(gates)) is checks_nodes
+
+
+def test_security_change_checks_no_further_gates_if_the_database_does_not_answer() -> None:
+    gates = security.gates_before_security_change(context_with_settings(silent(live())), RestartStep("security/kw", ""))
+    assert gate_names(gates) == ["engine_answers", "claims_kept", "rollout_idle"]

@@ -10,6 +10,9 @@ from typing import Any
 import pytest
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.gates import disruption
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.plan.maintenance import plan_kube_node_drain
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.plan.single_replica import (
+    summarize_missing_copies,
+)
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.run.result import range_state_of
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.state.observed import Observed
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.state.ranges import Range
@@ -20,6 +23,7 @@ from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._modules.kaiwud
 from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.factories import (
     JOURNAL,
     NEW,
+    OLD,
     WORKERS,
     claim,
     deep,
@@ -85,16 +89,20 @@ def test_scale_out_says_that_only_new_tables_use_the_added_node() -> None:
 
 
 @pytest.mark.parametrize(
-    ("asked", "operation"), [({"image": NEW}, "upgrade"), ({"cache": "1GiB"}, "reconfigure"), ({"restart_id": "1"}, "reconfigure")]
-)  # fmt: skip
+    ("asked", "operation", "change"),
+    [({"image": NEW}, "upgrade", f"{OLD} → {NEW}"), ({"cache": "1GiB"}, "reconfigure", "cache")],
+)
 def test_single_replica_cluster_restarts_all_pods_together_after_confirmation(
-    asked: dict[str, Any], operation: str
+    asked: dict[str, Any], operation: str, change: str
 ) -> None:
     made = plan(single_replica_cluster(), **asked)
     stop = step_of(made, "full_stop/kw")
-    assert "THE WHOLE CLUSTER STOPS" in stop.title and stop.operation == operation and stop.requested
+    assert stop.title.startswith(f"{change}: THE WHOLE CLUSTER STOPS") and (stop.operation, stop.requested) == (
+        operation,
+        True,
+    )
     assert not [step.id for step in made.steps if step.kind in ("upgrade", "reconfigure", "revert")]
-    error = refusal(single_replica_cluster(), **asked, confirm="")
+    error = refusal(single_replica_cluster(down=2), **asked, confirm="")
     assert error.facts["option"] == "confirm" and "stop all 3 nodes" in error.msg
 
 
@@ -104,6 +112,7 @@ def test_larger_storage_restarts_single_replica_pods_after_confirmation() -> Non
     assert "rebind/kw-2" in ids(plan(seen, storage_size="200Gi"))
     error = refusal(seen, storage_size="200Gi", confirm="")
     assert error.facts["option"] == "confirm" and "restart 3 nodes" in error.msg
+    assert "stop all 3 nodes" in refusal(seen, storage_size="200Gi", cache="1GiB", confirm="").msg
 
 
 def test_drain_of_a_node_with_a_single_replica_cluster_says_to_stop_applications_first() -> None:
@@ -125,7 +134,7 @@ def test_single_replica_cluster_restarts_without_confirmation_if_all_pods_are_do
 def test_interrupted_restart_of_a_single_replica_cluster_continues_without_confirmation() -> None:
     begun = replace(JOURNAL, switching={"kind": "full_stop", "template": {}, "options": "{}"})
     made = plan(single_replica_cluster(journal=begun), confirm="")
-    assert ids(made) == ["full_stop/kw"] and "was interrupted" in made.steps[0].title
+    assert ids(made) == ["full_stop/kw"] and "was interrupted" in made.steps[0].title and not made.steps[0].requested
 
 
 def test_single_replica_cluster_without_a_backup_schedule_gets_a_warning() -> None:
@@ -155,3 +164,7 @@ def test_single_replica_cluster_refuses_to_replace_or_decommission_a_node() -> N
     ):
         with refused("single_replica"):
             task.plan(context(None, single_replica_cluster(), ONE), is_first=True)
+
+
+def test_status_describes_the_risks_only_for_a_single_replica_cluster() -> None:
+    assert "3 nodes" in summarize_missing_copies(single_replica_cluster()) and summarize_missing_copies(live()) == ""

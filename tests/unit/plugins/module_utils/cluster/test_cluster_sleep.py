@@ -5,20 +5,33 @@
 from __future__ import annotations
 
 import contextlib
+import json
 from dataclasses import replace
 from types import SimpleNamespace
 from typing import Any
 
 import pytest
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.gates.gate import refusing_gates
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.plan.sleep import (
+    plan_cluster_start,
+    plan_cluster_stop,
+)
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.plan.step import RestartStep, Step
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.run import status
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.spec.names import STOPPED
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.state.observed import Observed
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.state.sleep import (
     describe_costs_of_stopped_cluster,
 )
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.steps.sleep import (
+    gates_before_stop,
     raise_if_pod_has_other_cluster_id,
+    scale_to_zero_and_wait,
+    start_cluster,
 )
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._common.call import ModuleCall
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._common.errors import TaskError
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._engine.profiles import PROFILES
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._kube.errors import KubeError
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._modules.kaiwudb_cluster import RemovalTask, SleepTask
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._modules.kaiwudb_sql import list_running_pods
@@ -28,17 +41,32 @@ from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.clus
     NAMES,
     OLD,
     claim,
+    deep,
+    during,
+    gate_names,
+    ids,
     live,
+    pod,
+    row,
+    silent,
     spec,
+    statefulset,
+    step_of,
 )
 from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.fakes import Clock
 from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.living_world import (
     BROKEN,
     LivingWorld,
 )
-from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.runs import go, kills, refused
+from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.runs import (
+    context,
+    go,
+    kills,
+    refused,
+)
 from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.single_steps import (
     context_and_server,
+    context_with_settings,
 )
 from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.stories import NEWER
 from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.world import World
@@ -230,8 +258,8 @@ def test_offline_upgrade_ends_every_old_pod_before_a_new_one_starts(clock: Clock
     world = LivingWorld(clock)
     together: set[frozenset[str]] = set()
     world.meanwhile = lambda: together.add(frozenset(world.images()))
-    steps = go(world, asked=OFFLINE)["steps"]
-    assert steps == ["prepull", "full_stop/kw"]
+    result = go(world, asked=OFFLINE)
+    assert result["steps"] == ["prepull", "full_stop/kw"] and any("have ended" in line for line in result["progress"])
     assert world.images() == {NEWER} and world.whole() and frozenset() in together
     assert frozenset({OLD, NEWER}) not in together
     assert go(world, asked={"image": NEWER})["steps"] == []
@@ -249,3 +277,94 @@ def test_failed_offline_upgrade_returns_to_the_old_image(clock: Clock) -> None:
     with refused("container_crash"):
         go(world, asked={**OFFLINE, "image": BROKEN})
     assert world.images() == {OLD} and world.whole()
+
+
+def stopped_cluster(**more: Any) -> Observed:
+    stopped = statefulset(spec(), replicas=0)
+    stopped["metadata"]["annotations"][STOPPED] = json.dumps({"replicas": 3, "since": "20:00", "who": "ann"})
+    return live(sts=stopped, pods=[], **more)
+
+
+def test_diff_of_stop_and_start_shows_the_replicas() -> None:
+    assert plan_cluster_stop(spec(), live()).changes == {"StatefulSet/kw spec.replicas": (3, 0)}
+    started = plan_cluster_start(spec(), stopped_cluster(), PROFILES["kwdb"])
+    assert started.changes == {"StatefulSet/kw spec.replicas": (0, 3)}
+
+
+def test_start_first_repairs_deleted_volumes_and_claims() -> None:
+    lost = {**claim(0), "status": {"phase": "Lost"}}
+    seen = stopped_cluster(extra=[lost], without=["PersistentVolume/db.kw-0", "PersistentVolumeClaim/datadir-kw-1"])
+    found = plan_cluster_start(spec(), seen, PROFILES["kwdb"])
+    assert ids(found) == ["recover/kw-0", "free/kw-1", "start/kw"] and step_of(found, "free/kw-1").can_check_directory
+
+
+def test_stop_and_start_are_refused_after_an_interrupted_restart_of_all_nodes() -> None:
+    seen = live(journal=replace(JOURNAL, switching={"operation": "upgrade"}))
+    with refused("interrupted", "playbook upgrade"):
+        plan_cluster_stop(spec(), seen)
+    with refused("interrupted"):
+        plan_cluster_start(spec(), seen, PROFILES["kwdb"])
+
+
+STOP, ONE_DEAD = RestartStep("stop/kw", "", "stop"), [row(1, 0), row(2, 1), row(3, 2, is_live=False)]
+
+
+@pytest.mark.parametrize(
+    ("seen", "failed", "checks_pods"),
+    [
+        pytest.param(live(journal=during("stop")), [], True, id="healthy"),
+        pytest.param(silent(live()), ["engine_answers"], False, id="no-answer"),
+        pytest.param(live(nodes=ONE_DEAD), ["nodes_live"], True, id="node-is-down"),
+        pytest.param(live(nodes=ONE_DEAD, journal=during("stop")), ["engine_answers"], False, id="after-a-killed-stop"),
+    ],
+)
+def test_stop_waits_for_a_dead_node_only_after_an_interrupted_stop(
+    seen: Observed, failed: list[str], checks_pods: bool
+) -> None:
+    gates = gates_before_stop(context_with_settings(seen, known=deep([]), past="default"), STOP)
+    assert (gate_names(refusing_gates(gates)), "place_kept" in gate_names(gates)) == (failed, checks_pods)
+
+
+def test_stop_waits_for_a_running_backup() -> None:
+    ctx: Any = context_with_settings(live())
+    ctx.engine.run_query = lambda _statement: [{"user_name": "ann", "session_start": "10:00"}]
+    assert gate_names(refusing_gates(gates_before_stop(ctx, STOP))) == ["jobs_running"]
+
+
+def test_stop_closes_its_sql_session_and_waits_until_the_last_pod_has_ended(world: World) -> None:
+    world.stuck.add("kw-1")
+    ctx, closed = context(world, of=spec(wait_timeout=10)), list[bool]()
+    ctx.observe()
+    ctx.sql_session.close = lambda: closed.append(True)  # type: ignore[method-assign]
+    with refused("timeout", "1 pod still stopping"):
+        scale_to_zero_and_wait(ctx, STOP.id)
+    assert closed
+
+
+def test_stop_notices_new_pods_while_an_old_one_is_still_terminating(clock: Clock) -> None:
+    ctx, client = context_and_server(stopped_cluster(), clock, pod(0, deleting=True), pod(1))
+    client.objects["StatefulSet", "kw"]["spec"]["replicas"] = 3
+    with refused("scaled_meanwhile"):
+        scale_to_zero_and_wait(ctx, STOP.id)
+
+
+@pytest.mark.parametrize(
+    ("lost_pod", "foreign_pod", "reason"), [("", "", "timeout"), ("", "kw-1", "cluster_id"), ("kw-2", "kw-2", "")]
+)
+def test_start_waits_for_pods_then_checks_their_data_and_waits_for_replicas(
+    clock: Clock, lost_pod: str, foreign_pod: str, reason: str
+) -> None:
+    """Node 3 is down, so ranges lack a replica. That only ends the wait if its pod was known to have lost its data."""
+    missing = [f"PersistentVolumeClaim/datadir-{lost_pod}", f"PersistentVolume/db.{lost_pod}"]
+    ctx: Any = context_and_server(stopped_cluster(without=missing), clock, wait_timeout=10)[0]
+    ctx.rows, ctx.known = [*ONE_DEAD, *([] if lost_pod else [row(4, 2)])], deep()
+    ctx.client.on_watch = lambda: [ctx.client.put(pod(number)) for number in range(3)]
+
+    def cluster_id(name: str) -> str:
+        assert ctx.observed.is_serving(name)
+        return "other" if name == foreign_pod else ID
+
+    ctx.engine = SimpleNamespace(cluster_id=cluster_id)
+    with refused(reason) if reason else contextlib.nullcontext():
+        start_cluster(ctx, Step("start/kw", ""))
+    assert ctx.observed.stopped_since == ""

@@ -5,11 +5,17 @@
 from __future__ import annotations
 
 from dataclasses import replace
+from typing import Any
 
 import pytest
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.state import look
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.state.journal import Journal
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.state.observed import Observed
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.state.stuck_ranges import (
     SPLIT_INTERVAL,
+)
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.steps.spread import (
+    set_range_split_setting_once,
 )
 from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.factories import (
     JOURNAL,
@@ -21,6 +27,9 @@ from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.clus
 from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.runs import (
     go,
     refused,
+)
+from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.single_steps import (
+    context_with_settings,
 )
 from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.world import World
 
@@ -34,7 +43,9 @@ def test_split_setting_is_corrected_once_per_cluster(world: World) -> None:
     checked = go(world, check=True)
     assert checked["steps"] == ["spread"] and world.settings[SPLIT_INTERVAL] == "10"
     assert f"setting/{SPLIT_INTERVAL}: 0" in checked["diff"]["after"]
-    assert go(world)["steps"] == ["spread"] and world.settings[SPLIT_INTERVAL] == "0"
+    result = go(world)
+    assert result["steps"] == ["spread"] and world.settings[SPLIT_INTERVAL] == "0"
+    assert any("from 10 to 0" in line for line in result["progress"]) and world.journal.settings == JOURNAL.settings
     world.settings[SPLIT_INTERVAL] = "10"
     assert go(world)["steps"] == [] and world.settings[SPLIT_INTERVAL] == "10"
 
@@ -68,3 +79,18 @@ def test_split_setting_of_a_single_node_is_not_corrected() -> None:
     uncorrected = replace(JOURNAL, settings={})
     assert ids(plan(live(journal=uncorrected))) == ["spread"]
     assert ids(plan(live(1, of=spec(single_node=True, replicas=1), journal=uncorrected))) == []
+
+
+@pytest.mark.parametrize(
+    ("seen", "is_set"),
+    [
+        pytest.param(live(journal=Journal()), True, id="new-cluster"),
+        pytest.param(live(), False, id="set-before"),
+        pytest.param(live(1, of=spec(single_node=True), journal=Journal()), False, id="single-node"),
+    ],
+)
+def test_initialization_sets_the_split_setting_of_a_replicated_cluster_once(seen: Observed, is_set: bool) -> None:
+    ctx: Any = context_with_settings(seen)
+    ctx.engine.run_query = lambda _statement: [{"value": "10"}]
+    set_range_split_setting_once(ctx, seen.journal)
+    assert ctx.engine.asked == [f"SET CLUSTER SETTING {SPLIT_INTERVAL} = 0"] * is_set

@@ -6,16 +6,25 @@ from __future__ import annotations
 
 import pytest
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.plan.step import RestartStep
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.state.revisions import (
+    rolling_update_partition,
+)
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.steps.rollout import (
     statefulset as statefulset_step,
 )
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._kube.errors import KubeError
 from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.factories import (
     NEW,
+    live,
+    pod,
     spec,
+    statefulset,
 )
 from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.fakes import Clock
 from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.runs import context
+from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.single_steps import (
+    context_and_server,
+)
 from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.world import World
 
 STEP = RestartStep("upgrade/kw-2", "x", "upgrade", pod="kw-2")
@@ -34,3 +43,20 @@ def test_new_image_in_the_statefulset_restarts_no_pod(clock: Clock, monkeypatch:
     world["StatefulSet/kw"]["metadata"]["generation"] = 99
     with pytest.raises(KubeError, match="during this run"):  # changed since the last read
         statefulset_step.write_template_without_restart(ctx, STEP)
+
+
+@pytest.mark.parametrize(("revision", "partition"), [("r1", 0), ("r0", 3)])
+def test_recreated_statefulset_loses_its_partition_only_if_all_pods_match_it(
+    clock: Clock, revision: str, partition: int
+) -> None:
+    seen = live(sts=statefulset(spec(), partition=3), pods=[pod(0), pod(1, revision=revision)])
+    ctx, client = context_and_server(seen, clock)
+    statefulset_step.complete_statefulset_recreation(ctx)
+    assert rolling_update_partition(client.objects["StatefulSet", "kw"]) == partition
+
+
+def test_deletion_of_only_the_statefulset_waits_until_it_is_gone(clock: Clock) -> None:
+    ctx, client = context_and_server(live(), clock)
+    client.deletes_slowly = True
+    statefulset_step.delete_statefulset_only(ctx, ctx.observed.existing_statefulset, "template")
+    assert ("StatefulSet", "kw") not in client.objects and client.writes == ["delete StatefulSet/kw"]

@@ -9,6 +9,10 @@ from typing import Any
 
 import pytest
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.context.context import Context
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.context.stuck_pods import (
+    make_controller_retry_pod_creation,
+    read_last_log,
+)
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.context.waiting import (
     wait_until_done,
 )
@@ -17,7 +21,6 @@ from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.state.
     check_database_container_running,
 )
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.state.verdict import DONE, Verdict
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._common.errors import TaskError
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._common.times import format_utc
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._kube.errors import KubeError
 from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.factories import (
@@ -68,14 +71,30 @@ def test_pod_that_failed_before_this_run_is_recreated_once(clock: Clock, mended:
     assert "kw-2" in line and "container_crash" in line
 
 
-def test_crash_is_reported_if_the_run_may_not_delete_the_pod(clock: Clock) -> None:
+@pytest.mark.parametrize(
+    ("verdict", "age", "status", "is_recreated"),
+    [
+        pytest.param(PULL, 60, 0, True, id="older-than-the-run"),
+        pytest.param(PULL, 60, 409, True, id="already-replaced"),
+        pytest.param(PULL, 60, 403, False, id="may-not-delete-pods"),
+        pytest.param(PULL, 0, 0, False, id="created-as-the-run-began"),
+        pytest.param(replace(PULL, never="container_config"), 60, 0, False, id="kubelet-retries-soon"),
+        pytest.param(replace(PULL, pod="kw-3"), 60, 0, False, id="not-of-the-statefulset"),
+    ],
+)
+def test_failed_pod_is_recreated_only_if_that_can_help(
+    clock: Clock, verdict: Verdict, age: int, status: int, is_recreated: bool
+) -> None:
     ctx, client = context(clock)
-    old = pod(2, ready=False)
-    old["metadata"]["creationTimestamp"] = format_utc(clock.time() - 60)
-    client.put(old)
-    client.fail["delete", "Pod"] = KubeError(403, "Forbidden", "cannot delete pods")
-    with pytest.raises(TaskError, match="cannot start"):
-        wait(ctx, replace(PULL, patience=0.0))
+    ctx.handover.began, failed = clock.time(), pod(int(verdict.pod[-1]), ready=False)
+    failed["metadata"]["creationTimestamp"] = format_utc(clock.time() - age)
+    client.put(failed)
+    client.fail = {("delete", "Pod"): KubeError(status, "Refused", "no")} if status else {}
+    new = {**failed, "metadata": {**failed["metadata"], "uid": "new"}}
+    client.on_watch = lambda: client.put(new) if ctx.handover.lines else None  # type: ignore[assignment, return-value]
+    error = failure(wait, ctx, verdict)
+    assert (error.reason, len(ctx.handover.lines)) == (verdict.never, is_recreated)
+    assert clock.now - 1000 == (7 if is_recreated else 3), "a new pod gets the whole time again"
 
 
 def test_missing_pod_is_reported_with_its_creation_error(clock: Clock) -> None:
@@ -91,7 +110,7 @@ def test_missing_pod_is_reported_with_its_creation_error(clock: Clock) -> None:
     client.event_list[-1]["involvedObject"] = {"uid": "of the one before"}
     error = failure(wait, ctx, Verdict(False, "pod kw-2 does not exist yet", pod="kw-2"))
     (line,) = ctx.handover.lines
-    assert line.endswith(full)
+    assert line.endswith(full) and client.sent[-1] == ("events", "Event", "kw")
     # An annotation made the controller try again, because the quota may have room by now. Then it was removed.
     assert [verb for verb, kind, _name in client.sent if kind == "StatefulSet"].count("patch") == 2
     assert not client.objects["StatefulSet", "kw"]["metadata"].get("annotations", {}).get(REMINDER)
@@ -102,30 +121,43 @@ UNBOUND = "0/5 nodes are available: pod has unbound immediate PersistentVolumeCl
 
 
 @pytest.mark.parametrize(
-    ("phase", "place", "again"), [("Bound", None, True), ("Pending", None, False), ("Bound", "w2", False)]
+    ("message", "phase", "kube_node", "is_recreated"),
+    [
+        (UNBOUND, "Bound", None, True),
+        (UNBOUND, "Pending", None, False),
+        (UNBOUND, "Bound", "w2", False),
+        ("0/5 nodes are available: 5 had untolerated taints", "Bound", None, False),
+    ],
 )
-def test_unscheduled_pod_is_recreated_if_its_claim_is_bound(
-    clock: Clock, phase: str, place: str | None, again: bool
+def test_unscheduled_pod_is_recreated_every_ten_seconds_once_all_its_claims_are_bound(
+    clock: Clock, message: str, phase: str, kube_node: str | None, is_recreated: bool
 ) -> None:
     """The cause is over, but the scheduler would only retry after five minutes."""
+    ctx, client = context(clock, wait_timeout=25, storage="dynamic")
+    waiting, phases = pod(2, phase="Pending", unschedulable=message), {"logs": "Bound", "datadir-kw-2": phase}
+    volumes = [{"persistentVolumeClaim": {"claimName": name}} for name in phases]
+    waiting["spec"].update(nodeName=kube_node, volumes=volumes)
+    for name in phases:
+        client.put({"kind": "PersistentVolumeClaim", "metadata": {"name": name}, "status": {"phase": phases[name]}})
+    client.put(waiting)
+    deleted_at: list[float] = []
+    client.delete = lambda *_what, **_how: deleted_at.append(clock.now - 1000)  # type: ignore[method-assign, assignment]
+    error = failure(wait, ctx, check_database_container_running(waiting, "kw-2"))
+    assert (error.reason, deleted_at) == (("timeout", [10, 21]) if is_recreated else ("unschedulable", []))
+
+
+@pytest.mark.parametrize(("status", "is_retried"), [(0, True), (403, False)])
+def test_controller_is_made_to_retry_the_creation_of_a_pod_once(clock: Clock, status: int, is_retried: bool) -> None:
     ctx, client = context(clock)
-    waiting = pod(2, ready=False, phase="Pending", unschedulable=UNBOUND)
-    waiting["spec"].update(nodeName=place, volumes=[{"persistentVolumeClaim": {"claimName": "datadir-kw-2"}}])
-    client.put({"kind": "Pod", **waiting})
-    claim = {"name": "datadir-kw-2", "namespace": "db"}
-    client.put({"kind": "PersistentVolumeClaim", "metadata": claim, "status": {"phase": phase}})
+    ctx.observed = live(pods=[pod(0), pod(1)])
+    client.put({"kind": "StatefulSet", "metadata": {"name": "kw"}})
+    client.event_list = [{"reason": "FailedCreate", "message": "create Pod kw-2 failed error: exceeded quota"}]
+    client.fail = {("patch", "StatefulSet"): KubeError(status, "Forbidden", "no")} if status else {}
+    assert [make_controller_retry_pod_creation(ctx, "kw-2") for _turn in range(2)] == [is_retried, False]
 
-    def check_pod() -> Verdict:
-        return (
-            check_database_container_running(client.get("Pod", "kw-2", "db"), "kw-2")
-            if ("Pod", "kw-2") in client.objects
-            else DONE
-        )
 
-    if again:
-        wait_until_done(ctx, check_pod, "create/StatefulSet/kw")
-        assert 10 <= clock.now - 1000.0 <= 12
-    else:
-        with pytest.raises(TaskError, match="unbound immediate"):
-            wait_until_done(ctx, check_pod, "create/StatefulSet/kw")
-    assert (("delete", "Pod", "kw-2") in client.sent) == again
+@pytest.mark.parametrize(("container", "expected"), [("", "kaiwudb"), ("mesh-proxy", "mesh-proxy")])
+def test_log_is_read_from_the_database_container_by_default(clock: Clock, container: str, expected: str) -> None:
+    ctx, client = context(clock)
+    client.logs = lambda _namespace, _pod, name, **_how: f"log of {name}"  # type: ignore[method-assign, assignment, misc]
+    assert read_last_log(ctx, "kw-2", container) == f"log of {expected}"

@@ -23,6 +23,7 @@ from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.state.
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.state.stuck_ranges import (
     REPLACE_DEAD,
     SPLIT_INTERVAL,
+    StuckRanges,
     find_stuck_ranges,
     list_tables_sharing_range,
 )
@@ -69,8 +70,8 @@ def test_range_contains_the_tables_between_its_keys(start: str, end: str, found:
 
 
 def test_tables_in_ranges_are_queried_only_if_a_setting_can_block_copying() -> None:
-    series = [{"range_id": "7", "start_pretty": "/Table/84", "end_pretty": "/Max"}]
-    tables = [{"table_id": str(number), "database_name": "plant", "name": f"t{number}"} for number in (84, 85)]
+    series = [{"range_id": "7", "start_pretty": "/Table/84", "end_pretty": "/Table/86"}]
+    tables = [{"table_id": str(number), "database_name": "plant", "name": f"t{number}"} for number in (84, 85, 86)]
 
     def read_range(interval: str, **more: Any) -> tuple[Range, int]:
         """Return the range and the number of queries."""
@@ -97,6 +98,7 @@ def test_tables_in_ranges_are_queried_only_if_a_setting_can_block_copying() -> N
         (None, deep([Range(75, "a.b", frozenset({1}), 3, True)], settings=UNSPLIT), "", ""),
         (FOUR, deep([Range(9, "a.b", frozenset({1, 2, 4}), 3, True)], settings={REPLACE_DEAD: "false"}), "dead_kept", f"{REPLACE_DEAD} = true"),
         (FOUR, deep([Range(9, "a.b", frozenset({1, 2, 4}), 3)], settings={REPLACE_DEAD: "false"}), "", ""),
+        (FOUR, deep([Range(9, "a.b", frozenset({1, 2}), 3, True)], settings={REPLACE_DEAD: "false"}), "", ""),
         (None, deep([Range(9, "a.b", frozenset({1, 2}), 3)], stores=[store(3, used=96, available=4)]), "disks_full", "kaiwudb_replicas=4"),
         (None, deep([Range(9, "a.b", frozenset({1, 2}), 3)], stores=[store(3, used=0, available=0)]), "", ""),
         ([row(number, number - 1, start_mode="start-single-replica") for number in (1, 2, 3)], deep([Range(9, "", frozenset({1}), 5)]), "one_copy", "backup"),
@@ -152,3 +154,9 @@ def test_wait_for_a_stuck_range_ends_with_the_cause(monkeypatch: pytest.MonkeyPa
     monkeypatch.setattr(ctx, "health", lambda: STUCK)
     error = failure(decommission._fail_stalled_decommission, ctx, Step("decommission/1", "", pod="kw-0"), 1, 1, 300.0)
     assert "5 min" in error.msg and "Range 75 (plant.states, shop.events)" in error.msg
+
+
+def test_message_on_stuck_ranges_names_at_most_five_ranges_and_tables() -> None:
+    stuck = tuple(Range(number, f"a.t{number}" if number else "", frozenset(), 3) for number in range(7))
+    message = StuckRanges("disks_full", stuck).message
+    assert message.startswith("Range 0, 1, 2, 3, 4 … (a.t1, a.t2, a.t3, a.t4, a.t5 and 2 more) ")

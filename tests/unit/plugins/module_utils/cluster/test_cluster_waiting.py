@@ -4,6 +4,7 @@
 
 from __future__ import annotations
 
+import re
 from dataclasses import replace
 from typing import Any
 
@@ -14,13 +15,17 @@ from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.contex
     wait_until_done,
 )
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.state.journal import Journal, Operation
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.state.observed import Observed
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.state.verdict import DONE, Verdict
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._common.call import Handover, Timers
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._common.errors import TaskError
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._kube.errors import KubeError
 from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.factories import (
+    ID,
     kube_node,
     live,
+    pod,
+    silent,
 )
 from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.fakes import Clock
 from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.runs import failure
@@ -96,11 +101,26 @@ def test_wait_for_a_pod_that_cannot_start_ends_soon_with_its_events_and_log(cloc
     assert facts["evidence"] == {"events": events, "log": ["old line", "last line"]}
 
 
-def test_error_for_insufficient_memory_names_the_option_to_reduce(clock: Clock) -> None:
-    ctx, _client = context(clock, memory="64Gi")
-    full = Verdict(False, "pod kw-2 cannot be scheduled: 4 Insufficient memory", "unschedulable", 8.0, "kw-2")
-    error = failure(wait, ctx, full)
-    assert "memory=64Gi" in error.msg and "forget=memory" in error.msg
+@pytest.mark.parametrize(
+    ("verdict", "log", "asked", "advice"),
+    [
+        (
+            Verdict(False, "4 Insufficient memory", "unschedulable", 8.0, "kw-2"),
+            "",
+            {},
+            "memory=64Gi. .* forget=memory",
+        ),
+        (Verdict(False, "4 untolerated taints", "unschedulable", 8.0, "kw-2"), "", {}, "anti_affinity"),
+        (CRASH, "ERROR: permission denied", {}, "run_as"),
+        (CRASH, "ERROR: permission denied", {"container_security_context": {"runAsUser": 7}}, "last log line"),
+    ],
+)
+def test_permanent_failure_of_a_pod_names_the_option_that_can_correct_it(
+    clock: Clock, verdict: Verdict, log: str, asked: dict[str, Any], advice: str
+) -> None:
+    ctx, client = context(clock, memory="64Gi", **asked)
+    client.log_text[True] = log
+    assert re.search(advice, failure(wait, ctx, verdict).remedy)
 
 
 def test_crash_is_reported_with_the_error_line_of_the_log(clock: Clock) -> None:
@@ -199,6 +219,36 @@ def test_wait_without_progress_ends_after_wait_timeout(clock: Clock) -> None:
     ctx, _client = context(clock, wait_timeout=60)
     error = failure(wait, ctx, LATER)
     assert error.reason == "timeout" and error.facts["waited"] == 62 and error.facts["node"] == "kw-2"
+
+
+UNREADY = [pod(number, ready=False) for number in range(3)]
+
+
+@pytest.mark.parametrize(
+    ("seen", "hint"),
+    [
+        pytest.param(silent(live(pods=UNREADY)), ID, id="no-pod-is-ready"),
+        pytest.param(silent(live(pods=UNREADY[:1])), "2 of 3 database nodes", id="majority-is-down"),
+        pytest.param(silent(live(pods=UNREADY, journal=Journal(), nodes=[])), "", id="not-initialized"),
+        pytest.param(live(pods=UNREADY), "", id="database-answers"),
+        pytest.param(silent(live()), "", id="pods-are-ready"),
+    ],
+)
+def test_timeout_explains_why_no_pod_of_an_initialized_cluster_serves(clock: Clock, seen: Observed, hint: str) -> None:
+    ctx, _client = context(clock, wait_timeout=10)
+    ctx.observed = seen
+    more = failure(wait, ctx, Verdict(False, "no answer")).remedy.partition("to continue.")[2]
+    assert hint in more and bool(more) is bool(hint)
+
+
+def test_wait_shows_its_cause_or_progress_to_other_users_until_it_ends(clock: Clock) -> None:
+    """It also works for an account that may not read Kubernetes nodes."""
+    ctx, client = context(clock)
+    shown = []
+    client.on_watch = lambda: shown.append(ctx.run_progress.waits)
+    client.fail["get", "Node"] = KubeError(403, "Forbidden", "no")
+    wait(ctx, LATER, replace(LATER, progress="1 of 3 pods ready"), replace(DONE, why="ready"), poll_seconds=11.0)
+    assert [*shown, ctx.run_progress.waits] == [LATER.why, "1 of 3 pods ready", ""]
 
 
 def test_timeout_of_a_node_that_reaches_no_peers_names_the_ports_to_allow(clock: Clock) -> None:

@@ -17,6 +17,9 @@ from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.state.
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.steps.rollout import (
     restart_gates,
 )
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.steps.rollout.way_back import (
+    explain_impossible_rollback,
+)
 from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.factories import (
     NEW,
     live,
@@ -122,7 +125,7 @@ def test_downgrade_is_refused_if_it_is_unknown_whether_time_series_exist() -> No
 )
 def test_upgrade_warns_if_time_series_will_prevent_a_downgrade(asked: dict[str, Any], words: list[str]) -> None:
     def warnings(image: str, *tables: str) -> tuple[str, ...]:
-        seen = cluster_with_builds(*OLDER, of=spec(image=WAS))
+        seen = cluster_with_builds(*OLDER[:2], "V" + image.partition(":")[2], of=spec(image=WAS))  # after a canary
         return planning.plan_deployment(
             add_time_series_tables(context_with_settings(seen, image=image, **asked), *tables), is_first=True
         ).warnings
@@ -130,6 +133,17 @@ def test_upgrade_warns_if_time_series_will_prevent_a_downgrade(asked: dict[str, 
     (found,) = warnings(NOW, "meters")
     assert all(word in found for word in words)
     assert warnings(NOW) == warnings("kwdb/kwdb:3.1.1", "meters") == ()
+
+
+@pytest.mark.parametrize(("seen", "may_try"), [(RUNNING, False), (CRASHED, True)])
+def test_rollback_after_the_newer_release_has_only_crashed_is_offered_as_a_waiver(
+    seen: Observed, may_try: bool
+) -> None:
+    """The pods are read again first, because the failed one may have started since the last look."""
+    ctx = add_time_series_tables(context_with_settings(UNPULLED), "meters")
+    ctx.observe = lambda: setattr(ctx, "observed", seen)  # type: ignore[method-assign, assignment, return-value]
+    obstacle = explain_impossible_rollback(ctx, WAS)
+    assert "plant.meters" in obstacle and ("waive series_readable. If kw-2 then" in obstacle) is may_try
 
 
 @pytest.mark.parametrize(("value", "warned"), [("2", True), ("3", False), (None, False)])

@@ -11,6 +11,9 @@ from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.state.
     Constraint,
     Range,
 )
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.state.zones import (
+    has_partition_replica_counts,
+)
 from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.factories import (
     health_of,
     range_row,
@@ -69,13 +72,22 @@ def test_zone_inherits_the_number_of_replicas(
 
 POINTS = [
     {"table_id": "79", "name": "p_low", "hash_value": "(0) TO (400)"},
+    {"table_id": "80", "name": "p_low", "hash_value": "(0)"},
     {"table_id": "79", "name": "p_odd", "hash_value": "(800), (1200)"},
 ]
 
 
 @pytest.mark.parametrize(
     ("start", "wanted"),
-    [("/Table/79", 5), ("/Table/79/400", 3), ("/Table/79/800", 1), ("/Table/79/1200", 1), ("/Table/79/1600", 3)],
+    [
+        ("/Table/79", 5),
+        ("/Table/80", 5),
+        ("/Table/79/400", 3),
+        ("/Table/79/800", 1),
+        ("/Table/79/801", 3),
+        ("/Table/79/1200", 1),
+        ("/Table/79/1600", 3),
+    ],
 )
 def test_replica_count_of_a_partition_applies_only_to_its_ranges(start: str, wanted: int) -> None:
     zones = [zone_row("plant.meters", 5, partition_name="p_low"), zone_row("plant.meters", 1, partition_name="p_odd")]
@@ -124,3 +136,8 @@ def test_constraints_are_read_from_zones() -> None:
         Constraint("bank.accounts", ("region=b",), 2),
         Constraint("a zone", ("region=c",), 1, (), True),
     )
+
+
+def test_partitions_are_only_queried_if_one_sets_a_replica_count() -> None:
+    assert has_partition_replica_counts([zone_row("plant.meters", 5, partition_name="p_low")])
+    assert not has_partition_replica_counts([zone_row("plant.meters", 5), zone_row("plant.meters", partition_name="p")])

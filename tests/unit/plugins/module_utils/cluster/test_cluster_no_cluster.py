@@ -1,0 +1,22 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+# Copyright (c) 2026, kaiwudb.kubernetes contributors
+"""The error for a cluster that does not exist."""
+
+from __future__ import annotations
+
+from typing import Any
+
+import pytest
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.state.no_cluster import (
+    build_missing_cluster_error,
+)
+from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.factories import NAMES
+from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.fakes import Client, Clock
+
+
+@pytest.mark.parametrize(("count", "ending"), [(10, "c8, c9."), (12, "c8, c9 and 2 more.")])
+def test_error_for_a_missing_cluster_lists_at_most_ten_other_contexts(count: int, ending: str) -> None:
+    client: Any = Client(Clock())
+    client.contexts = [f"c{number}" for number in range(count)]
+    error = build_missing_cluster_error(client, NAMES)
+    assert (error.reason, error.facts) == ("no_cluster", {"resumable": False}) and ending in error.msg
