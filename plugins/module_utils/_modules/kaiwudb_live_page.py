@@ -51,7 +51,7 @@ _ANSWER_TIMEOUT = 30.0  # seconds within which clusters must answer to be on a p
 _RATE_SECONDS = 5.0  # seconds after the first answers, in which rates are measured
 
 
-def _merge_connection_options(module: AnsibleModule, given: dict[str, t.Any], host: str) -> dict[str, t.Any]:
+def _merge_connection_and_limit_no_log(module: AnsibleModule, given: dict[str, t.Any], host: str) -> dict[str, t.Any]:
     """Return the module's connection options, overridden by those given for one cluster.
 
     Also stop C(no_log) from hiding the given values that are not secret.
@@ -77,7 +77,7 @@ def parse_watched_clusters(module: AnsibleModule) -> list[WatchedCluster]:
         except InputError as error:
             raise InputError(f"clusters[{number}] ({host})", error.msg) from None
         names = Names(requested["name"], requested["namespace"])
-        connection = _merge_connection_options(module, item["connection"], host)
+        connection = _merge_connection_and_limit_no_log(module, item["connection"], host)
         clusters.append(WatchedCluster(host, names, connection, silence_limits))
     hosts = [cluster.host for cluster in clusters]
     if duplicates := ", ".join(sorted({host for host in hosts if hosts.count(host) > 1})):

@@ -48,7 +48,7 @@ _ENDINGS = {"bundle": ("support", ".tar.gz"), "report": ("report", ".html")}
 _RETRY_SECONDS = 3.0  # short, because a missing answer only leaves out one file
 
 
-def choose_destination(params: t.Mapping[str, t.Any], names: Names, created_at: str) -> tuple[str, Write]:
+def choose_path_and_writer(params: t.Mapping[str, t.Any], names: Names, created_at: str) -> tuple[str, Write]:
     """Return path or URL of the file, and the function that writes it. Raise InputError if it cannot be written."""
     dest, (label, ending) = str(params["dest"]).strip(), _ENDINGS[params["content"]]
     default_name = f"{names.namespace}.{names.name}-{label}-{re.sub('[-:]', '', created_at)}{ending}"
@@ -81,7 +81,7 @@ def run_module(module: AnsibleModule, call: ModuleCall) -> Result:
     for option in ("log_lines", "max_runtime"):
         if (number := params[option]) < 0:
             raise InputError(option, f"{number} is negative. Write 0 or more")
-    path, write = choose_destination(params, names, created_at)
+    path, write = choose_path_and_writer(params, names, created_at)
     client = Client(connection_options_of(module), retry_seconds=_RETRY_SECONDS, first_retry_seconds=_RETRY_SECONDS)
     lines = params["log_lines"] if content == "bundle" else 0
     origin = {"inventory": params["inventory"], "host": params["inventory_host"]}

@@ -21,15 +21,16 @@ _MAX_TABLES = 50
 _MAX_STATEMENTS = 10
 _MAX_TEXT_LENGTH = 500  # characters of a statement or description that are kept
 
-# {0} is the name of the engine's virtual schema. This is the most expensive query, because the engine asks each range for its size.
+# {0} is the name of the engine's virtual schema. This query costs most: the engine asks each range for its size.
 TABLE_SIZES_QUERY = (
     "SELECT database_name, table_name, sum(range_size) AS size FROM {0}.ranges "
     "WHERE database_name != 'system' AND table_name != '' GROUP BY database_name, table_name"
 )
-# Statements of the last hour or two on the queried node. The engine removes constants. Queries of the engine and of this collection are left out.
+# Statements of applications on the queried node, of the last hour or two. The engine removes their constants.
 SLOW_STATEMENTS_QUERY = (
     "SELECT key, database, count, service_lat_avg FROM {0}.node_statement_statistics "
-    "WHERE application_name NOT LIKE '$ %' AND application_name != 'kaiwudb.kubernetes' AND key NOT LIKE '%{0}%' ORDER BY service_lat_avg DESC LIMIT 40"
+    "WHERE application_name NOT LIKE '$ %' AND application_name != 'kaiwudb.kubernetes' "
+    "AND key NOT LIKE '%{0}%' ORDER BY service_lat_avg DESC LIMIT 40"
 )
 # Every cluster has a job TS TXN that never ends.
 JOBS_QUERY = (

@@ -8,10 +8,9 @@ _PAUSE_FACTOR = 100  # the pause after a query is so many times as long as its a
 
 
 class QuerySchedule:
-    """The schedule of one query. All times are from the same clock.
+    """When a query is due again. A database that answers slowly is queried less often.
 
-    C(min_interval) is the shortest time between two queries in seconds, and C(max_pause) the longest pause that a slow answer
-    causes. Clusters that answer slowly, because they are large or busy, are queried less often.
+    C(min_interval) is the shortest time between two queries, C(max_pause) the longest pause after a slow answer.
     """
 
     def __init__(self, min_interval: float, max_pause: float = 120.0) -> None:

@@ -43,11 +43,7 @@ class PageRequest(t.NamedTuple):
 
 
 class PageServer(ThreadingHTTPServer):
-    """The page's HTTP server.
-
-    C(render_page) returns the requested HTML, or None if the page has no such cluster. The constructor raises OSError if
-    another program uses `port`.
-    """
+    """The page's HTTP server. C(render_page) returns the requested HTML, or None if there is no such cluster."""
 
     daemon_threads, allow_reuse_port = True, False
     request_queue_size = 64

@@ -59,26 +59,20 @@ class EngineAnswers:
 
 @dataclass(frozen=True)
 class ClusterSnapshot:
-    """Everything that was last read of a cluster. Each field is updated by only one thread.
+    """Everything that was last read of a cluster. Each field is updated by only one thread."""
 
-    `objects` is None before the first read, and `spec` if there is no cluster. `is_run_active` says whether a run works on
-    the current operation. `engine` is None before the first query. `points` are those of the charts, oldest first.
-    `errors` are recent ones by SQLSTATE. `statements` are the slow ones of all nodes. `missing` maps what could not be read
-    to the reason.
-    """
-
-    objects: Observed | None = None
-    spec: Spec | None = None
+    objects: Observed | None = None  # None before the first read
+    spec: Spec | None = None  # None if there is no cluster
     kube_nodes: tuple[Object, ...] = ()
     events: tuple[Object, ...] = ()
     backup: BackupState = field(default_factory=BackupState)
     run_progress: RunProgress = field(default_factory=RunProgress)
-    is_run_active: bool = False
-    engine: EngineAnswers | None = None
-    points: tuple[metrics.Point, ...] = ()
-    errors: tuple[tuple[str, int], ...] = ()
-    statements: tuple[Row, ...] | None = None
-    missing: t.Mapping[str, str] = field(default_factory=dict)
+    is_run_active: bool = False  # whether a run works on the operation in the journal
+    engine: EngineAnswers | None = None  # None before the first query
+    points: tuple[metrics.Point, ...] = ()  # values of the charts, oldest first
+    errors: tuple[tuple[str, int], ...] = ()  # recently failed statements by SQLSTATE
+    statements: tuple[Row, ...] | None = None  # slow statements of all nodes
+    missing: t.Mapping[str, str] = field(default_factory=dict)  # what could not be read -> the reason
 
     def build_observed_state(self) -> Observed:
         """Combine Kubernetes' objects and the database's nodes into one observed state."""

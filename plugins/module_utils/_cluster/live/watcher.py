@@ -57,7 +57,8 @@ _METRICS_AFTER_CLOSING = 600.0  # seconds for which metrics are still read after
 # For each query: the shortest interval, and the longest pause after a slow answer, in seconds. "nodes" is answered from
 # memory. It is slow only when a session is opened, which is no reason for a long pause.
 _QUERY_INTERVALS = {
-    "nodes": (3, 5), "ranges": (30, 120), "plan": (30, 120), "series": (30, 300), "sizes": (120, 120), "jobs": (15, 120),
+    "nodes": (3, 5), "ranges": (30, 120), "plan": (30, 120),
+    "series": (30, 300), "sizes": (120, 120), "jobs": (15, 120),
 }  # fmt: skip
 _INCOMPLETE_SERIES_INTERVALS = (30, 60)
 _QUERIES_BY_OPEN_PAGE = {"none": ("nodes",), "all": ("nodes", "ranges", "plan"), "one": tuple(_QUERY_INTERVALS)}
@@ -326,7 +327,7 @@ class Watcher:
             if _OPTIONAL_SOURCES.get(name) in self._snapshot.missing:
                 # Each further try would count as a failed statement on the page.
                 schedules[name].min_interval = _PAUSE_AFTER_REFUSAL
-            if name == "series" and not answer.series.is_complete:  # the time was over before all tables were read
+            if name == "series" and not answer.series.knows_rates_of_all_tables:  # the time limit was reached
                 schedules[name] = QuerySchedule(*_INCOMPLETE_SERIES_INTERVALS)
             schedules[name].schedule_next_query(began, time.monotonic())
             if answer != engine and not is_first:

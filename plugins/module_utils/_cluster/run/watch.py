@@ -36,7 +36,8 @@ def ensure_stays_healthy(
             cluster = read_cluster_info()
             problem = _describe_health_problem(cluster, first)
         if problem:
-            raise TaskError(f"{cluster['cluster']['name']} does not stay healthy: {problem}.", "unhealthy")
+            name = cluster["cluster"]["name"]
+            raise TaskError(f"{name} does not stay healthy: {problem}.", "unhealthy", "Playbook status shows details.")
         seconds_left = _find_end_of_last_operation(cluster) + seconds - time.time()
         if seconds_left <= 0:
             return cluster

@@ -107,8 +107,8 @@ def build_backup_state(
 ) -> BackupState:
     """Derive the state of the backups from the objects that they leave in Kubernetes.
 
-    C(lease) is the Lease of backups by Ansible tasks. C(cronjob) is the CronJob of the schedule, and C(pods) are the pods of
-    scheduled backups. C(refused_job) says since when the API server refuses to create such a pod, and why.
+    Manual backups leave the C(lease), scheduled ones the C(cronjob) and its C(pods). C(refused_job) says since when
+    the API server refuses to create such a pod, and why.
     """
     notes = annotations_of(lease)
     at, due = (to_unix_time((lease or {}).get("spec", {}).get(key)) for key in ("acquireTime", "renewTime"))
@@ -213,7 +213,7 @@ def _find_end_time_and_report(pod: Object) -> tuple[str, dict[str, t.Any]] | Non
 
 
 def _explain_why_pod_waits(pod: Object) -> str:
-    """Return why the pod has not started yet, or why it still runs after its backup; "" if Kubernetes gives no reason."""
+    """Return why a backup pod has not started, or why it still runs after its backup; "" if no reason is known."""
     statuses = pod.get("status", {}).get("containerStatuses") or ()
     if _find_end_time_and_report(pod):
         others = ", ".join(item["name"] for item in statuses if "running" in item.get("state", {}))

@@ -22,7 +22,7 @@ MAX_FORECAST = 10 * 365 * DAY  # seconds; a later time is not reported
 
 @dataclass(frozen=True)
 class DiskForecast:
-    """The use of the disks of all live nodes, and when the fullest one will be full. A database node stops when its disk is full."""
+    """How full the disks of all live nodes are, and when the fullest one will be full."""
 
     capacity: int  # bytes, of all disks together
     available: int

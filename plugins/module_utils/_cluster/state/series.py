@@ -71,21 +71,15 @@ class SeriesTable:
 
 
 class SeriesReport(t.NamedTuple):
-    """The result of querying all tables of time series.
-
-    C(tables) are the names of all tables, including relational ones; None if the database did not list them.
-    C(measured_at) is the time at which the numbers of rows and the sizes were last queried for all tables: these queries
-    cost most, and the values change slowly.
-    """
+    """The result of querying all tables of time series."""
 
     queried_at: float = 0.0  # Unix time of the queries
     series: tuple[SeriesTable, ...] = ()
-    tables: frozenset[tuple[str, str]] | None = None
-    measured_at: float = 0.0
+    tables: frozenset[tuple[str, str]] | None = None  # all tables, also relational ones; None if they are not known
+    measured_at: float = 0.0  # when rows and sizes were last queried for all tables, which costs most
 
     @property
-    def is_complete(self) -> bool:
-        """Whether it is known for each table whether it receives rows."""
+    def knows_rates_of_all_tables(self) -> bool:
         return all(item.rate is not None and item.steady is not None for item in self.series)
 
 
@@ -125,7 +119,7 @@ def query_series_tables(
         kept = int(float(row["lifetime"] or 0))
         item = SeriesTable(row["database_name"] or "", row["name"] or "", kept, time_column=column)
         last_row = f"extract(epoch FROM last_row({quote_identifier(column)}))"
-        newest = query_numbers(f"SELECT {last_row} AS newest FROM {_quote_table_name(item)}", "newest", 0.5)  # noqa: S608 - our own words
+        newest = query_numbers(f"SELECT {last_row} AS newest FROM {_quote_table_name(item)}", "newest", 0.5)  # noqa: S608
         series.append(replace(item, newest=newest[0] if newest else None, empty=newest == []))
     # Tables that may have stopped receiving rows come first, because a slow database answers only some queries.
     series.sort(key=lambda item: (not HOUR < now - (item.newest or 0.0) < DAY, -(item.newest or 0.0)))

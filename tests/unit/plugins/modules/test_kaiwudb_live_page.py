@@ -43,7 +43,9 @@ def test_clusters_with_an_admin_ui_or_with_page_false_are_left_out():
     ("options", "action"),
     [({"port": 0}, "write"), ({"seconds": 1}, "serve"), ({"serve": True, "port": 65535}, "serve"), ({"serve": False, "seconds": 9}, "write")],
 )  # fmt: skip
-def test_page_is_served_if_serve_or_seconds_says_so(options: dict[str, Any], action: str):
+def test_page_is_served_with_option_serve_or_seconds_and_otherwise_written_to_a_file(
+    options: dict[str, Any], action: str
+):
     assert run(ORDERS, **options)["msg"].startswith(f"would {action} ")
 
 

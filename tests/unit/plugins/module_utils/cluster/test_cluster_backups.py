@@ -72,7 +72,7 @@ def test_status_marks_a_partial_scheduled_backup(some: dict[str, int], extent: s
 
 
 @pytest.mark.parametrize(("some", "overdue"), [({}, 0), ({"tables": 2}, 3600)])
-def test_partial_schedule_does_not_hide_an_overdue_full_backup(some: dict[str, int], overdue: int) -> None:
+def test_scheduled_partial_backups_do_not_hide_an_overdue_full_backup(some: dict[str, int], overdue: int) -> None:
     job = cronjob(excerpt=json.dumps(some), lastSuccessfulTime=ENDED)
     lease = manifests.build_backup_lease(NAMES, NOW - 90000, NOW - 3600, "/backups/kw-1/2027")
     assert build_backup_state(lease, job, [], NOW).overdue == overdue

@@ -28,7 +28,7 @@ def test_controller_of_kubernetes_is_named_only_if_it_has_scaled_the_cluster(sub
     assert (row["live"], row["wanted"], row.get("by")) == (5, 3, editor)
 
 
-def test_list_item_that_somebody_added_is_shown_with_the_time_and_edits_of_the_collection_are_not() -> None:
+def test_manual_edit_of_the_pod_template_is_listed_with_editor_and_time() -> None:
     live = statefulset(spec())
     live["spec"]["template"]["spec"] |= {"imagePullSecrets": [{"name": "own"}], "hostname": "ours"}
     fields = {

@@ -135,7 +135,7 @@ def test_latency_is_the_99th_percentile_since_the_last_reading(before, now, late
 
 
 @pytest.mark.parametrize(("uptime", "statements", "latency"), [(5, 5, None), (4, 6, 2), (6, 4, 2)])
-def test_latency_starts_anew_if_uptime_or_statements_of_a_node_have_dropped(uptime, statements, latency):
+def test_latency_ignores_the_previous_histogram_of_a_node_that_restarted(uptime, statements, latency):
     assert latency_between({2: 7, inf: 7}, {2: 7, inf: 7}, uptime, statements) == latency
 
 
@@ -165,7 +165,7 @@ def test_slow_database_is_queried_less_often():
 # ---- answers of the database
 
 
-def test_tables_are_listed_by_size_without_those_of_the_system():
+def test_tables_are_listed_largest_first_without_system_tables():
     sizes = [
         {"database_name": "shop", "table_name": name, "size": size}
         for name, size in (("empty", None), ("tiny", "1"), ("a.b", "900"))
@@ -293,7 +293,7 @@ def test_admin_ui_of_a_foreign_cluster_is_recognized_by_image(image: str, has_ui
     ("engine", "error", "has_ui"),
     [("bini", None, True), ("kwdb", None, False), (None, None, False), ("bini", KubeError(0, "Timeout", ""), False)],
 )
-def test_admin_ui_is_detected_by_the_stored_engine_with_one_request(monkeypatch, engine, error, has_ui):
+def test_admin_ui_is_detected_from_the_statefulset_without_retries(monkeypatch, engine, error, has_ui):
     """There are no retries, because the page waits for all clusters."""
     client, events = Client(Clock(), *([statefulset(spec(engine=engine))] if engine else [])), []
     client.fail = {("get", "StatefulSet"): error} if error else {}

@@ -125,7 +125,7 @@ def test_duration_is_shown_in_the_units_that_fit_its_length(seconds: int, exact:
     assert (english.format_exact_duration(seconds), english.format_rounded_duration(seconds)) == (exact, rounded)
 
 
-def test_placeholders_in_values_are_not_replaced() -> None:
+def test_translator_does_not_replace_placeholders_inside_values() -> None:
     assert Translator("en")("waits", why="{0} {why:day}") == "waits: {0} {why:day}"
 
 
@@ -251,7 +251,7 @@ def test_state_line_shows_the_worst_problem_and_the_number_of_others(full_disks:
     assert health.format_state_line(pages.cluster("eu", info), Translator("en")) == line
 
 
-def test_problems_begin_with_the_verdict_unless_the_cluster_is_healthy_or_stopped() -> None:
+def test_list_of_problems_begins_with_overall_health_and_is_empty_if_healthy_or_stopped() -> None:
     verdict, pod = health.describe_cluster_problems(pages.info(down=4, away=False))
     assert verdict.startswith("4 of 5 nodes live; 118 ranges ") and pod.startswith("orders-4 ")
     stopped = pages.info()

@@ -17,7 +17,7 @@ def warning_event(about: str, seconds_ago: float, **fields: Any) -> dict[str, An
 
 
 @pytest.mark.parametrize(("nodes", "code"), [(1, "one_whole"), (2, "all_whole")])
-def test_verdict_on_a_single_node_does_not_speak_of_all_nodes(nodes: int, code: str) -> None:
+def test_healthy_single_node_cluster_has_a_headline_in_the_singular(nodes: int, code: str) -> None:
     assert [sentence["code"] for sentence in pages.build_report(pages.info(nodes=nodes))["verdict"]] == [code]
 
 

@@ -35,7 +35,7 @@ def result_of(clock: Clock, newest_plan: Plan, cluster: Any = None, check: bool 
     return build_run_result(ctx, newest_plan, **options)
 
 
-def test_result_has_the_cost_of_all_calls_and_a_summary_of_the_cluster(clock: Clock) -> None:
+def test_result_has_requests_and_seconds_of_all_calls_and_a_summary_of_the_cluster(clock: Clock) -> None:
     cluster = live(1, of=spec(replicas=1, single_node=True, ui="nodeport", ui_node_port=30080))
     result = result_of(clock, Plan("kw", ()), cluster, range_state="whole")
     assert (result["did"], result["requests"], result["seconds"]) == ("nothing to do", {"reads": 9, "writes": 1}, 12.3)
@@ -46,14 +46,14 @@ def test_result_has_the_cost_of_all_calls_and_a_summary_of_the_cluster(clock: Cl
     }  # fmt: skip
 
 
-def test_check_mode_says_what_it_would_do_and_knows_nothing_of_a_new_cluster(clock: Clock) -> None:
+def test_check_mode_for_a_new_cluster_reports_planned_steps_and_no_live_state(clock: Clock) -> None:
     result = result_of(clock, UPGRADE, observed(), check=True)
     assert result["did"].startswith("would: ") and result["changed"]
     assert (result["sql_shell"], result["cluster"]["nodes_live"], result["cluster"]["ranges_whole"]) == (None,) * 3
 
 
 @pytest.mark.parametrize(("is_held", "is_time_over"), [(False, False), (True, False), (True, True)])
-def test_run_is_held_only_when_it_has_reached_the_end_of_a_held_plan(clock: Clock, is_held, is_time_over) -> None:
+def test_result_is_held_only_if_the_run_reached_the_pause_in_its_plan(clock: Clock, is_held, is_time_over) -> None:
     step = UPGRADE.steps[0] if is_time_over else None
     result = result_of(clock, Plan("kw", UPGRADE.steps, held=is_held), current_step=step)
     assert (result["held"], result["in_progress"]) == (is_held and not is_time_over, is_time_over)

@@ -100,7 +100,7 @@ def test_series_report_of_400_tables_ends_at_the_time_limit(clock: Clock) -> Non
         pytest.param(2 * DAY, 24, False, id="silent-for-days"),
     ],
 )
-def test_table_is_reported_as_silent_only_if_it_received_values_around_the_clock(
+def test_table_without_new_rows_counts_as_silent_only_if_it_had_received_rows_all_day(
     silence: float, hours: int, is_silent: bool, clock: Clock
 ) -> None:
     tables = tables_in(Database(clock, hours, states=silence))
@@ -125,8 +125,8 @@ def test_repeated_report_queries_rows_and_size_of_a_table_only_every_ten_minutes
 def test_slow_database_is_first_queried_about_silent_tables(clock: Clock) -> None:
     tables = tables_in(Database(clock, seconds=0.5, meters=1.0, states=7200.0))
     assert tables["meters"].rate is None and tables["states"].steady
-    assert not series.SeriesReport(NOW, tuple(tables.values())).is_complete
-    assert series.SeriesReport(NOW, (tables["states"],)).is_complete
+    assert not series.SeriesReport(NOW, tuple(tables.values())).knows_rates_of_all_tables
+    assert series.SeriesReport(NOW, (tables["states"],)).knows_rates_of_all_tables
     assert tables_in(Database(clock, seconds=0.7, states=7200.0))["states"].steady is None, "time is left for sizes"
 
 

@@ -83,7 +83,7 @@ def test_commands_in_the_status_fit_ports_login_and_context_of_the_cluster() -> 
 
 
 @pytest.mark.parametrize("limits", [None, {}])
-def test_figures_of_time_series_are_read_only_on_request(
+def test_statistics_of_time_series_are_not_read_unless_requested(
     world: World, monkeypatch: pytest.MonkeyPatch, limits: Any
 ) -> None:
     asked: list[Any] = []
@@ -175,7 +175,7 @@ def test_certificates_count_as_expired_only_after_their_last_day(days: int, vali
     assert _format_security("generated", days) == f"generated certificates {validity}"
 
 
-def test_status_names_the_pods_that_a_majority_lacks_without_repeating_why() -> None:
+def test_status_of_a_lost_majority_names_the_pods_that_are_down() -> None:
     (line,) = lines_beginning_with("majority", silent(live(pods=[pod(0)])))
     assert "2 of 3 database nodes are down (kw-1, kw-2)." in line
 
@@ -235,7 +235,7 @@ def test_status_shows_dynamically_provisioned_volumes() -> None:
 @pytest.mark.parametrize(
     ("step", "holder", "interrupted"), [("", "", False), ("prepull", "ann/1", False), ("prepull", "", True)]
 )
-def test_operation_without_a_run_that_holds_the_lock_is_shown_as_interrupted(world: World, step, holder, interrupted):
+def test_operation_is_shown_as_interrupted_if_no_run_holds_the_lock(world: World, step, holder, interrupted):
     journal = during("upgrade", step, since="09:41") if step else JOURNAL
     world._put(manifests.build_journal_configmap(NAMES, journal.to_configmap_data()))
     world._put(manifests.build_lock_lease(NAMES, holder, format_lease_time(), 20))
@@ -272,7 +272,7 @@ def test_backup_of_a_stopped_cluster_is_never_overdue(replicas: int, overdue: in
         ({}, ""),
     ],
 )
-def test_log_is_read_only_for_a_crashed_pod_and_events_only_for_one_that_never_started(changes, source) -> None:
+def test_status_reads_the_log_of_a_crashed_pod_and_the_events_of_one_that_never_started(changes, source) -> None:
     client, troubled = Client(Clock()), pod(0, **{"ready": False, **changes})
     client.log_text[True], client.event_list = "ERROR: log", [{"reason": "FailedMount", "message": "events"}]
     problem = status._read_pod_start_problem(context(client), "kw-0", troubled)
@@ -327,7 +327,9 @@ def test_status_returns_volumes_as_documented() -> None:
     assert list(returned["fingerprint"]) == list(documented["contains"]["fingerprint"]["contains"])
 
 
-def test_status_lists_options_that_the_inventory_lacks_only_if_it_gives_any(monkeypatch: pytest.MonkeyPatch) -> None:
+def test_status_lists_options_missing_from_the_inventory_unless_only_the_name_is_given(
+    monkeypatch: pytest.MonkeyPatch,
+) -> None:
     """A user who gives only the cluster's name does not mean that the inventory lacks all other options."""
     world = LivingWorld(stop_clocks(monkeypatch))
     go(world, asked={"cache": "1GiB"})

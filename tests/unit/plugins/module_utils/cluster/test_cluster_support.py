@@ -246,7 +246,7 @@ def test_support_bundle_is_created_even_if_every_request_is_forbidden(world: Wor
     assert {"Namespace", "StatefulSet", "Lease"} <= set(create_bundle(world).missing)
 
 
-def test_tolerant_client_raises_only_errors_that_its_callers_handle(world: WorldWithSecrets) -> None:
+def test_tolerant_client_returns_nothing_on_errors_except_for_leases_and_unknown_kinds(world: WorldWithSecrets) -> None:
     client = TolerantClient(world, 60)  # type: ignore[arg-type]
     world.refuses = dict.fromkeys(("Namespace", "Service", "Lease"), KubeError(500, "InternalError", "etcd is slow"))
     world.refuses["Certificate"] = KubeError(404, "NotFound", "no such kind")
@@ -283,7 +283,7 @@ def test_support_bundle_has_a_report_even_if_the_cluster_is_missing(world: World
 
 def test_support_bundle_goes_to_a_file_or_an_existing_directory(tmp_path: Any) -> None:
     def destination(dest: str) -> str:
-        return kaiwudb_support_bundle.choose_destination({"dest": dest, "content": "bundle"}, NAMES, CREATED_AT)[0]
+        return kaiwudb_support_bundle.choose_path_and_writer({"dest": dest, "content": "bundle"}, NAMES, CREATED_AT)[0]
 
     assert destination(str(tmp_path)) == f"{tmp_path}/db.kw-support-20261123T100000Z.tar.gz"
     assert destination(f"{tmp_path}/x.tar.gz") == f"{tmp_path}/x.tar.gz"
@@ -307,6 +307,8 @@ def test_report_can_be_written_to_an_s3_bucket(monkeypatch: pytest.MonkeyPatch) 
         " s3://backups": "s3://backups/db.kw-report-20261123T100000Z.html",
         "s3://backups/today/kw.json": "s3://backups/today/kw.json",
     }.items():
-        url, write = kaiwudb_support_bundle.choose_destination({"dest": dest, "content": "report"}, NAMES, CREATED_AT)
+        url, write = kaiwudb_support_bundle.choose_path_and_writer(
+            {"dest": dest, "content": "report"}, NAMES, CREATED_AT
+        )
         write(b"all well")
         assert url == destination and stored.pop(destination) == b"all well"

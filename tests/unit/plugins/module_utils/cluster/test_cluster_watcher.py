@@ -92,7 +92,7 @@ def test_cluster_is_shown_only_when_its_database_was_queried_too(eu: watcher.Wat
     assert eu.build_cluster_data() is data, "it is built again only after a change"
 
 
-def test_all_objects_are_read_only_after_a_change_or_twenty_pauses(world: World, eu: watcher.Watcher):
+def test_watcher_rereads_all_objects_after_a_pod_changed_or_after_twenty_seconds(world: World, eu: watcher.Watcher):
     def reads_everything(after: float = 0) -> bool:
         world.clock.now += after
         world.counts["reads"] = 0
@@ -106,7 +106,7 @@ def test_all_objects_are_read_only_after_a_change_or_twenty_pauses(world: World,
     assert [reads_everything(), reads_everything()] == [True, False]
 
 
-def test_events_and_kubernetes_nodes_are_read_later_and_at_most_every_ten_seconds(world: World, eu: watcher.Watcher):
+def test_watcher_skips_events_at_first_and_then_reads_them_at_most_every_ten_seconds(world: World, eu: watcher.Watcher):
     shown = []
     for number, seconds in enumerate((0, 0, 10, 1)):
         for about in ("kw-0", "other-0"):
@@ -217,7 +217,7 @@ def test_database_is_queried_only_for_what_the_open_page_shows(fleet: Fleet, eu,
 
 
 @pytest.mark.usefixtures("sql_session")
-def test_database_is_queried_without_an_open_page_only_for_half_a_minute_after_a_change(world: World, eu):
+def test_closed_page_queries_the_database_only_for_30_seconds_after_a_change(world: World, eu):
     def change_a_pod(second: int) -> None:
         if second == 50:
             world._put(world["Pod/kw-0"])
@@ -327,7 +327,7 @@ def test_change_of_range_counts_in_the_metrics_wakes_the_database_queries(eu, po
     assert eu._has_changed.is_set() is has_changed
 
 
-def test_metrics_end_with_one_gap_ten_minutes_after_the_page_was_closed(eu: watcher.Watcher, poll_metrics):
+def test_reading_of_metrics_stops_ten_minutes_after_the_page_was_closed(eu: watcher.Watcher, poll_metrics):
     poll_metrics(70)
     assert [point.statements for point in eu._snapshot.points] == [*[6.0] * 58, None]
 
