@@ -159,9 +159,8 @@ class AccountUpdater:
             account_namespace = existing_account.namespace if existing_account else self.namespace
             if existing_file and not self.is_context_given:
                 account_file.refuse_other_current_context(existing_file, self.context)
-            new_account = (
-                [] if existing_account else account_roles.build_account_with_roles(self.name, account_namespace)[0][:1]
-            )
+            objects, _cluster_wide = account_roles.build_account_with_roles(self.name, account_namespace)
+            new_account = [] if existing_account else objects[:1]
             self.apply_or_delete_objects([_build_namespace(self.namespace), *new_account])
             secret = account_tokens.read_newest_token_secret(self.client, self.name, account_namespace)
             if secret is None:
@@ -211,9 +210,7 @@ class AccountUpdater:
     ) -> None:
         """Write the token of a Secret into the kubeconfig, unless the file is up to date."""
         if self.check:
-            entry = (
-                account_file.find_server_and_account_of_context(old_file, self.context, self.name) if old_file else None
-            )
+            entry = old_file and account_file.find_server_and_account_of_context(old_file, self.context, self.name)
             self.written = not entry or entry[1].secret != token_secret["metadata"]["name"]
             return
         token = account_tokens.wait_for_token(self.client, token_secret)
@@ -274,16 +271,11 @@ def run_module(module: AnsibleModule, _call: ModuleCall) -> Result:
             account_namespace = account.add_context_with_permanent_token()
         else:
             account.apply_or_delete_objects([_build_namespace(namespace)])
-        namespaced_objects, cluster_wide_objects = account_roles.build_account_with_roles(
-            name, namespace, account_namespace
-        )
-        account.apply_or_delete_objects(
-            [obj for obj in namespaced_objects if f"{obj['kind']}/{name}" not in account.changes], state
-        )
+        namespaced, cluster_wide = account_roles.build_account_with_roles(name, namespace, account_namespace)
+        remaining = [obj for obj in namespaced if f"{obj['kind']}/{name}" not in account.changes]
+        account.apply_or_delete_objects(remaining, state)
         if params["cluster_wide"] is not None or state == "absent":
-            account.apply_or_delete_objects(
-                cluster_wide_objects, "present" if params["cluster_wide"] and state == "present" else "absent"
-            )
+            account.apply_or_delete_objects(cluster_wide, state if params["cluster_wide"] else "absent")
         verb = "would change" if check else "changed"
         msg += f"{verb} {', '.join(account.changes)}" if account.changes else "nothing to do"
         if account_namespace != namespace:

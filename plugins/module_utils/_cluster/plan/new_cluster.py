@@ -188,7 +188,8 @@ def restore_options_from_pods(spec: Spec, observed: Observed) -> Spec:
 def warn_of_lost_options(spec: Spec) -> str:
     return (
         f"{spec.name}: its StatefulSet and its journal are gone, and with them the options that were given earlier. "
-        "Options that are not in the inventory now have their defaults, so the next run may restart pods. Read its plan first."
+        "Options that are not in the inventory now have their defaults, so the next run may restart pods. "
+        "Read its plan first."
     )
 
 

@@ -43,9 +43,8 @@ def plan_objects(spec: Spec, observed: Observed, profile: Profile, changes: Chan
         *(CERT_MANAGER_KINDS if observed.cert_manager_missing else ()),
         *(("CronJob",) if backup_schedule.is_cronjob_unreadable_and_unchanged(spec, observed) else ()),
     )
-    desired_objects = [
-        obj for obj in manifests.build_cluster_objects(spec, profile) if obj["kind"] not in skipped_kinds
-    ]
+    all_objects = manifests.build_cluster_objects(spec, profile)
+    desired_objects = [item for item in all_objects if item["kind"] not in skipped_kinds]
     steps = _plan_namespace_creation(spec, observed, changes)
     for desired in desired_objects:
         if observed.secret_denied and desired["metadata"]["name"] == observed.names.app:
@@ -126,9 +125,9 @@ def _plan_creation_or_repair(desired: Object, observed: Observed, operation: str
     if existing is None:
         changes[f"{kind}/{name}"] = (None, "created")
         return [ObjectStep(f"create/{kind}/{name}", "it does not exist", operation, desired=desired)]
-    desired = without_argo_annotations(
-        _keep_existing_port_names(desired, existing, observed) if kind == "Service" else desired
-    )
+    if kind == "Service":
+        desired = _keep_existing_port_names(desired, existing, observed)
+    desired = without_argo_annotations(desired)
     compared_fields = {key: value for key, value in desired.items() if key not in ("apiVersion", "kind")}
     differences = diff.find_differences(compared_fields, existing)
     if not differences:

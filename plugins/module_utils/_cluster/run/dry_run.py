@@ -212,13 +212,10 @@ def _raise_unless_error_is_harmless(ctx: Context, object_name: str, build: Objec
     is_rejection = error.status in (400, 403, 422) or (error.status == 500 and not may_retry_succeed(error))
     if error.lacks_permission or not is_rejection:
         raise error
-    refused, option = (
-        f"the API server refuses {object_name}: {explanation}",
-        _find_option_causing_error(ctx, build, error),
-    )
-    if option:
-        explanation = f"{user_option_name(option)}: {refused}"
-        raise Refusal(explanation, "invalid_option", option=option, resumable=False) from error
+    refused = f"the API server refuses {object_name}: {explanation}"
+    if option := _find_option_causing_error(ctx, build, error):
+        message = f"{user_option_name(option)}: {refused}"
+        raise Refusal(message, "invalid_option", option=option, resumable=False) from error
     options = ("backup_resources",) if object_name == f"Pod {ctx.names.scheduled_backups}" else ("memory", "cpu")
     resource_options = " and ".join(map(user_option_name, options))
     remedy = f"Set {resource_options} to what the namespace allows (kubectl describe limits,quota)."

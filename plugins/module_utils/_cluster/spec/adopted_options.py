@@ -292,13 +292,11 @@ def _find_adoption_obstacles(
         "(playbooks backup and restore)."
     )
     claims = [item["metadata"]["name"] for item in spec.get("volumeClaimTemplates") or ()]
+    store_count = sum(flag.name in ("store", "s") for flag in flags)
     if claims != [CLAIM_TEMPLATE_NAME]:
         problem = f"its claims are called {', '.join(claims)}, not" if claims else "it has no claim template called"
         yield f"{problem} {CLAIM_TEMPLATE_NAME}. {new_cluster_advice}"
-    elif (
-        _find_store_subdirectory(found_cluster.database_container) == ".."
-        or sum(flag.name in ("store", "s") for flag in flags) > 1
-    ):
+    elif store_count > 1 or _find_store_subdirectory(found_cluster.database_container) == "..":
         yield f"its data is not only on claim {CLAIM_TEMPLATE_NAME}. {new_cluster_advice}"
     if spec.get("serviceName") != names.name:
         yield (

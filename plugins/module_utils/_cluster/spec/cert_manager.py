@@ -15,6 +15,7 @@ from . import certificates
 from .names import Names
 
 if t.TYPE_CHECKING:
+    from .certificates import Files
     from .spec import Spec
 
 GROUP = "cert-manager.io"
@@ -24,15 +25,11 @@ RequestedObject = tuple[str, str, dict[str, t.Any]]  # kind, name and spec of an
 
 def cert_manager_secret_names(names: Names) -> tuple[str, str, str]:
     """Return the names of the Secrets for the certificates of the nodes, of root, and of the cluster's own CA."""
-    return (
-        _secret_name_for_certificate(names.node),
-        _secret_name_for_certificate(names.root),
-        _secret_name_for_certificate(names.ca),
-    )
+    return _tls_secret_name(names.node), _tls_secret_name(names.root), _tls_secret_name(names.ca)
 
 
-def _secret_name_for_certificate(certificate: str) -> str:
-    return f"{certificate}-tls"
+def _tls_secret_name(certificate_name: str) -> str:
+    return f"{certificate_name}-tls"
 
 
 def build_cert_manager_objects(spec: Spec) -> list[RequestedObject]:
@@ -46,7 +43,7 @@ def build_cert_manager_objects(spec: Spec) -> list[RequestedObject]:
     ) -> RequestedObject:
         kind, _slash, issuer_name = issuer.partition("/")
         return "Certificate", name, {
-            "secretName": _secret_name_for_certificate(name),
+            "secretName": _tls_secret_name(name),
             "secretTemplate": {"labels": names.labels},  # makes the Secret a part of the cluster
             "commonName": common_name,
             "duration": f"{days * 24}h0m0s",
@@ -63,7 +60,7 @@ def build_cert_manager_objects(spec: Spec) -> list[RequestedObject]:
             build_certificate(
                 names.ca, common_name, f"Issuer/{self_signed_issuer}", certificates.CA_DAYS, isCA=True, usages=["cert sign", "crl sign"]
             ),
-            ("Issuer", names.ca, {"ca": {"secretName": _secret_name_for_certificate(names.ca)}}),
+            ("Issuer", names.ca, {"ca": {"secretName": _tls_secret_name(names.ca)}}),
         ]  # fmt: skip
     days, signing = spec.certificate_days, "digital signature"
     dns, ips = certificates.list_certificate_names_and_ips(spec)
@@ -76,9 +73,7 @@ def build_cert_manager_objects(spec: Spec) -> list[RequestedObject]:
     ]  # fmt: skip
 
 
-def convert_secrets_to_certificate_files(
-    node_secret: t.Mapping[str, str], root_secret: t.Mapping[str, str]
-) -> dict[str, str]:
+def convert_secrets_to_certificate_files(node_secret: Files, root_secret: Files) -> dict[str, str]:
     """Convert cert-manager's Secrets for the nodes and for root into the database's certificate files.
 
     While one CA replaces another, the two certificates may have different CAs, so both are trusted. Raise

@@ -85,7 +85,7 @@ class Phase:
 
     name: str
     title: str
-    # Whether the user must allow it with the operation C(finalize), because all applications must trust the new CA by then.
+    # Whether it waits for the operation C(finalize), because all applications must trust the new CA by then.
     needs_finalize: bool = False
 
 

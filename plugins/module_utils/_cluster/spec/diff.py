@@ -56,9 +56,8 @@ def build_merge_patch(desired: Object, live: Object) -> dict[str, t.Any]:
 
     The patch also removes extra keys from selectors and C(data), which server-side apply would keep.
     """
-    return _build_patch_recursively(
-        {name: value for name, value in desired.items() if name not in ("apiVersion", "kind")}, live
-    )
+    fields = {name: value for name, value in desired.items() if name not in ("apiVersion", "kind")}
+    return _build_patch_recursively(fields, live)
 
 
 def _build_patch_recursively(desired: Object, live: Object) -> dict[str, t.Any]:

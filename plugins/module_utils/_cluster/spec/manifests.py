@@ -58,11 +58,8 @@ def _build_service_port(name: str, port: int, node_port: int | None = None) -> M
 
 def _build_services(spec: Spec, profile: Profile) -> list[Manifest]:
     """Return the Services for the database nodes, for applications, for the UI, and for clients outside Kubernetes."""
-    names, sql, http = (
-        spec.names,
-        _build_service_port("sql", spec.sql_port),
-        _build_service_port("http", spec.http_port),
-    )
+    names = spec.names
+    sql, http = _build_service_port("sql", spec.sql_port), _build_service_port("http", spec.http_port)
 
     def build_service(name: str, *ports: Manifest, annotations: t.Any = None, **other_fields: t.Any) -> Manifest:
         body = {"selector": names.pod_selector, "ports": list(ports), **other_fields}

@@ -120,9 +120,8 @@ def _has_tmp_mount_in_overrides(spec: Spec) -> bool:
 def _build_volumes(spec: Spec, profile: Profile) -> dict[str, tuple[Manifest, Manifest]]:
     """Return the pod's volumes except the data volume, as name: (volume mount, volume source)."""
     volumes: dict[str, tuple[Manifest, Manifest]] = {}
-    if _build_container_security_context(spec, profile).get(
-        "readOnlyRootFilesystem"
-    ) and not _has_tmp_mount_in_overrides(spec):
+    is_read_only = _build_container_security_context(spec, profile).get("readOnlyRootFilesystem")
+    if is_read_only and not _has_tmp_mount_in_overrides(spec):
         # The database writes temporary files there, when it joins time series with many relational rows (MMapFile::open
         # in mmap_file.cpp).
         volumes[TMP_VOLUME] = {"mountPath": _TMP}, {"emptyDir": {}}

@@ -89,12 +89,8 @@ def calculate_cluster_size(load: Load) -> Size:
         remedy = "Keep the rows for a shorter time, or use several clusters"
         raise InputError("size_devices", f"this load needs {nodes:,} database nodes, which is too many. {remedy}")
     cores_per_node = max(MIN_NODE_SIZE[0], _round_up_to_even(cores / nodes))
-    return Size(
-        nodes,
-        cores_per_node,
-        max(MIN_NODE_SIZE[1], 2 * cores_per_node),
-        max(10, _round_up_to_two_significant_digits(disk / nodes)),
-    )
+    disk_per_node = max(10, _round_up_to_two_significant_digits(disk / nodes))
+    return Size(nodes, cores_per_node, max(MIN_NODE_SIZE[1], 2 * cores_per_node), disk_per_node)
 
 
 def _round_up_to_even(number: float) -> int:

@@ -31,9 +31,8 @@ def _check_certificates_issued(ctx: Context) -> verdict.Verdict:
     request_message, has_request_failed = _read_problem_of_newest_request(ctx)
     failed = any(map(cert_manager.has_issuance_failed, ctx.observed.objects["Certificate"].values()))
     failure_reason = "not_issued" if has_request_failed or failed else ""
-    return verdict.Verdict(
-        False, f"{cause}{f' ({request_message})' if request_message else ''}", failure_reason, _FAILURE_GRACE_SECONDS
-    )
+    details = f" ({request_message})" if request_message else ""
+    return verdict.Verdict(False, cause + details, failure_reason, _FAILURE_GRACE_SECONDS)
 
 
 def _read_problem_of_newest_request(ctx: Context) -> tuple[str, bool]:
