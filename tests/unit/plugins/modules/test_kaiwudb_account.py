@@ -1,52 +1,137 @@
 # Copyright (c) 2026, kaiwudb.kubernetes contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Changes of the ServiceAccount for Ansible."""
+"""The module kaiwudb_account: the ServiceAccount for Ansible, its rights and its kubeconfig."""
 
 from __future__ import annotations
 
+import base64
+import json
+import time
+from pathlib import Path
+from types import SimpleNamespace
 from typing import Any
 
 import pytest
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._common.times import format_utc
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._kube.errors import KubeError
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._modules.kaiwudb_account import (
-    AccountUpdater,
-    _keep_existing_subjects,
-)
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._modules import kaiwudb_account
+from ansible_collections.kaiwudb.kubernetes.tests.unit.failures import refuses_option
+from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.fakes import Client, Clock
 
-ITSELF = {"kind": "ServiceAccount", "name": "ann", "namespace": "orders"}
-
-
-class Client:
-    """A stand-in that lists RoleBindings in these namespaces, or raises an error."""
-
-    context = "eu"
-
-    def __init__(self, answer: list[str] | KubeError) -> None:
-        self.answer = answer
-
-    def list(self, _kind: str, **_how: Any) -> tuple[list[dict[str, Any]], str]:
-        if isinstance(self.answer, KubeError):
-            raise self.answer
-        return [{"metadata": {"namespace": name}, "subjects": [ITSELF]} for name in self.answer], "1"
+OBJECTS = ["ServiceAccount/ann", "Role/ann", "RoleBinding/ann"]
+CLUSTER_WIDE = ["ClusterRole/orders.ann", "ClusterRoleBinding/orders.ann"]
 
 
-def warnings(answer: list[str] | KubeError) -> list[str]:
-    wanted = {"account": "ann", "namespace": "orders", "dest": None, "context": None}
-    account = AccountUpdater(Client(answer), wanted, check=False)  # type: ignore[arg-type]
-    account.warn_of_rights_in_other_namespaces()
-    return account.warnings
+class Server(Client):
+    """A server that writes a token into each new Secret."""
+
+    context: Any = None
+
+    def apply(self, obj: dict[str, Any], *, dry_run: bool = False) -> dict[str, Any]:
+        meta = {**obj["metadata"], "uid": "u", "creationTimestamp": format_utc(time.time())}
+        claims = {
+            "namespace": "orders",
+            "service-account.name": "ann",
+            "service-account.uid": "u",
+            "secret.name": meta["name"],
+        }
+        payload = json.dumps({f"kubernetes.io/serviceaccount/{key}": value for key, value in claims.items()})
+        token = base64.b64encode(b"header." + base64.urlsafe_b64encode(payload.encode())).decode()
+        return super().apply({**obj, "metadata": meta, "data": {"token": token}})
+
+    def create_token(self, account: str, namespace: str, seconds: int) -> str:
+        return f"{namespace}/{account} for {seconds} s"
+
+    def kubeconfig_cluster_entry(self) -> dict[str, str]:
+        return {"server": self.server}
+
+    def run_module(self, *, check: bool = False, **options: Any) -> Any:
+        defaults = {name: entry.get("default") for name, entry in kaiwudb_account.ARGUMENTS.items()}
+        params = {**defaults, "context": self.context, "account": "ann", "namespace": "orders", **options}
+        return kaiwudb_account.run_module(SimpleNamespace(params=params, check_mode=check), None)  # type: ignore[arg-type]
 
 
-def test_removal_of_an_account_warns_of_its_rights_in_other_namespaces_if_it_may_list_them() -> None:
-    assert "also has rights in billing" in warnings(["orders", "billing"])[0]
-    assert warnings(KubeError(403, "Forbidden", "may not list")) == []
-    with pytest.raises(KubeError):
-        warnings(KubeError(500, "InternalError", "broken"))
+@pytest.fixture
+def server(monkeypatch: pytest.MonkeyPatch) -> Server:
+    server = Server(Clock(), {"kind": "Namespace", "metadata": {"name": "orders"}})
+    monkeypatch.setattr(kaiwudb_account, "connection_options_of", lambda _module: None)
+    monkeypatch.setattr(kaiwudb_account, "Client", lambda _options: server)
+    return server
 
 
-def test_existing_role_binding_keeps_its_other_subjects() -> None:
-    mine, other = ({"kind": "ServiceAccount", "name": "ansible", "namespace": name} for name in ("db", "shop"))
-    wanted = {"kind": "ClusterRoleBinding", "subjects": [mine]}
-    assert _keep_existing_subjects(wanted, {"subjects": [other, mine]})["subjects"] == [other, mine]
-    assert _keep_existing_subjects(wanted, {"subjects": [other]})["subjects"] == [other, mine]
-    assert _keep_existing_subjects(wanted, None) == wanted
+@pytest.mark.parametrize(
+    ("option", "value"),
+    [("account", "Ann"), ("namespace", "a.b"), ("hours", 0), ("renew_after", "59m"), ("renew_after", "never"), ("dest", None)],
+)  # fmt: skip
+def test_invalid_option_of_an_account_is_refused_before_any_request(server: Server, option: str, value: Any) -> None:
+    with refuses_option(option):
+        server.run_module(**{option: value}, state="renewed" if option == "dest" else "present")
+    assert server.sent == []
+
+
+def test_account_is_created_once_and_removed_with_all_its_rights(server: Server) -> None:
+    assert server.run_module(check=True)["objects"] == OBJECTS and len(server.objects) == 1
+    created = server.run_module(cluster_wide=True, hours=1)
+    assert created["objects"] == [*OBJECTS, *CLUSTER_WIDE] and created["changed"] and "--duration=1h" in created["msg"]
+    unchanged = server.run_module()
+    assert not unchanged["changed"] and "nothing to do" in unchanged["msg"]
+    assert server.run_module(cluster_wide=False, check=True)["objects"] == [f"-{name}" for name in CLUSTER_WIDE]
+    assert server.run_module(state="absent")["objects"] == [f"-{name}" for name in (*OBJECTS, *CLUSTER_WIDE)]
+    assert list(server.objects) == [("Namespace", "orders")]
+
+
+def test_edited_role_binding_is_repaired_and_keeps_its_other_subjects(server: Server) -> None:
+    server.run_module()
+    (own,) = server.objects["RoleBinding", "ann"]["subjects"]
+    server.objects["RoleBinding", "ann"]["subjects"] = [other := {**own, "namespace": "shop"}]
+    assert server.run_module()["objects"] == ["RoleBinding/ann"]
+    assert server.objects["RoleBinding", "ann"]["subjects"] == [other, own] and not server.run_module()["changed"]
+
+
+def test_removal_warns_of_rights_in_other_namespaces_if_it_may_list_them(server: Server) -> None:
+    server.run_module()
+    binding = server.objects["RoleBinding", "ann"]
+    server.objects["RoleBinding", "other"] = {**binding, "metadata": {"name": "ann", "namespace": "billing"}}
+    (warning,) = server.run_module(state="absent", check=True)["warnings"]
+    assert "rights in billing." in warning
+    server.fail["list", "RoleBinding"] = KubeError(403, "Forbidden", "may not list")
+    assert server.run_module(state="absent")["warnings"] == []
+
+
+def test_kubeconfig_with_an_expiring_token_replaces_all_contexts_of_the_file(server: Server, tmp_path: Path) -> None:
+    dest = tmp_path / "config"
+    assert "would be in" in server.run_module(dest=str(dest), check=True)["msg"] and not dest.exists()
+    assert server.run_module(dest=str(dest))["warnings"] == server.run_module(dest=str(dest))["warnings"] == []
+    server.context = "eu"
+    result, config = server.run_module(dest=str(dest), hours=2), json.loads(dest.read_text())
+    assert result["changed"] and "contexts orders, and now has only eu" in result["warnings"][0]
+    assert config["users"] == [{"name": "ann", "user": {"token": "orders/ann for 7200 s"}}]
+
+
+def test_permanent_token_is_written_once_into_a_private_file(server: Server, tmp_path: Path) -> None:
+    dest = tmp_path / "config"
+    options, server.context = {"dest": str(dest), "lasting": True, "context": None}, "us"
+    first = server.run_module(**options, check=True)
+    assert first["objects"] == [OBJECTS[0], "Secret/ann-token", *OBJECTS[1:]] and not dest.exists()
+    assert server.run_module(**options)["objects"] == first["objects"]
+    assert not server.run_module(**options)["changed"] and not server.run_module(**options, check=True)["changed"]
+    dest.chmod(0o640)
+    assert server.run_module(**options)["changed"] and dest.stat().st_mode & 0o777 == 0o600
+    assert "also works in namespace orders" in server.run_module(**options, namespace="shop")["msg"]
+    server.context = "eu"
+    with refuses_option("dest", "kaiwudb_context: eu"):
+        server.run_module(**options)
+
+
+def test_permanent_token_is_renewed_when_it_is_old_and_the_old_one_stays_valid(server: Server, tmp_path: Path) -> None:
+    dest = tmp_path / "config"
+    renewal = {"dest": str(dest), "state": "renewed", "renew_after": "1h"}
+    with refuses_option("dest", "lasting=true"):
+        server.run_module(**renewal)
+    server.run_module(dest=str(dest), lasting=True)
+    old_file = dest.read_text()
+    assert not server.run_module(**renewal)["changed"]
+    server.objects["Secret", "ann-token"]["metadata"]["creationTimestamp"] = format_utc(time.time() - 3700)
+    server.apply({"kind": "Secret", "metadata": {"name": "ann-token-2"}})  # of another type, so it is replaced
+    assert server.run_module(**renewal)["objects"] == ["-Secret/ann-token-2", "Secret/ann-token-2"]
+    assert dest.read_text() != old_file and ("Secret", "ann-token") in server.objects

@@ -42,7 +42,12 @@ from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.clus
     statefulset,
 )
 from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.fakes import Clock
-from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.runs import failure, go, refused
+from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.runs import (
+    failure,
+    go,
+    killed,
+    refused,
+)
 from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.world import Killed, World
 
 Object = dict[str, Any]
@@ -123,31 +128,65 @@ def pod_uids(world: World) -> dict[str, str]:
 
 def test_adoption_derives_options_from_the_existing_objects(world: World) -> None:
     adoption = derive_adoption(world)
-    expected = {
+    own_container = {
+        "name": "kaiwudb", "env": [{"name": "HOST_IP", "valueFrom": {"fieldRef": {"fieldPath": "status.hostIP"}}}],
+        "volumeMounts": [{"name": "attrs", "mountPath": "/attrs"}],
+    }  # fmt: skip
+    overrides = {
+        "containers": [own_container, {"name": "logs", "image": "logs:1"}],
+        "volumes": [{"name": "attrs", "configMap": {"name": "attrs"}}],
+    }
+    assert adoption.options == {
         "image": "kwdb/kwdb:3.2.1", "replicas": 3, "engine": "kwdb", "security": "insecure", "cache": "25%", "max_sql_memory": "25%",
         "extra_args": ["--max-offset=250ms"], "env": {"TZ": "Asia/Shanghai"}, "node_selector": {"disk": "ssd"}, "pod_labels": {"app": "kw"},
         "resources": {"requests": {"cpu": "2", "memory": "4Gi"}}, "termination_grace_period": 60, "run_as": "image", "anti_affinity": "preferred",
-        "storage": "local", "storage_size": "10Gi", "local_path": "/var/lib/kaiwudb",
+        "storage": "local", "storage_class": "kaiwudb-local", "storage_size": "10Gi", "local_path": "/var/lib/kaiwudb",
+        "image_pull_policy": "IfNotPresent", "service_type": "ClusterIP", "pod_overrides": {"spec": overrides},
     }  # fmt: skip
-    assert {name: adoption.options.get(name) for name in expected} == expected
     (unsupported,) = adoption.unsupported
-    assert unsupported.startswith("--attrs=$(cat /attrs) ")
-    assert adoption.obstacles == []
-
-
-def test_adopted_sidecar_and_extra_mounts_stay_in_later_pod_templates(world: World) -> None:
-    spec = adopted_spec(world)
-    pod = pod_template.build_pod_template(spec, PROFILES[spec.engine], supports_sleep_action=True)["spec"]
-    database, sidecar = pod["containers"]
-    assert sidecar == {"name": "logs", "image": "logs:1"}
-    assert pod["volumes"] == [{"name": "attrs", "configMap": {"name": "attrs"}}]
-    mounts = {item["name"]: item.get("mountPath") for item in database["volumeMounts"]}
-    assert mounts == {"datadir": "/kaiwudb/deploy/kaiwudb-container", "attrs": "/attrs"}
-    assert {"name": "HOST_IP", "valueFrom": {"fieldRef": {"fieldPath": "status.hostIP"}}} in database["env"]
+    assert unsupported.startswith("--attrs=$(cat /attrs) ") and adoption.obstacles == []
 
 
 @pytest.mark.parametrize(
-    ("store", "inside"), [("/data/store", "store"), ("path=/data/a/b,size=80%", "a/b"), ("/data", None)]
+    ("old", "new", "expected"),
+    [
+        ("start ", "start-single-node ", {"single_node": True, "single_replica": None}),
+        ("start ", "start-single-replica ", {"single_node": None, "single_replica": True}),
+        ("/kaiwudb/bin/kwbase", "/opt/kwbase", {"binary": "/opt/kwbase"}),
+        ("0.0.0.0", ":81 --port 5432 --brpc-addr=:7", {"http_port": 81, "sql_port": 5432, "brpc_port": 7}),
+    ],
+)
+def test_adoption_derives_start_mode_binary_and_ports_from_the_command(
+    world: World, old: str, new: str, expected: Object
+) -> None:
+    database_container(world)["command"][2] = COMMAND.replace(old, new)
+    options = derive_adoption(world).options
+    assert {name: options.get(name) for name in expected} == expected
+
+
+def test_adoption_keeps_the_users_metadata_and_pod_fields_but_not_those_of_helm(world: World) -> None:
+    template = world["StatefulSet/kw"]["spec"]["template"]
+    template["metadata"]["labels"] |= {"helm.sh/chart": "kw-1", "app.kubernetes.io/name": "kaiwudb"}
+    template["metadata"]["annotations"] = {"team": "orders", "meta.helm.sh/release-name": "kw"}
+    own_fields = {"serviceAccountName": "db", "dnsPolicy": "Default", "affinity": {"nodeAffinity": {"a": 1}}}
+    template["spec"] |= {**own_fields, "affinity": {"nodeAffinity": {"a": 1}, "podAntiAffinity": {"b": 2}}}
+    options = derive_adoption(world).options
+    assert (options["pod_labels"], options["pod_annotations"]) == ({"app": "kw"}, {"team": "orders"})
+    assert options["pod_overrides"]["spec"].items() >= own_fields.items()
+
+
+@pytest.mark.parametrize(("kind", "node_port"), [("NodePort", 30257), ("LoadBalancer", None)])
+def test_adoption_derives_type_and_sql_node_port_from_the_public_service(
+    world: World, kind: str, node_port: int | None
+) -> None:
+    ports = [{"port": 8080, "nodePort": 30080}, {"port": 26257, "nodePort": 30257}, {"port": 27257}]
+    world["Service/kw-public"]["spec"] |= {"type": kind, "ports": ports}
+    options, _unsupported, obstacles = derive_adoption(world)
+    assert (options["service_type"], options.get("sql_node_port"), obstacles) == (kind, node_port, [])
+
+
+@pytest.mark.parametrize(
+    ("store", "inside"), [("/data/store", "store"), ("path=/data/a/b,size=80%", "a/b"), ("/data", None), ("data", None)]
 )
 def test_store_in_a_subdirectory_of_the_volume_is_mounted_by_subpath(
     world: World, store: str, inside: str | None
@@ -176,10 +215,8 @@ def test_password_in_the_pods_environment_is_never_shown(world: World) -> None:
     assert "DB_PASSWORD" in str(later["plan"]["kept"]) and "hunter2x" not in str(later) and later["steps"] == []
 
 
-def test_volumes_of_a_storage_class_are_adopted_as_dynamic_storage(world: World) -> None:
-    for ordinal in range(3):
-        volume = world[f"PersistentVolume/db.kw-{ordinal}"]
-        volume["metadata"]["annotations"] = {"pv.kubernetes.io/provisioned-by": "x"}
+def test_cluster_with_a_volume_of_a_provisioner_is_adopted_as_dynamic_storage(world: World) -> None:
+    world["PersistentVolume/db.kw-1"]["metadata"]["annotations"] = {"pv.kubernetes.io/provisioned-by": "x"}
     options = derive_adoption(world).options
     assert options["storage"] == "dynamic" and "local_path" not in options
 
@@ -194,6 +231,8 @@ def test_volumes_of_a_storage_class_are_adopted_as_dynamic_storage(world: World)
         ("StatefulSet kw spec serviceName", "db", "headless Service is db"),
         ("StatefulSet kw spec ordinals", {"start": 1}, " 1"),
         ("StatefulSet kw spec replicas", 2, "2 pods"),
+        ("StatefulSet kw spec replicas", 1, "1 pod"),
+        ("StatefulSet kw spec template spec containers 0 command 2", f"{COMMAND} -s /data", "data is not only"),
         ("StatefulSet kw metadata ownerReferences", [{"kind": "Kwdb", "name": "x"}], "Kwdb x"),
         ("StatefulSet kw spec template spec containers 0 volumeMounts 0 mountPath", "/x", "data is not only"),
         ("Service kw spec clusterIP", "10.0.0.1", "Service kw is not headless"),
@@ -211,16 +250,15 @@ def test_cluster_with_an_obstacle_to_adoption_is_refused_without_changes(
     item = world[f"{kind}/{name}"]
     for key in keys:
         item = item[int(key) if key.isdigit() else key]
-    item[last] = value
+    item[int(last) if last.isdigit() else last] = value
     error = failure(adopt, world)
     assert error.reason == "not_adoptable" and world.writes == []
     assert obstacle in " ".join(error.facts["obstacles"])
 
 
 def test_adoption_with_a_wrong_cluster_domain_is_refused(world: World) -> None:
-    with refused(
-        "not_adoptable", "kw-0.kw.db.svc.other.local:26257.*kw-2.kw.db.svc.other.local:26257", untouched=world
-    ):
+    wanted_and_actual = r"\(1\) [^(]*kw-0.kw.db.svc.other.local:26257.*kw-0.kw.db.svc.cluster.local:26257"
+    with refused("not_adoptable", wanted_and_actual, untouched=world):
         adopt(world, asked={"cluster_domain": "other.local"})
 
 
@@ -240,10 +278,16 @@ def test_adoption_keeps_old_statefulset_if_the_new_one_is_denied(world: World) -
         adopt(world)
 
 
+def test_adoption_without_the_right_to_delete_the_statefulset_is_refused(world: World) -> None:
+    world.can_i = lambda *right: right[:2] != ("delete", "statefulsets")  # type: ignore[method-assign]
+    with refused("forbidden", untouched=world, missing=["delete statefulsets"]):
+        adopt(world)
+
+
 def test_adoption_refuses_secure_cluster_without_a_secret_with_all_certificates(world: World) -> None:
     database_container(world)["command"][2] = COMMAND.replace("--insecure", "--certs-dir=/certs")
     error = failure(adopt, world)
-    assert error.reason == "certificates_missing" and world.writes == []
+    assert error.reason == "certificates_missing" and world.writes == [] and error.facts["resumable"] is False
     assert all(name in error.msg for name in FILES)
 
 
@@ -300,18 +344,51 @@ def assert_adopted(world: World, before: dict[str, str]) -> None:
     assert go(world)["steps"] == [] and adopt(world)["steps"] == [] and world.writes == []
 
 
-def test_check_mode_of_an_adoption_reports_steps_and_variables_and_writes_nothing(world: World) -> None:
+def test_check_mode_of_an_adoption_describes_the_cluster_and_writes_nothing(world: World) -> None:
+    world["PersistentVolume/db.kw-0"]["metadata"]["name"] = "disk-0"
     result = adopt(world, check=True)
     assert world.writes == [] and result["steps"][:2] == ["label/kw", "adopt/kw"] and result["steps"][-1] == "remember"
-    assert result["variables"]["kaiwudb_cache"] == "25%"
-    assert any(line.startswith("not kept: --attrs") for line in result["found"])
+    assert {step["operation"] for step in result["plan"]["steps"]} <= {"adopt", "", None}
+    assert "adopt 3 pods" in result["plan"]["headline"] and result["variables"]["kaiwudb_cache"] == "25%"
+    _statefulset, services, claims, _budget, ports, flags, resources, not_kept = result["found"]
+    assert services.endswith("kw (headless, 26257), kw-public (ClusterIP, 26257)") and "kw-0 on disk-0" in claims
+    assert ports.endswith("grpc 26257, http 8080") and "--cache 25%" in flags and "4Gi" in resources
+    assert not_kept.startswith("not kept: --attrs")
 
 
 def test_running_cluster_is_adopted_without_pod_restarts(world: World) -> None:
-    before = pod_uids(world)
-    assert adopt(world)["steps"][:2] == ["label/kw", "adopt/kw"]
-    assert 25 < world.calls <= MAX_WRITES
+    before, old = pod_uids(world), world["StatefulSet/kw"]
+    old["spec"]["persistentVolumeClaimRetentionPolicy"] = {"whenDeleted": "Delete"}
+    old["spec"]["volumeClaimTemplates"][0]["metadata"]["labels"] = {"app": "kw"}
+    world["PersistentVolume/db.kw-0"]["spec"]["persistentVolumeReclaimPolicy"] = "Delete"
+    result = adopt(world)
+    assert result["steps"][:2] == ["label/kw", "adopt/kw"] and 25 < world.calls <= MAX_WRITES
+    assert any("no pod was restarted" in line for line in result["progress"])
+    new = world["StatefulSet/kw"]
+    assert (
+        new["metadata"]["uid"] != old["metadata"]["uid"] and "persistentVolumeClaimRetentionPolicy" not in new["spec"]
+    )
+    assert new["spec"]["volumeClaimTemplates"][0]["metadata"]["labels"] == {"app": "kw", **LABELS}
+    assert world["PersistentVolume/db.kw-0"]["spec"]["persistentVolumeReclaimPolicy"] == "Retain"
     assert_adopted(world, before)
+
+
+def test_adoption_deletes_only_the_orphaned_revisions_of_the_old_statefulset(world: World) -> None:
+    world["StatefulSet/kw"]["status"]["updateRevision"] = "kw-old"
+    for name in pod_uids(world):
+        world[f"Pod/{name}"]["metadata"]["labels"]["controller-revision-hash"] = "kw-old"
+    for name, owners in (("kw-old", []), ("kw-older", []), ("kw-new", [{"name": "kw"}]), ("web-old", [])):
+        world._put({"kind": "ControllerRevision", "metadata": {"name": name, "ownerReferences": owners}})
+    adopt(world)
+    assert [name for kind, name in world.objects if kind == "ControllerRevision"] == ["kw-new", "web-old"]
+
+
+def test_interrupted_adoption_does_not_label_pods_twice(world: World) -> None:
+    with killed(world, after="apply StatefulSet/kw"):
+        adopt(world)
+    world.clock.now += 90.0
+    adopt(world)
+    assert world.writes.count("patch Pod/kw-0") == 2, "once for its labels, and once for its revision"
 
 
 # Before the journal records the adoption, only the same command can continue it: deploy would find a StatefulSet of another owner.

@@ -19,6 +19,7 @@ from typing import Any
 import pytest
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup import packing, scheduled
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup.bucket import S3_ARGS
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.plan.step import ScheduleStep
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.run.status import read_cluster_info
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.spec import allowed_values, diff
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.spec.backup_schedule import (
@@ -43,7 +44,14 @@ from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._modules.kaiwud
     SleepTask,
 )
 from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.factories import NAMES, spec
-from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.runs import failure, go, refused
+from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.fakes import Clock
+from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.runs import (
+    context,
+    failure,
+    go,
+    refused,
+)
+from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.single_steps import Server
 from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.world import World
 from ansible_collections.kaiwudb.kubernetes.tests.unit.typed import NONSENSE
 
@@ -59,6 +67,7 @@ SCHEDULE: dict[str, Any] = {"backup_schedule": "daily 02:30 Asia/Shanghai", "bac
 @pytest.fixture
 def world(world: World, monkeypatch: pytest.MonkeyPatch) -> World:
     monkeypatch.setattr(backup_schedule.packing, "build_archive", lambda name: name.encode())
+    monkeypatch.setattr(packing, "hash_collection_code", lambda: "v1")
     return world
 
 
@@ -81,16 +90,61 @@ def read_status(world: World, schedule: str = SCHEDULE["backup_schedule"]) -> di
 
 
 def test_backup_schedule_creates_cronjob_secret_and_account(world: World) -> None:
-    made = deploy_with_schedule(world)
+    result = deploy_with_schedule(world)
     names = ["create/ServiceAccount/kw-backups", "create/Secret/kw-backups", "create/CronJob/kw-backups"]
-    assert made["steps"] == [*names, "repair/StatefulSet/kw", "schedule/kw-backups"]
-    job = world["CronJob/kw-backups"]["spec"]
-    assert (job["schedule"], job["timeZone"], job["concurrencyPolicy"]) == ("30 2 * * *", "Asia/Shanghai", "Forbid")
-    pod = job["jobTemplate"]["spec"]["template"]["spec"]
-    assert not pod["automountServiceAccountToken"] and "s3cret" not in json.dumps(job)
-    assert json.loads(secrets.decode_secret(world["Secret/kw-backups"])["settings.json"])["options"] == BUCKET
-    assert [name for kind, name in world.objects if kind == "Job"]
+    assert result["steps"] == [*names, "repair/StatefulSet/kw", "schedule/kw-backups"]
+    assert {step["operation"] for step in result["plan"]["steps"]} == {"reconfigure"}
+    cronjob = dict(world["CronJob/kw-backups"]["spec"])
+    job = cronjob.pop("jobTemplate")["spec"]
+    history = {"successfulJobsHistoryLimit": 1, "failedJobsHistoryLimit": 1}
+    assert cronjob == {"schedule": "30 2 * * *", "timeZone": "Asia/Shanghai", "concurrencyPolicy": "Forbid", **history}
+    assert job["backoffLimit"] == 2 and "s3cret" not in json.dumps(job)
+    for item in (job["template"]["spec"], world["ServiceAccount/kw-backups"]):
+        assert item["automountServiceAccountToken"] is False
     assert deploy_with_schedule(world)["steps"] == go(world)["steps"] == []
+
+
+def test_backup_secret_has_sorted_settings_and_the_ca_as_a_file() -> None:
+    """The settings are sorted, so that another order in the inventory does not count as a change."""
+    _account, secret, _cronjob = build_backup_objects(
+        spec(**{**SCHEDULE, "backup_options": {**BUCKET, "s3_ca": "PEM"}})
+    )
+    cluster = {
+        "name": "kw",
+        "namespace": "db",
+        "port": 26257,
+        "domain": "cluster.local",
+        "secure": False,
+        "claim": None,
+    }
+    settings = json.dumps({**cluster, "options": BUCKET}, sort_keys=True)
+    assert secrets.decode_secret(secret) == {"settings.json": settings, "s3-ca.crt": "PEM"}
+
+
+def test_new_schedule_installs_the_program_and_starts_a_first_backup(world: World) -> None:
+    progress = deploy_with_schedule(world)["progress"]
+    cronjob, job = world["CronJob/kw-backups"], world["Job/kw-backups-now"]
+    owner = {"apiVersion": "batch/v1", "kind": "CronJob", "name": "kw-backups", "uid": cronjob["metadata"]["uid"]}
+    for archive in ("program", "s3"):
+        assert world[f"ConfigMap/kw-backups-{archive}"]["metadata"]["ownerReferences"] == [owner]
+    assert job["metadata"]["ownerReferences"] == [{**owner, "controller": True}]
+    assert job["spec"] == cronjob["spec"]["jobTemplate"]["spec"] and any("has begun" in line for line in progress)
+
+
+def test_first_backup_waits_until_the_job_of_an_earlier_one_is_deleted(scheduled_world: World, clock: Clock) -> None:
+    server = Server(clock, scheduled_world["CronJob/kw-backups"], scheduled_world["Job/kw-backups-now"])
+    server.deletes_slowly = True
+    backup_schedule.install_backup_program(context(server), ScheduleStep("schedule/kw-backups", "", starts_backup=True))
+    assert server.writes[-2:] == ["delete Job/kw-backups-now", "create Job/kw-backups-now"]
+
+
+def test_backup_program_is_not_installed_after_the_lock_is_lost(scheduled_world: World, clock: Clock) -> None:
+    server = Server(clock, scheduled_world["CronJob/kw-backups"])
+    ctx = context(server)
+    ctx.find_lock_taker = lambda: "ben"  # type: ignore[method-assign]
+    with refused("lock_lost"):
+        backup_schedule.install_backup_program(ctx, ScheduleStep("schedule/kw-backups", ""))
+    assert server.writes == []
 
 
 def test_backup_pods_get_a_cloud_role_from_account_annotations(world: World) -> None:
@@ -180,17 +234,26 @@ def test_new_schedule_is_refused_without_a_location_or_with_a_missing_claim(worl
         go(world, asked=asked)
     world.objects["PersistentVolumeClaim", "disk"] = {"metadata": {"name": "disk", "uid": "2"}, "spec": {}}
     go(world, asked=asked)
-    pod = world["CronJob/kw-backups"]["spec"]["jobTemplate"]["spec"]["template"]["spec"]
-    assert {"name": "backups", "persistentVolumeClaim": {"claimName": "disk"}} in pod["volumes"]
-    assert {"name": "backups", "mountPath": "/backups"} in pod["containers"][0]["volumeMounts"]
     assert go(world, asked={"backup_schedule": "every 6 hours"})["steps"][0] == "repair/CronJob/kw-backups"
 
 
-def test_new_collection_release_updates_the_backup_program(
-    scheduled_world: World, monkeypatch: pytest.MonkeyPatch
+@pytest.mark.parametrize(
+    ("status", "asked", "starts_backup"),
+    [
+        ({}, {}, True),
+        ({"lastSuccessfulTime": "2026-12-21T02:30:00Z"}, {}, False),
+        ({"lastSuccessfulTime": "2026-12-21T02:30:00Z"}, {"backup_image": "python:3.14"}, True),
+    ],
+)
+def test_update_of_the_backup_program_starts_a_backup_only_if_its_settings_are_untested(
+    scheduled_world: World, monkeypatch: pytest.MonkeyPatch, status: Any, asked: Any, starts_backup: bool
 ) -> None:
-    monkeypatch.setattr(packing, "hash_collection_code", lambda: "newer")
-    assert go(scheduled_world)["steps"] == ["schedule/kw-backups"] and go(scheduled_world)["steps"] == []
+    monkeypatch.setattr(packing, "hash_collection_code", lambda: "v2")
+    scheduled_world["CronJob/kw-backups"]["status"] = status
+    del scheduled_world.objects["Job", "kw-backups-now"]
+    last_step = deploy_with_schedule(scheduled_world, asked)["plan"]["steps"][-1]
+    assert last_step["id"] == "schedule/kw-backups" and ("a backup begins" in last_step["title"]) is starts_backup
+    assert scheduled_world.has("Job/kw-backups-now") is starts_backup and go(scheduled_world)["steps"] == []
 
 
 @pytest.mark.parametrize("nothing", ["", "none", "Off"])
@@ -201,6 +264,8 @@ def test_empty_backup_schedule_deletes_its_objects(scheduled_world: World, nothi
         )
     )
     ended = [f"delete/{kind}/kw-backups" for kind in ("CronJob", "Secret", "ServiceAccount")]
+    with refused("operation_not_allowed"):
+        go(scheduled_world, asked={**asked, "operations": ["upgrade"]})
     assert go(scheduled_world, asked=asked)["steps"] == [*ended, "repair/StatefulSet/kw"]
     assert go(scheduled_world, asked=asked)["steps"] == []
 
@@ -222,6 +287,8 @@ def test_account_without_backup_rights_can_deploy_but_not_change_the_schedule_or
     for task, asked in ((ClusterTask, {"backup_schedule": ""}), (RemovalTask, {"deletion_protection": False})):
         assert f"delete {resources[0]}" in failure(go, scheduled_world, task, asked).facts["missing"]
     if kind == "CronJob":
+        assert go(scheduled_world, asked={"backup_schedule": SCHEDULE["backup_schedule"]})["steps"] == []
+        assert "patch cronjobs" in failure(go, scheduled_world, asked={"backup_schedule": "hourly"}).facts["missing"]
         assert "patch cronjobs" in failure(deploy_with_schedule, scheduled_world).facts["missing"]
     assert {*scheduled_world.objects} == before
 
@@ -238,7 +305,7 @@ def test_backup_schedule_without_the_right_to_write_secrets_is_refused(world: Wo
         ({"location": "/srv/backups"}, {}, "backup_location", "/srv/backups"),
         ({}, {}, "backup_location", ""),
         ({"location": "s3://backups"}, {"backup_claim": "disk"}, "backup_claim", "disk"),
-        ({**BUCKET, "as_of": "-2h"}, {}, "backup_options", "as_of"),
+        ({**BUCKET, "as_of": "-2h"}, {}, "backup_options", "as_of is not for scheduled"),
         ({**BUCKET, "keep_for": "ever"}, {}, "backup_keep_for", "'ever'"),
         ({**BUCKET, "s3_ca_cert": "/nowhere/ca.crt"}, {}, "s3_ca_cert", "/nowhere/ca.crt"),
     ],
@@ -296,6 +363,23 @@ def backup_pod(**asked: Any) -> dict[str, Any]:
     """Return the pod template of the CronJob."""
     made = build_backup_objects(spec(backup_schedule="hourly", **asked))
     return dict(made[-1]["spec"]["jobTemplate"]["spec"]["template"])
+
+
+@pytest.mark.parametrize(
+    ("asked", "image", "paths"),
+    [
+        ({}, "python:3.13", ["/program/s3"]),
+        ({"backup_claim": "disk", "backup_image": "own:1"}, "own:1", ["/backups"]),
+        ({"security": "generated"}, "python:3.13", ["/program/s3", "/certificates"]),
+    ],
+)
+def test_backup_pods_mount_only_what_their_options_need(asked: dict[str, Any], image: str, paths: list[str]) -> None:
+    pod = backup_pod(**asked)["spec"]
+    (container,) = pod["containers"]
+    mounts = {mount["name"]: mount["mountPath"] for mount in container["volumeMounts"]}
+    assert container["image"] == image and [*mounts.values()] == ["/settings", "/tmp", "/program/program", *paths]
+    assert [volume["name"] for volume in pod["volumes"]] == [*mounts]
+    assert pod["volumes"][-1].get("persistentVolumeClaim", {}).get("claimName") == asked.get("backup_claim")
 
 
 def test_backup_pods_inherit_metadata_and_scheduling_of_database_pods() -> None:
@@ -416,7 +500,7 @@ def test_private_ca_file_is_read_into_the_backup_options(tmp_path: Path) -> None
 def test_backup_program_fits_into_a_configmap_and_needs_no_installed_library(tmp_path: Path) -> None:
     """A Kubernetes object holds at most 1 MiB."""
     packed = packing.build_archive("program")
-    assert len(packed) < 700_000
+    assert len(packed) < 700_000 and len(packing.hash_collection_code()) == 16
     with tarfile.open(fileobj=io.BytesIO(packed)) as content:
         names = content.getnames()
         assert {entry.mode for entry in content} == {0o644}  # the pods' user is not the owner

@@ -18,6 +18,7 @@ from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.plan.c
     _explain_unready_certificate,
 )
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.plan.remove import plan_removal
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.plan.step import Step
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.spec import cert_manager, manifests
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.spec.certificates import (
     CA,
@@ -25,6 +26,9 @@ from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.spec.c
 )
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.state import verdict
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.steps import certificates
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.steps.cert_manager import (
+    wait_for_certificates,
+)
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._engine.profiles import PROFILES
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._kube.errors import KubeError
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._kube.secrets import decode_secret
@@ -37,8 +41,14 @@ from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.clus
     spec_over,
     statefulset,
 )
-from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.fakes import Clock
-from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.runs import go, kills, refused
+from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.fakes import Client, Clock
+from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.runs import (
+    context,
+    go,
+    kills,
+    refused,
+)
+from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.single_steps import existing_objects
 from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.world import (
     World,
 )
@@ -136,6 +146,59 @@ def certificate_steps(result: dict[str, Any]) -> list[str]:
 def assert_next_run_writes_nothing(world: WorldWithCertManager) -> None:
     before = list(world.writes)
     assert go(world)["steps"] == [] and world.writes == before
+
+
+def test_cert_manager_is_asked_for_an_own_ca_and_for_certificates_of_nodes_and_root() -> None:
+    requested = cert_manager.build_cert_manager_objects(spec(**ISSUED, namespace="n" * 63, certificate_days=2))
+    _self_signed, ca, _issuer, node, root = (body for _kind, _name, body in requested)
+    assert ca["isCA"] is True and len(ca["commonName"]) == 64, "the limit of X.509"
+    assert (node["commonName"], node["usages"][1:]) == ("node", ["server auth", "client auth"])
+    assert root == {
+        "secretName": "kw-root-tls", "secretTemplate": {"labels": NAMES.labels}, "commonName": "root", "duration": "48h0m0s",
+        "privateKey": {"algorithm": "ECDSA", "size": 256, "encoding": "PKCS8", "rotationPolicy": "Always"},
+        "issuerRef": {"group": "cert-manager.io", "kind": "Issuer", "name": "kw-ca"}, "usages": ["digital signature", "client auth"],
+    }  # fmt: skip
+
+
+def test_plan_shows_that_the_certificates_change_after_cert_manager_has_issued_them(
+    world: WorldWithCertManager,
+) -> None:
+    result = go(world, asked=ISSUED, check=True)
+    assert {step["operation"] for step in result["plan"]["steps"] if step["id"] == "issuance/kw"} == {"reconfigure"}
+    assert "Secret/kw-certificates: (not shown)" in result["diff"]["before"]
+
+
+def test_certificate_of_cert_manager_with_a_wrong_key_is_refused(issued_world: WorldWithCertManager) -> None:
+    issued_world["Secret/kw-node-tls"]["data"]["tls.key"] = issued_world["Secret/kw-root-tls"]["data"]["tls.key"]
+    with refused("certificates_invalid", "Secrets of cert-manager"):
+        go(issued_world, check=True)
+
+
+def certificate_request(created: str, owner: str = "kw-node", **ready: str) -> dict[str, Any]:
+    metadata = {"name": created, "creationTimestamp": created, "ownerReferences": [{"name": owner}]}
+    condition = {"type": "Ready", "status": "False", "message": f"request of {created}", **ready}
+    return {"kind": "CertificateRequest", "metadata": metadata, "status": {"conditions": [condition]}}
+
+
+@pytest.mark.parametrize(
+    ("newest", "status", "reason", "quoted"),
+    [
+        (certificate_request("10:00", reason="Denied"), {}, "not_issued", "10:00"),
+        (certificate_request("10:00", reason="Pending"), {}, "timeout", "10:00"),
+        (certificate_request("10:00", reason="Pending"), {"lastFailureTime": "10:00"}, "not_issued", "10:00"),
+        (certificate_request("10:00", "other", reason="Denied"), {}, "timeout", "09:00"),
+        (certificate_request("10:00", status="True"), {}, "timeout", "09:00"),
+    ],
+)
+def test_wait_for_certificates_ends_early_only_if_the_newest_request_has_failed(
+    clock: Clock, newest: Any, status: Any, reason: str, quoted: str
+) -> None:
+    options = spec(**ISSUED, wait_timeout=30)
+    cluster = live(of=options)
+    cluster.objects["Certificate"]["kw-node"]["status"] = status
+    client = Client(clock, *existing_objects(cluster), certificate_request("09:00", reason="Pending"), newest)
+    with refused(reason, f"request of {quoted}"):
+        wait_for_certificates(context(client, cluster, options), Step("issuance/kw", ""))
 
 
 def test_cluster_switches_to_cert_manager_and_back(world: WorldWithCertManager) -> None:

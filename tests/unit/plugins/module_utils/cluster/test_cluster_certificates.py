@@ -14,9 +14,11 @@ from typing import Any
 import pytest
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.plan import certificates as planning
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.plan import sleep
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.plan.step import Step
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.run.status_lines import format_status_lines
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.spec import certificates, manifests, names
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.state.observed import Observed
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.state.verdict import Verdict
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.steps import certificates as steps
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._common.times import UTC_FORMAT
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._engine.profiles import PROFILES
@@ -25,6 +27,7 @@ from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._tls import che
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._tls.certificates import (
     CertificateAndKey,
     create_ca,
+    parse_certificates,
 )
 from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.factories import (
     NAMES,
@@ -39,6 +42,12 @@ from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.clus
     failure,
     refused,
 )
+from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.single_steps import (
+    Server,
+    existing_objects,
+)
+from cryptography import x509
+from cryptography.x509.oid import ExtendedKeyUsageOID
 
 CA = certificates.CA
 NOW = datetime(2026, 12, 17, 9, 0, tzinfo=timezone.utc)
@@ -64,6 +73,11 @@ def secure_cluster(files: dict[str, str], ca: CertificateAndKey | None, at: date
     return replace(found.with_replaced_objects(Secret=secrets), journal=journal)
 
 
+def context_of(cluster: Observed, clock: Clock, **asked: Any) -> Any:
+    """Return the context of a run on this cluster, with a server that has its objects."""
+    return context(Server(clock, *existing_objects(cluster)), cluster, spec_over(cluster, **asked))
+
+
 def certificate_steps(cluster: Observed, **asked: Any) -> Any:
     return planning.plan_certificates(spec_over(cluster, **asked), cluster, {})
 
@@ -79,6 +93,32 @@ def app_user_steps(cluster: Observed, changes: dict[str, Any] | None = None) -> 
 def test_valid_certificates_need_no_step() -> None:
     ca = new_ca()
     assert phases(secure_cluster(files_signed_by(ca), ca)) == []
+
+
+def test_certificate_of_root_cannot_be_used_as_that_of_a_server() -> None:
+    root = x509.load_pem_x509_certificate(files_signed_by(new_ca())["client.root.crt"].encode())
+    assert list(root.extensions.get_extension_for_class(x509.ExtendedKeyUsage).value) == [
+        ExtendedKeyUsageOID.CLIENT_AUTH
+    ]
+
+
+@pytest.mark.parametrize("source", ["of a new CA", "of your own CA", "from Secret own"])
+def test_plan_of_a_new_cluster_says_where_its_certificates_come_from(source: str) -> None:
+    ca, changes = new_ca(), dict[str, Any]()
+    asked = {
+        "of your own CA": {"ca_certificate": ca.certificate, "ca_key": ca.key},
+        "from Secret own": {"security": "provided", "certificates_secret": "own"},
+    }.get(source, {})
+    empty = observed(at=NOW, provided=files_signed_by(ca), secret_denied=True)
+    (step,) = planning.plan_certificates(spec(**{"security": "generated", **asked}), empty, changes)
+    assert (step.id, step.operation) == ("certificates/issue", "create") and step.title.startswith(source)
+    assert changes == {"Secret/kw-certificates": (None, "created")}
+
+
+def test_own_ca_with_the_key_of_another_ca_is_refused() -> None:
+    options = spec(security="generated", ca_certificate=new_ca().certificate, ca_key=new_ca().key)
+    error = failure(planning.plan_certificates, options, observed(at=NOW), {})
+    assert "the CA cannot be used" in error.msg and error.facts["resumable"] is False
 
 
 def test_generated_certificates_are_valid_for_up_to_99_pods() -> None:
@@ -125,6 +165,7 @@ def test_certificates_older_than_certificates_since_are_renewed_once() -> None:
         phases(secure_cluster(files_signed_by(ca, NOW + DAY), ca, NOW + DAY), certificates_since="2026-12-17T10:00:00Z")
         == []
     )
+    assert phases(secure_cluster(files_signed_by(ca), ca), certificates_since="2026-12-17T09:00:00Z") == [], "now"
     with refused("invalid_option", "future", option="certificates_since"):
         phases(secure_cluster(files_signed_by(ca), ca), certificates_since="2026-12-18")
 
@@ -149,6 +190,12 @@ def test_old_ca_is_trusted_until_finalize() -> None:
     cluster = secure_cluster(certificates.add_trusted_ca(files_signed_by(new), old.certificate), new)
     step = certificate_steps(cluster)[-1]
     assert (step.subject, step.operation, step.requested) == ("distrust", "finalize", False)
+
+
+def test_certificates_are_renewed_before_the_old_ca_is_distrusted() -> None:
+    old, new = new_ca(), new_ca()
+    files = certificates.add_trusted_ca(files_signed_by(new), old.certificate)
+    assert phases(secure_cluster(files, new, NOW + 250 * DAY)) == ["renew", "distrust"]
 
 
 def test_switch_to_a_new_ca_waits_for_finalize_unless_certificates_have_expired() -> None:
@@ -200,7 +247,7 @@ def with_secret(cluster: Observed, secret: dict[str, Any]) -> Observed:
 def test_connection_secret_is_updated_when_a_ca_is_added() -> None:
     ca = new_ca()
     cluster = secure_cluster(files_signed_by(ca), ca)
-    assert [step.id for step in app_user_steps(cluster)] == [f"account/{NAMES.app}"]
+    assert [(step.id, step.operation) for step in app_user_steps(cluster)] == [("account/kw-app", "reconfigure")]
     cluster = with_secret(cluster, manifests.build_connection_secret(SECURE, "word", ca.certificate))
     assert app_user_steps(cluster) == []
     newer = certificates.add_trusted_ca(files_signed_by(ca), new_ca().certificate)
@@ -208,7 +255,7 @@ def test_connection_secret_is_updated_when_a_ca_is_added() -> None:
     assert [step.id for step in app_user_steps(cluster)] == [f"repair/Secret/{NAMES.app}"]
 
 
-def test_password_edited_in_the_secret_is_set_in_the_database() -> None:
+def test_password_edited_in_the_secret_is_set_in_the_database(clock: Clock) -> None:
     """Otherwise applications would be locked out, and a leaked password would stay valid."""
     ca = new_ca()
     cluster = secure_cluster(files_signed_by(ca), ca)
@@ -223,17 +270,15 @@ def test_password_edited_in_the_secret_is_set_in_the_database() -> None:
     (step,) = app_user_steps(with_password("new: word/"), changes)
     assert step.id == f"account/{NAMES.app}" and "new: word" not in repr(step)
     assert changes == {"user/app password": ("(set)", "(another one)")}
+    assert app_user_steps(with_password("x" * 72)) == [step]
     with refused("invalid_option", "72 bytes"):
         app_user_steps(with_password("x" * 73))
 
-    ctx = context(Client(Clock()), with_password("new: word/\n"), spec_over(cluster))
-    statements: list[Any] = []
-    ctx.sql_session = lambda *question: statements.append(question) or []  # type: ignore[method-assign, func-returns-value, assignment]
-    ctx.refresh_objects = lambda: None  # type: ignore[method-assign, assignment]
+    ctx, statements = context_of(with_password("new: word/\n"), clock), list[Any]()
+    ctx.sql_session = lambda *statement: statements.append(statement)
     steps.create_app_user(ctx, step)
     assert statements == [("ALTER USER app WITH PASSWORD %s", ["new: word/"])], "revoked rights stay revoked"
-    kept = ctx.client.objects["Secret", NAMES.app]  # type: ignore[attr-defined]
-    assert secrets.decode_secret(kept)["uri"].startswith("postgresql://app:new%3A%20word%2F@")
+    assert ctx.observed.secret_texts(NAMES.app)["uri"].startswith("postgresql://app:new%3A%20word%2F@")
 
 
 def test_plans_and_messages_contain_no_private_key() -> None:
@@ -284,10 +329,19 @@ def test_new_provided_ca_is_trusted_at_once_but_used_only_when_certificates_near
     assert phases_without_finalize(cluster_with_provided_files(files, given, NOW + 340 * DAY)) == ["trust", "replace"]
 
 
-def test_expired_old_ca_is_distrusted_without_finalize() -> None:
-    old, new = create_ca("db/kw", days=30, now=NOW), new_ca()
-    cluster = secure_cluster(certificates.add_trusted_ca(files_signed_by(new), old.certificate), new, NOW + 31 * DAY)
-    assert [step.operation for step in certificate_steps(cluster)] == ["reconfigure"]
+@pytest.mark.parametrize(("lifetimes", "operation"), [([30], "reconfigure"), ([30, 90], "finalize")])
+def test_old_cas_are_distrusted_without_finalize_once_all_have_expired(lifetimes: list[int], operation: str) -> None:
+    ca, old = new_ca(), "".join(create_ca("db/kw", days=days, now=NOW).certificate for days in lifetimes)
+    expires_at = parse_certificates(old)[0].not_after
+    cluster = secure_cluster(certificates.add_trusted_ca(files_signed_by(ca), old), ca, expires_at)
+    assert [step.operation for step in certificate_steps(cluster)] == [operation]
+
+
+def test_provided_certificates_of_the_same_ca_replace_the_old_ones_at_once() -> None:
+    ca = new_ca()
+    assert phases_without_finalize(cluster_with_provided_files(files_signed_by(ca), files_signed_by(ca), NOW)) == [
+        "replace"
+    ]
 
 
 def test_generated_ca_is_replaced_long_before_it_expires() -> None:
@@ -316,3 +370,45 @@ def test_status_names_the_day_from_which_the_new_ca_is_used() -> None:
         asked = spec_over(cluster, security="provided", certificates_secret="own")
         lines = format_status_lines(context(Client(Clock()), cluster, asked), [], None, [])
         assert [shown in line for line in lines if line.startswith("  CA")] == [True]
+
+
+# ---- steps
+
+
+def test_app_user_is_created_with_a_random_password_and_then_tls_is_required(clock: Clock) -> None:
+    ca = new_ca()
+    ctx, statements = context_of(secure_cluster(files_signed_by(ca), ca), clock), list[Any]()
+    ctx.sql_session = lambda *statement: statements.append(statement)
+    steps.create_app_user(ctx, Step("account/kw-app", ""))
+    password = ctx.observed.secret_texts(NAMES.app)["password"]
+    create, alter, grant, require_tls = statements
+    assert (create, grant) == (("CREATE USER IF NOT EXISTS app",), ("GRANT ALL ON DATABASE defaultdb TO app",))
+    assert alter == ("ALTER USER app WITH PASSWORD %s", [password]) and len(password) == 32
+    assert "hostnossl all all all reject" in require_tls[1][0] and "Secret kw-app" in ctx.handover.lines[-1]
+
+
+def test_renewal_waits_until_each_pod_serves_the_new_certificate(clock: Clock, monkeypatch: pytest.MonkeyPatch) -> None:
+    ca = new_ca()
+    cluster = secure_cluster(files_signed_by(ca), ca, NOW + 250 * DAY)
+    ctx = context_of(cluster, clock, ca_certificate=ca.certificate)  # without its key, the cluster's Secret counts
+    checked_pods: list[str] = []
+
+    def load_at_second_attempt(_ctx: Any, pod: str, *_files: Any) -> Verdict:
+        checked_pods.append(pod)
+        return Verdict(checked_pods.count(pod) == 2, "old certificate")
+
+    monkeypatch.setattr(steps, "_reload_and_check_certificates", load_at_second_attempt)
+    steps.change_certificates(ctx, certificate_steps(cluster)[0])
+    pods = ["kw-0", "kw-1", "kw-2"]
+    assert checked_pods == sorted(pods * 2)
+    assert ctx.client.writes[:4] == ["apply Secret/kw-certificates", *(f"patch Pod/{pod}" for pod in pods)]
+    assert ctx.observed.journal.certificates["until"].startswith("2028-08-23") and "3 pods" in ctx.handover.lines[-1]
+
+
+def test_new_ca_is_only_stored_and_not_yet_used(clock: Clock) -> None:
+    old = new_ca()
+    cluster = secure_cluster(files_signed_by(old), old, NOW + DAY)
+    ctx = context_of(cluster, clock)
+    steps.change_certificates(ctx, certificate_steps(cluster, ca_since="2026-12-18")[0])
+    assert ctx.client.writes == ["apply Secret/kw-ca"] and ctx.observed.secret_texts(NAMES.ca)["ca.key"] != old.key
+    assert "Secret kw-ca" in ctx.handover.lines[-1]

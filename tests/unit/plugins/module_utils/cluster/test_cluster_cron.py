@@ -10,6 +10,7 @@ from datetime import datetime, timedelta, timezone
 import pytest
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.spec.cron import (
     explain_assumed_time_zone,
+    longest_interval_seconds,
     parse_schedule,
 )
 
@@ -35,6 +36,9 @@ MINUTE = 34  # of the cluster called db/kw
         ("  Sunday  03:00 ", "0 3 * * 0", "UTC"),
         ("weekdays 23:05 Europe/Berlin", "5 23 * * 1-5", "Europe/Berlin"),
         ("750", "30 12 * * *", "UTC"),  # what YAML makes of 12:30
+        ("1439", "59 23 * * *", "UTC"),
+        ("every 1 hour", f"{MINUTE} */1 * * *", "UTC"),
+        ("tue 03:00 +14", "0 3 * * 2", "Etc/GMT-14"),
         ("weekly", f"{MINUTE} 2 * * 0", "UTC"),
     ],
 )
@@ -58,8 +62,19 @@ def test_time_without_time_zone_is_explained_unless_local_time_is_utc() -> None:
 @pytest.mark.parametrize(
     "typed",
     ["0 0 2 * * *", "60 * * * *", "0 24 * * *", "5-1 * * * *", "*/0 * * * *", "0 2 * * xyz", "tomorrow", "daily 25:00", "every 7 hours", "every 0 hours",
-     "daily 02:30 or so", "02:30 +05:30", "UTC", "* * * *"],
+     "daily 02:30 or so", "02:30 +05:30", "UTC", "* * * *", "1440", "every 40 min", "02:30 +15:00"],
 )  # fmt: skip
 def test_invalid_schedule_is_refused(typed: str) -> None:
     with pytest.raises(ValueError, match="is not allowed"):
         parse_schedule(typed, "db/kw")
+
+
+@pytest.mark.parametrize(
+    ("schedule", "hours"),
+    [
+        ("10,40 1,2 * * *", 22.5), ("0,15 1,5,7 * * 1,2", 137.75), ("0 2/8 * * *", 8), ("0 2-10/8 * * *", 16), ("0 0 * * 7,1", 144),
+        ("0 5,23 * * 1,2,3,4,5,0", 30), ("@daily", 24), ("0 0 1 * *", 744), ("0 25 * * *", 744),
+    ],
+)  # fmt: skip
+def test_longest_interval_of_a_schedule_is_its_largest_gap_in_a_week(schedule: str, hours: float) -> None:
+    assert longest_interval_seconds(schedule) == hours * 3600

@@ -8,10 +8,20 @@ import json
 from typing import Any
 
 import pytest
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.run import dry_run
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.steps import pod_dry_run
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._common.errors import TaskError
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._kube.errors import KubeError
-from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.factories import OLD
-from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.runs import go, refused
+from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.factories import (
+    OLD,
+    live,
+    plan,
+    spec,
+    spec_over,
+    statefulset,
+)
+from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.fakes import Client, Clock
+from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.runs import context, go, refused
 from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.world import World
 
 
@@ -88,9 +98,10 @@ def test_error_for_a_refused_object_names_the_option_and_nothing_is_changed(
     assert no_cluster.counts["dry_runs"] > 0
 
 
-def test_option_that_the_api_server_rejects_changes_nothing_in_an_existing_cluster(world: World) -> None:
-    let_server_reject(world, "StatefulSet", "a valid label must be other", "a b")
-    with refused("invalid_option", "valid label", untouched=world, option="pod_labels"):
+@pytest.mark.parametrize("status", [400, 403, 422, 500])
+def test_option_that_the_api_server_rejects_changes_nothing_in_an_existing_cluster(world: World, status: int) -> None:
+    let_server_reject(world, "StatefulSet", "webhook denied the label", "a b", status)
+    with refused("invalid_option", "denied the label", untouched=world, option="pod_labels"):
         go(world, asked={"pod_labels": {"team": "a b"}})
 
 
@@ -106,7 +117,7 @@ def test_error_for_a_pod_refused_by_a_policy_names_no_option(no_cluster: World) 
     Therefore the dry run also creates a pod.
     """
     tried = let_server_reject(no_cluster, "Pod", 'violates PodSecurity "restricted:latest"', status=403)
-    with refused("api_refused", 'Pod kw: violates .*latest"', untouched=no_cluster, option=None):
+    with refused("api_refused", 'Pod kw: violates .*latest". Nothing was changed.$', untouched=no_cluster, option=None):
         create(no_cluster, local_pv_prepare="none")
     mounts = {item["name"] for item in tried[-1]["spec"]["containers"][0]["volumeMounts"]}
     assert mounts <= {volume["name"] for volume in tried[-1]["spec"]["volumes"]}
@@ -124,6 +135,7 @@ def test_new_cluster_is_refused_if_hostpath_volumes_are_forbidden(no_cluster: Wo
     [
         ("StatefulSet", 400, 'admission webhook "x" does not support dry run'),
         ("StatefulSet", 409, "somebody else has changed"),
+        ("StatefulSet", 404, "somebody else has deleted"),
         ("Pod", 403, 'User "ansible" cannot create resource "pods"'),
     ],
 )
@@ -244,12 +256,45 @@ def test_limit_range_refuses_database_pods_while_helper_pods_adapt_to_it(no_clus
         create(no_cluster)
 
 
-def test_dry_run_includes_only_objects_that_will_change(world: World) -> None:
-    assert go(world)["requests"]["dry_runs"] == 0
+@pytest.mark.parametrize(
+    ("asked", "kinds"),
+    [({}, []), ({"outside": "nodeport"}, ["Service"]), ({"cache": ".1"}, ["StatefulSet", "Pod"])],
+)
+def test_dry_run_sends_only_objects_that_will_change(world: World, asked: Any, kinds: list[str]) -> None:
     tried = let_server_reject(world, "", "")
-    del world.objects["Service", "kw-public"]
-    assert go(world)["steps"] == ["create/Service/kw-public"]
-    assert [obj["metadata"]["name"] for obj in tried] == ["kw-public"]
+    ctx = context(world, live(), spec_over(live(), **asked))
+    dry_run.refuse_invalid_objects(ctx, plan(**asked))
+    assert [obj["kind"] for obj in tried] == kinds
+
+
+def test_new_cluster_is_refused_if_local_volumes_are_forbidden(no_cluster: World) -> None:
+    let_server_reject(no_cluster, "PersistentVolume", "no local volumes", status=403)
+    with refused("api_refused", "PersistentVolume db.kw-0", untouched=no_cluster):
+        create(no_cluster)
+
+
+def test_new_namespace_is_checked_without_the_right_to_patch_namespaces(no_cluster: World, monkeypatch: Any) -> None:
+    del no_cluster.objects["Namespace", "db"]
+    requests: list[tuple[str, str]] = []
+    monkeypatch.setattr(no_cluster, "_asked", lambda *request: requests.append(request))
+    create(no_cluster, check=True, create_namespace=True)
+    assert [verb for verb, kind in requests if kind == "Namespace"] == ["get", "create"]
+
+
+def test_quota_is_checked_with_one_pod_if_a_limit_range_rejects_the_sum_of_all(world: World) -> None:
+    def reject(pod: dict[str, Any]) -> None:
+        full = "exceeded quota: team, requested: limits.cpu=2, used: limits.cpu=0, limited: limits.cpu=1"
+        raise KubeError(403, "Forbidden", "maximum cpu usage per Pod is 2" if pod["spec"]["containers"][1:] else full)
+
+    world.refused, template = reject, world["StatefulSet/kw"]["spec"]["template"]
+    assert pod_dry_run.read_quota_error(context(world), ["kw-3", "kw-4"], template).startswith("exceeded quota: team")
+
+
+def test_quota_check_fails_if_the_api_server_cannot_be_reached(clock: Clock) -> None:
+    client = Client(clock)
+    client.fail["dry run", "Pod"] = KubeError(0, "ConnectionFailed", "connection refused", unsent=True)
+    with pytest.raises(KubeError):
+        pod_dry_run.read_quota_error(context(client), ["kw-3"], statefulset(spec())["spec"]["template"])
 
 
 def test_objects_are_checked_in_namespace_default_before_their_namespace_exists(no_cluster: World) -> None:

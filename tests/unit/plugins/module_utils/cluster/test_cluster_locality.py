@@ -159,11 +159,11 @@ def test_topology_configmap_keeps_the_zone_of_a_missing_kubernetes_node() -> Non
 
 def test_scale_out_removes_pods_that_no_longer_exist_from_the_topology_configmap() -> None:
     made = decide_locality(spec(), ZONED)
-    old = manifests.build_topology_configmap(made, {f"kw-{number}": "zone=z" for number in (0, 1, 2, 7)})
+    old = manifests.build_topology_configmap(made, {f"kw-{number}": "zone=z" for number in (0, 1, 2, 4)})
     volumes = [volume(number, node) for number, node in enumerate(("a1", "b1", "c1"))]
-    found = plan(live(of=made, extra=[old, *volumes]), nodes=ZONED, replicas=4)
+    found = plan(live(of=made, extra=[old, *volumes, volume(4, "b1", **RETIRED)]), nodes=ZONED, replicas=4)
     repair = next(step for step in found.steps if step.id == "repair/ConfigMap/kw-topology")
-    data = {"kw-0": "zone=a\n", "kw-1": "zone=b\n", "kw-2": "zone=c\n", "kw-3": "zone=a\n", "kw-7": None}
+    data = {"kw-0": "zone=a\n", "kw-1": "zone=b\n", "kw-2": "zone=c\n", "kw-3": "zone=a\n", "kw-4": None}
     assert repair.patch == {"data": data}
 
 

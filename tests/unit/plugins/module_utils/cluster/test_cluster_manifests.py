@@ -12,6 +12,10 @@ from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.spec i
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.spec.diff import merge_overrides
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.spec.names import KEPT_BY_ARGO, Names
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.spec.options import OPTIONS
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.spec.pod_template import (
+    ROOT_SECURITY,
+    paths_rendered_by_earlier_release,
+)
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.spec.spec import Spec
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._engine.profiles import PROFILES
 from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.factories import (
@@ -90,6 +94,16 @@ def test_engine_without_brpc_gets_no_brpc_port(engine: str) -> None:
     assert not any("brpc" in word for word in container["command"])
 
 
+@pytest.mark.parametrize("has_backups", [False, True])
+def test_network_policy_opens_sql_to_the_given_clients_and_to_backup_pods(has_backups: bool) -> None:
+    clients = [{"ipBlock": {"cidr": "192.0.2.0/24"}}]
+    policy = cluster_objects(security="generated", sql_clients=clients, backup_schedule="hourly" * has_backups)
+    nodes, sql = policy["NetworkPolicy/kw"]["spec"]["ingress"]
+    assert nodes["from"] == [{"podSelector": {"matchLabels": POD_LABELS}}]
+    assert [[port["port"] for port in rule["ports"]] for rule in (nodes, sql)] == [[26257, 27257], [26257]]
+    assert sql["from"] == clients + [{"podSelector": {"matchLabels": NAMES.backup_selector}}] * has_backups
+
+
 # ---- StatefulSet
 
 
@@ -103,7 +117,8 @@ def test_statefulset_has_given_replicas_and_storage() -> None:
         "replicas": 5, "serviceName": "kw", "podManagementPolicy": "Parallel", "selector": {"matchLabels": POD_LABELS},
         "updateStrategy": {"type": "RollingUpdate", "rollingUpdate": {"partition": 0}}, "volumeClaimTemplates": [claim],
     }  # fmt: skip
-    assert json.loads(made["metadata"]["annotations"]["kaiwudb.kubernetes/options"])["storage_size"] == "7Gi"
+    options = json.loads(made["metadata"]["annotations"]["kaiwudb.kubernetes/options"])
+    assert options["storage_size"] == "7Gi" and list(options) == sorted(options)
     assert "storageClassName" not in statefulset(spec(storage="dynamic"))["spec"]["volumeClaimTemplates"][0]["spec"]
 
 
@@ -151,6 +166,23 @@ def test_read_only_root_file_system_gets_writable_tmp() -> None:
     ]
     assert volumes_at_tmp(container_security_context={"readOnlyRootFilesystem": True}) == ["kaiwudb-tmp"]
     assert volumes_at_tmp(run_as="restricted", pod_overrides={"spec": own}) == ["tmp"]
+
+
+def test_certificates_and_zones_are_mounted_read_only() -> None:
+    pod = pod_spec(security="generated", locality="zone")
+    mounts = pod["containers"][0]["volumeMounts"]
+    assert [mount["name"] for mount in mounts if mount.get("readOnly")] == ["topology", "certificates"]
+    assert {"name": "certificates", "secret": {"secretName": "kw-certificates", "defaultMode": 0o400}} in pod["volumes"]
+
+
+@pytest.mark.parametrize(
+    ("live", "desired", "is_from_earlier_release"),
+    [(None, ROOT_SECURITY, True), (None, {"fsGroup": 7}, False), ({"fsGroup": 7}, ROOT_SECURITY, False)],
+)
+def test_only_the_missing_default_security_context_is_attributed_to_an_earlier_release(
+    live: Any, desired: Any, is_from_earlier_release: bool
+) -> None:
+    assert bool(paths_rendered_by_earlier_release({"spec.securityContext": (live, desired)})) is is_from_earlier_release
 
 
 def test_restricted_user_has_another_file_system_group_than_root() -> None:

@@ -95,6 +95,11 @@ def test_each_right_is_checked_once_either_in_the_namespace_or_cluster_wide(cloc
     assert {("patch", "persistentvolumes", "", None), ("patch", "statefulsets", "apps", "db")} <= set(client.asked)
 
 
+def test_step_that_writes_a_secret_also_needs_the_right_to_read_it() -> None:
+    rights = missing_rights.rights_for_plan(plan_of_steps("create/Secret/kw-app"))
+    assert {("patch", "secrets", "", True), ("get", "secrets", "", True)} <= set(rights)
+
+
 @pytest.mark.parametrize(("minor", "wanted"), [("34+", {"get"}), ("35", {"get", "create"})])
 def test_exec_needs_the_verb_create_from_kubernetes_1_35_on(
     clock: Clock, monkeypatch: pytest.MonkeyPatch, minor: str, wanted: set[str]

@@ -127,10 +127,26 @@ def test_monitoring_annotations_are_set_on_headless_service(world: WorldWithProm
         "prometheus.io/port": "8080",
         "prometheus.io/path": "/_status/vars",
     }
-    assert go(world, asked=OFF)["changed"]
+    assert "prometheus.io/scrape: true" in go(world, asked=OFF)["diff"]["before"]
     assert world["Service/kw"]["metadata"]["annotations"] == KEPT_BY_ARGO
     world["Service/kw"]["metadata"]["annotations"] = {"prometheus.io/scrape": "true"}
     assert not go(world)["changed"]  # annotations of the user, and no monitoring option is given
+
+
+@pytest.mark.parametrize(("security", "scheme"), [("insecure", None), ("generated", "https")])
+def test_prometheus_uses_https_only_for_a_secure_cluster(security: str, scheme: str | None) -> None:
+    monitor = live(of=spec(security=security, **ON)).objects["PodMonitor"]["kw"]
+    service = live(of=spec(security=security, monitoring="annotations")).objects["Service"]["kw"]
+    assert monitor["spec"]["podMetricsEndpoints"][0].get("scheme") == scheme
+    assert service["metadata"]["annotations"].get("prometheus.io/scheme") == scheme
+
+
+def test_cluster_without_replicas_gets_no_alerts_about_missing_replicas() -> None:
+    def alerts(**asked: Any) -> set[str]:
+        rules = live(of=spec(**ON, **asked)).objects["PrometheusRule"]["kw"]["spec"]["groups"][0]["rules"]
+        return {rule["alert"] for rule in rules}
+
+    assert alerts() - alerts(single_replica=True) == {"KaiwuDBRangesUnderReplicated", "KaiwuDBRangesDoNotMove"}
 
 
 def test_cluster_removal_deletes_monitoring_objects() -> None:

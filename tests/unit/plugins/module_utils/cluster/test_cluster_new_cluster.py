@@ -92,7 +92,7 @@ def test_storage_default_depends_on_storage_class_and_local_options(
 @pytest.mark.parametrize(
     ("provisioner", "nodes", "storage"),
     [
-        ("k8s.io/minikube-hostpath", WORKERS, "local"),
+        ("k8s.io/minikube-hostpath", WORKERS[:2], "local"),
         ("k8s.io/minikube-hostpath", WORKERS[:1], "dynamic"),
         ("k8s.io/minikube-hostpath", None, "local"),
         ("kubernetes.io/host-path", WORKERS[:1], "local"),
@@ -113,6 +113,7 @@ def test_dynamic_storage_warns_if_volumes_do_not_stay_with_their_node() -> None:
 
     (warning,) = storage_warnings(client, storage="dynamic")
     assert "storage class standard" in warning and "storage to local" in warning
+    assert storage_warnings(client, storage="local", storage_class="standard") == []
     assert storage_warnings(client) == storage_warnings(server(STANDARD), storage="dynamic") == []
 
 
@@ -174,7 +175,7 @@ def test_trial_profile_or_single_node_fits_one_kubernetes_node(way: Any, storage
 
 def test_without_the_right_to_list_nodes_only_local_nodes_are_counted() -> None:
     refuse_too_few_kube_nodes(spec(storage="dynamic"), None)
-    with refused("no_node", r"2 can be used \(a, b\)"):
+    with refused("no_node", r"2 can be used \(a, b\).*profile to trial"):
         refuse_too_few_kube_nodes(spec(local_nodes="a,b"), None)
 
 
@@ -257,7 +258,9 @@ def test_small_kubernetes_nodes_give_a_warning_and_pods_request_nothing() -> Non
     nodes = [*LARGE, sized_node("small", "2", "4Gi")]
     assert decide_resource_requests(spec(), nodes, list_no_pods).resources is None
     (warning,) = warn_of_small_nodes(spec(), nodes)
-    assert "4 cores and 8 GB" in warning and "small has 2 cores and 4.3 GB" in warning
+    assert "4 cores and 8 GB" in warning and "small has 2 cores and 4.3 GB." in warning
+    (of_two,) = warn_of_small_nodes(spec(), [sized_node("medium", "3", "4Gi"), *nodes])
+    assert "small has 2 cores and 4.3 GB (2 Kubernetes nodes" in of_two
     assert plan_new_cluster(server(nodes=nodes), storage="dynamic")["warnings"] == [warning]
 
 
@@ -294,6 +297,8 @@ def test_misspelt_storage_class_is_refused_and_unknown_class_warns() -> None:
         decide_for_class("fats")
     (line,) = warn_of_ignored_storage_class(decide_for_class("ceph"))
     assert "own disks, in /" in line
+    unused_classes = [WITHOUT_PROVISIONER, storage_class("by-hands")]  # the name exists, so it is no typo
+    assert decide_storage(spec(storage_class="by-hand"), observed(), lambda: unused_classes, list).storage == "local"
     for name in ("fast", "kaiwudb-local"):
         assert warn_of_ignored_storage_class(decide_for_class(name)) == ()
 

@@ -26,9 +26,8 @@ def wait_for_port(clock: Clock) -> Callable[..., list[str]]:
         client = Client(clock)
         open_ = spec(ui="nodeport", ui_node_port=port)
         ctx = context(client, of=open_)
-        for pod in ctx.observed.pods.values():
-            pod["status"]["hostIP"] = "127.0.0.1"
-            client.put(pod)
+        for pod in ctx.observed.pods.values():  # the address is new since the run last read the pods
+            client.put({**pod, "status": {**pod["status"], "hostIP": "127.0.0.1"}})
         client.put(ctx.observed.objects["Service"]["kw-ui"])
         client.on_watch = meanwhile
         node_port.wait_until_node_port_answers(ctx, Step("answer/kw-ui", ""))

@@ -7,11 +7,14 @@ from __future__ import annotations
 from typing import Any
 
 import pytest
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.plan.step import Step
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.spec.names import KEPT_BY_ARGO
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.state.journal import Journal
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.state.observed import Observed
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.steps import objects
 from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.factories import (
     LABELS,
+    NEW,
     ids,
     live,
     observed,
@@ -23,8 +26,11 @@ from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.clus
     step_of,
 )
 from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.fakes import Client, Clock
-from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.runs import go
-from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.single_steps import existing_objects
+from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.runs import context, go
+from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.single_steps import (
+    Server,
+    existing_objects,
+)
 from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.world import World
 
 
@@ -47,6 +53,67 @@ def test_edited_service_is_repaired_with_a_minimal_patch() -> None:
     }
 
 
+@pytest.mark.parametrize(("target", "steps"), [("sql", []), ("http", ["repair/Service/kw-public"])])
+def test_service_port_keeps_its_name_and_a_correct_target_name(target: str, steps: list[str]) -> None:
+    cluster = live()
+    cluster.objects["Service"]["kw-public"]["spec"]["ports"][0] |= {"name": "grpc", "targetPort": target}
+    assert ids(plan(cluster)) == steps
+
+
+def test_namespace_that_somebody_created_meanwhile_is_no_error(clock: Clock) -> None:
+    server = Server(clock, *existing_objects(observed()))
+    objects.create_object(context(server), Step("create/Namespace/db", ""))
+    assert server.writes == ["create Namespace/db"]
+
+
+@pytest.mark.parametrize(("minor", "action"), [("29", "exec"), ("30", "sleep")])
+def test_pods_use_the_sleep_action_from_kubernetes_1_30_on(clock: Clock, minor: str, action: str) -> None:
+    client = Client(clock)
+    client.server_version = lambda: {"major": "1", "minor": minor}  # type: ignore[method-assign]
+    (container,) = objects.build_statefulset(context(client), spec())["spec"]["template"]["spec"]["containers"]
+    assert list(container["lifecycle"]["preStop"]) == [action]
+
+
+def test_new_statefulset_gets_its_claims_first_and_waits_until_its_pods_run(clock: Clock) -> None:
+    server = Server(clock, *existing_objects(observed()))
+    server.on_watch = lambda: [server.put(pod(ordinal)) for ordinal in range(3)]  # type: ignore[assignment]
+    ctx = context(server, observed())
+    ctx.observe = ctx.refresh_objects  # type: ignore[method-assign]
+    objects.create_object(ctx, Step("create/StatefulSet/kw", ""))
+    claims = [f"create PersistentVolumeClaim/datadir-kw-{ordinal}" for ordinal in range(3)]
+    assert server.writes == [*claims, "apply StatefulSet/kw"]
+    assert server.objects["StatefulSet", "kw"]["spec"]["updateStrategy"]["rollingUpdate"]["partition"] == 0
+    assert len(ctx.observed.pods) == 3 and ctx.handover.lines[-1].endswith("3 pods running")
+
+
+def replaced_pod(ordinal: int) -> Any:
+    new_pod = pod(ordinal, image=NEW)
+    return {**new_pod, "metadata": {**new_pod["metadata"], "uid": "new"}}
+
+
+@pytest.mark.parametrize(
+    ("cluster", "partition"),
+    [(live(without=["StatefulSet/kw"]), 3), (live(journal=Journal(), nodes=[], pods=[pod(0, ready=False)]), 0)],
+    ids=["statefulset-lost", "never-initialised"],
+)
+def test_new_image_replaces_existing_pods_at_once_only_before_initialization(
+    clock: Clock, cluster: Observed, partition: int
+) -> None:
+    server = Server(clock, *existing_objects(cluster))
+    server.deletes_slowly = True
+    server.on_watch = lambda: [server.put(replaced_pod(ordinal)) for ordinal in range(3)]  # type: ignore[assignment]
+    ctx = context(server, cluster, spec(image=NEW))
+    ctx.observe = ctx.refresh_objects  # type: ignore[method-assign]
+    objects.create_object(ctx, Step("create/StatefulSet/kw", ""))
+    assert server.objects["StatefulSet", "kw"]["spec"]["updateStrategy"]["rollingUpdate"]["partition"] == partition
+    assert ctx.observed.pods["kw-0"]["metadata"]["uid"] == ("pod-0" if partition else "new")
+
+
+def test_pause_and_its_end_are_reported(world: World) -> None:
+    for is_paused, words in ((True, "later runs change nothing"), (False, "no longer paused")):
+        assert any(words in line for line in go(world, asked={"paused": is_paused})["progress"])
+
+
 def test_diff_of_an_edited_secret_shows_its_labels_but_not_its_data() -> None:
     seen = live()
     secret = seen.objects["Secret"]["kw-app"]
@@ -60,6 +127,7 @@ def test_diff_of_an_edited_secret_shows_its_labels_but_not_its_data() -> None:
 
 def test_ui_service_is_created_and_deleted() -> None:
     assert ids(plan(ui="nodeport")) == ["create/Service/kw-ui", "repair/StatefulSet/kw", "answer/kw-ui"]
+    assert ids(plan_of(spec(ui="nodeport"), observed()))[-1] == "answer/kw-ui"
     with_ui = live(of=spec(ui="nodeport"))
     assert ids(plan(with_ui)) == []
     closing = plan(with_ui, ui="none")

@@ -19,7 +19,7 @@ from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.clus
     spec,
     spec_over,
 )
-from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.runs import failure, go
+from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.runs import failure, go, refused
 from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.world import World
 
 # ---- confirmation of a scale in
@@ -71,9 +71,8 @@ def test_plan_shows_options_kept_from_earlier_runs_and_how_to_forget_them() -> N
     assert [(row["option"], row["value"]) for row in rows] == [("extra_args", ["--bogus=1"])]
     assert any("forget=extra_args" in line for line in plan(seen).format_plan_lines())
     assert kept_options.options_of_earlier_runs(spec_over(seen, extra_args=["--bogus=1"]), seen) == ()
-    with pytest.raises(TaskError, match="extra_args") as error:
+    with refused("not_in_inventory", "extra_args", kept=list(rows)):
         kept_options.refuse_earlier_options(rows)
-    assert (error.value.reason, error.value.facts["kept"]) == ("not_in_inventory", list(rows))
     for reason, options, facts in (
         ("container_crash", rows, {"kept": list(rows)}),
         ("container_crash", (), {}),
@@ -82,6 +81,28 @@ def test_plan_shows_options_kept_from_earlier_runs_and_how_to_forget_them() -> N
         failed = TaskError("x", reason)
         kept_options.mention_options_after_crash(failed, options)
         assert failed.facts == facts and ("extra_args" in failed.msg) is bool(facts)
+
+
+@pytest.mark.parametrize(
+    ("options", "given_later", "kept"),
+    [
+        ({"resources": {"limits": {"cpu": "2"}}}, [], []),
+        ({"resources": {"limits": {"cpu": "2"}}}, ["resources"], ["resources"]),
+        ({"storage_size": "20Gi"}, [], ["storage_size"]),
+        ({"storage_size": "20Gi", "storage_limit": "30Gi"}, [], ["storage_limit"]),
+    ],
+)
+def test_values_that_the_collection_chose_itself_do_not_count_as_kept_options(
+    options: dict[str, Any], given_later: list[str], kept: list[str]
+) -> None:
+    journal = replace(JOURNAL, given={name: {"since": "friday", "who": "ben"} for name in given_later})
+    seen = live(of=spec(**options), journal=journal)
+    assert [row["option"] for row in kept_options.options_of_earlier_runs(spec_over(seen), seen)] == kept
+
+
+@pytest.mark.parametrize(("value", "shown"), [(["订单"], '["订单"]'), ("x" * 80, "x" * 80), ("x" * 81, "x" * 79 + "…")])
+def test_value_of_a_kept_option_is_shown_as_typed_unless_it_is_long(value: Any, shown: str) -> None:
+    assert kept_options.format_earlier_options([{"option": "cache", "value": value}])[1] == f"  cache={shown}"
 
 
 def test_forgotten_option_returns_to_its_default() -> None:

@@ -15,6 +15,7 @@ from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.spec.s
     DATA_SHARE,
     GIB,
     REPLICAS,
+    Size,
     calculate_cluster_size,
     format_size_proposal,
     parse_load,
@@ -22,9 +23,20 @@ from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.spec.s
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._common.errors import InputError
 
 
-def test_small_load_gets_the_recommended_minimum_size() -> None:
-    size = calculate_cluster_size(parse_load(10, "1m", 1, "1d"))
-    assert (size.nodes, size.cores, size.memory, size.disk) == (3, 4, 8, 10)
+@pytest.mark.parametrize(
+    ("load", "nodes_cores_memory_disk"),
+    [
+        ((10, "1m", 1, "1d"), (3, 4, 8, 10)),  # the minimum
+        ((3000, "1s", 1, "7d"), (3, 4, 8, 13)),
+        ((3000, "1s", 1, "365d"), (3, 4, 8, 670)),
+        ((30_000, "1s", 1, "1d"), (3, 6, 12, 19)),
+        ((200_000, "1s", 1, "1d"), (7, 16, 32, 52)),  # more nodes for their cores
+        ((3000, "1s", 20, "365d"), (10, 4, 8, 4000)),  # more nodes for their disks
+        ((32_000_000, "1s", 1, "1h"), (1000, 16, 32, 10)),  # the maximum
+    ],
+)
+def test_proposed_cluster_size_grows_with_the_load(load: Any, nodes_cores_memory_disk: Any) -> None:
+    assert calculate_cluster_size(parse_load(*load)) == Size(*nodes_cores_memory_disk)
 
 
 @pytest.mark.parametrize("asked", [(3000, "1s", 1, "365d"), (3000, "1s", 20, "365d"), (100_000, "1s", 10, "2y")])
@@ -34,12 +46,6 @@ def test_proposed_disks_hold_all_replicas_and_a_third_stays_free(asked: Any) -> 
     assert size.disk <= 4096 * 1.1 and size.cores <= 16
 
 
-@pytest.mark.parametrize("more", [(6000, "1s", 4, "90d"), (3000, "500ms", 4, "90d"), (3000, "1s", 9, "90d"), (3000, "1s", 4, "180d")])  # fmt: skip
-def test_higher_load_or_longer_retention_needs_more_disk(more: Any) -> None:
-    larger, smaller = (calculate_cluster_size(parse_load(*load)) for load in (more, (3000, "1s", 4, "90d")))
-    assert larger.disk > smaller.disk
-
-
 def test_proposed_size_is_printed_as_inventory_variables() -> None:
     lines = format_size_proposal(parse_load("3000", "1s", "4", "1y"))
     assert lines[0] == "# 3,000 devices, 4 values every 1 second, kept for 1 year:"
@@ -47,6 +53,11 @@ def test_proposed_size_is_printed_as_inventory_variables() -> None:
     options = {name.removeprefix("kaiwudb_"): value for name, value in variables.items()}
     parsed = parse_requested_options({"name": "kw", "namespace": "db", **options})
     assert parsed["replicas"] == calculate_cluster_size(parse_load(3000, "1s", 4, "365d")).nodes
+
+
+@pytest.mark.parametrize(("devices", "rate"), [(5, "0.5"), (100, "10"), (1234, "123")])
+def test_proposal_shows_decimals_only_for_low_rates(devices: int, rate: str) -> None:
+    assert format_size_proposal(parse_load(devices, "10s"))[1].startswith(f"# {rate} rows a second")
 
 
 @pytest.mark.parametrize(

@@ -33,7 +33,7 @@ from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.clus
 KW = {"name": "kw", "namespace": "db"}
 DIGEST = "sha256:" + "a" * 64
 GOOD: list[tuple[str, Any, Any]] = [
-    ("name", " kw\n", "kw"), ("name", "k" * 40, "k" * 40), ("name", "k-1", "k-1"), ("namespace", "7" * 63, "7" * 63),
+    ("name", " kw\n", "kw"), ("name", "k" * 40, "k" * 40), ("name", "k-1", "k-1"), ("namespace", "kwbase", "kwbase"), ("namespace", "7" * 63, "7" * 63),
     ("security", "insecure ", "insecure"), ("confirm", "kw ", "kw"), ("restart_id", "a ", "a "), ("restart_id", 20261124, "20261124"),
     ("binary", "/bin/kw", "/bin/kw"), ("cache", 0.25, "0.25"),
     *[("create_namespace", text, True) for text in (True, "true", "True", "yes", "ON", "1", "y", "t", 1, " true ")],
@@ -155,6 +155,12 @@ def test_missing_name_or_namespace_is_refused(option: str) -> None:
         parse_requested_options({**KW, option: ""})
 
 
+@pytest.mark.parametrize(("option", "entry"), [("tolerations", "x"), ("users", {"name": "ann", "nonsense": 1})])
+def test_invalid_entry_of_a_list_is_refused_with_its_index(option: str, entry: Any) -> None:
+    with pytest.raises(InputError, match=rf"^{option}\[0\]"):
+        parse_requested_options({**KW, option: [entry]})
+
+
 @pytest.mark.parametrize(
     ("asked", "option"),
     [
@@ -217,7 +223,7 @@ def test_new_memory_value_replaces_remembered_resources() -> None:
 def test_new_cluster_without_image_or_security_is_refused(option: str) -> None:
     with pytest.raises(InputError) as error:
         resolve_spec({name: value for name, value in REQUIRED.items() if name != option}, None)
-    assert error.value.facts["option"] == option
+    assert error.value.facts["option"] == option and ", ".join(BY_NAME[option].choices) in error.value.msg
 
 
 def test_caller_can_override_which_options_are_required() -> None:

@@ -1,0 +1,46 @@
+# Copyright (c) 2026, kaiwudb.kubernetes contributors
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Which task the module kaiwudb_cluster runs for its options."""
+
+from __future__ import annotations
+
+from types import SimpleNamespace
+from typing import Any
+
+import pytest
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._modules.kaiwudb_cluster import (
+    ClusterTask,
+    RemovalTask,
+    SleepTask,
+    create_task,
+)
+from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.fakes import Client, Clock
+from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.runs import KW, go, refused
+
+
+def module_with(**params: Any) -> Any:
+    return SimpleNamespace(params={**KW, "state": "present", **params}, no_log_values={"app", "s3cret"})
+
+
+@pytest.mark.parametrize(
+    ("state", "task"),
+    [("present", ClusterTask), ("absent", RemovalTask), ("stopped", SleepTask), ("started", SleepTask)],
+)
+def test_option_state_decides_the_task(state: str, task: type) -> None:
+    assert type(create_task(module_with(state=state, confirm="kw"))) is task
+
+
+def test_password_of_a_user_is_hidden_in_the_result_but_not_its_name() -> None:
+    module = module_with(users=[{"name": "app", "password": "s3cret"}])
+    create_task(module)
+    assert module.no_log_values == {"s3cret"}
+
+
+@pytest.mark.parametrize(("prepare", "required"), [("pod", ("image",)), ("ssh", ())])
+def test_volumes_alone_need_an_image_only_if_pods_prepare_them(prepare: str, required: tuple[str, ...]) -> None:
+    assert create_task(module_with(local_pv_prepare=prepare), volumes_only=True).required_options == required
+
+
+def test_stop_of_a_cluster_that_does_not_exist_is_refused() -> None:
+    with refused("no_cluster"):
+        go(Client(Clock(), {"kind": "Namespace", "metadata": {"name": "db"}}), SleepTask, state="stopped")
