@@ -109,6 +109,7 @@ def test_journal_is_corrected_if_the_database_holds_back_another_cluster_version
         ("new image with the same cluster version", live(), {"image": NEW}, False),
         ("new image with a higher cluster version", live(), {"image": FAR}, True),
         ("upgrade under way", mid_upgrade(FAR), {}, True),
+        ("unknown release, nothing to do", live(of=spec(image="kwdb/kwdb:latest")), {}, False),
         ("version held in the journal", upgraded_cluster(HELD), {}, True),
         ("finalize requested", upgraded_cluster(), {"operations": ["finalize"]}, True),
         ("engine does not answer", silent(upgraded_cluster(HELD)), {"operations": ["finalize"]}, False),

@@ -81,7 +81,7 @@ def test_gate_nodes_live_fails_if_a_node_is_not_live(fields: dict[str, Any]) -> 
     found = check_before_disruption(cluster_whose_third_node_has(**fields), deep())
     assert gate(found, "nodes_live") == ("3 of 4", "all", False)
     text = gate_sentence(found, "nodes_live")
-    assert text.startswith("Node 3 ") and "kaiwudb_node=kw-2" in text
+    assert text.startswith("Node 3 is not live: kw-2 ") and "kaiwudb_node=kw-2" in text
     itself = check_before_disruption(cluster_whose_third_node_has(**fields), deep(), 3)
     assert gate(itself, "nodes_live") == ("3 of 3 others", "all", True)
 

@@ -100,6 +100,11 @@ def test_journal_keeps_image_and_replicas_from_before_an_operation() -> None:
     assert (done.was["replicas"], done.replicas) == (5, 3)
 
 
+@pytest.mark.parametrize(("name", "pod"), [("decommission", "kw-2"), ("recommission", "kw-2"), ("scale_out", "")])
+def test_only_an_operation_on_one_node_is_recorded_with_its_pod(name: str, pod: str) -> None:
+    assert operation_recorded_for(upgrade_context(live()), Step(f"{name}/3", "", name, pod="kw-2")).pod == pod
+
+
 def test_times_of_steps_are_written_to_the_journal_with_the_next_step() -> None:
     ctx = upgrade_context(live())
     operation_recorded_for(ctx)

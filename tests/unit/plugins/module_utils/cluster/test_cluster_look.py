@@ -88,9 +88,9 @@ def test_nodes_are_looked_for_at_the_requested_sql_port(requested: dict[str, int
 
 
 def test_volume_created_by_hand_is_found_by_the_claim_of_its_pod() -> None:
-    claims = {"disk-7": {"name": "datadir-kw-1"}, "disk-8": {"name": "backups-2"}, "disk-9": None}
+    claims = {"disk-7": {"name": "datadir-kw-0"}, "disk-8": {"name": "backups-2"}, "disk-9": None}
     volumes = [{"metadata": {"name": name}, "spec": {"claimRef": reference}} for name, reference in claims.items()]
-    assert list(volumes_by_standard_name(volumes, NAMES)) == ["db.kw-1", "disk-8", "disk-9"]
+    assert list(volumes_by_standard_name(volumes, NAMES)) == ["db.kw-0", "disk-8", "disk-9"]
 
 
 def test_pod_that_is_created_between_two_requests_is_not_taken_for_a_relabelled_one() -> None:

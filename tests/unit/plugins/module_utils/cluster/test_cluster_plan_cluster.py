@@ -405,3 +405,4 @@ def test_deploy_and_scale_out_are_refused_while_a_pod_is_down_for_a_replacement_
 ) -> None:
     seen = live(without=["Pod/kw-2"], journal=replace(JOURNAL, **journal))
     assert refusal(seen).reason == refusal(seen, replicas=4).reason == reason
+    assert "upgrade/kw-2" in ids(plan(seen, image=NEW)), "its gates decide"

@@ -271,3 +271,9 @@ def test_node_that_leaves_for_an_unknown_reason_is_recommissioned_if_replicas_in
 def test_leaving_node_is_recommissioned_before_a_lost_statefulset_is_created_again() -> None:
     seen = live(4, nodes=LEAVING_FOUR, without=["StatefulSet/kw"])
     assert [(step.pod, step.operation) for step in plan_recommissioning(spec(replicas=4), seen)] == [("kw-3", "create")]
+
+
+def test_scale_in_needs_no_confirmation_for_nodes_that_are_leaving_already() -> None:
+    seen = live(5, journal=replace(JOURNAL, leaving={"pods": ["kw-4"], "replicas": 4}))
+    (warning,) = plan(seen, replicas=3, confirm=None).warnings
+    assert "(kw-3)" in warning and "kaiwudb_confirm=1" in warning

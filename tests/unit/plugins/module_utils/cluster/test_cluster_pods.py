@@ -19,6 +19,7 @@ from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.state.
     extract_cause,
     find_start_failure,
     store_path,
+    was_ever_started,
 )
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.state.verdict import (
     DONE,
@@ -244,3 +245,16 @@ def test_pod_that_should_have_ended_names_its_kubernetes_node_and_a_remedy(after
     text = describe_overdue_pod([pod(0), pod(3, deleting=True)], DUE + after)
     for value in ("Kubernetes node w4 ", "kubectl -n db delete pod --force kw-3"):
         assert (value in text) is bool(text) is late
+
+
+@pytest.mark.parametrize(
+    ("found", "was_started"),
+    [
+        (pod(0), True),
+        (pod(0, ended=1), True),
+        (pod(0, waiting=("CrashLoopBackOff", ""), restarts=1), True),
+        (pod(0, waiting=("ImagePullBackOff", "")), False),
+    ],
+)
+def test_database_was_started_if_its_container_runs_has_ended_or_was_restarted(found: Any, was_started: bool) -> None:
+    assert was_ever_started(found) is was_started

@@ -36,6 +36,6 @@ def test_image_that_does_not_run_fails_with_its_kubernetes_node_and_database_pod
         "metadata": {**helper["metadata"], "uid": "helper"},
         "status": worked(132 if helper["spec"]["nodeName"] == "w3" else 0, container="pull"),
     }
-    with refused("container_crash", f"w3 cannot run {NEW}.* exit code 132", node="kw-2"):
+    with refused("container_crash", f"w3 cannot run {NEW}.* exit code 132.* No pod was restarted", node="kw-2"):
         pre_pull_image(ctx, STEP)
     assert ctx.observed.journal.pulled == {}

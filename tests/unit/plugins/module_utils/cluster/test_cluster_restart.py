@@ -8,6 +8,7 @@ The clock is a stand-in.
 from __future__ import annotations
 
 import json
+import re
 from collections.abc import Callable, Iterable
 from dataclasses import replace
 from datetime import datetime, timedelta, timezone
@@ -29,6 +30,7 @@ from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.steps.
 )
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._common.call import Handover, ModuleCall
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._engine.profiles import PROFILES
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._kube.errors import KubeError
 from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.factories import (
     FAR,
     NEW,
@@ -36,6 +38,7 @@ from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.clus
     deep,
     during,
     live,
+    mid_upgrade,
     named,
     pod,
     ranges,
@@ -48,6 +51,9 @@ from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.clus
 from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.fakes import Client, Clock
 from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.living_world import LivingWorld
 from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.runs import context, do, refused
+from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.single_steps import (
+    context_and_server,
+)
 
 STEP = RestartStep("upgrade/kw-2", "x", "upgrade", pod="kw-2")
 UNDER_WAY = during("upgrade", "upgrade/kw-2", image=NEW)
@@ -171,7 +177,7 @@ SKIPPED = "was down before and is still down"
 @pytest.mark.parametrize("soak", [0, 20, 40, 200])
 def test_restart_waits_for_the_whole_soak_time_over_many_calls(world: FakeCluster, soak: int) -> None:
     ctx, took = run_step(world, soak=soak)
-    assert soak <= took < soak + 1 and ctx.handover.lines[-1].startswith("kw-2 (node 3) runs V3.2.2 ")
+    assert soak <= took < soak + 1 and re.fullmatch(r"kw-2 \(node 3\) runs V3.2.2 .* \d\d? s", ctx.handover.lines[-1])
 
 
 def test_outage_restarts_a_long_soak_time_but_causes_no_timeout(world: FakeCluster) -> None:
@@ -226,7 +232,7 @@ def test_pod_that_was_down_before_does_not_stop_the_rollout(world: FakeCluster) 
     world.third_pod = lambda: old if world.past < 8 else restarted_pod(ready=False)
     world.live = lambda: {1, 2}
     ctx, took = run_step(world)
-    assert took < 60 and SKIPPED in str(ctx.handover.lines)
+    assert took < 60 and f"kw-2 {SKIPPED}" in str(ctx.handover.lines)
     assert world.journal.operation.down == ("kw-2",)
 
 
@@ -328,6 +334,24 @@ def test_restart_waits_until_the_controller_has_seen_the_template(world: FakeClu
     world.live = live_nodes_and_let_controller_catch_up
     _ctx, took = run_step(world, waive=["ranges_steady"])
     assert took > 30, "the pod's own turn, not only the template's"
+
+
+def test_restart_waits_while_sql_does_not_answer(clock: Clock) -> None:
+    ctx, _client = context_and_server(mid_upgrade(), clock, wait_timeout=10)
+    ctx.rows = [row(1, 0), row(2, 1), row(3, 2, build="V3.2.2")]
+    with refused("timeout", "SQL does not answer"):
+        restart_pods(ctx, STEP)
+
+
+def test_restart_accepts_that_the_controller_has_replaced_the_old_pod_first(clock: Clock) -> None:
+    written = statefulset(spec(image=NEW), partition=2)
+    written["status"]["updateRevision"] = "r2"
+    ctx, client = context_and_server(live(sts=written), clock)
+    ctx.known, ctx.rows = deep(), [row(1, 0), row(2, 1), row(3, 2, build="V3.2.2")]
+    client.fail["delete", "Pod"] = KubeError(409, "Conflict", "another pod has this name")
+    client.on_watch = lambda: client.put(restarted_pod())  # type: ignore[assignment]
+    restart_pods(ctx, replace(STEP, batch=("kw-2",)))
+    assert "delete Pod/kw-2" not in client.writes and ("delete", "Pod", "kw-2") in client.sent
 
 
 def test_restart_resets_the_time_of_health(clock: Clock) -> None:

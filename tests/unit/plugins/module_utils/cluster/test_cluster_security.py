@@ -296,6 +296,10 @@ def test_full_restart_ends_its_sql_session_and_waits_for_replicas_with_a_new_tim
     ctx.handover.timers.ranges_whole[""] = 0.0
     security.restart_all_pods_or_roll_back(ctx, RestartStep("full_stop/kw", "", "upgrade"))
     assert world.journal.rewritten == {f"mirror/{NEW}": NEW} and closed
+    assert [write for write in world.writes if "StatefulSet" in write] == [
+        f"{verb} StatefulSet/kw" for verb in ("patch", "apply", "patch")
+    ], "OnDelete, the template, RollingUpdate"
+    assert ctx.observed.existing_statefulset["spec"]["updateStrategy"]["type"] == "RollingUpdate"
     assert ctx.handover.timers.ranges_whole[""] >= 1.7e9
     assert ctx.handover.lines == ["every range has all its replicas"]
 

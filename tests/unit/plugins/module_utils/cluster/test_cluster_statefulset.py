@@ -20,7 +20,7 @@ from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.clus
     spec,
     statefulset,
 )
-from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.fakes import Clock
+from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.fakes import Client, Clock
 from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.runs import context
 from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.single_steps import (
     context_and_server,
@@ -60,3 +60,9 @@ def test_deletion_of_only_the_statefulset_waits_until_it_is_gone(clock: Clock) -
     client.deletes_slowly = True
     statefulset_step.delete_statefulset_only(ctx, ctx.observed.existing_statefulset, "template")
     assert ("StatefulSet", "kw") not in client.objects and client.writes == ["delete StatefulSet/kw"]
+
+
+def test_new_template_keeps_the_claim_templates_because_they_are_immutable() -> None:
+    seen = live()
+    updated = statefulset_step.build_updated_statefulset(context(Client(Clock()), seen, spec(storage_size="99Gi")))
+    assert updated["spec"]["volumeClaimTemplates"] == seen.existing_statefulset["spec"]["volumeClaimTemplates"]

@@ -146,7 +146,7 @@ def test_unscheduled_pod_is_recreated_every_ten_seconds_once_all_its_claims_are_
     assert (error.reason, deleted_at) == (("timeout", [10, 21]) if is_recreated else ("unschedulable", []))
 
 
-@pytest.mark.parametrize(("status", "is_retried"), [(0, True), (403, False)])
+@pytest.mark.parametrize(("status", "is_retried"), [(0, True), (403, False), (404, False), (409, False)])
 def test_controller_is_made_to_retry_the_creation_of_a_pod_once(clock: Clock, status: int, is_retried: bool) -> None:
     ctx, client = context(clock)
     ctx.observed = live(pods=[pod(0), pod(1)])

@@ -293,6 +293,8 @@ def test_next_call_continues_wait_timeout_of_the_same_step(clock: Clock) -> None
     error = failure(wait, following, LATER)
     assert error.reason == "timeout" and error.facts["waited"] == 63
     other, _client = context(clock, handover=ctx.handover, seconds=5, wait_timeout=60)
+    wait(other, DONE)
+    assert other.handover.waiting == known, "an earlier wait of the step, which is done, leaves the timers alone"
     with pytest.raises(CallTimeOver):
         wait_until_done(other, judge(LATER), "upgrade/kw-1")
     assert other.handover.waiting["step"] == "upgrade/kw-1" and other.handover.waiting["since"] == 1.7e9 + 1063.0
