@@ -32,7 +32,7 @@ def check_missing_replicas(health: EngineHealth, observed: Observed, countdown: 
     ranges = health.replication(observed)
     if stuck_causes := find_stuck_ranges(health, observed, ranges.underreplicated):
         return Verdict(False, " ".join(item.message for item in stuck_causes), "stalled", _CAUSE_PATIENCE)
-    countdown.record_count(len(ranges.unavailable) + len(ranges.underreplicated), time.time())
+    countdown.record_count(len({item.id for item in (*ranges.unavailable, *ranges.underreplicated)}), time.time())
     cause = f"{len(ranges.unavailable)} ranges unavailable, {len(ranges.underreplicated)} under-replicated{suffix}"
     return Verdict(False, cause, progress=countdown.progress_text)
 

@@ -11,7 +11,9 @@ from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.plan.s
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.state.journal import Journal
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.state.observed import Observed
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.steps.volumes.claims import (
+    give_volume_to_new_claim,
     release_volume_from_old_claim,
+    wait_until_claims_bind_and_pods_serve,
 )
 from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.factories import (
     NEW,
@@ -30,6 +32,7 @@ from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.clus
     volume,
 )
 from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.fakes import Clock
+from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.runs import refused
 from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.single_steps import (
     context_and_server,
 )
@@ -148,3 +151,28 @@ def test_deleted_claim_is_replaced_before_the_cluster_is_initialised() -> None:
     assert ids(plan(uninitialized(without=UNCLAIMED), image=NEW)) == ["reclaim/kw-1", SET, "initialize"]
     cut = uninitialized(without=UNCLAIMED, journal=during("create", SET))
     assert ids(plan(cut))[:2] == ["reclaim/kw-1", SET]
+
+
+@pytest.mark.parametrize(("new_uid", "is_released"), [("new", True), ("claim-1", False)])
+def test_pod_of_a_deleted_claim_is_restarted_and_its_volume_released_once_the_new_claim_exists(
+    clock: Clock, new_uid: str, is_released: bool
+) -> None:
+    ctx, client = context_and_server(uninitialized(extra=[being_deleted(claim_with_uid("claim-1"))]), clock)
+    client.on_watch = lambda: client.put(claim_with_uid(new_uid))  # type: ignore[assignment]
+    ctx.handover.timers.ranges_whole.measure_seconds(is_true_now=True)
+    give_volume_to_new_claim(ctx, Step("reclaim/kw-1", "", pod="kw-1"))
+    assert client.writes == ["delete Pod/kw-1", *["patch PersistentVolume/db.kw-1"] * is_released]
+    assert ctx.handover.lines == ["kw-1 starts again   volume db.kw-1 is bound to its new claim"]
+    assert ctx.handover.timers.ranges_whole.measure_seconds(is_true_now=True) == 0, "the ranges must prove steady again"
+
+
+@pytest.mark.parametrize(
+    ("cause", "reason"),
+    [("unbound immediate PersistentVolumeClaims", "timeout"), ("Insufficient cpu", "unschedulable")],
+)
+def test_unschedulable_pod_is_waited_for_until_the_timeout_only_if_its_claim_is_unbound(
+    clock: Clock, cause: str, reason: str
+) -> None:
+    ctx, _client = context_and_server(live(pods=[pod(0), pod(1, phase="Pending", unschedulable=cause), pod(2)]), clock)
+    with refused(reason):
+        wait_until_claims_bind_and_pods_serve(ctx, "reclaim/kw-1")

@@ -6,6 +6,7 @@ from __future__ import annotations
 
 import shutil
 import subprocess
+from dataclasses import replace
 from pathlib import Path
 from typing import Any
 
@@ -26,11 +27,15 @@ from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._common.store_f
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._engine.errors import find_crash_cause
 from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.factories import (
     OLD,
+    during,
+    live,
     spec,
 )
+from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.runs import context, refused
 from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.single_steps import (
     run_script,
 )
+from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.world import World
 
 IDENTITY = store_identity.StoreIdentity("7c1f", 4)
 
@@ -124,6 +129,7 @@ def test_wipe_pod_mounts_a_host_path_only_if_the_collection_created_the_director
     assert made["containers"][0]["command"][-2:] == ["/claim", ""]
     own = directories.build_wipe_pod(spec(), 2, directory)["spec"]
     assert own["volumes"][1] == {"name": "host", "hostPath": {"path": "/data", "type": "Directory"}}
+    assert own["containers"][0]["volumeMounts"][1] == {"name": "host", "mountPath": "/data"}
     assert own["containers"][0]["command"][-1] == "/data/db.kw-2"
     assert "nodeName" not in directories.build_wipe_pod(spec(storage="dynamic"), 2, None)["spec"]
 
@@ -272,3 +278,22 @@ def test_unreadable_directory_is_an_error_instead_of_counting_as_empty(tmp_path:
     assert run_script("look", place) == (0, EMPTY)
     for action in ("look", "make"):
         assert run_script(action, place, before="ls() { return 2; }; ") == (1, "")
+
+
+@pytest.mark.parametrize(
+    ("retired_at", "suffix"), [("2026-11-23T09:30:00Z", "20261123-093000"), ("", "20261124-100000")]
+)
+def test_archive_is_named_after_the_time_when_its_node_left_or_else_when_the_operation_began(
+    world: World, retired_at: str, suffix: str
+) -> None:
+    ctx = context(world, live(journal=during("scale_in", since="2026-11-24T10:00:00Z")))
+    directory = directories.DataDirectory(0, "w1", "/var/lib/kaiwudb/db.kw-0", retired_at)
+    directories.run_script_in_directories(ctx, [directory], "archive", "x")
+    assert world.archived == {("w1:/var/lib/kaiwudb/db.kw-0", suffix)}
+
+
+def test_directory_pod_without_an_image_is_refused_before_any_write(world: World) -> None:
+    ctx = context(world)
+    ctx.spec = replace(ctx.spec, values={**ctx.spec.values, "image": None})
+    with refused("invalid_option", "image", untouched=world):
+        directories.run_script_in_directories(ctx, [directories.DataDirectory(0, "w1", "/data/0")], "look", "x")

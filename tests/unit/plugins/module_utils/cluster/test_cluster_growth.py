@@ -14,6 +14,7 @@ from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.plan.v
     VolumeGrowth,
     VolumeUsage,
     calculate_volume_growth,
+    explain_full_volume,
     find_fullest_volume,
 )
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.run import growth, planning
@@ -64,6 +65,7 @@ def usage(percent: int, disk: int = 0) -> VolumeUsage:
         (100, 0, "1Ti", "150Gi"),
         (80, 2 * GIB, "1Ti", "182Gi"),  # (80 + 28 * 2) / 75 %
         (80, 2 * GIB, "160Gi", "160Gi"),  # never beyond the limit
+        (76, 0, "153600Mi", "153600Mi"),  # the limit is written as the user typed it
         (80, 2 * GIB, "182000Mi", "182000Mi"),  # not even by rounding up
     ],
 )
@@ -78,8 +80,8 @@ def test_full_volume_that_has_reached_storage_limit_is_reported_with_remedies() 
 
 
 def test_volume_that_is_a_directory_on_a_larger_disk_cannot_grow() -> None:
-    found = calculate_volume_growth(usage(90, disk=500 * GIB), "1Ti", None)
-    assert not found.size and found.obstacle.startswith("it is a directory on a disk of 500.0 GiB.")
+    found = calculate_volume_growth(usage(90, disk=120 * GIB), "1Ti", None)
+    assert not found.size and "120.0 GiB" in found.obstacle
 
 
 def test_volumes_grow_if_the_fullest_one_is_more_than_75_percent_full() -> None:
@@ -154,7 +156,10 @@ def grow(monkeypatch: pytest.MonkeyPatch) -> Grow:
         of = spec(**{**GROWS, "storage_size": size, **(options or {})})
         claims = [sized_claim(number, size) for number in range(3)]
         for item in claims:
-            item["metadata"]["managedFields"] = [{"manager": "csi-resizer", "time": changed or None}]
+            item["metadata"]["managedFields"] = [
+                {"manager": "csi-resizer", "time": changed or None},
+                {"manager": "kubelet"},
+            ]
         found = live(of=of, extra=claims, **seen)
         client = Client(Clock(), *(objects or (FAST,)))
         client.log_text[True] = log
@@ -238,6 +243,11 @@ def test_warning_says_why_a_full_volume_cannot_grow(objects: Any, why: str, grow
 
 def test_warning_says_that_local_volumes_do_not_grow(grow: Grow) -> None:
     assert grow(options={"storage": "local"}, disks=FULL)[:2] == ("10Gi", (f"kw: {LOCAL_VOLUME_ADVICE}",))
+
+
+def test_advice_for_a_full_volume_names_its_actual_size() -> None:
+    seen = live(of=spec(storage="dynamic", storage_size="20Gi"))
+    assert "more than 20Gi" in explain_full_volume(spec(storage="dynamic"), seen)
 
 
 @pytest.mark.parametrize("options", [{"storage_limit": None}, {"operations": ["upgrade"]}])

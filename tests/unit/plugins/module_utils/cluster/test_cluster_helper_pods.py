@@ -130,7 +130,7 @@ def test_helper_pod_gets_other_resources_if_a_limit_range_refuses_its_own(clock:
     assert [pod["metadata"]["name"] for pod in made] == ["kw.volume-0"]
 
 
-def run_one_helper_pod(ctx: Context, read_result: Callable[[str], None] = lambda _name: None) -> None:
+def run_one_helper_pod(ctx: Context, read_result: Callable[[str], object] = lambda _name: None) -> None:
     wanted = {"kw.volume-0": directories.build_directory_pod(ctx.spec, 0, "w1", "/var/lib/kaiwudb/db.kw-0", "make")}
     helper_pods.run_helper_pods(ctx, wanted, lambda *_pod: verdict.DONE, "volume/kw-0", read_result)
 
@@ -167,3 +167,41 @@ def test_helper_pod_of_a_killed_run_is_deleted_and_created_again(clock: Clock) -
     ctx, client = context_and_server(live(), clock, helper_pod("kw.volume-0"))
     run_one_helper_pod(ctx)
     assert client.writes == [f"{verb} Pod/kw.volume-0" for verb in ("delete", "create", "delete")]
+    assert "kw.volume-0" in ctx.handover.lines[0]
+
+
+@pytest.mark.parametrize(
+    ("node", "action", "is_reused"), [("w1", "make", True), ("w2", "make", False), ("w1", "look", False)]
+)
+def test_helper_pod_of_an_earlier_call_is_reused_only_with_the_same_node_and_command(
+    clock: Clock, node: str, action: str, is_reused: bool
+) -> None:
+    earlier = directories.build_directory_pod(spec(), 0, node, "/var/lib/kaiwudb/db.kw-0", action)
+    earlier["metadata"]["annotations"] = {"kaiwudb.kubernetes/run": "r1"}
+    ctx, client = context_and_server(live(), clock, earlier)
+    run_one_helper_pod(ctx)
+    assert ("create Pod/kw.volume-0" not in client.writes) is is_reused
+
+
+def test_helper_pod_is_deleted_after_an_error(clock: Clock) -> None:
+    ctx, client = context_and_server(live(), clock)
+    with pytest.raises(ZeroDivisionError):
+        run_one_helper_pod(ctx, lambda _name: 1 / 0)
+    assert client.writes == ["create Pod/kw.volume-0", "delete Pod/kw.volume-0"]
+
+
+def test_helper_pod_is_not_sent_again_if_it_was_refused_for_another_reason_than_its_resources(clock: Clock) -> None:
+    ctx, client = context_and_server(live(of=spec(cpu="2")), clock)
+    client.fail["create", "Pod"] = KubeError(403, "Forbidden", "violates PodSecurity")
+    with pytest.raises(KubeError):
+        run_one_helper_pod(ctx)
+    assert client.sent.count(("create", "Pod", "kw.volume-0")) == 1
+
+
+def test_helper_pods_fail_if_the_quota_has_no_room_left_after_the_first_one(clock: Clock) -> None:
+    world = World(clock)
+    world.quota = 1
+    world.meanwhile = lambda: setattr(world, "quota", 0 if world.writes else 1)
+    places = [directories.DataDirectory(number, "w1", f"/data/{number}") for number in range(2)]
+    with pytest.raises(KubeError, match="exceeded quota"):
+        directories.run_script_in_directories(context(world, live()), places, "look", "x")

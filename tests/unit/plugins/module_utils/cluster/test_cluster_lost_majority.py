@@ -11,12 +11,16 @@ from http.server import BaseHTTPRequestHandler, HTTPServer
 from typing import Any
 
 import pytest
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.context.empty_stores import (
+    list_pods_without_data,
+)
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.run.status import read_cluster_info
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.state.journal import Operation
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.state.journal import Journal, Operation
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.state.lost_majority import (
     check_majority,
     explain_lost_majority,
 )
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.state.observed import Observed
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._common.call import ModuleCall
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._kube.errors import KubeError
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._modules.kaiwudb_node_replace import ReplaceTask
@@ -26,8 +30,8 @@ from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.clus
     pod,
     silent,
 )
-from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.fakes import Clock
-from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.runs import KW, go, refused
+from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.fakes import Client, Clock
+from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.runs import KW, context, go, refused
 from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.world import World
 
 
@@ -128,11 +132,13 @@ def test_error_names_pods_that_run_without_their_data(clock: Clock) -> None:
 
 
 def test_majority_is_lost_if_two_of_three_pods_got_new_empty_volumes() -> None:
-    new = [{**claim(number), "spec": {"volumeName": f"pvc-{number}"}} for number in (1, 2)]
+    new = [{**claim(number), "spec": {"volumeName": f"pvc-{number}"}} for number in range(3)]
     pods = [pod(number, ready=False) for number in range(3)]
     local_volumes = [f"PersistentVolume/db.kw-{number}" for number in range(3)]
-    assert check_majority(silent(live(pods=pods, extra=new, without=local_volumes))).never == "majority_lost"
-    assert check_majority(silent(live(pods=pods, extra=new))).done
+    assert check_majority(silent(live(pods=pods, extra=new[:2], without=local_volumes))).never == "majority_lost"
+    assert check_majority(silent(live(pods=pods, extra=new[1:2], without=local_volumes))).done
+    assert check_majority(silent(live(pods=pods, extra=new[:2]))).done, "local volumes still have their data"
+    assert check_majority(silent(live(pods=pods, extra=new, without=local_volumes))).done, "no claim has an identity"
 
 
 def test_advice_for_two_pods_without_disks_is_to_restore_a_backup() -> None:
@@ -143,3 +149,30 @@ def test_advice_for_two_pods_without_disks_is_to_restore_a_backup() -> None:
     pods = [pod(0, ready=False), *(pod(number, ready=False, waiting=("ContainerCreating", "")) for number in (1, 2))]
     text = explain_lost_majority(silent(live(pods=pods)), causes_known=True)
     assert text.startswith("2 of 3 ") and "(kw-1, kw-2)" in text and "restore a backup" in text
+
+
+@pytest.mark.parametrize(
+    ("stopped", "gone", "done", "reason", "advises_restore"),
+    [
+        pytest.param((2,), (), True, "", False, id="one-is-down"),
+        pytest.param((1, 2), (), False, "", False, id="two-crash"),
+        pytest.param((1, 2), ("w3",), False, "", True, id="one-crashes-and-one-node-is-gone"),
+        pytest.param((1, 2), ("w2", "w3"), False, "majority_lost", True, id="two-nodes-are-gone"),
+    ],
+)
+def test_majority_is_lost_for_good_only_if_most_pods_have_lost_their_data(
+    stopped: tuple[int, ...], gone: tuple[str, ...], done: bool, reason: str, advises_restore: bool
+) -> None:
+    crash = ("CrashLoopBackOff", "back-off")
+    pods = [pod(number, ready=False, waiting=crash if number in stopped else None, restarts=3) for number in range(3)]
+    seen = silent(live(pods=pods, kube_nodes=dict.fromkeys(gone)))
+    assert (check_majority(seen).done, check_majority(seen).never) == (done, reason)
+    assert ("restore a backup" in explain_lost_majority(seen)) is advises_restore
+
+
+@pytest.mark.parametrize("seen", [live(), silent(live(journal=Journal()))], ids=["answers", "never-initialised"])
+def test_pods_are_not_asked_for_their_data_if_the_database_answers_or_is_new(clock: Clock, seen: Observed) -> None:
+    client = Client(clock)
+    client.port_forward = lambda *_where, **_how: pytest.fail("a pod was asked")  # type: ignore[method-assign]
+    unready = seen.with_replaced_objects(Pod={"kw-0": pod(0, ready=False)})
+    assert list_pods_without_data(context(client, unready)) == frozenset()

@@ -7,12 +7,26 @@ from __future__ import annotations
 from typing import Any
 
 import pytest
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.plan.step import Step
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.state.store_identity import StoreIdentity
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.steps.volumes.lost_volumes import (
+    recreate_lost_volume,
+)
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._kube.errors import KubeError
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._modules.kaiwudb_node_replace import ReplaceTask
-from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.factories import ID, NEW
+from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.factories import (
+    ID,
+    NEW,
+    claim,
+    live,
+    plan,
+    stamped,
+)
 from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.fakes import Clock
 from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.runs import go, refused
+from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.single_steps import (
+    context_and_server,
+)
 from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.world import World
 
 STORE = "/var/lib/kaiwudb/db.kw-1"
@@ -29,11 +43,33 @@ def test_upgrade_is_refused_while_a_volume_is_missing(world: World) -> None:
         go(world, asked={"image": NEW, "operations": ["upgrade"]}, check=True)
 
 
+LOST_CLAIM = {**claim(1, **stamped(1)), "spec": {"volumeName": "db.kw-1"}, "status": {"phase": "Lost"}}
+LOST_CLAIM["metadata"]["uid"] = "claim-1"
+WITHOUT_VOLUME = live(extra=[LOST_CLAIM], without=["PersistentVolume/db.kw-1"])
+RECOVER = Step("recover/kw-1", "", pod="kw-1")
+
+
+def test_plan_says_on_which_kubernetes_node_the_deleted_volume_is_recreated() -> None:
+    (step,) = plan(WITHOUT_VOLUME).steps
+    assert (step.id, step.local) == ("recover/kw-1", True) and step.title.endswith(" on w2")
+
+
+def test_step_waits_until_the_claim_is_bound_again_and_is_a_no_op_afterwards(clock: Clock) -> None:
+    ctx, client = context_and_server(WITHOUT_VOLUME, clock, local_pv_prepare="none")
+    client.on_watch = lambda: client.put({**LOST_CLAIM, "status": {"phase": "Bound"}})  # type: ignore[assignment]
+    for _again in range(2):
+        recreate_lost_volume(ctx, RECOVER)
+    assert client.writes == ["apply PersistentVolume/db.kw-1"]
+
+
 def test_deploy_recreates_deleted_volume_without_restart(world: World) -> None:
     uid, before = world["Pod/kw-1"]["metadata"]["uid"], dict(world.stores)
-    assert go(world)["steps"] == ["recover/kw-1"]
-    volume, claim = world["PersistentVolume/db.kw-1"], world["PersistentVolumeClaim/datadir-kw-1"]
-    assert volume["spec"]["claimRef"]["uid"] == claim["metadata"]["uid"] and claim["status"] == {"phase": "Bound"}
+    world["PersistentVolumeClaim/datadir-kw-1"]["spec"]["resources"] = {"requests": {"storage": "17Gi"}}
+    result = go(world)
+    assert result["steps"] == ["recover/kw-1"] and f"{STORE} on w2" in str(result["progress"])
+    volume, bound = world["PersistentVolume/db.kw-1"], world["PersistentVolumeClaim/datadir-kw-1"]
+    assert volume["spec"]["capacity"] == {"storage": "17Gi"}
+    assert volume["spec"]["claimRef"]["uid"] == bound["metadata"]["uid"] and bound["status"] == {"phase": "Bound"}
     assert volume["spec"]["local"]["path"] == STORE and world["Pod/kw-1"]["metadata"]["uid"] == uid
     assert world.stores == before and world.whole() and go(world)["steps"] == []
 
@@ -60,7 +96,8 @@ def test_recreated_volume_uses_existing_data_only_if_it_belongs_to_the_same_pod(
         world.delete(kind, name, "db")
     world["PersistentVolumeClaim/datadir-kw-1"]["status"] = {"phase": "Pending"}
     if ordinal == 1:
-        assert "volume/kw-1" in go(world)["steps"]
+        result = go(world)
+        assert "volume/kw-1" in result["steps"] and f"{STORE} on w2 has the data of kw-1" in str(result["progress"])
         assert world.lives(1) == 2 and world.whole()
     else:
         with refused("volume_not_empty", f"{STORE} on w2 .* node 2 "):
@@ -120,9 +157,9 @@ def test_deleted_volume_is_not_recreated_if_its_store_is_found_on_two_nodes(worl
 @pytest.mark.parametrize(
     "name", ["/mnt/disk{0}", "/data/pv-0{1}/kwdb", "/mnt/ssd"], ids=["counted", "from-one", "one-name"]
 )
-@pytest.mark.parametrize("runs", [True, False])
+@pytest.mark.parametrize(("lost", "runs"), [(1, False), (0, True)])
 def test_lost_store_of_an_adopted_cluster_is_found_by_paths_of_other_volumes(
-    name: str, runs: bool, clock: Clock
+    name: str, lost: int, runs: bool, clock: Clock
 ) -> None:
     world = World(clock)
     for ordinal in range(3):
@@ -131,12 +168,12 @@ def test_lost_store_of_an_adopted_cluster_is_found_by_paths_of_other_volumes(
         number = world.stores.pop(on + spec["local"]["path"])
         spec["local"]["path"], world.stores[on + path] = path, number
         world.beside[on + path] = StoreIdentity(ID, number).to_json()
-    world.volume_goes(1)
+    world.volume_goes(lost)
     if not runs:
-        world.delete("Pod", "kw-1", "db")
-    assert "recover/kw-1" in go(world)["steps"]
-    assert world["PersistentVolume/db.kw-1"]["spec"]["local"]["path"] == name.format(1, 2)
-    assert world.lives(1) == 2 and world.whole()
+        world.delete("Pod", f"kw-{lost}", "db")
+    assert f"recover/kw-{lost}" in go(world)["steps"]
+    assert world[f"PersistentVolume/db.kw-{lost}"]["spec"]["local"]["path"] == name.format(lost, lost + 1)
+    assert world.lives(lost) == lost + 1 and world.whole()
 
 
 def created_helper_pods(world: World) -> set[str]:
@@ -157,8 +194,11 @@ def test_search_for_a_lost_store_tries_at_most_three_guessed_directories(clock: 
     assert len(created_helper_pods(world)) == 4
 
 
-def test_search_for_a_lost_store_skips_kubernetes_nodes_that_cannot_run_the_image(world: World) -> None:
-    for number, system in enumerate(("linux/amd64", "linux/amd64", "linux/arm64", "windows/amd64"), 1):
+@pytest.mark.parametrize("other_system", ["windows/amd64", "linux/s390x"])
+def test_search_for_a_lost_store_skips_kubernetes_nodes_that_cannot_run_the_image(
+    world: World, other_system: str
+) -> None:
+    for number, system in enumerate(("linux/amd64", "linux/amd64", "linux/arm64", other_system), 1):
         name, _slash, cpu = system.partition("/")
         world[f"Node/w{number}"]["status"]["nodeInfo"] = {"operatingSystem": name, "architecture": cpu}
     world.beside["w2:" + STORE] = StoreIdentity(ID, 2).to_json()

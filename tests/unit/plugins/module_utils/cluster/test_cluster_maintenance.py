@@ -8,7 +8,6 @@ import contextlib
 import re
 from collections.abc import Sequence
 from dataclasses import replace
-from types import SimpleNamespace
 from typing import Any
 
 import pytest
@@ -20,6 +19,7 @@ from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.state.
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.state.observed import Observed
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.steps import maintenance as steps
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._common.errors import InputError, TaskError
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._engine.errors import EngineError
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._kube.errors import KubeError
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._modules.kaiwudb_node_maintenance import (
     MaintenanceTask,
@@ -29,10 +29,12 @@ from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._modules.kaiwud
 from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.factories import (
     JOURNAL,
     claim,
+    deep,
     during,
     ids,
     kube_node,
     live,
+    observed,
     plan,
     pod,
     row,
@@ -51,6 +53,8 @@ from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.clus
     refused,
 )
 from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.single_steps import (
+    THREE,
+    Settings,
     context_and_server,
 )
 from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.world import STORE_DEAD, World
@@ -138,7 +142,7 @@ def test_drain_refuses_pod_whose_volume_and_claim_are_being_deleted() -> None:
 def test_node_with_two_pods_is_drained_only_if_their_volumes_are_not_local() -> None:
     both = pod(1)
     both["spec"]["nodeName"] = "w3"
-    with refused("several_pods", "kw-1 and kw-2 .*w3"):
+    with refused("several_pods", "kw-1 and kw-2 .*w3", node="kw-1"):
         plan_drain(live(pods=[pod(0), both, pod(2)]))
     dynamic = live(pods=[pod(0), both, pod(2)], of=spec(storage="dynamic"))
     found = plan_drain(dynamic)
@@ -245,7 +249,8 @@ def test_deploy_restores_dead_node_timeout_left_raised_by_maintenance() -> None:
 def test_maintenance_window_accepts_durations_and_refuses_invalid_ones() -> None:
     assert {parse_maintenance_window(value) for value in (None, "", "3h")} == {10800}
     assert {parse_maintenance_window(value) for value in ("90m", "5400", 5400)} == {5400}
-    for wrong in ("soon", "60", "-5", "1 moon"):
+    assert parse_maintenance_window("75") == 75
+    for wrong in ("soon", "74", "-5", "1 moon"):
         with pytest.raises(InputError, match="window: "):
             parse_maintenance_window(wrong)
 
@@ -278,10 +283,12 @@ def test_drain_and_end_of_maintenance_leave_the_cluster_as_it_was(world: World) 
     assert result["steps"] == DRAIN_STEPS and result["kubernetes_node"] == "w3"
     assert world.settings[STORE_DEAD] == "03:00:00" and world["Node/w3"]["spec"]["unschedulable"]
     assert world.lives(2) is None and world.has("Pod/kw-2")
-    assert any(re.search(f"{STORE_DEAD} .*(10800 .*00:30:00|00:30:00 .*10800)", line) for line in result["progress"])
+    assert re.search(f"{STORE_DEAD} .*00:30:00 .*10800.*w3 is cordoned.*kw-2 has left w3", str(result["progress"]))
     world.writes.clear()
     assert maintain(world, "drained")["steps"] == [] and world.writes == []
-    assert maintain(world, "ready")["steps"] == READY_STEPS
+    result = maintain(world, "ready")
+    assert result["steps"] == READY_STEPS
+    assert re.search("w3 is uncordoned.*3 pods serve.*00:30:00 again.*all its replicas", str(result["progress"]))
     check_restored(world)
 
 
@@ -347,7 +354,7 @@ def test_end_of_maintenance_restores_dead_node_timeout_when_node_does_not_return
     """With the old timeout, the engine declares the node dead and moves its replicas to the others."""
     maintain(world, "drained")
     world.node_dies("w3")
-    assert failure(maintain, world, "ready").reason in ("unschedulable", "timeout")
+    assert failure(maintain, world, "ready").reason == "timeout"
     assert world.settings[STORE_DEAD] == "00:30:00" and world.journal.window == {}
     assert go(world, ReplaceTask, node="2", lost=True)["steps"]
     assert world.whole() and go(world)["steps"] == ["close"]
@@ -396,7 +403,7 @@ def test_dead_node_timeout_is_restored_after_a_second_drain_has_extended_it(worl
 
 def test_drain_is_refused_if_the_current_dead_node_timeout_is_not_a_duration(world: World) -> None:
     world.settings[STORE_DEAD] = "for ever"
-    with refused("setting_unknown", "'for ever'"):
+    with refused("setting_unknown", "'for ever'(?!.*cordoned)"):
         maintain(world, "drained")
     assert world.settings[STORE_DEAD] == "for ever"
     assert world.journal.window == {} and not world["Node/w3"]["spec"].get("unschedulable")
@@ -432,14 +439,33 @@ def test_dead_node_timeout_stays_raised_if_uncordon_fails(world: World, monkeypa
     assert world.settings[STORE_DEAD] == "03:00:00" and world.journal.window
 
 
-@pytest.mark.parametrize(("name", "closes"), [("w3", True), ("w4", False)])
-def test_failed_end_of_maintenance_restores_dead_node_timeout_only_for_its_own_node(name: str, closes: bool) -> None:
-    """The pod of another node is still away, and the engine must keep waiting for it."""
-    task = MaintenanceTask(KW, state="ready", kubernetes_node=name, window=10800)
-    at, error = Step("whole/w4", ""), TaskError("the ranges do not become whole", "timeout")
-    assert (
-        task._may_restore_timeout_after_failure(SimpleNamespace(observed=state_with_evicted_pod()), at, error) is closes
-    )
+@pytest.mark.parametrize(
+    ("state", "name", "restores"), [("ready", "w3", True), ("ready", "w4", False), ("drained", "w3", False)]
+)
+def test_failed_run_keeps_the_longer_dead_node_timeout_while_an_evicted_pod_must_stay_away(
+    clock: Clock, state: str, name: str, restores: bool
+) -> None:
+    ctx, _client = context_and_server(state_with_evicted_pod(), clock)
+    ctx.engine = Settings({STORE_DEAD: "03:00:00"})  # type: ignore[assignment]
+    error = TaskError("the wait takes too long", "timeout")
+    MaintenanceTask(KW, state=state, kubernetes_node=name, window=10800).on_failure(ctx, Step("whole/w4", ""), error)
+    assert (ctx.observed.journal.window == {}) is restores and ("stays raised" not in error.msg) is restores
+
+
+def test_maintenance_of_a_missing_cluster_is_refused(clock: Clock) -> None:
+    ctx, _client = context_and_server(observed(), clock)
+    with refused("no_cluster"):
+        MaintenanceTask(KW, state="drained", kubernetes_node="w3", window=10800).plan(ctx, is_first=True)
+
+
+def test_journal_says_that_the_timeout_is_not_set_yet_if_the_statement_fails(clock: Clock) -> None:
+    ctx, _client = context_and_server(live(), clock)
+    ctx.engine = engine = Settings({STORE_DEAD: "00:30:00"})  # type: ignore[assignment]
+    engine.past = "broken"
+    with pytest.raises(EngineError):
+        steps.extend_store_dead_time(ctx, MaintenanceStep("extend/w3", "", kube_node="w3", seconds=10800))
+    expected = {"node": "w3", "was": "00:30:00", "raised": "10800s", "told": "0s", "set": False}
+    assert expected.items() <= ctx.observed.journal.window.items()
 
 
 def test_end_of_maintenance_keeps_dead_node_timeout_that_somebody_changed(world: World) -> None:
@@ -454,8 +480,7 @@ def test_drain_never_shortens_dead_node_timeout(world: World) -> None:
     world.settings[STORE_DEAD] = "05:00:00"
     for state in ("drained", "ready"):
         maintain(world, state)
-        assert world.settings[STORE_DEAD] == "05:00:00"
-    assert world.journal.window == {}
+    assert world.journal.window == {} and "SET CLUSTER" not in str(world.writes)
 
 
 @pytest.mark.parametrize("before", [True, False], ids=["before", "after"])
@@ -509,6 +534,7 @@ def test_maintenance_killed_at_any_write_can_be_finished(clock: Clock, state: st
     ("third", "status", "sent", "why"),
     [
         ({}, 0, True, "kw-2 is draining"),
+        ({}, 404, True, "kw-2 is draining"),
         ({}, 409, True, "kw-2 is draining"),
         ({}, 429, True, "(down: kw-0)"),
         ({}, 403, True, None),
@@ -533,3 +559,45 @@ def test_unfinished_eviction_reports_why_the_pod_is_still_there(
         assert (found.done, found.pod) == (False, "kw-2") and why in found.why
     assert asked == ([("kw-2", "pod-2")] if sent else [])
     assert steps._evict_and_check_pod_gone(ctx, replace(step, uid="the one before")).done
+
+
+EVICT = MaintenanceStep("evict/kw-2", "", pod="kw-2", uid="evicted already")
+
+
+@pytest.mark.parametrize(
+    ("third_pod", "nodes", "health", "gates"),
+    [
+        pytest.param(pod(2, deleting=True), THREE, deep(), False, id="being-deleted"),
+        pytest.param(pod(2, ready=False), THREE[:2], deep(), False, id="down"),
+        pytest.param(pod(2), THREE[:2], deep(), True, id="its-node-is-unknown"),
+        pytest.param(pod(2), THREE, None, True, id="ranges-are-unknown"),
+    ],
+)
+def test_eviction_has_gates_unless_the_pod_is_down_or_being_deleted(
+    clock: Clock, third_pod: Any, nodes: Any, health: Any, gates: bool
+) -> None:
+    ctx, _client = context_and_server(live(pods=[pod(0), pod(1), third_pod], nodes=nodes), clock)
+    ctx.known = health
+    assert bool(steps.gates_before_eviction(ctx, EVICT)) is gates
+
+
+@pytest.mark.parametrize(("nodes", "health"), [(THREE[:1], deep()), (None, deep()), (THREE, None)])
+def test_eviction_ends_only_when_the_database_shows_a_live_majority_for_every_range(
+    clock: Clock, nodes: Any, health: Any
+) -> None:
+    ctx, client = context_and_server(live(), clock)
+    ctx.rows, ctx.known = nodes, health
+    client.on_watch = lambda: vars(ctx).update(rows=THREE[:2], known=deep())
+    ctx.handover.timers.ranges_whole.measure_seconds(is_true_now=True)
+    steps.evict_pod(ctx, EVICT)
+    assert ctx.observed.nodes == THREE[:2]
+    assert ctx.handover.timers.ranges_whole.measure_seconds(is_true_now=True) == 0, "the ranges must prove steady again"
+
+
+def test_wait_for_returning_pods_gives_up_on_an_unschedulable_pod_after_a_minute(clock: Clock) -> None:
+    stuck = pod(2, phase="Pending", unschedulable="Insufficient cpu")
+    ctx, _client = context_and_server(live(pods=[pod(0), pod(1), stuck]), clock)
+    began = clock.now
+    with refused("unschedulable"):
+        steps.wait_until_pods_return(ctx, MaintenanceStep("return/w3", ""))
+    assert 60 <= clock.now - began < 90

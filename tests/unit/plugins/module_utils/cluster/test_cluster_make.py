@@ -13,6 +13,9 @@ from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.plan.s
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.plan.volumes.make import (
     refuse_changed_storage,
 )
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.plan.volumes.old_stores import (
+    find_reusable_claim,
+)
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.spec.names import STORE_IDENTITY
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.state.store_identity import (
     EMPTY,
@@ -31,6 +34,7 @@ from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.clus
     observed,
     plan,
     plan_of,
+    pod,
     row,
     spec,
     stamped,
@@ -46,6 +50,7 @@ from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.clus
 )
 from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.single_steps import (
     Server,
+    context_and_server,
 )
 
 MINE = StoreIdentity(ID, 4, 4, 3, "db/kw", "2026-11-23T09:00:00Z")
@@ -59,7 +64,7 @@ def kept_volume() -> Any:
 def test_scale_out_reuses_a_kept_volume_of_the_same_cluster() -> None:
     found = plan(live(extra=[kept_volume()]), replicas=4)
     assert ids(found) == ["free/kw-3", "scale_out/kw-3"]
-    assert str(MINE) in found.steps[0].title
+    assert str(MINE) in found.steps[0].title and found.steps[0].operation == "scale_out"
 
 
 def deleted_claim_in_use(ordinal: int) -> dict[str, Any]:
@@ -82,6 +87,9 @@ def test_scale_out_reuses_the_volume_of_a_claim_that_is_being_deleted() -> None:
 def test_volume_gets_no_new_claim_while_an_orphaned_pod_uses_the_old_one() -> None:
     kept = volume(1, uid="old", **stamped(1))
     seen = live(extra=[deleted_claim_in_use(1), kept], without=["StatefulSet/kw"])
+    podless = live(extra=[deleted_claim_in_use(1), kept], without=["StatefulSet/kw", "Pod/kw-1"])
+    assert find_reusable_claim(podless, 1) is None and find_reusable_claim(seen, 1)
+    assert find_reusable_claim(live(extra=[deleted_claim_in_use(1)]), 1) is None
     assert "free/kw-1" not in ids(plan(seen, replicas=3, image="kwdb/kwdb:3.2.1", security="insecure")), (
         "the run after it reclaims"
     )
@@ -100,7 +108,7 @@ def context_with_kept_volume(pod_output: str, *others: Any, **more: Any) -> tupl
     """Return a context and a server on which helper pods succeed with this output."""
     objects = [kept_volume(), *others]
     client = Server(Clock(), *objects)
-    client.on_create = lambda pod: {**pod, "status": worked(0, pod_output)}
+    client.on_create = lambda made: {**made, "status": worked(0, pod_output)}
     return context(client, live(extra=objects, **more), more.get("of")), client
 
 
@@ -123,16 +131,18 @@ def test_kept_volume_gets_a_new_claim_only_after_the_old_one_is_gone() -> None:
 
 
 @pytest.mark.parametrize(
-    ("pod_output", "reason"),
+    ("pod_output", "reason", "remedy"),
     [
-        (StoreIdentity("another", 1, 1, 0, "db/other").to_json(), "store_foreign"),
-        (EMPTY, "store_missing"),
-        (MISSING, "store_missing"),
+        (StoreIdentity("another", 1, 1, 0, "db/other").to_json(), "store_foreign", f"{ID}.*local_path"),
+        (EMPTY, "store_missing", "PersistentVolume"),
+        (MISSING, "store_missing", "PersistentVolume"),
     ],
 )
-def test_kept_volume_is_not_reused_if_its_store_is_missing_or_foreign(pod_output: str, reason: str) -> None:
+def test_kept_volume_is_not_reused_if_its_store_is_missing_or_foreign(
+    pod_output: str, reason: str, remedy: str
+) -> None:
     ctx, client = context_with_kept_volume(pod_output)
-    with refused(reason, "kaiwudb/db.kw-3 on w4", node="kw-3"):
+    with refused(reason, f"kaiwudb/db.kw-3 on w4.*{remedy}", node="kw-3"):
         make.reuse_kept_volumes(ctx, [FREE])
     assert client.objects["PersistentVolume", "db.kw-3"]["spec"]["claimRef"]["uid"] == "old"
     assert ("Pod", "kw.volume-3") not in client.objects
@@ -140,7 +150,7 @@ def test_kept_volume_is_not_reused_if_its_store_is_missing_or_foreign(pod_output
 
 def test_kept_volume_of_a_decommissioned_node_is_not_reused() -> None:
     ctx, _client = context_with_kept_volume(MINE.to_json(), nodes=[row(1, 0), row(2, 1), row(3, 2), gone(4, 3)])
-    with refused("store_retired"):
+    with refused("store_retired", "archive .* wipe"):
         make.reuse_kept_volumes(ctx, [FREE])
 
 
@@ -164,7 +174,7 @@ def test_new_volume_is_refused_if_its_directory_has_data_and_the_error_describes
     pod_output: str, expected: str
 ) -> None:
     client = Server(Clock())
-    ctx, client.on_create = context(client), lambda pod: {**pod, "status": worked(3, "not empty")}
+    ctx, client.on_create = context(client), lambda made: {**made, "status": worked(3, "not empty")}
     client.log_text = {True: "", False: pod_output}
     step = plan(replicas=4).steps[0]
     with pytest.raises(Refusal, match=f"is not empty{expected}") as error:  # so the run says changed=false
@@ -187,3 +197,14 @@ def test_local_storage_is_refused_if_claims_of_a_storage_class_are_left() -> Non
     refuse_changed_storage(spec(storage="dynamic"), observed(*claims))
     refuse_changed_storage(spec(), observed())
     refuse_changed_storage(spec(), live(extra=claims))  # a running cluster knows its storage
+
+
+@pytest.mark.parametrize(("operation", "waits"), [("reconfigure", True), ("scale_out", False)])
+def test_step_waits_for_pods_only_if_one_of_its_new_volumes_belongs_to_an_existing_pod(
+    clock: Clock, operation: str, waits: bool
+) -> None:
+    ctx, client = context_and_server(live(pods=[pod(0), pod(1), pod(2, ready=False)]), clock, local_pv_prepare="none")
+    client.on_watch = lambda: client.put(pod(2))  # type: ignore[assignment]
+    step = plan(replicas=4).steps[0]
+    make.create_volumes(ctx, [replace(step, id="volume/kw-2", operation=operation), step])
+    assert ("kw-2" in ctx.observed.ready_pods) is waits

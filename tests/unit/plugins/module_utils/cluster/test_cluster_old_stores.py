@@ -4,8 +4,10 @@
 
 from __future__ import annotations
 
+import re
 from collections.abc import Callable
 from typing import Any
+from unittest.mock import Mock
 
 import pytest
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.context.context import Context
@@ -25,6 +27,7 @@ from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.steps.
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.steps.volumes.old_stores import (
     delete_old_volume,
     keep_archive_or_erase_volume,
+    remove_retired_mark,
 )
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._common.errors import InputError, TaskError
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._kube.errors import KubeError
@@ -34,6 +37,7 @@ from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.clus
     RETIRED,
     claim,
     deep,
+    gone,
     ids,
     live,
     observed,
@@ -47,6 +51,7 @@ from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.clus
 )
 from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.fakes import Clock, worked
 from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.runs import context, do, refused
+from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.single_steps import THREE
 from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.world import Killed
 
 PVC, PV = "PersistentVolumeClaim", "PersistentVolume"
@@ -268,17 +273,32 @@ def test_wipe_continues_if_a_directory_cannot_be_mounted_because_it_was_removed_
     assert server.did == [("gone", "/var/lib/kaiwudb/db.kw-3")] and server.wiped == ["datadir-kw-2"]
 
 
-def test_wipe_fails_if_a_directory_created_by_an_administrator_is_missing(monkeypatch: pytest.MonkeyPatch) -> None:
-    """Only the administrator removes this directory, so its disk may just be unavailable."""
+@pytest.mark.parametrize(("prepare", "reason"), [("none", "volume_mount"), ("pod", "timeout")])
+def test_wipe_fails_on_any_error_except_a_missing_directory_that_the_collection_created(
+    monkeypatch: pytest.MonkeyPatch, prepare: str, reason: str
+) -> None:
+    """Only the administrator removes a directory of the administrator, so its disk may just be unavailable."""
     server = Server(*CLAIMED)
+    failing_run = Mock(side_effect=[TaskError("the pod failed", reason, node="kw.volume-3"), {}])
+    monkeypatch.setattr(helper_pods, "run_helper_pods", failing_run)
+    with refused(reason):
+        wipe.erase_data_of_claims(context_for(server, local_pv_prepare=prepare), [3], "x")
+    assert set(RETIRED) <= set(server.objects[PV, "db.kw-3"]["metadata"]["annotations"]), "no pod may use it now"
+    assert (PVC, "datadir-kw-3") in server.objects
 
-    def run(*_what: Any) -> Any:
-        raise TaskError("cannot mount", "volume_mount", node="kw.volume-3")
 
-    monkeypatch.setattr(helper_pods, "run_helper_pods", run)
-    with refused("volume_mount"):
-        wipe.erase_data_of_claims(context_for(server, local_pv_prepare="none"), [3], "x")
-    assert server.did == [] and (PVC, "datadir-kw-3") in server.objects
+def test_wipe_waits_until_the_claim_is_bound_before_it_starts_its_pod(clock: Clock) -> None:
+    server = Server({**bound_claim(3), "status": {}}, volume(3, uid="claim-3"))
+    server.on_watch = lambda: server.objects[PVC, "datadir-kw-3"].update(status={"phase": "Bound"})
+    wipe.erase_data_of_claims(context_for(server), [3], "x")
+    assert server.wiped == ["datadir-kw-3"]
+
+
+def test_retired_annotation_is_removed_only_from_objects_that_have_it() -> None:
+    server = Server(bound_claim(3), volume(3, **RETIRED))
+    remove_retired_mark(context_for(server), 3)
+    assert server.writes == ["patch PersistentVolume/db.kw-3"]
+    assert not server.objects[PV, "db.kw-3"]["metadata"]["annotations"]
 
 
 def test_wipe_without_image_is_refused_before_any_request() -> None:
@@ -402,7 +422,9 @@ OF_OTHER_CLUSTER = {STORE_IDENTITY: StoreIdentity(OTHER, 4).to_json()}
 def test_scale_out_refuses_a_kept_volume_of_another_cluster() -> None:
     seen = live(extra=[volume(3, "w4", uid="old", **OF_OTHER_CLUSTER)])
     for policy in ("retain", "delete"):
-        with refused("store_foreign", f"db.kw-3 .*node 4 of cluster {OTHER}", node="kw-3", resumable=False):
+        with refused(
+            "store_foreign", f"db.kw-3 .*node 4 of cluster {OTHER}.* another name", node="kw-3", resumable=False
+        ):
             plan(seen, replicas=4, volumes=policy)
     for policy in ("archive", "wipe"):
         found = plan(seen, replicas=4, volumes=policy)
@@ -419,13 +441,38 @@ def test_volume_of_another_cluster_is_recognised_by_the_own_claims_if_the_journa
 def test_new_cluster_is_refused_on_volumes_of_different_clusters() -> None:
     kept = [volume(0, **stamped(0)), volume(1, **OF_OTHER_CLUSTER), volume(2, **stamped(2))]
     for policy in ("retain", "wipe"):
-        with refused("store_foreign", f"kw-0: .*{ID}.*; kw-1: .*{OTHER}.*; kw-2: "):
+        with refused("store_foreign", f"kw-0: .*{ID}.*; kw-1: .*{OTHER}.*; kw-2: ", resumable=False):
             plan_of(spec(volumes=policy), observed(*kept))
 
 
 def test_scale_out_refuses_an_existing_claim_of_another_cluster() -> None:
     seen = live(of=spec(storage="dynamic"), extra=[claim(3, **OF_OTHER_CLUSTER)])
-    with refused("store_foreign", "datadir-kw-3"):
+    with refused("store_foreign", "datadir-kw-3.* delete or wipe"):
         plan(seen, replicas=4)
     assert ids(plan(seen, replicas=4, volumes="delete")) == ["drop/kw-3", "scale_out/kw-3"]
     assert ids(plan(live(of=spec(storage="dynamic"), extra=[claim(3, **stamped(3))]), replicas=4)) == ["scale_out/kw-3"]
+
+
+# ---- data of decommissioned nodes
+
+
+@pytest.mark.parametrize(
+    ("annotations", "owner"),
+    [
+        (RETIRED, "the data of a node that left (2026-11-23T09:30:00Z)"),
+        ({**RETIRED, **IDENTITY_OF_NODE_4}, f"the data of node 4 of cluster {ID}, which left (2026-11-23T09:30:00Z)"),
+        (IDENTITY_OF_NODE_4, f"the data of node 4 of cluster {ID}, which was decommissioned"),
+    ],
+)
+def test_refusal_of_a_kept_volume_says_whose_data_it_has(annotations: dict[str, str], owner: str) -> None:
+    seen = live(extra=[volume(3, "w4", uid="old", **annotations)], nodes=[*THREE, gone(4, 3)])
+    with refused("store_retired", re.escape(owner), node="kw-3"):
+        plan(seen, replicas=4)
+
+
+@pytest.mark.parametrize("replicas", [4, 5])
+def test_lowest_pod_that_came_back_with_a_retired_volume_is_refused(replicas: int) -> None:
+    """Somebody has scaled out from three to five pods with kubectl."""
+    retired = [volume(number, uid=f"claim-{number}", **RETIRED, **stamped(number)) for number in (3, 4)]
+    with refused("store_retired", "replicas=3", node="kw-3"):
+        plan(live(5, extra=retired, nodes=[*THREE, gone(4, 3), gone(5, 4)]), replicas=replicas)

@@ -267,12 +267,12 @@ def test_removal_is_refused_while_a_manual_backup_or_restore_runs(
 
     def sessions(engine: Engine, statement: str, pod: str | None = None) -> Any:
         asks = "cluster_sessions" in statement and "application_name = 'kaiwudb.kubernetes backup'" in statement
-        found = [{"user_name": "root", "session_start": "2026-12-22 02:30:00"}]
+        found = [{"user_name": user, "session_start": "2026-12-22 02:30:00"} for user in ("root", "second")]
         return found if asks else answer(engine, statement, pod)
 
     monkeypatch.setattr(Engine, "run_query", sessions)
     assert "SET application_name = 'kaiwudb.kubernetes backup'" in SESSION_STATEMENTS
-    with refused("jobs_running", "root .*2026-12-22 02:30:00 UTC", untouched=world):
+    with refused("jobs_running", r"root .*2026-12-22 02:30:00 UTC\. Wait", untouched=world):
         go(world, RemovalTask, {"deletion_protection": False})
 
 

@@ -5,6 +5,7 @@
 from __future__ import annotations
 
 from collections.abc import Sequence
+from contextlib import nullcontext
 from dataclasses import replace
 from types import SimpleNamespace
 from typing import Any
@@ -43,6 +44,7 @@ from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.clus
     ids,
     kube_node,
     live,
+    observed,
     plan,
     pod,
     ranges,
@@ -50,11 +52,15 @@ from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.clus
     silent,
     spec,
     spec_over,
+    statefulset,
     volume,
 )
 from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.fakes import Clock
 from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.runs import KW, context, refused
-from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.single_steps import Server
+from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.single_steps import (
+    Server,
+    context_and_server,
+)
 
 ALL_STEPS = ["decommission_lost/kw-2", "release_volume/kw-2", "volume/kw-2", "join/kw-2", "drained/kw-2"]
 DEAD = {"is_live": False, "is_available": False}
@@ -181,6 +187,24 @@ def test_pod_that_serves_is_not_diagnosed_as_lost(rows: list[Any], kind: str, te
     assert found.kind == kind and text in found.explanation
 
 
+def test_diagnosis_of_an_unschedulable_pod_quotes_the_scheduler() -> None:
+    assert (
+        "0/4 nodes" in lost_node.diagnose_pod(state_with_dead_node(pods=[*OTHER_PODS, PENDING]), 2, WORKERS).explanation
+    )
+
+
+def test_deleted_persistent_volume_is_replaced_if_its_disk_is_confirmed_as_lost() -> None:
+    lost_claim = {**with_uid(claim(2), "c1"), "status": {"phase": "Lost"}}
+    seen = state_with_dead_node(extra=[lost_claim], without=["PersistentVolume/db.kw-2"])
+    assert ids(plan_for(seen, is_confirmed_lost=True)) == ALL_STEPS
+
+
+def test_storage_of_the_first_pod_is_compared_with_its_own_claim() -> None:
+    lost, journal = replace(LOST, pod="kw-0"), journal_of_replacement(pod="kw-0", detaching=True)
+    seen = live(extra=[with_uid(claim(0), "c1")], journal=journal)
+    assert not lost_node.is_old_storage_deleted(seen, lost) and not lost_node.has_begun_storage_deletion(seen, lost)
+
+
 def test_lost_kubernetes_node_is_taken_from_the_claim_if_pod_and_volume_are_gone() -> None:
     nothing: dict[str, Any] = {"pods": OTHER_PODS, "without": ["PersistentVolume/db.kw-2"]}
     assert lost_node.diagnose_pod(state_with_dead_node(**nothing), 2, WORKERS).kind == "unplaced"
@@ -196,7 +220,8 @@ def test_lost_kubernetes_node_needs_all_steps_of_a_replacement() -> None:
     assert leave.ids == (3,) and leave.is_disruptive and release.is_disruptive and not placed.is_disruptive
     why = "Kubernetes node w3 does not exist any more"
     assert release.lost_node == found.lost_node == replace(LOST, kind="node_gone", why=why, on="w3")
-    assert (placed.node, placed.ordinal) == ("w4", 2)
+    assert (placed.node, placed.ordinal, placed.local) == ("w4", 2, True)
+    assert "kw-2 by force" in release.title and "node 3 " in found.steps[-1].title
     moved = {"PersistentVolume/db.kw-2": ("on w3", "10Gi on w4")}
     assert found.changes == {**moved, "node/3": ("kw-2", "decommissioned")}
     assert {step.operation for step in found.steps} == {"replace_node"}
@@ -274,13 +299,14 @@ def test_lost_node_is_found_by_its_id_on_the_volume_after_a_full_restart() -> No
     )
     nobody = plan_for(state_with_dead_node(rows=[row(9, None, **DEAD)]))
     assert ids(nobody) == ALL_STEPS[1:], "an id that nothing ties to it is left alone"
+    assert list(nobody.changes) == ["PersistentVolume/db.kw-2"]
 
 
 def test_new_volume_avoids_the_lost_kubernetes_node_unless_the_user_chooses_it() -> None:
     seen = state_with_dead_node()
     assert plan_for(seen, workers_with_w3()).steps[2].node == "w4", "never where it was by itself"
     assert plan_for(seen, workers_with_w3(), target="w3").steps[2].node == "w3"
-    with refused("no_node", "w2 already has "):
+    with refused("no_node", "w2 already has (?!.*another disk)"):
         plan_for(seen, workers_with_w3(), target="w2")
     three = [node for node in workers_with_w3() if node["metadata"]["name"] < "w4"]
     with refused("no_node", "Or give w3 itself as kubernetes_node, when it has another disk"):
@@ -355,20 +381,6 @@ def test_plan_says_what_happens_to_the_old_local_volume(policy: str, fate: str) 
         step for step in plan_for(state_with_dead_node(), volumes=policy).steps if step.kind == "release_volume"
     )
     assert release.title.endswith(f", delete its volume on w3 ({fate})")
-
-
-@pytest.mark.parametrize(
-    ("keeps_volume", "fate"), [(True, "its volume is kept"), (False, "the storage class then erases its data")]
-)
-def test_plan_says_what_happens_to_the_old_provisioned_volume(keeps_volume: bool, fate: str) -> None:
-    bound = with_uid({**claim(2), "spec": {"volumeName": "pvc-2"}}, "c1")
-    seen = state_with_dead_node(of=spec(storage="dynamic"), without=["PersistentVolume/db.kw-2"], extra=[bound])
-    loss = lost_node.diagnose_pod(seen, 2, WITHOUT_W3)
-    found = plan_replace.plan_replacement(
-        spec_over(seen), seen, deep(), 2, WITHOUT_W3, loss=loss, keeps_volume=keeps_volume
-    )
-    release = next(step for step in found.steps if step.kind == "release_volume")
-    assert release.title.endswith(f" ({fate})")
 
 
 def test_replacement_with_a_storage_class_has_no_step_that_creates_a_volume() -> None:
@@ -455,6 +467,8 @@ def test_replacement_is_refused_while_another_one_is_incomplete() -> None:
 
 
 def test_invalid_replacement_in_the_journal_is_ignored() -> None:
+    complete = replace(LOST, kind="store", why="it crashes", on="w3")
+    assert lost_node.Replacement.from_dict(complete.to_dict()) == complete
     for lost in ({"pod": "kw-2"}, {"pod": "kw-2", "ids": ["x"], "before": [], "claim": "", "volume": ""}):
         assert ids(plan_for(state_with_dead_node(journal=replace(JOURNAL, replacing={"kw-2": lost})))) == ALL_STEPS
     for nonsense in ('{"replacing": 7}', '{"replacing": {"kw-2": 7}}'):
@@ -510,6 +524,7 @@ EMPTY = deep(ranges((1, 2, 4)), kept_for=15.0, apart=15.0)
         (LIVES, None, "none", "node_dead", "decommission it first", False),
         (LIVES, None, "store", "node_dead", "", True),  # the engine notices some seconds later
         (LEAVES, None, "left", "node_dead", "kaiwudb_node=id=3, kaiwudb_node_state=active", False),
+        (LEAVES, deep((*ranges((1, 2, 4)), *ranges(count=1))), "left", "node_dead", "", False),
         (LEAVES, EMPTY, "left", "", "", False),
         (state_with_dead_node(), None, "node_silent", "process_ended", "w3 does not answer.", False),
         (state_with_dead_node(), None, "unknown", "process_ended", "w3 does not answer.", False),
@@ -584,7 +599,8 @@ def test_deploy_works_during_a_replacement_if_the_pod_serves() -> None:
 
 def test_option_node_accepts_an_ordinal_or_a_pod_name() -> None:
     assert parse_pod_name("kw", "2") == parse_pod_name("kw", "kw-2") == "kw-2"
-    for wrong in ("kw-9-3", "id=3", "", "kx-2"):
+    assert parse_pod_name("kw", "0") == "kw-0"
+    for wrong in ("-1", "kw-9-3", "id=3", "", "kx-2"):
         with pytest.raises(InputError, match="is not a pod"):
             parse_pod_name("kw", wrong)
 
@@ -600,5 +616,61 @@ def test_archive_keeps_a_provisioned_volume_before_its_claim_is_deleted() -> Non
         delete_lost_volume(ctx, next(step for step in found.steps if step.id == "release_volume/kw-2"))
         kept = ["patch PersistentVolume/pvc-2"] if is_kept else []
         assert client.writes[1:] == [*kept, "delete PersistentVolumeClaim/datadir-kw-2"]
+        assert ("volume pvc-2 " in str(ctx.handover.lines)) is (policy == "retain")
         needed = missing_rights.rights_for_plan(found)
         assert (("patch", "persistentvolumes", "", False) in needed) is (policy == "archive")
+
+
+def plan_by_module(clock: Clock, seen: Observed, *objects: Any, is_first: bool = True, **asked: Any) -> Plan:
+    """Return the plan of the module for kw-2, whose Kubernetes node is gone. C(denied) is a resource without rights."""
+    denied = asked.pop("denied", "")
+    ctx, client = context_and_server(seen, clock, *({"kind": "Node", **node} for node in WITHOUT_W3), *objects, **asked)
+    ctx.known, client.allowed = deep(kept_for=15.0, apart=15.0), lambda _verb, resource, *_where: resource != denied
+    return ReplaceTask(KW, node="2").plan(ctx, is_first=is_first)
+
+
+PAUSED = statefulset(spec())
+PAUSED["metadata"]["annotations"]["kaiwudb.kubernetes/paused"] = "09:00 by ann"
+PROVISIONED = state_with_dead_node(
+    of=spec(storage="dynamic", storage_class="fast"),
+    extra=[with_uid({**claim(2), "spec": {"volumeName": "pvc-2"}}, "c1")],
+    without=["PersistentVolume/db.kw-2"],
+)
+FOREIGN_VOLUME = {"kind": "PersistentVolume", "metadata": {"name": "db.kw-2"}, "spec": {}}
+
+
+@pytest.mark.parametrize(
+    ("seen", "objects", "denied", "reason", "is_checked_again"),
+    [
+        (observed(), [], "", "no_cluster", True),
+        (state_with_dead_node(sts=PAUSED), [], "", "paused", True),
+        (state_with_dead_node(), [FOREIGN_VOLUME], "", "foreign_object", False),
+        (PROVISIONED, [], "", "storage_class_missing", False),
+        (state_with_dead_node(), [], "pods", "forbidden", False),
+    ],
+)
+def test_module_refuses_a_replacement_that_could_not_be_completed(
+    clock: Clock, seen: Observed, objects: list[Any], denied: str, reason: str, is_checked_again: bool
+) -> None:
+    with refused(reason):
+        plan_by_module(clock, seen, *objects, denied=denied)
+    with refused(reason) if is_checked_again else nullcontext():
+        plan_by_module(clock, seen, *objects, denied=denied, is_first=False)
+
+
+@pytest.mark.parametrize(
+    ("policy", "denied", "reclaim_policy", "is_kept"),
+    [
+        ("archive", "", "Delete", True),
+        ("retain", "", "Delete", True),
+        ("retain", "persistentvolumes", "Delete", False),
+        ("delete", "", "Delete", False),
+        ("delete", "", "Retain", True),
+    ],
+)
+def test_plan_says_whether_the_storage_class_erases_the_old_volume(
+    clock: Clock, policy: str, denied: str, reclaim_policy: str, is_kept: bool
+) -> None:
+    old = {**FOREIGN_VOLUME, "metadata": {"name": "pvc-2"}, "spec": {"persistentVolumeReclaimPolicy": reclaim_policy}}
+    title = plan_by_module(clock, PROVISIONED, old, is_first=False, volumes=policy, denied=denied).steps[1].title
+    assert title.endswith("(its volume is kept)" if is_kept else "erases its data)")

@@ -4,6 +4,7 @@
 
 from __future__ import annotations
 
+import re
 from typing import Any
 
 import pytest
@@ -30,15 +31,18 @@ from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._modules.kaiwud
 from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.factories import (
     ID,
     RETIRED,
+    claim,
     deep,
     kube_node,
     live,
     pod,
     row,
+    volume,
 )
 from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.fakes import Client, Clock
 from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.runs import (
     context,
+    failure,
     go,
     go_in_calls,
     killed,
@@ -78,7 +82,10 @@ def check_replaced(world: World, new: int = 4) -> None:
 def test_lost_node_is_replaced_on_another_kubernetes_node(world: World) -> None:
     world.node_dies("w3", gone=True)
     result = replace_node(world)
-    assert result["steps"] == ALL_STEPS and result["loss"]["kind"] == "node_gone" and result["pod"] == "kw-2"
+    assert (result["steps"], result["pod"]) == (ALL_STEPS, "kw-2")
+    assert (result["loss"]["kind"], result["loss"]["kubernetes_node"]) == ("node_gone", "w3")
+    events = r"node 3 \(kw-2\) is leaving.*by force.*datadir-kw-2 deleted.*joined as node 4 on w4.*no replicas left"
+    assert re.search(events, str(result["progress"]))
     about = [write for write in world.writes if ("kw-2" in write and "Volume" in write) or "by force" in write]
     order = [write.split()[:2] for write in about if ".volume-" not in write]  # pods that look into directories
     gone = [["delete", name] for name in ("PersistentVolumeClaim/datadir-kw-2", "Pod/kw-2", "PersistentVolume/db.kw-2")]
@@ -236,7 +243,7 @@ def test_replacement_fails_if_the_pod_comes_back_with_the_store_of_a_decommissio
     world.forgotten = {3}  # a full restart
     world.node_dies("w4", gone=True)
     asked = {"local_pv_prepare": "ssh"}
-    with refused("store_returned", "node 3.* archive or wipe"):
+    with refused("store_returned", "node 3, which was decommissioned.* archive or wipe"):
         replace_node(world, kubernetes_node="w3", asked=asked)
     replace_node(world, kubernetes_node=target, asked={**asked, "volumes": policy})
     assert world["Pod/kw-2"]["spec"]["nodeName"] == (target or "w5")
@@ -508,6 +515,7 @@ def test_journal_has_no_open_operation_after_a_replacement_that_a_killed_drain_i
     [
         pytest.param("store", "ready", None, None, "", id="kubelet-is-asked-to-end-it"),
         pytest.param("store", "ready", 60.0, "untouched", "", id="within-its-grace-period"),
+        pytest.param("store", "ready", 90.0, "untouched", "", id="30-seconds-after-its-grace-period"),
         pytest.param("store", "ready", 91.0, "untouched", "pod_stays", id="disk-hangs"),
         pytest.param("store, lost", "ready", 60.0, "untouched", "", id="confirmed-but-within-its-grace-period"),
         pytest.param("store, lost", "ready", 91.0, 0, "", id="disk-hangs-and-loss-is-confirmed"),
@@ -536,6 +544,7 @@ def test_old_pod_is_deleted_by_force_only_if_no_kubelet_will_end_it(
     step = ReplaceStep("release_volume/kw-2", "", pod="kw-2", lost_node=Replacement("kw-2"), loss=diagnosis)
     verdict = replace._delete_pod_and_explain_wait(ctx, step, old, Verdict(False, "its claim stays"))
     assert (graces, verdict.done, verdict.never) == ([] if grace == "untouched" else [grace], False, reason)
+    assert bool(ctx.handover.lines) is (grace == 0), "force is reported"
     assert verdict.patience == (60.0 if node == "silent" and reason else 0.0)
 
 
@@ -547,6 +556,44 @@ def test_pod_that_waits_for_the_deleted_claim_is_deleted(clock: Clock) -> None:
     loss, lost = PodDiagnosis("store", "x", "w3"), Replacement("kw-2", claim="claim-2")
     replace.delete_lost_volume(ctx, ReplaceStep("release_volume/kw-2", "", pod="kw-2", lost_node=lost, loss=loss))
     assert client.writes[-1] == "delete Pod/kw-2"
+
+
+def test_deletion_of_the_lost_volume_is_journaled_and_ends_only_when_the_volume_is_gone(clock: Clock) -> None:
+    old_claim, old_volume = claim(2), volume(2)
+    old_claim["metadata"]["uid"], old_claim["spec"]["volumeName"], old_volume["metadata"]["uid"] = "c1", "db.kw-2", "v1"
+    ctx, client = context_and_server(
+        live(pods=[pod(0), pod(1)], extra=[old_claim, old_volume]), clock, volumes="archive"
+    )
+    client.deletes_slowly = True
+    ctx.handover.timers.ranges_whole.measure_seconds(is_true_now=True)
+    loss, lost = PodDiagnosis("node_gone", "x", "w3"), Replacement("kw-2", claim="c1", volume="v1")
+    step = ReplaceStep("release_volume/kw-2", "", pod="kw-2", local=True, lost_node=lost, loss=loss)
+    replace.delete_lost_volume(ctx, step)
+    assert client.writes == [
+        *("apply ConfigMap/kw-journal", "patch PersistentVolume/db.kw-2"),
+        *("delete PersistentVolumeClaim/datadir-kw-2", "delete PersistentVolume/db.kw-2"),
+    ]
+    assert not client.ending and ctx.observed.journal.replacing == {"kw-2": {"detaching": True}}
+    assert ctx.handover.timers.ranges_whole.measure_seconds(is_true_now=True) == 0, "the ranges must prove steady again"
+
+
+def test_timeout_names_the_finalizers_that_keep_the_lost_claim(clock: Clock) -> None:
+    kept = claim(2)
+    kept["metadata"].update(uid="c1", finalizers=["example.com/keep"])
+    ctx, client = context_and_server(live(pods=[pod(0), pod(1)], extra=[kept]), clock)
+    client.delete = lambda *_what, **_how: True  # type: ignore[method-assign]
+    loss, lost = PodDiagnosis("node_gone", "x", "w3"), Replacement("kw-2", claim="c1")
+    with refused("timeout", "example.com/keep"):
+        replace.delete_lost_volume(ctx, ReplaceStep("release_volume/kw-2", "", pod="kw-2", lost_node=lost, loss=loss))
+
+
+@pytest.mark.parametrize("local", [True, False])
+def test_failed_join_suggests_another_kubernetes_node_only_for_local_volumes(clock: Clock, local: bool) -> None:
+    ctx, _client = context_and_server(live(), clock)
+    loss, lost = PodDiagnosis("store", "x", "w3"), Replacement("kw-2", (3,), (3,))
+    step = ReplaceStep("join/kw-2", "", pod="kw-2", local=local, lost_node=lost, loss=loss)
+    error = failure(replace.wait_until_joined, ctx, step)
+    assert error.reason == "store_returned" and ("choose another node" in error.msg) is local
 
 
 @pytest.mark.parametrize(("kind", "holds"), [("decommission_lost", True), ("release_volume", False)])

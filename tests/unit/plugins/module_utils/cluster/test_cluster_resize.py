@@ -24,7 +24,7 @@ from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.plan.v
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.spec.names import KEPT_BY_ARGO
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.state import look, volumes
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.state.journal import Journal
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.state.verdict import DONE
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.state.verdict import DONE, Verdict
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.steps import decommission, scale
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.steps.volumes import claims, identity
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.steps.volumes.resize import (
@@ -32,6 +32,7 @@ from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.steps.
     enlarge_claim_template,
     expand_claims,
     gates_before_renewal,
+    renew_volume,
 )
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._engine.errors import EngineError
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._engine.profiles import PROFILES
@@ -157,14 +158,16 @@ def test_interrupted_replacement_of_a_small_volume_is_completed_if_its_pod_is_no
 
 
 def test_volumes_of_leaving_nodes_are_not_resized() -> None:
-    found = plan(live(4, extra=[sized_claim(number) for number in range(4)]), **GROW, replicas=3)
+    seen = live(4, extra=[sized_claim(number) for number in range(4)])
+    assert resize.ordinals_to_enlarge(spec(**GROW), seen) == [2, 1, 0]
+    found = plan(seen, **GROW, replicas=3)
     assert ids(found) == ["template/kw", "rebind/kw-2", "rebind/kw-1", "rebind/kw-0", "scale_in/kw-3"]
 
 
 def test_resize_changes_only_storage_size_in_the_stored_options() -> None:
     seen = cluster_with_small_claims()
     note = json.loads(resize.build_options_annotation(seen, "20Gi"))
-    assert note == {**seen.stored_options, "storage_size": "20Gi"}
+    assert list(note.items()) == sorted({**seen.stored_options, "storage_size": "20Gi"}.items())
     both = plan(seen, **GROW, cache="2GiB")
     assert [name for name in ids(both) if name.startswith("reconfigure/")], "the cache is rolled out all the same"
     assert "repair/StatefulSet/kw" not in ids(plan(seen, **GROW))
@@ -177,10 +180,13 @@ def test_recreated_statefulset_differs_only_in_its_claims() -> None:
     alive["metadata"]["managedFields"] = [{"manager": "x"}]
     alive["spec"]["template"]["spec"]["dnsPolicy"] = "ClusterFirst"  # a default of the server, part of the revision
     alive["spec"]["volumeClaimTemplates"][0]["status"] = {"phase": "Pending"}
+    template = copy.deepcopy(alive["spec"]["template"])
+    alive["spec"]["template"]["metadata"]["creationTimestamp"] = None
+    alive["spec"]["volumeClaimTemplates"].append({"metadata": {"name": "logs"}})
     before = copy.deepcopy(alive)
     made = resize.build_recreated_statefulset(alive, "20Gi", "the note")
-    assert alive == before
-    assert made["spec"]["template"] == alive["spec"]["template"]
+    assert alive == before and made["spec"]["template"] == template
+    assert made["spec"]["volumeClaimTemplates"][1:] == [{"metadata": {"name": "logs"}}]
     assert volumes.claim_template_size(made) == "20Gi" and "status" not in made["spec"]["volumeClaimTemplates"][0]
     notes = {**KEPT_BY_ARGO, "of/others": "kept", "kaiwudb.kubernetes/options": "the note"}
     assert made["metadata"]["annotations"] == notes
@@ -249,6 +255,7 @@ def test_recreated_statefulset_has_the_new_size_and_touches_no_pod() -> None:
     assert alive["spec"]["template"] == statefulset(spec())["spec"]["template"]
     assert alive["spec"]["updateStrategy"]["rollingUpdate"]["partition"] == 0
     assert json.loads(alive["metadata"]["annotations"]["kaiwudb.kubernetes/options"])["storage_size"] == "20Gi"
+    assert "20Gi" in ctx.handover.lines[-1]
     # The journal has the new StatefulSet before the old one is deleted.
     assert client.writes[:3] == ["apply ConfigMap/kw-journal", "delete StatefulSet/kw", "apply StatefulSet/kw"]
 
@@ -340,13 +347,13 @@ def test_failed_expansion_shows_the_reason_of_the_storage_driver(
 ) -> None:
     """If the driver reports both, a permanent failure ends the wait sooner than one that it retries."""
     found = resize.check_claim_expanded({**sized_claim(0), "status": status}, "20Gi", lambda _holds: 0.0)
-    assert (found.never, found.why, found.patience) == ("resize_failed", f"claim datadir-kw-0 {why}", patience)
+    assert found == Verdict(False, f"claim datadir-kw-0 {why}", "resize_failed", patience)
 
 
 def test_expansion_does_not_wait_for_a_file_system_that_grows_when_its_pod_restarts() -> None:
     told: list[bool] = []
     made = sized_claim(0, conditions=[{"type": "FileSystemResizePending", "status": "True"}])
-    found = resize.check_claim_expanded(made, "20Gi", lambda holds: told.append(holds) or 31.0)  # type: ignore[func-returns-value]
+    found = resize.check_claim_expanded(made, "20Gi", lambda holds: told.append(holds) or 30.0)  # type: ignore[func-returns-value]
     assert found == DONE and told == [True]
 
 
@@ -382,6 +389,14 @@ def test_claim_that_is_not_bound_is_not_expanded() -> None:
     expand_claims(ctx, EXPAND)
     assert volumes.requested_size(client.objects[PVC, "datadir-kw-1"]) == "10Gi"
     assert ctx.handover.lines[-1] == "2 claims expanded to 20Gi"
+
+
+def test_claim_of_a_pod_that_is_not_added_yet_is_not_expanded() -> None:
+    ctx, client = context_with_expanding_claims()
+    client.put(sized_claim(3))
+    ctx.spec = spec(**DYNAMIC, **GROW, replicas=4)
+    expand_claims(ctx, EXPAND)
+    assert "patch PersistentVolumeClaim/datadir-kw-3" not in client.writes
 
 
 def test_expansion_reports_file_systems_that_grow_only_when_their_pods_restart() -> None:
@@ -489,9 +504,13 @@ def test_replacement_of_a_small_volume_decommissions_the_node_before_it_deletes_
     monkeypatch.setattr(decommission, "decommission_node", lambda _ctx, _step, node: order.append(node))
     monkeypatch.setattr(scale, "check_pod_joined", lambda _ctx, _pod: DONE)
     monkeypatch.setattr(identity, "record_store_identities", lambda _ctx: order.append("record"))
-    client.on_watch = lambda: client.put(sized_claim(1, "20Gi"))
+    later_claims = [sized_claim(1, "20Gi"), sized_claim(1, going=True)]
+    client.on_watch = lambda: client.put(later_claims.pop())
+    ctx.handover.timers.ranges_whole.measure_seconds(is_true_now=True)
     do(ctx, RENEW)
-    assert order == [2, "record"]
+    assert order == [2, "record"] and later_claims == [], "it waits until the larger claim exists"
+    assert ctx.handover.lines[-1] == "pod kw-1 joined as node 2 with a volume of 20Gi"
+    assert ctx.handover.timers.ranges_whole.measure_seconds(is_true_now=True) == 0
     assert client.writes[-2:] == ["delete PersistentVolumeClaim/datadir-kw-1", "delete Pod/kw-1"]
     kept = client.objects[PV, "db.kw-1"]["spec"]["persistentVolumeReclaimPolicy"]
     assert kept == ("Retain" if policy == "archive" else "Delete")
@@ -522,6 +541,17 @@ def test_replacement_of_a_small_volume_checks_no_gates_once_the_new_claim_exists
     new = context(server_with_cluster(sized_claim(1, "20Gi"), of=DYNAMIC), **DYNAMIC)
     gates_before_renewal(new, RENEW)
     assert gates.call_count == 1
+
+
+def test_claim_that_has_grown_since_it_was_observed_is_not_deleted(
+    gates: Mock, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    client = server_with_cluster(of=DYNAMIC)
+    ctx = context(client, **DYNAMIC)
+    client.put(sized_claim(1, "20Gi"))
+    monkeypatch.setattr(identity, "record_store_identities", lambda _ctx: None)
+    renew_volume(ctx, RENEW)
+    assert client.writes == []
 
 
 def test_resize_and_upgrade_are_planned_together() -> None:

@@ -4,6 +4,7 @@
 
 from __future__ import annotations
 
+from decimal import Decimal
 from typing import Any
 
 import pytest
@@ -74,7 +75,9 @@ def test_refused_placement_names_the_cause_for_each_excluded_node() -> None:
 @pytest.mark.parametrize(("operator", "limit", "fits"), [("Gt", "9", "w9"), ("Lt", "10", "w8")])
 def test_affinity_operators_gt_and_lt_compare_labels_as_numbers(operator: str, limit: str, fits: str) -> None:
     nodes = [kube_node("w7"), kube_node("w8", disks="9"), kube_node("w9", disks="10")]
-    assert chosen_nodes(nodes, 1, **required_node_affinity(expression("disks", operator, limit))) == [fits]
+    affinity = {"spec": required_node_affinity(expression("disks", operator, limit))}
+    fitting = [node["metadata"]["name"] for node in nodes if not scheduling.find_scheduling_obstacle(node, affinity)]
+    assert fitting == [fits]
 
 
 def test_match_fields_selects_a_node_by_name_and_an_empty_term_selects_none() -> None:
@@ -84,7 +87,7 @@ def test_match_fields_selects_a_node_by_name_and_an_empty_term_selects_none() ->
 
 def test_hard_topology_spread_places_volumes_in_different_racks() -> None:
     """Without the constraint, the first nodes by name are chosen: w1, w2 and w3, which share a rack."""
-    rule = {"maxSkew": 1, "topologyKey": "rack", "labelSelector": {"matchLabels": LABELS}}
+    rule = {"topologyKey": "rack", "labelSelector": {"matchLabels": LABELS}}
     assert chosen_nodes(**TOLERATED) == ["w1", "w2", "w3"]
     assert chosen_nodes(topologySpreadConstraints=[rule], **TOLERATED) == ["w1", "w4", "w5"]
     about_others = {"labelSelector": {"matchLabels": {"app": "web"}}}
@@ -104,6 +107,24 @@ def test_node_with_too_little_memory_gets_no_volume() -> None:
     small["status"]["allocatable"], large["status"]["allocatable"] = {"memory": "7Gi"}, {"memory": "16Gi"}
     found = choose_kube_nodes(spec(memory="8Gi"), [0], {}, [small, large])
     assert found[0].node == "w2"
+
+
+@pytest.mark.parametrize(
+    ("requests", "used", "obstacle"),
+    [
+        ({"cpu": "2", "memory": "1Gi"}, {}, None),
+        ({"cpu": "2"}, {"cpu": 1}, "has 2 cpu for pods (other pods request 1), but this pod requests 2"),
+        ({"cpu": "2000"}, {}, "has 2 cpu for pods, but this pod requests 2000"),
+        ({"memory": "2Gi"}, {}, "has 1.0 GiB memory for pods, but this pod requests 2.0 GiB"),
+        ({"gpu": "1"}, {}, "has 0 gpu for pods, but this pod requests 1"),
+    ],
+)
+def test_resource_shortage_names_what_the_node_has_and_what_is_requested(
+    requests: dict[str, str], used: Any, obstacle: str | None
+) -> None:
+    node, pod = kube_node("w1"), {"spec": {"containers": [{"resources": {"requests": requests}}]}}
+    node["status"]["allocatable"] = {"cpu": "2", "memory": "1Gi"}
+    assert scheduling.find_scheduling_obstacle(node, pod, {name: Decimal(used[name]) for name in used}) == obstacle
 
 
 def test_pod_request_is_the_sum_of_its_containers_or_a_larger_init_container() -> None:
@@ -139,6 +160,7 @@ def test_node_without_the_spread_label_cannot_get_a_pod() -> None:
     found = rules.find_unusable_nodes(["w1"], list(nodes), nodes)
     assert ["lacks the label rack" in found.get(name, "") for name in nodes] == [False] * 5 + [True]
     assert list(found) == ["w1", "w2", "w3", "w6"]
+    assert list(rules.find_unusable_nodes(["w1", "w4", "w5"], list(nodes), nodes)) == ["w6"], "all racks are equal"
     assert rules.find_unusable_nodes(["w1"], ["w1"], {}) == {}, "their labels are not known"
 
 

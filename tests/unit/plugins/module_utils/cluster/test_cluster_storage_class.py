@@ -4,6 +4,7 @@
 
 from __future__ import annotations
 
+from contextlib import nullcontext
 from typing import Any
 
 import pytest
@@ -17,6 +18,7 @@ from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.clus
     claim,
     kube_node,
     live,
+    observed,
     spec,
 )
 from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.fakes import (
@@ -27,6 +29,7 @@ from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.clus
     context,
     failure,
     go,
+    refused,
 )
 
 DEFAULT = {"storageclass.kubernetes.io/is-default-class": "true"}
@@ -121,3 +124,15 @@ def test_volumes_can_expand_only_if_their_storage_class_allows_it() -> None:
     client.fail["get", "StorageClass"] = KubeError(500, "InternalError", "no")
     with pytest.raises(KubeError):
         storage_class.find_expansion_obstacle(client, seen)
+
+
+@pytest.mark.parametrize(
+    ("step", "claims", "is_refused"),
+    [("create/StatefulSet/kw", 2, True), ("create/StatefulSet/kw", 3, False), ("create/Service/kw", 2, False)],
+)
+def test_new_statefulset_needs_its_storage_class_only_if_a_claim_is_missing(
+    step: str, claims: int, is_refused: bool
+) -> None:
+    ctx = context(Client(Clock()), observed(*map(claim, range(claims))), spec(storage="dynamic", storage_class="fast"))
+    with refused("storage_class_missing") if is_refused else nullcontext():
+        storage_class.refuse_missing_storage_class(ctx, Plan("x", (Step(step, "x"),)))

@@ -70,7 +70,9 @@ def cluster_with_provisioned_claims(*claims: Any) -> Observed:
 
 def test_store_identity_is_read_back_unchanged() -> None:
     assert parse_identity(MINE.to_json()) == MINE
-    assert json.loads(StoreIdentity(ID).to_json()) == {"format": 1, "cluster_id": ID}, "what is not known is not said"
+    assert StoreIdentity(ID).to_json() == f'{{"cluster_id": "{ID}", "format": 1}}', (
+        "another text would be written again"
+    )
     assert read_noted_identity(volume(3, **identity_annotations())) == MINE
 
 
@@ -101,7 +103,13 @@ def test_store_identity_of_an_earlier_version_is_read() -> None:
 def test_message_about_a_store_names_its_cluster_node_and_pod() -> None:
     assert str(MINE) == f"the data of node 4 of cluster {ID} (db/kw-3, since 2026-11-23T09:00:00Z)"
     assert str(StoreIdentity(ID, 4)) == f"the data of node 4 of cluster {ID}"
+    assert str(StoreIdentity(ID, cluster="db/kw")) == f"a volume of cluster {ID} (db/kw)"
     assert str(StoreIdentity(ID)) == f"a volume of cluster {ID}"
+
+
+def test_time_and_store_id_are_kept_only_from_a_record_of_the_same_store() -> None:
+    assert StoreIdentity(ID, 4).merge_with_recorded(MINE, "now") == StoreIdentity(ID, 4, 4, since=MINE.since)
+    assert StoreIdentity(ID, 5).merge_with_recorded(MINE, "now") == StoreIdentity(ID, 5, since="now")
 
 
 @pytest.mark.parametrize(
@@ -145,7 +153,7 @@ def test_store_identity_is_corrected_if_the_pod_joined_with_a_new_node_id() -> N
     assert ids(plan(live(extra=[noted]))) == []
     found = plan(live(extra=[noted], nodes=[row(1, 0), row(2, 1), gone(3, 2), row(7, 2)]))
     assert ids(found) == ["record"] and found.steps[0].operation == "reconfigure" and not found.steps[0].is_disruptive
-    assert re.findall(r"node \d", found.steps[0].title) == ["node 7", "node 3"]
+    assert re.findall(r"node \d", found.steps[0].title) == ["node 7", "node 3"] and found.steps[0].local
     dead = live(
         extra=[noted], nodes=[row(1, 0), row(2, 1), gone(3, 2, is_decommissioning=False), row(7, 2, is_live=False)]
     )
@@ -335,6 +343,7 @@ def test_store_identity_is_kept_if_the_database_does_not_know_the_pod() -> None:
         *claims_and_volumes(), volume(2, **identity_annotations(2, node=3)), nodes=[row(1, 0), row(2, 1)]
     )
     identity.record_store_identities(ctx)
+    assert [item and item.store_id for item in recorded_identities(client, 0)] == [11, 11]
     assert recorded_identities(client, 2)[1] == read_noted_identity(volume(2, **identity_annotations(2, node=3)))
 
 
@@ -346,7 +355,7 @@ def test_unwritable_identity_file_is_reported_and_the_run_continues(broken: Any)
     answer_commands(client, broken)
     identity.record_store_identities(ctx)
     assert recorded_identities(client, 0)[1] is not None
-    assert len([line for line in ctx.handover.lines if "could not be written" in line]) == 3
+    assert len([line for line in ctx.handover.lines if re.search("Read-only|no such file", line)]) == 3
 
 
 def test_store_identity_is_not_recorded_without_a_cluster_id() -> None:

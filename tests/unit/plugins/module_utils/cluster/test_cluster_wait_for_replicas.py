@@ -1,0 +1,68 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+# Copyright (c) 2026, kaiwudb.kubernetes contributors
+"""The wait until every range has all its replicas."""
+
+from __future__ import annotations
+
+from typing import Any
+
+import pytest
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.context.countdown import Countdown
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.steps.wait_for_replicas import (
+    check_missing_replicas,
+    wait_for_replicas,
+)
+from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.factories import (
+    deep,
+    live,
+    ranges,
+    row,
+)
+from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.fakes import Clock
+from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.single_steps import (
+    context_and_server,
+)
+
+
+def waited_for(clock: Clock, first_ranges: Any, *, answers: bool = True, **how: Any) -> tuple[bool, list[str]]:
+    """Wait in a cluster whose node 3 is down, and which heals after one poll. Return whether it waited, and its report."""
+    ctx, client = context_and_server(live(4), clock)
+    ctx.rows = (row(1, 0), row(2, 1), row(3, 2, is_live=False), row(4, 3)) if answers else None
+    ctx.known, began = first_ranges and deep(first_ranges), clock.now
+
+    def heal() -> None:
+        ctx.rows, ctx.known = live(4).nodes, deep()
+
+    client.on_watch = heal
+    wait_for_replicas(ctx, "whole/w3", **how)
+    return clock.now > began, ctx.handover.lines
+
+
+def test_wait_ends_at_once_if_all_ranges_have_their_replicas(clock: Clock) -> None:
+    assert waited_for(clock, ranges((1, 2, 4))) == (False, ["every range has all its replicas"])
+
+
+@pytest.mark.parametrize(
+    ("found", "include_down_nodes", "waits"),
+    [
+        pytest.param(ranges((1, 2, 3)), True, True, id="replica-on-a-down-node"),
+        pytest.param(ranges((1, 2, 3)), False, False, id="replica-on-a-down-node-is-ignored"),
+        pytest.param((*ranges((1, 2, 3)), *ranges((1, 2))), False, True, id="another-range-lacks-a-replica"),
+        pytest.param(ranges((1, 3, 9)), False, True, id="no-majority"),
+    ],
+)
+def test_wait_ignores_only_replicas_on_down_nodes_and_only_if_asked_to(
+    clock: Clock, found: Any, include_down_nodes: bool, waits: bool
+) -> None:
+    assert waited_for(clock, found, include_down_nodes=include_down_nodes)[0] is waits
+
+
+@pytest.mark.parametrize(("found", "answers"), [(None, True), (ranges((1, 2, 4)), False)])
+def test_wait_continues_while_ranges_or_nodes_cannot_be_read(clock: Clock, found: Any, answers: bool) -> None:
+    assert waited_for(clock, found, answers=answers, include_down_nodes=False)[0]
+
+
+def test_progress_counts_a_range_once_if_it_is_both_unavailable_and_underreplicated() -> None:
+    health = deep((*ranges((1, 2), 3), *ranges((1, 8, 9), 5)[3:]))
+    verdict = check_missing_replicas(health, live(), Countdown("ranges", "r1"))
+    assert (verdict.done, verdict.progress) == (False, "5 of 5 ranges left")
