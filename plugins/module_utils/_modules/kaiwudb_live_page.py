@@ -46,6 +46,7 @@ ARGUMENTS: ArgumentSpec = {
     "dest": {"type": "path", "default": "."},
     "inventory": {"type": "str", "default": ""},
 }
+_MAX_SECONDS = 65535**2  # more than a century; a much larger number would overflow the clock
 _NEWS_INTERVAL = 1.0  # seconds between two checks for news
 _ANSWER_TIMEOUT = 30.0  # seconds within which clusters must answer to be on a page that is written to a file
 _RATE_SECONDS = 5.0  # seconds after the first answers, in which rates are measured
@@ -89,8 +90,9 @@ def run_module(module: AnsibleModule, call: ModuleCall) -> Result:
     params, port, seconds = module.params, module.params["port"], module.params["seconds"]
     if port is not None and not 0 <= port <= 65535:
         raise InputError("port", f"{port} is not a port. Write 1 to 65535, or 0 for any free port")
-    if seconds is not None and seconds < 1:
-        raise InputError("seconds", f"{seconds} is too small. Write 1 or more, or leave it out to serve until Ctrl-C")
+    if seconds is not None and not 1 <= seconds <= _MAX_SECONDS:
+        advice = f"Write 1 to {_MAX_SECONDS}, or leave it out to serve until Ctrl-C"
+        raise InputError("seconds", f"{seconds} is not allowed. {advice}")
     clusters = parse_watched_clusters(module)
     with ThreadPoolExecutor(max_workers=64) as pool:
         have_admin_ui = list(pool.map(detect_admin_ui, clusters))
@@ -119,7 +121,7 @@ def _serve_page(fleet: Fleet, call: ModuleCall, port: int | None, seconds: int |
     try:
         page = server.create_page_server(fleet.render_page, port)
     except OSError as error:
-        problem = f"cannot listen on {server.ADDRESS}:{port}: {error.strerror}"
+        problem = f"cannot listen on {server.ADDRESS}:{port}: {error.strerror or error}"
         raise TaskError(problem, "address", "Set port (kaiwudb_ui_port) to a free port, or leave it out.") from error
     page.serve_in_background()
     fleet.start()

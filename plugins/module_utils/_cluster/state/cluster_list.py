@@ -121,7 +121,7 @@ def _count_days_until(until: t.Any, now: datetime) -> int | None:
 def _select_user_labels(statefulset: Object) -> dict[str, str]:
     """Return the labels that users gave to the cluster or its pods."""
     pod_labels = statefulset["spec"]["template"]["metadata"].get("labels") or {}
-    labels = sorted({**pod_labels, **statefulset["metadata"]["labels"]}.items())
+    labels = sorted({**pod_labels, **(statefulset["metadata"].get("labels") or {})}.items())
     return {key: value for key, value in labels if not key.startswith(("app.kubernetes.io/", f"{MANAGER}/"))}
 
 

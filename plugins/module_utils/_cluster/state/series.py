@@ -109,7 +109,7 @@ def query_series_tables(
             rows = engine.run_queries(query)[0]
         except EngineError:
             return None  # the table was dropped a moment ago, or this release cannot tell it
-        return [float(text) for row in rows if (text := row.get(column)) is not None]
+        return [float(text or 0) for row in rows if (text := row.get(column)) is not None]
 
     names = frozenset((row.get("database_name") or "", row.get("name") or "") for row in tables)
     series = []

@@ -55,6 +55,11 @@ def test_port_or_seconds_out_of_range_is_refused(option: str, value: int):
         run(ORDERS, **{option: value})
 
 
+def test_huge_seconds_are_refused_with_the_limit():
+    with refuses_option("seconds", str(65535**2)):
+        run(ORDERS, seconds=10**400)
+
+
 def test_two_clusters_with_the_same_host_name_are_refused():
     with refuses_option("clusters", "orders"):
         run(ORDERS, ORDERS | {"namespace": "other"})
