@@ -61,6 +61,7 @@ class WireSession:
         self._namespace = namespace
         self._target = target
         self._login = login
+        self._stack = ExitStack()
         self._psycopg = import_psycopg()
         self._timed_out = False
         self._statement_timeout = statement_timeout

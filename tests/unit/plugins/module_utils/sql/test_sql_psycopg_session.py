@@ -172,6 +172,14 @@ def test_session_presents_its_certificate_and_verifies_the_name_of_the_server(se
     assert catch_login_error(server, **login, tls_name="kw-1.db").reason == "connection"
 
 
+def test_session_whose_login_failed_can_still_be_closed(server: Server) -> None:
+    session = build_session(server, password="\0")
+    with pytest.raises(SqlError):
+        session.__enter__()
+    session.__exit__()
+    assert server.relay_events.count("closed") == 1
+
+
 def test_end_of_a_session_closes_connection_and_relay(server: Server) -> None:
     with build_session(server) as _session:
         assert server.relay_events == [("127.0.0.1", 0)]
