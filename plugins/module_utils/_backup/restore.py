@@ -301,7 +301,7 @@ def _add_foreign_keys(session: RetryingSession, plan: RestorePlan, leftovers: Le
 def _rename_tables_to_final_names(session: RetryingSession, loaded_tables: t.Sequence[RestoredItem]) -> None:
     """Rename loaded tables to their final names. Raise TaskError (exists) if somebody has taken such a name."""
     # Rename tables in public last: in every schema, the engine refuses a new name that a table in public has
-    # (pkg/sql/replace_with_final_name.go of KWDB 3.2.1).
+    # (pkg/sql/rename_table.go of KWDB 3.2.1).
     for table in sorted(loaded_tables, key=lambda table: table.item.schema == "public"):
         statement = f"ALTER TABLE {quote_identifier(table.temporary_name)} RENAME TO {quote_identifier(table.name)}"
         # Either somebody has taken the name, which is reported below, or the response to the first attempt was lost.

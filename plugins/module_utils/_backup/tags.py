@@ -51,7 +51,7 @@ def parse_tag_columns(table: Item) -> Tags:
 
 def remove_secondary_tags(table: Item) -> Item:
     """Return the table without the tag columns that are not primary tags. A relational table stays as it is."""
-    secondary = parse_tag_columns(table).secondary
+    secondary = parse_tag_columns(table).secondary if table.series else ()
     return replace(table, columns=tuple(column for column in table.columns if column not in secondary))
 
 

@@ -389,3 +389,8 @@ def test_rows_are_read_again_if_their_file_in_an_older_backup_is_damaged_or_remo
     backup_files.mark_as_removed(directory, second)
     third = back_up(directory, database, 50, second)
     assert not any(part.backup for part in third.parts[80]) and read_saved_rows(directory, third) == database.rows
+
+
+def test_relational_table_keeps_all_columns_even_if_its_definition_looks_like_tags() -> None:
+    relational = replace(METERS, series=False)
+    assert tags.remove_secondary_tags(relational) == relational
