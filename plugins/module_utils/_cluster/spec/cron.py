@@ -47,7 +47,7 @@ def parse_schedule(schedule: str, cluster_name: str) -> Schedule:
     at the same time.
     """
     normalized = " ".join(re.sub(r"^(?:CRON_)?TZ=(\S+) (.*)$", r"\2 \1", schedule.strip()).split())
-    if re.fullmatch(r"\d{2,4}", schedule) and int(schedule) < 1440:  # YAML reads 12:30 without quotes as the number 750
+    if re.fullmatch(r"\d{2,4}", schedule):  # YAML reads 12:30 without quotes as the number 750
         normalized = f"{int(schedule) // 60}:{int(schedule) % 60:02}"
     match = _ZONE.search(normalized)
     zone, times = (match[1], normalized[: match.start()].strip()) if match else ("UTC", normalized)

@@ -70,7 +70,9 @@ def test_invalid_option_of_an_account_is_refused_before_any_request(server: Serv
 
 
 def test_account_is_created_once_and_removed_with_all_its_rights(server: Server) -> None:
-    assert server.run_module(check=True)["objects"] == OBJECTS and len(server.objects) == 1
+    planned = server.run_module(namespace="new", check=True)
+    assert planned["objects"] == ["Namespace/new", *OBJECTS] and "would change" in planned["msg"]
+    assert len(server.objects) == 1
     created = server.run_module(cluster_wide=True, hours=1)
     assert created["objects"] == [*OBJECTS, *CLUSTER_WIDE] and created["changed"] and "--duration=1h" in created["msg"]
     unchanged = server.run_module()
@@ -82,7 +84,7 @@ def test_account_is_created_once_and_removed_with_all_its_rights(server: Server)
 
 def test_edited_role_binding_is_repaired_and_keeps_its_other_subjects(server: Server) -> None:
     server.run_module()
-    (own,) = server.objects["RoleBinding", "ann"]["subjects"]
+    own = {"kind": "ServiceAccount", "name": "ann", "namespace": "orders"}
     server.objects["RoleBinding", "ann"]["subjects"] = [other := {**own, "namespace": "shop"}]
     assert server.run_module()["objects"] == ["RoleBinding/ann"]
     assert server.objects["RoleBinding", "ann"]["subjects"] == [other, own] and not server.run_module()["changed"]
@@ -115,9 +117,13 @@ def test_permanent_token_is_written_once_into_a_private_file(server: Server, tmp
     assert first["objects"] == [OBJECTS[0], "Secret/ann-token", *OBJECTS[1:]] and not dest.exists()
     assert server.run_module(**options)["objects"] == first["objects"]
     assert not server.run_module(**options)["changed"] and not server.run_module(**options, check=True)["changed"]
-    dest.chmod(0o640)
+    dest.chmod(0o601)
     assert server.run_module(**options)["changed"] and dest.stat().st_mode & 0o777 == 0o600
     assert "also works in namespace orders" in server.run_module(**options, namespace="shop")["msg"]
+    server.objects["ServiceAccount", "ann"]["metadata"]["uid"] = "of another Kubernetes cluster"
+    server.server = "https://other"
+    with refuses_option("dest", "https://other"):
+        server.run_module(**options)
     server.context = "eu"
     with refuses_option("dest", "kaiwudb_context: eu"):
         server.run_module(**options)
@@ -130,8 +136,13 @@ def test_permanent_token_is_renewed_when_it_is_old_and_the_old_one_stays_valid(s
         server.run_module(**renewal)
     server.run_module(dest=str(dest), lasting=True)
     old_file = dest.read_text()
-    assert not server.run_module(**renewal)["changed"]
+    kept = server.run_module(**renewal)
+    assert not kept["changed"] and "not replaced" in kept["msg"]
     server.objects["Secret", "ann-token"]["metadata"]["creationTimestamp"] = format_utc(time.time() - 3700)
     server.apply({"kind": "Secret", "metadata": {"name": "ann-token-2"}})  # of another type, so it is replaced
     assert server.run_module(**renewal)["objects"] == ["-Secret/ann-token-2", "Secret/ann-token-2"]
     assert dest.read_text() != old_file and ("Secret", "ann-token") in server.objects
+    assert not server.run_module(**renewal)["changed"], "the newer one of the two tokens counts"
+    del server.objects["Secret", "ann-token"], server.objects["Secret", "ann-token-2"]
+    with refuses_option("dest", "lasting=true"):
+        server.run_module(**renewal)

@@ -42,5 +42,5 @@ def test_volumes_alone_need_an_image_only_if_pods_prepare_them(prepare: str, req
 
 
 def test_stop_of_a_cluster_that_does_not_exist_is_refused() -> None:
-    with refused("no_cluster"):
+    with refused("no_cluster", "https://fake"):
         go(Client(Clock(), {"kind": "Namespace", "metadata": {"name": "db"}}), SleepTask, state="stopped")

@@ -306,6 +306,19 @@ def test_adoption_finds_the_mounted_secret_with_all_certificates(world: World) -
         assert found == ["provided", False, secret]
 
 
+def test_adoption_checks_the_certificates_in_the_secret_of_a_secure_cluster(world: World) -> None:
+    database_container(world)["command"][2] = COMMAND.replace("--insecure", "--certs-dir=/certs")
+    world._put({"kind": "Secret", "metadata": {"name": "own"}, "data": encode_secret(dict.fromkeys(FILES, "text"))})
+    with refused("certificates_invalid", "Secret own", untouched=world):
+        adopt(world, asked={"certificates_secret": "own"})
+
+
+def test_single_pod_that_joins_no_other_node_can_be_adopted(world: World) -> None:
+    world["StatefulSet/kw"]["spec"]["replicas"] = 1
+    database_container(world)["command"][2] = COMMAND.replace("--join kw-0.kw,kw-1.kw,kw-2.kw", "")
+    assert derive_adoption(world).obstacles == []
+
+
 def test_adoption_is_refused_when_the_cluster_is_missing_or_ambiguous(world: World) -> None:
     assert state_adopt.read_name_of_only_cluster(world, "db") == "kw"  # type: ignore[arg-type]
     web = copy.deepcopy(world["StatefulSet/kw"])
@@ -347,6 +360,7 @@ def assert_adopted(world: World, before: dict[str, str]) -> None:
 def test_check_mode_of_an_adoption_describes_the_cluster_and_writes_nothing(world: World) -> None:
     world["PersistentVolume/db.kw-0"]["metadata"]["name"] = "disk-0"
     result = adopt(world, check=True)
+    assert "maxUnavailable" not in result["diff"]["after"], "the budget already has the value that the collection sets"
     assert world.writes == [] and result["steps"][:2] == ["label/kw", "adopt/kw"] and result["steps"][-1] == "remember"
     assert {step["operation"] for step in result["plan"]["steps"]} <= {"adopt", "", None}
     assert "adopt 3 pods" in result["plan"]["headline"] and result["variables"]["kaiwudb_cache"] == "25%"

@@ -19,6 +19,10 @@ from typing import Any
 import pytest
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup import packing, scheduled
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup.bucket import S3_ARGS
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.plan.backup_schedule import (
+    plan_backup_program_update,
+)
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.plan.objects import plan_objects
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.plan.step import ScheduleStep
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.run.status import read_cluster_info
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.spec import allowed_values, diff
@@ -28,12 +32,13 @@ from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.spec.b
     build_backup_objects,
     parse_backup_options,
 )
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.spec.names import EXCERPT
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.spec.names import EXCERPT, PROGRAM
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.steps import backup_schedule
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._common.call import ModuleCall
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._common.errors import InputError
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._common.times import format_utc
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._common.wording import OPTION_VARIABLES
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._engine.profiles import PROFILES
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._kube import secrets
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._kube.errors import KubeError
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._modules import kaiwudb_backup
@@ -43,7 +48,12 @@ from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._modules.kaiwud
     RemovalTask,
     SleepTask,
 )
-from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.factories import NAMES, spec
+from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.factories import (
+    NAMES,
+    live,
+    spec,
+    spec_over,
+)
 from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.fakes import Clock
 from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.runs import (
     context,
@@ -154,16 +164,29 @@ def test_backup_pods_get_a_cloud_role_from_account_annotations(world: World) -> 
     assert deploy_with_schedule(world)["steps"] == []
 
 
-def test_new_backup_time_changes_the_cronjob_and_new_location_changes_the_secret(scheduled_world: World) -> None:
-    later: dict[str, Any] = {"backup_schedule": "hourly"}
-    assert deploy_with_schedule(scheduled_world, later)["steps"] == [
-        "repair/CronJob/kw-backups",
-        "repair/StatefulSet/kw",
-    ]
-    later["backup_options"] = {**BUCKET, "location": "s3://other"}
-    changed = deploy_with_schedule(scheduled_world, later, check=True)
-    assert changed["steps"] == ["repair/Secret/kw-backups", "schedule/kw-backups"]
-    assert "s3cret" not in json.dumps(changed)
+def test_change_of_the_backup_location_does_not_show_the_key_of_the_bucket(scheduled_world: World) -> None:
+    result = deploy_with_schedule(scheduled_world, {"backup_options": {**BUCKET, "location": "s3://other"}}, check=True)
+    assert result["steps"][0] == "repair/Secret/kw-backups" and "s3cret" not in json.dumps(result)
+
+
+@pytest.mark.parametrize(
+    ("asked", "steps"),
+    [
+        ({}, []),
+        ({"backup_schedule": "every 2 hours"}, ["repair/CronJob"]),
+        ({"backup_image": "python:3.14"}, ["repair/CronJob", "schedule"]),
+        ({"backup_options": {**BUCKET, "keep": 3}}, ["repair/Secret", "schedule"]),
+    ],
+)
+def test_only_changes_of_backup_pods_or_settings_are_tested_by_a_backup(
+    asked: dict[str, Any], steps: list[str]
+) -> None:
+    cluster = live(of=spec(backup_schedule="hourly", backup_options=BUCKET))
+    cluster.objects["CronJob"]["kw-backups"]["metadata"]["annotations"][PROGRAM] = "v1"
+    options = spec_over(cluster, **asked)
+    planned = plan_objects(options, cluster, PROFILES["kwdb"], {})
+    planned += plan_backup_program_update(options, cluster, "v1", planned)
+    assert [step.id.removesuffix("/kw-backups") for step in planned if step.id.endswith("/kw-backups")] == steps
 
 
 def test_cronjob_is_annotated_only_if_the_backup_is_partial(scheduled_world: World) -> None:

@@ -9,7 +9,7 @@ from __future__ import annotations
 
 import copy
 import re
-from datetime import datetime, timezone
+from datetime import datetime, timedelta, timezone
 from functools import partial
 from typing import Any
 
@@ -172,6 +172,14 @@ def test_certificate_of_cert_manager_with_a_wrong_key_is_refused(issued_world: W
     issued_world["Secret/kw-node-tls"]["data"]["tls.key"] = issued_world["Secret/kw-root-tls"]["data"]["tls.key"]
     with refused("certificates_invalid", "Secrets of cert-manager"):
         go(issued_world, check=True)
+
+
+def test_deploy_waits_for_a_certificate_that_is_not_valid_yet(issued_world: WorldWithCertManager) -> None:
+    """The clock of cert-manager may be ahead."""
+    issued_world.now += timedelta(days=2)
+    issued_world.issued.pop(NAMES.node)
+    issued_world.settle()
+    assert go(issued_world, check=True)["steps"][0] == "issuance/kw"
 
 
 def certificate_request(created: str, owner: str = "kw-node", **ready: str) -> dict[str, Any]:

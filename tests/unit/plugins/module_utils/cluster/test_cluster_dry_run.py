@@ -258,12 +258,17 @@ def test_limit_range_refuses_database_pods_while_helper_pods_adapt_to_it(no_clus
 
 @pytest.mark.parametrize(
     ("asked", "kinds"),
-    [({}, []), ({"outside": "nodeport"}, ["Service"]), ({"cache": ".1"}, ["StatefulSet", "Pod"])],
+    [
+        ({}, []),
+        ({"outside": "nodeport"}, ["Service"]),
+        ({"cache": ".1"}, ["StatefulSet", "Pod"]),
+        ({"backup_schedule": "hourly", "backup_options": {}}, ["ServiceAccount", "Secret", "CronJob", "Pod"]),
+    ],
 )
 def test_dry_run_sends_only_objects_that_will_change(world: World, asked: Any, kinds: list[str]) -> None:
     tried = let_server_reject(world, "", "")
-    ctx = context(world, live(), spec_over(live(), **asked))
-    dry_run.refuse_invalid_objects(ctx, plan(**asked))
+    without_a_pod = live(without=["Pod/kw-1"])  # no step creates it, so the quota does not matter
+    dry_run.refuse_invalid_objects(context(world, without_a_pod, spec_over(live(), **asked)), plan(**asked))
     assert [obj["kind"] for obj in tried] == kinds
 
 

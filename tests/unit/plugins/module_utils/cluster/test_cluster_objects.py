@@ -93,8 +93,12 @@ def replaced_pod(ordinal: int) -> Any:
 
 @pytest.mark.parametrize(
     ("cluster", "partition"),
-    [(live(without=["StatefulSet/kw"]), 3), (live(journal=Journal(), nodes=[], pods=[pod(0, ready=False)]), 0)],
-    ids=["statefulset-lost", "never-initialised"],
+    [
+        (live(without=["StatefulSet/kw"]), 3),
+        (live(journal=Journal(), nodes=[], pods=[pod(ordinal, ready=False) for ordinal in range(3)]), 0),
+        (live(journal=Journal(), nodes=[], pods=[]), 0),
+    ],
+    ids=["statefulset-lost", "never-initialised", "no-pods-yet"],
 )
 def test_new_image_replaces_existing_pods_at_once_only_before_initialization(
     clock: Clock, cluster: Observed, partition: int
@@ -106,6 +110,7 @@ def test_new_image_replaces_existing_pods_at_once_only_before_initialization(
     ctx.observe = ctx.refresh_objects  # type: ignore[method-assign]
     objects.create_object(ctx, Step("create/StatefulSet/kw", ""))
     assert server.objects["StatefulSet", "kw"]["spec"]["updateStrategy"]["rollingUpdate"]["partition"] == partition
+    assert "apply StatefulSet/kw" in server.writes
     assert ctx.observed.pods["kw-0"]["metadata"]["uid"] == ("pod-0" if partition else "new")
 
 
