@@ -277,18 +277,19 @@ def refuse_too_few_kube_nodes(spec: Spec, kube_nodes: _ListedObjects) -> None:
     needed_count = spec.replicas if spec.anti_affinity == "required" else 1
     if len(usable_nodes) >= needed_count:
         return
-    usable_count = f"{len(usable_nodes)} can be used" + (f" ({', '.join(usable_nodes)})" if usable_nodes else "")
+    usable_count, usable_names = len(usable_nodes), f" ({', '.join(usable_nodes)})" if usable_nodes else ""
     reasons_of_others = "".join(f"; {name} {reason}" for name, reason in sorted(reasons.items()) if reason)
     explanation = (
         f"{spec.name} needs {pluralize(needed_count, 'Kubernetes node')} for "
-        f"{pluralize(spec.replicas, 'database node')}, but only {usable_count}{reasons_of_others}"
+        f"{pluralize(spec.replicas, 'database node')}, but only {usable_count} can be used"
+        f"{usable_names}{reasons_of_others}"
     )
     more_nodes = (
         f"Kubernetes nodes, or allow more of them with {user_option_name('local_nodes')}, "
         f"{user_option_name('node_selector')} or tolerations"
     )
     remedy = f"Add {more_nodes}."
-    if len(usable_nodes) in (1, 2):
+    if usable_count in (1, 2):
         remedy = (
             f"On a small Kubernetes cluster set {user_option_name('profile')} to trial, which allows several "
             f"database nodes on one Kubernetes node. Or set {user_option_name('single_node')} to true for one "

@@ -222,18 +222,18 @@ def _hide_secret_values(kind: str, path: str, values: tuple[t.Any, t.Any]) -> tu
     return None if before is None else "(not shown)", None if after is None else "(hidden, changed)"
 
 
-def _plan_pod_relabeling(observed: Observed, name: str, pod: Object, operation: str) -> Step:
+def _plan_pod_relabeling(observed: Observed, pod_name: str, pod: Object, operation: str) -> Step:
     """Return the step that restores the labels of a pod, so that the StatefulSet controller adopts it again.
 
     Raise Refusal if the pod does not use a volume of this cluster.
     """
-    if observed.names.claim_name(ordinal_in_name(name) or 0) not in claim_names_of(pod):
+    if observed.names.claim_name(ordinal_in_name(pod_name) or 0) not in claim_names_of(pod):
         explanation = (
-            f"Pod {name} exists in {observed.names.namespace}, but is not part of KaiwuDB cluster "
+            f"Pod {pod_name} exists in {observed.names.namespace}, but is not part of KaiwuDB cluster "
             f"{observed.names.name}, according to its labels and volumes"
         )
         remedy = "Delete it, because the database needs this name for its own pod."
         raise Refusal(explanation, "foreign_object", remedy, resumable=False)
     desired = {**observed.names.labels, **observed.names.pod_selector}
     title, patch = "the labels of a pod that uses a volume of this cluster", {"metadata": {"labels": desired}}
-    return ObjectStep(f"repair/Pod/{name}", title, operation, pod=name, patch=patch)
+    return ObjectStep(f"repair/Pod/{pod_name}", title, operation, pod=pod_name, patch=patch)

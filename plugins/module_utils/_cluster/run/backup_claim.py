@@ -28,5 +28,5 @@ def refuse_missing_backup_claim(ctx: Context, plan: Plan) -> None:
     if claims is None or name in existing:
         return
     other_claims = ", ".join(sorted(existing - ctx.observed.claims.keys()))
-    remedy = f"Create it first, or use one of {other_claims}" if other_claims else "Create it first"
+    remedy = "Create it first" + (f", or use one of {other_claims}" if other_claims else "")
     raise InputError("backup_claim", f"namespace {ctx.names.namespace} has no PersistentVolumeClaim {name}. {remedy}")
