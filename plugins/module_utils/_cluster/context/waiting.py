@@ -89,9 +89,7 @@ def wait_until_done(
                 verdict = _add_mount_error_to_verdict(ctx, verdict)
             _raise_if_failure_is_permanent(ctx, verdict, step_id)
             if now - unchanged_since > (stall_limit or ctx.spec.wait_timeout):
-                raise _build_timeout_error(
-                    ctx, _add_creation_error_to_verdict(ctx, verdict), step_id, now - unchanged_since
-                )
+                raise _build_timeout_error(ctx, verdict, step_id, now - unchanged_since)
             ctx.wait_for_pod_change(min(poll_seconds, 1.0) if verdict.never else poll_seconds)
     except CallTimeOver:
         if has_waited:
@@ -115,10 +113,11 @@ def _explain_kube_node_problem(ctx: Context, pod: str) -> str:
 
 
 def _build_timeout_error(ctx: Context, verdict: Verdict, step_id: str, seconds: float) -> TaskError:
+    cause = _add_creation_error_to_verdict(ctx, verdict).why
     kube_node_problem = _explain_kube_node_problem(ctx, verdict.pod)
     hints = _explain_why_no_pod_serves(ctx) + _explain_unreachable_peers(ctx, verdict.pod)
     return TaskError(
-        f"{verdict.why}, unchanged for {format_rounded_duration(seconds)}{kube_node_problem}",
+        f"{cause}, unchanged for {format_rounded_duration(seconds)}{kube_node_problem}",
         "timeout",
         f"The run has stopped. Run it again to continue.{hints}",
         step=step_id,
@@ -263,10 +262,9 @@ def _advise_less_cpu_or_memory(ctx: Context) -> str:
 
 def _read_events_and_log(ctx: Context, verdict: Verdict) -> dict[str, list[str]]:
     """Return the pod's last events and the end of its log, as far as they may be read."""
-    events: list[str] = []
-    log: list[str] = []
     if not verdict.pod:
-        return {"events": events, "log": log}
+        return {"events": [], "log": []}
+    events, log = list[str](), list[str]()
     # The reason why a pod cannot be created is in the events of its StatefulSet.
     is_missing = stuck_pods.is_pod_missing(ctx, verdict.pod)
     try:

@@ -39,6 +39,11 @@ def _describe_remedy_for_down_nodes(observed: Observed, down_nodes: t.Sequence[N
     return "Bring it back first, or decommission it as dead (playbook decommission)."
 
 
+def _explain_dead_node(observed: Observed, node: NodeRow) -> str:
+    pod = observed.pod_of_database_node(node)
+    return f"Node {node.id} is not live: {explain_pod_outage(observed, pod)}" if pod else f"Node {node.id} is not live"
+
+
 def check_underreplicated_ranges(
     observed: Observed, health: EngineHealth, underreplicated_ranges: t.Sequence[ranges.Range]
 ) -> Gate:
@@ -80,11 +85,7 @@ def check_before_disruption(
         return [Gate("engine_answers", UNKNOWN if may_answer else "no", "yes", False, explanation)]
     members = [node for node in observed.member_nodes() if node.id != node_id]
     down = [node for node in members if not node.is_up]
-    nodes_that_are_not_live = [
-        f"Node {node.id} is not live"
-        + (f": {explain_pod_outage(observed, name)}" if (name := observed.pod_of_database_node(node)) else "")
-        for node in down
-    ]
+    nodes_that_are_not_live = "; ".join(_explain_dead_node(observed, node) for node in down)
     others_suffix = " others" if len(members) < len(observed.member_nodes()) else ""
     leaving = [node for node in members if node.is_decommissioning or node.is_draining]
     unsettled_nodes = [f"node {format_node_with_pod(observed, node)}" for node in leaving]
@@ -99,7 +100,7 @@ def check_before_disruption(
             f"{len(members) - len(down)} of {len(members)}{others_suffix}",
             "all",
             not down,
-            f"{'; '.join(nodes_that_are_not_live)}. No other node may stop while one is down. "
+            f"{nodes_that_are_not_live}. No other node may stop while one is down. "
             f"{_describe_remedy_for_down_nodes(observed, down)}",
         ),
         build_affected_items_gate(
@@ -153,9 +154,7 @@ def check_before_single_replica_restart(observed: Observed, health: EngineHealth
 def check_pods_have_volumes(observed: Observed) -> Gate:
     """Return the gate that checks whether every pod still has its claim and volume, which it needs after a restart."""
     lost_claims = [observed.names.claim_name(ordinal) for ordinal in _ordinals_with_lost_claim(observed)]
-    claims_without_volume = [
-        name for name in lost_claims if name in observed.claims and has_lost_volume(observed.claims[name])
-    ]
+    claims_without_volume = [name for name in lost_claims if has_lost_volume(observed.claims.get(name, {}))]
     if claims_without_volume and (observed.options_in_force or {}).get("storage") == "dynamic":
         explanation = (
             f"Somebody deleted the PersistentVolume of claim {', '.join(claims_without_volume)}, and it cannot be "
@@ -283,7 +282,7 @@ def check_rollout_finished(observed: Observed) -> Gate:
     partitioned rollout.
     """
     newest = (observed.statefulset or {}).get("status", {}).get("updateRevision")
-    outdated_pods = [
+    old_pods = [
         name
         for name in observed.expected_pods()
         if newest
@@ -291,7 +290,7 @@ def check_rollout_finished(observed: Observed) -> Gate:
         and pod["metadata"]["labels"].get("controller-revision-hash") != newest
     ]
     explanation = (
-        f"{', '.join(outdated_pods)} still run with the old template. Complete the upgrade first, or undo it by "
+        f"{', '.join(old_pods)} still run with the old template. Complete the upgrade first, or undo it by "
         f"setting {user_option_name('image')} back to the old value."
     )
-    return Gate("rollout_idle", "no" if outdated_pods else "yes", "yes", not outdated_pods, explanation)
+    return Gate("rollout_idle", "no" if old_pods else "yes", "yes", not old_pods, explanation)

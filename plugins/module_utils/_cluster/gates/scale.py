@@ -9,12 +9,7 @@ import typing as t
 from ..._common.quantities import format_bytes
 from ..state import ranges
 from ..state.engine_health import MAX_FILL_PERCENT
-from .disruption import (
-    check_before_disruption,
-    check_replicas_can_move,
-    check_rollout_finished,
-    check_underreplicated_ranges,
-)
+from . import disruption
 from .gate import UNKNOWN, Gate, build_affected_items_gate
 
 if t.TYPE_CHECKING:
@@ -37,18 +32,15 @@ def check_before_scale_in(
     An unfinished rollout prevents the removal of a live node, but not of a dead one, because the rollout may be waiting
     for that very node.
     """
-    gates = check_before_disruption(observed, health, node_id, pod)
+    gates = disruption.check_before_disruption(observed, health, node_id, pod)
     if health is None or observed.nodes is None:
         return gates
     is_dead = any(node.id == node_id and not node.is_live for node in observed.nodes)
     if is_dead:
         # Ranges that lack only the dead node's replica get a new one by this very step, not before it.
         lacking = health.replication(observed, assumed_live=node_id).underreplicated
-        gates = [
-            check_underreplicated_ranges(observed, health, lacking) if gate.name == "ranges_underreplicated" else gate
-            for gate in gates
-            if gate.name != "ranges_steady"
-        ]
+        relaxed = disruption.check_underreplicated_ranges(observed, health, lacking)
+        gates = [relaxed if gate.name == relaxed.name else gate for gate in gates if gate.name != "ranges_steady"]
     leaving_ids = {number for number in (*later_node_ids, node_id) if number is not None}
     staying = [node for node in observed.member_nodes() if node.id not in leaving_ids and not node.is_decommissioning]
     live_ids = [str(node.id) for node in observed.all_database_nodes_of(pod) if node.is_live]
@@ -59,11 +51,11 @@ def check_before_scale_in(
     gates += [
         _check_enough_nodes_remain(health, len(staying), len(staying) + len(leaving_ids)),
         _check_zone_constraints(observed, health, leaving_ids),
-        check_replicas_can_move(observed, health, leaving_ids),
+        disruption.check_replicas_can_move(observed, health, leaving_ids),
         Gate("one_node", str(len(live_ids)), "≤ 1", len(live_ids) <= 1, explanation),
     ]
     if not is_dead:
-        gates.append(check_rollout_finished(observed))
+        gates.append(disruption.check_rollout_finished(observed))
     if leaving_ids:
         gates.append(_check_disk_space(health.bytes_to_move_and_free_bytes(observed, leaving_ids)))
     return gates

@@ -31,12 +31,6 @@ from . import (
 )
 from .plan import END_PAUSE_REMEDY, Plan, exclude_disallowed_steps
 from .rollout import plan_rollout
-from .scale import (
-    plan_recommissioning,
-    plan_scale_in,
-    refuse_fewer_replicas_than_pods_or_volumes,
-    refuse_too_few_nodes_for_anti_affinity,
-)
 from .spread import plan_range_split_setting
 from .step import Step, VolumeStep, build_interrupted_step
 from .step_kinds import STEP_KINDS
@@ -92,7 +86,7 @@ def plan_cluster(
     exists = observed.statefulset is not None
     repairs = [
         *resize.plan_larger_claim_template(spec, observed, changes),
-        *plan_recommissioning(spec, observed),
+        *scale.plan_recommissioning(spec, observed),
         *objects.plan_objects(spec, observed, profile, changes),
         *certificates.plan_certificates(spec, observed, changes),
         *(claims.plan_claim_replacements(spec, observed) if exists else ()),
@@ -115,9 +109,7 @@ def plan_cluster(
     ]
     held_steps: list[Step] = []
     if exists and not switch:
-        node_steps, held_steps = _plan_resize_scaling_and_rollout(
-            spec, observed, profile, can_expand_volumes, changes, health
-        )
+        node_steps, held_steps = _plan_scaling_and_rollout(spec, observed, profile, can_expand_volumes, changes, health)
         later_steps += node_steps
     if exists:
         repairs += _plan_resuming_interrupted_step(observed, interrupted_id, [*repairs, *later_steps])
@@ -176,7 +168,7 @@ def _plan_statefulset_creation(
 ) -> list[Step]:
     """Return the step that creates the StatefulSet, or that changes its template before the cluster is initialised."""
     if observed.statefulset is None:
-        refuse_fewer_replicas_than_pods_or_volumes(spec, observed)
+        scale.refuse_fewer_replicas_than_pods_or_volumes(spec, observed)
         adopted = ", with the pods that run already" if observed.pods else ""
         title = f"{pluralize(spec.replicas, 'pod')} of {spec.image}{adopted}"
         changes[f"StatefulSet/{spec.name} spec.replicas"] = (None, spec.replicas)
@@ -186,7 +178,7 @@ def _plan_statefulset_creation(
         title = "not initialised yet, all pods get the new template at once"
         changes[f"StatefulSet/{spec.name} image"] = (observed.image, spec.image)
     else:
-        refuse_too_few_nodes_for_anti_affinity(spec, observed, kube_nodes)
+        scale.refuse_too_few_nodes_for_anti_affinity(spec, observed, kube_nodes)
         return []
     return [Step(f"create/StatefulSet/{spec.name}", title, "create", requested=True)]
 
@@ -200,14 +192,13 @@ def _plan_initialization(spec: Spec, observed: Observed, interrupted_id: str) ->
     if (not observed.initialized and not spec.single_node) or interrupted_id == "initialize":
         return [Step("initialize", f"once, at {observed.names.pod_name(0)}", "initialize")]
     if not observed.journal.initialized:
-        owner = (
-            "a cluster that was initialised before" if observed.initialized else "the single node, which needs no init"
-        )
-        return [Step("remember", f"wait until it serves, and record the id of {owner}", "initialize")]
+        existing, single = "a cluster that was initialised before", "the single node, which needs no init"
+        title = f"wait until it serves, and record the id of {existing if observed.initialized else single}"
+        return [Step("remember", title, "initialize")]
     return [] if observed.statefulset is not None else [Step("settle", "wait until every pod is ready and live")]
 
 
-def _plan_resize_scaling_and_rollout(
+def _plan_scaling_and_rollout(
     spec: Spec,
     observed: Observed,
     profile: Profile,
@@ -222,7 +213,7 @@ def _plan_resize_scaling_and_rollout(
     steps = [
         *identity.plan_owner_records(spec, observed),
         *resize.plan_larger_claims(spec, observed, can_expand_volumes, changes),
-        *plan_scale_in(spec, observed, changes),
+        *scale.plan_scale_in(spec, observed, changes),
     ]
     restarts, held_steps = plan_rollout(spec, observed, profile, changes, health) if observed.initialized else ([], [])
     scale_outs = scale.plan_scale_out(spec, observed, changes)

@@ -63,11 +63,9 @@ def choose_restart_batch(
         zones: the zone of each node. A node without a zone restarts alone.
         limit: the largest allowed size; None for no limit.
     """
-    members_by_zone = [
-        [node for node in candidates if zones.get(node) == zone and node in live_ids]
-        for zone in dict.fromkeys(map(zones.get, candidates))
-        if zone
-    ]
+    zone_names = filter(None, dict.fromkeys(map(zones.get, candidates)))
+    live_candidates = [node for node in candidates if node in live_ids]
+    members_by_zone = [[node for node in live_candidates if zones.get(node) == zone] for zone in zone_names]
     batches = [_find_largest_batch(members, all_ranges, live_ids, limit) for members in members_by_zone]
     largest = max((tuple(candidates[:1]), *batches), key=len)
     zone_members = next((members for members in members_by_zone if largest[0] in members), [])

@@ -12,15 +12,9 @@ from ..._engine.profiles import check_version_change, newest_cluster_version, pa
 from ..._kube import masking
 from ..spec.names import ordinal_in_name
 from ..spec.options import OPTIONS
+from ..state import revisions
 from ..state.journal import Operation
 from ..state.pods import is_being_deleted, is_pod_ready
-from ..state.revisions import (
-    differs_from_statefulset_image,
-    has_newest_template,
-    is_processed_by_controller,
-    requested_image_of,
-    rolling_update_partition,
-)
 from . import restart_batches, single_replica
 from .step import PullImageStep, ReleaseVersionStep, RestartStep, SettingStep, Step
 
@@ -89,7 +83,7 @@ def outdated_pods(spec: Spec, observed: Observed) -> list[str]:
     """
     if observed.statefulset is None:
         return []
-    is_status_current = is_processed_by_controller(observed.statefulset)
+    is_status_current = revisions.is_processed_by_controller(observed.statefulset)
     # A run may have been killed right after it wrote the template. Then treat all pods as outdated: whether a pod is new already
     # is checked when its turn comes.
     is_template_unseen = not is_status_current and observed.journal.operation.name in ("upgrade", "reconfigure")
@@ -98,8 +92,8 @@ def outdated_pods(spec: Spec, observed: Observed) -> list[str]:
     edited_pods = find_pods_broken_by_edit(observed) if has_wanted_image and not all_outdated else []
 
     def is_outdated(pod: Object) -> bool:
-        has_old_revision = has_wanted_image and is_status_current and not has_newest_template(observed, pod)
-        return all_outdated or requested_image_of(observed, pod) != spec.image or has_old_revision
+        has_old_revision = has_wanted_image and is_status_current and not revisions.has_newest_template(observed, pod)
+        return all_outdated or revisions.requested_image_of(observed, pod) != spec.image or has_old_revision
 
     names = observed.expected_pods()[: spec.replicas]
     outdated = {name for name, pod in observed.pods.items() if name in names and is_outdated(pod)} - set(edited_pods)
@@ -120,7 +114,7 @@ def _find_pods_to_revert(observed: Observed, outdated: t.Sequence[str]) -> list[
     for name in outdated:
         pod = observed.pods.get(name)
         if pod is None:
-            is_first_updated = rolling_update_partition(statefulset) <= (ordinal_in_name(name) or 0)
+            is_first_updated = revisions.rolling_update_partition(statefulset) <= (ordinal_in_name(name) or 0)
             revision = status.get("updateRevision" if is_first_updated else "currentRevision")
         elif is_pod_ready(pod):
             is_higher_pod_ready = True
@@ -144,7 +138,7 @@ def find_pods_broken_by_edit(observed: Observed) -> list[str]:
         and not is_pod_ready(pod)
         and (observed.nodes is None or observed.is_certainly_down(name))
         and not is_being_deleted(pod)
-        and differs_from_statefulset_image(observed, pod)
+        and revisions.differs_from_statefulset_image(observed, pod)
     ]
 
 
@@ -160,9 +154,11 @@ def plan_rollout(
     is_full_restart_interrupted = single_replica.is_full_restart_interrupted(observed)
     if not (pods or options or has_new_image or is_full_restart_interrupted):
         return [], []
-    image_by_pod = {pod: requested_image_of(observed, observed.pods[pod]) for pod in pods if pod in observed.pods}
+    image_by_pod = {
+        pod: revisions.requested_image_of(observed, observed.pods[pod]) for pod in pods if pod in observed.pods
+    }
     # If somebody edited the image of a pod, restoring it is not an upgrade.
-    edited = {pod for pod in image_by_pod if differs_from_statefulset_image(observed, observed.pods[pod])}
+    edited = {pod for pod in image_by_pod if revisions.differs_from_statefulset_image(observed, observed.pods[pod])}
     needs_other_image = any(image != spec.image for pod, image in image_by_pod.items() if pod not in edited)
     upgrade = has_new_image or (needs_other_image and not _is_options_only_rollout_unfinished(spec, observed))
     operation = "upgrade" if upgrade else "reconfigure"
@@ -190,10 +186,8 @@ def plan_rollout(
         step = RestartStep(f"{operation}/{pod}", title, operation, requested, pod)
         steps.append(replace(step, options=tuple(options), pre_pull=nodes_to_pull))
     if spec.single_replica or (upgrade and spec.upgrade_offline) or is_full_restart_interrupted:
-        restarts, held_steps = (
-            single_replica.plan_restart_of_all_pods_at_once(spec, observed, steps, operation),
-            list[RestartStep](),
-        )
+        restarts = single_replica.plan_restart_of_all_pods_at_once(spec, observed, steps, operation)
+        held_steps: list[RestartStep] = []
     else:
         restarts, held_steps = _plan_restarts_one_by_one(spec, observed, steps)
         if health is not None and restart_batches.may_restart_together(spec):

@@ -66,13 +66,10 @@ def refuse_too_few_nodes_for_anti_affinity(
     reasons = [f"{name} {explanation}" for name, explanation in obstacles.items() if explanation]
     usable = len(obstacles) - len(reasons)
     if usable < spec.replicas:
-        raise Refusal(
-            f"{spec.replicas} replicas need as many Kubernetes nodes with "
-            f"{user_option_name('anti_affinity')}=required, but only {usable} can be used"
-            + (f" ({'; '.join(reasons)})" if reasons else ""),
-            "no_node",
-            f"Add nodes, or set {user_option_name('anti_affinity')} to preferred.",
-        )
+        option, details = user_option_name("anti_affinity"), f" ({'; '.join(reasons)})" if reasons else ""
+        need = f"{spec.replicas} replicas need as many Kubernetes nodes with {option}=required"
+        remedy = f"Add nodes, or set {option} to preferred."
+        raise Refusal(f"{need}, but only {usable} can be used{details}", "no_node", remedy)
 
 
 def plan_recommissioning(spec: Spec, observed: Observed) -> list[Step]:

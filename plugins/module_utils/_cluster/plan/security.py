@@ -33,12 +33,9 @@ def plan_security_switch(spec: Spec, observed: Observed, changes: Changes) -> li
     if spec.is_secure is (former_security != "insecure") and not is_interrupted:
         return []
     changes[f"StatefulSet/{spec.name} security"] = (former_security, spec.security)
-    title = (
-        "was interrupted: all pods start with it"
-        if is_interrupted
-        else f"{former_security} → {spec.security}: THE WHOLE CLUSTER STOPS for about half a minute, then all pods "
-        "start together"
-    )
+    title = f"{former_security} → {spec.security}: {single_replica.OUTAGE_NOTICE}"
+    if is_interrupted:
+        title = "was interrupted: all pods start with it"
     requested = "security" in spec.requested
     return [RestartStep(f"security/{spec.name}", title, "reconfigure", requested, options=("security",))]
 

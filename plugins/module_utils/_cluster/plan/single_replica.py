@@ -22,6 +22,7 @@ if t.TYPE_CHECKING:
 
 KIND = "full_stop"
 LOST_DISK_WARNING = "a lost disk is lost data"
+OUTAGE_NOTICE = "THE WHOLE CLUSTER STOPS for about half a minute, then all pods start together"
 
 
 def is_full_restart_interrupted(observed: Observed) -> bool:
@@ -41,7 +42,7 @@ def plan_restart_of_all_pods_at_once(
     summary = f"{observed.image} → {spec.image}" if operation == "upgrade" else ", ".join(options) or "new template"
     # After the template is written, only the journal knows that this is an upgrade.
     operation = str(observed.journal.switching.get("operation") or operation)
-    title = f"{summary}: THE WHOLE CLUSTER STOPS for about half a minute, then all pods start together"
+    title = f"{summary}: {OUTAGE_NOTICE}"
     if is_full_restart_interrupted(observed):
         title = "was interrupted: all pods start with the new template"
     requested = any(step.requested for step in steps)

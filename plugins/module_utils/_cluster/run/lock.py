@@ -82,7 +82,7 @@ class Lock:
         self._thread: threading.Thread | None = None
         self.lost = ""  # who has taken the lock from this run
         # The lock is not renewed between two calls.
-        self._renewed = (0.0, 0.0) if is_already_held else self._read_monotonic_and_wall_clock()
+        self._renewed = (0.0, 0.0) if is_already_held else self._read_clocks()
 
     def take(self, describe_operation: t.Callable[[], str], show_message: t.Callable[[str], None]) -> None:
         """Take the lock, or raise TaskError (locked), which names the run that holds it.
@@ -103,7 +103,7 @@ class Lock:
             self._wait_for_lease_change()
             lease = self._read_lease() or self._create_lease()
         self._write_holder(lease, self._holder)
-        self._renewed = self._read_monotonic_and_wall_clock()
+        self._renewed = self._read_clocks()
         self._thread = threading.Thread(target=self._renew_repeatedly, daemon=True)
         self._thread.start()
 
@@ -119,16 +119,13 @@ class Lock:
         return self.lost
 
     @staticmethod
-    def _read_monotonic_and_wall_clock() -> tuple[float, float]:
+    def _read_clocks() -> tuple[float, float]:
         """Return both clocks: the monotonic one may stop while the machine sleeps, and the wall clock can be set back."""
         return time.monotonic(), time.time()
 
     def _is_renewal_overdue(self) -> bool:
         """Return whether the lock was last renewed so long ago that another run may have taken it over."""
-        return any(
-            now - then > LEASE_SECONDS
-            for now, then in zip(self._read_monotonic_and_wall_clock(), self._renewed, strict=True)
-        )
+        return any(now - then > LEASE_SECONDS for now, then in zip(self._read_clocks(), self._renewed, strict=True))
 
     def stop_renewing(self) -> None:
         """Keep the lock for the next call of this run: stop renewing it, but do not release it."""
@@ -215,7 +212,7 @@ class Lock:
 
     def _renew_once(self) -> None:
         """Renew the lock once. If another run has taken it, even if only for a while, note that it is lost."""
-        lease, began = self._read_lease(), self._read_monotonic_and_wall_clock()
+        lease, began = self._read_lease(), self._read_clocks()
         if lease is None:
             self.lost = "nobody (it was deleted)"
         elif lease["spec"].get("holderIdentity") != self._holder:

@@ -265,10 +265,7 @@ class Journal:
         """
         if not self.operation:
             return self
-        history = (
-            *(item.without_gate_results() for item in self.history),
-            self.operation.to_history_entry(now, outcome),
-        )
+        history = (*map(Operation.without_gate_results, self.history), self.operation.to_history_entry(now, outcome))
         return replace(
             self,
             operation=self.operation.within or Operation(),

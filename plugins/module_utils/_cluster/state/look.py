@@ -88,12 +88,9 @@ def read_cluster_objects(
     options = observed.options_in_force or observed.removal_options
     if needs_volumes is not False:
         try:
-            volumes = _index_own_objects_by_name(
-                client.list("PersistentVolume", labels=names.volume_selector)[0], names
-            )
-            observed = observed.with_replaced_objects(
-                PersistentVolume=volumes_by_standard_name(volumes.values(), names)
-            )
+            items = client.list("PersistentVolume", labels=names.volume_selector)[0]
+            volumes = volumes_by_standard_name([item for item in items if has_cluster_labels(item, names)], names)
+            observed = observed.with_replaced_objects(PersistentVolume=volumes)
         except KubeError as error:
             storage = options.get("storage", "local") if options else "local" if needs_volumes else ""
             if error.status != 403 or storage == "local":

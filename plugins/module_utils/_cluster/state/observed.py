@@ -77,10 +77,8 @@ class Observed:
     def existing_statefulset(self) -> Object:
         """The StatefulSet. Raises TaskError if somebody has deleted it since the plan was made."""
         if self.statefulset is None:
-            message = (
-                f"StatefulSet {self.names.name} was deleted during this run. To recreate it, run the playbook again."
-            )
-            raise TaskError(message, "statefulset_missing")
+            cause = f"StatefulSet {self.names.name} was deleted during this run"
+            raise TaskError(cause, "statefulset_missing", "To recreate it, run the playbook again.")
         return self.statefulset
 
     def secret_texts(self, name: str) -> dict[str, str]:

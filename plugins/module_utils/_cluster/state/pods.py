@@ -195,9 +195,8 @@ def check_pod_ready(pod: Object | None, name: str, revision: str | None = None) 
         return Verdict(False, f"pod {name} still runs the old template", pod=name)
     if not is_pod_ready(pod):
         statuses = [*(pod["status"].get("initContainerStatuses") or ()), *pod["status"]["containerStatuses"]]
-        return _find_container_that_cannot_start(pod, statuses) or Verdict(
-            False, f"pod {name} runs but is not ready", pod=name
-        )
+        stuck_sidecar = _find_container_that_cannot_start(pod, statuses)
+        return stuck_sidecar or Verdict(False, f"pod {name} runs but is not ready", pod=name)
     return DONE
 
 

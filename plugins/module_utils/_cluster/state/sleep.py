@@ -25,9 +25,8 @@ def describe_costs_of_stopped_cluster(observed: Observed) -> str:
     """Return what a stopped cluster still needs and costs, as sentences."""
     sizes = [actual_size(claim) or requested_size(claim) for claim in observed.claims.values()]
     total = float(sum(parse_quantity(size) for size in sizes if size))
-    balancers = [
-        name for name, item in observed.objects["Service"].items() if item["spec"].get("type") == "LoadBalancer"
-    ]
+    services = observed.objects["Service"]
+    balancers = [name for name, service in services.items() if service["spec"].get("type") == "LoadBalancer"]
     costs = [
         pluralize(len(sizes), "volume") + (f" ({format_bytes(total)})" if total else ""),
         *(f"the load balancer of Service {name}" for name in balancers),

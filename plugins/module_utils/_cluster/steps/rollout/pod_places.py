@@ -42,9 +42,8 @@ def check_restart_possible(
         for pod in pods:
             if obstacle := _find_rescheduling_obstacle(ctx, pod, pods, template):
                 obstacles[pod] = obstacle
-                causing_option = causing_option or find_causing_option(
-                    partial(_find_rescheduling_obstacle, ctx, pod, pods)
-                )
+                find_obstacle = partial(_find_rescheduling_obstacle, ctx, pod, pods)
+                causing_option = causing_option or find_causing_option(find_obstacle)
     except KubeError as error:
         if error.status != 403:
             raise

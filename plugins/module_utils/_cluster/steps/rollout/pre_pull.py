@@ -26,7 +26,8 @@ def pre_pull_image(ctx: Context, step: PullImageStep) -> None:
 
     If a node cannot do this, raise TaskError, for example with reason C(image_pull). No pod has been restarted then.
     """
-    manifests, pod_and_node_by_helper = {}, {}
+    manifests: dict[str, Manifest] = {}
+    pod_and_node_by_helper: dict[str, tuple[str, str]] = {}
     for pod, node in step.kube_node_by_pod.items():
         manifest = build_pre_pull_pod(ctx.spec, ctx.profile, ordinal_in_name(pod) or 0, node)
         name = manifest["metadata"]["name"]

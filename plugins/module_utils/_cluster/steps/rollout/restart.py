@@ -21,7 +21,7 @@ from ...._engine import profiles
 from ...._kube.errors import suppress_http_status
 from ...context.countdown import Countdown
 from ...context.waiting import wait_until_done
-from ...plan import restart_batches
+from ...plan.restart_batches import choose_pods_to_restart_together
 from ...plan.step import RestartStep
 from ...state import pods, revisions, verdict
 from ...state.not_serving import explain_pod_outage
@@ -99,9 +99,7 @@ def _choose_restartable_pods(ctx: Context, step: RestartStep) -> list[str]:
     engine_health = ctx.health()
     if engine_health is None:
         return [step.pod]
-    chosen = restart_batches.choose_pods_to_restart_together(ctx.spec, ctx.observed, engine_health, step.batch) or [
-        step.pod
-    ]
+    chosen = choose_pods_to_restart_together(ctx.spec, ctx.observed, engine_health, step.batch) or [step.pod]
     if later_pods := ", ".join(pod for pod in step.batch if pod not in chosen):
         ctx.report_progress(f"{later_pods} will restart later, because replicas have moved since the plan was made")
     return chosen

@@ -42,10 +42,8 @@ def gates_before_restart(ctx: Context, step: RestartStep) -> list[Gate]:
     outdated = [pod for pod in batch if not (is_written and statefulset.is_pod_up_to_date(ctx, pod))]
     if not outdated:
         return []
-    if all(
-        (is_written and is_being_deleted(ctx.observed.pods.get(pod))) or ctx.observed.is_certainly_down(pod)
-        for pod in outdated
-    ):
+    ending = [pod for pod in outdated if is_written and is_being_deleted(ctx.observed.pods.get(pod))]
+    if all(pod in ending or ctx.observed.is_certainly_down(pod) for pod in outdated):
         return [*check_version_change_allowed(ctx), *check_image_pulled(ctx, step)]
     gates = disruption.check_before_pod_restart(ctx.observed, ctx.health())
     if not gates[0].holds:  # no database node answers

@@ -69,14 +69,8 @@ def begin_rollback_if_possible(ctx: Context, step: Step, error: TaskError) -> Sp
     """
     journal = ctx.observed.journal
     origin = journal.operation.origin
-    if (
-        ctx.spec.on_failure != "rollback"
-        or not step.kind_properties.restarts_pods  # only restarts of pods can be rolled back
-        or not step.pod
-        or error.reason not in ROLLBACK_REASONS
-        or not origin
-        or journal.operation.undoing
-    ):
+    is_failed_restart = step.kind_properties.restarts_pods and step.pod and error.reason in ROLLBACK_REASONS
+    if ctx.spec.on_failure != "rollback" or not is_failed_restart or not origin or journal.operation.undoing:
         return None
     if obstacle := way_back.explain_impossible_rollback(ctx, origin["image"]):
         error.add_remedy(f"Correct the cause and run the upgrade again. It was not rolled back: {obstacle}")

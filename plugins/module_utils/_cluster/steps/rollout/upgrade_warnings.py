@@ -9,13 +9,7 @@ import typing as t
 from ...._common.wording import user_option_name
 from ...._engine import profiles
 from ...._engine.errors import EngineError
-from .way_back import (
-    find_image_version,
-    format_table_names,
-    format_version,
-    read_time_series_table_names,
-    running_versions,
-)
+from . import way_back
 
 if t.TYPE_CHECKING:
     from ...._engine.profiles import Version
@@ -24,11 +18,8 @@ if t.TYPE_CHECKING:
 
 def list_upgrade_warnings(ctx: Context) -> tuple[str, ...]:
     """Return warnings about what to do before or after the upgrade."""
-    oldest, target = min(running_versions(ctx), default=None), find_image_version(ctx, ctx.spec.image)
-    return (
-        *_warn_of_impossible_rollback(ctx, oldest, target),
-        *_warn_of_settings_that_change_meaning(ctx, oldest, target),
-    )
+    oldest, target = min(way_back.running_versions(ctx), default=None), way_back.find_image_version(ctx, ctx.spec.image)
+    return (*_warn_of_impossible_rollback(ctx, oldest, target), *_warn_of_reinterpreted_settings(ctx, oldest, target))
 
 
 def _warn_of_impossible_rollback(ctx: Context, oldest: Version | None, target: Version | None) -> list[str]:
@@ -36,13 +27,13 @@ def _warn_of_impossible_rollback(ctx: Context, oldest: Version | None, target: V
     if not profiles.unreadable_series_formats(ctx.profile, target, oldest):
         return []
     try:
-        tables = read_time_series_table_names(ctx)
+        tables = way_back.read_time_series_table_names(ctx)
     except EngineError:
         return []  # the gates report this error
-    old_release, new_release = format_version(oldest), format_version(target)
+    old_release, new_release = way_back.format_version(oldest), way_back.format_version(target)
     warning = (
         f"The upgrade from {old_release} to {new_release} cannot be undone once a node has run {new_release}, because "
-        f"it changes the files of time series ({format_table_names(tables)}). Make a backup first."
+        f"it changes the files of time series ({way_back.format_table_names(tables)}). Make a backup first."
     )
     if ctx.spec.pause_after:
         warning += " While nodes of both releases run, queries on time series can fail: complete the upgrade soon."
@@ -52,7 +43,7 @@ def _warn_of_impossible_rollback(ctx: Context, oldest: Version | None, target: V
     return [warning] if tables else []
 
 
-def _warn_of_settings_that_change_meaning(ctx: Context, oldest: Version | None, target: Version | None) -> list[str]:
+def _warn_of_reinterpreted_settings(ctx: Context, oldest: Version | None, target: Version | None) -> list[str]:
     """Return a warning for each setting whose stored value has another meaning in the new release."""
     warnings = []
     for change in profiles.changed_setting_values(ctx.profile, oldest, target):
@@ -61,8 +52,7 @@ def _warn_of_settings_that_change_meaning(ctx: Context, oldest: Version | None, 
         except EngineError:
             continue
         if any(row["value"] == change.value for row in rows):
-            warnings.append(
-                f"{change.setting} is {change.value}. From {format_version(change.since)} on {change.new_value} means "
-                f"the same: set it after the upgrade, also in {user_option_name('settings')}."
-            )
+            release, option = way_back.format_version(change.since), user_option_name("settings")
+            problem = f"{change.setting} is {change.value}. From {release} on {change.new_value} means the same"
+            warnings.append(f"{problem}: set it after the upgrade, also in {option}.")
     return warnings

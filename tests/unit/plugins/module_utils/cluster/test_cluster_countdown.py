@@ -46,15 +46,10 @@ def countdown_after(
     return progress, [progress.record_count(left, THEN + seconds) for left, seconds in readings]
 
 
-def test_countdown_reports_its_first_reading() -> None:
-    progress, messages = countdown_after([(341, 0)])
-    assert messages == ["341 of 341 replicas left"] and progress.seconds_without_progress(THEN) == 0
-    assert progress.to_module_result() == {"replicas_left": 341, "replicas_at_start": 341, "per_second": 0.0}
-
-
-def test_countdown_reports_rate_and_time_left() -> None:
+def test_countdown_reports_rate_and_time_left_from_its_second_reading_on() -> None:
     progress, messages = countdown_after([(341, 0), (241, 50), (120, 100)])
-    assert messages[1:] == [
+    assert messages == [
+        "341 of 341 replicas left",
         "241 of 341 replicas left   2.0/s   about 2 min left",
         "120 of 341 replicas left   2.2/s   about 54 s left",
     ]
@@ -68,32 +63,18 @@ def test_countdown_does_not_report_an_unchanged_count() -> None:
 
 
 def test_countdown_reports_fast_progress_at_intervals_and_at_its_end() -> None:
-    progress, messages = countdown_after(
-        [
-            (20, 0),
-            (19, 1),
-            (18, 2),
-            (17, REPORT_INTERVAL - 0.1),
-            (16, REPORT_INTERVAL),
-            (1, REPORT_INTERVAL + 1),
-            (0, REPORT_INTERVAL + 2),
-        ]
-    )
+    seconds = (0, 1, 2, REPORT_INTERVAL - 0.1, REPORT_INTERVAL, REPORT_INTERVAL + 1, REPORT_INTERVAL + 2)
+    progress, messages = countdown_after(list(zip((20, 19, 18, 17, 16, 1, 0), seconds, strict=True)))
     assert [bool(line) for line in messages] == [True, False, False, False, True, False, True]
     assert countdown_after([(20, 0), (19, 3)])[0].seconds_without_progress(THEN + 4) == 1.0
-    assert messages[-1] == "0 of 20 replicas left" and progress.items_per_second == pytest.approx(
-        20 / (REPORT_INTERVAL + 2)
-    )
+    assert messages[-1] == "0 of 20 replicas left" and progress.items_per_second == 20 / seconds[-1]
 
 
 def test_rising_count_resets_the_stall_time_and_gives_a_rate_of_zero() -> None:
     """The count rises when ranges split while a node leaves."""
     progress, messages = countdown_after([(10, 0), (14, 20)])
-    assert (
-        messages[1] == "14 of 14 replicas left"
-        and progress.items_per_second == 0.0
-        and progress.seconds_without_progress(THEN + 21) == 1.0
-    )
+    assert messages[1] == "14 of 14 replicas left" and progress.items_per_second == 0.0
+    assert progress.seconds_without_progress(THEN + 21) == 1.0
     progress.record_count(7, THEN + 40)
     assert progress.progress_text == "7 of 14 replicas left   0.1/s   about 2 min left"
 

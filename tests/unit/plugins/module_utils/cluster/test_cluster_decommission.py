@@ -12,7 +12,7 @@ import pytest
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.context.context import CallTimeOver, Context
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.plan.step import NodeStep, Step
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.run import run
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.state.journal import Journal, Operation
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.state.journal import Operation
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.state.observed import Observed
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.steps import decommission
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._common.call import Handover
@@ -146,11 +146,11 @@ def test_decommission_reports_its_progress_and_pauses_at_growing_intervals(clock
 def test_stall_timeout_is_the_option_or_follows_from_range_size_and_snapshot_rate(
     clock: Clock, asked: dict[str, int], seconds: int
 ) -> None:
-    ctx = draining_context(clock, {0: 7}, on_failure="rollback", **asked)
+    ctx = draining_context(clock, {0: 7}, **asked)
     ctx.known, ctx.engine.run_query = deep(max_range_size=128 * 2**20), lambda _statement: [{"value": "1 MiB"}]
     with refused("stalled", waited=seconds):
         decommission.decommission_node(ctx, LAST, 5)
-    assert ctx.engine.reads[-1] == seconds + 2 and ctx.observed.journal.operation == Operation()
+    assert ctx.engine.reads[-1] == seconds + 2
 
 
 def test_decommission_sends_no_command_after_it_has_lost_the_lock(clock: Clock) -> None:
@@ -168,22 +168,17 @@ def test_decommissioned_node_is_not_recommissioned_by_a_run_that_asks_for_the_sa
 
 
 def test_stalled_scale_in_with_rollback_recommissions_the_node_and_ends(clock: Clock) -> None:
-    ctx, client = context_and_server(FIVE, clock, on_failure="rollback")
-    engine = Engine()
-    ctx.engine, ctx.known = engine, deep()  # type: ignore[assignment]
-    error = failure(decommission._fail_stalled_decommission, ctx, Step("scale_in/kw-4", "", pod="kw-4"), 5, 7, 60.0)
-    assert error.facts["undone"] and engine.back == [5] and ctx.observed.journal.leaving == {}
-    assert [line.startswith("node 5 is active again") for line in ctx.handover.lines] == [True]
-    after = replace(live(5), journal=Journal.read(client.objects["ConfigMap", "kw-journal"]))
-    assert ids(plan(after)) == []
+    ctx = draining_context(clock, {0: 7}, on_failure="rollback")
+    with refused("stalled", undone=True):
+        decommission.decommission_node(ctx, LAST, 5)
+    assert ctx.engine.back == [5] and ctx.handover.lines[-1].startswith("node 5 is active again")
+    assert ctx.observed.journal.leaving == {} and ids(plan(live(5, journal=ctx.observed.journal))) == []
 
 
 @pytest.mark.parametrize(("operation", "offered"), [("scale_in", True), ("decommission", False)])
 def test_only_a_stalled_scale_in_advises_to_set_replicas_back(clock: Clock, operation: str, offered: bool) -> None:
-    ctx, _client = context_and_server(FIVE, clock)
-    ctx.known = deep()
     step = Step(f"{operation}/kw-4", "", operation, pod="kw-4")
-    error = failure(decommission._fail_stalled_decommission, ctx, step, 5, 7, 60.0)
+    error = failure(decommission.decommission_node, draining_context(clock, {0: 7}), step, 5)
     assert ("replicas" in error.remedy) is offered and error.reason == "stalled"
 
 

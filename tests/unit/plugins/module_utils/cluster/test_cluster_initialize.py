@@ -41,25 +41,6 @@ from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.clus
 )
 
 
-@pytest.mark.parametrize("begun", [{}, {"since": "2026-11-23T09:00:00Z", "who": "bob"}])
-def test_start_of_the_initialization_is_written_to_the_journal_before_init_runs(
-    clock: Clock, monkeypatch: pytest.MonkeyPatch, begun: dict[str, str]
-) -> None:
-    """If the run is killed during it, later runs know that the volumes may have data."""
-    pods = [pod(ordinal, ready=False) for ordinal in range(3)]
-    ctx, client = context_and_server(live(pods=pods, nodes=[], journal=Journal(initializing=begun)), clock)
-    noted = []
-
-    def init(first: str) -> tuple[str, str]:
-        noted.append(Journal.read(client.objects["ConfigMap", "kw-journal"]).initializing)
-        client.put(pod(0))
-        return "initialized", ""
-
-    ctx.engine = SimpleNamespace(init=init)  # type: ignore[assignment]
-    initialize.initialize_cluster(ctx, Step("initialize", ""))
-    assert [note["who"] for note in noted] == ["bob" if begun else "ann"]
-
-
 @pytest.mark.parametrize("ordered", [False, True])
 def test_initialization_refuses_a_pod_with_the_store_of_a_decommissioned_node(clock: Clock, ordered: bool) -> None:
     """Its pod is ready and its node is live. Only a node that the journal lists as leaving is accepted."""
@@ -99,14 +80,17 @@ def test_initialization_refuses_pods_with_stores_of_another_cluster(
         (["refused"], "init_refused", ""),
     ],
 )
-def test_initialization_is_tried_until_the_first_pod_accepts_or_refuses_it(
-    clock: Clock, answers: list[str], reason: str, line: str
+@pytest.mark.parametrize("begun", [{}, {"who": "bob"}])
+def test_init_is_noted_in_the_journal_and_then_tried_until_the_first_pod_accepts_or_refuses_it(
+    clock: Clock, answers: list[str], reason: str, line: str, begun: dict[str, str]
 ) -> None:
+    """If the run is killed meanwhile, later runs know that the volumes may have data."""
     asked, left = list[str](), list(answers)
     pods = [pod(ordinal, ready=False) for ordinal in range(3)]
-    ctx, client = context_and_server(live(pods=pods, nodes=[], journal=Journal()), clock)
+    ctx, client = context_and_server(live(pods=pods, nodes=[], journal=Journal(initializing=begun)), clock)
 
     def init(first: str) -> tuple[str, str]:
+        assert Journal.read(client.objects["ConfigMap", "kw-journal"]).initializing["who"] == begun.get("who", "ann")
         asked.append(first)
         if len(left) == 1:
             client.put(pod(0))

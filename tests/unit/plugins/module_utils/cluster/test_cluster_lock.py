@@ -271,12 +271,6 @@ def test_call_that_only_releases_the_lock_does_nothing_else(client: Client) -> N
     assert holder_of(client) == "" and verbs_sent_to(client) == ["get", "patch"]
 
 
-def test_release_ignores_an_unreachable_api_server(client: Client, own_lock: Lock) -> None:
-    take_lock(own_lock)
-    client.fail["get", "Lease"] = KubeError(0, "ConnectionFailed", "refused")
-    own_lock.release()
-
-
 def test_run_is_refused_while_another_run_renews_the_lock(client: Client, clock: Clock, own_lock: Lock) -> None:
     give_lock_to(client, "bob on awx/7")
     client.on_watch = lambda: client.objects["Lease", "kw-lock"]["spec"].update(renewTime="2026-11-23T09:45:00.000000Z")
@@ -382,7 +376,7 @@ def test_missing_right_to_write_the_lock_is_an_error(client: Client, own_lock: L
         assert error.value.status == 403
 
 
-def test_release_leaves_the_lock_of_another_run(client: Client, own_lock: Lock) -> None:
+def test_release_leaves_the_lock_of_another_run_and_ignores_errors(client: Client, own_lock: Lock) -> None:
     take_lock(own_lock)
     own_lock.release()
     assert holder_of(client) == ""
@@ -393,6 +387,8 @@ def test_release_leaves_the_lock_of_another_run(client: Client, own_lock: Lock) 
     own_lock.release()
     give_lock_to(client, "ann/1")
     client.fail["patch", "Lease"] = KubeError(409, "Conflict", "late")
+    own_lock.release()
+    client.fail["get", "Lease"] = KubeError(0, "ConnectionFailed", "refused")
     own_lock.release()
 
 

@@ -198,9 +198,6 @@ def test_cluster_that_lost_its_statefulset_has_at_least_three_replicas(
 )
 def test_namespace_annotation_tells_whether_it_was_created_for_the_cluster(notes: Any, made: bool) -> None:
     assert observed(namespace={"metadata": {"name": "db", "annotations": notes}}).owns_namespace is made
-
-
-def test_missing_or_unreadable_namespace_was_not_created_for_the_cluster() -> None:
     assert not observed(there=False).owns_namespace and not observed(namespace={}).owns_namespace
 
 

@@ -78,16 +78,12 @@ def test_headline_names_the_operation_and_counts_its_steps(
     assert found.headline == f"kw: {headline}"
 
 
-def test_initialization_is_left_for_later_if_only_operation_create_is_allowed() -> None:
-    found = plan_of(spec(operations=["create"]), observed())
-    assert ids(found)[-1] == "create/StatefulSet/kw" and [step.id for step in found.remaining] == ["initialize"]
-
-
 @pytest.mark.parametrize(
     ("asked", "step"),
-    [({"image": NEW}, "upgrade/kw-2"), ({"replicas": 5}, "scale_out/kw-3"), ({"cache": "1GiB"}, "reconfigure/kw-2")],
+    [({"image": FAR}, "upgrade/kw-2"), ({"replicas": 5}, "scale_out/kw-3"), ({"cache": "1GiB"}, "reconfigure/kw-2")],
 )
 def test_requested_change_is_refused_if_it_is_not_allowed(asked: dict[str, Any], step: str) -> None:
+    """The refusal names no step that only prepares the change, such as prepull."""
     error = refusal(operations=["create", "scale_in"], **asked)
     assert error.reason == "operation_not_allowed" and error.facts == {"step": step, "resumable": False}
     assert "Nothing was changed" in error.msg and "create, scale_in" in error.msg
@@ -100,8 +96,9 @@ def test_run_that_may_only_scale_out_leaves_an_interrupted_upgrade_for_later() -
     assert ids(found) == ["volume/kw-3", "scale_out/kw-3"]
 
 
-def test_run_with_only_operation_initialize_creates_no_objects() -> None:
+def test_operations_create_and_initialize_can_be_done_in_separate_runs() -> None:
     assert refusal(observed(), operations=["initialize"]).facts["step"] == "create/StatefulSet/kw"
+    assert left(plan(observed(), operations=["create"])) == ["initialize"]
     waiting = live(pods=[pod(number, ready=False) for number in range(3)], nodes=[], journal=Journal())
     assert ids(plan(silent(waiting), operations=["initialize"])) == ["initialize"]
 
@@ -141,11 +138,6 @@ def test_refusal_names_the_requested_step_and_its_playbook(operation: str, playb
     error = failure(exclude_disallowed_steps, found, spec(operations="create"))
     assert f"playbook {playbook}." in error.msg and found.steps[-1].title in error.msg
     assert error.facts == {"step": operation, "resumable": False}
-
-
-def test_refusal_names_the_upgrade_instead_of_its_preparation() -> None:
-    """Nobody asks for the steps preserve and prepull."""
-    assert refusal(image=FAR, operations=["scale_out"]).facts["step"] == "upgrade/kw-2"
 
 
 def test_plan_is_available_as_text_diff_and_data() -> None:

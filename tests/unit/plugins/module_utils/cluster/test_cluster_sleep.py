@@ -221,25 +221,21 @@ def test_paused_cluster_is_neither_stopped_nor_started(world: World) -> None:
         set_state(world, "stopped")
 
 
-def test_other_runs_say_how_to_start_a_stopped_cluster(world: World) -> None:
+def test_deploy_removal_and_sql_on_a_stopped_cluster_say_how_to_start_it(world: World) -> None:
     set_state(world, "stopped")
     world.writes.clear()
     with refused("stopped", r"kw was stopped at \S+ by ann.*run playbook start", untouched=world):
         go(world, asked=DEPLOY)
     with refused("stopped", untouched=world):
         go(world, RemovalTask)
+    with refused("stopped", "run playbook start"):
+        list_running_pods(world, NAMES)  # type: ignore[arg-type]
 
 
 def test_stopped_cluster_can_be_removed_without_deletion_protection(world: World) -> None:
     set_state(world, "stopped")
     go(world, RemovalTask, {"deletion_protection": False})
     assert not world.has("StatefulSet/kw")
-
-
-def test_sql_on_a_stopped_cluster_says_how_to_start_it(world: World) -> None:
-    set_state(world, "stopped")
-    with refused("stopped", "run playbook start"):
-        list_running_pods(world, NAMES)  # type: ignore[arg-type]
 
 
 def test_status_of_a_stopped_cluster_shows_no_fault(world: World) -> None:

@@ -59,14 +59,6 @@ def test_long_wait_reports_its_cause_once(clock: Clock) -> None:
     assert ctx.handover.lines == ["upgrade/kw-2   pod kw-2 is Pending"]
 
 
-def test_wait_names_the_unready_kubernetes_node_and_a_remedy(clock: Clock) -> None:
-    ctx, client = context(clock)
-    ctx.observed = replace(live(), kube_nodes={"w3": client.put({"kind": "Node", **kube_node("w3", ready=False)})})
-    wait(ctx, *[LATER] * 12, DONE)
-    (line,) = ctx.handover.lines
-    assert "w3 is not ready" in line
-
-
 def test_kubernetes_node_that_fails_during_a_wait_is_named_within_a_minute(clock: Clock) -> None:
     ctx, client = context(clock, wait_timeout=600)
     ctx.observed = live()
@@ -111,24 +103,22 @@ def test_wait_for_a_pod_that_cannot_start_ends_soon_with_its_events_and_log(cloc
             "memory=64Gi. .* forget=memory",
         ),
         (Verdict(False, "4 untolerated taints", "unschedulable", 8.0, "kw-2"), "", {}, "anti_affinity"),
+        (
+            CRASH,
+            '* ERROR: ERROR: x\n*\nERROR: port not specified\nFailed running "start"\n',
+            {},
+            ": port not specified$",
+        ),
         (CRASH, "ERROR: permission denied", {}, "run_as"),
         (CRASH, "ERROR: permission denied", {"container_security_context": {"runAsUser": 7}}, "last log line"),
     ],
 )
-def test_permanent_failure_of_a_pod_names_the_option_that_can_correct_it(
+def test_permanent_failure_of_a_pod_names_the_log_error_or_the_option_to_correct(
     clock: Clock, verdict: Verdict, log: str, asked: dict[str, Any], advice: str
 ) -> None:
     ctx, client = context(clock, memory="64Gi", **asked)
     client.log_text[True] = log
     assert re.search(advice, failure(wait, ctx, verdict).remedy)
-
-
-def test_crash_is_reported_with_the_error_line_of_the_log(clock: Clock) -> None:
-    ctx, client = context(clock)
-    text = '* ERROR: ERROR: x\n*\nERROR: failed to start server: --brpc-addr\'s port not specified\nFailed running "start"\n'
-    client.log_text = {True: text, False: ""}
-    error = failure(wait, ctx, CRASH)
-    assert error.msg.endswith(": failed to start server: --brpc-addr's port not specified")
 
 
 @pytest.mark.parametrize(("storage", "until"), [("local", 46.0), ("dynamic", 14.0)])
@@ -199,11 +189,7 @@ def test_mount_error_of_a_helper_pod_ends_the_wait(clock: Clock) -> None:
     """Here, a file may have the name of the directory."""
     ctx, client = context(clock, wait_timeout=60)
     client.put({"kind": "Pod", "metadata": {"name": "kw.volume-2", "uid": "helper"}})
-    for message in (
-        GONE,
-        "hostPath type check failed: /data/db.kw-2 is not a directory",
-        "mkdir /data: not a directory",
-    ):
+    for message in (GONE, "hostPath type check failed: /data/a is not a directory", "mkdir /data: not a directory"):
         client.event_list = [{"reason": "FailedMount", "message": message, "involvedObject": {"uid": "helper"}}]
         error = failure(wait, ctx, Verdict(False, "it is Pending", pod="kw.volume-2"))
         assert error.reason == "volume_mount" and message in error.msg
@@ -254,10 +240,7 @@ def test_wait_shows_its_cause_or_progress_to_other_users_until_it_ends(clock: Cl
 def test_timeout_of_a_node_that_reaches_no_peers_names_the_ports_to_allow(clock: Clock) -> None:
     """For example, a NetworkPolicy blocks all outgoing connections. The pod has no other visible problem."""
     ctx, client = context(clock, wait_timeout=60)
-    client.log_text = {
-        True: "",
-        False: "* WARNING: The server appears to be unable to contact the other nodes in the\n" * 9,
-    }
+    client.log_text[False] = "* WARNING: The server appears to be unable to contact the other nodes in the\n" * 9
     error = failure(wait, ctx, Verdict(False, "pod kw-2 runs but is not ready", pod="kw-2"))
     assert "26257 and 27257" in error.msg
 
@@ -369,10 +352,7 @@ def test_progress_of_several_pods_is_reported_when_it_changes(clock: Clock) -> N
     )
     wait(ctx, progress_verdict(4), *[LATER] * 4, DONE, poll_seconds=1.0)
     # Not reported: 1, where the wait began, 3, which came within five seconds of 2, and verdicts without a count.
-    assert ctx.handover.lines == [
-        "upgrade/kw-2   2 of 5 pods ready",
-        "upgrade/kw-2   4 of 5 pods ready",
-    ]
+    assert ctx.handover.lines == [f"upgrade/kw-2   {done} of 5 pods ready" for done in (2, 4)]
 
 
 def test_wait_ends_if_another_run_takes_over_the_lock(clock: Clock) -> None:

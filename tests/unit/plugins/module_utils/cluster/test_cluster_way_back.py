@@ -9,7 +9,6 @@ from typing import Any
 import pytest
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.context.context import Context
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.gates.gate import (
-    Gate,
     refusing_gates,
 )
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.run import planning
@@ -39,11 +38,6 @@ def cluster_with_builds(*builds: str | None, **more: Any) -> Observed:
     """Return a cluster whose nodes report these builds."""
     rows = [row(number + 1, number, build=build) for number, build in enumerate(builds)]
     return live(len(builds), nodes=rows, **more)
-
-
-def version_change_gates(seen: Observed, image: str = NEW, **how: Any) -> list[Gate]:
-    """Return the gates that check whether this cluster can change to the image."""
-    return restart_gates.check_version_change_allowed(context_with_settings(seen, image=image, **how))
 
 
 OLDER = ("V3.1.0",) * 3
@@ -109,10 +103,8 @@ def test_refusal_of_a_downgrade_explains_the_reason_and_the_alternatives() -> No
 
 
 def test_downgrade_is_refused_if_it_is_unknown_whether_time_series_exist() -> None:
-    found = version_change_gates(
-        cluster_with_builds(*SAME), "kwdb/kwdb:3.2.0", past="broken", settings={"version": "20.1-3"}
-    )
-    assert "time series" in refusing_gates(found)[0].sentence
+    ctx = context_with_settings(live(), image="kwdb/kwdb:3.2.0", past="broken", settings={"version": "20.1-3"})
+    assert "time series" in refusing_gates(restart_gates.check_version_change_allowed(ctx))[0].sentence
 
 
 @pytest.mark.parametrize(
