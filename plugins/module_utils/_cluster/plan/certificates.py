@@ -159,6 +159,8 @@ def _plan_renewal_of_generated_certificates(spec: Spec, observed: Observed, curr
     ca_secret = observed.secret_texts(observed.names.ca)
     ca = spec.ca_certificate or ca_secret.get(CA)
     certificates_since = _require_past_time("certificates_since", spec, observed)
+    # This comes first, so that a damaged certificate of the nodes is not reported as a fault of the CA.
+    urgent_cause = _explain_urgent_renewal(spec, observed, current_files, certificates_since)
     try:
         phases = certificates.plan_ca_replacement(current_files, ca, observed.at) if ca else []
     except CertificateError as error:
@@ -169,7 +171,6 @@ def _plan_renewal_of_generated_certificates(spec: Spec, observed: Observed, curr
     ):
         new_ca = Phase("authority", "a new CA, which signs nothing yet")
         return [new_ca, certificates.TRUST, certificates.REPLACE, DISTRUST]
-    urgent_cause = _explain_urgent_renewal(spec, observed, current_files, certificates_since)
     cause = urgent_cause or expiry.renewal_reason(current_files, observed.at)
     if not cause or certificates.REPLACE in phases:
         return phases

@@ -201,8 +201,15 @@ def decide_resource_requests(
     C(read_pods) lists the pods on these nodes, and is only called if needed.
     """
     sizes = _find_sizes_of_usable_nodes(spec, kube_nodes, "allocatable")
-    if not sizes or not all(_has_enough_resources(size, _NEEDED_ALLOCATABLE) for size in sizes.values()):
+    if not sizes or warn_of_small_nodes(spec, kube_nodes):  # then the warning says that pods request nothing
         return spec
+    amounts = f"{_RECOMMENDED_REQUESTS['cpu']} cores and {_RECOMMENDED_REQUESTS['memory']}"
+    if tight_nodes := [name for name in sorted(sizes) if not _has_enough_resources(sizes[name], _NEEDED_ALLOCATABLE)]:
+        explanation = (
+            f"nothing is requested, because a request of {amounts} would leave no room for system pods on "
+            f"{', '.join(tight_nodes)}"
+        )
+        return spec.with_derived_option("resources", {}, explanation)
     other_pods = read_pods(sizes)
     if other_pods is None:
         explanation = "the account may not see what other pods request, so nothing is requested"
@@ -212,7 +219,6 @@ def decide_resource_requests(
         name for name in sorted(sizes) if not _has_enough_resources(sizes[name], _RECOMMENDED_REQUESTS, used.get(name))
     ]
     if full_nodes:
-        amounts = f"{_RECOMMENDED_REQUESTS['cpu']} cores and {_RECOMMENDED_REQUESTS['memory']}"
         explanation = f"{', '.join(full_nodes)} does not have {amounts} free, which KaiwuDB advises for production"
         return spec.with_derived_option("resources", {}, explanation)
     resources = {"requests": dict(_RECOMMENDED_REQUESTS)}

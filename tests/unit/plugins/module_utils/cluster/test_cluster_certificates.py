@@ -26,6 +26,7 @@ from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._kube import se
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._tls import checks
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._tls.certificates import (
     CertificateAndKey,
+    CertificateError,
     create_ca,
     parse_certificates,
 )
@@ -119,6 +120,12 @@ def test_own_ca_with_the_key_of_another_ca_is_refused() -> None:
     options = spec(security="generated", ca_certificate=new_ca().certificate, ca_key=new_ca().key)
     error = failure(planning.plan_certificates, options, observed(at=NOW), {})
     assert "the CA cannot be used" in error.msg and error.facts["resumable"] is False
+
+
+def test_damaged_node_certificate_is_not_reported_as_a_fault_of_the_ca() -> None:
+    ca = new_ca()
+    with pytest.raises(CertificateError):
+        phases(secure_cluster({**files_signed_by(ca), "node.crt": "damaged"}, ca))
 
 
 def test_generated_certificates_are_valid_for_up_to_99_pods() -> None:

@@ -264,10 +264,18 @@ def test_small_kubernetes_nodes_give_a_warning_and_pods_request_nothing() -> Non
     assert plan_new_cluster(server(nodes=nodes), storage="dynamic")["warnings"] == [warning]
 
 
-@pytest.mark.parametrize("nodes", [None, [sized_node(f"w{number}", "4", "7900Mi") for number in range(3)]])
-def test_nodes_of_just_enough_or_unknown_size_give_no_warning_and_pods_request_nothing(nodes: Any) -> None:
-    assert decide_resource_requests(spec(), nodes, list_no_pods).resources is None
-    assert warn_of_small_nodes(spec(), nodes) == ()
+def test_nodes_of_unknown_size_give_no_warning_and_pods_request_nothing() -> None:
+    assert decide_resource_requests(spec(), None, list_no_pods).resources is None
+    assert warn_of_small_nodes(spec(), None) == ()
+
+
+def test_plan_says_why_pods_request_nothing_on_nodes_of_exactly_the_advised_size() -> None:
+    nodes = [*LARGE, sized_node("exact", "4", "7900Mi")]
+    found = plan_new_cluster(server(nodes=nodes), storage="dynamic")
+    (row,) = found["plan"]["decided"]
+    assert (row["option"], row["value"]) == ("resources", {}) and row["why"].endswith("system pods on exact")
+    assert not found.get("warnings")
+    assert statefulset(decide_resource_requests(spec(), nodes, list_no_pods)) == statefulset(spec())
 
 
 def test_unusable_nodes_do_not_influence_default_requests() -> None:
