@@ -221,7 +221,9 @@ def _build_permanent_failure_error(
     remedy += f" Last events: {'; '.join(evidence['events'][-3:])}." if evidence["events"] else ""
     remedy += f" Last log: {crash_cause}" if evidence["log"] else ""
     cause = "; its Kubernetes node ".join(filter(None, (verdict.why, node_problem)))
-    facts = {"step": step_id, "node": verdict.pod, "waited": round(lasted), "evidence": evidence}
+    facts: dict[str, t.Any] = {"step": step_id, "node": verdict.pod, "waited": round(lasted), "evidence": evidence}
+    if verdict.never == "store_retired":  # as where the plan refuses such a store
+        facts["resumable"] = False
     return TaskError(f"{cause} (for {lasted:.0f} s)", verdict.never, remedy, **facts)
 
 

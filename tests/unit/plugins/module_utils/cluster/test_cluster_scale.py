@@ -303,7 +303,8 @@ def test_scale_out_fails_if_the_new_pod_has_the_store_of_a_decommissioned_node(c
     ctx, _client = context_and_server(live(4, nodes=[*THREE, row(4, 3, is_decommissioning=True)]), clock)
     with pytest.raises(TaskError, match="node 4") as error:
         scale.add_pod(ctx, ScaleOutStep("scale_out/kw-3", ""))
-    assert (error.value.reason, error.value.facts["node"]) == ("store_retired", "kw-3")
+    result = error.value.result()
+    assert (result["reason"], result["node"], result["resumable"]) == ("store_retired", "kw-3", False)
 
 
 @pytest.mark.parametrize("replicas", [4, 3])
