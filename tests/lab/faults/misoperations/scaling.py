@@ -219,9 +219,9 @@ def decommission_a_node_of_the_past(stage: Stage) -> None:
     stage.note_state()
 
 
-@misoperation("leaving; nothing to do; done; 5 nodes of 3.2.1", stage="scaling")
+@misoperation("leaving; done; nothing to do; 5 nodes of 3.2.1", stage="scaling")
 def decommission_by_hand(stage: Stage) -> None:
-    """Run `node decommission` for the fifth node by hand, run the collection, then recommission the node."""
+    """Run `node decommission` for the fifth node by hand. A run that asks for five makes it active again."""
     row = stage.node(4)
     stage.faults += 1
     stage.place.exec(f"{NAME}-0", *KWBASE, "node", "decommission", row["id"], "--wait=none", "--insecure")
