@@ -35,8 +35,10 @@ def refuse_missing_storage_class(ctx: Context, plan: Plan) -> None:
         is_needed = bool(class_name) and lacks_claim and any(step.creates_object("StatefulSet") for step in plan.steps)
     else:  # the claim template of an existing StatefulSet cannot change
         templates = statefulset["spec"].get("volumeClaimTemplates")
-        class_name = templates[0]["spec"].get("storageClassName") if templates else None
-        is_needed = bool(templates) and any(_needs_new_volume(ctx, plan, step) for step in plan.steps)
+        if not templates:
+            return
+        class_name = templates[0]["spec"].get("storageClassName")
+        is_needed = any(_needs_new_volume(ctx, plan, step) for step in plan.steps)
     # The class "" stands for volumes that somebody creates by hand.
     if class_name == "" or not is_needed:
         return
@@ -47,13 +49,13 @@ def refuse_missing_storage_class(ctx: Context, plan: Plan) -> None:
     available = [item for item in volumes or () if item.get("status", {}).get("phase") == "Available"]
     if volumes is None or class_name in [item["spec"].get("storageClassName") or None for item in available]:
         return
-    existing_classes = ", ".join(sorted(item["metadata"]["name"] for item in classes)) or "none"
-    missing = f"storage class {class_name} does not exist" if class_name else "no storage class is the default"
-    advice = "Create it again"
+    existing_classes = sorted(item["metadata"]["name"] for item in classes)
+    problem = f"storage class {class_name} does not exist" if class_name else "no storage class is the default"
+    hint = f"Existing storage classes: {', '.join(existing_classes) or 'none'}"
+    remedy = "Create it again, and run again."
     if statefulset is None:
-        advice = f"Create it, or choose another one ({user_option_name('storage_class')})"
-    message = f"{missing}, but {ctx.spec.name} needs new volumes. Existing storage classes: {existing_classes}"
-    raise Refusal(message, "storage_class_missing", f"{advice}, and run again.")
+        remedy = f"Create it, or choose another one ({user_option_name('storage_class')}), and run again."
+    raise Refusal(f"{problem}, but {ctx.spec.name} needs new volumes. {hint}", "storage_class_missing", remedy)
 
 
 def _needs_new_volume(ctx: Context, plan: Plan, step: Step) -> bool:

@@ -92,8 +92,8 @@ def give_volume_to_new_claim(ctx: Context, step: Step) -> None:
         wait_until_claims_bind_and_pods_serve(ctx, step.id)
         record_store_identities(ctx)
     lost_stores = describe_lost_stores(ctx.observed)
-    state = "serves again with its data" if ctx.observed.initialized else "starts again"
-    state = "serves again" if pod in lost_stores else state
+    serves = "serves again" if pod in lost_stores else "serves again with its data"
+    state = serves if ctx.observed.initialized else "starts again"
     ctx.report_progress(f"{pod} {state}   volume {volume} is bound to its new claim")
     if pod in lost_stores:
         ctx.report_progress(lost_stores[pod])

@@ -50,34 +50,34 @@ def enlarge_claim_template(ctx: Context, step: Step) -> None:
 def expand_claims(ctx: Context, step: Step) -> None:
     """Request more storage for all claims at once, and wait until their storage class has enlarged the volumes."""
     desired = ctx.spec.storage_size
-    live: dict[int, types.Object | None] = {}
+    bound_claims: dict[int, types.Object | None] = {}
     for ordinal in range(min(ctx.observed.replicas, ctx.spec.replicas)):
         claim = read_claim(ctx, ordinal)
         if claim is None or not claim["spec"].get("volumeName"):
             continue  # the claim is not bound yet, so the API server would refuse this
-        live[ordinal] = claim
+        bound_claims[ordinal] = claim
         if claims.is_claim_too_small(ctx, claim):
             patch = {"spec": {"resources": {"requests": {"storage": desired}}}}
             ctx.client.patch("PersistentVolumeClaim", ctx.names.claim_name(ordinal), ctx.names.namespace, patch)
 
     def check_claims_expanded() -> Verdict:
         verdicts = []
-        for ordinal in live:
-            live[ordinal] = read_claim(ctx, ordinal)
+        for ordinal in bound_claims:
+            bound_claims[ordinal] = read_claim(ctx, ordinal)
             pending_seconds = partial(ctx.handover.timers.resizing.measure_seconds, ctx.names.claim_name(ordinal))
-            verdicts.append(resize.check_claim_expanded(live[ordinal], desired, pending_seconds))
+            verdicts.append(resize.check_claim_expanded(bound_claims[ordinal], desired, pending_seconds))
         grown = sum(item.done for item in verdicts)
-        return replace(worst_verdict(verdicts), progress=f"{grown} of {len(live)} claims have grown")
+        return replace(worst_verdict(verdicts), progress=f"{grown} of {len(bound_claims)} claims have grown")
 
     wait_until_done(ctx, check_claims_expanded, step.id, poll_seconds=1.0)
     pending = [
         ctx.names.claim_name(ordinal)
-        for ordinal, claim in live.items()
+        for ordinal, claim in bound_claims.items()
         if volumes.is_smaller(volumes.actual_size(claim), desired)
     ]
     if pending:
         ctx.report_progress(f"{', '.join(pending)}: the file system grows when the pod restarts (playbook restart)")
-    ctx.report_progress(f"{len(live)} claims expanded to {desired}")
+    ctx.report_progress(f"{len(bound_claims)} claims expanded to {desired}")
 
 
 def delete_small_claim(ctx: Context, step: Step) -> None:

@@ -17,9 +17,7 @@ from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.state.
     MISSING,
     UNKNOWN,
 )
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.steps.volumes import (
-    directories,
-)
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.steps.volumes import directories
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._common.store_files import (
     ARCHIVE_DIRECTORY,
     IDENTITY_FILE,
@@ -32,9 +30,7 @@ from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.clus
     spec,
 )
 from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.runs import context, refused
-from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.single_steps import (
-    run_script,
-)
+from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.single_steps import run_script
 from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.world import World
 
 IDENTITY = store_identity.StoreIdentity("7c1f", 4)
@@ -48,9 +44,10 @@ def test_scripts_create_archive_and_remove_directories_without_losing_data(tmp_p
     directory = tmp_path / "-odd name; touch x"
     assert script_exit_code("archive", directory) == 0 and script_exit_code("gone", directory) == 0
     assert script_exit_code("make", directory) not in (0, 3) and not directory.exists()
-    directory.mkdir()
-    for _again in range(2):
-        assert script_exit_code("make", directory) == 0
+    (directory / "lost+found").mkdir(parents=True)  # as mkfs leaves it
+    assert script_exit_code("make", directory) == 0
+    (directory / "lost+found").rmdir()
+    assert script_exit_code("make", directory) == 0
     for name in ("-n", "\\c"):  # echo would not print these names
         (directory / name).write_text("data")
         assert script_exit_code("make", directory) == 3
@@ -132,13 +129,6 @@ def test_wipe_pod_mounts_a_host_path_only_if_the_collection_created_the_director
     assert own["containers"][0]["volumeMounts"][1] == {"name": "host", "mountPath": "/data"}
     assert own["containers"][0]["command"][-1] == "/data/db.kw-2"
     assert "nodeName" not in directories.build_wipe_pod(spec(storage="dynamic"), 2, None)["spec"]
-
-
-def test_directory_with_only_lost_and_found_counts_as_empty(tmp_path: Path) -> None:
-    (tmp_path / "lost+found").mkdir()
-    assert script_exit_code("make", tmp_path) == 0
-    (tmp_path / ".store").write_text("data")
-    assert script_exit_code("make", tmp_path) == 3
 
 
 def test_wipe_empties_a_mount_point_but_keeps_it(tmp_path: Path) -> None:

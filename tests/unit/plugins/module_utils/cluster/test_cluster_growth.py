@@ -229,10 +229,7 @@ def quota(hard: str) -> Any:
     ("objects", "why"),
     [
         ([{**FAST, "allowVolumeExpansion": False}], "storage class fast has no allowVolumeExpansion"),
-        (
-            [FAST, quota("40Gi")],
-            "quota team allows requests.storage=40Gi. In use: 30Gi, additionally needed: 33.0 GiB",
-        ),
+        ([FAST, quota("40Gi")], "quota team allows requests.storage=40Gi. In use: 30Gi, additionally needed: 33.0 GiB"),
         ([FAST, quota("63Gi")], ""),
     ],
 )

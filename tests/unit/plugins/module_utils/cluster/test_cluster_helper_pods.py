@@ -70,10 +70,7 @@ MANY_POD_OPTIONS = {
 
 def test_helper_pods_inherit_metadata_and_security_context_of_database_pods() -> None:
     of = spec(**MANY_POD_OPTIONS)
-    for made in (
-        pre_pull.build_pre_pull_pod(of, PROFILES["kwdb"], 2, "w7"),
-        directories.build_wipe_pod(of, 2, None),
-    ):
+    for made in (pre_pull.build_pre_pull_pod(of, PROFILES["kwdb"], 2, "w7"), directories.build_wipe_pod(of, 2, None)):
         work = made["spec"]["containers"][0]
         assert made["metadata"]["annotations"] == {"sidecar.istio.io/inject": "false"}
         assert made["metadata"]["labels"] == {**LABELS, "team": "orders", "app.kubernetes.io/component": work["name"]}

@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 # Copyright (c) 2026, kaiwudb.kubernetes contributors
-"""If more than half of the nodes are down or lost, each playbook reports it, and how to continue."""
+"""A cluster in which most nodes are down or have lost their data: how that is found, and what playbooks say."""
 
 from __future__ import annotations
 

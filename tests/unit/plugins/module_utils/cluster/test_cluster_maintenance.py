@@ -110,6 +110,7 @@ def test_drain_raises_dead_node_timeout_cordons_and_evicts() -> None:
         # The timeout may not have been raised.
         (live(journal=replace(JOURNAL, window={**WINDOW, "set": False})), {}, DRAIN_STEPS),
         (state_with_evicted_pod(), {"cordoned": True}, []),
+        pytest.param(state_with_evicted_pod(JOURNAL), {"cordoned": True}, ["extend/w3"], id="evicted-by-others"),
         pytest.param(
             state_with_evicted_pod(IN_MAINTENANCE), {"cordoned": True, "seconds": 5400}, [], id="shorter-window"
         ),
@@ -222,11 +223,6 @@ def test_end_of_maintenance_removes_annotation_left_by_manual_uncordon() -> None
     node["metadata"]["annotations"] = CORDON_ANNOTATION
     found = maintenance.plan_end_of_maintenance(spec_over(seen), seen, "w3", node)
     assert ids(found)[0] == "uncordon/w3" and found.changes == {}
-
-
-def test_drain_raises_dead_node_timeout_for_pod_that_was_already_evicted() -> None:
-    found = plan_drain(state_with_evicted_pod(JOURNAL), cordoned=True)
-    assert ids(found) == ["extend/w3"] and found.steps[0].pods == ()
 
 
 # ---- deploy during and after a maintenance
@@ -601,3 +597,5 @@ def test_wait_for_returning_pods_gives_up_on_an_unschedulable_pod_after_a_minute
     with refused("unschedulable"):
         steps.wait_until_pods_return(ctx, MaintenanceStep("return/w3", ""))
     assert 60 <= clock.now - began < 90
+    steps.wait_until_pods_return(ctx, MaintenanceStep("return/w3", "", ignored_pods=("kw-2",)))
+    assert ctx.handover.lines[-1] == "2 pods serve"

@@ -11,16 +11,11 @@ from unittest.mock import Mock
 
 import pytest
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.context.context import Context
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.plan.step import (
-    OldStoreStep,
-    Step,
-)
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.plan.step import OldStoreStep, Step
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.spec.names import STORE_IDENTITY
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.state.journal import Journal
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.state.pods import claim_names_of
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.state.store_identity import (
-    StoreIdentity,
-)
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.state.store_identity import StoreIdentity
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.steps import helper_pods
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.steps.objects import wait_until_deleted
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.steps.volumes import wipe
@@ -171,8 +166,9 @@ def test_volumes_wipe_removes_the_directory_only_if_the_collection_created_it(pr
     assert ("Pod", "kw.volume-3") not in server.objects
 
 
-def test_wipe_creates_a_claim_for_a_volume_without_one() -> None:
-    server = Server(volume(3, uid="old", **RETIRED))
+@pytest.mark.parametrize("claims", [[], [PENDING]])
+def test_wipe_creates_a_claim_if_the_volume_has_none_that_is_bound(claims: list[Any]) -> None:
+    server = Server(*claims, volume(3, uid="old", **RETIRED))
     delete_old_volume(context_for(server), OldStoreStep("reuse/kw-3", "", policy="wipe"))
     assert remaining_volumes(server) == [] and server.wiped == ["datadir-kw-3"]
 
@@ -219,12 +215,6 @@ def test_wipe_refuses_claim_and_volume_that_do_not_belong_together(objects: Any)
     with refused("claim_mismatch"):
         wipe.erase_data_of_claims(context_for(server), [3], "x")
     assert server.writes == []
-
-
-def test_wipe_replaces_claim_that_was_never_bound() -> None:
-    server = Server(PENDING, volume(3, uid="older"))
-    keep_archive_or_erase_volume(context_for(server, volumes="wipe"), 3, STEP)
-    assert remaining_volumes(server) == [] and server.wiped == ["datadir-kw-3"]
 
 
 def test_archive_keeps_the_pending_claim_of_a_waiting_pod() -> None:

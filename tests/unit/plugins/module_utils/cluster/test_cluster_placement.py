@@ -115,10 +115,7 @@ def test_refused_placement_says_why_each_kubernetes_node_is_unsuitable() -> None
     assert re.findall(r"(?:: |; )(\w+) ", error.msg) == ["cp", "ghost", "w2", "w3", "w1"]
     assert all(option in error.msg for option in ("local_nodes", "tolerations", "anti_affinity"))
     assert (error.reason, error.facts) == ("no_node", {"node": "kw-1"})
-
-
-def test_placement_is_refused_without_any_node() -> None:
-    with refused("no_node", "kw-0"):
+    with refused("no_node", "kw-0: there are no nodes"):
         chosen_nodes(spec(), [0], (), [])
 
 

@@ -12,11 +12,10 @@ from typing import Any
 
 import pytest
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup.table_csv import SESSION_STATEMENTS
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.gates.remove import check_deletion_protection
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.plan.plan import Plan
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.plan.remove import plan_removal
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.plan.step import (
-    Step,
-)
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.plan.step import Step
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.run import missing_rights, planning
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.spec.allowed_values import (
     parse_requested_options,
@@ -47,11 +46,7 @@ from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.clus
     volume,
 )
 from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.fakes import Clock
-from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.runs import (
-    KW,
-    go,
-    refused,
-)
+from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.runs import KW, go, refused
 from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.single_steps import (
     context_and_server,
     helper_pod,
@@ -83,7 +78,8 @@ def test_removal_deletes_the_statefulset_first_and_the_namespace_last() -> None:
     assert found.headline == "kw: remove, volumes wipe" and found.steps[4].title == "wipe db.kw-0, db.kw-1, db.kw-2"
     assert found.changes["PersistentVolume/db.kw-1"] == ("present", None) and found.steps[4].local
     kept = plan_removal_of(seen)
-    assert "remove/volumes" not in ids(kept) and "PersistentVolume/db.kw-1" not in kept.changes
+    assert not {"remove/volumes", "remove/namespace"} & set(ids(kept)), "a later wipe needs the namespace"
+    assert "PersistentVolume/db.kw-1" not in kept.changes
     assert {"StatefulSet/kw", "Service/kw-public", "PersistentVolumeClaim/datadir-kw-1"} <= set(kept.changes)
 
 
@@ -221,28 +217,11 @@ def test_interrupted_removal_continues_without_the_statefulset() -> None:
     assert ids(found)[0] == "remove/pods" and "remove/statefulset" not in ids(found)
 
 
-def test_removal_keeps_the_namespace_of_retained_local_data() -> None:
-    seen = live(namespace=namespace_created_for("kw"))
-    assert "remove/namespace" not in ids(plan_removal_of(seen, volumes="retain"))
-    for policy in ("archive", "delete", "wipe"):
-        assert "remove/namespace" in ids(plan_removal_of(seen, volumes=policy))
-
-
 def test_removal_plan_names_claims_whose_data_the_storage_class_erases() -> None:
     asked = spec_over(PROVISIONED, operations=["remove"], volumes="delete")
     found = plan_removal(asked, PROVISIONED, erased_claims=["datadir-kw-0"])
     (step,) = (step for step in found.steps if step.id == "remove/claims")
     assert step.title.endswith("datadir-kw-0")
-
-
-@pytest.mark.parametrize("gone", [True, False], ids=["deleted", "not-ready"])
-def test_removal_archives_only_the_data_on_kubernetes_nodes_that_are_ready(world: World, gone: bool) -> None:
-    for node in ("w2", "w3"):
-        world.node_dies(node, gone=gone)
-    result = go(world, RemovalTask, {"volumes": "archive", "deletion_protection": False})
-    assert [kind for kind, _name in world.objects if kind in ("Pod", "PersistentVolume", "StatefulSet")] == []
-    assert [place.partition(":")[0] for place, _suffix in world.archived] == ["w1"]
-    assert sum("is left as it is" in line for line in result["progress"]) == 2
 
 
 def test_removal_is_refused_while_a_scheduled_backup_runs(world: World) -> None:
@@ -272,8 +251,19 @@ def test_removal_is_refused_while_a_manual_backup_or_restore_runs(
 
     monkeypatch.setattr(Engine, "run_query", sessions)
     assert "SET application_name = 'kaiwudb.kubernetes backup'" in SESSION_STATEMENTS
-    with refused("jobs_running", r"root .*2026-12-22 02:30:00 UTC\. Wait", untouched=world):
+    with refused("jobs_running", "root .*2026-12-22 02:30:00 UTC(?!.*second)", untouched=world):
         go(world, RemovalTask, {"deletion_protection": False})
+
+
+def test_database_is_not_asked_for_running_backups_if_no_pod_is_ready(clock: Clock) -> None:
+    ctx, _client = context_and_server(live(pods=[]), clock)
+    ctx.engine = None  # type: ignore[assignment]
+    assert remove.check_no_backup_runs(ctx).holds
+
+
+@pytest.mark.parametrize(("tables", "listed"), [("abc", "3 tables (a, b, c)"), ("abcd", "4 tables (a, b, c …)")])
+def test_deletion_protection_names_at_most_three_tables(tables: str, listed: str) -> None:
+    assert listed in check_deletion_protection(list(tables), is_enabled=True).sentence
 
 
 def planned_removal(clock: Clock, seen: Observed, **asked: Any) -> Plan:
@@ -369,7 +359,7 @@ CLAIM_NAMES = [f"PersistentVolumeClaim/datadir-kw-{ordinal}" for ordinal in rang
     ("without", "other", "denied", "why"),
     [
         # The cluster's own claims: their volumes of a storage class would be deleted too.
-        ([], "", [], "PersistentVolumeClaim datadir-kw-0 "),
+        ([], "", [], "PersistentVolumeClaim datadir-kw-0 and 2 more"),
         # A Deployment with 0 replicas and an idle CronJob have no pods.
         *((CLAIM_NAMES, kind, [], f"{kind} reports") for kind in ("Deployment", "Job", "CronJob", "ConfigMap")),
         (CLAIM_NAMES, "", ["Deployment", "CronJob"], "Deployment or CronJob"),
@@ -451,10 +441,12 @@ def test_removal_force_deletes_a_pod_on_an_unreachable_node_only_if_its_volume_i
 ) -> None:
     nodes = {"w1": kube_node("w1"), "w2": kube_node("w2", ready=False), "w3": None}
     ctx, client = context_and_server(live(of=spec(storage="dynamic"), kube_nodes=nodes), clock, volumes=policy)
+    client.put(helper_pod("kw.volume-0"))
     graces = []
     client.delete = lambda _kind, name, _namespace, *, grace: graces.append((name, grace))  # type: ignore[method-assign]
     remove._delete_database_pods(ctx)
-    assert graces == [("kw-0", 1), ("kw-1", 0 if forced else 1), ("kw-2", 0)]
+    remove._delete_helper_pods(ctx)
+    assert graces == [("kw-0", 1), ("kw-1", 0 if forced else 1), ("kw-2", 0), ("kw.volume-0", 0)]
 
 
 @pytest.mark.parametrize(

@@ -120,8 +120,6 @@ def workers_with_w3(**how: Any) -> list[Any]:
 
 OUT = [{"key": "node.kubernetes.io/out-of-service", "effect": "NoExecute"}]
 PENDING = pod(2, phase="Pending", unschedulable="0/4 nodes are available")
-
-
 del PENDING["spec"]["nodeName"]
 
 
@@ -228,20 +226,10 @@ def test_lost_kubernetes_node_needs_all_steps_of_a_replacement() -> None:
 
 
 LEAVING = [row(3, 2, **DEAD, is_decommissioning=True)]
-
-
 WAITING, SERVING = [*OTHER_PODS, PENDING], [*OTHER_PODS, pod(2)]
-
-
 CLAIM, VOLUME = with_uid(claim(2), "c2"), with_uid(volume(2, "w4"), "v2")
-
-
 NOTED = with_uid(volume(2, "w4", **{STORE_IDENTITY: StoreIdentity(ID, 4).to_json()}), "v2")
-
-
 BACK: dict[str, Any] = {"rows": [*LEAVING, row(4, 2)], "pods": SERVING}
-
-
 MOVED = deep(ranges((1, 2, 4)))
 
 
@@ -449,6 +437,9 @@ def test_replacement_starts_again_if_the_new_disk_fails_before_it_is_complete() 
     assert ids(plan_for(state_with_lost_new_node(is_live=True), WORKERS)) == ALL_STEPS[3:], (
         "the engine has not missed it yet"
     )
+    rejoined = state_with_lost_new_node()
+    rejoined = replace(rejoined, nodes=(*rejoined.nodes, row(5, 2)))
+    assert ids(plan_for(rejoined, WORKERS)) == ALL_STEPS[3:], "a third node is live there"
     assert ids(plan_for(state_with_lost_new_node(uid="c1"), WORKERS)) == ALL_STEPS[1:], (
         "the claim given up is there still"
     )
@@ -507,8 +498,6 @@ def test_dead_node_passes_all_gates_of_a_replacement() -> None:
 
 
 LIVES, LEAVES = state_with_dead_node(rows=[row(3, 2)]), state_with_dead_node(rows=[row(3, 2, is_decommissioning=True)])
-
-
 TWO_DEAD = live(5, nodes=[*OTHER_NODES, row(3, 2, **DEAD), row(4, 3), row(5, 4, **DEAD)])
 SHORT = deep((*ranges(), *ranges((2, 3, 9), 1, name="bank.log")), apart=15.0)
 EMPTY = deep(ranges((1, 2, 4)), kept_for=15.0, apart=15.0)
@@ -674,3 +663,8 @@ def test_plan_says_whether_the_storage_class_erases_the_old_volume(
     old = {**FOREIGN_VOLUME, "metadata": {"name": "pvc-2"}, "spec": {"persistentVolumeReclaimPolicy": reclaim_policy}}
     title = plan_by_module(clock, PROVISIONED, old, is_first=False, volumes=policy, denied=denied).steps[1].title
     assert title.endswith("(its volume is kept)" if is_kept else "erases its data)")
+
+
+def test_replacement_is_planned_if_the_claim_of_a_storage_class_is_already_deleted(clock: Clock) -> None:
+    unclaimed = PROVISIONED.with_replaced_objects(PersistentVolumeClaim={})
+    assert "join/kw-2" in ids(plan_by_module(clock, unclaimed, is_first=False, volumes="delete"))

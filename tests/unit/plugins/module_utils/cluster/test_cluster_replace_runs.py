@@ -30,6 +30,7 @@ from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._modules.kaiwud
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._modules.kaiwudb_node_replace import ReplaceTask
 from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.factories import (
     ID,
+    JOURNAL,
     RETIRED,
     claim,
     deep,
@@ -37,6 +38,7 @@ from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.clus
     live,
     pod,
     row,
+    spec,
     volume,
 )
 from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.fakes import Client, Clock
@@ -55,6 +57,7 @@ from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.clus
 from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.world import World
 
 ALL_STEPS = ["decommission_lost/kw-2", "release_volume/kw-2", "volume/kw-2", "join/kw-2", "drained/kw-2"]
+STORE = "w4:/var/lib/kaiwudb/db.kw-2"  # the directory of the new volume
 
 
 def replace_node(world: World, node: str = "2", **how: Any) -> dict[str, Any]:
@@ -77,6 +80,11 @@ def check_replaced(world: World, new: int = 4) -> None:
     assert world.lives(2) == new and world.whole() and world.journal.operation == Operation()
     world.writes.clear()
     assert replace_node(world)["steps"] == [] and go(world)["steps"] == [] and world.writes == []
+
+
+def build_step(kind: str, lost: Replacement, **fields: Any) -> ReplaceStep:
+    """Return a step of the replacement of kw-2, which was lost on w3."""
+    return ReplaceStep(f"{kind}/kw-2", "", pod="kw-2", lost_node=lost, loss=PodDiagnosis("store", "x", "w3"), **fields)
 
 
 def test_lost_node_is_replaced_on_another_kubernetes_node(world: World) -> None:
@@ -266,9 +274,6 @@ def test_failed_replacement_can_be_repeated_on_another_kubernetes_node(clock: Cl
     check_replaced(world, 5)
 
 
-STORE = "w4:/var/lib/kaiwudb/db.kw-2"
-
-
 @pytest.mark.parametrize("policy", ["archive", "wipe"])
 def test_store_of_another_cluster_is_never_erased(world: World, policy: str) -> None:
     world.stores[STORE], world.beside[STORE] = 99, store_identity.StoreIdentity("another", 7).to_json()
@@ -363,6 +368,14 @@ def test_replacement_of_an_emptied_store_only_decommissions_its_old_node(world: 
     assert replace_node(world)["steps"] == ["decommission_lost/kw-2", "drained/kw-2"]
     assert recorded_node_id(world) == 4
     check_replaced(world)
+
+
+def test_old_store_in_the_new_directory_is_archived_under_the_time_when_the_replacement_began(world: World) -> None:
+    world.stores[STORE] = 98
+    journal = JOURNAL.begin_replacement({"pod": "kw-2"}, "ann", "2026-11-23T10:00:00Z")
+    step = build_step("clean_directory", Replacement("kw-2"), kube_node="w4")
+    replace.archive_or_erase_old_store(context(world, live(journal=journal), spec(volumes="archive")), step)
+    assert world.archived == {(STORE, "20261123-100000")}
 
 
 def test_serving_node_is_neither_replaced_nor_moved(world: World) -> None:
@@ -553,8 +566,7 @@ def test_pod_that_waits_for_the_deleted_claim_is_deleted(clock: Clock) -> None:
     waiting = pod(2, phase="Pending", unschedulable="its claim is being deleted")
     del waiting["spec"]["nodeName"]
     ctx, client = context_and_server(live(pods=[pod(0), pod(1), waiting]), clock)
-    loss, lost = PodDiagnosis("store", "x", "w3"), Replacement("kw-2", claim="claim-2")
-    replace.delete_lost_volume(ctx, ReplaceStep("release_volume/kw-2", "", pod="kw-2", lost_node=lost, loss=loss))
+    replace.delete_lost_volume(ctx, build_step("release_volume", Replacement("kw-2", claim="claim-2")))
     assert client.writes[-1] == "delete Pod/kw-2"
 
 
@@ -566,9 +578,9 @@ def test_deletion_of_the_lost_volume_is_journaled_and_ends_only_when_the_volume_
     )
     client.deletes_slowly = True
     ctx.handover.timers.ranges_whole.measure_seconds(is_true_now=True)
-    loss, lost = PodDiagnosis("node_gone", "x", "w3"), Replacement("kw-2", claim="c1", volume="v1")
-    step = ReplaceStep("release_volume/kw-2", "", pod="kw-2", local=True, lost_node=lost, loss=loss)
-    replace.delete_lost_volume(ctx, step)
+    replace.delete_lost_volume(
+        ctx, build_step("release_volume", Replacement("kw-2", claim="c1", volume="v1"), local=True)
+    )
     assert client.writes == [
         *("apply ConfigMap/kw-journal", "patch PersistentVolume/db.kw-2"),
         *("delete PersistentVolumeClaim/datadir-kw-2", "delete PersistentVolume/db.kw-2"),
@@ -582,17 +594,14 @@ def test_timeout_names_the_finalizers_that_keep_the_lost_claim(clock: Clock) -> 
     kept["metadata"].update(uid="c1", finalizers=["example.com/keep"])
     ctx, client = context_and_server(live(pods=[pod(0), pod(1)], extra=[kept]), clock)
     client.delete = lambda *_what, **_how: True  # type: ignore[method-assign]
-    loss, lost = PodDiagnosis("node_gone", "x", "w3"), Replacement("kw-2", claim="c1")
     with refused("timeout", "example.com/keep"):
-        replace.delete_lost_volume(ctx, ReplaceStep("release_volume/kw-2", "", pod="kw-2", lost_node=lost, loss=loss))
+        replace.delete_lost_volume(ctx, build_step("release_volume", Replacement("kw-2", claim="c1")))
 
 
 @pytest.mark.parametrize("local", [True, False])
 def test_failed_join_suggests_another_kubernetes_node_only_for_local_volumes(clock: Clock, local: bool) -> None:
     ctx, _client = context_and_server(live(), clock)
-    loss, lost = PodDiagnosis("store", "x", "w3"), Replacement("kw-2", (3,), (3,))
-    step = ReplaceStep("join/kw-2", "", pod="kw-2", local=local, lost_node=lost, loss=loss)
-    error = failure(replace.wait_until_joined, ctx, step)
+    error = failure(replace.wait_until_joined, ctx, build_step("join", Replacement("kw-2", (3,), (3,)), local=local))
     assert error.reason == "store_returned" and ("choose another node" in error.msg) is local
 
 
@@ -603,8 +612,6 @@ def test_volume_on_which_a_new_node_serves_is_not_deleted(
     """The lost node 3 can still be decommissioned."""
     ctx = context(Client(Clock()), live(nodes=[row(1, 0), row(2, 1), row(9, 2)]))
     monkeypatch.setattr(ctx, "health", deep)
-    step = ReplaceStep(
-        f"{kind}/kw-2", "", pod="kw-2", lost_node=Replacement("kw-2", (3,), (3,)), loss=PodDiagnosis("store", "x", "w3")
-    )
+    step = build_step(kind, Replacement("kw-2", (3,), (3,)))
     judged = {gate.name: gate.holds for gate in evaluate_step_gates(ctx, step)}
     assert judged["node_dead"] is holds

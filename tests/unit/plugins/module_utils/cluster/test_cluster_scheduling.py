@@ -105,8 +105,7 @@ def test_pod_anti_affinity_by_rack_allows_one_volume_per_rack() -> None:
 def test_node_with_too_little_memory_gets_no_volume() -> None:
     small, large = kube_node("w1"), kube_node("w2")
     small["status"]["allocatable"], large["status"]["allocatable"] = {"memory": "7Gi"}, {"memory": "16Gi"}
-    found = choose_kube_nodes(spec(memory="8Gi"), [0], {}, [small, large])
-    assert found[0].node == "w2"
+    assert choose_kube_nodes(spec(memory="8Gi"), [0], {}, [small, large])[0].node == "w2"
 
 
 @pytest.mark.parametrize(

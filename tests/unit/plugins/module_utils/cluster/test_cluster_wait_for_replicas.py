@@ -8,6 +8,7 @@ from typing import Any
 
 import pytest
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.context.countdown import Countdown
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.state.ranges import Range
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.steps.wait_for_replicas import (
     check_missing_replicas,
     wait_for_replicas,
@@ -24,8 +25,10 @@ from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.clus
 )
 
 
-def waited_for(clock: Clock, first_ranges: Any, *, answers: bool = True, **how: Any) -> tuple[bool, list[str]]:
-    """Wait in a cluster whose node 3 is down, and which heals after one poll. Return whether it waited, and its report."""
+def wait_in_healing_cluster(
+    clock: Clock, first_ranges: Any, *, answers: bool = True, **how: Any
+) -> tuple[bool, list[str]]:
+    """Wait while node 3 is down; it is back after one poll. Return whether the wait took time, and its progress lines."""
     ctx, client = context_and_server(live(4), clock)
     ctx.rows = (row(1, 0), row(2, 1), row(3, 2, is_live=False), row(4, 3)) if answers else None
     ctx.known, began = first_ranges and deep(first_ranges), clock.now
@@ -39,7 +42,7 @@ def waited_for(clock: Clock, first_ranges: Any, *, answers: bool = True, **how: 
 
 
 def test_wait_ends_at_once_if_all_ranges_have_their_replicas(clock: Clock) -> None:
-    assert waited_for(clock, ranges((1, 2, 4))) == (False, ["every range has all its replicas"])
+    assert wait_in_healing_cluster(clock, ranges((1, 2, 4))) == (False, ["every range has all its replicas"])
 
 
 @pytest.mark.parametrize(
@@ -54,15 +57,22 @@ def test_wait_ends_at_once_if_all_ranges_have_their_replicas(clock: Clock) -> No
 def test_wait_ignores_only_replicas_on_down_nodes_and_only_if_asked_to(
     clock: Clock, found: Any, include_down_nodes: bool, waits: bool
 ) -> None:
-    assert waited_for(clock, found, include_down_nodes=include_down_nodes)[0] is waits
+    assert wait_in_healing_cluster(clock, found, include_down_nodes=include_down_nodes)[0] is waits
 
 
 @pytest.mark.parametrize(("found", "answers"), [(None, True), (ranges((1, 2, 4)), False)])
 def test_wait_continues_while_ranges_or_nodes_cannot_be_read(clock: Clock, found: Any, answers: bool) -> None:
-    assert waited_for(clock, found, answers=answers, include_down_nodes=False)[0]
+    assert wait_in_healing_cluster(clock, found, answers=answers, include_down_nodes=False)[0]
 
 
 def test_progress_counts_a_range_once_if_it_is_both_unavailable_and_underreplicated() -> None:
     health = deep((*ranges((1, 2), 3), *ranges((1, 8, 9), 5)[3:]))
     verdict = check_missing_replicas(health, live(), Countdown("ranges", "r1"))
     assert (verdict.done, verdict.progress) == (False, "5 of 5 ranges left")
+
+
+def test_wait_gives_up_if_a_setting_keeps_a_range_from_being_copied() -> None:
+    one_copy = Range(75, "plant.states", frozenset({1}), 3, True, ("plant.states", "shop.events"))
+    health = deep([one_copy], settings={"kv.kvserver.ts_split_interval": "10"})
+    verdict = check_missing_replicas(health, live(), Countdown("ranges", "r1"))
+    assert (verdict.done, verdict.never) == (False, "stalled")
