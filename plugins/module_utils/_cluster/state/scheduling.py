@@ -77,7 +77,7 @@ def requested_resources(pod: Object) -> dict[str, Decimal]:
 
 
 def resource_limits(pod: Object) -> dict[str, Decimal]:
-    """Return the resource limits of a pod, including the overhead of its runtime class node_name there is a limit."""
+    """Return the resource limits of a pod, including the overhead of its runtime class where there is a limit."""
     overhead = _runtime_overhead(pod)
     return {
         name: amount + overhead.get(name, Decimal(0))
