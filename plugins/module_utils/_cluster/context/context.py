@@ -1,6 +1,6 @@
 # Copyright (c) 2026, kaiwudb.kubernetes contributors
 # SPDX-License-Identifier: Apache-2.0
-"""What the steps of a run share: clients, the last observation of the cluster, its journal, deadline and lock. PRIVATE to the collection."""
+"""What the steps of a run share: clients, the cluster's last state, deadline and lock. PRIVATE to the collection."""
 
 from __future__ import annotations
 
@@ -81,33 +81,33 @@ class Context:
         return self.call.handover
 
     def close(self) -> None:
-        """End the SQL session, if one was opened."""
+        """Close the SQL session, if one was opened."""
         self.sql_session.close()
 
     def certificate_files(self) -> dict[str, str]:
-        """Return the cluster's certificate files by name; {} if there are none, or if this account may not read them."""
+        """Return the content of the cluster's certificate files by name; {} if there are none or access is denied."""
         return self.observed.secret_texts(self.names.certificates)
 
     def _find_certificate_directory(self) -> str | None:
         """Return the certificate directory inside the pods; None for an insecure cluster.
 
-        A ready pod counts more than the requested options, which it may not have yet.
+        Prefer the start command of a ready pod to the requested options, which the pods may not have yet.
         """
-        for name in self.observed.ready_pods[:1]:
-            settings = start_command.parse_start_settings(database_container(self.observed.pods[name]))
+        if ready_pods := self.observed.ready_pods:
+            settings = start_command.parse_start_settings(database_container(self.observed.pods[ready_pods[0]]))
             if settings.insecure or settings.certs_dir:
                 return settings.certs_dir
         return start_command.CERTS_DIR if self.spec.is_secure else None
 
     def database_container_name(self, pod: str) -> str:
-        """Return the name of the pod's database container. Only in an adopted cluster it may differ from C(CONTAINER)."""
+        """Return the name of the pod's database container, which is not the usual one in some adopted clusters."""
         live_pod = self.observed.pods.get(pod)
         return str(database_container(live_pod)["name"]) if live_pod else CONTAINER
 
     # ---- observation
 
     def observe(self) -> Observed:
-        """Observe the cluster again: its objects, its database nodes, and the pods that run without their data."""
+        """Read the cluster's state again: its objects, its database nodes, and the pods that run without their data."""
         self.observed = look.read_database_nodes(self.engine, self.refresh_objects())
         self.observed = replace(self.observed, emptied=list_pods_without_data(self))
         return self.observed
@@ -163,16 +163,14 @@ class Context:
     # ---- time and lock
 
     def raise_if_time_over_or_lock_lost(self) -> None:
-        """Raise CallTimeOver if the time limit of this call is reached, or TaskError if another run has taken the lock."""
+        """Raise CallTimeOver if this call's time limit is reached, or TaskError if another run has taken the lock."""
         self.raise_if_lock_lost()
         if self.deadline is not None and time.monotonic() >= self.deadline:
             raise CallTimeOver
 
     def raise_if_lock_lost(self) -> None:
-        """Raise TaskError if another run has taken the lock."""
-        taker = self.find_lock_taker()
-        if taker:
-            cause = f"{taker} has taken over the lock of {self.spec.name}, so this run stops."
+        if other_user := self.find_lock_taker():
+            cause = f"{other_user} has taken over the lock of {self.spec.name}, so this run stops."
             raise TaskError(cause, "lock_lost", resumable=True)
 
     def wait_for_pod_change(self, seconds: float = POLL_SECONDS) -> None:
@@ -195,7 +193,7 @@ class Context:
             ):
                 break
         except KubeError as error:
-            if error.status != 410:
+            if error.status != 410:  # 410: the resource version is too old
                 raise
         self._pods_version = ""
         self.raise_if_lock_lost()  # this machine may have slept meanwhile, and the caller may write next
@@ -210,11 +208,10 @@ class Context:
 
     def record_wait_cause(self, cause: str) -> None:
         """Record what the current step waits for, so that other users can see it. Pass "" if it does not wait."""
-        if cause != self.run_progress.waits:
-            self.run_progress = replace(self.run_progress, waits=cause)
+        self.run_progress = replace(self.run_progress, waits=cause)
 
     def write_journal(self, journal: Journal) -> None:
-        """Write the journal to its ConfigMap if it has changed. Add the options that are in force.
+        """Add the cluster's current options to the journal, and write it to its ConfigMap if it has changed.
 
         Raise TaskError if another run has taken the lock.
         """
@@ -224,6 +221,6 @@ class Context:
         if journal == self.observed.journal and self.names.journal in self.observed.objects["ConfigMap"]:
             return
         self.raise_if_lock_lost()  # another run may have written a newer journal
-        kept = self.client.apply(manifests.build_journal_configmap(self.names, journal.to_configmap_data()))
-        maps = {**self.observed.objects["ConfigMap"], self.names.journal: kept}
-        self.observed = replace(self.observed.with_replaced_objects(ConfigMap=maps), journal=journal)
+        written = self.client.apply(manifests.build_journal_configmap(self.names, journal.to_configmap_data()))
+        configmaps = {**self.observed.objects["ConfigMap"], self.names.journal: written}
+        self.observed = replace(self.observed.with_replaced_objects(ConfigMap=configmaps), journal=journal)

@@ -33,36 +33,35 @@ _PERMANENT_REFUSALS = (
 def wait_for_gates(ctx: Context, evaluate_gates: t.Callable[[], t.Sequence[Gate]], step: Step) -> None:
     """Wait until all gates of a step hold or are waived. Raise a Refusal if waiting cannot help, or has timed out.
 
-    C(evaluate_gates) evaluates the gates on the newest observation and returns them. The list is empty if the step needs none.
+    C(evaluate_gates) returns the gates for the newest state of the cluster; [] if the step needs none.
     """
 
-    def check_gates() -> Verdict:
+    def refresh_state_and_judge_gates() -> Verdict:
         ctx.refresh_database_nodes()
-        if _is_template_unprocessed(ctx):
+        if _is_statefulset_controller_behind(ctx):
             # Until then its status has the old revision, with which every pod seems to be up to date.
             ctx.observe()
             return Verdict(False, "the StatefulSet controller has not seen the new template yet")
         gates = mark_waived(evaluate_gates(), ctx.spec.waive)
         ctx.run_progress = replace(ctx.run_progress, gates=tuple(gate.to_progress_entry() for gate in gates))
         refuse_failed_gates(ctx, [gate for gate in gates if not gate.may_pass_later], step)
-        failed = refusing_gates(gates)
-        if failed:
+        if failed := refusing_gates(gates):
             gate = failed[0]
             return Verdict(False, f"gate {gate.name}: {gate.sentence}", kind=gate.situation_key)
         ctx.handover.proven |= {gate.name: f"{gate.value}{' (waived)' if gate.waived else ''}" for gate in gates}
         return DONE
 
     try:
-        wait_until_done(ctx, check_gates, step.id, poll_seconds=3.0)
+        wait_until_done(ctx, refresh_state_and_judge_gates, step.id, poll_seconds=3.0)
     except TaskError as error:
-        if error.reason != "timeout" or _is_template_unprocessed(ctx):
+        if error.reason != "timeout" or _is_statefulset_controller_behind(ctx):
             raise
         ctx.observe()  # also reads the Kubernetes nodes, which may be the cause
         refuse_failed_gates(ctx, evaluate_gates(), step)
     ctx.raise_if_lock_lost()  # this machine may have slept since the gates were evaluated, and the step writes next
 
 
-def _is_template_unprocessed(ctx: Context) -> bool:
+def _is_statefulset_controller_behind(ctx: Context) -> bool:
     """Return whether the StatefulSet controller has not processed the newest template yet."""
     return ctx.observed.statefulset is not None and not is_processed_by_controller(ctx.observed.statefulset)
 

@@ -40,12 +40,12 @@ class Step:
 
     @property
     def subject(self) -> str:
-        """The part of the id after the kind."""
+        """The part of the id after the slash: what the step acts on, such as C(kw-3) in C(scale_out/kw-3)."""
         return self.id.partition("/")[2]
 
     @property
     def ordinal(self) -> int:
-        """The ordinal of the step's pod. Raise ValueError if the step is about no pod."""
+        """The ordinal of the step's pod. Raise ValueError if the step has no pod."""
         number = ordinal_in_name(self.pod or self.subject)
         if number is None:
             raise ValueError(f"step {self.id} is about no pod")
@@ -83,10 +83,10 @@ def plan_deletions(
 
     If C(changes) is given, add the deletions to it.
     """
-    steps = [ObjectStep(f"delete/{name}", title, operation, requested=requested) for name in objects]
+    steps: list[Step] = [ObjectStep(f"delete/{name}", title, operation, requested=requested) for name in objects]
     if changes is not None:
         changes.update({step.subject: ("present", None) for step in steps})
-    return [*steps]
+    return steps
 
 
 @dataclass(frozen=True)
@@ -239,7 +239,7 @@ class MaintenanceStep(Step):
 
 
 # Classes of steps that the journal can show as interrupted, by kind. All others are of class Step.
-_CLASSES: t.Mapping[str, type[Step]] = {
+_CLASS_BY_KIND: t.Mapping[str, type[Step]] = {
     "scale_out": ScaleOutStep,
     "upgrade": RestartStep,
     "reconfigure": RestartStep,
@@ -248,5 +248,5 @@ _CLASSES: t.Mapping[str, type[Step]] = {
 
 
 def build_interrupted_step(step_id: str, title: str, operation: str, pod: str) -> Step:
-    """Return a step that an earlier run did not complete, so that this run completes it. C(step_id) is its id."""
-    return _CLASSES.get(kind_of_step(step_id), Step)(step_id, title, operation, pod=pod)
+    """Rebuild a step that an earlier run did not complete, so that this run can complete it."""
+    return _CLASS_BY_KIND.get(kind_of_step(step_id), Step)(step_id, title, operation, pod=pod)

@@ -368,7 +368,7 @@ STEP_KINDS: t.Mapping[str, StepKind] = {kind.name: kind for kind in _KINDS}
 
 
 def kind_of_step(step_id: str) -> str:
-    """Return the kind of a step by its id."""
+    """Return the part of a step's id before the slash, such as C(upgrade) for C(upgrade/kw-2)."""
     return step_id.partition("/")[0]
 
 

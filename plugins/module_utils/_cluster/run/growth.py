@@ -14,21 +14,21 @@ from ..._kube.errors import KubeError
 from ..context import stuck_pods
 from ..plan.volumes import growth
 from ..plan.volumes.growth import VolumeUsage
-from ..spec.names import ordinal_in_name
 from ..state import growth as forecast
 from ..state import look, pods, quota, series, volumes
 from . import storage_class
 
 if t.TYPE_CHECKING:
+    from ..._common.types import Object
     from ..context.context import Context
     from ..spec.spec import Spec
     from ..state.engine_health import Store
 
-_MAX_QUERY_SECONDS = 5.0  # seconds for questions about the growth of time series
+_MAX_QUERY_SECONDS = 5.0  # time limit of queries for the growth of time series
 
 
 def request_larger_volumes(ctx: Context) -> tuple[Spec, tuple[str, ...]]:
-    """Return the spec, with larger volumes if one is nearly full, and a warning if they cannot grow.
+    """Return the spec, with a larger C(storage_size) if a volume is nearly full, and a warning if it cannot grow.
 
     Without option C(storage_limit), volumes never grow by themselves. With larger volumes, the plan has the same steps
     as if the user had given a larger C(storage_size).
@@ -41,28 +41,29 @@ def request_larger_volumes(ctx: Context) -> tuple[Spec, tuple[str, ...]]:
         return spec, (f"{spec.name}: {growth.LOCAL_VOLUME_ADVICE}",)
     if volumes.is_smaller(size, spec.storage_size):  # they grow already
         return spec, ()
-    stores = _read_stores(ctx)
+    stores = _read_database_stores(ctx)
     fullest = growth.find_fullest_volume(_measure_volume_use(ctx, size, stores))
     if fullest is None:
         return spec, ()
-    growth_plan = growth.calculate_volume_growth(fullest, spec.storage_limit, _daily_growth(ctx, stores))
+    growth_plan = growth.calculate_volume_growth(fullest, spec.storage_limit, _estimate_daily_growth_bytes(ctx, stores))
     obstacle = (
         growth_plan.obstacle
         or storage_class.find_expansion_obstacle(ctx.client, observed)
-        or _find_full_quota(ctx, growth_plan.size)
+        or _explain_exceeded_quota(ctx, growth_plan.size)
     )
     if obstacle:
         warning = f"{fullest.pod}: its volume is {fullest.used_percent} % full and cannot grow: {obstacle}"
         if len(observed.ready_pods) < observed.replicas:  # the run may fail, and a failure has no warnings
             ctx.report_progress(warning)
         return spec, (warning,)
+    new_size = growth_plan.size
     ctx.report_progress(
-        f"{fullest.pod}: its volume is {fullest.used_percent} % full. All volumes grow from {size} to {growth_plan.size}"
+        f"{fullest.pod}: its volume is {fullest.used_percent} % full. All volumes grow from {size} to {new_size}"
     )
-    return growth.with_volume_size(spec, growth_plan.size), ()
+    return growth.with_volume_size(spec, new_size), ()
 
 
-def _read_stores(ctx: Context) -> tuple[Store, ...]:
+def _read_database_stores(ctx: Context) -> tuple[Store, ...]:
     """Return the stores of all database nodes, also of those that are down; () if the database does not answer."""
     if ctx.observed.nodes is not None:
         with contextlib.suppress(EngineError):
@@ -73,20 +74,21 @@ def _read_stores(ctx: Context) -> tuple[Store, ...]:
 def _measure_volume_use(ctx: Context, requested_size: str, stores: t.Iterable[Store]) -> t.Iterator[VolumeUsage]:
     """Yield how full each volume is, if that is known. C(requested_size) is what their claims request."""
     by_node = {store.node: store for store in stores if store.capacity}
-    for name in ctx.observed.expected_pods():
-        sizes = [requested_size, volumes.actual_size(ctx.observed.claim(ordinal_in_name(name) or 0)) or requested_size]
-        volume = int(max(map(quantities.parse_quantity, sizes)))
+    for ordinal, name in enumerate(ctx.observed.expected_pods()):
+        claim = ctx.observed.claim(ordinal)
+        sizes = [requested_size, volumes.actual_size(claim) or requested_size]
+        volume_bytes = int(max(map(quantities.parse_quantity, sizes)))
         node = ctx.observed.database_node_of(name)
         store = by_node.get(node.id) if node else None
-        if _has_stopped_when_full(ctx, name, requested_size):
-            yield VolumeUsage(name, volume, volume)
+        if _has_crashed_on_full_volume(ctx, name, claim, requested_size):
+            yield VolumeUsage(name, volume_bytes, volume_bytes)
         elif store:
-            yield VolumeUsage(name, volume, store.capacity - store.available, store.capacity)
+            yield VolumeUsage(name, volume_bytes, store.capacity - store.available, store.capacity)
 
 
-def _has_stopped_when_full(ctx: Context, pod_name: str, requested_size: str) -> bool:
-    """Return whether the database in this pod has stopped because its volume was full, and the volume has not grown since."""
-    pod, claim = ctx.observed.pods.get(pod_name), ctx.observed.claim(ordinal_in_name(pod_name) or 0)
+def _has_crashed_on_full_volume(ctx: Context, pod_name: str, claim: Object | None, requested_size: str) -> bool:
+    """Return whether the pod's database has stopped because its volume was full, and the volume has not grown since."""
+    pod = ctx.observed.pods.get(pod_name)
     if pod is None or pods.is_pod_ready(pod) or volumes.is_smaller(volumes.actual_size(claim), requested_size):
         return False
     ended, changed = to_unix_time(pods.last_container_end_time(pod)), volumes.last_change_time(claim)
@@ -97,7 +99,7 @@ def _has_stopped_when_full(ctx: Context, pod_name: str, requested_size: str) -> 
     return False
 
 
-def _daily_growth(ctx: Context, stores: t.Sequence[Store]) -> float | None:
+def _estimate_daily_growth_bytes(ctx: Context, stores: t.Sequence[Store]) -> float | None:
     """Return how many bytes time series add to each volume in a day; None if it is not known."""
     live = {node.id for node in ctx.observed.live_nodes()}
     if not live or not stores:
@@ -106,8 +108,8 @@ def _daily_growth(ctx: Context, stores: t.Sequence[Store]) -> float | None:
     return None if disks is None or disks.growth_per_day is None else disks.growth_per_day / len(live)
 
 
-def _find_full_quota(ctx: Context, volume_size: str) -> str:
-    """Return which quota has no room for volumes of this size; "" if all have room, or if they may not be read."""
+def _explain_exceeded_quota(ctx: Context, volume_size: str) -> str:
+    """Return a text about the ResourceQuota that volumes of this size would exceed; "" if none is known."""
     quotas = look.list_objects_if_allowed(ctx.client, "ResourceQuota", ctx.names.namespace) or ()
     claims = [claim for ordinal in range(ctx.observed.replicas) if (claim := ctx.observed.claim(ordinal))]
     return quota.find_exceeded_quota(quotas, quota.quota_for_larger_claims(claims, volume_size))

@@ -42,16 +42,16 @@ if t.TYPE_CHECKING:
     from ..state.observed import Observed
 
 # For up to this number of nodes, pods are listed for each node. For more, all pods are listed at once.
-FEW_NODES = 10
+_MAX_NODES_LISTED_SINGLY = 10
 
 
 def complete_options(client: Client, spec: Spec, observed: Observed, *, volumes_only: bool = False) -> Spec:
-    """Return the options, completed with what is chosen for a new cluster.
+    """Return the spec, with automatically chosen values for options that the user has not set.
 
-    Those of an existing cluster only get the size to which its volumes have grown. If its StatefulSet and journal are
-    gone, its options are read from its pods.
+    For a new cluster choose storage, domain, locality and resources. For an existing one only take over the size to
+    which its volumes have grown. If its StatefulSet and journal are gone, read its options from its pods.
     """
-    if has_unknown_options(observed):
+    if _has_pods_with_unknown_options(observed):
         return new_cluster.restore_options_from_pods(spec, observed)
     if not is_new_cluster(observed):
         return growth.with_grown_volume_size(spec, observed)
@@ -62,7 +62,7 @@ def complete_options(client: Client, spec: Spec, observed: Observed, *, volumes_
             lambda: list_objects_if_allowed(client, "StorageClass"),
             lambda: list_objects_if_allowed(client, "Node"),
         )
-        spec = new_cluster.decide_cluster_domain(spec, lambda: _read_corefile(client))
+        spec = new_cluster.decide_cluster_domain(spec, lambda: _read_coredns_config(client))
     if spec.storage == "local" and observed.volumes_denied:
         raise Refusal(
             f"{observed.volumes_denied}. Local volumes need this right",
@@ -71,9 +71,9 @@ def complete_options(client: Client, spec: Spec, observed: Observed, *, volumes_
             "storage class.",
             status=403,
         )
-    nodes = _list_needed_kube_nodes(client, spec, observed)
+    nodes = _list_kube_nodes_if_needed(client, spec, observed)
     return new_cluster.decide_resource_requests(
-        new_cluster.decide_locality(spec, nodes), nodes, lambda names: _list_pods_on_nodes(client, names)
+        new_cluster.decide_locality(spec, nodes), nodes, lambda names: _list_pods_on_kube_nodes(client, names)
     )
 
 
@@ -82,7 +82,7 @@ def is_new_cluster(observed: Observed) -> bool:
     return observed.statefulset is None and not observed.pods
 
 
-def has_unknown_options(observed: Observed) -> bool:
+def _has_pods_with_unknown_options(observed: Observed) -> bool:
     """Return whether pods run whose options are unknown, because both their StatefulSet and the journal are gone."""
     return observed.statefulset is None and bool(observed.pods) and observed.options_in_force is None
 
@@ -90,7 +90,7 @@ def has_unknown_options(observed: Observed) -> bool:
 def plan_deployment(ctx: Context, *, is_first: bool = False, volumes_only: bool = False) -> Plan:
     """Return the plan that creates or changes the cluster, with the evaluated gates of the first step that has any.
 
-    Raise TaskError if it must not be done. C(is_first) says that this is the first plan of the run. C(volumes_only)
+    Raise TaskError if it is not allowed. C(is_first) says that this is the first plan of the run. C(volumes_only)
     limits the plan to volumes.
     """
     client = ctx.client
@@ -104,7 +104,7 @@ def plan_deployment(ctx: Context, *, is_first: bool = False, volumes_only: bool 
     make.refuse_changed_storage(spec, observed)
     if observed.namespace is not None and not is_namespace_usable(observed.namespace):
         raise Refusal(f"namespace {spec.namespace} is being deleted", "namespace_missing", "Run again when it is gone.")
-    nodes = _list_needed_kube_nodes(client, spec, observed)
+    nodes = _list_kube_nodes_if_needed(client, spec, observed)
     if creates_cluster and not observed.volumes:
         new_cluster.refuse_too_few_kube_nodes(spec, nodes)
     can_expand = (
@@ -130,12 +130,12 @@ def plan_deployment(ctx: Context, *, is_first: bool = False, volumes_only: bool 
     )
     warnings = [*plan.warnings]
     if volumes_only:
-        plan = _limit_to_volumes(spec, plan)
+        plan = _keep_only_volume_steps(spec, plan)
     else:
         plan = replace(plan, decided=new_cluster.options_decided_automatically(spec))
         if creates_cluster:
             warnings += _list_new_cluster_warnings(ctx, nodes)
-        elif has_unknown_options(observed):
+        elif _has_pods_with_unknown_options(observed):
             warnings.append(new_cluster.warn_of_lost_options(spec))
     warnings += ctx.growth_warnings
     if is_first and spec.strict:
@@ -180,21 +180,19 @@ def plan_cluster_removal(ctx: Context, *, is_first: bool, volumes_only: bool = F
         else []
     )
     plan = plan_removal(spec, observed, volumes_only=volumes_only, has_lock=has_lock, erased_claims=erased_claims)
-    if (
-        plan.steps
-        and spec.volumes in ("archive", "wipe")
-        and observed.volumes
-        and not is_namespace_usable(observed.namespace)
-    ):
+    if not plan.steps:
+        return plan
+    if spec.volumes in ("archive", "wipe") and observed.volumes and not is_namespace_usable(observed.namespace):
+        archive_or_wipe = spec.volumes
         raise Refusal(
-            f"namespace {spec.namespace}, in which pods would {spec.volumes} the volumes, does not exist or is being deleted",
+            f"namespace {spec.namespace} does not exist or is being deleted, but the pods that {archive_or_wipe} the "
+            "volumes must run in it",
             "namespace_missing",
             f"Create it, or set {user_option_name('volumes')} to delete, which only deletes the API objects.",
         )
     # Pods that have lost their StatefulSet may still serve. But after an interrupted removal, the gates were checked
     # already.
-    orphans = observed.pods and observed.journal.operation.name != "remove"
-    if plan.steps and (observed.statefulset is not None or orphans):
+    if observed.statefulset is not None or (observed.pods and observed.journal.operation.name != "remove"):
         gates = (
             removal.check_removal_confirmed(spec.name, spec.confirm),
             check_deletion_protection(ctx),
@@ -202,7 +200,7 @@ def plan_cluster_removal(ctx: Context, *, is_first: bool, volumes_only: bool = F
         )
         refuse_failed_gates(ctx, gates, plan.steps[0])
         plan = replace(plan, gates=gates)
-    if plan.steps and is_first:
+    if is_first:
         warnings = [*objects_of.warn_of_kept_secret(spec, observed)]
         needs_secret_rights = bool(observed.objects["Secret"]) or (observed.secret_denied and not warnings)
         missing_rights.refuse_missing_rights(
@@ -216,15 +214,15 @@ def plan_cluster_removal(ctx: Context, *, is_first: bool, volumes_only: bool = F
 
 
 def find_claims_deleted_with_data(ctx: Context, claims: t.Iterable[str]) -> list[str]:
-    """Return the claims whose volumes are deleted with them, together with the data.
+    """Return the claims whose volume has the reclaim policy Delete, so that deleting the claim erases the data.
 
     Volumes that this account may not read are left out.
     """
     found = []
     for name in sorted(claims):
-        volume = str(ctx.observed.claims[name]["spec"].get("volumeName") or "")
-        current = fallback_if_forbidden(partial(ctx.client.get, "PersistentVolume", volume), None) if volume else None
-        if current is not None and current["spec"].get("persistentVolumeReclaimPolicy") == "Delete":
+        volume_name = ctx.observed.claims[name]["spec"].get("volumeName")
+        volume = volume_name and fallback_if_forbidden(partial(ctx.client.get, "PersistentVolume", volume_name), None)
+        if volume and volume["spec"].get("persistentVolumeReclaimPolicy") == "Delete":
             found.append(name)
     return found
 
@@ -238,7 +236,7 @@ def is_namespace_usable(namespace: Object | None) -> bool:
 
 
 def refuse_missing_cluster(ctx: Context) -> None:
-    """Raise TaskError if the cluster has no StatefulSet. Then it counts as missing, even if pods run."""
+    """Raise TaskError if the cluster has no StatefulSet, even if its pods still run."""
     if ctx.observed.statefulset is None:
         raise build_missing_cluster_error(ctx.client, ctx.names)
 
@@ -252,7 +250,7 @@ def refuse_paused_cluster(ctx: Context, plan: Plan) -> None:
 
 
 def check_plan(ctx: Context, plan: Plan, *, is_first: bool) -> Plan:
-    """Return the plan with its evaluated gates. Raise TaskError if the cluster is paused, a gate refuses the plan, or a right is missing."""
+    """Return the plan with its evaluated gates. Raise TaskError for a pause, a failed gate or a missing right."""
     refuse_paused_cluster(ctx, plan)
     plan = evaluate_first_gates(ctx, plan)
     if plan.steps and is_first:
@@ -267,8 +265,7 @@ def refuse_foreign_objects(ctx: Context, plan: Plan) -> None:
         if isinstance(step, VolumeStep):
             desired = {"kind": "PersistentVolume", "metadata": {"name": ctx.names.volume_name(step.ordinal)}}
         elif step.creates_object("StatefulSet"):
-            itself = {"name": ctx.names.name, "namespace": ctx.names.namespace}
-            desired = {"kind": "StatefulSet", "metadata": itself}
+            desired = {"kind": "StatefulSet", "metadata": {"name": ctx.names.name, "namespace": ctx.names.namespace}}
         if desired is not None:
             objects.refuse_foreign_object(ctx, desired)
 
@@ -276,11 +273,12 @@ def refuse_foreign_objects(ctx: Context, plan: Plan) -> None:
 def evaluate_first_gates(ctx: Context, plan: Plan) -> Plan:
     """Evaluate the gates of the first step that has gates, and return the plan with the results.
 
-    Raise a Refusal if a gate does not hold and waiting cannot help. Do not raise it if an earlier step may change the result.
+    Raise a Refusal if a gate fails, unless waiting or an earlier step of the plan may let it pass.
     """
-    judged_steps = ((step, evaluate_step_gates(ctx, step)) for step in plan.steps if not step.kind_properties.harmless)
-    step, gates = next((each for each in judged_steps if each[1]), (None, []))
-    if step is None:
+    for step in plan.steps:
+        if not step.kind_properties.harmless and (gates := evaluate_step_gates(ctx, step)):
+            break
+    else:
         return plan
     judged = mark_waived(gates, ctx.spec.waive)
     earlier_steps = plan.steps[: plan.steps.index(step)]
@@ -291,45 +289,44 @@ def evaluate_first_gates(ctx: Context, plan: Plan) -> Plan:
     return replace(plan, gates=tuple(judged))
 
 
-def _limit_to_volumes(spec: Spec, plan: Plan) -> Plan:
+def _keep_only_volume_steps(spec: Spec, plan: Plan) -> Plan:
     """Return the part of the plan that creates volumes, and the namespace for their claims."""
-    kept = tuple(step for step in plan.steps if step.kind_properties.volumes or step.creates_object("Namespace"))
-    made = sum(step.kind_properties.volumes for step in kept)
-    what = f"create {pluralize(made, 'volume')}" if made else "create the namespace" if kept else "nothing to do"
+    steps = tuple(step for step in plan.steps if step.kind_properties.volumes or step.creates_object("Namespace"))
+    count = sum(step.kind_properties.volumes for step in steps)
+    summary = f"create {pluralize(count, 'volume')}" if count else "create the namespace" if steps else "nothing to do"
     kinds = ("PersistentVolume/", "Namespace/")
     changes = {name: change for name, change in plan.changes.items() if name.startswith(kinds)}
-    return replace(plan, steps=kept, remaining=(), headline=f"{spec.name}: {what}", changes=changes)
+    return replace(plan, steps=steps, remaining=(), headline=f"{spec.name}: {summary}", changes=changes)
 
 
-def _list_pods_on_nodes(client: Client, nodes: t.Collection[str]) -> t.Sequence[Object] | None:
+def _list_pods_on_kube_nodes(client: Client, nodes: t.Collection[str]) -> t.Sequence[Object] | None:
     """Return the pods on these Kubernetes nodes, of all namespaces; None if they may not be listed.
 
     If there are many nodes, return all pods of the Kubernetes cluster.
     """
-    if len(nodes) > FEW_NODES:
+    if len(nodes) > _MAX_NODES_LISTED_SINGLY:
         return list_objects_if_allowed(client, "Pod")
     lists = [list_objects_if_allowed(client, "Pod", fields={"spec.nodeName": name}) for name in nodes]
     return None if None in lists else [pod for pods in lists for pod in pods or ()]
 
 
-def _read_corefile(client: Client) -> str:
+def _read_coredns_config(client: Client) -> str:
     """Return the configuration of CoreDNS; "" if there is none or it may not be read."""
     config = fallback_if_forbidden(lambda: client.get(*COREDNS_CONFIGMAP), None) or {}
     return str((config.get("data") or {}).get("Corefile") or "")
 
 
-def _list_needed_kube_nodes(client: Client, spec: Spec, observed: Observed) -> t.Sequence[Object] | None:
+def _list_kube_nodes_if_needed(client: Client, spec: Spec, observed: Observed) -> t.Sequence[Object] | None:
     """Return the Kubernetes nodes if the plan depends on them; otherwise None.
 
     If they may not be listed, raise KubeError, or return None if the plan can do without them.
     """
-    volumes = make.ordinals_without_volume(spec, observed)
+    new_volumes = make.ordinals_without_volume(spec, observed)
     # The ConfigMap that tells pods their zones may be missing or empty. Only the labels of the nodes have the zones.
-    needs_zones = spec.passes_zone_to_pods and not (observed.objects["ConfigMap"].get(spec.names.topology) or {}).get(
-        "data"
-    )
-    if not volumes and not needs_zones:
+    topology = observed.objects["ConfigMap"].get(spec.names.topology) or {}
+    needs_zones = spec.passes_zone_to_pods and not topology.get("data")
+    if not new_volumes and not needs_zones:
         return None
-    if spec.local_nodes or spec.storage == "dynamic" or not volumes:
+    if spec.local_nodes or spec.storage == "dynamic" or not new_volumes:
         return list_objects_if_allowed(client, "Node")
     return client.list("Node")[0]

@@ -36,14 +36,14 @@ from ..state.run_progress import RunProgress
 from ..steps import objects
 from ..steps.actions import run_step_parts
 from ..steps.rollout import rollback
-from ..steps.rollout.restart import list_down_pods, raise_if_pods_are_down
+from ..steps.rollout.restart import raise_if_pods_are_down
 from . import journal_entries
 from .differences import build_differences
 from .growth import request_larger_volumes
 from .lock import Lock, hold_lock
 from .planning import is_namespace_usable
 from .result import build_plan_result, build_run_result, range_state_of
-from .transient_errors import BUSY_DATABASE_REASONS, convert_errors, is_temporary
+from .transient_errors import BUSY_DATABASE_REASONS, convert_client_errors, is_temporary
 
 if t.TYPE_CHECKING:
     from ..._common.call import ModuleCall
@@ -66,19 +66,18 @@ def run_task(task: Task, client: Client, call: ModuleCall) -> Result:
         Lock(client, task.names, call.lock_holder).release()
         return {}
     try:
-        with convert_errors(), contextlib.closing(_prepare_context_with_retries(task, client, call)) as ctx:
+        with convert_client_errors(), contextlib.closing(_prepare_context_with_retries(task, client, call)) as ctx:
             plan = _make_first_plan(task, ctx)
-            is_preview = call.check or not plan.steps
-            outcome = _build_preview_result(task, ctx, plan) if is_preview else _apply_with_lock(task, ctx, plan)
+            is_no_op = call.check or not plan.steps
+            outcome = _build_no_op_result(task, ctx, plan) if is_no_op else _apply_plan_with_lock(task, ctx, plan)
             result = task.complete_result(ctx, outcome)
             return result
     except TaskError as error:
         if handover.changed:
             error.facts["changed"] = True
         if handover.first:
-            error.facts.update(
-                steps=handover.steps, plan=handover.first["plan"], progress=handover.lines, warnings=handover.first["warnings"]
-            )
+            error.facts.update(plan=handover.first["plan"], warnings=handover.first["warnings"])
+            error.facts.update(steps=handover.steps, progress=handover.lines)
         raise
     finally:
         # An earlier call has kept the lock, but this one has ended before it took it again: it was refused, or had
@@ -91,10 +90,10 @@ def run_task(task: Task, client: Client, call: ModuleCall) -> Result:
 
 
 def _prepare_context_with_retries(task: Task, client: Client, call: ModuleCall) -> Context:
-    """Return the context of this call. A later call of the same run tries again after a temporary error."""
-    for _turn in range(MAX_TEMPORARY_ERRORS if call.handover.first else 0):
+    """Read the cluster and return the context. Retry after a temporary error, except in the run's first call."""
+    for _attempt in range(MAX_TEMPORARY_ERRORS if call.handover.first else 0):
         try:
-            with convert_errors():
+            with convert_client_errors():
                 return _prepare_context(task, client, call)
         except TaskError as error:
             if not is_temporary(error):
@@ -107,9 +106,9 @@ def _prepare_context(task: Task, client: Client, call: ModuleCall) -> Context:
     requested = task.requested
     # A new cluster may get dynamic storage. Then the account need not have the right to read PersistentVolumes.
     may_choose_storage = "storage" not in requested and not task.is_removal
-    volumes = None if may_choose_storage else requested.get("storage") != "dynamic"
+    needs_volumes = None if may_choose_storage else requested.get("storage") != "dynamic"
     observed = look.read_cluster_objects(
-        client, task.names, requested, needs_volumes=volumes, needs_schedule="backup_schedule" in requested
+        client, task.names, requested, needs_volumes=needs_volumes, needs_schedule="backup_schedule" in requested
     )
     if not task.may_create and observed.has_no_cluster:
         raise build_missing_cluster_error(client, task.names)
@@ -131,12 +130,14 @@ def _prepare_context(task: Task, client: Client, call: ModuleCall) -> Context:
     ctx.observed = replace(observed, names=spec.names, sql_port=spec.sql_port)
     ctx.resumed_rollback_id = rollback_cause.get("run", "")
     if ctx.resumed_rollback_id not in ("", call.run_id):
+        step, reason = rollback_cause["step"], rollback_cause["reason"]
         ctx.report_progress(
-            f"{rollback_cause['step']} failed in the last run ({rollback_cause['reason']}). This run continues the rollback to {spec.image}."
+            f"{step} failed in the last run ({reason}). This run continues the rollback to {spec.image}."
         )
     if continued_restart_id and continued_restart_id != task.requested["restart_id"]:
         ctx.report_progress(
-            f"Continues the restart {continued_restart_id}. To restart again, set {user_option_name('restart_id')} to a new value."
+            f"This run continues the interrupted restart of {continued_restart_id}. To restart all pods again, set "
+            f"{user_option_name('restart_id')} to a new value."
         )
     # A removal only asks the database whether it has tables, and only if deletion protection is on.
     if not task.is_removal or spec.deletion_protection:
@@ -153,7 +154,7 @@ def _prepare_context(task: Task, client: Client, call: ModuleCall) -> Context:
 
 
 def _make_first_plan(task: Task, ctx: Context) -> Plan:
-    """Return the first plan of this call. The run's result shows that of its first call."""
+    """Return the first plan of this call. If this is the run's first call, keep the plan for the run's result."""
     handover = ctx.handover
     plan = task.plan(ctx, is_first=not handover.first)
     handover.first = handover.first or build_plan_result(plan)
@@ -161,7 +162,7 @@ def _make_first_plan(task: Task, ctx: Context) -> Plan:
     return plan
 
 
-def _build_preview_result(task: Task, ctx: Context, plan: Plan) -> Result:
+def _build_no_op_result(task: Task, ctx: Context, plan: Plan) -> Result:
     """Return the result of a run that does no step, because it is in check mode or its plan is empty."""
     for line in warn_of_terminating_volumes(ctx.observed):
         ctx.report_progress(line)
@@ -174,7 +175,7 @@ def _build_preview_result(task: Task, ctx: Context, plan: Plan) -> Result:
 # ---- 3. lock
 
 
-def _apply_with_lock(task: Task, ctx: Context, plan: Plan) -> Result:
+def _apply_plan_with_lock(task: Task, ctx: Context, plan: Plan) -> Result:
     """Make the planned changes while holding the cluster's lock. A plan that only waits needs no lock."""
     handover = ctx.handover
     if not plan.has_writing_steps:
@@ -189,9 +190,9 @@ def _apply_with_lock(task: Task, ctx: Context, plan: Plan) -> Result:
         # Now also check what needs the namespace: rights in it, and dry runs.
         task.plan(ctx, is_first=True)
     if ctx.observed.namespace is None or (task.is_removal and not is_namespace_usable(ctx.observed.namespace)):
-        return _replan_and_apply(task, ctx)  # there is no namespace for a lock, or it is being deleted
+        return _replan_and_apply_with_retries(task, ctx)  # there is no namespace for a lock, or it is being deleted
     with hold_lock(ctx):
-        result = _replan_and_apply(task, ctx)
+        result = _replan_and_apply_with_retries(task, ctx)
     if task.is_removal and not task.keeps_lock and not result["in_progress"]:
         ctx.client.delete("Lease", ctx.names.lock, ctx.names.namespace)
     return result
@@ -200,12 +201,13 @@ def _apply_with_lock(task: Task, ctx: Context, plan: Plan) -> Result:
 # ---- 4. plan again
 
 
-def _replan_and_apply(task: Task, ctx: Context) -> Result:
+def _replan_and_apply_with_retries(task: Task, ctx: Context) -> Result:
     """Read the cluster, make a new plan and do its steps. Begin again after a temporary error."""
-    handover, error_count, done_before, first_error_at = ctx.handover, 0, -1, 0.0
+    error_times: list[float] = []  # of the errors since a step was last completed
+    completed_steps = set(ctx.handover.steps)  # a set, because a repeated step is no progress
     while True:
         try:
-            with convert_errors():
+            with convert_client_errors():
                 if task.is_removal:
                     ctx.refresh_objects()
                 else:
@@ -217,25 +219,25 @@ def _replan_and_apply(task: Task, ctx: Context) -> Result:
                     ctx.deadline = time.monotonic() + ctx.call.seconds
                 return _do_steps(task, ctx, plan)
         except TaskError as error:
-            error_count = error_count + 1 if len(set(handover.steps)) == done_before else 1
-            done_before = len(set(handover.steps))  # a step that is repeated counts once
-            first_error_at = time.monotonic() if error_count == 1 else first_error_at
-            is_busy = (
-                error.reason in BUSY_DATABASE_REASONS and time.monotonic() - first_error_at < ctx.spec.wait_timeout
-            )
-            if not is_temporary(error) or (error_count > MAX_TEMPORARY_ERRORS and not is_busy):
+            if completed_steps != set(ctx.handover.steps):
+                completed_steps, error_times = set(ctx.handover.steps), []
+            error_times.append(time.monotonic())
+            is_busy = error.reason in BUSY_DATABASE_REASONS and error_times[-1] - error_times[0] < ctx.spec.wait_timeout
+            if not is_temporary(error) or (len(error_times) > MAX_TEMPORARY_ERRORS and not is_busy):
                 raise
             if is_busy:
                 time.sleep(POLL_SECONDS)  # a busy database refuses at once, so wait before asking again
+            step = error.facts.get("step") or "reading the cluster"
             ctx.report_progress(
-                f"{error.facts.get('step') or 'reading the cluster'}: temporary error {error.reason}. The run reads the cluster again and continues."
+                f"{step}: temporary error {error.reason}. The run reads the cluster again and continues."
             )
 
 
 def _mark_interrupted_step_done(ctx: Context, plan: Plan) -> None:
     """Count an interrupted step as done if it is not planned any more."""
     handover = ctx.handover
-    if handover.at and handover.at["id"] not in {step.id for step in (*plan.steps, *plan.remaining)}.union(handover.steps):
+    planned = [step.id for step in (*plan.steps, *plan.remaining)]
+    if handover.at and handover.at["id"] not in (*planned, *handover.steps):
         handover.record_completed_steps([handover.at["id"]], format_utc)
 
 
@@ -243,22 +245,22 @@ def _mark_interrupted_step_done(ctx: Context, plan: Plan) -> None:
 
 
 def _do_steps(task: Task, ctx: Context, plan: Plan) -> Result:
-    """Do every step in order. After some of them, plan the rest again.
+    """Run the plan's steps in order, and return the module's result. Plan again after a step that requires it.
 
     If a pod does not start and the operation can be rolled back, continue with the earlier image and options.
     """
     queue, rollback_cause = list(plan.steps), rollback.read_current_rollback(ctx)
     while queue:
-        batch = _select_next_batch(queue)
+        batch = _select_next_step_batch(queue)
         step, queue = batch[0], queue[len(batch) :]
         later = tuple(item.id for item in queue if not item.kind_properties.only_records)
         pods = ", ".join(step.batch) if isinstance(step, RestartStep) else ""
         ctx.run_progress = RunProgress(step.id, format_utc(), later=later, pods=pods)
         try:
-            with convert_errors(step.id, step.pod):
+            with convert_client_errors(step.id, step.pod):
                 _do_batch(task, ctx, plan, batch)
             needs_new_plan = _needs_new_plan(ctx, step, queue)
-            completed = step if isinstance(step, RestartStep) else None
+            has_restarted_pod = isinstance(step, RestartStep)
         except CallTimeOver:
             # Write this step, or the journal would still name the previous one, which the next run would then repeat.
             journal_entries.write_step(task, ctx, plan, step)
@@ -273,15 +275,15 @@ def _do_steps(task: Task, ctx: Context, plan: Plan) -> Result:
                 task.on_failure(ctx, step, error)
                 kept_options.mention_options_after_crash(error, plan.kept)
                 raise
-            ctx.spec, needs_new_plan, completed = earlier_spec, True, None
+            ctx.spec, needs_new_plan, has_restarted_pod = earlier_spec, True, False
             ctx.observe()
         if needs_new_plan:
             plan = task.plan(ctx, is_first=False)
-            if completed and completed.pod not in outdated_pods(ctx.spec, ctx.observed):
+            if has_restarted_pod and step.pod not in outdated_pods(ctx.spec, ctx.observed):
                 # The journal still names this step, so the plan has it once more.
-                plan = replace(plan, steps=tuple(item for item in plan.steps if item.id != completed.id))
+                plan = replace(plan, steps=tuple(item for item in plan.steps if item.id != step.id))
             queue, rollback_cause = list(plan.steps), rollback.read_current_rollback(ctx)
-        if not needs_new_plan or completed:
+        if has_restarted_pod:
             _report_restart_progress(ctx, step, [*queue, *(plan.remaining if plan.held else ())])
     return _finish_run(task, ctx, plan, rollback_cause)
 
@@ -289,8 +291,8 @@ def _do_steps(task: Task, ctx: Context, plan: Plan) -> Result:
 def _needs_new_plan(ctx: Context, step: Step, later_steps: t.Sequence[Step]) -> bool:
     """Return whether the remaining steps must be planned again.
 
-    Once certificates are issued, it is clear which pods need them. A pod that has left and is then added again needs
-    another volume. After pods have restarted together, the ranges decide again which ones can follow.
+    This is so after certificates were issued (now it is known which pods need them), after a pod was removed that a
+    later step adds again (it needs another volume), and after several pods restarted together (ranges may have moved).
     """
     if isinstance(step, RestartStep) and len(step.batch) > 1:
         # If a pod stays down, another plan would begin with it again.
@@ -300,7 +302,7 @@ def _needs_new_plan(ctx: Context, step: Step, later_steps: t.Sequence[Step]) -> 
     )
 
 
-def _select_next_batch(steps: t.Sequence[Step]) -> t.Sequence[Step]:
+def _select_next_step_batch(steps: t.Sequence[Step]) -> t.Sequence[Step]:
     """Return the first step of the queue, and those after it that are done at the same time."""
     if steps[0].kind_properties.all_at_once:
         return list(itertools.takewhile(lambda step: step.kind == steps[0].kind, steps))
@@ -308,7 +310,7 @@ def _select_next_batch(steps: t.Sequence[Step]) -> t.Sequence[Step]:
 
 
 def _do_batch(task: Task, ctx: Context, plan: Plan, batch: t.Sequence[Step]) -> None:
-    """Do one step, or several of the same kind at once."""
+    """Run one step, or several of the same kind at once, and record them in the journal and the handover."""
     step, handover = batch[0], ctx.handover
     ctx.raise_if_time_over_or_lock_lost()
     journal_entries.write_step(task, ctx, plan, step)
@@ -322,8 +324,8 @@ def _do_batch(task: Task, ctx: Context, plan: Plan, batch: t.Sequence[Step]) -> 
 def _report_restart_progress(ctx: Context, step: Step, remaining_steps: t.Sequence[Step]) -> None:
     """Report progress after a pod restart: how many pods are done, and about how long the others will take."""
     remaining_restarts = [item for item in remaining_steps if item.kind == step.kind]
-    count = sum(len(item.batch) or 1 for item in remaining_restarts if isinstance(item, RestartStep))
-    if not step.kind_properties.restarts_pods or not count:
+    pods_left = sum(len(item.batch) or 1 for item in remaining_restarts if isinstance(item, RestartStep))
+    if not step.kind_properties.restarts_pods or not pods_left:
         return
     completed = [*ctx.observed.journal.operation.steps, *ctx.handover.times]
     # A step without gates only waited for a pod that an interrupted run had restarted, so its time does not count.
@@ -332,12 +334,9 @@ def _report_restart_progress(ctx: Context, step: Step, remaining_steps: t.Sequen
         # The first restart also waited until a new setting had been in force for long enough.
         seconds = seconds[1:]
     total = min(ctx.observed.replicas, ctx.spec.replicas)
-    time_left = (
-        f"   about {format_rounded_duration(len(remaining_restarts) * sum(seconds) / len(seconds))} left"
-        if seconds
-        else ""
-    )
-    ctx.report_progress(f"{total - count} of {total} pods done{time_left}")
+    done = total - pods_left
+    time_left = format_rounded_duration(len(remaining_restarts) * sum(seconds) / len(seconds)) if seconds else ""
+    ctx.report_progress(f"{done} of {total} pods done" + (f"   about {time_left} left" if time_left else ""))
 
 
 # ---- 6. end
@@ -363,17 +362,15 @@ def _finish_run(task: Task, ctx: Context, plan: Plan, rollback_cause: t.Mapping[
         journal_entries.write_operation_end(ctx, plan, operation, rollback_cause)
     range_state = None
     if not task.is_removal:
-        # The last step has just read the cluster, and only the journal was written since.
-        is_up_to_date = bool(plan.steps) and plan.steps[-1].kind_properties.refreshes_state
-        if not is_up_to_date:
+        # If the last step has just read the cluster, only the journal was written since.
+        if not (plan.steps and plan.steps[-1].kind_properties.refreshes_state):
             ctx.observe()
         range_state = range_state_of(ctx.health() if ctx.observed.nodes else None, ctx.observed)
     if rollback_cause:
-        down = list_down_pods(ctx)
-        pods = f"{', '.join(down)} is still down; all other pods run" if down else "All pods run"
-        message = f"{rollback_cause['msg']} The change was rolled back to {ctx.spec.image}. {pods}."
+        failure, down_pods = rollback_cause["msg"], ", ".join(ctx.observed.unready_pods)
+        state_of_pods = f"{down_pods} is still down; all other pods run" if down_pods else "All pods run"
         raise TaskError(
-            message,
+            f"{failure} The change was rolled back to {ctx.spec.image}. {state_of_pods}.",
             rollback_cause["reason"],
             step=rollback_cause["step"],
             node=rollback_cause.get("node"),

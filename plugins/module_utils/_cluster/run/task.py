@@ -47,18 +47,18 @@ class Task:
         )
 
     def options_in_force(self, observed: Observed) -> dict[str, t.Any] | None:
-        """Return the options in force, which the given ones override; None if there is no cluster."""
+        """Return the cluster's current options, which the requested ones override; None if there is no cluster."""
         return observed.options_in_force
 
     def complete_options(self, _client: Client, spec: Spec, _observed: Observed) -> Spec:
-        """Return the options, with values that fit this cluster where the user gave none."""
+        """Return the spec, with automatically chosen values for options that the user has not set."""
         return spec
 
     def plan(self, ctx: Context, *, is_first: bool) -> Plan:
         """Return the plan for the cluster as it was last read.
 
-        Raise TaskError, with nothing changed, if it must not be done. C(is_first) says that this is the first plan of the
-        run. Only then are rights and foreign objects checked.
+        Raise TaskError if the change is not allowed. C(is_first) says that this is the first plan of the run. Only then
+        check for missing rights, and for objects of the same name that belong to somebody else.
         """
         raise NotImplementedError
 
@@ -66,5 +66,5 @@ class Task:
         """Handle the failure of a step: reset temporary changes, and add advice to the error."""
 
     def complete_result(self, ctx: Context, result: Result) -> Result:
-        """Return the run's result, with additions that only this task knows."""
+        """Return the run's result, with this task's own return values added."""
         return result

@@ -1,6 +1,6 @@
 # Copyright (c) 2026, kaiwudb.kubernetes contributors
 # SPDX-License-Identifier: Apache-2.0
-"""Converts errors of the Kubernetes and database clients into failures of a run, and tells which of them are temporary. PRIVATE to the collection."""
+"""Converts client errors into failures of a run, and tells which of them are temporary. PRIVATE to the collection."""
 
 from __future__ import annotations
 
@@ -27,7 +27,7 @@ BUSY_DATABASE_REASONS = ("engine_cut", "engine_draining", "engine_pod_gone", "en
 def convert_to_task_error(error: TaskError | EngineError | KubeError, step: str = "", pod: str = "") -> TaskError:
     """Return the error as the TaskError with which the run fails.
 
-    C(step) and C(pod) say where the error occurred; "" if it belongs to none.
+    C(step) and C(pod) say where the error occurred; "" if it occurred outside a step, or concerns no pod.
     """
     if isinstance(error, TaskError):
         error.facts["step"] = error.facts.get("step") or step or None
@@ -38,10 +38,10 @@ def convert_to_task_error(error: TaskError | EngineError | KubeError, step: str 
 
 
 @contextmanager
-def convert_errors(step: str = "", pod: str = "") -> t.Iterator[None]:
+def convert_client_errors(step: str = "", pod: str = "") -> t.Iterator[None]:
     """Convert errors of the Kubernetes and database clients that are raised in the block into a TaskError.
 
-    A TaskError that names no step gets this one.
+    If a TaskError without a step is raised in the block, add C(step) to it.
     """
     try:
         yield

@@ -35,14 +35,14 @@ PARTS = {name: kind.parts(StepFiles) for name, kind in STEP_KINDS.items()}
 
 
 def evaluate_step_gates(ctx: Context, step: Step) -> list[Gate]:
-    """Evaluate the gates of the step's first part that has gates, and return them."""
+    """Evaluate and return the first gates of the step; [] if it has none. Ignore the gates of its later parts."""
     return next((part.gates(ctx, step) for part in PARTS[step.kind] if part.gates), [])
 
 
 def run_step_parts(ctx: Context, batch: t.Sequence[Step]) -> None:
     """Run the parts of a step in order, each as soon as its gates hold.
 
-    C(batch) is one step, or several of a kind that is done all at once.
+    C(batch) is one step, or several steps of the same kind that run together.
     """
     step, handover = batch[0], ctx.handover
     for part in PARTS[step.kind]:

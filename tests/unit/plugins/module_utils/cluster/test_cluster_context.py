@@ -5,6 +5,7 @@
 from __future__ import annotations
 
 import json
+from collections.abc import Callable
 from dataclasses import replace
 from typing import Any
 
@@ -16,7 +17,9 @@ from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.state.
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._common.call import Handover, Timers
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._engine.errors import EngineError
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._engine.profiles import PROFILES
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._engine.start_command import CERTS_DIR
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._kube.errors import KubeError
+from ansible_collections.kaiwudb.kubernetes.tests.unit.failures import fails_with
 from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.factories import (
     JOURNAL,
     live,
@@ -42,9 +45,11 @@ def test_expired_watch_ends_the_wait_for_a_pod_change_without_an_error(clock: Cl
 
 def test_repeated_progress_line_is_reported_once(clock: Clock) -> None:
     ctx, _client = context(clock)
+    shown: list[str] = []
+    ctx.call.show = shown.append
     for text in ("a", "a", "b", "a"):
         ctx.report_progress(text)
-    assert ctx.handover.lines == ["a", "b", "a"]
+    assert ctx.handover.lines == shown == ["a", "b", "a"]
 
 
 def test_journal_is_written_only_if_it_differs_from_the_stored_one(clock: Clock) -> None:
@@ -70,7 +75,7 @@ def test_journal_keeps_the_options_if_the_statefulset_is_deleted(clock: Clock) -
     assert ctx.observed.journal.options["cache"] == "1GiB", "without one they stay what they were"
 
 
-class Sql:
+class HealthSession:
     """A session that returns the engine's health. C(replicas) are the nodes of the ranges; with None it does not answer."""
 
     profile = PROFILES["kwdb"]
@@ -83,81 +88,113 @@ class Sql:
         return [[row] if "ranges_no_leases" in statement else [] for statement in statements]
 
 
-def steady(clock: Clock, **how: Any) -> tuple[Context, Sql]:
+def healthy_context(clock: Clock, **how: Any) -> tuple[Context, HealthSession]:
     ctx, _client = context(clock, **how)
-    sql = Sql()
+    sql = HealthSession()
     ctx.engine = sql  # type: ignore[assignment]
     return ctx, sql
 
 
-def whole_for(ctx: Context) -> float:
+def seconds_replicated(ctx: Context) -> float:
     found = ctx.health()
     assert found is not None and found.apart == 15.0
     return found.whole_for
 
 
-def test_time_of_full_replication_starts_at_the_first_reading_without_interruption(clock: Clock) -> None:
-    ctx, sql = steady(clock)
-    assert whole_for(ctx) == 0.0
+def test_full_replication_timer_restarts_when_a_range_lacks_a_replica(clock: Clock) -> None:
+    ctx, sql = healthy_context(clock)
+    assert seconds_replicated(ctx) == 0.0
     clock.now += 9
-    assert whole_for(ctx) == 9.0
+    assert seconds_replicated(ctx) == 9.0
     sql.replicas = "{1,2}"
     clock.now += 9
-    assert whole_for(ctx) == 0.0
+    assert seconds_replicated(ctx) == 0.0
     sql.replicas = "{1,2,3}"
     clock.now += 9
-    assert whole_for(ctx) == 0.0, "from now on"
+    assert seconds_replicated(ctx) == 0.0, "from now on"
     clock.now += 20
-    assert whole_for(ctx) == 20.0
+    assert seconds_replicated(ctx) == 20.0
 
 
-def test_time_of_full_replication_restarts_after_a_failed_reading(clock: Clock) -> None:
-    ctx, sql = steady(clock)
-    whole_for(ctx)
+def test_full_replication_timer_restarts_after_a_failed_health_query(clock: Clock) -> None:
+    ctx, sql = healthy_context(clock)
+    seconds_replicated(ctx)
     sql.replicas = None
     assert ctx.health() is None
     sql.replicas = "{1,2,3}"
     clock.now += 30
-    assert whole_for(ctx) == 0.0
+    assert seconds_replicated(ctx) == 0.0
     ctx.observed = replace(ctx.observed, nodes=None)
     clock.now += 30
-    assert whole_for(ctx) == 0.0, "without rows nobody knows who lives"
+    assert seconds_replicated(ctx) == 0.0, "without rows nobody knows who lives"
 
 
-def test_time_of_full_replication_continues_in_the_next_call_until_a_pod_restarts(clock: Clock) -> None:
+def test_full_replication_timer_continues_in_the_next_module_call_until_it_is_reset(clock: Clock) -> None:
     """The first call ends while a step waits for its gates, 12 s after the first healthy state."""
-    first, _sql = steady(clock, seconds=12)
+    first, _sql = healthy_context(clock, seconds=12)
     with pytest.raises(CallTimeOver):
-        wait_until_done(first, lambda: (whole_for(first), LATER)[1], "upgrade/kw-2")
+        wait_until_done(first, lambda: (seconds_replicated(first), LATER)[1], "upgrade/kw-2")
     clock.now += 3
-    ctx, _sql = steady(clock, handover=first.handover)
-    assert whole_for(ctx) == 15.0
-    assert whole_for(steady(clock)[0]) == 0.0, "another run has read nothing yet"
+    ctx, _sql = healthy_context(clock, handover=first.handover)
+    assert seconds_replicated(ctx) == 15.0
+    assert seconds_replicated(healthy_context(clock)[0]) == 0.0, "another run has read nothing yet"
     wait_until_done(ctx, judge(DONE), "upgrade/kw-2")
     ctx.reset_health_clock()
-    assert ctx.handover.timers == Timers() and whole_for(ctx) == 0.0
+    assert ctx.handover.timers == Timers() and seconds_replicated(ctx) == 0.0
 
 
-def test_duration_of_a_state_is_counted_over_several_calls(clock: Clock) -> None:
-    log = Handover()
-    assert log.timers.ending.measure_seconds("kw-2") == 0.0
+def test_timer_keeps_counting_across_module_calls(clock: Clock) -> None:
+    handover = Handover()
+    assert handover.timers.ending.measure_seconds("kw-2") == 0.0
     clock.now += 20
-    assert log.timers.ending.measure_seconds("kw-2") == 20.0 and log.timers.ending.measure_seconds("kw-1") == 0.0
+    assert handover.timers.ending.measure_seconds("kw-2") == 20.0
+    assert handover.timers.ending.measure_seconds("kw-1") == 0.0
     clock.now += 5
-    log = Handover.from_dict(json.loads(json.dumps(log.to_dict())))
-    assert log.timers.ending.measure_seconds("kw-2") == 25.0
-    assert log.timers.ending.measure_seconds("kw-2", is_true_now=False) == 0.0
+    handover = Handover.from_dict(json.loads(json.dumps(handover.to_dict())))
+    assert handover.timers.ending.measure_seconds("kw-2") == 25.0
+    assert handover.timers.ending.measure_seconds("kw-2", is_true_now=False) == 0.0
     clock.now += 7
-    assert log.timers.ending.measure_seconds("kw-2") == 0.0, "it began anew"
-    assert log.timers.ending.measure_seconds("kw-1") == 12.0, "the other one did not"
+    assert handover.timers.ending.measure_seconds("kw-2") == 0.0, "it began anew"
+    assert handover.timers.ending.measure_seconds("kw-1") == 12.0, "the other one did not"
     clock.now -= 500
-    assert log.timers.ending.measure_seconds("kw-1") == 0.0, "a clock that was set back is no negative time"
+    assert handover.timers.ending.measure_seconds("kw-1") == 0.0, "a clock that was set back is no negative time"
 
 
-def test_reset_of_the_health_clock_keeps_the_time_since_a_pod_began_to_stop(clock: Clock) -> None:
-    ctx, _sql = steady(clock)
+def test_reset_of_the_range_timers_leaves_the_timer_of_a_terminating_pod(clock: Clock) -> None:
+    ctx, _sql = healthy_context(clock)
     ctx.health()
     ctx.handover.timers.ending.measure_seconds("uid")
     ctx.reset_health_clock()
     assert [*ctx.handover.timers.ending] == ["uid"]
     assert not ctx.handover.timers.ranges_whole and not ctx.handover.timers.ranges_available
+
+
+@pytest.mark.parametrize("action", [Context.raise_if_time_over_or_lock_lost, Context.wait_for_pod_change])
+def test_lost_lock_stops_the_run(clock: Clock, action: Callable[[Context], None]) -> None:
+    ctx, client = context(clock)
+    ctx.find_lock_taker = lambda: "bob"
+    with fails_with("lock_lost", "bob", resumable=True):
+        action(ctx)
+    assert client.sent == []
+
+
+def test_lock_that_is_lost_during_the_wait_for_a_pod_change_stops_the_run(clock: Clock) -> None:
+    ctx, client = context(clock)
+    ctx.find_lock_taker = lambda: "bob" if client.sent else ""
+    with fails_with("lock_lost"):
+        ctx.wait_for_pod_change()
+
+
+def test_wait_cause_is_shown_in_the_progress_of_the_run(clock: Clock) -> None:
+    ctx, _client = context(clock)
+    ctx.record_wait_cause("pod kw-2 is Pending")
+    assert ctx.run_progress.waits == "pod kw-2 is Pending"
+
+
+@pytest.mark.parametrize(("security", "directory"), [("insecure", None), ("generated", CERTS_DIR)])
+def test_certificate_directory_follows_the_options_if_no_pod_is_ready(
+    clock: Clock, security: str, directory: str | None
+) -> None:
+    ctx, _client = context(clock, security=security)
+    ctx.observed = live(pods=[])
+    assert ctx._find_certificate_directory() == directory

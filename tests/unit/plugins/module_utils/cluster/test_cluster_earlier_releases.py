@@ -14,46 +14,30 @@ from pathlib import Path
 from typing import Any
 
 import pytest
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.run.task import Task
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.spec.allowed_values import (
-    parse_requested_options,
-)
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._modules.kaiwudb_cluster import (
-    ClusterTask,
-    RemovalTask,
-)
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._modules.kaiwudb_node_decommission import (
-    DecommissionTask,
-)
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._modules.kaiwudb_node_maintenance import (
-    MaintenanceTask,
-)
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._modules.kaiwudb_node_replace import ReplaceTask
 from ansible_collections.kaiwudb.kubernetes.tests.tools import interface
 from ansible_collections.kaiwudb.kubernetes.tests.tools.record_states import later_releases, queries, returns
 from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.living_world import (
     LivingWorld,
     as_if_connected,
 )
-from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.runs import failure, go
+from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.runs import failure
 from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.stories import (
     IMAGE,
-    STORIES,
     Command,
     Story,
+)
+from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.story_runs import (
+    STORY_BY_NAME,
+    run_story_command,
 )
 from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.world import stop_clocks
 
 RELEASED = Path(__file__).resolve().parents[3] / "fixtures/released"
-KINDS: dict[str, type[Task]] = {
-    "cluster": ClusterTask, "remove": RemovalTask, "replace": ReplaceTask, "maintain": MaintenanceTask, "decommission": DecommissionTask,
-}  # fmt: skip
-BY_NAME = {story.name: story for story in STORIES}
 # Stories that restart or delete pods.
-RESTART = ("upgrade", "canary", "upgrade_that_fails", "options", "lost_node", "lost_disk", "drain", "remove")
+RESTARTING_STORIES = ("upgrade", "canary", "upgrade_that_fails", "options", "lost_node", "lost_disk", "drain", "remove")
 
 
-def recorded_states() -> Iterator[Any]:
+def read_recorded_states() -> Iterator[Any]:
     """Yield all recorded states with their releases."""
     for path in sorted(RELEASED.glob("*.json.gz")):
         release = path.name.removesuffix(".json.gz").rpartition(".")[0]
@@ -63,7 +47,7 @@ def recorded_states() -> Iterator[Any]:
             yield pytest.param(release, known["objects"], state, id=name)
 
 
-def rights_of(release: str) -> set[str]:
+def read_rights_of_release(release: str) -> set[str]:
     """Return the rights that the example role of that release grants."""
     promised = interface.read(RELEASED / f"{release}.json")["interface"]
     granted = ((entry.split(" ")[2], facts["verbs"]) for entry, facts in promised.items() if entry.startswith("right "))
@@ -74,21 +58,16 @@ def restore_world(
     release: str, objects: list[Any], state: dict[str, Any], monkeypatch: pytest.MonkeyPatch
 ) -> LivingWorld:
     """Return the world as that release has left it, with the rights of an account from that release."""
-    things = {name: objects[number] for name, number in state["world"]["objects"].items()}
-    world = LivingWorld.of(stop_clocks(monkeypatch), {**state["world"], "objects": things})
-    world.rights = rights_of(release)
+    saved_objects = {name: objects[number] for name, number in state["world"]["objects"].items()}
+    world = LivingWorld.of(stop_clocks(monkeypatch), {**state["world"], "objects": saved_objects})
+    world.rights = read_rights_of_release(release)
     monkeypatch.setattr(queries(), "__call__", as_if_connected(queries().__call__))
     return world
 
 
-def run(world: LivingWorld, command: Command) -> dict[str, Any]:
-    asked = parse_requested_options({"name": "kw", "namespace": "db", **command.asked})
-    return go(world, KINDS[command.kind], asked, **command.more)
-
-
-def settled_states() -> Iterator[Any]:
+def read_settled_states() -> Iterator[Any]:
     """Yield the states of clusters that need no further change."""
-    for item in recorded_states():
+    for item in read_recorded_states():
         _release, _objects, state = item.values
         if state["story"] == "settled" or (
             state["ended"] == "done"
@@ -97,7 +76,7 @@ def settled_states() -> Iterator[Any]:
             yield item
 
 
-@pytest.mark.parametrize(("release", "objects", "state"), list(settled_states()))
+@pytest.mark.parametrize(("release", "objects", "state"), list(read_settled_states()))
 def test_settled_cluster_of_an_earlier_release_needs_no_restart(
     release: str, objects: list[Any], state: dict[str, Any], monkeypatch: pytest.MonkeyPatch
 ) -> None:
@@ -111,18 +90,19 @@ def test_settled_cluster_of_an_earlier_release_needs_no_restart(
     made = [] if world.has("Secret/kw-app") else ["create/Secret/kw-app"]
     assert (release == "1.0.0-9442649") is bool(made)
     before = world.uids()
-    assert run(world, Command())["steps"] == ["repair/PodDisruptionBudget/kw-budget", *made, "spread"]
-    assert world.uids() == before and run(world, Command())["steps"] == []
+    steps = run_story_command(world, Command())["steps"]
+    assert steps == ["repair/PodDisruptionBudget/kw-budget", *made, "spread"]
+    assert world.uids() == before and run_story_command(world, Command())["steps"] == []
 
 
 def assert_rolled_back(world: LivingWorld, story: Story) -> None:
     """Check that a failing upgrade is rolled back to the image from before the earlier release began it."""
-    error = failure(run, world, Command(asked={**story.command.asked, "on_failure": "rollback"}))
+    error = failure(run_story_command, world, Command(asked={**story.command.asked, "on_failure": "rollback"}))
     assert (error.reason, error.facts["rolled_back"]) == (story.fails, True)
     assert world.images() == {IMAGE}
 
 
-@pytest.mark.parametrize(("release", "objects", "state"), list(recorded_states()))
+@pytest.mark.parametrize(("release", "objects", "state"), list(read_recorded_states()))
 def test_run_of_an_earlier_release_is_completed(
     release: str, objects: list[Any], state: dict[str, Any], monkeypatch: pytest.MonkeyPatch
 ) -> None:
@@ -130,23 +110,23 @@ def test_run_of_an_earlier_release_is_completed(
 
     Pods restart only if the earlier release had not restarted them.
     """
-    world, story = restore_world(release, objects, state, monkeypatch), BY_NAME[state["story"]]
+    world, story = restore_world(release, objects, state, monkeypatch), STORY_BY_NAME[state["story"]]
     if story.fails:
         assert_rolled_back(world, story)
     before = world.uids()
     for command in [Command()] if story.fails else [story.command, *story.then]:
-        result = run(world, command)
+        result = run_story_command(world, command)
         if command is story.command:
             assert set(state.get("returns", ())) - set(returns(result)) == set()
-        if command is story.command and (state["ended"] == "done" or story.name not in RESTART):
+        if command is story.command and (state["ended"] == "done" or story.name not in RESTARTING_STORIES):
             assert [pod for pod, uid in world.uids().items() if before.get(pod, uid) != uid] == []
         world.writes.clear()
-        assert run(world, command)["steps"] == [] and world.writes == []
-    there = world.has("StatefulSet/kw")
-    assert world.whole() if story.command.kind != "remove" else not (there or world.uids())
+        assert run_story_command(world, command)["steps"] == [] and world.writes == []
+    has_statefulset = world.has("StatefulSet/kw")
+    assert world.whole() if story.command.kind != "remove" else not (has_statefulset or world.uids())
 
 
-def test_states_of_this_release_can_be_recorded(monkeypatch: pytest.MonkeyPatch) -> None:
+def test_tool_that_records_states_for_later_releases_still_works(monkeypatch: pytest.MonkeyPatch) -> None:
     """The tests of later releases need these states.
 
     The tool finds parts of the code by name and runs only before a release.

@@ -44,38 +44,38 @@ from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.clus
 )
 from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.stories import NEW, NEWER
 
-NODES = (
+HEALTH_GATES = (
     "engine_answers", "nodes_live", "nodes_settled", "ranges_unavailable", "ranges_underreplicated", "ranges_steady", "jobs_running",
 )  # fmt: skip
-LEAVES = (*NODES, "nodes_needed", "zone_constraints", "ranges_can_move", "one_node", "rollout_idle", "space")
-RESTARTS = (*NODES, "claims_kept", "place_kept", "version_path")
-LOST = ("engine_answers", "ranges_unavailable", "node_dead", "process_ended", "ranges_can_move", "majority_steady")
+LEAVE_GATES = (*HEALTH_GATES, "nodes_needed", "zone_constraints", "ranges_can_move", "one_node", "rollout_idle", "space")
+RESTART_GATES = (*HEALTH_GATES, "claims_kept", "place_kept", "version_path")
+LOST_NODE_GATES = ("engine_answers", "ranges_unavailable", "node_dead", "process_ended", "ranges_can_move", "majority_steady")
 # By the kind of step: the gates before its first write, and those that are checked again in its middle.
 GATES: dict[str, tuple[tuple[str, ...], tuple[str, ...]]] = {
     "initialize": (("never_initialised",), ()),
-    "upgrade": ((*RESTARTS, "image_pullable"), ()),
-    "reconfigure": ((*RESTARTS, "template_expected"), ()),
-    "revert": (RESTARTS, ()),
-    "security": ((*NODES, "claims_kept", "rollout_idle", "place_kept", "template_expected"), ()),
+    "upgrade": ((*RESTART_GATES, "image_pullable"), ()),
+    "reconfigure": ((*RESTART_GATES, "template_expected"), ()),
+    "revert": (RESTART_GATES, ()),
+    "security": ((*HEALTH_GATES, "claims_kept", "rollout_idle", "place_kept", "template_expected"), ()),
     "full_stop": (
         ("jobs_running", "claims_kept", "place_kept", "version_path", "image_pullable", "template_expected"),
         (),
     ),
     "finalize": (("engine_answers", "nodes_live", "nodes_settled", "ranges_unavailable", "one_build"), ()),
-    "stop": ((*NODES, "claims_kept", "rollout_idle", "place_kept"), ()),
+    "stop": ((*HEALTH_GATES, "claims_kept", "rollout_idle", "place_kept"), ()),
     "start": (("claims_kept",), ()),
-    "scale_in": (LEAVES, ("emptied",)),
-    "decommission": (LEAVES, ()),
-    "reclaim": ((*NODES, "place_kept"), ()),
-    "rebind": ((*NODES, "place_kept"), (*NODES, "place_kept")),
-    "renew": (LEAVES, ("emptied",)),
+    "scale_in": (LEAVE_GATES, ("emptied",)),
+    "decommission": (LEAVE_GATES, ()),
+    "reclaim": ((*HEALTH_GATES, "place_kept"), ()),
+    "rebind": ((*HEALTH_GATES, "place_kept"), (*HEALTH_GATES, "place_kept")),
+    "renew": (LEAVE_GATES, ("emptied",)),
     "reuse": (("emptied",), ()),
     "drop": (("emptied",), ()),
-    "decommission_lost": (LOST, ()),
-    "release_volume": (LOST, ()),
-    "drained": (tuple(name for name in LEAVES if name not in ("ranges_steady", "rollout_idle")), ("emptied",)),
-    "extend": ((*NODES, "claims_kept", "majority_kept"), ()),
-    "evict": ((*NODES, "claims_kept", "majority_kept"), ()),
+    "decommission_lost": (LOST_NODE_GATES, ()),
+    "release_volume": (LOST_NODE_GATES, ()),
+    "drained": (tuple(name for name in LEAVE_GATES if name not in ("ranges_steady", "rollout_idle")), ("emptied",)),
+    "extend": ((*HEALTH_GATES, "claims_kept", "majority_kept"), ()),
+    "evict": ((*HEALTH_GATES, "claims_kept", "majority_kept"), ()),
 }
 ASKED: dict[str, dict[str, Any]] = {
     "stop": {},
@@ -90,7 +90,7 @@ ASKED: dict[str, dict[str, Any]] = {
 }
 
 
-def step_of(kind: str, world: LivingWorld) -> Step:
+def prepare_step(kind: str, world: LivingWorld) -> Step:
     """Return a step of this kind for kw-3, the last of four pods, and change the cluster so that the step is needed."""
     name, pod, node = f"{kind}/kw-3", "kw-3", "w4"
     claim, volume = (
@@ -123,7 +123,7 @@ def step_of(kind: str, world: LivingWorld) -> Step:
     return Step(name, "", pod=pod)
 
 
-def at_step(kind: str, clock: Clock) -> tuple[LivingWorld, Context, Step]:
+def prepare_run_before_step(kind: str, clock: Clock) -> tuple[LivingWorld, Context, Step]:
     """Return a cluster, and the context and the step of a run that is about to do a step of this kind."""
     if kind == "initialize":
         world = LivingWorld(clock, empty=True)
@@ -134,9 +134,9 @@ def at_step(kind: str, clock: Clock) -> tuple[LivingWorld, Context, Step]:
         world = LivingWorld(clock, 4, 6)
         go(world)
         if kind == "start":
-            world, stopping, stop = at_step("stop", clock)
+            world, stopping, stop = prepare_run_before_step("stop", clock)
             do(stopping, stop)
-        step = step_of(kind, world)
+        step = prepare_step(kind, world)
     ctx = context(world)
     ctx.spec = spec_over(ctx.observe(), **ASKED.get(kind, {}))
     ctx.observe()
@@ -177,7 +177,7 @@ CASES = [
 def test_failed_gate_stops_the_step_before_the_next_write(
     kind: str, gate: str, later: bool, clock: Clock, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    world, ctx, step = at_step(kind, clock)
+    world, ctx, step = prepare_run_before_step(kind, clock)
     recorder = GateRecorder(world, gate, later=later)
     monkeypatch.setattr(gate_checks, "mark_waived", recorder)
     with refused(gate):
@@ -186,10 +186,10 @@ def test_failed_gate_stops_the_step_before_the_next_write(
 
 
 @pytest.mark.parametrize("kind", PARTS)
-def test_gate_table_contains_every_gate_of_a_step(kind: str, clock: Clock, monkeypatch: pytest.MonkeyPatch) -> None:
+def test_step_checks_exactly_the_gates_listed_for_its_kind(kind: str, clock: Clock, monkeypatch: pytest.MonkeyPatch) -> None:
     assert (kind in GATES) is any(part.gates for part in PARTS[kind])
     if kind in GATES:
-        world, ctx, step = at_step(kind, clock)
+        world, ctx, step = prepare_run_before_step(kind, clock)
         recorder = GateRecorder(world)
         monkeypatch.setattr(gate_checks, "mark_waived", recorder)
         with contextlib.suppress(TaskError):

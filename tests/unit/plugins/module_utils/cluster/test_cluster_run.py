@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 # Copyright (c) 2026, kaiwudb.kubernetes contributors
-"""Whole runs: changes by others before the lock, history, refusals after earlier changes, and a busy database."""
+"""Whole runs: their steps and requests, progress, changes by others before the lock, retries, and history."""
 
 from __future__ import annotations
 
@@ -13,17 +13,22 @@ from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.contex
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.context.waiting import wait_until_done
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.gates.gate import Gate
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.plan.plan import Plan
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.plan.step import Step
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.plan.step_kinds import Part
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.plan.step import RestartStep, Step
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.plan.step_kinds import Part, summarize_steps
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.run import journal_entries, lock, run
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.steps.actions import PARTS
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._common.call import Handover
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._common.errors import Refusal
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._engine.errors import EngineError
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._kube.errors import ExecResult, KubeError
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._modules.kaiwudb_cluster import ClusterTask
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._modules.kaiwudb_cluster import (
+    ClusterTask,
+    RemovalTask,
+)
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._modules.kaiwudb_node_decommission import (
     DecommissionTask,
 )
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._sql.engine_queries import QueryRunner
 from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.factories import (
     JOURNAL,
     REQUIRED,
@@ -31,17 +36,28 @@ from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.clus
     live,
 )
 from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.fakes import Client, Clock
+from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.living_world import (
+    BROKEN,
+    LivingWorld,
+)
 from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.runs import (
     KW,
     Planned,
     failure,
     go,
+    go_in_calls,
+    killed,
     refused,
 )
 from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.single_steps import (
     LATER,
     context_and_server,
     judge,
+)
+from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.stories import NEW, NEWER
+from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.story_runs import (
+    STORY_BY_NAME,
+    run_story_command,
 )
 from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.world import World
 
@@ -54,7 +70,7 @@ def plan_of_steps(*ids: str) -> Plan:
     ("step", "gate_holds", "changed"),
     [("upgrade/kw-2", True, True), ("upgrade/kw-2", False, False), ("settle", True, False)],
 )
-def test_refusal_in_a_later_call_mentions_earlier_changes_of_the_run(
+def test_refusal_in_a_later_module_call_says_whether_earlier_calls_changed_something(
     clock: Clock, monkeypatch: pytest.MonkeyPatch, step: str, gate_holds: bool, changed: bool
 ) -> None:
     """A call that ended while it waited for the gates has changed nothing."""
@@ -76,7 +92,7 @@ def test_refusal_in_a_later_call_mentions_earlier_changes_of_the_run(
     ("before", "says"),
     [(0, "Nothing was changed."), (1, "Earlier changes of this run remain. Run it again to continue.")],
 )
-def test_refused_step_mentions_only_changes_of_earlier_steps(
+def test_refusal_of_a_step_says_whether_earlier_steps_changed_something(
     clock: Clock, monkeypatch: pytest.MonkeyPatch, before: int, says: str
 ) -> None:
     done: list[str] = []
@@ -107,7 +123,7 @@ def test_upgrade_resumed_after_a_killed_decommission_keeps_the_image_for_its_rol
 
 
 @pytest.fixture
-def marked(clock: Clock) -> World:
+def leaving_world(clock: Clock) -> World:
     """Create a cluster of four nodes, of which the last one is being decommissioned."""
     world = World(clock, 4)
     world.engine[4]["leaving"] = True
@@ -119,31 +135,32 @@ def change_before_lock(monkeypatch: pytest.MonkeyPatch, change: Callable[[], Non
     monkeypatch.setattr(lock.Lock, "take", lambda *_what: change())
 
 
-def test_journal_entry_written_before_the_lock_is_not_overwritten(
-    marked: World, monkeypatch: pytest.MonkeyPatch
+def test_journal_entry_that_another_run_wrote_before_the_lock_was_taken_is_kept(
+    leaving_world: World, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     newer = replace(JOURNAL, unfinalized={"version": "20.1-3", "image": "x", "since": "10:00", "who": "bob"})
-    change_before_lock(monkeypatch, lambda: marked["ConfigMap/kw-journal"].update(data=newer.to_configmap_data()))
-    assert go(marked, DecommissionTask, node="kw-3", state="active")["steps"] == ["recommission/4"]
-    assert marked.journal.unfinalized == newer.unfinalized
+    configmap = leaving_world["ConfigMap/kw-journal"]
+    change_before_lock(monkeypatch, lambda: configmap.update(data=newer.to_configmap_data()))
+    assert go(leaving_world, DecommissionTask, node="kw-3", state="active")["steps"] == ["recommission/4"]
+    assert leaving_world.journal.unfinalized == newer.unfinalized
 
 
 def test_step_that_another_run_did_before_the_lock_is_not_repeated(
-    marked: World, monkeypatch: pytest.MonkeyPatch
+    leaving_world: World, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    change_before_lock(monkeypatch, lambda: marked.engine[4].update(leaving=False))
-    found = go(marked, DecommissionTask, node="kw-3", state="active")
-    assert found["steps"] == [] and not found["changed"] and marked.writes == []
+    change_before_lock(monkeypatch, lambda: leaving_world.engine[4].update(leaving=False))
+    found = go(leaving_world, DecommissionTask, node="kw-3", state="active")
+    assert found["steps"] == [] and not found["changed"] and leaving_world.writes == []
 
 
 def test_run_is_refused_if_the_cluster_was_paused_before_the_lock(
-    marked: World, monkeypatch: pytest.MonkeyPatch
+    leaving_world: World, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    notes = marked["StatefulSet/kw"]["metadata"]["annotations"]
+    notes = leaving_world["StatefulSet/kw"]["metadata"]["annotations"]
     change_before_lock(monkeypatch, lambda: notes.update({"kaiwudb.kubernetes/paused": "by bob"}))
     with refused("paused"):
-        go(marked, DecommissionTask, node="kw-3", state="active")
-    assert marked.writes == []
+        go(leaving_world, DecommissionTask, node="kw-3", state="active")
+    assert leaving_world.writes == []
 
 
 def test_later_call_retries_its_first_read_after_a_transient_error(
@@ -152,20 +169,20 @@ def test_later_call_retries_its_first_read_after_a_transient_error(
     world, look = World(clock, 4), run.look.read_cluster_objects
     how: dict[str, Any] = {"node": "kw-3", "state": "decommissioned", "run_id": "r1", "again": True}
     first = go(world, DecommissionTask, seconds=1, **how)
-    away = iter([KubeError(503, "ServiceUnavailable", "away")])
+    errors = iter([KubeError(503, "ServiceUnavailable", "away")])
 
-    def looks(*args: Any, **more: Any) -> Any:
-        for trouble in away:
-            raise trouble
+    def read_after_errors(*args: Any, **more: Any) -> Any:
+        for error in errors:
+            raise error
         return look(*args, **more)
 
-    monkeypatch.setattr(run.look, "read_cluster_objects", looks)
+    monkeypatch.setattr(run.look, "read_cluster_objects", read_after_errors)
     assert not go(world, DecommissionTask, handover=Handover.from_dict(first["handover"]), **how)["in_progress"]
 
 
-def test_recommission_is_recorded_in_the_history(marked: World) -> None:
-    go(marked, DecommissionTask, node="kw-3", state="active")
-    (ended,) = marked.journal.history
+def test_recommission_is_recorded_in_the_history(leaving_world: World) -> None:
+    go(leaving_world, DecommissionTask, node="kw-3", state="active")
+    (ended,) = leaving_world.journal.history
     assert [item["step"] for item in ended.steps] == ["recommission/4"] and ended.outcome == "done"
 
 
@@ -174,22 +191,6 @@ def test_history_contains_the_gate_results_of_each_step(clock: Clock) -> None:
     go(world, asked={"replicas": 3})
     steps = {step["step"]: step.get("gates", {}) for step in world.journal.history[-1].steps}
     assert steps["scale_in/kw-3"]["nodes_live"] == "3 of 3 others", steps
-
-
-def test_run_does_not_read_the_cluster_again_after_its_last_step(clock: Clock, monkeypatch: pytest.MonkeyPatch) -> None:
-    found, looks = World(clock, replicas=4), []
-    listed = found.list
-
-    def listing(kind: str, *which: Any, **how: Any) -> Any:
-        if kind == "StatefulSet":
-            looks.append(len(found.writes))
-        return listed(kind, *which, **how)
-
-    monkeypatch.setattr(found, "list", listing)
-    result = go(found, asked={"replicas": 3})
-    assert "scale_in/kw-3" in result["steps"]
-    end = max(number for number, what in enumerate(found.writes, 1) if "ConfigMap" in what)
-    assert looks and max(looks) < end, (looks, found.writes)
 
 
 def test_result_summarizes_the_operations_that_were_done_or_planned(clock: Clock) -> None:
@@ -221,3 +222,163 @@ def test_run_waits_for_a_busy_database_until_wait_timeout(
         return
     go(world, asked={"replicas": 3})
     assert world["StatefulSet/kw"]["spec"]["replicas"] == 3 and world.whole()
+
+
+# By story: its steps, and the numbers of its reads, writes, commands in pods, and dry runs.
+STEPS_AND_REQUESTS = {
+    "create": ("create ×6, volume ×3, initialize", (126, 38, 13, 15)),
+    "scale_out": ("volume, scale_out", (70, 18, 11, 4)),
+    "scale_in": ("scale_in", (80, 10, 29, 0)),
+    "upgrade": ("prepull, upgrade ×3", (162, 21, 54, 22)),
+    "options": ("reconfigure ×3", (187, 13, 54, 30)),
+    "larger_volumes": ("template", (49, 10, 5, 0)),
+    "lost_node": ("decommission_lost, release_volume, volume, join, drained", (125, 27, 50, 0)),
+    "drain": ("extend, cordon, evict", (57, 11, 24, 0)),
+    "decommission": ("decommission", (50, 6, 26, 0)),
+    "pause": ("pause", (36, 4, 4, 0)),
+    "settled": ("", (10, 0, 1, 0)),
+    "remove": ("remove ×5", (45, 22, 2, 0)),
+}
+
+
+@pytest.mark.parametrize("name", STEPS_AND_REQUESTS)
+def test_operation_makes_exactly_the_expected_steps_and_number_of_requests(clock: Clock, name: str) -> None:
+    """Fewer requests may mean a lost check or a decision on an old state. If the change is meant, correct the table."""
+    story = STORY_BY_NAME[name]
+    world = LivingWorld(clock, **story.world)
+    if world.initialized:
+        go(world)
+    story.before(world)
+    world.counts = dict.fromkeys(world.counts, 0)
+    result = run_story_command(world, story.command)
+    assert (summarize_steps(result["steps"]), tuple(world.counts.values())) == STEPS_AND_REQUESTS[name]
+    assert "differences" not in result
+
+
+@pytest.mark.parametrize(
+    ("asked", "lines"),
+    [
+        ({}, ["1 of 3 pods done", "2 of 3 pods done"]),
+        ({"pause_after": 1}, ["1 of 3 pods done"]),
+        ({"replicas": 4}, ["1 of 3 pods done", "2 of 3 pods done"]),
+    ],
+)
+def test_upgrade_reports_how_many_pods_are_done(clock: Clock, asked: dict[str, Any], lines: list[str]) -> None:
+    progress = go(LivingWorld(clock), asked={"image": NEWER, **asked})["progress"]
+    assert [line.partition("   ")[0] for line in progress if "pods done" in line] == lines
+
+
+def test_progress_for_other_users_names_the_step_its_pods_and_the_later_steps(
+    world: World, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    shown = []
+    for kind in ("revert", "settle", "close"):
+        monkeypatch.setitem(PARTS, kind, [Part(lambda ctx, _step: shown.append(ctx.run_progress))])
+    steps = (RestartStep("revert/kw-2", "", batch=("kw-2", "kw-1")), Step("settle", ""), Step("close", ""))
+    go(world, Planned, made=lambda: Plan("", steps))
+    expected = [("revert/kw-2", "kw-2, kw-1", ("settle",)), ("settle", "", ()), ("close", "", ())]
+    assert [(progress.step, progress.pods, progress.later) for progress in shown] == expected
+
+
+def test_check_mode_returns_differences_only_for_a_deployment(world: World) -> None:
+    assert "differences" in go(world, asked={"replicas": 4}, check=True)
+    assert "differences" not in go(world, RemovalTask, {"deletion_protection": False}, check=True)
+
+
+def test_cluster_is_created_in_a_namespace_that_does_not_exist_yet(clock: Clock) -> None:
+    world = LivingWorld(clock, empty=True)
+    del world.objects["Namespace", "db"]
+    steps = go(world, asked={**NEW, "create_namespace": True})["steps"]
+    assert steps.count("create/Namespace/db") == 1 and world.writes[0].endswith("Namespace/db")
+
+
+def test_run_in_short_calls_lists_the_same_steps_as_a_run_in_one_call(clock: Clock) -> None:
+    result, calls = go_in_calls(LivingWorld(clock), asked={"image": NEWER}, seconds=1)
+    assert calls > 1 and result["steps"] == go(LivingWorld(clock), asked={"image": NEWER})["steps"]
+
+
+def test_crash_of_a_pod_names_the_options_that_were_kept_from_earlier_runs(clock: Clock) -> None:
+    world = LivingWorld(clock)
+    go(world, asked={"cache": "1GiB"})
+    error = failure(go, world, asked={"image": BROKEN})
+    assert error.reason == "container_crash" and [item["option"] for item in error.facts["kept"]] == ["cache"]
+    assert error.facts["plan"]["steps"]
+
+
+@pytest.mark.parametrize(("error_count", "completes"), [(2, True), (3, False)])
+def test_each_step_may_fail_twice_with_a_temporary_error(
+    world: World, monkeypatch: pytest.MonkeyPatch, error_count: int, completes: bool
+) -> None:
+    errors_left = dict.fromkeys(("settle/a", "settle/b"), error_count)
+
+    def fail_then_succeed(_ctx: Context, step: Step) -> None:
+        if errors_left[step.id]:
+            errors_left[step.id] -= 1
+            raise KubeError(503, "ServiceUnavailable", "away")
+
+    monkeypatch.setitem(PARTS, "settle", [Part(fail_then_succeed)])
+    monkeypatch.setitem(PARTS, "close", [Part(lambda _ctx, _step: None)])
+    plan = plan_of_steps(*errors_left, "close")
+    if completes:
+        result = go(world, Planned, made=lambda: plan)
+        assert result["steps"][-1] == "close" and result["progress"][0].startswith("settle/a: temporary error")
+    else:
+        with refused("api_serviceunavailable", step="settle/a"):
+            go(world, Planned, made=lambda: plan)
+
+
+def test_busy_database_is_asked_again_for_exactly_wait_timeout(world: World, monkeypatch: pytest.MonkeyPatch) -> None:
+    attempt_times = []
+
+    def refuse(_ctx: Context, _step: Step) -> None:
+        attempt_times.append(world.clock.now)
+        raise EngineError("draining", "the node is draining")
+
+    monkeypatch.setitem(PARTS, "close", [Part(refuse)])
+    with refused("engine_draining"):
+        go(world, Planned, {"wait_timeout": 20}, made=lambda: plan_of_steps("close"))
+    assert attempt_times[-1] - attempt_times[0] == 20
+
+
+def test_next_step_does_not_begin_after_the_time_limit(world: World, monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setitem(PARTS, "close", [Part(lambda _ctx, _step: world.clock.sleep(10))])
+    result = go(world, Planned, seconds=5, made=lambda: plan_of_steps("close/a", "close/b"))
+    assert (result["steps"], result["at"]) == (["close/a"], "close/b")
+
+
+@pytest.mark.parametrize("plans", [[()], [("close",), ()]], ids=["before the lock", "under the lock"])
+def test_step_of_an_earlier_call_is_listed_as_done_if_no_longer_needed(world: World, plans: list[Any]) -> None:
+    handover, step_ids = Handover(at={"id": "close"}), iter(plans)
+    assert go(world, Planned, handover=handover, made=lambda: plan_of_steps(*next(step_ids)))["steps"] == ["close"]
+
+
+def test_remaining_steps_are_planned_again_after_certificates_were_issued(
+    world: World, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    done: list[str] = []
+    for kind in ("issuance", "close"):
+        monkeypatch.setitem(PARTS, kind, [Part(lambda _ctx, step: done.append(step.id))])
+    go(world, Planned, made=lambda: plan_of_steps("close" if done else "issuance"))
+    assert done == ["issuance", "close"]
+
+
+def test_rollback_makes_exactly_the_expected_steps_and_number_of_requests(clock: Clock) -> None:
+    world = LivingWorld(clock)
+    error = failure(go, world, asked={"image": BROKEN, "on_failure": "rollback"})
+    assert (summarize_steps(error.facts["steps"]), tuple(world.counts.values())) == ("prepull, upgrade", (144, 20, 27, 10))
+
+
+def test_cluster_domain_can_be_corrected_until_the_cluster_is_initialised(clock: Clock) -> None:
+    world = LivingWorld(clock, empty=True)
+    with killed(world, after="apply StatefulSet/kw"):
+        go(world, asked={**NEW, "cluster_domain": "wrong.local"})
+    assert "initialize" in go(world, asked={**NEW, "cluster_domain": "cluster.local"}, check=True)["steps"]
+    with refused("invalid_option", option="cluster_domain"):
+        go(World(clock), asked={"cluster_domain": "other.local"})
+
+
+def test_sql_session_is_closed_when_the_run_ends(world: World, monkeypatch: pytest.MonkeyPatch) -> None:
+    closed: list[bool] = []
+    monkeypatch.setattr(QueryRunner, "close", lambda _session: closed.append(True))
+    go(world, check=True)
+    assert closed

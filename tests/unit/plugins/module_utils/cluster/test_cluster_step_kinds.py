@@ -34,18 +34,16 @@ from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.clus
 CORE = Path(package.__file__ or "").parent
 # Source files that create steps. The page only shows them.
 PLANNING = [*CORE.rglob("plan/**/*.py"), *CORE.rglob("steps/**/*.py"), *(CORE.parent / "_modules").glob("*.py")]
-SOURCE = "\n".join(
-    path.read_text(encoding="utf-8") for path in PLANNING if path.name != "step_kinds.py"
-)
+SOURCE = "\n".join(path.read_text(encoding="utf-8") for path in PLANNING if path.name != "step_kinds.py")
 
 
-def test_table_has_exactly_the_step_kinds_that_are_planned() -> None:
+def test_step_kind_table_has_exactly_the_kinds_that_plans_use() -> None:
     """This search does not find kinds that come from a variable. For these, the plan itself raises an error."""
     assert set(re.findall(r'tep\(\s*f?"([a-z_]+)[/"]', SOURCE)) <= set(STEP_KINDS)
     assert [kind for kind in STEP_KINDS if not re.search(rf'"{kind}["/]', SOURCE)] == []
 
 
-def kinds_compared_in(path: Path) -> list[str]:
+def find_kind_comparisons(path: Path) -> list[str]:
     """Return the comparisons of a step's kind with the name of a kind."""
     return [
         f"{path.name}: {ast.unparse(node)}"
@@ -56,14 +54,14 @@ def kinds_compared_in(path: Path) -> list[str]:
     ]
 
 
-def test_code_asks_for_properties_of_a_step_and_not_for_its_kind() -> None:
+def test_no_source_file_compares_the_kind_of_a_step_with_a_fixed_name() -> None:
     """Otherwise a new kind would need changes in many files. Only the task that drains a Kubernetes node knows its own steps."""
     paths = [*CORE.rglob("*.py"), *(CORE.parent / "_modules").glob("*.py")]
-    found = [text for path in paths if path.name != "step.py" for text in kinds_compared_in(path)]
+    found = [text for path in paths if path.name != "step.py" for text in find_kind_comparisons(path)]
     assert [text for text in found if not text.startswith("kaiwudb_node_maintenance.py:")] == []
 
 
-def test_removal_has_an_action_for_each_part() -> None:
+def test_each_planned_removal_step_has_a_delete_function() -> None:
     assert {*re.findall(r'"remove/([a-z]+)"', SOURCE), "statefulset", "pods", "claims"} == set(DELETE_FUNCTIONS)
 
 
@@ -101,7 +99,7 @@ KINDS_BY_PROPERTY = {
 
 
 @pytest.mark.parametrize(("name", "kinds"), KINDS_BY_PROPERTY.items(), ids=KINDS_BY_PROPERTY)
-def test_only_the_listed_kinds_have_a_property(name: str, kinds: str) -> None:
+def test_each_flag_is_set_for_exactly_the_expected_step_kinds(name: str, kinds: str) -> None:
     """A wrong property lets a run skip a gate or act on an old state, which only rare sequences of steps would show."""
     assert {kind.name for kind in STEP_KINDS.values() if getattr(kind, name)} == set(kinds.split())
 
@@ -122,7 +120,7 @@ def test_interrupted_step_of_an_unknown_kind_is_dropped() -> None:
     assert ids(plan(live(journal=during("upgrade", "polish/kw-1")))) == ["close"]
 
 
-def test_interrupted_step_has_the_class_that_its_action_expects() -> None:
+def test_interrupted_step_is_rebuilt_with_the_step_class_of_its_kind() -> None:
     classes = {"scale_out": ScaleOutStep, **dict.fromkeys(("upgrade", "reconfigure", "revert"), RestartStep)}
     resumed = [name for name, kind in STEP_KINDS.items() if kind.resumes]
     made = {name: type(build_interrupted_step(f"{name}/kw-1", "", "", "kw-1")) for name in resumed}

@@ -8,6 +8,7 @@ from typing import Any
 
 import pytest
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.run.transient_errors import (
+    convert_client_errors,
     convert_to_task_error,
 )
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._common.errors import TaskError
@@ -28,8 +29,9 @@ BUSY = KubeError(503, "ServiceUnavailable", "busy")
     ],
 )
 def test_failure_in_a_step_has_a_reason_the_step_and_the_node(error: Any, reason: str, facts: dict[str, Any]) -> None:
-    failed = convert_to_task_error(error, "upgrade/kw-2", "kw-2")
-    assert (failed.reason, failed.facts) == (reason, facts)
+    with pytest.raises(TaskError) as caught, convert_client_errors("upgrade/kw-2", "kw-2"):
+        raise error
+    assert (caught.value.reason, caught.value.facts) == (reason, facts)
 
 
 def test_failure_outside_a_step_names_no_step() -> None:

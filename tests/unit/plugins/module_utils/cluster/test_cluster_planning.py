@@ -1,0 +1,152 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+# Copyright (c) 2026, kaiwudb.kubernetes contributors
+"""What is read, refused and warned of while a deployment or removal is planned."""
+
+from __future__ import annotations
+
+from typing import Any
+
+import pytest
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.run import planning, run
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._kube.errors import KubeError
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._modules.kaiwudb_cluster import RemovalTask, SleepTask
+from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.factories import (
+    claim,
+    live,
+    pod,
+    spec,
+)
+from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.fakes import Client, Clock
+from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.living_world import LivingWorld
+from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.runs import (
+    context,
+    go,
+    refused,
+)
+from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.stories import NEW, NEWER
+from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.world import World
+
+NEW_WITH_NAMESPACE = {**NEW, "create_namespace": True}
+
+
+@pytest.fixture
+def empty_world(clock: Clock) -> LivingWorld:
+    """Create a Kubernetes cluster with the namespace db and a default storage class, but without a database."""
+    world = LivingWorld(clock, empty=True)
+    world.provisions = True
+    return world
+
+
+def forbid_listing(world: World, monkeypatch: pytest.MonkeyPatch, forbidden_kind: str) -> None:
+    def refuse(verb: str, kind: str) -> None:
+        if (verb, kind) == ("list", forbidden_kind):
+            raise KubeError(403, "Forbidden", "no", verb, kind)
+
+    monkeypatch.setattr(world, "_asked", refuse)
+
+
+@pytest.mark.parametrize("storage", [{}, {"storage": "dynamic"}])
+@pytest.mark.parametrize("kind", ["PersistentVolume", "Node"])
+def test_new_cluster_with_a_storage_class_needs_no_right_to_list_volumes_or_nodes(
+    empty_world: LivingWorld, monkeypatch: pytest.MonkeyPatch, storage: dict[str, str], kind: str
+) -> None:
+    forbid_listing(empty_world, monkeypatch, kind)
+    asked = {"image": NEWER, "security": "insecure", **storage}
+    assert go(empty_world, asked=asked, check=True)["steps"][-1] == "initialize"
+
+
+@pytest.mark.parametrize("storage", [{}, {"storage": "local"}])
+@pytest.mark.parametrize("kind", ["PersistentVolume", "Node"])
+def test_new_cluster_with_local_volumes_is_refused_without_the_right_to_list_volumes_or_nodes(
+    empty_world: LivingWorld, monkeypatch: pytest.MonkeyPatch, storage: dict[str, str], kind: str
+) -> None:
+    empty_world.provisions = False
+    forbid_listing(empty_world, monkeypatch, kind)
+    with refused("api_forbidden", status=403, untouched=empty_world):
+        go(empty_world, asked={"image": NEWER, "security": "insecure", **storage})
+
+
+def test_removal_without_a_statefulset_is_refused_if_it_cannot_look_for_local_volumes(
+    empty_world: LivingWorld, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    forbid_listing(empty_world, monkeypatch, "PersistentVolume")
+    with refused("api_forbidden"):
+        go(empty_world, RemovalTask)
+
+
+def test_unconfirmed_removal_is_refused_at_its_first_step(world: World) -> None:
+    asked = {"deletion_protection": False}
+    first_step = go(world, RemovalTask, asked, check=True)["steps"][0]
+    with refused("confirmed", step=first_step, untouched=world):
+        go(world, RemovalTask, {**asked, "confirm": "other"})
+
+
+def test_stop_is_refused_before_any_change_if_a_right_is_missing(world: World, monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setattr(world, "can_i", lambda verb, resource, *_where: (verb, resource) != ("delete", "pods"))
+    with refused("forbidden", missing=["delete pods"], untouched=world):
+        go(world, SleepTask, state="stopped")
+
+
+def test_headline_of_a_run_for_volumes_only_says_what_is_created(empty_world: LivingWorld) -> None:
+    def read_headline(check: bool) -> Any:
+        return go(empty_world, asked=NEW_WITH_NAMESPACE, volumes_only=True, check=check)["plan"]["headline"]
+
+    assert read_headline(check=False) == "kw: create 3 volumes"
+    assert read_headline(check=True) == "kw: nothing to do"
+    del empty_world.objects["Namespace", "db"]
+    assert read_headline(check=True) == "kw: create the namespace"
+
+
+@pytest.mark.parametrize("has_namespace", [True, False])
+def test_cluster_of_the_same_name_elsewhere_causes_a_warning_only_in_a_new_namespace(
+    empty_world: LivingWorld, monkeypatch: pytest.MonkeyPatch, has_namespace: bool
+) -> None:
+    monkeypatch.setattr(planning, "warn_of_same_name_in_other_namespace", lambda *_args: ["same name"])
+    if not has_namespace:
+        del empty_world.objects["Namespace", "db"]
+    assert ("same name" in go(empty_world, asked=NEW_WITH_NAMESPACE, check=True)["warnings"]) is not has_namespace
+
+
+@pytest.mark.parametrize(
+    ("asked", "volumes_only", "warnings"),
+    [({"image": NEWER, "replicas": 4}, False, {"stream", "upgrade"}), ({}, False, {"stream"}), ({}, True, set())],
+)
+def test_warnings_about_streams_and_upgrades_appear_only_in_runs_that_they_concern(
+    world: World, monkeypatch: pytest.MonkeyPatch, asked: dict[str, Any], volumes_only: bool, warnings: set[str]
+) -> None:
+    monkeypatch.setattr(planning.sql_objects, "warn_of_waiting_streams", lambda _ctx: ["stream"])
+    monkeypatch.setattr(planning.upgrade_warnings, "list_upgrade_warnings", lambda _ctx: ["upgrade"])
+    result = go(world, asked=asked, volumes_only=volumes_only, check=True)
+    assert {"stream", "upgrade"}.intersection(result["warnings"]) == warnings
+
+
+def test_pods_of_some_kubernetes_nodes_are_listed_together_or_not_at_all(clock: Clock) -> None:
+    client: Any = Client(clock, pod(0), pod(1), pod(2))
+    pods = planning._list_pods_on_kube_nodes(client, ["w1", "w3"])
+    assert [item["metadata"]["name"] for item in pods or ()] == ["kw-0", "kw-2"]
+    client.fail["list", "Pod"] = KubeError(403, "Forbidden", "no")
+    assert planning._list_pods_on_kube_nodes(client, ["w1", "w3"]) is None
+
+
+def test_result_has_the_warning_that_full_volumes_cannot_grow(world: World, monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setattr(run, "request_larger_volumes", lambda ctx: (ctx.spec, ("cannot grow",)))
+    assert "cannot grow" in go(world, check=True)["warnings"]
+
+
+def test_removal_that_wipes_volumes_is_refused_if_the_namespace_is_being_deleted(world: World) -> None:
+    world["Namespace/db"]["metadata"]["deletionTimestamp"] = "2026-11-23T10:00:00Z"
+    with refused("namespace_missing", untouched=world):
+        go(world, RemovalTask, {"deletion_protection": False, "volumes": "wipe"})
+    go(world, RemovalTask, {"deletion_protection": False, "volumes": "delete"})
+    assert "create Lease/kw-lock" not in world.writes, "a lock cannot be created there"
+
+
+@pytest.mark.parametrize("expands", [True, False])
+def test_larger_volumes_are_expanded_in_place_only_if_their_storage_class_allows_it(clock: Clock, expands: bool) -> None:
+    claim_spec = {"resources": {"requests": {"storage": "10Gi"}}, "storageClassName": "fast"}
+    claims = [{**claim(ordinal), "spec": claim_spec, "status": {"phase": "Bound"}} for ordinal in range(4)]
+    options = {"replicas": 4, "storage": "dynamic"}
+    cluster = live(4, of=spec(**options, storage_size="10Gi"), extra=claims)
+    client = Client(clock, {"kind": "StorageClass", "metadata": {"name": "fast"}, "allowVolumeExpansion": expands})
+    plan = planning.plan_deployment(context(client, cluster, spec(**options, storage_size="20Gi")))
+    assert ("expand/kw" in [step.id for step in plan.steps]) is expands
