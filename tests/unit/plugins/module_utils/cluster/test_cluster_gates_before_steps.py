@@ -47,9 +47,9 @@ from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.clus
 HEALTH_GATES = (
     "engine_answers", "nodes_live", "nodes_settled", "ranges_unavailable", "ranges_underreplicated", "ranges_steady", "jobs_running",
 )  # fmt: skip
-LEAVE_GATES = (*HEALTH_GATES, "nodes_needed", "zone_constraints", "ranges_can_move", "one_node", "rollout_idle", "space")
+LEAVING = (*HEALTH_GATES, "nodes_needed", "zone_constraints", "ranges_can_move", "one_node", "rollout_idle", "space")
 RESTART_GATES = (*HEALTH_GATES, "claims_kept", "place_kept", "version_path")
-LOST_NODE_GATES = ("engine_answers", "ranges_unavailable", "node_dead", "process_ended", "ranges_can_move", "majority_steady")
+LOST = ("engine_answers", "ranges_unavailable", "node_dead", "process_ended", "ranges_can_move", "majority_steady")
 # By the kind of step: the gates before its first write, and those that are checked again in its middle.
 GATES: dict[str, tuple[tuple[str, ...], tuple[str, ...]]] = {
     "initialize": (("never_initialised",), ()),
@@ -64,16 +64,16 @@ GATES: dict[str, tuple[tuple[str, ...], tuple[str, ...]]] = {
     "finalize": (("engine_answers", "nodes_live", "nodes_settled", "ranges_unavailable", "one_build"), ()),
     "stop": ((*HEALTH_GATES, "claims_kept", "rollout_idle", "place_kept"), ()),
     "start": (("claims_kept",), ()),
-    "scale_in": (LEAVE_GATES, ("emptied",)),
-    "decommission": (LEAVE_GATES, ()),
+    "scale_in": (LEAVING, ("emptied",)),
+    "decommission": (LEAVING, ()),
     "reclaim": ((*HEALTH_GATES, "place_kept"), ()),
     "rebind": ((*HEALTH_GATES, "place_kept"), (*HEALTH_GATES, "place_kept")),
-    "renew": (LEAVE_GATES, ("emptied",)),
+    "renew": (LEAVING, ("emptied",)),
     "reuse": (("emptied",), ()),
     "drop": (("emptied",), ()),
-    "decommission_lost": (LOST_NODE_GATES, ()),
-    "release_volume": (LOST_NODE_GATES, ()),
-    "drained": (tuple(name for name in LEAVE_GATES if name not in ("ranges_steady", "rollout_idle")), ("emptied",)),
+    "decommission_lost": (LOST, ()),
+    "release_volume": (LOST, ()),
+    "drained": (tuple(name for name in LEAVING if name not in ("ranges_steady", "rollout_idle")), ("emptied",)),
     "extend": ((*HEALTH_GATES, "claims_kept", "majority_kept"), ()),
     "evict": ((*HEALTH_GATES, "claims_kept", "majority_kept"), ()),
 }
@@ -186,7 +186,9 @@ def test_failed_gate_stops_the_step_before_the_next_write(
 
 
 @pytest.mark.parametrize("kind", PARTS)
-def test_step_checks_exactly_the_gates_listed_for_its_kind(kind: str, clock: Clock, monkeypatch: pytest.MonkeyPatch) -> None:
+def test_step_checks_exactly_the_gates_listed_for_its_kind(
+    kind: str, clock: Clock, monkeypatch: pytest.MonkeyPatch
+) -> None:
     assert (kind in GATES) is any(part.gates for part in PARTS[kind])
     if kind in GATES:
         world, ctx, step = prepare_run_before_step(kind, clock)

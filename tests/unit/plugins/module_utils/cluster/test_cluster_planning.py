@@ -142,7 +142,7 @@ def test_removal_that_wipes_volumes_is_refused_if_the_namespace_is_being_deleted
 
 
 @pytest.mark.parametrize("expands", [True, False])
-def test_larger_volumes_are_expanded_in_place_only_if_their_storage_class_allows_it(clock: Clock, expands: bool) -> None:
+def test_volumes_are_expanded_in_place_only_if_their_storage_class_allows_it(clock: Clock, expands: bool) -> None:
     claim_spec = {"resources": {"requests": {"storage": "10Gi"}}, "storageClassName": "fast"}
     claims = [{**claim(ordinal), "spec": claim_spec, "status": {"phase": "Bound"}} for ordinal in range(4)]
     options = {"replicas": 4, "storage": "dynamic"}

@@ -365,7 +365,8 @@ def test_remaining_steps_are_planned_again_after_certificates_were_issued(
 def test_rollback_makes_exactly_the_expected_steps_and_number_of_requests(clock: Clock) -> None:
     world = LivingWorld(clock)
     error = failure(go, world, asked={"image": BROKEN, "on_failure": "rollback"})
-    assert (summarize_steps(error.facts["steps"]), tuple(world.counts.values())) == ("prepull, upgrade", (144, 20, 27, 10))
+    assert summarize_steps(error.facts["steps"]) == "prepull, upgrade"
+    assert world.counts == {"reads": 144, "writes": 20, "execs": 27, "dry_runs": 10}
 
 
 def test_cluster_domain_can_be_corrected_until_the_cluster_is_initialised(clock: Clock) -> None:
