@@ -86,7 +86,7 @@ Entries = dict[str, Entry]
 UTILS = "plugins.module_utils"
 RIGHTS = import_file(f"{UTILS}._cluster.run.account_roles")
 GATES = import_file(f"{UTILS}._cluster.spec.gate_catalog")
-SCHEDULED = import_file(f"{UTILS}._cluster.spec.backup_schedule").OPTIONS
+SCHEDULE_OPTIONS = import_file(f"{UTILS}._cluster.spec.backup_schedule").OPTIONS
 S3 = import_file(f"{UTILS}._backup.bucket").S3_ARGS
 OPTIONS = import_file(f"{UTILS}._cluster.spec.options")
 MONITORING = import_file(f"{UTILS}._cluster.spec.monitoring")
@@ -126,8 +126,8 @@ class Role:
         options: options from the table that the role takes.
         own: further variables.
         node: whether the role runs on a Kubernetes node. Then its variables are those of HOST.
-        said_by: option -> module whose documentation describes it, if the option means something else in this role.
-        by_cluster: whether the role passes all variables on to the role cluster, which checks them.
+        documented_by: option -> module that documents it, if the option means something else in this role.
+        delegates_to_cluster: whether the role passes all variables on to the role cluster, which checks them.
     """
 
     short: str
@@ -135,8 +135,8 @@ class Role:
     options: tuple[str, ...]
     own: tuple[Variable, ...] = ()
     node: bool = False
-    said_by: dict[str, str] = field(default_factory=dict)
-    by_cluster: bool = False
+    documented_by: dict[str, str] = field(default_factory=dict)
+    delegates_to_cluster: bool = False
 
 
 ALL = tuple(name for name in OPTIONS.BY_NAME if name != "backup_options")  # set by the variables of the playbook backup
@@ -158,7 +158,7 @@ UI_SECONDS = Variable(
     ("Seconds for which a port-forward stays open. The run lasts as long.", "By default a NodePort is opened instead."),
 )
 NODE = Variable("node", ("The database node, as its pod's name (V(orders-3)) or an ordinal (V(3)).",), required=True)
-NEW_PLACE = Variable(
+NEW_KUBERNETES_NODE = Variable(
     "kubernetes_node",
     (
         "Kubernetes node for the new volume. If you put a new disk into the old machine, name the same one as before.",
@@ -173,7 +173,7 @@ LOST = Variable(
     ),
     default="false",
 )
-MAINTAINED = Variable("kubernetes_node", ("Name of the Kubernetes node.",), required=True)
+MAINTAINED_NODE = Variable("kubernetes_node", ("Name of the Kubernetes node.",), required=True)
 MAINTENANCE_STATE = Variable(
     "maintenance_state",
     ("V(drained) before the maintenance, V(ready) after it.",),
@@ -216,19 +216,19 @@ ROLES: dict[str, Role] = {
             "Creates or changes the Kubernetes objects of a cluster and waits until its pods run. It does not initialise the cluster.",
         ),
         ("name", "namespace", "image", "security", "replicas", "storage", "storage_size"),
-        by_cluster=True,
+        delegates_to_cluster=True,
     ),
     "init": Role(
         "Initialise a new cluster",
         ("Initialises a new cluster and waits until it answers SQL.",),
         ("name", "namespace", "max_runtime", "wait_timeout"),
-        by_cluster=True,
+        delegates_to_cluster=True,
     ),
     "scale": Role(
         "Add or remove database nodes",
         ("Adds nodes, or removes those with the highest ordinals after the database has moved their data.",),
         ("name", "namespace", "replicas", "confirm", "volumes", "waive", "max_runtime"),
-        by_cluster=True,
+        delegates_to_cluster=True,
     ),
     "upgrade": Role(
         "Upgrade a cluster, pod by pod",
@@ -245,7 +245,7 @@ ROLES: dict[str, Role] = {
             "waive",
             "max_runtime",
         ),
-        by_cluster=True,
+        delegates_to_cluster=True,
     ),
     "remove": Role(
         "Remove a cluster",
@@ -259,8 +259,8 @@ ROLES: dict[str, Role] = {
             " ranges are whole.",
         ),
         ("name", "namespace", "volumes", "waive", "max_runtime", "wait_timeout", "stall_timeout"),
-        (NODE, NEW_PLACE, LOST),
-        said_by={"volumes": "kaiwudb_node_replace"},
+        (NODE, NEW_KUBERNETES_NODE, LOST),
+        documented_by={"volumes": "kaiwudb_node_replace"},
     ),
     "maintain_node": Role(
         "Drain one Kubernetes node for maintenance, and take it back",
@@ -268,7 +268,7 @@ ROLES: dict[str, Role] = {
             "Cordons a Kubernetes node and evicts the cluster's pods after their gates, or takes the node back and waits until all ranges are whole.",
         ),
         ("name", "namespace", "waive", "max_runtime", "wait_timeout"),
-        (MAINTAINED, MAINTENANCE_STATE, WINDOW),
+        (MAINTAINED_NODE, MAINTENANCE_STATE, WINDOW),
     ),
     "ui": Role(
         "Open the HTTP port of a cluster",
@@ -288,7 +288,7 @@ ROLES: dict[str, Role] = {
 }
 
 
-class Indented(yaml.SafeDumper):
+class IndentedDumper(yaml.SafeDumper):
     """Write YAML with indented lists, as yamllint wants it."""
 
     def increase_indent(self, flow: bool = False, indentless: bool = False) -> None:
@@ -297,7 +297,7 @@ class Indented(yaml.SafeDumper):
 
 def dump_yaml(data: Any, width: int = 110) -> str:
     """Convert data to YAML and keep its order. Lines are broken at the first space after ``width``."""
-    return yaml.dump(data, Dumper=Indented, sort_keys=False, allow_unicode=True, width=width)
+    return yaml.dump(data, Dumper=IndentedDumper, sort_keys=False, allow_unicode=True, width=width)
 
 
 def format_default(value: Any) -> str:
@@ -313,8 +313,8 @@ def describe_option(option: Any) -> list[str]:
     """Return the sentences that document an option: its text, its allowed values, and the effect of a change."""
     text = list(option.text)
     if option.choices:
-        many = "Any of " if option.kind == "operations" else "One of "
-        text.append(many + ", ".join(f"V({choice})" for choice in option.choices) + ".")
+        opening = "Any of " if option.kind == "operations" else "One of "
+        text.append(opening + ", ".join(f"V({choice})" for choice in option.choices) + ".")
     if option.required and option.scope != "identity":
         text.append("Needed when the cluster is created.")
     if option.fixed and option.scope != "identity":
@@ -360,10 +360,10 @@ def convert_to_markdown(text: str) -> str:
 def build_doc_fragment() -> str:
     """Return the content of plugins/doc_fragments/cluster.py."""
 
-    def options(names: tuple[str, ...], there: tuple[str, ...] = ()) -> str:
+    def document(names: tuple[str, ...], linkable: tuple[str, ...] = ()) -> str:
         """Document these options.
 
-        Links to the options in ``there`` work, too, because that fragment is always included.
+        Links to the options in ``linkable`` work, too, because that fragment is always included.
         """
         spec = OPTIONS.argument_spec(*names)
         found = {}
@@ -371,21 +371,21 @@ def build_doc_fragment() -> str:
             shown = {key: value for key, value in spec[name].items() if key not in ("no_log", "deprecated_aliases")}
             found[name] = {
                 "description": [
-                    unlink_other_options(line, (*names, *there))
+                    unlink_other_options(line, (*names, *linkable))
                     for line in describe_option(OPTIONS.BY_NAME[name]) + describe_default(OPTIONS.BY_NAME[name])
                 ],
                 **shown,
             }
         return dump_yaml({"options": found})
 
-    ruling = tuple(name for name in OPTIONS.BY_NAME if name not in OPTIONS.DESCRIBING)
+    run_options = tuple(name for name in OPTIONS.BY_NAME if name not in OPTIONS.DESCRIBING)
     return (
         PYTHON_HEAD
         + '"""Options of a cluster, and, as ``THIS_RUN``, of what a run may do with it; as ``VOLUMES`` those that concern its volumes."""\n\n'
         + "from __future__ import annotations\n\n\n"
-        + f'class ModuleDocFragment:\n    DOCUMENTATION = r"""\n{options(OPTIONS.DESCRIBING)}"""\n\n'
-        + f'    THIS_RUN = r"""\n{options(ruling, OPTIONS.DESCRIBING)}"""\n\n'
-        + f'    VOLUMES = r"""\n{options(VOLUMES)}"""\n'
+        + f'class ModuleDocFragment:\n    DOCUMENTATION = r"""\n{document(OPTIONS.DESCRIBING)}"""\n\n'
+        + f'    THIS_RUN = r"""\n{document(run_options, OPTIONS.DESCRIBING)}"""\n\n'
+        + f'    VOLUMES = r"""\n{document(VOLUMES)}"""\n'
     )
 
 
@@ -394,13 +394,13 @@ def build_known_variables(files: dict[Path, str]) -> str:
 
     ``files`` are the files that this run has generated. They replace those on disk.
     """
-    texts = {path: read(path) for path in _read_by_users()} | {
+    texts = {path: read(path) for path in list_files_with_variables()} | {
         path: text for path, text in files.items() if path.suffix == ".yml"
     }
     found = {name for text in texts.values() for name in re.findall(rf"(?<![\w.]){PREFIX}\w+", text)}
     # Tasks read these without naming them.
     found |= {PREFIX + option.former for option in OPTIONS.OPTIONS if option.former}
-    found |= {PREFIX + name for name in (*S3, *(f"backup_{name}" for name in SCHEDULED))}
+    found |= {PREFIX + name for name in (*S3, *(f"backup_{name}" for name in SCHEDULE_OPTIONS))}
     listed = "".join(f'        "{name}",\n' for name in sorted(found))
     return (
         PYTHON_HEAD
@@ -426,9 +426,11 @@ TYPES = {
 def build_option_types() -> str:
     """Return the content of plugins/module_utils/_cluster/spec/option_types.py."""
     # The plan always sets "storage" before it is read.
-    empty = {option.name for option in OPTIONS.OPTIONS if option.default is None and not option.required} - {"storage"}
+    optional = {option.name for option in OPTIONS.OPTIONS if option.default is None and not option.required} - {
+        "storage"
+    }
     types = "".join(
-        f"        {option.name}: {TYPES.get(option.kind, 'str')}{' | None' if option.name in empty else ''}\n"
+        f"        {option.name}: {TYPES.get(option.kind, 'str')}{' | None' if option.name in optional else ''}\n"
         for option in OPTIONS.OPTIONS
     )
     return (
@@ -441,7 +443,7 @@ def build_option_types() -> str:
     )
 
 
-def _read_by_users() -> list[Path]:
+def list_files_with_variables() -> list[Path]:
     """Return the files whose variables users can set: playbooks, roles, and the inventory plugin."""
     found = [path for top in ("playbooks", "roles") for path in sorted((ROOT / top).rglob("*.yml"))]
     return [path.relative_to(ROOT) for path in [*found, ROOT / "plugins/inventory/clusters.py"]]
@@ -455,14 +457,14 @@ def describe_variables(role: Role) -> Entries:
     for name in role.options:
         option = OPTIONS.BY_NAME[name]
         kind = OPTIONS.argument_spec(name)[name]["type"]
-        said = (
-            read_documentation(role.said_by[name])["options"][name]["description"]
-            if name in role.said_by
+        description = (
+            read_documentation(role.documented_by[name])["options"][name]["description"]
+            if name in role.documented_by
             else describe_option(option)
         )
         text = [
             unlink_other_options(name_role_variables(line), tuple(PREFIX + each for each in role.options))
-            for line in said
+            for line in description
         ]
         entry: Entry = {"description": text, "type": kind}
         if kind == "list":
@@ -470,17 +472,17 @@ def describe_variables(role: Role) -> Entries:
         if name == "namespace":
             entry["required"] = True
         default = "" if option.default in (None, ()) else format_default(option.default)
-        found[PREFIX + name] = entry | {"told": "inventory_hostname" if name == "name" else default}
+        found[PREFIX + name] = entry | {"shown_default": "inventory_hostname" if name == "name" else default}
     for variable in role.own:
         text = [name_role_variables(line) for line in variable.text]
         entry = {"description": text, "type": "str", **({"required": True} if variable.required else {})}
-        found[PREFIX + variable.name] = entry | {"told": variable.default}
-    ways = {} if role.by_cluster else CONNECTION
-    for name, way in ways.items():
+        found[PREFIX + variable.name] = entry | {"shown_default": variable.default}
+    connection_options = {} if role.delegates_to_cluster else CONNECTION
+    for name, connection_option in connection_options.items():
         entry = {
-            "description": [name_role_variables(line) for line in way["description"]],
-            "type": "raw" if way["type"] == "raw" else "str",
-            "told": "",
+            "description": [name_role_variables(line) for line in connection_option["description"]],
+            "type": "raw" if connection_option["type"] == "raw" else "str",
+            "shown_default": "",
         }
         if name == "api_key":
             entry["no_log"] = True
@@ -493,31 +495,31 @@ def describe_host_variable(option: Entry) -> Entry:
     text = [re.sub(r"\bO\((\w)", rf"O({HOST_PREFIX}\1", line) for line in option["description"]]
     if option.get("choices"):
         text.append("One of " + ", ".join(f"V({choice})" for choice in option["choices"]) + ".")
-    kind = {"type": "list", "elements": "str"} if option["type"] == "list" else {"type": "str"}  # a survey gives ""
+    kind = {"type": "list", "elements": "str"} if option["type"] == "list" else {"type": "str"}  # AWX surveys give ""
     default = option.get("default")
-    return {"description": text, **kind, "told": "" if default in (None, []) else format_default(default)}
+    return {"description": text, **kind, "shown_default": "" if default in (None, []) else format_default(default)}
 
 
 def build_argument_specs(role: Role) -> str:
     """Return the content of roles/NAME/meta/argument_specs.yml."""
     options = {
-        name: {key: value for key, value in entry.items() if key != "told"}
+        name: {key: value for key, value in entry.items() if key != "shown_default"}
         for name, entry in describe_variables(role).items()
     }
     for name, entry in options.items():
         option = OPTIONS.BY_NAME.get(name.removeprefix(PREFIX))
-        if option and not role.node and option.name not in role.said_by:
+        if option and not role.node and option.name not in role.documented_by:
             entry["description"] = entry["description"] + describe_default(option)
     main = {
         "short_description": role.short,
         "description": [name_role_variables(line) for line in role.text]
-        + (["All other variables of the role C(cluster) work here, too."] if role.by_cluster else []),
+        + (["All other variables of the role C(cluster) work here, too."] if role.delegates_to_cluster else []),
         "options": options,
     }
     return SPDX + BANNER + "---\n" + dump_yaml({"argument_specs": {"main": main}})
 
 
-RESTARTS = "A change restarts the nodes, one by one."  # a sentence of an option; in the README a column
+RESTARTS = "A change restarts the nodes, one by one."  # a README shows this sentence as a column
 
 # First option of a section -> heading, for long tables of variables. The order is that of OPTIONS.
 GROUPS = {
@@ -532,7 +534,7 @@ GROUPS = {
     "users": "Inside the database",
     "operations": "This run",
 }
-MANY = 25  # tables with more variables get headings
+MAX_ROWS_WITHOUT_HEADINGS = 25
 
 
 def find_heading(name: str) -> str:
@@ -549,7 +551,7 @@ def build_variables_table(entries: Entries) -> list[str]:
     rows = [f"| {' | '.join(columns)} |", "|---" * len(columns) + "|"]
     for name, entry in entries.items():
         text = convert_to_markdown(" ".join(line for line in entry["description"] if line != RESTARTS))
-        cells = [f"`{name}`", text, f"`{entry['told']}`" if entry["told"] else ""]
+        cells = [f"`{name}`", text, f"`{entry['shown_default']}`" if entry["shown_default"] else ""]
         if has_restarts:
             cells.append("one by one" if RESTARTS in entry["description"] else "")
         rows.append(f"| {' | '.join(cells)} |")
@@ -564,22 +566,22 @@ def update_readme(role: Role, current: str) -> str:
     groups: Entries = {}
     heading = ""
     for name, entry in found.items():
-        heading = find_heading(name.removeprefix(PREFIX)) or heading if len(found) > MANY else ""
+        heading = find_heading(name.removeprefix(PREFIX)) or heading if len(found) > MAX_ROWS_WITHOUT_HEADINGS else ""
         groups.setdefault(heading, {})[name] = entry
     rows: list[str] = []
     for heading, entries in groups.items():
         rows += [*([""] if rows else []), *([f"### {heading}", ""] if heading else []), *build_variables_table(entries)]
-    ways = ", ".join(f"`{PREFIX}{name}`" for name in CONNECTION)
-    if role.by_cluster:
+    connection_variables = ", ".join(f"`{PREFIX}{name}`" for name in CONNECTION)
+    if role.delegates_to_cluster:
         rows += ["", "All other variables of the role [cluster](../cluster/README.md#variables) work here, too."]
     if not role.node:
-        rows += ["", f"Connection: {ways}; see [Connection](../../docs/en/playbooks.md#connection)."]
+        rows += ["", f"Connection: {connection_variables}; see [Connection](../../docs/en/playbooks.md#connection)."]
     return replace_generated_lines(current, "variables", rows)
 
 
-def replace_generated_lines(current: str, what: str, lines: list[str]) -> str:
-    """Replace the lines between two markers in a text."""
-    begin, end = f"<!-- {what}: generated by tests/tools/generate.py -->", f"<!-- {what}: end -->"
+def replace_generated_lines(current: str, section: str, lines: list[str]) -> str:
+    """Replace the lines between the two markers of a section."""
+    begin, end = f"<!-- {section}: generated by tests/tools/generate.py -->", f"<!-- {section}: end -->"
     head, has_begin, old = current.partition(begin)
     _old, has_end, tail = old.partition(end)
     if not has_begin or not has_end:
@@ -612,12 +614,12 @@ def update_shown_files(current: str) -> str:
     Such a block follows a comment with the path of the file.
     """
 
-    def shown(found: re.Match[str]) -> str:
+    def insert_file(found: re.Match[str]) -> str:
         lines = read(found[2]).splitlines(keepends=True)
         return found[1] + "".join(line for line in lines if "SPDX-License-Identifier" not in line).lstrip()
 
     return re.sub(
-        r"(<!-- (examples/\S+) -->\n\n```\w+[^\n]*\n).*?(?=^```$)", shown, current, flags=re.DOTALL | re.MULTILINE
+        r"(<!-- (examples/\S+) -->\n\n```\w+[^\n]*\n).*?(?=^```$)", insert_file, current, flags=re.DOTALL | re.MULTILINE
     )
 
 
@@ -643,16 +645,16 @@ def build_all_files() -> dict[Path, str]:
     """Return the content of all generated files by path."""
     files = {Path("plugins/doc_fragments/cluster.py"): build_doc_fragment()}
     for name, role in ROLES.items():
-        home = Path("roles") / name
-        files[home / "meta/argument_specs.yml"] = build_argument_specs(role)
-        files[home / "README.md"] = update_readme(role, read(home / "README.md"))
+        folder = Path("roles") / name
+        files[folder / "meta/argument_specs.yml"] = build_argument_specs(role)
+        files[folder / "README.md"] = update_readme(role, read(folder / "README.md"))
     files[Path("plugins/plugin_utils/known_variables.py")] = build_known_variables(files)
     files[Path("plugins/module_utils/_cluster/spec/option_types.py")] = build_option_types()
     pages = {"docs/en/gates.md": update_gates_page, "docs/en/monitoring.md": update_alerts_page} | {
         f"docs/{language}/{page}.md": update_shown_files for language in ("en", "zh") for page in ("connect", "devices")
     }
-    for page, made in pages.items():
-        files[Path(page)] = made(read(page))
+    for page, update in pages.items():
+        files[Path(page)] = update(read(page))
     files[Path("examples/monitoring/rules.yml")] = (
         f"{SPDX}# Prometheus' alerts for all KaiwuDB clusters that it scrapes. GENERATED by tests/tools/generate.py.\n---\n"
         f"{dump_yaml(MONITORING.build_alert_rules(), 75)}"
@@ -668,9 +670,11 @@ def find_outdated_files(files: dict[Path, str]) -> dict[Path, str]:
     """Return the outdated files with the beginning of their diffs."""
     found = {}
     for path, wanted in files.items():
-        there = read(path) if (ROOT / path).exists() else ""
-        if there != wanted:
-            diff = difflib.unified_diff(there.splitlines(), wanted.splitlines(), "on disk", "wanted", lineterm="", n=0)
+        on_disk = read(path) if (ROOT / path).exists() else ""
+        if on_disk != wanted:
+            diff = difflib.unified_diff(
+                on_disk.splitlines(), wanted.splitlines(), "on disk", "wanted", lineterm="", n=0
+            )
             found[path] = "\n".join(list(diff)[:12])
     return found
 

@@ -40,19 +40,19 @@ COMPATIBLE = {
     ("dict", "texts"),  # for labels and annotations, Kubernetes accepts only texts
 }
 # Facts that may change, with the condition for it. No other fact may change.
-WIDER: dict[str, Callable[[Any, Any], bool]] = {
+ALLOWED_CHANGES: dict[str, Callable[[Any, Any], bool]] = {
     "choices": lambda was, now: now is None or (was is not None and set(was) <= set(now)),
     "aliases": lambda was, now: set(was or ()) <= set(now or ()),
     "minimum": lambda was, now: now is None or (was is not None and now <= was),
     "required": lambda _was, now: not now,
     "fixed": lambda _was, now: not now,
-    "no_log": lambda _was, _now: True,
+    "no_log": lambda _was, _find_present_facts: True,
     "scope": lambda was, now: (was, now) == ("template", "object"),  # a change no longer restarts pods
     "kind": lambda was, now: (was, now) in COMPATIBLE,
 }
 PRIVATE = ("kaiwudb_show",)  # according to their documentation, these plugins may change with every release
-OPTION = ("type", "elements", "default", "choices", "aliases", "required", "no_log")
-TABLE = ("kind", "default", "trial", "choices", "scope", "required", "fixed", "minimum")
+OPTION_FACTS = ("type", "elements", "default", "choices", "aliases", "required", "no_log")
+VARIABLE_FACTS = ("kind", "default", "trial", "choices", "scope", "required", "fixed", "minimum")
 
 
 # ---- reading the interface
@@ -64,49 +64,50 @@ def interface(root: Path) -> Interface:
     An entry begins with its owner, such as C(module kaiwudb_sql), and ends with its name.
     """
     found: Interface = {}
-    fragments = dict(_fragments(root))
+    fragments = dict(_read_doc_fragments(root))
     for kind in ("modules", "filter", "lookup", "inventory"):
         for path in sorted((root / "plugins" / kind).glob("*.py")):
             if path.stem in PRIVATE:
                 continue
-            found |= _plugin("module" if kind == "modules" else kind, path, fragments)
+            found |= _read_plugin("module" if kind == "modules" else kind, path, fragments)
     for path in sorted((root / "roles").glob("*/meta/argument_specs.yml")):
-        for entry, spec in _yaml(path)["argument_specs"].items():
-            found |= _flat(
+        for entry, spec in _read_yaml(path)["argument_specs"].items():
+            found |= _flatten(
                 f"role {path.parts[-3]} {entry}", _checked_by_imported_roles(path) | (spec.get("options") or {})
             )
     found |= {f"playbook {path.stem}": {} for path in (root / "playbooks").glob("*.yml")}
-    found |= {f"playbooks variable {name}": {} for name in _variables(root)}
-    found |= _tables(root)
+    found |= {f"playbooks variable {name}": {} for name in _find_variables(root)}
+    found |= _read_tables(root)
     found |= {f"reason {name}": {} for name in reasons(root)}
-    for group, names in _yaml(root / "meta/runtime.yml")["action_groups"].items():
+    for group, names in _read_yaml(root / "meta/runtime.yml")["action_groups"].items():
         found |= {f"action_group {group} {name}": {} for name in names}
     for name in ("role", "clusterrole"):
-        found |= _granted(name, root / f"examples/rbac/{name}.yml")
+        found |= _read_permissions(name, root / f"examples/rbac/{name}.yml")
     return dict(sorted(found.items()))
 
 
-def _yaml(path: Path) -> Any:
+def _read_yaml(path: Path) -> Any:
     return yaml.safe_load(path.read_text(encoding="utf-8"))
 
 
 def _parse(path: Path) -> ast.Module:
-    """Return the syntax tree of a Python file."""
     return ast.parse(path.read_text(encoding="utf-8"))
 
 
 def _checked_by_imported_roles(specs: Path) -> Facts:
     """Return the variables that another role checks, because the role's first tasks import it."""
     options: Facts = {}
-    for task in _yaml(specs.parents[1] / "tasks/main.yml") or ():
+    for task in _read_yaml(specs.parents[1] / "tasks/main.yml") or ():
         imported = task.get("ansible.builtin.import_role", {})
         if imported and "when" not in task and imported.get("rolespec_validate", True):
             name = imported["name"].rpartition(".")[2]
-            options |= _yaml(specs.parents[2] / name / "meta/argument_specs.yml")["argument_specs"]["main"]["options"]
+            options |= _read_yaml(specs.parents[2] / name / "meta/argument_specs.yml")["argument_specs"]["main"][
+                "options"
+            ]
     return options
 
 
-def _texts(body: list[ast.stmt]) -> Iterator[tuple[str, Any]]:
+def _parse_documentation(body: list[ast.stmt]) -> Iterator[tuple[str, Any]]:
     """Yield the parsed documentation of a plugin, such as DOCUMENTATION and RETURN, by the names of the constants."""
     for node in body:
         if isinstance(node, ast.Assign) and isinstance(node.value, ast.Constant) and isinstance(node.value.value, str):
@@ -115,50 +116,52 @@ def _texts(body: list[ast.stmt]) -> Iterator[tuple[str, Any]]:
                 yield name, yaml.safe_load(node.value.value) or {}
 
 
-def _fragments(root: Path) -> Iterator[tuple[str, Facts]]:
+def _read_doc_fragments(root: Path) -> Iterator[tuple[str, Facts]]:
     for path in (root / "plugins/doc_fragments").glob("*.py"):
         for item in _parse(path).body:
-            for name, text in _texts(item.body) if isinstance(item, ast.ClassDef) else ():
+            for name, text in _parse_documentation(item.body) if isinstance(item, ast.ClassDef) else ():
                 yield path.stem + ("" if name == "DOCUMENTATION" else f".{name.lower()}"), text.get("options") or {}
 
 
-def _plugin(kind: str, path: Path, fragments: Mapping[str, Facts]) -> Interface:
-    texts = dict(_texts(_parse(path).body))
+def _read_plugin(kind: str, path: Path, fragments: Mapping[str, Facts]) -> Interface:
+    texts = dict(_parse_documentation(_parse(path).body))
     if "DOCUMENTATION" not in texts:
         return {}
     options: Facts = {}
     for name in texts["DOCUMENTATION"].get("extends_documentation_fragment") or ():
         options |= fragments.get(name.removeprefix("kaiwudb.kubernetes.").lower(), {})
     options |= texts["DOCUMENTATION"].get("options") or {}
-    returned = _flat(f"{kind} {path.stem} return", texts.get("RETURN"))
+    returned = _flatten(f"{kind} {path.stem} return", texts.get("RETURN"))
     return {
         f"{kind} {path.stem}": {},
-        **_flat(f"{kind} {path.stem} option", options),
+        **_flatten(f"{kind} {path.stem} option", options),
         **{name: {"type": facts.get("type")} for name, facts in returned.items()},
     }
 
 
-def _flat(whose: str, items: Facts | None, prefix: str = "") -> Interface:
-    """Return options or return values as a flat list, including nested ones."""
+def _flatten(owner: str, items: Facts | None, prefix: str = "") -> Interface:
+    """Return options or return values as entries, including nested ones."""
     found: Interface = {}
     for name, item in (items or {}).items():
-        found[f"{whose} {prefix}{name}"] = {key: item[key] for key in OPTION if item.get(key) not in (None, False, [])}
+        found[f"{owner} {prefix}{name}"] = {
+            key: item[key] for key in OPTION_FACTS if item.get(key) not in (None, False, [])
+        }
         for inner in ("suboptions", "options", "contains"):
-            found |= _flat(whose, item.get(inner), f"{prefix}{name}.")
+            found |= _flatten(owner, item.get(inner), f"{prefix}{name}.")
     return found
 
 
-def _variables(root: Path) -> set[str]:
-    """Return the variables that playbooks and the tasks of roles use. Since 1.2.0 they read most of them without naming them."""
+def _find_variables(root: Path) -> set[str]:
+    """Return the variables that playbooks and roles use. Since 1.2.0, most are named only in known_variables.py."""
     files = [*(root / "playbooks").rglob("*.yml"), *(root / "roles").glob("*/tasks/*.yml")]
     files += (root / "plugins/plugin_utils").glob("known_variables.py")
     modules = {path.stem for path in (root / "plugins/modules").glob("*.py")}
     return {name for path in files for name in re.findall(r"\bkaiwudb_\w+", path.read_text(encoding="utf-8"))} - modules
 
 
-def _load(root: Path, *places: str) -> ModuleType:
+def _import_first_existing(root: Path, *relative_paths: str) -> ModuleType:
     """Import the first of these files that exists. It must not import other files of the collection."""
-    candidates = [root / "plugins/module_utils/_cluster" / place for place in places]
+    candidates = [root / "plugins/module_utils/_cluster" / place for place in relative_paths]
     path = next(candidate for candidate in candidates if candidate.exists())
     spec = importlib.util.spec_from_file_location(f"_interface_{path.stem}", path)
     assert spec is not None and spec.loader is not None
@@ -168,31 +171,31 @@ def _load(root: Path, *places: str) -> ModuleType:
     return module
 
 
-def _tables(root: Path) -> Interface:
+def _read_tables(root: Path) -> Interface:
     """Return the entries for options, steps and gates.
 
-    The second file and name of each is that of the first release.
+    The fallbacks for names of files and tables are those of the first release.
     """
     found: Interface = {}
-    for option in map(asdict, _load(root, "spec/options.py", "options.py").OPTIONS):
+    for option in map(asdict, _import_first_existing(root, "spec/options.py", "options.py").OPTIONS):
         former = {"aliases": [f"kaiwudb_{option['former']}"]} if option.get("former") else {}
-        facts = {key: option[key] for key in TABLE if option.get(key) not in (None, (), False)}
+        facts = {key: option[key] for key in VARIABLE_FACTS if option.get(key) not in (None, (), False)}
         found[f"variable kaiwudb_{option['name']}"] = facts | former
-    kinds = _load(root, "plan/step_kinds.py", "verbs.py")
+    kinds = _import_first_existing(root, "plan/step_kinds.py", "verbs.py")
     for kind in (getattr(kinds, "STEP_KINDS", None) or kinds.VERBS).values():
         rights = getattr(kind, "permissions", None) or getattr(kind, "rights", ())
         needed = sorted({f"{group}/{resource} {verb}" for verb, resource, group, _in in rights})
         found[f"step {kind.name}"] = {"rights": needed}
-    catalogue = _load(root, "spec/gate_catalog.py", "rules.py")
+    catalogue = _import_first_existing(root, "spec/gate_catalog.py", "rules.py")
     gates = getattr(catalogue, "GATE_RULES", None) or catalogue.RULES
     return found | {f"gate {gate.name}": {"waived": True} for gate in gates if not gate.why_not}
 
 
-def _granted(role: str, path: Path) -> Interface:
+def _read_permissions(role: str, path: Path) -> Interface:
     """Return the permissions of a Role or ClusterRole."""
     return {
         f"right {role} {group}/{resource}": {"verbs": sorted(rule["verbs"])}
-        for rule in _yaml(path)["rules"]
+        for rule in _read_yaml(path)["rules"]
         for group in rule["apiGroups"]
         for resource in rule["resources"]
     }
@@ -201,18 +204,23 @@ def _granted(role: str, path: Path) -> Interface:
 # ---- reasons of failures
 
 # Function or class -> position of the argument that is a reason.
-SAID = {"TaskError": 1, "Refusal": 1, "build_refusal": 1, "_refuse": 2, "Verdict": 2, "SqlError": 0}
+REASON_POSITIONS = {"TaskError": 1, "Refusal": 1, "build_refusal": 1, "_refuse": 2, "Verdict": 2, "SqlError": 0}
 # Variables that contain reasons.
-NOTED = {"reason", "never", "_HOPELESS", "_REASONS", "_WAYS_OUT"}
+REASON_VARIABLES = {"reason", "never", "_HOPELESS", "_REASONS", "_WAYS_OUT"}
 
 
-def _words(node: ast.AST | None) -> set[str]:
+def _literal_reasons(node: ast.AST | None) -> set[str]:
     """Return the reasons that an expression may have as its value; none if the value is computed."""
     if isinstance(node, ast.Constant):
         return {node.value} if isinstance(node.value, str) and re.fullmatch(r"[a-z]+(_[a-z]+)*", node.value) else set()
     parts = {ast.IfExp: ("body", "orelse"), ast.Dict: ("keys", "values"), ast.Tuple: ("elts",)}.get(type(node), ())
     inner = [getattr(node, part) for part in parts]
-    return {word for part in inner for item in (part if isinstance(part, list) else [part]) for word in _words(item)}
+    return {
+        word
+        for part in inner
+        for item in (part if isinstance(part, list) else [part])
+        for word in _literal_reasons(item)
+    }
 
 
 def _reasons_in(tree: ast.AST) -> set[str]:
@@ -220,16 +228,21 @@ def _reasons_in(tree: ast.AST) -> set[str]:
     found: set[str] = set()
     for node in ast.walk(tree):
         if isinstance(node, ast.Call):
-            place = SAID.get(getattr(node.func, "id", getattr(node.func, "attr", "")))
-            if place is not None and len(node.args) > place:
-                found |= _words(node.args[place])
+            position = REASON_POSITIONS.get(getattr(node.func, "id", getattr(node.func, "attr", "")))
+            if position is not None and len(node.args) > position:
+                found |= _literal_reasons(node.args[position])
             named = (keyword.value for keyword in node.keywords if keyword.arg in ("never", "reason"))
-            found |= {word for value in named for word in _words(value)}
+            found |= {word for value in named for word in _literal_reasons(value)}
         elif isinstance(node, (ast.Assign, ast.AnnAssign)):
             target = node.targets[0] if isinstance(node, ast.Assign) else node.target
-            both = isinstance(target, ast.Tuple) and isinstance(node.value, ast.Tuple)
-            pairs = zip(target.elts, node.value.elts, strict=True) if both else [(target, node.value)]
-            found |= {word for name, value in pairs if getattr(name, "id", "") in NOTED for word in _words(value)}
+            is_unpacking = isinstance(target, ast.Tuple) and isinstance(node.value, ast.Tuple)
+            pairs = zip(target.elts, node.value.elts, strict=True) if is_unpacking else [(target, node.value)]
+            found |= {
+                word
+                for name, value in pairs
+                if getattr(name, "id", "") in REASON_VARIABLES
+                for word in _literal_reasons(value)
+            }
     return found
 
 
@@ -249,19 +262,23 @@ def broken(old: Interface, new: Interface) -> Iterator[tuple[str, str]]:
     permission that the old role does not grant.
     """
     for entry, was in old.items():
-        now = _now(entry, new)
+        now = _find_present_facts(entry, new)
         if entry.startswith("right "):
             continue
         if now is None:
             yield entry, "is gone"
         elif entry.startswith("step "):
-            missing = [right for right in now["rights"] if right not in was["rights"] and not _grants(old, right)]
+            missing = [right for right in now["rights"] if right not in was["rights"] and not _is_granted(old, right)]
             yield from ((entry, f"newly needs the right {right}") for right in missing)
         else:
             changed = [key for key in sorted({*was, *now}) if was.get(key) != now.get(key)]
             if "variable kaiwudb_profile" not in old:
                 changed = [key for key in changed if key != "trial"]  # that release had no profiles
-            narrower = [key for key in changed if key not in WIDER or not WIDER[key](was.get(key), now.get(key))]
+            narrower = [
+                key
+                for key in changed
+                if key not in ALLOWED_CHANGES or not ALLOWED_CHANGES[key](was.get(key), now.get(key))
+            ]
             yield from ((entry, f"{key} was {was.get(key)!r}, is {now.get(key)!r}") for key in narrower)
     owners = {entry.rpartition(" ")[0] for entry in old}
     for entry, now in new.items():
@@ -273,34 +290,34 @@ def broken(old: Interface, new: Interface) -> Iterator[tuple[str, str]]:
             yield entry, "is new: the module fails where a play gives the group an option that it lacks"
 
 
-def _now(entry: str, new: Interface) -> Facts | None:
+def _find_present_facts(entry: str, new: Interface) -> Facts | None:
     """Return the present facts of an entry. If it was renamed and the old name still works, use the new name."""
     if entry in new:
         return new[entry]
     owner, _space, name = entry.rpartition(" ")
-    later = (other.rpartition(" ")[2] for other, facts in new.items() if name in facts.get("aliases", ()))
-    return next((new[f"{owner} {found}"] for found in later if f"{owner} {found}" in new), None)
+    new_names = (other.rpartition(" ")[2] for other, facts in new.items() if name in facts.get("aliases", ()))
+    return next((new[f"{owner} {found}"] for found in new_names if f"{owner} {found}" in new), None)
 
 
-def _grants(old: Interface, right: str) -> bool:
-    what, _space, verb = right.rpartition(" ")
-    return any(verb in old.get(f"right {role} {what}", {}).get("verbs", ()) for role in ("role", "clusterrole"))
+def _is_granted(old: Interface, right: str) -> bool:
+    resource, _space, verb = right.rpartition(" ")
+    return any(verb in old.get(f"right {role} {resource}", {}).get("verbs", ()) for role in ("role", "clusterrole"))
 
 
-def excuses(root: Path, since: str) -> set[tuple[str, str]]:
+def read_announced_changes(root: Path, since: str) -> set[tuple[str, str]]:
     """Return the changes that the changelog announces since a release, as (owner, name).
 
     They are in breaking_changes, in lines of the form C(OWNER - … ``NAME`` …).
     """
-    known = _yaml(root / "changelogs/changelog.yaml")["releases"]
-    before = {
+    releases = _read_yaml(root / "changelogs/changelog.yaml")["releases"]
+    already_released = {
         file
-        for version, release in known.items()
+        for version, release in releases.items()
         if number(version) <= number(since)
         for file in release.get("fragments", ())
     }
-    files = [path for path in (root / "changelogs/fragments").glob("*.yml") if path.name not in before]
-    lines = [line for path in files for line in (_yaml(path) or {}).get("breaking_changes") or ()]
+    files = [path for path in (root / "changelogs/fragments").glob("*.yml") if path.name not in already_released]
+    lines = [line for path in files for line in (_read_yaml(path) or {}).get("breaking_changes") or ()]
     return {(line.partition(" - ")[0], name) for line in lines for name in re.findall(r"``([^`]+)``", line)}
 
 
@@ -311,29 +328,33 @@ def number(version: str) -> tuple[int, ...]:
 def unexcused(path: Path, new: Interface, root: Path = ROOT) -> list[str]:
     """Return a line for each change that breaks a release and is not in the changelog."""
     snapshot = read(path)
-    owned = excuses(root, snapshot["version"])
+    announced = read_announced_changes(root, snapshot["version"])
     lines = path.read_text(encoding="utf-8").splitlines()
     entries = [line.partition('"')[2].partition('"')[0] for line in lines]
-    places = {each: number for number, entry in enumerate(entries, 1) for each in _of_each_owner(entry)}
+    line_numbers = {each: number for number, entry in enumerate(entries, 1) for each in _split_by_owner(entry)}
     found = []
-    for entry, what in broken(snapshot["interface"], new):
+    for entry, change in broken(snapshot["interface"], new):
         kind, owner, name = (*entry.split(" ")[:2], entry.split(" ")[-1])
-        if not {(f"{kind}s", name), (owner, name)} & owned:
-            found.append(f"{path.name}:{places[entry]}: {entry} {what}")
+        if not {(f"{kind}s", name), (owner, name)} & announced:
+            found.append(f"{path.name}:{line_numbers[entry]}: {entry} {change}")
     return found
 
 
-def write(root: Path, name: str) -> Path:
+def write_snapshot(root: Path, name: str) -> Path:
     """Write the snapshot of a release. Its release date is that of the last commit in ROOT."""
-    said = subprocess.run(["git", "log", "-1", "--format=%cI"], cwd=root, capture_output=True, text=True, check=False)
-    released = said.stdout.strip() or datetime.now(timezone.utc).isoformat(timespec="seconds")
+    git_log = subprocess.run(
+        ["git", "log", "-1", "--format=%cI"], cwd=root, capture_output=True, text=True, check=False
+    )
+    released = git_log.stdout.strip() or datetime.now(timezone.utc).isoformat(timespec="seconds")
     found: Interface = json.loads(json.dumps(interface(root), default=str))
     for earlier in set(RELEASED.glob("*.json")) - {RELEASED / f"{name}.json"}:
         snapshot = read(earlier)
-        _save(earlier, {**snapshot, "interface": outdated(snapshot["interface"], found)})
+        _save_snapshot(earlier, {**snapshot, "interface": outdated(snapshot["interface"], found)})
     path = RELEASED / f"{name}.json"
     path.parent.mkdir(parents=True, exist_ok=True)
-    _save(path, {"version": _yaml(root / "galaxy.yml")["version"], "released": released, "interface": found})
+    _save_snapshot(
+        path, {"version": _read_yaml(root / "galaxy.yml")["version"], "released": released, "interface": found}
+    )
     return path
 
 
@@ -353,11 +374,11 @@ def outdated(old: Interface, new: Interface) -> Interface:
 def read(path: Path) -> Facts:
     """Read a snapshot and return it with a separate entry for each owner."""
     snapshot: Facts = json.loads(path.read_text(encoding="utf-8"))
-    interface = {each: facts for entry, facts in snapshot["interface"].items() for each in _of_each_owner(entry)}
+    interface = {each: facts for entry, facts in snapshot["interface"].items() for each in _split_by_owner(entry)}
     return {**snapshot, "interface": interface}
 
 
-def _of_each_owner(entry: str) -> list[str]:
+def _split_by_owner(entry: str) -> list[str]:
     """Split an entry with several owners:
 
     C(module a,b option x) becomes C(module a option x) and C(module b option x).
@@ -367,7 +388,7 @@ def _of_each_owner(entry: str) -> list[str]:
     return [f"{kind} {owner}{space}{name}" for owner in owners.split(",")]
 
 
-def _save(path: Path, snapshot: Facts) -> None:
+def _save_snapshot(path: Path, snapshot: Facts) -> None:
     """Write a snapshot with one entry in each line. Equal entries of several owners share a line."""
     owners: dict[tuple[str, ...], list[str]] = {}
     for entry, facts in snapshot["interface"].items():
@@ -385,7 +406,7 @@ def _save(path: Path, snapshot: Facts) -> None:
 def main(words: list[str]) -> int:
     if words:
         root, name = words
-        print(write(Path(root), name))
+        print(write_snapshot(Path(root), name))
         return 0
     new = json.loads(json.dumps(interface(ROOT), default=str))
     found = [line for path in sorted(RELEASED.glob("*.json")) for line in unexcused(path, new)]

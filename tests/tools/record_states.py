@@ -23,45 +23,45 @@ from typing import Any
 HERE = Path(__file__).resolve().parents[2]
 PACKAGE = "ansible_collections.kaiwudb.kubernetes"
 UTILS, TESTS = f"{PACKAGE}.plugins.module_utils", f"{PACKAGE}.tests.unit.plugins.module_utils.cluster"
-WORLD = ("fakes", "world", "living_world", "stories")  # always the present version of these modules
+STAND_INS = ("fakes", "world", "living_world", "stories")  # always the present version of these modules
 Result = dict[str, Any]
 Run = Callable[[Any, Any], Result]
 
 
-def first_release() -> Run:
+def first_release_runner() -> Run:
     """Return a function that starts a run of the first release.
 
     The simulated API server imports modules by their present names, so the old modules are also registered under those.
     """
 
-    def old(name: str) -> Any:
+    def import_old(name: str) -> Any:
         return importlib.import_module(f"{UTILS}._cluster.{name}")
 
-    old("spec").manifests = old("manifests")
-    old("short_lived_pods").SCRIPTS.setdefault("wipe", None)
-    today = {
-        "spec.names": old("names"),
+    import_old("spec").manifests = import_old("manifests")
+    import_old("short_lived_pods").SCRIPTS.setdefault("wipe", None)
+    by_present_name = {
+        "spec.names": import_old("names"),
         "state": SimpleNamespace(),
-        "state.journal": old("journal"),
-        "state.store_identity": old("fingerprint"),
-        "state.volumes": SimpleNamespace(kube_node_of=old("placement").node_of),
+        "state.journal": import_old("journal"),
+        "state.store_identity": import_old("fingerprint"),
+        "state.volumes": SimpleNamespace(kube_node_of=import_old("placement").node_of),
         "steps": SimpleNamespace(),
-        "steps.volumes": SimpleNamespace(directories=old("short_lived_pods")),
+        "steps.volumes": SimpleNamespace(directories=import_old("short_lived_pods")),
     }
-    sys.modules.update({f"{UTILS}._cluster.{name}": module for name, module in today.items()})
+    sys.modules.update({f"{UTILS}._cluster.{name}": module for name, module in by_present_name.items()})
     importlib.import_module(f"{UTILS}._engine.parse").NEXT = None  # type: ignore[attr-defined]
     kinds = {
-        "cluster": old("run").Run,
-        "remove": old("run").Run,
-        "replace": old("replace_run").ReplaceRun,
-        "maintain": old("maintain_run").MaintainRun,
-        "decommission": old("node_run").NodeRun,
+        "cluster": import_old("run").Run,
+        "remove": import_old("run").Run,
+        "replace": import_old("replace_run").ReplaceRun,
+        "maintain": import_old("maintain_run").MaintainRun,
+        "decommission": import_old("node_run").NodeRun,
     }
 
     def run(world: Any, command: Any) -> Result:
-        asked = old("spec").parse_asked({"name": "kw", "namespace": "db", "confirm": "kw", **command.asked})
+        options = import_old("spec").parse_asked({"name": "kw", "namespace": "db", "confirm": "kw", **command.asked})
         state = {"state": "absent"} if command.kind == "remove" else {}
-        return kinds[command.kind](world, asked, who="ann", run_id="r1", **state, **command.more).go()  # type: ignore[no-any-return]
+        return kinds[command.kind](world, options, who="ann", run_id="r1", **state, **command.more).go()  # type: ignore[no-any-return]
 
     return run
 
@@ -72,8 +72,8 @@ def later_releases() -> Run:
         name: importlib.import_module(f"{UTILS}._modules.kaiwudb_{name}")
         for name in ("cluster", "node_replace", "node_maintenance", "node_decommission")
     }
-    begin = importlib.import_module(f"{UTILS}._cluster.run.run").run_task
-    call = importlib.import_module(f"{UTILS}._common.call").ModuleCall
+    run_task = importlib.import_module(f"{UTILS}._cluster.run.run").run_task
+    call_class = importlib.import_module(f"{UTILS}._common.call").ModuleCall
     parse_requested_options = importlib.import_module(f"{UTILS}._cluster.spec.allowed_values").parse_requested_options
     kinds = {
         "cluster": modules["cluster"].ClusterTask, "remove": modules["cluster"].RemovalTask, "replace": modules["node_replace"].ReplaceTask,
@@ -81,8 +81,8 @@ def later_releases() -> Run:
     }  # fmt: skip
 
     def run(world: Any, command: Any) -> Result:
-        asked = parse_requested_options({"name": "kw", "namespace": "db", "confirm": "kw", **command.asked})
-        return begin(kinds[command.kind](asked, **command.more), world, call(who="ann", run_id="r1"))  # type: ignore[no-any-return]
+        options = parse_requested_options({"name": "kw", "namespace": "db", "confirm": "kw", **command.asked})
+        return run_task(kinds[command.kind](options, **command.more), world, call_class(who="ann", run_id="r1"))  # type: ignore[no-any-return]
 
     return run
 
@@ -95,7 +95,7 @@ def queries() -> Any:
         return importlib.import_module(f"{UTILS}._sql.questions").QueryRunner
 
 
-def todays(name: str) -> Any:
+def import_stand_in(name: str) -> Any:
     """Import a module of the present tests, even if the release has one with the same name."""
     path = HERE / f"tests/unit/plugins/module_utils/cluster/{name}.py"
     spec = importlib.util.spec_from_file_location(f"{TESTS}.{name}", path)
@@ -107,66 +107,74 @@ def todays(name: str) -> Any:
 
 def returns(result: Result) -> list[str]:
     """Return the keys of a result, including those in the descriptions of cluster and plan."""
-    inside = (f"{name}.{key}" for name in ("cluster", "plan", "diff") for key in result.get(name) or ())
-    return sorted({*result, *inside} - {"carry", "handover"})  # the action plugin removes these two
+    nested = (f"{name}.{key}" for name in ("cluster", "plan", "diff") for key in result.get(name) or ())
+    return sorted({*result, *nested} - {"carry", "handover"})  # the action plugin removes these two
 
 
-def states(run: Run, stories: Any, clocks: Any, worlds: Any, killed: type[BaseException]) -> list[Result]:
+def record_stories(
+    run: Run, stories: Any, clock_class: Any, world_class: Any, killed_error: type[BaseException]
+) -> list[Result]:
     """Return the state after each write of each story, and at its end."""
-    found = []
+    states = []
     for story in stories:
         for number in range(1, 1000):
-            clock = clocks()
+            clock = clock_class()
             for name, module in list(sys.modules.items()):
                 if ".plugins.module_utils._" in name and hasattr(module, "time"):
                     module.time = clock  # type: ignore[attr-defined]
-            world = worlds(clock, **story.world)
+            world = world_class(clock, **story.world)
             story.before(world)
             world.calls, world.writes, world.deadly = 0, [], number
-            ended, returned = "killed", []
+            outcome, returned = "killed", []
             try:
                 returned = returns(run(world, story.command))
-                ended = "done"
-            except killed:
+                outcome = "done"
+            except killed_error:
                 pass
             except Exception as error:  # the release's own failure
-                ended = getattr(error, "reason", None)
-                if ended != story.fails:
+                outcome = getattr(error, "reason", None)
+                if outcome != story.fails:
                     raise
-            last = "".join(world.writes[-1:])
-            found.append(
-                {"story": story.name, "ended": ended, "after": last, "returns": returned, "world": world.state()}
+            last_write = "".join(world.writes[-1:])
+            states.append(
+                {
+                    "story": story.name,
+                    "ended": outcome,
+                    "after": last_write,
+                    "returns": returned,
+                    "world": world.state(),
+                }
             )
-            if ended != "killed":
+            if outcome != "killed":
                 print(f"{story.name}: {number}")
                 break
-    return found
+    return states
 
 
-def write(name: str, found: list[Result]) -> None:
+def write_fixture(name: str, states: list[Result]) -> None:
     """Write the fixture. Objects that several states have in common are stored once."""
     texts: dict[str, int] = {}
-    for state in found:
-        things = {key: json.dumps(item, sort_keys=True) for key, item in state["world"]["objects"].items()}
-        state["world"]["objects"] = {key: texts.setdefault(text, len(texts)) for key, text in things.items()}
-    text = json.dumps({"objects": [json.loads(item) for item in texts], "states": found}, default=sorted)
+    for state in states:
+        serialized = {key: json.dumps(item, sort_keys=True) for key, item in state["world"]["objects"].items()}
+        state["world"]["objects"] = {key: texts.setdefault(text, len(texts)) for key, text in serialized.items()}
+    text = json.dumps({"objects": [json.loads(item) for item in texts], "states": states}, default=sorted)
     path = HERE / f"tests/unit/fixtures/released/{name}.json.gz"
     path.write_bytes(gzip.compress(text.encode(), mtime=0))
-    print(f"{path}: {len(found)} states, {path.stat().st_size} bytes")
+    print(f"{path}: {len(states)} states, {path.stat().st_size} bytes")
 
 
 def main(root: str, name: str) -> None:
     parent = str(Path(root).resolve().parents[2])
     if sys.path[0] != parent:
         sys.path.insert(0, parent)
-    first = (Path(root) / "plugins/module_utils/_cluster/deeds.py").exists()
-    run = first_release() if first else later_releases()
-    fakes, world, living, stories = map(todays, WORLD)
-    if not first:
-        asks = queries()
-        asks.__call__ = living.as_if_connected(asks.__call__)
-    chosen = [story for story in stories.STORIES if not (first and story.later)]
-    write(f"{name}.states", states(run, chosen, fakes.Clock, living.LivingWorld, world.Killed))
+    is_first_release = (Path(root) / "plugins/module_utils/_cluster/deeds.py").exists()
+    run = first_release_runner() if is_first_release else later_releases()
+    fakes, world, living, stories = map(import_stand_in, STAND_INS)
+    if not is_first_release:
+        runner_class = queries()
+        runner_class.__call__ = living.as_if_connected(runner_class.__call__)
+    chosen = [story for story in stories.STORIES if not (is_first_release and story.later)]
+    write_fixture(f"{name}.states", record_stories(run, chosen, fakes.Clock, living.LivingWorld, world.Killed))
 
 
 if __name__ == "__main__":

@@ -42,8 +42,8 @@ def fails_with(reason: str, value: str = "", **facts: Any) -> Iterator[pytest.Ex
         yield caught
     error = caught.value
     check_resumable(error)
-    known = error.facts if isinstance(error, TaskError) else vars(error)
-    assert (error.reason, {name: known.get(name) for name in facts}) == (reason, facts)
+    actual = error.facts if isinstance(error, TaskError) else vars(error)
+    assert (error.reason, {name: actual.get(name) for name in facts}) == (reason, facts)
     assert value in str(error)
 
 

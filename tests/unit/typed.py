@@ -1,13 +1,13 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 # Copyright (c) 2026, kaiwudb.kubernetes contributors
-"""Forms in which editors and systems save a text file."""
+"""Odd values that users type, and the encodings in which editors save a text file."""
 
 from __future__ import annotations
 
 from datetime import date, datetime, timezone
 from typing import Any
 
-# What some editor, spreadsheet, survey or tired hand has left.
+# Values of all types that an option may get by mistake.
 NONSENSE: tuple[Any, ...] = (
     None, "", " ", "\n", "\ufeff", "\0", "no", "None", "null", "~", "0", "-1", "1.50", "1e999", "NaN", "٣", "５", "1 2", "{", "[", "[]", "{}", '""',
     True, False, 0, -1, 7, 23, 2.5, float("nan"), float("inf"), 10**400, "9" * 5000, date(2026, 12, 21), datetime(2026, 12, 21, tzinfo=timezone.utc),
@@ -16,7 +16,7 @@ NONSENSE: tuple[Any, ...] = (
 
 
 def saved(text: str) -> dict[str, bytes]:
-    """Return a text in all forms that mean the same, by their descriptions."""
+    """Return the text in several encodings and with several line ends, by description."""
     plain = text.encode()
     return {
         "as it is": plain,
@@ -33,7 +33,7 @@ def saved(text: str) -> dict[str, bytes]:
 
 
 def foreign(text: str) -> dict[str, bytes]:
-    """Return a text in forms that do not say which encoding they have, by their descriptions.
+    """Return the text in encodings that cannot be detected, and some binary files, by description.
 
     Args:
         text: It must contain letters beyond ASCII.

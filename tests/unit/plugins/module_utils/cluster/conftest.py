@@ -14,13 +14,13 @@ from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.clus
 
 @pytest.fixture
 def clock(monkeypatch: pytest.MonkeyPatch) -> Clock:
-    """Create a clock that all parts of the collection use. It moves only when somebody waits."""
+    """Create a clock that all parts of the collection use. It advances only when the code waits."""
     return stop_clocks(monkeypatch)
 
 
 @pytest.fixture
 def world(clock: Clock) -> World:
-    """Create a settled cluster of three nodes in a small Kubernetes."""
+    """Create a healthy cluster of three nodes in a simulated Kubernetes."""
     return World(clock)
 
 
@@ -28,12 +28,12 @@ def world(clock: Clock) -> World:
 def deny(world: World, monkeypatch: pytest.MonkeyPatch) -> Callable[..., None]:
     """Return a function that revokes the right to read objects of one kind, and all other rights to some resources."""
 
-    def denied(unread: str, *resources: str) -> None:
-        def asked(verb: str, kind: str) -> None:
-            if (verb, kind) == ("get", unread):
+    def revoke(unreadable_kind: str, *resources: str) -> None:
+        def authorize(verb: str, kind: str) -> None:
+            if (verb, kind) == ("get", unreadable_kind):
                 raise KubeError(403, "Forbidden", "no", verb, kind)
 
-        monkeypatch.setattr(world, "_asked", asked)
-        monkeypatch.setattr(world, "can_i", lambda _verb, resource, *_where: resource not in resources)
+        monkeypatch.setattr(world, "_asked", authorize)
+        monkeypatch.setattr(world, "can_i", lambda _verb, resource, *_scope: resource not in resources)
 
-    return denied
+    return revoke

@@ -43,7 +43,7 @@ from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._engine.profile
 from ansible_collections.kaiwudb.kubernetes.tests.unit.failures import check_resumable
 
 Object = dict[str, Any]
-# FAR is the first release whose cluster version is not known: an upgrade to it is held until somebody finalises.
+# The collection does not know the cluster version of 3.3.0, so an upgrade to it waits until the user finalises it.
 OLD, NEW, FAR = "kwdb/kwdb:3.2.1", "kwdb/kwdb:3.2.2", "kwdb/kwdb:3.3.0"
 ID = "0d8b4f4c-4c5a-4b8e-9d4e-2f6a3f1f7c11"
 NAMES = Names("kw", "db")
@@ -64,15 +64,15 @@ DEFAULT = {option.name: option.default for option in OPTIONS}
 RETIRED = {"kaiwudb.kubernetes/retired": "2026-11-23T09:30:00Z"}
 
 
-def spec(**asked: Any) -> Spec:
+def spec(**options: Any) -> Spec:
     """Return the options of a new cluster; by default it has three nodes with the image OLD."""
-    return resolve_spec(parse_requested_options({**REQUIRED, **asked}), None)
+    return resolve_spec(parse_requested_options({**REQUIRED, **options}), None)
 
 
-def spec_over(seen: Observed, **asked: Any) -> Spec:
+def spec_over(state: Observed, **options: Any) -> Spec:
     """Return the options of a run on this cluster. An existing cluster needs only its name and namespace."""
-    required = REQUIRED if seen.options_in_force is None else {"name": "kw", "namespace": "db"}
-    return resolve_spec(parse_requested_options({**required, **asked}), seen.options_in_force)
+    required = REQUIRED if state.options_in_force is None else {"name": "kw", "namespace": "db"}
+    return resolve_spec(parse_requested_options({**required, **options}), state.options_in_force)
 
 
 def pod(
@@ -122,11 +122,11 @@ def pod(
     }
 
 
-def with_managed_fields(made: Object, editor: str = "") -> Object:
+def with_managed_fields(original: Object, editor: str = "") -> Object:
     """Return the pod with C(managedFields), in which the API server notes who has set which field.
 
     Args:
-        editor: Who has changed the image of this single pod.
+        editor: The field manager that has changed the image of this pod, if any.
     """
 
     def entry(manager: str, container: Object) -> Object:
@@ -137,7 +137,7 @@ def with_managed_fields(made: Object, editor: str = "") -> Object:
     entries = [entry("kube-controller-manager", {".": {}, "f:name": {}, **({} if editor else image)})]
     entries += [entry(editor, image)] if editor else []
     kubelet = {"manager": "kubelet", "operation": "Update", "subresource": "status", "fieldsV1": {"f:status": {}}}
-    return {**made, "metadata": {**made["metadata"], "managedFields": [*entries, kubelet]}}
+    return {**original, "metadata": {**original["metadata"], "managedFields": [*entries, kubelet]}}
 
 
 def row(node_id: int, ordinal: int | None = None, **fields: Any) -> NodeRow:
@@ -168,12 +168,12 @@ def volume(ordinal: int, node: str | None = None, *, uid: str = "", **annotation
     Args:
         uid: The uid of the claim that it is bound to.
     """
-    made = copy.deepcopy(volume_manifests.build_local_volume(spec(), ordinal, node or f"w{ordinal + 1}"))
+    manifest = copy.deepcopy(volume_manifests.build_local_volume(spec(), ordinal, node or f"w{ordinal + 1}"))
     if uid:
-        made["spec"]["claimRef"]["uid"] = uid
+        manifest["spec"]["claimRef"]["uid"] = uid
     if annotations:
-        made["metadata"]["annotations"] = annotations
-    return made
+        manifest["metadata"]["annotations"] = annotations
+    return manifest
 
 
 def kube_node(
@@ -196,18 +196,18 @@ def kube_node(
 WORKERS = [kube_node(f"w{number}") for number in range(1, 6)]
 
 
-def statefulset(of: Spec, *, replicas: int | None = None, partition: int = 0, seen: bool = True) -> Object:
+def statefulset(options: Spec, *, replicas: int | None = None, partition: int = 0, seen: bool = True) -> Object:
     """Create an existing StatefulSet of revision r1.
 
     Args:
         seen: Whether its controller has seen the newest generation.
     """
-    made = copy.deepcopy(manifests.build_statefulset(of, PROFILES[of.engine], supports_sleep_action=True))
-    made["metadata"].update(uid="sts-1", generation=4, resourceVersion="77")
-    made["spec"]["replicas"] = of.replicas if replicas is None else replicas
-    made["spec"]["updateStrategy"]["rollingUpdate"]["partition"] = partition
-    made["status"] = {"observedGeneration": 4 if seen else 3, "updateRevision": "r1", "currentRevision": "r1"}
-    return made
+    manifest = copy.deepcopy(manifests.build_statefulset(options, PROFILES[options.engine], supports_sleep_action=True))
+    manifest["metadata"].update(uid="sts-1", generation=4, resourceVersion="77")
+    manifest["spec"]["replicas"] = options.replicas if replicas is None else replicas
+    manifest["spec"]["updateStrategy"]["rollingUpdate"]["partition"] = partition
+    manifest["status"] = {"observedGeneration": 4 if seen else 3, "updateRevision": "r1", "currentRevision": "r1"}
+    return manifest
 
 
 def named(*objects: Object) -> dict[str, Object]:
@@ -220,34 +220,38 @@ def observed(
     nodes: Iterable[NodeRow] | None = None,
     namespace: Mapping[str, Any] | None = None,
     there: bool = True,
-    **more: Any,
+    **fields: Any,
 ) -> Observed:
     """Return the state of a Kubernetes cluster with only these objects.
 
     Args:
         there: Whether the namespace exists.
     """
-    found: dict[str, dict[str, Object]] = {kind: {} for kind in ALL_KINDS}
+    by_kind: dict[str, dict[str, Object]] = {kind: {} for kind in ALL_KINDS}
     for item in objects:
-        found[item["kind"]][item["metadata"]["name"]] = item
-    where = {"metadata": {"name": "db"}} if namespace is None else namespace
+        by_kind[item["kind"]][item["metadata"]["name"]] = item
+    namespace_object = {"metadata": {"name": "db"}} if namespace is None else namespace
     rows = None if nodes is None else tuple(nodes)
     silence = "" if rows is not None else "no pod is ready"
     return Observed(
-        NAMES, where if there else None, found, journal or Journal(), nodes=rows, **{"engine_silence": silence, **more}
+        NAMES,
+        namespace_object if there else None,
+        by_kind,
+        journal or Journal(),
+        nodes=rows,
+        **{"engine_silence": silence, **fields},
     )
 
 
 def stamped(ordinal: int, rows: Sequence[NodeRow] = ()) -> dict[str, str]:
-    """Return the annotation that says which node's store is on the volume of a pod.
+    """Return the store identity annotation for the volume of a pod.
 
     Args:
-        rows: The nodes of the cluster; by default the first node of the pod still serves. If none of them is on the
-            pod, return nothing.
+        rows: The nodes of the cluster; by default node N+1 is on pod N. If none is on the pod, the result is empty.
     """
     address = row(0, ordinal).address
-    here = [item for item in rows or [row(ordinal + 1, ordinal)] if item.address == address]
-    node = max(here, key=lambda item: (bool(item.is_live), item.id), default=None)
+    on_pod = [item for item in rows or [row(ordinal + 1, ordinal)] if item.address == address]
+    node = max(on_pod, key=lambda item: (bool(item.is_live), item.id), default=None)
     return {STORE_IDENTITY: StoreIdentity(ID, node.id, node.id).to_json()} if node else {}
 
 
@@ -268,33 +272,33 @@ def live(
     extra: Sequence[Object] = (),
     without: Sequence[str] = (),
     sts: Object | None = None,
-    **more: Any,
+    **fields: Any,
 ) -> Observed:
-    """Return the state of a settled cluster: all objects are as the collection writes them, and all pods and nodes are healthy.
+    """Return the state of a healthy cluster whose objects are as the collection writes them.
 
     Args:
         extra: Additional objects, or replacements for those with the same name.
         without: Missing objects, as C(KIND/NAME).
     """
-    made = of or spec(replicas=replicas)
+    wanted = of or spec(replicas=replicas)
     objects: list[Object] = [
-        *copy.deepcopy(manifests.build_cluster_objects(made, PROFILES[made.engine])),
-        sts or statefulset(made),
+        *copy.deepcopy(manifests.build_cluster_objects(wanted, PROFILES[wanted.engine])),
+        sts or statefulset(wanted),
     ]
-    objects += list(pods) if pods is not None else [pod(ordinal, image=made.image) for ordinal in range(replicas)]
+    objects += list(pods) if pods is not None else [pod(ordinal, image=wanted.image) for ordinal in range(replicas)]
     rows = nodes if nodes is not None else [row(ordinal + 1, ordinal) for ordinal in range(replicas)]
     for ordinal in range(replicas):
-        notes = stamped(ordinal, rows) if journal.cluster_id else {}
-        objects += [claim(ordinal, **notes), volume(ordinal, uid=f"claim-{ordinal}", **notes)]
-    chosen = {f"{item['kind']}/{item['metadata']['name']}": item for item in [*objects, *extra]}
+        annotations = stamped(ordinal, rows) if journal.cluster_id else {}
+        objects += [claim(ordinal, **annotations), volume(ordinal, uid=f"claim-{ordinal}", **annotations)]
+    by_name = {f"{item['kind']}/{item['metadata']['name']}": item for item in [*objects, *extra]}
     return observed(
-        *(item for name, item in chosen.items() if name not in without), journal=journal, nodes=rows, **more
+        *(item for name, item in by_name.items() if name not in without), journal=journal, nodes=rows, **fields
     )
 
 
-def silent(seen: Observed, why: str = "cannot dial server") -> Observed:
-    """Return the same state without an answer of the engine."""
-    return replace(seen, nodes=None, engine_silence=why)
+def silent(state: Observed, error: str = "cannot dial server") -> Observed:
+    """Return a copy of the state in which the engine did not answer."""
+    return replace(state, nodes=None, engine_silence=error)
 
 
 def ranges(
@@ -304,9 +308,9 @@ def ranges(
 
 
 def deep(
-    found: Sequence[Range] | None = None, *, jobs: Sequence[Job] = (), stores: Sequence[Store] = (), **more: Any
+    all_ranges: Sequence[Range] | None = None, *, jobs: Sequence[Job] = (), stores: Sequence[Store] = (), **fields: Any
 ) -> EngineHealth:
-    return EngineHealth(tuple(ranges() if found is None else found), tuple(jobs), tuple(stores), **more)
+    return EngineHealth(tuple(ranges() if all_ranges is None else all_ranges), tuple(jobs), tuple(stores), **fields)
 
 
 def range_row(replicas: str | None = "{1,2,3}", start: Any = "/Table/60", *table: str | None) -> dict[str, Any]:
@@ -316,14 +320,14 @@ def range_row(replicas: str | None = "{1,2,3}", start: Any = "/Table/60", *table
         table: Its database and table; by default bank.accounts.
     """
     database, name = table or ("bank", "accounts")
-    where = {"range_id": "7", "start_pretty": start, "replicas": replicas}
-    return {**where, "database_name": database, "table_name": name}
+    columns = {"range_id": "7", "start_pretty": start, "replicas": replicas}
+    return {**columns, "database_name": database, "table_name": name}
 
 
 class Engine:
-    """An engine with one answer for each table of its virtual schema.
+    """An engine with fixed rows for each table of its virtual schema.
 
-    It raises EngineError for what has no answer. C(asked) has all queries.
+    It records all requests in C(asked), and raises EngineError for those that it has no answer to.
 
     Args:
         nodes: The answer to C(node status).
@@ -354,7 +358,9 @@ class Engine:
 
     def run_queries(self, *statements: str) -> list[Any]:
         self.asked += statements
-        names = ["series" if "TS_RANGE" in text else text.partition("kwdb_internal.")[2].split()[0] for text in statements]
+        names = [
+            "series" if "TS_RANGE" in text else text.partition("kwdb_internal.")[2].split()[0] for text in statements
+        ]
         if not self.tables.keys() >= set(names):
             raise EngineError("sql", "column does not exist", "kw-0", "sql")
         return [self.tables[name] for name in names]
@@ -362,29 +368,29 @@ class Engine:
 
 def health_of(**tables: Sequence[Object]) -> EngineHealth:
     """Return the engine's health as it is read from these tables."""
-    found = read_engine_health(Engine(**tables), live())  # type: ignore[arg-type]
-    assert found is not None
-    return found
+    health = read_engine_health(Engine(**tables), live())  # type: ignore[arg-type]
+    assert health is not None
+    return health
 
 
 def store(node_id: int, used: int = 10, available: int = 90, capacity: int = 100) -> Store:
     return Store(node_id, capacity, available, used)
 
 
-def plan_of(wanted: Spec, seen: Observed, nodes: Sequence[Object] | None = WORKERS) -> Plan:
-    return plan_cluster(wanted, seen, PROFILES[wanted.engine], kube_nodes=nodes)
+def plan_of(wanted: Spec, state: Observed, nodes: Sequence[Object] | None = WORKERS) -> Plan:
+    return plan_cluster(wanted, state, PROFILES[wanted.engine], kube_nodes=nodes)
 
 
-def plan(seen: Observed | None = None, nodes: Sequence[Object] | None = WORKERS, **asked: Any) -> Plan:
+def plan(state: Observed | None = None, nodes: Sequence[Object] | None = WORKERS, **options: Any) -> Plan:
     """Return the plan of a run with these options on an existing cluster."""
-    found = live() if seen is None else seen
-    return plan_of(spec_over(found, **{"confirm": NAMES.name, **asked}), found, nodes)
+    current = live() if state is None else state
+    return plan_of(spec_over(current, **{"confirm": NAMES.name, **options}), current, nodes)
 
 
-def refusal(seen: Observed | None = None, nodes: Sequence[Object] | None = WORKERS, **asked: Any) -> TaskError:
+def refusal(state: Observed | None = None, nodes: Sequence[Object] | None = WORKERS, **options: Any) -> TaskError:
     """Return the error with which a run with these options is refused."""
     with pytest.raises(TaskError) as error:
-        plan(seen, nodes, **asked)
+        plan(state, nodes, **options)
     check_resumable(error.value)
     return error.value
 
@@ -404,21 +410,21 @@ def left(plan: Plan) -> list[str]:
 
 
 def during(name: str, step: str = "", **facts: Any) -> Journal:
-    """Return the journal during an operation."""
+    """Return a journal in which this operation is under way."""
     return replace(JOURNAL, operation=Operation(name, step=step, who="ann", **facts))
 
 
 def mid_upgrade(image: str = NEW, *, pulled: Mapping[str, Any] | None = None, **facts: Any) -> Observed:
-    """Return the state in the middle of an upgrade: of three pods, the highest has the new image, and the next one follows.
+    """Return the state in the middle of an upgrade of three pods: kw-2 has the new image, and kw-1 is next.
 
     Args:
         facts: Additional fields of the operation.
     """
-    half = statefulset(spec(image=image), partition=1)
-    half["status"]["updateRevision"] = "r2"
+    half_updated = statefulset(spec(image=image), partition=1)
+    half_updated["status"]["updateRevision"] = "r2"
     pods = [pod(0), pod(1), pod(2, image=image, revision="r2")]
     under_way = during("upgrade", "upgrade/kw-1", image=image, replicas=3, **facts)
-    return live(sts=half, pods=pods, journal=replace(under_way, pulled=pulled or {}))
+    return live(sts=half_updated, pods=pods, journal=replace(under_way, pulled=pulled or {}))
 
 
 def gate(gates: Iterable[Gate], name: str) -> tuple[str, str, bool]:

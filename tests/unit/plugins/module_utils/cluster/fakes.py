@@ -16,12 +16,12 @@ Object = dict[str, Any]
 
 
 def copied(obj: Any) -> Any:
-    """Copy JSON data. This is much faster than deepcopy, and the small Kubernetes copies at each request."""
+    """Return a deep copy of JSON data. World copies at each request, and deepcopy is too slow for that."""
     return marshal.loads(marshal.dumps(obj))
 
 
 class Clock:
-    """A stand-in for the module C(time). It moves only when a test changes it, or when somebody waits."""
+    """A stand-in for the module C(time). It advances only when a test sets it, or when the code sleeps."""
 
     def __init__(self) -> None:
         self.now = 1000.0
@@ -37,17 +37,16 @@ class Clock:
 
 
 def stop_time(monkeypatch: pytest.MonkeyPatch, clock: Clock) -> None:
-    """Let all parts of the collection use this clock."""
+    """Replace the module C(time) by this clock in all imported modules of the collection."""
     for name, module in list(sys.modules.items()):
         if ".plugins.module_utils._" in name and hasattr(module, "time"):
             monkeypatch.setattr(module, "time", clock)
 
 
 class Client:
-    """A client with objects in memory, which checks the resourceVersion of writes. Its watch only lets time pass.
+    """A client with objects in memory, which checks the resourceVersion of writes. Its watch only advances the clock.
 
-    C(on_watch) is called after each watch, to change objects meanwhile. C(fail) has the errors to raise, by verb and
-    kind.
+    C(on_watch) is called after each watch and may change objects. C(fail) has the errors to raise, by verb and kind.
     """
 
     server, context, contexts = "https://fake", None, ()
@@ -57,7 +56,7 @@ class Client:
         self.objects: dict[tuple[str, str], Object] = {}
         self.version = 1
         self.sent: list[tuple[str, str, str]] = []
-        self.labels: dict[str, Any] = {}  # of the last list of each kind
+        self.labels: dict[str, Any] = {}  # kind -> label selector of the last list request
         self.on_watch: Callable[[], None] = lambda: None
         self.on_dry_run: Callable[[Object], Object] = lambda obj: obj
         self.counts: dict[str, int] = {}
@@ -73,40 +72,42 @@ class Client:
 
     def put(self, item: Object) -> Object:
         self.version += 1
-        made = copied(item)
-        made["metadata"]["resourceVersion"] = str(self.version)
-        self.objects[made["kind"], made["metadata"]["name"]] = made
-        return copied(made)
+        stored = copied(item)
+        stored["metadata"]["resourceVersion"] = str(self.version)
+        self.objects[stored["kind"], stored["metadata"]["name"]] = stored
+        return copied(stored)
 
-    def _sent(self, verb: str, kind: str, name: str) -> None:
+    def _record_request(self, verb: str, kind: str, name: str) -> None:
         self.sent.append((verb, kind, name))
         if (verb, kind) in self.fail:
             raise self.fail[verb, kind]
 
     def get(self, kind: str, name: str, namespace: str | None = None) -> Object | None:
-        self._sent("get", kind, name)
-        if kind == "Node":  # every node is there and ready, unless told otherwise
+        self._record_request("get", kind, name)
+        if kind == "Node":  # by default, every node exists and is ready
             ready = {"conditions": [{"type": "Ready", "status": "True"}]}
             return copied(self.objects.get((kind, name), {"metadata": {"name": name}, "spec": {}, "status": ready}))
         return copied(self.objects.get((kind, name)))
 
-    def list(self, kind: str, namespace: str | None = None, **how: Any) -> tuple[Any, str]:
-        self._sent("list", kind, "")
-        self.labels[kind] = how.get("labels")
-        on = (how.get("fields") or {}).get("spec.nodeName")
-        wanted = (how.get("labels") or {}).items()
-        found = [item for (sort, _name), item in self.objects.items() if sort == kind]
-        found = [item for item in found if wanted <= (item["metadata"].get("labels") or {}).items()]
-        return [copied(item) for item in found if on is None or item["spec"].get("nodeName") == on], str(self.version)
+    def list(self, kind: str, namespace: str | None = None, **selectors: Any) -> tuple[Any, str]:
+        self._record_request("list", kind, "")
+        self.labels[kind] = selectors.get("labels")
+        node_name = (selectors.get("fields") or {}).get("spec.nodeName")
+        labels = (selectors.get("labels") or {}).items()
+        found = [item for (item_kind, _name), item in self.objects.items() if item_kind == kind]
+        found = [item for item in found if labels <= (item["metadata"].get("labels") or {}).items()]
+        return [copied(item) for item in found if node_name is None or item["spec"].get("nodeName") == node_name], str(
+            self.version
+        )
 
-    def watch(self, kind: str, namespace: str | None = None, *, timeout: float, **_how: Any) -> Iterator[Any]:
-        self._sent("watch", kind, "")
+    def watch(self, kind: str, namespace: str | None = None, *, timeout: float, **_options: Any) -> Iterator[Any]:
+        self._record_request("watch", kind, "")
         self.clock.now += timeout
         self.on_watch()
         return iter(())
 
     def create(self, obj: Object, *, dry_run: bool = False) -> Object:
-        self._sent("dry run" if dry_run else "create", obj["kind"], obj["metadata"]["name"])
+        self._record_request("dry run" if dry_run else "create", obj["kind"], obj["metadata"]["name"])
         if dry_run:
             return self.on_dry_run(copied(obj))
         if (obj["kind"], obj["metadata"]["name"]) in self.objects:
@@ -114,31 +115,31 @@ class Client:
         return self.put(self.on_create(copied(obj)))
 
     def delete(
-        self, kind: str, name: str, namespace: str | None = None, *, uid: str | None = None, **_how: Any
+        self, kind: str, name: str, namespace: str | None = None, *, uid: str | None = None, **_options: Any
     ) -> bool:
-        self._sent("delete", kind, name)
+        self._record_request("delete", kind, name)
         live = self.objects.get((kind, name))
         if live is not None and uid not in (None, live["metadata"].get("uid")):
             raise KubeError(409, "Conflict", "another one by now")
         return self.objects.pop((kind, name), None) is not None
 
     def exec(self, namespace: str, pod: str, container: str, command: Any, *, timeout: float) -> ExecResult:
-        self._sent("exec", "Pod", pod)
+        self._record_request("exec", "Pod", pod)
         return self.on_exec(pod, list(command))
 
-    def port_forward(self, *_where: Any, **_how: Any) -> Any:
+    def port_forward(self, *_target: Any, **_options: Any) -> Any:
         raise KubeError(403, "Forbidden", "may not forward ports")
 
     def apply(self, obj: Object, *, dry_run: bool = False) -> Object:
-        """Apply an object. A dry run returns the result of C(on_dry_run), because a real server adds its own defaults."""
-        self._sent("dry run" if dry_run else "apply", obj["kind"], obj["metadata"]["name"])
+        """Apply an object. In a dry run, C(on_dry_run) can add defaults as a real server does."""
+        self._record_request("dry run" if dry_run else "apply", obj["kind"], obj["metadata"]["name"])
         return self.on_dry_run(copied(obj)) if dry_run else self.put(obj)
 
     def server_version(self) -> dict[str, str]:
         return {"major": "1", "minor": "34"}
 
-    def patch(self, kind: str, name: str, namespace: str | None, body: Any, **_how: Any) -> Object:
-        self._sent("patch", kind, name)
+    def patch(self, kind: str, name: str, namespace: str | None, body: Any, **_options: Any) -> Object:
+        self._record_request("patch", kind, name)
         if (kind, name) not in self.objects:
             raise KubeError(404, "NotFound", "not found")
         live = copied(self.objects[kind, name])
@@ -146,7 +147,7 @@ class Client:
         return self.put(live)
 
     def events(self, namespace: str, name: str) -> Any:
-        self._sent("events", "Event", name)
+        self._record_request("events", "Event", name)
         return self.event_list
 
     def logs(self, namespace: str, pod: str, container: str | None = None, *, tail: int, previous: bool) -> str:
@@ -158,7 +159,7 @@ class Client:
 
 
 def apply_patch(item: Object, body: Any) -> None:
-    """Apply a merge patch, or a JSON patch of existing fields. Raise KubeError if it is meant for an earlier object."""
+    """Apply a merge patch, or a JSON patch of existing fields. Raise KubeError for a stale uid or resourceVersion."""
     if isinstance(body, list):
         body = as_merge(item, body)
     for key, status, reason in (("uid", 422, "Invalid"), ("resourceVersion", 409, "Conflict")):
@@ -169,18 +170,18 @@ def apply_patch(item: Object, body: Any) -> None:
 
 def as_merge(item: Object, operations: Sequence[Mapping[str, Any]]) -> Object:
     """Return the merge patch with the same effect as a JSON patch. Raise KubeError if one of its tests fails."""
-    made, touched = copied(item), set()
+    patched, touched = copied(item), set()
     for operation in operations:
-        *way, last = (int(key) if key.isdigit() else key for key in operation["path"].strip("/").split("/"))
-        there = made
-        for key in way:
-            there = there[key]
-        old = there[last] if isinstance(last, int) else there.get(last)
+        *parents, last = (int(key) if key.isdigit() else key for key in operation["path"].strip("/").split("/"))
+        parent = patched
+        for key in parents:
+            parent = parent[key]
+        old = parent[last] if isinstance(last, int) else parent.get(last)
         if operation["op"] == "test" and old != operation["value"]:
             raise KubeError(409, "Conflict", "during this run")
-        there[last] = operation["value"]
-        touched.add(way[0] if way else last)
-    return {key: made[key] for key in touched}
+        parent[last] = operation["value"]
+        touched.add(parents[0] if parents else last)
+    return {key: patched[key] for key in touched}
 
 
 def merge(live: Object, patch: Mapping[str, Any]) -> None:
@@ -197,6 +198,6 @@ def merge(live: Object, patch: Mapping[str, Any]) -> None:
 
 
 def worked(code: int = 0, message: str = "", *, container: str = "volume") -> Object:
-    """Return the status of a short-lived pod that has succeeded or failed."""
+    """Return the status of a helper pod that has succeeded or failed."""
     state = {"terminated": {"exitCode": code, "message": message}}
     return {"phase": "Failed" if code else "Succeeded", "containerStatuses": [{"name": container, "state": state}]}

@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 # Copyright (c) 2026, kaiwudb.kubernetes contributors
-"""The small Kubernetes with a StatefulSet controller that creates pods from templates, revision by revision.
+"""A World with a StatefulSet controller that creates pods from templates, revision by revision.
 
 Its state can be saved as data, and continued later. tests/tools/record_states.py also runs it with the code of earlier
 releases, so it imports the collection only through C(world).
@@ -17,8 +17,8 @@ from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.clus
 from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.world import NAMES, World
 
 Object = dict[str, Any]
-BROKEN = "kwdb/kwdb:3.2.9"  # its version can be asked, and it does not serve
-# All that a world is, beside its objects.
+BROKEN = "kwdb/kwdb:3.2.9"  # an image that reports its version, but whose database crashes
+# The attributes that are saved with the objects. The fixtures of releases contain these names: do not rename them.
 KEPT = (
     "replicas", "version", "next_id", "beside", "settings", "stores", "modeless", "engine", "zone", "archived", "crashing", "stuck", "forgotten", "ranges",
     "templates", "spec", "initialized", "provisions",
@@ -26,7 +26,7 @@ KEPT = (
 
 
 class LivingWorld(World):
-    """A small Kubernetes with a complete StatefulSet controller.
+    """A World with a complete StatefulSet controller.
 
     Attributes: C(templates) has all templates of the StatefulSet, of which revision rN is the Nth. C(spec) is that of
     the StatefulSet when its controller last saw it. C(provisions) says whether a storage class creates the volumes,
@@ -45,10 +45,10 @@ class LivingWorld(World):
             self.objects = {key: item for key, item in self.objects.items() if key[0] in ("Node", "Namespace")}
             self.replicas, self.next_id, self.initialized = 0, 1, False
             self.stores, self.engine, self.ranges = {}, {}, {}
-        self.settings["version"] = "20.1-3"  # the cluster's
+        self.settings["version"] = "20.1-3"  # the cluster version
         self.settle()
 
-    # ---- kept as data
+    # ---- saving and restoring
 
     def state(self) -> dict[str, Any]:
         """Return everything that remains when a run is killed."""
@@ -60,15 +60,15 @@ class LivingWorld(World):
     def of(cls, clock: Clock, state: Mapping[str, Any]) -> LivingWorld:
         """Create a world from a saved state."""
         world = cls(clock)
-        known = copied(dict(state))
-        clock.now = known.pop("now")
-        world.objects = {tuple(name.split("/", 1)): item for name, item in known.pop("objects").items()}  # type: ignore[misc]
+        saved = copied(dict(state))
+        clock.now = saved.pop("now")
+        world.objects = {tuple(name.split("/", 1)): item for name, item in saved.pop("objects").items()}  # type: ignore[misc]
         # JSON does not support sets, or numbers as keys.
-        known["engine"] = {int(number): row for number, row in known["engine"].items()}
-        known["ranges"] = {int(number): set(ids) for number, ids in known["ranges"].items()}
-        known["archived"] = set(map(tuple, known["archived"]))
-        known |= {name: set(known[name]) for name in ("crashing", "stuck", "forgotten")}
-        for name, value in known.items():
+        saved["engine"] = {int(number): row for number, row in saved["engine"].items()}
+        saved["ranges"] = {int(number): set(ids) for number, ids in saved["ranges"].items()}
+        saved["archived"] = set(map(tuple, saved["archived"]))
+        saved |= {name: set(saved[name]) for name in ("crashing", "stuck", "forgotten")}
+        for name, value in saved.items():
             setattr(world, name, value)
         return world
 
@@ -86,7 +86,7 @@ class LivingWorld(World):
         live = self.objects.get(("StatefulSet", "kw"))
         if live is None:
             return
-        self._see(live)
+        self._observe_statefulset(live)
         partition = (live["spec"]["updateStrategy"].get("rollingUpdate") or {}).get("partition") or 0
         for ordinal in range(live["spec"]["replicas"]):
             revision = live["status"]["updateRevision" if ordinal >= partition else "currentRevision"]
@@ -95,10 +95,10 @@ class LivingWorld(World):
             self.made["PersistentVolumeClaim"].setdefault(NAMES.claim_name(ordinal), claim(ordinal))  # type: ignore[attr-defined]
         super()._sets()
         if self.provisions:
-            self._provision(live["spec"]["replicas"])
-        self._roll(live, partition)
+            self._provision_volumes(live["spec"]["replicas"])
+        self._roll_next_pod(live, partition)
 
-    def _provision(self, replicas: int) -> None:
+    def _provision_volumes(self, replicas: int) -> None:
         """Create a volume for each new claim. Delete the volume and the store of a claim that was replaced."""
         taken = {item["spec"].get("nodeName") for item in self._database_pods()}
         free = sorted(name for kind, name in self.objects if kind == "Node" and name not in taken)
@@ -109,11 +109,11 @@ class LivingWorld(World):
                 continue
             if old is not None:
                 self.stores.pop(self._directory(old), None)
-            made = volume(ordinal, free.pop(), uid=uid)
-            made["metadata"]["labels"] = {}
-            self._put(made)
+            new = volume(ordinal, free.pop(), uid=uid)
+            new["metadata"]["labels"] = {}
+            self._put(new)
 
-    def _see(self, live: Object) -> None:
+    def _observe_statefulset(self, live: Object) -> None:
         """Give a changed StatefulSet a new generation, and the revision of its template."""
         if live["spec"] != self.spec:
             self.spec = copied(live["spec"])
@@ -125,10 +125,10 @@ class LivingWorld(World):
         status = live.setdefault("status", {"currentRevision": newest})
         status.update(observedGeneration=live["metadata"]["generation"], updateRevision=newest)
         pods = [self._pod(ordinal) for ordinal in range(live["spec"]["replicas"])]
-        if all(item and _revision(item) == newest and _ready(item) for item in pods):
+        if all(item and _revision(item) == newest and _is_ready(item) for item in pods):
             status["currentRevision"] = newest
 
-    def _roll(self, live: Object, partition: int) -> None:
+    def _roll_next_pod(self, live: Object, partition: int) -> None:
         """Delete the next pod of an old revision, from the highest ordinal down. Wait while a higher one is down.
 
         With the update strategy OnDelete, delete none.
@@ -143,20 +143,20 @@ class LivingWorld(World):
                 self.version += 1
                 item["metadata"]["deletionTimestamp"] = "2026-11-23T10:00:00Z"
                 return
-            if not _ready(item):
+            if not _is_ready(item):
                 return
 
     # ---- the engine
 
-    def _fails(self, pod: Object, place: str) -> bool:
+    def _fails(self, pod: Object, directory: str) -> bool:
         broken = pod["spec"]["containers"][0]["image"] == BROKEN
         if broken:
             state = {"waiting": {"reason": "CrashLoopBackOff", "message": "back-off restarting failed container"}}
             crashed = {"name": "kaiwudb", "image": BROKEN, "restartCount": 5, "state": state}
             pod["status"]["containerStatuses"] = [crashed]
-        return broken or not self.initialized or super()._fails(pod, place)
+        return broken or not self.initialized or super()._fails(pod, directory)
 
-    def _build(self, ordinal: int) -> str:
+    def _build_version(self, ordinal: int) -> str:
         item = self._pod(ordinal)
         return "V" + (item["spec"]["containers"][0]["image"].rpartition(":")[2] if item else "3.2.1")
 
@@ -177,7 +177,7 @@ class LivingWorld(World):
             return ExecResult(0, f"search {domains}\nnameserver 10.96.0.10\n", "")
         if argv[5] != "init":
             return super().exec(namespace, pod, container, argv, timeout=timeout)
-        self._called("execs", "init")
+        self._begin_request("execs", "init")
         if ("Pod", pod) not in self.objects or not self["Pod/" + pod]["spec"].get("nodeName"):
             raise KubeError(404, "NotFound", f"pod {pod} does not run")
         if self.initialized:
@@ -185,7 +185,7 @@ class LivingWorld(World):
         self.initialized = True
         self.settle()
         self.ranges = {number: {1, 2, 3} for number in range(1, 7)}
-        self._over()
+        self._finish_request()
         return ExecResult(0, "Cluster successfully initialized\n", "")
 
     # ---- the API server, with the account's rights
@@ -195,19 +195,19 @@ class LivingWorld(World):
             return
         from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._kube.resources import KINDS
 
-        what = f"/{kind}" if "/" in kind else f"{KINDS[kind].group}/{KINDS[kind].plural}"
-        if f"{what} {verb}" not in self.rights:
-            raise KubeError(403, "Forbidden", f"{what} may not be used", verb, what)
+        resource = f"/{kind}" if "/" in kind else f"{KINDS[kind].group}/{KINDS[kind].plural}"
+        if f"{resource} {verb}" not in self.rights:
+            raise KubeError(403, "Forbidden", f"{resource} may not be used", verb, resource)
 
-    def can_i(self, verb: str, resource: str, group: str = "", *_where: Any) -> bool:
-        self._called("reads")
+    def can_i(self, verb: str, resource: str, group: str = "", *_namespace: Any) -> bool:
+        self._begin_request("reads")
         return self.rights is None or f"{group}/{resource} {verb}" in self.rights
 
-    def list(self, kind: str, namespace: str | None = None, labels: Any = None, **how: Any) -> tuple[Any, str]:
-        found, version = super().list(kind, namespace, labels, **how)
-        if kind == "StorageClass" and self.provisions and not found:  # no state tells of it
-            notes = {"storageclass.kubernetes.io/is-default-class": "true"}
-            meta = {"name": "standard", "annotations": notes}
+    def list(self, kind: str, namespace: str | None = None, labels: Any = None, **options: Any) -> tuple[Any, str]:
+        found, version = super().list(kind, namespace, labels, **options)
+        if kind == "StorageClass" and self.provisions and not found:  # saved states have no StorageClass
+            annotations = {"storageclass.kubernetes.io/is-default-class": "true"}
+            meta = {"name": "standard", "annotations": annotations}
             found = [{"kind": kind, "metadata": meta, "provisioner": "disks.test"}]
         return found, version
 
@@ -216,28 +216,30 @@ class LivingWorld(World):
         containers = obj.get("spec", {}).get("containers") or [{}]
         if dry_run or containers[0].get("name") != "pull":
             return super().create(obj, dry_run=dry_run)
-        self._called("writes", f"create Pod/{obj['metadata']['name']}")
-        made = copied(self._put({**obj, "status": worked(container="pull")}))
-        self._over()
-        return made
+        self._begin_request("writes", f"create Pod/{obj['metadata']['name']}")
+        stored = copied(self._put({**obj, "status": worked(container="pull")}))
+        self._finish_request()
+        return stored
 
     def apply(self, obj: Object, *, dry_run: bool = False) -> Object:
-        """Apply an object. Of a StatefulSet keep the fields of others: its status, generation and annotations."""
+        """Apply an object. A StatefulSet keeps its status, generation and the annotations of other managers."""
         live = self.objects.get((obj["kind"], obj["metadata"]["name"])) if obj["kind"] == "StatefulSet" else None
         if live is not None:
-            notes = {**live["metadata"].get("annotations", {}), **obj["metadata"].get("annotations", {})}
-            obj = {**live, **obj, "metadata": {**live["metadata"], **obj["metadata"], "annotations": notes}}
+            annotations = {**live["metadata"].get("annotations", {}), **obj["metadata"].get("annotations", {})}
+            obj = {**live, **obj, "metadata": {**live["metadata"], **obj["metadata"], "annotations": annotations}}
         return super().apply(obj, dry_run=dry_run)
 
 
-def as_if_connected(ask: Callable[..., Any]) -> Callable[..., Any]:
+def as_if_connected(run_query: Callable[..., Any]) -> Callable[..., Any]:
     """Return a replacement for C(QueryRunner.__call__) in a world without SQL connections.
 
     Statements that only change something succeed. Queries go to the engine's command line.
     """
 
     def answer(self: Any, statement: str, arguments: Any = None) -> Any:
-        return [] if statement.split()[0] in ("CREATE", "ALTER", "GRANT", "SET") else ask(self, statement, arguments)
+        return (
+            [] if statement.split()[0] in ("CREATE", "ALTER", "GRANT", "SET") else run_query(self, statement, arguments)
+        )
 
     return answer
 
@@ -246,5 +248,5 @@ def _revision(item: Object) -> Any:
     return item["metadata"]["labels"].get("controller-revision-hash")
 
 
-def _ready(item: Object) -> bool:
+def _is_ready(item: Object) -> bool:
     return ("Ready", "True") in [(entry["type"], entry["status"]) for entry in item["status"].get("conditions") or ()]

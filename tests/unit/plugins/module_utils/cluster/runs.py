@@ -41,61 +41,70 @@ class Planned(Task):
 
     may_create = True
 
-    def __init__(self, asked: dict[str, Any], *, made: Callable[[], Plan | TaskError]) -> None:
-        super().__init__(asked)
+    def __init__(self, options: dict[str, Any], *, made: Callable[[], Plan | TaskError]) -> None:
+        super().__init__(options)
         self.made = made
 
     def plan(self, _ctx: Context, *, is_first: bool) -> Plan:
-        made = self.made()
-        if isinstance(made, TaskError):
-            raise made
-        return made
+        outcome = self.made()
+        if isinstance(outcome, TaskError):
+            raise outcome
+        return outcome
 
 
-def context(client: Any, seen: Observed | None = None, of: Spec | None = None, **call: Any) -> Context:
-    """Return the context of a run that has looked at the cluster.
+def context(client: Any, state: Observed | None = None, of: Spec | None = None, **call: Any) -> Context:
+    """Return the context of a run that has already observed the cluster.
 
     Args:
         of: The options of the cluster.
-        call: Fields of the Call.
+        call: Fields of the ModuleCall.
     """
-    made = of or spec()
-    ctx = Context(client, made, PROFILES[made.engine], ModuleCall(**{"who": "ann", "run_id": "r1", **call}))
-    ctx.observed = live(of=of) if seen is None else seen
+    wanted = of or spec()
+    ctx = Context(client, wanted, PROFILES[wanted.engine], ModuleCall(**{"who": "ann", "run_id": "r1", **call}))
+    ctx.observed = live(of=of) if state is None else state
     return ctx
 
 
-def go(client: Any, kind: type[Task] = ClusterTask, asked: dict[str, Any] | None = None, **how: Any) -> dict[str, Any]:
-    """Return the result of one run.
+def go(
+    client: Any, task_class: type[Task] = ClusterTask, asked: dict[str, Any] | None = None, **arguments: Any
+) -> dict[str, Any]:
+    """Run a task on the cluster db/kw, and return its result.
 
     Args:
-        how: Fields of the Call (who, run_id, check, seconds, again, handover), and arguments of the task.
+        arguments: Fields of the ModuleCall (who, run_id, check, seconds, again, handover), and arguments of the task.
     """
-    fields = {name: how.pop(name) for name in list(how) if name in ModuleCall.__dataclass_fields__}
+    fields = {name: arguments.pop(name) for name in list(arguments) if name in ModuleCall.__dataclass_fields__}
     call = ModuleCall(**{"who": "ann", "run_id": f"r{next(_numbers)}", **fields})
-    return run_task(kind({**KW, "confirm": KW["name"], **(asked or {})}, **how), client, call)
+    return run_task(task_class({**KW, "confirm": KW["name"], **(asked or {})}, **arguments), client, call)
 
 
-def failure(act: Callable[..., Any], *what: Any, **how: Any) -> TaskError:
+def failure(function: Callable[..., Any], *args: Any, **kwargs: Any) -> TaskError:
     """Call a function, and return the TaskError that it raises."""
     with pytest.raises(TaskError) as error:
-        act(*what, **how)
+        function(*args, **kwargs)
     check_resumable(error.value)
     return error.value
 
 
 def go_in_calls(
-    client: Any, kind: type[Task] = ClusterTask, asked: dict[str, Any] | None = None, *, seconds: float, **how: Any
+    client: Any,
+    task_class: type[Task] = ClusterTask,
+    asked: dict[str, Any] | None = None,
+    *,
+    seconds: float,
+    **arguments: Any,
 ) -> tuple[dict[str, Any], int]:
-    """Return the result of a run that is divided into short calls, as over a remote connection, and the number of calls."""
+    """Run a task in short module calls, as over a remote connection. Return its result and the number of calls."""
     handover, run_id = None, f"r{next(_numbers)}"
-    for turn in range(1, 400):
-        known = Handover.from_dict(json.loads(json.dumps(handover)))
-        result = go(client, kind, asked, seconds=seconds, again=True, run_id=run_id, handover=known, **how)
+    for calls in range(1, 400):
+        received = Handover.from_dict(json.loads(json.dumps(handover)))
+        result = go(
+            client, task_class, asked, seconds=seconds, again=True, run_id=run_id, handover=received, **arguments
+        )
         handover = result.get("handover")
         if handover is None:
-            return result, turn
-    raise AssertionError("it never ends")
+            return result, calls
+    raise AssertionError("the run does not end")
 
 
 @contextlib.contextmanager
@@ -108,42 +117,42 @@ def killed(world: World, at: int = 0, *, before: bool = False, after: str | Call
             that begins with it.
     """
     world.calls, world.deadly, world.deadly_before = 0, at, before or bool(after)
-    meanwhile, written = world.meanwhile, len(world.writes)
+    previous_hook, written = world.meanwhile, len(world.writes)
 
-    def look() -> None:
-        there = after() if callable(after) else any(write.startswith(after) for write in world.writes[written:])
-        world.deadly = world.deadly or (world.calls + 1 if there else 0)
+    def arm_kill() -> None:
+        is_due = after() if callable(after) else any(write.startswith(after) for write in world.writes[written:])
+        world.deadly = world.deadly or (world.calls + 1 if is_due else 0)
 
     if after:
-        world.meanwhile = look
+        world.meanwhile = arm_kill
     with pytest.raises(Killed):
         yield
-    world.dead, world.deadly, world.meanwhile = False, 0, meanwhile
+    world.dead, world.deadly, world.meanwhile = False, 0, previous_hook
 
 
 def kills(
-    make: Callable[[], World], act: Callable[[World], Any], *, before: bool = False
+    make_world: Callable[[], World], run: Callable[[World], Any], *, before: bool = False
 ) -> Iterator[tuple[int, World]]:
-    """Yield, for each write of a run, its number and a world in which the run was killed right after it, or right before it."""
-    whole = make()
-    whole.calls = 0
-    act(whole)
-    for at in range(1, whole.calls + 1):
-        world = make()
+    """Yield the number of each write of a run, with a new world in which the run was killed at that write."""
+    uninterrupted = make_world()
+    uninterrupted.calls = 0
+    run(uninterrupted)
+    for at in range(1, uninterrupted.calls + 1):
+        world = make_world()
         with killed(world, at, before=before):
-            act(world)
+            run(world)
         yield at, world
 
 
 @contextlib.contextmanager
-def refused(reason: str, words: str = "", *, untouched: World | None = None, **facts: Any) -> Iterator[None]:
+def refused(reason: str, pattern: str = "", *, untouched: World | None = None, **facts: Any) -> Iterator[None]:
     """Check that the block raises a TaskError with this reason and these facts.
 
     Args:
-        words: A pattern for its message, if no fact says enough.
+        pattern: A regular expression for the message, if the facts are not specific enough.
         untouched: A world to which nothing must have been written.
     """
-    with pytest.raises(TaskError, match=words or None) as error:
+    with pytest.raises(TaskError, match=pattern or None) as error:
         yield
     check_resumable(error.value)
     assert error.value.reason == reason

@@ -42,7 +42,7 @@ from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.clus
 class Server(Client):
     """A server that records its writes, such as C(delete Pod/kw-1).
 
-    If C(deletes_slowly) is set, deleted objects exist until the next watch. C(ending) has those that still do.
+    If C(deletes_slowly) is set, deleted objects exist until the next watch. C(ending) holds them until then.
 
     Args:
         after: The number of writes after which the run is killed.
@@ -53,20 +53,20 @@ class Server(Client):
         self.after, self.writes = after, list[str]()
         self.deletes_slowly, self.ending = False, dict[tuple[str, str], Any]()
 
-    def delete(self, kind: str, name: str, namespace: str | None = None, **how: Any) -> bool:
+    def delete(self, kind: str, name: str, namespace: str | None = None, **options: Any) -> bool:
         live = self.objects.get((kind, name))
-        found = super().delete(kind, name, namespace, **how)
+        found = super().delete(kind, name, namespace, **options)
         if self.deletes_slowly and live is not None:
             self.objects[kind, name] = self.ending[kind, name] = live
         return found
 
-    def watch(self, kind: str, namespace: str | None = None, **how: Any) -> Any:
+    def watch(self, kind: str, namespace: str | None = None, **options: Any) -> Any:
         self.objects = {key: item for key, item in self.objects.items() if key not in self.ending}
         self.ending.clear()
-        return super().watch(kind, namespace, **how)
+        return super().watch(kind, namespace, **options)
 
-    def _sent(self, verb: str, kind: str, name: str) -> None:
-        super()._sent(verb, kind, name)
+    def _record_request(self, verb: str, kind: str, name: str) -> None:
+        super()._record_request(verb, kind, name)
         if verb in ("create", "patch", "delete", "apply"):
             self.writes.append(f"{verb} {kind}/{name}")
             if self.after is not None and len(self.writes) > self.after:
@@ -92,24 +92,26 @@ class ContextWithFixedEngine(Context):
         return self.known
 
 
-def existing_objects(seen: Observed) -> list[Any]:
+def existing_objects(state: Observed) -> list[Any]:
     """Return all objects of this state, with its namespace and journal."""
     namespace = {"kind": "Namespace", "metadata": {"name": "db"}}
-    journal = manifests.build_journal_configmap(NAMES, seen.journal.to_configmap_data())
-    objects = [item for kinds in seen.objects.values() for item in kinds.values()]
-    return [namespace, *objects, *([journal] if seen.journal != Journal() else [])]
+    journal = manifests.build_journal_configmap(NAMES, state.journal.to_configmap_data())
+    objects = [item for kinds in state.objects.values() for item in kinds.values()]
+    return [namespace, *objects, *([journal] if state.journal != Journal() else [])]
 
 
-def context_and_server(seen: Observed, clock: Clock, *more: Any, **asked: Any) -> tuple[ContextWithFixedEngine, Server]:
+def context_and_server(
+    state: Observed, clock: Clock, *extra: Any, **options: Any
+) -> tuple[ContextWithFixedEngine, Server]:
     """Return a context and a server with the objects of this state.
 
     Args:
-        more: Additional objects on the server.
+        extra: Additional objects on the server.
     """
-    client = Server(clock, *existing_objects(seen), *more)
-    wanted = spec_over(seen, **asked) if seen.options_in_force else spec(**asked)
+    client = Server(clock, *existing_objects(state), *extra)
+    wanted = spec_over(state, **options) if state.options_in_force else spec(**options)
     ctx = ContextWithFixedEngine(client, wanted, PROFILES["kwdb"], ModuleCall("ann", "r1"))  # type: ignore[arg-type]
-    ctx.observed, ctx.rows = seen, seen.nodes
+    ctx.observed, ctx.rows = state, state.nodes
     return ctx, client
 
 
@@ -128,18 +130,18 @@ def run_script(
         points = ("/ /", f"{directory} /elsewhere", f"/ {directory}")
         mounts.write_text("".join(f"1 0 8:0 {point} rw - ext4 /dev/sda rw\n" for point in points))
         script = script.replace(directories.MOUNTS, str(mounts))
-    words = ["/bin/sh", "-c", script, "sh", str(directory), suffix]
-    done = subprocess.run(words, capture_output=True, text=True, timeout=10, check=False)
-    return done.returncode, (message.read_text() if message.exists() else done.stdout).strip()
+    command = ["/bin/sh", "-c", script, "sh", str(directory), suffix]
+    process = subprocess.run(command, capture_output=True, text=True, timeout=10, check=False)
+    return process.returncode, (message.read_text() if message.exists() else process.stdout).strip()
 
 
 def helper_pod(name: str, **labels: str) -> dict[str, Any]:
     """Return a helper pod with this name. C(labels) replace some of its labels."""
-    made = pod(0)
+    manifest = pod(0)
     labels = {**NAMES.labels, "app.kubernetes.io/component": "volume", **labels}
-    made["metadata"] = {"name": name, "namespace": "db", "uid": "old", "labels": labels}
-    made["spec"]["containers"][0]["command"] = ["/bin/sh"]
-    return made
+    manifest["metadata"] = {"name": name, "namespace": "db", "uid": "old", "labels": labels}
+    manifest["spec"]["containers"][0]["command"] = ["/bin/sh"]
+    return manifest
 
 
 STORE = {"kaiwudb.kubernetes/fingerprint": json.dumps({"cluster_id": ID, "node_id": 4})}
@@ -150,7 +152,7 @@ FIVE_TO_THREE = replace(during("scale_in", "scale_in/kw-4"), leaving={"pods": ["
 class Engine:
     """An engine whose nodes always hold the same number of replicas.
 
-    C(told) has the nodes of each decommission command, and C(back) the nodes that were recommissioned.
+    It records the node ids of each decommission command, and those that were recommissioned.
     """
 
     def __init__(self, left: int = 7) -> None:
@@ -159,7 +161,7 @@ class Engine:
     def read_decommission_state(self, node_id: int) -> tuple[bool, int]:
         return any(node_id in ids for ids in self.told), self.left
 
-    def decommission(self, ids: list[int], **_how: Any) -> parse.DecommissionReport:
+    def decommission(self, ids: list[int], **_options: Any) -> parse.DecommissionReport:
         self.told.append(ids)
         return parse.DecommissionReport(self.left, not self.left)
 
@@ -174,11 +176,14 @@ class Engine:
 
 
 class Settings:
-    """An engine with these cluster settings."""
+    """An engine with these cluster settings.
 
-    def __init__(self, known: dict[str, str]) -> None:
-        self.known, self.asked = known, []
-        self.past: str | None = None  # seconds since the setting was made
+    Args:
+        past: The seconds since a setting was changed, C(default) if it never was, or C(broken) to let requests fail.
+    """
+
+    def __init__(self, values: dict[str, str], past: str | None = None) -> None:
+        self.values, self.past, self.asked = values, past, list[str]()
 
     def run_query(self, _statement: str) -> list[dict[str, str | None]]:
         if self.past == "broken":
@@ -187,7 +192,7 @@ class Settings:
 
     def setting(self, name: str) -> str:
         self.asked.append(name)
-        return self.known.get(name, "")
+        return self.values.get(name, "")
 
     def sql(self, statement: str, *, repeatable: bool) -> None:
         """Record a SET or RESET statement, whose response may be lost."""
@@ -198,23 +203,22 @@ class Settings:
 
 
 def context_with_settings(
-    seen: Observed,
+    state: Observed,
     *,
     known: EngineHealth | None = None,
     settings: dict[str, str] | None = None,
     past: str | None = "86400",
-    **asked: Any,
+    **options: Any,
 ) -> Context:
     """Return the context of a run with these options on this cluster."""
-    ctx = run_context(Client(Clock()), seen, spec_over(seen, **asked))
-    ctx.engine = Settings(settings or {})  # type: ignore[assignment]
-    ctx.engine.past = past  # type: ignore[attr-defined]
+    ctx = run_context(Client(Clock()), state, spec_over(state, **options))
+    ctx.engine = Settings(settings or {}, past)  # type: ignore[assignment]
     ctx.health = lambda: known or deep()  # type: ignore[method-assign]
     return ctx
 
 
-def summaries(found: list[Gate]) -> list[tuple[str, str, str, bool]]:
-    return [(gate.name, gate.value, gate.limit, gate.holds) for gate in found]
+def summaries(gates: list[Gate]) -> list[tuple[str, str, str, bool]]:
+    return [(gate.name, gate.value, gate.limit, gate.holds) for gate in gates]
 
 
 LATER = Verdict(False, "pod kw-2 is Pending", pod="kw-2")
@@ -226,7 +230,7 @@ def context(
     journal: Journal = JOURNAL,
     seconds: float | None = None,
     handover: Handover | None = None,
-    **asked: Any,
+    **options: Any,
 ) -> tuple[Context, Client]:
     """Return the context and client of a call.
 
@@ -235,12 +239,12 @@ def context(
     """
     client = Client(clock)
     handed = Handover.from_dict(json.loads(json.dumps(handover.to_dict())) if handover else None)
-    ctx = Context(client, spec(**asked), PROFILES["kwdb"], ModuleCall("ann", "r1", seconds=seconds, handover=handed))  # type: ignore[arg-type]
+    ctx = Context(client, spec(**options), PROFILES["kwdb"], ModuleCall("ann", "r1", seconds=seconds, handover=handed))  # type: ignore[arg-type]
     ctx.observed = live(journal=journal)
     return ctx, client
 
 
 def judge(*answers: Any) -> Any:
     """Return a function that returns these verdicts or gates one after the other. The last one repeats."""
-    left = list(answers)
-    return lambda: left.pop(0) if len(left) > 1 else left[0]
+    pending = list(answers)
+    return lambda: pending.pop(0) if len(pending) > 1 else pending[0]

@@ -14,7 +14,6 @@ from typing import Any
 from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.living_world import BROKEN
 
 IMAGE, NEWER = "kwdb/kwdb:3.2.1", "kwdb/kwdb:3.2.2"
-NOBODY: Callable[[Any], None] = lambda _world: None  # noqa: E731
 
 
 @dataclass(frozen=True)
@@ -39,15 +38,15 @@ class Story:
     Args:
         command: The run that is killed.
         before: Changes the world before the run.
-        world: The size of the world.
+        world: Arguments for LivingWorld.
         fails: The reason with which the run fails, if it does.
         then: The runs that the user starts afterwards, one after the other.
-        later: Whether the first release did not support it yet.
+        later: Whether it needs a later release than the first.
     """
 
     name: str
     command: Command
-    before: Callable[[Any], None] = NOBODY
+    before: Callable[[Any], None] = lambda _world: None
     world: dict[str, Any] = field(default_factory=dict)
     fails: str = ""
     then: tuple[Command, ...] = ()
@@ -55,14 +54,14 @@ class Story:
 
 
 NEW = {"image": IMAGE, "security": "insecure", "storage": "local"}
-LOST = Command("replace", more={"node": "kw-2"})
+REPLACE_KW_2 = Command("replace", more={"node": "kw-2"})
 W3 = {"kubernetes_node": "w3", "window": 10800}
-GROWN = (
+SCALE_AND_UPGRADE = (
     Command(asked={"replicas": 4}),
     Command(asked={"image": NEWER}),
     Command(asked={"replicas": 3, "volumes": "wipe"}),
 )
-# Whoever reads one of them in another way later restarts the pods of a cluster for which nobody asked anything new.
+# Options in forms that need parsing. A release that parsed one differently would restart the pods of existing clusters.
 AS_TYPED = {
     "cache": "1GiB",
     "max_sql_memory": 0.25,
@@ -96,8 +95,8 @@ STORIES = (
     Story("upgrade_that_fails", Command(asked={"image": BROKEN}), fails="container_crash"),
     Story("larger_volumes", Command(asked={"storage_size": "20Gi"})),
     Story("options", Command(asked=AS_TYPED)),
-    Story("lost_node", LOST, lambda world: world.node_dies("w3", gone=True)),
-    Story("lost_disk", LOST, lambda world: world.disk_dies(2)),
+    Story("lost_node", REPLACE_KW_2, lambda world: world.node_dies("w3", gone=True)),
+    Story("lost_disk", REPLACE_KW_2, lambda world: world.disk_dies(2)),
     Story(
         "drain",
         Command("maintain", more={**W3, "state": "drained"}),
@@ -110,6 +109,6 @@ STORIES = (
         then=(Command("decommission", more={"node": "kw-3", "state": "active"}),),
     ),
     Story("pause", Command(asked={"paused": True}), then=(Command(), Command(asked={"paused": False}))),
-    Story("settled", Command(), then=GROWN),
+    Story("settled", Command(), then=SCALE_AND_UPGRADE),
     Story("remove", Command("remove", {"deletion_protection": False})),
 )

@@ -1,12 +1,12 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 # Copyright (c) 2026, kaiwudb.kubernetes contributors
-"""A small Kubernetes with its controllers and an engine, for whole runs that are killed at any request.
+"""A simulated Kubernetes with controllers and a database engine, for whole runs that can be killed at any write.
 
 It behaves like a real one in everything that operations on nodes rely on:
 
 - A claim is deleted when no scheduled pod mounts it any more, and a volume when its claim is deleted.
 - A StatefulSet creates no pod while its claim is being deleted.
-- Only a kubelet that answers ends a pod.
+- A deleted pod disappears only if its Kubernetes node is ready.
 - A store knows which node it belongs to.
 - Replicas move only to live nodes that are not leaving. A range without a live majority does not move at all.
 """
@@ -48,6 +48,7 @@ from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.clus
 
 Object = dict[str, Any]
 STORE_DEAD = "server.time_until_store_dead"
+DELETED_AT = "2026-11-23T10:00:00Z"
 
 
 class Killed(BaseException):
@@ -64,9 +65,8 @@ def stop_clocks(monkeypatch: pytest.MonkeyPatch) -> Clock:
 class World:
     """The cluster kw in the namespace db, with one pod on each of the Kubernetes nodes w1, w2 and so on.
 
-    Attributes: C(ranges) has the node ids of each range's replicas. C(deadly) is the number of the write or engine
-    command at which the run is killed, after it took effect, or before it with C(deadly_before). C(writes) records all
-    writes and engine commands.
+    It is also the client that a run uses. A "write" is a request or an engine command that changes something. A
+    directory is written as C(NODE:PATH), and engine nodes are identified by their ids.
 
     Args:
         workers: The number of Kubernetes nodes. Those without a pod are free.
@@ -79,37 +79,39 @@ class World:
         self.objects: dict[tuple[str, str], Object] = {}
         self.version, self.next_id = 100, replicas + 1
         self.counts: dict[str, int] = {"reads": 0, "writes": 0, "execs": 0, "dry_runs": 0}
-        self.calls, self.deadly, self.deadly_before, self.dead = 0, 0, False, False
+        self.calls = 0  # number of writes so far
+        self.deadly = 0  # number of the write at which the run is killed; 0 for never
+        self.deadly_before = False  # whether it is killed before that write takes effect, instead of after it
+        self.dead = False  # whether the run was killed; then all its requests fail
         self.writes: list[str] = []
-        self.beside: dict[str, str] = {}  # directory on its node to the fingerprint in it
+        self.beside: dict[str, str] = {}  # directory -> content of the identity file beside its store
         self.settings = {STORE_DEAD: "00:30:00"}
-        self.zones = 0  # over how many zones the engine's nodes are spread; 0 if they have no locality
-        self.stores: dict[str, int] = {}  # directory on its node to the id of the engine node whose store lies there
-        self.engine: dict[int, dict[str, Any]] = {}
-        # Directory whose store has no start mode, as the engine forgets it, to the pod that made it.
+        self.zones = 0  # number of availability zones; 0 if the engine's nodes have no locality
+        self.stores: dict[str, int] = {}  # directory -> engine node whose store it holds
+        self.engine: dict[int, dict[str, Any]] = {}  # engine node -> its ordinal, and whether it is live or leaving
+        # Directory whose store lacks the start mode file -> uid of the pod that created it. No other pod starts on it.
         self.modeless: dict[str, str] = {}
-        self.budget = 1  # evictions that the budget allows beside the pods that are down
-        self.zone = 3  # replicas that every zone wants
-        self.work = 0.0  # seconds that a short-lived pod takes
+        self.budget = 1  # maxUnavailable of the PodDisruptionBudget
+        self.zone = 3  # num_replicas of the default zone configuration
+        self.work = 0.0  # seconds that a helper pod takes
         self.maps = 611  # memory maps of each database
-        self.quota = 99  # short-lived pods that may be there at once
-        self.mesh = False  # whether a webhook puts an init container and a proxy into every short-lived pod
-        self.archived: set[tuple[str, str]] = set()  # directory on its node, and the suffix of its archive
-        self.lag = 0.0  # seconds until gossip tells that a node is leaving
+        self.quota = 99  # helper pods that may exist at the same time
+        self.mesh = False  # whether a webhook puts an init container and a proxy into every helper pod
+        self.archived: set[tuple[str, str]] = set()  # directory, and the suffix of its archive
+        self.lag = 0.0  # seconds until gossip reports that a node is leaving
         self.away = 0.0  # seconds that every request takes
-        self.stuck: set[str] = set()  # pods that no kubelet gets ended
-        # Engine nodes that were down over a full restart: without an address until they are back.
+        self.stuck: set[str] = set()  # names of pods that stay Terminating
+        # Engine nodes that were down during a full restart. They have no address until they are back.
         self.forgotten: set[int] = set()
-        self.printed: dict[str, str] = {}  # what short-lived pods printed, by their names
-        # Uid of a pod to the directory that it has, whatever becomes of its volume's object.
-        self.mounted: dict[str, str] = {}
-        self.crashing: set[str] = set()  # directories on nodes on which the database does not start
-        self.meanwhile: Callable[[], None] = lambda: None
-        self.refused: Callable[[Object], None] = lambda _obj: None  # raises for what the API server would refuse
-        self.made = live(replicas, journal=Journal()).objects
-        for item in self.made.values():
-            for made in item.values():
-                self._put(made)
+        self.printed: dict[str, str] = {}  # name of a helper pod -> its log
+        self.mounted: dict[str, str] = {}  # uid of a pod -> its directory, even after the volume is deleted
+        self.crashing: set[str] = set()  # directories on which the database does not start
+        self.meanwhile: Callable[[], None] = lambda: None  # called after each request
+        self.refused: Callable[[Object], None] = lambda _obj: None  # called in dry runs; raises to reject
+        self.made = live(replicas, journal=Journal()).objects  # what the controllers create objects from
+        for by_name in self.made.values():
+            for item in by_name.values():
+                self._put(item)
         for number in range(1, workers + 1):
             node = kube_node(f"w{number}", **{"kubernetes.io/hostname": f"w{number}"})
             self._put({"apiVersion": "v1", "kind": "Node", **node})
@@ -126,7 +128,7 @@ class World:
         spread = [[(start + step) % replicas + 1 for step in range(3)] for start in range(ranges)]
         self.ranges: dict[int, set[int]] = {number: set(ids) for number, ids in enumerate(spread, 1)}
 
-    # ---- what happens to it
+    # ---- faults and questions for tests
 
     def __getitem__(self, name: str) -> Object:
         kind, name = name.split("/")
@@ -167,21 +169,24 @@ class World:
 
     def empty(self, ordinal: int) -> None:
         """Erase the directory of a pod, and restart the pod."""
-        place = self._directory(self._volume(ordinal))
-        self.engine[self.stores.pop(place)]["live"] = False
+        directory = self._directory(self._volume(ordinal))
+        self.engine[self.stores.pop(directory)]["live"] = False
         self.settle()
 
     def lives(self, ordinal: int) -> int | None:
         """Return the id of the engine node that serves on that pod; None if there is none."""
-        return next((number for number, row in self.engine.items() if row["ordinal"] == ordinal and row["live"]), None)
+        return next(
+            (node_id for node_id, row in self.engine.items() if row["ordinal"] == ordinal and row["live"]), None
+        )
 
     def forget_settings(self) -> None:
         """Write the journal like a release that did not change any settings of the database."""
         self._put(manifests.build_journal_configmap(NAMES, replace(self.journal, settings={}).to_configmap_data()))
 
     def whole(self) -> bool:
-        good = {number for number, row in self.engine.items() if row["live"] and not row["leaving"]}
-        return all(len(ids & good) == len(ids) == 3 for ids in self.ranges.values())
+        """Return whether every range has three replicas, all on live nodes that are not leaving."""
+        healthy = {node_id for node_id, row in self.engine.items() if row["live"] and not row["leaving"]}
+        return all(len(ids & healthy) == len(ids) == 3 for ids in self.ranges.values())
 
     @property
     def journal(self) -> Journal:
@@ -191,12 +196,12 @@ class World:
 
     def _put(self, item: Object) -> Object:
         self.version += 1
-        made = copied(item)
-        old = self.objects.get((made["kind"], made["metadata"]["name"]))
-        made["metadata"]["uid"] = old["metadata"]["uid"] if old else f"uid-{self.version}"
-        made["metadata"]["resourceVersion"] = str(self.version)
-        self.objects[made["kind"], made["metadata"]["name"]] = made
-        return made
+        stored = copied(item)
+        old = self.objects.get((stored["kind"], stored["metadata"]["name"]))
+        stored["metadata"]["uid"] = old["metadata"]["uid"] if old else f"uid-{self.version}"
+        stored["metadata"]["resourceVersion"] = str(self.version)
+        self.objects[stored["kind"], stored["metadata"]["name"]] = stored
+        return stored
 
     @staticmethod
     def _directory(volume: Any) -> str:
@@ -208,20 +213,20 @@ class World:
         return node is not None and node["status"]["conditions"][0]["status"] == "True"
 
     def settle(self) -> None:
-        """Run all controllers until nothing changes any more, except what takes time."""
+        """Run all controllers until no object changes, then move at most one replica of each range."""
         before = 0
         while self.version != before:
             before = self.version
-            self._kubelets()
-            self._protection()
-            self._binder()
+            self._run_kubelets()
+            self._run_finalizers()
+            self._bind_volumes()
             self._sets()
-            self._scheduler()
+            self._schedule_pods()
         self._engine()
         for number in self.ranges:
-            self._move(number)
+            self._move_replica(number)
 
-    def _gone(self, kind: str, name: str) -> None:
+    def _remove(self, kind: str, name: str) -> None:
         self.version += 1
         del self.objects[kind, name]
 
@@ -230,29 +235,29 @@ class World:
         component = "app.kubernetes.io/component"
         return [pod for pod in pods if pod["metadata"].get("labels", {}).get(component) == "database"]
 
-    def _kubelets(self) -> None:
+    def _run_kubelets(self) -> None:
         for pod in self._database_pods():
-            on = pod["spec"].get("nodeName")
-            ends = not on or (self._answers(on) and pod["metadata"]["name"] not in self.stuck)
-            if pod["metadata"].get("deletionTimestamp") and ends:
-                self._gone("Pod", pod["metadata"]["name"])
-            elif on and not self._answers(on):
+            node_name = pod["spec"].get("nodeName")
+            can_terminate = not node_name or (self._answers(node_name) and pod["metadata"]["name"] not in self.stuck)
+            if pod["metadata"].get("deletionTimestamp") and can_terminate:
+                self._remove("Pod", pod["metadata"]["name"])
+            elif node_name and not self._answers(node_name):
                 pod["status"]["conditions"] = [{"type": "Ready", "status": "False"}]
 
-    def _protection(self) -> None:
-        placed = [pod["metadata"]["name"] for pod in self._database_pods() if pod["spec"].get("nodeName")]
-        used = {NAMES.claim_name(ordinal_in_name(name) or 0) for name in placed}
+    def _run_finalizers(self) -> None:
+        scheduled = [pod["metadata"]["name"] for pod in self._database_pods() if pod["spec"].get("nodeName")]
+        used = {NAMES.claim_name(ordinal_in_name(name) or 0) for name in scheduled}
         for kind, name in list(self.objects):
             item = self.objects[kind, name]
-            going = item["metadata"].get("deletionTimestamp")
-            if kind == "PersistentVolumeClaim" and going and name not in used:
-                self._gone(kind, name)
-            if kind == "PersistentVolume" and going:
+            is_deleted = item["metadata"].get("deletionTimestamp")
+            if kind == "PersistentVolumeClaim" and is_deleted and name not in used:
+                self._remove(kind, name)
+            if kind == "PersistentVolume" and is_deleted:
                 claim = self.objects.get(("PersistentVolumeClaim", item["spec"]["claimRef"]["name"]))
                 if claim is None or claim["metadata"]["uid"] != item["spec"]["claimRef"].get("uid"):
-                    self._gone(kind, name)
+                    self._remove(kind, name)
 
-    def _binder(self) -> None:
+    def _bind_volumes(self) -> None:
         for (kind, name), claim in self.objects.items():
             if kind != "PersistentVolumeClaim":
                 continue
@@ -264,33 +269,38 @@ class World:
                 claim["status"] = {"phase": "Bound"}
 
     def _sets(self) -> None:
-        made, wanted = self.made, self.objects.get(("StatefulSet", "kw"))
-        if wanted is None:
+        blueprints, statefulset = self.made, self.objects.get(("StatefulSet", "kw"))
+        if statefulset is None:
             return
-        wanted["metadata"].setdefault("generation", 4)  # one that was made anew has the template of the one before
-        if "status" not in wanted:
-            wanted["status"] = copied(made["StatefulSet"]["kw"]["status"])
-        for ordinal in range(wanted["spec"]["replicas"], self.replicas):
+        statefulset["metadata"].setdefault("generation", 4)  # a recreated StatefulSet keeps its previous template
+        if "status" not in statefulset:
+            statefulset["status"] = copied(blueprints["StatefulSet"]["kw"]["status"])
+        for ordinal in range(statefulset["spec"]["replicas"], self.replicas):
             pod = self._pod(ordinal)
             if pod and "deletionTimestamp" not in pod["metadata"]:
                 self.version += 1
-                pod["metadata"]["deletionTimestamp"] = "2026-11-23T10:00:00Z"
-        self.replicas = wanted["spec"]["replicas"]
+                pod["metadata"]["deletionTimestamp"] = DELETED_AT
+        self.replicas = statefulset["spec"]["replicas"]
         for ordinal in range(self.replicas):
-            name, claim = NAMES.pod_name(ordinal), NAMES.claim_name(ordinal)
-            there = self.objects.get(("PersistentVolumeClaim", claim))
-            if there is not None and there["metadata"].get("deletionTimestamp"):
+            name, claim_name = NAMES.pod_name(ordinal), NAMES.claim_name(ordinal)
+            existing = self.objects.get(("PersistentVolumeClaim", claim_name))
+            if existing is not None and existing["metadata"].get("deletionTimestamp"):
                 continue
-            if there is None:
-                self._put(made["PersistentVolumeClaim"][claim])
+            if existing is None:
+                self._put(blueprints["PersistentVolumeClaim"][claim_name])
             if ("Pod", name) not in self.objects:
-                pod = copied(made["Pod"][name])
+                pod = copied(blueprints["Pod"][name])
                 del pod["spec"]["nodeName"]
-                condition = {"type": "PodScheduled", "status": "False", "reason": "Unschedulable", "message": "its PersistentVolumeClaim"}
+                condition = {
+                    "type": "PodScheduled",
+                    "status": "False",
+                    "reason": "Unschedulable",
+                    "message": "its PersistentVolumeClaim",
+                }
                 pod["status"] = {"phase": "Pending", "conditions": [condition]}
                 self._put(pod)
 
-    def _scheduler(self) -> None:
+    def _schedule_pods(self) -> None:
         for ordinal in range(self.replicas):
             pod, volume = self._pod(ordinal), self._volume(ordinal)
             claim = self.objects.get(("PersistentVolumeClaim", NAMES.claim_name(ordinal)))
@@ -299,10 +309,10 @@ class World:
             owner = volume["spec"]["claimRef"].setdefault("uid", claim["metadata"]["uid"])
             if pod is None or owner != claim["metadata"]["uid"] or pod["spec"].get("nodeName"):
                 continue
-            where = kube_node_of(volume) or ""
-            if self._answers(where) and not self["Node/" + where]["spec"].get("unschedulable"):
+            node_name = kube_node_of(volume) or ""
+            if self._answers(node_name) and not self["Node/" + node_name]["spec"].get("unschedulable"):
                 self.version += 1
-                pod["spec"]["nodeName"] = where
+                pod["spec"]["nodeName"] = node_name
                 pod["status"] = copied(self.made["Pod"][pod["metadata"]["name"]]["status"])
 
     def _engine(self) -> None:
@@ -310,38 +320,38 @@ class World:
             row["live"] = False
         for ordinal in range(self.replicas):
             pod, volume = self._pod(ordinal), self._volume(ordinal)
-            on = (pod or {}).get("spec", {}).get("nodeName")
+            node_name = (pod or {}).get("spec", {}).get("nodeName")
             uid = pod["metadata"]["uid"] if pod else ""
             if volume is not None:
                 self.mounted[uid] = self._directory(volume)
             if pod is None or uid not in self.mounted or pod["metadata"].get("deletionTimestamp"):
                 continue
-            if not self._answers(on):
+            if not self._answers(node_name):
                 continue
-            place = self.mounted[uid]
-            bad = self._fails(pod, place)
-            pod["status"]["conditions"] = [{"type": "Ready", "status": "False" if bad else "True"}]
-            if bad:
+            directory = self.mounted[uid]
+            is_down = self._fails(pod, directory)
+            pod["status"]["conditions"] = [{"type": "Ready", "status": "False" if is_down else "True"}]
+            if is_down:
                 continue
-            if place not in self.stores:
-                self.stores[place] = self.next_id
+            if directory not in self.stores:
+                self.stores[directory] = self.next_id
                 if any(row["ordinal"] == ordinal for row in self.engine.values()):
-                    self.modeless[place] = uid
+                    self.modeless[directory] = uid
                 self.engine[self.next_id] = {"ordinal": ordinal, "leaving": False, "live": True}
                 self.next_id += 1
-            self.engine[self.stores[place]]["live"] = True
+            self.engine[self.stores[directory]]["live"] = True
 
-    def _fails(self, pod: Object, place: str) -> bool:
+    def _fails(self, pod: Object, directory: str) -> bool:
         """Return whether the database in that pod cannot serve with the store in that directory."""
         uid = pod["metadata"]["uid"]
-        return place in self.crashing or self.modeless.get(place, uid) != uid
+        return directory in self.crashing or self.modeless.get(directory, uid) != uid
 
-    def _build(self, _ordinal: int) -> str:
+    def _build_version(self, _ordinal: int) -> str:
         """Return the build that an engine node reports."""
         return "V3.2.1"
 
-    def _move(self, number: int) -> None:
-        ids = self.ranges[number]
+    def _move_replica(self, range_id: int) -> None:
+        ids = self.ranges[range_id]
         alive = {node for node in ids if self.engine[node]["live"]}
         if len(alive) * 2 <= len(ids):
             return
@@ -351,27 +361,29 @@ class World:
         )
         if leaving and free:
             ids.remove(leaving[0])
-            ids.add(free[number % len(free)])
+            ids.add(free[range_id % len(free)])
 
     # ---- the API server
 
     def _asked(self, verb: str, kind: str) -> None:
         """Raise an error if the API server refuses this request. Tests replace this method."""
 
-    def _called(self, sort: str, what: str = "") -> None:
+    def _begin_request(self, counter: str, write: str = "") -> None:
+        """Count a request, and record it if it is a write. Raise Killed if the run is to die before it."""
         if self.dead:
             raise Killed
-        self.counts[sort] += 1
+        self.counts[counter] += 1
         self.clock.now += self.away
-        if not what:
+        if not write:
             return
         self.calls += 1
         if self.calls == self.deadly and self.deadly_before:
             self.dead = True
             raise Killed
-        self.writes.append(what)
+        self.writes.append(write)
 
-    def _over(self, changed: bool = True) -> None:
+    def _finish_request(self, changed: bool = True) -> None:
+        """Let the controllers and the test react to a request. Raise Killed if the run is to die after it."""
         if changed:
             self.settle()
         self.meanwhile()
@@ -381,35 +393,35 @@ class World:
 
     def get(self, kind: str, name: str, namespace: str | None = None) -> Object | None:
         self._asked("get", kind)
-        self._called("reads")
+        self._begin_request("reads")
         item = self.objects.get((kind, name))
         if item is not None and "ends" in item and self.clock.now >= item["ends"]:
             del item["ends"]
-            item["status"] = self._done(item)
+            item["status"] = self._run_helper_pod(item)
         found = copied(item)
-        self._over(changed=False)
+        self._finish_request(changed=False)
         return found
 
     def list(
-        self, kind: str, namespace: str | None = None, labels: Mapping[str, str] | None = None, **_how: Any
+        self, kind: str, namespace: str | None = None, labels: Mapping[str, str] | None = None, **_options: Any
     ) -> tuple[Any, str]:
         self._asked("list", kind)
-        self._called("reads")
+        self._begin_request("reads")
         wanted = (labels or {}).items()
-        items = [item for (sort, _name), item in self.objects.items() if sort == kind]
+        items = [item for (item_kind, _name), item in self.objects.items() if item_kind == kind]
         found = [copied(item) for item in items if wanted <= (item["metadata"].get("labels") or {}).items()]
-        self._over(changed=False)
+        self._finish_request(changed=False)
         return found, str(self.version)
 
-    def watch(self, kind: str, namespace: str | None = None, *, timeout: float, **_how: Any) -> Iterator[Any]:
-        self._called("reads")
+    def watch(self, kind: str, namespace: str | None = None, *, timeout: float, **_options: Any) -> Iterator[Any]:
+        self._begin_request("reads")
         self.clock.now += timeout
-        self._over()
+        self._finish_request()
         return iter(())
 
     def _tried(self, obj: Object) -> Object:
-        """Do a dry run. C(refused) raises an error for an invalid object."""
-        self._called("dry_runs")
+        """Answer a dry run. Raise an error if the test rejects the object."""
+        self._begin_request("dry_runs")
         self.refused(obj)
         return copied(obj)
 
@@ -417,68 +429,69 @@ class World:
         self._asked("create", obj["kind"])
         if dry_run:
             return self._tried(obj)
-        self._called("writes", f"create {obj['kind']}/{obj['metadata']['name']}")
+        self._begin_request("writes", f"create {obj['kind']}/{obj['metadata']['name']}")
         if obj["kind"] == "Pod":
-            working = [name for kind, name in self.objects if kind == "Pod" and ".volume-" in name]
-            if len(working) >= self.quota:
+            helper_pods = [name for kind, name in self.objects if kind == "Pod" and ".volume-" in name]
+            if len(helper_pods) >= self.quota:
                 raise KubeError(403, "Forbidden", "pods is forbidden: exceeded quota: team, requested: pods=1")
             if self.mesh:
-                obj = {**obj, "status": _injected({"running": {}}), "ends": self.clock.now + self.work}
+                obj = {**obj, "status": _status_in_mesh({"running": {}}), "ends": self.clock.now + self.work}
+            elif self.work:
+                obj = {**obj, "status": {"phase": "Pending"}, "ends": self.clock.now + self.work}
             else:
-                obj = {**obj, "status": self._done(obj) if not self.work else {"phase": "Pending"}}
-                obj |= {"ends": self.clock.now + self.work} if self.work else {}
+                obj = {**obj, "status": self._run_helper_pod(obj)}
         if (obj["kind"], obj["metadata"]["name"]) in self.objects:
             raise KubeError(409, "AlreadyExists", "already exists")
-        made = copied(self._put(obj))
-        self._over()
-        return made
+        stored = copied(self._put(obj))
+        self._finish_request()
+        return stored
 
-    def _done(self, pod: Object) -> Object:
-        """Return the final status of a short-lived pod. The pod does its work only now."""
-        on = pod["spec"]["nodeName"]
+    def _run_helper_pod(self, pod: Object) -> Object:
+        """Do the work of a helper pod, and return its final status."""
+        node_name = pod["spec"]["nodeName"]
         command = pod["spec"]["containers"][0]["command"]
-        place = f"{on}:{command[4]}"
-        if command[2] == directories.SCRIPTS["make"] and place in self.stores:
-            self.printed[pod["metadata"]["name"]] = f"not empty:\nranges.db\n{self.beside.get(place, '')}"
+        directory = f"{node_name}:{command[4]}"
+        if command[2] == directories.SCRIPTS["make"] and directory in self.stores:
+            self.printed[pod["metadata"]["name"]] = f"not empty:\nranges.db\n{self.beside.get(directory, '')}"
             return worked(3)
-        said = self._prepare(on, command)
-        if not self._answers(on):
+        message = self._run_directory_script(node_name, command)
+        if not self._answers(node_name):
             return {"phase": "Pending"}
-        ended = worked(message=said)
-        return _injected(ended["containerStatuses"][0]["state"]) if self.mesh else ended
+        status = worked(message=message)
+        return _status_in_mesh(status["containerStatuses"][0]["state"]) if self.mesh else status
 
-    def _prepare(self, on: str, command: Sequence[str]) -> str:
-        place = f"{on}:{command[5 if command[2] == directories.SCRIPTS['wipe'] else 4]}"
+    def _run_directory_script(self, node_name: str, command: Sequence[str]) -> str:
+        directory = f"{node_name}:{command[5 if command[2] == directories.SCRIPTS['wipe'] else 4]}"
         if command[2] == directories.SCRIPTS["look"]:
-            there = place in self.stores or place in self.crashing
-            return self.beside.get(place, UNKNOWN) if there else MISSING
-        if command[2] != directories.SCRIPTS["make"] and self._answers(on):
+            has_data = directory in self.stores or directory in self.crashing
+            return self.beside.get(directory, UNKNOWN) if has_data else MISSING
+        if command[2] != directories.SCRIPTS["make"] and self._answers(node_name):
             erases = command[2] in (directories.SCRIPTS["erase"], directories.SCRIPTS["wipe"])
-            if not erases and place in self.stores.keys() | self.crashing:
-                self.archived.add((place, command[5]))
-            self.stores.pop(place, None)
-            self.beside.pop(place, None)
-            self.crashing.discard(place)
+            if not erases and directory in self.stores.keys() | self.crashing:
+                self.archived.add((directory, command[5]))
+            self.stores.pop(directory, None)
+            self.beside.pop(directory, None)
+            self.crashing.discard(directory)
         return ""
 
     def apply(self, obj: Object, *, dry_run: bool = False) -> Object:
         self._asked("patch", obj["kind"])
         if dry_run:
             return self._tried(obj)
-        self._called("writes", f"apply {obj['kind']}/{obj['metadata']['name']}")
-        made = copied(self._put(obj))
-        self._over()
-        return made
+        self._begin_request("writes", f"apply {obj['kind']}/{obj['metadata']['name']}")
+        stored = copied(self._put(obj))
+        self._finish_request()
+        return stored
 
     def patch(
-        self, kind: str, name: str, namespace: str | None, body: Any, *, dry_run: bool = False, **_how: Any
+        self, kind: str, name: str, namespace: str | None, body: Any, *, dry_run: bool = False, **_options: Any
     ) -> Object:
         self._asked("patch", kind)
         if dry_run:
-            made = copied(self.objects[kind, name])
-            merge(made, body)
-            return self._tried(made)
-        self._called("writes", f"patch {kind}/{name}")
+            patched = copied(self.objects[kind, name])
+            merge(patched, body)
+            return self._tried(patched)
+        self._begin_request("writes", f"patch {kind}/{name}")
         if (kind, name) not in self.objects:
             raise KubeError(404, "NotFound", "not found")
         item = self.objects[kind, name]
@@ -486,7 +499,7 @@ class World:
         self.version += 1
         item["metadata"]["resourceVersion"] = str(self.version)
         found = copied(item)
-        self._over()
+        self._finish_request()
         return found
 
     def delete(
@@ -497,42 +510,42 @@ class World:
         *,
         uid: str | None = None,
         grace: int | None = None,
-        **_how: Any,
+        **_options: Any,
     ) -> bool:
         self._asked("delete", kind)
-        self._called("writes", f"delete {kind}/{name}{' by force' if grace == 0 else ''}")
+        self._begin_request("writes", f"delete {kind}/{name}{' by force' if grace == 0 else ''}")
         item = self.objects.get((kind, name))
         if item is not None:
             if uid not in (None, item["metadata"]["uid"]):
                 raise KubeError(409, "Conflict", "another one by now")
             protected = kind in ("PersistentVolume", "PersistentVolumeClaim") or (kind == "Pod" and grace != 0)
             if protected:
-                item["metadata"].setdefault("deletionTimestamp", "2026-11-23T10:00:00Z")
+                item["metadata"].setdefault("deletionTimestamp", DELETED_AT)
             else:
                 del self.objects[kind, name]
-        self._over()
+        self._finish_request()
         return item is not None
 
     def evict(self, name: str, namespace: str, *, uid: str) -> None:
         self._asked("create", "pods/eviction")
-        self._called("writes", f"evict Pod/{name}")
+        self._begin_request("writes", f"evict Pod/{name}")
         pod = self.objects.get(("Pod", name))
         if pod is None:
             raise KubeError(404, "NotFound", "no such pod")
         down = sum(self.lives(ordinal) is None for ordinal in range(self.replicas))
         if down >= self.budget:
             raise KubeError(429, "TooManyRequests", "Cannot evict pod as it would violate the pod's disruption budget.")
-        pod["metadata"].setdefault("deletionTimestamp", "2026-11-23T10:00:00Z")
-        self._over()
+        pod["metadata"].setdefault("deletionTimestamp", DELETED_AT)
+        self._finish_request()
 
     def events(self, namespace: str, name: str) -> Any:
         return []
 
-    def logs(self, _namespace: str, pod: str, *_what: Any, **_how: Any) -> str:
+    def logs(self, _namespace: str, pod: str, *_container: Any, **_options: Any) -> str:
         return self.printed.get(pod, "")
 
     def can_i(self, *_right: Any) -> bool:
-        self._called("reads")
+        self._begin_request("reads")
         return True
 
     def server_version(self) -> dict[str, str]:
@@ -545,38 +558,44 @@ class World:
         if "max_map_count" in argv[-1]:
             return ExecResult(0, f"65530\n{self.maps}\n", "")
         words = list(argv[5:])
-        asked = [word.removeprefix("--execute=") for word in words if word.startswith("--execute=")]
-        orders = [text for text in asked if re.match("(SET|RESET) CLUSTER", text)]
+        statements = [word.removeprefix("--execute=") for word in words if word.startswith("--execute=")]
+        changes = [text for text in statements if re.match("(SET|RESET) CLUSTER", text)]
         if words[1].endswith("commission"):
-            orders = [" ".join(words[:3])]
-        self._called("execs", "; ".join(orders))
+            changes = [" ".join(words[:3])]
+        self._begin_request("execs", "; ".join(changes))
         ordinal = ordinal_in_name(pod) or 0
-        number = self.lives(ordinal)
-        if number is None:
+        node_id = self.lives(ordinal)
+        if node_id is None:
             raise KubeError(404, "NotFound", f"pod {pod} does not run")
-        if words[0] == "-c":  # start mode and fingerprint beside the store
-            place = self._directory(self._volume(ordinal))
-            self.beside[place] = words[-2]
+        if words[0] == "-c":  # writes the start mode file and the identity file
+            directory = self._directory(self._volume(ordinal))
+            self.beside[directory] = words[-2]
             if words[3:5] == ["start", "/kaiwudb/deploy/kaiwudb-container/kwbase.start_mode"]:
-                self.modeless.pop(place, None)
+                self.modeless.pop(directory, None)
             return ExecResult(0, "", "")
-        text = self._node(words) if words[0] == "node" else "".join(self._sql(text, number) for text in asked)
-        self._over(changed=bool(orders))
+        text = (
+            self._answer_node_command(words)
+            if words[0] == "node"
+            else "".join(self._sql(text, node_id) for text in statements)
+        )
+        self._finish_request(changed=bool(changes))
         return ExecResult(0, text, "")
 
-    def port_forward(self, namespace: str, pod: str, port: int, **_how: Any) -> Any:
-        """Refuse the request. So the collection uses the engine's command line."""
-        self._called("reads")
+    def port_forward(self, namespace: str, pod: str, port: int, **_options: Any) -> Any:
+        """Refuse the request, so that the collection uses the engine's command line."""
+        self._begin_request("reads")
         raise KubeError(403, "Forbidden", "may not forward ports")
 
-    def _node(self, words: Sequence[str]) -> str:
+    def _answer_node_command(self, words: Sequence[str]) -> str:
         if words[1] == "status":
             rows: list[Sequence[Any]] = []
-            for number, row in self.engine.items():
-                live, build, leaving = row["live"], self._build(row["ordinal"]), self._is_told(row)
-                known = live or number not in self.forgotten
-                address = NAMES.pod_address(row["ordinal"], 26257) if known else "NULL"
-                rows.append((number, address, build, "start", live, live, self._held(number), leaving, False))
+            for node_id, row in self.engine.items():
+                live, build, leaving = row["live"], self._build_version(row["ordinal"]), self._is_reported_leaving(row)
+                has_address = live or node_id not in self.forgotten
+                address = NAMES.pod_address(row["ordinal"], 26257) if has_address else "NULL"
+                rows.append(
+                    (node_id, address, build, "start", live, live, self._count_replicas(node_id), leaving, False)
+                )
             columns = (
                 "id address build start_mode is_available is_live gossiped_replicas is_decommissioning is_draining"
             )
@@ -585,34 +604,42 @@ class World:
                 rows = [(*item, f"region=eu,zone=z{self.engine[item[0]]['ordinal'] % self.zones}") for item in rows]
             return csv_of(columns, rows)
         ids = [int(word) for word in words[2:] if word.isdigit()]
-        for number in ids:
-            self.engine[number]["leaving"] = words[1] == "decommission"
-            self.engine[number].setdefault("told", self.clock.now)
+        for node_id in ids:
+            self.engine[node_id]["leaving"] = words[1] == "decommission"
+            self.engine[node_id].setdefault("told", self.clock.now)
         rows = [
-            (number, self.engine[number]["live"], self._held(number), self.engine[number]["leaving"], False)
-            for number in ids
+            (
+                node_id,
+                self.engine[node_id]["live"],
+                self._count_replicas(node_id),
+                self.engine[node_id]["leaving"],
+                False,
+            )
+            for node_id in ids
         ]
-        done = "\nNo more data reported on target nodes. Please verify cluster health before removing the nodes.\n"
+        all_moved_notice = (
+            "\nNo more data reported on target nodes. Please verify cluster health before removing the nodes.\n"
+        )
         text = csv_of("id is_live replicas is_decommissioning is_draining", rows)
-        return text + ("" if any(self._held(number) for number in ids) else done)
+        return text + ("" if any(self._count_replicas(node_id) for node_id in ids) else all_moved_notice)
 
-    def _is_told(self, row: Mapping[str, Any]) -> bool:
+    def _is_reported_leaving(self, row: Mapping[str, Any]) -> bool:
         """Return whether gossip reports that the node is leaving."""
         return bool(row["leaving"]) and self.clock.now >= row.get("told", 0.0) + self.lag
 
-    def _held(self, number: int) -> int:
-        return sum(number in ids for ids in self.ranges.values())
+    def _count_replicas(self, node_id: int) -> int:
+        return sum(node_id in ids for ids in self.ranges.values())
 
     def _sql(self, statement: str, number: int) -> str:
-        found = re.match(r"(SET|SHOW|RESET) CLUSTER SETTING (\S+)(?: = '(.*)')?$", statement)
-        if found and found[1] == "SHOW":
-            return csv_of(found[2], [(self.settings.get(found[2], ""),)])
-        if plain := re.match(r"SET CLUSTER SETTING (\S+) = (\d+)$", statement):
-            self.settings[plain[1]] = plain[2]
+        setting = re.match(r"(SET|SHOW|RESET) CLUSTER SETTING (\S+)(?: = '(.*)')?$", statement)
+        if setting and setting[1] == "SHOW":
+            return csv_of(setting[2], [(self.settings.get(setting[2], ""),)])
+        if numeric := re.match(r"SET CLUSTER SETTING (\S+) = (\d+)$", statement):
+            self.settings[numeric[1]] = numeric[2]
             return "SET CLUSTER SETTING\n"
-        if found:
-            seconds = int(re.match(r"(\d+)s$", found[3] or "1800s")[1])  # type: ignore[index]
-            self.settings[found[2]] = f"{seconds // 3600:02}:{seconds // 60 % 60:02}:{seconds % 60:02}"
+        if setting:
+            seconds = int(re.match(r"(\d+)s$", setting[3] or "1800s")[1])  # type: ignore[index]
+            self.settings[setting[2]] = f"{seconds // 3600:02}:{seconds // 60 % 60:02}:{seconds % 60:02}"
             return "SET CLUSTER SETTING\n"
         if ".cluster_settings" in statement:
             known = [name for name in re.findall(r"'([\w.]+)'", statement) if name in self.settings]
@@ -621,11 +648,11 @@ class World:
             return csv_of("node_id", [(number,)])
         if statement == parse.NEXT:
             return csv_of(statement.rpartition(" ")[2], [(1,)])
-        about = re.search(r"WHERE (?:s\.)?node_id = (\d+)", statement)
-        if about and ".gossip_liveness" in statement:
-            return csv_of("decommissioning", [(self._is_told(self.engine[int(about[1])]),)])
-        if about and ".ranges_no_leases" in statement:
-            return csv_of("range_id", [(key,) for key, ids in self.ranges.items() if int(about[1]) in ids])
+        node_filter = re.search(r"WHERE (?:s\.)?node_id = (\d+)", statement)
+        if node_filter and ".gossip_liveness" in statement:
+            return csv_of("decommissioning", [(self._is_reported_leaving(self.engine[int(node_filter[1])]),)])
+        if node_filter and ".ranges_no_leases" in statement:
+            return csv_of("range_id", [(key,) for key, ids in self.ranges.items() if int(node_filter[1]) in ids])
         if ".zones" in statement:
             config = f"num_replicas = {self.zone}, range_max_bytes = 67108864"
             row = ("RANGE default", "default", "NULL", "NULL", config)
@@ -644,18 +671,18 @@ class World:
         return csv_of("job_id job_type" if ".jobs" in statement else "value", [])
 
 
-def _injected(own: Object) -> Object:
-    """Return the status of a short-lived pod in a service mesh.
+def _status_in_mesh(state: Object) -> Object:
+    """Return the status of a helper pod in a service mesh.
 
     Args:
-        own: The state of its own container. The proxy beside it never ends.
+        state: The state of its own container. The sidecar proxy never ends.
     """
-    first = {"name": "mesh-init", "state": {"terminated": {"exitCode": 0, "message": "routes are set"}}}
+    init = {"name": "mesh-init", "state": {"terminated": {"exitCode": 0, "message": "routes are set"}}}
     proxy = {"name": "mesh-proxy", "state": {"running": {}}}
     return {
         "phase": "Running",
-        "initContainerStatuses": [first],
-        "containerStatuses": [proxy, {"name": "volume", "state": own}],
+        "initContainerStatuses": [init],
+        "containerStatuses": [proxy, {"name": "volume", "state": state}],
     }
 
 
