@@ -13,6 +13,7 @@ from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._modules.kaiwud
 from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.factories import (
     claim,
     live,
+    observed,
     pod,
     spec,
 )
@@ -150,3 +151,9 @@ def test_volumes_are_expanded_in_place_only_if_their_storage_class_allows_it(clo
     client = Client(clock, {"kind": "StorageClass", "metadata": {"name": "fast"}, "allowVolumeExpansion": expands})
     plan = planning.plan_deployment(context(client, cluster, spec(**options, storage_size="20Gi")))
     assert ("expand/kw" in [step.id for step in plan.steps]) is expands
+
+
+def test_local_volumes_are_refused_if_the_kept_claims_come_from_a_storage_class(clock: Clock) -> None:
+    kept_claim = {**claim(0), "spec": {"volumeName": "pvc-0"}}
+    with refused("invalid_option", option="storage"):
+        planning.plan_deployment(context(Client(clock), observed(kept_claim), spec(storage="local")))

@@ -18,12 +18,13 @@ from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.plan.s
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.run import journal_entries, lock, run
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.steps.actions import PARTS
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._common.call import Handover
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._common.errors import Refusal
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._common.errors import Refusal, TaskError
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._engine.errors import EngineError
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._kube.errors import ExecResult, KubeError
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._modules.kaiwudb_cluster import (
     ClusterTask,
     RemovalTask,
+    SleepTask,
 )
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._modules.kaiwudb_node_decommission import (
     DecommissionTask,
@@ -241,6 +242,13 @@ STEPS_AND_REQUESTS = {
 }
 
 
+@pytest.fixture
+def no_lock_renewal(monkeypatch: pytest.MonkeyPatch) -> None:
+    """Stop the renewal of the lock. It follows the real time, so a slow machine would count more requests."""
+    monkeypatch.setattr(lock.Lock, "_renew_repeatedly", lambda _lock: None)
+
+
+@pytest.mark.usefixtures("no_lock_renewal")
 @pytest.mark.parametrize("name", STEPS_AND_REQUESTS)
 def test_operation_makes_exactly_the_expected_steps_and_number_of_requests(clock: Clock, name: str) -> None:
     """Fewer requests may mean a lost check or a decision on an old state. If the change is meant, correct the table."""
@@ -255,17 +263,20 @@ def test_operation_makes_exactly_the_expected_steps_and_number_of_requests(clock
     assert "differences" not in result
 
 
+FIRST_POD_DONE, SECOND_POD_DONE = "1 of 3 pods done   about 30 s left", "2 of 3 pods done   about 15 s left"
+
+
 @pytest.mark.parametrize(
     ("asked", "lines"),
     [
-        ({}, ["1 of 3 pods done", "2 of 3 pods done"]),
-        ({"pause_after": 1}, ["1 of 3 pods done"]),
-        ({"replicas": 4}, ["1 of 3 pods done", "2 of 3 pods done"]),
+        ({}, [FIRST_POD_DONE, SECOND_POD_DONE]),
+        ({"pause_after": 1}, [FIRST_POD_DONE]),
+        ({"replicas": 4}, [FIRST_POD_DONE, SECOND_POD_DONE]),
     ],
 )
 def test_upgrade_reports_how_many_pods_are_done(clock: Clock, asked: dict[str, Any], lines: list[str]) -> None:
     progress = go(LivingWorld(clock), asked={"image": NEWER, **asked})["progress"]
-    assert [line.partition("   ")[0] for line in progress if "pods done" in line] == lines
+    assert [line for line in progress if "pods done" in line] == lines
 
 
 def test_progress_for_other_users_names_the_step_its_pods_and_the_later_steps(
@@ -290,6 +301,7 @@ def test_cluster_is_created_in_a_namespace_that_does_not_exist_yet(clock: Clock)
     del world.objects["Namespace", "db"]
     steps = go(world, asked={**NEW, "create_namespace": True})["steps"]
     assert steps.count("create/Namespace/db") == 1 and world.writes[0].endswith("Namespace/db")
+    assert world.writes[1] == "create Lease/kw-lock"
 
 
 def test_run_in_short_calls_lists_the_same_steps_as_a_run_in_one_call(clock: Clock) -> None:
@@ -362,6 +374,7 @@ def test_remaining_steps_are_planned_again_after_certificates_were_issued(
     assert done == ["issuance", "close"]
 
 
+@pytest.mark.usefixtures("no_lock_renewal")
 def test_rollback_makes_exactly_the_expected_steps_and_number_of_requests(clock: Clock) -> None:
     world = LivingWorld(clock)
     error = failure(go, world, asked={"image": BROKEN, "on_failure": "rollback"})
@@ -383,3 +396,47 @@ def test_sql_session_is_closed_when_the_run_ends(world: World, monkeypatch: pyte
     monkeypatch.setattr(QueryRunner, "close", lambda _session: closed.append(True))
     go(world, check=True)
     assert closed
+
+
+def test_stopped_cluster_refuses_a_deployment_but_can_be_started(clock: Clock) -> None:
+    world = LivingWorld(clock)
+    go(world, SleepTask, state="stopped")
+    with refused("stopped"):
+        go(world)
+    assert go(world, SleepTask, state="started", check=True)["changed"]
+
+
+def test_restart_that_continues_an_interrupted_one_says_so(clock: Clock) -> None:
+    world = LivingWorld(clock)
+    go(world)
+    with killed(world, after="patch StatefulSet/kw"):
+        go(world, asked={"restart_id": "2026-11-23T10:00:00Z"})
+    progress = go(world, asked={"restart_id": "2026-11-23T11:00:00Z"}, check=True)["progress"]
+    assert "2026-11-23T10:00:00Z" in progress[0]
+
+
+def test_run_that_restarts_pods_fails_at_its_end_if_a_pod_is_still_down(
+    world: World, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    for kind in ("upgrade", "close"):
+        monkeypatch.setitem(PARTS, kind, [Part(lambda _ctx, _step: None)])
+    world.disk_dies(1)
+    with refused("pod_down", node="kw-1"):
+        go(world, Planned, made=lambda: plan_of_steps("upgrade/kw-2", "close"))
+
+
+@pytest.mark.parametrize(("error_class", "operation"), [(Refusal, ""), (TaskError, "finalize")])
+def test_operation_stays_in_the_journal_if_its_first_step_fails_but_not_if_it_is_refused(
+    world: World, monkeypatch: pytest.MonkeyPatch, error_class: type[TaskError], operation: str
+) -> None:
+    def fail(_ctx: Context, _step: Step) -> None:
+        raise error_class("no", "timeout")
+
+    monkeypatch.setitem(PARTS, "finalize", [Part(fail, changes_cluster=False)])
+    failure(go, world, Planned, made=lambda: Plan("", (Step("finalize", "", "finalize"),)))
+    assert world.journal.operation.name == operation
+
+
+def test_deployment_asks_the_database_for_its_nodes_also_without_deletion_protection(world: World) -> None:
+    go(world, asked={"deletion_protection": False}, check=True)
+    assert world.counts["execs"] > 0
