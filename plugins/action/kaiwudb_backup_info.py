@@ -26,5 +26,5 @@ class ActionModule(ModuleAction):
             )
             head = f"backups in {result['location']}" if result.get("failed") else str(result["msg"])
             schedule = [line.removeprefix("  backup").strip() for line in result["said"]]
-            self._show("\n  ".join([head, *result["table"], *schedule]))
+            self._show_progress_line("\n  ".join([head, *result["table"], *schedule]))
         return result

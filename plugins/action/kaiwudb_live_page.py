@@ -27,6 +27,6 @@ class ActionModule(ModuleAction):
             self._task.args = {**self._task.args, "serve": True}
         return super()._run_in_process()
 
-    def _show(self, line: str) -> None:
+    def _show_progress_line(self, line: str) -> None:
         """Print a line without the usual prefix of the host's name, because the page is about many clusters."""
         Display().display(line)

@@ -187,7 +187,7 @@ class ModuleAction(ActionBase):  # type: ignore[misc]  # Ansible ships no types
         host = self._variables.get("inventory_hostname")
         self._display.vvv("runs in Ansible's own process: same machine, user and Python", host=host)
         with in_process.use_temporary_environment(environment):
-            answer = in_process.run_in_process(self.MODULE, arguments, self._show)
+            answer = in_process.run_in_process(self.MODULE, arguments, self._show_progress_line)
         self._show_plan_in_check_mode(answer)
         return answer
 
@@ -212,7 +212,7 @@ class ModuleAction(ActionBase):  # type: ignore[misc]  # Ansible ships no types
             handover = answer.pop("handover", None)
             lines = answer.get("progress") or []
             for line in lines[shown:]:
-                self._show(line)
+                self._show_progress_line(line)
             shown = len(lines)
             if handover is None:
                 return answer
@@ -224,7 +224,7 @@ class ModuleAction(ActionBase):  # type: ignore[misc]  # Ansible ships no types
         """Return the name with which printed lines begin: the inventory host, or else the cluster's name."""
         return self._host or str(self._task.args.get("name") or "")
 
-    def _show(self, line: str) -> None:
+    def _show_progress_line(self, line: str) -> None:
         if not self._task.no_log:
             screen.print_immediately(f"{self._choose_line_prefix()}    {line}")
 

@@ -12,8 +12,8 @@ import typing as t
 
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._common.tables import (
     UNLIMITED_WIDTH,
-    display_width,
     format_table,
+    measure_display_width,
     pad_text,
 )
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._common.wording import pluralize
@@ -58,7 +58,7 @@ def _format_rows(columns: t.Sequence[t.Mapping[str, t.Any]], rows: Rows, count: 
     lines = (
         format_table(names, cells, max_width=UNLIMITED_WIDTH, right_aligned=numbers) if cells else ["  ".join(names)]
     )
-    if max(map(display_width, lines)) > MAX_WIDTH or any("\n" in cell for row in cells for cell in row):
+    if max(map(measure_display_width, lines)) > MAX_WIDTH or any("\n" in cell for row in cells for cell in row):
         cells = cells[:MAX_ROWS_BY_VALUE]
         lines = _format_rows_vertically(names, cells)
     if count > len(cells):
@@ -68,7 +68,7 @@ def _format_rows(columns: t.Sequence[t.Mapping[str, t.Any]], rows: Rows, count: 
 
 def _format_rows_vertically(names: t.Sequence[str], rows: t.Sequence[t.Sequence[str]]) -> list[str]:
     """Return the rows with each value on its own line. A value with several lines keeps them."""
-    size = max(map(display_width, names))
+    size = max(map(measure_display_width, names))
     lines = []
     for number, row in enumerate(rows, 1):
         lines += [f"row {number}"] if rows[1:] else []

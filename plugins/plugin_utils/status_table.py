@@ -45,7 +45,7 @@ def format_status(results: t.Mapping[str, Result], details: t.Any, now: datetime
     time = format_utc(now.timestamp())
     language = Translator("en", time)
     clusters = {host: _build_page_cluster_data(host, result, time) for host, result in reached.items()}
-    states = {host: health.state_of(cluster) for host, cluster in clusters.items()}
+    states = {host: health.judge_displayed_state(cluster) for host, cluster in clusters.items()}
     hosts = sorted(reached, key=lambda host: health.STATES_BY_URGENCY.index(states[host]))
     rows = []
     for host in hosts:
@@ -85,18 +85,18 @@ def _format_detail_cells(cluster: ClusterData, result: Result, language: Transla
     """Return a cluster's cells for the columns version, nodes, data, under way, backup, certificates and drift."""
     summary, cluster_report, work = result["cluster"], cluster["report"] or {}, cluster["work"]
     days, step = summary["certificate_days"], health.find_current_step(work)
-    served, pod = health.data_availability_of(cluster_report), step["id"].partition("/")[2] if step else ""
+    served, pod = health.classify_data_availability(cluster_report), step["id"].partition("/")[2] if step else ""
     live, stopped = summary["nodes_live"], summary.get("stopped")
     if live is None:
         live = 0 if stopped else "?"
     operation = f"{language.translate_operation(work['name'])} {pod}".strip() if work else ""
     drift = pluralize(len(result["drift"]), "step") if result["drift"] and not work else ""
     return [
-        health.format_version(cluster_report),
+        health.format_running_versions(cluster_report),
         f"{live}/{summary['replicas']}",
         language(served) if served else "kept" if stopped else "?",
         operation or ("paused" if summary["paused"] else ""),
-        health.format_last_backup(result["backup"], language) or "none",
+        health.format_last_backup_age(result["backup"], language) or "none",
         summary["security"] if days is None else pluralize(days, "day") if days >= 0 else "ended",
         "unknown" if (result.get("plan") or {}).get("unknown") else drift,
     ]
@@ -109,4 +109,8 @@ def _describe_cluster_problem(cluster: ClusterData, result: Result, language: Tr
     """
     if result.get("exists") is False:
         return str(result["status"][0]).removeprefix(result["cluster"]["name"]).strip()
-    return "" if health.state_of(cluster) in (health.WORK, health.GOOD) else health.format_state_line(cluster, language)
+    return (
+        ""
+        if health.judge_displayed_state(cluster) in (health.WORK, health.GOOD)
+        else health.format_state_line(cluster, language)
+    )

@@ -10,7 +10,7 @@ import os
 import re
 import typing as t
 
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.run.condition import condition_of
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.run.condition import judge_cluster_health
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._common import values
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._common.tables import format_table
 from ansible_collections.kaiwudb.kubernetes.plugins.plugin_utils import freeze
@@ -168,7 +168,7 @@ def _find_rollout_obstacle(cluster_info: Result) -> str:
         return "" if cluster_info.get("skipped") or not cluster_info else str(cluster_info.get("msg") or "unknown")
     if not cluster_info["exists"] or cluster_info["journal"]["operation"] or not cluster_info["cluster"]["initialized"]:
         return ""
-    condition = condition_of(cluster_info)
+    condition = judge_cluster_health(cluster_info)
     if condition.state == "stopped":
         return ""
     # The rollout itself waits for pods that are not ready although their node is live, and for missing replicas.

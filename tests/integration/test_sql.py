@@ -17,7 +17,7 @@ from pathlib import Path
 from typing import Any
 
 import pytest
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._engine.engine import Engine, build_pod_runner
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._engine.engine import Engine, build_pod_command_runner
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._engine.errors import EngineError
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._engine.profiles import choose_profile
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._kube.client import Client
@@ -43,7 +43,9 @@ def cluster(tmp_path_factory: pytest.TempPathFactory) -> Iterator[tuple[Client, 
         place.good(NAME)
         client = Client({"kubeconfig": LAB}, first_retry_seconds=1)
         pods = [f"{NAME}-{ordinal}" for ordinal in range(3)]
-        engine = Engine(choose_profile(IMAGE), build_pod_runner(client, place.namespace, "kaiwudb"), pods, timeout=5)
+        engine = Engine(
+            choose_profile(IMAGE), build_pod_command_runner(client, place.namespace, "kaiwudb"), pods, timeout=5
+        )
         yield client, place.namespace, engine
     finally:
         place.clean()
@@ -69,19 +71,19 @@ def sql(cluster: tuple[Client, str, Engine], call: Module) -> Module:
 
 def test_init_of_an_initialized_cluster_is_reported_as_already_done(cluster: tuple[Client, str, Engine]) -> None:
     _client, _namespace, engine = cluster
-    assert engine.init(f"{NAME}-0")[0] == "already"
-    assert engine.init(f"{NAME}-1")[0] == "already"
+    assert engine.initialize_cluster(f"{NAME}-0")[0] == "already"
+    assert engine.initialize_cluster(f"{NAME}-1")[0] == "already"
 
 
 def test_node_status_has_the_addresses_of_all_pods(cluster: tuple[Client, str, Engine]) -> None:
     _client, namespace, engine = cluster
-    rows = engine.node_status()
+    rows = engine.read_node_status()
     by_address = {row.address: row.id for row in rows}
     for ordinal in range(3):
         pod = f"{NAME}-{ordinal}"
-        assert by_address[f"{pod}.{NAME}.{namespace}.svc.cluster.local:26257"] == engine.node_id(pod)
+        assert by_address[f"{pod}.{NAME}.{namespace}.svc.cluster.local:26257"] == engine.read_node_id(pod)
     assert all(row.is_live and row.is_available and row.is_decommissioning is False for row in rows)
-    assert len({engine.cluster_id(f"{NAME}-{ordinal}") for ordinal in range(3)}) == 1
+    assert len({engine.read_cluster_id(f"{NAME}-{ordinal}") for ordinal in range(3)}) == 1
 
 
 def test_database_cli_errors_are_raised_with_a_reason_code(cluster: tuple[Client, str, Engine]) -> None:
@@ -92,7 +94,7 @@ def test_database_cli_errors_are_raised_with_a_reason_code(cluster: tuple[Client
     with pytest.raises(EngineError) as syntax:
         engine.run_query("selec 1")
     assert (syntax.value.reason, syntax.value.sqlstate) == ("sql", "42601")
-    assert engine.node_status(pods=["kw-77", f"{NAME}-1"])  # a pod that does not exist is skipped
+    assert engine.read_node_status(pods=["kw-77", f"{NAME}-1"])  # a pod that does not exist is skipped
 
 
 # ---- the module

@@ -661,7 +661,7 @@ def build_all_files() -> dict[Path, str]:
     )
     files[Path("examples/rbac/role.yml")] = build_role("Role", RIGHTS.IN_NAMESPACE, ROLE_HEAD)
     files[Path("examples/rbac/clusterrole.yml")] = build_role("ClusterRole", RIGHTS.CLUSTER_WIDE, CLUSTER_ROLE_HEAD)
-    files[Path("examples/monitoring/dashboard.json")] = MONITORING.dashboard_text()
+    files[Path("examples/monitoring/dashboard.json")] = MONITORING.format_dashboard_json()
     files[Path("docs/messages.md")] = import_file("tests.tools.messages").page(ROOT)
     return files
 

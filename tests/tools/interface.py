@@ -58,7 +58,7 @@ VARIABLE_FACTS = ("kind", "default", "trial", "choices", "scope", "required", "f
 # ---- reading the interface
 
 
-def interface(root: Path) -> Interface:
+def read_interface(root: Path) -> Interface:
     """Return the facts of each entry.
 
     An entry begins with its owner, such as C(module kaiwudb_sql), and ends with its name.
@@ -78,7 +78,7 @@ def interface(root: Path) -> Interface:
     found |= {f"playbook {path.stem}": {} for path in (root / "playbooks").glob("*.yml")}
     found |= {f"playbooks variable {name}": {} for name in _find_variables(root)}
     found |= _read_tables(root)
-    found |= {f"reason {name}": {} for name in reasons(root)}
+    found |= {f"reason {name}": {} for name in find_reasons(root)}
     for group, names in _read_yaml(root / "meta/runtime.yml")["action_groups"].items():
         found |= {f"action_group {group} {name}": {} for name in names}
     for name in ("role", "clusterrole"):
@@ -246,7 +246,7 @@ def _reasons_in(tree: ast.AST) -> set[str]:
     return found
 
 
-def reasons(root: Path) -> set[str]:
+def find_reasons(root: Path) -> set[str]:
     """Return all reasons that a failure may have, except those that begin with engine_."""
     sources = [path for path in (root / "plugins/module_utils").rglob("*.py") if "_engine" not in path.parts]
     return {"invalid_option", "sql"} | {word for path in sources for word in _reasons_in(_parse(path))}
@@ -255,7 +255,7 @@ def reasons(root: Path) -> set[str]:
 # ---- comparing two releases
 
 
-def broken(old: Interface, new: Interface) -> Iterator[tuple[str, str]]:
+def find_breaking_changes(old: Interface, new: Interface) -> Iterator[tuple[str, str]]:
     """Yield each entry that the new interface breaks, with a description of the change.
 
     That is an entry that is gone, has another type or default, allows fewer values, is newly required, or needs a
@@ -313,7 +313,7 @@ def read_announced_changes(root: Path, since: str) -> set[tuple[str, str]]:
     already_released = {
         file
         for version, release in releases.items()
-        if number(version) <= number(since)
+        if parse_version(version) <= parse_version(since)
         for file in release.get("fragments", ())
     }
     files = [path for path in (root / "changelogs/fragments").glob("*.yml") if path.name not in already_released]
@@ -321,19 +321,19 @@ def read_announced_changes(root: Path, since: str) -> set[tuple[str, str]]:
     return {(line.partition(" - ")[0], name) for line in lines for name in re.findall(r"``([^`]+)``", line)}
 
 
-def number(version: str) -> tuple[int, ...]:
+def parse_version(version: str) -> tuple[int, ...]:
     return tuple(map(int, re.findall(r"\d+", version)))
 
 
-def unexcused(path: Path, new: Interface, root: Path = ROOT) -> list[str]:
+def find_unannounced_changes(path: Path, new: Interface, root: Path = ROOT) -> list[str]:
     """Return a line for each change that breaks a release and is not in the changelog."""
-    snapshot = read(path)
+    snapshot = read_snapshot(path)
     announced = read_announced_changes(root, snapshot["version"])
     lines = path.read_text(encoding="utf-8").splitlines()
     entries = [line.partition('"')[2].partition('"')[0] for line in lines]
     line_numbers = {each: number for number, entry in enumerate(entries, 1) for each in _split_by_owner(entry)}
     found = []
-    for entry, change in broken(snapshot["interface"], new):
+    for entry, change in find_breaking_changes(snapshot["interface"], new):
         kind, owner, name = (*entry.split(" ")[:2], entry.split(" ")[-1])
         if not {(f"{kind}s", name), (owner, name)} & announced:
             found.append(f"{path.name}:{line_numbers[entry]}: {entry} {change}")
@@ -346,10 +346,10 @@ def write_snapshot(root: Path, name: str) -> Path:
         ["git", "log", "-1", "--format=%cI"], cwd=root, capture_output=True, text=True, check=False
     )
     released = git_log.stdout.strip() or datetime.now(timezone.utc).isoformat(timespec="seconds")
-    found: Interface = json.loads(json.dumps(interface(root), default=str))
+    found: Interface = json.loads(json.dumps(read_interface(root), default=str))
     for earlier in set(RELEASED.glob("*.json")) - {RELEASED / f"{name}.json"}:
-        snapshot = read(earlier)
-        _save_snapshot(earlier, {**snapshot, "interface": outdated(snapshot["interface"], found)})
+        snapshot = read_snapshot(earlier)
+        _save_snapshot(earlier, {**snapshot, "interface": outdated_entries(snapshot["interface"], found)})
     path = RELEASED / f"{name}.json"
     path.parent.mkdir(parents=True, exist_ok=True)
     _save_snapshot(
@@ -358,7 +358,7 @@ def write_snapshot(root: Path, name: str) -> Path:
     return path
 
 
-def outdated(old: Interface, new: Interface) -> Interface:
+def outdated_entries(old: Interface, new: Interface) -> Interface:
     """Return the entries of an older snapshot that the newer one does not have in the same form.
 
     Steps and permissions are always kept, because an account has the permissions of the release that created it.
@@ -371,7 +371,7 @@ def outdated(old: Interface, new: Interface) -> Interface:
     }
 
 
-def read(path: Path) -> Facts:
+def read_snapshot(path: Path) -> Facts:
     """Read a snapshot and return it with a separate entry for each owner."""
     snapshot: Facts = json.loads(path.read_text(encoding="utf-8"))
     interface = {each: facts for entry, facts in snapshot["interface"].items() for each in _split_by_owner(entry)}
@@ -408,8 +408,8 @@ def main(words: list[str]) -> int:
         root, name = words
         print(write_snapshot(Path(root), name))
         return 0
-    new = json.loads(json.dumps(interface(ROOT), default=str))
-    found = [line for path in sorted(RELEASED.glob("*.json")) for line in unexcused(path, new)]
+    new = json.loads(json.dumps(read_interface(ROOT), default=str))
+    found = [line for path in sorted(RELEASED.glob("*.json")) for line in find_unannounced_changes(path, new)]
     print(*found, sep="\n")
     return bool(found)
 

@@ -60,7 +60,7 @@ def page(root: Path) -> str:
                     options[option] |= {*_alternatives(args[1], scope)}
             elif (
                 isinstance(call.func, ast.Name)
-                and name in ("Gate", "build_affected_items_gate", "build_duration_gate")
+                and name in ("Gate", "build_gate_that_fails_if_any", "build_minimum_duration_gate")
                 and len(args) > (4 if name == "Gate" else 2)
             ):
                 for gate in _alternatives(args[0], scope):

@@ -59,14 +59,14 @@ def first_release_runner() -> Run:
     }
 
     def run(world: Any, command: Any) -> Result:
-        options = import_old("spec").parse_asked({"name": "kw", "namespace": "db", "confirm": "kw", **command.asked})
+        options = import_old("spec").parse_asked({"name": "kw", "namespace": "db", "confirm": "kw", **command.options})
         state = {"state": "absent"} if command.kind == "remove" else {}
-        return kinds[command.kind](world, options, who="ann", run_id="r1", **state, **command.more).go()  # type: ignore[no-any-return]
+        return kinds[command.kind](world, options, who="ann", run_id="r1", **state, **command.module_options).go()  # type: ignore[no-any-return]
 
     return run
 
 
-def later_releases() -> Run:
+def later_release_runner() -> Run:
     """Return a function that starts a run in the same way as the modules do."""
     modules = {
         name: importlib.import_module(f"{UTILS}._modules.kaiwudb_{name}")
@@ -81,13 +81,15 @@ def later_releases() -> Run:
     }  # fmt: skip
 
     def run(world: Any, command: Any) -> Result:
-        options = parse_requested_options({"name": "kw", "namespace": "db", "confirm": "kw", **command.asked})
-        return run_task(kinds[command.kind](options, **command.more), world, call_class(who="ann", run_id="r1"))  # type: ignore[no-any-return]
+        options = parse_requested_options({"name": "kw", "namespace": "db", "confirm": "kw", **command.options})
+        return run_task(
+            kinds[command.kind](options, **command.module_options), world, call_class(who="ann", run_id="r1")
+        )  # type: ignore[no-any-return]
 
     return run
 
 
-def queries() -> Any:
+def query_runner_class() -> Any:
     """Return the class that sends SQL queries to the engine. In 1.0.0 it was in another module."""
     try:
         return importlib.import_module(f"{UTILS}._sql.engine_queries").QueryRunner
@@ -105,7 +107,7 @@ def import_stand_in(name: str) -> Any:
     return module
 
 
-def returns(result: Result) -> list[str]:
+def result_keys(result: Result) -> list[str]:
     """Return the keys of a result, including those in the descriptions of cluster and plan."""
     nested = (f"{name}.{key}" for name in ("cluster", "plan", "diff") for key in result.get(name) or ())
     return sorted({*result, *nested} - {"carry", "handover"})  # the action plugin removes these two
@@ -124,10 +126,10 @@ def record_stories(
                     module.time = clock  # type: ignore[attr-defined]
             world = world_class(clock, **story.world)
             story.before(world)
-            world.calls, world.writes, world.deadly = 0, [], number
+            world.write_count, world.writes, world.kill_at = 0, [], number
             outcome, returned = "killed", []
             try:
-                returned = returns(run(world, story.command))
+                returned = result_keys(run(world, story.command))
                 outcome = "done"
             except killed_error:
                 pass
@@ -168,12 +170,12 @@ def main(root: str, name: str) -> None:
     if sys.path[0] != parent:
         sys.path.insert(0, parent)
     is_first_release = (Path(root) / "plugins/module_utils/_cluster/deeds.py").exists()
-    run = first_release_runner() if is_first_release else later_releases()
+    run = first_release_runner() if is_first_release else later_release_runner()
     fakes, world, living, stories = map(import_stand_in, STAND_INS)
     if not is_first_release:
-        runner_class = queries()
+        runner_class = query_runner_class()
         runner_class.__call__ = living.as_if_connected(runner_class.__call__)
-    chosen = [story for story in stories.STORIES if not (is_first_release and story.later)]
+    chosen = [story for story in stories.STORIES if not (is_first_release and story.needs_later_release)]
     write_fixture(f"{name}.states", record_stories(run, chosen, fakes.Clock, living.LivingWorld, world.Killed))
 
 

@@ -132,7 +132,7 @@ def test_exactly_the_existing_failure_reasons_are_documented(language):
 
     Reasons that begin with engine_ have one common entry.
     """
-    known = interface.reasons(ROOT)
+    known = interface.find_reasons(ROOT)
     gates, others = (
         set(re.findall(r"^\| `(\w+)`", read(DOCS[language] / page), re.MULTILINE))
         for page in ("gates.md", "troubleshooting.md")

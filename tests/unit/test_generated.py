@@ -74,7 +74,9 @@ def test_generated_account_has_every_right_that_the_code_uses():
         for resource in rule.resources
         for verb in rule.verbs
     }
-    used = {(resource, verb) for verb, resource, _group, _namespaced in rights.missing_rights.rights_of_all_steps()}
+    used = {
+        (resource, verb) for verb, resource, _group, _namespaced in rights.missing_rights.list_rights_of_all_steps()
+    }
     for path in (ROOT / "plugins/module_utils").rglob("*.py"):
         if path.stem != "kaiwudb_account":  # runs with the rights of an administrator
             for verb, kind in re.findall(

@@ -28,7 +28,7 @@ RELEASES = sorted(interface.RELEASED.glob("*.json"))
 
 @pytest.fixture(scope="module")
 def now():
-    return json.loads(json.dumps(interface.interface(ROOT), default=str))
+    return json.loads(json.dumps(interface.read_interface(ROOT), default=str))
 
 
 @pytest.mark.parametrize("release", RELEASES, ids=lambda path: path.stem)
@@ -37,7 +37,7 @@ def test_every_breaking_change_since_an_earlier_release_is_declared(release, now
 
     If the change is intended, add it to breaking_changes in a changelog fragment. See "A release" in CONTRIBUTING.md.
     """
-    assert interface.unexcused(release, now) == []
+    assert interface.find_unannounced_changes(release, now) == []
 
 
 # Options whose values Ansible must never print. Those of HARMLESS only have a name that Ansible would warn about.
@@ -70,7 +70,7 @@ def test_next_release_has_a_higher_version_than_all_earlier_ones():
     """Otherwise, ansible-galaxy would consider it already installed."""
     version = yaml.safe_load((ROOT / "galaxy.yml").read_text(encoding="utf-8"))["version"]
     released = [json.loads(path.read_text(encoding="utf-8"))["version"] for path in RELEASES]
-    assert all(interface.number(version) > interface.number(old) for old in released)
+    assert all(interface.parse_version(version) > interface.parse_version(old) for old in released)
     named = [*(ROOT / "docs").rglob("*.md"), *(ROOT / "examples").rglob("*.yml")]
     texts = "\n".join(path.read_text(encoding="utf-8") for path in named)
     assert set(re.findall(r"kaiwudb-(?:kubernetes-|ee:)([\d.]+\d)", texts)) == {version}
@@ -106,20 +106,20 @@ OLD = {
 )  # fmt: skip
 def test_removed_or_stricter_interface_entry_is_a_breaking_change(entry, facts, says):
     new = {name: known for name, known in {**OLD, entry: facts}.items() if known is not None}
-    assert [" ".join(found) for found in interface.broken(OLD, new)] == says
+    assert [" ".join(found) for found in interface.find_breaking_changes(OLD, new)] == says
 
 
 def test_renamed_option_is_no_breaking_change_if_its_former_name_is_an_alias():
     new = {name.replace("size", "volume"): facts for name, facts in OLD.items()}
-    assert len(list(interface.broken(OLD, new))) == 3
+    assert len(list(interface.find_breaking_changes(OLD, new))) == 3
     new["module m option volume"] = {**OLD["module m option size"], "aliases": ["size"]}
     new["variable kaiwudb_volume"] = {**OLD["variable kaiwudb_size"], "aliases": ["kaiwudb_size"]}
-    assert list(interface.broken(OLD, new)) == []
+    assert list(interface.find_breaking_changes(OLD, new)) == []
 
 
 def test_snapshot_of_a_release_keeps_only_entries_that_a_newer_one_changes():
     new = {**OLD, "variable kaiwudb_size": {"default": 4, "scope": "object"}}
-    assert list(interface.outdated(OLD, new)) == ["variable kaiwudb_size", "step grow", "right role /pods"]
+    assert list(interface.outdated_entries(OLD, new)) == ["variable kaiwudb_size", "step grow", "right role /pods"]
 
 
 def test_ansible_reports_a_former_option_name_as_deprecated(monkeypatch):

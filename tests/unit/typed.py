@@ -15,7 +15,7 @@ NONSENSE: tuple[Any, ...] = (
 )  # fmt: skip
 
 
-def saved(text: str) -> dict[str, bytes]:
+def saved_forms(text: str) -> dict[str, bytes]:
     """Return the text in several encodings and with several line ends, by description."""
     plain = text.encode()
     return {
@@ -32,7 +32,7 @@ def saved(text: str) -> dict[str, bytes]:
     }
 
 
-def foreign(text: str) -> dict[str, bytes]:
+def undecodable_forms(text: str) -> dict[str, bytes]:
     """Return the text in encodings that cannot be detected, and some binary files, by description.
 
     Args:

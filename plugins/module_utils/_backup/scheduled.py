@@ -61,7 +61,7 @@ class PodAddress(AbstractContextManager["tuple[str, int]"]):
 
     def __exit__(self, *_exc: object) -> None: ...
 
-    def cut(self) -> None:
+    def close_all_connections(self) -> None:
         """Do nothing: there is no port-forward to close, and the session closes its own socket."""
 
 

@@ -14,7 +14,7 @@ from collections.abc import Iterable, Iterator, Sequence
 from hashlib import md5
 from typing import cast
 
-from .._sql.json_values import format_time_like_cast
+from .._sql.json_values import format_time_like_string_cast
 from .._sql.objects.change import quote_identifier, quote_identifiers, quote_literal
 from . import changed_rows, tags
 from .items import Column, Item
@@ -119,7 +119,7 @@ def _convert_column_to_text(column_type: str, values: Sequence[str | None]) -> S
     if _TIME.fullmatch(column_type):
         joined = "".join(filter(None, values))  # faster than a look at each value
         if joined.count(_UTC) != len(values) or "BC" in joined:
-            return [value and format_time_like_cast(value) for value in values]
+            return [value and format_time_like_string_cast(value) for value in values]
     return values
 
 

@@ -12,7 +12,7 @@ from graphlib import TopologicalSorter
 from .._common.errors import TaskError
 from .._sql.objects import grants, settings, users
 from .._sql.objects.change import quote_identifier, quote_literal
-from .._sql.objects.declared import answer_as_new_cluster
+from .._sql.objects.declared import answer_query_as_new_cluster
 from .._sql.objects.grants import PRIVILEGES, Grant
 from .._sql.objects.password_hashes import decode_password_hash
 from .._sql.objects.settings import Setting
@@ -122,7 +122,7 @@ def _create_user(retrying_session: RetryingSession, saved_user: dict[str, t.Any]
     name = saved_user["name"]
     statements: list[tuple[str, tuple[str, ...]]] = [
         (change.statement, change.arguments)
-        for change in users.plan_user_changes((_convert_saved_user(saved_user),), answer_as_new_cluster)
+        for change in users.plan_user_changes((_convert_saved_user(saved_user),), answer_query_as_new_cluster)
     ]
     if decode_password_hash(saved_user.get("hash")):
         hashed = f'"hashedPassword" = {quote_literal(saved_user["hash"])}::BYTES'

@@ -16,7 +16,7 @@ from dataclasses import asdict, dataclass, field, fields
 class Timer(dict[str, float]):
     """The Unix time since which a condition has been true without a break, for each subject, such as a pod."""
 
-    def measure_seconds(self, subject: str = "", is_true_now: bool = True) -> float:
+    def count_seconds_true(self, subject: str = "", is_true_now: bool = True) -> float:
         """Return for how many seconds a condition has been true without a break. Call this at every check of it."""
         if not is_true_now:
             self.pop(subject, None)

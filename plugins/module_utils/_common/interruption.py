@@ -66,7 +66,7 @@ def _raise_interrupted(number: int) -> t.NoReturn:
     raise Interrupted(number)
 
 
-def cleanup_deadline() -> float:
+def get_cleanup_deadline() -> float:
     """Return the deadline for cleanup after a signal, as a time.monotonic() value; infinity if there was no signal."""
     return _SignalState.ended_at + CLEANUP_SECONDS if _SignalState.ended_at > float("-inf") else float("inf")
 

@@ -27,7 +27,7 @@ def parse_json_dict(text: str | None) -> dict[str, t.Any]:
     return {}
 
 
-def select_valid_fields(dataclass_type: type, stored: t.Mapping[str, t.Any]) -> dict[str, t.Any]:
+def select_fields_of_right_type(dataclass_type: type, stored: t.Mapping[str, t.Any]) -> dict[str, t.Any]:
     """Return those stored values that belong to a field of the dataclass and have that field's type.
 
     Tuples and nested dataclasses are left out; the caller has to read them.
@@ -36,7 +36,7 @@ def select_valid_fields(dataclass_type: type, stored: t.Mapping[str, t.Any]) -> 
     return {name: stored[name] for name, kind in types.items() if isinstance(stored.get(name), _TYPES.get(kind, ()))}
 
 
-def read_format_number(stored: t.Mapping[str, t.Any], newest_format: int, data_name: str) -> int:
+def get_supported_format_number(stored: t.Mapping[str, t.Any], newest_format: int, data_name: str) -> int:
     """Return the format number of stored data, by default 1. Raise Refusal if it is above C(newest_format)."""
     number = stored.get(FORMAT_KEY)
     if not isinstance(number, int):

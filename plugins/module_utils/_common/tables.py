@@ -32,12 +32,12 @@ def format_table(
     cells = [[*(shorten_text(cell, max_width) for cell in row[:-1]), row[-1]] for row in cells]
     shown = [index for index in range(len(cells[0])) if any(row[index] for row in cells)]
     lines: t.Sequence[t.Sequence[str]] = [header, *cells] if header else cells
-    widths = {index: max(display_width(row[index]) for row in lines) for index in shown}
+    widths = {index: max(measure_display_width(row[index]) for row in lines) for index in shown}
     padded_rows = ([pad_text(row[index], widths[index], index in right_aligned) for index in shown] for row in lines)
     return ["  ".join(row).rstrip() for row in padded_rows]
 
 
-def display_width(text: str) -> int:
+def measure_display_width(text: str) -> int:
     """Return the width of a text in terminal columns: a Chinese character has two, a combining accent none."""
     if text.isascii():
         return len(text)
@@ -49,15 +49,15 @@ def display_width(text: str) -> int:
 
 def pad_text(text: str, column_width: int, align_right: bool = False) -> str:
     """Pad the text with spaces to C(column_width) terminal columns."""
-    spaces = " " * (column_width - display_width(text))
+    spaces = " " * (column_width - measure_display_width(text))
     return spaces + text if align_right else text + spaces
 
 
 def shorten_text(text: str, max_width: int) -> str:
     """Cut the text off with an ellipsis if it is wider than C(max_width) terminal columns."""
-    if display_width(text) <= max_width:
+    if measure_display_width(text) <= max_width:
         return text
     kept = text[:max_width]
-    while display_width(kept) >= max_width:
+    while measure_display_width(kept) >= max_width:
         kept = kept[:-1]
     return f"{kept}…"

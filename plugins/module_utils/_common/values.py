@@ -127,7 +127,7 @@ def is_ip_address(text: str) -> bool:
     return True
 
 
-def parse_node_path(option: str, value: t.Any) -> str:
+def parse_host_directory(option: str, value: t.Any) -> str:
     """Return a directory on a Kubernetes node without a final slash. Raise InputError if the path is not valid."""
     path = str(value).strip().rstrip("/")
     if not re.fullmatch(r"(/[A-Za-z0-9._-]+)+", path) or {".", ".."}.intersection(path.split("/")):

@@ -19,7 +19,7 @@ from typing import TYPE_CHECKING, TypeVar
 
 from .._kube.errors import CONNECTION, EXEC_CUT, EXEC_FAILED, EXEC_TIMEOUT, ExecResult, KubeError
 from . import parse, start_command
-from .errors import RETRY_IN_OTHER_POD, EngineError, NoSession, find_command_error, was_killed
+from .errors import RETRY_IN_OTHER_POD, EngineError, NoSession, find_command_error, was_killed_by_timeout
 from .parse import DecommissionReport, InitOutcome, NodeRow, Row
 from .profiles import Profile
 from .timeouts import AdaptiveTimeout
@@ -32,7 +32,7 @@ T = TypeVar("T")
 _STREAM_MARGIN = 5.0  # seconds by which the exec stream's timeout is longer than the command's
 
 
-def build_pod_runner(client: Client, namespace: str, container: str | Callable[[str], str]) -> RunInPod:
+def build_pod_command_runner(client: Client, namespace: str, container: str | Callable[[str], str]) -> RunInPod:
     """Return a function that runs a command in a pod. C(container) is a name, or a function that gives it for a pod."""
 
     def run_in_pod(pod: str, argv: Sequence[str], timeout: float) -> ExecResult:
@@ -51,7 +51,7 @@ class Engine:
     """
 
     profile: Profile
-    run: RunInPod  # runs a command in a pod; see C(build_pod_runner)
+    run: RunInPod  # runs a command in a pod; see C(build_pod_command_runner)
     pods: Sequence[str] | Callable[[], Sequence[str]] = ()  # names of pods to try, the best first
     _: KW_ONLY
     # Directory in the pods with root's client certificate. None means ``--insecure``.
@@ -68,13 +68,13 @@ class Engine:
         self._adaptive_timeout = AdaptiveTimeout(self.timeout)
 
     @property
-    def uses_session(self) -> bool:
+    def uses_sql_session(self) -> bool:
         """Whether queries use a SQL session instead of commands in pods."""
         return self.query_session is not None
 
     # ---- queries that any pod can answer
 
-    def node_status(self, *, pods: Sequence[str] | None = None) -> list[NodeRow]:
+    def read_node_status(self, *, pods: Sequence[str] | None = None) -> list[NodeRow]:
         """Read all nodes that the cluster has ever had, including decommissioned ones."""
         schema = self.profile.virtual_schema
         liveness, nodes = f"{schema}.gossip_liveness", f"{schema}.gossip_nodes"
@@ -118,12 +118,12 @@ class Engine:
         """Run one query and return its rows; all values are texts. If C(pod) is given, only this pod is asked."""
         return self.run_queries(statement, pod=pod)[0]
 
-    def setting(self, name: str) -> str:
+    def read_setting(self, name: str) -> str:
         """Return the value of a cluster setting as the engine prints it; "" if it has none."""
         rows = self.run_query(f"SHOW CLUSTER SETTING {name}")
         return str(next(iter(rows[0].values()), "") or "") if rows else ""
 
-    def sql(
+    def run_sql_in_pod(
         self,
         statement: str,
         *,
@@ -143,7 +143,7 @@ class Engine:
         arguments.append(f"--execute={statement}")
         return self._run_in_any_pod(arguments, None, timeout=timeout, repeatable=repeatable).stdout
 
-    def cluster_id(self, pod: str | None = None) -> str:
+    def read_cluster_id(self, pod: str | None = None) -> str:
         """Return the cluster's UUID. If C(pod) is given, only this pod is asked."""
         table = f"{self.profile.virtual_schema}.node_build_info"
         rows = self.run_query(f"SELECT value FROM {table} WHERE field = 'ClusterID'", pod=pod)  # noqa: S608 - our own words
@@ -156,7 +156,7 @@ class Engine:
 
     # ---- queries and commands for one certain pod
 
-    def node_id(self, pod: str) -> int:
+    def read_node_id(self, pod: str) -> int:
         """Return the id of the database node that runs in this pod."""
         rows = self.run_query("SHOW node_id", pod=pod)
         try:
@@ -164,7 +164,7 @@ class Engine:
         except (LookupError, ValueError):
             raise EngineError("output", f"the answer to SHOW node_id has no node id: {rows!r}", pod, "sql") from None
 
-    def init(self, pod: str) -> tuple[InitOutcome, str]:
+    def initialize_cluster(self, pod: str) -> tuple[InitOutcome, str]:
         """Initialise the cluster, and return the outcome and the engine's message.
 
         The command is never retried in another pod, because two of them can make two clusters. If the connection is
@@ -284,7 +284,7 @@ class Engine:
         failure = find_command_error(result)
         if failure is None:
             return result
-        text = f"{failure.text} ({timeout:.0f} s)" if was_killed(result.rc) else failure.text
+        text = f"{failure.text} ({timeout:.0f} s)" if was_killed_by_timeout(result.rc) else failure.text
         raise replace(failure, text=text, pod=pod, command=command)
 
     def _run_in_pod_unchecked(self, pod: str, argv: Sequence[str], command: str, timeout: float) -> ExecResult:

@@ -82,7 +82,7 @@ class NoSession(Exception):
     """No SQL session is possible. Use the command line instead."""
 
 
-def was_killed(rc: int) -> bool:
+def was_killed_by_timeout(rc: int) -> bool:
     """Return whether the exit code shows that ``timeout -s KILL`` killed the command: 137, or 124 with old busybox."""
     return rc in (124, 137)
 
@@ -93,7 +93,7 @@ def find_command_error(result: ExecResult) -> EngineError | None:
         return None
     text = f"{result.stderr}\n{result.stdout}"
     message, sqlstate = _find_error_or_warning(text), _find_labelled_value(text, "SQLSTATE")
-    if was_killed(result.rc):
+    if was_killed_by_timeout(result.rc):
         warning = f". Its last warning: {message}" if message else ""
         return EngineError(
             "timeout", f"the database did not answer within the time limit, so the command was ended{warning}"

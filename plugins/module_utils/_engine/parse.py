@@ -16,7 +16,7 @@ from dataclasses import dataclass
 from typing import Literal, NamedTuple, TypeAlias
 
 from .._kube.errors import ExecResult
-from .errors import was_killed
+from .errors import was_killed_by_timeout
 
 Row: TypeAlias = "dict[str, str | None]"
 
@@ -91,7 +91,7 @@ class NodeRow:
         return bool(self.is_live and self.is_available)
 
     @property
-    def has_left(self) -> bool:
+    def is_decommissioned(self) -> bool:
         """Whether the node has been decommissioned. The engine lists such nodes for ever."""
         return bool(self.is_decommissioning) and not self.is_live and not self.gossiped_replicas
 
@@ -205,7 +205,7 @@ def parse_init_outcome(result: ExecResult) -> InitOutcome:
         "stop called while waiting to bootstrap",
         "operation timed out",
     )
-    if was_killed(result.rc) or any(message in text for message in not_ready_messages):
+    if was_killed_by_timeout(result.rc) or any(message in text for message in not_ready_messages):
         return "not_ready"
     return "refused"
 

@@ -219,7 +219,7 @@ def is_same_release(one: Version, other: Version) -> bool:
     return one[:parts] == other[:parts]
 
 
-def newest_cluster_version(profile: Profile, version: Version | None) -> str:
+def find_newest_cluster_version(profile: Profile, version: Version | None) -> str:
     """Return the highest value of the cluster setting C(version) that a release supports, such as C(20.1-3), or ""."""
     supported = [name for since, name in profile.cluster_versions if version is not None and version >= since]
     return supported[-1] if supported else ""
@@ -234,17 +234,19 @@ def _list_changes_between_releases(
     return [change for change in changes if older < change.since <= newer]
 
 
-def unreadable_column_types(profile: Profile, source: Version | None, target: Version | None) -> list[ColumnType]:
+def list_unreadable_column_types(profile: Profile, source: Version | None, target: Version | None) -> list[ColumnType]:
     """Return the column types that version ``source`` has and version ``target`` cannot read."""
     return _list_changes_between_releases(profile.column_types, target, source)
 
 
-def unreadable_series_formats(profile: Profile, source: Version | None, target: Version | None) -> list[SeriesFormat]:
+def list_unreadable_series_formats(
+    profile: Profile, source: Version | None, target: Version | None
+) -> list[SeriesFormat]:
     """Return the file formats of time series that version ``source`` may have written and ``target`` cannot read."""
     return _list_changes_between_releases(profile.series_formats, target, source)
 
 
-def changed_setting_values(
+def list_setting_values_with_new_meaning(
     profile: Profile, source: Version | None, target: Version | None
 ) -> list[ChangedSettingValue]:
     """Return the values of cluster settings whose meaning changes with an upgrade."""

@@ -42,7 +42,7 @@ _RELOAD = (
 )
 
 
-def database_container(template: Mapping[str, Any]) -> dict[str, Any]:
+def find_database_container(template: Mapping[str, Any]) -> dict[str, Any]:
     """Return the container that runs the database: the one named kaiwudb, else with the data volume, else the first."""
     containers: Sequence[dict[str, Any]] = template["spec"]["containers"]
     named = [item for item in containers if item["name"] == "kaiwudb"]
@@ -91,7 +91,7 @@ def build_start_command(
     return [*arguments, *extra]
 
 
-def wrap_start_command(
+def wrap_in_preparation_script(
     command: Sequence[str], *, add_locality: bool, copy_certificates: bool, own_region: bool = False
 ) -> list[str]:
     """Wrap the start command in a shell script if the pod must prepare something. The script also deletes old logs.
@@ -108,7 +108,7 @@ def wrap_start_command(
     return ["/bin/sh", "-c", script, "sh", *command] if preparation else list(command)
 
 
-def script_without_log_deletion(script: str) -> str:
+def remove_log_deletion_from_script(script: str) -> str:
     """Return the start script without the part that deletes old log files, as earlier releases wrote it."""
     return script.replace(_DELETE_OLD_LOGS, "")
 

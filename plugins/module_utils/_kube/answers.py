@@ -18,13 +18,13 @@ Object = dict[str, Any]
 Request = tuple[str, str, str | None, str | None]  # verb, kind, name and namespace, for error messages
 
 
-def last_event_time(event: Object) -> str:
+def get_last_event_time(event: Object) -> str:
     """Return when an Event last happened, as an RFC 3339 time; "" if it has no time."""
     series = (event.get("series") or {}).get("lastObservedTime")
     return str(series or event.get("lastTimestamp") or event.get("eventTime") or event.get("firstTimestamp") or "")
 
 
-def rbac_verbs_for_streams(server_version: Mapping[str, Any]) -> tuple[str, ...]:
+def list_rbac_verbs_for_exec(server_version: Mapping[str, Any]) -> tuple[str, ...]:
     """Return the RBAC verbs that exec and port-forward need on this version of Kubernetes.
 
     A WebSocket begins as a GET request. Kubernetes 1.35 and later also check the verb create.

@@ -147,7 +147,7 @@ class Client:
     def events(self, namespace: str, name: str) -> Objects:
         """Return the Events about objects with this name, oldest first."""
         items, _version = self.list("Event", namespace, fields={"involvedObject.name": name})
-        return sorted(items, key=answers.last_event_time)
+        return sorted(items, key=answers.get_last_event_time)
 
     def can_i(self, verb: str, resource: str, group: str = "", namespace: str | None = None) -> bool:
         """Return whether the current user has a permission. ``resource`` is in the plural, such as ``pods/exec``."""
@@ -164,7 +164,7 @@ class Client:
         response = self._sender.send("/version", ("get", "version", None, None))
         return dict(json.loads(response.data))
 
-    def kubeconfig_cluster_entry(self) -> dict[str, Any]:
+    def build_kubeconfig_cluster_entry(self) -> dict[str, Any]:
         """Return URL, TLS settings and proxy of this API server in the form of a kubeconfig's C(clusters[].cluster)."""
         tls = self.connection.tls
         entry = {

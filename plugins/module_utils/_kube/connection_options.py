@@ -24,7 +24,7 @@ def _build_env_option(kind: str, variable: str, *aliases: str, **more: Any) -> d
 
 
 AUTH_ARGS: dict[str, dict[str, Any]] = {
-    # no_log keeps a kubeconfig's content out of the system log. connection_options_of() limits what results hide.
+    # no_log keeps a kubeconfig's content out of the system log. read_connection_options() limits what results hide.
     "kubeconfig": _build_env_option("raw", "KUBECONFIG", no_log=True),
     "context": _build_env_option("str", "CONTEXT"),
     "host": _build_env_option("str", "HOST"),
@@ -44,15 +44,15 @@ _SECRET_KEYS = frozenset(
 )
 
 
-def nested_texts(value: Any) -> Iterator[str]:
+def iterate_nested_texts(value: Any) -> Iterator[str]:
     """Yield all scalars and dictionary keys of a nested value as texts."""
     if isinstance(value, dict):
         for key, item in value.items():
             yield str(key)
-            yield from nested_texts(item)
+            yield from iterate_nested_texts(item)
     elif isinstance(value, list):
         for item in value:
-            yield from nested_texts(item)
+            yield from iterate_nested_texts(item)
     elif value is not None:
         yield str(value)
 
@@ -82,7 +82,7 @@ def find_kubeconfig_secrets(kubeconfig: Any) -> set[str]:
     return secrets
 
 
-def connection_options_of(module: AnsibleModule, options: dict[str, Any] | None = None) -> dict[str, Any]:
+def read_connection_options(module: AnsibleModule, options: dict[str, Any] | None = None) -> dict[str, Any]:
     """Return a module's connection options for ``Client``.
 
     Also limit what Ansible hides of a kubeconfig to its secrets. Otherwise words such as ``default`` or ``v1`` would
@@ -94,7 +94,7 @@ def connection_options_of(module: AnsibleModule, options: dict[str, Any] | None 
     kubeconfig = options.get("kubeconfig")
     if kubeconfig and not (isinstance(kubeconfig, str) and is_content_instead_of_path(kubeconfig)):
         secrets = find_kubeconfig_secrets(kubeconfig)
-        module.no_log_values.difference_update(set(nested_texts(kubeconfig)) - secrets)
+        module.no_log_values.difference_update(set(iterate_nested_texts(kubeconfig)) - secrets)
         module.no_log_values.update(secrets)
     for option in ("host", "proxy"):
         module.no_log_values.update(find_credentials_in_url(options.get(option)))

@@ -50,7 +50,7 @@ class Identity:
         self._lock = threading.Lock()  # a plugin that asks the user to log in must not run twice at the same time
         self._current: Credentials | None = None
 
-    def current_credentials(self) -> Credentials:
+    def get_or_fetch_credentials(self) -> Credentials:
         with self._lock:
             current = self._current
             if current is None or (current.expires_at is not None and time.time() >= current.expires_at):

@@ -100,7 +100,7 @@ def mask_text(text: str) -> str:
     return "\n".join(map(_mask_line, text.split("\n")))
 
 
-def mask_error_message(message: str, statement: str) -> str:
+def mask_sql_error_message(message: str, statement: str) -> str:
     """Mask the database's error message about a statement.
 
     The message quotes the word at which parsing stopped, and that may be a password without quotes.
@@ -220,7 +220,7 @@ _HARMLESS_KEYS = re.compile(r"host|port|dbname|database|user|username|sslmode|ty
 _MIN_LENGTH = 6  # characters; shorter values would also match parts of normal words
 
 
-def list_decoded_secrets(secret: Object) -> set[str]:
+def list_secret_values_to_mask(secret: Object) -> set[str]:
     """Return the texts of a Secret object that have to be masked wherever they appear."""
     secrets: set[str] = set()
     for key, text in decode_secret(secret).items():

@@ -52,7 +52,7 @@ class RequestSender:
         """Call C(action), which sends one request, and return its result. Retry temporary failures, with backoff."""
         seconds = self._retry_seconds if self._answered else self._first_retry_seconds
         # A run that a signal has ended must not wait long for a server that cannot be reached.
-        deadline = min(time.monotonic() + seconds, interruption.cleanup_deadline())
+        deadline = min(time.monotonic() + seconds, interruption.get_cleanup_deadline())
         pause, renewed = 0.2, False
         while True:
             try:

@@ -12,11 +12,11 @@ from .._common.text_files import decode_text
 
 
 def decode_secret(secret: Mapping[str, Any] | None) -> dict[str, str]:
-    """Return a Secret's values as texts by key. Binary values are left out; C(find_unreadable_values) returns those."""
+    """Return a Secret's values as texts by key. Binary values are left out; C(explain_undecodable_values) returns those."""
     return _decode_texts_and_list_problems(secret)[0]
 
 
-def find_unreadable_values(secret: Mapping[str, Any] | None) -> dict[str, str]:
+def explain_undecodable_values(secret: Mapping[str, Any] | None) -> dict[str, str]:
     """Return, by key, why a Secret's value cannot be decoded as text, such as C(is not UTF-8 …)."""
     return _decode_texts_and_list_problems(secret)[1]
 

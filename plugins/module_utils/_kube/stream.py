@@ -163,7 +163,7 @@ class PodSocket(io.RawIOBase):
 
     def makefile(self, *_mode: Any, **_how: Any) -> io.BufferedReader:
         """Return a file to read from. Closing the file does not close the connection."""
-        return buffered_reader(self)
+        return build_buffered_reader(self)
 
     def close(self) -> None:
         if not self.closed:
@@ -192,7 +192,7 @@ def _receive_forwarded_data(ws: Any) -> bytes | None:
     return data[1:]
 
 
-def buffered_reader(socket: Any) -> io.BufferedReader:
+def build_buffered_reader(socket: Any) -> io.BufferedReader:
     """Return a buffered reader for a socket. Closing the reader leaves the socket open for the next answer."""
     return io.BufferedReader(_SocketReader(socket), _CHUNK)
 
@@ -232,13 +232,13 @@ class PortForwarder:
         self._start_thread(self._accept_connections)
         return address
 
-    def cut(self) -> None:
+    def close_all_connections(self) -> None:
         """Close the listener and all connections. Any thread may call this, also repeatedly."""
         with contextlib.suppress(OSError):  # already closed
             self._stop.shutdown(socket.SHUT_RDWR)
 
     def __exit__(self, *_exc: object) -> None:
-        self.cut()
+        self.close_all_connections()
         for thread in list(self._threads):
             thread.join(2)
         self._listener.close()
@@ -415,7 +415,7 @@ def _build_handshake_error(status: int, body: Any, action: str, pod: PodAndNames
     except ValueError:
         message = raw[:300].decode("utf-8", "replace").strip() or message
     message = _COMMAND.sub("", message)
-    # The server's version decides which verb is missing; see C(answers.rbac_verbs_for_streams).
+    # The server's version decides which verb is missing; see C(answers.list_rbac_verbs_for_exec).
     match = re.search(r" cannot (\w+) resource", message)
     verb = (match[1] if match else "get") if status == 403 else action
     kind = f"pods/{action}" if status == 403 else "Pod"

@@ -38,7 +38,7 @@ class Transport:
     def fetch_auth_headers(self) -> Headers:
         """Return the headers that authenticate the next request. If the client certificate has changed, load it."""
         identity = self.connection.identity
-        credentials = identity.current_credentials()
+        credentials = identity.get_or_fetch_credentials()
         if credentials.certificate != self._credentials.certificate:
             _load_client_certificate(self._tls, credentials.certificate)
             self.close()  # open connections use the old certificate

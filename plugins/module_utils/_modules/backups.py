@@ -31,7 +31,7 @@ from .._kube.errors import KubeError
 from .._sql.login import open_logged_in_session
 from .._sql.psycopg_session import WireSession, import_psycopg
 from . import sql_objects
-from .kaiwudb_sql import list_running_pods
+from .kaiwudb_sql import list_running_pods_or_fail
 
 LOCATION: dict[str, dict[str, t.Any]] = {"location": {"type": "str", "required": True}, **S3_ARGS}
 CLUSTER: dict[str, dict[str, t.Any]] = {**sql_objects.LOGIN_ARGUMENTS, "parallel": {"type": "int", "default": 2}}
@@ -51,7 +51,7 @@ def build_session_opener(client: Client, params: t.Mapping[str, t.Any]) -> OpenS
 
     def open_session(number: int, address: str | None) -> AbstractContextManager[WireSession]:
         try:
-            pods = list_running_pods(client, names, password=login.password)
+            pods = list_running_pods_or_fail(client, names, password=login.password)
         except TaskError as error:
             if error.reason != "no_cluster":
                 raise
@@ -65,7 +65,7 @@ def build_session_opener(client: Client, params: t.Mapping[str, t.Any]) -> OpenS
         )
 
     import_psycopg()
-    list_running_pods(client, names, password=login.password)
+    list_running_pods_or_fail(client, names, password=login.password)
     return open_session
 
 
@@ -137,11 +137,11 @@ def explain_missing_backups(location: Destination, cluster: str) -> str:
 def read_cluster_id(client: Client, names: Names) -> str:
     """Return the database's cluster id from the cluster's journal; an empty text if it is not known."""
     with suppress(KubeError, TaskError):
-        return Journal.read(client.get("ConfigMap", names.journal, names.namespace)).cluster_id or ""
+        return Journal.from_configmap(client.get("ConfigMap", names.journal, names.namespace)).cluster_id or ""
     return ""
 
 
-def record_verification(client: Client, backup: Backup) -> None:
+def record_verification_in_lease(client: Client, backup: Backup) -> None:
     """Write the time of a backup's verification to the Lease of its cluster, where playbook C(status) reads it.
 
     Do nothing for a backup of single tables. Ignore errors of the API server, because the backup is verified anyway.

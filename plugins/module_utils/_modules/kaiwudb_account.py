@@ -24,7 +24,7 @@ from .._common.paths import parse_local_path
 from .._common.private_file import hold_file_lock, write_private_file
 from .._kube import kubeconfig
 from .._kube.client import Client
-from .._kube.connection_options import AUTH_ARGS, connection_options_of
+from .._kube.connection_options import AUTH_ARGS, read_connection_options
 from .._kube.errors import KubeError, fallback_if_forbidden
 from .module import ArgumentSpec, Module, Result
 
@@ -136,7 +136,7 @@ class AccountUpdater:
             "kind": "Config",
             "current-context": context,
             "contexts": [{"name": context, "context": context_entry}],
-            "clusters": [{"name": context, "cluster": self.client.kubeconfig_cluster_entry()}],
+            "clusters": [{"name": context, "cluster": self.client.build_kubeconfig_cluster_entry()}],
             "users": [{"name": self.name, "user": {"token": token}}],
         }
         write_private_file(self.dest, _format_json(content))
@@ -214,7 +214,7 @@ class AccountUpdater:
             self.written = not entry or entry[1].secret != token_secret["metadata"]["name"]
             return
         token = account_tokens.wait_for_token(self.client, token_secret)
-        cluster = self.client.kubeconfig_cluster_entry()
+        cluster = self.client.build_kubeconfig_cluster_entry()
         kubeconfig_content = account_file.add_context_to_kubeconfig(
             old_file, self.context, cluster, account_namespace, token, self.is_context_given
         )
@@ -257,7 +257,7 @@ def _parse_options(params: t.Mapping[str, t.Any]) -> dict[str, t.Any]:
 
 def run_module(module: AnsibleModule, _call: ModuleCall) -> Result:
     params, check = _parse_options(module.params), module.check_mode
-    client = Client(connection_options_of(module))
+    client = Client(read_connection_options(module))
     state, name, namespace, dest = (params[key] for key in ("state", "account", "namespace", "dest"))
     account = AccountUpdater(client, params, check)
     msg = f"account {name} in namespace {namespace}: "

@@ -27,7 +27,7 @@ from .._common.quantities import format_bytes
 from .._common.times import format_duration
 from .._common.wording import pluralize
 from .._kube.client import Client
-from .._kube.connection_options import AUTH_ARGS, connection_options_of
+from .._kube.connection_options import AUTH_ARGS, read_connection_options
 from .._kube.errors import KubeError
 from .backups import CLUSTER, LOCATION, backup_to_dict, build_session_opener
 from .module import ArgumentSpec, Module, Result
@@ -52,7 +52,7 @@ def run_module(module: AnsibleModule, call: ModuleCall) -> Result:
     if note := explain_assumed_time_zone(params["as_of"]):
         module.warn(note)  # before the work, because this often explains why it fails
     location = open_destination(params)
-    client = Client(connection_options_of(module))
+    client = Client(read_connection_options(module))
     if not (params["tables"] or params["as_of"]):  # these are for recovering a table, which must not wait
         refuse_during_scheduled_backup(client, Names(params["name"], params["namespace"]))
     open_session = build_session_opener(client, params)
@@ -61,7 +61,7 @@ def run_module(module: AnsibleModule, call: ModuleCall) -> Result:
     )
     url = f"{location.url}/{backup.folder}"
     if not module.check_mode and backup_files.find_newest_backup_of_whole_databases([backup]):
-        _record_backup(client, backup, url, max_age)
+        _record_backup_in_lease(client, backup, url, max_age)
     return {
         "changed": True,
         "backup": backup_to_dict(backup.summary),
@@ -85,7 +85,7 @@ def refuse_during_scheduled_backup(client: Client, names: Names) -> None:
         raise Refusal(explanation, "backup_running", "Wait until playbook status shows that it is complete.")
 
 
-def _record_backup(client: Client, backup: Backup, location: str, max_age: float | None) -> None:
+def _record_backup_in_lease(client: Client, backup: Backup, location: str, max_age: float | None) -> None:
     """Write time and location of a backup to the cluster's Lease, for playbook C(status) and for Prometheus.
 
     A partial backup does not replace a full one that is not overdue, which it is after C(max_age) seconds. Ignore

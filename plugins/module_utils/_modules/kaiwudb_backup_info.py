@@ -24,7 +24,7 @@ from .._common.errors import TaskError
 from .._common.times import format_rounded_duration
 from .._common.wording import pluralize
 from .._kube.client import Client
-from .._kube.connection_options import AUTH_ARGS, connection_options_of
+from .._kube.connection_options import AUTH_ARGS, read_connection_options
 from .._kube.errors import KubeError
 from .backups import LOCATION, backup_to_dict, explain_missing_backups, read_cluster_id
 from .module import ArgumentSpec, Module, Result
@@ -91,7 +91,7 @@ def _create_optional_kube_client(module: AnsibleModule) -> Client | None:
     if module.params["cluster"] and module.params["namespace"]:
         with suppress(KubeError):
             return Client(
-                connection_options_of(module), retry_seconds=0, first_retry_seconds=0, answer_seconds=_ANSWER_TIMEOUT
+                read_connection_options(module), retry_seconds=0, first_retry_seconds=0, answer_seconds=_ANSWER_TIMEOUT
             )
     return None
 

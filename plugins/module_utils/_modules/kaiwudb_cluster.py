@@ -44,10 +44,10 @@ class ClusterTask(Task):
         if volumes_only:  # only the pods that create the volumes' directories need an image
             self.required_options = ("image",) if requested.get("local_pv_prepare", "pod") == "pod" else ()
 
-    def complete_options(self, client: Client, spec: Spec, observed: Observed) -> Spec:
+    def fill_in_automatic_options(self, client: Client, spec: Spec, observed: Observed) -> Spec:
         if self.is_removal:
             return spec
-        return planning.complete_options(client, spec, observed, volumes_only=self.volumes_only)
+        return planning.fill_in_automatic_options(client, spec, observed, volumes_only=self.volumes_only)
 
     def plan(self, ctx: Context, *, is_first: bool) -> Plan:
         return planning.plan_deployment(ctx, is_first=is_first, volumes_only=self.volumes_only)
@@ -66,7 +66,7 @@ class RemovalTask(ClusterTask):
     def options_in_force(self, observed: Observed) -> dict[str, t.Any] | None:
         if observed.statefulset is not None:
             return observed.options_in_force
-        return observed.removal_options or observed.options_in_force or observed.options_from_claims
+        return observed.options_of_unfinished_removal or observed.options_in_force or observed.options_from_claims
 
     def plan(self, ctx: Context, *, is_first: bool) -> Plan:
         return planning.plan_cluster_removal(ctx, is_first=is_first, volumes_only=self.volumes_only)
@@ -92,7 +92,7 @@ class SleepTask(Task):
             plan = plan_cluster_stop(ctx.spec, ctx.observed)
         else:
             plan = plan_cluster_start(ctx.spec, ctx.observed, ctx.profile)
-        return planning.check_plan(ctx, plan, is_first=is_first)
+        return planning.validate_plan_and_add_gates(ctx, plan, is_first=is_first)
 
 
 def create_task(module: AnsibleModule, *, volumes_only: bool = False) -> Task:

@@ -31,7 +31,7 @@ from .._cluster.spec.options import Options, argument_spec
 from .._cluster.state import adopt, look
 from .._common.call import ModuleCall
 from .._kube.client import Client
-from .._kube.connection_options import AUTH_ARGS, connection_options_of
+from .._kube.connection_options import AUTH_ARGS, read_connection_options
 from .._kube.masking import mask_secrets
 from .module import Module, Result
 
@@ -71,7 +71,7 @@ class AdoptTask(Task):
         steps, changes = self._plan_adoption(ctx) if ctx.observed.statefulset is None else ([], {})
         if steps and is_first:
             # Before the old StatefulSet is deleted, make sure that the API server accepts the new one.
-            dry_run.refuse_invalid_objects(ctx, Plan("", tuple(steps)))
+            dry_run.refuse_plan_if_dry_run_fails(ctx, Plan("", tuple(steps)))
         plan = planning.plan_deployment(ctx, is_first=is_first)
         if steps:
             headline = f"{ctx.spec.name}: adopt {ctx.observed.replicas} pods of {ctx.spec.image} as they run"
@@ -95,7 +95,7 @@ class AdoptTask(Task):
         changes: Changes = {}
         return plan_adoption(ctx.spec, found_cluster, changes), changes
 
-    def complete_result(self, ctx: Context, result: Result) -> Result:
+    def add_own_return_values(self, ctx: Context, result: Result) -> Result:
         headline, *lines = result["plan_lines"]
         inventory, remarks = build_inventory_variables(ctx.spec), list(ctx.handover.notes.get("found", []))
         # Leave out variables with passwords. The cluster keeps the values of variables that are not given.
@@ -112,7 +112,7 @@ class AdoptTask(Task):
 
 
 def run_module(module: AnsibleModule, call: ModuleCall) -> Result:
-    client = Client(connection_options_of(module))
+    client = Client(read_connection_options(module))
     params = dict(module.params)
     if not params["name"]:
         namespace = parse_requested_options({"namespace": params["namespace"]})["namespace"]

@@ -19,14 +19,14 @@ from .._cluster.spec.options import DESCRIBING, argument_spec
 from .._cluster.state.series import parse_silence_limits
 from .._common.call import ModuleCall
 from .._kube.client import Client
-from .._kube.connection_options import AUTH_ARGS, connection_options_of
+from .._kube.connection_options import AUTH_ARGS, read_connection_options
 from .module import Module, Result
 from .sql_objects import limit_no_log_to_secrets
 
 
 def run_module(module: AnsibleModule, call: ModuleCall) -> Result:
     limit_no_log_to_secrets(module)
-    requested, client = parse_requested_options(module.params), Client(connection_options_of(module))
+    requested, client = parse_requested_options(module.params), Client(read_connection_options(module))
     seconds, silence_limits = module.params["healthy_for"], parse_silence_limits(module.params["max_silence"])
     if seconds is None:
         result = status.read_cluster_info(client, requested, call, silence_limits)

@@ -28,7 +28,7 @@ from .._common.paths import parse_file_path
 from .._common.private_file import write_private_file
 from .._common.times import format_rounded_duration, format_utc
 from .._common.wording import pluralize
-from .._kube.connection_options import AUTH_ARGS, connection_options_of, find_kubeconfig_secrets, nested_texts
+from .._kube.connection_options import AUTH_ARGS, find_kubeconfig_secrets, iterate_nested_texts, read_connection_options
 from .module import CLUSTER_ARGUMENTS, ArgumentSpec, Module, Result
 
 _CLUSTER: ArgumentSpec = {
@@ -61,10 +61,10 @@ def _merge_connection_and_limit_no_log(module: AnsibleModule, given: dict[str, t
     if problems := "; ".join(checked.error_messages):
         raise InputError("clusters", f"the connection options of {host} are not valid: {problems}")
     own_options = {key: checked.validated_parameters[key] for key in given if key in AUTH_ARGS}
-    options = {**connection_options_of(module), **own_options}
+    options = {**read_connection_options(module), **own_options}
     secrets = find_kubeconfig_secrets(options["kubeconfig"]) | {str(options["api_key"] or "")}
-    module.no_log_values.difference_update(set(nested_texts(given)) - secrets)
-    return connection_options_of(module, options)
+    module.no_log_values.difference_update(set(iterate_nested_texts(given)) - secrets)
+    return read_connection_options(module, options)
 
 
 def parse_watched_clusters(module: AnsibleModule) -> list[WatchedCluster]:

@@ -54,7 +54,9 @@ class DecommissionTask(Task):
     def plan(self, ctx: Context, *, is_first: bool) -> Plan:
         planning.refuse_missing_cluster(ctx)
         self._row = self._find_node(ctx)
-        return planning.check_plan(ctx, self._plan_decommission_or_recommission(ctx, self._row), is_first=is_first)
+        return planning.validate_plan_and_add_gates(
+            ctx, self._plan_decommission_or_recommission(ctx, self._row), is_first=is_first
+        )
 
     def _find_node(self, ctx: Context) -> NodeRow:
         """Return the node's row of the database's node table. Raise Refusal if there is none, or no node answers."""
@@ -85,7 +87,7 @@ class DecommissionTask(Task):
         if ctx.observed.keeps_single_copy:
             raise single_replica.build_node_removal_refusal(ctx.observed, f"decommissioning node {row.id}")
         # Confirm with the tables of ranges, because the number that nodes report by gossip may be outdated.
-        if row.is_decommissioning and not row.gossiped_replicas and not may_hold_replicas(ctx.health(), row.id):
+        if row.is_decommissioning and not row.gossiped_replicas and not may_hold_replicas(ctx.read_health(), row.id):
             return Plan(f"{name}: node {row.id} has no replicas", self._plan_closing_earlier_operation(ctx, row, pod))
         title = f"its replicas move to other nodes; pod {pod or 'none'}"
         decommission = NodeStep(f"decommission/{row.id}", title, "decommission", True, pod, node_id=row.id)
@@ -106,7 +108,7 @@ class DecommissionTask(Task):
             return ()
         return (CloseOperationStep("close", title, pod=pod, pod_stays=stays),)
 
-    def complete_result(self, ctx: Context, result: Result) -> Result:
+    def add_own_return_values(self, ctx: Context, result: Result) -> Result:
         # Use the row from the planning: the run is complete, and must not fail if no node answers now.
         row = self._row
         pod = _find_pod_of_node(ctx, row)

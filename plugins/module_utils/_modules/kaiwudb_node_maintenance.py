@@ -18,7 +18,7 @@ from .._cluster.run.task import Task
 from .._cluster.spec.allowed_values import parse_kubernetes_name, parse_requested_options
 from .._cluster.spec.options import Options, argument_spec
 from .._cluster.state.pods import is_pod_ready
-from .._cluster.steps.maintenance import restore_store_dead_time
+from .._cluster.steps.maintenance import restore_dead_node_timeout
 from .._common import values
 from .._common.errors import InputError, TaskError
 from .._engine.errors import EngineError
@@ -64,13 +64,13 @@ class MaintenanceTask(Task):
             if self.state == "drained"
             else plans.plan_end_of_maintenance(ctx.spec, ctx.observed, self.node, node)
         )
-        return planning.check_plan(ctx, plan, is_first=is_first)
+        return planning.validate_plan_and_add_gates(ctx, plan, is_first=is_first)
 
     def on_failure(self, ctx: Context, step: Step, error: TaskError) -> None:
         """Restore the timeout for dead nodes if that is safe. Tell in the error which changes of the drain remain."""
         if self._may_restore_timeout_after_failure(ctx, step, error):
             with contextlib.suppress(TaskError, EngineError, KubeError):
-                restore_store_dead_time(ctx)
+                restore_dead_node_timeout(ctx)
         if isinstance(step, plans.CordonedStep):
             error.add_remedy(f"{self.node} stays cordoned. Run again, or take it back (state ready).")
         if ctx.observed.journal.window:
@@ -86,7 +86,7 @@ class MaintenanceTask(Task):
         pods = map(ctx.observed.pods.get, ctx.observed.expected_pods())
         return self.state == "ready" or all(pod and is_pod_ready(pod) for pod in pods)
 
-    def complete_result(self, ctx: Context, result: Result) -> Result:
+    def add_own_return_values(self, ctx: Context, result: Result) -> Result:
         return {**result, "kubernetes_node": self.node}
 
 

@@ -60,7 +60,7 @@ class ReplaceTask(Task):
         planning.refuse_missing_cluster(ctx)
         self._refuse_irreplaceable_pod(ctx)
         ordinal, nodes = ordinal_in_name(self.pod) or 0, fallback_if_forbidden(lambda: ctx.client.list("Node")[0], None)
-        health = ctx.health() if ctx.observed.nodes is not None else None
+        health = ctx.read_health() if ctx.observed.nodes is not None else None
         loss = lost_node.diagnose_pod(ctx.observed, ordinal, nodes)
         loss = replace(loss, is_confirmed_lost=self._is_confirmed_lost(ctx, loss))
         keeps_volume = self._does_volume_outlive_claim(ctx, ordinal)
@@ -76,7 +76,7 @@ class ReplaceTask(Task):
         )
         self._save_loss_for_result(ctx, plan, loss)
         planning.refuse_paused_cluster(ctx, plan)
-        plan = planning.evaluate_first_gates(ctx, plan)
+        plan = planning.evaluate_gates_of_first_gated_step(ctx, plan)
         if plan.steps and is_first:
             planning.refuse_foreign_objects(ctx, plan)
             storage_class.refuse_missing_storage_class(ctx, plan)
@@ -91,7 +91,7 @@ class ReplaceTask(Task):
         can_retain = ctx.spec.volumes == "archive" or (
             ctx.spec.volumes == "retain" and ctx.client.can_i("patch", "persistentvolumes", "", None)
         )
-        return can_retain or not planning.find_claims_deleted_with_data(ctx, [claim])
+        return can_retain or not planning.find_claims_whose_deletion_erases_data(ctx, [claim])
 
     def _is_confirmed_lost(self, ctx: Context, loss: lost_node.PodDiagnosis) -> bool:
         """Return whether option C(lost) confirms the loss of the Kubernetes node on which the pod is now.
@@ -132,7 +132,7 @@ class ReplaceTask(Task):
             advice = "to archive, which keeps the old data under another name"
             error.add_remedy(f"Or set {user_option_name('volumes')} {advice}.")
 
-    def complete_result(self, ctx: Context, result: Result) -> Result:
+    def add_own_return_values(self, ctx: Context, result: Result) -> Result:
         loss = ctx.handover.notes["loss"]
         text = "" if result["steps"] else f": {self.pod}: {loss['text']}"
         return {**result, "pod": self.pod, "loss": loss, "msg": result["msg"] + text}

@@ -16,7 +16,7 @@ from .._cluster.state.no_cluster import refuse_missing_or_stopped_cluster
 from .._common.call import ModuleCall
 from .._common.errors import TaskError
 from .._kube.client import Client
-from .._kube.connection_options import AUTH_ARGS, connection_options_of
+from .._kube.connection_options import AUTH_ARGS, read_connection_options
 from .._sql.pods import list_database_pods
 from .module import CLUSTER_ARGUMENTS, ArgumentSpec, Module, Result
 
@@ -51,7 +51,7 @@ def choose_local_port(address: str, port: int) -> int:
 
 
 def run_module(module: AnsibleModule, call: ModuleCall) -> Result:
-    params, client = module.params, Client(connection_options_of(module))
+    params, client = module.params, Client(read_connection_options(module))
     names = Names(params["name"], params["namespace"])
     pods, _version = client.list("Pod", names.namespace, labels=names.pod_selector)
     chosen = find_pod_and_port_number(pods, params["port"])

@@ -27,7 +27,7 @@ from .._common.times import format_duration, format_utc
 from .._common.unquoted_texts import parse_text, refuse_unquoted_number
 from .._common.wording import pluralize, user_option_name
 from .._kube.client import Client
-from .._kube.connection_options import AUTH_ARGS, connection_options_of
+from .._kube.connection_options import AUTH_ARGS, read_connection_options
 from .backups import (
     CLUSTER,
     LOCATION,
@@ -36,7 +36,7 @@ from .backups import (
     explain_missing_backups,
     find_backup_by_name_prefix,
     read_cluster_id,
-    record_verification,
+    record_verification_in_lease,
 )
 from .module import ArgumentSpec, Module, Result, Show
 
@@ -185,7 +185,7 @@ def wrap_show_with_lock_check(lock: Lock, cluster_name: str, show: Show) -> Show
     """Return a function that shows a progress line, but raises TaskError if another run has taken the lock."""
 
     def show_or_raise_if_lock_is_lost(line: str) -> None:
-        if taker := lock.read_new_holder():
+        if taker := lock.read_who_took_lock_away():
             explanation = f"{taker} has taken over the lock of {cluster_name}, so this run stops"
             raise TaskError(explanation, "lock_lost", "Run again when the other run has ended: the restore continues.")
         show(line)
@@ -197,7 +197,7 @@ def run_module(module: AnsibleModule, call: ModuleCall) -> Result:
     params = module.params
     databases, tables = (parse_old_and_new_names(option, params[option]) for option in ("databases", "tables"))
     location = open_destination(params)
-    client = Client(connection_options_of(module))
+    client = Client(read_connection_options(module))
     own_id = read_cluster_id(client, Names(params["name"], params["namespace"]))
     backup = read_chosen_backup(location, *choose_cluster_and_backup(params), module.warn, own_id)
     plan = plan_restore(location, backup, databases, tables, params["include"])
@@ -256,7 +256,7 @@ def _check_files_and_restore(
         lock.release()
     compared = [vars(table) for table in restored.tables]
     if _save_comparison_in_backup(module, location, plan, compared):
-        record_verification(client, backup)
+        record_verification_in_lease(client, backup)
     rows = pluralize(sum(table.rows for table in restored.tables), "row")
     differences = [table.differences for table in restored.tables if not table.same]
     outcome = f"rows and checksums are as of {backup.formatted_time}"

@@ -20,10 +20,10 @@ from .._common.call import ModuleCall
 from .._common.paths import parse_local_path, refuse_unwritable_path
 from .._common.private_file import write_private_file
 from .._common.wording import pluralize, user_option_name
-from .._engine.engine import Engine, build_pod_runner
+from .._engine.engine import Engine, build_pod_command_runner
 from .._engine.profiles import PROFILES
 from .._kube.client import Client
-from .._kube.connection_options import AUTH_ARGS, connection_options_of, nested_texts
+from .._kube.connection_options import AUTH_ARGS, iterate_nested_texts, read_connection_options
 from .._sql.command_line_session import CommandLineSession
 from .._sql.errors import SqlError
 from .._sql.login import open_logged_in_session
@@ -106,7 +106,7 @@ def build_login(params: dict[str, Any]) -> Login:
     )
 
 
-def list_running_pods(
+def list_running_pods_or_fail(
     client: Client, names: Names, pod: str | None = None, password: str | None = None
 ) -> list[DatabasePod]:
     """Return the cluster's running pods, ready ones first; only one if C(pod) is its name or ordinal.
@@ -130,14 +130,14 @@ def list_running_pods(
 def run_statements_in_cluster(client: Client, params: dict[str, Any], request: StatementRequest) -> StatementReport:
     """Run the statements in a pod of the cluster, over a SQL connection or with the database's command line."""
     login, names = build_login(params), Names(params["name"], params["namespace"])
-    pods, timeout = list_running_pods(client, names, params["pod"], login.password), params["statement_timeout"]
+    pods, timeout = list_running_pods_or_fail(client, names, params["pod"], login.password), params["statement_timeout"]
 
     def open_session(target: DatabasePod) -> AbstractContextManager[Session]:
         if params["transport"] == "wire":
             return open_logged_in_session(client, names, target, login, statement_timeout=timeout)
         engine = Engine(
             PROFILES["kwdb"],  # the pod's own command names binary, port and certificates
-            build_pod_runner(client, names.namespace, target.container),
+            build_pod_command_runner(client, names.namespace, target.container),
             [target.pod],
             certs_dir=target.certs_dir,
             binary=target.binary,
@@ -206,7 +206,7 @@ def _hide_statement_arguments(module: AnsibleModule) -> set[str]:
     Return their texts. C(no_log) is switched off for them, because it would also mask them in each returned row.
     """
     positional, named = module.params["positional_args"], module.params["named_args"]
-    texts = set(nested_texts([positional or [], list((named or {}).values())]))
+    texts = set(iterate_nested_texts([positional or [], list((named or {}).values())]))
     module.no_log_values = set(module.no_log_values) - (texts - {module.params["password"], module.params["api_key"]})
     hidden = "VALUE_SPECIFIED_IN_NO_LOG_PARAMETER"
     module.params.update(positional_args=positional and hidden, named_args=named and hidden)
@@ -223,7 +223,7 @@ def run_module(module: AnsibleModule, _call: ModuleCall) -> Result:
         request = build_statement_request(params, module.check_mode)
         if params["transport"] == "wire":
             import_psycopg()
-        client = Client(connection_options_of(module))
+        client = Client(read_connection_options(module))
         report = run_statements_in_cluster(client, params, request)
     except SqlError as error:
         # The database's message may repeat arguments, so hide them. Short ones would also hide parts of other words.

@@ -29,7 +29,7 @@ from .._common.private_file import write_private_file
 from .._common.times import format_utc
 from .._common.wording import pluralize
 from .._kube.client import Client
-from .._kube.connection_options import AUTH_ARGS, connection_options_of
+from .._kube.connection_options import AUTH_ARGS, read_connection_options
 from .module import CLUSTER_ARGUMENTS, ArgumentSpec, Module, Result
 
 Write = t.Callable[[bytes], None]
@@ -82,7 +82,7 @@ def run_module(module: AnsibleModule, call: ModuleCall) -> Result:
         if (number := params[option]) < 0:
             raise InputError(option, f"{number} is negative. Write 0 or more")
     path, write = choose_path_and_writer(params, names, created_at)
-    client = Client(connection_options_of(module), retry_seconds=_RETRY_SECONDS, first_retry_seconds=_RETRY_SECONDS)
+    client = Client(read_connection_options(module), retry_seconds=_RETRY_SECONDS, first_retry_seconds=_RETRY_SECONDS)
     lines = params["log_lines"] if content == "bundle" else 0
     origin = {"inventory": params["inventory"], "host": params["inventory_host"]}
     seconds = params["max_runtime"] or float("inf")

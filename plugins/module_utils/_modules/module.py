@@ -18,13 +18,13 @@ from dataclasses import dataclass, field
 from ansible.module_utils.basic import AnsibleModule
 
 from .._cluster.run.transient_errors import convert_to_task_error
-from .._cluster.spec.allowed_values import refuse_missing_names
+from .._cluster.spec.allowed_values import refuse_empty_name_or_namespace
 from .._cluster.spec.options import ArgumentSpec as ArgumentSpec  # other files import it from here
 from .._common import interruption, values
 from .._common.call import Handover, ModuleCall
 from .._common.errors import TaskError
 from .._engine.errors import EngineError
-from .._kube.connection_options import nested_texts
+from .._kube.connection_options import iterate_nested_texts
 from .._kube.errors import KubeError
 from .._sql.errors import SqlError
 
@@ -56,9 +56,11 @@ class Module:
         spec = {**self.arguments, **(REMOTE_CALL if self.long else {})}
         module = module_class(argument_spec=spec, supports_check_mode=True, **self.rules)
         # Hide private keys that were typed into an option for a path or a certificate.
-        module.no_log_values.update(text for text in nested_texts(module.params) if "PRIVATE KEY" in text)
+        module.no_log_values.update(text for text in iterate_nested_texts(module.params) if "PRIVATE KEY" in text)
         try:
-            refuse_missing_names({name: module.params[name] for name, facts in spec.items() if facts.get("required")})
+            refuse_empty_name_or_namespace(
+                {name: module.params[name] for name, facts in spec.items() if facts.get("required")}
+            )
             result = self.work(module, _build_module_call(module, show))
         except (TaskError, EngineError, KubeError, SqlError) as error:
             failure = error.to_task_error() if isinstance(error, SqlError) else convert_to_task_error(error)

@@ -13,7 +13,7 @@ from .._cluster.spec.names import Names
 from .._common.call import ModuleCall
 from .._common.wording import pluralize
 from .._kube.client import Client
-from .._kube.connection_options import AUTH_ARGS, connection_options_of, nested_texts
+from .._kube.connection_options import AUTH_ARGS, iterate_nested_texts, read_connection_options
 from .._kube.masking import is_harmless_variable
 from .._sql.login import open_admin_session
 from .._sql.objects import users
@@ -22,7 +22,7 @@ from .._sql.objects.declared import DeclaredObjects
 from .._sql.objects.settings import is_secret_setting
 from .._sql.psycopg_session import import_psycopg
 from .._sql.session import Login
-from .kaiwudb_sql import list_running_pods
+from .kaiwudb_sql import list_running_pods_or_fail
 from .module import CLUSTER_ARGUMENTS, ArgumentSpec, Module, Result
 
 _NAME = re.compile(r"[\w.-]+")  # of a user that is declared by its name alone; other texts may contain a password
@@ -55,7 +55,7 @@ def build_sql_object_module(
         module.no_log_values.update(
             setting.value for setting in declared.settings if setting.is_secret and setting.value
         )
-        client = Client(connection_options_of(module))
+        client = Client(read_connection_options(module))
         import_psycopg()
         return _plan_and_apply_changes(client, module.params, declared, module.check_mode) | {"server": client.server}
 
@@ -74,8 +74,8 @@ def _plan_and_apply_changes(
     login = build_admin_login(params)
     secret = login.password or next((user.password for user in declared.users if user.password), None)
     names = Names(params["name"], params["namespace"])
-    with open_admin_session(client, names, list_running_pods(client, names, password=secret), login) as session:
-        changes = declared.plan_changes(session.rows_as_text)
+    with open_admin_session(client, names, list_running_pods_or_fail(client, names, password=secret), login) as session:
+        changes = declared.plan_changes(session.read_text_rows)
         refuse_unconfirmed_deletion(changes, params.get("confirm"), params["name"])
         for change in () if check_mode else changes:
             session.apply_change(change)
@@ -111,6 +111,6 @@ def limit_no_log_to_secrets(module: AnsibleModule) -> None:
         named = module.params.get(option)
         if isinstance(named, dict):
             values += [(is_public(str(name), value), value) for name, value in named.items()]
-    shown = set(nested_texts([value for public, value in values if public]))
-    hidden = set(nested_texts([value for public, value in values if not public]))
+    shown = set(iterate_nested_texts([value for public, value in values if public]))
+    hidden = set(iterate_nested_texts([value for public, value in values if not public]))
     module.no_log_values = set(module.no_log_values) - (shown - hidden)

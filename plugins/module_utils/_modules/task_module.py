@@ -12,7 +12,7 @@ from .._cluster.run.run import run_task
 from .._cluster.run.task import Task
 from .._common.call import ModuleCall
 from .._kube.client import Client
-from .._kube.connection_options import AUTH_ARGS, connection_options_of
+from .._kube.connection_options import AUTH_ARGS, read_connection_options
 from .module import Module, Result
 
 
@@ -25,6 +25,6 @@ def build_task_module(arguments: t.Mapping[str, t.Any], create_task: t.Callable[
     """
 
     def run_module(module: AnsibleModule, call: ModuleCall) -> Result:
-        return run_task(create_task(module), Client(connection_options_of(module)), call)
+        return run_task(create_task(module), Client(read_connection_options(module)), call)
 
     return Module({**AUTH_ARGS, **arguments}, run_module, long=True)

@@ -10,7 +10,7 @@ from .._common.wording import user_option_name
 from .._engine import parse
 from .._engine.engine import Engine
 from .._engine.errors import EngineError
-from .errors import SqlError, reason_code_of
+from .errors import SqlError, classify_sql_error
 from .session import Arguments, Login, Outcome
 from .statements import Statement
 
@@ -50,12 +50,14 @@ class CommandLineSession:
             raise _build_unsupported_error("bind arguments", statement.number)
         database, user, seconds = self.login.database, self.login.user, self.statement_timeout or _LONGEST_TIMEOUT
         try:
-            output = self.engine.sql(text, database=database, user=user, timeout=seconds, repeatable=repeatable)
+            output = self.engine.run_sql_in_pod(
+                text, database=database, user=user, timeout=seconds, repeatable=repeatable
+            )
             return _parse_outcome(statement, output)
         except parse.OutputError as error:
             raise SqlError("output", str(error), statement=statement.number, line=statement.line) from error
         except EngineError as error:
-            reason = reason_code_of(error.sqlstate, error.text)
+            reason = classify_sql_error(error.sqlstate, error.text)
             raise SqlError(
                 reason if reason != "sql" else _SQL_REASONS.get(error.reason, error.reason),
                 error.text,

@@ -40,7 +40,7 @@ _REASONS = {
 POD_UNAVAILABLE = ("connection", "draining")  # reasons with which another pod may succeed
 
 
-def reason_code_of(sqlstate: str | None, message: str = "") -> str:
+def classify_sql_error(sqlstate: str | None, message: str = "") -> str:
     """Return the collection's reason code for a database error, such as C(syntax); C(sql) for unknown errors."""
     state = sqlstate or ""
     if reason := _REASONS.get(state) or _REASONS.get(state[:2]):
@@ -56,7 +56,7 @@ def reason_code_of(sqlstate: str | None, message: str = "") -> str:
 class SqlError(Exception):
     """A statement or a login that failed."""
 
-    reason: str  # from C(reason_code_of), or connection, login, security, library_missing, no_pod, timeout
+    reason: str  # from C(classify_sql_error), or connection, login, security, library_missing, no_pod, timeout
     message: str
     _: KW_ONLY
     sqlstate: str | None = None

@@ -44,7 +44,7 @@ def to_iso_time(text: str) -> str:
     return re.sub(r"([+-]\d\d)$", r"\1:00", joined) if "T" in joined else joined
 
 
-def format_time_like_cast(text: str) -> str:
+def format_time_like_string_cast(text: str) -> str:
     """Format a timestamp as the engine's cast C(::STRING) does in UTC (seen on KWDB 3.2.1, also for years BC)."""
     if text.endswith(" BC"):
         year, _dash, rest = text[:-3].partition("-")

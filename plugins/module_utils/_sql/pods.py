@@ -42,7 +42,7 @@ def list_database_pods(pods: Sequence[Mapping[str, Any]], requested_pod: str | N
 
 
 def _build_database_pod(pod: Mapping[str, Any]) -> DatabasePod:
-    meta, container = pod["metadata"], start_command.database_container(pod)
+    meta, container = pod["metadata"], start_command.find_database_container(pod)
     start_settings = start_command.parse_start_settings(container)
     ports = {item.get("name"): int(item["containerPort"]) for item in container.get("ports") or []}
     subdomain = pod["spec"].get("subdomain")

@@ -16,8 +16,8 @@ from typing import Any
 
 from .._common.wording import user_option_name
 from .._kube.client import Client
-from .._kube.masking import mask_error_message, mask_text
-from .errors import SqlError, reason_code_of
+from .._kube.masking import mask_sql_error_message, mask_text
+from .errors import SqlError, classify_sql_error
 from .json_values import format_argument, make_names_unique, to_iso_time, to_json_value
 from .objects.change import Change
 from .pods import DatabasePod
@@ -99,7 +99,7 @@ class WireSession:
         """Run a statement that the collection has written, not a user. The cluster's row limit does not apply."""
         return self.run(Statement(0, text), arguments)
 
-    def rows_as_text(self, query: str) -> list[dict[str, str | None]]:
+    def read_text_rows(self, query: str) -> list[dict[str, str | None]]:
         """Run a query and return its rows, with every value as text."""
         return self.run_internal_sql(query).text_rows
 
@@ -187,7 +187,7 @@ class WireSession:
         """Return the SqlError for a failed login. psycopg gives only a text, with the server's message after FATAL or ERROR."""
         if match := re.search(r"(?:FATAL|ERROR): +(.*)", text):
             message = match[1]
-            reason = reason_code_of(None, message)
+            reason = classify_sql_error(None, message)
             if reason == "sql":
                 reason = "not_found" if "does not exist" in message and "role" not in message else "login"
             return SqlError(reason, f"{self.pod} refuses the login: {message}", pod=self.pod)
@@ -223,8 +223,8 @@ class WireSession:
             message = mask_text(f"the connection to {self.pod} was lost{cause}")
             return SqlError("connection", message, may_have_run=not statement.is_read_only, **facts)
         return SqlError(
-            reason_code_of(sqlstate, text),
-            mask_error_message((diag and diag.message_primary) or text, statement.text),
+            classify_sql_error(sqlstate, text),
+            mask_sql_error_message((diag and diag.message_primary) or text, statement.text),
             sqlstate=sqlstate if sqlstate != "XXUUU" else None,
             # The engine quotes the statement here, which may contain a password.
             detail=mask_text(diag.message_detail) if diag and diag.message_detail else None,
@@ -235,7 +235,7 @@ class WireSession:
     def _cut_connection_after_timeout(self) -> None:
         """Cut the connection from the watchdog's thread, so that libpq stops waiting for an answer."""
         self._timed_out = True
-        self._relay.cut()
+        self._relay.close_all_connections()
         with suppress(OSError, self._psycopg.Error), socket.socket(fileno=os.dup(self._connection.fileno())) as copy:
             copy.shutdown(socket.SHUT_RDWR)  # a scheduled backup has no relay
 

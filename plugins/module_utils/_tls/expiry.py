@@ -17,7 +17,7 @@ TRUST_PERIOD = timedelta(days=7)  # time for applications to trust a new CA befo
 URGENT_PERIOD = timedelta(days=30)
 
 
-def expiry_times(files: Mapping[str, str]) -> dict[str, datetime]:
+def find_expiry_time_by_file(files: Mapping[str, str]) -> dict[str, datetime]:
     """Return when the earliest certificate in each .crt file expires, by file name. Unreadable files are left out."""
     ends = {}
     for key, text in files.items():
@@ -27,7 +27,7 @@ def expiry_times(files: Mapping[str, str]) -> dict[str, datetime]:
     return ends
 
 
-def renewal_reason(files: Mapping[str, str], now: datetime) -> str:
+def explain_why_renewal_is_due(files: Mapping[str, str], now: datetime) -> str:
     """Return which certificate must be renewed and when it expires; "" if all have a third of their lifetime left."""
     for entry in (NODE, ROOT):
         leaf = parse_certificates(files[f"{entry}.crt"], entry)[0]
@@ -36,13 +36,15 @@ def renewal_reason(files: Mapping[str, str], now: datetime) -> str:
     return ""
 
 
-def days_until_expiry(files: Mapping[str, str], now: datetime) -> int | None:
+def count_days_until_expiry(files: Mapping[str, str], now: datetime) -> int | None:
     """Return the days until the first certificate expires: negative if it has expired, None if none is readable."""
-    ends = expiry_times(files)
+    ends = find_expiry_time_by_file(files)
     return (min(ends.values()) - now) // timedelta(days=1) if ends else None
 
 
-def ca_replacement_time(files: Mapping[str, str], trusted_since: datetime | None, now: datetime) -> datetime:
+def calculate_switch_time_to_new_ca(
+    files: Mapping[str, str], trusted_since: datetime | None, now: datetime
+) -> datetime:
     """Return the time from which a run replaces these certificates by ones that the new CA has signed.
 
     That is when they are due for renewal, but not before applications had a week to trust the new CA. The week begins

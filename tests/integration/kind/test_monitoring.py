@@ -159,13 +159,13 @@ def test_prometheus_scrapes_every_database_node_once_monitoring_is_enabled(
     with Prometheus(
         tmp_path / "prometheus", [build_scrape_job(tmp_path, discover_targets(place, way), rules)]
     ) as prometheus:
-        known = monitoring.fill_placeholders("up{SERIES} == 1", place.namespace, NAME)
+        known = monitoring.fill_query_placeholders("up{SERIES} == 1", place.namespace, NAME)
         until("three nodes are scraped", lambda: len(prometheus.query(known)) == 3, 60)
         instances = {item["metric"]["instance"] for item in prometheus.query(known)}
         assert way == "annotations" or instances == set(before)
         place.sql(NAME, "SELECT 1")
         queries = [
-            monitoring.fill_placeholders(text, place.namespace, NAME)
+            monitoring.fill_query_placeholders(text, place.namespace, NAME)
             for panel in monitoring.PANELS
             for text in panel.queries
         ]

@@ -48,10 +48,10 @@ class LocalAddress(contextlib.AbstractContextManager):
 
     def __exit__(self, *_exc: object) -> None: ...
 
-    def cut(self) -> None: ...
+    def close_all_connections(self) -> None: ...
 
 
-class Side:
+class ClusterUnderTest:
     """One cluster, with shortcuts for SQL, backups and restores."""
 
     def __init__(self, cluster: Cluster) -> None:
@@ -93,25 +93,25 @@ class Side:
         return list(restore.restore_backup(self.session, place, plan, 2, print, wanted.get("accept", False)).tables)
 
 
-def start_cluster(kwbase: Path, root: Path, *nodes: int) -> Iterator[Side]:
+def start_cluster(kwbase: Path, root: Path, *nodes: int) -> Iterator[ClusterUnderTest]:
     """Start a cluster with these node numbers, and stop it at the end."""
     with Cluster(kwbase, root, env={"KWBASE_SKIP_ENABLING_DIAGNOSTIC_REPORTING": "true"}) as cluster:
         cluster.form(*nodes)
-        yield Side(cluster)
+        yield ClusterUnderTest(cluster)
 
 
 @pytest.fixture(scope="session")
-def live(kwbase: Path, tmp_path_factory: pytest.TempPathFactory) -> Iterator[Side]:
+def live(kwbase: Path, tmp_path_factory: pytest.TempPathFactory) -> Iterator[ClusterUnderTest]:
     yield from start_cluster(kwbase, tmp_path_factory.mktemp("live"), 1, 2, 3)
 
 
 @pytest.fixture(scope="session")
-def other(kwbase: Path, tmp_path_factory: pytest.TempPathFactory) -> Iterator[Side]:
+def other(kwbase: Path, tmp_path_factory: pytest.TempPathFactory) -> Iterator[ClusterUnderTest]:
     yield from start_cluster(kwbase, tmp_path_factory.mktemp("other"), 1, 2, 3)
 
 
 @pytest.fixture
-def alone(kwbase: Path, tmp_path: Path) -> Iterator[Side]:
+def alone(kwbase: Path, tmp_path: Path) -> Iterator[ClusterUnderTest]:
     """Start a cluster with one node, because some builds of the database support time series only there."""
     yield from start_cluster(kwbase, tmp_path / "alone", 1)
 

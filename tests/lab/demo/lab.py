@@ -79,7 +79,7 @@ class Place:
         return f"{self.pods},kaiwudb.kubernetes/namespace={self.namespace}"
 
 
-def database_container(pod: dict[str, Any]) -> dict[str, Any]:
+def find_database_container(pod: dict[str, Any]) -> dict[str, Any]:
     """Return the database's container. Webhooks may have added others."""
     return next(item for item in pod["spec"]["containers"] if item["name"] == CONTAINER)
 

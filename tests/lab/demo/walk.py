@@ -21,9 +21,9 @@ from lab import (
     Place,
     Workload,
     check,
-    database_container,
     database_container_status,
     fetch,
+    find_database_container,
     wait_for,
 )
 
@@ -238,7 +238,7 @@ class Walk:
         self.workload.phase("upgrade")
         self.play("kaiwudb.kubernetes.upgrade", f"kaiwudb_image={self.new}")
         self.ready(4)
-        images = {database_container(pod)["image"] for pod in self.kubernetes.items("pods", self.pods_of)}
+        images = {find_database_container(pod)["image"] for pod in self.kubernetes.items("pods", self.pods_of)}
         check(len(images) == 1 and images.pop().endswith(self.new), images)  # a policy may have added a registry
         builds = {row["build"] for row in self.engine.live().values()}
         check(len(builds) == 1, builds)

@@ -42,7 +42,7 @@ class Stage:
     """
 
     name: str
-    work: Callable[[Path, bool], list[Check]]
+    helper_seconds: Callable[[Path, bool], list[Check]]
     after_lab: bool = False
     nodes: bool = False
     newer: bool = False

@@ -39,7 +39,7 @@ QUERIES = [(panel.title, text) for panel in monitoring.PANELS for text in panel.
 
 @pytest.mark.parametrize(("title", "text"), QUERIES)
 def test_every_dashboard_panel_has_data(prometheus: Prometheus, title: str, text: str) -> None:
-    found = prometheus.query(monitoring.fill_placeholders(text, NAMESPACE, NAME))
+    found = prometheus.query(monitoring.fill_query_placeholders(text, NAMESPACE, NAME))
     assert found and all(item["value"][1] not in ("NaN", "+Inf", "-Inf") for item in found), found
 
 

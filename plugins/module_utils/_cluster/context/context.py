@@ -11,13 +11,13 @@ from dataclasses import replace
 from ..._common.errors import TaskError
 from ..._common.times import format_utc
 from ..._engine import start_command
-from ..._engine.engine import Engine, build_pod_runner
+from ..._engine.engine import Engine, build_pod_command_runner
 from ..._kube.errors import KubeError
 from ..._sql.engine_queries import QueryRunner
 from ..spec import manifests
 from ..spec.names import CONTAINER, has_cluster_labels
 from ..state import look
-from ..state.pods import database_container
+from ..state.pods import find_database_container
 from ..state.run_progress import RunProgress
 from .empty_stores import list_pods_without_data
 
@@ -49,12 +49,12 @@ class Context:
             client,
             spec.namespace,
             lambda: [self.observed.pods[name] for name in self.observed.ready_pods],
-            self.certificate_files,
+            self.get_certificate_files,
         )
         # Both time limits are generous, because a healthy node answers within a second.
         self.engine = Engine(
             profile,
-            build_pod_runner(client, spec.namespace, self.database_container_name),
+            build_pod_command_runner(client, spec.namespace, self.get_database_container_name),
             lambda: self.observed.ready_pods,
             query_session=self.sql_session,
             certs_dir=self._find_certificate_directory,
@@ -84,9 +84,9 @@ class Context:
         """Close the SQL session, if one was opened."""
         self.sql_session.close()
 
-    def certificate_files(self) -> dict[str, str]:
+    def get_certificate_files(self) -> dict[str, str]:
         """Return the content of the cluster's certificate files by name; {} if there are none or access is denied."""
-        return self.observed.secret_texts(self.names.certificates)
+        return self.observed.decoded_secret_data(self.names.certificates)
 
     def _find_certificate_directory(self) -> str | None:
         """Return the certificate directory inside the pods; None for an insecure cluster.
@@ -94,19 +94,19 @@ class Context:
         Prefer the start command of a ready pod to the requested options, which the pods may not have yet.
         """
         if ready_pods := self.observed.ready_pods:
-            settings = start_command.parse_start_settings(database_container(self.observed.pods[ready_pods[0]]))
+            settings = start_command.parse_start_settings(find_database_container(self.observed.pods[ready_pods[0]]))
             if settings.insecure or settings.certs_dir:
                 return settings.certs_dir
         return start_command.CERTS_DIR if self.spec.is_secure else None
 
-    def database_container_name(self, pod: str) -> str:
+    def get_database_container_name(self, pod: str) -> str:
         """Return the name of the pod's database container, which is not the usual one in some adopted clusters."""
         live_pod = self.observed.pods.get(pod)
-        return str(database_container(live_pod)["name"]) if live_pod else CONTAINER
+        return str(find_database_container(live_pod)["name"]) if live_pod else CONTAINER
 
     # ---- observation
 
-    def observe(self) -> Observed:
+    def refresh_observed_state(self) -> Observed:
         """Read the cluster's state again: its objects, its database nodes, and the pods that run without their data."""
         self.observed = look.read_database_nodes(self.engine, self.refresh_objects())
         self.observed = replace(self.observed, emptied=list_pods_without_data(self))
@@ -141,21 +141,23 @@ class Context:
         self.observed = look.read_database_nodes(self.engine, self.observed)
         return self.observed
 
-    def health(self) -> EngineHealth | None:
+    def read_health(self) -> EngineHealth | None:
         """Return the state of ranges, jobs and stores; None if SQL does not answer.
 
         The result includes for how long all ranges have had all their replicas, and for how long a live majority.
         """
         state = look.read_engine_health(self.engine, self.observed)
-        ranges = state.replication(self.observed) if state is not None and self.observed.nodes is not None else None
+        ranges = (
+            state.assess_replication(self.observed) if state is not None and self.observed.nodes is not None else None
+        )
         timers = self.handover.timers
-        whole_for = timers.ranges_whole.measure_seconds(is_true_now=ranges is not None and ranges.is_complete)
-        kept_for = timers.ranges_available.measure_seconds(is_true_now=ranges is not None and not ranges.unavailable)
+        whole_for = timers.ranges_whole.count_seconds_true(is_true_now=ranges is not None and ranges.is_complete)
+        kept_for = timers.ranges_available.count_seconds_true(is_true_now=ranges is not None and not ranges.unavailable)
         if state is None:
             return None
         return replace(state, whole_for=whole_for, kept_for=kept_for, apart=float(self.profile.liveness_seconds))
 
-    def reset_health_clock(self) -> None:
+    def reset_range_health_timers(self) -> None:
         """Reset the time for which all ranges have been healthy. Call this after a node was restarted or removed."""
         self.handover.timers.ranges_whole.clear()
         self.handover.timers.ranges_available.clear()
@@ -215,7 +217,7 @@ class Context:
 
         Raise TaskError if another run has taken the lock.
         """
-        journal = journal.note_options_in_force(
+        journal = journal.record_current_options(
             self.observed.stored_options or journal.options, self.call.who, format_utc()
         )
         if journal == self.observed.journal and self.names.journal in self.observed.objects["ConfigMap"]:

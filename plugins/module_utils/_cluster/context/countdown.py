@@ -28,7 +28,7 @@ class Countdown:
             self._state = {key: value for key, value in self._state.items() if key in ("first", "left", "still")}
         self._reported_at: float | None = None
 
-    def record_count(self, remaining: int, now: float) -> str:
+    def record_count_and_format_progress(self, remaining: int, now: float) -> str:
         """Record how many items are left, and return a progress line.
 
         Return "" if the count has not changed, or if it is not 0 and the last line is less than

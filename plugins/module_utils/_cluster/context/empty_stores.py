@@ -10,7 +10,7 @@ import typing as t
 
 from ..._kube.errors import KubeError
 from ..state.not_serving import find_kube_node_and_problem
-from ..state.pods import is_pod_ready, may_be_running
+from ..state.pods import is_pod_ready, may_database_be_running
 
 if t.TYPE_CHECKING:
     from .context import Context
@@ -31,7 +31,7 @@ def list_pods_without_data(ctx: Context) -> frozenset[str]:
         pod
         for pod in observed.expected_pods()
         if (live_pod := observed.pods.get(pod))
-        and may_be_running(live_pod)
+        and may_database_be_running(live_pod)
         and not is_pod_ready(live_pod)
         and not find_kube_node_and_problem(observed, pod)
         and _is_waiting_for_init(ctx, pod)

@@ -8,7 +8,7 @@ import typing as t
 from dataclasses import replace
 
 from ..._common.errors import Refusal, TaskError
-from ..gates.gate import Gate, mark_waived, refusing_gates
+from ..gates.gate import Gate, mark_waived_gates, select_failed_gates
 from ..state.revisions import is_processed_by_controller
 from ..state.verdict import DONE, Verdict
 from .waiting import wait_until_done
@@ -40,14 +40,14 @@ def wait_for_gates(ctx: Context, evaluate_gates: t.Callable[[], t.Sequence[Gate]
         ctx.refresh_database_nodes()
         if _is_statefulset_controller_behind(ctx):
             # Until then its status has the old revision, with which every pod seems to be up to date.
-            ctx.observe()
+            ctx.refresh_observed_state()
             return Verdict(False, "the StatefulSet controller has not seen the new template yet")
-        gates = mark_waived(evaluate_gates(), ctx.spec.waive)
+        gates = mark_waived_gates(evaluate_gates(), ctx.spec.waive)
         ctx.run_progress = replace(ctx.run_progress, gates=tuple(gate.to_progress_entry() for gate in gates))
         refuse_failed_gates(ctx, [gate for gate in gates if not gate.may_pass_later], step)
-        if failed := refusing_gates(gates):
+        if failed := select_failed_gates(gates):
             gate = failed[0]
-            return Verdict(False, f"gate {gate.name}: {gate.sentence}", kind=gate.situation_key)
+            return Verdict(False, f"gate {gate.name}: {gate.sentence}", kind=gate.progress_detection_key)
         ctx.handover.proven |= {gate.name: f"{gate.value}{' (waived)' if gate.waived else ''}" for gate in gates}
         return DONE
 
@@ -56,7 +56,7 @@ def wait_for_gates(ctx: Context, evaluate_gates: t.Callable[[], t.Sequence[Gate]
     except TaskError as error:
         if error.reason != "timeout" or _is_statefulset_controller_behind(ctx):
             raise
-        ctx.observe()  # also reads the Kubernetes nodes, which may be the cause
+        ctx.refresh_observed_state()  # also reads the Kubernetes nodes, which may be the cause
         refuse_failed_gates(ctx, evaluate_gates(), step)
     ctx.raise_if_lock_lost()  # this machine may have slept since the gates were evaluated, and the step writes next
 
@@ -68,8 +68,8 @@ def _is_statefulset_controller_behind(ctx: Context) -> bool:
 
 def refuse_failed_gates(ctx: Context, gates: t.Sequence[Gate], step: Step) -> None:
     """Raise a Refusal if a gate neither holds nor is waived."""
-    judged = mark_waived(gates, ctx.spec.waive)
-    failed = refusing_gates(judged)
+    judged = mark_waived_gates(gates, ctx.spec.waive)
+    failed = select_failed_gates(judged)
     if not failed:
         return
     gate = failed[0]

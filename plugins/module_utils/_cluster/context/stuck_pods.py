@@ -52,7 +52,7 @@ def recreate_pod_overlooked_by_scheduler(ctx: Context, verdict: Verdict) -> bool
         return False
     claims = [ctx.client.get("PersistentVolumeClaim", name, ctx.spec.namespace) or {} for name in claim_names_of(pod)]
     are_bound = all(claim.get("status", {}).get("phase") == "Bound" for claim in claims)
-    if ctx.handover.timers.unscheduled.measure_seconds(verdict.pod, are_bound) >= SCHEDULER_PATIENCE:
+    if ctx.handover.timers.unscheduled.count_seconds_true(verdict.pod, are_bound) >= SCHEDULER_PATIENCE:
         ctx.handover.timers.unscheduled.clear()
         _delete_pod_if_allowed(ctx, pod)  # without the right to delete pods, the run waits for the scheduler
     return are_bound
@@ -63,7 +63,7 @@ def is_pod_missing(ctx: Context, pod: str) -> bool:
     return pod in ctx.observed.expected_pods() and pod not in ctx.observed.pods
 
 
-def read_creation_error(ctx: Context, pod: str) -> str:
+def read_pod_creation_error(ctx: Context, pod: str) -> str:
     """Read from the StatefulSet's events why the API server refused to create a missing pod. Return "" if it did not."""
     if not is_pod_missing(ctx, pod):
         return ""
@@ -85,12 +85,12 @@ def read_event_messages(ctx: Context, name: str, reason: str, current_object: Ob
     ]
 
 
-def read_last_log(ctx: Context, pod: str, container_name: str = "") -> str:
+def read_container_log_tail(ctx: Context, pod: str, container_name: str = "") -> str:
     """Return the last log lines from before a container's last restart, or its current ones if there are none.
 
     Without C(container_name), read those of the database container.
     """
-    name = container_name or ctx.database_container_name(pod)
+    name = container_name or ctx.get_database_container_name(pod)
     logs = (ctx.client.logs(ctx.names.namespace, pod, name, tail=2000, previous=before) for before in (True, False))
     return next(filter(str.strip, logs), "")
 
@@ -101,7 +101,7 @@ def make_controller_retry_pod_creation(ctx: Context, pod: str) -> bool:
     By itself it retries after growing delays of up to 16 minutes, although the quota that prevented the pod may have
     room by now. Every change of the StatefulSet triggers the controller, so an annotation is added and removed.
     """
-    if not read_creation_error(ctx, pod) or f"{pod}/made" in ctx.handover.replaced:
+    if not read_pod_creation_error(ctx, pod) or f"{pod}/made" in ctx.handover.replaced:
         return False
     ctx.handover.replaced[f"{pod}/made"] = ctx.call.run_id
     try:

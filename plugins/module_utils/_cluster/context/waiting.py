@@ -15,9 +15,9 @@ from ..._common.wording import user_option_name
 from ..._engine.errors import NO_SPACE, STORE_IN_USE, UNREACHABLE, find_crash_cause
 from ..._kube.errors import KubeError, suppress_http_status
 from ..plan.volumes import growth, missing_directories
-from ..state.lost_majority import explain_lost_majority, majority_loss_remedy
+from ..state.lost_majority import describe_majority_loss_remedy, explain_lost_majority
 from ..state.not_serving import describe_kube_node_problem, find_kube_node_and_problem
-from ..state.way_back import find_kube_node_remedy
+from ..state.way_back import describe_kube_node_remedy
 from . import stuck_pods
 from .context import POLL_SECONDS, CallTimeOver
 from .countdown import REPORT_INTERVAL
@@ -109,7 +109,7 @@ def _reread_kube_node_of_pod(ctx: Context, pod: str) -> None:
 def _explain_kube_node_problem(ctx: Context, pod: str) -> str:
     """Return what is wrong with this pod's Kubernetes node, and what to do; "" if nothing is wrong."""
     problem = describe_kube_node_problem(ctx.observed, pod)
-    return f"; {problem}. {find_kube_node_remedy(ctx.observed, pod).rstrip('.')}" if problem else ""
+    return f"; {problem}. {describe_kube_node_remedy(ctx.observed, pod).rstrip('.')}" if problem else ""
 
 
 def _build_timeout_error(ctx: Context, verdict: Verdict, step_id: str, seconds: float) -> TaskError:
@@ -145,7 +145,9 @@ def _explain_unreachable_peers(ctx: Context, pod: str) -> str:
     log = ""
     if pod in ctx.observed.pods:
         with contextlib.suppress(KubeError):
-            log = ctx.client.logs(ctx.spec.namespace, pod, ctx.database_container_name(pod), tail=2000, previous=False)
+            log = ctx.client.logs(
+                ctx.spec.namespace, pod, ctx.get_database_container_name(pod), tail=2000, previous=False
+            )
     if UNREACHABLE not in log:
         return ""
     ports = f"{ctx.spec.sql_port} and {ctx.spec.brpc_port}" if ctx.profile.has_brpc else ctx.spec.sql_port
@@ -157,7 +159,7 @@ def _explain_unreachable_peers(ctx: Context, pod: str) -> str:
 
 def _add_creation_error_to_verdict(ctx: Context, verdict: Verdict) -> Verdict:
     """Return the verdict with the API server's error as its cause, if the API server refused to create the pod."""
-    cause = stuck_pods.read_creation_error(ctx, verdict.pod)
+    cause = stuck_pods.read_pod_creation_error(ctx, verdict.pod)
     return replace(verdict, why=f"pod {verdict.pod} cannot be created: {cause}") if cause else verdict
 
 
@@ -182,7 +184,7 @@ def _raise_if_failure_is_permanent(ctx: Context, verdict: Verdict, step_id: str)
     if not verdict.never or stuck_pods.recreate_pod_overlooked_by_scheduler(ctx, verdict):
         ctx.handover.timers.hopeless.clear()
         return
-    lasted = ctx.handover.timers.hopeless.measure_seconds(f"{step_id}/{verdict.never}/{verdict.pod}")
+    lasted = ctx.handover.timers.hopeless.count_seconds_true(f"{step_id}/{verdict.never}/{verdict.pod}")
     may_bind_late = verdict.never == "unschedulable" and ctx.spec.storage == "local" and "unbound" in verdict.why
     if lasted < max(verdict.patience, BINDING_PATIENCE if may_bind_late else 0.0):
         return
@@ -211,11 +213,11 @@ def _build_permanent_failure_error(
             "image and run again."
         )
     elif verdict.never == "volume_mount":
-        remedy = missing_directories.missing_directory_remedy(ctx.spec, ctx.observed, verdict.pod)
+        remedy = missing_directories.describe_missing_directory_remedy(ctx.spec, ctx.observed, verdict.pod)
     elif is_unschedulable and "Insufficient" in verdict.why:
         remedy = _advise_less_cpu_or_memory(ctx) or _describe_remedy_for_reason(verdict.never)
     elif node_problem:
-        remedy = find_kube_node_remedy(ctx.observed, verdict.pod)
+        remedy = describe_kube_node_remedy(ctx.observed, verdict.pod)
     else:
         remedy = _describe_remedy_for_reason(verdict.never)
     remedy += f" Last events: {'; '.join(evidence['events'][-3:])}." if evidence["events"] else ""
@@ -237,7 +239,7 @@ def _describe_remedy_for_reason(reason_code: str) -> str:
         "container_crash": "Correct the error that the last log line shows, and run again.",
         "container_config": f"Correct the pod's configuration (env, {user_option_name('pod_overrides')}, secrets) and "
         "run again.",
-        "majority_lost": majority_loss_remedy(),
+        "majority_lost": describe_majority_loss_remedy(),
         "not_issued": "Correct the cause, or choose another issuer, and run again. The certificates are then requested "
         "again.",
         "resize_failed": "The pod keeps running with the old size. Correct the cause (a quota, or the largest volume "
@@ -275,7 +277,7 @@ def _read_events_and_log(ctx: Context, verdict: Verdict) -> dict[str, list[str]]
             events = [f"{event.get('reason')}: {event.get('message')}" for event in pod_events]
         if not is_missing:
             # The reason may be followed by a stack trace of a thousand lines.
-            log = find_crash_cause(stuck_pods.read_last_log(ctx, verdict.pod, verdict.container))[1]
+            log = find_crash_cause(stuck_pods.read_container_log_tail(ctx, verdict.pod, verdict.container))[1]
     except KubeError as error:
         events.append(f"could not be read: {error}")
     return {"events": events[-8:], "log": log}

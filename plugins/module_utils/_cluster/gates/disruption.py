@@ -11,12 +11,12 @@ from ..._common.wording import user_option_name
 from ..state import ranges
 from ..state.lost_majority import check_majority, explain_lost_majority
 from ..state.not_serving import explain_pod_outage, find_pod_that_lost_its_data, format_node_with_pod
-from ..state.pods import is_being_deleted, may_be_running
+from ..state.pods import is_being_deleted, may_database_be_running
 from ..state.scheduling import CORDONED, NOT_READY, TAINTED
 from ..state.stuck_ranges import find_stuck_ranges
 from ..state.volumes import has_lost_volume
-from ..state.way_back import describe_how_to_make_node_schedulable, find_kube_node_remedy
-from .gate import UNKNOWN, Gate, build_affected_items_gate, build_duration_gate
+from ..state.way_back import describe_how_to_make_node_schedulable, describe_kube_node_remedy
+from .gate import UNKNOWN, Gate, build_gate_that_fails_if_any, build_minimum_duration_gate
 
 if t.TYPE_CHECKING:
     from ..._engine.parse import NodeRow
@@ -32,7 +32,7 @@ def _describe_remedy_for_down_nodes(observed: Observed, down_nodes: t.Sequence[N
             f"(playbook replace_node, kaiwudb_node={pod})."
         )
     pods = [pod for node in down_nodes if (pod := observed.pod_of_database_node(node))]
-    if remedy := next(filter(None, (find_kube_node_remedy(observed, pod) for pod in pods)), ""):
+    if remedy := next(filter(None, (describe_kube_node_remedy(observed, pod) for pod in pods)), ""):
         return remedy
     if pod := next(iter(pods), ""):
         return f"Bring it back first, or replace it if its data is lost (playbook replace_node, kaiwudb_node={pod})."
@@ -51,7 +51,7 @@ def check_underreplicated_ranges(
     stuck_ranges = find_stuck_ranges(health, observed, underreplicated_ranges)
     remedy = " ".join(item.message for item in stuck_ranges) or "Wait until the database has restored them."
     explanation = f"Range {ranges.format_ranges(underreplicated_ranges)} has too few live replicas. {remedy}"
-    gate = build_affected_items_gate("ranges_underreplicated", underreplicated_ranges, explanation)
+    gate = build_gate_that_fails_if_any("ranges_underreplicated", underreplicated_ranges, explanation)
     return replace(gate, hopeless=bool(stuck_ranges))
 
 
@@ -60,7 +60,9 @@ def check_replicas_can_move(observed: Observed, health: EngineHealth, leaving_id
     moving_ranges = [item for item in health.ranges if item.replicas.intersection(leaving_ids)]
     stuck_ranges = find_stuck_ranges(health, observed, moving_ranges)
     blocked_ranges = [item for group in stuck_ranges for item in group.ranges]
-    return build_affected_items_gate("ranges_can_move", blocked_ranges, " ".join(item.message for item in stuck_ranges))
+    return build_gate_that_fails_if_any(
+        "ranges_can_move", blocked_ranges, " ".join(item.message for item in stuck_ranges)
+    )
 
 
 def check_before_disruption(
@@ -77,7 +79,7 @@ def check_before_disruption(
         cause = observed.engine_silence or "its SQL does not answer"
         # A busy database answers late, and its probes fail. So the value is unknown while a pod may be running, and the
         # run waits.
-        may_answer = any(map(may_be_running, observed.pods.values())) and not check_majority(observed).never
+        may_answer = any(map(may_database_be_running, observed.pods.values())) and not check_majority(observed).never
         explanation = (
             explain_lost_majority(observed)
             or f"No database node answers ({cause}), so nothing can be checked. Look at the pods' logs first."
@@ -90,7 +92,7 @@ def check_before_disruption(
     leaving = [node for node in members if node.is_decommissioning or node.is_draining]
     unsettled_nodes = [f"node {format_node_with_pod(observed, node)}" for node in leaving]
     unsettled_nodes += [name for name in observed.expected_pods() if name not in observed.pods and name != pod]
-    replication = health.replication(observed)
+    replication = health.assess_replication(observed)
     unavailable_ranges, steady_seconds = replication.unavailable, health.apart
     jobs = [f"{job.kind} {job.id}" for job in health.jobs if job.blocks_restarts]
     return [
@@ -103,19 +105,19 @@ def check_before_disruption(
             f"{nodes_that_are_not_live}. No other node may stop while one is down. "
             f"{_describe_remedy_for_down_nodes(observed, down)}",
         ),
-        build_affected_items_gate(
+        build_gate_that_fails_if_any(
             "nodes_settled",
             unsettled_nodes,
             f"Database nodes are still leaving or starting: {', '.join(unsettled_nodes)}. Wait until they have "
             "finished, or cancel the change.",
         ),
-        build_affected_items_gate(
+        build_gate_that_fails_if_any(
             "ranges_unavailable",
             unavailable_ranges,
             f"No live majority: range {ranges.format_ranges(unavailable_ranges)}. Bring the stopped nodes back first.",
         ),
         check_underreplicated_ranges(observed, health, replication.underreplicated),
-        build_duration_gate(
+        build_minimum_duration_gate(
             "ranges_steady",
             health.whole_for,
             steady_seconds,
@@ -123,7 +125,7 @@ def check_before_disruption(
             if replication.is_complete
             else "Some ranges do not have all their replicas yet. Wait until the database has restored them.",
         ),
-        build_affected_items_gate(
+        build_gate_that_fails_if_any(
             "jobs_running",
             jobs,
             f"These database jobs are running: {', '.join(jobs)}. Wait until they end, or cancel them.",
@@ -166,7 +168,7 @@ def check_pods_have_volumes(observed: Observed) -> Gate:
             f"Claim {', '.join(lost_claims)} is missing, is being deleted, or has lost its volume. Run playbook "
             "deploy first, which repairs this."
         )
-    return build_affected_items_gate("claims_kept", lost_claims, explanation)
+    return build_gate_that_fails_if_any("claims_kept", lost_claims, explanation)
 
 
 def _ordinals_with_lost_claim(observed: Observed) -> list[int]:
@@ -199,7 +201,7 @@ def check_volumes_before_start(observed: Observed) -> Gate:
     problem = f"The claim or volume of {', '.join(pods)} is missing, so it would start without its data."
     if len(pods) != 1 or observed.replicas < 3 or observed.keeps_single_copy:
         explanation = f"{problem} Bring it back, or restore a backup into a new cluster."
-        return build_affected_items_gate("claims_kept", pods, explanation)
+        return build_gate_that_fails_if_any("claims_kept", pods, explanation)
     (pod,) = pods
     explanation = (
         f"{problem} Bring it back. If its data is lost for good, start the others ({user_option_name('waive')}"
@@ -218,7 +220,7 @@ def check_no_volume_lacks_node_affinity(claims_without_affinity: t.Sequence[str]
         "moved to another Kubernetes node, it would start without its data. Make a backup, and restore it into a "
         "cluster with local volumes (kaiwudb_storage=local)."
     )
-    return build_affected_items_gate("claims_kept", claims_without_affinity, explanation)
+    return build_gate_that_fails_if_any("claims_kept", claims_without_affinity, explanation)
 
 
 def build_gate_from_restart_obstacles(obstacles: t.Mapping[str, tuple[str, str]], causing_option: str = "") -> Gate:
@@ -264,10 +266,10 @@ def check_majority_without_node(
     is waived, they count here.
     """
     is_waived = "ranges_underreplicated" in waived_gates
-    ignored_ids = set() if is_waived else {item.id for item in health.replication(observed).underreplicated}
-    unavailable = health.replication(observed, assumed_dead=node_id).unavailable
+    ignored_ids = set() if is_waived else {item.id for item in health.assess_replication(observed).underreplicated}
+    unavailable = health.assess_replication(observed, assumed_dead=node_id).unavailable
     endangered_ranges = [item for item in unavailable if item.id not in ignored_ids]
-    return build_affected_items_gate(
+    return build_gate_that_fails_if_any(
         "majority_kept",
         endangered_ranges,
         f"Without node {node_id} there would be no live majority: range {ranges.format_ranges(endangered_ranges)}. "

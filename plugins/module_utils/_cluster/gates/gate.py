@@ -29,7 +29,7 @@ class Gate:
     hopeless: bool = False  # whether waiting cannot help this time, although it may help with such gates
 
     @property
-    def is_waited_for(self) -> bool:
+    def makes_run_wait(self) -> bool:
         """Whether the run waits for this gate before it refuses the step."""
         return not self.holds and not self.waived and self.may_pass_later
 
@@ -40,14 +40,14 @@ class Gate:
         return not self.hopeless and (rule.mends or (rule.figures and self.value == UNKNOWN))
 
     @property
-    def situation_key(self) -> str:
+    def progress_detection_key(self) -> str:
         """The gate's name and value, by which a wait detects progress. A duration is left out: it always changes."""
         return self.name if self.value.endswith(" s") else f"{self.name} {self.value}"
 
     def to_module_result(self) -> dict[str, t.Any]:
         # The sentence describes a failure, so it is left out if the gate holds.
         fields = {name: value for name, value in asdict(self).items() if name != "hopeless"}
-        return {**fields, "sentence": "" if self.holds else self.sentence, "waits": self.is_waited_for}
+        return {**fields, "sentence": "" if self.holds else self.sentence, "waits": self.makes_run_wait}
 
     def to_progress_entry(self) -> dict[str, t.Any]:
         """Return the gate for the web page and the Lease. C(holds) is also true for a waived gate."""
@@ -56,26 +56,26 @@ class Gate:
 
     def format_gate_line(self) -> str:
         """Return the gate for a list in the plan, such as C(nodes_live 2 of 3 (all) REFUSES)."""
-        failure = " (waived)" if self.waived else " waited for" if self.is_waited_for else " REFUSES"
+        failure = " (waived)" if self.waived else " waited for" if self.makes_run_wait else " REFUSES"
         return f"{self.name} {self.value} ({self.limit}){'' if self.holds else failure}"
 
 
-def build_affected_items_gate(name: str, affected: t.Sequence[object], explanation: str) -> Gate:
+def build_gate_that_fails_if_any(name: str, affected: t.Sequence[object], explanation: str) -> Gate:
     """Return a gate that passes only if the list C(affected) is empty. Its value is the length of the list."""
     return Gate(name, str(len(affected)), "≤ 0", not affected, explanation)
 
 
-def build_duration_gate(name: str, seconds: float, needed_seconds: float, explanation: str) -> Gate:
+def build_minimum_duration_gate(name: str, seconds: float, needed_seconds: float, explanation: str) -> Gate:
     """Return a gate that holds once a condition has been true for C(needed_seconds)."""
     return Gate(name, f"{seconds:.0f} s", f"≥ {needed_seconds:.0f} s", seconds >= needed_seconds, explanation)
 
 
-def mark_waived(gates: t.Iterable[Gate], waived_names: t.Collection[str]) -> list[Gate]:
+def mark_waived_gates(gates: t.Iterable[Gate], waived_names: t.Collection[str]) -> list[Gate]:
     """Return the gates, with the failed ones marked as waived if they are in C(waived_names) and can be waived."""
     waived = set(waived_names).intersection(WAIVABLE)
     return [replace(gate, waived=not gate.holds and gate.name in waived) for gate in gates]
 
 
-def refusing_gates(gates: t.Iterable[Gate]) -> list[Gate]:
+def select_failed_gates(gates: t.Iterable[Gate]) -> list[Gate]:
     """Return the gates that fail and are not waived, including those that may pass later."""
     return [gate for gate in gates if not gate.holds and not gate.waived]

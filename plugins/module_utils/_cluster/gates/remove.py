@@ -7,7 +7,7 @@ from __future__ import annotations
 import typing as t
 
 from ..._common.wording import pluralize, user_option_name
-from .gate import UNKNOWN, Gate, build_affected_items_gate
+from .gate import UNKNOWN, Gate, build_gate_that_fails_if_any
 
 
 def describe_required_confirmation(cluster_name: str) -> str:
@@ -39,4 +39,4 @@ def check_deletion_protection(tables: t.Sequence[str] | None, *, is_enabled: boo
 
 def check_no_backup_running(running_backups: t.Sequence[str]) -> Gate:
     explanation = f"A backup or restore is running: {', '.join(running_backups)}. Wait until it ends, or stop it."
-    return build_affected_items_gate("jobs_running", running_backups, explanation)
+    return build_gate_that_fails_if_any("jobs_running", running_backups, explanation)

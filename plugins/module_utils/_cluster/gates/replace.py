@@ -8,7 +8,7 @@ import typing as t
 
 from ..._common.wording import user_option_name
 from .disruption import check_before_disruption, check_replicas_can_move
-from .gate import UNKNOWN, Gate, build_duration_gate
+from .gate import UNKNOWN, Gate, build_minimum_duration_gate
 
 if t.TYPE_CHECKING:
     from ..state.engine_health import EngineHealth
@@ -37,7 +37,7 @@ def check_before_replacement(
         _check_lost_node_dead(observed, health, replacement, diagnosis),
         Gate("process_ended", diagnosis.kind, "never comes back", diagnosis.is_old_process_ended, may_return),
         check_replicas_can_move(observed, health, replacement.before),
-        build_duration_gate("majority_steady", health.kept_for, health.apart, not_steady),
+        build_minimum_duration_gate("majority_steady", health.kept_for, health.apart, not_steady),
     ]
 
 

@@ -10,7 +10,7 @@ from ..._common.quantities import format_bytes
 from ..state import ranges
 from ..state.engine_health import MAX_FILL_PERCENT
 from . import disruption
-from .gate import UNKNOWN, Gate, build_affected_items_gate
+from .gate import UNKNOWN, Gate, build_gate_that_fails_if_any
 
 if t.TYPE_CHECKING:
     from ..state.engine_health import EngineHealth
@@ -38,7 +38,7 @@ def check_before_scale_in(
     is_dead = any(node.id == node_id and not node.is_live for node in observed.nodes)
     if is_dead:
         # Ranges that lack only the dead node's replica get a new one by this very step, not before it.
-        lacking = health.replication(observed, assumed_live=node_id).underreplicated
+        lacking = health.assess_replication(observed, assumed_live=node_id).underreplicated
         relaxed = disruption.check_underreplicated_ranges(observed, health, lacking)
         gates = [relaxed if gate.name == relaxed.name else gate for gate in gates if gate.name != "ranges_steady"]
     leaving_ids = {number for number in (*later_node_ids, node_id) if number is not None}
@@ -107,7 +107,9 @@ def _check_zone_constraints(observed: Observed, health: EngineHealth, leaving_id
             requirement = f"{rule.target} requires {needed_nodes} on {rule.zone_config_text}"
             unmet_constraints.append(f"{requirement}, but {len(staying)} such nodes would remain")
     remedy = "Change the constraint first (… CONFIGURE ZONE = 'constraints: …'), or keep the node."
-    return build_affected_items_gate("zone_constraints", unmet_constraints, f"{'; '.join(unmet_constraints)}. {remedy}")
+    return build_gate_that_fails_if_any(
+        "zone_constraints", unmet_constraints, f"{'; '.join(unmet_constraints)}. {remedy}"
+    )
 
 
 def check_node_is_empty(health: EngineHealth | None, node_id: int) -> list[Gate]:
@@ -122,4 +124,4 @@ def check_node_is_empty(health: EngineHealth | None, node_id: int) -> list[Gate]
     remaining_ranges = [item for item in health.ranges if node_id in item.replicas]
     range_names = ranges.format_ranges(remaining_ranges)
     explanation = f"Node {node_id} still has replicas of range {range_names}. Wait until the database has moved them."
-    return [build_affected_items_gate("emptied", remaining_ranges, explanation)]
+    return [build_gate_that_fails_if_any("emptied", remaining_ranges, explanation)]

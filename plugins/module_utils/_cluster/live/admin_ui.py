@@ -12,7 +12,7 @@ from ..._engine.profiles import PROFILES, choose_profile
 from ..._kube.client import Client
 from ..._kube.errors import KubeError
 from ..spec.names import OPTIONS, annotations_of
-from ..state.pods import database_container
+from ..state.pods import find_database_container
 
 if t.TYPE_CHECKING:
     from ..._common.types import Object
@@ -37,5 +37,5 @@ def supports_admin_ui(statefulset: Object) -> bool:
     try:
         profile = PROFILES[json.loads(annotations_of(statefulset)[OPTIONS])["engine"]]
     except (ValueError, KeyError, TypeError):  # the collection has not created this cluster
-        profile = choose_profile(str(database_container(statefulset["spec"]["template"])["image"]))
+        profile = choose_profile(str(find_database_container(statefulset["spec"]["template"])["image"]))
     return profile.has_admin_ui

@@ -57,7 +57,7 @@ def build_table_summaries(
         key = table_by_name.get(item.name, (database, name))  # names can contain dots
         if dot and key[0] != "system":
             ranges_by_table[key].append(item)
-    replication = health.replication(observed) if health is not None and observed.nodes is not None else None
+    replication = health.assess_replication(observed) if health is not None and observed.nodes is not None else None
     unavailable = {item.id for item in replication.unavailable} if replication else set()
     underreplicated = {item.id for item in replication.underreplicated} if replication else set()
     report, silent = figures.series_report, {item.name for item in figures.tables_without_new_rows}

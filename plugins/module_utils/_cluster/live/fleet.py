@@ -11,7 +11,7 @@ from types import MappingProxyType
 
 from ..._common.times import format_utc
 from ..page import health
-from ..page.document import render_document, render_main_part
+from ..page.document import render_document, render_main_element_content
 from ..page.language import Translator
 from .watcher import Watcher
 
@@ -109,7 +109,7 @@ class Fleet:
             versions = tuple(watcher.version for watcher in self._select_one_or_all_watchers(request.cluster))
             state = versions, int(time.monotonic() / _MAX_RENDER_AGE)
             if request not in self._rendered or self._rendered[request][0] != state:
-                render = render_main_part if request.is_refresh else render_document
+                render = render_main_element_content if request.is_refresh else render_document
                 html = render(self.build_page_data(request.cluster), language=request.language, cluster=request.cluster)
                 self._rendered[request] = state, html
             return self._rendered[request][1]
@@ -129,7 +129,7 @@ class StateChanges:
         report, work = cluster["report"], cluster["work"]
         if report is None and not cluster["trouble"]:
             return ""
-        translator, state = Translator("en", format_utc()), health.state_of(cluster)
+        translator, state = Translator("en", format_utc()), health.judge_displayed_state(cluster)
         problem = "" if state in health.CALM_STATES else state
         under_way = translator.translate_operation(work["name"], work["change"]) if work and not work["stopped"] else ""
         if (problem, under_way) == self._last_states.get(cluster["host"], ("", "")):

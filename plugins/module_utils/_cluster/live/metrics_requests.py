@@ -13,7 +13,7 @@ import time
 import typing as t
 
 from ..._kube.errors import KubeError
-from ..._kube.stream import buffered_reader
+from ..._kube.stream import build_buffered_reader
 from ..._sql.pods import DatabasePod, list_database_pods
 from ..spec.monitoring import PATH
 from . import metrics
@@ -100,7 +100,7 @@ class MetricsReader:
             context.check_hostname, context.verify_mode = False, ssl.CERT_NONE
             stream = SSLTransport(stream, context, server_hostname="localhost")
             # SSLTransport.makefile() needs a real socket.
-            stream.makefile = lambda *_mode, **_how: buffered_reader(stream)
+            stream.makefile = lambda *_mode, **_how: build_buffered_reader(stream)
         connection = http.client.HTTPConnection("localhost")
         connection.sock = stream
         connection.auto_open = 0

@@ -21,7 +21,7 @@ from ..._engine.errors import EngineError
 from ..._engine.profiles import PROFILES
 from ..._kube.client import Client
 from ..._kube.errors import KubeError
-from ..._kube.masking import Masker, list_decoded_secrets
+from ..._kube.masking import Masker, list_secret_values_to_mask
 from ..context.context import Context
 from ..run import lock, status
 from ..spec.names import has_cluster_labels
@@ -213,7 +213,10 @@ class Watcher:
         """Read the run's progress from its Lease into the snapshot. If that fails, assume that a run is active."""
         try:
             lease = client.get("Lease", self.names.lock, self.names.namespace)
-            progress, is_active = RunProgress.read(lease), lock.is_operation_uninterrupted(client, self.names, lease)
+            progress, is_active = (
+                RunProgress.from_lease(lease),
+                lock.is_operation_running_or_finished(client, self.names, lease),
+            )
         except KubeError:
             progress, is_active = RunProgress(), True
         if (progress, is_active) != (self._snapshot.run_progress, self._snapshot.is_run_active):
@@ -227,7 +230,7 @@ class Watcher:
         self._known_versions = versions
         if objects.statefulset is not None:
             own_pods = {pod["metadata"]["name"]: pod for pod in pods if has_cluster_labels(pod, self.names)}
-            new_journal = Journal.read(journal)
+            new_journal = Journal.from_configmap(journal)
             if new_journal.operation and not objects.journal.operation:
                 self._refresh_run_progress(client)  # before the operation is shown, because it would look interrupted
             self._update_snapshot(objects=replace(objects.with_replaced_objects(Pod=own_pods), journal=new_journal))
@@ -247,7 +250,7 @@ class Watcher:
             return
         spec = resolve_spec({"name": names.name, "namespace": names.namespace}, objects.options_in_force)
         secrets = objects.objects["Secret"].values()
-        self._mask = Masker(text for secret in secrets for text in list_decoded_secrets(secret))
+        self._mask = Masker(text for secret in secrets for text in list_secret_values_to_mask(secret))
         slow_parts: dict[str, t.Any] = {}
         now = time.monotonic()
         # Not at first, so that the page shows something soon.
@@ -265,7 +268,7 @@ class Watcher:
         with contextlib.suppress(KubeError):  # this account may lack the permission
             events = client.list("Event", names.namespace)[0]
         return {
-            "kube_nodes": tuple(status.list_kube_nodes(client)),
+            "kube_nodes": tuple(status.list_kube_nodes_if_allowed(client)),
             "events": tuple(item for item in events if is_event_about_cluster(item, names, own_names)),
             "backup": backups.read_backup_state(client, names, cronjob, time.time()),
         }
@@ -303,7 +306,9 @@ class Watcher:
                     self._set_read_error(_DATABASE_SOURCE, str(error))
                     self._update_snapshot(engine=view.EngineAnswers(silence=str(error), denied=True))
                     return _PAUSE_WITHOUT_SESSION
-                if not ctx.engine.uses_session:  # each query starts a program in a pod; a session may be possible later
+                if (
+                    not ctx.engine.uses_sql_session
+                ):  # each query starts a program in a pod; a session may be possible later
                     return _PAUSE_WITHOUT_SESSION
                 self._has_changed.wait(1)
         return 0.0
@@ -344,13 +349,13 @@ class Watcher:
         if engine.nodes is None:
             return engine
         if name == "ranges":
-            return replace(engine, health=ctx.health() or engine.health)
+            return replace(engine, health=ctx.read_health() or engine.health)
         if name == "plan":
             requested = {"name": self.names.name, "namespace": self.names.namespace}
             return replace(engine, plan=status.plan_run_with_inventory_options(ctx, requested))
         if name == "series":
             # Without a majority the query might never end.
-            if engine.health is None or engine.health.replication(ctx.observed).unavailable:
+            if engine.health is None or engine.health.assess_replication(ctx.observed).unavailable:
                 return engine if engine.series.queried_at else replace(engine, series=series.SeriesReport(time.time()))
             return replace(engine, series=series.query_series_tables(ctx.engine, previous=engine.series))
         query = database.TABLE_SIZES_QUERY if name == "sizes" else database.JOBS_QUERY
@@ -367,7 +372,7 @@ class Watcher:
 
     def _get_certificate_files(self) -> dict[str, str]:
         observed = self._snapshot.objects
-        return {} if observed is None else observed.secret_texts(self.names.certificates)
+        return {} if observed is None else observed.decoded_secret_data(self.names.certificates)
 
     def _poll_metrics(self) -> float:
         """Read the nodes' metrics again and again while the cluster exists. Return the seconds until the next call."""

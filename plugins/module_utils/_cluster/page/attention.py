@@ -42,7 +42,7 @@ def build_sentence(code: str, **figures: object) -> Sentence:
     return {"code": code, "figures": figures}
 
 
-def find_concerns(cluster_info: ClusterInfo, nodes: t.Sequence[Data]) -> list[Concern]:
+def find_problems_and_hints(cluster_info: ClusterInfo, nodes: t.Sequence[Data]) -> list[Concern]:
     """Return what needs attention, the worst first.
 
     C(cluster_info) is the result of kaiwudb_cluster_info and may be empty. C(nodes) are the nodes of the report.

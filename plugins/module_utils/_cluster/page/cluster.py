@@ -12,13 +12,13 @@ from . import charts, database
 from .attention import GOOD, HINT, STOPPED
 from .health import (
     SIGNS,
-    data_availability_of,
+    classify_data_availability,
     find_unexpected_concerns,
-    format_last_backup,
-    format_version,
+    format_last_backup_age,
+    format_running_versions,
+    judge_displayed_state,
     mark_nodes_stopped_by_step,
     render_state_icon,
-    state_of,
 )
 from .html import Html, join_html, render_section, tag
 from .language import format_exact_time, format_number
@@ -72,7 +72,7 @@ def render_cluster_view(page: PageData, cluster: ClusterData, translator: Transl
 
 
 def _render_header(cluster: ClusterData, translator: Translator) -> Html:
-    report, state, trouble, place = cluster["report"], state_of(cluster), cluster["trouble"], None
+    report, state, trouble, place = cluster["report"], judge_displayed_state(cluster), cluster["trouble"], None
     if report:
         outdated = translator("from_then", since=cluster["seen"])
         verdict = outdated if trouble else translator.translate_and_join(report["verdict"])
@@ -95,15 +95,15 @@ def _render_header(cluster: ClusterData, translator: Translator) -> Html:
 def _render_summary(report: Data, translator: Translator) -> Html:
     summary, backups = report["cluster"], report["backups"] or {}
     live, total, days = summary["nodes_live"], report["total_ranges"], summary["certificate_days"]
-    availability = data_availability_of(report)
+    availability = classify_data_availability(report)
     facts = {
-        "version": format_version(report),
+        "version": format_running_versions(report),
         "nodes_live": None if live is None else f"{live} / {summary['replicas']}",
         "data": translator(availability) if availability else None,
         "ranges": None if total is None else format_number(total),
         "disks": _format_disk_usage(report["disks"], translator) if report["disks"] else None,
         "certificates": None if days is None else translator("days_left", days=days),
-        "last_backup": format_last_backup(backups, translator),
+        "last_backup": format_last_backup_age(backups, translator),
         "proven": translator.format_age(backups["proved"]) if backups.get("proved") else None,
     }
     return _render_definition_list(facts, translator, css_class="facts")

@@ -55,7 +55,7 @@ def render_document(page: PageData, *, language: str = "en", cluster: str = "") 
     return f"<!DOCTYPE html>\n{tag('html', head, body, lang=translator.code)}\n"
 
 
-def render_main_part(page: PageData, *, language: str, cluster: str) -> Html:
+def render_main_element_content(page: PageData, *, language: str, cluster: str) -> Html:
     """Return the content of the HTML element `main`. The served page fetches it every second to refresh itself."""
     translator = Translator(language, page["made"])
     return _render_cluster_or_all(
@@ -90,7 +90,7 @@ def _render_served_page_body(page: PageData, translator: Translator, shown_host:
             class_="top",
         ),
         tag("p", no_answer, " ", translator("gone_help"), id="gone", role="alert", hidden="hidden"),
-        tag("main", render_main_part(page, language=translator.code, cluster=shown_host), id="main"),
+        tag("main", render_main_element_content(page, language=translator.code, cluster=shown_host), id="main"),
         tag("script", Html(SCRIPT)),
     )
 

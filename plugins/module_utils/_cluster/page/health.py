@@ -78,7 +78,7 @@ def describe_cluster_problems(cluster_info: ClusterInfo) -> list[str]:
     work = build_current_operation(cluster_info["journal"], cluster_info["nodes"], now=time.time())
     cluster: ClusterData = {"host": "", "seen": "", "trouble": "", "report": report_data, "work": work, "insight": None}
     translator, problems = Translator("en", now), []
-    if state_of(cluster) not in CALM_STATES and report_data["state"] != GOOD:
+    if judge_displayed_state(cluster) not in CALM_STATES and report_data["state"] != GOOD:
         problems.append(translator.translate_and_join(report_data["verdict"]))
     return problems + _translate_problems(cluster, translator)
 
@@ -107,16 +107,20 @@ def format_state_line(cluster: ClusterData, translator: Translator) -> str:
     more = translator("and_more", count=len(problems) - 1) if problems[1:] else ""
     if sentence := " · ".join(filter(None, (translator.translate_and_join(verdict), *problems[:1], more))):
         return sentence
-    return translator("sign_good") if state_of(cluster) == GOOD else translator.translate_and_join(report["verdict"])
+    return (
+        translator("sign_good")
+        if judge_displayed_state(cluster) == GOOD
+        else translator.translate_and_join(report["verdict"])
+    )
 
 
-def data_availability_of(report: Report) -> str:
+def classify_data_availability(report: Report) -> str:
     """Return whether applications can use all data, as a code in words.py; "" if that is not known."""
     ranges = report.get("cluster", {}).get("ranges")
     return {None: "", "whole": "data_all", "unavailable": "data_lacking"}.get(ranges, "data_served")
 
 
-def format_last_backup(backups: t.Mapping[str, t.Any] | None, translator: Translator) -> str | None:
+def format_last_backup_age(backups: t.Mapping[str, t.Any] | None, translator: Translator) -> str | None:
     """Return the age of the newest backup, and whether it is partial. Return None if there is none."""
     last = (backups or {}).get("last")
     if not last:
@@ -129,7 +133,7 @@ def strip_version_prefix(build: object) -> str:
     return str(build).removeprefix("V")
 
 
-def format_version(report: Report) -> str:
+def format_running_versions(report: Report) -> str:
     """Return the version that the nodes run, or several during an upgrade: `3.2.1, 3.2.2`."""
     builds = sorted({strip_version_prefix(node["build"]) for node in report["nodes"] if node["build"]})
     return ", ".join(builds) or str(report["cluster"]["version"] or report["cluster"]["image"] or "")
@@ -149,7 +153,7 @@ def mark_nodes_stopped_by_step(cluster: ClusterData) -> Report | None:
     return {**report, "nodes": nodes}
 
 
-def state_of(cluster: ClusterData) -> str:
+def judge_displayed_state(cluster: ClusterData) -> str:
     """Return a cluster's state, such as C(good) or C(bad), from its health, its concerns and the operation on it."""
     if cluster["trouble"] or cluster["report"] is None:
         return UNKNOWN

@@ -26,7 +26,7 @@ def build_current_operation(
     `journal` and `nodes` are from the result of kaiwudb_cluster_info, `progress` is what the run wrote to its Lease.
     """
     journal = journal or {}
-    operation = Operation.read(journal.get("operation"))
+    operation = Operation.from_dict(journal.get("operation"))
     if not operation:
         return None
     ids = {str(node["pod"]): node.get("id") for node in nodes if node["pod"]}

@@ -12,14 +12,14 @@ from .health import (
     CALM_STATES,
     STATES_BY_URGENCY,
     WORK,
-    data_availability_of,
+    classify_data_availability,
     find_current_step,
-    format_last_backup,
+    format_last_backup_age,
+    format_running_versions,
     format_state_line,
-    format_version,
+    judge_displayed_state,
     mark_nodes_stopped_by_step,
     render_state_icon,
-    state_of,
 )
 from .html import Html, join_html, tag
 from .language import format_number
@@ -38,7 +38,7 @@ _MIN_FOR_COLUMNS = 24  # from so many clusters on, a wide screen lists the healt
 def render_overview(page: PageData, translator: Translator, link_to: t.Callable[[str], str]) -> Html:
     """Return the overview of all clusters. C(link_to) returns the URL of a cluster's own page, given its host."""
     clusters = sorted(
-        ((state_of(cluster), cluster) for cluster in page["clusters"]),
+        ((judge_displayed_state(cluster), cluster) for cluster in page["clusters"]),
         key=lambda item: (STATES_BY_URGENCY.index(item[0]), item[1]["host"]),
     )
     rows = [(state, _render_cluster_row(state, cluster, translator, link_to)) for state, cluster in clusters]
@@ -111,7 +111,7 @@ def _render_cluster_row(
 ) -> Html:
     report, insight = cluster["report"] or {}, cluster["insight"]
     summary = report.get("cluster") or {}
-    live, availability = summary.get("nodes_live"), data_availability_of(report)
+    live, availability = summary.get("nodes_live"), classify_data_availability(report)
     latency = statements = None
     if insight and (moments := insight["lines"]["at"]):
         history, latency = insight["lines"]["statements"], insight["lines"]["latency"][-1]
@@ -119,12 +119,12 @@ def _render_cluster_row(
             statements = join_html((render_sparkline(history, moments), format_number(history[-1])))
     cells = {
         "state": _render_state_cell(state, cluster, translator),
-        "version": format_version(report) if report else None,
+        "version": format_running_versions(report) if report else None,
         "nodes": None if live is None else f"{live}/{summary['replicas']}",
         "data": translator(availability) if availability else None,
         "statements_short": statements,
         "latency_short": None if latency is None else f"{format_number(latency)} ms",
-        "backup": format_last_backup(report.get("backups"), translator),
+        "backup": format_last_backup_age(report.get("backups"), translator),
     }
     name = tag("a", cluster["host"], href=link_to(cluster["host"]))
     head = tag("th", render_state_icon(state, translator), name, scope="row", role="rowheader")

@@ -9,8 +9,8 @@ from collections import defaultdict
 
 from ..._common.quantities import format_bytes
 from ..._common.times import to_unix_time
-from ..._kube.answers import last_event_time
-from ..run.condition import condition_of
+from ..._kube.answers import get_last_event_time
+from ..run.condition import judge_cluster_health
 from ..run.status_lines import format_operation_change
 from ..state.journal import Operation
 from ..state.kube_nodes import zones_by_kube_node
@@ -54,7 +54,7 @@ def build_report(
         _build_node_entry(node, known_info, objects)
         for node in known_info.get("nodes") or map(_build_node_from_pod, objects.get("Pod", ()))
     ]
-    concerns = attention.find_concerns(known_info, nodes)
+    concerns = attention.find_problems_and_hints(known_info, nodes)
     journal, english = known_info.get("journal") or {}, Translator("en", created_at)
     operations = (journal.get("operation"), *reversed(journal.get("history") or ()))
     return {
@@ -85,7 +85,7 @@ def build_verdict(cluster_info: ClusterInfo | None) -> dict[str, t.Any]:
     """Return the report's fields C(state), C(verdict) and C(headline), which say how healthy the cluster is."""
     state, verdict = UNKNOWN, [build_sentence("unread")]
     if cluster_info is not None:
-        condition = condition_of(cluster_info)
+        condition = judge_cluster_health(cluster_info)
         state, verdict = condition.state, _build_condition_sentences(condition, cluster_info)
     return {"state": state, "verdict": verdict, "headline": Translator("en").translate_and_join(verdict)}
 
@@ -198,8 +198,8 @@ def _summarize_warning_events(events: t.Sequence[Object], history: t.Iterable[Da
     newest: dict[tuple[str, str], dict[str, t.Any]] = {}
     succeeded = [item for item in history if item.get("outcome") == "done"]
     spans = [(to_unix_time(item["since"]), to_unix_time(item["until"])) for item in succeeded]
-    for event in sorted(events, key=last_event_time):
-        at = to_unix_time(last_event_time(event))
+    for event in sorted(events, key=get_last_event_time):
+        at = to_unix_time(get_last_event_time(event))
         expected = at and any(start and end and start - 1 <= at <= end + _SETTLING_SECONDS for start, end in spans)
         if event.get("type") != "Warning" or expected:
             continue
@@ -207,13 +207,13 @@ def _summarize_warning_events(events: t.Sequence[Object], history: t.Iterable[Da
         count = int((event.get("series") or {}).get("count") or event.get("count") or 1)
         count += newest.pop((about, reason), {"count": 0})["count"]
         entry = {"about": about, "reason": reason, "message": event.get("message") or "", "count": count}
-        newest[about, reason] = {**entry, "at": last_event_time(event)}
+        newest[about, reason] = {**entry, "at": get_last_event_time(event)}
     return list(reversed(newest.values()))[:_MAX_EVENTS]
 
 
 def _build_operation_entry(journal_entry: Data, current_replicas: int | None) -> dict[str, t.Any]:
     """Return the report's entry for an operation in the journal."""
-    operation = Operation.read(journal_entry)
+    operation = Operation.from_dict(journal_entry)
     return {
         "kind": operation.name,
         "name": operation.name.replace("_", " "),

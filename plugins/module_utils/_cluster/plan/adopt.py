@@ -19,7 +19,7 @@ from ..._engine.errors import EngineError
 from ..spec import certificates, diff, manifests
 from ..spec.adopted_options import build_collection_pod_labels, find_services_that_would_lose_pods
 from ..spec.names import ADOPTED, FORMER, NAMESPACE, OPTIONS, ordinal_in_name
-from ..state.look import volumes_by_standard_name
+from ..state.look import index_volumes_by_generated_name
 from ..state.pods import is_pod_ready
 from ..state.volumes import claim_template_size
 from .step import AdoptionPatch, AdoptStep, LabelStep, ObjectStep, Step
@@ -97,7 +97,9 @@ def predict_state_after_adoption(observed: Observed, spec: Spec, found_cluster: 
         if item["kind"] != "Pod":
             name = item["metadata"]["name"]
             objects[item["kind"]][name] = diff.merge_overrides(objects[item["kind"]].get(name, item), body)
-    objects["PersistentVolume"] = volumes_by_standard_name(objects["PersistentVolume"].values(), found_cluster.names)
+    objects["PersistentVolume"] = index_volumes_by_generated_name(
+        objects["PersistentVolume"].values(), found_cluster.names
+    )
     labels = {"metadata": {"labels": _build_pod_labels(spec, found_cluster)}}
     objects["Pod"] = {name: diff.merge_overrides(pod, labels) for name, pod in found_cluster.pods.items()}
     manifest = build_adopted_statefulset(spec, found_cluster)
@@ -135,7 +137,7 @@ def plan_adoption(spec: Spec, found_cluster: ForeignCluster, changes: Changes) -
 
 def describe_found_cluster(found_cluster: ForeignCluster) -> list[str]:
     """Describe the cluster for the user, with one line each for its StatefulSet, Services, claims and so on."""
-    names, container = found_cluster.names, found_cluster.database_container
+    names, container = found_cluster.names, found_cluster.find_database_container
     services = [
         f"{name} ({_format_service_ports(item)})"
         for name, item in found_cluster.find_objects_selecting_pods("Service").items()
@@ -202,7 +204,7 @@ def _refuse_adoption_obstacles(cluster_name: str, obstacles: list[str]) -> None:
 
 def _describe_pods_that_prevent_adoption(observed: Observed) -> t.Iterator[str]:
     """Yield a message for each pod that is not ready, has an old template, or has no known database node."""
-    newest_revision = observed.existing_statefulset["status"]["updateRevision"]
+    newest_revision = observed.statefulset_or_raise["status"]["updateRevision"]
     addresses = sorted(str(node.address) for node in observed.nodes or () if node.is_live)
     for pod in observed.expected_pods():
         live_pod = observed.pods.get(pod)

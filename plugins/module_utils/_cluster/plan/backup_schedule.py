@@ -80,7 +80,7 @@ def _changes_backup_pods(step: ObjectStep, schedule_name: str) -> bool:
     return step.subject == f"Secret/{schedule_name}"
 
 
-def schedule_objects_to_delete(observed: Observed) -> list[str]:
+def list_schedule_objects_to_delete(observed: Observed) -> list[str]:
     """Return the objects of the backup schedule as KIND/NAME. The CronJob is first, so that it starts no more pods.
 
     If any of them exists, also return those that the account may not read. The run is then refused for the missing
@@ -98,7 +98,7 @@ def plan_schedule_cleanup(spec: Spec, observed: Observed, operation: str, change
     """Return the steps that delete the CronJob, Secret and ServiceAccount if the backup schedule is switched off."""
     if spec.backup_schedule:
         return []
-    objects, requested = schedule_objects_to_delete(observed), "backup_schedule" in spec.requested
+    objects, requested = list_schedule_objects_to_delete(observed), "backup_schedule" in spec.requested
     return plan_deletions(objects, "there is no schedule any more", operation, requested=requested, changes=changes)
 
 

@@ -29,7 +29,7 @@ def refuse_missing_cert_manager(spec: Spec, observed: Observed) -> None:
     """
     if not observed.cert_manager_missing or spec.security != "cert_manager":
         return
-    has_certificates = observed.secret_texts(observed.names.certificates).keys() >= set(FILES)
+    has_certificates = observed.decoded_secret_data(observed.names.certificates).keys() >= set(FILES)
     if not has_certificates or not spec.requested.isdisjoint({"security", "issuer"}):
         raise Refusal(
             f"{user_option_name('security')}=cert_manager needs cert-manager, which this Kubernetes cluster does "
@@ -47,9 +47,11 @@ def collect_issued_certificate_files(observed: Observed) -> dict[str, str]:
     Raise CertificateError if a Secret has no valid certificate.
     """
     if observed.cert_manager_missing:
-        return observed.secret_texts(observed.names.certificates)
+        return observed.decoded_secret_data(observed.names.certificates)
     node, root, _ca = cert_manager.cert_manager_secret_names(observed.names)
-    return cert_manager.convert_secrets_to_certificate_files(observed.secret_texts(node), observed.secret_texts(root))
+    return cert_manager.convert_secrets_to_certificate_files(
+        observed.decoded_secret_data(node), observed.decoded_secret_data(root)
+    )
 
 
 def describe_pending_certificate(spec: Spec, observed: Observed) -> str:
@@ -66,7 +68,7 @@ def describe_pending_certificate(spec: Spec, observed: Observed) -> str:
             return f"Certificate {name} is not issued: {explanation}"
         if _is_renewal_requested(live):
             return f"Certificate {name} is being renewed on request"
-        if not observed.secret_texts(desired["secretName"]).get("tls.crt"):
+        if not observed.decoded_secret_data(desired["secretName"]).get("tls.crt"):
             return f"Secret {desired['secretName']} of Certificate {name} does not exist"
     # A new certificate may not be valid for some seconds, if the clocks differ.
     faults = checks.find_certificate_faults(collect_issued_certificate_files(observed), (), observed.at)
@@ -129,10 +131,10 @@ def plan_cert_manager_cleanup(spec: Spec, observed: Observed, operation: str, ch
     kept |= {f"Secret/{body['secretName']}" for kind, _name, body in desired if kind == "Certificate"}
     secret_names = cert_manager.cert_manager_secret_names(observed.names)
     secrets = [f"Secret/{name}" for name in secret_names if name in observed.objects["Secret"]]
-    unused_objects = [name for name in (*cert_manager_objects_to_delete(observed), *secrets) if name not in kept]
+    unused_objects = [name for name in (*list_cert_manager_objects_to_delete(observed), *secrets) if name not in kept]
     return plan_deletions(unused_objects, "is not needed any more", operation, changes=changes)
 
 
-def cert_manager_objects_to_delete(observed: Observed) -> list[str]:
+def list_cert_manager_objects_to_delete(observed: Observed) -> list[str]:
     """Return the cluster's Certificates and Issuers as KIND/NAME, in the order in which to delete them."""
     return [f"{kind}/{name}" for kind in reversed(cert_manager.KINDS) for name in sorted(observed.objects[kind])]

@@ -33,7 +33,7 @@ def plan_certificates(spec: Spec, observed: Observed, changes: Changes) -> list[
     if not spec.is_secure or (observed.secret_denied and not is_new_cluster):
         return []
     secret, operation = f"Secret/{observed.names.certificates}", "create" if is_new_cluster else "reconfigure"
-    current_files = observed.secret_texts(observed.names.certificates)
+    current_files = observed.decoded_secret_data(observed.names.certificates)
     if spec.security == "cert_manager" and (explanation := cert_manager.describe_pending_certificate(spec, observed)):
         changes[secret] = ("(not shown)" if current_files else None, "as cert-manager issues it")
         title = f"wait for cert-manager, then give all pods the new certificates: {explanation}"
@@ -71,21 +71,24 @@ def _plan_certificate_change(
     # If clients cannot connect with the present certificates, or soon cannot, do not wait for the operation finalize.
     if (
         _find_leaf_certificate_faults(spec, observed, current_files)
-        or forced_replacement_time(observed, is_new_ca_trusted=certificates.TRUST not in phases) <= observed.at
+        or calculate_time_of_automatic_ca_switch(observed, is_new_ca_trusted=certificates.TRUST not in phases)
+        <= observed.at
     ):
         return [phase if phase is DISTRUST else replace(phase, needs_finalize=False) for phase in phases]
     return phases
 
 
-def forced_replacement_time(observed: Observed, *, is_new_ca_trusted: bool) -> datetime:
+def calculate_time_of_automatic_ca_switch(observed: Observed, *, is_new_ca_trusted: bool) -> datetime:
     """Return the time from which a run switches pods to the new CA without waiting for the operation C(finalize)."""
-    current_files, recorded = observed.secret_texts(observed.names.certificates), observed.journal.certificates
+    current_files, recorded = observed.decoded_secret_data(observed.names.certificates), observed.journal.certificates
     trusted_since = (
         is_new_ca_trusted
         and recorded.get("hash") == certificates.hash_certificate_files(current_files)
         and recorded.get("since")
     )
-    return expiry.ca_replacement_time(current_files, parse_time(trusted_since) if trusted_since else None, observed.at)
+    return expiry.calculate_switch_time_to_new_ca(
+        current_files, parse_time(trusted_since) if trusted_since else None, observed.at
+    )
 
 
 def _refuse_unusable_ca(ca: CertificateAndKey, now: datetime) -> None:
@@ -156,7 +159,7 @@ def _insert_before_ca_removal(phases: t.Sequence[Phase], phase: Phase) -> list[P
 
 def _plan_renewal_of_generated_certificates(spec: Spec, observed: Observed, current_files: Files) -> list[Phase]:
     """Return the phases that renew the certificates that the collection issues, or that replace their CA."""
-    ca_secret = observed.secret_texts(observed.names.ca)
+    ca_secret = observed.decoded_secret_data(observed.names.ca)
     ca = spec.ca_certificate or ca_secret.get(CA)
     certificates_since = _require_past_time("certificates_since", spec, observed)
     # This comes first, so that a damaged certificate of the nodes is not reported as a fault of the CA.
@@ -171,7 +174,7 @@ def _plan_renewal_of_generated_certificates(spec: Spec, observed: Observed, curr
     ):
         new_ca = Phase("authority", "a new CA, which signs nothing yet")
         return [new_ca, certificates.TRUST, certificates.REPLACE, DISTRUST]
-    cause = urgent_cause or expiry.renewal_reason(current_files, observed.at)
+    cause = urgent_cause or expiry.explain_why_renewal_is_due(current_files, observed.at)
     if not cause or certificates.REPLACE in phases:
         return phases
     if spec.ca_key or ca_secret.get("ca.key"):
@@ -222,7 +225,7 @@ def plan_application_user(spec: Spec, observed: Observed, changes: Changes) -> l
     """
     if not spec.is_secure or observed.secret_denied:
         return []
-    name, texts = observed.names.app, observed.secret_texts(observed.names.app)
+    name, texts = observed.names.app, observed.decoded_secret_data(observed.names.app)
     password = texts.get("password", "").rstrip("\r\n")
     if not password:
         changes[f"Secret/{name}"] = (None, "created")
@@ -235,7 +238,7 @@ def plan_application_user(spec: Spec, observed: Observed, changes: Changes) -> l
         changes[f"user/{APP_USER} password"] = ("(set)", "(another one)")
         title = f"user {APP_USER} gets the new password in Secret {name}, and the old one stops working"
         return [Step(f"account/{name}", title, "reconfigure")]
-    live, ca = observed.objects["Secret"][name], observed.secret_texts(observed.names.certificates).get(CA, "")
+    live, ca = observed.objects["Secret"][name], observed.decoded_secret_data(observed.names.certificates).get(CA, "")
     desired = manifests.build_connection_secret(spec, password, ca)
     if not diff.find_differences({"data": desired["data"]}, live):
         return []

@@ -15,8 +15,8 @@ from ..state import volumes
 from ..state.journal import NODE_OPERATIONS
 from ..state.kube_nodes import zones_by_kube_node
 from ..state.lost_majority import check_majority
-from ..state.not_serving import describe_lost_stores
-from ..state.observed import is_settled
+from ..state.not_serving import describe_pods_that_lost_their_data
+from ..state.observed import are_all_pods_serving
 from . import (
     backup_schedule,
     cert_manager,
@@ -32,7 +32,7 @@ from . import (
 from .plan import END_PAUSE_REMEDY, Plan, exclude_disallowed_steps
 from .rollout import plan_rollout
 from .spread import plan_range_split_setting
-from .step import Step, VolumeStep, build_interrupted_step
+from .step import Step, VolumeStep, rebuild_interrupted_step
 from .step_kinds import STEP_KINDS
 from .volumes import claims, identity, lost_volumes, make, missing_directories, placement, resize
 
@@ -89,12 +89,12 @@ def plan_cluster(
         *scale.plan_recommissioning(spec, observed),
         *objects.plan_objects(spec, observed, profile, changes),
         *certificates.plan_certificates(spec, observed, changes),
-        *(claims.plan_claim_replacements(spec, observed) if exists else ()),
-        *lost_volumes.plan_volume_recoveries(spec, observed),
+        *(claims.plan_replacement_of_deleted_claims(spec, observed) if exists else ()),
+        *lost_volumes.plan_recreation_of_deleted_volumes(spec, observed),
     ]
     switch = security.plan_security_switch(spec, observed, changes)
     repairs, after_switch = security.split_steps_before_and_after_switch(switch, repairs)
-    new_volumes = make.plan_volumes(spec, observed, kube_nodes, changes)
+    new_volumes = make.plan_volumes_for_new_pods(spec, observed, kube_nodes, changes)
     volume_rows = placement.build_volume_table(spec, observed, new_volumes, zones_by_kube_node(kube_nodes))
     interrupted_id = _find_interrupted_step_id(spec, observed)
     later_steps = [
@@ -114,7 +114,7 @@ def plan_cluster(
     if exists:
         repairs += _plan_resuming_interrupted_step(observed, interrupted_id, [*repairs, *later_steps])
     else:  # for pods that the new StatefulSet adopts
-        later_steps += claims.plan_claim_replacements(spec, observed)
+        later_steps += claims.plan_replacement_of_deleted_claims(spec, observed)
     steps = [*repairs, *later_steps]
     planned_kinds = {step.kind for step in steps}
     steps = [step for step in steps if step.kind_properties.included_in not in planned_kinds]
@@ -135,15 +135,15 @@ def plan_cluster(
         changes=changes,
         held=bool(held_steps) and not paused_steps,
         placement=tuple(volume_rows) if any(isinstance(step, VolumeStep) for step in new_volumes) else (),
-        waiting=tuple(missing_directories.directories_to_create(spec, observed)),
-        kept=() if volumes_only else kept_options.options_of_earlier_runs(spec, observed),
+        waiting=tuple(missing_directories.list_possibly_missing_directories(spec, observed)),
+        kept=() if volumes_only else kept_options.find_options_kept_from_earlier_runs(spec, observed),
         paused=bool(paused_steps),
         warnings=(
             *cert_manager.warn_of_failed_renewals(observed),
-            *objects.warn_of_missing_rights(spec, observed),
+            *objects.warn_of_unreadable_app_secret(spec, observed),
             *objects.warn_of_open_http_port(spec, profile),
             *(() if volumes_only else single_replica.warn_of_missing_backup_schedule(spec)),
-            *describe_lost_stores(observed).values(),
+            *describe_pods_that_lost_their_data(observed).values(),
         ),
     )
     plan = exclude_disallowed_steps(plan, spec)
@@ -173,7 +173,7 @@ def _plan_statefulset_creation(
         title = f"{pluralize(spec.replicas, 'pod')} of {spec.image}{adopted}"
         changes[f"StatefulSet/{spec.name} spec.replicas"] = (None, spec.replicas)
         changes[f"StatefulSet/{spec.name} image"] = (None, spec.image)
-    elif not observed.initialized and (rollout.outdated_pods(spec, observed) or observed.image != spec.image):
+    elif not observed.initialized and (rollout.list_outdated_pods(spec, observed) or observed.image != spec.image):
         # There is no data to protect yet, and a cluster whose pods crash could never be initialised.
         title = "not initialised yet, all pods get the new template at once"
         changes[f"StatefulSet/{spec.name} image"] = (observed.image, spec.image)
@@ -211,7 +211,7 @@ def _plan_scaling_and_rollout(
     If C(pause_after) interrupts a rollout, new nodes have to wait for its end, too.
     """
     steps = [
-        *identity.plan_owner_records(spec, observed),
+        *identity.plan_store_identity_corrections(spec, observed),
         *resize.plan_larger_claims(spec, observed, can_expand_volumes, changes),
         *scale.plan_scale_in(spec, observed, changes),
     ]
@@ -227,7 +227,7 @@ def _plan_resuming_interrupted_step(observed: Observed, interrupted_id: str, ste
     kind, _slash, subject = interrupted_id.partition("/")
     operation = observed.journal.operation.name or kind
     pod = "" if STEP_KINDS[kind].resumes == "cluster" else subject
-    return [build_interrupted_step(interrupted_id, "was interrupted, and is completed now", operation, pod)]
+    return [rebuild_interrupted_step(interrupted_id, "was interrupted, and is completed now", operation, pod)]
 
 
 def _plan_final_wait_and_cleanup(
@@ -236,8 +236,8 @@ def _plan_final_wait_and_cleanup(
     """Return the last steps of a plan: wait for pods that are down, and clean up after earlier runs."""
     final_steps = [] if volumes_only else _plan_wait_for_pods(observed, earlier_steps)
     if final_steps:
-        final_steps += identity.plan_owner_records_after_join(spec, observed)
-    if (window := observed.journal.window) and is_settled(observed):
+        final_steps += identity.plan_recording_identities_after_join(spec, observed)
+    if (window := observed.journal.window) and are_all_pods_serving(observed):
         kube_node, earlier_value = window.get("node"), window.get("was")
         title = f"the setting that was raised for the maintenance of {kube_node} goes back to {earlier_value}"
         final_steps.append(Step("restore/window", title))
@@ -328,7 +328,7 @@ def _find_interrupted_step_id(spec: Spec, observed: Observed) -> str:
 def _plan_wait_for_pods(observed: Observed, steps: t.Sequence[Step]) -> list[Step]:
     """Return a step that waits for pods that are down, unless another step waits for them."""
     waits = any(step.kind_properties.waits for step in steps)
-    if observed.statefulset is None or not observed.initialized or is_settled(observed):
+    if observed.statefulset is None or not observed.initialized or are_all_pods_serving(observed):
         return []
     # A scale out also waits for every pod, but only after it has begun. So refuse it here.
     if not waits or any(step.kind_properties.adds_node for step in steps):

@@ -26,7 +26,7 @@ _KeptOptions = t.Sequence[t.Mapping[str, t.Any]]
 _SET_WITHOUT_INVENTORY = ("image", "restart_id", "locality")
 
 
-def options_of_earlier_runs(spec: Spec, observed: Observed) -> tuple[dict[str, t.Any], ...]:
+def find_options_kept_from_earlier_runs(spec: Spec, observed: Observed) -> tuple[dict[str, t.Any], ...]:
     """Return the options that an earlier run set to a non-default value, and that this run does not set.
 
     Each entry has C(option) and C(value). If the value was given after the cluster was created, it also has C(since)
@@ -48,7 +48,7 @@ def options_of_earlier_runs(spec: Spec, observed: Observed) -> tuple[dict[str, t
     return tuple(rows)
 
 
-def format_earlier_options(options: _KeptOptions) -> list[str]:
+def format_options_kept_from_earlier_runs(options: _KeptOptions) -> list[str]:
     """Return lines for a plan or status that list the options kept from earlier runs, and say how to reset them."""
     if not options:
         return []
@@ -74,7 +74,7 @@ def _format_advice_to_reset(options: _KeptOptions) -> str:
     return f"Write it into the inventory, or go back to the default: {user_option_name('forget')}={names}"
 
 
-def refuse_earlier_options(options: _KeptOptions) -> None:
+def refuse_options_kept_from_earlier_runs(options: _KeptOptions) -> None:
     """Raise Refusal if there are options kept from earlier runs. This is for runs with C(strict=true)."""
     if options:
         explanation = _explain_kept_options(options)
@@ -82,7 +82,7 @@ def refuse_earlier_options(options: _KeptOptions) -> None:
         raise Refusal(explanation, "not_in_inventory", remedy, kept=[*options], resumable=False)
 
 
-def mention_options_after_crash(error: TaskError, options: _KeptOptions) -> None:
+def add_kept_options_to_crash_error(error: TaskError, options: _KeptOptions) -> None:
     """If the error is about a crashing pod, add the options kept from earlier runs to it, as a possible cause."""
     if options and error.reason == "container_crash":
         error.add_remedy(_explain_kept_options(options))

@@ -15,7 +15,7 @@ from ..._common.errors import Refusal
 from ..._common.times import parse_duration
 from ..._common.wording import user_option_name
 from ..spec.names import CORDONED, annotations_of
-from ..state.observed import is_settled
+from ..state.observed import are_all_pods_serving
 from ..state.scheduling import CORDON_TAINT, tolerates_cordon
 from ..state.volumes import kube_node_of
 from .plan import Plan
@@ -151,7 +151,7 @@ def plan_end_of_maintenance(spec: Spec, observed: Observed, node_name: str, kube
                 remedy = f"Uncordon it (kubectl uncordon {node_name}), then run again."
                 raise Refusal(explanation, "cordoned_by_others", remedy, node=pod)
     if not window or window.get("node") == node_name:  # pods on another node in maintenance do not come back now
-        if not is_settled(observed):
+        if not are_all_pods_serving(observed):
             steps.append(build_step("return", "until every pod is ready and live"))
         if window:
             steps.append(build_step("restore", f"{STORE_DEAD_SETTING} back to {window.get('was')}", UndoStep))

@@ -32,7 +32,7 @@ def refuse_missing_prometheus_operator(spec: Spec, observed: Observed) -> None:
         )
 
 
-def operator_objects_to_delete(observed: Observed) -> list[str]:
+def list_prometheus_objects_to_delete(observed: Observed) -> list[str]:
     """Return the cluster's PodMonitor and PrometheusRule as KIND/NAME, in the order in which to delete them.
 
     If the deletion is interrupted, this order lets the next run find the rest.
@@ -46,7 +46,7 @@ def plan_monitoring_cleanup(spec: Spec, observed: Observed, operation: str, chan
     unused_objects = []
     if spec.monitoring != "pod_monitor":
         dashboard = [f"ConfigMap/{names.dashboard}"] if names.dashboard in observed.objects["ConfigMap"] else []
-        unused_objects = [*operator_objects_to_delete(observed), *dashboard]
+        unused_objects = [*list_prometheus_objects_to_delete(observed), *dashboard]
     steps = plan_deletions(unused_objects, "monitoring is off", operation, requested=requested, changes=changes)
     annotations = annotations_of(observed.objects["Service"].get(names.name))
     unused = [key for key in ANNOTATIONS if key in annotations]

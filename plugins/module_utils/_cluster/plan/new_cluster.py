@@ -22,7 +22,7 @@ from ..spec.spec import LOCAL_CLASS
 from ..state import scheduling
 from ..state.dns import parse_corefile_domains
 from ..state.kube_nodes import localities_by_kube_node, obstacles_by_kube_node
-from ..state.pods import database_container
+from ..state.pods import find_database_container
 from ..state.volumes import is_smaller
 
 if t.TYPE_CHECKING:
@@ -53,7 +53,7 @@ _RECOMMENDED_REQUESTS = {"cpu": "4", "memory": "8Gi"}
 _NEEDED_ALLOCATABLE = {"cpu": "4500m", "memory": "9Gi"}
 
 
-def decide_storage(
+def choose_local_or_dynamic_storage(
     spec: Spec, observed: Observed, read_storage_classes: _ObjectReader, read_kube_nodes: _ObjectReader
 ) -> Spec:
     """Return the spec with C(storage=dynamic) if a suitable storage class exists, else with C(storage=local).
@@ -150,7 +150,7 @@ def warn_of_unsafe_storage_class(
     )
 
 
-def decide_cluster_domain(spec: Spec, read_corefile: t.Callable[[], str]) -> Spec:
+def detect_cluster_domain(spec: Spec, read_corefile: t.Callable[[], str]) -> Spec:
     """Return the spec with C(cluster_domain) taken from the configuration of CoreDNS, unless the option is set."""
     if "cluster_domain" in spec.requested or "cluster_domain" in spec.decided:
         return spec
@@ -160,7 +160,7 @@ def decide_cluster_domain(spec: Spec, read_corefile: t.Callable[[], str]) -> Spe
     return spec.with_derived_option("cluster_domain", domains[0], "according to the DNS of the Kubernetes cluster")
 
 
-def decide_locality(spec: Spec, kube_nodes: _ListedObjects) -> Spec:
+def choose_default_locality(spec: Spec, kube_nodes: _ListedObjects) -> Spec:
     """Return the spec with C(locality=node) if the option is not set and the Kubernetes nodes have zones.
 
     This is decided only once, so that pods do not restart when somebody labels the nodes later.
@@ -174,18 +174,18 @@ def restore_options_from_pods(spec: Spec, observed: Observed) -> Spec:
     """Return the spec with the locality, start mode and resources of a running pod, after the StatefulSet was lost."""
     pod = observed.pods[min(observed.pods)]
     if not spec.locality and any(volume["name"] == "topology" for volume in pod["spec"].get("volumes") or ()):
-        own_region = any(start_command.OWN_REGION in word for word in database_container(pod).get("command") or ())
+        own_region = any(start_command.OWN_REGION in word for word in find_database_container(pod).get("command") or ())
         spec = spec.with_derived_option("locality", "node" if own_region else "zone", "as its pods run")
-    command = start_command.parse_start_command(database_container(pod))
+    command = start_command.parse_start_command(find_database_container(pod))
     if command and command.subcommand == START_SINGLE_REPLICA and not spec.single_replica:
         spec = spec.with_derived_option("single_replica", True, "as its pods run")
-    resources = database_container(pod).get("resources")
+    resources = find_database_container(pod).get("resources")
     if resources and all(spec.values[name] is None for name in ("cpu", "memory", "resources")):
         spec = spec.with_derived_option("resources", resources, "as its pods run")
     return spec
 
 
-def warn_of_lost_options(spec: Spec) -> str:
+def format_lost_options_warning(spec: Spec) -> str:
     return (
         f"{spec.name}: its StatefulSet and its journal are gone, and with them the options that were given earlier. "
         "Options that are not in the inventory now have their defaults, so the next run may restart pods. "
@@ -193,7 +193,7 @@ def warn_of_lost_options(spec: Spec) -> str:
     )
 
 
-def decide_resource_requests(
+def choose_default_resource_requests(
     spec: Spec, kube_nodes: _ListedObjects, read_pods: t.Callable[[t.Collection[str]], _ListedObjects]
 ) -> Spec:
     """Return the spec with the recommended CPU and memory requests, if every usable Kubernetes node has them free.
@@ -306,6 +306,6 @@ def refuse_too_few_kube_nodes(spec: Spec, kube_nodes: _ListedObjects) -> None:
     raise Refusal(explanation, "no_node", remedy)
 
 
-def options_decided_automatically(spec: Spec) -> tuple[dict[str, t.Any], ...]:
+def list_automatically_chosen_options(spec: Spec) -> tuple[dict[str, t.Any], ...]:
     """Return the options that were derived from the Kubernetes cluster, each with its value and the reason."""
     return tuple({"option": name, "value": spec.values[name], "why": why} for name, why in spec.decided.items())

@@ -19,7 +19,7 @@ from ..spec.monitoring import MONITORS
 from ..spec.names import OPTIONS, annotations_of, ordinal_in_name, without_argo_annotations
 from ..spec.options import default_options
 from ..state import volumes
-from ..state.pods import claim_names_of, database_container
+from ..state.pods import claim_names_of, find_database_container
 from . import backup_schedule, cert_manager, monitoring, rollout
 from .step import ObjectStep, Step, plan_deletions
 from .volumes import resize
@@ -48,7 +48,7 @@ def plan_objects(spec: Spec, observed: Observed, profile: Profile, changes: Chan
     steps = _plan_namespace_creation(spec, observed, changes)
     for desired in desired_objects:
         if observed.secret_denied and desired["metadata"]["name"] == observed.names.app:
-            continue  # an account that may not read this Secret cannot compare it; C(warn_of_missing_rights) says so
+            continue  # an account that may not read this Secret cannot compare it; C(warn_of_unreadable_app_secret) says so
         steps += _plan_creation_or_repair(desired, observed, operation, changes)
     steps += [_plan_pod_relabeling(observed, name, pod, operation) for name, pod in sorted(observed.strays.items())]
     steps += _plan_recreation_of_edited_pods(observed, operation)
@@ -80,7 +80,7 @@ def warn_of_open_http_port(spec: Spec, profile: Profile) -> tuple[str, ...]:
     )
 
 
-def warn_of_missing_rights(spec: Spec, observed: Observed) -> tuple[str, ...]:
+def warn_of_unreadable_app_secret(spec: Spec, observed: Observed) -> tuple[str, ...]:
     """Return a warning if the Secret for applications is skipped, because the account may not read Secrets."""
     if not observed.secret_denied or spec.is_secure or "reconfigure" not in spec.operations:
         return ()
@@ -92,7 +92,7 @@ def warn_of_missing_rights(spec: Spec, observed: Observed) -> tuple[str, ...]:
     )
 
 
-def warn_of_kept_secret(spec: Spec, observed: Observed) -> tuple[str, ...]:
+def warn_of_undeletable_app_secret(spec: Spec, observed: Observed) -> tuple[str, ...]:
     """Return a warning if the removal of an insecure cluster leaves its Secret behind for lack of rights.
 
     For a secure cluster there is no warning but a refusal, because its Secret has a password.
@@ -140,7 +140,7 @@ def _plan_creation_or_repair(desired: Object, observed: Observed, operation: str
 
 def _plan_recreation_of_edited_pods(observed: Observed, operation: str) -> list[Step]:
     """Return steps that delete pods which are down because somebody edited their image, and wait for the new pods."""
-    pods = rollout.find_pods_broken_by_edit(observed)
+    pods = rollout.find_pods_down_after_image_edit(observed)
     if not pods:
         return []
     explanation = "down since its image was edited: its StatefulSet creates it again"
@@ -159,7 +159,7 @@ def _plan_saving_of_options(spec: Spec, observed: Observed, operation: str) -> l
     recorded = annotations_of(observed.statefulset).get(OPTIONS)
     if volumes.is_smaller(volumes.claim_template_size(observed.statefulset), spec.storage_size):
         # An earlier step of this plan writes it.
-        recorded = resize.build_options_annotation(observed, spec.storage_size)
+        recorded = resize.build_options_annotation_with_size(observed, spec.storage_size)
     desired = manifests.format_options_annotation(spec)
     if _has_same_options(recorded, desired) or rollout.changed_template_options(spec, observed):
         return []
@@ -202,7 +202,9 @@ def _keep_existing_port_names(desired: Object, existing: Object, observed: Obser
     desired port, as earlier releases wrote it.
     """
     existing_ports = {item["port"]: item for item in existing["spec"].get("ports") or ()}
-    ports = database_container(observed.statefulset["spec"]["template"]).get("ports") if observed.statefulset else None
+    ports = (
+        find_database_container(observed.statefulset["spec"]["template"]).get("ports") if observed.statefulset else None
+    )
     numbers = {item.get("name"): item["containerPort"] for item in ports or ()}
 
     def keep_existing_name(item: Object) -> Object:

@@ -81,7 +81,7 @@ class Plan:
         lines = format_table((), rows, max_width=UNLIMITED_WIDTH, right_aligned=(0,))
         lines += [f"{row['option']} {row['value']}: {row['why']}" for row in self.decided]
         lines += format_volume_table(self.placement)
-        lines += kept_options.format_earlier_options(self.kept)
+        lines += kept_options.format_options_kept_from_earlier_runs(self.kept)
         if self.gates:
             lines.append("gates  " + " · ".join(gate.format_gate_line() for gate in self.gates))
         if self.remaining:

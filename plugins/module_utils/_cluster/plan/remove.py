@@ -51,7 +51,7 @@ def plan_removal(
     are_claims_kept = bool(observed.claims) and removal_keeps_claims(spec)
     kept_passwords = {f"Secret/{observed.names.users}"} if removal_keeps_passwords(spec, observed) else set()
     is_kind_kept = {"PersistentVolume": spec.volumes == "retain", "PersistentVolumeClaim": are_claims_kept}
-    steps = _plan_object_deletions(backup_schedule.schedule_objects_to_delete(observed))
+    steps = _plan_object_deletions(backup_schedule.list_schedule_objects_to_delete(observed))
     # The StatefulSet goes first, because it would create the pods again.
     for part, objects in (("statefulset", observed.objects["StatefulSet"]), ("pods", observed.pods)):
         if objects:
@@ -59,7 +59,7 @@ def plan_removal(
     if observed.claims and not are_claims_kept:
         steps.append(_plan_claim_removal(spec, observed, erased_claims))
     # cert-manager would create a missing Secret again, so its objects go before the Secrets.
-    steps += _plan_object_deletions(cert_manager.cert_manager_objects_to_delete(observed))
+    steps += _plan_object_deletions(cert_manager.list_cert_manager_objects_to_delete(observed))
     others = [
         f"{kind}/{name}"
         for kind in ("Service", "PodDisruptionBudget", "ServiceAccount", "NetworkPolicy", "Secret")
@@ -68,7 +68,7 @@ def plan_removal(
     ]
     if others:
         steps.append(_build_removal_step("remove/objects", ", ".join(others)))
-    steps += _plan_object_deletions(monitoring.operator_objects_to_delete(observed))
+    steps += _plan_object_deletions(monitoring.list_prometheus_objects_to_delete(observed))
     if observed.volumes and not is_kind_kept["PersistentVolume"]:
         title = f"{spec.volumes} {', '.join(sorted(observed.volumes))}"
         steps.append(_build_removal_step("remove/volumes", title, policy=spec.volumes, local=spec.storage == "local"))

@@ -125,7 +125,7 @@ def plan_replacement(
     if steps or continued or any(may_hold_replicas(health, row.id) for row in lost_rows):
         is_empty = f"node {lost_ids} has no replicas and " if lost_ids else ""
         steps.append(build_step("drained", f"wait until {is_empty}all ranges are whole"))
-    waiting = tuple(missing_directories.directories_to_create(spec, observed))
+    waiting = tuple(missing_directories.list_possibly_missing_directories(spec, observed))
     if not steps:
         return Plan(f"{spec.name}: nothing to replace, {pod} serves: {loss.explanation}", (), waiting=waiting)
     if lost_ids:

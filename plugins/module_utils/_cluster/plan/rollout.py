@@ -8,7 +8,7 @@ import re
 import typing as t
 from dataclasses import replace
 
-from ..._engine.profiles import check_version_change, newest_cluster_version, parse_image_version, parse_version
+from ..._engine.profiles import check_version_change, find_newest_cluster_version, parse_image_version, parse_version
 from ..._kube import masking
 from ..spec.names import ordinal_in_name
 from ..spec.options import OPTIONS
@@ -76,7 +76,7 @@ def _is_options_only_rollout_unfinished(spec: Spec, observed: Observed) -> bool:
     return last_operation.name == "reconfigure" and is_unfinished and last_operation.origin.get("image") == spec.image
 
 
-def outdated_pods(spec: Spec, observed: Observed) -> list[str]:
+def list_outdated_pods(spec: Spec, observed: Observed) -> list[str]:
     """Return the pods that do not have the wanted image and template, from the highest ordinal down.
 
     During a rollout, missing pods count as outdated, too.
@@ -89,7 +89,7 @@ def outdated_pods(spec: Spec, observed: Observed) -> list[str]:
     is_template_unseen = not is_status_current and observed.journal.operation.name in ("upgrade", "reconfigure")
     all_outdated = bool(changed_template_options(spec, observed)) or is_template_unseen
     has_wanted_image = observed.image == spec.image
-    edited_pods = find_pods_broken_by_edit(observed) if has_wanted_image and not all_outdated else []
+    edited_pods = find_pods_down_after_image_edit(observed) if has_wanted_image and not all_outdated else []
 
     def is_outdated(pod: Object) -> bool:
         has_old_revision = has_wanted_image and is_status_current and not revisions.has_newest_template(observed, pod)
@@ -108,7 +108,7 @@ def _find_pods_to_revert(observed: Observed, outdated: t.Sequence[str]) -> list[
     This is only needed if a pod with a higher ordinal is ready: it restarts first, which the gates refuse while others
     are down. C(outdated) has the pods from the highest ordinal down.
     """
-    statefulset = observed.existing_statefulset
+    statefulset = observed.statefulset_or_raise
     status = statefulset.get("status", {})
     names, is_higher_pod_ready = [], False
     for name in outdated:
@@ -126,7 +126,7 @@ def _find_pods_to_revert(observed: Observed, outdated: t.Sequence[str]) -> list[
     return names
 
 
-def find_pods_broken_by_edit(observed: Observed) -> list[str]:
+def find_pods_down_after_image_edit(observed: Observed) -> list[str]:
     """Return the pods that are down since somebody edited the image of the pod itself.
 
     They can all be recreated at once, because they are down anyway.
@@ -149,7 +149,7 @@ def plan_rollout(
 
     C(health) is needed to choose pods that can restart together. Without it, they restart one by one.
     """
-    options, pods = changed_template_options(spec, observed), outdated_pods(spec, observed)
+    options, pods = changed_template_options(spec, observed), list_outdated_pods(spec, observed)
     has_new_image = observed.image != spec.image
     is_full_restart_interrupted = single_replica.is_full_restart_interrupted(observed)
     if not (pods or options or has_new_image or is_full_restart_interrupted):
@@ -253,8 +253,8 @@ def _may_raise_cluster_version(spec: Spec, observed: Observed, profile: Profile)
     source, target = next((build for build in builds if build), None), parse_image_version(spec.image)
     if source and target and target[:3] <= source[:3]:
         return False
-    source_version = newest_cluster_version(profile, source)
-    return not source_version or source_version != newest_cluster_version(profile, target)
+    source_version = find_newest_cluster_version(profile, source)
+    return not source_version or source_version != find_newest_cluster_version(profile, target)
 
 
 def _must_hold_back_cluster_version(spec: Spec, observed: Observed, profile: Profile) -> bool:
@@ -263,17 +263,17 @@ def _must_hold_back_cluster_version(spec: Spec, observed: Observed, profile: Pro
     return not is_held and not spec.single_node and _may_raise_cluster_version(spec, observed, profile)
 
 
-def needs_held_version_query(spec: Spec, observed: Observed, profile: Profile) -> bool:
+def must_query_held_cluster_version(spec: Spec, observed: Observed, profile: Profile) -> bool:
     """Return whether planning must ask the database if its cluster version is held (preserve_downgrade_option)."""
     if observed.nodes is None or not observed.initialized or spec.single_node:
         return False
     if observed.journal.unfinalized or "finalize" in spec.operations:
         return True
-    has_rollout = observed.image != spec.image or bool(outdated_pods(spec, observed))
+    has_rollout = observed.image != spec.image or bool(list_outdated_pods(spec, observed))
     return has_rollout and _may_raise_cluster_version(spec, observed, profile)
 
 
-def correct_held_version(journal: Journal, version: str) -> Journal:
+def update_held_version_in_journal(journal: Journal, version: str) -> Journal:
     """Return the journal, updated with the cluster version at which the database says that it is held.
 
     C(version) is the value of the setting preserve_downgrade_option; "" if it is not set. The journal may differ from
@@ -295,7 +295,7 @@ def plan_upgrade_finalization(
     held = observed.journal.unfinalized
     if not held and not any(step.id == "preserve" for step in earlier_steps):
         return []
-    image_version = newest_cluster_version(profile, parse_image_version(spec.image))
+    image_version = find_newest_cluster_version(profile, parse_image_version(spec.image))
     if held and (held.get("image") == spec.image or image_version == held.get("version")):
         title = f"cluster version {held.get('version')} is no longer held, because {spec.image} has the same one"
         return [ReleaseVersionStep("release", title, "upgrade", is_upgrade_undone=True)]

@@ -10,7 +10,7 @@ from ..._common.errors import Refusal
 from ..._common.wording import pluralize, user_option_name
 from ..spec.names import CLUSTER_ID, annotations_of, ordinal_in_name
 from ..state import volumes
-from ..state.kube_nodes import build_database_pod, find_new_pod_obstacle
+from ..state.kube_nodes import build_database_pod_template, find_new_pod_obstacle
 from ..state.observed import ordinals_to_add
 from .step import NodeStep, ScaleOutStep, Step
 from .volumes import old_stores
@@ -61,7 +61,7 @@ def refuse_too_few_nodes_for_anti_affinity(
     """Raise Refusal (reason C(no_node)) if each new pod needs its own Kubernetes node and there are too few."""
     if kube_nodes is None or spec.anti_affinity != "required" or spec.replicas <= observed.replicas:
         return
-    pod = build_database_pod(spec)
+    pod = build_database_pod_template(spec)
     obstacles = {node["metadata"]["name"]: find_new_pod_obstacle(node, pod) for node in kube_nodes}
     reasons = [f"{name} {explanation}" for name, explanation in obstacles.items() if explanation]
     usable = len(obstacles) - len(reasons)
@@ -152,7 +152,7 @@ def plan_scale_out(spec: Spec, observed: Observed, changes: Changes) -> list[Ste
         for ordinal in new_ordinals
         if (claim := old_stores.find_reusable_claim(observed, ordinal)) is not None
         and not volumes.is_retired(claim)
-        and old_stores.find_decommissioned_owner(spec, observed, ordinal) is None
+        and old_stores.find_decommissioned_owner_of_data(spec, observed, ordinal) is None
     ]
     steps: list[Step] = []
     for ordinal in new_ordinals:

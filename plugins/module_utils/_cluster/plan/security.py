@@ -61,7 +61,7 @@ def refuse_unsafe_security_switch(
     has_changed = {
         "image": spec.image != observed.image,
         "replicas": spec.replicas != observed.replicas,
-        "storage_size": resize.ordinals_to_enlarge(spec, observed)
+        "storage_size": resize.ordinals_with_too_small_claims(spec, observed)
         or resize.plan_larger_claim_template(spec, observed, {}),
     }
     other_changes = [

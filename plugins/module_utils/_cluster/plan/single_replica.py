@@ -103,7 +103,7 @@ def warn_of_missing_backup_schedule(spec: Spec) -> tuple[str, ...]:
     return (f"{risk} Set {user_option_name('backup_schedule')}, such as daily 02:30.",)
 
 
-def summarize_missing_copies(observed: Observed) -> str:
+def describe_risks_of_single_copy(observed: Observed) -> str:
     """Return the status text on the risks of keeping a single copy of the data; "" for a replicated cluster."""
     outage = f"while one of the {observed.replicas} nodes is down, queries hang"
     risks = f"one of everything: {LOST_DISK_WARNING}, and {outage}. No node can leave"

@@ -9,7 +9,7 @@ from dataclasses import replace
 
 from ..._common.errors import Refusal
 from ..._common.wording import pluralize
-from ..state.observed import is_settled
+from ..state.observed import are_all_pods_serving
 from . import backup_schedule, certificates, objects
 from .plan import Plan
 from .step import RestartStep, Step
@@ -48,7 +48,7 @@ def plan_cluster_start(spec: Spec, observed: Observed, profile: Profile) -> Plan
         certificate_steps = certificates.plan_certificates(spec, observed, changes)
         # A CA that is still trusted is only removed by playbook finalize.
         repair_steps += [step for step in certificate_steps if step.operation != "finalize"]
-        repair_steps += lost_volumes.plan_volume_recoveries(spec, observed)
+        repair_steps += lost_volumes.plan_recreation_of_deleted_volumes(spec, observed)
         repair_steps += [
             make.plan_volume_reuse(spec, observed, ordinal, volume, can_check_directory=True)
             for ordinal in range(observed.replicas)
@@ -56,7 +56,7 @@ def plan_cluster_start(spec: Spec, observed: Observed, profile: Profile) -> Plan
         ]
         changes[f"StatefulSet/{spec.name} spec.replicas"] = (0, observed.replicas)
     was_interrupted = observed.journal.operation.name in ("start", "stop")
-    needs_start = observed.stopped_since or was_interrupted or not is_settled(observed)
+    needs_start = observed.stopped_since or was_interrupted or not are_all_pods_serving(observed)
     title = f"{pluralize(observed.replicas, 'node')} with the same data; then wait until all ranges are whole"
     steps = [
         *(replace(step, operation="start") for step in repair_steps),

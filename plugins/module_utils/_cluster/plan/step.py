@@ -247,6 +247,6 @@ _CLASS_BY_KIND: t.Mapping[str, type[Step]] = {
 }
 
 
-def build_interrupted_step(step_id: str, title: str, operation: str, pod: str) -> Step:
+def rebuild_interrupted_step(step_id: str, title: str, operation: str, pod: str) -> Step:
     """Rebuild a step that an earlier run did not complete, so that this run can complete it."""
     return _CLASS_BY_KIND.get(kind_of_step(step_id), Step)(step_id, title, operation, pod=pod)

@@ -131,13 +131,13 @@ _KINDS = (
         lambda do: [Part(do.node_port.wait_until_node_port_answers)], writes=False),
     StepKind(
         "close", "note that an earlier run is complete", "记下之前的运行已经完成",
-        lambda do: [Part(do.close.end_interrupted_operation)], only_records=True),
+        lambda do: [Part(do.close.close_operation_left_open_in_journal)], only_records=True),
     StepKind(
         "pause", "freeze changes", "冻结变更",
-        lambda do: [Part(do.objects.set_or_remove_pause)], (_PATCH_SET,)),
+        lambda do: [Part(do.objects.set_or_remove_pause_annotation)], (_PATCH_SET,)),
     StepKind(
         "resume", "allow changes again", "解除变更冻结",
-        lambda do: [Part(do.objects.set_or_remove_pause)], (_PATCH_SET,), harmless=True),
+        lambda do: [Part(do.objects.set_or_remove_pause_annotation)], (_PATCH_SET,), harmless=True),
     StepKind(
         "stop", "end all pods, and keep their data", "停止所有 Pod，保留数据",
         lambda do: [Part(do.sleep.stop_cluster, gates=do.sleep.gates_before_stop)],
@@ -149,7 +149,7 @@ _KINDS = (
     # Certificates, and the secrets that go with them.
     StepKind(
         "certificates", "certificates: {on}", "证书：{on}",
-        lambda do: [Part(do.certificates.change_certificates)],
+        lambda do: [Part(do.certificates.apply_certificate_phase)],
         (_EXEC, _FORWARD, *_SECRETS, _PATCH_POD), harmless=True, corrected_drift="certificates"),
     StepKind(
         "issuance", "take the new certificates of cert-manager", "启用 cert-manager 签发的新证书",
@@ -221,8 +221,8 @@ _KINDS = (
     StepKind(
         "renew", "restart {on} with a larger, empty volume", "{on} 换用更大的空卷后重启",
         lambda do: [
-            Part(do.resize.decommission_node_for_renewal, gates=do.resize.gates_before_renewal),
-            Part(do.resize.renew_volume, gates=do.resize.gates_before_volume_renewal),
+            Part(do.resize.decommission_node_for_resize, gates=do.resize.gates_before_decommission_for_resize),
+            Part(do.resize.replace_small_volume, gates=do.resize.gates_before_small_volume_replacement),
         ],
         (_EXEC, _DELETE_POD, _DELETE_CLAIM, _PATCH_CLAIM), disruptive=True, refreshes_state=True, waits=True,
         discards_volume=True, without_copies="loss", resumes="stays", corrected_drift="volumes"),
@@ -232,16 +232,16 @@ _KINDS = (
         lambda do: [
             Part(do.initialize.wait_until_pods_run, changes_cluster=False),
             Part(do.initialize.initialize_cluster, gates=do.initialize.gates_before_init),
-            Part(do.initialize.record_initialization),
+            Part(do.initialize.verify_and_record_initialization),
         ],
         (_EXEC, _PATCH_CLAIM), refreshes_state=True, waits=True, resumes="cluster", corrected_drift="missing"),
     StepKind(
         "remember", "wait until the database serves, and note its id", "等待数据库恢复服务，并记下它的 id",
-        lambda do: [Part(do.initialize.record_initialization)],
+        lambda do: [Part(do.initialize.verify_and_record_initialization)],
         (_EXEC, _PATCH_CLAIM), harmless=True, refreshes_state=True, waits=True),
     StepKind(
         "spread", "let the database copy every range", "允许数据库复制每个 range",
-        lambda do: [Part(do.spread.enable_full_replication)], (_EXEC,), harmless=True, unblocks_ranges=True),
+        lambda do: [Part(do.spread.set_and_record_range_split_setting)], (_EXEC,), harmless=True, unblocks_ranges=True),
     StepKind(
         "scale_out", "add {on}", "增加 {on}",
         lambda do: [Part(do.scale.add_pod)],
@@ -257,7 +257,7 @@ _KINDS = (
         without_copies="loss", resumes="gone", corrected_drift="nodes"),
     StepKind(
         "decommission", "move the data of {on} away", "迁走 {on} 的数据",
-        lambda do: [Part(do.decommission.decommission_named_node, gates=do.decommission.gates_before_decommission)],
+        lambda do: [Part(do.decommission.decommission_node_of_step, gates=do.decommission.gates_before_decommission)],
         (_EXEC,), disruptive=True, without_copies="loss", corrected_drift="nodes"),
     StepKind(
         "recommission", "let {on} stay", "保留 {on}",
@@ -273,7 +273,7 @@ _KINDS = (
         lambda do: [Part(do.cluster_version.set_required_setting)], (_EXEC,), harmless=True),
     StepKind(
         "preserve", "hold the cluster version, so that the upgrade can be undone", "锁定集群版本，以便撤销升级",
-        lambda do: [Part(do.cluster_version.hold_cluster_version)], (_EXEC,), harmless=True),
+        lambda do: [Part(do.cluster_version.hold_back_cluster_version)], (_EXEC,), harmless=True),
     StepKind(
         "upgrade", "upgrade {on}", "升级 {on}",
         lambda do: [Part(do.restart.restart_pods, gates=do.restart_gates.gates_before_restart)],
@@ -294,11 +294,11 @@ _KINDS = (
         _RESTART, disruptive=True, refreshes_state=True, waits=True, without_copies="outage", corrected_drift="template"),
     StepKind(
         "finalize", "raise the cluster version", "提升集群版本",
-        lambda do: [Part(do.cluster_version.release_cluster_version, gates=do.cluster_version.gates_before_finalize)],
+        lambda do: [Part(do.cluster_version.let_cluster_version_rise, gates=do.cluster_version.gates_before_finalize)],
         (_EXEC,), disruptive=True),
     StepKind(
         "release", "let go of the held cluster version", "解除集群版本的锁定",
-        lambda do: [Part(do.cluster_version.release_cluster_version)], (_EXEC,)),
+        lambda do: [Part(do.cluster_version.let_cluster_version_rise)], (_EXEC,)),
     # Replacement of a lost node.
     StepKind(
         "decommission_lost", "give up the lost node of {on}", "放弃 {on} 丢失的节点",
@@ -306,7 +306,7 @@ _KINDS = (
         (_EXEC,), disruptive=True, refreshes_state=True, without_copies="loss"),
     StepKind(
         "release_volume", "give up the lost volume of {on}", "放弃 {on} 丢失的卷",
-        lambda do: [Part(do.replace.delete_lost_volume, gates=do.replace.gates_before_volume_release)],
+        lambda do: [Part(do.replace.delete_lost_volume, gates=do.replace.gates_before_lost_volume_deletion)],
         (_EXEC, _DELETE_POD, _DELETE_CLAIM), disruptive=True, refreshes_state=True, discards_volume=True,
         without_copies="loss"),
     StepKind(
@@ -325,7 +325,7 @@ _KINDS = (
     # Maintenance of a Kubernetes node.
     StepKind(
         "extend", "let the database wait longer for the node", "延长数据库等待该节点的时间",
-        lambda do: [Part(do.maintenance.extend_store_dead_time, gates=do.maintenance.gates_before_maintenance)],
+        lambda do: [Part(do.maintenance.extend_dead_node_timeout, gates=do.maintenance.gates_before_maintenance)],
         (_EXEC,), harmless=True),
     StepKind(
         "cordon", "plan no new pods on {on}", "不再向 {on} 调度新 Pod",
@@ -345,7 +345,7 @@ _KINDS = (
         lambda do: [Part(do.maintenance.wait_until_pods_return)], (_EXEC,), refreshes_state=True),
     StepKind(
         "restore", "let the database wait for nodes as long as before", "恢复数据库等待节点的时间",
-        lambda do: [Part(do.maintenance.restore_store_dead_time)], (_EXEC,), harmless=True),
+        lambda do: [Part(do.maintenance.restore_dead_node_timeout)], (_EXEC,), harmless=True),
     StepKind(
         "whole", "wait until all ranges have their replicas", "等待所有 range 副本齐全",
         lambda do: [Part(do.maintenance.wait_until_fully_replicated)], (_EXEC,)),
@@ -362,7 +362,7 @@ _KINDS = (
     # Removal of a cluster.
     StepKind(
         "remove", "remove {on}", "删除 {on}",
-        lambda do: [Part(do.remove.delete_part)], _REMOVE),
+        lambda do: [Part(do.remove.delete_cluster_part)], _REMOVE),
 )  # fmt: skip
 STEP_KINDS: t.Mapping[str, StepKind] = {kind.name: kind for kind in _KINDS}
 
@@ -372,7 +372,7 @@ def kind_of_step(step_id: str) -> str:
     return step_id.partition("/")[0]
 
 
-def summarize_steps(step_ids: t.Sequence[str]) -> str:
+def format_step_summary(step_ids: t.Sequence[str]) -> str:
     """Return step ids in one line, such as C(create ×5, initialize, upgrade ×3)."""
     kinds = [kind_of_step(step) for step in step_ids]
     return ", ".join(

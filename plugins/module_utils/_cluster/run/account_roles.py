@@ -107,7 +107,7 @@ CLUSTER_WIDE: tuple[RequiredRights, ...] = (
 
 def build_role_rules(required: t.Sequence[RequiredRights]) -> list[Rule]:
     """Return the RBAC rules that grant these rights. Resources with the same API group and verbs share a rule."""
-    step_rights = missing_rights.rights_of_all_steps()
+    step_rights = missing_rights.list_rights_of_all_steps()
     rules = []
     for rights in required:
         resources_by_group_and_verbs: dict[tuple[str, tuple[str, ...]], list[str]] = {}

@@ -59,7 +59,7 @@ class Condition:
         }[self.code]
 
 
-def condition_of(cluster_info: ClusterInfo) -> Condition:
+def judge_cluster_health(cluster_info: ClusterInfo) -> Condition:
     """Judge the health of a cluster by its nodes and ranges in the result of C(kaiwudb_cluster_info)."""
     if not cluster_info["exists"]:
         return Condition("absent")

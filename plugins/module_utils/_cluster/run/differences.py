@@ -24,7 +24,7 @@ _CONTROLLERS = ("kube-controller-manager", "cloud-controller-manager", "kube-sch
 _RESTART_ANNOTATION = "kubectl.kubernetes.io/restartedAt"
 
 
-def build_differences(
+def list_planned_changes_and_manual_edits(
     plan: Plan, observed: Observed, build_statefulset: t.Callable[[], Object]
 ) -> list[dict[str, t.Any]]:
     """Return a row for each change that the plan would make, and for each field of the pod template that others edited.

@@ -45,7 +45,7 @@ _ERRORS_WITHOUT_VERDICT = ("does not support dry run", 'serviceaccount "default"
 _ERRORS_ABOUT_RESOURCES = (" per Pod is ", " per Container is ", "must specify ", "must be less than or equal to ")
 
 
-def refuse_invalid_objects(ctx: Context, plan: Plan) -> None:
+def refuse_plan_if_dry_run_fails(ctx: Context, plan: Plan) -> None:
     """Raise a Refusal for the first object that the API server would refuse, or if a quota has no room for new pods.
 
     Raise KubeError if the API server could not check an object.
@@ -79,11 +79,11 @@ def _refuse_full_quota(ctx: Context, plan: Plan) -> None:
         return
     statefulset_spec = (ctx.observed.statefulset or _build_statefulset(ctx, ctx.spec))["spec"]
     pods = list(map(ctx.names.pod_name, ordinals))
-    pod_error = pod_dry_run.read_quota_error(ctx, pods, statefulset_spec["template"])
+    pod_error = pod_dry_run.find_quota_error_by_dry_run(ctx, pods, statefulset_spec["template"])
     # Without this right, a full quota only shows later.
     quotas = list_objects_if_allowed(ctx.client, "ResourceQuota", ctx.names.namespace) or ()
-    needed = quota.quota_for_new_pods(len(pods), statefulset_spec["volumeClaimTemplates"][:1] * new_claims)
-    if quota_error := pod_error or quota.find_exceeded_quota(quotas, needed):
+    needed = quota.quota_needed_for_new_pods(len(pods), statefulset_spec["volumeClaimTemplates"][:1] * new_claims)
+    if quota_error := pod_error or quota.describe_exceeded_quota(quotas, needed):
         remedy = "Raise the quota (kubectl describe quota), or request less for the cluster."
         raise Refusal(f"{', '.join(pods)} could not be created: {quota_error}", "api_refused", remedy)
 
@@ -187,7 +187,7 @@ def _send_dry_run(ctx: Context, desired: Object, patch: Object | None = None) ->
     # The resources of a backup pod are fixed in its CronJob. Those of other helper pods adapt to a LimitRange.
     is_backup_pod = meta["name"] == ctx.names.scheduled_backups + NAME_SUFFIX
     if manifest["kind"] == "Pod" and helper_pods.is_helper_pod(manifest) and not is_backup_pod:
-        return helper_pods.send_pod_with_allowed_resources(ctx, send, manifest)
+        return helper_pods.send_pod_within_limit_range(ctx, send, manifest)
     return send(manifest)
 
 

@@ -52,7 +52,7 @@ def read_series_and_error_statistics(
 
     If some ranges have no majority, nothing is queried, because the answer might never come.
     """
-    if health is None or ctx.observed.nodes is None or health.replication(ctx.observed).unavailable:
+    if health is None or ctx.observed.nodes is None or health.assess_replication(ctx.observed).unavailable:
         return Figures()
     pods = {name: ctx.observed.pods[name] for name in ctx.observed.ready_pods}
     query = failed_statements.ERROR_COUNTS_QUERY.format(ctx.engine.profile.virtual_schema)
@@ -61,7 +61,7 @@ def read_series_and_error_statistics(
         answers = sessions.query_each_node(query, pods, _MAX_READ_SECONDS)
         return {pod: failed_statements.parse_error_counts(rows) for pod, rows in answers.items()}
 
-    with closing(NodeSessions(ctx.client, ctx.names.namespace, ctx.certificate_files)) as sessions:
+    with closing(NodeSessions(ctx.client, ctx.names.namespace, ctx.get_certificate_files)) as sessions:
         before, began = read_error_counts(), time.monotonic()
         report = series.query_series_tables(ctx.engine, _MAX_READ_SECONDS)
         if before:  # the rate of failures is measured over at least a second
@@ -75,7 +75,7 @@ def forecast_disks_of_live_nodes(
     figures: Figures, health: EngineHealth | None, observed: Observed
 ) -> growth.DiskForecast | None:
     live = {node.id for node in observed.live_nodes()}
-    return None if health is None else growth.forecast_disks(health.stores, live, figures.series_report.series)
+    return None if health is None else growth.forecast_disk_usage(health.stores, live, figures.series_report.series)
 
 
 def build_statistics_result(figures: Figures, disks: growth.DiskForecast | None, now: float) -> dict[str, t.Any]:

@@ -27,7 +27,7 @@ if t.TYPE_CHECKING:
 _MAX_QUERY_SECONDS = 5.0  # time limit of queries for the growth of time series
 
 
-def request_larger_volumes(ctx: Context) -> tuple[Spec, tuple[str, ...]]:
+def increase_storage_size_if_nearly_full(ctx: Context) -> tuple[Spec, tuple[str, ...]]:
     """Return the spec, with a larger C(storage_size) if a volume is nearly full, and a warning if it cannot grow.
 
     Without option C(storage_limit), volumes never grow by themselves. With larger volumes, the plan has the same steps
@@ -42,7 +42,7 @@ def request_larger_volumes(ctx: Context) -> tuple[Spec, tuple[str, ...]]:
     if volumes.is_smaller(size, spec.storage_size):  # they grow already
         return spec, ()
     stores = _read_database_stores(ctx)
-    fullest = growth.find_fullest_volume(_measure_volume_use(ctx, size, stores))
+    fullest = growth.find_nearly_full_volume(_measure_volume_use(ctx, size, stores))
     if fullest is None:
         return spec, ()
     growth_plan = growth.calculate_volume_growth(fullest, spec.storage_limit, _estimate_daily_growth_bytes(ctx, stores))
@@ -60,14 +60,14 @@ def request_larger_volumes(ctx: Context) -> tuple[Spec, tuple[str, ...]]:
     ctx.report_progress(
         f"{fullest.pod}: its volume is {fullest.used_percent} % full. All volumes grow from {size} to {new_size}"
     )
-    return growth.with_volume_size(spec, new_size), ()
+    return growth.copy_spec_with_volume_size(spec, new_size), ()
 
 
 def _read_database_stores(ctx: Context) -> tuple[Store, ...]:
     """Return the stores of all database nodes, also of those that are down; () if the database does not answer."""
     if ctx.observed.nodes is not None:
         with contextlib.suppress(EngineError):
-            return look.read_stores(ctx.engine)
+            return look.read_store_capacities(ctx.engine)
     return ()
 
 
@@ -95,7 +95,7 @@ def _has_crashed_on_full_volume(ctx: Context, pod_name: str, claim: Object | Non
     if ended is None or ended <= changed:
         return False
     with contextlib.suppress(KubeError):
-        return NO_SPACE in stuck_pods.read_last_log(ctx, pod_name)
+        return NO_SPACE in stuck_pods.read_container_log_tail(ctx, pod_name)
     return False
 
 
@@ -104,7 +104,9 @@ def _estimate_daily_growth_bytes(ctx: Context, stores: t.Sequence[Store]) -> flo
     live = {node.id for node in ctx.observed.live_nodes()}
     if not live or not stores:
         return None
-    disks = forecast.forecast_disks(stores, live, series.query_series_tables(ctx.engine, _MAX_QUERY_SECONDS).series)
+    disks = forecast.forecast_disk_usage(
+        stores, live, series.query_series_tables(ctx.engine, _MAX_QUERY_SECONDS).series
+    )
     return None if disks is None or disks.growth_per_day is None else disks.growth_per_day / len(live)
 
 
@@ -112,4 +114,4 @@ def _explain_exceeded_quota(ctx: Context, volume_size: str) -> str:
     """Return a text about the ResourceQuota that volumes of this size would exceed; "" if none is known."""
     quotas = look.list_objects_if_allowed(ctx.client, "ResourceQuota", ctx.names.namespace) or ()
     claims = [claim for ordinal in range(ctx.observed.replicas) if (claim := ctx.observed.claim(ordinal))]
-    return quota.find_exceeded_quota(quotas, quota.quota_for_larger_claims(claims, volume_size))
+    return quota.describe_exceeded_quota(quotas, quota.quota_needed_for_larger_claims(claims, volume_size))

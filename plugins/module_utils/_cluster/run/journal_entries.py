@@ -20,7 +20,7 @@ if t.TYPE_CHECKING:
     from .task import Task
 
 
-def write_step(task: Task, ctx: Context, plan: Plan, step: Step) -> None:
+def record_step_start_in_journal(task: Task, ctx: Context, plan: Plan, step: Step) -> None:
     """Record in the journal that this step and its operation are under way. Do nothing if the plan changes nothing."""
     if not task.writes_journal or not plan.has_writing_steps or not step.operation:
         return
@@ -33,7 +33,7 @@ def write_step(task: Task, ctx: Context, plan: Plan, step: Step) -> None:
     if name in ("decommission", "recommission"):
         details["pod"] = step.pod
     if plan.lost_node is not None:
-        journal = journal.begin_replacement(plan.lost_node.to_dict(), who, format_utc())
+        journal = journal.begin_pod_replacement(plan.lost_node.to_dict(), who, format_utc())
         details.update(pod=plan.lost_node.pod, why=plan.lost_node.why)
     while (current := journal.operation) and current.name != name and not _suspends_current_operation(name, current):
         # Repairs of a node, and operations with more steps in this plan, continue later. Any other operation has ended.
@@ -43,7 +43,7 @@ def write_step(task: Task, ctx: Context, plan: Plan, step: Step) -> None:
     begins = journal.operation.name != name
     ctx.handover.notes.setdefault("begins", begins)  # whether this run began the operation, or an earlier one did
     if not begins and journal.operation.undoing:
-        details["undoing"] = rollback.read_current_rollback(ctx)
+        details["undoing"] = rollback.find_rollback_of_this_run(ctx)
     if name in ("upgrade", "reconfigure"):
         details["origin"] = rollback.find_image_and_options_for_rollback(ctx.observed, journal, name, ctx.spec)
     if begins:
@@ -81,7 +81,7 @@ def write_operation_end(ctx: Context, plan: Plan, operation: str, rollback_cause
     ctx.write_journal(journal)
 
 
-def cancel_unstarted_operation(ctx: Context) -> None:
+def remove_unstarted_operation_from_journal(ctx: Context) -> None:
     """Remove an operation from the journal that this run has begun, if it was refused before it changed anything.
 
     Otherwise later runs would complete it.

@@ -36,12 +36,12 @@ def may_have_active_run(client: Client, names: Names) -> bool:
     If the Lease or the journal cannot be read, return True.
     """
     try:
-        return is_operation_uninterrupted(client, names, client.get("Lease", names.lock, names.namespace))
+        return is_operation_running_or_finished(client, names, client.get("Lease", names.lock, names.namespace))
     except KubeError:
         return True
 
 
-def is_operation_uninterrupted(client: Client, names: Names, lease: Object | None) -> bool:
+def is_operation_running_or_finished(client: Client, names: Names, lease: Object | None) -> bool:
     """Return whether a run is working on the operation in the journal, or the operation has ended.
 
     C(lease) is the cluster's Lease as it was last read.
@@ -52,7 +52,7 @@ def is_operation_uninterrupted(client: Client, names: Names, lease: Object | Non
     is_renewed = renewed_at is None or time.time() - renewed_at < LEASE_SECONDS + 60
     if spec.get("holderIdentity") and is_renewed:
         return True
-    return not Journal.read(client.get("ConfigMap", names.journal, names.namespace)).operation
+    return not Journal.from_configmap(client.get("ConfigMap", names.journal, names.namespace)).operation
 
 
 class Lock:
@@ -107,7 +107,7 @@ class Lock:
         self._thread = threading.Thread(target=self._renew_repeatedly, daemon=True)
         self._thread.start()
 
-    def read_new_holder(self) -> str:
+    def read_who_took_lock_away(self) -> str:
         """Return who has taken the lock from this run; "" while this run holds it.
 
         If the lock was not renewed in time, for example because the machine slept, another run may have it. Then ask
@@ -243,7 +243,7 @@ def hold_lock(ctx: Context) -> t.Iterator[None]:
         is_already_held=ctx.handover.locked,
         describe_progress=lambda: ctx.run_progress.to_json(),
     )
-    ctx.find_lock_taker = lock.read_new_holder
+    ctx.find_lock_taker = lock.read_who_took_lock_away
     ctx.raise_if_lock_lost()  # the machine may have slept since an earlier call of this run took the lock
     try:
         lock.take(lambda: format_current_operation(ctx.observed), ctx.report_progress)

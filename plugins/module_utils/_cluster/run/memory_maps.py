@@ -27,7 +27,9 @@ def read_memory_map_warning(ctx: Context) -> list[str]:
     if not pod or not ctx.profile.has_brpc:  # older engines have no such files
         return []
     try:
-        answer = ctx.client.exec(ctx.names.namespace, pod, ctx.database_container_name(pod), _READ_COMMAND, timeout=10)
+        answer = ctx.client.exec(
+            ctx.names.namespace, pod, ctx.get_database_container_name(pod), _READ_COMMAND, timeout=10
+        )
         limit, used = map(int, answer.stdout.split())
     except (KubeError, ValueError):
         return []

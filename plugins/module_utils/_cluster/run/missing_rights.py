@@ -7,7 +7,7 @@ from __future__ import annotations
 import typing as t
 
 from ..._common.errors import Refusal
-from ..._kube.answers import rbac_verbs_for_streams
+from ..._kube.answers import list_rbac_verbs_for_exec
 from ..._kube.resources import KINDS
 from ..plan.step import VolumeStep
 from ..plan.step_kinds import STEP_KINDS, VOLUME_PERMISSIONS
@@ -39,13 +39,13 @@ _RIGHTS_BY_POLICY: dict[tuple[t.Any, bool], tuple[Permission, ...]] = {
 }
 
 
-def rights_of_all_steps() -> set[Permission]:
+def list_rights_of_all_steps() -> set[Permission]:
     """Return the rights that steps of any kind may need, except those to create and delete a cluster's objects."""
     step_rights = (kind.permissions for kind in STEP_KINDS.values())
     return set(_RIGHTS_OF_EVERY_RUN).union(VOLUME_PERMISSIONS, *_RIGHTS_BY_POLICY.values(), *step_rights)
 
 
-def rights_for_plan(plan: Plan) -> list[Permission]:
+def list_rights_for_plan(plan: Plan) -> list[Permission]:
     """Return the rights that every run needs, and those for the steps of the plan, each once and in order."""
     needed = [*_RIGHTS_OF_EVERY_RUN]
     for step in plan.steps:
@@ -71,7 +71,7 @@ def _adapt_exec_verbs_to_server_version(client: Client, rights: t.Iterable[Permi
         if right[1] not in ("pods/exec", "pods/portforward"):
             yield right
             continue
-        stream_verbs = stream_verbs or rbac_verbs_for_streams(client.server_version())
+        stream_verbs = stream_verbs or list_rbac_verbs_for_exec(client.server_version())
         yield from ((verb, *right[1:]) for verb in stream_verbs)
 
 
@@ -80,7 +80,7 @@ def refuse_missing_rights(
 ) -> None:
     """Raise Refusal, with a list of all missing rights, if the account lacks any that the run needs."""
     missing: dict[str, str] = {}
-    needed = _adapt_exec_verbs_to_server_version(client, (*rights_for_plan(plan), *additional_rights))
+    needed = _adapt_exec_verbs_to_server_version(client, (*list_rights_for_plan(plan), *additional_rights))
     for verb, resource, group, namespaced in needed:
         if not client.can_i(verb, resource, group, namespace if namespaced else None):
             missing[f"{verb} {resource}"] = f"in namespace {namespace}" if namespaced else "cluster-wide"

@@ -16,7 +16,7 @@ from ..._engine.errors import EngineError
 from ..._kube.errors import fallback_if_forbidden
 from ..context.gate_checks import refuse_failed_gates
 from ..gates import remove as removal
-from ..gates.gate import mark_waived
+from ..gates.gate import mark_waived_gates
 from ..plan import kept_options, new_cluster, restart_batches, rollout
 from ..plan import objects as objects_of
 from ..plan.cluster import plan_cluster
@@ -45,7 +45,7 @@ if t.TYPE_CHECKING:
 _MAX_NODES_LISTED_SINGLY = 10
 
 
-def complete_options(client: Client, spec: Spec, observed: Observed, *, volumes_only: bool = False) -> Spec:
+def fill_in_automatic_options(client: Client, spec: Spec, observed: Observed, *, volumes_only: bool = False) -> Spec:
     """Return the spec, with automatically chosen values for options that the user has not set.
 
     For a new cluster choose storage, domain, locality and resources. For an existing one only take over the size to
@@ -54,15 +54,15 @@ def complete_options(client: Client, spec: Spec, observed: Observed, *, volumes_
     if _has_pods_with_unknown_options(observed):
         return new_cluster.restore_options_from_pods(spec, observed)
     if not is_new_cluster(observed):
-        return growth.with_grown_volume_size(spec, observed)
+        return growth.copy_spec_with_actual_volume_size(spec, observed)
     if not volumes_only:
-        spec = new_cluster.decide_storage(
+        spec = new_cluster.choose_local_or_dynamic_storage(
             spec,
             observed,
             lambda: list_objects_if_allowed(client, "StorageClass"),
             lambda: list_objects_if_allowed(client, "Node"),
         )
-        spec = new_cluster.decide_cluster_domain(spec, lambda: _read_coredns_config(client))
+        spec = new_cluster.detect_cluster_domain(spec, lambda: _read_coredns_config(client))
     if spec.storage == "local" and observed.volumes_denied:
         raise Refusal(
             f"{observed.volumes_denied}. Local volumes need this right",
@@ -72,8 +72,8 @@ def complete_options(client: Client, spec: Spec, observed: Observed, *, volumes_
             status=403,
         )
     nodes = _list_kube_nodes_if_needed(client, spec, observed)
-    return new_cluster.decide_resource_requests(
-        new_cluster.decide_locality(spec, nodes), nodes, lambda names: _list_pods_on_kube_nodes(client, names)
+    return new_cluster.choose_default_resource_requests(
+        new_cluster.choose_default_locality(spec, nodes), nodes, lambda names: _list_pods_on_kube_nodes(client, names)
     )
 
 
@@ -94,14 +94,14 @@ def plan_deployment(ctx: Context, *, is_first: bool = False, volumes_only: bool 
     limits the plan to volumes.
     """
     client = ctx.client
-    if not volumes_only and rollout.needs_held_version_query(ctx.spec, ctx.observed, ctx.profile):
+    if not volumes_only and rollout.must_query_held_cluster_version(ctx.spec, ctx.observed, ctx.profile):
         with contextlib.suppress(EngineError):  # if the database does not answer, use the journal's note
-            held_version = ctx.engine.setting("cluster.preserve_downgrade_option")
+            held_version = ctx.engine.read_setting("cluster.preserve_downgrade_option")
             ctx.observed = replace(
-                ctx.observed, journal=rollout.correct_held_version(ctx.observed.journal, held_version)
+                ctx.observed, journal=rollout.update_held_version_in_journal(ctx.observed.journal, held_version)
             )
     spec, observed, creates_cluster = ctx.spec, ctx.observed, is_new_cluster(ctx.observed)
-    make.refuse_changed_storage(spec, observed)
+    make.refuse_switch_to_local_storage(spec, observed)
     if observed.namespace is not None and not is_namespace_usable(observed.namespace):
         raise Refusal(f"namespace {spec.namespace} is being deleted", "namespace_missing", "Run again when it is gone.")
     nodes = _list_kube_nodes_if_needed(client, spec, observed)
@@ -109,13 +109,13 @@ def plan_deployment(ctx: Context, *, is_first: bool = False, volumes_only: bool 
         new_cluster.refuse_too_few_kube_nodes(spec, nodes)
     can_expand = (
         spec.storage == "local"
-        or not resize.ordinals_to_enlarge(spec, observed)
+        or not resize.ordinals_with_too_small_claims(spec, observed)
         or not storage_class.find_expansion_obstacle(client, observed)
     )
     needs_ranges = (
         restart_batches.may_restart_together(spec)
         and observed.nodes is not None
-        and bool(rollout.outdated_pods(spec, observed))
+        and bool(rollout.list_outdated_pods(spec, observed))
     )
     plan = plan_cluster(
         spec,
@@ -126,22 +126,22 @@ def plan_deployment(ctx: Context, *, is_first: bool = False, volumes_only: bool 
         volumes_only=volumes_only,
         sql_changes=() if volumes_only else sql_objects.list_sql_changes(ctx),
         program_version=packing.hash_collection_code() if spec.backup_schedule else "",
-        health=ctx.health() if needs_ranges else None,
+        health=ctx.read_health() if needs_ranges else None,
     )
     warnings = [*plan.warnings]
     if volumes_only:
         plan = _keep_only_volume_steps(spec, plan)
     else:
-        plan = replace(plan, decided=new_cluster.options_decided_automatically(spec))
+        plan = replace(plan, decided=new_cluster.list_automatically_chosen_options(spec))
         if creates_cluster:
             warnings += _list_new_cluster_warnings(ctx, nodes)
         elif _has_pods_with_unknown_options(observed):
-            warnings.append(new_cluster.warn_of_lost_options(spec))
+            warnings.append(new_cluster.format_lost_options_warning(spec))
     warnings += ctx.growth_warnings
     if is_first and spec.strict:
-        kept_options.refuse_earlier_options(plan.kept)
+        kept_options.refuse_options_kept_from_earlier_runs(plan.kept)
     if is_first and not volumes_only:
-        warnings += sql_objects.warn_of_waiting_streams(ctx)
+        warnings += sql_objects.list_missing_stream_table_warnings(ctx)
     if is_first and any(step.operation == "upgrade" for step in plan.steps):
         warnings += upgrade_warnings.list_upgrade_warnings(ctx)
     plan = replace(plan, warnings=tuple(warnings))
@@ -151,8 +151,8 @@ def plan_deployment(ctx: Context, *, is_first: bool = False, volumes_only: bool 
         refuse_foreign_objects(ctx, plan)
         storage_class.refuse_missing_storage_class(ctx, plan)
         backup_claim.refuse_missing_backup_claim(ctx, plan)
-        dry_run.refuse_invalid_objects(ctx, plan)
-    return evaluate_first_gates(ctx, plan)
+        dry_run.refuse_plan_if_dry_run_fails(ctx, plan)
+    return evaluate_gates_of_first_gated_step(ctx, plan)
 
 
 def _list_new_cluster_warnings(ctx: Context, kube_nodes: t.Sequence[Object] | None) -> t.Iterator[str]:
@@ -175,7 +175,7 @@ def plan_cluster_removal(ctx: Context, *, is_first: bool, volumes_only: bool = F
     )
     has_lock = may_have_only_lock and ctx.client.get("Lease", ctx.names.lock, ctx.names.namespace) is not None
     erased_claims = (
-        find_claims_deleted_with_data(ctx, observed.claims)
+        find_claims_whose_deletion_erases_data(ctx, observed.claims)
         if spec.storage == "dynamic" and spec.volumes == "delete"
         else []
     )
@@ -201,7 +201,7 @@ def plan_cluster_removal(ctx: Context, *, is_first: bool, volumes_only: bool = F
         refuse_failed_gates(ctx, gates, plan.steps[0])
         plan = replace(plan, gates=gates)
     if is_first:
-        warnings = [*objects_of.warn_of_kept_secret(spec, observed)]
+        warnings = [*objects_of.warn_of_undeletable_app_secret(spec, observed)]
         needs_secret_rights = bool(observed.objects["Secret"]) or (observed.secret_denied and not warnings)
         missing_rights.refuse_missing_rights(
             ctx.client, plan, spec.namespace, missing_rights.SECRET_REMOVAL_RIGHTS if needs_secret_rights else ()
@@ -213,7 +213,7 @@ def plan_cluster_removal(ctx: Context, *, is_first: bool, volumes_only: bool = F
     return plan
 
 
-def find_claims_deleted_with_data(ctx: Context, claims: t.Iterable[str]) -> list[str]:
+def find_claims_whose_deletion_erases_data(ctx: Context, claims: t.Iterable[str]) -> list[str]:
     """Return the claims whose volume has the reclaim policy Delete, so that deleting the claim erases the data.
 
     Volumes that this account may not read are left out.
@@ -249,10 +249,10 @@ def refuse_paused_cluster(ctx: Context, plan: Plan) -> None:
         raise Refusal(message, "paused", END_PAUSE_REMEDY, step=step, resumable=False)
 
 
-def check_plan(ctx: Context, plan: Plan, *, is_first: bool) -> Plan:
+def validate_plan_and_add_gates(ctx: Context, plan: Plan, *, is_first: bool) -> Plan:
     """Return the plan with its evaluated gates. Raise TaskError for a pause, a failed gate or a missing right."""
     refuse_paused_cluster(ctx, plan)
-    plan = evaluate_first_gates(ctx, plan)
+    plan = evaluate_gates_of_first_gated_step(ctx, plan)
     if plan.steps and is_first:
         missing_rights.refuse_missing_rights(ctx.client, plan, ctx.spec.namespace)
     return plan
@@ -270,7 +270,7 @@ def refuse_foreign_objects(ctx: Context, plan: Plan) -> None:
             objects.refuse_foreign_object(ctx, desired)
 
 
-def evaluate_first_gates(ctx: Context, plan: Plan) -> Plan:
+def evaluate_gates_of_first_gated_step(ctx: Context, plan: Plan) -> Plan:
     """Evaluate the gates of the first step that has gates, and return the plan with the results.
 
     Raise a Refusal if a gate fails, unless waiting or an earlier step of the plan may let it pass.
@@ -280,7 +280,7 @@ def evaluate_first_gates(ctx: Context, plan: Plan) -> Plan:
             break
     else:
         return plan
-    judged = mark_waived(gates, ctx.spec.waive)
+    judged = mark_waived_gates(gates, ctx.spec.waive)
     earlier_steps = plan.steps[: plan.steps.index(step)]
     if any(item.kind_properties.unblocks_ranges for item in earlier_steps):
         judged = [replace(gate, hopeless=False) for gate in judged if gate.name != "ranges_can_move"]

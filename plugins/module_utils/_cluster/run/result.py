@@ -9,7 +9,7 @@ import typing as t
 
 from ..._common.times import format_duration
 from ..._tls import expiry
-from ..plan.step_kinds import STEP_KINDS, kind_of_step, summarize_steps
+from ..plan.step_kinds import STEP_KINDS, format_step_summary, kind_of_step
 from ..state.stuck_ranges import find_stuck_ranges
 from .connection_commands import format_sql_shell_command
 
@@ -46,7 +46,7 @@ def build_run_result(
     if not handover.first["plan"]["steps"]:
         summary = "nothing to do"
     elif steps:
-        summary = ("would: " if is_check_mode else "") + summarize_steps(steps)
+        summary = ("would: " if is_check_mode else "") + format_step_summary(steps)
     else:
         summary = "waiting"
     counts = {key: handover.requests.get(key, 0) + count for key, count in ctx.client.counts.items()}
@@ -75,7 +75,7 @@ def build_run_result(
     }
 
 
-def range_state_of(health: EngineHealth | None, observed: Observed) -> str | None:
+def classify_replication_state(health: EngineHealth | None, observed: Observed) -> str | None:
     """Return the state of the ranges: C(whole), C(spreading), C(under-replicated) or C(unavailable).
 
     None if it is unknown. C(spreading) means that all nodes are up and the database is still creating replicas, as in
@@ -83,7 +83,7 @@ def range_state_of(health: EngineHealth | None, observed: Observed) -> str | Non
     """
     if health is None or observed.nodes is None:
         return None
-    ranges = health.replication(observed)
+    ranges = health.assess_replication(observed)
     if ranges.unavailable:
         return "unavailable"
     if not ranges.underreplicated:
@@ -97,7 +97,7 @@ def summarize_ranges(health: EngineHealth | None, observed: Observed) -> Result 
     """Return the number of ranges, the ids of those that lack replicas, and why some are stuck; None if unknown."""
     if health is None:
         return None
-    ranges = health.replication(observed)
+    ranges = health.assess_replication(observed)
     return {
         "total": ranges.total,
         "unavailable": [item.id for item in ranges.unavailable],
@@ -111,7 +111,7 @@ def summarize_cluster(ctx: Context, range_state: str | None) -> Result:
     observed = ctx.observed
     live = observed.live_nodes() if observed.nodes is not None else None
     ui = observed.objects["Service"].get(observed.names.ui)
-    days_left = expiry.days_until_expiry(ctx.certificate_files(), observed.at) if ctx.spec.is_secure else None
+    days_left = expiry.count_days_until_expiry(ctx.get_certificate_files(), observed.at) if ctx.spec.is_secure else None
     return {
         "name": ctx.spec.name,
         "namespace": ctx.spec.namespace,

@@ -25,10 +25,10 @@ from ..._engine.profiles import PROFILES
 from ..context.context import POLL_SECONDS, CallTimeOver, Context
 from ..context.empty_stores import list_pods_without_data
 from ..plan import kept_options
-from ..plan.rollout import outdated_pods, restart_id_to_continue
+from ..plan.rollout import list_outdated_pods, restart_id_to_continue
 from ..plan.step import RestartStep
 from ..plan.step_kinds import kind_of_step
-from ..plan.volumes.claims import warn_of_terminating_volumes
+from ..plan.volumes.claims import list_terminating_volume_warnings
 from ..spec.spec import resolve_spec
 from ..state import look, sleep
 from ..state.no_cluster import build_missing_cluster_error
@@ -38,12 +38,12 @@ from ..steps.actions import run_step_parts
 from ..steps.rollout import rollback
 from ..steps.rollout.restart import raise_if_pods_are_down
 from . import journal_entries
-from .differences import build_differences
-from .growth import request_larger_volumes
+from .differences import list_planned_changes_and_manual_edits
+from .growth import increase_storage_size_if_nearly_full
 from .lock import Lock, hold_lock
 from .planning import is_namespace_usable
-from .result import build_plan_result, build_run_result, range_state_of
-from .transient_errors import BUSY_DATABASE_REASONS, convert_client_errors, is_temporary
+from .result import build_plan_result, build_run_result, classify_replication_state
+from .transient_errors import BUSY_DATABASE_REASONS, convert_client_errors, is_temporary_error
 
 if t.TYPE_CHECKING:
     from ..._common.call import ModuleCall
@@ -70,7 +70,7 @@ def run_task(task: Task, client: Client, call: ModuleCall) -> Result:
             plan = _make_first_plan(task, ctx)
             is_no_op = call.check or not plan.steps
             outcome = _build_no_op_result(task, ctx, plan) if is_no_op else _apply_plan_with_lock(task, ctx, plan)
-            result = task.complete_result(ctx, outcome)
+            result = task.add_own_return_values(ctx, outcome)
             return result
     except TaskError as error:
         if handover.changed:
@@ -94,14 +94,14 @@ def _prepare_context_with_retries(task: Task, client: Client, call: ModuleCall) 
     for _attempt in range(MAX_TEMPORARY_ERRORS if call.handover.first else 0):
         try:
             with convert_client_errors():
-                return _prepare_context(task, client, call)
+                return _read_cluster_and_build_context(task, client, call)
         except TaskError as error:
-            if not is_temporary(error):
+            if not is_temporary_error(error):
                 raise
-    return _prepare_context(task, client, call)
+    return _read_cluster_and_build_context(task, client, call)
 
 
-def _prepare_context(task: Task, client: Client, call: ModuleCall) -> Context:
+def _read_cluster_and_build_context(task: Task, client: Client, call: ModuleCall) -> Context:
     """Read the cluster, determine the options for this run, and return the context."""
     requested = task.requested
     # A new cluster may get dynamic storage. Then the account need not have the right to read PersistentVolumes.
@@ -124,8 +124,8 @@ def _prepare_context(task: Task, client: Client, call: ModuleCall) -> Context:
         spec = replace(spec, values={**spec.values, "operations": ("remove",)})
     rollback_cause = rollback.find_rollback_to_continue(spec, observed, call.run_id) if task.continues_rollback else {}
     if rollback_cause:
-        spec = rollback.build_earlier_spec(spec, observed.journal)
-    spec = task.complete_options(client, spec, observed)
+        spec = rollback.build_spec_for_rollback(spec, observed.journal)
+    spec = task.fill_in_automatic_options(client, spec, observed)
     ctx = Context(client, spec, PROFILES[spec.engine], call)
     ctx.observed = replace(observed, names=spec.names, sql_port=spec.sql_port)
     ctx.resumed_rollback_id = rollback_cause.get("run", "")
@@ -146,7 +146,7 @@ def _prepare_context(task: Task, client: Client, call: ModuleCall) -> Context:
         ctx.observed = look.read_database_nodes(ctx.engine, ctx.observed)
         ctx.observed = replace(ctx.observed, emptied=list_pods_without_data(ctx))
     if task.grows_volumes:
-        ctx.spec, ctx.growth_warnings = request_larger_volumes(ctx)
+        ctx.spec, ctx.growth_warnings = increase_storage_size_if_nearly_full(ctx)
     return ctx
 
 
@@ -158,17 +158,19 @@ def _make_first_plan(task: Task, ctx: Context) -> Plan:
     handover = ctx.handover
     plan = task.plan(ctx, is_first=not handover.first)
     handover.first = handover.first or build_plan_result(plan)
-    _mark_interrupted_step_done(ctx, plan)
+    _mark_interrupted_step_done_if_unplanned(ctx, plan)
     return plan
 
 
 def _build_no_op_result(task: Task, ctx: Context, plan: Plan) -> Result:
     """Return the result of a run that does no step, because it is in check mode or its plan is empty."""
-    for line in warn_of_terminating_volumes(ctx.observed):
+    for line in list_terminating_volume_warnings(ctx.observed):
         ctx.report_progress(line)
     result = build_run_result(ctx, plan)
     if ctx.call.check and task.returns_differences:
-        result["differences"] = build_differences(plan, ctx.observed, lambda: objects.build_statefulset(ctx, ctx.spec))
+        result["differences"] = list_planned_changes_and_manual_edits(
+            plan, ctx.observed, lambda: objects.build_statefulset(ctx, ctx.spec)
+        )
     return result
 
 
@@ -179,14 +181,14 @@ def _apply_plan_with_lock(task: Task, ctx: Context, plan: Plan) -> Result:
     """Make the planned changes while holding the cluster's lock. A plan that only waits needs no lock."""
     handover = ctx.handover
     if not plan.has_writing_steps:
-        return _do_steps(task, ctx, plan)
+        return _run_planned_steps(task, ctx, plan)
     if ctx.observed.namespace is None and not task.is_removal:
         # The lock needs the namespace, so this step comes first, without the lock.
         handover.record_step_start(plan.steps[0].id)
         objects.create_object(ctx, plan.steps[0])
         handover.record_completed_steps([plan.steps[0].id], format_utc)
         handover.changed = True
-        ctx.observe()
+        ctx.refresh_observed_state()
         # Now also check what needs the namespace: rights in it, and dry runs.
         task.plan(ctx, is_first=True)
     if ctx.observed.namespace is None or (task.is_removal and not is_namespace_usable(ctx.observed.namespace)):
@@ -211,19 +213,19 @@ def _replan_and_apply_with_retries(task: Task, ctx: Context) -> Result:
                 if task.is_removal:
                     ctx.refresh_objects()
                 else:
-                    ctx.observe()
+                    ctx.refresh_observed_state()
                 plan = task.plan(ctx, is_first=False)
-                _mark_interrupted_step_done(ctx, plan)  # another run may have ended it meanwhile
+                _mark_interrupted_step_done_if_unplanned(ctx, plan)  # another run may have ended it meanwhile
                 if ctx.call.again and ctx.call.seconds:
                     # The call's time begins now. Otherwise a slow look at the cluster would leave none for the work.
                     ctx.deadline = time.monotonic() + ctx.call.seconds
-                return _do_steps(task, ctx, plan)
+                return _run_planned_steps(task, ctx, plan)
         except TaskError as error:
             if completed_steps != set(ctx.handover.steps):
                 completed_steps, error_times = set(ctx.handover.steps), []
             error_times.append(time.monotonic())
             is_busy = error.reason in BUSY_DATABASE_REASONS and error_times[-1] - error_times[0] < ctx.spec.wait_timeout
-            if not is_temporary(error) or (len(error_times) > MAX_TEMPORARY_ERRORS and not is_busy):
+            if not is_temporary_error(error) or (len(error_times) > MAX_TEMPORARY_ERRORS and not is_busy):
                 raise
             if is_busy:
                 time.sleep(POLL_SECONDS)  # a busy database refuses at once, so wait before asking again
@@ -233,7 +235,7 @@ def _replan_and_apply_with_retries(task: Task, ctx: Context) -> Result:
             )
 
 
-def _mark_interrupted_step_done(ctx: Context, plan: Plan) -> None:
+def _mark_interrupted_step_done_if_unplanned(ctx: Context, plan: Plan) -> None:
     """Count an interrupted step as done if it is not planned any more."""
     handover = ctx.handover
     planned = [step.id for step in (*plan.steps, *plan.remaining)]
@@ -244,12 +246,12 @@ def _mark_interrupted_step_done(ctx: Context, plan: Plan) -> None:
 # ---- 5. do the steps
 
 
-def _do_steps(task: Task, ctx: Context, plan: Plan) -> Result:
+def _run_planned_steps(task: Task, ctx: Context, plan: Plan) -> Result:
     """Run the plan's steps in order, and return the module's result. Plan again after a step that requires it.
 
     If a pod does not start and the operation can be rolled back, continue with the earlier image and options.
     """
-    queue, rollback_cause = list(plan.steps), rollback.read_current_rollback(ctx)
+    queue, rollback_cause = list(plan.steps), rollback.find_rollback_of_this_run(ctx)
     while queue:
         batch = _select_next_step_batch(queue)
         step, queue = batch[0], queue[len(batch) :]
@@ -258,34 +260,34 @@ def _do_steps(task: Task, ctx: Context, plan: Plan) -> Result:
         ctx.run_progress = RunProgress(step.id, format_utc(), later=later, pods=pods)
         try:
             with convert_client_errors(step.id, step.pod):
-                _do_batch(task, ctx, plan, batch)
+                _run_step_batch(task, ctx, plan, batch)
             needs_new_plan = _needs_new_plan(ctx, step, queue)
             has_restarted_pod = isinstance(step, RestartStep)
         except CallTimeOver:
             # Write this step, or the journal would still name the previous one, which the next run would then repeat.
-            journal_entries.write_step(task, ctx, plan, step)
+            journal_entries.record_step_start_in_journal(task, ctx, plan, step)
             if rollback_cause:
-                rollback.record_paused_rollback(ctx)
+                rollback.record_rollback_ran_out_of_time(ctx)
             return _build_unfinished_result(ctx, plan, step)
         except TaskError as error:
             earlier_spec = rollback.begin_rollback_if_possible(ctx, step, error)
             if earlier_spec is None:
                 if task.writes_journal and isinstance(error, Refusal):
-                    journal_entries.cancel_unstarted_operation(ctx)
+                    journal_entries.remove_unstarted_operation_from_journal(ctx)
                 task.on_failure(ctx, step, error)
-                kept_options.mention_options_after_crash(error, plan.kept)
+                kept_options.add_kept_options_to_crash_error(error, plan.kept)
                 raise
             ctx.spec, needs_new_plan, has_restarted_pod = earlier_spec, True, False
-            ctx.observe()
+            ctx.refresh_observed_state()
         if needs_new_plan:
             plan = task.plan(ctx, is_first=False)
-            if has_restarted_pod and step.pod not in outdated_pods(ctx.spec, ctx.observed):
+            if has_restarted_pod and step.pod not in list_outdated_pods(ctx.spec, ctx.observed):
                 # The journal still names this step, so the plan has it once more.
                 plan = replace(plan, steps=tuple(item for item in plan.steps if item.id != step.id))
-            queue, rollback_cause = list(plan.steps), rollback.read_current_rollback(ctx)
+            queue, rollback_cause = list(plan.steps), rollback.find_rollback_of_this_run(ctx)
         if has_restarted_pod:
             _report_restart_progress(ctx, step, [*queue, *(plan.remaining if plan.held else ())])
-    return _finish_run(task, ctx, plan, rollback_cause)
+    return _end_operation_and_build_result(task, ctx, plan, rollback_cause)
 
 
 def _needs_new_plan(ctx: Context, step: Step, later_steps: t.Sequence[Step]) -> bool:
@@ -296,7 +298,7 @@ def _needs_new_plan(ctx: Context, step: Step, later_steps: t.Sequence[Step]) -> 
     """
     if isinstance(step, RestartStep) and len(step.batch) > 1:
         # If a pod stays down, another plan would begin with it again.
-        return all(map(ctx.observed.is_serving, step.batch)) and bool(outdated_pods(ctx.spec, ctx.observed))
+        return all(map(ctx.observed.is_serving, step.batch)) and bool(list_outdated_pods(ctx.spec, ctx.observed))
     return step.kind_properties.changes_plan or (
         step.kind_properties.removes_node and any(item.kind_properties.adds_node for item in later_steps)
     )
@@ -309,16 +311,16 @@ def _select_next_step_batch(steps: t.Sequence[Step]) -> t.Sequence[Step]:
     return steps[:1]
 
 
-def _do_batch(task: Task, ctx: Context, plan: Plan, batch: t.Sequence[Step]) -> None:
+def _run_step_batch(task: Task, ctx: Context, plan: Plan, batch: t.Sequence[Step]) -> None:
     """Run one step, or several of the same kind at once, and record them in the journal and the handover."""
     step, handover = batch[0], ctx.handover
     ctx.raise_if_time_over_or_lock_lost()
-    journal_entries.write_step(task, ctx, plan, step)
+    journal_entries.record_step_start_in_journal(task, ctx, plan, step)
     handover.record_step_start(step.id)
     run_step_parts(ctx, batch)
     handover.record_completed_steps([item.id for item in batch], format_utc)
     if step.kind_properties.refreshes_state:
-        ctx.observe()
+        ctx.refresh_observed_state()
 
 
 def _report_restart_progress(ctx: Context, step: Step, remaining_steps: t.Sequence[Step]) -> None:
@@ -352,7 +354,9 @@ def _build_unfinished_result(ctx: Context, plan: Plan, step: Step) -> Result:
     return result
 
 
-def _finish_run(task: Task, ctx: Context, plan: Plan, rollback_cause: t.Mapping[str, t.Any]) -> Result:
+def _end_operation_and_build_result(
+    task: Task, ctx: Context, plan: Plan, rollback_cause: t.Mapping[str, t.Any]
+) -> Result:
     """End the operation in the journal, and return the result with the cluster's state.
 
     Raise TaskError after a rollback, or if a restarted pod is down.
@@ -364,8 +368,8 @@ def _finish_run(task: Task, ctx: Context, plan: Plan, rollback_cause: t.Mapping[
     if not task.is_removal:
         # If the last step has just read the cluster, only the journal was written since.
         if not (plan.steps and plan.steps[-1].kind_properties.refreshes_state):
-            ctx.observe()
-        range_state = range_state_of(ctx.health() if ctx.observed.nodes else None, ctx.observed)
+            ctx.refresh_observed_state()
+        range_state = classify_replication_state(ctx.read_health() if ctx.observed.nodes else None, ctx.observed)
     if rollback_cause:
         failure, down_pods = rollback_cause["msg"], ", ".join(ctx.observed.unready_pods)
         state_of_pods = f"{down_pods} is still down; all other pods run" if down_pods else "All pods run"

@@ -24,11 +24,11 @@ from ..state import backups, look, pods, sleep, store_identity
 from ..state.engine_health import may_hold_replicas
 from ..state.kube_nodes import zones_by_kube_node
 from ..state.no_cluster import explain_missing_cluster
-from ..state.not_serving import describe_kube_node_problem, describe_pod_trouble
+from ..state.not_serving import describe_kube_node_problem, describe_start_failure_and_restarts
 from ..state.volumes import kube_node_of
 from . import figures, lock, memory_maps, planning
-from .growth import request_larger_volumes
-from .result import range_state_of, summarize_cluster, summarize_ranges
+from .growth import increase_storage_size_if_nearly_full
+from .result import classify_replication_state, summarize_cluster, summarize_ranges
 from .status_lines import format_data_kept_after_removal, format_status_lines
 
 if t.TYPE_CHECKING:
@@ -79,9 +79,9 @@ def read_cluster_info(
 
 def _read_existing_cluster_info(ctx: Context, requested: Options, limits: SilenceLimits | None) -> Result:
     client = ctx.client
-    ctx.observe()
-    health = ctx.health() if ctx.observed.nodes is not None else None
-    zones = zones_by_kube_node(list_kube_nodes(client))
+    ctx.refresh_observed_state()
+    health = ctx.read_health() if ctx.observed.nodes is not None else None
+    zones = zones_by_kube_node(list_kube_nodes_if_allowed(client))
     plan_result = plan_run_with_inventory_options(ctx, requested)
     has_active_run = not ctx.observed.journal.operation or lock.may_have_active_run(client, ctx.names)
     schedule = backups.find_schedule_cronjob(ctx.observed, ctx.spec)
@@ -112,21 +112,21 @@ def _read_pod_start_problems(ctx: Context) -> dict[str, str]:
 def _read_pod_start_problem(ctx: Context, pod_name: str, pod: Object | None) -> str:
     """Return why a pod is missing, has crashed or waits for its volume; "" if this is unknown."""
     if pod is None:
-        return stuck_pods.read_creation_error(ctx, pod_name)
+        return stuck_pods.read_pod_creation_error(ctx, pod_name)
     failure = pods.find_start_failure(pod)
     if pods.is_pod_ready(pod) or (failure and failure.never != "container_crash"):
         return ""
     if failure or pods.restart_count_of(pod):
         return _read_crash_reason(ctx, pod_name)
-    if pods.was_ever_started(pod) or not pod["spec"].get("nodeName"):
+    if pods.was_database_ever_started(pod) or not pod["spec"].get("nodeName"):
         return ""
     failures = stuck_pods.read_event_messages(ctx, pod_name, "FailedMount", pod)
-    return f"cannot mount its volume: {pods.extract_cause(failures[-1])}" if failures else ""
+    return f"cannot mount its volume: {pods.extract_cause_from_kubelet_message(failures[-1])}" if failures else ""
 
 
 def _read_crash_reason(ctx: Context, pod: str) -> str:
     """Return why the database in this pod crashed, according to its last log; "" if the log does not say."""
-    text = stuck_pods.read_last_log(ctx, pod)
+    text = stuck_pods.read_container_log_tail(ctx, pod)
     if NO_SPACE in text:
         return growth.explain_full_volume(ctx.spec, ctx.observed)
     return find_crash_cause(text)[0] if text else ""
@@ -163,11 +163,11 @@ def build_cluster_info(
     lines = format_status_lines(
         ctx, nodes, health, shown_drift, has_active_run=has_active_run, backup=backup, data_lines=data_lines
     )
-    lines += [f"  {line}" for line in kept_options.format_earlier_options(plan_result["kept"])]
+    lines += [f"  {line}" for line in kept_options.format_options_kept_from_earlier_runs(plan_result["kept"])]
     return {
         "exists": True,
         "cluster": {
-            **summarize_cluster(ctx, range_state_of(health, observed)),
+            **summarize_cluster(ctx, classify_replication_state(health, observed)),
             "paused": observed.paused_by or None,
             "stopped": observed.stopped_since or None,
             "options": ctx.spec.options_to_record(),
@@ -209,8 +209,8 @@ def plan_run_with_inventory_options(ctx: Context, requested: Options) -> Result:
     inventory_ctx = copy(ctx)  # a second context with the inventory's options, which uses the same SQL session
     try:
         spec = resolve_spec(all_options, ctx.observed.options_in_force)
-        inventory_ctx.spec = planning.complete_options(ctx.client, spec, ctx.observed)
-        inventory_ctx.spec, inventory_ctx.growth_warnings = request_larger_volumes(inventory_ctx)
+        inventory_ctx.spec = planning.fill_in_automatic_options(ctx.client, spec, ctx.observed)
+        inventory_ctx.spec, inventory_ctx.growth_warnings = increase_storage_size_if_nearly_full(inventory_ctx)
         plan = planning.plan_deployment(inventory_ctx).to_module_result()
         # If only the name was given, nobody knows which options the inventory has.
         return plan if requested.keys() - {"name", "namespace"} else {**plan, "kept": []}
@@ -220,7 +220,7 @@ def plan_run_with_inventory_options(ctx: Context, requested: Options) -> Result:
         ctx.observed = inventory_ctx.observed  # the plan has asked the database for the cluster version that it holds
 
 
-def list_kube_nodes(client: Client) -> t.Sequence[Object]:
+def list_kube_nodes_if_allowed(client: Client) -> t.Sequence[Object]:
     """Return the Kubernetes nodes, for their zones; [] if they may not be listed."""
     return look.list_objects_if_allowed(client, "Node") or []
 
@@ -229,7 +229,9 @@ def _has_node_left(row: NodeRow, health: EngineHealth | None) -> bool:
     """Return whether the database node is decommissioned and holds no replicas any more."""
     # A dead node's own count of its replicas is never updated, so the ranges decide.
     is_dead_and_leaving = bool(row.is_decommissioning) and not row.is_live
-    return row.has_left or (is_dead_and_leaving and health is not None and not may_hold_replicas(health, row.id))
+    return row.is_decommissioned or (
+        is_dead_and_leaving and health is not None and not may_hold_replicas(health, row.id)
+    )
 
 
 # Fields of pods. They are None for a database node without a pod.
@@ -265,10 +267,10 @@ def build_node_entries(
                 "ready": pods.is_pod_ready(pod) if pod else False,
                 "volume": observed.volume_name(ordinal) if volume else volume_of_claim,
                 "size": (volume.get("spec") or claim.get("status") or {}).get("capacity", {}).get("storage"),
-                "image": pods.database_container(pod)["image"] if pod else None,
+                "image": pods.find_database_container(pod)["image"] if pod else None,
                 "waits_for": describe_kube_node_problem(observed, name) or None,
                 "restarts": pods.restart_count_of(pod) if pod else 0,
-                "trouble": describe_pod_trouble(observed, name, pod_problems.get(name, "")) or None,
+                "trouble": describe_start_failure_and_restarts(observed, name, pod_problems.get(name, "")) or None,
                 **_extract_database_node_fields(row),
             }
         )
@@ -289,7 +291,7 @@ def _extract_database_node_fields(row: NodeRow | None) -> Result:
 
 def _build_volume_entry(volume: Object) -> Result:
     meta, spec = volume["metadata"], volume["spec"]
-    identity = store_identity.read_noted_identity(volume)
+    identity = store_identity.identity_from_annotations(volume)
     return {
         "name": meta["name"],
         "ordinal": ordinal_in_name(meta["name"]),

@@ -12,15 +12,15 @@ from ..._common.tables import UNLIMITED_WIDTH, format_table
 from ..._common.times import format_duration
 from ..._common.wording import pluralize
 from ..plan import single_replica
-from ..plan.certificates import forced_replacement_time, plan_certificates
+from ..plan.certificates import calculate_time_of_automatic_ca_switch, plan_certificates
 from ..plan.volumes import claims
 from ..state import backups, sleep
 from ..state.lost_majority import explain_lost_majority
-from ..state.not_serving import describe_lost_stores
-from ..state.way_back import find_kube_node_remedy
+from ..state.not_serving import describe_pods_that_lost_their_data
+from ..state.way_back import describe_kube_node_remedy
 from . import connection_commands
-from .condition import condition_of
-from .result import range_state_of, summarize_cluster, summarize_ranges
+from .condition import judge_cluster_health
+from .result import classify_replication_state, summarize_cluster, summarize_ranges
 
 if t.TYPE_CHECKING:
     from ..context.context import Context
@@ -50,7 +50,7 @@ def format_status_lines(
     C(data_lines) are lines about disks and time series.
     """
     observed = ctx.observed
-    remedies = {pod: find_kube_node_remedy(observed, pod) for pod in observed.expected_pods()}
+    remedies = {pod: describe_kube_node_remedy(observed, pod) for pod in observed.expected_pods()}
     return [
         _format_headline(ctx, health),
         *_format_node_table(nodes),
@@ -59,11 +59,11 @@ def format_status_lines(
         *(f"  ranges   {item['why']}" for item in (summarize_ranges(health, observed) or {}).get("stuck", ())),
         _format_operations_and_drift(observed, ", ".join(drift) or "none", has_active_run=has_active_run),
         *_format_unfinished_changes(observed),
-        *([f"  copies   {copies}"] if (copies := single_replica.summarize_missing_copies(observed)) else []),
-        *(f"  lost     {what}" for what in describe_lost_stores(observed).values()),
+        *([f"  copies   {copies}"] if (copies := single_replica.describe_risks_of_single_copy(observed)) else []),
+        *(f"  lost     {what}" for what in describe_pods_that_lost_their_data(observed).values()),
         *_format_ca_replacement(ctx),
         *backups.format_backup_state(backup, observed.at.timestamp()),
-        *(f"  volume   {line}" for line in claims.warn_of_terminating_volumes(observed)),
+        *(f"  volume   {line}" for line in claims.list_terminating_volume_warnings(observed)),
         *data_lines,
         *(() if observed.stopped_since else connection_commands.format_connection_commands(ctx)),
     ]
@@ -71,15 +71,18 @@ def format_status_lines(
 
 def _format_headline(ctx: Context, health: EngineHealth | None) -> str:
     observed = ctx.observed
-    summary = {**summarize_cluster(ctx, range_state_of(health, observed)), "stopped": observed.stopped_since}
-    condition = condition_of({"exists": True, "cluster": summary})
+    summary = {
+        **summarize_cluster(ctx, classify_replication_state(health, observed)),
+        "stopped": observed.stopped_since,
+    }
+    condition = judge_cluster_health({"exists": True, "cluster": summary})
     state = {
         "uninitialised": "not initialised",
         "stopped": f"stopped since {observed.stopped_since}",
         "silent": f"no node answers: {observed.engine_silence}",
     }.get(condition.code, f"{condition.live} of {condition.nodes} nodes live")
     if health:
-        ranges = health.replication(observed)
+        ranges = health.assess_replication(observed)
         lacking = "still spreading" if summary["ranges"] == "spreading" else "under-replicated"
         state += f" · ranges {ranges.total}, {len(ranges.unavailable)} unavailable"
         state += f", {len(ranges.underreplicated)} {lacking}"
@@ -173,7 +176,7 @@ def _format_ca_replacement(ctx: Context) -> list[str]:
     waiting = {step.subject for step in steps if step.operation == "finalize"}
     if "replace" in waiting:
         is_trusted = all(step.subject != "trust" for step in steps)
-        day = f"{forced_replacement_time(ctx.observed, is_new_ca_trusted=is_trusted):%Y-%m-%d}"
+        day = f"{calculate_time_of_automatic_ca_switch(ctx.observed, is_new_ca_trusted=is_trusted):%Y-%m-%d}"
         advice = "To use them at once, run playbook finalize"
         return [f"  CA       deploy uses the certificates of the new CA from {day} on. {advice}"]
     if "distrust" not in waiting:

@@ -50,7 +50,7 @@ class Task:
         """Return the cluster's current options, which the requested ones override; None if there is no cluster."""
         return observed.options_in_force
 
-    def complete_options(self, _client: Client, spec: Spec, _observed: Observed) -> Spec:
+    def fill_in_automatic_options(self, _client: Client, spec: Spec, _observed: Observed) -> Spec:
         """Return the spec, with automatically chosen values for options that the user has not set."""
         return spec
 
@@ -65,6 +65,6 @@ class Task:
     def on_failure(self, ctx: Context, step: Step, error: TaskError) -> None:
         """Handle the failure of a step: reset temporary changes, and add advice to the error."""
 
-    def complete_result(self, ctx: Context, result: Result) -> Result:
+    def add_own_return_values(self, ctx: Context, result: Result) -> Result:
         """Return the run's result, with this task's own return values added."""
         return result

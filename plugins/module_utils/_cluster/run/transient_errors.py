@@ -52,6 +52,6 @@ def convert_client_errors(step: str = "", pod: str = "") -> t.Iterator[None]:
         raise
 
 
-def is_temporary(error: TaskError) -> bool:
+def is_temporary_error(error: TaskError) -> bool:
     """Return whether the error is temporary, so that the run may succeed if it tries again."""
     return error.reason in (*TEMPORARY_API_REASONS, *BUSY_DATABASE_REASONS) and bool(error.result()["resumable"])

@@ -9,7 +9,7 @@ import typing as t
 
 from ..._common.errors import TaskError
 from ..._common.times import format_rounded_duration, to_unix_time
-from .condition import condition_of
+from .condition import judge_cluster_health
 
 if t.TYPE_CHECKING:
     from .condition import ClusterInfo
@@ -50,7 +50,7 @@ def ensure_stays_healthy(
 
 def _describe_health_problem(cluster: ClusterInfo, earlier: ClusterInfo) -> str:
     """Return what is wrong with a cluster; "" if nothing is. A restart since the C(earlier) result is a problem."""
-    if problem := condition_of(cluster).explanation:
+    if problem := judge_cluster_health(cluster).explanation:
         return problem
     before, now = ({node["pod"]: node["started_at"] for node in info["nodes"]} for info in (earlier, cluster))
     if restarted := [pod for pod, started_at in now.items() if pod and before.get(pod, started_at) != started_at]:

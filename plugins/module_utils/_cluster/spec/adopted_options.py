@@ -13,7 +13,7 @@ import typing as t
 from ..._engine import start_command
 from ..._engine.profiles import PROFILES, START_SINGLE_REPLICA, choose_profile
 from . import certificates
-from .names import ADOPTED, CLAIM_TEMPLATE_NAME, CONTAINER, annotations_of, non_empty
+from .names import ADOPTED, CLAIM_TEMPLATE_NAME, CONTAINER, annotations_of, drop_empty_fields
 from .options import OPTIONS, Options, default_options
 
 if t.TYPE_CHECKING:
@@ -70,7 +70,7 @@ def derive_options_from_cluster(found_cluster: ForeignCluster, requested: Option
 
     The options in C(requested) take precedence.
     """
-    container, spec = found_cluster.database_container, found_cluster.statefulset["spec"]
+    container, spec = found_cluster.find_database_container, found_cluster.statefulset["spec"]
     command = start_command.parse_start_command(container)
     flags, subcommand = (command.flags, command.subcommand) if command else ((), "")
     program = start_command.parse_start_settings(container).binary
@@ -132,7 +132,7 @@ def _find_flags_without_option(flags: t.Sequence[start_command.Flag]) -> list[st
 
 
 def _derive_security_options(found_cluster: ForeignCluster, requested: Options) -> Options:
-    if start_command.parse_start_settings(found_cluster.database_container).certs_dir is None:
+    if start_command.parse_start_settings(found_cluster.find_database_container).certs_dir is None:
         return {"security": "insecure"}
     complete_secrets = [
         name
@@ -198,7 +198,7 @@ def _derive_pod_options(found_cluster: ForeignCluster, container: Object) -> Opt
         "container_security_context": container.get("securityContext"),
         "priority_class": pod.get("priorityClassName"),
         "termination_grace_period": pod.get("terminationGracePeriodSeconds"),
-        "pod_overrides": non_empty(spec=_derive_pod_overrides(found_cluster, container)),
+        "pod_overrides": drop_empty_fields(spec=_derive_pod_overrides(found_cluster, container)),
     }
 
 
@@ -221,7 +221,7 @@ def _derive_pod_overrides(found_cluster: ForeignCluster, container: Object) -> O
     account, mounts = pod.get("serviceAccountName"), _find_extra_mounts(container)
     subdirectory = _find_store_subdirectory(container)
     replaced = {item["name"] for item in container.get("volumeMounts") or ()} - {item["name"] for item in mounts}
-    database = non_empty(
+    database = drop_empty_fields(
         envFrom=container.get("envFrom"),
         workingDir=container.get("workingDir"),
         env=[item for item in container.get("env") or () if "value" not in item and item["name"] not in _OWN_VARIABLES],
@@ -229,7 +229,7 @@ def _derive_pod_overrides(found_cluster: ForeignCluster, container: Object) -> O
     )
     other_containers = [item for item in pod["containers"] if item is not container]
     fields = {key: value for key, value in pod.items() if key not in _IGNORED_POD_FIELDS}
-    return {key: value for key, value in fields.items() if value != _POD_FIELD_DEFAULTS.get(key)} | non_empty(
+    return {key: value for key, value in fields.items() if value != _POD_FIELD_DEFAULTS.get(key)} | drop_empty_fields(
         affinity={key: value for key, value in (pod.get("affinity") or {}).items() if key != "podAntiAffinity"},
         serviceAccountName=account if account not in ("default", found_cluster.names.name) else None,
         containers=[*([{"name": CONTAINER, **database}] if database else []), *other_containers],
@@ -277,7 +277,7 @@ def _find_unsupported_settings(found_cluster: ForeignCluster, flags: t.Sequence[
             "type of the volumes, because this account may not read PersistentVolumes. They are treated as if a storage "
             "class had created them"
         )
-    mounted = [item["name"] for item in _find_extra_mounts(found_cluster.database_container)]
+    mounted = [item["name"] for item in _find_extra_mounts(found_cluster.find_database_container)]
     if len(set(mounted)) < len(mounted):
         yield "second mount of volumes that the database container mounts twice"
 
@@ -296,7 +296,7 @@ def _find_adoption_obstacles(
     if claims != [CLAIM_TEMPLATE_NAME]:
         problem = f"its claims are called {', '.join(claims)}, not" if claims else "it has no claim template called"
         yield f"{problem} {CLAIM_TEMPLATE_NAME}. {new_cluster_advice}"
-    elif store_count > 1 or _find_store_subdirectory(found_cluster.database_container) == "..":
+    elif store_count > 1 or _find_store_subdirectory(found_cluster.find_database_container) == "..":
         yield f"its data is not only on claim {CLAIM_TEMPLATE_NAME}. {new_cluster_advice}"
     if spec.get("serviceName") != names.name:
         yield (

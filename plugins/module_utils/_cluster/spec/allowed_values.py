@@ -237,7 +237,7 @@ OPTION_PARSERS: dict[str, t.Callable[[Option, t.Any], t.Any]] = {
     "quantity": _parse_quantity,
     "image": _parse_image,
     "time": lambda _option, value: parse_time(value).strftime(UTC_FORMAT),  # the format of times in the journal
-    "path": lambda option, value: values.parse_node_path(option.name, value),
+    "path": lambda option, value: values.parse_host_directory(option.name, value),
     "schedule": _validate_backup_schedule,
     "str": _parse_text_or_choice,
     "strings": _parse_text_list,
@@ -285,7 +285,7 @@ def parse_kubernetes_name(name: str, value: t.Any) -> str:
     return str(parse_option(Option(name, "dns_name", ()), value))
 
 
-def refuse_missing_names(params: Options) -> None:
+def refuse_empty_name_or_namespace(params: Options) -> None:
     """Raise InputError if the cluster's name or namespace is empty, as it is if a playbook's variable is not set."""
     for name in ("name", "namespace"):
         if name in params and not _is_given(params[name]):
@@ -315,7 +315,7 @@ def parse_requested_options(params: Options) -> dict[str, t.Any]:
         for option in OPTIONS
         if _is_given(params.get(option.name)) or (option.empty_means_off and isinstance(params.get(option.name), str))
     }
-    refuse_missing_names(params)
+    refuse_empty_name_or_namespace(params)
     declared.parse_declared_objects(requested)
     _refuse_conflicting_options(requested)
     return requested

@@ -16,7 +16,7 @@ from ..._common.unquoted_texts import refuse_unquoted_number
 from ..._kube import secrets
 from . import certificates, cron, helper_pods
 from .allowed_values import parse_option
-from .names import EXCERPT, PROGRAM, non_empty
+from .names import EXCERPT, PROGRAM, drop_empty_fields
 from .options import Option, Options
 
 if t.TYPE_CHECKING:
@@ -114,7 +114,7 @@ def _build_settings_secret(spec: Spec, given: Options) -> Manifest:
     }
     options_without_ca = {name: value for name, value in given.items() if name != "s3_ca"}
     settings = json.dumps(cluster_facts | {"options": options_without_ca}, sort_keys=True)
-    texts = non_empty(**{SETTINGS: settings, CA_FILE: str(given.get("s3_ca") or "")})
+    texts = drop_empty_fields(**{SETTINGS: settings, CA_FILE: str(given.get("s3_ca") or "")})
     return spec.names.build_manifest("Secret", spec.names.scheduled_backups, data=secrets.encode_secret(texts))
 
 
@@ -140,7 +140,7 @@ def _build_cronjob(spec: Spec) -> Manifest:
 def _build_backup_resources(spec: Spec) -> Manifest:
     if spec.backup_resources is not None:
         return dict(spec.backup_resources)
-    resources = helper_pods.limit_to_database_resources(spec, _MAX_RESOURCES)
+    resources = helper_pods.cap_resources_at_database_values(spec, _MAX_RESOURCES)
     return {**resources, "requests": {**_MAX_RESOURCES["requests"], **resources.get("requests", {})}}
 
 
@@ -163,13 +163,13 @@ def _build_backup_pod_template(spec: Spec) -> Manifest:
         "name": CONTAINER,
         "image": spec.backup_image or IMAGE,
         "command": ["python3", "-c", START_SCRIPT],
-        "env": [*helper_pods.proxy_variables(spec), {"name": "HOME", "value": "/tmp"}],  # noqa: S108
+        "env": [*helper_pods.list_proxy_env_variables(spec), {"name": "HOME", "value": "/tmp"}],  # noqa: S108
         "volumeMounts": [{"name": name, "mountPath": path} for name, (path, _volume) in volumes.items()],
         "resources": _build_backup_resources(spec),
     }
     pod_volumes = [{"name": name, **volume} for name, (_path, volume) in volumes.items()]
     template = helper_pods.build_helper_pod_template(spec, container, volumes=pod_volumes, foreign_image=True)
-    placement = helper_pods.node_placement_fields(spec)
+    placement = helper_pods.build_node_placement_fields(spec)
     # This topology key makes all Linux nodes one place. So two backups never run at the same time, even if the user has
     # started one.
     affinity_term = {"labelSelector": {"matchLabels": names.backup_selector}, "topologyKey": "kubernetes.io/os"}

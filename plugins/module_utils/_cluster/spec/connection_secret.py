@@ -8,7 +8,7 @@ import re
 from dataclasses import dataclass
 from urllib.parse import quote, unquote, urlencode
 
-from .names import non_empty
+from .names import drop_empty_fields
 
 
 def parse_password_from_uri(uri: str) -> str:
@@ -36,7 +36,7 @@ class AppConnection:
 
     def jdbc_uri(self, driver: str = "postgresql") -> str:
         """Return the URI for a Java driver: C(postgresql), or C(kaiwudb) for KaiwuDB's own."""
-        login = {"user": self.user, **non_empty(password=self.password)}
+        login = {"user": self.user, **drop_empty_fields(password=self.password)}
         query = urlencode({**login, "sslmode": self.sslmode}, quote_via=quote)
         return f"jdbc:{driver}://{self.host}:{self.port}/{self.dbname}?{query}"
 
@@ -44,7 +44,7 @@ class AppConnection:
         """Return the keys and values of the Secret. The keys are those of CloudNativePG, which many charts expect."""
         fields = {name: str(getattr(self, name)) for name in ("host", "port", "dbname", "user", "password")}
         return {
-            **non_empty(**fields),
+            **drop_empty_fields(**fields),
             "uri": self.uri,
             "jdbc-uri": self.jdbc_uri(),
             "kaiwudb-jdbc-uri": self.jdbc_uri("kaiwudb"),

@@ -8,9 +8,9 @@ import typing as t
 
 from ..._common.quantities import parse_quantity
 from ..._engine.profiles import PROFILES
-from ..._engine.start_command import database_container
+from ..._engine.start_command import find_database_container
 from . import pod_template
-from .names import COMPONENT, MANAGER, RESTART, non_empty
+from .names import COMPONENT, MANAGER, RESTART, drop_empty_fields
 
 if t.TYPE_CHECKING:
     from .names import Manifest
@@ -47,7 +47,9 @@ def build_helper_pod_template(
     """
     database_template = _build_database_pod_template(spec)
     database_pod = database_template["spec"]
-    contexts = [item.get("securityContext") or {} for item in (database_pod, database_container(database_template))]
+    contexts = [
+        item.get("securityContext") or {} for item in (database_pod, find_database_container(database_template))
+    ]
     if foreign_image and not (contexts[0] | contexts[1]).get("runAsNonRoot"):
         contexts = [pod_template.POD_SECURITY, pod_template.CONTAINER_SECURITY]
     pod_security, container_security = (_derive_security_context(context, as_root=as_root) for context in contexts)
@@ -55,7 +57,7 @@ def build_helper_pod_template(
     labels = {**metadata["labels"], **spec.names.labels, COMPONENT: main_container["name"]}
     annotations = {key: value for key, value in (metadata.get("annotations") or {}).items() if key != RESTART}
     return {
-        "metadata": {"labels": labels, **non_empty(annotations=annotations)},
+        "metadata": {"labels": labels, **drop_empty_fields(annotations=annotations)},
         "spec": {
             "restartPolicy": "Never",
             "enableServiceLinks": False,
@@ -68,14 +70,14 @@ def build_helper_pod_template(
             "containers": [
                 {
                     "terminationMessagePolicy": "FallbackToLogsOnError",
-                    **non_empty(
+                    **drop_empty_fields(
                         securityContext={**container_security, **({"runAsUser": 0} if as_root else {})},
-                        resources=limit_to_database_resources(spec, _SMALL_RESOURCES),
+                        resources=cap_resources_at_database_values(spec, _SMALL_RESOURCES),
                     ),
                     **main_container,
                 }
             ],
-            **non_empty(securityContext=pod_security, volumes=list(volumes)),
+            **drop_empty_fields(securityContext=pod_security, volumes=list(volumes)),
         },
     }
 
@@ -84,7 +86,7 @@ def _build_database_pod_template(spec: Spec) -> Manifest:
     return pod_template.build_pod_template(spec, PROFILES[spec.engine], supports_sleep_action=False)
 
 
-def node_placement_fields(spec: Spec) -> Manifest:
+def build_node_placement_fields(spec: Spec) -> Manifest:
     """Return the node selector, tolerations and node affinity of the database's pods, for use in another pod.
 
     Empty fields are included. Otherwise an existing CronJob would keep their former values.
@@ -93,22 +95,22 @@ def node_placement_fields(spec: Spec) -> Manifest:
     return {
         "nodeSelector": database_pod.get("nodeSelector", {}),
         "tolerations": database_pod.get("tolerations", []),
-        "affinity": non_empty(nodeAffinity=(database_pod.get("affinity") or {}).get("nodeAffinity")),
+        "affinity": drop_empty_fields(nodeAffinity=(database_pod.get("affinity") or {}).get("nodeAffinity")),
     }
 
 
-def proxy_variables(spec: Spec) -> list[Manifest]:
+def list_proxy_env_variables(spec: Spec) -> list[Manifest]:
     """Return the environment variables HTTP_PROXY, HTTPS_PROXY and NO_PROXY of the database's container."""
-    variables = database_container(_build_database_pod_template(spec))["env"]
+    variables = find_database_container(_build_database_pod_template(spec))["env"]
     return [item for item in variables if item["name"].upper() in ("HTTP_PROXY", "HTTPS_PROXY", "NO_PROXY")]
 
 
-def limit_to_database_resources(spec: Spec, maximum: t.Mapping[str, t.Mapping[str, str]]) -> Manifest:
+def cap_resources_at_database_values(spec: Spec, maximum: t.Mapping[str, t.Mapping[str, str]]) -> Manifest:
     """Return the requests and limits in C(maximum), each lowered to that of the database's container.
 
     Resources for which the database's container has no value are left out.
     """
-    resources = database_container(_build_database_pod_template(spec)).get("resources") or {}
+    resources = find_database_container(_build_database_pod_template(spec)).get("resources") or {}
     limits = resources.get("limits") or {}
     available = {"requests": {**limits, **(resources.get("requests") or {})}, "limits": limits}
     capped = {
@@ -119,7 +121,7 @@ def limit_to_database_resources(spec: Spec, maximum: t.Mapping[str, t.Mapping[st
         }
         for section, amounts in maximum.items()
     }
-    return non_empty(**capped)
+    return drop_empty_fields(**capped)
 
 
 def _derive_security_context(database_context: Manifest, *, as_root: bool) -> Manifest:

@@ -15,7 +15,7 @@ from ..._common.times import format_lease_time
 from ..._kube import secrets
 from . import backup_schedule, cert_manager, certificates, monitoring, pod_template
 from .connection_secret import AppConnection
-from .names import BACKUP, CLAIM_TEMPLATE_NAME, EXCERPT, KEPT_BY_ARGO, MADE_FOR, OPTIONS, Names, non_empty
+from .names import BACKUP, CLAIM_TEMPLATE_NAME, EXCERPT, KEPT_BY_ARGO, MADE_FOR, OPTIONS, Names, drop_empty_fields
 
 if t.TYPE_CHECKING:
     from ..._engine.profiles import Profile
@@ -53,7 +53,7 @@ def build_cluster_objects(spec: Spec, profile: Profile) -> list[Manifest]:
 
 def _build_service_port(name: str, port: int, node_port: int | None = None) -> Manifest:
     # targetPort is a number, because the containers of adopted clusters may have other port names.
-    return {"name": name, "port": port, "targetPort": port, "protocol": "TCP", **non_empty(nodePort=node_port)}
+    return {"name": name, "port": port, "targetPort": port, "protocol": "TCP", **drop_empty_fields(nodePort=node_port)}
 
 
 def _build_services(spec: Spec, profile: Profile) -> list[Manifest]:
@@ -103,7 +103,10 @@ def _build_network_policy(spec: Spec, profile: Profile) -> Manifest:
     names = spec.names
 
     def build_ingress_rule(clients: t.Sequence[t.Any] | None, *ports: int) -> Manifest:
-        return {**non_empty(**{"from": clients}), "ports": [{"port": number, "protocol": "TCP"} for number in ports]}
+        return {
+            **drop_empty_fields(**{"from": clients}),
+            "ports": [{"port": number, "protocol": "TCP"} for number in ports],
+        }
 
     nodes = [{"podSelector": {"matchLabels": names.pod_selector}}]
     backups = [{"podSelector": {"matchLabels": names.backup_selector}}] if spec.backup_schedule else []
@@ -148,7 +151,7 @@ def _build_monitoring_objects(spec: Spec) -> list[Manifest]:
     }
     # The name must be unique, because Grafana's sidecar copies the files of all ConfigMaps into one directory.
     file = f"kaiwudb.{spec.namespace}.{spec.name}.json"
-    dashboard = {file: monitoring.dashboard_text(spec.namespace, spec.name)}
+    dashboard = {file: monitoring.format_dashboard_json(spec.namespace, spec.name)}
     rules = monitoring.build_alert_rules(spec.namespace, spec.name, replicated=not spec.single_replica)
     manifests = [
         names.build_manifest("ConfigMap", names.dashboard, data=dashboard),
@@ -173,7 +176,7 @@ def build_app_connection(spec: Spec, password: str = "") -> AppConnection:
 def build_connection_secret(spec: Spec, password: str = "", ca: str = "") -> Manifest:
     """Return the Secret with which applications connect. C(ca) has the CA's certificates in a secure cluster."""
     entries = build_app_connection(spec, password).secret_entries()
-    return build_secret(spec, spec.names.app, entries | non_empty(**{"ca.crt": ca}))
+    return build_secret(spec, spec.names.app, entries | drop_empty_fields(**{"ca.crt": ca}))
 
 
 def build_secret(spec: Spec, name: str, texts: t.Mapping[str, str]) -> Manifest:
@@ -198,7 +201,7 @@ def build_statefulset(spec: Spec, profile: Profile, *, supports_sleep_action: bo
         "spec": {
             "accessModes": ["ReadWriteOnce"],
             "resources": {"requests": {"storage": spec.storage_size}},
-            **non_empty(storageClassName=spec.storage_class),
+            **drop_empty_fields(storageClassName=spec.storage_class),
         },
     }
     body = {
@@ -227,7 +230,7 @@ def build_backup_lease(
     C(data_time) is the time of the data in the backup, and C(next_due) when the next backup is expected, both in
     seconds since 1970. For a partial backup, C(excerpt) has the number of its databases or tables.
     """
-    times = {"acquireTime": data_time, **non_empty(renewTime=next_due)}
+    times = {"acquireTime": data_time, **drop_empty_fields(renewTime=next_due)}
     body = {"holderIdentity": "kaiwudb_backup", **{key: format_lease_time(time) for key, time in times.items()}}
     annotations = {BACKUP: location} | ({EXCERPT: json.dumps(excerpt)} if excerpt else {})
     return names.build_manifest("Lease", names.backup, annotations=annotations, spec=body)

@@ -3,7 +3,7 @@
 """Defines alerts and a dashboard, and renders them for Prometheus and Grafana. Pure. PRIVATE to the collection.
 
 The metrics are those of the database (KWDB/KWDB, kwbase/pkg), with the same names from 2.2 to 3.2. Queries contain
-placeholders, which C(fill_placeholders) replaces. C(SERIES) selects the database's own series. C(SET), C(BACKUP) and
+placeholders, which C(fill_query_placeholders) replaces. C(SERIES) selects the database's own series. C(SET), C(BACKUP) and
 C(CRON) select series of kube-state-metrics: those of the StatefulSet, of the newest backup's Lease, and of the CronJob
 for backups. C(CLUSTER) stands for the labels that identify a cluster. A PodMonitor and scraping by annotations both set
 these labels.
@@ -63,7 +63,7 @@ _OFFSET = "clock_offset_meannanos{SERIES} / 1e9"
 _RECENT_WRITES = "sum by (CLUSTER) (increase(sql_insert_count{SERIES}[30m]))"
 
 
-def fill_placeholders(query: str, namespace: str = "", name: str = "", kubernetes: str = "") -> str:
+def fill_query_placeholders(query: str, namespace: str = "", name: str = "", kubernetes: str = "") -> str:
     """Replace the placeholders in a Prometheus query with label selectors for one cluster, or all if C(name) is "".
 
     C(kubernetes) limits the query to the Kubernetes cluster with this value of the label C(cluster).
@@ -247,7 +247,7 @@ def build_alert_rules(namespace: str = "", name: str = "", *, replicated: bool =
     rules = [
         {
             "alert": alert.name,
-            "expr": fill_placeholders(alert.expr, namespace, name),
+            "expr": fill_query_placeholders(alert.expr, namespace, name),
             "for": alert.wait,
             "labels": {"severity": alert.severity},
             "annotations": {"summary": alert.summary, "description": f"{alert.means} {alert.todo}"},
@@ -383,7 +383,7 @@ def _build_panel(index: int, panel: Panel, namespace: str, name: str) -> dict[st
             {
                 "refId": chr(65 + number),
                 "datasource": source,
-                "expr": fill_placeholders(expr, namespace, name, "$kubernetes"),
+                "expr": fill_query_placeholders(expr, namespace, name, "$kubernetes"),
                 "legendFormat": legend,
             }
             for number, (expr, legend) in enumerate(panel.queries.items())
@@ -428,6 +428,6 @@ def build_dashboard(namespace: str = "", name: str = "") -> dict[str, t.Any]:
     }
 
 
-def dashboard_text(namespace: str = "", name: str = "") -> str:
+def format_dashboard_json(namespace: str = "", name: str = "") -> str:
     """Return the dashboard as JSON text, which Grafana can import."""
     return json.dumps(build_dashboard(namespace, name), indent=1, sort_keys=True) + "\n"

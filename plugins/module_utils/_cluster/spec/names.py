@@ -53,7 +53,7 @@ KEPT_BY_ARGO = {
 Manifest = dict[str, t.Any]
 
 
-def non_empty(**fields: t.Any) -> Manifest:
+def drop_empty_fields(**fields: t.Any) -> Manifest:
     """Return the fields that are not empty, for use in a manifest."""
     return {name: value for name, value in fields.items() if value}
 

@@ -8,7 +8,7 @@ import typing as t
 
 from ..._engine import start_command
 from .diff import merge_overrides
-from .names import CLAIM_TEMPLATE_NAME, CONTAINER, RESTART, non_empty
+from .names import CLAIM_TEMPLATE_NAME, CONTAINER, RESTART, drop_empty_fields
 
 if t.TYPE_CHECKING:
     from ..._engine.profiles import Profile
@@ -28,7 +28,7 @@ _EARLIER_VALUES = {
 }
 
 
-def paths_rendered_by_earlier_release(differences: t.Mapping[str, tuple[t.Any, t.Any]]) -> set[str]:
+def find_differences_due_to_earlier_release(differences: t.Mapping[str, tuple[t.Any, t.Any]]) -> set[str]:
     """Return the paths that differ only because an earlier release of the collection wrote the template differently.
 
     C(differences) has the existing and the desired value for each path.
@@ -43,7 +43,7 @@ def _was_written_by_earlier_release(field: str, live: t.Any, desired: t.Any) -> 
     if field in ("spec.volumes", "volumeMounts"):
         return list(live or ()) == [item for item in desired or () if item["name"] != TMP_VOLUME]
     if field == "command[2]":
-        return bool(live == start_command.script_without_log_deletion(desired or ""))
+        return bool(live == start_command.remove_log_deletion_from_script(desired or ""))
     if field == "spec.securityContext":
         return not live and desired == ROOT_SECURITY
     return field in _EARLIER_VALUES and bool(live == _EARLIER_VALUES[field])
@@ -58,8 +58,8 @@ def _build_pod_anti_affinity(spec: Spec) -> Manifest:
 
 
 def _build_requests_and_limits(spec: Spec) -> Manifest:
-    amounts = non_empty(cpu=spec.cpu, memory=spec.memory)
-    return dict(spec.resources or non_empty(requests=amounts, limits=amounts))
+    amounts = drop_empty_fields(cpu=spec.cpu, memory=spec.memory)
+    return dict(spec.resources or drop_empty_fields(requests=amounts, limits=amounts))
 
 
 def _format_as_kubernetes_text(value: t.Any) -> str:
@@ -106,7 +106,9 @@ def _uses_restricted_pod_security(spec: Spec, profile: Profile) -> bool:
 
 def _build_container_security_context(spec: Spec, profile: Profile) -> Manifest:
     default_context = (
-        CONTAINER_SECURITY if _uses_restricted_pod_security(spec, profile) else non_empty(privileged=profile.privileged)
+        CONTAINER_SECURITY
+        if _uses_restricted_pod_security(spec, profile)
+        else drop_empty_fields(privileged=profile.privileged)
     )
     return dict(spec.container_security_context or default_context)
 
@@ -149,7 +151,7 @@ def build_pod_template(spec: Spec, profile: Profile, *, supports_sleep_action: b
         "terminationGracePeriodSeconds": spec.termination_grace_period,
         "affinity": _build_pod_anti_affinity(spec),
         "containers": [_build_database_container(spec, profile, supports_sleep_action=supports_sleep_action)],
-        **non_empty(
+        **drop_empty_fields(
             volumes=[{"name": name, **content} for name, (_mount, content) in _build_volumes(spec, profile).items()],
             nodeSelector={key: _format_as_kubernetes_text(value) for key, value in (spec.node_selector or {}).items()},
             tolerations=[_build_toleration(item) for item in spec.tolerations or ()],
@@ -159,9 +161,9 @@ def build_pod_template(spec: Spec, profile: Profile, *, supports_sleep_action: b
             priorityClassName=spec.priority_class,
         ),
     }
-    annotations = {**(spec.pod_annotations or {}), **non_empty(**{RESTART: spec.restart_id})}
+    annotations = {**(spec.pod_annotations or {}), **drop_empty_fields(**{RESTART: spec.restart_id})}
     labels = {**(spec.pod_labels or {}), **spec.names.labels, **spec.names.pod_selector}
-    pod_template = {"metadata": {"labels": labels, **non_empty(annotations=annotations)}, "spec": pod}
+    pod_template = {"metadata": {"labels": labels, **drop_empty_fields(annotations=annotations)}, "spec": pod}
     return merge_overrides(pod_template, spec.pod_overrides) if spec.pod_overrides else pod_template
 
 
@@ -183,7 +185,7 @@ def _build_start_command(spec: Spec, profile: Profile) -> list[str]:
         max_sql_memory=spec.max_sql_memory,
         extra=list(spec.extra_args),
     )
-    return start_command.wrap_start_command(
+    return start_command.wrap_in_preparation_script(
         command,
         add_locality=_needs_zone_configmap(spec),
         copy_certificates=spec.is_secure,
@@ -220,7 +222,7 @@ def _build_database_container(spec: Spec, profile: Profile, *, supports_sleep_ac
             {"name": CLAIM_TEMPLATE_NAME, "mountPath": profile.store},
             *({"name": name, **mount} for name, (mount, _content) in _build_volumes(spec, profile).items()),
         ],
-        **non_empty(
+        **drop_empty_fields(
             lifecycle={"preStop": pre_stop_action} if spec.pre_stop_seconds else None,
             resources=_build_requests_and_limits(spec),
             securityContext=_build_container_security_context(spec, profile),

@@ -6,7 +6,7 @@ from __future__ import annotations
 
 import typing as t
 
-from .names import CLUSTER_ID, KEPT_BY_ARGO, NAMESPACE, NODE, WIPING, Names, non_empty
+from .names import CLUSTER_ID, KEPT_BY_ARGO, NAMESPACE, NODE, WIPING, Names, drop_empty_fields
 
 if t.TYPE_CHECKING:
     from ..._common.types import Object
@@ -18,7 +18,7 @@ def build_claim_from_template(statefulset: Object, names: Names, name: str) -> M
     """Return the PersistentVolumeClaim that the StatefulSet controller would create for a pod."""
     template = statefulset["spec"]["volumeClaimTemplates"][0]
     labels = {**template["metadata"].get("labels", {}), **statefulset["spec"]["selector"]["matchLabels"]}
-    annotations = non_empty(annotations=template["metadata"].get("annotations"))
+    annotations = drop_empty_fields(annotations=template["metadata"].get("annotations"))
     return {
         "apiVersion": "v1",
         "kind": "PersistentVolumeClaim",
@@ -40,7 +40,7 @@ def build_local_volume(
     C(hostname) is the node's label C(kubernetes.io/hostname). In some clouds it is not the node's name.
     """
     names = spec.names
-    own_annotations = non_empty(**{CLUSTER_ID: cluster_id, NODE: node if hostname not in (None, node) else ""})
+    own_annotations = drop_empty_fields(**{CLUSTER_ID: cluster_id, NODE: node if hostname not in (None, node) else ""})
     on_node = {"key": "kubernetes.io/hostname", "operator": "In", "values": [hostname or node]}
     return {
         "apiVersion": "v1",
@@ -68,7 +68,7 @@ def build_local_volume(
     }
 
 
-def build_erasure_claim(names: Names, ordinal: int, volume: Object, since: str) -> Manifest:
+def build_claim_for_wiping_volume(names: Names, ordinal: int, volume: Object, since: str) -> Manifest:
     """Return a temporary claim for a volume that has none, so that a helper pod can mount and erase the volume."""
     body = {
         "accessModes": list(volume["spec"]["accessModes"]),

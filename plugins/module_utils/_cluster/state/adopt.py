@@ -13,7 +13,7 @@ from ..._engine.profiles import PROFILES
 from ..._kube.errors import fallback_if_forbidden
 from ..._kube.secrets import decode_secret
 from ..spec.names import ADOPTED, Names
-from .pods import database_container
+from .pods import find_database_container
 
 if t.TYPE_CHECKING:
     from ..._common.types import Object
@@ -43,8 +43,8 @@ class ForeignCluster:
         return template
 
     @property
-    def database_container(self) -> Object:
-        return database_container(self.pod_template)
+    def find_database_container(self) -> Object:
+        return find_database_container(self.pod_template)
 
     @property
     def pod_labels(self) -> dict[str, str]:
@@ -63,7 +63,7 @@ class ForeignCluster:
 
 def runs_kaiwudb(statefulset: Object) -> bool:
     """Return whether the start command of the StatefulSet looks like that of KaiwuDB, by its program or its flags."""
-    container = database_container(statefulset["spec"]["template"])
+    container = find_database_container(statefulset["spec"]["template"])
     command = start_command.parse_start_command(container)
     if command is None:
         return False
@@ -138,7 +138,7 @@ def _read_certificate_secrets(
     client: Client, names: Names, statefulset: Object, secret_name: str
 ) -> dict[str, dict[str, str]]:
     """Read the Secret with this name, or else all Secrets that the pods mount. Read none for an insecure cluster."""
-    if start_command.parse_start_settings(database_container(statefulset["spec"]["template"])).certs_dir is None:
+    if start_command.parse_start_settings(find_database_container(statefulset["spec"]["template"])).certs_dir is None:
         return {}
     mounted = statefulset["spec"]["template"]["spec"].get("volumes") or ()
     wanted = [secret_name] if secret_name else [item["secret"]["secretName"] for item in mounted if "secret" in item]

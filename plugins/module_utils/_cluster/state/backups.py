@@ -152,7 +152,7 @@ def build_backup_state(
 
 def _build_newest_backup(stored: t.Mapping[str, t.Any]) -> NewestBackup:
     """Return the backup that an annotation or a pod's final message describes. Invalid values are ignored."""
-    return NewestBackup(**stored_format.select_valid_fields(NewestBackup, stored))
+    return NewestBackup(**stored_format.select_fields_of_right_type(NewestBackup, stored))
 
 
 def has_current_full_backup(lease: Object | None, now: float) -> bool:

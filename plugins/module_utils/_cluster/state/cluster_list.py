@@ -69,7 +69,7 @@ def build_cluster_entries(
 def _parse_journal_or_empty(configmap: Object) -> Journal:
     """Return the journal in a ConfigMap; an empty one if it is in the format of a newer release."""
     try:
-        return Journal.read(configmap)
+        return Journal.from_configmap(configmap)
     except TaskError:
         return Journal()
 

@@ -18,7 +18,7 @@ def parse_corefile_domains(text: str) -> list[str]:
     return [zone for zone in zones if zone and not zone.endswith(".arpa")]
 
 
-def parse_cluster_domain(text: str, namespace: str) -> str:
+def parse_domain_from_resolv_conf(text: str, namespace: str) -> str:
     """Return the Kubernetes cluster's domain from a pod's /etc/resolv.conf; "" if it is not there.
 
     The kubelet adds NAMESPACE.svc.DOMAIN to the search domains.

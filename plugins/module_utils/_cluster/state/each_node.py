@@ -23,7 +23,7 @@ _RETRY_AFTER = 60.0  # seconds after which a node that did not answer is queried
 class NodeSessions:
     """SQL sessions to the database nodes. Each is opened by the first query and then stays open.
 
-    C(certificate_files) is a function that returns the certificate files of a secure cluster.
+    C(get_certificate_files) is a function that returns the certificate files of a secure cluster.
     """
 
     def __init__(self, client: Client, namespace: str, certificate_files: t.Callable[[], t.Mapping[str, str]]) -> None:

@@ -81,7 +81,7 @@ class EngineHealth:
     kept_for: float = 0.0  # seconds for which every range has had a live majority
     apart: float = 0.0  # seconds that C(whole_for) or C(kept_for) must reach before a gate holds
 
-    def replication(
+    def assess_replication(
         self, observed: Observed, assumed_live: int | None = None, assumed_dead: int | None = None
     ) -> Replication:
         """Return which ranges are unavailable or lack replicas. In a cluster with a single copy, none lacks replicas.

@@ -46,7 +46,7 @@ class DiskForecast:
         }
 
 
-def forecast_disks(
+def forecast_disk_usage(
     stores: t.Iterable[Store], live_node_ids: t.Collection[int], series: t.Sequence[SeriesTable]
 ) -> DiskForecast | None:
     """Return how full the disks are, and when they will be full; None if no store has reported its disk.

@@ -25,7 +25,7 @@ UNFINISHED_OUTCOMES = ("held", "interrupted")  # outcomes of operations that a l
 
 def convert_earlier_journal(stored: t.Mapping[str, t.Any]) -> dict[str, t.Any]:
     """Convert the journal of an earlier release to today's format. Raise TaskError (reason C(format)) for a newer format."""
-    if stored_format.read_format_number(stored, FORMAT, "the cluster's journal") == FORMAT:
+    if stored_format.get_supported_format_number(stored, FORMAT, "the cluster's journal") == FORMAT:
         return dict(stored)
     history = [_convert_earlier_operation(item) for item in _list_or_empty(stored.get("history"))]
     return {**stored, "operation": _convert_earlier_operation(stored.get("operation")), "history": history}
@@ -77,16 +77,16 @@ class Operation:
         return bool(self.name)
 
     @classmethod
-    def read(cls, stored: t.Any) -> Operation:
+    def from_dict(cls, stored: t.Any) -> Operation:
         """Parse an operation from the journal's JSON; an empty one if there is none. Invalid fields are ignored."""
         if not isinstance(stored, dict) or not isinstance(stored.get("name"), str):
             return cls()
         steps, down = (_list_or_empty(stored.get(name)) for name in ("steps", "down"))
         return cls(
-            **stored_format.select_valid_fields(cls, stored),
+            **stored_format.select_fields_of_right_type(cls, stored),
             steps=tuple(step for step in steps if isinstance(step, dict) and step.keys() >= {"step", "seconds"}),
             down=tuple(map(str, down)),
-            within=Operation.read(stored.get("within")) or None,
+            within=Operation.from_dict(stored.get("within")) or None,
         )
 
     def to_dict(self) -> dict[str, t.Any]:
@@ -163,26 +163,26 @@ class Journal:
     settings: t.Mapping[str, str] = field(default_factory=dict)
 
     @classmethod
-    def read(cls, configmap: t.Mapping[str, t.Any] | None) -> Journal:
+    def from_configmap(cls, configmap: t.Mapping[str, t.Any] | None) -> Journal:
         """Read the journal from its ConfigMap. Without a ConfigMap it is empty.
 
         Entries of the wrong type are ignored. Raise TaskError (reason C(format)) for a newer format.
         """
         text = ((configmap or {}).get("data") or {}).get("journal")
         stored = convert_earlier_journal(stored_format.parse_json_dict(text))
-        valid = stored_format.select_valid_fields(cls, stored)
+        valid = stored_format.select_fields_of_right_type(cls, stored)
         if not all(isinstance(valid.get("recreate", {}).get(part), dict) for part in ("metadata", "spec")):
             valid.pop("recreate", None)
         for name, value_type in (("replacing", dict), ("rewritten", str)):
             valid[name] = {key: value for key, value in valid.get(name, {}).items() if isinstance(value, value_type)}
-        history = filter(None, map(Operation.read, _list_or_empty(stored.get("history"))))
-        return cls(**valid, operation=Operation.read(stored.get("operation")), history=tuple(history))
+        history = filter(None, map(Operation.from_dict, _list_or_empty(stored.get("history"))))
+        return cls(**valid, operation=Operation.from_dict(stored.get("operation")), history=tuple(history))
 
     def to_configmap_data(self) -> dict[str, str]:
         operations = {"operation": self.operation.to_dict(), "history": [item.to_dict() for item in self.history]}
         return {"journal": json.dumps({stored_format.FORMAT_KEY: FORMAT, **vars(self), **operations}, sort_keys=True)}
 
-    def note_options_in_force(self, options: t.Mapping[str, t.Any], who: str, now: str) -> Journal:
+    def record_current_options(self, options: t.Mapping[str, t.Any], who: str, now: str) -> Journal:
         """Return the journal with the cluster's current options, and with when and by whom each was last changed."""
         options, before = mask_env_secrets(options), mask_env_secrets(self.options)
         if options == self.options:
@@ -203,7 +203,7 @@ class Journal:
         outer = current if current and name in INTERRUPTING_OPERATIONS else None
         return replace(self, operation=Operation(name, who, now, within=outer, **details))
 
-    def note_rewritten_image(self, requested: str, image: str) -> Journal:
+    def record_image_rewritten_by_policy(self, requested: str, image: str) -> Journal:
         """Note that an admission policy replaced the image C(requested) by C(image). If they are equal, remove such a note."""
         others = {name: original for name, original in self.rewritten.items() if name != image}
         return replace(self, rewritten=others if image == requested else {**others, image: requested})
@@ -235,7 +235,7 @@ class Journal:
     def leaving_pods(self) -> list[str]:
         return list(map(str, _list_or_empty(self.leaving.get("pods"))))
 
-    def begin_replacement(self, replacement: t.Mapping[str, t.Any], who: str, now: str) -> Journal:
+    def begin_pod_replacement(self, replacement: t.Mapping[str, t.Any], who: str, now: str) -> Journal:
         """Note that a pod is being replaced.
 
         C(replacement) has the fields of C(lost_node.Replacement). If an earlier run has noted the same, its note stays.

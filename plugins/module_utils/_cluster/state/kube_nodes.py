@@ -36,7 +36,7 @@ def runs_linux(node: Object) -> bool:
     return os_and_architecture(node)[0] in ("", "linux")
 
 
-def build_database_pod(spec: Spec) -> Object:
+def build_database_pod_template(spec: Spec) -> Object:
     """Return the template of the database's pods, as the scheduler will see it: with option C(pod_overrides) applied."""
     return pod_template.build_pod_template(spec, PROFILES[spec.engine], supports_sleep_action=False)
 
@@ -59,7 +59,7 @@ def obstacles_by_kube_node(spec: Spec, nodes: t.Iterable[Object] | None) -> dict
     allowed_names = set(spec.local_nodes) if spec.storage == "local" else set()
     if nodes is None:
         return dict.fromkeys(allowed_names)
-    pod = build_database_pod(spec)
+    pod = build_database_pod_template(spec)
     obstacles = {
         name: find_new_pod_obstacle(node, pod)
         for node in nodes

@@ -13,7 +13,7 @@ from types import MappingProxyType
 
 from ..._engine.errors import EngineError
 from ..._kube.errors import KubeError, fallback_if_forbidden
-from ..._kube.secrets import decode_secret, find_unreadable_values
+from ..._kube.secrets import decode_secret, explain_undecodable_values
 from ..spec import cert_manager
 from ..spec.monitoring import MONITORS
 from ..spec.names import has_cluster_labels, ordinal_in_name
@@ -78,18 +78,20 @@ def read_cluster_objects(
     for kind in NAMESPACED_KINDS if namespace is not None else ():
         labels = names.pod_selector if kind == "Pod" else names.selector
         objects[kind] = _index_own_objects_by_name(client.list(kind, names.namespace, labels=labels)[0], names)
-    journal = Journal.read(objects["ConfigMap"].get(names.journal))
+    journal = Journal.from_configmap(objects["ConfigMap"].get(names.journal))
     if journal.recreate and names.name not in objects["StatefulSet"]:
         # A run was killed while it recreated the StatefulSet. It counts as existing, and the step template creates it.
         objects["StatefulSet"][names.name] = {**journal.recreate, "status": {"observedGeneration": -1}}
     observed = Observed(names, namespace, objects, journal, requested.get("sql_port") or 26257)
     if namespace is not None:
         observed = _read_and_add_secrets(client, observed, names.app)
-    options = observed.options_in_force or observed.removal_options
+    options = observed.options_in_force or observed.options_of_unfinished_removal
     if needs_volumes is not False:
         try:
             items = client.list("PersistentVolume", labels=names.volume_selector)[0]
-            volumes = volumes_by_standard_name([item for item in items if has_cluster_labels(item, names)], names)
+            volumes = index_volumes_by_generated_name(
+                [item for item in items if has_cluster_labels(item, names)], names
+            )
             observed = observed.with_replaced_objects(PersistentVolume=volumes)
         except KubeError as error:
             storage = options.get("storage", "local") if options else "local" if needs_volumes else ""
@@ -118,7 +120,7 @@ def read_cluster_objects(
         provided = [each.get("certificates_secret") for each in option_sets if each.get("security") == "provided"]
         observed = _read_and_add_security_objects(client, observed, next(filter(None, provided), ""))
     if "cert_manager" in securities:
-        observed = add_issued_certificates(client, observed)
+        observed = read_and_add_cert_manager_objects(client, observed)
     if needs_schedule or options.get("backup_schedule"):
         observed = _read_and_add_backup_schedule(client, observed)
     # These kinds are read only for a cluster with monitoring, to save requests.
@@ -163,7 +165,7 @@ def _read_and_add_security_objects(client: Client, observed: Observed, provided:
     users_secret = client.get("Secret", provided, names.namespace) if provided and not observed.secret_denied else None
     policy = client.get("NetworkPolicy", names.name, names.namespace)
     observed = observed.with_replaced_objects(NetworkPolicy=_index_own_objects_by_name([policy], names))
-    return replace(observed, provided=decode_secret(users_secret), unreadable=find_unreadable_values(users_secret))
+    return replace(observed, provided=decode_secret(users_secret), unreadable=explain_undecodable_values(users_secret))
 
 
 def _read_and_add_backup_schedule(client: Client, observed: Observed) -> Observed:
@@ -179,7 +181,7 @@ def _read_and_add_backup_schedule(client: Client, observed: Observed) -> Observe
     return _read_and_add_secrets(client, observed, names.scheduled_backups)
 
 
-def add_issued_certificates(client: Client, observed: Observed) -> Observed:
+def read_and_add_cert_manager_objects(client: Client, observed: Observed) -> Observed:
     """Return the observed state with cert-manager's objects and certificates, or with C(cert_manager_missing)."""
     objects = _list_custom_resources_if_installed(client, observed.names, cert_manager.KINDS)
     if objects is None:
@@ -218,7 +220,7 @@ def _index_own_objects_by_name(items: t.Iterable[Object | None], names: Names) -
     return {obj["metadata"]["name"]: obj for obj in items if obj and has_cluster_labels(obj, names)}
 
 
-def volumes_by_standard_name(volumes: t.Iterable[Object], names: Names) -> dict[str, Object]:
+def index_volumes_by_generated_name(volumes: t.Iterable[Object], names: Names) -> dict[str, Object]:
     """Return the volumes, each by the name that the collection would give the volume of its pod.
 
     Volumes that were created by hand have other names, whose numbers may differ from the ordinals of their pods.
@@ -241,7 +243,7 @@ def read_database_nodes(engine: Engine, observed: Observed) -> Observed:
     if not observed.ready_pods:
         return replace(observed, nodes=None, engine_silence="no pod is ready")
     try:
-        answered = replace(observed, nodes=tuple(engine.node_status(pods=observed.ready_pods)), engine_silence="")
+        answered = replace(observed, nodes=tuple(engine.read_node_status(pods=observed.ready_pods)), engine_silence="")
     except EngineError as error:
         return replace(observed, nodes=None, engine_silence=str(error))
     ids = {}
@@ -249,11 +251,11 @@ def read_database_nodes(engine: Engine, observed: Observed) -> Observed:
         if len(answered.all_database_nodes_of(pod)) > 1:
             # If the pod does not answer, C(Observed.database_node_of) chooses one of the rows.
             with contextlib.suppress(EngineError):
-                ids[pod] = engine.node_id(pod)
+                ids[pod] = engine.read_node_id(pod)
     return replace(answered, ids=ids)
 
 
-def read_stores(engine: Engine) -> tuple[Store, ...]:
+def read_store_capacities(engine: Engine) -> tuple[Store, ...]:
     """Read the size and free space that each store last reported. Raise EngineError if SQL does not answer."""
     return tuple(map(_parse_store, engine.run_queries(_STORES_QUERY.format(engine.profile.virtual_schema))[0]))
 

@@ -45,11 +45,11 @@ def check_majority(observed: Observed, *, causes_known: bool = False) -> Verdict
         return Verdict(False, f"{why}, so the majority of the data is missing", "majority_lost", MISSING_NODE_PATIENCE)
     why += f". The database answers again when {missing} of them {'is' if missing == 1 else 'are'} back."
     if any(find_kube_node_and_problem(observed, pod) or _is_probably_waiting_for_volume(observed, pod) for pod in down):
-        why += f" {majority_loss_remedy()}"
+        why += f" {describe_majority_loss_remedy()}"
     return Verdict(False, why, kind="majority")
 
 
-def majority_loss_remedy() -> str:
+def describe_majority_loss_remedy() -> str:
     """Return the advice for a cluster in which most nodes have lost their data permanently."""
     return (
         f"If the data cannot come back, restore a backup: run playbook remove with {user_option_name('volumes')}="
@@ -60,13 +60,17 @@ def majority_loss_remedy() -> str:
 def explain_lost_majority(observed: Observed, *, causes_known: bool = False) -> str:
     """Return a message with cause and remedy if too few database pods run for a majority; "" if enough do."""
     verdict = check_majority(observed, causes_known=causes_known)
-    return f"{verdict.why}. {majority_loss_remedy()}" if verdict.never else verdict.why
+    return f"{verdict.why}. {describe_majority_loss_remedy()}" if verdict.never else verdict.why
 
 
 def _may_database_be_running(observed: Observed, pod: str) -> bool:
     """Return whether the database may be running in the pod, and nothing is wrong with the pod's Kubernetes node."""
     live_pod = observed.pods.get(pod)
-    return live_pod is not None and pods.may_be_running(live_pod) and not find_kube_node_and_problem(observed, pod)
+    return (
+        live_pod is not None
+        and pods.may_database_be_running(live_pod)
+        and not find_kube_node_and_problem(observed, pod)
+    )
 
 
 def _is_probably_waiting_for_volume(observed: Observed, pod: str) -> bool:
@@ -75,7 +79,7 @@ def _is_probably_waiting_for_volume(observed: Observed, pod: str) -> bool:
     return bool(
         live_pod
         and live_pod["spec"].get("nodeName")
-        and not pods.was_ever_started(live_pod)
+        and not pods.was_database_ever_started(live_pod)
         and not pods.find_start_failure(live_pod)
     )
 
@@ -95,8 +99,8 @@ def _has_new_empty_volume(observed: Observed, pod: str) -> bool:
     claim = observed.claim(ordinal)
     if claim is None or not claim["spec"].get("volumeName") or observed.volume(ordinal) is not None:
         return False  # a local volume still has its data, and an unbound claim may still get its volume
-    return not store_identity.read_noted_identity(claim) and any(
-        map(store_identity.read_noted_identity, observed.claims.values())
+    return not store_identity.identity_from_annotations(claim) and any(
+        map(store_identity.identity_from_annotations, observed.claims.values())
     )
 
 

@@ -171,7 +171,7 @@ def _list_former_database_nodes(observed: Observed, ordinal: int, current_node: 
 
 def _recorded_node_id(observed: Observed, ordinal: int) -> int | None:
     """Return the node id in the store identity of the pod's volume or claim. Ignore identities of other clusters."""
-    for identity in map(store_identity.read_noted_identity, (observed.volume(ordinal), observed.claim(ordinal))):
+    for identity in map(store_identity.identity_from_annotations, (observed.volume(ordinal), observed.claim(ordinal))):
         if identity and identity.node_id and identity.cluster_id == observed.cluster_id:
             return identity.node_id
     return None

@@ -64,7 +64,7 @@ def _describe_unbound_claim(observed: Observed, pod: str) -> str:
     return "" if phase == "Bound" else f"claim {claim['metadata']['name']} is {phase}"
 
 
-def describe_pod_trouble(observed: Observed, pod: str, other_findings: str = "") -> str:
+def describe_start_failure_and_restarts(observed: Observed, pod: str, other_findings: str = "") -> str:
     """Return why a pod does not start, and how often it was restarted; "" if nothing is known.
 
     Problems of its Kubernetes node are left out, because C(describe_kube_node_problem) returns them. C(other_findings)
@@ -101,7 +101,7 @@ def find_pod_that_lost_its_data(observed: Observed, node: NodeRow) -> str:
     return next((pod for pod in same_address if observed.is_serving(pod)), "")
 
 
-def describe_lost_stores(observed: Observed) -> dict[str, str]:
+def describe_pods_that_lost_their_data(observed: Observed) -> dict[str, str]:
     """Return the pods that have lost their data and serve as new database nodes, each with a message for the user."""
     return {
         pod: f"{pod} has lost its data and now serves as a new database node. To remove the old node {node.id}, run "

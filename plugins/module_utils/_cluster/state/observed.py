@@ -18,7 +18,7 @@ from ..._kube.masking import restore_env_secrets
 from ..._kube.secrets import decode_secret
 from ..spec.names import MADE_FOR, OPTIONS, PAUSED, STOPPED, annotations_of, ordinal_in_name
 from . import store_identity
-from .pods import database_container, is_pod_ready, may_be_running
+from .pods import find_database_container, is_pod_ready, may_database_be_running
 from .volumes import kube_node_of, ordinals_of
 
 if t.TYPE_CHECKING:
@@ -74,14 +74,14 @@ class Observed:
         return not (self.statefulset or self.pods or self.journal.initialized)
 
     @property
-    def existing_statefulset(self) -> Object:
+    def statefulset_or_raise(self) -> Object:
         """The StatefulSet. Raises TaskError if somebody has deleted it since the plan was made."""
         if self.statefulset is None:
             cause = f"StatefulSet {self.names.name} was deleted during this run"
             raise TaskError(cause, "statefulset_missing", "To recreate it, run the playbook again.")
         return self.statefulset
 
-    def secret_texts(self, name: str) -> dict[str, str]:
+    def decoded_secret_data(self, name: str) -> dict[str, str]:
         """Return the decoded entries of one of the cluster's Secrets; an empty dictionary if it does not exist."""
         return decode_secret(self.objects["Secret"].get(name))
 
@@ -151,7 +151,7 @@ class Observed:
 
     def image_before_policy_rewrite(self, pod: Object) -> str:
         """Return the database's image in a pod or template, as it was requested before an admission policy changed it."""
-        image = str(database_container(pod)["image"])
+        image = str(find_database_container(pod)["image"])
         return str(self.journal.rewritten.get(image, image))
 
     @property
@@ -183,7 +183,7 @@ class Observed:
 
     def _journal_options_with_secrets(self, pod: Object) -> dict[str, t.Any]:
         """Return the options in the journal, with its masked secrets restored from this pod's environment variables."""
-        env = database_container(pod).get("env") or ()
+        env = find_database_container(pod).get("env") or ()
         variables = {item["name"]: item["value"] for item in env if "value" in item}
         return restore_env_secrets(self.journal.options, variables)
 
@@ -213,7 +213,7 @@ class Observed:
         return notes[PAUSED] or "somebody" if PAUSED in notes else ""
 
     @property
-    def removal_options(self) -> dict[str, t.Any]:
+    def options_of_unfinished_removal(self) -> dict[str, t.Any]:
         """The options of a cluster whose removal has begun; empty for other clusters."""
         operation = self.journal.operation
         return dict(operation.options) if operation.name == "remove" else {}
@@ -228,7 +228,7 @@ class Observed:
     @property
     def cluster_id(self) -> str | None:
         """The database's cluster id, from the journal or from a claim or volume."""
-        identities = map(store_identity.read_noted_identity, (*self.claims.values(), *self.volumes.values()))
+        identities = map(store_identity.identity_from_annotations, (*self.claims.values(), *self.volumes.values()))
         return self.journal.cluster_id or next((identity.cluster_id for identity in identities if identity), None)
 
     @property
@@ -306,12 +306,12 @@ class Observed:
         if live_pod is None or is_pod_ready(live_pod):
             return live_pod is None
         if self.nodes is None:
-            return not self.initialized or not may_be_running(live_pod)
+            return not self.initialized or not may_database_be_running(live_pod)
         row = self.database_node_of(pod)
         return row is None or not row.is_live
 
 
-def is_settled(observed: Observed) -> bool:
+def are_all_pods_serving(observed: Observed) -> bool:
     """Return whether all expected pods serve. Before the initialisation, return whether they are ready."""
     if not observed.initialized:
         return not observed.unready_pods

@@ -12,7 +12,9 @@ import re
 import typing as t
 
 from ..._common.times import to_unix_time
-from ..._engine.start_command import database_container as database_container  # other modules import it from here
+from ..._engine.start_command import (
+    find_database_container as find_database_container,  # other modules import it from here
+)
 from ..spec.names import CLAIM_TEMPLATE_NAME
 from .verdict import DONE, Verdict
 
@@ -20,9 +22,9 @@ if t.TYPE_CHECKING:
     from ..._common.types import Object
 
 
-def store_path(pod: Object | None) -> str:
+def data_mount_path(pod: Object | None) -> str:
     """Return the path at which the database container mounts its claim; "" if it does not."""
-    mounts = database_container(pod).get("volumeMounts") or () if pod else ()
+    mounts = find_database_container(pod).get("volumeMounts") or () if pod else ()
     return next((str(mount["mountPath"]) for mount in mounts if mount["name"] == CLAIM_TEMPLATE_NAME), "")
 
 
@@ -41,7 +43,7 @@ def is_being_deleted(obj: Object | None) -> bool:
     return obj is not None and bool(obj["metadata"].get("deletionTimestamp"))
 
 
-def may_be_running(pod: Object) -> bool:
+def may_database_be_running(pod: Object) -> bool:
     """Return whether the database may be running in the pod, whatever its probes say."""
     status = pod.get("status", {})
     if not pod["spec"].get("nodeName") or status.get("phase") in ("Succeeded", "Failed"):
@@ -66,7 +68,7 @@ _HOPELESS = {
 
 def _container_status(pod: Object, container_name: str = "") -> Object:
     """Return the status of this container, by default the database container; {} if there is none yet."""
-    name = container_name or database_container(pod)["name"]
+    name = container_name or find_database_container(pod)["name"]
     statuses = pod.get("status", {}).get("containerStatuses") or ()
     return next((item for item in statuses if item["name"] == name), {})
 
@@ -76,7 +78,7 @@ def _container_state(pod: Object, kind: str, container_name: str = "") -> Object
     return (_container_status(pod, container_name).get("state") or {}).get(kind) or {}
 
 
-def was_ever_started(pod: Object) -> bool:
+def was_database_ever_started(pod: Object) -> bool:
     """Return whether the database was ever started in the pod, however it ended."""
     has_run_before = restart_count_of(pod) or _container_status(pod).get("lastState")
     return bool(has_run_before or _container_state(pod, "running") or _container_state(pod, "terminated"))
@@ -142,7 +144,7 @@ _INTERNAL_CALLS = re.compile(
 )
 
 
-def extract_cause(message: str) -> str:
+def extract_cause_from_kubelet_message(message: str) -> str:
     """Return the part of a kubelet's message that tells the cause, such as C(not found); "" for none."""
     return ": ".join(part for part in message.split(": ") if not _INTERNAL_CALLS.fullmatch(part))
 
@@ -163,7 +165,9 @@ def _find_container_that_cannot_start(pod: Object, statuses: t.Iterable[Object])
         if reason in _HOPELESS:
             code, patience = _HOPELESS[reason]
             detail = f"image {_image_in_pod_spec(pod, status)}: " if code == "image_pull" else ""
-            why = f"pod {name} cannot start: {detail}{reason}: {extract_cause(waiting.get('message', ''))}".rstrip(": ")
+            why = f"pod {name} cannot start: {detail}{reason}: {extract_cause_from_kubelet_message(waiting.get('message', ''))}".rstrip(
+                ": "
+            )
             return Verdict(False, why, code, patience, name, status["name"])
         if ended.get("exitCode") and status.get("restartCount"):
             why = f"pod {name} crashes: exit code {ended['exitCode']}"
@@ -220,7 +224,7 @@ def is_within_grace_period(pod: Object, now: float) -> bool:
     return _is_stuck_terminating(pod, now) is False
 
 
-def describe_overdue_pod(pods: t.Iterable[Object], now: float) -> str:
+def describe_pod_stuck_terminating(pods: t.Iterable[Object], now: float) -> str:
     """Return a message with a remedy for the first pod that is still terminating after its grace period; else "".
 
     Only its kubelet can report that a pod has ended. If the machine is off, nobody does.
@@ -269,7 +273,7 @@ def _explain_why_container_never_ran(pod: Object) -> str:
     return "it ended before its work began"
 
 
-def check_volume_prepared(pod: Object | None, name: str) -> Verdict:
+def check_volume_pod_succeeded(pod: Object | None, name: str) -> Verdict:
     """Check whether the helper pod that prepares a volume has succeeded. If it failed, the verdict has its message."""
     verdict, code, text = _check_helper_pod_result(pod, name, VOLUME_CONTAINER)
     reason = "volume_not_empty" if code == 3 else "volume_prepare"

@@ -40,7 +40,7 @@ def has_quota_for_pods(refusal: str, new_pods: int, ended_pods: t.Collection[Obj
     return True
 
 
-def quota_for_new_pods(pod_count: int, claims: t.Collection[Object]) -> dict[str, Decimal]:
+def quota_needed_for_new_pods(pod_count: int, claims: t.Collection[Object]) -> dict[str, Decimal]:
     """Return the quota that new pods and claims need, by resource.
 
     The CPU and memory of containers are left out, because a dry run checks them.
@@ -56,7 +56,7 @@ def quota_for_new_pods(pod_count: int, claims: t.Collection[Object]) -> dict[str
     return needed
 
 
-def quota_for_larger_claims(claims: t.Iterable[Object], size: str) -> dict[str, Decimal]:
+def quota_needed_for_larger_claims(claims: t.Iterable[Object], size: str) -> dict[str, Decimal]:
     """Return the additional quota that existing claims need if they grow to this size, by resource."""
     needed: defaultdict[str, Decimal] = defaultdict(Decimal)
     for claim in claims:
@@ -67,7 +67,7 @@ def quota_for_larger_claims(claims: t.Iterable[Object], size: str) -> dict[str, 
     return needed
 
 
-def find_exceeded_quota(quotas: t.Iterable[Object], needed: t.Mapping[str, Decimal]) -> str:
+def describe_exceeded_quota(quotas: t.Iterable[Object], needed: t.Mapping[str, Decimal]) -> str:
     """Return which ResourceQuota the needed resources would exceed, and why; "" if none.
 
     A quota with scopes is ignored, because it counts only some pods.

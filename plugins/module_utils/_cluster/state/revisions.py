@@ -8,7 +8,7 @@ import json
 import typing as t
 
 from ..spec.names import FORMER, annotations_of
-from .pods import database_container
+from .pods import find_database_container
 
 if t.TYPE_CHECKING:
     from ..._common.types import Object
@@ -43,7 +43,7 @@ def has_edited_image(pod: Object) -> bool:
     which has the key C(.).
     """
     entries = pod["metadata"].get("managedFields")
-    name = "k:" + json.dumps({"name": database_container(pod)["name"]}, separators=(",", ":"))
+    name = "k:" + json.dumps({"name": find_database_container(pod)["name"]}, separators=(",", ":"))
     for entry in entries or ():
         fields = ((entry.get("fieldsV1") or {}).get("f:spec") or {}).get("f:containers", {}).get(name, {})
         if "f:image" in fields and ("." not in fields or entry.get("operation") == "Apply"):

@@ -40,7 +40,7 @@ class RunProgress:
         return json.dumps({**asdict(self), **shortened}, ensure_ascii=False)
 
     @classmethod
-    def read(cls, lease: Object | None) -> RunProgress:
+    def from_lease(cls, lease: Object | None) -> RunProgress:
         """Read the progress of the newest run from the Lease; empty if there is none. Invalid entries are ignored."""
         stored = stored_format.parse_json_dict(annotations_of(lease).get(AT_WORK))
         try:
@@ -51,4 +51,4 @@ class RunProgress:
             )
         except (TypeError, KeyError):
             return cls()
-        return cls(**stored_format.select_valid_fields(cls, stored), gates=gates, later=later)
+        return cls(**stored_format.select_fields_of_right_type(cls, stored), gates=gates, later=later)

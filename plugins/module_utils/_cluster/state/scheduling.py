@@ -126,7 +126,7 @@ def requests_by_kube_node(pods: t.Iterable[Object]) -> dict[str, dict[str, Decim
     return {node_name: _combine_resource_amounts(sum, *amounts) for node_name, amounts in by_node.items()}
 
 
-def add_admitted_tolerations(template: Object, pod: Object, former_template: Object) -> Object:
+def copy_injected_tolerations(template: Object, pod: Object, former_template: Object) -> Object:
     """Return C(template) plus the tolerations that admission webhooks added to C(pod), which they will add again.
 
     C(former_template) is the template from which C(pod) was created.

@@ -68,11 +68,13 @@ def parse_identity(text: str | None) -> StoreIdentity | None:
     stored = stored_format.parse_json_dict(text)
     if not isinstance(stored.get("cluster_id"), str):
         return None
-    stored_format.read_format_number(stored, FORMAT, f"the identity of a store of cluster {stored['cluster_id']}")
-    return StoreIdentity(**stored_format.select_valid_fields(StoreIdentity, stored))
+    stored_format.get_supported_format_number(
+        stored, FORMAT, f"the identity of a store of cluster {stored['cluster_id']}"
+    )
+    return StoreIdentity(**stored_format.select_fields_of_right_type(StoreIdentity, stored))
 
 
-def read_noted_identity(obj: Object | None) -> StoreIdentity | None:
+def identity_from_annotations(obj: Object | None) -> StoreIdentity | None:
     """Return the store identity from the annotations of a claim or volume; None if it has none."""
     annotations = annotations_of(obj)
     identity = parse_identity(annotations.get(STORE_IDENTITY))

@@ -39,7 +39,7 @@ def worst_verdict(verdicts: t.Iterable[Verdict]) -> Verdict:
     return max(verdicts, key=lambda verdict: (not verdict.done, bool(verdict.never)), default=DONE)
 
 
-def judge_pods(
+def check_each_pod(
     pods: t.Mapping[str, Object], names: t.Iterable[str], check: t.Callable[..., Verdict], state: str
 ) -> Verdict:
     """Check each of these pods, and return the worst verdict, with a progress text such as C(2 of 3 pods ready).

@@ -14,7 +14,7 @@ if t.TYPE_CHECKING:
     from .observed import Observed
 
 
-def find_kube_node_remedy(observed: Observed, pod: str) -> str:
+def describe_kube_node_remedy(observed: Observed, pod: str) -> str:
     """Return what to do about the Kubernetes node of a pod, as sentences; "" if nothing is wrong with it."""
     node, problem = find_kube_node_and_problem(observed, pod) or ("", "")
     if not problem:

@@ -9,7 +9,7 @@ from dataclasses import replace
 
 from ..spec.names import has_cluster_labels
 from ..state import revisions
-from .objects import delete_exact_object
+from .objects import delete_object_by_uid
 from .rollout import statefulset
 
 if t.TYPE_CHECKING:
@@ -29,7 +29,7 @@ def adopt_statefulset(ctx: Context, step: AdoptStep) -> None:
     First save the new StatefulSet in the journal, so that any later run can complete this. Save the cluster's id, too.
     Otherwise, pods without labels could be mistaken for a cluster that still has to be initialised.
     """
-    cluster_id = ctx.engine.cluster_id(ctx.names.pod_name(0))
+    cluster_id = ctx.engine.read_cluster_id(ctx.names.pod_name(0))
     ctx.write_journal(replace(ctx.observed.journal, cluster_id=cluster_id, recreate=step.statefulset))
     complete_adoption(ctx, step.id)
     ctx.report_progress(f"StatefulSet {ctx.names.name} now belongs to the collection; no pod was restarted")
@@ -44,7 +44,7 @@ def complete_adoption(ctx: Context, step_id: str) -> None:
     old_revision = revisions.revision_of_adopted_pods(ctx.observed.journal)
     live = ctx.client.get("StatefulSet", names.name, names.namespace)
     if live is not None and not has_cluster_labels(live, names):
-        statefulset.delete_statefulset_only(ctx, live, step_id)
+        statefulset.delete_statefulset_but_keep_pods(ctx, live, step_id)
         live = None
     pods = [names.pod_name(ordinal) for ordinal in range(desired["spec"]["replicas"])]
     # The old StatefulSet must be gone first: its controller would release pods whose labels have changed, and create
@@ -55,10 +55,10 @@ def complete_adoption(ctx: Context, step_id: str) -> None:
     statefulset.wait_until_template_processed(ctx, step_id)
     # The old template only differs in its labels, which the pods have by now. So mark them as made from the new one,
     # and none has to restart.
-    newest = ctx.observed.existing_statefulset["status"]["updateRevision"]
+    newest = ctx.observed.statefulset_or_raise["status"]["updateRevision"]
     unchanged_pods = [name for name in pods if statefulset.revision_of(ctx.observed.pods.get(name)) == old_revision]
     _set_pod_labels(ctx, unchanged_pods, {statefulset.REVISION_LABEL: newest})
-    ctx.observe()
+    ctx.refresh_observed_state()
     statefulset.complete_statefulset_recreation(ctx)
     _delete_old_revisions(ctx, old_revision)
 
@@ -78,4 +78,4 @@ def _delete_old_revisions(ctx: Context, old_revision: str) -> None:
     for revision in ctx.client.list("ControllerRevision", ctx.names.namespace)[0]:
         meta = revision["metadata"]
         if meta["name"].rpartition("-")[0] == prefix and not meta.get("ownerReferences"):
-            delete_exact_object(ctx, revision)
+            delete_object_by_uid(ctx, revision)

@@ -24,7 +24,7 @@ def wait_for_certificates(ctx: Context, step: Step) -> None:
 
 
 def _check_certificates_issued(ctx: Context) -> verdict.Verdict:
-    ctx.observed = look.add_issued_certificates(ctx.client, ctx.observed)
+    ctx.observed = look.read_and_add_cert_manager_objects(ctx.client, ctx.observed)
     cause = cert_manager.describe_pending_certificate(ctx.spec, ctx.observed)
     if not cause:
         return verdict.DONE

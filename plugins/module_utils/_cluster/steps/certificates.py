@@ -30,13 +30,13 @@ if t.TYPE_CHECKING:
 _REQUIRE_TLS = "hostssl all all all cert-password\nhostnossl all all all reject"
 
 
-def change_certificates(ctx: Context, step: CertificateStep) -> None:
+def apply_certificate_phase(ctx: Context, step: CertificateStep) -> None:
     """Do one phase of a certificate change: update the Secret, then wait until every pod has loaded the new files."""
     if step.subject == "authority" or (step.subject == "issue" and not step.files and _find_signing_ca(ctx) is None):
         _create_and_store_ca(ctx)
         if step.subject == "authority":
             return
-    current_files = ctx.certificate_files()
+    current_files = ctx.get_certificate_files()
     files = _prepare_files_for_phase(ctx, step, current_files)
     faults = checks.find_certificate_faults(files, certificates.list_required_host_names(ctx.spec), ctx.observed.at)
     if faults:
@@ -45,9 +45,9 @@ def change_certificates(ctx: Context, step: CertificateStep) -> None:
     if files != current_files:
         ctx.client.apply(manifests.build_secret(ctx.spec, ctx.names.certificates, files))
         # Applications need the new CA before any node uses a certificate that this CA has signed.
-        if password := ctx.observed.secret_texts(ctx.names.app).get("password"):
+        if password := ctx.observed.decoded_secret_data(ctx.names.app).get("password"):
             ctx.client.apply(manifests.build_connection_secret(ctx.spec, password, files[CA]))
-    expires_at = min(expiry.expiry_times(files).values())
+    expires_at = min(expiry.find_expiry_time_by_file(files).values())
     if pod_count := _wait_until_pods_load_certificates(ctx, files, step):
         loaded = f"{pluralize(pod_count, 'pod')} loaded the new certificates without a restart"
         ctx.report_progress(f"{loaded}; they expire on {expires_at:%Y-%m-%d}")
@@ -59,7 +59,7 @@ def change_certificates(ctx: Context, step: CertificateStep) -> None:
 
 def _find_signing_ca(ctx: Context) -> CertificateAndKey | None:
     """Return the CA that signs certificates: the user's or the cluster's own. None if its key is missing."""
-    spec, own = ctx.spec, ctx.observed.secret_texts(ctx.names.ca)
+    spec, own = ctx.spec, ctx.observed.decoded_secret_data(ctx.names.ca)
     if spec.ca_certificate and spec.ca_key:
         return CertificateAndKey(spec.ca_certificate, spec.ca_key)
     return CertificateAndKey(own[CA], own["ca.key"]) if own.keys() >= {CA, "ca.key"} else None
@@ -98,7 +98,7 @@ def _wait_until_pods_load_certificates(ctx: Context, files: Files, step: Step) -
         name
         for name, pod in sorted(ctx.refresh_pods().items())
         if pods.check_database_container_running(pod, name).done
-        and not start_command.parse_start_settings(pods.database_container(pod)).insecure
+        and not start_command.parse_start_settings(pods.find_database_container(pod)).insecure
     ]  # insecure pods load them when they become secure
     fingerprint = parse_certificates(files["node.crt"])[0].fingerprint
     # A change of the pod makes its kubelet update the mounted Secret at once. Otherwise this can take more than a
@@ -115,7 +115,7 @@ def _wait_until_pods_load_certificates(ctx: Context, files: Files, step: Step) -
 def _reload_and_check_certificates(ctx: Context, pod: str, files: Files, fingerprint: str) -> verdict.Verdict:
     """Make the pod reload its certificates, and check whether it now serves the certificate with this fingerprint."""
     live_pod = ctx.observed.pods.get(pod)
-    mounts = pods.database_container(live_pod).get("volumeMounts") or () if live_pod else ()
+    mounts = pods.find_database_container(live_pod).get("volumeMounts") or () if live_pod else ()
     # An adopted pod mounts its certificates elsewhere, until it restarts with the collection's template.
     mounted_elsewhere = bool(mounts) and all(mount["mountPath"] != start_command.CERTIFICATES for mount in mounts)
     try:
@@ -143,7 +143,7 @@ def create_app_user(ctx: Context, step: Step) -> None:
 
     If the Secret already has a password, only set that password in the database.
     """
-    existing_password = ctx.observed.secret_texts(ctx.names.app).get("password", "").rstrip("\r\n")
+    existing_password = ctx.observed.decoded_secret_data(ctx.names.app).get("password", "").rstrip("\r\n")
     password = existing_password or secrets.token_urlsafe(24)
     try:
         if not existing_password:
@@ -155,6 +155,6 @@ def create_app_user(ctx: Context, step: Step) -> None:
     except NoSession as error:
         cause = f"the password of user {APP_USER} can only be set over SQL, and there is no connection"
         raise TaskError(f"{cause}: {error}", "no_session", "Correct this and run again.") from error
-    ctx.client.apply(manifests.build_connection_secret(ctx.spec, password, ctx.certificate_files()[CA]))
+    ctx.client.apply(manifests.build_connection_secret(ctx.spec, password, ctx.get_certificate_files()[CA]))
     ctx.refresh_objects()
     ctx.report_progress(f"applications connect with Secret {ctx.names.app}, as user {APP_USER}")

@@ -17,7 +17,7 @@ if t.TYPE_CHECKING:
     from ..state.journal import Journal
 
 
-def end_interrupted_operation(ctx: Context, step: Step) -> None:
+def close_operation_left_open_in_journal(ctx: Context, step: Step) -> None:
     """End an operation in the journal whose run was killed right after its last step.
 
     Also remove pods from the journal's lists of leaving and replaced pods if there is nothing left to do for them.

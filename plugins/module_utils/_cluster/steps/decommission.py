@@ -32,7 +32,7 @@ def recommission_node(ctx: Context, step: NodeStep) -> None:
     """Make a leaving node active again, and remove the annotation C(retired) from its claim and volume."""
     ordinal = ordinal_in_name(step.pod)
     if ordinal is not None and step.pod not in ctx.observed.journal.replacing:
-        old_stores.remove_retired_mark(ctx, ordinal)
+        old_stores.remove_retired_annotation(ctx, ordinal)
     ctx.engine.recommission([step.node_id])
     ctx.report_progress(f"node {step.node_id}{f' ({step.pod})' if step.pod else ''} is active again")
     ctx.write_journal(ctx.observed.journal.cancel_pod_removal(step.pod))
@@ -47,7 +47,7 @@ def gates_for_leaving_node(
     """
     if node_id in decommissioned_node_ids(ctx):
         return []
-    return scale.check_before_scale_in(ctx.observed, ctx.health(), node_id, pod, leaving_later)
+    return scale.check_before_scale_in(ctx.observed, ctx.read_health(), node_id, pod, leaving_later)
 
 
 def gates_before_decommission(ctx: Context, step: NodeStep) -> list[Gate]:
@@ -73,14 +73,14 @@ def gates_before_pod_deletion(ctx: Context, step: Step) -> list[Gate]:
     """Return the gates that must hold before the pod of a decommissioned node is deleted: the node has no replicas left."""
     if not ctx.observed.initialized:
         return []
-    node, health = ctx.observed.database_node_of(step.pod), ctx.health()
+    node, health = ctx.observed.database_node_of(step.pod), ctx.read_health()
     # If there is no node, the pod never joined, or the database has forgotten its address in a full restart.
     if node is None:
         return disruption.check_before_disruption(ctx.observed, health, None, step.pod)
     return scale.check_node_is_empty(health, node.id)
 
 
-def refuse_unknown_node(ctx: Context, step: Step) -> None:
+def refuse_pod_with_data_but_no_node(ctx: Context, step: Step) -> None:
     """Raise a Refusal (node_unknown) if the pod may hold data, but no database node has its address.
 
     Once a pod has joined, its claim and volume have a note with the id of its node.
@@ -88,14 +88,14 @@ def refuse_unknown_node(ctx: Context, step: Step) -> None:
     if not ctx.observed.initialized or ctx.observed.database_node_of(step.pod) is not None:
         return
     claim_and_volume = (ctx.observed.claim(step.ordinal), ctx.observed.volume(step.ordinal))
-    identities = filter(None, map(store_identity.read_noted_identity, claim_and_volume))
+    identities = filter(None, map(store_identity.identity_from_annotations, claim_and_volume))
     if step.pod in ctx.observed.ready_pods or any(identity.node_id is not None for identity in identities):
         address = ctx.names.pod_address(step.ordinal, ctx.spec.sql_port)
         cause = f"no node has the address of {step.pod} ({address}), so the run cannot move the pod's data away"
         raise Refusal(cause, "node_unknown", "Wait until the pod has joined the cluster.", node=step.pod)
 
 
-def decommission_named_node(ctx: Context, step: NodeStep) -> None:
+def decommission_node_of_step(ctx: Context, step: NodeStep) -> None:
     decommission_node(ctx, step, step.node_id)
 
 
@@ -126,7 +126,7 @@ def _wait_until_node_is_empty(ctx: Context, step: Step, node_id: int, countdown:
     node_text, handover, next_stall_report = f"node {node_id} ({step.pod or 'no pod'})", ctx.handover, 40.0
     while True:
         remaining = _mark_leaving_and_count_replicas(ctx, step, node_id)
-        if progress := countdown.record_count(remaining, time.time()):
+        if progress := countdown.record_count_and_format_progress(remaining, time.time()):
             next_stall_report = 40.0
             if remaining:  # 0 is only shown once it is confirmed
                 ctx.report_progress(f"{node_text}   {progress}")
@@ -168,7 +168,7 @@ def _read_stall_timeout(ctx: Context) -> float:
     """
     if ctx.spec.stall_timeout:
         return float(ctx.spec.stall_timeout)
-    health = ctx.health()
+    health = ctx.read_health()
     names = "('kv.snapshot_rebalance.max_rate', 'kv.snapshot_recovery.max_rate')"
     settings = f"{ctx.profile.virtual_schema}.cluster_settings"
     rows = ctx.engine.run_query(f"SELECT value FROM {settings} WHERE variable IN {names}")  # noqa: S608 - no user input
@@ -177,7 +177,7 @@ def _read_stall_timeout(ctx: Context) -> float:
 
 def _fail_stalled_decommission(ctx: Context, step: Step, node_id: int, remaining: int, limit: float) -> t.NoReturn:
     """Raise TaskError for a node whose replicas do not move. With C(on_failure=rollback), recommission it first."""
-    health = ctx.health()
+    health = ctx.read_health()
     unmoved_ranges = [item for item in health.ranges if node_id in item.replicas] if health else []
     known_causes = [item.message for item in find_stuck_ranges(health, ctx.observed, unmoved_ranges)] if health else []
     is_rollback = ctx.spec.on_failure == "rollback"

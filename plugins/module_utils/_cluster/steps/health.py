@@ -9,7 +9,7 @@ import typing as t
 from ..context.waiting import wait_until_done
 from ..state.lost_majority import check_majority
 from ..state.pods import check_database_container_running, check_pod_ready
-from ..state.verdict import DONE, Verdict, judge_pods
+from ..state.verdict import DONE, Verdict, check_each_pod
 
 if t.TYPE_CHECKING:
     from ..context.context import Context
@@ -25,7 +25,7 @@ def wait_until_containers_run(ctx: Context, pods: t.Sequence[str], step_id: str)
     """Wait until the database containers of these pods run. They need not be ready."""
 
     def check_containers_run() -> Verdict:
-        return judge_pods(ctx.refresh_pods(), pods, check_database_container_running, "running")
+        return check_each_pod(ctx.refresh_pods(), pods, check_database_container_running, "running")
 
     wait_until_done(ctx, check_containers_run, step_id, poll_seconds=5.0)
 
@@ -34,7 +34,7 @@ def check_pods_serve(ctx: Context, ignored: t.Collection[str] = ()) -> Verdict:
     """Check whether every pod, except those in C(ignored), is ready and its database node is live."""
     pods = ctx.refresh_pods()
     expected = [pod for pod in ctx.observed.expected_pods() if pod not in ignored]
-    readiness = judge_pods(pods, expected, check_pod_ready, "ready")
+    readiness = check_each_pod(pods, expected, check_pod_ready, "ready")
     if readiness.done:
         return check_nodes_live(ctx, expected)
     majority = check_majority(ctx.observed)

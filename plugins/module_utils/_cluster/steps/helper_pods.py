@@ -12,10 +12,10 @@ from ..context.context import CallTimeOver
 from ..context.waiting import wait_until_done
 from ..spec import helper_pods
 from ..spec.names import COMPONENT, RUN, annotations_of, has_cluster_labels
-from ..state.kube_nodes import build_database_pod
-from ..state.pods import database_container, is_being_deleted
-from ..state.verdict import Verdict, judge_pods
-from .objects import delete_exact_object
+from ..state.kube_nodes import build_database_pod_template
+from ..state.pods import find_database_container, is_being_deleted
+from ..state.verdict import Verdict, check_each_pod
+from .objects import delete_object_by_uid
 
 if t.TYPE_CHECKING:
     from ..._common.types import Object
@@ -52,7 +52,7 @@ def run_helper_pods(
             results.update({name: read_result(name) for name in done})
             _delete_helper_pods_of_this_run(ctx, done)
             _create_pods_within_quota(ctx, pending, must_fit=len(pending) + len(results) == len(manifests))
-        return judge_pods(live_pods, [name for name in manifests if name not in results], check_pod, "done")
+        return check_each_pod(live_pods, [name for name in manifests if name not in results], check_pod, "done")
 
     try:
         _create_pods_within_quota(ctx, pending, must_fit=True)
@@ -100,19 +100,22 @@ def _create_pod_unless_running(ctx: Context, name: str, manifest: Manifest) -> N
             cause = f"Pod {name} exists in {namespace}, but does not belong to KaiwuDB cluster {cluster}"
             remedy = "It was not touched. Delete it, or give the cluster another name."
             raise TaskError(cause, "foreign_object", remedy, node=name, resumable=False)
-        delete_exact_object(ctx, live_pod, grace=0)
+        delete_object_by_uid(ctx, live_pod, grace=0)
         ctx.report_progress(f"removed pod {name} of an interrupted run")
-    send_pod_with_allowed_resources(ctx, ctx.client.create, manifest)
+    send_pod_within_limit_range(ctx, ctx.client.create, manifest)
 
 
-def send_pod_with_allowed_resources(ctx: Context, send: t.Callable[[Manifest], Object], manifest: Manifest) -> Object:
+def send_pod_within_limit_range(ctx: Context, send: t.Callable[[Manifest], Object], manifest: Manifest) -> Object:
     """Call C(send) to create a pod or to try it in a dry run, and return the API server's answer.
 
     If the namespace's LimitRange refuses the pod's resources, retry without any, so that the pod gets the defaults,
     and then with those of the database's pods.
     """
     main_container = manifest["spec"]["containers"][0]
-    fallbacks: list[Object | None] = [{}, database_container(build_database_pod(ctx.spec)).get("resources")]
+    fallbacks: list[Object | None] = [
+        {},
+        find_database_container(build_database_pod_template(ctx.spec)).get("resources"),
+    ]
     for fallback in fallbacks if "resources" in main_container else ():
         try:
             return send(manifest)
@@ -152,7 +155,7 @@ def _delete_helper_pods_of_this_run(ctx: Context, pod_names: t.Iterable[str]) ->
     for name in pod_names:
         live_pod = ctx.client.get("Pod", name, ctx.names.namespace)
         if live_pod is not None and is_own_helper_pod(ctx, live_pod) and _was_created_by_this_run(ctx, live_pod):
-            delete_exact_object(ctx, live_pod, grace=0)
+            delete_object_by_uid(ctx, live_pod, grace=0)
 
 
 def build_helper_pod(

@@ -16,7 +16,7 @@ from ..context.waiting import wait_until_done
 from ..gates.gate import Gate
 from ..gates.initialize import check_before_initialization
 from ..state import pods
-from ..state.dns import parse_cluster_domain
+from ..state.dns import parse_domain_from_resolv_conf
 from ..state.not_serving import describe_decommissioned_store
 from ..state.verdict import DONE, Verdict
 from . import health
@@ -51,7 +51,7 @@ def initialize_cluster(ctx: Context, step: Step) -> None:
         ctx.write_journal(replace(ctx.observed.journal, initializing={"since": format_utc(), "who": ctx.call.who}))
 
     def try_init_command() -> Verdict:
-        outcome, output = ctx.engine.init(pod)
+        outcome, output = ctx.engine.initialize_cluster(pod)
         if outcome == "initialized":
             ctx.report_progress(f"initialised at {pod}")
         if outcome in ("initialized", "already"):
@@ -76,10 +76,12 @@ def _refuse_wrong_cluster_domain(ctx: Context, pod: str) -> None:
     """
     command = ["timeout", "-s", "KILL", "5", "cat", "/etc/resolv.conf"]
     try:
-        text = ctx.client.exec(ctx.names.namespace, pod, ctx.database_container_name(pod), command, timeout=10.0).stdout
+        text = ctx.client.exec(
+            ctx.names.namespace, pod, ctx.get_database_container_name(pod), command, timeout=10.0
+        ).stdout
     except KubeError:  # init will fail for the same reason and report it
         return
-    domain = parse_cluster_domain(text, ctx.names.namespace)
+    domain = parse_domain_from_resolv_conf(text, ctx.names.namespace)
     if domain not in ("", ctx.spec.cluster_domain):
         raise InputError(
             "cluster_domain",
@@ -89,13 +91,13 @@ def _refuse_wrong_cluster_domain(ctx: Context, pod: str) -> None:
         )
 
 
-def record_initialization(ctx: Context, step: Step) -> None:
+def verify_and_record_initialization(ctx: Context, step: Step) -> None:
     """Wait until every pod serves. Then note the cluster's id in the journal, on claims and on volumes.
 
     Raise TaskError if a pod has the store of another cluster or of a decommissioned node.
     """
     health.wait_until_pods_serve(ctx, step)
-    ids = run_parallel(ctx.engine.cluster_id, ctx.observed.expected_pods())
+    ids = run_parallel(ctx.engine.read_cluster_id, ctx.observed.expected_pods())
     if len(set(ids.values())) > 1:
         cluster_of_each_pod = ", ".join(f"{pod} to {value}" for pod, value in ids.items())
         cause = f"the pods belong to different clusters: {cluster_of_each_pod}"

@@ -66,7 +66,7 @@ def _build_login_secret(ctx: Context, user: User) -> Manifest:
         raise InputError("users", cause)
     app_connection = manifests.build_app_connection(ctx.spec)
     connection = replace(app_connection, user=user.name, password=user.password or "", dbname=user.database)
-    ca = ctx.certificate_files().get(CA) if ctx.spec.is_secure else None
+    ca = ctx.get_certificate_files().get(CA) if ctx.spec.is_secure else None
     secret = manifests.build_secret(ctx.spec, name, connection.secret_entries() | ({"ca.crt": ca} if ca else {}))
     secret["metadata"].setdefault("annotations", {})[OPENS] = f"{ctx.names.namespace}/{ctx.names.name}"
     if namespace and namespace != ctx.names.namespace:

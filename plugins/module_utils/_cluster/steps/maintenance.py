@@ -21,7 +21,6 @@ from ..state import verdict
 from ..state.pods import is_being_deleted
 from . import health
 from .rollout import restart_gates
-from .rollout.restart import list_down_pods
 from .wait_for_replicas import wait_for_replicas
 
 if t.TYPE_CHECKING:
@@ -35,12 +34,12 @@ def gates_before_maintenance(ctx: Context, step: MaintenanceStep) -> list[Gate]:
     return list(dict.fromkeys(gate for pod in step.pods for gate in gates_before_eviction(ctx, replace(step, pod=pod))))
 
 
-def extend_store_dead_time(ctx: Context, step: MaintenanceStep) -> None:
+def extend_dead_node_timeout(ctx: Context, step: MaintenanceStep) -> None:
     """Increase the time after which the database counts an unreachable node as dead. Never lower it.
 
     The earlier value is written into the journal first.
     """
-    window, current_value = ctx.observed.journal.window, ctx.engine.setting(STORE_DEAD_SETTING)
+    window, current_value = ctx.observed.journal.window, ctx.engine.read_setting(STORE_DEAD_SETTING)
     earlier_value = str(window.get("was") or current_value)
     earlier_seconds, current_seconds = parse_duration(earlier_value), parse_duration(current_value) or 0.0
     if earlier_seconds is None:  # a value that cannot be parsed could not be restored
@@ -60,7 +59,7 @@ def extend_store_dead_time(ctx: Context, step: MaintenanceStep) -> None:
     }
     ctx.write_journal(replace(ctx.observed.journal, window=window))
     if current_seconds < raised:
-        ctx.engine.sql(f"SET CLUSTER SETTING {STORE_DEAD_SETTING} = '{raised:.0f}s'", repeatable=True)
+        ctx.engine.run_sql_in_pod(f"SET CLUSTER SETTING {STORE_DEAD_SETTING} = '{raised:.0f}s'", repeatable=True)
         change = f"raised from {earlier_value} to {raised:.0f} s"
         ctx.report_progress(f"{STORE_DEAD_SETTING} {change} until {step.kube_node} is back")
     ctx.write_journal(replace(ctx.observed.journal, window={**window, "set": True}))
@@ -71,17 +70,19 @@ def _was_timeout_set_by_collection(window: t.Mapping[str, t.Any], seconds: float
     return seconds is not None and seconds in (parse_duration(window.get("raised")), parse_duration(window.get("told")))
 
 
-def restore_store_dead_time(ctx: Context, step: Step | None = None) -> None:
+def restore_dead_node_timeout(ctx: Context, step: Step | None = None) -> None:
     """Restore the time after which the database counts an unreachable node as dead, and remove it from the journal.
 
     If somebody else has changed this setting meanwhile, leave it alone.
     """
     window = ctx.observed.journal.window
-    current_value = ctx.engine.setting(STORE_DEAD_SETTING)
+    current_value = ctx.engine.read_setting(STORE_DEAD_SETTING)
     earlier_seconds, current_seconds = parse_duration(window.get("was")), parse_duration(current_value)
     if current_seconds != earlier_seconds:
         if earlier_seconds is not None and _was_timeout_set_by_collection(window, current_seconds):
-            ctx.engine.sql(f"SET CLUSTER SETTING {STORE_DEAD_SETTING} = '{earlier_seconds:.0f}s'", repeatable=True)
+            ctx.engine.run_sql_in_pod(
+                f"SET CLUSTER SETTING {STORE_DEAD_SETTING} = '{earlier_seconds:.0f}s'", repeatable=True
+            )
             ctx.report_progress(f"{STORE_DEAD_SETTING} is {window['was']} again")
         else:
             ctx.report_progress(
@@ -123,10 +124,10 @@ def gates_before_eviction(ctx: Context, step: MaintenanceStep) -> list[Gate]:
     """Return the gates that must hold before a pod is evicted; [] if it is down or already being deleted."""
     if is_being_deleted(ctx.observed.pods.get(step.pod)) or ctx.observed.is_certainly_down(step.pod):
         return []
-    engine_health, row = ctx.health(), ctx.observed.database_node_of(step.pod)
+    engine_health, row = ctx.read_health(), ctx.observed.database_node_of(step.pod)
     gates = disruption.check_before_pod_restart(ctx.observed, engine_health)
     if not ctx.spec.is_replicated:
-        return [*gates, restart_gates.check_volumes_follow_pods(ctx)]
+        return [*gates, restart_gates.check_data_reachable_from_any_node(ctx)]
     if engine_health is None or row is None:
         return gates
     return [*gates, disruption.check_majority_without_node(ctx.observed, engine_health, row.id, ctx.spec.waive)]
@@ -134,7 +135,7 @@ def gates_before_eviction(ctx: Context, step: MaintenanceStep) -> list[Gate]:
 
 def evict_pod(ctx: Context, step: MaintenanceStep) -> None:
     """Evict one pod once the disruption budget allows it. Wait until every range has a live majority without it."""
-    ctx.reset_health_clock()
+    ctx.reset_range_health_timers()
     wait_until_done(ctx, lambda: _evict_and_check_pod_gone(ctx, step), step.id)
     ctx.report_progress(f"pod {step.pod} has left {step.kube_node}")
     if ctx.spec.is_replicated:
@@ -153,7 +154,7 @@ def _evict_and_check_pod_gone(ctx: Context, step: MaintenanceStep) -> verdict.Ve
     except KubeError as error:
         if error.status != 429:
             raise
-        down = ", ".join(list_down_pods(ctx))
+        down = ", ".join(ctx.observed.unready_pods)
         cause = f"down: {down}" if down else error.message
         why = f"the disruption budget {ctx.names.budget} allows no pod to stop now ({cause})"
         return verdict.Verdict(False, why, pod=step.pod, kind="budget")
@@ -165,10 +166,10 @@ def wait_until_ranges_available(ctx: Context, step: MaintenanceStep) -> None:
 
     def check_ranges_available() -> verdict.Verdict:
         ctx.refresh_database_nodes()
-        engine_health = ctx.health()
+        engine_health = ctx.read_health()
         if engine_health is None or ctx.observed.nodes is None:
             return verdict.Verdict(False, ctx.observed.engine_silence or "SQL does not answer", kind="silence")
-        count = len(engine_health.replication(ctx.observed).unavailable)
+        count = len(engine_health.assess_replication(ctx.observed).unavailable)
         return verdict.Verdict(False, f"{count} ranges have no live majority") if count else verdict.DONE
 
     wait_until_done(ctx, check_ranges_available, step.id)

@@ -41,7 +41,7 @@ def wait_until_node_port_answers(ctx: Context, step: Step) -> None:
                 refused.append(address)
             except OSError:  # this machine cannot reach the node
                 unreachable.add(address)
-        if not refused or ctx.handover.timers.refused.measure_seconds() > MAX_REFUSED_SECONDS:
+        if not refused or ctx.handover.timers.refused.count_seconds_true() > MAX_REFUSED_SECONDS:
             unreachable.update(refused)
             return verdict.DONE
         return verdict.Verdict(False, f"Kubernetes node {refused[0]} does not accept connections at port {port} yet")

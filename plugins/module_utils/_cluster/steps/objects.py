@@ -68,28 +68,28 @@ def _create_statefulset_and_wait_for_pods(ctx: Context, step: Step) -> None:
         # The pods have lost their StatefulSet. Let them run on; differences are rolled out later, with gates.
         desired["spec"]["updateStrategy"]["rollingUpdate"]["partition"] = ctx.spec.replicas
     # Before the cluster is initialised, pods can be replaced at once.
-    outdated_pods = [] if ctx.observed.initialized else rollout.outdated_pods(ctx.spec, ctx.observed)
+    outdated_pods = [] if ctx.observed.initialized else rollout.list_outdated_pods(ctx.spec, ctx.observed)
     has_old_image = not ctx.observed.initialized and ctx.observed.image != ctx.spec.image
     if is_missing:
         create_and_bind_claims(ctx, desired, range(ctx.spec.replicas))
     if is_missing or outdated_pods or has_old_image:
-        record_rewritten_image(ctx, ctx.client.apply(desired))
+        record_image_if_webhook_rewrote_it(ctx, ctx.client.apply(desired))
     if outdated_pods:
         _delete_outdated_pods(ctx, outdated_pods, step.id)
     names = [ctx.names.pod_name(ordinal) for ordinal in range(ctx.spec.replicas)]
     wait_until_containers_run(ctx, names, step.id)
     ctx.report_progress(f"{pluralize(len(names), 'pod')} running")
     # Only the StatefulSet needs a new look: no other new object matters to later steps.
-    ctx.observe()
+    ctx.refresh_observed_state()
 
 
-def record_rewritten_image(ctx: Context, created_statefulset: Object) -> None:
+def record_image_if_webhook_rewrote_it(ctx: Context, created_statefulset: Object) -> None:
     """If an admission webhook has rewritten the image in the StatefulSet, save the new name in the journal.
 
     Later runs then do not treat it as a difference.
     """
-    stored_image = pods.database_container(created_statefulset["spec"]["template"])["image"]
-    journal = ctx.observed.journal.note_rewritten_image(str(ctx.spec.image), stored_image)
+    stored_image = pods.find_database_container(created_statefulset["spec"]["template"])["image"]
+    journal = ctx.observed.journal.record_image_rewritten_by_policy(str(ctx.spec.image), stored_image)
     if journal != ctx.observed.journal:
         ctx.write_journal(journal)
 
@@ -122,10 +122,10 @@ def delete_object(ctx: Context, step: ObjectStep) -> None:
     ctx.client.delete(kind, name, ctx.names.namespace, uid=step.uid)
 
 
-def set_or_remove_pause(ctx: Context, step: Step) -> None:
+def set_or_remove_pause_annotation(ctx: Context, step: Step) -> None:
     """Mark the cluster as paused, or remove that mark."""
     mark = f"{format_utc()} by {ctx.call.who}" if step.id == "pause" else None
-    set_annotations(ctx, ctx.observed.existing_statefulset, {PAUSED: mark})
+    set_annotations(ctx, ctx.observed.statefulset_or_raise, {PAUSED: mark})
     ctx.report_progress("paused: later runs change nothing" if mark else "no longer paused")
 
 
@@ -136,7 +136,7 @@ def set_annotations(ctx: Context, obj: Object, annotations: t.Mapping[str, str |
     return ctx.client.patch(obj["kind"], meta["name"], meta.get("namespace"), patch)
 
 
-def delete_exact_object(ctx: Context, obj: Object, grace: int | None = None) -> None:
+def delete_object_by_uid(ctx: Context, obj: Object, grace: int | None = None) -> None:
     """Delete an object by its uid. Raise KubeError (409) if another object has taken its name meanwhile."""
     meta = obj["metadata"]
     ctx.client.delete(obj["kind"], meta["name"], meta.get("namespace"), grace=grace, uid=meta.get("uid"))

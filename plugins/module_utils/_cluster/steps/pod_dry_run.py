@@ -45,7 +45,7 @@ def _build_pod_from_template(names: Names, name: str, template: Object, **change
     }
 
 
-def read_quota_error(ctx: Context, pods: t.Collection[str], template: Object) -> str:
+def find_quota_error_by_dry_run(ctx: Context, pods: t.Collection[str], template: Object) -> str:
     """Test by a dry run whether the quota has room for these pods. Return the API server's message if not, else "".
 
     Pods that exist already will be replaced, so what they use counts as free.

@@ -25,7 +25,7 @@ from ..spec.names import COMPONENT, has_cluster_labels
 from ..state import backups
 from ..state.look import NAMESPACED_KINDS
 from ..state.not_serving import find_kube_node_and_problem
-from ..state.pods import describe_overdue_pod
+from ..state.pods import describe_pod_stuck_terminating
 from ..state.scheduling import GONE, NOT_READY, is_kube_node_ready
 from ..state.verdict import DONE, Verdict
 from ..state.volumes import ordinals_of
@@ -55,7 +55,7 @@ def check_deletion_protection(ctx: Context) -> Gate:
     """Return the gate that prevents the removal of a cluster in which users have tables."""
     is_enabled, tables = ctx.spec.deletion_protection, set[str]()
     if is_enabled and ctx.observed.initialized:
-        health = ctx.health() if ctx.observed.nodes else None
+        health = ctx.read_health() if ctx.observed.nodes else None
         if health is None:
             return removal.check_deletion_protection(None, is_enabled=True)
         tables = {item.name for item in health.ranges if "." in item.name and not item.name.startswith("system.")}
@@ -132,7 +132,7 @@ def delete_pods_and_wait(ctx: Context, step: Step) -> None:
 
     def check_pods_gone() -> Verdict:
         pods = ctx.refresh_pods()
-        why = describe_overdue_pod(pods.values(), time.time()) or f"{len(pods)} pods are stopping"
+        why = describe_pod_stuck_terminating(pods.values(), time.time()) or f"{len(pods)} pods are stopping"
         return Verdict(False, why) if pods else DONE
 
     wait_until_done(ctx, check_pods_gone, step.id, poll_seconds=5.0)
@@ -261,6 +261,6 @@ DELETE_FUNCTIONS: t.Mapping[str, t.Callable[[Context, Step], None]] = {
 }
 
 
-def delete_part(ctx: Context, step: Step) -> None:
+def delete_cluster_part(ctx: Context, step: Step) -> None:
     """Delete the objects that the step's subject names, such as C(pods) in step C(remove/pods)."""
     DELETE_FUNCTIONS[step.subject](ctx, step)

@@ -23,11 +23,11 @@ from ..state import lost_node, scheduling, store_identity
 from ..state.verdict import DONE, Verdict
 from ..state.volumes import is_retired
 from . import decommission, health
-from .objects import delete_exact_object
+from .objects import delete_object_by_uid
 from .volumes import claims
 from .volumes.binding import read_volume
 from .volumes.directories import UNTOUCHED, DataDirectory, run_script_in_directories
-from .volumes.identity import record_joined_pod, record_store_identities
+from .volumes.identity import record_identities_and_report_join, record_store_identities
 from .wait_for_replicas import wait_for_replicas
 
 if t.TYPE_CHECKING:
@@ -43,7 +43,7 @@ _STUCK_AFTER_SECONDS = 30.0
 _SILENT_NODE_PATIENCE = 60.0
 
 
-def gates_before_volume_release(ctx: Context, step: ReplaceStep) -> list[Gate]:
+def gates_before_lost_volume_deletion(ctx: Context, step: ReplaceStep) -> list[Gate]:
     """Return the gates before the lost volume is deleted. Every node of the pod must be dead, also one that joined since."""
     node_ids = tuple(row.id for row in ctx.observed.all_database_nodes_of(step.lost_node.pod))
     return gates_before_replacement(ctx, step, node_ids)
@@ -58,7 +58,7 @@ def gates_before_replacement(ctx: Context, step: ReplaceStep, dead_ids: tuple[in
     has_begun = lost_node.has_begun_storage_deletion(ctx.observed, lost)
     is_released = has_begun and lost_node.is_old_storage_deleted(ctx.observed, lost)
     lost = lost if dead_ids is None else replace(lost, before=dead_ids)
-    gates = check_before_replacement(ctx.observed, ctx.health(), lost, step.loss)
+    gates = check_before_replacement(ctx.observed, ctx.read_health(), lost, step.loss)
     if is_released:
         return [gate for gate in gates if gate.name == "node_dead"]
     return [gate for gate in gates if not (has_begun and gate.name == "majority_steady")]
@@ -106,7 +106,7 @@ def delete_lost_volume(ctx: Context, step: ReplaceStep) -> None:
     if lost.claim:
         _delete_unless_recreated(ctx, old_claim)
     wait_until_done(ctx, lambda: _end_pod_and_check_claim_gone(ctx, step, old_claim), step.id, poll_seconds=1.0)
-    ctx.reset_health_clock()
+    ctx.reset_range_health_timers()
     waiting_pod = ctx.observed.pods.get(step.pod)
     # This pod waits for the deleted claim. Delete it, so that its successor is scheduled at once.
     if waiting_pod is not None and not waiting_pod["spec"].get("nodeName"):
@@ -147,7 +147,7 @@ def _retain_provisioned_volume_by_policy(ctx: Context, step: ReplaceStep) -> Non
 def _delete_unless_recreated(ctx: Context, obj: Object, grace: int | None = None) -> None:
     """Delete the object. Do nothing if another object has taken its name meanwhile."""
     with suppress_http_status(409):
-        delete_exact_object(ctx, obj, grace)
+        delete_object_by_uid(ctx, obj, grace)
 
 
 def _check_object_gone(ctx: Context, obj: Object) -> Verdict:
@@ -173,7 +173,7 @@ def _delete_pod_and_explain_wait(ctx: Context, step: ReplaceStep, pod: Object, c
     name, is_stopping = meta["name"], meta.get("deletionTimestamp")
     can_read_node = node_name and loss.kind != "unknown"
     node = ctx.client.get("Node", node_name) if can_read_node else None
-    stopping_seconds = ctx.handover.timers.ending.measure_seconds(meta["uid"]) if is_stopping else 0.0
+    stopping_seconds = ctx.handover.timers.ending.count_seconds_true(meta["uid"]) if is_stopping else 0.0
     is_stuck = stopping_seconds > float(meta.get("deletionGracePeriodSeconds") or 0) + _STUCK_AFTER_SECONDS
     has_no_kubelet = (can_read_node and node is None) or (loss.needs_forced_deletion and node_name == loss.kube_node)
     by_force = node_name and (has_no_kubelet or (loss.is_confirmed_lost and is_stuck))
@@ -281,7 +281,9 @@ def wait_until_joined(ctx: Context, step: ReplaceStep) -> None:
             option = user_option_name("kubernetes_node")
             error.add_remedy(f"If the new Kubernetes node or disk is lost, too, choose another node ({option}).")
         raise
-    record_joined_pod(ctx, step.pod, f" on {ctx.observed.pods.get(step.pod, {}).get('spec', {}).get('nodeName')}")
+    record_identities_and_report_join(
+        ctx, step.pod, f" on {ctx.observed.pods.get(step.pod, {}).get('spec', {}).get('nodeName')}"
+    )
 
 
 def _old_node_ids(ctx: Context, step: ReplaceStep) -> list[int]:
@@ -309,7 +311,9 @@ def decommission_old_nodes(ctx: Context, step: ReplaceStep) -> None:
 
 def gates_after_old_nodes_left(ctx: Context, step: ReplaceStep) -> list[Gate]:
     """Return the gates that check whether the old nodes have no replicas left."""
-    return [gate for node_id in _old_node_ids(ctx, step) for gate in scale.check_node_is_empty(ctx.health(), node_id)]
+    return [
+        gate for node_id in _old_node_ids(ctx, step) for gate in scale.check_node_is_empty(ctx.read_health(), node_id)
+    ]
 
 
 def wait_until_fully_replicated(ctx: Context, step: ReplaceStep) -> None:

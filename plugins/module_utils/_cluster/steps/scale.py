@@ -29,7 +29,7 @@ def add_pod(ctx: Context, step: ScaleOutStep) -> None:
         set_replicas(ctx, step.replicas or step.ordinal + 1)
     pod = ctx.names.pod_name(step.ordinal)
     wait_until_done(ctx, lambda: check_pod_joined(ctx, pod), step.id)
-    identity.record_joined_pod(ctx, pod)
+    identity.record_identities_and_report_join(ctx, pod)
 
 
 def check_pod_joined(ctx: Context, pod: str) -> Verdict:
@@ -44,12 +44,12 @@ def check_pod_joined(ctx: Context, pod: str) -> Verdict:
 def set_replicas(ctx: Context, replicas: int) -> None:
     """Set the StatefulSet's number of replicas. Raise KubeError if somebody has changed it since it was last read."""
     change = [
-        {"op": "test", "path": "/metadata/uid", "value": ctx.observed.existing_statefulset["metadata"]["uid"]},
+        {"op": "test", "path": "/metadata/uid", "value": ctx.observed.statefulset_or_raise["metadata"]["uid"]},
         {"op": "test", "path": "/spec/replicas", "value": ctx.observed.replicas},
         {"op": "replace", "path": "/spec/replicas", "value": replicas},
     ]
     statefulset.patch_statefulset(ctx, change, type="json")
-    ctx.observe()
+    ctx.refresh_observed_state()
 
 
 def gates_before_scale_in(ctx: Context, step: Step) -> list[Gate]:
@@ -71,9 +71,9 @@ def remove_last_pod(ctx: Context, step: Step) -> None:
     ctx.refresh_objects()
     if ctx.observed.replicas > ordinal:  # otherwise the pod has been removed already
         _refuse_if_pods_were_added(ctx, step)
-        decommission.refuse_unknown_node(ctx, step)
+        decommission.refuse_pod_with_data_but_no_node(ctx, step)
         set_replicas(ctx, ordinal)
-        ctx.reset_health_clock()
+        ctx.reset_range_health_timers()
     wait_until_done(ctx, lambda: _check_pod_gone(ctx, pod), step.id, poll_seconds=5.0)
     ctx.report_progress(f"pod {pod} gone   {old_stores.keep_archive_or_erase_volume(ctx, ordinal, step.id)}")
     ctx.write_journal(ctx.observed.journal.remove_from_leaving_pods(pod))
@@ -104,4 +104,6 @@ def _check_pod_gone(ctx: Context, pod: str) -> Verdict:
     live_pod = ctx.refresh_pods().get(pod)
     if live_pod is None:
         return DONE
-    return Verdict(False, pods.describe_overdue_pod([live_pod], time.time()) or f"pod {pod} is draining", pod=pod)
+    return Verdict(
+        False, pods.describe_pod_stuck_terminating([live_pod], time.time()) or f"pod {pod} is draining", pod=pod
+    )

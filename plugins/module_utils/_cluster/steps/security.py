@@ -21,7 +21,7 @@ from ..context.waiting import wait_until_done
 from ..gates import disruption
 from ..spec.names import OPTIONS, annotations_of
 from ..state import pods, verdict
-from ..state.pods import database_container
+from ..state.pods import find_database_container
 from . import health, objects, sleep
 from .rollout import restart_gates, statefulset, way_back
 from .wait_for_replicas import wait_for_replicas
@@ -40,7 +40,7 @@ def gates_before_security_change(ctx: Context, step: RestartStep) -> list[Gate]:
     """Return the gates that must hold before all nodes stop to become secure or insecure; [] once that has begun."""
     if ctx.observed.journal.switching:
         return []
-    gates = disruption.check_before_stopping_cluster(ctx.observed, ctx.health())
+    gates = disruption.check_before_stopping_cluster(ctx.observed, ctx.read_health())
     if not gates[0].holds:  # no database node answers
         return gates
     return [
@@ -57,7 +57,7 @@ def gates_before_full_restart(ctx: Context, step: RestartStep) -> list[Gate]:
     is_replicated = ctx.spec.upgrade_offline and not ctx.observed.keeps_single_copy
     check = disruption.check_before_pod_restart if is_replicated else disruption.check_before_single_replica_restart
     return [
-        *check(ctx.observed, ctx.health()),
+        *check(ctx.observed, ctx.read_health()),
         *restart_gates.check_all_pods_can_restart(ctx, step),
         *restart_gates.check_version_change_allowed(ctx),
         *restart_gates.check_image_pulled(ctx, step),
@@ -71,7 +71,7 @@ def restart_all_pods_or_roll_back(ctx: Context, step: RestartStep) -> None:
     It has failed if the pods do not serve within C(wait_timeout).
     """
     if not ctx.observed.journal.switching:
-        live = ctx.observed.existing_statefulset
+        live = ctx.observed.statefulset_or_raise
         before = {
             "kind": step.kind,
             "operation": step.operation,
@@ -89,7 +89,7 @@ def restart_all_pods_or_roll_back(ctx: Context, step: RestartStep) -> None:
         except TaskError as error:
             if error.reason in _NO_ROLLBACK_REASONS:
                 raise
-            earlier_image = database_container(ctx.observed.journal.switching["template"])["image"]
+            earlier_image = find_database_container(ctx.observed.journal.switching["template"])["image"]
             if obstacle := way_back.explain_impossible_rollback(ctx, earlier_image):
                 error.add_remedy(f"Correct the cause and run this again. It was not rolled back: {obstacle}")
                 raise
@@ -125,22 +125,22 @@ def _roll_back_and_raise(ctx: Context, step: RestartStep, failed: t.Mapping[str,
 def _restart_all_pods(ctx: Context, step: RestartStep, desired: Manifest) -> None:
     """Restart all pods with this template, and wait until they serve with their old data."""
     image = ctx.observed.image_before_policy_rewrite(desired["spec"]["template"])
-    noted_options = annotations_of(ctx.observed.existing_statefulset).get(OPTIONS)
+    noted_options = annotations_of(ctx.observed.statefulset_or_raise).get(OPTIONS)
     has_new_template = noted_options != desired["metadata"]["annotations"][OPTIONS] or ctx.observed.image != image
     if has_new_template and ctx.observed.journal.switching.get("offline"):
         sleep.scale_to_zero_and_wait(ctx, step.id)
         ctx.report_progress("all nodes have ended; now they start with the other image")
-    if has_new_template or not ctx.observed.existing_statefulset["spec"]["replicas"]:
+    if has_new_template or not ctx.observed.statefulset_or_raise["spec"]["replicas"]:
         # Otherwise the controller would replace the pods one by one, and those below the partition with the earlier
         # template.
         statefulset.set_on_delete_strategy(ctx)
         desired["spec"]["updateStrategy"] = {"type": "OnDelete"}
         written_set = ctx.client.apply(desired)
         if image == ctx.spec.image:
-            objects.record_rewritten_image(ctx, written_set)
+            objects.record_image_if_webhook_rewrote_it(ctx, written_set)
     statefulset.wait_until_template_processed(ctx, step.id)
     ctx.sql_session.close()
-    ctx.reset_health_clock()
+    ctx.reset_range_health_timers()
     wait_until_done(ctx, lambda: _delete_outdated_pods_and_check_serving(ctx), step.id, poll_seconds=1.0)
     sleep.raise_if_pod_has_other_cluster_id(ctx)
     statefulset.patch_statefulset(ctx, {"spec": {"updateStrategy": statefulset.build_rolling_strategy(0)}})
@@ -158,7 +158,7 @@ def _delete_outdated_pods_and_check_serving(ctx: Context) -> verdict.Verdict:
         statefulset.delete_pod(ctx, pod, grace=1)
     if old:
         return verdict.Verdict(False, f"{pluralize(len(old), 'pod')} still stopping")
-    readiness = verdict.judge_pods(live_pods, ctx.observed.expected_pods(), pods.check_pod_ready, "ready")
+    readiness = verdict.check_each_pod(live_pods, ctx.observed.expected_pods(), pods.check_pod_ready, "ready")
     return health.check_nodes_live(ctx, ctx.observed.expected_pods()) if readiness.done else readiness
 
 

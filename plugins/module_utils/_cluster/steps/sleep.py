@@ -22,7 +22,7 @@ from ..._common.times import format_utc
 from ..._common.wording import pluralize
 from ..context.waiting import wait_until_done
 from ..gates import disruption
-from ..gates.gate import UNKNOWN, Gate, mark_waived, refusing_gates
+from ..gates.gate import UNKNOWN, Gate, mark_waived_gates, select_failed_gates
 from ..spec.names import STOPPED
 from ..state import pods, sleep, verdict
 from . import health
@@ -40,13 +40,13 @@ DRAIN_SECONDS = 15
 
 def gates_before_stop(ctx: Context, step: RestartStep) -> list[Gate]:
     """Return the gates that must hold before all nodes stop; [] if they are ending already."""
-    if not ctx.observed.existing_statefulset["spec"]["replicas"]:
+    if not ctx.observed.statefulset_or_raise["spec"]["replicas"]:
         return []
     if ctx.observed.keeps_single_copy:
-        gates = disruption.check_before_single_replica_restart(ctx.observed, ctx.health())
+        gates = disruption.check_before_single_replica_restart(ctx.observed, ctx.read_health())
     else:
-        gates = disruption.check_before_stopping_cluster(ctx.observed, ctx.health())
-    failed = {gate.name for gate in refusing_gates(mark_waived(gates, ctx.spec.waive))}
+        gates = disruption.check_before_stopping_cluster(ctx.observed, ctx.read_health())
+    failed = {gate.name for gate in select_failed_gates(mark_waived_gates(gates, ctx.spec.waive))}
     if "engine_answers" in failed:
         return gates
     if "nodes_live" in failed and ctx.observed.journal.operation.name == "stop":
@@ -68,7 +68,7 @@ def stop_cluster(ctx: Context, step: RestartStep) -> None:
 
 def scale_to_zero_and_wait(ctx: Context, step_id: str) -> None:
     """Set the number of replicas to 0, and wait until every pod has ended."""
-    live = ctx.observed.existing_statefulset
+    live = ctx.observed.statefulset_or_raise
     if live["spec"]["replicas"]:
         note = json.dumps({"replicas": ctx.observed.replicas, "since": format_utc(), "who": ctx.call.who})
         # With another retention policy, Kubernetes would delete the claims, and the data with them.
@@ -87,19 +87,19 @@ def _check_all_pods_ended(ctx: Context) -> verdict.Verdict:
     left = ctx.refresh_pods()
     if not left or not all(map(pods.is_being_deleted, left.values())):
         ctx.refresh_objects()
-        if replicas := ctx.observed.existing_statefulset["spec"]["replicas"]:
+        if replicas := ctx.observed.statefulset_or_raise["spec"]["replicas"]:
             raise TaskError(
                 f"somebody scaled StatefulSet {ctx.names.name} to {replicas} meanwhile, so its pods start again",
                 "scaled_meanwhile",
                 "If Argo CD, Flux or another controller sets its replicas, suspend it first. Then run again.",
             )
-    overdue = pods.describe_overdue_pod(left.values(), time.time())
+    overdue = pods.describe_pod_stuck_terminating(left.values(), time.time())
     return verdict.Verdict(False, overdue or f"{pluralize(len(left), 'pod')} still stopping") if left else verdict.DONE
 
 
 def gates_before_start(ctx: Context, step: Step) -> list[Gate]:
     """Return the gate that must hold before all pods start; [] if they are starting already."""
-    if ctx.observed.existing_statefulset["spec"]["replicas"]:
+    if ctx.observed.statefulset_or_raise["spec"]["replicas"]:
         return []
     return [disruption.check_volumes_before_start(ctx.observed)]
 
@@ -109,7 +109,7 @@ def start_cluster(ctx: Context, step: Step) -> None:
 
     Do not wait for a pod without data, if the user has waived the gate for it.
     """
-    live, without_data = ctx.observed.existing_statefulset, list[str]()
+    live, without_data = ctx.observed.statefulset_or_raise, list[str]()
     if not live["spec"]["replicas"]:
         without_data = disruption.list_pods_missing_data_at_start(ctx.observed)
         meta = {"uid": live["metadata"]["uid"], "annotations": {STOPPED: None}}
@@ -124,6 +124,6 @@ def raise_if_pod_has_other_cluster_id(ctx: Context, ignored: t.Collection[str] =
     """Raise TaskError if a pod, except those in C(ignored), has the data of another cluster."""
     noted_id = ctx.observed.cluster_id
     pods_to_check = [pod for pod in ctx.observed.expected_pods() if noted_id and pod not in ignored]
-    if foreign_pods := [pod for pod in pods_to_check if ctx.engine.cluster_id(pod) != noted_id]:
+    if foreign_pods := [pod for pod in pods_to_check if ctx.engine.read_cluster_id(pod) != noted_id]:
         cause = f"{', '.join(foreign_pods)} came back with the data of another cluster than {noted_id}"
         raise TaskError(cause, "cluster_id", "Check whether the right disks are mounted.")

@@ -15,7 +15,7 @@ if t.TYPE_CHECKING:
     from ..state.journal import Journal
 
 
-def enable_full_replication(ctx: Context, step: Step) -> None:
+def set_and_record_range_split_setting(ctx: Context, step: Step) -> None:
     """Set the cluster setting that lets the database replicate every range, and note this in the journal."""
     ctx.write_journal(set_range_split_setting_once(ctx, ctx.observed.journal))
 
@@ -31,7 +31,7 @@ def set_range_split_setting_once(ctx: Context, journal: Journal) -> Journal:
     rows = ctx.engine.run_query(f"SELECT value FROM {table} WHERE variable = '{SPLIT_INTERVAL}'")  # noqa: S608 - no user input
     earlier_value = str(rows[0]["value"]) if rows else ""  # a database without time series lacks this setting
     if earlier_value not in ("", SPLITS_ALL):
-        ctx.engine.sql(f"SET CLUSTER SETTING {SPLIT_INTERVAL} = {SPLITS_ALL}", repeatable=True)
+        ctx.engine.run_sql_in_pod(f"SET CLUSTER SETTING {SPLIT_INTERVAL} = {SPLITS_ALL}", repeatable=True)
         change = f"{SPLIT_INTERVAL} changed from {earlier_value} to {SPLITS_ALL}"
         ctx.report_progress(f"{change}, so that every range is replicated")
     return replace(journal, settings={**journal.settings, SPLIT_INTERVAL: SPLITS_ALL if earlier_value else ""})

@@ -14,7 +14,7 @@ import typing as t
 from dataclasses import replace
 
 from ..._common.errors import InputError, Refusal, TaskError
-from ..._kube.secrets import decode_secret, find_unreadable_values
+from ..._kube.secrets import decode_secret, explain_undecodable_values
 from ..._sql.errors import SqlError
 from ..._sql.login import open_admin_session
 from ..._sql.objects import declared, password_hashes, streams, users
@@ -50,7 +50,7 @@ def list_sql_changes(ctx: Context) -> list[Change]:
     return [*changes, *login_secrets.list_login_secret_changes(ctx, desired)]
 
 
-def warn_of_waiting_streams(ctx: Context) -> tuple[str, ...]:
+def list_missing_stream_table_warnings(ctx: Context) -> tuple[str, ...]:
     """Return a warning for each stream that this run does not create, because a table is missing."""
     desired = declared.parse_declared_objects(ctx.spec.values).streams
     if not desired or (ctx.observed.initialized and ctx.observed.nodes is None):
@@ -63,7 +63,7 @@ def warn_of_waiting_streams(ctx: Context) -> tuple[str, ...]:
 def _build_cached_query_function(ctx: Context) -> RunQuery:
     """Return a function that runs a query once and returns its rows. Before the cluster exists, it simulates one."""
     if not ctx.observed.initialized:
-        return declared.answer_as_new_cluster
+        return declared.answer_query_as_new_cluster
     return functools.cache(lambda statement: ctx.engine.run_queries(statement)[0])
 
 
@@ -73,11 +73,11 @@ def apply_sql_changes(ctx: Context, steps: t.Sequence[Step]) -> None:
     try:
         pods = list_database_pods(list(ctx.refresh_pods().values()))
         with open_admin_session(ctx.client, ctx.names, pods) as session:
-            changes, desired, new_passwords = _plan_changes(ctx, functools.cache(session.rows_as_text))
+            changes, desired, new_passwords = _plan_changes(ctx, functools.cache(session.read_text_rows))
             refuse_unconfirmed_deletion(changes, ctx.spec.confirm, ctx.spec.name)
             if new_passwords:
                 # Store new passwords before the users are created. If a password were lost, nobody could log in.
-                stored_passwords = {**ctx.observed.secret_texts(ctx.names.users), **new_passwords}
+                stored_passwords = {**ctx.observed.decoded_secret_data(ctx.names.users), **new_passwords}
                 ctx.client.apply(manifests.build_secret(ctx.spec, ctx.names.users, stored_passwords))
                 ctx.refresh_objects()
             for change in changes:
@@ -113,7 +113,7 @@ def _read_or_generate_passwords(
 ) -> tuple[dict[str, str], dict[str, str]]:
     """Return the passwords that were read from Secrets, and those that were generated for new users, both by user."""
     passwords, new_passwords = {}, {}
-    stored_passwords = ctx.observed.secret_texts(ctx.names.users)
+    stored_passwords = ctx.observed.decoded_secret_data(ctx.names.users)
     for user in declared_users:
         has_password = user.password is not None or user.password_secret
         if has_password and not ctx.spec.is_secure:
@@ -138,7 +138,7 @@ def _read_password_from_secret(ctx: Context, user: users.User, stored_hash: str)
     """Return the password in the user's C(password_secret). C(stored_hash) is the hash that the database has now."""
     namespace, (secret_name, key) = ctx.names.namespace, user.password_secret or ("", "")
     secret = ctx.client.get("Secret", secret_name, namespace)
-    if decoding_problem := find_unreadable_values(secret).get(key):
+    if decoding_problem := explain_undecodable_values(secret).get(key):
         raise InputError("users", f"{user.name}: {key} in Secret {secret_name} {decoding_problem}")
     password = password_hashes.strip_final_newline(decode_secret(secret).get(key, ""), stored_hash)
     max_bytes = password_hashes.MAX_PASSWORD_BYTES

@@ -29,10 +29,12 @@ def check_missing_replicas(health: EngineHealth, observed: Observed, countdown: 
 
     If the ranges cannot be copied at all, the verdict has the reason C(stalled) and names the cause.
     """
-    ranges = health.replication(observed)
+    ranges = health.assess_replication(observed)
     if stuck_causes := find_stuck_ranges(health, observed, ranges.underreplicated):
         return Verdict(False, " ".join(item.message for item in stuck_causes), "stalled", _CAUSE_PATIENCE)
-    countdown.record_count(len({item.id for item in (*ranges.unavailable, *ranges.underreplicated)}), time.time())
+    countdown.record_count_and_format_progress(
+        len({item.id for item in (*ranges.unavailable, *ranges.underreplicated)}), time.time()
+    )
     cause = f"{len(ranges.unavailable)} ranges unavailable, {len(ranges.underreplicated)} under-replicated{suffix}"
     return Verdict(False, cause, progress=countdown.progress_text)
 
@@ -46,10 +48,10 @@ def wait_for_replicas(ctx: Context, step_id: str, *, include_down_nodes: bool = 
 
     def check_replicas() -> Verdict:
         ctx.refresh_database_nodes()
-        health = ctx.health()
+        health = ctx.read_health()
         if health is None or ctx.observed.nodes is None:
             return Verdict(False, "SQL does not answer")
-        ranges = health.replication(ctx.observed)
+        ranges = health.assess_replication(ctx.observed)
         if ranges.is_complete:
             ctx.report_progress("every range has all its replicas")
             return DONE

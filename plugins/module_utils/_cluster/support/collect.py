@@ -16,7 +16,7 @@ from ..._common.times import to_unix_time
 from ..._common.wording import pluralize
 from ..._engine.errors import EngineError
 from ..._kube import masking
-from ..._kube.answers import last_event_time
+from ..._kube.answers import get_last_event_time
 from ..._kube.errors import KubeError
 from ..page import report
 from ..page.document import render_document
@@ -89,7 +89,7 @@ def collect_support_bundle(
     logs: dict[str, str] = {}
     for pod in objects["Pod"] if log_lines else ():
         logs |= _read_pod_logs(reader, names.namespace, pod, log_lines)
-    mask = masking.Masker(text for secret in reader.secrets for text in masking.list_decoded_secrets(secret))
+    mask = masking.Masker(text for secret in reader.secrets for text in masking.list_secret_values_to_mask(secret))
 
     def format_json(value: t.Any) -> str:
         return json.dumps(value, indent=2, ensure_ascii=False) + "\n"
@@ -98,7 +98,7 @@ def collect_support_bundle(
     report_data = mask.mask_data(
         report.build_report(cluster_info, objects, missing, created_at=created_at, names=names, server=client.server)
     )
-    progress = RunProgress.read(next(iter(objects["Lease"]), None))
+    progress = RunProgress.from_lease(next(iter(objects["Lease"]), None))
     journal, now = (cluster_info or {}).get("journal"), to_unix_time(created_at) or 0.0
     work = build_current_operation(journal, report_data["nodes"], progress, now=now)
     cluster: ClusterData = {
@@ -162,7 +162,7 @@ def _read_objects(
     kube_nodes |= {volume["kubernetes_node"] for volume in (cluster_info or {}).get("volumes", ())}
     all_nodes = reader.list("Node")[0]
     objects["Node"] = [_remove_image_list(node) for node in all_nodes if node["metadata"]["name"] in kube_nodes]
-    events = sorted(reader.list("Event", names.namespace)[0], key=last_event_time)
+    events = sorted(reader.list("Event", names.namespace)[0], key=get_last_event_time)
     object_names = {item["metadata"]["name"] for items in objects.values() for item in items}
     objects["Event"] = [item for item in events if is_event_about_cluster(item, names, object_names)]
     return objects

@@ -66,7 +66,7 @@ class DeclaredObjects:
         return replace(self, users=tuple(users))
 
 
-def answer_as_new_cluster(statement: str) -> list[Row]:
+def answer_query_as_new_cluster(statement: str) -> list[Row]:
     """Return the rows that a new, empty cluster would return for this query, to plan before the cluster exists."""
     if "system.users" in statement:
         return [{"username": name, "hashedPassword": None} for name in ("admin", "root")]

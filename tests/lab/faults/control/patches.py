@@ -22,9 +22,9 @@ class Patch:
 
 
 PATCHES = {
-    "gates": Patch("no gate refuses", {"gates/gate.py:refusing_gates": "return []"}),
+    "gates": Patch("no gate refuses", {"gates/gate.py:select_failed_gates": "return []"}),
     "decommission": Patch("a node that leaves is not decommissioned", {"steps/decommission.py:decommission_node": "return"}),
-    "lock": Patch("nobody takes the lock", {"run/lock.py:take": "return", "run/lock.py:read_new_holder": "return ''"}),
+    "lock": Patch("nobody takes the lock", {"run/lock.py:take": "return", "run/lock.py:read_who_took_lock_away": "return ''"}),
     "memory": Patch("journal, claims and volumes are not asked whether the cluster existed before", {
         "state/observed.py:initialized": "return bool(self.ready_pods)",
     }),
@@ -36,7 +36,7 @@ PATCHES = {
     }),
     "retired": Patch("a volume of a node that left is taken as it is", {
         "state/volumes.py:is_retired": "return False",
-        "plan/volumes/old_stores.py:find_decommissioned_owner": "return None",
+        "plan/volumes/old_stores.py:find_decommissioned_owner_of_data": "return None",
         "steps/scale.py:check_pod_joined": "return health.check_pods_serve(ctx)",
     }),
     "confirm": Patch("a removal needs no confirmation", {

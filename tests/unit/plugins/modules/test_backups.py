@@ -21,7 +21,7 @@ SUMMARIES = [replace(build_backup().summary, folder=f"orders-1/{name}") for name
 def test_backup_reports_that_the_cluster_was_removed_during_the_run(monkeypatch: pytest.MonkeyPatch) -> None:
     """The message for a missing cluster suggests to deploy it, which is wrong in this case."""
     gone = TaskError("there is no KaiwuDB cluster orders. Run playbook deploy.", "no_cluster")
-    monkeypatch.setattr(backups, "list_running_pods", Mock(side_effect=[[], gone]))
+    monkeypatch.setattr(backups, "list_running_pods_or_fail", Mock(side_effect=[[], gone]))
     open_session = backups.build_session_opener(Mock(), OPTIONS)
     with fails_with("no_cluster") as error:
         open_session(0, None)

@@ -42,7 +42,7 @@ class Server(Client):
     def create_token(self, account: str, namespace: str, seconds: int) -> str:
         return f"{namespace}/{account} for {seconds} s"
 
-    def kubeconfig_cluster_entry(self) -> dict[str, str]:
+    def build_kubeconfig_cluster_entry(self) -> dict[str, str]:
         return {"server": self.server}
 
     def run_module(self, *, check: bool = False, **options: Any) -> Any:
@@ -54,7 +54,7 @@ class Server(Client):
 @pytest.fixture
 def server(monkeypatch: pytest.MonkeyPatch) -> Server:
     server = Server(Clock(), {"kind": "Namespace", "metadata": {"name": "orders"}})
-    monkeypatch.setattr(kaiwudb_account, "connection_options_of", lambda _module: None)
+    monkeypatch.setattr(kaiwudb_account, "read_connection_options", lambda _module: None)
     monkeypatch.setattr(kaiwudb_account, "Client", lambda _options: server)
     return server
 

@@ -26,5 +26,5 @@ def test_invalid_option_is_refused_before_the_location_is_opened(monkeypatch: py
 @pytest.mark.parametrize(("max_age", "due"), [(3600, "1970-01-01T01:00:01"), (None, "")])
 def test_lease_records_when_the_next_backup_is_due(max_age: int | None, due: str) -> None:
     client, backup = Mock(), replace(build_backup(), cluster={"name": "orders", "namespace": "db"})
-    kaiwudb_backup._record_backup(client, backup, "/backups", max_age)
+    kaiwudb_backup._record_backup_in_lease(client, backup, "/backups", max_age)
     assert client.apply.call_args.args[0]["spec"].get("renewTime", "")[:19] == due

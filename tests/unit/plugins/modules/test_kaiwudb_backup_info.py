@@ -27,7 +27,7 @@ from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.back
 @pytest.fixture(autouse=True)
 def create_client(monkeypatch: pytest.MonkeyPatch) -> Mock:
     """Replace the Kubernetes client by one that finds no objects."""
-    monkeypatch.setattr(kaiwudb_backup_info, "connection_options_of", Mock())
+    monkeypatch.setattr(kaiwudb_backup_info, "read_connection_options", Mock())
     monkeypatch.setattr(kaiwudb_backup_info, "Client", create := Mock(return_value=Mock(get=Mock(return_value=None))))
     return create
 

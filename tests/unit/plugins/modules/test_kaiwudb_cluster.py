@@ -15,7 +15,7 @@ from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._modules.kaiwud
     create_task,
 )
 from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.fakes import Client, Clock
-from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.runs import KW, go, refused
+from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.runs import KW, refused, run_once
 
 
 def module_with(**params: Any) -> Any:
@@ -43,4 +43,4 @@ def test_volumes_alone_need_an_image_only_if_pods_prepare_them(prepare: str, req
 
 def test_stop_of_a_cluster_that_does_not_exist_is_refused() -> None:
     with refused("no_cluster", "https://fake"):
-        go(Client(Clock(), {"kind": "Namespace", "metadata": {"name": "db"}}), SleepTask, state="stopped")
+        run_once(Client(Clock(), {"kind": "Namespace", "metadata": {"name": "db"}}), SleepTask, state="stopped")

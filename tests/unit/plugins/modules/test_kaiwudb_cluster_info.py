@@ -11,14 +11,14 @@ import pytest
 from ansible.module_utils.common.arg_spec import ArgumentSpecValidator
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._common.call import ModuleCall
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._modules import kaiwudb_cluster_info
-from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.world import World, stop_clocks
+from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.world import World, use_fake_clock
 
 
 @pytest.mark.parametrize(("healthy_for", "problems"), [(None, []), (0, None)])
 def test_module_returns_problems_only_without_healthy_for_and_hides_only_secret_variables(
     monkeypatch, healthy_for, problems
 ):
-    world, env = World(stop_clocks(monkeypatch)), {"TZ": "UTC", "DB_PASSWORD": "s3cret-enough"}
+    world, env = World(use_fake_clock(monkeypatch)), {"TZ": "UTC", "DB_PASSWORD": "s3cret-enough"}
     monkeypatch.setattr(kaiwudb_cluster_info, "Client", lambda _connection: world)
     options = {"name": "kw", "namespace": "db", "env": env, "healthy_for": healthy_for}
     checked = ArgumentSpecValidator(kaiwudb_cluster_info.MODULE.arguments).validate(options)

@@ -165,7 +165,7 @@ def test_new_names_that_are_equal_or_that_yaml_has_converted_are_refused(typed: 
 
 def test_restore_stops_if_another_run_has_taken_the_lock() -> None:
     takers, reported = ["", "ben/2"], list[str]()
-    lock: Any = SimpleNamespace(read_new_holder=lambda: takers.pop(0))
+    lock: Any = SimpleNamespace(read_who_took_lock_away=lambda: takers.pop(0))
     say = wrap_show_with_lock_check(lock, "orders", reported.append)
     say("half loaded")
     with fails_with("lock_lost", "ben/2"):

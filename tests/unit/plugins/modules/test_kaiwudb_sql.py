@@ -60,7 +60,7 @@ def commands(monkeypatch: pytest.MonkeyPatch) -> list[tuple[str, list[str]]]:
     pods = [pod("kw-0"), pod("kw-1")]
     client = SimpleNamespace(server="https://fake", list=lambda *_where, **_how: (pods, "1"), exec=run_in_pod)
     monkeypatch.setattr(kaiwudb_sql, "Client", lambda _connection: client)
-    monkeypatch.setattr(kaiwudb_sql, "connection_options_of", lambda _module: None)
+    monkeypatch.setattr(kaiwudb_sql, "read_connection_options", lambda _module: None)
     monkeypatch.setitem(sys.modules, "psycopg", None)
     return seen
 

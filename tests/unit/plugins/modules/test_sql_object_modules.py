@@ -31,7 +31,7 @@ PLANT = {"db": "plant", "engine": "time_series"}
 @pytest.fixture
 def session(monkeypatch: pytest.MonkeyPatch) -> SimpleNamespace:
     """Give the modules an insecure cluster, and return its session with the `applied` changes and the `login`."""
-    made = SimpleNamespace(pod="kw-0", applied=[], rows_as_text=LIVE.__getitem__)
+    made = SimpleNamespace(pod="kw-0", applied=[], read_text_rows=LIVE.__getitem__)
     made.apply_change = made.applied.append
 
     def open_session(_client: object, _names: object, _pods: object, login: Login) -> Any:
@@ -41,7 +41,7 @@ def session(monkeypatch: pytest.MonkeyPatch) -> SimpleNamespace:
     client = SimpleNamespace(server="https://fake", list=lambda *_where, **_how: ([pod("kw-0")], "1"))
     monkeypatch.setattr(sql_objects, "open_admin_session", open_session)
     monkeypatch.setattr(sql_objects, "Client", lambda _connection: client)
-    monkeypatch.setattr(sql_objects, "connection_options_of", lambda _module: None)
+    monkeypatch.setattr(sql_objects, "read_connection_options", lambda _module: None)
     return made
 
 

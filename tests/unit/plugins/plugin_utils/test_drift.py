@@ -13,8 +13,8 @@ from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._kube import ma
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._kube.resources import KINDS
 from ansible_collections.kaiwudb.kubernetes.plugins.plugin_utils.drift import KINDS_BY_OBJECT, build_drift_report
 from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.factories import OLD
-from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.runs import go
-from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.world import World, stop_clocks
+from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.runs import run_once
+from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.world import World, use_fake_clock
 
 ASKED = {
     "image": OLD,
@@ -26,23 +26,23 @@ OURS = {"manager": "kaiwudb.kubernetes", "operation": "Update", "time": "2026-12
 
 @pytest.fixture
 def world(monkeypatch: pytest.MonkeyPatch) -> World:
-    return World(stop_clocks(monkeypatch))
+    return World(use_fake_clock(monkeypatch))
 
 
 def compare(world: World, **asked: Any) -> dict[str, Any]:
     """Return how the cluster differs from the inventory with these options."""
-    result = go(world, asked=ASKED | asked, check=True)
+    result = run_once(world, options=ASKED | asked, check=True)
     return dict(build_drift_report({"kw": result})["clusters"]["kw"])
 
 
 def test_cluster_that_matches_the_inventory_has_no_drift(world: World) -> None:
-    found = build_drift_report({"kw": go(world, asked=ASKED, check=True)})
+    found = build_drift_report({"kw": run_once(world, options=ASKED, check=True)})
     assert found["lines"] == ["1 of 1 clusters are as the inventory says"]
     assert found["differ"] == found["unknown"] == []
 
 
 def test_drift_shows_whole_differences_if_diff_is_enabled(world: World) -> None:
-    result = go(world, asked=ASKED | {"image": "kwdb/kwdb:3.2.2"}, check=True)
+    result = run_once(world, options=ASKED | {"image": "kwdb/kwdb:3.2.2"}, check=True)
     lines = build_drift_report({"kw": result})["lines"]
     assert lines[:5] == [
         "--- kw, live",
@@ -76,7 +76,10 @@ def test_drift_names_who_changed_the_cluster_by_hand(world: World) -> None:
         world[name]["metadata"]["managedFields"] = entries
     world["Pod/kw-1"]["spec"]["containers"][0]["image"] = "elsewhere/kwdb:3.2.1"
     found = build_drift_report(
-        {"kw": go(world, asked=ASKED, check=True), "other": go(World(world.clock), asked=ASKED, check=True)}
+        {
+            "kw": run_once(world, options=ASKED, check=True),
+            "other": run_once(World(world.clock), options=ASKED, check=True),
+        }
     )
     rows = {(row["kind"], row["what"]): row.get("by") for row in found["clusters"]["kw"]["differences"]}
     assert rows == {
@@ -141,14 +144,14 @@ def test_fields_that_were_added_by_hand_are_drift(world: World) -> None:
 
 def test_changed_password_is_reported_as_drift_without_showing_it(world: World) -> None:
     asked = ASKED | {"env": {"DB_PASSWORD": "hunter1x"}}
-    go(world, asked=asked)
+    run_once(world, options=asked)
     (container,) = world["StatefulSet/kw"]["spec"]["template"]["spec"]["containers"]
     next(item for item in container["env"] if item["name"] == "DB_PASSWORD")["value"] = "hunter2x"
     variable = {'k:{"name":"kaiwudb"}': {"f:env": {'k:{"name":"DB_PASSWORD"}': {".": {}, "f:value": {}}}}}
     edit = {"manager": "kubectl-edit", "fieldsV1": {"f:spec": {"f:template": {"f:spec": {"f:containers": variable}}}}}
     world["StatefulSet/kw"]["metadata"]["managedFields"] = [OURS, edit]
-    by_hand = go(world, asked=asked, check=True)
-    other = go(world, asked=ASKED | {"env": {"DB_PASSWORD": "hunter3x"}}, check=True)
+    by_hand = run_once(world, options=asked, check=True)
+    other = run_once(world, options=ASKED | {"env": {"DB_PASSWORD": "hunter3x"}}, check=True)
     assert "containers.kaiwudb.env.DB_PASSWORD" in str(by_hand["differences"]) and "env: " in other["diff"]["after"]
     assert "another one" in other["diff"]["after"]
     assert not re.search(r"hunter\dx", str([by_hand, other]))

@@ -10,7 +10,7 @@ from typing import Any
 
 import pytest
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.page import document
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._common.tables import display_width
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._common.tables import measure_display_width
 from ansible_collections.kaiwudb.kubernetes.plugins.plugin_utils.status_table import format_status
 from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster import pages
 
@@ -49,7 +49,7 @@ def test_table_of_clusters_shows_those_with_problems_first() -> None:
     fleet["north"] = {"failed": False, "msg": "https://north:6443\ncannot be reached", "reason": "api_connectionfailed"}
     fleet["south"] = cluster_info(ready=1, ranges="unavailable")
     lines = format_status(fleet, "", NOW)
-    assert len(lines) == 22 and max(map(display_width, lines[3:])) <= 120
+    assert len(lines) == 22 and max(map(measure_display_width, lines[3:])) <= 120
     assert re.split("  +", lines[0]) == [
         "cluster", "state", "version", "nodes", "data", "under way", "backup", "certificates", "note"
     ]  # fmt: skip
@@ -83,7 +83,9 @@ def test_state_and_note_are_the_same_as_on_the_web_page(found: dict[str, Any], s
     assert re.split("  +", line)[1] == state and note in line
     web_page_cluster = pages.cluster("a", report=pages.build_report(found, "kw"), insight=None)
     if "interrupted" not in note:  # the live page has that from the run's own notes
-        assert document.render_main_part(pages.page([web_page_cluster]), language="en", cluster="").count(note)
+        assert document.render_main_element_content(pages.page([web_page_cluster]), language="en", cluster="").count(
+            note
+        )
 
 
 STOPPED = cluster_info(nodes_live=None, ranges=None, ready=0, stopped="2026-12-21T20:00:00Z by ann")
@@ -111,7 +113,9 @@ def test_backup_of_some_tables_is_marked_as_partial() -> None:
     assert [" 5 h ago, in part " in line for line in lines[1:3]] == [True, False]
     web_page_cluster = pages.cluster("orders", report=pages.build_report(some, "kw"), insight=None)
     for cluster, told_there in (("", "in part"), ("orders", "only some tables: 2")):
-        assert told_there in document.render_main_part(pages.page([web_page_cluster]), language="en", cluster=cluster)
+        assert told_there in document.render_main_element_content(
+            pages.page([web_page_cluster]), language="en", cluster=cluster
+        )
 
 
 def test_status_shows_several_clusters_in_full_only_with_details() -> None:

@@ -18,7 +18,7 @@ if t.TYPE_CHECKING:
     from ...state.observed import Observed
 
 
-def plan_claim_replacements(spec: Spec, observed: Observed) -> list[Step]:
+def plan_replacement_of_deleted_claims(spec: Spec, observed: Observed) -> list[Step]:
     """Return a step for each local volume whose claim was deleted. The step binds the volume to a new claim."""
     if spec.storage != "local":
         return []
@@ -79,7 +79,7 @@ def _describe_terminating_volume(volume: Object, pod: str) -> str:
     )
 
 
-def warn_of_terminating_volumes(observed: Observed) -> list[str]:
+def list_terminating_volume_warnings(observed: Observed) -> list[str]:
     """Return a warning for each pod whose volume is being deleted."""
     return [
         f"{_describe_terminating_volume(volume, pod)} Decommission {pod} and replace it while its pod and its claim "

@@ -64,7 +64,7 @@ class VolumeGrowth:
     obstacle: str = ""
 
 
-def find_fullest_volume(usages: t.Iterable[VolumeUsage]) -> VolumeUsage | None:
+def find_nearly_full_volume(usages: t.Iterable[VolumeUsage]) -> VolumeUsage | None:
     """Return the fullest volume; None if no volume is more than C(FULL_PERCENT) per cent full."""
     fullest = max(usages, key=lambda usage: usage.used_fraction, default=None)
     return fullest if fullest and fullest.used_fraction * 100 > FULL_PERCENT else None
@@ -104,14 +104,14 @@ def explain_full_volume(spec: Spec, observed: Observed) -> str:
     return f"its volume is full: set {option} to more than {size} and run playbook deploy"
 
 
-def with_grown_volume_size(spec: Spec, observed: Observed) -> Spec:
+def copy_spec_with_actual_volume_size(spec: Spec, observed: Observed) -> Spec:
     """Return the spec with C(storage_size) raised to the volumes' actual size, if they have grown automatically."""
     size = claim_template_size(observed.statefulset)
     if not spec.storage_limit or size is None or not is_smaller(spec.storage_size, size):
         return spec
-    return with_volume_size(spec, size)
+    return copy_spec_with_volume_size(spec, size)
 
 
-def with_volume_size(spec: Spec, size: str) -> Spec:
+def copy_spec_with_volume_size(spec: Spec, size: str) -> Spec:
     """Return a copy of the spec with this C(storage_size). The size does not count as requested by the user."""
     return replace(spec, values={**spec.values, "storage_size": size}, requested=spec.requested - {"storage_size"})

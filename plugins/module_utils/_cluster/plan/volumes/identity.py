@@ -16,7 +16,7 @@ if t.TYPE_CHECKING:
     from ...state.observed import Observed
 
 
-def plan_owner_records(spec: Spec, observed: Observed) -> list[Step]:
+def plan_store_identity_corrections(spec: Spec, observed: Observed) -> list[Step]:
     """Return a step that corrects the store identity on volumes where it is missing or wrong; [] if there are none.
 
     That happens when a volume was emptied, or when somebody else scaled the StatefulSet out.
@@ -30,7 +30,7 @@ def plan_owner_records(spec: Spec, observed: Observed) -> list[Step]:
         # previous node.
         if not node.is_live or pod not in observed.ready_pods:
             continue
-        identity = store_identity.read_noted_identity(store)
+        identity = store_identity.identity_from_annotations(store)
         recorded_id = identity.node_id if identity else None
         if recorded_id != node.id:
             summary = "nothing is recorded" if recorded_id is None else f"but node {recorded_id} is recorded"
@@ -38,12 +38,12 @@ def plan_owner_records(spec: Spec, observed: Observed) -> list[Step]:
     return _plan_record_step(spec, wrong_records)
 
 
-def plan_owner_records_after_join(spec: Spec, observed: Observed) -> list[Step]:
+def plan_recording_identities_after_join(spec: Spec, observed: Observed) -> list[Step]:
     """Return a step that records the store identities of pods that have none yet, to run after these pods have joined."""
     joining = []
     for ordinal, pod in enumerate(observed.expected_pods() if observed.cluster_id else ()):
         store = find_local_volume_or_claim(spec, observed, ordinal)
-        identity = store_identity.read_noted_identity(store)
+        identity = store_identity.identity_from_annotations(store)
         if store is None or is_retired(store) or identity is None or identity.node_id is None:
             joining.append(pod)
     return _plan_record_step(spec, [f"when {', '.join(joining)} has joined"] if joining else [])

@@ -15,7 +15,7 @@ if t.TYPE_CHECKING:
     from ...state.observed import Observed
 
 
-def plan_volume_recoveries(spec: Spec, observed: Observed) -> list[Step]:
+def plan_recreation_of_deleted_volumes(spec: Spec, observed: Observed) -> list[Step]:
     """Return steps that create deleted PersistentVolumes again. Running pods keep their disks, so no pod restarts."""
     if spec.storage != "local":
         return []

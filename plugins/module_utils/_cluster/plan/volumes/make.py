@@ -32,7 +32,7 @@ if t.TYPE_CHECKING:
     from ..plan import Changes
 
 
-def refuse_changed_storage(spec: Spec, observed: Observed) -> None:
+def refuse_switch_to_local_storage(spec: Spec, observed: Observed) -> None:
     """Raise InputError if local volumes are requested, but the claims of the removed cluster come from a storage class.
 
     If these claims were treated as local ones, the next removal would delete them with their data.
@@ -57,7 +57,9 @@ def ordinals_without_volume(spec: Spec, observed: Observed) -> list[int]:
     return [ordinal for ordinal in range(spec.replicas) if ordinal in new_ordinals or is_waiting_for_volume(ordinal)]
 
 
-def plan_volumes(spec: Spec, observed: Observed, kube_nodes: t.Sequence[Object] | None, changes: Changes) -> list[Step]:
+def plan_volumes_for_new_pods(
+    spec: Spec, observed: Observed, kube_nodes: t.Sequence[Object] | None, changes: Changes
+) -> list[Step]:
     """Return the steps that create or reuse local volumes for new pods, and that first remove old data in their way.
 
     With a storage class, Kubernetes creates the volumes, so the steps only remove old claims.
@@ -116,7 +118,7 @@ def plan_volume_reuse(
         "node first (playbook decommission)."
     )
     claims.refuse_terminating_volume(volume, pod, remedy=remedy)
-    title = f"kept, with {store_identity.read_noted_identity(volume) or 'no data yet'}; gets a new claim"
+    title = f"kept, with {store_identity.identity_from_annotations(volume) or 'no data yet'}; gets a new claim"
     title += f", now with {spec.storage_size}" if _is_volume_too_small(spec, volume) else ""
     operation = "create" if observed.statefulset is None else "scale_out"
     return ReuseVolumeStep(f"free/{pod}", title, operation, can_check_directory=can_check_directory)

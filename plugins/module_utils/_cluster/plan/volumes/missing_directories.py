@@ -17,7 +17,7 @@ if t.TYPE_CHECKING:
 
 def _describe_expected_data(observed: Observed, ordinal: int) -> str:
     """Return a text such as C(the data of node 4) for the ordinal's volume; "" if the volume has never had data."""
-    identity = store_identity.read_noted_identity(observed.volume(ordinal))
+    identity = store_identity.identity_from_annotations(observed.volume(ordinal))
     if identity is not None and identity.node_id is not None:
         return str(identity)
     row = observed.database_node_of(observed.names.pod_name(ordinal))
@@ -25,7 +25,7 @@ def _describe_expected_data(observed: Observed, ordinal: int) -> str:
     return f"the data of node {row.id}" if row is not None and not row.is_decommissioning else ""
 
 
-def directories_to_create(spec: Spec, observed: Observed) -> list[dict[str, str]]:
+def list_possibly_missing_directories(spec: Spec, observed: Observed) -> list[dict[str, str]]:
     """Return the directories of local volumes that may not exist yet: they never had data, and their pod is not ready.
 
     A directory that had data is never listed. If it is missing, its disk is missing, and an empty one would hide that.
@@ -41,7 +41,7 @@ def directories_to_create(spec: Spec, observed: Observed) -> list[dict[str, str]
     return missing
 
 
-def missing_directory_remedy(spec: Spec, observed: Observed, pod: str) -> str:
+def describe_missing_directory_remedy(spec: Spec, observed: Observed, pod: str) -> str:
     """Return what the user can do if the directory of a pod's volume is missing."""
     ordinal = ordinal_in_name(pod)
     volume = None if ordinal is None else observed.volume(ordinal)

@@ -26,7 +26,7 @@ if t.TYPE_CHECKING:
 def plan_old_claim_removal(spec: Spec, observed: Observed, foreign_ordinals: t.Collection[int]) -> list[Step]:
     """Return the steps that remove kept claims with old data, because new pods would otherwise use them.
 
-    This is only for claims of a storage class. For local volumes see C(make.plan_volumes).
+    This is only for claims of a storage class. For local volumes see C(make.plan_volumes_for_new_pods).
     """
     operation = "create" if observed.statefulset is None else "scale_out"
     unusable_ordinals = {*foreign_ordinals, *decommissioned_owners_by_ordinal(spec, observed)}
@@ -52,7 +52,7 @@ def plan_old_data_removal(
     policy = "wipe" if is_wipe_unfinished else spec.volumes
     if policy == "retain" or (local and policy == "delete"):
         raise _build_old_data_refusal(volume_or_claim, pod, is_foreign, former_node)
-    identity = store_identity.read_noted_identity(volume_or_claim)
+    identity = store_identity.identity_from_annotations(volume_or_claim)
     if local:
         kind, title = "reuse", f"{policy} {identity or 'the old store'} on {kube_node_of(volume_or_claim)}"
         title += ", as was begun" if is_wipe_unfinished else ""
@@ -65,11 +65,14 @@ def plan_old_data_removal(
 
 def decommissioned_owners_by_ordinal(spec: Spec, observed: Observed) -> dict[int, NodeRow]:
     """Return the decommissioned nodes whose data is on the volumes of pods that are to be added, by ordinal."""
-    rows = {ordinal: find_decommissioned_owner(spec, observed, ordinal) for ordinal in ordinals_to_add(spec, observed)}
+    rows = {
+        ordinal: find_decommissioned_owner_of_data(spec, observed, ordinal)
+        for ordinal in ordinals_to_add(spec, observed)
+    }
     return {ordinal: row for ordinal, row in rows.items() if row is not None}
 
 
-def find_decommissioned_owner(spec: Spec, observed: Observed, ordinal: int) -> NodeRow | None:
+def find_decommissioned_owner_of_data(spec: Spec, observed: Observed, ordinal: int) -> NodeRow | None:
     """Return the decommissioned node whose data is on the ordinal's volume; None if that node is active or unknown.
 
     The store identity on the volume or claim names the node. Without one, it is the node with the pod's address,
@@ -81,7 +84,7 @@ def find_decommissioned_owner(spec: Spec, observed: Observed, ordinal: int) -> N
     if store is None or observed.statefulset is None or is_scale_in_unfinished:
         return None
     claim = find_reusable_claim(observed, ordinal)
-    identities = map(store_identity.read_noted_identity, (store, claim))
+    identities = map(store_identity.identity_from_annotations, (store, claim))
     owner = next((identity for identity in identities if identity and identity.node_id is not None), None)
     if owner is None:
         row = observed.database_node_of(pod) if claim is not None else None
@@ -112,7 +115,7 @@ def ordinals_with_foreign_data(spec: Spec, observed: Observed, ordinals: t.Colle
         for ordinal in ordinals
         if (store := find_local_volume_or_claim(spec, observed, ordinal)) is not None
         and not is_retired(store)
-        and (identity := store_identity.read_noted_identity(store)) is not None
+        and (identity := store_identity.identity_from_annotations(store)) is not None
     }
     own_cluster_id = observed.journal.cluster_id or _cluster_id_of_existing_volumes(observed)
     if own_cluster_id is None and len({identity.cluster_id for identity in identities.values()}) > 1:
@@ -126,8 +129,8 @@ def ordinals_with_foreign_data(spec: Spec, observed: Observed, ordinals: t.Colle
 def _cluster_id_of_existing_volumes(observed: Observed) -> str | None:
     """Return the cluster id that is recorded on claims and volumes of existing pods; None if there is no record."""
     identities = [
-        store_identity.read_noted_identity(observed.claim(ordinal))
-        or store_identity.read_noted_identity(observed.volume(ordinal))
+        store_identity.identity_from_annotations(observed.claim(ordinal))
+        or store_identity.identity_from_annotations(observed.volume(ordinal))
         for ordinal in range(observed.replicas)
     ]
     return next((identity.cluster_id for identity in identities if identity is not None), None)
@@ -143,7 +146,7 @@ def refuse_pods_with_decommissioned_data(spec: Spec, observed: Observed, exempt_
         if ordinal in exempt_ordinals or pod in observed.journal.leaving_pods or pod in observed.journal.replacing:
             continue
         store = find_local_volume_or_claim(spec, observed, ordinal)
-        if store and is_retired(store) and (row := find_decommissioned_owner(spec, observed, ordinal)):
+        if store and is_retired(store) and (row := find_decommissioned_owner_of_data(spec, observed, ordinal)):
             returned_nodes[ordinal] = store, row
     if not returned_nodes or min(returned_nodes) >= spec.replicas:
         return
@@ -168,7 +171,7 @@ def _format_kind_and_name(volume_or_claim: Object) -> str:
 
 def _build_old_data_refusal(obj: Object, pod: str, is_foreign: bool, former_node: NodeRow | None) -> Refusal:
     """Return the Refusal for a claim or volume that has data of another cluster or of a decommissioned node."""
-    identity, volume_or_claim = store_identity.read_noted_identity(obj), _format_kind_and_name(obj)
+    identity, volume_or_claim = store_identity.identity_from_annotations(obj), _format_kind_and_name(obj)
     choices = "archive (keep its volume), delete"
     if obj["kind"] == "PersistentVolume":
         choices = "archive (keep it under another name)"

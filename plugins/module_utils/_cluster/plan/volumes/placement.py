@@ -9,7 +9,7 @@ import typing as t
 from ...._common.errors import Refusal
 from ...._common.wording import user_option_name
 from ...spec.names import ordinal_in_name
-from ...state.kube_nodes import build_database_pod, obstacles_by_kube_node, zones_by_kube_node
+from ...state.kube_nodes import build_database_pod_template, obstacles_by_kube_node, zones_by_kube_node
 from ...state.scheduling import SpreadRules
 from ...state.volumes import is_retired, kube_node_of
 from ..plan import VOLUME_COLUMNS
@@ -34,7 +34,7 @@ def choose_kube_nodes(
     used_nodes = [kube_node_of(volume) for volume in volumes]
     obstacles, all_zones = obstacles_by_kube_node(spec, kube_nodes), zones_by_kube_node(kube_nodes)
     zones = {name: all_zones.get(name, "") for name, reason in obstacles.items() if not reason}
-    spread_rules = SpreadRules.from_pod(build_database_pod(spec))
+    spread_rules = SpreadRules.from_pod(build_database_pod_template(spec))
     nodes_by_name = {node["metadata"]["name"]: node for node in kube_nodes or ()}
     choices: dict[int, KubeNodeChoice] = {}
     for ordinal in ordinals:

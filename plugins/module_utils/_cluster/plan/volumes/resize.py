@@ -49,7 +49,7 @@ def plan_larger_claim_template(spec: Spec, observed: Observed, changes: Changes)
     return [Step(f"template/{spec.name}", title, "reconfigure", requested="storage_size" in spec.requested)]
 
 
-def ordinals_to_enlarge(spec: Spec, observed: Observed) -> list[int]:
+def ordinals_with_too_small_claims(spec: Spec, observed: Observed) -> list[int]:
     """Return the ordinals whose claim requests less than option C(storage_size), from the highest down."""
     return [
         ordinal
@@ -94,7 +94,7 @@ def plan_larger_claims(spec: Spec, observed: Observed, can_expand_volumes: bool,
     return steps
 
 
-def build_options_annotation(observed: Observed, size: str) -> str:
+def build_options_annotation_with_size(observed: Observed, size: str) -> str:
     """Return the annotation with the cluster's stored options, in which only C(storage_size) is changed."""
     return json.dumps({**observed.stored_options, "storage_size": size}, sort_keys=True)
 

@@ -20,7 +20,7 @@ if t.TYPE_CHECKING:
     from ...context.context import Context
 
 
-def check_restart_possible(
+def check_pods_could_be_rescheduled(
     ctx: Context, pods: t.Sequence[str], template: Object, templates_without_option: t.Mapping[str, Object]
 ) -> Gate:
     """Return the gate that checks whether these pods could start again after they are deleted.
@@ -49,7 +49,7 @@ def check_restart_possible(
             raise
         return Gate("place_kept", "nodes may not be read", "≤ 0", True)
     if pods and not obstacles and ctx.observed.statefulset:
-        find_quota_error = partial(pod_dry_run.read_quota_error, ctx, pods)
+        find_quota_error = partial(pod_dry_run.find_quota_error_by_dry_run, ctx, pods)
         if quota_error := find_quota_error(template):
             obstacles[", ".join(pods)] = ("", quota_error)
             causing_option = find_causing_option(find_quota_error)
@@ -90,7 +90,7 @@ def _find_obstacle_on_node(
     name, current_pod = node["metadata"]["name"], ctx.observed.pods.get(pod) or {}
     if ctx.observed.statefulset:  # without a StatefulSet, the template is the pod itself
         current_template = ctx.observed.statefulset["spec"]["template"]
-        template = scheduling.add_admitted_tolerations(template, current_pod, current_template)
+        template = scheduling.copy_injected_tolerations(template, current_pod, current_template)
     if cause := scheduling.find_scheduling_obstacle(node, template):
         return cause
     # The pod's own share is free once it has ended. Other pods only matter if it moves, or requests more than before.

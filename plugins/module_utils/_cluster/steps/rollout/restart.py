@@ -25,7 +25,7 @@ from ...plan.restart_batches import choose_pods_to_restart_together
 from ...plan.step import RestartStep
 from ...state import pods, revisions, verdict
 from ...state.not_serving import explain_pod_outage
-from ...state.pods import database_container, is_pod_ready, is_within_grace_period
+from ...state.pods import find_database_container, is_pod_ready, is_within_grace_period
 from .. import health
 from ..wait_for_replicas import check_missing_replicas
 from . import statefulset
@@ -58,13 +58,13 @@ def restart_pods(ctx: Context, step: RestartStep) -> None:
     down = _record_pods_down_before_restart(ctx, step.pod)
     outdated = [pod for pod in batch if not statefulset.is_pod_up_to_date(ctx, pod)]
     if outdated:
-        ctx.reset_health_clock()
+        ctx.reset_range_health_timers()
     if step.batch or statefulset.has_on_delete_strategy(ctx):
         # A partition would also replace the pods with higher ordinals.
         if outdated:
             statefulset.set_on_delete_strategy(ctx)
             _delete_old_pods(ctx, step, outdated)
-    elif outdated or revisions.rolling_update_partition(ctx.observed.existing_statefulset) > step.ordinal:
+    elif outdated or revisions.rolling_update_partition(ctx.observed.statefulset_or_raise) > step.ordinal:
         statefulset.set_rolling_update_partition(ctx, step.ordinal)
         if down and outdated:
             _delete_old_pods(ctx, step, outdated)
@@ -96,7 +96,7 @@ def _choose_restartable_pods(ctx: Context, step: RestartStep) -> list[str]:
         return [step.pod]
     if all(statefulset.is_pod_up_to_date(ctx, pod) or ctx.observed.is_certainly_down(pod) for pod in step.batch):
         return list(step.batch)
-    engine_health = ctx.health()
+    engine_health = ctx.read_health()
     if engine_health is None:
         return [step.pod]
     chosen = choose_pods_to_restart_together(ctx.spec, ctx.observed, engine_health, step.batch) or [step.pod]
@@ -121,12 +121,12 @@ def _wait_for_pods_and_ranges(ctx: Context, step: RestartStep, ignored_pods: t.S
     def check_healthy_for_soak_time() -> verdict.Verdict:
         serving = health.check_pods_serve(ctx, ignored=ignored_pods)
         if not serving.done:
-            ctx.reset_health_clock()
+            ctx.reset_range_health_timers()
             return serving
-        engine_health = ctx.health()
+        engine_health = ctx.read_health()
         if engine_health is None or ctx.observed.nodes is None:
             return verdict.Verdict(False, "SQL does not answer yet")
-        if not engine_health.replication(ctx.observed).is_complete:
+        if not engine_health.assess_replication(ctx.observed).is_complete:
             return check_missing_replicas(engine_health, ctx.observed, countdown)
         healthy_seconds = engine_health.whole_for
         if healthy_seconds >= ctx.spec.soak:
@@ -188,10 +188,10 @@ def return_pod_to_old_template(ctx: Context, step: RestartStep) -> None:
     """
     if statefulset.needs_new_template(ctx, step):
         statefulset.write_template_without_restart(ctx, step)
-    elif revisions.rolling_update_partition(ctx.observed.existing_statefulset) <= step.ordinal:
+    elif revisions.rolling_update_partition(ctx.observed.statefulset_or_raise) <= step.ordinal:
         statefulset.set_rolling_update_partition(ctx, ctx.observed.replicas)
         statefulset.wait_until_template_processed(ctx, step.id)
-    earlier_revision = ctx.observed.existing_statefulset["status"].get("currentRevision")
+    earlier_revision = ctx.observed.statefulset_or_raise["status"].get("currentRevision")
 
     def check_pod_runs_old_template() -> verdict.Verdict:
         live_pod = ctx.refresh_pods().get(step.pod)
@@ -202,7 +202,7 @@ def return_pod_to_old_template(ctx: Context, step: RestartStep) -> None:
         return health.check_nodes_live(ctx, [step.pod]) if readiness.done else readiness
 
     wait_until_done(ctx, check_pod_runs_old_template, step.id)
-    ctx.report_progress(f"{step.pod} runs {database_container(ctx.observed.pods[step.pod])['image']} again")
+    ctx.report_progress(f"{step.pod} runs {find_database_container(ctx.observed.pods[step.pod])['image']} again")
 
 
 def _delete_old_pods(ctx: Context, step: RestartStep, outdated: t.Sequence[str]) -> None:
@@ -219,11 +219,6 @@ def _delete_old_pods(ctx: Context, step: RestartStep, outdated: t.Sequence[str])
                 statefulset.delete_pod(ctx, live_pod)
 
 
-def list_down_pods(ctx: Context) -> list[str]:
-    """Return the pods that are missing or not ready."""
-    return ctx.observed.unready_pods
-
-
 def raise_if_pods_are_down(ctx: Context) -> None:
     """Raise TaskError (pod_down) if pods that were down before the run are still down."""
     if down := ctx.observed.unready_pods:
@@ -237,7 +232,7 @@ def _check_pod_and_delete_if_outdated(ctx: Context, pod: str) -> verdict.Verdict
 
     A pod that differs from the template is deleted, so that the controller replaces it.
     """
-    newest = ctx.observed.existing_statefulset["status"].get("updateRevision")
+    newest = ctx.observed.statefulset_or_raise["status"].get("updateRevision")
     live_pod = ctx.refresh_pods().get(pod)
     readiness = pods.check_pod_ready(live_pod, pod, newest)
     if live_pod is not None and not statefulset.is_pod_up_to_date(ctx, pod):

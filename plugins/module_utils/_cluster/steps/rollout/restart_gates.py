@@ -22,7 +22,7 @@ from ...spec import diff, pod_template
 from ...spec.allowed_values import parse_option
 from ...spec.options import BY_NAME
 from ...state.look import list_objects_if_allowed
-from ...state.pods import database_container, is_being_deleted
+from ...state.pods import find_database_container, is_being_deleted
 from ...state.volumes import is_unpinned_host_path
 from . import pod_places, statefulset, way_back
 
@@ -45,14 +45,14 @@ def gates_before_restart(ctx: Context, step: RestartStep) -> list[Gate]:
     ending = [pod for pod in outdated if is_written and is_being_deleted(ctx.observed.pods.get(pod))]
     if all(pod in ending or ctx.observed.is_certainly_down(pod) for pod in outdated):
         return [*check_version_change_allowed(ctx), *check_image_pulled(ctx, step)]
-    gates = disruption.check_before_pod_restart(ctx.observed, ctx.health())
+    gates = disruption.check_before_pod_restart(ctx.observed, ctx.read_health())
     if not gates[0].holds:  # no database node answers
         return gates
     return [
         *gates,
         check_pods_could_start_again(ctx, step, batch if is_written else (*batch, *step.later_pods)),
         # With a single copy of the data, nothing could replace what a pod does not find again.
-        *(() if ctx.spec.is_replicated else (check_volumes_follow_pods(ctx),)),
+        *(() if ctx.spec.is_replicated else (check_data_reachable_from_any_node(ctx),)),
         *check_version_change_allowed(ctx),
         *check_image_pulled(ctx, step),
         *check_no_unrequested_template_changes(ctx, step),
@@ -63,20 +63,25 @@ def check_pods_could_start_again(ctx: Context, step: RestartStep, pods: t.Sequen
     """Return the gate that checks whether those of these pods that are up could be scheduled again after a restart."""
     healthy = [pod for pod in pods if not ctx.observed.is_certainly_down(pod)]
     # Without changed options, only the image changes.
-    changed_set = statefulset.build_updated_statefulset(ctx) if step.options else ctx.observed.existing_statefulset
+    changed_set = statefulset.build_updated_statefulset(ctx) if step.options else ctx.observed.statefulset_or_raise
     templates_without_option = {
         f"{name}={mask_secrets(ctx.spec.values[name], name)}": _build_template_with_earlier_options(ctx, [name])
         for name in step.options
     }
-    return pod_places.check_restart_possible(ctx, healthy, changed_set["spec"]["template"], templates_without_option)
+    return pod_places.check_pods_could_be_rescheduled(
+        ctx, healthy, changed_set["spec"]["template"], templates_without_option
+    )
 
 
 def check_all_pods_can_restart(ctx: Context, step: RestartStep) -> list[Gate]:
     """Return the gates that check whether all pods together could start again with their data."""
-    return [check_volumes_follow_pods(ctx), check_pods_could_start_again(ctx, step, ctx.observed.expected_pods())]
+    return [
+        check_data_reachable_from_any_node(ctx),
+        check_pods_could_start_again(ctx, step, ctx.observed.expected_pods()),
+    ]
 
 
-def check_volumes_follow_pods(ctx: Context) -> Gate:
+def check_data_reachable_from_any_node(ctx: Context) -> Gate:
     """Return the gate that checks whether each pod finds its data on whichever Kubernetes node it starts.
 
     If several pods lost their data at once, no other node would have a copy.
@@ -109,7 +114,7 @@ def check_version_change_allowed(ctx: Context) -> list[Gate]:
     """Return the gates that check whether the running releases may be upgraded or downgraded to the requested one."""
     target = way_back.find_image_version(ctx, ctx.spec.image)
     sources: set[profiles.Version | None] = {*way_back.running_versions(ctx)} or {
-        profiles.parse_image_version(database_container(pod)["image"]) for pod in ctx.observed.pods.values()
+        profiles.parse_image_version(find_database_container(pod)["image"]) for pod in ctx.observed.pods.values()
     }
     changes = [(source, profiles.check_version_change(ctx.profile, source, target)) for source in sources or {None}]
     # If one change is forbidden, it decides. Otherwise one that has conditions does.
@@ -118,10 +123,10 @@ def check_version_change_allowed(ctx: Context) -> list[Gate]:
     gates = [Gate("version_path", versions, path.why, path.allowed, f"{versions}: {path.why}.")]
     gates += [_check_required_setting(ctx, need) for need in path.needs]
     if path.downgrade:
-        gates += _check_column_types_readable(ctx, profiles.unreadable_column_types(ctx.profile, source, target))
+        gates += _check_column_types_readable(ctx, profiles.list_unreadable_column_types(ctx.profile, source, target))
     if path.allowed:
         gates += way_back.check_time_series_readable(ctx, ctx.spec.image)
-    if path.allowed and path.downgrade and (max_version := profiles.newest_cluster_version(ctx.profile, target)):
+    if path.allowed and path.downgrade and (max_version := profiles.find_newest_cluster_version(ctx.profile, target)):
         gates.append(_check_cluster_version_supported(ctx, max_version))
     return gates
 
@@ -129,7 +134,7 @@ def check_version_change_allowed(ctx: Context) -> list[Gate]:
 def _check_cluster_version_supported(ctx: Context, max_version: str) -> Gate:
     """Return the gate that refuses a downgrade if the cluster version is higher than the older release supports."""
     support, limit = f"{ctx.spec.image} only supports cluster versions up to {max_version}", f"≤ {max_version}"
-    version = ctx.engine.setting("version") if ctx.observed.nodes else ""
+    version = ctx.engine.read_setting("version") if ctx.observed.nodes else ""
     if not version:
         cause = f"No node answers, so the cluster version is not known, and {support}. Start a node, then run again."
         return Gate("version_path", "cluster version unknown, no node answers", limit, False, cause)
@@ -186,11 +191,11 @@ def _check_required_setting(ctx: Context, need: profiles.RequiredSetting) -> Gat
     The time counts from when the setting was written, or from when this run first saw it.
     """
     setting, requirement = need.setting, f"{need.value} for {need.seconds} s"
-    value = ctx.engine.setting(setting) if ctx.observed.nodes else "unknown, no node answers"
+    value = ctx.engine.read_setting(setting) if ctx.observed.nodes else "unknown, no node answers"
     if not need.is_met_by(value):
         cause = f"{setting} is {value}, but must be {requirement} before the first pod restarts. The run changes it."
         return Gate("setting_lasts", f"{setting} = {value}", f"= {requirement}", False, cause)
-    seconds_in_force = ctx.handover.timers.setting.measure_seconds(need.setting)
+    seconds_in_force = ctx.handover.timers.setting.count_seconds_true(need.setting)
     with contextlib.suppress(EngineError, KeyError, TypeError, ValueError):
         since = 'extract(epoch FROM now()) - extract(epoch FROM "lastUpdated")'
         statement = f"SELECT {since} AS past FROM system.settings WHERE name = '{need.setting}'"  # noqa: S608 - no user input
@@ -213,10 +218,10 @@ def check_no_unrequested_template_changes(ctx: Context, step: RestartStep) -> li
     desired = statefulset.build_updated_statefulset(ctx)
     earlier_template = _build_template_with_earlier_options(ctx, step.options, image=ctx.observed.image)
     expected = diff.find_differing_paths(earlier_template, desired["spec"]["template"])
-    live_template = ctx.observed.existing_statefulset["spec"]["template"]
+    live_template = ctx.observed.statefulset_or_raise["spec"]["template"]
     new_template = ctx.client.apply(desired, dry_run=True)["spec"]["template"]
     changed = diff.find_differing_paths(live_template, new_template)
-    harmless = pod_template.paths_rendered_by_earlier_release(diff.find_differences(new_template, live_template))
+    harmless = pod_template.find_differences_due_to_earlier_release(diff.find_differences(new_template, live_template))
     fields = sorted(path for path in changed - harmless if not any(_paths_overlap(item, path) for item in expected))
     cause = (
         f"This would also change, although you did not ask for it: {', '.join(fields[:5])}"

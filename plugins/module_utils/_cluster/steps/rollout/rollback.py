@@ -54,7 +54,7 @@ def _operation_to_roll_back(journal: Journal) -> Operation:
     return operation.within if operation.within and operation.name in INTERRUPTING_OPERATIONS else operation
 
 
-def read_current_rollback(ctx: Context) -> dict[str, t.Any]:
+def find_rollback_of_this_run(ctx: Context) -> dict[str, t.Any]:
     """Return the journal's note about the rollback that this run is doing; {} if it is doing none."""
     noted = _operation_to_roll_back(ctx.observed.journal).undoing
     if not noted or noted.get("run") not in (ctx.call.run_id, ctx.resumed_rollback_id):
@@ -85,7 +85,7 @@ def begin_rollback_if_possible(ctx: Context, step: Step, error: TaskError) -> Sp
         "target": _requested_image_and_options(ctx.spec),
     }
     ctx.write_journal(replace(journal, operation=replace(journal.operation, undoing=cause)))
-    return build_earlier_spec(ctx.spec, ctx.observed.journal)
+    return build_spec_for_rollback(ctx.spec, ctx.observed.journal)
 
 
 def _requested_image_and_options(spec: Spec) -> dict[str, t.Any]:
@@ -111,14 +111,14 @@ def find_rollback_to_continue(spec: Spec, observed: Observed, run_id: str) -> t.
     return undoing if is_requested or undoing.get("run") == run_id else {}
 
 
-def record_paused_rollback(ctx: Context) -> None:
+def record_rollback_ran_out_of_time(ctx: Context) -> None:
     """Note in the journal that a rollback ran out of time, so that a later run can continue it."""
     journal = ctx.observed.journal
     undoing = {**journal.operation.undoing, "paused": True}
     ctx.write_journal(replace(journal, operation=replace(journal.operation, undoing=undoing)))
 
 
-def build_earlier_spec(spec: Spec, journal: Journal) -> Spec:
+def build_spec_for_rollback(spec: Spec, journal: Journal) -> Spec:
     """Return the spec with the image and pod options from before the current operation."""
     origin = _operation_to_roll_back(journal).origin
     noted = restore_env_secrets(origin.get("options") or {}, spec.env or {})

@@ -12,7 +12,7 @@ from ...plan.step import RestartStep
 from ...spec import manifests
 from ...spec.names import OPTIONS, annotations_of
 from ...state import revisions, verdict
-from ...state.pods import database_container, is_being_deleted
+from ...state.pods import find_database_container, is_being_deleted
 from .. import objects
 
 if t.TYPE_CHECKING:
@@ -37,14 +37,14 @@ def build_updated_statefulset(ctx: Context, spec: Spec | None = None) -> dict[st
     desired["spec"]["replicas"] = ctx.observed.replicas
     desired["spec"]["updateStrategy"]["rollingUpdate"]["partition"] = ctx.observed.replicas
     # Claim templates are immutable, so keep the current ones.
-    claim_templates = ctx.observed.existing_statefulset["spec"].get("volumeClaimTemplates")
+    claim_templates = ctx.observed.statefulset_or_raise["spec"].get("volumeClaimTemplates")
     desired["spec"]["volumeClaimTemplates"] = claim_templates or []
     return desired
 
 
 def needs_new_template(ctx: Context, step: RestartStep) -> bool:
     """Return whether the step still has to write its image and options into the StatefulSet's template."""
-    noted_options = annotations_of(ctx.observed.existing_statefulset).get(OPTIONS)
+    noted_options = annotations_of(ctx.observed.statefulset_or_raise).get(OPTIONS)
     has_new_options = bool(step.options) and noted_options != manifests.format_options_annotation(ctx.spec)
     return has_new_options or ctx.observed.image != ctx.spec.image
 
@@ -54,7 +54,7 @@ def write_template_without_restart(ctx: Context, step: RestartStep) -> None:
 
     Both are one request, because the controller could restart all pods between two.
     """
-    live = ctx.observed.existing_statefulset
+    live = ctx.observed.statefulset_or_raise
     meta, template = live["metadata"], live["spec"]["template"]
     if step.options:
         desired = build_updated_statefulset(ctx)
@@ -62,7 +62,7 @@ def write_template_without_restart(ctx: Context, step: RestartStep) -> None:
         desired["metadata"]["resourceVersion"] = meta["resourceVersion"]
         written_set: Object = ctx.client.apply(desired)
     else:
-        index = template["spec"]["containers"].index(database_container(template))
+        index = template["spec"]["containers"].index(find_database_container(template))
         change = [
             # Do not test the resourceVersion: it changes with every update of the status, and so all the time during a
             # rollout.
@@ -72,7 +72,7 @@ def write_template_without_restart(ctx: Context, step: RestartStep) -> None:
             {"op": "replace", "path": f"/spec/template/spec/containers/{index}/image", "value": ctx.spec.image},
         ]
         written_set = patch_statefulset(ctx, change, type="json")
-    objects.record_rewritten_image(ctx, written_set)
+    objects.record_image_if_webhook_rewrote_it(ctx, written_set)
     wait_until_template_processed(ctx, step.id)
 
 
@@ -80,8 +80,8 @@ def wait_until_template_processed(ctx: Context, step_id: str) -> None:
     """Wait until the StatefulSet controller has processed the newest template, so that its revision is known."""
 
     def check_template_processed() -> verdict.Verdict:
-        ctx.observe()
-        if revisions.is_processed_by_controller(ctx.observed.existing_statefulset):
+        ctx.refresh_observed_state()
+        if revisions.is_processed_by_controller(ctx.observed.statefulset_or_raise):
             return verdict.DONE
         return verdict.Verdict(False, "the StatefulSet controller has not seen the new template yet")
 
@@ -95,13 +95,13 @@ def build_rolling_strategy(partition: int) -> dict[str, t.Any]:
 
 def set_rolling_update_partition(ctx: Context, ordinal: int) -> None:
     """Set the update strategy RollingUpdate, with which the controller replaces old pods from this ordinal up."""
-    if revisions.rolling_update_partition(ctx.observed.existing_statefulset) != ordinal or has_on_delete_strategy(ctx):
+    if revisions.rolling_update_partition(ctx.observed.statefulset_or_raise) != ordinal or has_on_delete_strategy(ctx):
         patch_statefulset(ctx, {"spec": {"updateStrategy": build_rolling_strategy(ordinal)}})
 
 
 def has_on_delete_strategy(ctx: Context) -> bool:
     """Return whether the StatefulSet has the update strategy OnDelete: its controller replaces only deleted pods."""
-    return bool(ctx.observed.existing_statefulset["spec"].get("updateStrategy", {}).get("type") == "OnDelete")
+    return bool(ctx.observed.statefulset_or_raise["spec"].get("updateStrategy", {}).get("type") == "OnDelete")
 
 
 def set_on_delete_strategy(ctx: Context) -> None:
@@ -124,7 +124,7 @@ def restore_rolling_strategy(ctx: Context) -> None:
         set_rolling_update_partition(ctx, partition)
 
 
-def delete_statefulset_only(ctx: Context, existing_set: Object, step_id: str) -> None:
+def delete_statefulset_but_keep_pods(ctx: Context, existing_set: Object, step_id: str) -> None:
     """Delete the StatefulSet but not its pods. They keep running until it is created again."""
     name, uid = ctx.names.name, existing_set["metadata"]["uid"]
     ctx.client.delete("StatefulSet", name, ctx.names.namespace, propagation="Orphan", uid=uid)
@@ -137,7 +137,7 @@ def complete_statefulset_recreation(ctx: Context) -> None:
     If all pods match its template, the partition is removed. Otherwise it stays, and the differences are rolled out
     later, with gates.
     """
-    newest = ctx.observed.existing_statefulset["status"].get("updateRevision")
+    newest = ctx.observed.statefulset_or_raise["status"].get("updateRevision")
     if all(revision_of(ctx.observed.pods.get(pod)) in (newest, None) for pod in ctx.observed.expected_pods()):
         set_rolling_update_partition(ctx, 0)
     ctx.write_journal(replace(ctx.observed.journal, recreate={}))

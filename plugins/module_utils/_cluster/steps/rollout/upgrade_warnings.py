@@ -24,7 +24,7 @@ def list_upgrade_warnings(ctx: Context) -> tuple[str, ...]:
 
 def _warn_of_impossible_rollback(ctx: Context, oldest: Version | None, target: Version | None) -> list[str]:
     """Return a warning if the upgrade cannot be undone, because it changes the files of time series."""
-    if not profiles.unreadable_series_formats(ctx.profile, target, oldest):
+    if not profiles.list_unreadable_series_formats(ctx.profile, target, oldest):
         return []
     try:
         tables = way_back.read_time_series_table_names(ctx)
@@ -46,7 +46,7 @@ def _warn_of_impossible_rollback(ctx: Context, oldest: Version | None, target: V
 def _warn_of_reinterpreted_settings(ctx: Context, oldest: Version | None, target: Version | None) -> list[str]:
     """Return a warning for each setting whose stored value has another meaning in the new release."""
     warnings = []
-    for change in profiles.changed_setting_values(ctx.profile, oldest, target):
+    for change in profiles.list_setting_values_with_new_meaning(ctx.profile, oldest, target):
         try:
             rows = ctx.engine.run_query(f"SELECT value FROM system.settings WHERE name = '{change.setting}'")  # noqa: S608 - no user input
         except EngineError:

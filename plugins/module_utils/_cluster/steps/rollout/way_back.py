@@ -9,8 +9,8 @@ import typing as t
 from ...._common.wording import user_option_name
 from ...._engine import profiles
 from ...._engine.errors import EngineError
-from ...gates.gate import UNKNOWN, Gate, mark_waived, refusing_gates
-from ...state.pods import database_container, was_ever_started
+from ...gates.gate import UNKNOWN, Gate, mark_waived_gates, select_failed_gates
+from ...state.pods import find_database_container, was_database_ever_started
 
 if t.TYPE_CHECKING:
     from ...._engine.profiles import Version
@@ -41,15 +41,19 @@ def check_time_series_readable(ctx: Context, image: str) -> list[Gate]:
     have written, too. Then the gate can be waived, because only the data of the crashed pods is at risk.
     """
     started = {
-        name: database_container(pod)["image"] for name, pod in ctx.observed.pods.items() if was_ever_started(pod)
+        name: find_database_container(pod)["image"]
+        for name, pod in ctx.observed.pods.items()
+        if was_database_ever_started(pod)
     }
     images = {version: image for image in started.values() if (version := profiles.parse_image_version(image))}
     running, target = running_versions(ctx), find_image_version(ctx, image)
     newest = max({*running, *images}, default=None)
-    formats = profiles.unreadable_series_formats(ctx.profile, newest, target)
+    formats = profiles.list_unreadable_series_formats(ctx.profile, newest, target)
     if not formats or newest is None:
         return []
-    newer_release_serves = bool(profiles.unreadable_series_formats(ctx.profile, max(running, default=None), target))
+    newer_release_serves = bool(
+        profiles.list_unreadable_series_formats(ctx.profile, max(running, default=None), target)
+    )
     name = "version_path" if newer_release_serves else "series_readable"
     try:
         tables = read_time_series_table_names(ctx)
@@ -75,8 +79,8 @@ def check_time_series_readable(ctx: Context, image: str) -> list[Gate]:
 
 def explain_impossible_rollback(ctx: Context, image: str) -> str:
     """Return why the release of this earlier image could not read the data; "" if it can, or if the user has waived that."""
-    ctx.observe()  # find out whether a failed pod has ever run
-    refused = refusing_gates(mark_waived(check_time_series_readable(ctx, image), ctx.spec.waive))
+    ctx.refresh_observed_state()  # find out whether a failed pod has ever run
+    refused = select_failed_gates(mark_waived_gates(check_time_series_readable(ctx, image), ctx.spec.waive))
     return refused[0].sentence if refused else ""
 
 

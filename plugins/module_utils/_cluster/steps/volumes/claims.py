@@ -15,11 +15,11 @@ from ...gates.gate import Gate
 from ...plan.volumes.claims import refuse_terminating_volume
 from ...spec.names import ARCHIVED, STORE_IDENTITY
 from ...state import store_identity, volumes
-from ...state.not_serving import describe_lost_stores
+from ...state.not_serving import describe_pods_that_lost_their_data
 from ...state.pods import is_being_deleted
 from ...state.verdict import DONE, Verdict
 from .. import health
-from ..objects import delete_exact_object, wait_until_deleted
+from ..objects import delete_object_by_uid, wait_until_deleted
 from ..rollout import pod_places
 from .binding import read_claim, read_volume
 from .identity import record_store_identities
@@ -67,8 +67,8 @@ def gates_before_claim_replacement(ctx: Context, step: Step) -> list[Gate]:
         return []
     # If the StatefulSet is missing, the present pod shows what its successor will request.
     next_pod = ctx.observed.statefulset["spec"]["template"] if ctx.observed.statefulset else ctx.observed.pods[step.pod]
-    can_restart = pod_places.check_restart_possible(ctx, [step.pod], next_pod, {})
-    return [*disruption.check_before_disruption(ctx.observed, ctx.health(), None), can_restart]
+    can_restart = pod_places.check_pods_could_be_rescheduled(ctx, [step.pod], next_pod, {})
+    return [*disruption.check_before_disruption(ctx.observed, ctx.read_health(), None), can_restart]
 
 
 def give_volume_to_new_claim(ctx: Context, step: Step) -> None:
@@ -83,15 +83,15 @@ def give_volume_to_new_claim(ctx: Context, step: Step) -> None:
 
     if not check_claim_replaced().done and (live_pod := ctx.observed.pods.get(pod)) is not None:
         refuse_terminating_volume(read_volume(ctx, step.ordinal), pod, f"Pod {pod} was not touched.")
-        delete_exact_object(ctx, live_pod)
-        ctx.reset_health_clock()
+        delete_object_by_uid(ctx, live_pod)
+        ctx.reset_range_health_timers()
     wait_until_done(ctx, check_claim_replaced, step.id, poll_seconds=0.5)
     if is_reserved_for_old_claim(read_volume(ctx, step.ordinal), read_claim(ctx, step.ordinal) or {"metadata": {}}):
         release_volume_from_old_claim(ctx, step.ordinal)
     if ctx.observed.initialized:  # before the cluster is initialised, no pod can serve
         wait_until_claims_bind_and_pods_serve(ctx, step.id)
         record_store_identities(ctx)
-    lost_stores = describe_lost_stores(ctx.observed)
+    lost_stores = describe_pods_that_lost_their_data(ctx.observed)
     serves = "serves again" if pod in lost_stores else "serves again with its data"
     state = serves if ctx.observed.initialized else "starts again"
     ctx.report_progress(f"{pod} {state}   volume {volume} is bound to its new claim")
@@ -118,7 +118,7 @@ def retain_provisioned_volume(ctx: Context, ordinal: int) -> str:
     claim = read_claim(ctx, ordinal)
     name = str((claim or {}).get("spec", {}).get("volumeName") or "")
     if name:
-        identity = store_identity.read_noted_identity(claim)
+        identity = store_identity.identity_from_annotations(claim)
         annotations = {ARCHIVED: format_utc(), **({STORE_IDENTITY: identity.to_json()} if identity else {})}
         desired = {"metadata": {"annotations": annotations}, "spec": {"persistentVolumeReclaimPolicy": "Retain"}}
         ctx.client.patch("PersistentVolume", name, None, desired)

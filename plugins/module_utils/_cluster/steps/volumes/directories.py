@@ -14,7 +14,7 @@ from ...._common.times import format_utc
 from ...._common.wording import user_option_name
 from ...spec.names import RETIRED, annotations_of
 from ...state import store_identity
-from ...state.pods import VOLUME_CONTAINER, check_volume_prepared, termination_message
+from ...state.pods import VOLUME_CONTAINER, check_volume_pod_succeeded, termination_message
 from ...state.store_identity import EMPTY, MISSING, UNKNOWN
 from ...state.volumes import kube_node_of
 from .. import helper_pods
@@ -104,7 +104,9 @@ def _run_directory_pods(
         live_pod = ctx.client.get("Pod", name, ctx.names.namespace)
         return termination_message(live_pod, VOLUME_CONTAINER) if live_pod else ""
 
-    messages = helper_pods.run_helper_pods(ctx, manifests, check_volume_prepared, step_id, read_termination_message)
+    messages = helper_pods.run_helper_pods(
+        ctx, manifests, check_volume_pod_succeeded, step_id, read_termination_message
+    )
     return {pods[name]: message for name, message in messages.items()}
 
 

@@ -10,7 +10,7 @@ from ...._common import store_files
 from ...._common.errors import TaskError
 from ...._common.parallel import run_parallel
 from ...._common.times import format_utc
-from ...._engine.errors import EngineError, was_killed
+from ...._engine.errors import EngineError, was_killed_by_timeout
 from ...._engine.profiles import START_MODE_FILE
 from ...._kube.errors import EXEC_TIMEOUT, ExecResult, KubeError
 from ...spec.names import CLUSTER_ID, STORE, STORE_IDENTITY, annotations_of
@@ -39,7 +39,7 @@ def record_store_identities(ctx: Context, cluster_id: str | None = None) -> None
     for ordinal, (pod, node) in enumerate(nodes.items()):
         live = (read_claim(ctx, ordinal), read_volume(ctx, ordinal) if ctx.spec.storage == "local" else None)
         claim_and_volume = [obj for obj in live if obj is not None]
-        recorded = list(filter(None, map(store_identity.read_noted_identity, claim_and_volume)))
+        recorded = list(filter(None, map(store_identity.identity_from_annotations, claim_and_volume)))
         if node is None and recorded:
             continue  # the database does not know this pod at present; keep what is recorded
         node_id, place = node.id if node else None, f"{ctx.names.namespace}/{ctx.names.name}"
@@ -57,7 +57,7 @@ def record_store_identities(ctx: Context, cluster_id: str | None = None) -> None
         set_annotations(ctx, obj, desired)
 
 
-def record_joined_pod(ctx: Context, pod: str, details: str = "") -> None:
+def record_identities_and_report_join(ctx: Context, pod: str, details: str = "") -> None:
     """Record the identities of all stores, and report the id of the node that has joined in this pod."""
     record_store_identities(ctx)
     node = ctx.observed.database_node_of(pod)
@@ -105,20 +105,20 @@ def _write_identity_file(ctx: Context, pod: str, identity: StoreIdentity) -> Non
     omits it in about half of all cases where a node joins at the address of an earlier node (KWDB 2.0 to 3.2.2,
     gossip.go: updateNodeAddress takes the old node for itself).
     """
-    store = pods.store_path(ctx.observed.pods.get(pod)) or ctx.profile.store
+    store = pods.data_mount_path(ctx.observed.pods.get(pod)) or ctx.profile.store
     node, path = ctx.observed.database_node_of(pod), f"{store}/{store_files.IDENTITY_FILE}"
     mode = (node.start_mode if node else None) or ""
     command = ["timeout", "-s", "KILL", "10", "/bin/sh", "-c", _WRITE_STORE_FILES, "sh"]
     command += [mode, f"{store}/{START_MODE_FILE}", identity.to_json(), path]
     try:
-        result = ctx.client.exec(ctx.names.namespace, pod, ctx.database_container_name(pod), command, timeout=15.0)
+        result = ctx.client.exec(ctx.names.namespace, pod, ctx.get_database_container_name(pod), command, timeout=15.0)
     except KubeError as error:
         if error.is_outcome_unknown or error.unsent:
             raise
         result = ExecResult(1, "", str(error))
     output = (result.stderr or result.stdout).strip()
     cause = output or f"exit code {result.rc}"
-    if was_killed(result.rc):
+    if was_killed_by_timeout(result.rc):
         raise KubeError(0, EXEC_TIMEOUT, f"the disk of pod {pod} did not respond for 10 s")
     if result.rc == _NO_START_MODE:
         missing_file = f"its file {store}/{START_MODE_FILE} is missing and could not be written ({cause})"

@@ -49,7 +49,7 @@ def recreate_lost_volume(ctx: Context, step: Step) -> None:
     volume = volume_manifests.build_local_volume(ctx.spec, ordinal, directory.node, ctx.observed.cluster_id, hostname)
     meta, spec = volume["metadata"], volume["spec"]
     meta["name"] = claim["spec"]["volumeName"]
-    identity = store_identity.read_noted_identity(claim)
+    identity = store_identity.identity_from_annotations(claim)
     if identity is not None:
         meta["annotations"][STORE_IDENTITY] = identity.to_json()
     spec["local"]["path"] = directory.path
@@ -89,7 +89,7 @@ def _search_for_store(ctx: Context, step: Step, claim: Object, nodes: t.Sequence
         raise _build_missing_store_error(step, path, cause)
     names = [node_name] if node_name else _list_compatible_kube_nodes(ctx, nodes or ())
     paths = [path, *_guess_store_directories(ctx, step.ordinal)]
-    recorded = store_identity.read_noted_identity(claim)
+    recorded = store_identity.identity_from_annotations(claim)
 
     def is_own_store(directory: DataDirectory, content: str) -> bool:
         identity = store_identity.parse_identity(content)

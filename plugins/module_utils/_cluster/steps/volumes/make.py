@@ -102,7 +102,7 @@ def _refuse_unusable_stores(ctx: Context, volumes: t.Mapping[DataDirectory, Obje
     """Look into the directories of kept volumes. Raise Refusal if data is missing, foreign or of a decommissioned node."""
     contents = run_script_in_directories(ctx, volumes, "look", step_id) if volumes else {}
     for directory, content in contents.items():
-        recorded = store_identity.read_noted_identity(volumes[directory])
+        recorded = store_identity.identity_from_annotations(volumes[directory])
         reason, problem = find_reuse_obstacle(ctx, content, recorded)
         if reason:
             cause = f"directory {directory.path} on {directory.node} {problem}"

@@ -25,7 +25,9 @@ if t.TYPE_CHECKING:
 
 def gates_before_store_deletion(ctx: Context, step: OldStoreStep) -> list[Gate]:
     """Return the gate that holds if the decommissioned owner of a store has no replicas left; [] if it is not listed."""
-    return [] if step.decommissioned_id is None else scale.check_node_is_empty(ctx.health(), step.decommissioned_id)
+    return (
+        [] if step.decommissioned_id is None else scale.check_node_is_empty(ctx.read_health(), step.decommissioned_id)
+    )
 
 
 def delete_old_volume(ctx: Context, step: OldStoreStep) -> None:
@@ -95,7 +97,7 @@ def apply_policy_to_provisioned_claims(ctx: Context, ordinals: t.Sequence[int], 
     return f"claim {names} {result}"
 
 
-def remove_retired_mark(ctx: Context, ordinal: int) -> None:
+def remove_retired_annotation(ctx: Context, ordinal: int) -> None:
     """Remove the annotation C(retired) from the ordinal's claim and volume, so that they may be used again."""
     for obj in (ctx.observed.claim(ordinal), ctx.observed.volume(ordinal)):
         if obj is not None and is_retired(obj):

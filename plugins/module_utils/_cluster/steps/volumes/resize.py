@@ -15,7 +15,7 @@ from ...plan.volumes.claims import refuse_terminating_volume
 from ...state import revisions, volumes
 from ...state.verdict import Verdict, worst_verdict
 from .. import adopt, decommission, scale
-from ..objects import delete_exact_object
+from ..objects import delete_object_by_uid
 from ..rollout import statefulset
 from . import claims, identity
 from .binding import read_claim, read_volume
@@ -38,9 +38,11 @@ def enlarge_claim_template(ctx: Context, step: Step) -> None:
     if live is None:
         live = ctx.client.apply(dict(ctx.observed.journal.recreate))
     if volumes.is_smaller(volumes.claim_template_size(live), size):
-        desired = resize.build_recreated_statefulset(live, size, resize.build_options_annotation(ctx.observed, size))
+        desired = resize.build_recreated_statefulset(
+            live, size, resize.build_options_annotation_with_size(ctx.observed, size)
+        )
         ctx.write_journal(replace(ctx.observed.journal, recreate=desired))
-        statefulset.delete_statefulset_only(ctx, live, step.id)
+        statefulset.delete_statefulset_but_keep_pods(ctx, live, step.id)
         ctx.client.apply(desired)
     statefulset.wait_until_template_processed(ctx, step.id)
     statefulset.complete_statefulset_recreation(ctx)
@@ -64,7 +66,7 @@ def expand_claims(ctx: Context, step: Step) -> None:
         verdicts = []
         for ordinal in bound_claims:
             bound_claims[ordinal] = read_claim(ctx, ordinal)
-            pending_seconds = partial(ctx.handover.timers.resizing.measure_seconds, ctx.names.claim_name(ordinal))
+            pending_seconds = partial(ctx.handover.timers.resizing.count_seconds_true, ctx.names.claim_name(ordinal))
             verdicts.append(resize.check_claim_expanded(bound_claims[ordinal], desired, pending_seconds))
         grown = sum(item.done for item in verdicts)
         return replace(worst_verdict(verdicts), progress=f"{grown} of {len(bound_claims)} claims have grown")
@@ -101,35 +103,35 @@ def _delete_claim_if_small(ctx: Context, ordinal: int) -> bool:
         return False
     if ctx.spec.storage == "dynamic" and ctx.spec.volumes == "archive":
         claims.retain_provisioned_volume(ctx, ordinal)
-    delete_exact_object(ctx, claim)
+    delete_object_by_uid(ctx, claim)
     return True
 
 
-def gates_before_renewal(ctx: Context, step: Step) -> list[Gate]:
+def gates_before_decommission_for_resize(ctx: Context, step: Step) -> list[Gate]:
     """Return the gates before a node is decommissioned to get a larger volume; [] if it has one already."""
     return decommission.gates_for_leaving_pod(ctx, step) if _was_claim_too_small(ctx, step) else []
 
 
-def decommission_node_for_renewal(ctx: Context, step: Step) -> None:
+def decommission_node_for_resize(ctx: Context, step: Step) -> None:
     """Decommission the node if its claim is too small, so that its data moves to other nodes."""
     if _was_claim_too_small(ctx, step):
         decommission.decommission_node_of_pod(ctx, step)
 
 
-def gates_before_volume_renewal(ctx: Context, step: Step) -> list[Gate]:
+def gates_before_small_volume_replacement(ctx: Context, step: Step) -> list[Gate]:
     """Return the gates before the small claim of a decommissioned node is deleted; [] if it has been replaced already."""
     return decommission.gates_before_pod_deletion(ctx, step) if _was_claim_too_small(ctx, step) else []
 
 
-def renew_volume(ctx: Context, step: Step) -> None:
+def replace_small_volume(ctx: Context, step: Step) -> None:
     """Delete the claim and pod of the decommissioned node, and wait until it joins again with a new, larger volume."""
     ordinal, pod = step.ordinal, step.pod
     if _was_claim_too_small(ctx, step):
-        decommission.refuse_unknown_node(ctx, step)
+        decommission.refuse_pod_with_data_but_no_node(ctx, step)
         live_pod = ctx.observed.pods.get(pod)
         if _delete_claim_if_small(ctx, ordinal) and live_pod is not None:
-            delete_exact_object(ctx, live_pod)
-        ctx.reset_health_clock()
+            delete_object_by_uid(ctx, live_pod)
+        ctx.reset_range_health_timers()
 
     def check_volume_renewed() -> Verdict:
         live = read_claim(ctx, ordinal)
@@ -138,4 +140,4 @@ def renew_volume(ctx: Context, step: Step) -> None:
         return scale.check_pod_joined(ctx, pod)
 
     wait_until_done(ctx, check_volume_renewed, step.id)
-    identity.record_joined_pod(ctx, pod, f" with a volume of {ctx.spec.storage_size}")
+    identity.record_identities_and_report_join(ctx, pod, f" with a volume of {ctx.spec.storage_size}")

@@ -61,7 +61,7 @@ def erase_data_of_claims(ctx: Context, ordinals: t.Sequence[int], step_id: str) 
     while pending:
         manifests = {name: build_wipe_pod(ctx.spec, ordinal, directories[ordinal]) for name, ordinal in pending.items()}
         try:
-            helper_pods.run_helper_pods(ctx, manifests, pods.check_volume_prepared, step_id, lambda _name: None)
+            helper_pods.run_helper_pods(ctx, manifests, pods.check_volume_pod_succeeded, step_id, lambda _name: None)
             return
         except TaskError as error:
             if error.reason != "volume_mount" or ctx.spec.local_pv_prepare != "pod":
@@ -95,7 +95,9 @@ def _prepare_claims_for_wiping(
             delete_claims(ctx, [ordinal], step_id)
             claim = None
         if claim is None and volume is not None:
-            claim = ctx.client.create(volume_manifests.build_erasure_claim(ctx.names, ordinal, volume, format_utc()))
+            claim = ctx.client.create(
+                volume_manifests.build_claim_for_wiping_volume(ctx.names, ordinal, volume, format_utc())
+            )
         if claim is None:
             continue
         if not is_being_wiped(claim):

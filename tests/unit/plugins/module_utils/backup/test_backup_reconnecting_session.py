@@ -10,7 +10,7 @@ import pytest
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup import reconnecting_session
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup.table_csv import SESSION_STATEMENTS
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._common.errors import TaskError
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._sql.errors import SqlError, reason_code_of
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._sql.errors import SqlError, classify_sql_error
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._sql.session import Outcome
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._sql.statements import Statement
 from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.backup.factories import FakeDatabase
@@ -20,7 +20,7 @@ class FailingNode:
     """A session that fails once with this SQLSTATE."""
 
     def __init__(self, sqlstate: str) -> None:
-        self.failures = [SqlError(reason_code_of(sqlstate), "no", sqlstate=sqlstate)]
+        self.failures = [SqlError(classify_sql_error(sqlstate), "no", sqlstate=sqlstate)]
         self.opened: list[int] = []
         self.closed = 0
 

@@ -9,13 +9,13 @@ from collections.abc import Callable
 import pytest
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._kube.errors import KubeError
 from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.fakes import Clock
-from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.world import World, stop_clocks
+from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.world import World, use_fake_clock
 
 
 @pytest.fixture
 def clock(monkeypatch: pytest.MonkeyPatch) -> Clock:
     """Create a clock that all parts of the collection use. It advances only when the code waits."""
-    return stop_clocks(monkeypatch)
+    return use_fake_clock(monkeypatch)
 
 
 @pytest.fixture
@@ -33,7 +33,7 @@ def deny(world: World, monkeypatch: pytest.MonkeyPatch) -> Callable[..., None]:
             if (verb, kind) == ("get", unreadable_kind):
                 raise KubeError(403, "Forbidden", "no", verb, kind)
 
-        monkeypatch.setattr(world, "_asked", authorize)
+        monkeypatch.setattr(world, "_authorize", authorize)
         monkeypatch.setattr(world, "can_i", lambda _verb, resource, *_scope: resource not in resources)
 
     return revoke

@@ -44,7 +44,7 @@ from ansible_collections.kaiwudb.kubernetes.tests.unit.failures import check_res
 
 Object = dict[str, Any]
 # The collection does not know the cluster version of 3.3.0, so an upgrade to it waits until the user finalises it.
-OLD, NEW, FAR = "kwdb/kwdb:3.2.1", "kwdb/kwdb:3.2.2", "kwdb/kwdb:3.3.0"
+OLD, NEW, NEXT_MINOR = "kwdb/kwdb:3.2.1", "kwdb/kwdb:3.2.2", "kwdb/kwdb:3.3.0"
 ID = "0d8b4f4c-4c5a-4b8e-9d4e-2f6a3f1f7c11"
 NAMES = Names("kw", "db")
 LABELS = {
@@ -69,7 +69,7 @@ def spec(**options: Any) -> Spec:
     return resolve_spec(parse_requested_options({**REQUIRED, **options}), None)
 
 
-def spec_over(state: Observed, **options: Any) -> Spec:
+def spec_for(state: Observed, **options: Any) -> Spec:
     """Return the options of a run on this cluster. An existing cluster needs only its name and namespace."""
     required = REQUIRED if state.options_in_force is None else {"name": "kw", "namespace": "db"}
     return resolve_spec(parse_requested_options({**required, **options}), state.options_in_force)
@@ -83,7 +83,7 @@ def pod(
     ready: bool = True,
     phase: str = "Running",
     waiting: tuple[str, str] | None = None,
-    ended: int | None = None,
+    exit_code: int | None = None,
     restarts: int = 0,
     deleting: bool = False,
     unschedulable: str = "",
@@ -92,13 +92,13 @@ def pod(
 
     Args:
         waiting: Reason and message of the container, if it is waiting.
-        ended: The exit code of the container, if it has ended.
+        exit_code: The exit code of the container, if it has ended.
     """
     state: Object = {"running": {"startedAt": "2026-11-23T09:00:00Z"}}
     if waiting:
         state = {"waiting": {"reason": waiting[0], "message": waiting[1]}}
-    elif ended is not None:
-        state = {"terminated": {"exitCode": ended}}
+    elif exit_code is not None:
+        state = {"terminated": {"exitCode": exit_code}}
     conditions = [{"type": "Ready", "status": "True" if ready else "False"}]
     if unschedulable:
         conditions = [{"type": "PodScheduled", "status": "False", "reason": "Unschedulable", "message": unschedulable}]
@@ -149,7 +149,7 @@ def row(node_id: int, ordinal: int | None = None, **fields: Any) -> NodeRow:
     )
 
 
-def gone(node_id: int, ordinal: int | None = None, **fields: Any) -> NodeRow:
+def removed_row(node_id: int, ordinal: int | None = None, **fields: Any) -> NodeRow:
     """Return the row of a decommissioned node that no longer runs."""
     dead = {"is_available": False, "is_live": False, "is_decommissioning": True, "gossiped_replicas": 0}
     return row(node_id, ordinal, **{**dead, **fields})
@@ -196,21 +196,25 @@ def kube_node(
 WORKERS = [kube_node(f"w{number}") for number in range(1, 6)]
 
 
-def statefulset(options: Spec, *, replicas: int | None = None, partition: int = 0, seen: bool = True) -> Object:
+def statefulset(options: Spec, *, replicas: int | None = None, partition: int = 0, is_observed: bool = True) -> Object:
     """Create an existing StatefulSet of revision r1.
 
     Args:
-        seen: Whether its controller has seen the newest generation.
+        is_observed: Whether its controller has seen the newest generation.
     """
     manifest = copy.deepcopy(manifests.build_statefulset(options, PROFILES[options.engine], supports_sleep_action=True))
     manifest["metadata"].update(uid="sts-1", generation=4, resourceVersion="77")
     manifest["spec"]["replicas"] = options.replicas if replicas is None else replicas
     manifest["spec"]["updateStrategy"]["rollingUpdate"]["partition"] = partition
-    manifest["status"] = {"observedGeneration": 4 if seen else 3, "updateRevision": "r1", "currentRevision": "r1"}
+    manifest["status"] = {
+        "observedGeneration": 4 if is_observed else 3,
+        "updateRevision": "r1",
+        "currentRevision": "r1",
+    }
     return manifest
 
 
-def named(*objects: Object) -> dict[str, Object]:
+def index_by_name(*objects: Object) -> dict[str, Object]:
     return {item["metadata"]["name"]: item for item in objects}
 
 
@@ -219,13 +223,13 @@ def observed(
     journal: Journal | None = None,
     nodes: Iterable[NodeRow] | None = None,
     namespace: Mapping[str, Any] | None = None,
-    there: bool = True,
+    has_namespace: bool = True,
     **fields: Any,
 ) -> Observed:
     """Return the state of a Kubernetes cluster with only these objects.
 
     Args:
-        there: Whether the namespace exists.
+        has_namespace: Whether the namespace exists.
     """
     by_kind: dict[str, dict[str, Object]] = {kind: {} for kind in ALL_KINDS}
     for item in objects:
@@ -235,7 +239,7 @@ def observed(
     silence = "" if rows is not None else "no pod is ready"
     return Observed(
         NAMES,
-        namespace_object if there else None,
+        namespace_object if has_namespace else None,
         by_kind,
         journal or Journal(),
         nodes=rows,
@@ -243,7 +247,7 @@ def observed(
     )
 
 
-def stamped(ordinal: int, rows: Sequence[NodeRow] = ()) -> dict[str, str]:
+def store_annotation(ordinal: int, rows: Sequence[NodeRow] = ()) -> dict[str, str]:
     """Return the store identity annotation for the volume of a pod.
 
     Args:
@@ -265,7 +269,7 @@ JOURNAL = Journal(
 def live(
     replicas: int = 3,
     *,
-    of: Spec | None = None,
+    options: Spec | None = None,
     pods: Sequence[Object] | None = None,
     nodes: Sequence[NodeRow] | None = None,
     journal: Journal = JOURNAL,
@@ -280,7 +284,7 @@ def live(
         extra: Additional objects, or replacements for those with the same name.
         without: Missing objects, as C(KIND/NAME).
     """
-    wanted = of or spec(replicas=replicas)
+    wanted = options or spec(replicas=replicas)
     objects: list[Object] = [
         *copy.deepcopy(manifests.build_cluster_objects(wanted, PROFILES[wanted.engine])),
         sts or statefulset(wanted),
@@ -288,7 +292,7 @@ def live(
     objects += list(pods) if pods is not None else [pod(ordinal, image=wanted.image) for ordinal in range(replicas)]
     rows = nodes if nodes is not None else [row(ordinal + 1, ordinal) for ordinal in range(replicas)]
     for ordinal in range(replicas):
-        annotations = stamped(ordinal, rows) if journal.cluster_id else {}
+        annotations = store_annotation(ordinal, rows) if journal.cluster_id else {}
         objects += [claim(ordinal, **annotations), volume(ordinal, uid=f"claim-{ordinal}", **annotations)]
     by_name = {f"{item['kind']}/{item['metadata']['name']}": item for item in [*objects, *extra]}
     return observed(
@@ -296,7 +300,7 @@ def live(
     )
 
 
-def silent(state: Observed, error: str = "cannot dial server") -> Observed:
+def without_engine(state: Observed, error: str = "cannot dial server") -> Observed:
     """Return a copy of the state in which the engine did not answer."""
     return replace(state, nodes=None, engine_silence=error)
 
@@ -307,7 +311,7 @@ def ranges(
     return tuple(Range(number, name, frozenset(replicas), wanted) for number in range(1, count + 1))
 
 
-def deep(
+def engine_health(
     all_ranges: Sequence[Range] | None = None, *, jobs: Sequence[Job] = (), stores: Sequence[Store] = (), **fields: Any
 ) -> EngineHealth:
     return EngineHealth(tuple(ranges() if all_ranges is None else all_ranges), tuple(jobs), tuple(stores), **fields)
@@ -344,13 +348,13 @@ class Engine:
         self.nodes, self.ids, self.asked = nodes, ids or {}, list[Any]()
         self.tables: dict[str, Any] = {**dict.fromkeys(names, ()), **tables}
 
-    def node_status(self, *, pods: list[str]) -> Sequence[NodeRow]:
+    def read_node_status(self, *, pods: list[str]) -> Sequence[NodeRow]:
         self.asked.append(pods)
         if self.nodes is None:
             raise EngineError("hung", "node status did not answer", pods[0], "node status")
         return self.nodes
 
-    def node_id(self, name: str) -> int:
+    def read_node_id(self, name: str) -> int:
         self.asked.append(name)
         if name not in self.ids:
             raise EngineError("hung", "did not answer", name, "sql")
@@ -366,7 +370,7 @@ class Engine:
         return [self.tables[name] for name in names]
 
 
-def health_of(**tables: Sequence[Object]) -> EngineHealth:
+def health_from_tables(**tables: Sequence[Object]) -> EngineHealth:
     """Return the engine's health as it is read from these tables."""
     health = read_engine_health(Engine(**tables), live())  # type: ignore[arg-type]
     assert health is not None
@@ -384,7 +388,7 @@ def plan_of(wanted: Spec, state: Observed, nodes: Sequence[Object] | None = WORK
 def plan(state: Observed | None = None, nodes: Sequence[Object] | None = WORKERS, **options: Any) -> Plan:
     """Return the plan of a run with these options on an existing cluster."""
     current = live() if state is None else state
-    return plan_of(spec_over(current, **{"confirm": NAMES.name, **options}), current, nodes)
+    return plan_of(spec_for(current, **{"confirm": NAMES.name, **options}), current, nodes)
 
 
 def refusal(state: Observed | None = None, nodes: Sequence[Object] | None = WORKERS, **options: Any) -> TaskError:
@@ -404,12 +408,12 @@ def step_of(plan: Plan, name: str) -> Any:
     return next(step for step in (*plan.steps, *plan.remaining) if step.id == name)
 
 
-def left(plan: Plan) -> list[str]:
+def remaining_ids(plan: Plan) -> list[str]:
     """Return the ids of the steps that this run does not do."""
     return [step.id for step in plan.remaining]
 
 
-def during(name: str, step: str = "", **facts: Any) -> Journal:
+def journal_during(name: str, step: str = "", **facts: Any) -> Journal:
     """Return a journal in which this operation is under way."""
     return replace(JOURNAL, operation=Operation(name, step=step, who="ann", **facts))
 
@@ -423,7 +427,7 @@ def mid_upgrade(image: str = NEW, *, pulled: Mapping[str, Any] | None = None, **
     half_updated = statefulset(spec(image=image), partition=1)
     half_updated["status"]["updateRevision"] = "r2"
     pods = [pod(0), pod(1), pod(2, image=image, revision="r2")]
-    under_way = during("upgrade", "upgrade/kw-1", image=image, replicas=3, **facts)
+    under_way = journal_during("upgrade", "upgrade/kw-1", image=image, replicas=3, **facts)
     return live(sts=half_updated, pods=pods, journal=replace(under_way, pulled=pulled or {}))
 
 

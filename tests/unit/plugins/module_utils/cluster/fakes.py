@@ -36,7 +36,7 @@ class Clock:
         self.now += seconds
 
 
-def stop_time(monkeypatch: pytest.MonkeyPatch, clock: Clock) -> None:
+def use_clock(monkeypatch: pytest.MonkeyPatch, clock: Clock) -> None:
     """Replace the module C(time) by this clock in all imported modules of the collection."""
     for name, module in list(sys.modules.items()):
         if ".plugins.module_utils._" in name and hasattr(module, "time"):
@@ -62,7 +62,7 @@ class Client:
         self.counts: dict[str, int] = {}
         self.fail: dict[tuple[str, str], KubeError] = {}
         self.allowed: Callable[..., bool] = lambda *_right: True
-        self.asked: list[tuple[Any, ...]] = []
+        self.checked_rights: list[tuple[Any, ...]] = []
         self.event_list: list[Object] = []
         self.log_text = {True: "", False: ""}
         self.on_create: Callable[[Object], Object] = lambda obj: obj
@@ -154,7 +154,7 @@ class Client:
         return self.log_text[previous]
 
     def can_i(self, verb: str, resource: str, group: str = "", namespace: str | None = None) -> bool:
-        self.asked.append((verb, resource, group, namespace))
+        self.checked_rights.append((verb, resource, group, namespace))
         return self.allowed(verb, resource, group, namespace)
 
 
@@ -197,7 +197,7 @@ def merge(live: Object, patch: Mapping[str, Any]) -> None:
             live[key] = value
 
 
-def worked(code: int = 0, message: str = "", *, container: str = "volume") -> Object:
+def finished_status(code: int = 0, message: str = "", *, container: str = "volume") -> Object:
     """Return the status of a helper pod that has succeeded or failed."""
     state = {"terminated": {"exitCode": code, "message": message}}
     return {"phase": "Failed" if code else "Succeeded", "containerStatuses": [{"name": container, "state": state}]}

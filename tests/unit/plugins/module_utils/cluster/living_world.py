@@ -13,7 +13,11 @@ from typing import Any
 
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._kube.errors import ExecResult, KubeError
 from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.factories import claim, pod, volume
-from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.fakes import Clock, copied, worked
+from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.fakes import (
+    Clock,
+    copied,
+    finished_status,
+)
 from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.world import NAMES, World
 
 Object = dict[str, Any]
@@ -57,7 +61,7 @@ class LivingWorld(World):
         return copied({"now": self.clock.now, "objects": objects, **kept})
 
     @classmethod
-    def of(cls, clock: Clock, state: Mapping[str, Any]) -> LivingWorld:
+    def from_state(cls, clock: Clock, state: Mapping[str, Any]) -> LivingWorld:
         """Create a world from a saved state."""
         world = cls(clock)
         saved = copied(dict(state))
@@ -82,7 +86,7 @@ class LivingWorld(World):
 
     # ---- the StatefulSet's controller
 
-    def _sets(self) -> None:
+    def _reconcile_statefulset(self) -> None:
         live = self.objects.get(("StatefulSet", "kw"))
         if live is None:
             return
@@ -91,9 +95,9 @@ class LivingWorld(World):
         for ordinal in range(live["spec"]["replicas"]):
             revision = live["status"]["updateRevision" if ordinal >= partition else "currentRevision"]
             image = self.templates[int(revision[1:]) - 1]["spec"]["containers"][0]["image"]
-            self.made["Pod"][NAMES.pod_name(ordinal)] = pod(ordinal, image=image, revision=revision)  # type: ignore[index]
-            self.made["PersistentVolumeClaim"].setdefault(NAMES.claim_name(ordinal), claim(ordinal))  # type: ignore[attr-defined]
-        super()._sets()
+            self.blueprints["Pod"][NAMES.pod_name(ordinal)] = pod(ordinal, image=image, revision=revision)  # type: ignore[index]
+            self.blueprints["PersistentVolumeClaim"].setdefault(NAMES.claim_name(ordinal), claim(ordinal))  # type: ignore[attr-defined]
+        super()._reconcile_statefulset()
         if self.provisions:
             self._provision_volumes(live["spec"]["replicas"])
         self._roll_next_pod(live, partition)
@@ -111,7 +115,7 @@ class LivingWorld(World):
                 self.stores.pop(self._directory(old), None)
             new = volume(ordinal, free.pop(), uid=uid)
             new["metadata"]["labels"] = {}
-            self._put(new)
+            self.put(new)
 
     def _observe_statefulset(self, live: Object) -> None:
         """Give a changed StatefulSet a new generation, and the revision of its template."""
@@ -148,30 +152,30 @@ class LivingWorld(World):
 
     # ---- the engine
 
-    def _fails(self, pod: Object, directory: str) -> bool:
+    def _cannot_serve(self, pod: Object, directory: str) -> bool:
         broken = pod["spec"]["containers"][0]["image"] == BROKEN
         if broken:
             state = {"waiting": {"reason": "CrashLoopBackOff", "message": "back-off restarting failed container"}}
             crashed = {"name": "kaiwudb", "image": BROKEN, "restartCount": 5, "state": state}
             pod["status"]["containerStatuses"] = [crashed]
-        return broken or not self.initialized or super()._fails(pod, directory)
+        return broken or not self.initialized or super()._cannot_serve(pod, directory)
 
     def _build_version(self, ordinal: int) -> str:
         item = self._pod(ordinal)
         return "V" + (item["spec"]["containers"][0]["image"].rpartition(":")[2] if item else "3.2.1")
 
-    def _sql(self, statement: str, number: int) -> str:
+    def _answer_sql(self, statement: str, number: int) -> str:
         if "node_executable_version" in statement:
             return f"v\n{self.settings['version']}\n"
         if "preserve_downgrade_option" not in statement:
-            return super()._sql(statement, number)
+            return super()._answer_sql(statement, number)
         if not statement.startswith("SHOW"):
             self.settings["held"] = statement.partition(" = ")[2].strip("'")
             return "SET CLUSTER SETTING\n"
         return f"cluster.preserve_downgrade_option\n{self.settings.get('held') or chr(34) * 2}\n"
 
     def exec(self, namespace: str, pod: str, container: str, argv: Sequence[str], *, timeout: float) -> ExecResult:
-        self._asked("create", "pods/exec")
+        self._authorize("create", "pods/exec")
         if argv[4:] == ["cat", "/etc/resolv.conf"]:
             domains = f"{namespace}.svc.{self.domain} svc.{self.domain} {self.domain}"
             return ExecResult(0, f"search {domains}\nnameserver 10.96.0.10\n", "")
@@ -190,7 +194,7 @@ class LivingWorld(World):
 
     # ---- the API server, with the account's rights
 
-    def _asked(self, verb: str, kind: str) -> None:
+    def _authorize(self, verb: str, kind: str) -> None:
         if self.rights is None:
             return
         from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._kube.resources import KINDS
@@ -212,12 +216,12 @@ class LivingWorld(World):
         return found, version
 
     def create(self, obj: Object, *, dry_run: bool = False) -> Object:
-        self._asked("create", obj["kind"])
+        self._authorize("create", obj["kind"])
         containers = obj.get("spec", {}).get("containers") or [{}]
         if dry_run or containers[0].get("name") != "pull":
             return super().create(obj, dry_run=dry_run)
         self._begin_request("writes", f"create Pod/{obj['metadata']['name']}")
-        stored = copied(self._put({**obj, "status": worked(container="pull")}))
+        stored = copied(self.put({**obj, "status": finished_status(container="pull")}))
         self._finish_request()
         return stored
 

@@ -31,42 +31,42 @@ KW = {"name": "kw", "namespace": "db"}
 _numbers = itertools.count(1)
 
 
-def do(ctx: Context, step: Step) -> None:
+def do_step(ctx: Context, step: Step) -> None:
     """Do one step like a run: check the gates of each of its parts first."""
     run_step_parts(ctx, [step])
 
 
-class Planned(Task):
+class FixedPlanTask(Task):
     """A task with a plan, or an error, that the test provides."""
 
     may_create = True
 
-    def __init__(self, options: dict[str, Any], *, made: Callable[[], Plan | TaskError]) -> None:
+    def __init__(self, options: dict[str, Any], *, make_plan: Callable[[], Plan | TaskError]) -> None:
         super().__init__(options)
-        self.made = made
+        self.make_plan = make_plan
 
     def plan(self, _ctx: Context, *, is_first: bool) -> Plan:
-        outcome = self.made()
+        outcome = self.make_plan()
         if isinstance(outcome, TaskError):
             raise outcome
         return outcome
 
 
-def context(client: Any, state: Observed | None = None, of: Spec | None = None, **call: Any) -> Context:
+def context(client: Any, state: Observed | None = None, options: Spec | None = None, **call: Any) -> Context:
     """Return the context of a run that has already observed the cluster.
 
     Args:
-        of: The options of the cluster.
+        options: The options of the cluster.
         call: Fields of the ModuleCall.
     """
-    wanted = of or spec()
+    wanted = options or spec()
     ctx = Context(client, wanted, PROFILES[wanted.engine], ModuleCall(**{"who": "ann", "run_id": "r1", **call}))
-    ctx.observed = live(of=of) if state is None else state
+    ctx.observed = live(options=options) if state is None else state
     return ctx
 
 
-def go(
-    client: Any, task_class: type[Task] = ClusterTask, asked: dict[str, Any] | None = None, **arguments: Any
+def run_once(
+    client: Any, task_class: type[Task] = ClusterTask, options: dict[str, Any] | None = None, **arguments: Any
 ) -> dict[str, Any]:
     """Run a task on the cluster db/kw, and return its result.
 
@@ -75,7 +75,7 @@ def go(
     """
     fields = {name: arguments.pop(name) for name in list(arguments) if name in ModuleCall.__dataclass_fields__}
     call = ModuleCall(**{"who": "ann", "run_id": f"r{next(_numbers)}", **fields})
-    return run_task(task_class({**KW, "confirm": KW["name"], **(asked or {})}, **arguments), client, call)
+    return run_task(task_class({**KW, "confirm": KW["name"], **(options or {})}, **arguments), client, call)
 
 
 def failure(function: Callable[..., Any], *args: Any, **kwargs: Any) -> TaskError:
@@ -86,10 +86,10 @@ def failure(function: Callable[..., Any], *args: Any, **kwargs: Any) -> TaskErro
     return error.value
 
 
-def go_in_calls(
+def run_in_calls(
     client: Any,
     task_class: type[Task] = ClusterTask,
-    asked: dict[str, Any] | None = None,
+    options: dict[str, Any] | None = None,
     *,
     seconds: float,
     **arguments: Any,
@@ -98,8 +98,8 @@ def go_in_calls(
     handover, run_id = None, f"r{next(_numbers)}"
     for calls in range(1, 400):
         received = Handover.from_dict(json.loads(json.dumps(handover)))
-        result = go(
-            client, task_class, asked, seconds=seconds, again=True, run_id=run_id, handover=received, **arguments
+        result = run_once(
+            client, task_class, options, seconds=seconds, again=True, run_id=run_id, handover=received, **arguments
         )
         handover = result.get("handover")
         if handover is None:
@@ -116,28 +116,28 @@ def killed(world: World, at: int = 0, *, before: bool = False, after: str | Call
         after: Instead of a number, kill the run before the first write after this is true. A text stands for a write
             that begins with it.
     """
-    world.calls, world.deadly, world.deadly_before = 0, at, before or bool(after)
-    previous_hook, written = world.meanwhile, len(world.writes)
+    world.write_count, world.kill_at, world.kill_before = 0, at, before or bool(after)
+    previous_hook, written = world.after_request, len(world.writes)
 
     def arm_kill() -> None:
         is_due = after() if callable(after) else any(write.startswith(after) for write in world.writes[written:])
-        world.deadly = world.deadly or (world.calls + 1 if is_due else 0)
+        world.kill_at = world.kill_at or (world.write_count + 1 if is_due else 0)
 
     if after:
-        world.meanwhile = arm_kill
+        world.after_request = arm_kill
     with pytest.raises(Killed):
         yield
-    world.dead, world.deadly, world.meanwhile = False, 0, previous_hook
+    world.was_killed, world.kill_at, world.after_request = False, 0, previous_hook
 
 
-def kills(
+def kill_at_each_write(
     make_world: Callable[[], World], run: Callable[[World], Any], *, before: bool = False
 ) -> Iterator[tuple[int, World]]:
     """Yield the number of each write of a run, with a new world in which the run was killed at that write."""
     uninterrupted = make_world()
-    uninterrupted.calls = 0
+    uninterrupted.write_count = 0
     run(uninterrupted)
-    for at in range(1, uninterrupted.calls + 1):
+    for at in range(1, uninterrupted.write_count + 1):
         world = make_world()
         with killed(world, at, before=before):
             run(world)

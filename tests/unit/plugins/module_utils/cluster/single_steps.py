@@ -26,13 +26,13 @@ from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.clus
     ID,
     JOURNAL,
     NAMES,
-    deep,
-    during,
+    engine_health,
+    journal_during,
     live,
     pod,
     row,
     spec,
-    spec_over,
+    spec_for,
 )
 from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.fakes import Client, Clock
 from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.runs import context as run_context
@@ -76,10 +76,10 @@ class Server(Client):
 class ContextWithFixedEngine(Context):
     """A context whose engine returns the rows and the health that the test provides."""
 
-    known: EngineHealth | None = None
+    fixed_health: EngineHealth | None = None
     rows: Any = None
 
-    def observe(self) -> Observed:
+    def refresh_observed_state(self) -> Observed:
         self.refresh_objects()
         return self.refresh_database_nodes()
 
@@ -88,8 +88,8 @@ class ContextWithFixedEngine(Context):
         self.observed = replace(self.observed, nodes=self.rows)
         return self.observed
 
-    def health(self) -> EngineHealth | None:
-        return self.known
+    def read_health(self) -> EngineHealth | None:
+        return self.fixed_health
 
 
 def existing_objects(state: Observed) -> list[Any]:
@@ -109,7 +109,7 @@ def context_and_server(
         extra: Additional objects on the server.
     """
     client = Server(clock, *existing_objects(state), *extra)
-    wanted = spec_over(state, **options) if state.options_in_force else spec(**options)
+    wanted = spec_for(state, **options) if state.options_in_force else spec(**options)
     ctx = ContextWithFixedEngine(client, wanted, PROFILES["kwdb"], ModuleCall("ann", "r1"))  # type: ignore[arg-type]
     ctx.observed, ctx.rows = state, state.nodes
     return ctx, client
@@ -145,8 +145,8 @@ def helper_pod(name: str, **labels: str) -> dict[str, Any]:
 
 
 STORE = {"kaiwudb.kubernetes/fingerprint": json.dumps({"cluster_id": ID, "node_id": 4})}
-THREE = [row(number + 1, number) for number in range(3)]
-FIVE_TO_THREE = replace(during("scale_in", "scale_in/kw-4"), leaving={"pods": ["kw-3", "kw-4"], "replicas": 3})
+THREE_ROWS = [row(number + 1, number) for number in range(3)]
+FIVE_TO_THREE = replace(journal_during("scale_in", "scale_in/kw-4"), leaving={"pods": ["kw-3", "kw-4"], "replicas": 3})
 
 
 class Engine:
@@ -156,19 +156,19 @@ class Engine:
     """
 
     def __init__(self, left: int = 7) -> None:
-        self.left, self.told, self.back = left, list[list[int]](), list[int]()
+        self.left, self.decommissioned, self.recommissioned = left, list[list[int]](), list[int]()
 
     def read_decommission_state(self, node_id: int) -> tuple[bool, int]:
-        return any(node_id in ids for ids in self.told), self.left
+        return any(node_id in ids for ids in self.decommissioned), self.left
 
     def decommission(self, ids: list[int], **_options: Any) -> parse.DecommissionReport:
-        self.told.append(ids)
+        self.decommissioned.append(ids)
         return parse.DecommissionReport(self.left, not self.left)
 
     def recommission(self, ids: list[int]) -> None:
-        self.back += ids
+        self.recommissioned += ids
 
-    def cluster_id(self, _pod: str) -> str:
+    def read_cluster_id(self, _pod: str) -> str:
         return ID
 
     def run_query(self, _statement: str) -> list[Any]:
@@ -190,11 +190,11 @@ class Settings:
             raise EngineError("sql", "relation does not exist")
         return [] if self.past == "default" else [{"past": self.past}]
 
-    def setting(self, name: str) -> str:
+    def read_setting(self, name: str) -> str:
         self.asked.append(name)
         return self.values.get(name, "")
 
-    def sql(self, statement: str, *, repeatable: bool) -> None:
+    def run_sql_in_pod(self, statement: str, *, repeatable: bool) -> None:
         """Record a SET or RESET statement, whose response may be lost."""
         assert repeatable
         self.asked.append(statement)
@@ -205,23 +205,23 @@ class Settings:
 def context_with_settings(
     state: Observed,
     *,
-    known: EngineHealth | None = None,
+    health: EngineHealth | None = None,
     settings: dict[str, str] | None = None,
-    past: str | None = "86400",
+    setting_age: str | None = "86400",
     **options: Any,
 ) -> Context:
     """Return the context of a run with these options on this cluster."""
-    ctx = run_context(Client(Clock()), state, spec_over(state, **options))
-    ctx.engine = Settings(settings or {}, past)  # type: ignore[assignment]
-    ctx.health = lambda: known or deep()  # type: ignore[method-assign]
+    ctx = run_context(Client(Clock()), state, spec_for(state, **options))
+    ctx.engine = Settings(settings or {}, setting_age)  # type: ignore[assignment]
+    ctx.read_health = lambda: health or engine_health()  # type: ignore[method-assign]
     return ctx
 
 
-def summaries(gates: list[Gate]) -> list[tuple[str, str, str, bool]]:
+def gate_summaries(gates: list[Gate]) -> list[tuple[str, str, str, bool]]:
     return [(gate.name, gate.value, gate.limit, gate.holds) for gate in gates]
 
 
-LATER = Verdict(False, "pod kw-2 is Pending", pod="kw-2")
+NOT_YET = Verdict(False, "pod kw-2 is Pending", pod="kw-2")
 
 
 def context(
@@ -244,7 +244,7 @@ def context(
     return ctx, client
 
 
-def judge(*answers: Any) -> Any:
+def in_turn(*answers: Any) -> Any:
     """Return a function that returns these verdicts or gates one after the other. The last one repeats."""
     pending = list(answers)
     return lambda: pending.pop(0) if len(pending) > 1 else pending[0]

@@ -22,13 +22,13 @@ class Command:
 
     Args:
         kind: One of cluster, remove, replace, maintain and decommission.
-        asked: The options of the cluster.
-        more: The other options of the module.
+        options: The options of the cluster.
+        module_options: The other options of the module.
     """
 
     kind: str = "cluster"
-    asked: dict[str, Any] = field(default_factory=dict)
-    more: dict[str, Any] = field(default_factory=dict)
+    options: dict[str, Any] = field(default_factory=dict)
+    module_options: dict[str, Any] = field(default_factory=dict)
 
 
 @dataclass(frozen=True)
@@ -41,7 +41,7 @@ class Story:
         world: Arguments for LivingWorld.
         fails: The reason with which the run fails, if it does.
         then: The runs that the user starts afterwards, one after the other.
-        later: Whether it needs a later release than the first.
+        needs_later_release: Whether it needs a later release than the first.
     """
 
     name: str
@@ -50,16 +50,16 @@ class Story:
     world: dict[str, Any] = field(default_factory=dict)
     fails: str = ""
     then: tuple[Command, ...] = ()
-    later: bool = False
+    needs_later_release: bool = False
 
 
 NEW = {"image": IMAGE, "security": "insecure", "storage": "local"}
-REPLACE_KW_2 = Command("replace", more={"node": "kw-2"})
+REPLACE_KW_2 = Command("replace", module_options={"node": "kw-2"})
 W3 = {"kubernetes_node": "w3", "window": 10800}
 SCALE_AND_UPGRADE = (
-    Command(asked={"replicas": 4}),
-    Command(asked={"image": NEWER}),
-    Command(asked={"replicas": 3, "volumes": "wipe"}),
+    Command(options={"replicas": 4}),
+    Command(options={"image": NEWER}),
+    Command(options={"replicas": 3, "volumes": "wipe"}),
 )
 # Options in forms that need parsing. A release that parsed one differently would restart the pods of existing clusters.
 AS_TYPED = {
@@ -75,40 +75,40 @@ AS_TYPED = {
     "pod_security_context": {"fsGroup": 1000},
 }
 STORIES = (
-    Story("create", Command(asked=NEW), world={"empty": True}),
+    Story("create", Command(options=NEW), world={"empty": True}),
     # A certificate is renewed when a third of its time is left.
     Story(
         "create_secure",
-        Command(asked={**NEW, "security": "generated", "certificate_days": 3600}),
+        Command(options={**NEW, "security": "generated", "certificate_days": 3600}),
         world={"empty": True},
-        later=True,
+        needs_later_release=True,
     ),
-    Story("scale_out", Command(asked={"replicas": 4, "volumes": "wipe"})),
-    Story("scale_in", Command(asked={"replicas": 3}), world={"replicas": 4}),
-    Story("scale_in_wipe", Command(asked={"replicas": 3, "volumes": "wipe"}), world={"replicas": 4}),
-    Story("upgrade", Command(asked={"image": NEWER})),
+    Story("scale_out", Command(options={"replicas": 4, "volumes": "wipe"})),
+    Story("scale_in", Command(options={"replicas": 3}), world={"replicas": 4}),
+    Story("scale_in_wipe", Command(options={"replicas": 3, "volumes": "wipe"}), world={"replicas": 4}),
+    Story("upgrade", Command(options={"image": NEWER})),
     Story(
         "canary",
-        Command(asked={"image": NEWER, "pause_after": 1}),
-        then=(Command(asked={"image": IMAGE}), Command(asked={"image": NEWER})),
+        Command(options={"image": NEWER, "pause_after": 1}),
+        then=(Command(options={"image": IMAGE}), Command(options={"image": NEWER})),
     ),
-    Story("upgrade_that_fails", Command(asked={"image": BROKEN}), fails="container_crash"),
-    Story("larger_volumes", Command(asked={"storage_size": "20Gi"})),
-    Story("options", Command(asked=AS_TYPED)),
+    Story("upgrade_that_fails", Command(options={"image": BROKEN}), fails="container_crash"),
+    Story("larger_volumes", Command(options={"storage_size": "20Gi"})),
+    Story("options", Command(options=AS_TYPED)),
     Story("lost_node", REPLACE_KW_2, lambda world: world.node_dies("w3", gone=True)),
     Story("lost_disk", REPLACE_KW_2, lambda world: world.disk_dies(2)),
     Story(
         "drain",
-        Command("maintain", more={**W3, "state": "drained"}),
-        then=(Command("maintain", more={**W3, "state": "ready"}),),
+        Command("maintain", module_options={**W3, "state": "drained"}),
+        then=(Command("maintain", module_options={**W3, "state": "ready"}),),
     ),
     Story(
         "decommission",
-        Command("decommission", more={"node": "kw-3", "state": "decommissioned"}),
+        Command("decommission", module_options={"node": "kw-3", "state": "decommissioned"}),
         world={"replicas": 4},
-        then=(Command("decommission", more={"node": "kw-3", "state": "active"}),),
+        then=(Command("decommission", module_options={"node": "kw-3", "state": "active"}),),
     ),
-    Story("pause", Command(asked={"paused": True}), then=(Command(), Command(asked={"paused": False}))),
+    Story("pause", Command(options={"paused": True}), then=(Command(), Command(options={"paused": False}))),
     Story("settled", Command(), then=SCALE_AND_UPGRADE),
     Story("remove", Command("remove", {"deletion_protection": False})),
 )

@@ -21,7 +21,7 @@ from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._modules.kaiwud
     MaintenanceTask,
 )
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._modules.kaiwudb_node_replace import ReplaceTask
-from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.runs import go
+from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.runs import run_once
 from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.stories import STORIES, Command
 from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.world import World
 
@@ -36,5 +36,5 @@ STORY_BY_NAME = {story.name: story for story in STORIES}
 
 
 def run_story_command(world: World, command: Command) -> dict[str, Any]:
-    asked = parse_requested_options({"name": "kw", "namespace": "db", **command.asked})
-    return go(world, TASK_CLASSES[command.kind], asked, **command.more)
+    options = parse_requested_options({"name": "kw", "namespace": "db", **command.options})
+    return run_once(world, TASK_CLASSES[command.kind], options, **command.module_options)

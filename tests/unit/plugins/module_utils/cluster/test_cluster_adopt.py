@@ -44,9 +44,9 @@ from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.clus
 from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.fakes import Clock
 from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.runs import (
     failure,
-    go,
     killed,
     refused,
+    run_once,
 )
 from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.world import Killed, World
 
@@ -99,15 +99,15 @@ def world(clock: Clock) -> World:
     live["spec"].update(template=copy.deepcopy(TEMPLATE), selector={"matchLabels": {"app": "kw"}})
     made["PodDisruptionBudget/kw-budget"]["spec"]["selector"] = {"matchLabels": {"app": "kw"}}
     # The revision of the template that the adoption writes.
-    made.made["StatefulSet"]["kw"]["status"]["updateRevision"] = "r2"
+    made.blueprints["StatefulSet"]["kw"]["status"]["updateRevision"] = "r2"
     return made
 
 
-def derive_adoption(world: World, **asked: Any) -> Adoption:
-    return derive_options_from_cluster(state_adopt.read_foreign_cluster(world, NAMES), asked)  # type: ignore[arg-type]
+def derive_adoption(world: World, **requested: Any) -> Adoption:
+    return derive_options_from_cluster(state_adopt.read_foreign_cluster(world, NAMES), requested)  # type: ignore[arg-type]
 
 
-def database_container(world: World) -> Any:
+def find_database_container(world: World) -> Any:
     return world["StatefulSet/kw"]["spec"]["template"]["spec"]["containers"][0]
 
 
@@ -116,7 +116,7 @@ def adopted_spec(world: World) -> Spec:
 
 
 def adopt(world: World, **how: Any) -> Object:
-    return go(world, lambda asked: AdoptTask(asked, world), **how)  # type: ignore[arg-type,return-value]
+    return run_once(world, lambda requested: AdoptTask(requested, world), **how)  # type: ignore[arg-type,return-value]
 
 
 def pod_uids(world: World) -> dict[str, str]:
@@ -159,7 +159,7 @@ def test_adoption_derives_options_from_the_existing_objects(world: World) -> Non
 def test_adoption_derives_start_mode_binary_and_ports_from_the_command(
     world: World, old: str, new: str, expected: Object
 ) -> None:
-    database_container(world)["command"][2] = COMMAND.replace(old, new)
+    find_database_container(world)["command"][2] = COMMAND.replace(old, new)
     options = derive_adoption(world).options
     assert {name: options.get(name) for name in expected} == expected
 
@@ -191,7 +191,7 @@ def test_adoption_derives_type_and_sql_node_port_from_the_public_service(
 def test_store_in_a_subdirectory_of_the_volume_is_mounted_by_subpath(
     world: World, store: str, inside: str | None
 ) -> None:
-    database_container(world)["command"][2] = COMMAND.replace("/data", store)
+    find_database_container(world)["command"][2] = COMMAND.replace("/data", store)
     spec = adopted_spec(world)
     pod = pod_template.build_pod_template(spec, PROFILES["kwdb"], supports_sleep_action=True)["spec"]
     mounts = {item["name"]: item.get("subPath") for item in pod["containers"][0]["volumeMounts"]}
@@ -201,17 +201,17 @@ def test_store_in_a_subdirectory_of_the_volume_is_mounted_by_subpath(
 def test_inventory_variables_from_an_adoption_result_in_the_same_options(world: World) -> None:
     spec = adopted_spec(world)
     variables = json.loads(json.dumps(build_inventory_variables(spec)))  # through a file
-    asked = {name.removeprefix("kaiwudb_"): value for name, value in variables.items()}
-    again = resolve_spec(parse_requested_options(asked), spec.options_to_record())
+    requested = {name.removeprefix("kaiwudb_"): value for name, value in variables.items()}
+    again = resolve_spec(parse_requested_options(requested), spec.options_to_record())
     assert again.options_to_record() == spec.options_to_record() and variables["kaiwudb_image"] == "kwdb/kwdb:3.2.1"
 
 
 def test_password_in_the_pods_environment_is_never_shown(world: World) -> None:
-    database_container(world)["env"].append({"name": "DB_PASSWORD", "value": "hunter2x"})
+    find_database_container(world)["env"].append({"name": "DB_PASSWORD", "value": "hunter2x"})
     result = adopt(world)
     assert "hunter2x" not in str(result) and "kaiwudb_env" not in result["variables"]
     assert any(line.startswith("not shown: kaiwudb_env") for line in result["found"])
-    later = go(world)
+    later = run_once(world)
     assert "DB_PASSWORD" in str(later["plan"]["kept"]) and "hunter2x" not in str(later) and later["steps"] == []
 
 
@@ -259,7 +259,7 @@ def test_cluster_with_an_obstacle_to_adoption_is_refused_without_changes(
 def test_adoption_with_a_wrong_cluster_domain_is_refused(world: World) -> None:
     wanted_and_actual = r"\(1\) [^(]*kw-0.kw.db.svc.other.local:26257.*kw-0.kw.db.svc.cluster.local:26257"
     with refused("not_adoptable", wanted_and_actual, untouched=world):
-        adopt(world, asked={"cluster_domain": "other.local"})
+        adopt(world, options={"cluster_domain": "other.local"})
 
 
 def test_adoption_is_refused_when_the_database_does_not_answer(world: World) -> None:
@@ -273,7 +273,7 @@ def test_adoption_keeps_old_statefulset_if_the_new_one_is_denied(world: World) -
         if obj["kind"] == "StatefulSet":
             raise KubeError(403, "Forbidden", 'admission webhook "policy" denied the request: no such labels')
 
-    world.refused = deny
+    world.validate = deny
     with refused("api_refused", "no such labels", untouched=world):
         adopt(world)
 
@@ -285,37 +285,37 @@ def test_adoption_without_the_right_to_delete_the_statefulset_is_refused(world: 
 
 
 def test_adoption_refuses_secure_cluster_without_a_secret_with_all_certificates(world: World) -> None:
-    database_container(world)["command"][2] = COMMAND.replace("--insecure", "--certs-dir=/certs")
+    find_database_container(world)["command"][2] = COMMAND.replace("--insecure", "--certs-dir=/certs")
     error = failure(adopt, world)
     assert error.reason == "certificates_missing" and world.writes == [] and error.facts["resumable"] is False
     assert all(name in error.msg for name in FILES)
 
 
 def test_adoption_finds_the_mounted_secret_with_all_certificates(world: World) -> None:
-    database_container(world)["command"][2] = COMMAND.replace("--insecure", "--certs-dir=/certs")
+    find_database_container(world)["command"][2] = COMMAND.replace("--insecure", "--certs-dir=/certs")
     mounted = world["StatefulSet/kw"]["spec"]["template"]["spec"]["volumes"]
     for name, files in (("passwords", ["password"]), ("own", FILES), ("unused", FILES)):
         mounted.extend([{"name": name, "secret": {"secretName": name}}] if name != "unused" else [])
         data = encode_secret(dict.fromkeys(files, "text"))
         world.objects["Secret", name] = {"kind": "Secret", "metadata": {"name": name}, "data": data}
-    for asked, secret in (({}, "own"), ({"certificates_secret": "unused"}, "unused")):
-        found_cluster = state_adopt.read_foreign_cluster(world, NAMES, **asked)  # type: ignore[arg-type]
-        assert set(found_cluster.secrets) == ({"unused"} if asked else {"passwords", "own"})
-        options = derive_options_from_cluster(found_cluster, asked).options
+    for requested, secret in (({}, "own"), ({"certificates_secret": "unused"}, "unused")):
+        found_cluster = state_adopt.read_foreign_cluster(world, NAMES, **requested)  # type: ignore[arg-type]
+        assert set(found_cluster.secrets) == ({"unused"} if requested else {"passwords", "own"})
+        options = derive_options_from_cluster(found_cluster, requested).options
         found = [options.get(name) for name in ("security", "network_policy", "certificates_secret")]
         assert found == ["provided", False, secret]
 
 
 def test_adoption_checks_the_certificates_in_the_secret_of_a_secure_cluster(world: World) -> None:
-    database_container(world)["command"][2] = COMMAND.replace("--insecure", "--certs-dir=/certs")
-    world._put({"kind": "Secret", "metadata": {"name": "own"}, "data": encode_secret(dict.fromkeys(FILES, "text"))})
+    find_database_container(world)["command"][2] = COMMAND.replace("--insecure", "--certs-dir=/certs")
+    world.put({"kind": "Secret", "metadata": {"name": "own"}, "data": encode_secret(dict.fromkeys(FILES, "text"))})
     with refused("certificates_invalid", "Secret own", untouched=world):
-        adopt(world, asked={"certificates_secret": "own"})
+        adopt(world, options={"certificates_secret": "own"})
 
 
 def test_single_pod_that_joins_no_other_node_can_be_adopted(world: World) -> None:
     world["StatefulSet/kw"]["spec"]["replicas"] = 1
-    database_container(world)["command"][2] = COMMAND.replace("--join kw-0.kw,kw-1.kw,kw-2.kw", "")
+    find_database_container(world)["command"][2] = COMMAND.replace("--join kw-0.kw,kw-1.kw,kw-2.kw", "")
     assert derive_adoption(world).obstacles == []
 
 
@@ -354,7 +354,7 @@ def assert_adopted(world: World, before: dict[str, str]) -> None:
     # The ports must keep their names. Otherwise the Service would have no endpoints for a moment.
     assert [port["name"] for port in world["Service/kw-public"]["spec"]["ports"]] == ["grpc", "http"]
     world.writes.clear()
-    assert go(world)["steps"] == [] and adopt(world)["steps"] == [] and world.writes == []
+    assert run_once(world)["steps"] == [] and adopt(world)["steps"] == [] and world.writes == []
 
 
 def test_check_mode_of_an_adoption_describes_the_cluster_and_writes_nothing(world: World) -> None:
@@ -376,7 +376,7 @@ def test_running_cluster_is_adopted_without_pod_restarts(world: World) -> None:
     old["spec"]["volumeClaimTemplates"][0]["metadata"]["labels"] = {"app": "kw"}
     world["PersistentVolume/db.kw-0"]["spec"]["persistentVolumeReclaimPolicy"] = "Delete"
     result = adopt(world)
-    assert result["steps"][:2] == ["label/kw", "adopt/kw"] and 25 < world.calls <= MAX_WRITES
+    assert result["steps"][:2] == ["label/kw", "adopt/kw"] and 25 < world.write_count <= MAX_WRITES
     assert any("no pod was restarted" in line for line in result["progress"])
     new = world["StatefulSet/kw"]
     assert (
@@ -392,7 +392,7 @@ def test_adoption_deletes_only_the_orphaned_revisions_of_the_old_statefulset(wor
     for name in pod_uids(world):
         world[f"Pod/{name}"]["metadata"]["labels"]["controller-revision-hash"] = "kw-old"
     for name, owners in (("kw-old", []), ("kw-older", []), ("kw-new", [{"name": "kw"}]), ("web-old", [])):
-        world._put({"kind": "ControllerRevision", "metadata": {"name": name, "ownerReferences": owners}})
+        world.put({"kind": "ControllerRevision", "metadata": {"name": name, "ownerReferences": owners}})
     adopt(world)
     assert [name for kind, name in world.objects if kind == "ControllerRevision"] == ["kw-new", "web-old"]
 
@@ -411,14 +411,14 @@ def test_interrupted_adoption_does_not_label_pods_twice(world: World) -> None:
 )
 def test_adoption_killed_at_any_write_is_completed_by_the_next_run(world: World, at: int, after: str) -> None:
     """Deploy can continue the adoption too, once the old StatefulSet is being deleted."""
-    before, world.deadly = pod_uids(world), at
+    before, world.kill_at = pod_uids(world), at
     with suppress(Killed):
         adopt(world)
-        assert world.calls < at
-    world.dead, world.deadly = False, 0
+        assert world.write_count < at
+    world.was_killed, world.kill_at = False, 0
     world.clock.now += 90.0
     if after == "deploy":
-        go(world)
+        run_once(world)
     adopt(world)
     assert_adopted(world, before)
 
@@ -442,7 +442,7 @@ def test_services_never_lose_their_pods_while_adoption_changes_labels(world: Wor
             selector = world[f"Service/{name}"]["spec"]["selector"]
             missing.extend([name] * any(not selector.items() <= labels.items() for labels in pods))
 
-    world.meanwhile = record_services_that_lack_pods
+    world.after_request = record_services_that_lack_pods
     adopt(world)
     assert missing == []
     template = world["StatefulSet/kw"]["spec"]["template"]["metadata"]["labels"]

@@ -8,7 +8,7 @@ from typing import Any
 
 import pytest
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.page.attention import (
-    find_concerns,
+    find_problems_and_hints,
     suggest_playbook_to_continue,
 )
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.state.journal import Operation
@@ -42,7 +42,9 @@ END_MAINTENANCE = "maintain_node -e kaiwudb_kubernetes_node=w1 -e kaiwudb_mainte
     ],
 )  # fmt: skip
 def test_each_concern_has_a_severity_and_a_playbook(cluster_info: Any, concerns: Any) -> None:
-    assert [(item["state"], item["code"], item["remedy"]) for item in find_concerns(cluster_info, [])] == concerns
+    assert [
+        (item["state"], item["code"], item["remedy"]) for item in find_problems_and_hints(cluster_info, [])
+    ] == concerns
 
 
 @pytest.mark.parametrize(
@@ -64,7 +66,7 @@ def test_node_with_a_problem_gets_a_playbook_only_if_it_may_be_lost(changes: Any
 @pytest.mark.parametrize(("tables", "listed"), [("abcde", "a, b, c, d, e"), ("abcdef", "a, b, c, d, e …")])
 def test_warning_of_stuck_ranges_names_at_most_five_tables(tables: str, listed: str) -> None:
     stuck = {"tables": list(tables), "cause": "disks_full", "setting": "", "value": "", "remedy": ""}
-    assert find_concerns({"ranges": {"stuck": [stuck]}}, [])[0]["figures"]["tables"] == listed
+    assert find_problems_and_hints({"ranges": {"stuck": [stuck]}}, [])[0]["figures"]["tables"] == listed
 
 
 @pytest.mark.parametrize(

@@ -52,14 +52,14 @@ from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.clus
     NAMES,
     live,
     spec,
-    spec_over,
+    spec_for,
 )
 from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.fakes import Clock
 from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.runs import (
     context,
     failure,
-    go,
     refused,
+    run_once,
 )
 from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.single_steps import Server
 from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.world import World
@@ -83,7 +83,7 @@ def world(world: World, monkeypatch: pytest.MonkeyPatch) -> World:
 
 def deploy_with_schedule(world: World, options: dict[str, Any] | None = None, **how: Any) -> dict[str, Any]:
     """Run playbook deploy with a backup schedule. C(options) has its other options."""
-    return go(world, asked=prepare_options_for_backup_pods({**SCHEDULE, **(options or {})}), **how)
+    return run_once(world, options=prepare_options_for_backup_pods({**SCHEDULE, **(options or {})}), **how)
 
 
 @pytest.fixture
@@ -95,8 +95,8 @@ def scheduled_world(world: World) -> World:
 
 def read_status(world: World, schedule: str = SCHEDULE["backup_schedule"]) -> dict[str, Any]:
     """Return the status of the cluster for an inventory with this backup schedule."""
-    asked = {"name": "kw", "namespace": "db", "backup_schedule": schedule}
-    return read_cluster_info(world, asked, ModuleCall("ann"))  # type: ignore[arg-type]
+    requested = {"name": "kw", "namespace": "db", "backup_schedule": schedule}
+    return read_cluster_info(world, requested, ModuleCall("ann"))  # type: ignore[arg-type]
 
 
 def test_backup_schedule_creates_cronjob_secret_and_account(world: World) -> None:
@@ -111,7 +111,7 @@ def test_backup_schedule_creates_cronjob_secret_and_account(world: World) -> Non
     assert job["backoffLimit"] == 2 and "s3cret" not in json.dumps(job)
     for item in (job["template"]["spec"], world["ServiceAccount/kw-backups"]):
         assert item["automountServiceAccountToken"] is False
-    assert deploy_with_schedule(world)["steps"] == go(world)["steps"] == []
+    assert deploy_with_schedule(world)["steps"] == run_once(world)["steps"] == []
 
 
 def test_backup_secret_has_sorted_settings_and_the_ca_as_a_file() -> None:
@@ -170,7 +170,7 @@ def test_change_of_the_backup_location_does_not_show_the_key_of_the_bucket(sched
 
 
 @pytest.mark.parametrize(
-    ("asked", "steps"),
+    ("requested", "steps"),
     [
         ({}, []),
         ({"backup_schedule": "every 2 hours"}, ["repair/CronJob"]),
@@ -179,11 +179,11 @@ def test_change_of_the_backup_location_does_not_show_the_key_of_the_bucket(sched
     ],
 )
 def test_only_changes_of_backup_pods_or_settings_are_tested_by_a_backup(
-    asked: dict[str, Any], steps: list[str]
+    requested: dict[str, Any], steps: list[str]
 ) -> None:
-    cluster = live(of=spec(backup_schedule="hourly", backup_options=BUCKET))
+    cluster = live(options=spec(backup_schedule="hourly", backup_options=BUCKET))
     cluster.objects["CronJob"]["kw-backups"]["metadata"]["annotations"][PROGRAM] = "v1"
-    options = spec_over(cluster, **asked)
+    options = spec_for(cluster, **requested)
     planned = plan_objects(options, cluster, PROFILES["kwdb"], {})
     planned += plan_backup_program_update(options, cluster, "v1", planned)
     assert [step.id.removesuffix("/kw-backups") for step in planned if step.id.endswith("/kw-backups")] == steps
@@ -200,7 +200,7 @@ def test_cronjob_is_annotated_only_if_the_backup_is_partial(scheduled_world: Wor
     deploy_with_schedule(scheduled_world, partial)
     assert annotations()[EXCERPT] == '{"tables": 2}'
     assert (
-        deploy_with_schedule(scheduled_world, partial)["steps"] == go(scheduled_world)["steps"] == []
+        deploy_with_schedule(scheduled_world, partial)["steps"] == run_once(scheduled_world)["steps"] == []
         and annotations()[EXCERPT]
     )
     del annotations()[EXCERPT]  # as after a run that was killed there
@@ -250,18 +250,20 @@ def test_status_without_the_right_to_read_cronjobs_shows_schedule_and_last_backu
 
 def test_new_schedule_is_refused_without_a_location_or_with_a_missing_claim(world: World) -> None:
     with refused("invalid_option", option="backup_options"):
-        go(world, asked={"backup_schedule": "hourly"})
-    asked = prepare_options_for_backup_pods({"backup_schedule": "hourly", "backup_claim": "disk", "backup_options": {}})
+        run_once(world, options={"backup_schedule": "hourly"})
+    requested = prepare_options_for_backup_pods(
+        {"backup_schedule": "hourly", "backup_claim": "disk", "backup_options": {}}
+    )
     world.objects["PersistentVolumeClaim", "disc"] = {"metadata": {"name": "disc", "uid": "1"}, "spec": {}}
     with refused("invalid_option", "one of disc$", option="backup_claim", untouched=world):
-        go(world, asked=asked)
+        run_once(world, options=requested)
     world.objects["PersistentVolumeClaim", "disk"] = {"metadata": {"name": "disk", "uid": "2"}, "spec": {}}
-    go(world, asked=asked)
-    assert go(world, asked={"backup_schedule": "every 6 hours"})["steps"][0] == "repair/CronJob/kw-backups"
+    run_once(world, options=requested)
+    assert run_once(world, options={"backup_schedule": "every 6 hours"})["steps"][0] == "repair/CronJob/kw-backups"
 
 
 @pytest.mark.parametrize(
-    ("status", "asked", "starts_backup"),
+    ("status", "requested", "starts_backup"),
     [
         ({}, {}, True),
         ({"lastSuccessfulTime": "2026-12-21T02:30:00Z"}, {}, False),
@@ -269,32 +271,32 @@ def test_new_schedule_is_refused_without_a_location_or_with_a_missing_claim(worl
     ],
 )
 def test_update_of_the_backup_program_starts_a_backup_only_if_its_settings_are_untested(
-    scheduled_world: World, monkeypatch: pytest.MonkeyPatch, status: Any, asked: Any, starts_backup: bool
+    scheduled_world: World, monkeypatch: pytest.MonkeyPatch, status: Any, requested: Any, starts_backup: bool
 ) -> None:
     monkeypatch.setattr(packing, "hash_collection_code", lambda: "v2")
     scheduled_world["CronJob/kw-backups"]["status"] = status
     del scheduled_world.objects["Job", "kw-backups-now"]
-    last_step = deploy_with_schedule(scheduled_world, asked)["plan"]["steps"][-1]
+    last_step = deploy_with_schedule(scheduled_world, requested)["plan"]["steps"][-1]
     assert last_step["id"] == "schedule/kw-backups" and ("a backup begins" in last_step["title"]) is starts_backup
-    assert scheduled_world.has("Job/kw-backups-now") is starts_backup and go(scheduled_world)["steps"] == []
+    assert scheduled_world.has("Job/kw-backups-now") is starts_backup and run_once(scheduled_world)["steps"] == []
 
 
 @pytest.mark.parametrize("nothing", ["", "none", "Off"])
 def test_empty_backup_schedule_deletes_its_objects(scheduled_world: World, nothing: str) -> None:
-    asked = prepare_options_for_backup_pods(
+    requested = prepare_options_for_backup_pods(
         allowed_values.parse_requested_options(
             {"name": "kw", "namespace": "db", "backup_schedule": nothing, "backup_options": BUCKET}
         )
     )
     ended = [f"delete/{kind}/kw-backups" for kind in ("CronJob", "Secret", "ServiceAccount")]
     with refused("operation_not_allowed"):
-        go(scheduled_world, asked={**asked, "operations": ["upgrade"]})
-    assert go(scheduled_world, asked=asked)["steps"] == [*ended, "repair/StatefulSet/kw"]
-    assert go(scheduled_world, asked=asked)["steps"] == []
+        run_once(scheduled_world, options={**requested, "operations": ["upgrade"]})
+    assert run_once(scheduled_world, options=requested)["steps"] == [*ended, "repair/StatefulSet/kw"]
+    assert run_once(scheduled_world, options=requested)["steps"] == []
 
 
 def test_cluster_removal_deletes_the_backup_cronjob_first(scheduled_world: World) -> None:
-    gone = go(scheduled_world, RemovalTask, {"deletion_protection": False}, check=True)["plan"]["steps"]
+    gone = run_once(scheduled_world, RemovalTask, {"deletion_protection": False}, check=True)["plan"]["steps"]
     assert gone[0]["id"] == "delete/CronJob/kw-backups", "a CronJob creates further pods"
     assert len({step["id"] for step in gone}) == len(gone)
 
@@ -305,13 +307,16 @@ def test_account_without_backup_rights_can_deploy_but_not_change_the_schedule_or
 ) -> None:
     """Otherwise a CronJob, or a Secret with the keys of a bucket, would remain."""
     deny(kind, *resources)
-    assert go(scheduled_world)["steps"] == []
+    assert run_once(scheduled_world)["steps"] == []
     before = {*scheduled_world.objects}
-    for task, asked in ((ClusterTask, {"backup_schedule": ""}), (RemovalTask, {"deletion_protection": False})):
-        assert f"delete {resources[0]}" in failure(go, scheduled_world, task, asked).facts["missing"]
+    for task, requested in ((ClusterTask, {"backup_schedule": ""}), (RemovalTask, {"deletion_protection": False})):
+        assert f"delete {resources[0]}" in failure(run_once, scheduled_world, task, requested).facts["missing"]
     if kind == "CronJob":
-        assert go(scheduled_world, asked={"backup_schedule": SCHEDULE["backup_schedule"]})["steps"] == []
-        assert "patch cronjobs" in failure(go, scheduled_world, asked={"backup_schedule": "hourly"}).facts["missing"]
+        assert run_once(scheduled_world, options={"backup_schedule": SCHEDULE["backup_schedule"]})["steps"] == []
+        assert (
+            "patch cronjobs"
+            in failure(run_once, scheduled_world, options={"backup_schedule": "hourly"}).facts["missing"]
+        )
         assert "patch cronjobs" in failure(deploy_with_schedule, scheduled_world).facts["missing"]
     assert {*scheduled_world.objects} == before
 
@@ -382,27 +387,29 @@ MANY_POD_OPTIONS = {
 }
 
 
-def backup_pod(**asked: Any) -> dict[str, Any]:
+def backup_pod(**requested: Any) -> dict[str, Any]:
     """Return the pod template of the CronJob."""
-    made = build_backup_objects(spec(backup_schedule="hourly", **asked))
+    made = build_backup_objects(spec(backup_schedule="hourly", **requested))
     return dict(made[-1]["spec"]["jobTemplate"]["spec"]["template"])
 
 
 @pytest.mark.parametrize(
-    ("asked", "image", "paths"),
+    ("requested", "image", "paths"),
     [
         ({}, "python:3.13", ["/program/s3"]),
         ({"backup_claim": "disk", "backup_image": "own:1"}, "own:1", ["/backups"]),
         ({"security": "generated"}, "python:3.13", ["/program/s3", "/certificates"]),
     ],
 )
-def test_backup_pods_mount_only_what_their_options_need(asked: dict[str, Any], image: str, paths: list[str]) -> None:
-    pod = backup_pod(**asked)["spec"]
+def test_backup_pods_mount_only_what_their_options_need(
+    requested: dict[str, Any], image: str, paths: list[str]
+) -> None:
+    pod = backup_pod(**requested)["spec"]
     (container,) = pod["containers"]
     mounts = {mount["name"]: mount["mountPath"] for mount in container["volumeMounts"]}
     assert container["image"] == image and [*mounts.values()] == ["/settings", "/tmp", "/program/program", *paths]
     assert [volume["name"] for volume in pod["volumes"]] == [*mounts]
-    assert pod["volumes"][-1].get("persistentVolumeClaim", {}).get("claimName") == asked.get("backup_claim")
+    assert pod["volumes"][-1].get("persistentVolumeClaim", {}).get("claimName") == requested.get("backup_claim")
 
 
 def test_backup_pods_inherit_metadata_and_scheduling_of_database_pods() -> None:
@@ -420,11 +427,11 @@ def test_backup_pods_inherit_metadata_and_scheduling_of_database_pods() -> None:
 
 
 @pytest.mark.parametrize(
-    "asked",
+    "requested",
     [{"security": "insecure"}, {"engine": "kwdb2"}, {"container_security_context": {"runAsUser": 0}}, MANY_POD_OPTIONS],
 )
-def test_backup_pods_never_run_as_root(asked: dict[str, Any]) -> None:
-    pod = backup_pod(**asked)["spec"]
+def test_backup_pods_never_run_as_root(requested: dict[str, Any]) -> None:
+    pod = backup_pod(**requested)["spec"]
     context = pod["securityContext"] | pod["containers"][0]["securityContext"]
     assert context["runAsNonRoot"] and context["runAsUser"] == context["fsGroup"] == 1000
     assert "privileged" not in context and not context["allowPrivilegeEscalation"]
@@ -465,7 +472,7 @@ def let_server_reject_backup_pods(world: World, message: str) -> None:
         if obj["kind"] == "Pod" and "backups" in obj["metadata"]["name"]:
             raise KubeError(403, "Forbidden", message)
 
-    world.refused = reject_backup_pod
+    world.validate = reject_backup_pod
 
 
 @pytest.mark.parametrize(
@@ -495,11 +502,11 @@ def test_backup_program_has_the_functions_that_its_cronjob_calls() -> None:
 
 @pytest.mark.parametrize("status", [200, 500])
 def test_service_mesh_proxy_is_stopped_after_the_backup(status: int) -> None:
-    asked = []
+    requested = []
 
     class Proxy(BaseHTTPRequestHandler):
         def do_POST(self) -> None:  # pylint: disable=invalid-name
-            asked.append(self.path)
+            requested.append(self.path)
             self.send_response(status)
             self.end_headers()
 
@@ -508,7 +515,7 @@ def test_service_mesh_proxy_is_stopped_after_the_backup(status: int) -> None:
     with HTTPServer(("127.0.0.1", 0), Proxy) as proxy:
         Thread(target=proxy.handle_request, daemon=True).start()
         scheduled.end_meshes([(proxy.server_port, "/quitquitquit")])
-    assert asked == ["/quitquitquit"]
+    assert requested == ["/quitquitquit"]
     scheduled.end_meshes([(proxy.server_port, "/quitquitquit")])  # the proxy has stopped: no error
 
 
@@ -562,7 +569,7 @@ def test_stop_suspends_the_backup_schedule_and_start_resumes_it(
     """A schedule that the user has suspended stays as it is."""
     job, step = scheduled_world["CronJob/kw-backups"], ["repair/CronJob/kw-backups"] * (not suspended_by_user)
     job["spec"]["suspend"] = suspended_by_user
-    assert go(scheduled_world, SleepTask, state="stopped")["steps"] == [*step, "stop/kw"]
+    assert run_once(scheduled_world, SleepTask, state="stopped")["steps"] == [*step, "stop/kw"]
     assert scheduled_world["CronJob/kw-backups"]["spec"]["suspend"] is True
-    assert go(scheduled_world, SleepTask, state="started")["steps"] == ["start/kw", *step]
+    assert run_once(scheduled_world, SleepTask, state="started")["steps"] == ["start/kw", *step]
     assert scheduled_world["CronJob/kw-backups"]["spec"]["suspend"] is suspended_by_user

@@ -23,9 +23,13 @@ from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.state.
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.state.journal import Journal
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._common.times import format_utc
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._modules import kaiwudb_backup
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._modules.backups import record_verification
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._modules.backups import record_verification_in_lease
 from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.factories import NAMES
-from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.fakes import Client, Clock, worked
+from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.fakes import (
+    Client,
+    Clock,
+    finished_status,
+)
 
 NOW = datetime(2026, 12, 21, 12, 0, tzinfo=timezone.utc).timestamp()
 
@@ -38,7 +42,7 @@ def cronjob(*, excerpt: str = "", **status: Any) -> dict[str, Any]:
 
 def pod(ended: str, report: dict[str, Any] | str, code: int = 0) -> dict[str, Any]:
     text = report if isinstance(report, str) else json.dumps(report)
-    status = worked(code, text)
+    status = finished_status(code, text)
     status["containerStatuses"][0]["state"]["terminated"]["finishedAt"] = ended
     return {"metadata": {}, "status": status}
 
@@ -108,7 +112,7 @@ def test_partial_backup_does_not_replace_a_full_one_that_is_not_overdue(
     client: Any = SimpleNamespace(get=lambda *_what: lease[-1], apply=lease.append)
     about = {"name": NAMES.name, "namespace": NAMES.namespace}
     backup: Any = SimpleNamespace(cluster=about, seconds=now, asked={"databases": ["crm"], "tables": None})
-    kaiwudb_backup._record_backup(client, backup, "some", 93600)
+    kaiwudb_backup._record_backup_in_lease(client, backup, "some", 93600)
     [line] = format_backup_state(build_backup_state(lease[-1], None, [], now), now)
     assert f"old{', only 1 database' if where == 'some' else ''}, in {where}" in line
     scheduled = build_backup_state(lease[-1], cronjob(lastSuccessfulTime=format_utc(now - 60)), [], now).last
@@ -189,7 +193,7 @@ def test_recovery_of_one_table_does_not_mark_backups_as_verified(tables: list[st
     }
     client = Client(Clock(), journal)
     known = Backup("kw-1c2d/x", about, "1.0", NOW, 90000, {"databases": None, "tables": tables}, Catalogue())
-    record_verification(client, known)
+    record_verification_in_lease(client, known)
     assert (("Lease", NAMES.backup) in client.objects) == proved
 
 

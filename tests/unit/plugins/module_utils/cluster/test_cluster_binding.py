@@ -19,7 +19,7 @@ from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.clus
 PVC = "PersistentVolumeClaim"
 
 
-def create_claims(clock: Clock, *, binds: bool = True, fails: int = 0, **asked: Any) -> tuple[Client, float]:
+def create_claims(clock: Clock, *, binds: bool = True, fails: int = 0, **requested: Any) -> tuple[Client, float]:
     """Create two claims, one of which exists already. Return the server, and how many seconds that took.
 
     Args:
@@ -36,7 +36,7 @@ def create_claims(clock: Clock, *, binds: bool = True, fails: int = 0, **asked: 
                 item["status"] = {"phase": "Bound"}
 
     clock.sleep = sleep_and_bind  # type: ignore[method-assign]
-    ctx, began = context(client, live(extra=[claim(2)]), spec(**asked)), clock.now
+    ctx, began = context(client, live(extra=[claim(2)]), spec(**requested)), clock.now
     create_and_bind_claims(ctx, manifests.build_statefulset(ctx.spec, ctx.profile, supports_sleep_action=True), (2, 3))
     return client, clock.now - began
 

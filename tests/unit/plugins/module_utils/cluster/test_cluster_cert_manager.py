@@ -38,15 +38,15 @@ from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.clus
     ids,
     live,
     spec,
-    spec_over,
+    spec_for,
     statefulset,
 )
 from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.fakes import Client, Clock
 from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.runs import (
     context,
-    go,
-    kills,
+    kill_at_each_write,
     refused,
+    run_once,
 )
 from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.single_steps import existing_objects
 from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.world import (
@@ -81,7 +81,7 @@ class WorldWithCertManager(World):
             manifests.build_secret(secure, NAMES.certificates, own),
             manifests.build_secret(secure, NAMES.ca, {CA: ca.certificate, "ca.key": ca.key}),
         ):
-            self._put(item)
+            self.put(item)
 
     def settle(self) -> None:
         super().settle()
@@ -97,7 +97,7 @@ class WorldWithCertManager(World):
                 item["status"] = {"conditions": [{"type": "Ready", "status": "False", "message": message}]}
                 request = {"metadata": {"name": f"{name}-1", "ownerReferences": [{"name": name}]}}
                 reason = {"type": "Ready", "status": "False", "reason": "Pending", "message": self.issuer_error}
-                self._put({"kind": "CertificateRequest", **request, "status": {"conditions": [reason]}})
+                self.put({"kind": "CertificateRequest", **request, "status": {"conditions": [reason]}})
                 continue
             self._issue(name, wanted)
             item["status"] = {"conditions": [{"type": "Ready", "status": "True"}]}
@@ -108,7 +108,7 @@ class WorldWithCertManager(World):
         leaves = issue_leaf_certificates(spec(**GENERATED), ca, self.now)
         entry = "client.root" if name == NAMES.root else "node"
         pair = {"tls.crt": leaves[f"{entry}.crt"], "tls.key": leaves[f"{entry}.key"], CA: ca.certificate}
-        self._put(manifests.build_secret(spec(), wanted["secretName"], pair))
+        self.put(manifests.build_secret(spec(), wanted["secretName"], pair))
 
     def list(self, kind: str, *args: Any, **how: Any) -> tuple[Any, str]:
         if kind in cert_manager.KINDS and not self.installed:
@@ -127,15 +127,15 @@ def world(clock: Clock, monkeypatch: pytest.MonkeyPatch) -> WorldWithCertManager
     """Create a cluster with generated certificates, whose pods load new certificates at once."""
     monkeypatch.setattr(certificates, "_reload_and_check_certificates", lambda *_what: verdict.DONE)
     world = WorldWithCertManager(clock)
-    go(world, asked=GENERATED)
+    run_once(world, options=GENERATED)
     return world
 
 
 @pytest.fixture
 def issued_world(world: WorldWithCertManager) -> WorldWithCertManager:
     """Return a cluster that uses the certificates of cert-manager only."""
-    go(world, asked=ISSUED)
-    go(world, asked=FINALIZE)
+    run_once(world, options=ISSUED)
+    run_once(world, options=FINALIZE)
     return world
 
 
@@ -145,7 +145,7 @@ def certificate_steps(result: dict[str, Any]) -> list[str]:
 
 def assert_next_run_writes_nothing(world: WorldWithCertManager) -> None:
     before = list(world.writes)
-    assert go(world)["steps"] == [] and world.writes == before
+    assert run_once(world)["steps"] == [] and world.writes == before
 
 
 def test_cert_manager_is_asked_for_an_own_ca_and_for_certificates_of_nodes_and_root() -> None:
@@ -163,7 +163,7 @@ def test_cert_manager_is_asked_for_an_own_ca_and_for_certificates_of_nodes_and_r
 def test_plan_shows_that_the_certificates_change_after_cert_manager_has_issued_them(
     world: WorldWithCertManager,
 ) -> None:
-    result = go(world, asked=ISSUED, check=True)
+    result = run_once(world, options=ISSUED, check=True)
     assert {step["operation"] for step in result["plan"]["steps"] if step["id"] == "issuance/kw"} == {"reconfigure"}
     assert "Secret/kw-certificates: (not shown)" in result["diff"]["before"]
 
@@ -171,7 +171,7 @@ def test_plan_shows_that_the_certificates_change_after_cert_manager_has_issued_t
 def test_certificate_of_cert_manager_with_a_wrong_key_is_refused(issued_world: WorldWithCertManager) -> None:
     issued_world["Secret/kw-node-tls"]["data"]["tls.key"] = issued_world["Secret/kw-root-tls"]["data"]["tls.key"]
     with refused("certificates_invalid", "Secrets of cert-manager"):
-        go(issued_world, check=True)
+        run_once(issued_world, check=True)
 
 
 def test_deploy_waits_for_a_certificate_that_is_not_valid_yet(issued_world: WorldWithCertManager) -> None:
@@ -179,7 +179,7 @@ def test_deploy_waits_for_a_certificate_that_is_not_valid_yet(issued_world: Worl
     issued_world.now += timedelta(days=2)
     issued_world.issued.pop(NAMES.node)
     issued_world.settle()
-    assert go(issued_world, check=True)["steps"][0] == "issuance/kw"
+    assert run_once(issued_world, check=True)["steps"][0] == "issuance/kw"
 
 
 def certificate_request(created: str, owner: str = "kw-node", **ready: str) -> dict[str, Any]:
@@ -202,7 +202,7 @@ def test_wait_for_certificates_ends_early_only_if_the_newest_request_has_failed(
     clock: Clock, newest: Any, status: Any, reason: str, quoted: str
 ) -> None:
     options = spec(**ISSUED, wait_timeout=30)
-    cluster = live(of=options)
+    cluster = live(options=options)
     cluster.objects["Certificate"]["kw-node"]["status"] = status
     client = Client(clock, *existing_objects(cluster), certificate_request("09:00", reason="Pending"), newest)
     with refused(reason, f"request of {quoted}"):
@@ -210,26 +210,29 @@ def test_wait_for_certificates_ends_early_only_if_the_newest_request_has_failed(
 
 
 def test_cluster_switches_to_cert_manager_and_back(world: WorldWithCertManager) -> None:
-    done = go(world, asked=ISSUED)
+    done = run_once(world, options=ISSUED)
     assert certificate_steps(done) == ["certificates/trust"], "applications trust the new CA before the pods use it"
     assert_next_run_writes_nothing(world)
-    assert certificate_steps(go(world, asked=FINALIZE)) == ["certificates/replace", "certificates/distrust"]
+    assert certificate_steps(run_once(world, options=FINALIZE)) == ["certificates/replace", "certificates/distrust"]
     assert decode_secret(world["Secret/kw-node-tls"])["tls.key"] == world.files_in_use()["node.key"]
     world.issued.pop(NAMES.node)  # cert-manager renews it
     world.settle()
-    assert certificate_steps(go(world)) == ["certificates/replace"]
+    assert certificate_steps(run_once(world)) == ["certificates/replace"]
     assert_next_run_writes_nothing(world)
-    assert certificate_steps(go(world, asked={"issuer": "ClusterIssuer/company"})) == ["certificates/trust"]
-    go(world, asked=FINALIZE)
+    assert certificate_steps(run_once(world, options={"issuer": "ClusterIssuer/company"})) == ["certificates/trust"]
+    run_once(world, options=FINALIZE)
     assert world.cert_manager_objects() == {
         "Certificate/kw-node", "Certificate/kw-root", "Secret/kw-node-tls", "Secret/kw-root-tls",
     }  # fmt: skip
     assert_next_run_writes_nothing(world)
     del world.objects["Secret", NAMES.ca]  # as in a cluster that was created with cert-manager
-    assert certificate_steps(go(world, asked=GENERATED)) == [], "certificates of cert-manager are still valid"
+    assert certificate_steps(run_once(world, options=GENERATED)) == [], "certificates of cert-manager are still valid"
     assert world.cert_manager_objects() == set()
     today = f"{world.now:%Y-%m-%d}"
-    assert certificate_steps(go(world, asked={"ca_since": today})) == ["certificates/authority", "certificates/trust"]
+    assert certificate_steps(run_once(world, options={"ca_since": today})) == [
+        "certificates/authority",
+        "certificates/trust",
+    ]
     assert_next_run_writes_nothing(world)
 
 
@@ -237,9 +240,9 @@ def test_switch_to_cert_manager_killed_at_any_write_is_completed_by_the_next_run
     def copy_world() -> WorldWithCertManager:
         return copy.deepcopy(world, {id(world.clock): world.clock})
 
-    for _at, killed_world in kills(copy_world, partial(go, asked=ISSUED)):
+    for _at, killed_world in kill_at_each_write(copy_world, partial(run_once, options=ISSUED)):
         world.clock.now += 3600  # the lock of the killed run expires
-        go(killed_world, asked=ISSUED)
+        run_once(killed_world, options=ISSUED)
         assert len(parse_certificates(killed_world.files_in_use()[CA])) == 2, "the old CA is trusted until finalize"
         assert_next_run_writes_nothing(killed_world)
 
@@ -247,24 +250,24 @@ def test_switch_to_cert_manager_killed_at_any_write_is_completed_by_the_next_run
 def test_switch_to_cert_manager_is_refused_if_it_is_not_installed(world: WorldWithCertManager) -> None:
     world.installed, before = False, list(world.writes)
     with refused("cert_manager_missing"):
-        go(world, asked=ISSUED)
+        run_once(world, options=ISSUED)
     assert world.writes == before
     world.installed = True
-    go(world, asked=ISSUED)
+    run_once(world, options=ISSUED)
     world.installed = False
     assert_next_run_writes_nothing(world)  # cert-manager was uninstalled, and its certificates stay in use
     with refused("cert_manager_missing"):
-        go(world, asked=ISSUED)
+        run_once(world, options=ISSUED)
 
 
 def test_error_quotes_cert_manager_if_the_issuer_is_not_found(world: WorldWithCertManager) -> None:
-    asked, before = {**ISSUED, "issuer": "Issuer/company"}, world.files_in_use()
+    given, before = {**ISSUED, "issuer": "Issuer/company"}, world.files_in_use()
     world.issuer_error = 'Referenced "Issuer" not found: issuer.cert-manager.io "company" not found'
     with refused("not_issued", '"company" not found'):
-        go(world, asked=asked)
+        run_once(world, options=given)
     assert world.files_in_use() == before
     world.issuer_error = ""
-    assert certificate_steps(go(world, asked=asked)) == ["certificates/trust"]
+    assert certificate_steps(run_once(world, options=given)) == ["certificates/trust"]
 
 
 @pytest.mark.parametrize(
@@ -279,17 +282,17 @@ def test_deploy_waits_only_for_a_manually_triggered_renewal(
 ) -> None:
     condition = {"type": "Issuing", "status": "True", "reason": reason}
     issued_world["Certificate/kw-node"]["status"]["conditions"].append(condition)
-    assert certificate_steps(go(issued_world)) == steps
+    assert certificate_steps(run_once(issued_world)) == steps
     assert decode_secret(issued_world["Secret/kw-node-tls"])["tls.key"] == issued_world.files_in_use()["node.key"]
 
 
 def test_deploy_continues_with_a_warning_after_a_failed_certificate_renewal(issued_world: WorldWithCertManager) -> None:
-    assert go(issued_world)["warnings"] == []
+    assert run_once(issued_world)["warnings"] == []
     status = issued_world["Certificate/kw-node"]["status"]
     status["conditions"].append({"type": "Issuing", "status": "False", "reason": "Failed", "message": "no such key"})
     status |= {"notAfter": "2027-12-19T23:04:13Z", "lastFailureTime": "2027-08-20T07:04:13Z"}
     assert_next_run_writes_nothing(issued_world)
-    (warning,) = go(issued_world)["warnings"]
+    (warning,) = run_once(issued_world)["warnings"]
     assert re.search("kw-node, .* 2027-12-19T23:04:13Z: no such key", warning)
 
 
@@ -310,21 +313,21 @@ def test_unready_certificate_is_explained_in_the_words_of_cert_manager(
 
 
 def test_failed_certificate_is_deleted_and_requested_again(world: WorldWithCertManager) -> None:
-    go(world, asked=ISSUED)
+    run_once(world, options=ISSUED)
     old = world["Certificate/kw-node"]["metadata"]["uid"]
     condition = {"type": "Ready", "status": "False", "message": "expired"}
     world["Certificate/kw-node"]["status"] = {"lastFailureTime": "2026-12-17T09:00:00Z", "conditions": [condition]}
     world.issued.pop(NAMES.node)
     del world.objects["Secret", "kw-node-tls"]
-    go(world)
+    run_once(world)
     assert world["Certificate/kw-node"]["metadata"]["uid"] != old
     assert_next_run_writes_nothing(world)
 
 
 def test_removal_deletes_certificates_before_their_secrets() -> None:
     """While a Certificate exists, cert-manager recreates its Secret."""
-    seen = live(of=spec(**ISSUED))
-    steps = ids(plan_removal(spec_over(seen, operations=["remove"]), seen))
+    state = live(options=spec(**ISSUED))
+    steps = ids(plan_removal(spec_for(state, operations=["remove"]), state))
     assert (
         steps.index("delete/Certificate/kw-node") < steps.index("delete/Issuer/kw-ca") < steps.index("remove/objects")
     )

@@ -35,7 +35,7 @@ from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.clus
     live,
     observed,
     spec,
-    spec_over,
+    spec_for,
 )
 from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.fakes import Client, Clock, copied
 from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.runs import (
@@ -67,28 +67,28 @@ def files_signed_by(ca: CertificateAndKey, at: datetime = NOW) -> dict[str, str]
 
 def secure_cluster(files: dict[str, str], ca: CertificateAndKey | None, at: datetime = NOW) -> Observed:
     """Return the state of a secure cluster whose pods all have these files."""
-    found = live(3, of=SECURE, at=at)
+    found = live(3, options=SECURE, at=at)
     held = {NAMES.certificates: files, **({NAMES.ca: {CA: ca.certificate, "ca.key": ca.key}} if ca else {})}
     secrets = {name: manifests.build_secret(SECURE, name, texts) for name, texts in held.items()}
     journal = replace(found.journal, certificates={"hash": certificates.hash_certificate_files(files)})
     return replace(found.with_replaced_objects(Secret=secrets), journal=journal)
 
 
-def context_of(cluster: Observed, clock: Clock, **asked: Any) -> Any:
+def context_of(cluster: Observed, clock: Clock, **requested: Any) -> Any:
     """Return the context of a run on this cluster, with a server that has its objects."""
-    return context(Server(clock, *existing_objects(cluster)), cluster, spec_over(cluster, **asked))
+    return context(Server(clock, *existing_objects(cluster)), cluster, spec_for(cluster, **requested))
 
 
-def certificate_steps(cluster: Observed, **asked: Any) -> Any:
-    return planning.plan_certificates(spec_over(cluster, **asked), cluster, {})
+def certificate_steps(cluster: Observed, **requested: Any) -> Any:
+    return planning.plan_certificates(spec_for(cluster, **requested), cluster, {})
 
 
-def phases(cluster: Observed, **asked: Any) -> list[str]:
-    return [step.subject for step in certificate_steps(cluster, **asked)]
+def phases(cluster: Observed, **requested: Any) -> list[str]:
+    return [step.subject for step in certificate_steps(cluster, **requested)]
 
 
 def app_user_steps(cluster: Observed, changes: dict[str, Any] | None = None) -> Any:
-    return planning.plan_application_user(spec_over(cluster), cluster, {} if changes is None else changes)
+    return planning.plan_application_user(spec_for(cluster), cluster, {} if changes is None else changes)
 
 
 def test_valid_certificates_need_no_step() -> None:
@@ -106,12 +106,12 @@ def test_certificate_of_root_cannot_be_used_as_that_of_a_server() -> None:
 @pytest.mark.parametrize("source", ["of a new CA", "of your own CA", "from Secret own"])
 def test_plan_of_a_new_cluster_says_where_its_certificates_come_from(source: str) -> None:
     ca, changes = new_ca(), dict[str, Any]()
-    asked = {
+    requested = {
         "of your own CA": {"ca_certificate": ca.certificate, "ca_key": ca.key},
         "from Secret own": {"security": "provided", "certificates_secret": "own"},
     }.get(source, {})
     empty = observed(at=NOW, provided=files_signed_by(ca), secret_denied=True)
-    (step,) = planning.plan_certificates(spec(**{"security": "generated", **asked}), empty, changes)
+    (step,) = planning.plan_certificates(spec(**{"security": "generated", **requested}), empty, changes)
     assert (step.id, step.operation) == ("certificates/issue", "create") and step.title.startswith(source)
     assert changes == {"Secret/kw-certificates": (None, "created")}
 
@@ -153,13 +153,13 @@ def test_certificates_are_renewed_in_the_last_third_of_their_life_and_after_expi
 def test_start_of_a_stopped_cluster_renews_expired_certificates_first(days: int, first: list[str]) -> None:
     ca = new_ca()
     cluster = secure_cluster(files_signed_by(ca), ca, NOW + days * DAY)
-    statefulset = copied(cluster.existing_statefulset)
+    statefulset = copied(cluster.statefulset_or_raise)
     statefulset["spec"]["replicas"] = 0
     statefulset["metadata"]["annotations"][names.STOPPED] = (
         '{"replicas": 3, "since": "2026-12-18T20:00:00Z", "who": "ann"}'
     )
     cluster = cluster.with_replaced_objects(StatefulSet={NAMES.name: statefulset}, Pod={})
-    steps = [step.id for step in sleep.plan_cluster_start(spec_over(cluster), cluster, PROFILES["kwdb"]).steps]
+    steps = [step.id for step in sleep.plan_cluster_start(spec_for(cluster), cluster, PROFILES["kwdb"]).steps]
     assert [step for step in steps if not step.startswith("repair/")] == [*first, "start/kw"]
 
 
@@ -217,9 +217,9 @@ def test_switch_to_a_new_ca_waits_for_finalize_unless_certificates_have_expired(
 def test_missing_ca_key_is_an_error_only_if_certificates_must_be_renewed() -> None:
     files = files_signed_by(new_ca())
     assert phases(secure_cluster(files, None, NOW + 250 * DAY)) == []
-    for at, asked in ((NOW + 400 * DAY, {}), (NOW + DAY, {"certificates_since": "2026-12-18"})):
+    for at, requested in ((NOW + 400 * DAY, {}), (NOW + DAY, {"certificates_since": "2026-12-18"})):
         with refused("ca_key_missing", "Nothing was changed"):
-            phases(secure_cluster(files, None, at), **asked)
+            phases(secure_cluster(files, None, at), **requested)
 
 
 def test_certificates_are_distributed_again_if_pods_may_have_missed_a_change() -> None:
@@ -285,7 +285,7 @@ def test_password_edited_in_the_secret_is_set_in_the_database(clock: Clock) -> N
     ctx.sql_session = lambda *statement: statements.append(statement)
     steps.create_app_user(ctx, step)
     assert statements == [("ALTER USER app WITH PASSWORD %s", ["new: word/"])], "revoked rights stay revoked"
-    assert ctx.observed.secret_texts(NAMES.app)["uri"].startswith("postgresql://app:new%3A%20word%2F@")
+    assert ctx.observed.decoded_secret_data(NAMES.app)["uri"].startswith("postgresql://app:new%3A%20word%2F@")
 
 
 def test_plans_and_messages_contain_no_private_key() -> None:
@@ -365,7 +365,7 @@ def test_generated_ca_is_replaced_long_before_it_expires() -> None:
 def test_status_shows_how_long_certificates_are_valid(days: int, validity: str) -> None:
     ca = new_ca()
     cluster = secure_cluster(files_signed_by(ca), ca, NOW + days * DAY)
-    headline = format_status_lines(context(Client(Clock()), cluster, spec_over(cluster)), [], None, [])[0]
+    headline = format_status_lines(context(Client(Clock()), cluster, spec_for(cluster)), [], None, [])[0]
     assert headline.endswith(f" · generated certificates {validity}")
 
 
@@ -374,8 +374,8 @@ def test_status_names_the_day_from_which_the_new_ca_is_used() -> None:
     both = certificates.add_trusted_ca(files_signed_by(old), new.certificate)
     for at, shown in ((NOW + 30 * DAY, f"from {NOW + 243 * DAY:%Y-%m-%d} on"), (NOW + 300 * DAY, "still trusted")):
         cluster = cluster_with_provided_files(both, files_signed_by(new, NOW + DAY), at, since=NOW + 2 * DAY)
-        asked = spec_over(cluster, security="provided", certificates_secret="own")
-        lines = format_status_lines(context(Client(Clock()), cluster, asked), [], None, [])
+        requested = spec_for(cluster, security="provided", certificates_secret="own")
+        lines = format_status_lines(context(Client(Clock()), cluster, requested), [], None, [])
         assert [shown in line for line in lines if line.startswith("  CA")] == [True]
 
 
@@ -387,7 +387,7 @@ def test_app_user_is_created_with_a_random_password_and_then_tls_is_required(clo
     ctx, statements = context_of(secure_cluster(files_signed_by(ca), ca), clock), list[Any]()
     ctx.sql_session = lambda *statement: statements.append(statement)
     steps.create_app_user(ctx, Step("account/kw-app", ""))
-    password = ctx.observed.secret_texts(NAMES.app)["password"]
+    password = ctx.observed.decoded_secret_data(NAMES.app)["password"]
     create, alter, grant, require_tls = statements
     assert (create, grant) == (("CREATE USER IF NOT EXISTS app",), ("GRANT ALL ON DATABASE defaultdb TO app",))
     assert alter == ("ALTER USER app WITH PASSWORD %s", [password]) and len(password) == 32
@@ -405,7 +405,7 @@ def test_renewal_waits_until_each_pod_serves_the_new_certificate(clock: Clock, m
         return Verdict(checked_pods.count(pod) == 2, "old certificate")
 
     monkeypatch.setattr(steps, "_reload_and_check_certificates", load_at_second_attempt)
-    steps.change_certificates(ctx, certificate_steps(cluster)[0])
+    steps.apply_certificate_phase(ctx, certificate_steps(cluster)[0])
     pods = ["kw-0", "kw-1", "kw-2"]
     assert checked_pods == sorted(pods * 2)
     assert ctx.client.writes[:4] == ["apply Secret/kw-certificates", *(f"patch Pod/{pod}" for pod in pods)]
@@ -416,6 +416,8 @@ def test_new_ca_is_only_stored_and_not_yet_used(clock: Clock) -> None:
     old = new_ca()
     cluster = secure_cluster(files_signed_by(old), old, NOW + DAY)
     ctx = context_of(cluster, clock)
-    steps.change_certificates(ctx, certificate_steps(cluster, ca_since="2026-12-18")[0])
-    assert ctx.client.writes == ["apply Secret/kw-ca"] and ctx.observed.secret_texts(NAMES.ca)["ca.key"] != old.key
+    steps.apply_certificate_phase(ctx, certificate_steps(cluster, ca_since="2026-12-18")[0])
+    assert (
+        ctx.client.writes == ["apply Secret/kw-ca"] and ctx.observed.decoded_secret_data(NAMES.ca)["ca.key"] != old.key
+    )
     assert "Secret kw-ca" in ctx.handover.lines[-1]

@@ -19,17 +19,17 @@ from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.clus
     NEW,
     RETIRED,
     claim,
-    during,
     ids,
-    left,
+    journal_during,
     live,
     plan,
     pod,
     refusal,
-    silent,
+    remaining_ids,
     spec,
-    stamped,
+    store_annotation,
     volume,
+    without_engine,
 )
 from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.fakes import Clock
 from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.runs import refused
@@ -44,8 +44,8 @@ DYNAMIC = {"storage": "dynamic"}
 
 def uninitialized(*, ready: bool = False, **more: Any) -> Observed:
     """Return a cluster that was created and not initialized yet."""
-    seen = live(**{"pods": [pod(number, ready=ready) for number in range(3)], "nodes": [], "journal": FRESH, **more})
-    return seen if ready else silent(seen, "no pod is ready")
+    state = live(**{"pods": [pod(number, ready=ready) for number in range(3)], "nodes": [], "journal": FRESH, **more})
+    return state if ready else without_engine(state, "no pod is ready")
 
 
 def without_claim(ordinal: int = 1, **more: Any) -> Observed:
@@ -58,39 +58,41 @@ def being_deleted(item: Any) -> Any:
 
 
 @pytest.mark.parametrize(
-    ("seen", "what"), [(without_claim(), "was deleted"), (live(extra=[being_deleted(claim(1))]), "is being deleted")]
+    ("state", "what"), [(without_claim(), "was deleted"), (live(extra=[being_deleted(claim(1))]), "is being deleted")]
 )
-def test_volume_of_a_deleted_claim_gets_a_new_claim(seen: Observed, what: str) -> None:
+def test_volume_of_a_deleted_claim_gets_a_new_claim(state: Observed, what: str) -> None:
     title = f"claim datadir-kw-1 {what}: its volume gets a new one"
-    assert plan(seen).steps == (Step("reclaim/kw-1", title, "reconfigure", pod="kw-1"),)
+    assert plan(state).steps == (Step("reclaim/kw-1", title, "reconfigure", pod="kw-1"),)
 
 
-DELETING_PV = being_deleted(volume(1, uid="claim-1", **stamped(1)))
+DELETING_PV = being_deleted(volume(1, uid="claim-1", **store_annotation(1)))
 
 
 def test_restart_is_refused_if_volume_and_claim_are_being_deleted() -> None:
     """After `kubectl delete pv,pvc`, both only wait for the pod to end."""
-    seen = live(extra=[being_deleted(claim(1)), DELETING_PV])
-    for asked in ({}, {"image": NEW}, {"image": NEW, "operations": ["upgrade"]}, {"replicas": 4}):
-        error = refusal(seen, **asked)
+    state = live(extra=[being_deleted(claim(1)), DELETING_PV])
+    for given in ({}, {"image": NEW}, {"image": NEW, "operations": ["upgrade"]}, {"replicas": 4}):
+        error = refusal(state, **given)
         assert "/var/lib/kaiwudb/db.kw-1 on w2" in error.msg and "replace_node" in error.msg
         assert (error.reason, error.facts) == ("volume_going", {"node": "kw-1", "resumable": False})
-    more = plan(seen, replicas=4, operations=["scale_out", "scale_in"])
-    assert ids(more) == ["volume/kw-3", "scale_out/kw-3"] and left(more) == ["reclaim/kw-1"], "room for its data"
-    grown = live(4, extra=[being_deleted(claim(3)), being_deleted(volume(3, uid="claim-3", **stamped(3)))])
+    more = plan(state, replicas=4, operations=["scale_out", "scale_in"])
+    assert ids(more) == ["volume/kw-3", "scale_out/kw-3"] and remaining_ids(more) == ["reclaim/kw-1"], (
+        "room for its data"
+    )
+    grown = live(4, extra=[being_deleted(claim(3)), being_deleted(volume(3, uid="claim-3", **store_annotation(3)))])
     assert ids(plan(grown, replicas=3)) == ["scale_in/kw-3"], "its data moves first"
 
 
 def test_restart_is_allowed_if_only_the_volume_is_being_deleted() -> None:
-    asks = {**claim(1, **stamped(1)), "spec": {"resources": {"requests": {"storage": "10Gi"}}}}
-    seen = live(extra=[asks, DELETING_PV])
-    assert ids(plan(seen)) == [] and "upgrade/kw-1" in ids(plan(seen, image=NEW))
-    assert refusal(seen, storage_size="20Gi").reason == "volume_going", "a new claim would take it along"
+    asks = {**claim(1, **store_annotation(1)), "spec": {"resources": {"requests": {"storage": "10Gi"}}}}
+    state = live(extra=[asks, DELETING_PV])
+    assert ids(plan(state)) == [] and "upgrade/kw-1" in ids(plan(state, image=NEW))
+    assert refusal(state, storage_size="20Gi").reason == "volume_going", "a new claim would take it along"
 
 
 def test_scale_out_refuses_a_kept_volume_that_is_being_deleted() -> None:
     """Otherwise, a new volume would be created, and the data of a member would be lost."""
-    kept = being_deleted(volume(3, "w4", uid="claim-3", **stamped(3)))
+    kept = being_deleted(volume(3, "w4", uid="claim-3", **store_annotation(3)))
     error = refusal(live(extra=[being_deleted(claim(3)), kept]), replicas=4)
     assert error.reason == "volume_going" and "kubectl get pv db.kw-3 -o yaml" in error.msg
     is_confirmed_lost = being_deleted(volume(3, "w4", uid="claim-3", **RETIRED))
@@ -107,21 +109,21 @@ UNCLAIMED = ["PersistentVolumeClaim/datadir-kw-1"]
 
 
 @pytest.mark.parametrize(
-    ("seen", "steps"),
+    ("state", "steps"),
     [
         (live(extra=[claim_with_uid("claim-1")]), []),
         (live(extra=[claim_with_uid("another")]), ["reclaim/kw-1"]),
-        (live(of=spec(**DYNAMIC), without=UNCLAIMED), []),  # the storage class provisions another volume
-        (without_claim(extra=[volume(1, **stamped(1))]), []),  # the volume belongs to nobody
+        (live(options=spec(**DYNAMIC), without=UNCLAIMED), []),  # the storage class provisions another volume
+        (without_claim(extra=[volume(1, **store_annotation(1))]), []),  # the volume belongs to nobody
         (live(without=[*UNCLAIMED, "PersistentVolume/db.kw-1"]), []),
         (without_claim(extra=[volume(1, uid="claim-1", **RETIRED)]), []),  # its node left
         # The volume has its new claim, but the interrupted step has not seen the pod serve.
-        (live(journal=during("reconfigure", "reclaim/kw-1")), ["reclaim/kw-1"]),
-        (without_claim(journal=during("reconfigure", "reclaim/kw-1")), ["reclaim/kw-1"]),
+        (live(journal=journal_during("reconfigure", "reclaim/kw-1")), ["reclaim/kw-1"]),
+        (without_claim(journal=journal_during("reconfigure", "reclaim/kw-1")), ["reclaim/kw-1"]),
     ],
 )
-def test_only_a_volume_whose_claim_was_deleted_gets_a_new_claim(seen: Observed, steps: list[str]) -> None:
-    assert ids(plan(seen)) == steps
+def test_only_a_volume_whose_claim_was_deleted_gets_a_new_claim(state: Observed, steps: list[str]) -> None:
+    assert ids(plan(state)) == steps
 
 
 @pytest.mark.parametrize(("requested", "capacity"), [("5Gi", "10Gi"), ("10Gi", "10Gi"), ("20Gi", "20Gi")])
@@ -129,8 +131,8 @@ def test_released_volume_loses_the_old_claim_uid_and_grows_to_the_requested_size
     clock: Clock, requested: str, capacity: str
 ) -> None:
     """Kubernetes binds no volume that names the uid of another claim, or that is smaller than the claim requests."""
-    seen = without_claim()
-    ctx, client = context_and_server(seen, clock, storage_size=requested)
+    state = without_claim()
+    ctx, client = context_and_server(state, clock, storage_size=requested)
     release_volume_from_old_claim(ctx, 1)
     found = client.objects["PersistentVolume", "db.kw-1"]["spec"]
     assert found["capacity"]["storage"] == capacity and "uid" not in found["claimRef"]
@@ -140,7 +142,7 @@ def test_released_volume_loses_the_old_claim_uid_and_grows_to_the_requested_size
 def test_deleted_claim_is_replaced_first_unless_the_operations_do_not_allow_it() -> None:
     assert ids(plan(without_claim(), replicas=4)) == ["reclaim/kw-1", "volume/kw-3", "scale_out/kw-3"]
     found = plan(without_claim(), replicas=4, operations=["scale_out"])
-    assert "reclaim/kw-1" not in ids(found) and left(found) == ["reclaim/kw-1"]
+    assert "reclaim/kw-1" not in ids(found) and remaining_ids(found) == ["reclaim/kw-1"]
     shrinking = live(4, without=["PersistentVolumeClaim/datadir-kw-3"])
     assert "reclaim/kw-3" not in ids(plan(shrinking, replicas=3)), "its node leaves"
 
@@ -149,7 +151,7 @@ def test_deleted_claim_is_replaced_before_the_cluster_is_initialised() -> None:
     """If claims were deleted during the first deploy, no pod runs until their volumes have new claims."""
     assert ids(plan(uninitialized(without=UNCLAIMED))) == ["reclaim/kw-1", "initialize"]
     assert ids(plan(uninitialized(without=UNCLAIMED), image=NEW)) == ["reclaim/kw-1", SET, "initialize"]
-    cut = uninitialized(without=UNCLAIMED, journal=during("create", SET))
+    cut = uninitialized(without=UNCLAIMED, journal=journal_during("create", SET))
     assert ids(plan(cut))[:2] == ["reclaim/kw-1", SET]
 
 
@@ -159,11 +161,13 @@ def test_pod_of_a_deleted_claim_is_restarted_and_its_volume_released_once_the_ne
 ) -> None:
     ctx, client = context_and_server(uninitialized(extra=[being_deleted(claim_with_uid("claim-1"))]), clock)
     client.on_watch = lambda: client.put(claim_with_uid(new_uid))  # type: ignore[assignment]
-    ctx.handover.timers.ranges_whole.measure_seconds(is_true_now=True)
+    ctx.handover.timers.ranges_whole.count_seconds_true(is_true_now=True)
     give_volume_to_new_claim(ctx, Step("reclaim/kw-1", "", pod="kw-1"))
     assert client.writes == ["delete Pod/kw-1", *["patch PersistentVolume/db.kw-1"] * is_released]
     assert ctx.handover.lines == ["kw-1 starts again   volume db.kw-1 is bound to its new claim"]
-    assert ctx.handover.timers.ranges_whole.measure_seconds(is_true_now=True) == 0, "the ranges must prove steady again"
+    assert ctx.handover.timers.ranges_whole.count_seconds_true(is_true_now=True) == 0, (
+        "the ranges must prove steady again"
+    )
 
 
 @pytest.mark.parametrize(

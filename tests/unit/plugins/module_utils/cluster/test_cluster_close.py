@@ -13,49 +13,53 @@ from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.state.
     Operation,
 )
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.state.observed import Observed
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.steps.close import end_interrupted_operation
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.steps.close import (
+    close_operation_left_open_in_journal,
+)
 from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.factories import (
     NEW,
     OLD,
-    during,
     ids,
+    journal_during,
     live,
     plan,
     row,
-    silent,
     spec,
+    without_engine,
 )
 from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.fakes import Client, Clock
 from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.runs import (
     context,
-    go,
+    run_once,
 )
 from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.single_steps import (
     FIVE_TO_THREE,
-    THREE,
+    THREE_ROWS,
 )
 from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.world import World
 
-FOUR_TO_THREE = replace(during("scale_in", "scale_in/kw-3"), leaving={"pods": ["kw-3"], "replicas": 3})
+FOUR_TO_THREE = replace(journal_during("scale_in", "scale_in/kw-3"), leaving={"pods": ["kw-3"], "replicas": 3})
 
 
-def journal_after_close(seen: Observed, replicas: int) -> Journal:
+def journal_after_close(state: Observed, replicas: int) -> Journal:
     """Return the journal after the closing step of a run that asks for this number of nodes."""
-    ctx = context(Client(Clock()), seen, spec(replicas=replicas))
-    end_interrupted_operation(ctx, Step("close", ""))
+    ctx = context(Client(Clock()), state, spec(replicas=replicas))
+    close_operation_left_open_in_journal(ctx, Step("close", ""))
     return ctx.observed.journal
 
 
 @pytest.mark.parametrize(
-    ("replicas", "asked", "still"),
+    ("replicas", "requested", "still"),
     [(5, 3, ["kw-3", "kw-4"]), (5, 4, ["kw-4"]), (5, 5, []), (4, 3, ["kw-3"]), (4, 4, []), (3, 3, [])],
 )
-def test_journal_forgets_leaving_nodes_that_are_gone_or_stay(replicas: int, asked: int, still: list[str]) -> None:
+def test_journal_forgets_leaving_nodes_that_are_gone_or_stay(replicas: int, requested: int, still: list[str]) -> None:
     """Otherwise, the next run would remove a node that this one was told to keep."""
     leaving = {"pods": ["kw-3", "kw-4"], "replicas": 3}
-    seen = live(replicas, of=spec(replicas=replicas), journal=replace(during("scale_in"), leaving=leaving))
-    journal = journal_after_close(seen, asked)
-    assert journal.leaving == ({"pods": still, "replicas": asked} if still else {})
+    state = live(
+        replicas, options=spec(replicas=replicas), journal=replace(journal_during("scale_in"), leaving=leaving)
+    )
+    journal = journal_after_close(state, requested)
+    assert journal.leaving == ({"pods": still, "replicas": requested} if still else {})
     assert journal.operation == Operation() and journal.history[-1].outcome == "done"
 
 
@@ -63,32 +67,32 @@ def test_upgrade_whose_image_was_never_applied_ends_as_undone(world: World) -> N
     """The image could not be pulled, and the next run asks for the old one again."""
     begun = world.journal.begin_operation("upgrade", "ann", "2026-11-24T10:00:00Z", image="kwdb:9", was={"image": OLD})
     world["ConfigMap/kw-journal"]["data"] = begun.to_configmap_data()
-    assert go(world, asked={"image": OLD, "operations": ["upgrade"]})["steps"] == ["close"]
+    assert run_once(world, options={"image": OLD, "operations": ["upgrade"]})["steps"] == ["close"]
     assert world.journal.history[-1].outcome == "undone"
 
 
 @pytest.mark.parametrize(
-    "seen",
+    "state",
     [
-        silent(live(4, journal=FOUR_TO_THREE)),
-        live(4, journal=FOUR_TO_THREE, nodes=[*THREE, row(4, 3, is_decommissioning=True)]),
-        live(4, journal=FOUR_TO_THREE, nodes=THREE),
+        without_engine(live(4, journal=FOUR_TO_THREE)),
+        live(4, journal=FOUR_TO_THREE, nodes=[*THREE_ROWS, row(4, 3, is_decommissioning=True)]),
+        live(4, journal=FOUR_TO_THREE, nodes=THREE_ROWS),
     ],
 )
-def test_cancelled_scale_in_recommissions_the_node_when_the_database_answers(seen: Observed) -> None:
+def test_cancelled_scale_in_recommissions_the_node_when_the_database_answers(state: Observed) -> None:
     """The journal keeps the node until then, otherwise it would stay decommissioning.
 
     The next run without options uses the replicas that were requested last.
     """
-    known = journal_after_close(seen, 4)
+    known = journal_after_close(state, 4)
     assert known.leaving == {"pods": ["kw-3"], "replicas": 4} and known.operation == Operation()
-    answering = live(4, journal=known, nodes=[*THREE, row(4, 3, is_decommissioning=True)])
+    answering = live(4, journal=known, nodes=[*THREE_ROWS, row(4, 3, is_decommissioning=True)])
     assert ids(plan(answering)) == ["recommission/kw-3"]
 
 
 @pytest.mark.parametrize(
     ("operation", "outcome"),
-    [(during("upgrade", image=NEW), "undone"), (during("upgrade", image=OLD), "done"), (during("scale_out", image=NEW), "done")],
+    [(journal_during("upgrade", image=NEW), "undone"), (journal_during("upgrade", image=OLD), "done"), (journal_during("scale_out", image=NEW), "done")],
 )  # fmt: skip
 def test_closed_upgrade_counts_as_undone_if_its_image_is_not_in_use(operation: Journal, outcome: str) -> None:
     assert journal_after_close(live(journal=operation), 3).history[-1].outcome == outcome
@@ -107,5 +111,5 @@ def test_closing_a_recommission_ends_the_scale_in_only_if_no_pod_leaves_any_more
     operation: str, pod_name: str, stays: bool, leaving: list[str], current: str
 ) -> None:
     ctx = context(Client(Clock()), live(5, journal=replace(FIVE_TO_THREE, operation=Operation(operation))))
-    end_interrupted_operation(ctx, CloseOperationStep("close", "", pod=pod_name, pod_stays=stays))
+    close_operation_left_open_in_journal(ctx, CloseOperationStep("close", "", pod=pod_name, pod_stays=stays))
     assert (ctx.observed.journal.leaving_pods, ctx.observed.journal.operation.name) == (leaving, current)

@@ -14,8 +14,8 @@ from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.gates.
 )
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.gates.gate import (
     Gate,
-    mark_waived,
-    refusing_gates,
+    mark_waived_gates,
+    select_failed_gates,
 )
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.plan import rollout
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.plan.step import ReleaseVersionStep
@@ -29,33 +29,33 @@ from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.steps.
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._engine.errors import EngineError
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._engine.profiles import (
     PROFILES,
-    unreadable_column_types,
+    list_unreadable_column_types,
 )
 from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.factories import (
-    FAR,
     JOURNAL,
     NEW,
-    deep,
+    NEXT_MINOR,
+    engine_health,
     gate,
     gate_names,
-    gone,
     ids,
     live,
     mid_upgrade,
     plan,
     pod,
     ranges,
+    removed_row,
     row,
-    silent,
     spec,
     step_of,
+    without_engine,
 )
 from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.fakes import Clock
 from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.runs import refused
 from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.single_steps import (
-    THREE,
+    THREE_ROWS,
     context_with_settings,
-    summaries,
+    gate_summaries,
 )
 
 
@@ -65,9 +65,9 @@ def cluster_with_builds(*builds: str | None, **more: Any) -> Observed:
     return live(len(builds), nodes=rows, **more)
 
 
-def version_change_gates(seen: Observed, image: str = NEW, **how: Any) -> list[Gate]:
+def version_change_gates(state: Observed, image: str = NEW, **how: Any) -> list[Gate]:
     """Return the gates that check whether this cluster can change to the image."""
-    return restart_gates.check_version_change_allowed(context_with_settings(seen, image=image, **how))
+    return restart_gates.check_version_change_allowed(context_with_settings(state, image=image, **how))
 
 
 OLDER = ("V3.1.0",) * 3
@@ -79,7 +79,9 @@ NOT_SET = {**HELD, "set": False}
 
 
 def upgraded_cluster(held: Any = None) -> Observed:
-    return cluster_with_builds(*("V3.3.0",) * 3, of=spec(image=FAR), journal=replace(JOURNAL, unfinalized=held or {}))
+    return cluster_with_builds(
+        *("V3.3.0",) * 3, options=spec(image=NEXT_MINOR), journal=replace(JOURNAL, unfinalized=held or {})
+    )
 
 
 @pytest.mark.parametrize(
@@ -97,34 +99,34 @@ def upgraded_cluster(held: Any = None) -> Observed:
 def test_journal_is_corrected_if_the_database_holds_back_another_cluster_version(
     noted: Any, says: str, known: Any
 ) -> None:
-    assert rollout.correct_held_version(replace(JOURNAL, unfinalized=noted), says).unfinalized == known
+    assert rollout.update_held_version_in_journal(replace(JOURNAL, unfinalized=noted), says).unfinalized == known
 
 
 @pytest.mark.parametrize(
-    ("case", "seen", "asked", "asks"),
+    ("case", "state", "requested", "asks"),
     [
         ("settled", live(), {}, False),
         ("settled after an upgrade", upgraded_cluster(), {}, False),
         ("other options", live(), {"cache": "1GiB"}, False),
         ("new image with the same cluster version", live(), {"image": NEW}, False),
-        ("new image with a higher cluster version", live(), {"image": FAR}, True),
-        ("upgrade under way", mid_upgrade(FAR), {}, True),
-        ("unknown release, nothing to do", live(of=spec(image="kwdb/kwdb:latest")), {}, False),
+        ("new image with a higher cluster version", live(), {"image": NEXT_MINOR}, True),
+        ("upgrade under way", mid_upgrade(NEXT_MINOR), {}, True),
+        ("unknown release, nothing to do", live(options=spec(image="kwdb/kwdb:latest")), {}, False),
         ("version held in the journal", upgraded_cluster(HELD), {}, True),
         ("finalize requested", upgraded_cluster(), {"operations": ["finalize"]}, True),
-        ("engine does not answer", silent(upgraded_cluster(HELD)), {"operations": ["finalize"]}, False),
+        ("engine does not answer", without_engine(upgraded_cluster(HELD)), {"operations": ["finalize"]}, False),
     ],
 )
 def test_database_is_asked_for_a_held_back_cluster_version_only_if_the_plan_depends_on_it(
-    case: str, seen: Observed, asked: dict[str, Any], asks: bool
+    case: str, state: Observed, requested: dict[str, Any], asks: bool
 ) -> None:
-    ctx = context_with_settings(seen, **asked)
+    ctx = context_with_settings(state, **requested)
     planning.plan_deployment(ctx)
     assert (OPTION in ctx.engine.asked) is asks, case  # type: ignore[attr-defined]
 
 
-def planned_step_ids(seen: Observed, held: str, **asked: Any) -> list[str]:
-    ctx = context_with_settings(seen, settings={OPTION: held, "version": "20.1-3"}, **asked)
+def planned_step_ids(state: Observed, held: str, **requested: Any) -> list[str]:
+    ctx = context_with_settings(state, settings={OPTION: held, "version": "20.1-3"}, **requested)
     return ids(planning.plan_deployment(ctx))
 
 
@@ -141,16 +143,16 @@ def test_finalize_raises_a_held_back_cluster_version_that_is_not_in_the_journal(
 @pytest.mark.parametrize(
     ("noted", "active", "version", "image"),
     [
-        ({}, "20.1-3", "20.1-3", FAR),
+        ({}, "20.1-3", "20.1-3", NEXT_MINOR),
         (NOT_SET, "20.1-3", "20.1-3", NEW),  # it has not risen yet, so the same releases can return
-        (NOT_SET, "20.2", "20.2", FAR),  # it has risen
+        (NOT_SET, "20.2", "20.2", NEXT_MINOR),  # it has risen
     ],
 )
 def test_upgrade_keeps_the_cluster_version_from_rising_and_records_it(
     noted: Any, active: str, version: str, image: str
 ) -> None:
     ctx = context_with_settings(upgraded_cluster(noted), image="kwdb/kwdb:3.4.0", settings={"version": active})
-    cluster_version.hold_cluster_version(ctx, ReleaseVersionStep("preserve", "x", "upgrade"))
+    cluster_version.hold_back_cluster_version(ctx, ReleaseVersionStep("preserve", "x", "upgrade"))
     assert ctx.engine.asked == ["version", f"SET CLUSTER SETTING {OPTION} = '{active}'"]  # type: ignore[attr-defined]
     found = ctx.observed.journal.unfinalized
     assert (found["version"], found["image"], found["set"]) == (version, image, True)
@@ -158,9 +160,9 @@ def test_upgrade_keeps_the_cluster_version_from_rising_and_records_it(
 
 
 def test_journal_notes_a_hold_of_the_cluster_version_whose_statement_was_interrupted() -> None:
-    ctx = context_with_settings(live(), image=FAR, settings={"version": "20.1-3"}, past="broken")
+    ctx = context_with_settings(live(), image=NEXT_MINOR, settings={"version": "20.1-3"}, setting_age="broken")
     with pytest.raises(EngineError):
-        cluster_version.hold_cluster_version(ctx, ReleaseVersionStep("preserve", "x", "upgrade"))
+        cluster_version.hold_back_cluster_version(ctx, ReleaseVersionStep("preserve", "x", "upgrade"))
     assert ctx.observed.journal.unfinalized.items() >= {"version": "20.1-3", "set": False}.items()
 
 
@@ -170,29 +172,29 @@ def test_journal_notes_a_hold_of_the_cluster_version_whose_statement_was_interru
         pytest.param([], False, 30, 30, "20.2, was 20.1-3", id="rises"),
         pytest.param([], True, 999, 0, "20.1-3, as before", id="upgrade-was-undone"),
         pytest.param([], False, 100, 61, "timeout", id="rises-too-late"),
-        pytest.param([gone(4)], False, 400, 400, "20.2, was 20.1-3", id="former-node-still-counts"),
-        pytest.param([gone(4)], False, 999, 425, "timeout", id="too-late-even-for-a-former-node"),
+        pytest.param([removed_row(4)], False, 400, 400, "20.2, was 20.1-3", id="former-node-still-counts"),
+        pytest.param([removed_row(4)], False, 999, 425, "timeout", id="too-late-even-for-a-former-node"),
     ],
 )
 def test_finalize_waits_until_the_cluster_version_has_risen(
     clock: Clock, departed: list[Any], is_undone: bool, rises_after: int, waited: int, result: str
 ) -> None:
     """A node that has left delays that until the database counts its store as dead, here five minutes."""
-    seen = live(nodes=[*THREE, *departed], journal=replace(JOURNAL, unfinalized=HELD))
+    state = live(nodes=[*THREE_ROWS, *departed], journal=replace(JOURNAL, unfinalized=HELD))
     settings = {"version": "20.1-3", "server.time_until_store_dead": "5m0s"}
-    ctx: Any = context_with_settings(seen, settings=settings, wait_timeout=60)
+    ctx: Any = context_with_settings(state, settings=settings, wait_timeout=60)
     ctx.client.clock, ctx.engine.run_query = clock, lambda _statement: [{"v": "20.2"}]
     ctx.client.on_watch = lambda: settings.update(version="20.2") if clock.now - 1000 >= rises_after else None
     with refused("timeout") if result == "timeout" else contextlib.nullcontext():
-        cluster_version.release_cluster_version(ctx, ReleaseVersionStep("finalize", "", is_upgrade_undone=is_undone))
+        cluster_version.let_cluster_version_rise(ctx, ReleaseVersionStep("finalize", "", is_upgrade_undone=is_undone))
         assert ctx.handover.lines[-1] == f"cluster version {result}" and ctx.observed.journal.unfinalized == {}
     assert clock.now - 1000 == waited
 
 
 def test_interrupted_finalize_is_completed_by_the_next_run() -> None:
-    ctx = context_with_settings(upgraded_cluster(HELD), image=FAR, past="broken")
+    ctx = context_with_settings(upgraded_cluster(HELD), image=NEXT_MINOR, setting_age="broken")
     with pytest.raises(EngineError):
-        cluster_version.release_cluster_version(
+        cluster_version.let_cluster_version_rise(
             ctx, ReleaseVersionStep("finalize", "x", "finalize", is_upgrade_undone=True)
         )
     assert ctx.engine.asked == [f"RESET CLUSTER SETTING {OPTION}"]  # type: ignore[attr-defined]
@@ -223,7 +225,7 @@ def test_upgrade_from_2_x_to_3_x_is_refused(
 
 
 def test_running_release_is_taken_from_the_image_tag_if_no_node_answers() -> None:
-    assert version_change_gates(silent(live()))[0].value == "3.2.1→3.2.2"
+    assert version_change_gates(without_engine(live()))[0].value == "3.2.1→3.2.2"
 
 
 def test_release_of_an_image_without_version_tag_is_taken_from_the_pre_pull() -> None:
@@ -242,7 +244,9 @@ def test_upgrade_is_refused_until_a_required_setting_is_changed(value: str, hold
     path, need = version_change_gates(cluster_with_builds(*OLDER), settings={PERIOD: value})
     assert path.holds and need.name == "setting_lasts" and need.may_pass_later and need.holds is holds
     if not holds:  # check mode shows it, and the first step of the run corrects it
-        assert summaries([need]) == [("setting_lasts", f"ts.raft_log.sync_period = {value}", "= 0s for 300 s", False)]
+        assert gate_summaries([need]) == [
+            ("setting_lasts", f"ts.raft_log.sync_period = {value}", "= 0s for 300 s", False)
+        ]
         assert PERIOD in need.sentence
 
 
@@ -252,15 +256,17 @@ def test_upgrade_is_refused_until_a_required_setting_is_changed(value: str, hold
 )  # fmt: skip
 def test_upgrade_waits_until_a_required_setting_has_lasted_five_minutes(past: str | None, left: int) -> None:
     """If the engine does not report since when the setting has its value, the run waits for the whole time."""
-    found = version_change_gates(cluster_with_builds(*OLDER), settings={PERIOD: "0s"}, past=past)[-1]
-    assert summaries([found]) == [("setting_lasts", f"{left} s left" if left else "long enough", "300 s", not left)]
-    assert found.is_waited_for is bool(left)
+    found = version_change_gates(cluster_with_builds(*OLDER), settings={PERIOD: "0s"}, setting_age=past)[-1]
+    assert gate_summaries([found]) == [
+        ("setting_lasts", f"{left} s left" if left else "long enough", "300 s", not left)
+    ]
+    assert found.makes_run_wait is bool(left)
     if left:
         assert PERIOD in found.sentence and f"{left} s " in found.sentence
 
 
 def test_age_of_a_required_setting_counts_from_the_first_check_if_the_database_does_not_know_it(clock: Clock) -> None:
-    ctx = context_with_settings(cluster_with_builds(*OLDER), image=NEW, settings={PERIOD: "0s"}, past="default")
+    ctx = context_with_settings(cluster_with_builds(*OLDER), image=NEW, settings={PERIOD: "0s"}, setting_age="default")
     values = []
     for _turn in range(3):
         values.append(restart_gates.check_version_change_allowed(ctx)[-1].value)
@@ -274,9 +280,9 @@ def test_age_of_a_required_setting_counts_from_the_first_check_if_the_database_d
 )
 def test_downgrade_is_refused_after_the_cluster_version_has_risen(active: str, holds: bool) -> None:
     path, back = version_change_gates(upgraded_cluster(), settings={"version": active})
-    assert path.holds and summaries([back]) == [("version_path", f"cluster version {active}", "≤ 20.1-3", holds)]
+    assert path.holds and gate_summaries([back]) == [("version_path", f"cluster version {active}", "≤ 20.1-3", holds)]
     assert active in back.sentence and NEW in back.sentence
-    assert mark_waived([back], ["version_path"])[0].waived is False
+    assert mark_waived_gates([back], ["version_path"])[0].waived is False
 
 
 @pytest.mark.parametrize(
@@ -313,11 +319,11 @@ _ARRAY = "0a016d10021a4a080f100018002a11656e5f75735f755f6b735f6c6576656c32301338
 
 
 def test_column_type_is_found_in_stored_table_descriptors() -> None:
-    (citext,) = unreadable_column_types(PROFILES["kwdb"], (3, 2, 1), (3, 1, 0))
+    (citext,) = list_unreadable_column_types(PROFILES["kwdb"], (3, 2, 1), (3, 1, 0))
     check = b"(s::CITEXT = 'a'::CITEXT)".hex()
     used = [any(mark.hex() in text for mark in citext.traces) for text in (_PLAIN, _COLUMN, _ARRAY, check)]
     assert used == [False, True, True, True]
-    assert not unreadable_column_types(PROFILES["kwdb"], (3, 2, 2), (3, 2, 1))
+    assert not list_unreadable_column_types(PROFILES["kwdb"], (3, 2, 2), (3, 2, 1))
 
 
 def test_upgrade_changes_a_required_setting_in_its_first_step() -> None:
@@ -331,7 +337,7 @@ def test_upgrade_changes_a_required_setting_in_its_first_step() -> None:
 
 
 def test_upgrade_without_required_settings_reads_no_setting() -> None:
-    ctx = context_with_settings(cluster_with_builds(*SAME), image=FAR)
+    ctx = context_with_settings(cluster_with_builds(*SAME), image=NEXT_MINOR)
     assert len(restart_gates.check_version_change_allowed(ctx)) == 1 and ctx.engine.asked == []  # type: ignore[attr-defined]
 
 
@@ -343,13 +349,13 @@ def test_version_gates_are_checked_even_if_only_one_node_runs_another_release(
     """Two nodes already run the requested release. The third one needs a downgrade, or an upgrade that requires a setting."""
     builds = ["V3.2.2"] * 3
     builds[place] = build
-    found = version_change_gates(cluster_with_builds(*builds, of=spec(image=FAR)), settings=settings)
+    found = version_change_gates(cluster_with_builds(*builds, options=spec(image=NEXT_MINOR)), settings=settings)
     assert [gate.holds for gate in found] == [True, False]
 
 
 def test_downgrade_is_allowed_if_the_storage_formats_of_the_releases_are_unknown() -> None:
-    seen = cluster_with_builds("release2.1", of=spec(engine="bini", image="bini/bini:release2.1"))
-    found = version_change_gates(seen, "bini/bini:release2.0", settings={"version": "20.1"})
+    state = cluster_with_builds("release2.1", options=spec(engine="bini", image="bini/bini:release2.1"))
+    found = version_change_gates(state, "bini/bini:release2.0", settings={"version": "20.1"})
     assert [gate.holds for gate in found] == [True]
 
 
@@ -374,7 +380,9 @@ RIGHT = ("V3.3.0",) * 3
 def test_finalize_needs_the_requested_build_on_every_node(
     builds: tuple[str | None, ...], version: tuple[int, ...] | None, value: str, holds: bool
 ) -> None:
-    found = check_before_finalizing_upgrade(cluster_with_builds(*builds, of=spec(image=FAR)), deep(), version)
+    found = check_before_finalizing_upgrade(
+        cluster_with_builds(*builds, options=spec(image=NEXT_MINOR)), engine_health(), version
+    )
     assert gate(found, "one_build") == (value, "one", holds)
     assert gate_names(found) == ["engine_answers", "nodes_live", "nodes_settled", "ranges_unavailable", "one_build"]
 
@@ -384,23 +392,23 @@ def test_finalize_is_refused_while_any_pod_runs_the_old_image() -> None:
     image = f"kwdb/kwdb@sha256:{'a' * 64}"
     pods = [pod(0), pod(1), pod(2, image=image)]
     found = check_before_finalizing_upgrade(
-        cluster_with_builds(*("V3.2.1",) * 3, of=spec(image=image), pods=pods), deep(), None
+        cluster_with_builds(*("V3.2.1",) * 3, options=spec(image=image), pods=pods), engine_health(), None
     )
     assert gate(found, "one_build") == ("V3.2.1", "one", False)
 
 
 def test_finalize_needs_live_nodes_but_ignores_jobs_and_missing_replicas() -> None:
-    seen = cluster_with_builds(*RIGHT)
-    busy = deep(ranges((1, 2)), jobs=[Job("7", "IMPORT")], apart=15.0)
-    assert refusing_gates(check_before_finalizing_upgrade(seen, busy, (3, 3, 0))) == []
-    rows = [*(seen.nodes or ())[:2], row(3, 2, build="V3.3.0", is_live=False)]
-    dead = check_before_finalizing_upgrade(replace(seen, nodes=rows), deep(), (3, 3, 0))
-    assert gate_names(refusing_gates(dead)) == ["nodes_live"]
+    state = cluster_with_builds(*RIGHT)
+    busy = engine_health(ranges((1, 2)), jobs=[Job("7", "IMPORT")], apart=15.0)
+    assert select_failed_gates(check_before_finalizing_upgrade(state, busy, (3, 3, 0))) == []
+    rows = [*(state.nodes or ())[:2], row(3, 2, build="V3.3.0", is_live=False)]
+    dead = check_before_finalizing_upgrade(replace(state, nodes=rows), engine_health(), (3, 3, 0))
+    assert gate_names(select_failed_gates(dead)) == ["nodes_live"]
 
 
 def test_finalize_is_refused_if_no_database_node_answers() -> None:
-    found = check_before_finalizing_upgrade(silent(live()), None, (3, 3, 0))
-    assert [(item.name, item.value) for item in refusing_gates(found)] == [
+    found = check_before_finalizing_upgrade(without_engine(live()), None, (3, 3, 0))
+    assert [(item.name, item.value) for item in select_failed_gates(found)] == [
         ("engine_answers", "unknown"),
         ("one_build", "unknown"),
     ]

@@ -7,7 +7,7 @@ from __future__ import annotations
 from typing import Any
 
 import pytest
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.run.condition import condition_of
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.run.condition import judge_cluster_health
 
 
 @pytest.mark.parametrize(
@@ -30,5 +30,5 @@ def test_cluster_condition_follows_from_its_nodes_and_ranges(
 ) -> None:
     cluster = {"initialized": True, "nodes_live": 3, "replicas": 3, "ranges": "whole"} | changes
     nodes = [{"pod": "kw-1", "ready": True, "live": True}, {"pod": "kw-2", "ready": not down, "live": True}]
-    condition = condition_of({"exists": True, "cluster": cluster, "nodes": nodes})
+    condition = judge_cluster_health({"exists": True, "cluster": cluster, "nodes": nodes})
     assert (condition.code, condition.state, condition.explanation, condition.ranges) == (code, state, why, 0)

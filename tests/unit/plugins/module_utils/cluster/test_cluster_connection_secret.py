@@ -20,7 +20,7 @@ from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.clus
     plan,
     spec,
 )
-from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.runs import KW, go, refused
+from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.runs import KW, refused, run_once
 from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.world import World
 
 HOST = "kw-public.db.svc.cluster.local"
@@ -75,22 +75,22 @@ def test_edited_connection_secret_is_repaired_and_its_values_stay_hidden() -> No
 
 
 def test_connection_secret_is_recreated_and_removed_with_the_cluster(world: World) -> None:
-    assert go(world)["steps"] == [] and world.writes == []
+    assert run_once(world)["steps"] == [] and world.writes == []
     del world.objects["Secret", "kw-app"]
-    assert go(world)["steps"] == ["create/Secret/kw-app"]
-    gone = go(world, RemovalTask, {"deletion_protection": False}, check=True)
+    assert run_once(world)["steps"] == ["create/Secret/kw-app"]
+    gone = run_once(world, RemovalTask, {"deletion_protection": False}, check=True)
     assert "Secret/kw-app" in next(step["title"] for step in gone["plan"]["steps"] if step["id"] == "remove/objects")
 
 
 def test_foreign_secret_with_the_name_of_the_connection_secret_is_refused(world: World) -> None:
     world["Secret/kw-app"]["metadata"]["labels"] = {"app": "theirs"}
     with refused("foreign_object", "Secret kw-app", untouched=world):
-        go(world)
+        run_once(world)
 
 
 def test_deploy_without_the_right_to_read_secrets_warns_and_continues(world: World, deny: Any) -> None:
     deny("Secret", "secrets")
-    result = go(world)
+    result = run_once(world)
     assert (result["did"], world.writes, result["remaining"]) == ("nothing to do", [], [])
     (warning,) = result["warnings"]
     assert "may not read Secrets in namespace db" in warning
@@ -103,6 +103,6 @@ def test_status_without_the_right_to_read_secrets_shows_no_drift(world: World, d
 
 def test_removal_without_the_right_to_delete_secrets_deletes_the_rest(world: World, deny: Any) -> None:
     deny("Secret", "secrets")
-    result = go(world, RemovalTask, {"deletion_protection": False})
+    result = run_once(world, RemovalTask, {"deletion_protection": False})
     (warning,) = result["warnings"]
     assert not world.has("StatefulSet/kw") and "kw-app" in warning

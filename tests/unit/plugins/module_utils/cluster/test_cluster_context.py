@@ -28,9 +28,9 @@ from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.clus
 )
 from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.fakes import Clock
 from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.single_steps import (
-    LATER,
+    NOT_YET,
     context,
-    judge,
+    in_turn,
 )
 
 
@@ -61,13 +61,13 @@ def test_journal_is_written_only_if_it_differs_from_the_stored_one(clock: Clock)
     assert len(client.sent) == 1
     ctx.write_journal(replace(JOURNAL, cluster_id="other"))
     assert len(client.sent) == 2 and ctx.observed.journal.cluster_id == "other"
-    assert Journal.read(client.objects["ConfigMap", "kw-journal"]) == ctx.observed.journal
+    assert Journal.from_configmap(client.objects["ConfigMap", "kw-journal"]) == ctx.observed.journal
 
 
 def test_journal_keeps_the_options_if_the_statefulset_is_deleted(clock: Clock) -> None:
     """If somebody deletes the StatefulSet or its annotation, the next run still knows the options."""
     ctx, _client = context(clock)
-    ctx.observed = live(of=spec(cache="1GiB"))
+    ctx.observed = live(options=spec(cache="1GiB"))
     ctx.write_journal(JOURNAL)
     assert ctx.observed.journal.options["cache"] == "1GiB"
     ctx.observed = replace(live(without=["StatefulSet/kw"]), journal=ctx.observed.journal)
@@ -96,7 +96,7 @@ def healthy_context(clock: Clock, **how: Any) -> tuple[Context, HealthSession]:
 
 
 def seconds_replicated(ctx: Context) -> float:
-    found = ctx.health()
+    found = ctx.read_health()
     assert found is not None and found.apart == 15.0
     return found.whole_for
 
@@ -120,7 +120,7 @@ def test_full_replication_timer_restarts_after_a_failed_health_query(clock: Cloc
     ctx, sql = healthy_context(clock)
     seconds_replicated(ctx)
     sql.replicas = None
-    assert ctx.health() is None
+    assert ctx.read_health() is None
     sql.replicas = "{1,2,3}"
     clock.now += 30
     assert seconds_replicated(ctx) == 0.0
@@ -133,38 +133,38 @@ def test_full_replication_timer_continues_in_the_next_module_call_until_it_is_re
     """The first call ends while a step waits for its gates, 12 s after the first healthy state."""
     first, _sql = healthy_context(clock, seconds=12)
     with pytest.raises(CallTimeOver):
-        wait_until_done(first, lambda: (seconds_replicated(first), LATER)[1], "upgrade/kw-2")
+        wait_until_done(first, lambda: (seconds_replicated(first), NOT_YET)[1], "upgrade/kw-2")
     clock.now += 3
     ctx, _sql = healthy_context(clock, handover=first.handover)
     assert seconds_replicated(ctx) == 15.0
     assert seconds_replicated(healthy_context(clock)[0]) == 0.0, "another run has read nothing yet"
-    wait_until_done(ctx, judge(DONE), "upgrade/kw-2")
-    ctx.reset_health_clock()
+    wait_until_done(ctx, in_turn(DONE), "upgrade/kw-2")
+    ctx.reset_range_health_timers()
     assert ctx.handover.timers == Timers() and seconds_replicated(ctx) == 0.0
 
 
 def test_timer_keeps_counting_across_module_calls(clock: Clock) -> None:
     handover = Handover()
-    assert handover.timers.ending.measure_seconds("kw-2") == 0.0
+    assert handover.timers.ending.count_seconds_true("kw-2") == 0.0
     clock.now += 20
-    assert handover.timers.ending.measure_seconds("kw-2") == 20.0
-    assert handover.timers.ending.measure_seconds("kw-1") == 0.0
+    assert handover.timers.ending.count_seconds_true("kw-2") == 20.0
+    assert handover.timers.ending.count_seconds_true("kw-1") == 0.0
     clock.now += 5
     handover = Handover.from_dict(json.loads(json.dumps(handover.to_dict())))
-    assert handover.timers.ending.measure_seconds("kw-2") == 25.0
-    assert handover.timers.ending.measure_seconds("kw-2", is_true_now=False) == 0.0
+    assert handover.timers.ending.count_seconds_true("kw-2") == 25.0
+    assert handover.timers.ending.count_seconds_true("kw-2", is_true_now=False) == 0.0
     clock.now += 7
-    assert handover.timers.ending.measure_seconds("kw-2") == 0.0, "it began anew"
-    assert handover.timers.ending.measure_seconds("kw-1") == 12.0, "the other one did not"
+    assert handover.timers.ending.count_seconds_true("kw-2") == 0.0, "it began anew"
+    assert handover.timers.ending.count_seconds_true("kw-1") == 12.0, "the other one did not"
     clock.now -= 500
-    assert handover.timers.ending.measure_seconds("kw-1") == 0.0, "a clock that was set back is no negative time"
+    assert handover.timers.ending.count_seconds_true("kw-1") == 0.0, "a clock that was set back is no negative time"
 
 
 def test_reset_of_the_range_timers_leaves_the_timer_of_a_terminating_pod(clock: Clock) -> None:
     ctx, _sql = healthy_context(clock)
-    ctx.health()
-    ctx.handover.timers.ending.measure_seconds("uid")
-    ctx.reset_health_clock()
+    ctx.read_health()
+    ctx.handover.timers.ending.count_seconds_true("uid")
+    ctx.reset_range_health_timers()
     assert [*ctx.handover.timers.ending] == ["uid"]
     assert not ctx.handover.timers.ranges_whole and not ctx.handover.timers.ranges_available
 

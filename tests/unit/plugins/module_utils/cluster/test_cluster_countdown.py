@@ -43,7 +43,7 @@ def countdown_after(
 ) -> tuple[Countdown, list[str]]:
     """Return the countdown after these readings (count, seconds since THEN), and its message for each one."""
     progress = Countdown("replicas", run, known)
-    return progress, [progress.record_count(left, THEN + seconds) for left, seconds in readings]
+    return progress, [progress.record_count_and_format_progress(left, THEN + seconds) for left, seconds in readings]
 
 
 def test_countdown_reports_rate_and_time_left_from_its_second_reading_on() -> None:
@@ -75,7 +75,7 @@ def test_rising_count_resets_the_stall_time_and_gives_a_rate_of_zero() -> None:
     progress, messages = countdown_after([(10, 0), (14, 20)])
     assert messages[1] == "14 of 14 replicas left" and progress.items_per_second == 0.0
     assert progress.seconds_without_progress(THEN + 21) == 1.0
-    progress.record_count(7, THEN + 40)
+    progress.record_count_and_format_progress(7, THEN + 40)
     assert progress.progress_text == "7 of 14 replicas left   0.1/s   about 2 min left"
 
 
@@ -90,16 +90,18 @@ def test_rate_is_calculated_over_at_least_one_second() -> None:
 def test_next_call_of_a_run_continues_the_progress_of_the_previous_one() -> None:
     first, _messages = countdown_after([(341, 0), (241, 50)])
     second = Countdown("replicas", "r1", first.state_for_journal())
-    assert second.record_count(241, THEN + 80) == ""
+    assert second.record_count_and_format_progress(241, THEN + 80) == ""
     assert second.seconds_without_progress(THEN + 80) == 30.0
-    assert second.record_count(141, THEN + 100) == "141 of 341 replicas left   2.0/s   about 70 s left"
+    assert (
+        second.record_count_and_format_progress(141, THEN + 100) == "141 of 341 replicas left   2.0/s   about 70 s left"
+    )
     assert second.to_module_result()["replicas_at_start"] == 341
 
 
 def test_later_readings_do_not_change_a_saved_countdown() -> None:
     progress, _messages = countdown_after([(5, 0)])
     kept = progress.state_for_journal()
-    progress.record_count(4, THEN + 1)
+    progress.record_count_and_format_progress(4, THEN + 1)
     assert kept["left"] == 5 and progress.seconds_without_progress(THEN) == 0.0
 
 
@@ -111,10 +113,10 @@ def test_clock_difference_between_two_runs_causes_no_stall(ahead: float) -> None
     """A run is killed, and the next one starts on a machine whose clock is ahead or behind."""
     first, _messages = countdown_after([(341, 0), (241, 50)], run="r1")
     second = Countdown("replicas", "r2", first.state_for_journal())
-    assert second.record_count(241, THEN + ahead) == "241 of 341 replicas left"
+    assert second.record_count_and_format_progress(241, THEN + ahead) == "241 of 341 replicas left"
     assert second.seconds_without_progress(THEN + ahead) == 0.0 and second.items_per_second == 0.0
     assert second.seconds_without_progress(THEN + ahead + 299) == 299.0
-    second.record_count(231, THEN + ahead + 300)
+    second.record_count_and_format_progress(231, THEN + ahead + 300)
     assert second.items_per_second == pytest.approx(10 / 300)
     assert second.to_module_result() == {"replicas_left": 231, "replicas_at_start": 341, "per_second": 0.03}
 
@@ -122,7 +124,7 @@ def test_clock_difference_between_two_runs_causes_no_stall(ahead: float) -> None
 def test_rate_does_not_include_progress_between_two_runs() -> None:
     first, _messages = countdown_after([(341, 0), (41, 10)], run="r1")
     second = Countdown("replicas", "r2", first.state_for_journal())
-    second.record_count(31, THEN + 1000)
+    second.record_count_and_format_progress(31, THEN + 1000)
     assert second.items_per_second == 0.0 and second.progress_text == "31 of 341 replicas left"
 
 

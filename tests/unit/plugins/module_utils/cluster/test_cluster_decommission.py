@@ -24,9 +24,9 @@ from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.clus
     JOURNAL,
     RETIRED,
     claim,
-    deep,
-    during,
+    engine_health,
     ids,
+    journal_during,
     live,
     observed,
     plan,
@@ -39,13 +39,13 @@ from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.clus
     KW,
     context,
     failure,
-    go,
-    go_in_calls,
     refused,
+    run_in_calls,
+    run_once,
 )
 from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.single_steps import (
     FIVE_TO_THREE,
-    THREE,
+    THREE_ROWS,
     Engine,
     context_and_server,
     context_with_settings,
@@ -58,9 +58,9 @@ def test_recommissioned_node_is_not_removed_by_the_next_run(clock: Clock, marked
     """This also holds if the run that recommissioned it was killed before it updated the journal."""
     world = World(clock, 5, workers=5)
     world["ConfigMap/kw-journal"]["data"], world.engine[5]["leaving"] = FIVE_TO_THREE.to_configmap_data(), marked
-    assert go(world, DecommissionTask, node="kw-4", state="active")["steps"] == [step]
+    assert run_once(world, DecommissionTask, node="kw-4", state="active")["steps"] == [step]
     assert world.journal.leaving == {} and world.journal.operation == Operation()
-    assert not [step for step in go(world, check=True)["steps"] if step.startswith("scale_in")]
+    assert not [step for step in run_once(world, check=True)["steps"] if step.startswith("scale_in")]
 
 
 @pytest.mark.parametrize("replaced", [False, True])
@@ -76,13 +76,13 @@ def test_recommission_removes_the_retired_annotation_from_claim_and_volume(clock
     decommission.recommission_node(ctx, NodeStep("recommission/4", "", "recommission", True, "kw-3", node_id=4))
     for key in (("PersistentVolumeClaim", "datadir-kw-3"), ("PersistentVolume", "db.kw-3")):
         assert bool(client.objects[key]["metadata"]["annotations"]) is replaced
-    assert engine.back == [4] and ctx.handover.lines == ["node 4 (kw-3) is active again"]
+    assert engine.recommissioned == [4] and ctx.handover.lines == ["node 4 (kw-3) is active again"]
     decommission.recommission_node(
         ctx, NodeStep("recommission/4", "", "recommission", True, node_id=4)
     )  # one without a pod
 
 
-FIVE = live(5, nodes=[*THREE, row(4, 3), row(5, 4, is_decommissioning=True)], journal=FIVE_TO_THREE)
+FIVE = live(5, nodes=[*THREE_ROWS, row(4, 3), row(5, 4, is_decommissioning=True)], journal=FIVE_TO_THREE)
 
 
 LAST = Step("scale_in/kw-4", "", "scale_in", pod="kw-4")
@@ -105,9 +105,9 @@ class DrainingEngine(Engine):
         return super().decommission(ids)
 
 
-def draining_context(clock: Clock, replicas_by_second: dict[float, int], **asked: Any) -> Any:
-    ctx, _client = context_and_server(FIVE, clock, **asked)
-    ctx.engine, ctx.known = DrainingEngine(clock, replicas_by_second), deep()  # type: ignore[assignment]
+def draining_context(clock: Clock, replicas_by_second: dict[float, int], **requested: Any) -> Any:
+    ctx, _client = context_and_server(FIVE, clock, **requested)
+    ctx.engine, ctx.fixed_health = DrainingEngine(clock, replicas_by_second), engine_health()  # type: ignore[assignment]
     return ctx
 
 
@@ -142,12 +142,15 @@ def test_decommission_reports_its_progress_and_pauses_at_growing_intervals(clock
     assert shown_to_others == {"9 of 9", "8 of 9", ""}
 
 
-@pytest.mark.parametrize(("asked", "seconds"), [({}, 384), ({"stall_timeout": 20}, 20)])
+@pytest.mark.parametrize(("requested", "seconds"), [({}, 384), ({"stall_timeout": 20}, 20)])
 def test_stall_timeout_is_the_option_or_follows_from_range_size_and_snapshot_rate(
-    clock: Clock, asked: dict[str, int], seconds: int
+    clock: Clock, requested: dict[str, int], seconds: int
 ) -> None:
-    ctx = draining_context(clock, {0: 7}, **asked)
-    ctx.known, ctx.engine.run_query = deep(max_range_size=128 * 2**20), lambda _statement: [{"value": "1 MiB"}]
+    ctx = draining_context(clock, {0: 7}, **requested)
+    ctx.fixed_health, ctx.engine.run_query = (
+        engine_health(max_range_size=128 * 2**20),
+        lambda _statement: [{"value": "1 MiB"}],
+    )
     with refused("stalled", waited=seconds):
         decommission.decommission_node(ctx, LAST, 5)
     assert ctx.engine.reads[-1] == seconds + 2
@@ -158,20 +161,20 @@ def test_decommission_sends_no_command_after_it_has_lost_the_lock(clock: Clock) 
     ctx.find_lock_taker = lambda: "bob/2"
     with refused("lock_lost"):
         decommission.decommission_node(ctx, LAST, 5)
-    assert ctx.engine.told == []
+    assert ctx.engine.decommissioned == []
 
 
 def test_decommissioned_node_is_not_recommissioned_by_a_run_that_asks_for_the_same_replicas(clock: Clock) -> None:
     world = World(clock, 4)
-    go(world, DecommissionTask, node="kw-1", state="decommissioned")
-    assert go(world, asked={"replicas": 4})["steps"] == [] and world.engine[2]["leaving"]
+    run_once(world, DecommissionTask, node="kw-1", state="decommissioned")
+    assert run_once(world, options={"replicas": 4})["steps"] == [] and world.engine[2]["leaving"]
 
 
 def test_stalled_scale_in_with_rollback_recommissions_the_node_and_ends(clock: Clock) -> None:
     ctx = draining_context(clock, {0: 7}, on_failure="rollback")
     with refused("stalled", undone=True):
         decommission.decommission_node(ctx, LAST, 5)
-    assert ctx.engine.back == [5] and ctx.handover.lines[-1].startswith("node 5 is active again")
+    assert ctx.engine.recommissioned == [5] and ctx.handover.lines[-1].startswith("node 5 is active again")
     assert ctx.observed.journal.leaving == {} and ids(plan(live(5, journal=ctx.observed.journal))) == []
 
 
@@ -189,9 +192,13 @@ def test_decommission_completes_over_a_slow_connection(clock: Clock, cut: float 
     The node is still found to be empty.
     """
     world = World(clock, 4)
-    world.away = 0.4
+    world.latency = 0.4
     how: dict[str, Any] = {"node": "kw-3", "state": "decommissioned"}
-    done = go_in_calls(world, DecommissionTask, seconds=cut, **how)[0] if cut else go(world, DecommissionTask, **how)
+    done = (
+        run_in_calls(world, DecommissionTask, seconds=cut, **how)[0]
+        if cut
+        else run_once(world, DecommissionTask, **how)
+    )
     assert done["steps"][0] == "decommission/4" and world.engine[4]["leaving"]
     assert not [item for item in world.ranges.values() if 4 in item]
 
@@ -201,11 +208,11 @@ def test_decommission_over_several_calls_has_one_duration_in_the_history(clock: 
     world = World(clock, 4)
     world.ranges[1] = {1, 2, 3, 4}  # so one replica has no other node to move to
     how: dict[str, Any] = {"node": "kw-3", "state": "decommissioned", "run_id": "r1", "again": True}
-    first = go(world, DecommissionTask, seconds=20, **how)
+    first = run_once(world, DecommissionTask, seconds=20, **how)
     assert first["in_progress"]
     world.ranges[1].remove(4)
     clock.now += 10
-    last = go(world, DecommissionTask, handover=Handover.from_dict(first["handover"]), **how)
+    last = run_once(world, DecommissionTask, handover=Handover.from_dict(first["handover"]), **how)
     assert last["steps"] == ["decommission/4", "close"] and not last["in_progress"]
     (ended,) = world.journal.history
     (step,) = ended.steps
@@ -216,25 +223,25 @@ def test_decommission_over_several_calls_has_one_duration_in_the_history(clock: 
 def test_completed_decommission_succeeds_if_the_database_does_not_answer_afterwards(
     clock: Clock, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    finish = run._finish_run
+    finish = run._end_operation_and_build_result
 
     def silent(task: Any, ctx: Context, *more: Any) -> Any:
         found = finish(task, ctx, *more)
         ctx.observed = replace(ctx.observed, nodes=None, engine_silence="no pod serves")
         return found
 
-    monkeypatch.setattr(run, "_finish_run", silent)
-    assert go(World(clock, 4), DecommissionTask, node="kw-3", state="decommissioned")["node"]["id"] == 4
+    monkeypatch.setattr(run, "_end_operation_and_build_result", silent)
+    assert run_once(World(clock, 4), DecommissionTask, node="kw-3", state="decommissioned")["node"]["id"] == 4
 
 
 def test_decommission_reports_a_stall_even_if_each_run_is_shorter_than_the_limit(clock: Clock) -> None:
     """The journal keeps the time without progress. After the report, a new run has the whole limit again."""
-    seen = FIVE
+    snapshot = FIVE
 
-    def run_for_90_seconds(number: int, seen: Observed) -> tuple[str, Observed]:
-        ctx, _client = context_and_server(seen, clock)
+    def run_for_90_seconds(number: int, snapshot: Observed) -> tuple[str, Observed]:
+        ctx, _client = context_and_server(snapshot, clock)
         ctx.call.run_id, ctx.deadline = f"r{number}", clock.now + 90
-        ctx.engine, ctx.known = Engine(), deep()  # type: ignore[assignment]
+        ctx.engine, ctx.fixed_health = Engine(), engine_health()  # type: ignore[assignment]
         try:
             decommission.decommission_node(ctx, LAST, 5)
         except CallTimeOver:
@@ -245,7 +252,7 @@ def test_decommission_reports_a_stall_even_if_each_run_is_shorter_than_the_limit
 
     told = []
     for number in range(6):
-        reason, seen = run_for_90_seconds(number, seen)
+        reason, snapshot = run_for_90_seconds(number, snapshot)
         told.append(reason)
         clock.now += 1e5  # no run is active meanwhile
     assert told == ["paused", "paused", "paused", "stalled", "paused", "paused"]
@@ -280,9 +287,9 @@ EMPTY = {"is_decommissioning": True, "gossiped_replicas": 0}
 def test_module_plans_only_what_is_left_to_do_for_its_node(
     state: str, fields: dict[str, Any], holders: tuple[int, ...], last_step: str, steps: list[str]
 ) -> None:
-    journal = during("decommission", last_step) if last_step else JOURNAL
+    journal = journal_during("decommission", last_step) if last_step else JOURNAL
     ctx = context_with_settings(
-        live(4, nodes=[*THREE, row(4, 3, **fields)], journal=journal), known=deep(ranges(holders))
+        live(4, nodes=[*THREE_ROWS, row(4, 3, **fields)], journal=journal), health=engine_health(ranges(holders))
     )
     found = DecommissionTask(KW, node="3", state=state)._plan_decommission_or_recommission(ctx, row(4, 3, **fields))
     assert [(step.id, step.requested) for step in found.steps] == [(name, name != "close") for name in steps]
@@ -295,4 +302,4 @@ def test_module_plans_only_what_is_left_to_do_for_its_node(
 def test_result_says_what_to_do_with_the_pod_of_the_node(clock: Clock, node: str, state: str, advice: str) -> None:
     world = World(clock, 4)
     world.engine[5] = {"ordinal": 4, "leaving": True, "live": False}
-    assert re.search(advice, go(world, DecommissionTask, node=node, state=state, check=True)["follows"])
+    assert re.search(advice, run_once(world, DecommissionTask, node=node, state=state, check=True)["follows"])

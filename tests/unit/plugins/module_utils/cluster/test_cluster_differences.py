@@ -8,7 +8,9 @@ from typing import Any
 
 import pytest
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.plan.plan import Plan
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.run.differences import build_differences
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.run.differences import (
+    list_planned_changes_and_manual_edits,
+)
 from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.factories import (
     observed,
     spec,
@@ -24,7 +26,7 @@ def test_controller_of_kubernetes_is_named_only_if_it_has_scaled_the_cluster(sub
     live = statefulset(spec())
     live["metadata"]["managedFields"] = [CONTROLLER | {"subresource": subresource}]
     plan = Plan("kw", (), changes={"StatefulSet/kw spec.replicas": (5, 3)})
-    [row] = build_differences(plan, observed(live), dict)
+    [row] = list_planned_changes_and_manual_edits(plan, observed(live), dict)
     assert (row["live"], row["wanted"], row.get("by")) == (5, 3, editor)
 
 
@@ -39,5 +41,5 @@ def test_manual_edit_of_the_pod_template_is_listed_with_editor_and_time() -> Non
         {"manager": manager, "time": AT, "fieldsV1": {"f:spec": {"f:template": {"f:spec": owned}}}}
         for manager, owned in fields.items()
     ]
-    [row] = build_differences(Plan("kw", ()), observed(live), lambda: statefulset(spec()))
+    [row] = list_planned_changes_and_manual_edits(Plan("kw", ()), observed(live), lambda: statefulset(spec()))
     assert (row["field"], row["by"], row["at"]) == ("template.spec.imagePullSecrets.own", "kubectl-edit", AT)

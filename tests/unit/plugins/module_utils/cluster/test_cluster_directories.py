@@ -25,7 +25,7 @@ from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._common.store_f
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._engine.errors import find_crash_cause
 from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.factories import (
     OLD,
-    during,
+    journal_during,
     live,
     spec,
 )
@@ -276,7 +276,7 @@ def test_unreadable_directory_is_an_error_instead_of_counting_as_empty(tmp_path:
 def test_archive_is_named_after_the_time_when_its_node_left_or_else_when_the_operation_began(
     world: World, retired_at: str, suffix: str
 ) -> None:
-    ctx = context(world, live(journal=during("scale_in", since="2026-11-24T10:00:00Z")))
+    ctx = context(world, live(journal=journal_during("scale_in", since="2026-11-24T10:00:00Z")))
     directory = directories.DataDirectory(0, "w1", "/var/lib/kaiwudb/db.kw-0", retired_at)
     directories.run_script_in_directories(ctx, [directory], "archive", "x")
     assert world.archived == {("w1:/var/lib/kaiwudb/db.kw-0", suffix)}

@@ -12,7 +12,7 @@ from ansible_collections.kaiwudb.kubernetes.tests.unit.failures import refuses_o
 from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.factories import OLD
 from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.fakes import Clock
 from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.living_world import LivingWorld
-from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.runs import go
+from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.runs import run_once
 
 NEW_CLUSTER = {"image": OLD, "security": "insecure", "storage": "local"}
 COREFILE = """.:53 {
@@ -29,10 +29,10 @@ def world(clock: Clock) -> LivingWorld:
     return LivingWorld(clock, empty=True)
 
 
-def planned_domain(world: LivingWorld, corefile: str, **asked: Any) -> str | None:
+def planned_domain(world: LivingWorld, corefile: str, **requested: Any) -> str | None:
     """Return the domain that a plan decides on with this configuration of CoreDNS; None if it keeps the default."""
-    world._put({"kind": "ConfigMap", "metadata": {"name": "coredns"}, "data": {"Corefile": corefile}})
-    decided = go(world, asked={**NEW_CLUSTER, **asked}, check=True)["plan"]["decided"]
+    world.put({"kind": "ConfigMap", "metadata": {"name": "coredns"}, "data": {"Corefile": corefile}})
+    decided = run_once(world, options={**NEW_CLUSTER, **requested}, check=True)["plan"]["decided"]
     return next((row["value"] for row in decided if row["option"] == "cluster_domain"), None)
 
 
@@ -70,7 +70,7 @@ def test_default_domain_is_kept_if_coredns_serves_several_domains(world: LivingW
     ],
 )
 def test_domain_is_read_from_the_resolv_conf_of_a_pod(text: str, domain: str) -> None:
-    assert dns.parse_cluster_domain(text, "db") == domain
+    assert dns.parse_domain_from_resolv_conf(text, "db") == domain
 
 
 def test_new_cluster_uses_the_domain_in_the_corefile(world: LivingWorld) -> None:
@@ -81,8 +81,8 @@ def test_new_cluster_uses_the_domain_in_the_corefile(world: LivingWorld) -> None
 def test_deploy_stops_before_initialization_if_pods_have_another_dns_domain(world: LivingWorld) -> None:
     world.domain = "corp.internal"
     with refuses_option("cluster_domain", "Run again with cluster_domain=corp.internal"):
-        go(world, asked=NEW_CLUSTER)
+        run_once(world, options=NEW_CLUSTER)
     assert not world.initialized
     again = {**NEW_CLUSTER, "cluster_domain": "corp.internal"}
-    steps = [step["id"] for step in go(world, asked=again, check=True)["plan"]["steps"]]
+    steps = [step["id"] for step in run_once(world, options=again, check=True)["plan"]["steps"]]
     assert steps == ["repair/Secret/kw-app", "create/StatefulSet/kw", "initialize"]

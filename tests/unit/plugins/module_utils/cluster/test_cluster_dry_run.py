@@ -17,11 +17,15 @@ from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.clus
     live,
     plan,
     spec,
-    spec_over,
+    spec_for,
     statefulset,
 )
 from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.fakes import Client, Clock
-from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.runs import context, go, refused
+from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.runs import (
+    context,
+    refused,
+    run_once,
+)
 from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.world import World
 
 
@@ -35,7 +39,7 @@ def no_cluster(world: World) -> World:
 def create(world: World, *, check: bool = False, **requested: Any) -> dict[str, Any]:
     """Return the result of a run that creates a cluster with these options, or checks whether it could."""
     new_cluster = {"image": OLD, "security": "insecure", "storage": "local"}
-    return go(world, asked={**new_cluster, **requested}, check=check)
+    return run_once(world, options={**new_cluster, **requested}, check=check)
 
 
 def let_server_reject(world: World, what: str, message: str, bad: str = "", status: int = 422) -> list[dict[str, Any]]:
@@ -53,7 +57,7 @@ def let_server_reject(world: World, what: str, message: str, bad: str = "", stat
         if what in (kind, f"{kind}/{name}") and bad in json.dumps(obj):
             raise KubeError(status, "Invalid", message.format(name=name), "patch", kind)
 
-    world.refused = reject
+    world.validate = reject
     return tried
 
 
@@ -61,13 +65,13 @@ def let_server_reject(world: World, what: str, message: str, bad: str = "", stat
     ("families", "works"), [(["IPv6"], False), (["IPv6", "IPv4"], False), (["IPv4", "IPv6"], True)]
 )
 def test_new_cluster_is_refused_if_services_prefer_ipv6(no_cluster: World, families: list[str], works: bool) -> None:
-    tried = no_cluster._tried
+    tried = no_cluster._dry_run
 
     def with_families(obj: dict[str, Any]) -> dict[str, Any]:
         made = tried(obj)
         return {**made, "spec": {**made["spec"], "ipFamilies": families}} if obj["kind"] == "Service" else made
 
-    no_cluster._tried = with_families  # type: ignore[method-assign]
+    no_cluster._dry_run = with_families  # type: ignore[method-assign]
     if works:
         assert create(no_cluster, check=True)["plan"]["steps"]
         return
@@ -102,7 +106,7 @@ def test_error_for_a_refused_object_names_the_option_and_nothing_is_changed(
 def test_option_that_the_api_server_rejects_changes_nothing_in_an_existing_cluster(world: World, status: int) -> None:
     let_server_reject(world, "StatefulSet", "webhook denied the label", "a b", status)
     with refused("invalid_option", "denied the label", untouched=world, option="pod_labels"):
-        go(world, asked={"pod_labels": {"team": "a b"}})
+        run_once(world, options={"pod_labels": {"team": "a b"}})
 
 
 def test_api_server_timeout_in_a_dry_run_is_not_reported_as_an_invalid_object(no_cluster: World) -> None:
@@ -150,7 +154,7 @@ def test_dry_run_ignores_errors_that_are_not_about_the_object(
 
 def test_full_quota_does_not_prevent_pod_restarts(world: World) -> None:
     let_server_reject(world, "Pod", "exceeded quota: pods=3", status=403)
-    assert go(world, asked={"cache": ".1"}, check=True)["steps"][-1] == "reconfigure/kw-0"
+    assert run_once(world, options={"cache": ".1"}, check=True)["steps"][-1] == "reconfigure/kw-0"
 
 
 @pytest.mark.parametrize(
@@ -165,10 +169,10 @@ def test_restart_with_more_memory_is_refused_if_it_exceeds_the_quota(
     amounts = f"requested: limits.memory=8Gi, used: limits.memory={used}, limited: limits.memory={limited}"
     let_server_reject(world, "Pod", f'pods "{{name}}" is forbidden: exceeded quota: team, {amounts}', status=403)
     if fits:
-        assert go(world, asked={"memory": "8Gi"}, check=True)["steps"][-1] == "reconfigure/kw-0"
+        assert run_once(world, options={"memory": "8Gi"}, check=True)["steps"][-1] == "reconfigure/kw-0"
         return
     with refused("api_refused", "exceeded quota: team", untouched=world):
-        go(world, asked={"memory": "8Gi"})
+        run_once(world, options={"memory": "8Gi"})
 
 
 @pytest.mark.parametrize(("replicas", "given"), [(3, {"resources": {"limits": {"cpu": "2"}}}), (3, {}), (4, {})])
@@ -192,9 +196,9 @@ def test_new_pods_are_refused_if_the_quota_has_no_room_for_all(
             figures = f"requested: limits.cpu={sum(amounts)}, used: limits.cpu={used}, limited: limits.cpu=5"
             raise KubeError(403, "Forbidden", f'pods "kw-dry-run" is forbidden: exceeded quota: team, {figures}')
 
-    world.refused = reject
+    world.validate = reject
     with refused("api_refused", "exceeded quota: team.*kubectl describe quota", untouched=world):
-        create(world, **given) if replicas == 3 else go(world, asked={"replicas": 4})
+        create(world, **given) if replicas == 3 else run_once(world, options={"replicas": 4})
 
 
 @pytest.mark.parametrize(
@@ -232,7 +236,7 @@ def test_error_names_only_the_option_that_exceeds_the_limit_range(no_cluster: Wo
                 why = f"[{', '.join(wrong)}]" if wrong[1:] else wrong[0]
                 raise KubeError(403, "Forbidden", f'pods "kw-dry-run" is forbidden: {why}')
 
-    no_cluster.refused = reject
+    no_cluster.validate = reject
     with refused("invalid_option", "Pod kw: maximum memory", option="memory"):
         create(no_cluster, cpu="500m", memory="2Gi")
 
@@ -268,7 +272,7 @@ def test_limit_range_refuses_database_pods_while_helper_pods_adapt_to_it(no_clus
 def test_dry_run_sends_only_objects_that_will_change(world: World, asked: Any, kinds: list[str]) -> None:
     tried = let_server_reject(world, "", "")
     without_a_pod = live(without=["Pod/kw-1"])  # no step creates it, so the quota does not matter
-    dry_run.refuse_invalid_objects(context(world, without_a_pod, spec_over(live(), **asked)), plan(**asked))
+    dry_run.refuse_plan_if_dry_run_fails(context(world, without_a_pod, spec_for(live(), **asked)), plan(**asked))
     assert [obj["kind"] for obj in tried] == kinds
 
 
@@ -281,7 +285,7 @@ def test_new_cluster_is_refused_if_local_volumes_are_forbidden(no_cluster: World
 def test_new_namespace_is_checked_without_the_right_to_patch_namespaces(no_cluster: World, monkeypatch: Any) -> None:
     del no_cluster.objects["Namespace", "db"]
     requests: list[tuple[str, str]] = []
-    monkeypatch.setattr(no_cluster, "_asked", lambda *request: requests.append(request))
+    monkeypatch.setattr(no_cluster, "_authorize", lambda *request: requests.append(request))
     create(no_cluster, check=True, create_namespace=True)
     assert [verb for verb, kind in requests if kind == "Namespace"] == ["get", "create"]
 
@@ -291,15 +295,17 @@ def test_quota_is_checked_with_one_pod_if_a_limit_range_rejects_the_sum_of_all(w
         full = "exceeded quota: team, requested: limits.cpu=2, used: limits.cpu=0, limited: limits.cpu=1"
         raise KubeError(403, "Forbidden", "maximum cpu usage per Pod is 2" if pod["spec"]["containers"][1:] else full)
 
-    world.refused, template = reject, world["StatefulSet/kw"]["spec"]["template"]
-    assert pod_dry_run.read_quota_error(context(world), ["kw-3", "kw-4"], template).startswith("exceeded quota: team")
+    world.validate, template = reject, world["StatefulSet/kw"]["spec"]["template"]
+    assert pod_dry_run.find_quota_error_by_dry_run(context(world), ["kw-3", "kw-4"], template).startswith(
+        "exceeded quota: team"
+    )
 
 
 def test_quota_check_fails_if_the_api_server_cannot_be_reached(clock: Clock) -> None:
     client = Client(clock)
     client.fail["dry run", "Pod"] = KubeError(0, "ConnectionFailed", "connection refused", unsent=True)
     with pytest.raises(KubeError):
-        pod_dry_run.read_quota_error(context(client), ["kw-3"], statefulset(spec())["spec"]["template"])
+        pod_dry_run.find_quota_error_by_dry_run(context(client), ["kw-3"], statefulset(spec())["spec"]["template"])
 
 
 def test_objects_are_checked_in_namespace_default_before_their_namespace_exists(no_cluster: World) -> None:
@@ -321,7 +327,7 @@ def test_namespace_is_created_first_if_objects_cannot_be_checked_in_default(no_c
         if obj["kind"] == "StatefulSet" and "a b" in json.dumps(obj):
             raise KubeError(422, "Invalid", "wrong")
 
-    no_cluster.refused = reject
+    no_cluster.validate = reject
     requested: Any = {"create_namespace": True, "pod_labels": {"team": "a b"}}
     (line,) = create(no_cluster, check=True, **requested)["progress"]
     assert "db" in line and "default" in line

@@ -14,20 +14,20 @@ from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.clus
 
 
 def test_node_that_does_not_answer_is_asked_again_after_a_minute(monkeypatch: pytest.MonkeyPatch, clock: Clock):
-    asked, closed = [], []
+    requested, closed = [], []
     errors = {"kw-1": NoSession("no pod serves"), "kw-2": EngineError("sql", "no such table", "kw-2", "sql")}
 
     def answer(session: Any, _statement: str) -> list[str]:
-        asked.append(session._pods()[0]["metadata"]["name"])
+        requested.append(session._pods()[0]["metadata"]["name"])
         clock.now += 1.0
-        if error := errors.get(asked[-1]):
+        if error := errors.get(requested[-1]):
             raise error
-        return [asked[-1]]
+        return [requested[-1]]
 
     def query(*names: str, **limit: float) -> tuple[list[str], Any, str]:
-        asked.clear()
+        requested.clear()
         rows = sessions.query_each_node("SELECT 1", {name: {"metadata": {"name": name}} for name in names}, **limit)
-        return list(asked), rows, sessions.last_error
+        return list(requested), rows, sessions.last_error
 
     monkeypatch.setattr(QueryRunner, "__call__", answer)
     monkeypatch.setattr(QueryRunner, "close", lambda session: closed.append(session))

@@ -15,7 +15,11 @@ from typing import Any
 
 import pytest
 from ansible_collections.kaiwudb.kubernetes.tests.tools import interface
-from ansible_collections.kaiwudb.kubernetes.tests.tools.record_states import later_releases, queries, returns
+from ansible_collections.kaiwudb.kubernetes.tests.tools.record_states import (
+    later_release_runner,
+    query_runner_class,
+    result_keys,
+)
 from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.living_world import (
     LivingWorld,
     as_if_connected,
@@ -30,7 +34,7 @@ from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.clus
     STORY_BY_NAME,
     run_story_command,
 )
-from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.world import stop_clocks
+from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.world import use_fake_clock
 
 RELEASED = Path(__file__).resolve().parents[3] / "fixtures/released"
 # Stories that restart or delete pods.
@@ -49,7 +53,7 @@ def read_recorded_states() -> Iterator[Any]:
 
 def read_rights_of_release(release: str) -> set[str]:
     """Return the rights that the example role of that release grants."""
-    promised = interface.read(RELEASED / f"{release}.json")["interface"]
+    promised = interface.read_snapshot(RELEASED / f"{release}.json")["interface"]
     granted = ((entry.split(" ")[2], facts["verbs"]) for entry, facts in promised.items() if entry.startswith("right "))
     return {f"{what} {verb}" for what, verbs in granted for verb in verbs}
 
@@ -59,9 +63,9 @@ def restore_world(
 ) -> LivingWorld:
     """Return the world as that release has left it, with the rights of an account from that release."""
     saved_objects = {name: objects[number] for name, number in state["world"]["objects"].items()}
-    world = LivingWorld.of(stop_clocks(monkeypatch), {**state["world"], "objects": saved_objects})
+    world = LivingWorld.from_state(use_fake_clock(monkeypatch), {**state["world"], "objects": saved_objects})
     world.rights = read_rights_of_release(release)
-    monkeypatch.setattr(queries(), "__call__", as_if_connected(queries().__call__))
+    monkeypatch.setattr(query_runner_class(), "__call__", as_if_connected(query_runner_class().__call__))
     return world
 
 
@@ -97,7 +101,7 @@ def test_settled_cluster_of_an_earlier_release_needs_no_restart(
 
 def assert_rolled_back(world: LivingWorld, story: Story) -> None:
     """Check that a failing upgrade is rolled back to the image from before the earlier release began it."""
-    error = failure(run_story_command, world, Command(asked={**story.command.asked, "on_failure": "rollback"}))
+    error = failure(run_story_command, world, Command(options={**story.command.options, "on_failure": "rollback"}))
     assert (error.reason, error.facts["rolled_back"]) == (story.fails, True)
     assert world.images() == {IMAGE}
 
@@ -117,13 +121,13 @@ def test_run_of_an_earlier_release_is_completed(
     for command in [Command()] if story.fails else [story.command, *story.then]:
         result = run_story_command(world, command)
         if command is story.command:
-            assert set(state.get("returns", ())) - set(returns(result)) == set()
+            assert set(state.get("returns", ())) - set(result_keys(result)) == set()
         if command is story.command and (state["ended"] == "done" or story.name not in RESTARTING_STORIES):
             assert [pod for pod, uid in world.uids().items() if before.get(pod, uid) != uid] == []
         world.writes.clear()
         assert run_story_command(world, command)["steps"] == [] and world.writes == []
     has_statefulset = world.has("StatefulSet/kw")
-    assert world.whole() if story.command.kind != "remove" else not (has_statefulset or world.uids())
+    assert world.ranges_whole() if story.command.kind != "remove" else not (has_statefulset or world.uids())
 
 
 def test_tool_that_records_states_for_later_releases_still_works(monkeypatch: pytest.MonkeyPatch) -> None:
@@ -131,6 +135,6 @@ def test_tool_that_records_states_for_later_releases_still_works(monkeypatch: py
 
     The tool finds parts of the code by name and runs only before a release.
     """
-    world = LivingWorld(stop_clocks(monkeypatch))
-    monkeypatch.setattr(queries(), "__call__", as_if_connected(queries().__call__))
-    assert later_releases()(world, Command(asked={"paused": True}))["steps"] == ["pause"]
+    world = LivingWorld(use_fake_clock(monkeypatch))
+    monkeypatch.setattr(query_runner_class(), "__call__", as_if_connected(query_runner_class().__call__))
+    assert later_release_runner()(world, Command(options={"paused": True}))["steps"] == ["pause"]

@@ -8,10 +8,10 @@ import pytest
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.state.engine_health import may_hold_replicas
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.state.ranges import Range
 from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.factories import (
-    deep,
-    gone,
+    engine_health,
     live,
     ranges,
+    removed_row,
     row,
     store,
 )
@@ -20,19 +20,22 @@ from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.clus
 def test_ranges_count_as_fully_replicated_if_the_remaining_nodes_have_all_replicas() -> None:
     rows = [row(1, 0), row(2, 1), row(3, 2), row(4, 3, is_decommissioning=True)]
     with_leaving_node = [Range(1, "a.b", frozenset({1, 2, 4}), 3)]
-    assert deep(with_leaving_node).replication(live(4, nodes=rows)).is_complete
-    assert not deep(with_leaving_node).replication(live(3, nodes=rows)).is_complete
+    assert engine_health(with_leaving_node).assess_replication(live(4, nodes=rows)).is_complete
+    assert not engine_health(with_leaving_node).assess_replication(live(3, nodes=rows)).is_complete
     five = [Range(1, "", frozenset({1, 2, 3}), 5)]
-    assert deep(five).replication(live(4, nodes=rows)).is_complete
-    assert not deep(five).replication(live(5)).is_complete
+    assert engine_health(five).assess_replication(live(4, nodes=rows)).is_complete
+    assert not engine_health(five).assess_replication(live(5)).is_complete
 
 
 def test_replication_can_be_assessed_as_if_one_dead_node_were_live() -> None:
-    seen = live(4, nodes=[row(1, 0), row(2, 1), row(3, 2), row(4, 3, is_available=False)])
-    lacking = deep(ranges((1, 2, 4)))
-    assert not lacking.replication(seen).is_complete and lacking.replication(seen, assumed_live=4).is_complete
-    assert not lacking.replication(seen, assumed_live=3).is_complete
-    assert not deep(ranges((1, 2))).replication(seen, assumed_live=4).is_complete
+    state = live(4, nodes=[row(1, 0), row(2, 1), row(3, 2), row(4, 3, is_available=False)])
+    lacking = engine_health(ranges((1, 2, 4)))
+    assert (
+        not lacking.assess_replication(state).is_complete
+        and lacking.assess_replication(state, assumed_live=4).is_complete
+    )
+    assert not lacking.assess_replication(state, assumed_live=3).is_complete
+    assert not engine_health(ranges((1, 2))).assess_replication(state, assumed_live=4).is_complete
 
 
 FOUR = [store(number) for number in range(1, 5)]
@@ -41,11 +44,21 @@ DEAD_FOUR = live(4, nodes=[row(1, 0), row(2, 1), row(3, 2), row(4, 3, is_live=Fa
 
 def test_only_live_remaining_nodes_provide_free_space() -> None:
     """The database lists the stores of dead and former nodes for a long time, and shows them as empty or full."""
-    rows = [row(1, 0), row(2, 1), row(3, 2), row(4, 3, is_decommissioning=True), row(5, 4), gone(6), gone(7)]
+    rows = [
+        row(1, 0),
+        row(2, 1),
+        row(3, 2),
+        row(4, 3, is_decommissioning=True),
+        row(5, 4),
+        removed_row(6),
+        removed_row(7),
+    ]
     others = [store(4, available=10**6), store(6, available=10**6), store(7, capacity=0)]
-    known = deep(stores=[*FOUR[:3], store(5, used=217), *others])
+    known = engine_health(stores=[*FOUR[:3], store(5, used=217), *others])
     assert known.bytes_to_move_and_free_bytes(live(5, nodes=rows), {5}) == (217, 225)
-    assert deep(stores=FOUR[:3]).bytes_to_move_and_free_bytes(DEAD_FOUR, {4}) == (0, 225), "a dead node does not report"
+    assert engine_health(stores=FOUR[:3]).bytes_to_move_and_free_bytes(DEAD_FOUR, {4}) == (0, 225), (
+        "a dead node does not report"
+    )
 
 
 @pytest.mark.parametrize(("used", "available", "is_full"), [(96, 4, True), (95, 5, False), (0, 0, False)])
@@ -54,5 +67,5 @@ def test_store_is_full_above_95_percent(used: int, available: int, is_full: bool
 
 
 def test_node_may_hold_replicas_unless_no_range_lists_it() -> None:
-    health = deep([*ranges((1, 2, 3)), *ranges((1, 2, 4))])
+    health = engine_health([*ranges((1, 2, 3)), *ranges((1, 2, 4))])
     assert may_hold_replicas(health, 4) and may_hold_replicas(None, 5) and not may_hold_replicas(health, 5)

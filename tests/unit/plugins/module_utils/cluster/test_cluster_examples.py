@@ -15,7 +15,7 @@ from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.clus
     live,
     observed,
     plan_of,
-    spec_over,
+    spec_for,
 )
 
 EXAMPLES = {
@@ -26,15 +26,15 @@ EXAMPLES = {
 @pytest.mark.parametrize("example", EXAMPLES.values(), ids=EXAMPLES)
 def test_documented_example_can_be_planned(example: dict[str, Any]) -> None:
     """The name and namespace are replaced by those of the cluster in C(factories.py)."""
-    asked = {**example, "name": "kw", "namespace": "db"}
-    state = asked.pop("state", "present")
+    requested = {**example, "name": "kw", "namespace": "db"}
+    state = requested.pop("state", "present")
     if state == "absent":
-        seen = live()
-        made = plan_removal(spec_over(seen, **{**asked, "confirm": "kw", "operations": ["remove"]}), seen)
+        snapshot = live()
+        made = plan_removal(spec_for(snapshot, **{**requested, "confirm": "kw", "operations": ["remove"]}), snapshot)
     elif state == "stopped":
-        seen = live()
-        made = plan_cluster_stop(spec_over(seen, **asked), seen)
+        snapshot = live()
+        made = plan_cluster_stop(spec_for(snapshot, **requested), snapshot)
     else:
-        seen = observed(there=False) if "create_namespace" in asked else live(4)
-        made = plan_of(spec_over(seen, **asked), seen)
-    assert made.steps or "finalize" in asked.get("operations", ())  # finalize may have no steps
+        snapshot = observed(has_namespace=False) if "create_namespace" in requested else live(4)
+        made = plan_of(spec_for(snapshot, **requested), snapshot)
+    assert made.steps or "finalize" in requested.get("operations", ())  # finalize may have no steps

@@ -16,10 +16,10 @@ from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.state.
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._common.times import to_unix_time
 from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster import pages
 from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.factories import (
-    deep,
+    engine_health,
     live,
     ranges,
-    silent,
+    without_engine,
 )
 from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.fakes import Client, Clock
 from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.runs import context
@@ -38,7 +38,7 @@ def stores(*free: int) -> list[Store]:
 
 def test_fullest_disk_determines_when_space_runs_out() -> None:
     """3,000 rows a second of 45 bytes on three disks: 3.6 GiB a day on each."""
-    forecast = growth.forecast_disks(stores(400, 300, 400), {1, 2, 3}, [METERS])
+    forecast = growth.forecast_disk_usage(stores(400, 300, 400), {1, 2, 3}, [METERS])
     assert forecast is not None and forecast.used_percent == 40 and forecast.growth_per_day == 3000 * 45 * DAY
     assert (
         forecast.seconds_until_full == pytest.approx(300 * GIB / (3000 * 45 / 3))
@@ -48,7 +48,7 @@ def test_fullest_disk_determines_when_space_runs_out() -> None:
 
 def test_disks_stop_growing_when_retention_deletes_as_much_as_arrives() -> None:
     month = replace(METERS, kept=30 * DAY)
-    forecast = growth.forecast_disks(stores(400, 400, 400), {1, 2, 3}, [month])
+    forecast = growth.forecast_disk_usage(stores(400, 400, 400), {1, 2, 3}, [month])
     assert forecast is not None and forecast.seconds_until_full is None
     assert (
         forecast.seconds_until_stable == pytest.approx(30 * DAY - 10_000) and forecast.stable_percent == 42
@@ -62,7 +62,7 @@ def test_disks_stop_growing_when_retention_deletes_as_much_as_arrives() -> None:
 def test_disk_fills_more_slowly_after_one_table_has_stopped_growing(free, until_full, until_stable, percent) -> None:
     """Each table adds a byte per second to a disk of 1,000 bytes, one for 100 seconds and the other for 200."""
     tables = [SeriesTable("plant", "t", kept, rate=1.0, rows=10, size=10) for kept in (110, 210)]
-    forecast = growth.forecast_disks([Store(1, 1000, free, 0)], {1}, tables)
+    forecast = growth.forecast_disk_usage([Store(1, 1000, free, 0)], {1}, tables)
     assert (forecast.seconds_until_full, forecast.seconds_until_stable) == (until_full, until_stable)
     assert forecast.stable_percent == percent
 
@@ -81,12 +81,12 @@ def test_disk_fills_more_slowly_after_one_table_has_stopped_growing(free, until_
     ],
 )
 def test_growth_is_known_only_if_a_table_was_measured(tables: list[SeriesTable], per_day: int | None) -> None:
-    forecast = growth.forecast_disks(stores(400, 400, 400), {1, 2, 3}, tables)
+    forecast = growth.forecast_disk_usage(stores(400, 400, 400), {1, 2, 3}, tables)
     assert forecast is not None and forecast.growth_per_day == per_day
 
 
 def test_disks_of_nodes_that_left_or_have_not_reported_are_ignored() -> None:
-    assert growth.forecast_disks([Store(1, 0, 0, 0), *stores(400, 300)[1:]], {1}, []) is None
+    assert growth.forecast_disk_usage([Store(1, 0, 0, 0), *stores(400, 300)[1:]], {1}, []) is None
 
 
 # ---- statements that fail
@@ -118,12 +118,13 @@ def test_rate_of_failures_is_measured_over_at_least_a_second(monkeypatch, clock:
         NodeSessions, "query_each_node", lambda *_query: {"kw-0": [row | {"usage_count": next(counts)}]}
     )
     monkeypatch.setattr(series, "query_series_tables", lambda *_engine: clock.sleep(query_seconds) or "report")
-    statistics = figures.read_series_and_error_statistics(context(Client(clock)), deep(), {"*": 60})
+    statistics = figures.read_series_and_error_statistics(context(Client(clock)), engine_health(), {"*": 60})
     assert statistics == figures.Figures("report", (("42703", 15),), rate, {"*": 60})
 
 
 @pytest.mark.parametrize(
-    ("cluster", "health"), [(live(), None), (silent(live()), deep()), (live(), deep(ranges((1, 8, 9))))]
+    ("cluster", "health"),
+    [(live(), None), (without_engine(live()), engine_health()), (live(), engine_health(ranges((1, 8, 9))))],
 )
 def test_statistics_are_not_queried_unless_all_ranges_are_known_to_have_a_majority(cluster, health) -> None:
     assert figures.read_series_and_error_statistics(context(None, cluster), health, {}) == figures.Figures()
@@ -135,7 +136,7 @@ def test_statistics_are_not_queried_unless_all_ranges_are_known_to_have_a_majori
 def test_status_shows_disks_time_series_and_errors() -> None:
     states = SeriesTable("plant", "states", 30 * DAY, NOW - 2 * HOUR, rate=0.0, rows=450, size=42086, steady=True)
     statistics = figures.Figures(series.SeriesReport(NOW, (METERS, states)), (("42703", 441), ("XX000", 2)), 17.6)
-    disks = growth.forecast_disks(stores(400, 300, 400), {1, 2, 3}, [METERS, states])
+    disks = growth.forecast_disk_usage(stores(400, 300, 400), {1, 2, 3}, [METERS, states])
     assert figures.format_statistics_lines(statistics, disks, NOW) == [
         "  disks    40 % used, time series add 10.9 GiB a day: full on 2027-03-15 at this pace",
         "  time series   newest value  rows/s        rows  on all disks  kept",
@@ -163,7 +164,7 @@ def test_status_lists_time_series_by_rate_and_then_by_their_newest_value() -> No
 
 
 def test_status_of_a_cluster_without_time_series_omits_them() -> None:
-    assert figures.format_statistics_lines(figures.Figures(), growth.forecast_disks(stores(400), {1}, []), NOW) == [
-        "  disks    20 % used"
-    ]
+    assert figures.format_statistics_lines(
+        figures.Figures(), growth.forecast_disk_usage(stores(400), {1}, []), NOW
+    ) == ["  disks    20 % used"]
     assert figures.format_statistics_lines(figures.Figures(), None, NOW) == []

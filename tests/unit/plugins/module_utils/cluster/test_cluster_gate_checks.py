@@ -25,7 +25,7 @@ from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.clus
 from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.single_steps import (
     context,
     context_and_server,
-    judge,
+    in_turn,
 )
 
 STEP = Step("upgrade/kw-2", "x", pod="kw-2")
@@ -49,7 +49,7 @@ def test_step_is_refused_by_the_first_gate_that_is_not_waived(clock: Clock) -> N
 def test_gates_that_can_recover_are_waited_for_until_wait_timeout(clock: Clock) -> None:
     ctx, _client = context(clock)
     turns = [[_gate("ranges_underreplicated")], [_gate("nodes_settled")], [_gate("jobs_running", True)]]
-    wait_for_gates(ctx, judge(*turns), STEP)
+    wait_for_gates(ctx, in_turn(*turns), STEP)
     assert clock.now == 1006.0
     error = failure(wait_for_gates, ctx, lambda: [_gate("ranges_underreplicated")], STEP)
     assert error.reason == "ranges_underreplicated"
@@ -76,7 +76,7 @@ def test_run_waits_only_for_gates_that_can_recover(clock: Clock, rule: GateRule,
     gate = replace(_gate(rule.name), value=value)
     recovers_if_unknown = rule.name in ("engine_answers", "space", "node_dead", "place_kept")
     if rule.mends or (value == "unknown" and recovers_if_unknown):
-        wait_for_gates(ctx, judge([gate], [_gate(rule.name, True)]), STEP)
+        wait_for_gates(ctx, in_turn([gate], [_gate(rule.name, True)]), STEP)
         assert clock.now > 1000.0
         assert failure(wait_for_gates, ctx, lambda: [gate], STEP).facts["resumable"], "the same run later may pass"
     else:
@@ -92,7 +92,7 @@ def test_waived_gate_is_not_waited_for(clock: Clock) -> None:
 
 
 def test_gates_are_evaluated_only_after_the_controller_has_seen_the_new_template(clock: Clock) -> None:
-    ctx, server = context_and_server(live(sts=statefulset(spec(), seen=False)), clock)
+    ctx, server = context_and_server(live(sts=statefulset(spec(), is_observed=False)), clock)
     server.on_watch = lambda: server.objects["StatefulSet", "kw"].update(statefulset(spec()))
     wait_for_gates(ctx, lambda: [_gate("space", clock.now > 1000.0)], STEP)
     assert ctx.handover.proven == {"space": "1"}

@@ -14,8 +14,8 @@ from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.gates.
 )
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.gates.gate import (
     Gate,
-    mark_waived,
-    refusing_gates,
+    mark_waived_gates,
+    select_failed_gates,
 )
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.gates.initialize import (
     check_before_initialization,
@@ -27,7 +27,7 @@ from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.state.
     Replacement,
 )
 from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.factories import (
-    deep,
+    engine_health,
     gate,
     gate_names,
     live,
@@ -40,12 +40,12 @@ from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.clus
 def test_only_failed_and_waivable_gates_are_waived() -> None:
     names = [rule.name for rule in gate_catalog.GATE_RULES]
     found = [Gate(name, "0", "1", False, "no") for name in names]
-    judged = mark_waived(found, names)
+    judged = mark_waived_gates(found, names)
     assert [item.name for item in judged if item.waived] == list(gate_catalog.WAIVABLE)
-    assert gate_names(refusing_gates(judged)) == [rule.name for rule in gate_catalog.GATE_RULES if rule.why_not]
-    assert [item.name for item in mark_waived(found, ["space"]) if item.waived] == ["space"]
+    assert gate_names(select_failed_gates(judged)) == [rule.name for rule in gate_catalog.GATE_RULES if rule.why_not]
+    assert [item.name for item in mark_waived_gates(found, ["space"]) if item.waived] == ["space"]
     passed = Gate("space", "0", "1", True, "fine")
-    assert mark_waived([passed], ["space"]) == [passed]
+    assert mark_waived_gates([passed], ["space"]) == [passed]
 
 
 def test_gate_is_formatted_for_the_plan_and_for_the_module_result() -> None:
@@ -62,14 +62,14 @@ def test_gate_is_formatted_for_the_plan_and_for_the_module_result() -> None:
 
 def test_gate_catalog_contains_every_gate() -> None:
     found = [
-        *scale.check_before_scale_in(live(4), deep(stores=[store(1), store(4)]), 4, "kw-3"),
-        *scale.check_node_is_empty(deep(), 4),
-        *check_before_replacement(live(), deep(), Replacement("kw-2"), PodDiagnosis("store", "x")),
+        *scale.check_before_scale_in(live(4), engine_health(stores=[store(1), store(4)]), 4, "kw-3"),
+        *scale.check_node_is_empty(engine_health(), 4),
+        *check_before_replacement(live(), engine_health(), Replacement("kw-2"), PodDiagnosis("store", "x")),
         *check_before_initialization(observed()),
-        *check_before_finalizing_upgrade(live(), deep(), None),
+        *check_before_finalizing_upgrade(live(), engine_health(), None),
         disruption.check_pods_have_volumes(live()),
         disruption.build_gate_from_restart_obstacles({}),
-        disruption.check_majority_without_node(live(), deep(), 1),
+        disruption.check_majority_without_node(live(), engine_health(), 1),
         removal.check_removal_confirmed("kw", "kw"),
         removal.check_deletion_protection([], is_enabled=True),
     ]
@@ -117,7 +117,9 @@ def test_cluster_with_tables_is_protected_from_removal(tables: list[str] | None,
     ids=["pod-serves", "pod-has-just-stopped", "dead"],
 )
 def test_gate_node_dead_shows_whether_the_lost_node_is_live(is_live: bool, diagnosis: str, value: str) -> None:
-    seen = live(nodes=[row(1, 0), row(2, 1), row(3, 2, is_live=is_live)])
-    found = check_before_replacement(seen, deep(), Replacement("kw-2", before=(3,)), PodDiagnosis(diagnosis, "x"))
+    state = live(nodes=[row(1, 0), row(2, 1), row(3, 2, is_live=is_live)])
+    found = check_before_replacement(
+        state, engine_health(), Replacement("kw-2", before=(3,)), PodDiagnosis(diagnosis, "x")
+    )
     assert gate(found, "node_dead") == (value, "dead", value == "dead")
     assert gate(found, "process_ended")[0] == diagnosis

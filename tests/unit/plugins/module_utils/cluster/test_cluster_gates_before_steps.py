@@ -15,7 +15,7 @@ from typing import Any
 import pytest
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.context import gate_checks
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.context.context import Context
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.gates.gate import Gate, mark_waived
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.gates.gate import Gate, mark_waived_gates
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.plan.step import (
     MaintenanceStep,
     NodeStep,
@@ -31,16 +31,16 @@ from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.state.
 )
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.steps.actions import PARTS
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._common.errors import TaskError
-from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.factories import NAMES, spec_over
+from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.factories import NAMES, spec_for
 from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.fakes import Clock
 from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.living_world import LivingWorld
 from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.runs import (
     context,
-    do,
+    do_step,
     failure,
-    go,
     killed,
     refused,
+    run_once,
 )
 from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.stories import NEW, NEWER
 
@@ -128,24 +128,24 @@ def prepare_run_before_step(kind: str, clock: Clock) -> tuple[LivingWorld, Conte
     if kind == "initialize":
         world = LivingWorld(clock, empty=True)
         with killed(world, after="apply StatefulSet/kw"):
-            go(world, asked=NEW)
+            run_once(world, options=NEW)
         step = Step(kind, "")
     else:
         world = LivingWorld(clock, 4, 6)
-        go(world)
+        run_once(world)
         if kind == "start":
             world, stopping, stop = prepare_run_before_step("stop", clock)
-            do(stopping, stop)
+            do_step(stopping, stop)
         step = prepare_step(kind, world)
     ctx = context(world)
-    ctx.spec = spec_over(ctx.observe(), **ASKED.get(kind, {}))
-    ctx.observe()
+    ctx.spec = spec_for(ctx.refresh_observed_state(), **ASKED.get(kind, {}))
+    ctx.refresh_observed_state()
     world.writes.clear()
     return world, ctx, step
 
 
 class GateRecorder:
-    """A stand-in for C(mark_waived).
+    """A stand-in for C(mark_waived_gates).
 
     It records the gates before and after the first write, and can let one gate fail.
     """
@@ -157,7 +157,7 @@ class GateRecorder:
 
     def __call__(self, gates: Iterator[Gate], waive: Any) -> list[Gate]:
         now = bool(self.world.writes)
-        judged = mark_waived(gates, waive)
+        judged = mark_waived_gates(gates, waive)
         self.names[now].extend(gate.name for gate in judged if gate.name not in self.names[now])
         if now is not self.later or self.fails not in [gate.name for gate in judged]:
             return [replace(gate, holds=True) for gate in judged]
@@ -179,9 +179,9 @@ def test_failed_gate_stops_the_step_before_the_next_write(
 ) -> None:
     world, ctx, step = prepare_run_before_step(kind, clock)
     recorder = GateRecorder(world, gate, later=later)
-    monkeypatch.setattr(gate_checks, "mark_waived", recorder)
+    monkeypatch.setattr(gate_checks, "mark_waived_gates", recorder)
     with refused(gate):
-        do(ctx, step)
+        do_step(ctx, step)
     assert world.writes == recorder.writes and bool(world.writes) is later
 
 
@@ -193,22 +193,22 @@ def test_step_checks_exactly_the_gates_listed_for_its_kind(
     if kind in GATES:
         world, ctx, step = prepare_run_before_step(kind, clock)
         recorder = GateRecorder(world)
-        monkeypatch.setattr(gate_checks, "mark_waived", recorder)
+        monkeypatch.setattr(gate_checks, "mark_waived_gates", recorder)
         with contextlib.suppress(TaskError):
-            do(ctx, step)
+            do_step(ctx, step)
         assert tuple(map(set, recorder.names)) == tuple(map(set, GATES[kind]))
 
 
-@pytest.mark.parametrize("asked", [{"image": NEWER}, {"cache": "1GiB"}], ids=["upgrade", "reconfigure"])
-def test_rollout_stops_after_the_first_pod_if_a_range_loses_replicas(asked: dict[str, str], clock: Clock) -> None:
+@pytest.mark.parametrize("requested", [{"image": NEWER}, {"cache": "1GiB"}], ids=["upgrade", "reconfigure"])
+def test_rollout_stops_after_the_first_pod_if_a_range_loses_replicas(requested: dict[str, str], clock: Clock) -> None:
     world = LivingWorld(clock, 4)
-    go(world)
+    run_once(world)
     before = world.uids()
 
     def lose() -> None:
         if world.uids() != before:
             world.ranges[2] = {1}
 
-    world.meanwhile = lose
-    assert failure(go, world, asked=asked).reason == "timeout"
+    world.after_request = lose
+    assert failure(run_once, world, options=requested).reason == "timeout"
     assert len(before.items() - world.uids().items()) == 1

@@ -18,18 +18,18 @@ from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.state.
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.state.observed import Observed
 from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.factories import (
     claim,
-    deep,
+    engine_health,
     gate,
     gate_names,
     gate_sentence,
-    gone,
     kube_node,
     live,
     pod,
     ranges,
+    removed_row,
     row,
-    silent,
     spec,
+    without_engine,
 )
 
 
@@ -39,7 +39,7 @@ def cluster_whose_third_node_has(**fields: Any) -> Observed:
 
 
 def test_healthy_cluster_passes_all_gates() -> None:
-    found = check_before_disruption(live(), deep())
+    found = check_before_disruption(live(), engine_health())
     assert gate_names(found) == [
         "engine_answers",
         "nodes_live",
@@ -58,31 +58,41 @@ CRASHED = pod(0, ready=False, waiting=("CrashLoopBackOff", "back-off 5m0s"))
 
 
 @pytest.mark.parametrize(
-    ("seen", "known", "value", "why"),
+    ("state", "known", "value", "why"),
     [
-        pytest.param(silent(live(), "timed out"), deep(), "unknown", "timed out", id="database-is-busy"),
+        pytest.param(
+            without_engine(live(), "timed out"), engine_health(), "unknown", "timed out", id="database-is-busy"
+        ),
         pytest.param(live(), None, "unknown", "SQL", id="sql-does-not-answer"),
-        pytest.param(silent(live(pods=UNREADY), "timed out"), deep(), "unknown", "timed out", id="probes-fail-too"),
-        pytest.param(silent(live(pods=[CRASHED, *UNREADY[1:]]), "late"), None, "unknown", "late", id="one-pod-crashes"),
-        pytest.param(silent(live(pods=[CRASHED]), "no pod"), None, "no", "CrashLoopBackOff", id="pods-crash"),
+        pytest.param(
+            without_engine(live(pods=UNREADY), "timed out"),
+            engine_health(),
+            "unknown",
+            "timed out",
+            id="probes-fail-too",
+        ),
+        pytest.param(
+            without_engine(live(pods=[CRASHED, *UNREADY[1:]]), "late"), None, "unknown", "late", id="one-pod-crashes"
+        ),
+        pytest.param(without_engine(live(pods=[CRASHED]), "no pod"), None, "no", "CrashLoopBackOff", id="pods-crash"),
     ],
 )
 def test_no_other_gate_is_checked_if_no_database_node_answers(
-    seen: Observed, known: EngineHealth | None, value: str, why: str
+    state: Observed, known: EngineHealth | None, value: str, why: str
 ) -> None:
-    found = check_before_disruption(seen, known)
+    found = check_before_disruption(state, known)
     assert gate_names(found) == ["engine_answers"] and why in found[0].sentence
     assert gate(found, "engine_answers") == (value, "yes", False)
-    assert found[0].is_waited_for is (value == "unknown")
+    assert found[0].makes_run_wait is (value == "unknown")
 
 
 @pytest.mark.parametrize("fields", [{"is_live": False}, {"is_available": False}, {"is_live": None}], ids=str)
 def test_gate_nodes_live_fails_if_a_node_is_not_live(fields: dict[str, Any]) -> None:
-    found = check_before_disruption(cluster_whose_third_node_has(**fields), deep())
+    found = check_before_disruption(cluster_whose_third_node_has(**fields), engine_health())
     assert gate(found, "nodes_live") == ("3 of 4", "all", False)
     text = gate_sentence(found, "nodes_live")
     assert text.startswith("Node 3 is not live: kw-2 ") and "kaiwudb_node=kw-2" in text
-    itself = check_before_disruption(cluster_whose_third_node_has(**fields), deep(), 3)
+    itself = check_before_disruption(cluster_whose_third_node_has(**fields), engine_health(), 3)
     assert gate(itself, "nodes_live") == ("3 of 3 others", "all", True)
 
 
@@ -101,48 +111,48 @@ def test_advice_for_a_dead_node_depends_on_its_kubernetes_node(node: Any, remedy
     waiting = pod(2, phase="Pending", unschedulable="0/4 nodes are available")
     del waiting["spec"]["nodeName"]
     rows = [row(1, 0), row(2, 1), row(3, 2, is_live=False)]
-    seen = replace(live(nodes=rows, pods=[pod(0), pod(1), waiting]), kube_nodes={"w3": node})
-    assert remedy in gate_sentence(check_before_disruption(seen, deep()), "nodes_live")
+    state = replace(live(nodes=rows, pods=[pod(0), pod(1), waiting]), kube_nodes={"w3": node})
+    assert remedy in gate_sentence(check_before_disruption(state, engine_health()), "nodes_live")
 
 
 def test_gate_nodes_live_advises_to_replace_a_pod_that_lost_its_data() -> None:
     """Its claim was deleted, so no pod can bring the dead node back."""
-    seen = live(nodes=[row(1, 0), row(2, 1, is_live=False), row(3, 2), row(4, 1)])
-    text = gate_sentence(check_before_disruption(seen, deep()), "nodes_live")
+    state = live(nodes=[row(1, 0), row(2, 1, is_live=False), row(3, 2), row(4, 1)])
+    text = gate_sentence(check_before_disruption(state, engine_health()), "nodes_live")
     assert "kw-1 has lost its data" in text and "kaiwudb_node=kw-1" in text
 
 
 def test_gate_nodes_live_ignores_decommissioned_nodes() -> None:
-    seen = live(nodes=[row(1, 0), row(2, 1), row(3, 2), gone(4, 3), gone(5)])
-    assert gate(check_before_disruption(seen, deep()), "nodes_live") == ("3 of 3", "all", True)
+    state = live(nodes=[row(1, 0), row(2, 1), row(3, 2), removed_row(4, 3), removed_row(5)])
+    assert gate(check_before_disruption(state, engine_health()), "nodes_live") == ("3 of 3", "all", True)
 
 
 @pytest.mark.parametrize(
-    ("seen", "subject"),
+    ("state", "subject"),
     [
         pytest.param(cluster_whose_third_node_has(is_decommissioning=True), "node 3 (kw-2)", id="decommissioning"),
         pytest.param(cluster_whose_third_node_has(is_draining=True), "node 3 (kw-2)", id="draining"),
         pytest.param(live(4, pods=[pod(0), pod(1), pod(3)]), "kw-2", id="pod-missing"),
     ],
 )
-def test_gate_nodes_settled_fails_while_a_node_leaves_or_starts(seen: Observed, subject: str) -> None:
-    found = check_before_disruption(seen, deep())
+def test_gate_nodes_settled_fails_while_a_node_leaves_or_starts(state: Observed, subject: str) -> None:
+    found = check_before_disruption(state, engine_health())
     assert gate(found, "nodes_settled") == ("1", "≤ 0", False)
     assert f": {subject}." in gate_sentence(found, "nodes_settled")
-    itself = check_before_disruption(seen, deep(), 3, "kw-2")
+    itself = check_before_disruption(state, engine_health(), 3, "kw-2")
     assert gate(itself, "nodes_settled") == ("0", "≤ 0", True)
 
 
 def test_gate_ranges_unavailable_fails_if_a_range_has_no_live_majority() -> None:
-    seen = live(nodes=[row(1, 0), row(2, 1, is_live=False), row(3, 2, is_live=False)])
-    found = check_before_disruption(seen, deep(ranges(count=6)))
+    state = live(nodes=[row(1, 0), row(2, 1, is_live=False), row(3, 2, is_live=False)])
+    found = check_before_disruption(state, engine_health(ranges(count=6)))
     assert gate(found, "ranges_unavailable") == ("6", "≤ 0", False)
     shown = ", ".join(f"{number} (bank.accounts)" for number in range(1, 6))
     assert f"{shown} and 1 more" in gate_sentence(found, "ranges_unavailable")
 
 
 def test_gate_ranges_underreplicated_fails_if_a_range_lacks_a_replica() -> None:
-    found = check_before_disruption(live(), deep([*ranges(count=2)[1:], *ranges((1, 2), count=1, name="")]))
+    found = check_before_disruption(live(), engine_health([*ranges(count=2)[1:], *ranges((1, 2), count=1, name="")]))
     assert gate(found, "ranges_unavailable") == ("0", "≤ 0", True)
     assert gate(found, "ranges_underreplicated") == ("1", "≤ 0", False)
     assert "1 (system)" in gate_sentence(found, "ranges_underreplicated")
@@ -156,10 +166,10 @@ def test_gate_ranges_steady_passes_once_ranges_were_fully_replicated_for_long_en
     whole_for: float, value: str, holds: bool
 ) -> None:
     """One reading is not enough: a node that has just died may still count as live."""
-    found = check_before_disruption(live(), deep(whole_for=whole_for, apart=15.0))
+    found = check_before_disruption(live(), engine_health(whole_for=whole_for, apart=15.0))
     assert gate(found, "ranges_steady") == (value, "≥ 15 s", holds)
     assert "15 s" in gate_sentence(found, "ranges_steady")
-    lacking = check_before_disruption(live(), deep(ranges((1, 2)), apart=15.0))
+    lacking = check_before_disruption(live(), engine_health(ranges((1, 2)), apart=15.0))
     assert gate(lacking, "ranges_steady") == ("0 s", "≥ 15 s", False)
     assert "15 s" not in gate_sentence(lacking, "ranges_steady")
 
@@ -171,7 +181,7 @@ def test_gate_ranges_steady_passes_once_ranges_were_fully_replicated_for_long_en
      ("TS TXN", "root", False), ("RESTART HISTORY", "root", False), ("SCHEMA CHANGE GC", "root", False), ("AUTO CREATE STATS", "root", False)],
 )  # fmt: skip
 def test_gate_jobs_running_counts_jobs_of_users_but_no_background_jobs(kind: str, user: str, blocks: bool) -> None:
-    found = check_before_disruption(live(), deep(jobs=[Job("77", kind, user), Job("1", "TS TXN")]))
+    found = check_before_disruption(live(), engine_health(jobs=[Job("77", kind, user), Job("1", "TS TXN")]))
     assert gate(found, "jobs_running") == ("1" if blocks else "0", "≤ 0", not blocks)
     assert (f"{kind} 77" in gate_sentence(found, "jobs_running")) is blocks
 
@@ -192,7 +202,7 @@ def test_gate_majority_kept_still_fails_if_other_gates_are_waived(
     """One of four nodes is dead, and node 2 is about to stop too."""
     rows = [row(1, 0), row(2, 1), row(3, 2, is_live=False, is_available=False), row(4, 3)]
     found = disruption.check_majority_without_node(
-        live(4, nodes=rows), deep(ranges(replicas, wanted=len(replicas))), 2, waive
+        live(4, nodes=rows), engine_health(ranges(replicas, wanted=len(replicas))), 2, waive
     )
     assert (found.value, found.holds) == (short, short == "0")
     assert found.name not in gate_catalog.WAIVABLE
@@ -213,7 +223,7 @@ def test_gate_claims_kept_fails_if_a_claim_is_missing_deleted_or_lost() -> None:
 
 
 def test_gate_claims_kept_advises_decommission_and_replacement_for_a_lost_dynamic_volume() -> None:
-    text = disruption.check_pods_have_volumes(live(of=spec(storage="dynamic"), extra=[LOST])).sentence
+    text = disruption.check_pods_have_volumes(live(options=spec(storage="dynamic"), extra=[LOST])).sentence
     assert "datadir-kw-1" in text and re.search("playbook decommission.* replace_node", text)
     assert "playbook deploy" not in text
 
@@ -221,4 +231,4 @@ def test_gate_claims_kept_advises_decommission_and_replacement_for_a_lost_dynami
 @pytest.mark.parametrize(("obstacle", "waits"), [("is not ready", True), ("is cordoned", False)])
 def test_gate_place_kept_is_waited_for_only_if_all_obstacles_are_unready_nodes(obstacle: str, waits: bool) -> None:
     found = disruption.build_gate_from_restart_obstacles({"kw-0": ("w1", "is not ready"), "kw-1": ("w2", obstacle)})
-    assert (found.holds, found.is_waited_for) == (False, waits)
+    assert (found.holds, found.makes_run_wait) == (False, waits)

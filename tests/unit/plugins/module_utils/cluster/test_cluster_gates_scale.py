@@ -11,7 +11,7 @@ from typing import Any
 
 import pytest
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.gates import scale
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.gates.gate import Gate, refusing_gates
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.gates.gate import Gate, select_failed_gates
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.spec import gate_catalog
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.state.engine_health import (
     MAX_FILL_PERCENT,
@@ -20,32 +20,34 @@ from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.state.
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.state.observed import Observed
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.state.ranges import parse_constraints
 from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.factories import (
-    deep,
+    engine_health,
     gate,
     gate_names,
     gate_sentence,
-    gone,
     live,
     pod,
     ranges,
+    removed_row,
     row,
-    silent,
     spec,
     statefulset,
     store,
+    without_engine,
 )
 
 FOUR = [store(number) for number in range(1, 5)]
 DEAD_FOUR = live(4, nodes=[row(1, 0), row(2, 1), row(3, 2), row(4, 3, is_live=False, is_available=False)])
 
 
-def scale_in_gates(seen: Observed, known: EngineHealth | None, ordinal: int, later: Collection[int] = ()) -> list[Gate]:
+def scale_in_gates(
+    state: Observed, known: EngineHealth | None, ordinal: int, later: Collection[int] = ()
+) -> list[Gate]:
     """Return the gates before the node with this ordinal leaves.
 
     Args:
         later: The ids of the nodes that leave after it.
     """
-    return scale.check_before_scale_in(seen, known, ordinal + 1, f"kw-{ordinal}", later)
+    return scale.check_before_scale_in(state, known, ordinal + 1, f"kw-{ordinal}", later)
 
 
 def cluster_with_localities(*localities: str) -> Observed:
@@ -57,21 +59,23 @@ def cluster_with_localities(*localities: str) -> Observed:
 def health_with_constraints(config: str, wanted: int = 3, **more: Any) -> EngineHealth:
     """Return the engine's health with a zone that has these constraints."""
     known = parse_constraints("TABLE bank.accounts", f"ALTER …\n\tconstraints = {config},\n\tx = 1", wanted)
-    return deep(ranges(wanted=wanted), constraints=tuple(known), **more)
+    return engine_health(ranges(wanted=wanted), constraints=tuple(known), **more)
 
 
 def test_node_of_a_healthy_cluster_can_leave() -> None:
-    found = scale_in_gates(live(4), deep(stores=FOUR), 3)
+    found = scale_in_gates(live(4), engine_health(stores=FOUR), 3)
     own = ["nodes_needed", "zone_constraints", "ranges_can_move", "one_node", "rollout_idle", "space"]
     assert gate_names(found)[-6:] == own and all(item.holds for item in found)
     assert gate(found, "nodes_live") == ("3 of 3 others", "all", True)
 
 
 @pytest.mark.parametrize(
-    ("seen", "known"), [(silent(live()), deep()), (live(), None)], ids=["node-status-unknown", "health-unknown"]
+    ("state", "known"),
+    [(without_engine(live()), engine_health()), (live(), None)],
+    ids=["node-status-unknown", "health-unknown"],
 )
-def test_scale_in_checks_no_other_gate_if_no_database_node_answers(seen: Observed, known: EngineHealth | None) -> None:
-    assert gate_names(scale_in_gates(seen, known, 3)) == ["engine_answers"]
+def test_scale_in_checks_no_other_gate_if_no_database_node_answers(state: Observed, known: EngineHealth | None) -> None:
+    assert gate_names(scale_in_gates(state, known, 3)) == ["engine_answers"]
 
 
 @pytest.mark.parametrize(
@@ -85,7 +89,7 @@ def test_scale_in_checks_no_other_gate_if_no_database_node_answers(seen: Observe
 def test_gate_nodes_needed_fails_if_too_few_nodes_remain_for_the_replicas(
     replicas: int, known: Any, needed: int, present: int
 ) -> None:
-    found, left = scale_in_gates(live(replicas), deep(known), replicas - 1), replicas - 1
+    found, left = scale_in_gates(live(replicas), engine_health(known), replicas - 1), replicas - 1
     assert gate(found, "nodes_needed") == (str(left), f"≥ {needed}", left >= needed)
     text = gate_sentence(found, "nodes_needed")
     assert text.startswith(f"{left} nodes") and f"need {needed} (they have {present} replicas now)" in text
@@ -95,16 +99,20 @@ def test_gate_nodes_needed_fails_if_too_few_nodes_remain_for_the_replicas(
 def test_scale_in_does_not_count_a_leaving_node_as_remaining(replicas: int, value: str, holds: bool) -> None:
     leaving = replicas - 1
     rows = [row(number, number - 1, is_decommissioning=number == leaving) for number in range(1, replicas + 1)]
-    assert gate(scale_in_gates(live(replicas, nodes=rows), deep(), leaving), "nodes_needed") == (value, "≥ 3", holds)
+    assert gate(scale_in_gates(live(replicas, nodes=rows), engine_health(), leaving), "nodes_needed") == (
+        value,
+        "≥ 3",
+        holds,
+    )
 
 
 def test_gate_one_node_fails_if_two_live_nodes_have_the_same_address() -> None:
     rows = [row(number, number - 1) for number in range(1, 4)]
-    found = scale_in_gates(live(4, nodes=[*rows, row(4, 3), row(9, 3)]), deep(), 3)
+    found = scale_in_gates(live(4, nodes=[*rows, row(4, 3), row(9, 3)]), engine_health(), 3)
     assert gate(found, "one_node") == ("2", "≤ 1", False) and "Nodes 4, 9" in gate_sentence(found, "one_node")
-    left = scale_in_gates(live(4, nodes=[*rows, gone(4, 3), row(9, 3)]), deep(), 3)
+    left = scale_in_gates(live(4, nodes=[*rows, removed_row(4, 3), row(9, 3)]), engine_health(), 3)
     assert gate(left, "one_node") == ("1", "≤ 1", True)
-    assert gate(scale_in_gates(live(11), deep(), 1), "one_node") == ("1", "≤ 1", True), "kw-1 is not kw-10"
+    assert gate(scale_in_gates(live(11), engine_health(), 1), "one_node") == ("1", "≤ 1", True), "kw-1 is not kw-10"
 
 
 @pytest.mark.parametrize(
@@ -126,7 +134,7 @@ def test_scale_in_fills_disks_to_at_most_85_percent(available: tuple[int, ...], 
     for used, holds in ((room, True), (room + 1, False)):
         if not used:  # not reported yet
             continue
-        found = scale_in_gates(live(4), deep(stores=[*stores, store(4, used=used)]), 3)
+        found = scale_in_gates(live(4), engine_health(stores=[*stores, store(4, used=used)]), 3)
         assert gate(found, "space") == (f"{used} B", f"≤ {room} B", holds)
         assert re.findall(r"\d+ [B%]", gate_sentence(found, "space")) == [f"{used} B", f"{room} B", "85 %"]
 
@@ -144,37 +152,37 @@ def test_scale_in_fills_disks_to_at_most_85_percent(available: tuple[int, ...], 
     ],
 )
 def test_scale_in_waits_until_the_free_space_is_known(stores: list[Any]) -> None:
-    known = deep(stores=[store(item) if isinstance(item, int) else item for item in stores])
+    known = engine_health(stores=[store(item) if isinstance(item, int) else item for item in stores])
     assert known.bytes_to_move_and_free_bytes(live(4), {4}) is None
     found = scale_in_gates(live(4), known, 3)
     assert gate(found, "space") == ("unknown", "known", False)
-    assert next(item for item in found if item.name == "space").is_waited_for
+    assert next(item for item in found if item.name == "space").makes_run_wait
 
 
 def test_scale_in_gates_consider_all_nodes_that_the_run_will_remove() -> None:
     """Node 5 alone could leave, but the run would then have to stop at node 4."""
     stores = [*(store(number, available=30) for number in range(1, 4)), store(4, 40, 60), store(5, 20, 80)]
     known = health_with_constraints("'{+region=d: 1}'", stores=stores)
-    seen = cluster_with_localities("region=a", "region=b", "region=c", "region=d", "region=e")
-    alone = scale_in_gates(seen, known, 4)
+    state = cluster_with_localities("region=a", "region=b", "region=c", "region=d", "region=e")
+    alone = scale_in_gates(state, known, 4)
     assert gate(alone, "space") == ("20 B", "≤ 90 B", True)
     assert gate(alone, "nodes_needed")[2] and gate(alone, "zone_constraints")[2]
-    both = scale_in_gates(seen, known, 4, {4})
+    both = scale_in_gates(state, known, 4, {4})
     assert gate(both, "space") == ("60 B", "≤ 45 B", False)
     assert gate(both, "nodes_needed") == ("3", "≥ 3", True)
     assert gate(both, "zone_constraints") == ("1", "≤ 0", False)
-    wide = scale_in_gates(live(5), deep(ranges(wanted=5)), 4, {4, 3})
+    wide = scale_in_gates(live(5), engine_health(ranges(wanted=5)), 4, {4, 3})
     assert gate(wide, "nodes_needed") == ("2", "≥ 3", False)
     assert "the ranges need 3 (they have 5 replicas now)" in gate_sentence(wide, "nodes_needed")
 
 
 def test_scale_in_of_a_pod_that_never_joined_checks_the_nodes_that_leave_next() -> None:
     rows = [row(number, number - 1) for number in range(1, 5)]
-    known = deep(stores=[*FOUR[:3], store(4, used=226)])
+    known = engine_health(stores=[*FOUR[:3], store(4, used=226)])
     found = scale.check_before_scale_in(live(5, nodes=rows), known, None, "kw-4", {4})
     assert gate(found, "space") == ("226 B", "≤ 225 B", False)
     assert gate(found, "nodes_needed") == ("3", "≥ 3", True)
-    alone = scale.check_before_scale_in(live(4), deep(), None, "kw-3")
+    alone = scale.check_before_scale_in(live(4), engine_health(), None, "kw-3")
     assert "space" not in gate_names(alone), "it has no data"
 
 
@@ -223,8 +231,8 @@ def test_gate_zone_constraints_names_every_constraint_that_needs_the_node() -> N
         *parse_constraints("TABLE a", "constraints = '[+region=d]'", 3),
         *parse_constraints("TABLE b", "constraints = '{+region=d: 1}'", 3),
     )
-    seen = cluster_with_localities("region=a", "region=b", "region=c", "region=d")
-    found = scale_in_gates(seen, deep(constraints=known), 3)
+    state = cluster_with_localities("region=a", "region=b", "region=c", "region=d")
+    found = scale_in_gates(state, engine_health(constraints=known), 3)
     assert gate(found, "zone_constraints") == ("2", "≤ 0", False)
     assert re.search("TABLE a .*3 on .*; TABLE b .*1 on ", gate_sentence(found, "zone_constraints"))
 
@@ -233,35 +241,35 @@ def test_leaving_nodes_do_not_count_towards_a_zone_constraint() -> None:
     rows = [row(1, 0, locality="region=a"), row(2, 1, locality="region=b"), row(3, 2, locality=None)]
     leaving = row(4, 3, locality="region=a", is_decommissioning=True)
     known = health_with_constraints("'{+region=a: 1}'")
-    seen = live(5, nodes=[*rows, leaving, row(5, 4, locality="region=a")])
-    assert gate(scale_in_gates(seen, known, 4), "zone_constraints")[2]
-    assert gate(scale_in_gates(seen, known, 0), "zone_constraints")[2]
-    seen = live(5, nodes=[*rows, leaving, row(5, 4, locality="region=c")])
-    assert not gate(scale_in_gates(seen, known, 0), "zone_constraints")[2]
-    assert gate(scale.check_before_scale_in(seen, known, None, "kw-9"), "zone_constraints")[2]
+    state = live(5, nodes=[*rows, leaving, row(5, 4, locality="region=a")])
+    assert gate(scale_in_gates(state, known, 4), "zone_constraints")[2]
+    assert gate(scale_in_gates(state, known, 0), "zone_constraints")[2]
+    state = live(5, nodes=[*rows, leaving, row(5, 4, locality="region=c")])
+    assert not gate(scale_in_gates(state, known, 0), "zone_constraints")[2]
+    assert gate(scale.check_before_scale_in(state, known, None, "kw-9"), "zone_constraints")[2]
     going = live(4, nodes=[*rows, replace(leaving, locality="region=d")])
     assert not gate(scale_in_gates(going, health_with_constraints("'{+region=d: 1}'"), 3), "zone_constraints")[2]
 
 
 def test_dead_node_can_leave_although_its_own_replicas_are_missing() -> None:
     """The gates count its replicas as live. Otherwise the run would wait for them for ever."""
-    known = deep([*ranges((1, 2, 4), 2), *ranges((1, 2, 3), 3)[2:]], apart=15.0, stores=FOUR[:3])
+    known = engine_health([*ranges((1, 2, 4), 2), *ranges((1, 2, 3), 3)[2:]], apart=15.0, stores=FOUR[:3])
     found = scale_in_gates(DEAD_FOUR, known, 3)
     assert gate(found, "ranges_underreplicated") == ("0", "≤ 0", True)
-    assert "ranges_steady" not in gate_names(found) and refusing_gates(found) == []
+    assert "ranges_steady" not in gate_names(found) and select_failed_gates(found) == []
 
 
 def test_dead_node_cannot_leave_while_other_replicas_are_missing() -> None:
-    known = deep([*ranges((1, 2, 4), 2), *ranges((2, 3), 3)[2:]])
+    known = engine_health([*ranges((1, 2, 4), 2), *ranges((2, 3), 3)[2:]])
     found = scale_in_gates(DEAD_FOUR, known, 3)
     assert gate(found, "ranges_underreplicated") == ("1", "≤ 0", False)
     assert "3 (bank.accounts)" in gate_sentence(found, "ranges_underreplicated")
-    unavailable = scale_in_gates(DEAD_FOUR, deep(ranges((3, 4), 1)), 3)
+    unavailable = scale_in_gates(DEAD_FOUR, engine_health(ranges((3, 4), 1)), 3)
     assert gate(unavailable, "ranges_unavailable") == ("1", "≤ 0", False)
 
 
 def test_live_node_cannot_leave_while_another_node_is_dead() -> None:
-    found = scale_in_gates(DEAD_FOUR, deep(ranges((1, 2, 4)), apart=15.0), 2)
+    found = scale_in_gates(DEAD_FOUR, engine_health(ranges((1, 2, 4)), apart=15.0), 2)
     assert gate(found, "ranges_underreplicated") == ("4", "≤ 0", False)
     assert not gate(found, "ranges_steady")[2] and not gate(found, "nodes_live")[2]
 
@@ -271,9 +279,9 @@ HALFWAY["status"]["updateRevision"] = "r2"
 
 
 def test_dead_node_can_leave_during_a_rollout() -> None:
-    seen = replace(DEAD_FOUR, objects=live(4, sts=HALFWAY).objects)
-    assert "rollout_idle" not in gate_names(scale_in_gates(seen, deep(), 3))
-    assert not gate(scale_in_gates(seen, deep(), 2), "rollout_idle")[2]
+    state = replace(DEAD_FOUR, objects=live(4, sts=HALFWAY).objects)
+    assert "rollout_idle" not in gate_names(scale_in_gates(state, engine_health(), 3))
+    assert not gate(scale_in_gates(state, engine_health(), 2), "rollout_idle")[2]
 
 
 @pytest.mark.parametrize(
@@ -282,7 +290,7 @@ def test_dead_node_can_leave_during_a_rollout() -> None:
 )
 def test_gate_rollout_idle_fails_while_pods_have_the_old_template(revisions: str, old: str) -> None:
     pods = [pod(ordinal, revision=f"r{number}") for ordinal, number in enumerate(revisions)]
-    found = scale_in_gates(live(4, pods=pods, sts=HALFWAY), deep(), 3)
+    found = scale_in_gates(live(4, pods=pods, sts=HALFWAY), engine_health(), 3)
     assert gate(found, "rollout_idle") == ("no" if old else "yes", "yes", not old)
     assert gate_sentence(found, "rollout_idle").startswith(f"{old} ")
 
@@ -290,13 +298,13 @@ def test_gate_rollout_idle_fails_while_pods_have_the_old_template(revisions: str
 def test_statefulset_without_status_does_not_count_as_a_rollout() -> None:
     unreported = statefulset(spec(replicas=4))
     unreported.pop("status")
-    assert gate(scale_in_gates(live(4, sts=unreported), deep(), 3), "rollout_idle") == ("yes", "yes", True)
+    assert gate(scale_in_gates(live(4, sts=unreported), engine_health(), 3), "rollout_idle") == ("yes", "yes", True)
 
 
 def test_gate_emptied_fails_while_the_node_holds_replicas() -> None:
-    assert refusing_gates(scale.check_node_is_empty(deep(), 4)) == []
+    assert select_failed_gates(scale.check_node_is_empty(engine_health(), 4)) == []
     kept = [*ranges((1, 2, 4), 2), *ranges((1, 2, 14), 1), *ranges((4,), 1, name="")]  # 14 is another node
-    found = scale.check_node_is_empty(deep(kept), 4)
+    found = scale.check_node_is_empty(engine_health(kept), 4)
     assert gate(found, "emptied") == ("3", "≤ 0", False)
     assert "1 (bank.accounts), 2 (bank.accounts), 1 (system)" in gate_sentence(found, "emptied")
-    assert gate_names(refusing_gates(scale.check_node_is_empty(None, 4))) == ["engine_answers"]
+    assert gate_names(select_failed_gates(scale.check_node_is_empty(None, 4))) == ["engine_answers"]

@@ -15,7 +15,7 @@ from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.plan.v
     VolumeUsage,
     calculate_volume_growth,
     explain_full_volume,
-    find_fullest_volume,
+    find_nearly_full_volume,
 )
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.run import growth, planning
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.state import series
@@ -28,21 +28,21 @@ from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.clus
     plan_of,
     pod,
     row,
-    silent,
     spec,
-    spec_over,
-    stamped,
+    spec_for,
+    store_annotation,
+    without_engine,
 )
 from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.fakes import Client, Clock
 from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.living_world import LivingWorld
 from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.runs import (
     context,
     failure,
-    go,
     killed,
     refused,
+    run_once,
 )
-from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.world import NAMES, stop_clocks
+from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.world import NAMES, use_fake_clock
 
 GIB = 1024**3
 GROWS = {"storage": "dynamic", "storage_limit": "50Gi"}
@@ -85,14 +85,14 @@ def test_volume_that_is_a_directory_on_a_larger_disk_cannot_grow() -> None:
 
 
 def test_volumes_grow_if_the_fullest_one_is_more_than_75_percent_full() -> None:
-    assert find_fullest_volume([usage(75), usage(10)]) is None and find_fullest_volume([]) is None
-    assert find_fullest_volume([usage(76), usage(90), usage(10)]) == usage(90)
+    assert find_nearly_full_volume([usage(75), usage(10)]) is None and find_nearly_full_volume([]) is None
+    assert find_nearly_full_volume([usage(76), usage(90), usage(10)]) == usage(90)
 
 
 def test_volume_counts_as_full_if_its_file_system_is_full() -> None:
     """`df` shows the same share. A much smaller file system is that of the volume before it grew."""
-    assert find_fullest_volume([usage(95, disk=95 * GIB)]).used_percent == 100  # type: ignore[union-attr]
-    assert find_fullest_volume([usage(60, disk=66 * GIB)]) is None
+    assert find_nearly_full_volume([usage(95, disk=95 * GIB)]).used_percent == 100  # type: ignore[union-attr]
+    assert find_nearly_full_volume([usage(60, disk=66 * GIB)]) is None
 
 
 # ---- from the state of a cluster
@@ -122,7 +122,7 @@ class Database:
 
 
 def sized_claim(ordinal: int, size: str = "10Gi") -> Any:
-    made = claim(ordinal, **stamped(ordinal))
+    made = claim(ordinal, **store_annotation(ordinal))
     made["spec"] = {
         "resources": {"requests": {"storage": size}},
         "storageClassName": "fast",
@@ -151,7 +151,7 @@ def grow(monkeypatch: pytest.MonkeyPatch) -> Grow:
         answers: bool = True,
         options: dict[str, Any] | None = None,
         changed: str = "",
-        **seen: Any,
+        **snapshot: Any,
     ) -> Any:
         of = spec(**{**GROWS, "storage_size": size, **(options or {})})
         claims = [sized_claim(number, size) for number in range(3)]
@@ -160,12 +160,12 @@ def grow(monkeypatch: pytest.MonkeyPatch) -> Grow:
                 {"manager": "csi-resizer", "time": changed or None},
                 {"manager": "kubelet"},
             ]
-        found = live(of=of, extra=claims, **seen)
+        found = live(options=of, extra=claims, **snapshot)
         client = Client(Clock(), *(objects or (FAST,)))
         client.log_text[True] = log
-        ctx = context(client, found if answers else silent(found), of)
+        ctx = context(client, found if answers else without_engine(found), of)
         ctx.engine = Database(disks)  # type: ignore[assignment]
-        ctx.spec, warnings = growth.request_larger_volumes(ctx)
+        ctx.spec, warnings = growth.increase_storage_size_if_nearly_full(ctx)
         return ctx.spec.storage_size, warnings, ctx
 
     return decide
@@ -243,8 +243,8 @@ def test_warning_says_that_local_volumes_do_not_grow(grow: Grow) -> None:
 
 
 def test_advice_for_a_full_volume_names_its_actual_size() -> None:
-    seen = live(of=spec(storage="dynamic", storage_size="20Gi"))
-    assert "more than 20Gi" in explain_full_volume(spec(storage="dynamic"), seen)
+    snapshot = live(options=spec(storage="dynamic", storage_size="20Gi"))
+    assert "more than 20Gi" in explain_full_volume(spec(storage="dynamic"), snapshot)
 
 
 @pytest.mark.parametrize("options", [{"storage_limit": None}, {"operations": ["upgrade"]}])
@@ -258,10 +258,12 @@ def test_disk_usage_is_not_queried_if_volumes_may_not_grow(options: dict[str, An
 
 
 def test_grown_volumes_keep_their_size_if_storage_size_is_still_the_smaller_one() -> None:
-    seen = live(of=spec(**GROWS, storage_size="20Gi"), extra=[sized_claim(number, "20Gi") for number in range(3)])
-    asked = spec_over(seen, storage_size="10Gi", storage_limit="50Gi")
-    wanted = planning.complete_options(Client(Clock()), asked, seen)  # type: ignore[arg-type]
-    planned = plan_of(wanted, seen, None)
+    snapshot = live(
+        options=spec(**GROWS, storage_size="20Gi"), extra=[sized_claim(number, "20Gi") for number in range(3)]
+    )
+    requested = spec_for(snapshot, storage_size="10Gi", storage_limit="50Gi")
+    wanted = planning.fill_in_automatic_options(Client(Clock()), requested, snapshot)  # type: ignore[arg-type]
+    planned = plan_of(wanted, snapshot, None)
     assert wanted.storage_size == "20Gi" and ids(planned) == [] and planned.kept == ()
 
 
@@ -271,8 +273,8 @@ def test_storage_size_above_storage_limit_is_refused() -> None:
 
 
 def test_new_storage_limit_restarts_no_pod() -> None:
-    seen = live(of=spec(storage="dynamic"), extra=[sized_claim(number) for number in range(3)])
-    assert ids(plan_of(spec_over(seen, storage_limit="50Gi"), seen, None)) == ["repair/StatefulSet/kw"]
+    snapshot = live(options=spec(storage="dynamic"), extra=[sized_claim(number) for number in range(3)])
+    assert ids(plan_of(spec_for(snapshot, storage_limit="50Gi"), snapshot, None)) == ["repair/StatefulSet/kw"]
 
 
 # ---- whole runs
@@ -292,11 +294,11 @@ class FullDisks(LivingWorld):
         self.data: dict[int, int] = {}
         super().__init__(clock, empty=True)
         self.provisions = True
-        self._put(FAST)
+        self.put(FAST)
         for ordinal in range(3):
             made = claim(ordinal)
             made["spec"] = {**sized_claim(ordinal)["spec"], "volumeName": NAMES.volume_name(ordinal)}
-            self.made["PersistentVolumeClaim"][NAMES.claim_name(ordinal)] = made  # type: ignore[index]
+            self.blueprints["PersistentVolumeClaim"][NAMES.claim_name(ordinal)] = made  # type: ignore[index]
 
     def _size(self, ordinal: int) -> int:
         claim = self["PersistentVolumeClaim/" + NAMES.claim_name(ordinal)]
@@ -315,16 +317,16 @@ class FullDisks(LivingWorld):
             self[f"{kind}/{name}"]["metadata"]["managedFields"] = [{"time": format_utc(self.clock.time())}]
         return found
 
-    def _fails(self, pod: Any, place: str) -> bool:
+    def _cannot_serve(self, pod: Any, place: str) -> bool:
         ordinal = int(pod["metadata"]["name"][-1])
         if self.data.get(ordinal, 0) < self._size(ordinal):
-            return super()._fails(pod, place)
+            return super()._cannot_serve(pod, place)
         ended = {"terminated": {"exitCode": 2, "finishedAt": format_utc(self.clock.time())}}
         state = {"waiting": {"reason": "CrashLoopBackOff", "message": "back-off"}}
         status = {"name": "kaiwudb", "image": "kwdb", "restartCount": 5, "state": state, "lastState": ended}
         pod["status"]["containerStatuses"] = [status]
         pod["metadata"].setdefault("creationTimestamp", format_utc(self.clock.time()))
-        self.printed[pod["metadata"]["name"]] = NO_SPACE
+        self.pod_logs[pod["metadata"]["name"]] = NO_SPACE
         return True
 
 
@@ -332,10 +334,10 @@ STORAGE = {"storage": "dynamic", "storage_class": "fast", "storage_size": "10Gi"
 ASKED = {"image": "kwdb/kwdb:3.2.1", "security": "insecure", **STORAGE}
 
 
-def deploy_and_fill_volumes(clock: Clock, full: list[int], **asked: Any) -> FullDisks:
+def deploy_and_fill_volumes(clock: Clock, full: list[int], **requested: Any) -> FullDisks:
     """Create a cluster, and fill the volumes of these pods."""
     made = FullDisks(clock)
-    go(made, asked={**ASKED, **asked})
+    run_once(made, options={**ASKED, **requested})
     made.clock.sleep(600)
     made.data = dict.fromkeys(full, 10)
     made.settle()
@@ -345,18 +347,18 @@ def deploy_and_fill_volumes(clock: Clock, full: list[int], **asked: Any) -> Full
 
 def test_crash_on_a_full_volume_without_storage_limit_names_the_option_to_set(clock: Clock) -> None:
     world = deploy_and_fill_volumes(clock, [1])
-    error = failure(go, world, asked=ASKED)
+    error = failure(run_once, world, options=ASKED)
     assert error.reason == "container_crash"
     assert "Its volume is full: set storage_size to more than 10Gi and run playbook deploy." in error.msg
-    go(world, asked={**ASKED, "storage_size": "20Gi"})
-    assert all(world.lives(ordinal) for ordinal in range(3))
+    run_once(world, options={**ASKED, "storage_size": "20Gi"})
+    assert all(world.node_id_on(ordinal) for ordinal in range(3))
 
 
 def test_failed_run_says_why_a_full_volume_cannot_grow(clock: Clock) -> None:
-    asked = {**ASKED, "storage_limit": "50Gi"}
-    world = deploy_and_fill_volumes(clock, [1], **asked)
-    world._put(quota("31Gi"))
-    error = failure(go, world, asked=asked)
+    requested = {**ASKED, "storage_limit": "50Gi"}
+    world = deploy_and_fill_volumes(clock, [1], **requested)
+    world.put(quota("31Gi"))
+    error = failure(run_once, world, options=requested)
     expected = "kw-1: its volume is 100 % full and cannot grow: quota team"
     assert [expected in line for line in error.facts["progress"]].count(True) == 1, error.facts["progress"]
 
@@ -364,17 +366,17 @@ def test_failed_run_says_why_a_full_volume_cannot_grow(clock: Clock) -> None:
 @pytest.mark.parametrize("full", [[1], [0, 1, 2]])
 def test_cluster_with_full_volumes_serves_again_after_one_run(full: list[int], monkeypatch: pytest.MonkeyPatch) -> None:
     """The inventory stays as it is, and the run may be killed after any write."""
-    asked = {**ASKED, "storage_limit": "50Gi"}
-    world = deploy_and_fill_volumes(stop_clocks(monkeypatch), full, **asked)
+    requested = {**ASKED, "storage_limit": "50Gi"}
+    world = deploy_and_fill_volumes(use_fake_clock(monkeypatch), full, **requested)
     before = len(world.writes)
-    result = go(world, asked=asked)
-    assert result["changed"] and [world.lives(ordinal) for ordinal in range(3)] == [1, 2, 3]
+    result = run_once(world, options=requested)
+    assert result["changed"] and [world.node_id_on(ordinal) for ordinal in range(3)] == [1, 2, 3]
     assert {world._size(ordinal) for ordinal in range(3)} == {15}
-    assert not go(world, asked=asked)["changed"]
+    assert not run_once(world, options=requested)["changed"]
     for at in range(1, len(world.writes) - before + 1 if full == [1] else 1):
-        world = deploy_and_fill_volumes(stop_clocks(monkeypatch), full, **asked)
+        world = deploy_and_fill_volumes(use_fake_clock(monkeypatch), full, **requested)
         with killed(world, at):
-            go(world, asked=asked)
-        go(world, asked=asked)
-        assert all(world.lives(ordinal) for ordinal in range(3)), at
+            run_once(world, options=requested)
+        run_once(world, options=requested)
+        assert all(world.node_id_on(ordinal) for ordinal in range(3)), at
         assert {world._size(ordinal) for ordinal in range(3)} == {15}, at

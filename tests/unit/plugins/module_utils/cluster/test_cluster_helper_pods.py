@@ -31,7 +31,7 @@ from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.clus
 
 
 @pytest.mark.parametrize(
-    ("asked", "binary"),
+    ("requested", "binary"),
     [
         ({"engine": "kwdb"}, "/kaiwudb/bin/kwbase"),
         ({"engine": "kwdb2"}, "/kaiwudb/bin/kwbase"),
@@ -39,9 +39,9 @@ from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.clus
         ({"engine": "kwdb", "binary": "/opt/kw"}, "/opt/kw"),
     ],
 )
-def test_pod_that_pre_pulls_an_image_runs_it_once_and_mounts_nothing(asked: dict[str, str], binary: str) -> None:
-    of = spec(image="x:2", image_pull_policy="Always", image_pull_secrets=["s"], **asked)
-    made = pre_pull.build_pre_pull_pod(of, PROFILES[asked["engine"]], 2, "w7")
+def test_pod_that_pre_pulls_an_image_runs_it_once_and_mounts_nothing(requested: dict[str, str], binary: str) -> None:
+    of = spec(image="x:2", image_pull_policy="Always", image_pull_secrets=["s"], **requested)
+    made = pre_pull.build_pre_pull_pod(of, PROFILES[requested["engine"]], 2, "w7")
     body, labels = made["spec"], {**LABELS, "app.kubernetes.io/component": "pull"}
     assert (made["kind"], made["apiVersion"]) == ("Pod", "v1")
     assert made["metadata"] == {"name": "kw.pull-2", "namespace": "db", "labels": labels}
@@ -52,7 +52,7 @@ def test_pod_that_pre_pulls_an_image_runs_it_once_and_mounts_nothing(asked: dict
     (container,) = body["containers"]
     assert (container["image"], container["imagePullPolicy"]) == ("x:2", "Always")
     assert container["command"] == [binary, "version"]
-    library = [] if asked["engine"] == "bini" else [{"name": "LD_LIBRARY_PATH", "value": "/kaiwudb/lib"}]
+    library = [] if requested["engine"] == "bini" else [{"name": "LD_LIBRARY_PATH", "value": "/kaiwudb/lib"}]
     assert container.get("env", []) == library
     touches = {"volumes", "volumeMounts", "securityContext"} & (made["spec"].keys() | container.keys())
     assert not touches
@@ -92,7 +92,7 @@ def test_directory_pod_runs_as_root_without_privilege_escalation() -> None:
 @pytest.mark.parametrize("quota", [1, 2, 3])
 def test_helper_pods_run_one_after_another_if_a_quota_has_no_room_for_all(clock: Clock, quota: int) -> None:
     world = World(clock)
-    world.quota, world.work, world.mesh = quota, 7.0, True
+    world.quota, world.helper_seconds, world.mesh = quota, 7.0, True
     ctx = context(world, live())
     place = directories.DataDirectory
     places = [place(number, f"w{number + 1}", f"/var/lib/kaiwudb/db.kw-{number}") for number in range(3)]
@@ -188,7 +188,7 @@ def test_helper_pod_is_deleted_after_an_error(clock: Clock) -> None:
 
 
 def test_helper_pod_is_not_sent_again_if_it_was_refused_for_another_reason_than_its_resources(clock: Clock) -> None:
-    ctx, client = context_and_server(live(of=spec(cpu="2")), clock)
+    ctx, client = context_and_server(live(options=spec(cpu="2")), clock)
     client.fail["create", "Pod"] = KubeError(403, "Forbidden", "violates PodSecurity")
     with pytest.raises(KubeError):
         run_one_helper_pod(ctx)
@@ -198,7 +198,7 @@ def test_helper_pod_is_not_sent_again_if_it_was_refused_for_another_reason_than_
 def test_helper_pods_fail_if_the_quota_has_no_room_left_after_the_first_one(clock: Clock) -> None:
     world = World(clock)
     world.quota = 1
-    world.meanwhile = lambda: setattr(world, "quota", 0 if world.writes else 1)
+    world.after_request = lambda: setattr(world, "quota", 0 if world.writes else 1)
     places = [directories.DataDirectory(number, "w1", f"/data/{number}") for number in range(2)]
     with pytest.raises(KubeError, match="exceeded quota"):
         directories.run_script_in_directories(context(world, live()), places, "look", "x")

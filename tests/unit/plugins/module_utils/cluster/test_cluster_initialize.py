@@ -27,14 +27,18 @@ from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.clus
     observed,
     pod,
     row,
-    silent,
     volume,
+    without_engine,
 )
 from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.fakes import Clock
-from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.runs import do, failure, refused
+from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.runs import (
+    do_step,
+    failure,
+    refused,
+)
 from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.single_steps import (
     STORE,
-    THREE,
+    THREE_ROWS,
     Engine,
     context,
     context_and_server,
@@ -45,10 +49,12 @@ from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.clus
 def test_initialization_refuses_a_pod_with_the_store_of_a_decommissioned_node(clock: Clock, ordered: bool) -> None:
     """Its pod is ready and its node is live. Only a node that the journal lists as leaving is accepted."""
     known = Journal(leaving={"pods": ["kw-3"], "replicas": 3} if ordered else {})
-    ctx, client = context_and_server(live(4, journal=known, nodes=[*THREE, row(4, 3, is_decommissioning=True)]), clock)
+    ctx, client = context_and_server(
+        live(4, journal=known, nodes=[*THREE_ROWS, row(4, 3, is_decommissioning=True)]), clock
+    )
     ctx.engine = Engine()  # type: ignore[assignment]
     with contextlib.nullcontext() if ordered else refused("store_retired", "pod kw-3 came back"):
-        initialize.record_initialization(ctx, Step("remember", ""))
+        initialize.verify_and_record_initialization(ctx, Step("remember", ""))
     assert ctx.observed.journal.cluster_id == (ID if ordered else None)
     assert ordered or client.writes == []
 
@@ -65,9 +71,9 @@ def test_initialization_refuses_pods_with_stores_of_another_cluster(
 ) -> None:
     ctx, client = context_and_server(live(extra=[volume(0, **STORE)]), clock)
     ctx.engine = Engine()  # type: ignore[assignment]
-    monkeypatch.setattr(ctx.engine, "cluster_id", lambda pod: ids[int(pod[-1])])
+    monkeypatch.setattr(ctx.engine, "read_cluster_id", lambda pod: ids[int(pod[-1])])
     with refused(reason, says, resumable=False):
-        initialize.record_initialization(ctx, Step("remember", ""))
+        initialize.verify_and_record_initialization(ctx, Step("remember", ""))
     assert client.writes == []
 
 
@@ -85,21 +91,23 @@ def test_init_is_noted_in_the_journal_and_then_tried_until_the_first_pod_accepts
     clock: Clock, answers: list[str], reason: str, line: str, begun: dict[str, str]
 ) -> None:
     """If the run is killed meanwhile, later runs know that the volumes may have data."""
-    asked, left = list[str](), list(answers)
+    requested, left = list[str](), list(answers)
     pods = [pod(ordinal, ready=False) for ordinal in range(3)]
     ctx, client = context_and_server(live(pods=pods, nodes=[], journal=Journal(initializing=begun)), clock)
 
     def init(first: str) -> tuple[str, str]:
-        assert Journal.read(client.objects["ConfigMap", "kw-journal"]).initializing["who"] == begun.get("who", "ann")
-        asked.append(first)
+        assert Journal.from_configmap(client.objects["ConfigMap", "kw-journal"]).initializing["who"] == begun.get(
+            "who", "ann"
+        )
+        requested.append(first)
         if len(left) == 1:
             client.put(pod(0))
         return left.pop(0), "as the engine says"
 
-    ctx.engine = SimpleNamespace(init=init)  # type: ignore[assignment]
+    ctx.engine = SimpleNamespace(initialize_cluster=init)  # type: ignore[assignment]
     with refused(reason, "as the engine says") if reason else contextlib.nullcontext():
         initialize.initialize_cluster(ctx, Step("initialize", ""))
-    assert asked == ["kw-0"] * len(answers) and ctx.handover.lines == ([line] if line else [])
+    assert requested == ["kw-0"] * len(answers) and ctx.handover.lines == ([line] if line else [])
 
 
 def test_initialized_cluster_is_never_initialized_again(clock: Clock) -> None:
@@ -116,7 +124,7 @@ def test_pod_that_crashes_before_initialization_is_reported_as_a_crash(clock: Cl
     """Its container is running at first, but is gone when the init command starts in it."""
     ctx, client = context(clock)
     three = [pod(number, ready=False) for number in range(3)]
-    ctx.observed = silent(live(pods=three, nodes=[], journal=Journal()))
+    ctx.observed = without_engine(live(pods=three, nodes=[], journal=Journal()))
     for each in three:
         client.put(each)
 
@@ -126,12 +134,12 @@ def test_pod_that_crashes_before_initialization_is_reported_as_a_crash(clock: Cl
 
     client.on_exec = crash
     client.log_text = {True: "no licence", False: ""}
-    error = failure(do, ctx, Step("initialize", "once"))
+    error = failure(do_step, ctx, Step("initialize", "once"))
     assert error.reason == "container_crash" and "kw-0" in error.msg
 
 
 @pytest.mark.parametrize(
-    ("seen", "trace"),
+    ("state", "trace"),
     [
         (observed(), ""),
         (observed(pod(0, ready=False)), ""),
@@ -144,8 +152,8 @@ def test_pod_that_crashes_before_initialization_is_reported_as_a_crash(clock: Cl
         (observed(nodes=[row(1, 0)]), "a pod that serves"),
     ],
 )
-def test_gate_never_initialised_fails_on_any_evidence_of_an_earlier_init(seen: Observed, trace: str) -> None:
-    found = check_before_initialization(seen)
+def test_gate_never_initialised_fails_on_any_evidence_of_an_earlier_init(state: Observed, trace: str) -> None:
+    found = check_before_initialization(state)
     assert gate(found, "never_initialised") == (trace or "no trace", "no trace", not trace)
     assert not trace or f"({trace})" in gate_sentence(found, "never_initialised")
 
@@ -153,15 +161,15 @@ def test_gate_never_initialised_fails_on_any_evidence_of_an_earlier_init(seen: O
 def test_initialization_waits_for_running_pods_before_init_and_for_serving_pods_after_it(clock: Clock) -> None:
     """Pod 0 is ready before the others."""
     pending = [pod(number, ready=False, phase="Pending") for number in range(3)]
-    ctx: Any = context_and_server(silent(live(pods=pending, nodes=[], journal=Journal())), clock)[0]
+    ctx: Any = context_and_server(without_engine(live(pods=pending, nodes=[], journal=Journal())), clock)[0]
     changes = [[pod(number, ready=False) for number in range(3)], [pod(0)], [pod(1), pod(2)]]
     changes_left_at_init = []
     ctx.client.on_watch = lambda: [ctx.client.put(item) for item in changes.pop(0)]
-    ctx.engine, ctx.rows = Engine(), THREE
-    ctx.engine.init = lambda _pod: changes_left_at_init.append(len(changes)) or ("initialized", "")  # type: ignore[func-returns-value]
+    ctx.engine, ctx.rows = Engine(), THREE_ROWS
+    ctx.engine.initialize_cluster = lambda _pod: changes_left_at_init.append(len(changes)) or ("initialized", "")  # type: ignore[func-returns-value]
     step = Step("initialize", "")
     initialize.wait_until_pods_run(ctx, step)
     initialize.initialize_cluster(ctx, step)
-    assert (changes_left_at_init, ctx.observed.ready_pods, ctx.observed.nodes) == ([2], ["kw-0"], THREE)
-    initialize.record_initialization(ctx, step)
+    assert (changes_left_at_init, ctx.observed.ready_pods, ctx.observed.nodes) == ([2], ["kw-0"], THREE_ROWS)
+    initialize.verify_and_record_initialization(ctx, step)
     assert changes == [] and ctx.handover.lines[-1] == f"cluster {ID}: 3 nodes live"

@@ -28,7 +28,7 @@ UNFINALIZED = {"version": "20.1-3", "image": "kwdb/kwdb:3.2.1", "since": "09:00"
 
 def parse_journal(**fields: Any) -> Journal:
     """Read a journal from a ConfigMap with these fields."""
-    return Journal.read({"data": {"journal": json.dumps(fields)}})
+    return Journal.from_configmap({"data": {"journal": json.dumps(fields)}})
 
 
 def journal_with_operation(name: str = "upgrade", since: str = "10:00", **details: Any) -> Journal:
@@ -48,7 +48,7 @@ def test_written_journal_is_read_back_unchanged() -> None:
         {"pods": ["kw-3"], "replicas": 3},
         UNFINALIZED,
     )
-    assert Journal.read({"data": journal.to_configmap_data()}) == journal
+    assert Journal.from_configmap({"data": journal.to_configmap_data()}) == journal
     assert list(journal.to_configmap_data()) == ["journal"]
     reordered = replace(journal, options=dict(reversed(list(journal.options.items()))))
     assert reordered.to_configmap_data() == journal.to_configmap_data()
@@ -66,7 +66,7 @@ def test_written_journal_is_read_back_unchanged() -> None:
     ],
 )  # fmt: skip
 def test_invalid_configmap_is_read_as_an_empty_journal(configmap: Any) -> None:
-    assert Journal.read(configmap) == Journal()
+    assert Journal.from_configmap(configmap) == Journal()
 
 
 FORMER = {"image": "kwdb/kwdb:3.2.1", "options": {"cache": ".25"}}
@@ -113,7 +113,7 @@ def test_operation_continues_after_a_nested_operation_ends(name: str) -> None:
     upgrade = Journal(pulled={"image": "x:2"}).begin_operation("upgrade", "ann", "2026-11-23T10:00:00Z", **half)
     inner = upgrade.begin_operation(name, "bob", "2026-11-23T11:00:00Z", pod="kw-1")
     again = inner.begin_operation(name, "bob", "2026-11-23T11:05:00Z", pod="kw-1")
-    assert again == inner == Journal.read({"data": inner.to_configmap_data()})
+    assert again == inner == Journal.from_configmap({"data": inner.to_configmap_data()})
     assert inner.operation.since == "2026-11-23T11:00:00Z"
     ended = inner.end_operation("2026-11-23T11:10:00Z", "done")
     assert ended.operation == upgrade.operation and ended.pulled == upgrade.pulled
@@ -281,7 +281,7 @@ def test_only_the_newest_operation_keeps_its_gate_results() -> None:
     for _time in range(2):
         journal = journal.begin_operation("upgrade", "ann", "09:00").add_completed_steps([step])
         journal = journal.end_operation("09:01", "done")
-    older, newest = Journal.read({"data": journal.to_configmap_data()}).history
+    older, newest = Journal.from_configmap({"data": journal.to_configmap_data()}).history
     assert newest.steps == (step,) and older.steps == ({"step": "upgrade/kw-2", "at": "t", "seconds": 4.0},)
 
 
@@ -304,7 +304,7 @@ def test_changed_options_are_noted_with_the_time_of_their_operation() -> None:
     journal = Journal(options={"cache": "1GiB", "gone": 1, "memory": "4Gi"}, given=earlier)
     options = {"cache": "1GiB", "memory": "8Gi"}
     for noted, since in ((journal, "11:00"), (journal.begin_operation("reconfigure", "ann", "10:00"), "10:00")):
-        found = noted.note_options_in_force(options, "ann", "11:00")
+        found = noted.record_current_options(options, "ann", "11:00")
         assert (found.options, found.given) == (
             options,
             {"cache": earlier["cache"], "memory": {"since": since, "who": "ann"}},
@@ -319,14 +319,14 @@ def test_journal_omits_secrets_of_environment_variables() -> None:
     variables = {"TZ": "UTC", "DB_PASSWORD": "s3cret", "EMPTY": None}
     made = statefulset(spec(env=variables))
     note = json.loads(made["metadata"]["annotations"].pop("kaiwudb.kubernetes/options"))
-    journal = JOURNAL.note_options_in_force(note, "ann", "monday")
+    journal = JOURNAL.record_current_options(note, "ann", "monday")
     assert "s3cret" not in journal.to_configmap_data()["journal"] and journal.options["env"]["TZ"] == "UTC"
-    assert journal.note_options_in_force(note, "ben", "friday") is journal
+    assert journal.record_current_options(note, "ben", "friday") is journal
     earlier = replace(journal, options=note)  # as an earlier release wrote it
-    assert earlier.note_options_in_force(note, "ben", "friday").given == {}
+    assert earlier.record_current_options(note, "ben", "friday").given == {}
     assert observed(made, journal=journal).stored_options == note
 
 
 def test_replacement_that_is_begun_again_keeps_its_first_time_and_user() -> None:
-    first = Journal().begin_replacement({"pod": "kw-1"}, "ann", "10:00")
-    assert first.begin_replacement({"pod": "kw-1"}, "ben", "11:00") == first
+    first = Journal().begin_pod_replacement({"pod": "kw-1"}, "ann", "10:00")
+    assert first.begin_pod_replacement({"pod": "kw-1"}, "ben", "11:00") == first

@@ -26,7 +26,7 @@ from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.clus
     JOURNAL,
     NEW,
     OLD,
-    during,
+    journal_during,
     live,
     row,
     spec,
@@ -54,26 +54,26 @@ def test_refused_operation_is_removed_from_the_journal_with_its_leaving_and_repl
     name: str, rows: list[Any], leaving: dict[str, Any], replacing: dict[str, Any]
 ) -> None:
     outer = Operation("maintain_node", "ann", "09:00")
-    begun = during(name, pod="kw-2", within=outer)
+    begun = journal_during(name, pod="kw-2", within=outer)
     journal = replace(begun, leaving=LEAVING, replacing=REPLACING)
-    seen = live(journal=journal, nodes=[row(1, 0), row(2, 1), *rows])
+    state = live(journal=journal, nodes=[row(1, 0), row(2, 1), *rows])
     for begins, steps, changed, expected in (
         (False, [], False, journal),  # an earlier run began it
         (True, ["settle"], False, journal),
         (True, [], True, journal),  # the plan after a transient error was refused
         (True, [], False, replace(journal, operation=outer, leaving=leaving, replacing=replacing)),
     ):
-        ctx = context(Client(Clock()), seen)
+        ctx = context(Client(Clock()), state)
         ctx.handover.notes["begins"], ctx.handover.steps, ctx.handover.changed = begins, steps, changed
-        journal_entries.cancel_unstarted_operation(ctx)
+        journal_entries.remove_unstarted_operation_from_journal(ctx)
         assert replace(ctx.observed.journal, options={}) == expected
 
 
 STEP = RestartStep("upgrade/kw-2", "x", "upgrade", True, "kw-2")
 
 
-def upgrade_context(seen: Observed, **asked: Any) -> Context:
-    return context(Client(Clock()), seen, spec(image=NEW, **asked))
+def upgrade_context(state: Observed, **requested: Any) -> Context:
+    return context(Client(Clock()), state, spec(image=NEW, **requested))
 
 
 CLUSTER = ClusterTask(KW)
@@ -81,7 +81,7 @@ CLUSTER = ClusterTask(KW)
 
 def record_step(ctx: Context, steps: Iterable[Step], step: Step, task: Task = CLUSTER) -> None:
     """Write the journal as a run does before one of these steps."""
-    journal_entries.write_step(task, ctx, Plan("kw", tuple(steps)), step)
+    journal_entries.record_step_start_in_journal(task, ctx, Plan("kw", tuple(steps)), step)
 
 
 def operation_recorded_for(ctx: Context, step: Step = STEP) -> Operation:
@@ -91,10 +91,10 @@ def operation_recorded_for(ctx: Context, step: Step = STEP) -> Operation:
 
 
 def test_journal_keeps_image_and_replicas_from_before_an_operation() -> None:
-    ctx = upgrade_context(live(5, of=spec(replicas=5)), replicas=3)
+    ctx = upgrade_context(live(5, options=spec(replicas=5)), replicas=3)
     first = Step("scale_in/kw-4", "x", "scale_in", pod="kw-4")
     assert operation_recorded_for(ctx, first).was == {"image": OLD, "replicas": 5}
-    ctx.observed = replace(live(4, of=spec(replicas=4)), journal=ctx.observed.journal)  # one has left since
+    ctx.observed = replace(live(4, options=spec(replicas=4)), journal=ctx.observed.journal)  # one has left since
     assert operation_recorded_for(ctx, replace(first, id="scale_in/kw-3", pod="kw-3")).was["replicas"] == 5
     done = ctx.observed.journal.end_operation("10:00", "done").history[-1]
     assert (done.was["replicas"], done.replicas) == (5, 3)
@@ -115,7 +115,7 @@ def test_times_of_steps_are_written_to_the_journal_with_the_next_step() -> None:
 
 
 def test_nodes_that_will_leave_are_recorded_before_a_scale_in() -> None:
-    ctx = upgrade_context(live(5, of=spec(replicas=5)), replicas=3)
+    ctx = upgrade_context(live(5, options=spec(replicas=5)), replicas=3)
     steps = tuple(Step(f"scale_in/kw-{number}", "x", "scale_in", pod=f"kw-{number}") for number in (4, 3))
     record_step(ctx, steps, steps[0])
     assert ctx.observed.journal.leaving == {"pods": ["kw-3", "kw-4"], "replicas": 3}
@@ -156,7 +156,7 @@ def test_plan_that_only_waits_records_nothing() -> None:
 def test_end_of_an_operation_records_its_outcome_and_forgets_pods_that_stay(
     operation: str, steps: list[str], outcome: str, leaving: list[str]
 ) -> None:
-    journal = replace(during(operation), leaving={"pods": ["kw-3"], "replicas": 3})
+    journal = replace(journal_during(operation), leaving={"pods": ["kw-3"], "replicas": 3})
     ctx = upgrade_context(live(4, journal=journal), replicas=4)
     journal_entries.write_operation_end(ctx, Plan("kw", tuple(Step(name, "") for name in steps)), operation, {})
     assert (ctx.observed.journal.history[-1].outcome, ctx.observed.journal.leaving_pods) == (outcome, leaving)

@@ -39,8 +39,8 @@ from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._sql.engine_que
 from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster import pages
 from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.factories import (
     NAMES,
+    index_by_name,
     live,
-    named,
     observed,
     pod,
     row,
@@ -228,7 +228,7 @@ def test_error_rate_counts_the_errors_that_clients_received():
 
 
 @pytest.fixture
-def asked(monkeypatch: pytest.MonkeyPatch) -> list[str]:
+def queried_pods(monkeypatch: pytest.MonkeyPatch) -> list[str]:
     """Let each node report five errors and a slow statement, except kw-2. Return the pods that have been queried."""
     pods = []
 
@@ -243,8 +243,8 @@ def asked(monkeypatch: pytest.MonkeyPatch) -> list[str]:
     return pods
 
 
-def test_errors_of_all_nodes_are_added_and_kept_until_their_pod_is_gone(asked: list[str]):
-    statistics, pods = NodeStatistics(Any, "db", "kwdb_internal", dict), named(pod(0), pod(1), pod(2))
+def test_errors_of_all_nodes_are_added_and_kept_until_their_pod_is_gone(queried_pods: list[str]):
+    statistics, pods = NodeStatistics(Any, "db", "kwdb_internal", dict), index_by_name(pod(0), pod(1), pod(2))
     at, samples = statistics.query_and_add_error_counts((10.0, dict.fromkeys(pods, sample(10, 1))), pods)
     assert (at, [item.client_errors for item in samples.values()]) == (10.0, [5, 5, None])
     assert statistics.error_counts_by_sqlstate == (("42703", 10),)
@@ -252,14 +252,14 @@ def test_errors_of_all_nodes_are_added_and_kept_until_their_pod_is_gone(asked: l
     assert statistics.error_counts_by_sqlstate == (("42703", 5),)
 
 
-def test_slow_statements_are_read_from_all_nodes_twice_a_minute(asked: list[str], clock: Clock):
+def test_slow_statements_are_read_from_all_nodes_twice_a_minute(queried_pods: list[str], clock: Clock):
     statistics = NodeStatistics(Any, "db", "kwdb_internal", dict)
-    statistics.refresh_slow_statements_if_due(named(pod(2)))
+    statistics.refresh_slow_statements_if_due(index_by_name(pod(2)))
     assert (statistics.statements, statistics.last_error) == (None, "no pod serves")
     for seconds, queried in ((29, ["kw-2"]), (1, ["kw-2", "kw-0", "kw-1"])):
         clock.now += seconds
-        statistics.refresh_slow_statements_if_due(named(pod(0), pod(1), pod(2)))
-        assert asked == queried
+        statistics.refresh_slow_statements_if_due(index_by_name(pod(0), pod(1), pod(2)))
+        assert queried_pods == queried
     assert (statistics.statements, statistics.last_error) == (({"key": "SELECT kw-0"}, {"key": "SELECT kw-1"}), "")
 
 

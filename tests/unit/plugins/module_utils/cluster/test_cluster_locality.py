@@ -14,7 +14,9 @@ from pathlib import Path
 from typing import Any
 
 import pytest
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.plan.new_cluster import decide_locality
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.plan.new_cluster import (
+    choose_default_locality,
+)
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.plan.plan import format_volume_table
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.plan.volumes.placement import (
     choose_kube_nodes,
@@ -37,13 +39,13 @@ from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.clus
     plan,
     plan_of,
     spec,
-    spec_over,
-    stamped,
+    spec_for,
     statefulset,
+    store_annotation,
     volume,
 )
 from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.fakes import Client, Clock
-from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.runs import go
+from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.runs import run_once
 
 ZONED = [kube_node("a1", zone="a"), kube_node("a2", zone="a"), kube_node("b1", zone="b"), kube_node("c1", zone="c")]
 REGION = {"topology.kubernetes.io/region": "eu-1"}
@@ -109,20 +111,20 @@ def test_localities_are_read_from_labels_of_kubernetes_nodes() -> None:
 
 
 @pytest.mark.parametrize(
-    ("asked", "nodes", "value"),
+    ("requested", "nodes", "value"),
     [
         ({}, ZONED, "node"), ({}, WORKERS, None), ({}, None, None), ({"locality": "none"}, ZONED, "none"), ({"storage": "dynamic"}, ZONED, None),
         ({"single_node": True}, ZONED, None), ({"single_replica": True}, ZONED, None), ({"locality": "zone"}, WORKERS, "zone"),
     ],
 )  # fmt: skip
 def test_new_cluster_gets_a_locality_if_its_nodes_have_zones(
-    asked: dict[str, Any], nodes: Any, value: str | None
+    requested: dict[str, Any], nodes: Any, value: str | None
 ) -> None:
-    assert decide_locality(spec(**asked), nodes).locality == value
+    assert choose_default_locality(spec(**requested), nodes).locality == value
 
 
 def test_new_cluster_gets_its_topology_configmap_before_its_pods() -> None:
-    wanted = decide_locality(spec(), ZONED)
+    wanted = choose_default_locality(spec(), ZONED)
     found = plan_of(wanted, observed(), ZONED)
     at = ids(found).index("create/ConfigMap/kw-topology")
     assert at < ids(found).index("create/StatefulSet/kw") and at > ids(found).index("volume/kw-2")
@@ -134,10 +136,12 @@ def test_new_cluster_gets_its_topology_configmap_before_its_pods() -> None:
 
 
 def cluster_in_three_zones(**more: Any) -> Any:
-    made, places = decide_locality(spec(), ZONED), ["a1", "b1", "c1"]
+    made, places = choose_default_locality(spec(), ZONED), ["a1", "b1", "c1"]
     localities = {f"kw-{number}": f"zone={place[0]}" for number, place in enumerate(places)}
-    volumes = [volume(number, place, uid=f"claim-{number}", **stamped(number)) for number, place in enumerate(places)]
-    return live(of=made, extra=[manifests.build_topology_configmap(made, localities), *volumes], **more)
+    volumes = [
+        volume(number, place, uid=f"claim-{number}", **store_annotation(number)) for number, place in enumerate(places)
+    ]
+    return live(options=made, extra=[manifests.build_topology_configmap(made, localities), *volumes], **more)
 
 
 def test_scale_out_updates_the_topology_configmap_without_restarts() -> None:
@@ -147,7 +151,7 @@ def test_scale_out_updates_the_topology_configmap_without_restarts() -> None:
     step = found.steps[1]
     assert step.operation == "scale_out" and step.patch == {"data": {"kw-3": "zone=a\n"}}
     assert step.title == "kw-3 zone=a" and not step.is_disruptive
-    three, four = (statefulset(decide_locality(spec(replicas=count), ZONED)) for count in (3, 4))
+    three, four = (statefulset(choose_default_locality(spec(replicas=count), ZONED)) for count in (3, 4))
     assert three["spec"]["template"] == four["spec"]["template"]
 
 
@@ -158,25 +162,27 @@ def test_topology_configmap_keeps_the_zone_of_a_missing_kubernetes_node() -> Non
 
 
 def test_scale_out_removes_pods_that_no_longer_exist_from_the_topology_configmap() -> None:
-    made = decide_locality(spec(), ZONED)
+    made = choose_default_locality(spec(), ZONED)
     old = manifests.build_topology_configmap(made, {f"kw-{number}": "zone=z" for number in (0, 1, 2, 4)})
     volumes = [volume(number, node) for number, node in enumerate(("a1", "b1", "c1"))]
-    found = plan(live(of=made, extra=[old, *volumes, volume(4, "b1", **RETIRED)]), nodes=ZONED, replicas=4)
+    found = plan(live(options=made, extra=[old, *volumes, volume(4, "b1", **RETIRED)]), nodes=ZONED, replicas=4)
     repair = next(step for step in found.steps if step.id == "repair/ConfigMap/kw-topology")
     data = {"kw-0": "zone=a\n", "kw-1": "zone=b\n", "kw-2": "zone=c\n", "kw-3": "zone=a\n", "kw-4": None}
     assert repair.patch == {"data": data}
 
 
 def test_cluster_without_locality_gets_no_topology_configmap_when_it_grows() -> None:
-    seen = live()
-    wanted = spec_over(seen, replicas=4)
+    state = live()
+    wanted = spec_for(state, replicas=4)
     assert wanted.locality is None
-    assert [name for name in ids(plan_of(wanted, seen, [*WORKERS, *ZONED])) if "topology" in name] == []
+    assert [name for name in ids(plan_of(wanted, state, [*WORKERS, *ZONED])) if "topology" in name] == []
 
 
 def test_locality_that_is_enabled_later_restarts_the_pods() -> None:
-    seen = live(extra=[volume(number, node, **stamped(number)) for number, node in enumerate(("a1", "b1", "c1"))])
-    found = plan(seen, ZONED, locality="zone")
+    state = live(
+        extra=[volume(number, node, **store_annotation(number)) for number, node in enumerate(("a1", "b1", "c1"))]
+    )
+    found = plan(state, ZONED, locality="zone")
     assert ids(found) == ["create/ConfigMap/kw-topology", "reconfigure/kw-2", "reconfigure/kw-1", "reconfigure/kw-0"]
     assert found.steps[0].operation == "reconfigure" and found.steps[1].is_disruptive
 
@@ -184,8 +190,8 @@ def test_locality_that_is_enabled_later_restarts_the_pods() -> None:
 # ---- start of a pod
 
 
-def start_command(**asked: Any) -> list[str]:
-    pod = pod_template.build_pod_template(spec(**asked), PROFILES["kwdb"], supports_sleep_action=True)
+def start_command(**requested: Any) -> list[str]:
+    pod = pod_template.build_pod_template(spec(**requested), PROFILES["kwdb"], supports_sleep_action=True)
     return pod["spec"]["containers"][0]["command"]
 
 
@@ -241,7 +247,7 @@ def zoned_server(*objects: Any) -> Client:
 
 def test_check_mode_shows_placement_and_topology_configmap_and_writes_nothing() -> None:
     client = zoned_server()
-    found = go(client, asked=REQUIRED, check=True)
+    found = run_once(client, options=REQUIRED, check=True)
     assert [row["kubernetes_node"] for row in found["plan"]["placement"]] == ["a1", "b1", "c1"]
     assert "create/ConfigMap/kw-topology" in found["steps"]
     assert not [verb for verb, _kind, _name in client.sent if verb in ("create", "apply", "patch", "delete")]
@@ -261,7 +267,7 @@ def test_lost_topology_configmap_is_recreated_by_a_run_without_options(steps: li
         client.objects["ConfigMap", "kw-topology"]["data"] = {}
 
     def topology_steps() -> list[str]:
-        return [step for step in go(client, check=True)["steps"] if "topology" in step]
+        return [step for step in run_once(client, check=True)["steps"] if "topology" in step]
 
     assert topology_steps() == steps
     assert (("list", "Node", "") in client.sent) is bool(steps)
@@ -282,9 +288,9 @@ def test_upgrade_recreates_a_lost_topology_configmap_before_pods_restart() -> No
 
 def test_status_has_no_zones_without_the_right_to_list_nodes() -> None:
     client = zoned_server()
-    assert len(status.list_kube_nodes(client)) == 4  # type: ignore[arg-type]
+    assert len(status.list_kube_nodes_if_allowed(client)) == 4  # type: ignore[arg-type]
     client.fail["list", "Node"] = FORBIDDEN
-    assert status.list_kube_nodes(client) == []  # type: ignore[arg-type]
+    assert status.list_kube_nodes_if_allowed(client) == []  # type: ignore[arg-type]
     client.fail["list", "Node"] = KubeError(500, "InternalError", "no")
     with pytest.raises(KubeError):
-        status.list_kube_nodes(client)  # type: ignore[arg-type]
+        status.list_kube_nodes_if_allowed(client)  # type: ignore[arg-type]

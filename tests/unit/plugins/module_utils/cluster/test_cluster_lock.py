@@ -36,11 +36,11 @@ from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._kube.errors im
 from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.factories import NAMES, REQUIRED
 from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.fakes import Client, Clock
 from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.runs import (
-    Planned,
+    FixedPlanTask,
     context,
     failure,
-    go,
     refused,
+    run_once,
 )
 
 THEN = "2026-11-23T09:41:00.000000Z"
@@ -129,7 +129,9 @@ def test_run_does_not_take_back_a_lock_that_it_has_lost(
     if holder is not None:
         give_lock_to(client, holder)
     found = (
-        run_renewals(client, 3).lost if renews else Lock(client, NAMES, "ann/1", is_already_held=True).read_new_holder()
+        run_renewals(client, 3).lost
+        if renews
+        else Lock(client, NAMES, "ann/1", is_already_held=True).read_who_took_lock_away()
     )
     assert lost in found and bool(found) is bool(lost)
     assert (("patch", "Lease", "kw-lock") in client.sent) is (not lost)
@@ -143,11 +145,11 @@ def test_call_that_is_refused_or_has_nothing_to_do_releases_the_lock_kept_for_it
     """Otherwise the next run would wait for a run that has ended."""
     give_lock_to(client, "ann/1")
     ends = TaskError("gate nodes_live", "nodes_live") if refused else Plan("kw: nothing to do", ())
-    how = {"run_id": "1", "handover": Handover(locked=kept), "made": lambda: ends}
+    how = {"run_id": "1", "handover": Handover(locked=kept), "make_plan": lambda: ends}
     if refused:
-        assert failure(go, client, Planned, REQUIRED, **how) is ends
+        assert failure(run_once, client, FixedPlanTask, REQUIRED, **how) is ends
     else:
-        go(client, Planned, REQUIRED, **how)
+        run_once(client, FixedPlanTask, REQUIRED, **how)
     assert holder_of(client) == ("" if kept else "ann/1")
     assert ("Lease" in [kind for _verb, kind, _name in client.sent]) is kept
 
@@ -188,13 +190,13 @@ def test_run_keeps_its_lock_while_it_retries_after_a_transient_error(
     monkeypatch.setitem(PARTS, "close", [Part(act)])
     client.put({"kind": "Namespace", "metadata": {"name": "db"}})
     if passes:
-        result = go(client, Planned, REQUIRED, run_id="1", made=made)
+        result = run_once(client, FixedPlanTask, REQUIRED, run_id="1", make_plan=made)
         assert (len(result["steps"]), left) == (turns.count(None), [])
         assert sum("temporary error" in line for line in result["progress"]) == 1, "the same line is shown once"
         busy = sum(isinstance(trouble, EngineError) for trouble in turns)
         assert clock.now == 1000.0 + busy * POLL_SECONDS, "a busy database is not asked at once"
     else:
-        failure(go, client, Planned, REQUIRED, run_id="1", made=made)
+        failure(run_once, client, FixedPlanTask, REQUIRED, run_id="1", make_plan=made)
         assert left == [None]
     assert holder_of(client) == ""
     assert [verb for verb, kind, _name in client.sent if kind == "Lease"] == ["get", "create", "patch", "get", "patch"]
@@ -202,7 +204,7 @@ def test_run_keeps_its_lock_while_it_retries_after_a_transient_error(
 
 def test_connection_error_before_the_first_step_ends_the_run(client: Client) -> None:
     client.fail["get", "Namespace"] = KubeError(0, "ConnectionFailed", "refused")
-    error = failure(go, client, Planned, REQUIRED, made=lambda: Plan("kw", ()))
+    error = failure(run_once, client, FixedPlanTask, REQUIRED, make_plan=lambda: Plan("kw", ()))
     assert error.reason == "api_connectionfailed" and client.sent == [("get", "Namespace", "db")]
 
 
@@ -267,7 +269,7 @@ def test_renewal_ends_before_the_lock_is_released(
 
 def test_call_that_only_releases_the_lock_does_nothing_else(client: Client) -> None:
     give_lock_to(client, "ann/1")
-    assert go(client, Planned, REQUIRED, run_id="1", only_releases_lock=True, made=pytest.fail) == {}
+    assert run_once(client, FixedPlanTask, REQUIRED, run_id="1", only_releases_lock=True, make_plan=pytest.fail) == {}
     assert holder_of(client) == "" and verbs_sent_to(client) == ["get", "patch"]
 
 
@@ -306,7 +308,7 @@ def test_lock_of_a_dead_run_is_taken_over_after_its_duration(client: Client, clo
     assert lease_spec(client)["acquireTime"] == lease_spec(client)["renewTime"] != THEN
     assert LEASE_SECONDS < clock.now - 1000.0 <= LEASE_SECONDS + 4
     client.sent.clear()
-    assert own_lock.read_new_holder() == "" and client.sent == [], "it was renewed after the wait"
+    assert own_lock.read_who_took_lock_away() == "" and client.sent == [], "it was renewed after the wait"
 
 
 def test_watch_of_an_old_lease_starts_at_the_current_resource_version(
@@ -499,13 +501,13 @@ def test_lease_is_checked_after_the_machine_slept(
     take_lock(own_lock)
     give_lock_to(client, holder)
     client.sent.clear()
-    assert own_lock.read_new_holder() == "" and client.sent == []
+    assert own_lock.read_who_took_lock_away() == "" and client.sent == []
     monkeypatch.setattr(clock, "time" if sleeps else "monotonic", lambda: 1.7e9 + 2000.0)
-    found = own_lock.read_new_holder()
+    found = own_lock.read_who_took_lock_away()
     assert lost in found and bool(found) is bool(lost)
     assert verbs_sent_to(client) == (["get"] if lost else ["get", "patch"])
     client.sent.clear()
-    assert own_lock.read_new_holder() == found and client.sent == []
+    assert own_lock.read_who_took_lock_away() == found and client.sent == []
 
 
 def test_overdue_renewal_fails_if_the_lease_cannot_be_read(client: Client, clock: Clock, own_lock: Lock) -> None:
@@ -513,7 +515,7 @@ def test_overdue_renewal_fails_if_the_lease_cannot_be_read(client: Client, clock
     clock.now += LEASE_SECONDS + 1
     client.fail["get", "Lease"] = KubeError(0, "ConnectionFailed", "refused")
     with pytest.raises(KubeError):
-        own_lock.read_new_holder()
+        own_lock.read_who_took_lock_away()
 
 
 def test_lock_is_lost_if_another_run_takes_it_during_the_renewal(
@@ -522,7 +524,7 @@ def test_lock_is_lost_if_another_run_takes_it_during_the_renewal(
     take_lock(own_lock)
     clock.now += LEASE_SECONDS + 1
     let_another_run_win(client, monkeypatch)
-    assert own_lock.read_new_holder() == "eve/9" and holder_of(client) == "eve/9"
+    assert own_lock.read_who_took_lock_away() == "eve/9" and holder_of(client) == "eve/9"
 
 
 def test_run_counts_as_active_while_its_lease_is_renewed(client: Client, own_lock: Lock) -> None:

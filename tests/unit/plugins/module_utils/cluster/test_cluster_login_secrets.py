@@ -21,8 +21,8 @@ from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.clus
 from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.runs import (
     context,
     failure,
-    go,
     refused,
+    run_once,
 )
 from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.world import World, csv_of
 
@@ -32,7 +32,7 @@ WRITER = {"name": "writer", "secret": "devices/plant-writer", "database": "plant
 class WorldWithUsers(World):
     users = ("root",)
 
-    def rows_as_text(self, statement: str) -> list[Row]:
+    def read_text_rows(self, statement: str) -> list[Row]:
         users = self.users if "system.users" in statement else ()
         return [{"username": name, "hashedPassword": None} for name in users]
 
@@ -40,10 +40,10 @@ class WorldWithUsers(World):
         assert change.statement.startswith("CREATE USER")
         self.users = (*self.users, change.arguments[0])
 
-    def _sql(self, statement: str, number: int) -> str:
+    def _answer_sql(self, statement: str, number: int) -> str:
         if re.search("system.users|role_options", statement):
-            return csv_of("username hashedPassword", [list(row.values()) for row in self.rows_as_text(statement)])
-        return super()._sql(statement, number)
+            return csv_of("username hashedPassword", [list(row.values()) for row in self.read_text_rows(statement)])
+        return super()._answer_sql(statement, number)
 
 
 @pytest.fixture
@@ -54,32 +54,34 @@ def world(clock: Clock, monkeypatch: pytest.MonkeyPatch) -> WorldWithUsers:
 
 
 def test_login_secret_is_created_only_once(world: WorldWithUsers) -> None:
-    asked = {"users": [WRITER]}
-    assert go(world, asked=asked, check=True)["steps"] == ["sql/user/writer", "sql/user/writer/secret"]
-    assert "devices/plant-writer" in str(go(world, asked=asked)["progress"])
+    requested = {"users": [WRITER]}
+    assert run_once(world, options=requested, check=True)["steps"] == ["sql/user/writer", "sql/user/writer/secret"]
+    assert "devices/plant-writer" in str(run_once(world, options=requested)["progress"])
     made = world.get("Secret", "plant-writer", "devices")
     uri = "postgresql://writer@kw-public.db.svc.cluster.local:26257/plant?sslmode=disable"
     assert decode_secret(made)["uri"] == uri
     assert "app.kubernetes.io/instance" not in made["metadata"]["labels"], "another cluster may use this name"
-    assert not go(world, asked=asked)["changed"]
+    assert not run_once(world, options=requested)["changed"]
 
 
 def test_login_secret_does_not_overwrite_a_foreign_secret(world: WorldWithUsers) -> None:
     theirs = {"apiVersion": "v1", "kind": "Secret", "metadata": {"name": "plant-writer", "namespace": "devices"}}
     world.apply(theirs)
-    error = failure(go, world, asked={"users": [WRITER]})
+    error = failure(run_once, world, options={"users": [WRITER]})
     assert (error.reason, world.users) == ("foreign_object", ("root",))
 
 
 def build_secure_context_and_users(password: str | None) -> tuple[Any, DeclaredObjects]:
     of = spec(security="generated")
     wanted = parse_declared_objects({"users": [{**WRITER, "secret": "plant-writer"}]})
-    return context(Client(Clock()), live(of=of), of), wanted.with_passwords({"writer": password} if password else {})
+    return context(Client(Clock()), live(options=of), of), wanted.with_passwords(
+        {"writer": password} if password else {}
+    )
 
 
 def test_login_secret_of_a_secure_cluster_requires_tls_and_has_the_ca(monkeypatch: pytest.MonkeyPatch) -> None:
     ctx, wanted = build_secure_context_and_users("p@ss")
-    monkeypatch.setattr(ctx, "certificate_files", lambda: {"ca.crt": "CA"})
+    monkeypatch.setattr(ctx, "get_certificate_files", lambda: {"ca.crt": "CA"})
     login_secrets.update_login_secrets(ctx, wanted)
     made = ctx.client.get("Secret", "plant-writer", "db")
     uri = "postgresql://writer:p%40ss@kw-public.db.svc.cluster.local:26257/plant?sslmode=require"

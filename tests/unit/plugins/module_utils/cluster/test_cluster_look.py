@@ -13,10 +13,10 @@ from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.spec.m
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.state.engine_health import Job, Store
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.state.journal import Operation
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.state.look import (
+    index_volumes_by_generated_name,
     read_cluster_objects,
     read_database_nodes,
     read_engine_health,
-    volumes_by_standard_name,
 )
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.state.ranges import Range
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._kube.errors import KubeError
@@ -26,7 +26,7 @@ from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.clus
     NAMES,
     Engine,
     claim,
-    health_of,
+    health_from_tables,
     live,
     observed,
     pod,
@@ -52,8 +52,8 @@ def test_only_objects_with_the_labels_of_the_cluster_are_read() -> None:
     client = client_with(
         *({"kind": "Service", "metadata": {"name": name, "labels": labels}} for name, labels in services)
     )
-    seen = read_cluster_objects(client, NAMES)
-    assert list(seen.objects["Service"]) == ["kw"] and seen.namespace is not None
+    state = read_cluster_objects(client, NAMES)
+    assert list(state.objects["Service"]) == ["kw"] and state.namespace is not None
     assert [verb for verb, _kind, _name in client.sent] == ["get"] + ["list"] * 7 + ["get", "list"]
     assert client.labels["Pod"] == NAMES.pod_selector
     assert client.labels["Service"] == NAMES.selector and client.labels["PersistentVolume"] == NAMES.volume_selector
@@ -90,7 +90,7 @@ def test_nodes_are_looked_for_at_the_requested_sql_port(requested: dict[str, int
 def test_volume_created_by_hand_is_found_by_the_claim_of_its_pod() -> None:
     claims = {"disk-7": {"name": "datadir-kw-0"}, "disk-8": {"name": "backups-2"}, "disk-9": None}
     volumes = [{"metadata": {"name": name}, "spec": {"claimRef": reference}} for name, reference in claims.items()]
-    assert list(volumes_by_standard_name(volumes, NAMES)) == ["db.kw-0", "disk-8", "disk-9"]
+    assert list(index_volumes_by_generated_name(volumes, NAMES)) == ["db.kw-0", "disk-8", "disk-9"]
 
 
 def test_pod_that_is_created_between_two_requests_is_not_taken_for_a_relabelled_one() -> None:
@@ -106,8 +106,8 @@ def test_pod_whose_labels_were_edited_is_found_by_its_name(world: World, lost: s
     assert read_cluster_objects(world, NAMES).strays == {}
     reads = world.counts["reads"]
     del world["Pod/kw-1"]["metadata"]["labels"][f"app.kubernetes.io/{lost}"]
-    seen = read_cluster_objects(world, NAMES)
-    assert sorted(seen.pods) == ["kw-0", "kw-2"] and list(seen.strays) == ["kw-1"]
+    state = read_cluster_objects(world, NAMES)
+    assert sorted(state.pods) == ["kw-0", "kw-2"] and list(state.strays) == ["kw-1"]
     assert world.counts["reads"] == 2 * reads + 2  # the missing pod and its Kubernetes node
     del world.objects["Pod", "kw-1"]
     assert read_cluster_objects(world, NAMES).strays == {}
@@ -164,8 +164,8 @@ def test_interrupted_removal_with_dynamic_storage_needs_no_right_to_list_volumes
 
 def test_node_status_is_queried_from_ready_pods_in_order_of_their_ordinals() -> None:
     engine = Engine([row(1, 0)])
-    seen = observed(pod(10), pod(2), pod(0, ready=False))
-    found = read_database_nodes(engine, seen)
+    state = observed(pod(10), pod(2), pod(0, ready=False))
+    found = read_database_nodes(engine, state)
     assert engine.asked == [["kw-2", "kw-10"]] and found.nodes == (row(1, 0),) and found.engine_silence == ""
 
 
@@ -190,11 +190,11 @@ def test_null_values_in_zones_ranges_jobs_and_stores_get_defaults() -> None:
     silent_zone = dict.fromkeys(("target", "range_name", "database_name", "table_name", "raw_config_sql"))
     unheld = range_row(None, "/Table/1", "", "")
     jobs = [{"job_id": "5", "job_type": "IMPORT"}]
-    found = health_of(zones=[silent_zone], ranges_no_leases=[unheld], jobs=jobs, kv_store_status=stores)
+    found = health_from_tables(zones=[silent_zone], ranges_no_leases=[unheld], jobs=jobs, kv_store_status=stores)
     assert found.jobs == (Job("5", "IMPORT"),) and found.stores == (Store(1, 100, 90, 0),)
     assert found.ranges == (Range(7, "", frozenset(), 3),)  # 3 replicas are the engine's default
     assert (found.constraints, found.max_range_size, found.whole_for, found.apart) == ((), 0, 0.0, 0.0)
-    assert health_of().max_range_size == 0
+    assert health_from_tables().max_range_size == 0
 
 
 def test_store_ids_of_a_range_are_converted_to_node_ids() -> None:
@@ -203,7 +203,10 @@ def test_store_ids_of_a_range_are_converted_to_node_ids() -> None:
         {"node_id": node, "store_id": store, "capacity": "9", "available": "9", "used": "0"}
         for node, store in (("1", "1"), ("5", "4"), ("4", "5"))
     ]
-    assert health_of(ranges_no_leases=[range_row("{1,4}")], kv_store_status=stores).ranges[0].replicas == {1, 5}
+    assert health_from_tables(ranges_no_leases=[range_row("{1,4}")], kv_store_status=stores).ranges[0].replicas == {
+        1,
+        5,
+    }
 
 
 def test_health_is_unknown_if_sql_does_not_answer() -> None:

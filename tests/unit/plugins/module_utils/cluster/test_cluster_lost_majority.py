@@ -28,19 +28,24 @@ from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.clus
     claim,
     live,
     pod,
-    silent,
+    without_engine,
 )
 from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.fakes import Client, Clock
-from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.runs import KW, context, go, refused
+from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.runs import (
+    KW,
+    context,
+    refused,
+    run_once,
+)
 from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.world import World
 
 
 class WorldThatNeedsMajority(World):
     """A world in which no pod is ready while the database lacks a majority of its nodes."""
 
-    def _fails(self, pod: Any, place: str) -> bool:
-        up = [number for number in range(1, 4) if self._answers(f"w{number}")]
-        return len(up) < 2 or super()._fails(pod, place)
+    def _cannot_serve(self, pod: Any, place: str) -> bool:
+        up = [number for number in range(1, 4) if self._is_node_ready(f"w{number}")]
+        return len(up) < 2 or super()._cannot_serve(pod, place)
 
 
 def cluster_with_dead_nodes(clock: Clock, *nodes: str, gone: bool) -> WorldThatNeedsMajority:
@@ -56,28 +61,28 @@ def test_replacement_is_refused_at_once_if_the_majority_is_lost(clock: Clock, fr
     world = cluster_with_dead_nodes(clock, "w2", "w3", *(["w4"] if not free else []), gone=True)
     began = clock.now
     with refused("engine_answers", "restore a backup", untouched=world):
-        go(world, ReplaceTask, node="2")
+        run_once(world, ReplaceTask, node="2")
     assert clock.now - began < 5.0
 
 
 def test_deploy_fails_within_a_minute_if_the_majority_is_lost(clock: Clock) -> None:
     world = cluster_with_dead_nodes(clock, "w2", "w3", gone=True)
-    noted = world.journal.begin_replacement({"pod": "kw-2"}, "ann", "2026-11-23T09:00:00Z")
+    noted = world.journal.begin_pod_replacement({"pod": "kw-2"}, "ann", "2026-11-23T09:00:00Z")
     world["ConfigMap/kw-journal"]["data"] = noted.to_configmap_data()
     began = clock.now
     with refused("majority_lost", "restore a backup: "):
-        go(world)
+        run_once(world)
     assert clock.now - began < 60.0
 
 
 def test_replacement_refused_without_a_majority_leaves_no_journal_entry_and_works_later(clock: Clock) -> None:
     world = cluster_with_dead_nodes(clock, "w2", "w3", gone=False)
     with refused("engine_answers", "1 of them"):
-        go(world, ReplaceTask, node="2", lost=True)
+        run_once(world, ReplaceTask, node="2", lost=True)
     assert world.journal.replacing == {} and world.journal.operation == Operation()
     world["Node/w2"]["status"]["conditions"][0]["status"] = "True"
     world.settle()
-    assert go(world, ReplaceTask, node="2", lost=True)["steps"][-1] == "drained/kw-2"
+    assert run_once(world, ReplaceTask, node="2", lost=True)["steps"][-1] == "drained/kw-2"
 
 
 @pytest.mark.parametrize(
@@ -110,7 +115,7 @@ class WorldWithEmptyDisks(World):
 
     address = ("", 0)
 
-    def _fails(self, _pod: Any, _place: str) -> bool:
+    def _cannot_serve(self, _pod: Any, _place: str) -> bool:
         return True
 
     @contextlib.contextmanager
@@ -127,7 +132,7 @@ def test_error_names_pods_that_run_without_their_data(clock: Clock) -> None:
         world.address = ("127.0.0.1", server.server_port)
         world.settle()
         with refused("engine_answers", "kw-1 runs without its data.* kw-2 runs without", untouched=world):
-            go(world, ReplaceTask, node="2")
+            run_once(world, ReplaceTask, node="2")
         server.shutdown()
 
 
@@ -135,10 +140,14 @@ def test_majority_is_lost_if_two_of_three_pods_got_new_empty_volumes() -> None:
     new = [{**claim(number), "spec": {"volumeName": f"pvc-{number}"}} for number in range(3)]
     pods = [pod(number, ready=False) for number in range(3)]
     local_volumes = [f"PersistentVolume/db.kw-{number}" for number in range(3)]
-    assert check_majority(silent(live(pods=pods, extra=new[:2], without=local_volumes))).never == "majority_lost"
-    assert check_majority(silent(live(pods=pods, extra=new[1:2], without=local_volumes))).done
-    assert check_majority(silent(live(pods=pods, extra=new[:2]))).done, "local volumes still have their data"
-    assert check_majority(silent(live(pods=pods, extra=new, without=local_volumes))).done, "no claim has an identity"
+    assert (
+        check_majority(without_engine(live(pods=pods, extra=new[:2], without=local_volumes))).never == "majority_lost"
+    )
+    assert check_majority(without_engine(live(pods=pods, extra=new[1:2], without=local_volumes))).done
+    assert check_majority(without_engine(live(pods=pods, extra=new[:2]))).done, "local volumes still have their data"
+    assert check_majority(without_engine(live(pods=pods, extra=new, without=local_volumes))).done, (
+        "no claim has an identity"
+    )
 
 
 def test_advice_for_two_pods_without_disks_is_to_restore_a_backup() -> None:
@@ -147,7 +156,7 @@ def test_advice_for_two_pods_without_disks_is_to_restore_a_backup() -> None:
     Status shows the causes separately, so the advice only names the pods.
     """
     pods = [pod(0, ready=False), *(pod(number, ready=False, waiting=("ContainerCreating", "")) for number in (1, 2))]
-    text = explain_lost_majority(silent(live(pods=pods)), causes_known=True)
+    text = explain_lost_majority(without_engine(live(pods=pods)), causes_known=True)
     assert text.startswith("2 of 3 ") and "(kw-1, kw-2)" in text and "restore a backup" in text
 
 
@@ -165,14 +174,16 @@ def test_majority_is_lost_for_good_only_if_most_pods_have_lost_their_data(
 ) -> None:
     crash = ("CrashLoopBackOff", "back-off")
     pods = [pod(number, ready=False, waiting=crash if number in stopped else None, restarts=3) for number in range(3)]
-    seen = silent(live(pods=pods, kube_nodes=dict.fromkeys(gone)))
-    assert (check_majority(seen).done, check_majority(seen).never) == (done, reason)
-    assert ("restore a backup" in explain_lost_majority(seen)) is advises_restore
+    state = without_engine(live(pods=pods, kube_nodes=dict.fromkeys(gone)))
+    assert (check_majority(state).done, check_majority(state).never) == (done, reason)
+    assert ("restore a backup" in explain_lost_majority(state)) is advises_restore
 
 
-@pytest.mark.parametrize("seen", [live(), silent(live(journal=Journal()))], ids=["answers", "never-initialised"])
-def test_pods_are_not_asked_for_their_data_if_the_database_answers_or_is_new(clock: Clock, seen: Observed) -> None:
+@pytest.mark.parametrize(
+    "state", [live(), without_engine(live(journal=Journal()))], ids=["answers", "never-initialised"]
+)
+def test_pods_are_not_asked_for_their_data_if_the_database_answers_or_is_new(clock: Clock, state: Observed) -> None:
     client = Client(clock)
     client.port_forward = lambda *_where, **_how: pytest.fail("a pod was asked")  # type: ignore[method-assign]
-    unready = seen.with_replaced_objects(Pod={"kw-0": pod(0, ready=False)})
+    unready = state.with_replaced_objects(Pod={"kw-0": pod(0, ready=False)})
     assert list_pods_without_data(context(client, unready)) == frozenset()

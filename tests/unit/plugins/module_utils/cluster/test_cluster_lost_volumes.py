@@ -20,10 +20,10 @@ from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.clus
     claim,
     live,
     plan,
-    stamped,
+    store_annotation,
 )
 from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.fakes import Clock
-from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.runs import go, refused
+from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.runs import refused, run_once
 from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.single_steps import (
     context_and_server,
 )
@@ -34,16 +34,16 @@ STORE = "/var/lib/kaiwudb/db.kw-1"
 
 @pytest.fixture
 def world(world: World) -> World:
-    world.volume_goes(1)
+    world.delete_volume(1)
     return world
 
 
 def test_upgrade_is_refused_while_a_volume_is_missing(world: World) -> None:
     with refused("claims_kept", "datadir-kw-1", untouched=world):
-        go(world, asked={"image": NEW, "operations": ["upgrade"]}, check=True)
+        run_once(world, options={"image": NEW, "operations": ["upgrade"]}, check=True)
 
 
-LOST_CLAIM = {**claim(1, **stamped(1)), "spec": {"volumeName": "db.kw-1"}, "status": {"phase": "Lost"}}
+LOST_CLAIM = {**claim(1, **store_annotation(1)), "spec": {"volumeName": "db.kw-1"}, "status": {"phase": "Lost"}}
 LOST_CLAIM["metadata"]["uid"] = "claim-1"
 WITHOUT_VOLUME = live(extra=[LOST_CLAIM], without=["PersistentVolume/db.kw-1"])
 RECOVER = Step("recover/kw-1", "", pod="kw-1")
@@ -65,17 +65,17 @@ def test_step_waits_until_the_claim_is_bound_again_and_is_a_no_op_afterwards(clo
 def test_deploy_recreates_deleted_volume_without_restart(world: World) -> None:
     uid, before = world["Pod/kw-1"]["metadata"]["uid"], dict(world.stores)
     world["PersistentVolumeClaim/datadir-kw-1"]["spec"]["resources"] = {"requests": {"storage": "17Gi"}}
-    result = go(world)
+    result = run_once(world)
     assert result["steps"] == ["recover/kw-1"] and f"{STORE} on w2" in str(result["progress"])
     volume, bound = world["PersistentVolume/db.kw-1"], world["PersistentVolumeClaim/datadir-kw-1"]
     assert volume["spec"]["capacity"] == {"storage": "17Gi"}
     assert volume["spec"]["claimRef"]["uid"] == bound["metadata"]["uid"] and bound["status"] == {"phase": "Bound"}
     assert volume["spec"]["local"]["path"] == STORE and world["Pod/kw-1"]["metadata"]["uid"] == uid
-    assert world.stores == before and world.whole() and go(world)["steps"] == []
+    assert world.stores == before and world.ranges_whole() and run_once(world)["steps"] == []
 
 
 def test_deploy_recreates_a_deleted_volume_before_it_restarts_pods(world: World) -> None:
-    assert [step["id"] for step in go(world, asked={"restart_id": "7"}, check=True)["plan"]["steps"]][:2] == [
+    assert [step["id"] for step in run_once(world, options={"restart_id": "7"}, check=True)["plan"]["steps"]][:2] == [
         "recover/kw-1", "reconfigure/kw-2",
     ]  # fmt: skip
 
@@ -83,9 +83,9 @@ def test_deploy_recreates_a_deleted_volume_before_it_restarts_pods(world: World)
 def test_deploy_finds_the_store_of_a_deleted_pod_on_any_kubernetes_node(world: World) -> None:
     world.beside["w2:" + STORE] = StoreIdentity(ID, 2).to_json()
     world.delete("Pod", "kw-1", "db")
-    assert world.lives(1) is None
-    assert "recover/kw-1" in go(world)["steps"]
-    assert world.lives(1) == 2 and world.whole()
+    assert world.node_id_on(1) is None
+    assert "recover/kw-1" in run_once(world)["steps"]
+    assert world.node_id_on(1) == 2 and world.ranges_whole()
 
 
 @pytest.mark.parametrize("ordinal", [1, 2])
@@ -96,22 +96,22 @@ def test_recreated_volume_uses_existing_data_only_if_it_belongs_to_the_same_pod(
         world.delete(kind, name, "db")
     world["PersistentVolumeClaim/datadir-kw-1"]["status"] = {"phase": "Pending"}
     if ordinal == 1:
-        result = go(world)
+        result = run_once(world)
         assert "volume/kw-1" in result["steps"] and f"{STORE} on w2 has the data of kw-1" in str(result["progress"])
-        assert world.lives(1) == 2 and world.whole()
+        assert world.node_id_on(1) == 2 and world.ranges_whole()
     else:
         with refused("volume_not_empty", f"{STORE} on w2 .* node 2 "):
-            go(world)
+            run_once(world)
 
 
 def test_volume_is_not_recreated_if_its_directory_cannot_be_checked(world: World) -> None:
     """An adopted cluster can have any directories. With a wrong one, the running pod could not start again."""
     world["PersistentVolume/db.kw-0"]["spec"]["local"]["path"] = "/mnt/disk0"
     with refused("store_missing", "kw-0 is in /mnt/disk0.*local_pv_prepare"):
-        go(world, asked={"local_pv_prepare": "none"})
+        run_once(world, options={"local_pv_prepare": "none"})
     assert not world.has("PersistentVolume/db.kw-1")
     world["PersistentVolume/db.kw-0"]["spec"]["local"]["path"] = "/var/lib/kaiwudb/db.kw-0"
-    assert "recover/kw-1" in go(world, asked={"local_pv_prepare": "none"})["steps"]
+    assert "recover/kw-1" in run_once(world, options={"local_pv_prepare": "none"})["steps"]
 
 
 def test_error_says_that_the_search_for_a_lost_store_needs_the_right_to_list_nodes(
@@ -127,20 +127,20 @@ def test_error_says_that_the_search_for_a_lost_store_needs_the_right_to_list_nod
 
     monkeypatch.setattr(world, "list", list_all_but_nodes)
     with refused("store_missing", "may not list"):
-        go(world)
+        run_once(world)
 
 
 def test_node_replacement_is_refused_if_only_the_persistent_volume_object_was_deleted(world: World) -> None:
     world.delete("Pod", "kw-1", "db")
     with refused("volume_lost", "laybook deploy", node="kw-1"):
-        go(world, ReplaceTask, node="kw-1")
+        run_once(world, ReplaceTask, node="kw-1")
     assert world.writes == ["delete Pod/kw-1"]
 
 
 def test_deleted_volume_is_not_recreated_over_data_of_another_cluster(world: World) -> None:
     world.beside["w2:" + STORE] = StoreIdentity("0d8b0000-0000-0000-0000-000000000000", 2).to_json()
     with refused("store_missing", f"{STORE}: .*not found on w2"):
-        go(world)
+        run_once(world)
     assert not world.has("PersistentVolume/db.kw-1")
 
 
@@ -150,7 +150,7 @@ def test_deleted_volume_is_not_recreated_if_its_store_is_found_on_two_nodes(worl
     for place in ("w2:" + STORE, "w4:" + STORE):
         world.stores[place], world.beside[place] = 2, StoreIdentity(ID, 2).to_json()
     with refused("store_missing", f"{STORE}: .* on w2, w4"):
-        go(world)
+        run_once(world)
     assert not world.has("PersistentVolume/db.kw-1")
 
 
@@ -168,12 +168,12 @@ def test_lost_store_of_an_adopted_cluster_is_found_by_paths_of_other_volumes(
         number = world.stores.pop(on + spec["local"]["path"])
         spec["local"]["path"], world.stores[on + path] = path, number
         world.beside[on + path] = StoreIdentity(ID, number).to_json()
-    world.volume_goes(lost)
+    world.delete_volume(lost)
     if not runs:
         world.delete("Pod", f"kw-{lost}", "db")
-    assert f"recover/kw-{lost}" in go(world)["steps"]
+    assert f"recover/kw-{lost}" in run_once(world)["steps"]
     assert world[f"PersistentVolume/db.kw-{lost}"]["spec"]["local"]["path"] == name.format(lost, lost + 1)
-    assert world.lives(lost) == lost + 1 and world.whole()
+    assert world.node_id_on(lost) == lost + 1 and world.ranges_whole()
 
 
 def created_helper_pods(world: World) -> set[str]:
@@ -188,9 +188,9 @@ def test_search_for_a_lost_store_tries_at_most_three_guessed_directories(clock: 
         number = world.stores.pop(f"w{ordinal + 1}:" + spec["local"]["path"])
         spec["local"]["path"] = f"/mnt/{'abcdefg'[ordinal]}{ordinal * ordinal}"
         world.stores[f"w{ordinal + 1}:" + spec["local"]["path"]] = number
-    world.volume_goes(1)
+    world.delete_volume(1)
     with refused("store_missing", "not found on w2"):
-        go(world)
+        run_once(world)
     assert len(created_helper_pods(world)) == 4
 
 
@@ -203,5 +203,5 @@ def test_search_for_a_lost_store_skips_kubernetes_nodes_that_cannot_run_the_imag
         world[f"Node/w{number}"]["status"]["nodeInfo"] = {"operatingSystem": name, "architecture": cpu}
     world.beside["w2:" + STORE] = StoreIdentity(ID, 2).to_json()
     world.delete("Pod", "kw-1", "db")
-    assert "recover/kw-1" in go(world)["steps"]
+    assert "recover/kw-1" in run_once(world)["steps"]
     assert len(created_helper_pods(world)) == 3, "kw-2 runs on the other kind of CPU, so the image is for both"

@@ -29,9 +29,9 @@ from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._modules.kaiwud
 from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.factories import (
     JOURNAL,
     claim,
-    deep,
-    during,
+    engine_health,
     ids,
+    journal_during,
     kube_node,
     live,
     observed,
@@ -39,21 +39,21 @@ from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.clus
     pod,
     row,
     spec,
-    spec_over,
+    spec_for,
     volume,
 )
 from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.fakes import Clock
 from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.runs import (
     KW,
     failure,
-    go,
-    go_in_calls,
+    kill_at_each_write,
     killed,
-    kills,
     refused,
+    run_in_calls,
+    run_once,
 )
 from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.single_steps import (
-    THREE,
+    THREE_ROWS,
     Settings,
     context_and_server,
 )
@@ -73,18 +73,20 @@ def state_with_evicted_pod(journal: Journal = IN_MAINTENANCE, **more: Any) -> Ob
     return live(pods=[pod(0), pod(1), PENDING], nodes=rows, journal=journal, **more)
 
 
-def plan_drain(seen: Observed, *, cordoned: bool = False, name: str = "w3", seconds: int = 10800) -> Plan:
-    return maintenance.plan_kube_node_drain(spec_over(seen), seen, name, kube_node(name, cordoned=cordoned), seconds)
+def plan_drain(snapshot: Observed, *, cordoned: bool = False, name: str = "w3", seconds: int = 10800) -> Plan:
+    return maintenance.plan_kube_node_drain(
+        spec_for(snapshot), snapshot, name, kube_node(name, cordoned=cordoned), seconds
+    )
 
 
 CORDON_ANNOTATION = {CORDONED: "2026-11-23T09:00:00Z by ann"}
 
 
-def plan_end(seen: Observed, *, cordoned: bool = True, name: str = "w3", ours: bool = True) -> Plan:
+def plan_end(snapshot: Observed, *, cordoned: bool = True, name: str = "w3", ours: bool = True) -> Plan:
     node = kube_node(name, cordoned=cordoned)
     if cordoned and ours:
         node["metadata"]["annotations"] = CORDON_ANNOTATION
-    return maintenance.plan_end_of_maintenance(spec_over(seen), seen, name, node)
+    return maintenance.plan_end_of_maintenance(spec_for(snapshot), snapshot, name, node)
 
 
 # ---- the plan
@@ -98,12 +100,12 @@ def test_drain_raises_dead_node_timeout_cordons_and_evicts() -> None:
     assert evict.is_disruptive and (evict.kube_node, evict.uid) == ("w3", "pod-2")
     assert found.changes == {"Node/w3 spec.unschedulable": (None, True), "Pod/kw-2 on w3": ("runs", None)}
     assert "stays Pending" in evict.title
-    dynamic = plan_drain(live(of=spec(storage="dynamic")))
+    dynamic = plan_drain(live(options=spec(storage="dynamic")))
     assert "moves" in dynamic.steps[2].title
 
 
 @pytest.mark.parametrize(
-    ("seen", "how", "steps"),
+    ("snapshot", "how", "steps"),
     [
         (live(), {"cordoned": True}, ["extend/w3", "evict/kw-2"]),
         (live(journal=IN_MAINTENANCE), {"cordoned": True}, ["evict/kw-2"]),
@@ -117,18 +119,18 @@ def test_drain_raises_dead_node_timeout_cordons_and_evicts() -> None:
         (state_with_evicted_pod(IN_MAINTENANCE), {"cordoned": True, "seconds": 21600}, ["extend/w3"]),
         # The run was killed before it had checked that the other nodes serve.
         (
-            state_with_evicted_pod(replace(IN_MAINTENANCE, operation=during("maintain_node").operation)),
+            state_with_evicted_pod(replace(IN_MAINTENANCE, operation=journal_during("maintain_node").operation)),
             {"cordoned": True},
             ["kept/w3"],
         ),
         pytest.param(live(), {"name": "w5"}, ["cordon/w5"], id="node-without-pod"),
         (live(pods=[pod(0), pod(1), pod(2, deleting=True)]), {"cordoned": True}, ["extend/w3", "evict/kw-2"]),
         # A single node needs no window.
-        (live(1, of=spec(single_node=True)), {"name": "w1"}, ["cordon/w1", "evict/kw-0"]),
+        (live(1, options=spec(single_node=True)), {"name": "w1"}, ["cordon/w1", "evict/kw-0"]),
     ],
 )
-def test_drain_plans_only_missing_steps(seen: Observed, how: dict[str, Any], steps: list[str]) -> None:
-    assert ids(plan_drain(seen, **how)) == steps
+def test_drain_plans_only_missing_steps(snapshot: Observed, how: dict[str, Any], steps: list[str]) -> None:
+    assert ids(plan_drain(snapshot, **how)) == steps
 
 
 def test_drain_refuses_pod_whose_volume_and_claim_are_being_deleted() -> None:
@@ -145,11 +147,11 @@ def test_node_with_two_pods_is_drained_only_if_their_volumes_are_not_local() -> 
     both["spec"]["nodeName"] = "w3"
     with refused("several_pods", "kw-1 and kw-2 .*w3", node="kw-1"):
         plan_drain(live(pods=[pod(0), both, pod(2)]))
-    dynamic = live(pods=[pod(0), both, pod(2)], of=spec(storage="dynamic"))
+    dynamic = live(pods=[pod(0), both, pod(2)], options=spec(storage="dynamic"))
     found = plan_drain(dynamic)
     assert ids(found) == ["extend/w3", "cordon/w3", "evict/kw-1", "return/w3", "evict/kw-2"]
     assert found.steps[3].ignored_pods == ("kw-2",)
-    moving = live(pods=[pod(0), pod(1, ready=False), pod(2)], of=spec(storage="dynamic"), journal=IN_MAINTENANCE)
+    moving = live(pods=[pod(0), pod(1, ready=False), pod(2)], options=spec(storage="dynamic"), journal=IN_MAINTENANCE)
     assert ids(plan_drain(moving, cordoned=True)) == ["return/w3", "evict/kw-2"]
     leaving = live(pods=[pod(0), pod(1), pod(2, deleting=True)], journal=IN_MAINTENANCE)
     assert ids(plan_drain(leaving, cordoned=True)) == ["evict/kw-2"]
@@ -167,20 +169,20 @@ def test_node_with_two_pods_is_drained_only_if_their_volumes_are_not_local() -> 
 def test_drain_refuses_pod_that_tolerates_cordon(toleration: dict[str, str], stays: bool) -> None:
     third = pod(2)
     third["spec"]["tolerations"] = [toleration]
-    seen = live(pods=[pod(0), pod(1), third])
+    snapshot = live(pods=[pod(0), pod(1), third])
     if not stays:
-        assert ids(plan_drain(seen)) == DRAIN_STEPS
+        assert ids(plan_drain(snapshot)) == DRAIN_STEPS
         return
     with refused("tolerates_cordon", resumable=False):
-        plan_drain(seen)
+        plan_drain(snapshot)
 
 
 def test_missing_node_cannot_be_drained_but_its_dead_node_timeout_is_restored() -> None:
-    seen = live()
+    snapshot = live()
     with refused("unknown_node", "w9"):
-        maintenance.plan_kube_node_drain(spec_over(seen), seen, "w9", None, 10800)
+        maintenance.plan_kube_node_drain(spec_for(snapshot), snapshot, "w9", None, 10800)
     gone = maintenance.plan_end_of_maintenance(
-        spec_over(state_with_evicted_pod()), state_with_evicted_pod(), "w3", None
+        spec_for(state_with_evicted_pod()), state_with_evicted_pod(), "w3", None
     )
     assert ids(gone) == READY_STEPS[1:]
 
@@ -192,36 +194,38 @@ def test_end_of_maintenance_uncordons_node_and_restores_dead_node_timeout() -> N
 
 
 @pytest.mark.parametrize(
-    ("seen", "how", "steps"),
+    ("snapshot", "how", "steps"),
     [
         (live(journal=IN_MAINTENANCE), {"cordoned": False}, READY_STEPS[2:]),
         (live(), {"cordoned": False}, []),
-        (live(journal=during("maintain_node")), {"cordoned": False}, ["whole/w3"]),
+        (live(journal=journal_during("maintain_node")), {"cordoned": False}, ["whole/w3"]),
         pytest.param(live(journal=IN_MAINTENANCE), {"ours": False}, READY_STEPS[2:], id="no-pod-waits"),
         # The maintenance belongs to another node, so its window stays open.
         (state_with_evicted_pod(), {"name": "w5"}, ["uncordon/w5"]),
         (
-            state_with_evicted_pod(replace(IN_MAINTENANCE, operation=during("maintain_node").operation)),
+            state_with_evicted_pod(replace(IN_MAINTENANCE, operation=journal_during("maintain_node").operation)),
             {"name": "w1", "cordoned": False},
             [],
         ),
     ],
 )
-def test_end_of_maintenance_plans_only_missing_steps(seen: Observed, how: dict[str, Any], steps: list[str]) -> None:
-    assert ids(plan_end(seen, **how)) == steps
+def test_end_of_maintenance_plans_only_missing_steps(snapshot: Observed, how: dict[str, Any], steps: list[str]) -> None:
+    assert ids(plan_end(snapshot, **how)) == steps
 
 
 def test_end_of_maintenance_refuses_node_cordoned_by_others() -> None:
     with refused("cordoned_by_others", "kubectl uncordon w3"):
         plan_end(state_with_evicted_pod(), ours=False)
-    emptied = live(pods=[pod(0), pod(1), PENDING], of=spec(storage="dynamic"), without=["PersistentVolume/db.kw-2"])
+    emptied = live(
+        pods=[pod(0), pod(1), PENDING], options=spec(storage="dynamic"), without=["PersistentVolume/db.kw-2"]
+    )
     assert "uncordon/w3" not in ids(plan_end(emptied, ours=False))
 
 
 def test_end_of_maintenance_removes_annotation_left_by_manual_uncordon() -> None:
-    seen, node = live(), kube_node("w3")
+    snapshot, node = live(), kube_node("w3")
     node["metadata"]["annotations"] = CORDON_ANNOTATION
-    found = maintenance.plan_end_of_maintenance(spec_over(seen), seen, "w3", node)
+    found = maintenance.plan_end_of_maintenance(spec_for(snapshot), snapshot, "w3", node)
     assert ids(found)[0] == "uncordon/w3" and found.changes == {}
 
 
@@ -235,7 +239,7 @@ def test_deploy_refuses_during_maintenance_and_names_who_began_it() -> None:
 
 def test_deploy_restores_dead_node_timeout_left_raised_by_maintenance() -> None:
     assert ids(plan(live(journal=IN_MAINTENANCE))) == ["restore/window"]
-    killed = replace(IN_MAINTENANCE, operation=during("maintain_node", "evict/kw-2").operation)
+    killed = replace(IN_MAINTENANCE, operation=journal_during("maintain_node", "evict/kw-2").operation)
     assert ids(plan(live(journal=killed))) == ["restore/window", "close"]
 
 
@@ -255,8 +259,8 @@ def test_maintenance_window_accepts_durations_and_refuses_invalid_ones() -> None
 
 
 def maintain(world: World, state: str, waive: Sequence[str] = (), **how: Any) -> dict[str, Any]:
-    asked = {"waive": list(waive)} if waive else {}
-    return go(world, MaintenanceTask, asked, state=state, **{"kubernetes_node": "w3", "window": 10800, **how})
+    requested = {"waive": list(waive)} if waive else {}
+    return run_once(world, MaintenanceTask, requested, state=state, **{"kubernetes_node": "w3", "window": 10800, **how})
 
 
 def drained_world(clock: Clock) -> World:
@@ -268,17 +272,17 @@ def drained_world(clock: Clock) -> World:
 
 def check_restored(world: World) -> None:
     """Check that the cluster is as before the maintenance: all nodes serve, and no run has any steps."""
-    assert world.whole() and [world.lives(ordinal) for ordinal in range(3)] == [1, 2, 3]
+    assert world.ranges_whole() and [world.node_id_on(ordinal) for ordinal in range(3)] == [1, 2, 3]
     assert (world.settings[STORE_DEAD], world.journal.window, world.journal.operation) == ("00:30:00", {}, Operation())
     world.writes.clear()
-    assert maintain(world, "ready")["steps"] == [] and go(world)["steps"] == [] and world.writes == []
+    assert maintain(world, "ready")["steps"] == [] and run_once(world)["steps"] == [] and world.writes == []
 
 
 def test_drain_and_end_of_maintenance_leave_the_cluster_as_it_was(world: World) -> None:
     result = maintain(world, "drained")
     assert result["steps"] == DRAIN_STEPS and result["kubernetes_node"] == "w3"
     assert world.settings[STORE_DEAD] == "03:00:00" and world["Node/w3"]["spec"]["unschedulable"]
-    assert world.lives(2) is None and world.has("Pod/kw-2")
+    assert world.node_id_on(2) is None and world.has("Pod/kw-2")
     assert re.search(f"{STORE_DEAD} .*00:30:00 .*10800.*w3 is cordoned.*kw-2 has left w3", str(result["progress"]))
     world.writes.clear()
     assert maintain(world, "drained")["steps"] == [] and world.writes == []
@@ -290,19 +294,19 @@ def test_drain_and_end_of_maintenance_leave_the_cluster_as_it_was(world: World) 
 
 def test_maintenance_completes_if_the_run_is_split_into_short_module_calls(world: World) -> None:
     how = {"seconds": 1.0, "kubernetes_node": "w3", "window": 10800}
-    result, calls = go_in_calls(world, MaintenanceTask, state="drained", **how)
+    result, calls = run_in_calls(world, MaintenanceTask, state="drained", **how)
     assert result["steps"] == DRAIN_STEPS and calls > 1
-    assert go_in_calls(world, MaintenanceTask, state="ready", **how)[0]["steps"] == READY_STEPS
+    assert run_in_calls(world, MaintenanceTask, state="ready", **how)[0]["steps"] == READY_STEPS
     check_restored(world)
 
 
 def test_deploy_restores_dead_node_timeout_after_drained_node_is_replaced(world: World) -> None:
     maintain(world, "drained")
     world.node_dies("w3", gone=True)
-    go(world, ReplaceTask, node="2")
-    assert world.whole() and world.settings[STORE_DEAD] == "03:00:00"
-    assert go(world)["steps"] == ["restore/window"] and world.settings[STORE_DEAD] == "00:30:00"
-    assert go(world)["steps"] == []
+    run_once(world, ReplaceTask, node="2")
+    assert world.ranges_whole() and world.settings[STORE_DEAD] == "03:00:00"
+    assert run_once(world)["steps"] == ["restore/window"] and world.settings[STORE_DEAD] == "00:30:00"
+    assert run_once(world)["steps"] == []
 
 
 def test_check_mode_of_a_drain_writes_nothing(world: World) -> None:
@@ -318,10 +322,10 @@ def test_drain_does_not_evict_an_unready_but_live_pod_while_another_pod_is_down(
     def silent_kubelet(_verb: str, _kind: str) -> None:
         world["Pod/kw-2"]["status"]["conditions"] = [{"type": "Ready", "status": "False"}]
 
-    monkeypatch.setattr(world, "_asked", silent_kubelet)
+    monkeypatch.setattr(world, "_authorize", silent_kubelet)
     with refused("nodes_live"):
         maintain(world, "drained")
-    assert world.lives(2) == 3 and "evict" not in str(world.writes)
+    assert world.node_id_on(2) == 3 and "evict" not in str(world.writes)
 
 
 def test_drain_refuses_underreplicated_range_before_any_change(world: World) -> None:
@@ -332,7 +336,7 @@ def test_drain_refuses_underreplicated_range_before_any_change(world: World) -> 
 
 
 def test_drain_waits_for_disruption_budget(world: World) -> None:
-    world.meanwhile = lambda: setattr(world, "budget", int(world.clock.now > 1060))
+    world.after_request = lambda: setattr(world, "budget", int(world.clock.now > 1060))
     result = maintain(world, "drained")
     assert result["steps"] == DRAIN_STEPS and "disruption budget kw-budget" in str(result["progress"])
 
@@ -341,7 +345,7 @@ def test_drain_restores_dead_node_timeout_when_disruption_budget_allows_no_evict
     world.budget = 0
     with refused("timeout", "kw-budget.*would violate.*w3 stays cordoned"):
         maintain(world, "drained")
-    assert world.settings[STORE_DEAD] == "00:30:00" and world.journal.window == {} and world.whole()
+    assert world.settings[STORE_DEAD] == "00:30:00" and world.journal.window == {} and world.ranges_whole()
     maintain(world, "ready")
     check_restored(world)
 
@@ -352,15 +356,15 @@ def test_end_of_maintenance_restores_dead_node_timeout_when_node_does_not_return
     world.node_dies("w3")
     assert failure(maintain, world, "ready").reason == "timeout"
     assert world.settings[STORE_DEAD] == "00:30:00" and world.journal.window == {}
-    assert go(world, ReplaceTask, node="2", lost=True)["steps"]
-    assert world.whole() and go(world)["steps"] == ["close"]
-    assert go(world)["steps"] == []
+    assert run_once(world, ReplaceTask, node="2", lost=True)["steps"]
+    assert world.ranges_whole() and run_once(world)["steps"] == ["close"]
+    assert run_once(world)["steps"] == []
 
 
 def test_deploy_reports_cordon_left_by_killed_drain(world: World) -> None:
     with killed(world, after="patch Node/"):
         maintain(world, "drained")
-    result = go(world)
+    result = run_once(world)
     assert result["steps"] == ["restore/window", "close"]
     assert "w3 is still cordoned" in str(result["progress"])
     assert maintain(world, "ready")["steps"][0] == "uncordon/w3"
@@ -430,7 +434,7 @@ def test_dead_node_timeout_stays_raised_if_uncordon_fails(world: World, monkeypa
             raise KubeError(403, "Forbidden", "may not patch nodes")
 
     maintain(world, "drained")
-    monkeypatch.setattr(world, "_asked", denied)
+    monkeypatch.setattr(world, "_authorize", denied)
     assert "stays raised" in failure(maintain, world, "ready").msg
     assert world.settings[STORE_DEAD] == "03:00:00" and world.journal.window
 
@@ -459,7 +463,7 @@ def test_journal_says_that_the_timeout_is_not_set_yet_if_the_statement_fails(clo
     ctx.engine = engine = Settings({STORE_DEAD: "00:30:00"})  # type: ignore[assignment]
     engine.past = "broken"
     with pytest.raises(EngineError):
-        steps.extend_store_dead_time(ctx, MaintenanceStep("extend/w3", "", kube_node="w3", seconds=10800))
+        steps.extend_dead_node_timeout(ctx, MaintenanceStep("extend/w3", "", kube_node="w3", seconds=10800))
     expected = {"node": "w3", "was": "00:30:00", "raised": "10800s", "told": "0s", "set": False}
     assert expected.items() <= ctx.observed.journal.window.items()
 
@@ -481,7 +485,7 @@ def test_drain_never_shortens_dead_node_timeout(world: World) -> None:
 
 @pytest.mark.parametrize("before", [True, False], ids=["before", "after"])
 def test_dead_node_timeout_is_restored_after_killed_drain_and_shorter_window(clock: Clock, before: bool) -> None:
-    for at, world in kills(lambda: World(clock), lambda world: maintain(world, "drained"), before=before):
+    for at, world in kill_at_each_write(lambda: World(clock), lambda world: maintain(world, "drained"), before=before):
         was_raised = any(item.startswith("SET") for item in world.writes)
         maintain(world, "drained", window=3600)
         assert world.settings[STORE_DEAD] == ("03:00:00" if was_raised else "01:00:00"), at
@@ -494,7 +498,7 @@ def test_dead_node_timeout_is_restored_after_killed_drain_and_shorter_window(clo
 def test_dead_node_timeout_is_restored_after_killed_extension_of_window(
     clock: Clock, before: bool, window: int | None
 ) -> None:
-    for _at, world in kills(
+    for _at, world in kill_at_each_write(
         lambda: drained_world(clock), lambda world: maintain(world, "drained", window=21600), before=before
     ):
         if window:
@@ -512,16 +516,16 @@ def test_maintenance_killed_at_any_write_can_be_finished(clock: Clock, state: st
     def make() -> World:
         return drained_world(clock) if state == "ready" else World(clock)
 
-    for at, world in kills(make, lambda world: maintain(world, state), before=before):
+    for at, world in kill_at_each_write(make, lambda world: maintain(world, state), before=before):
         if between:
             try:
-                go(world)
-                assert world.lives(2) == 3 and world.settings[STORE_DEAD] == "00:30:00", at
+                run_once(world)
+                assert world.node_id_on(2) == 3 and world.settings[STORE_DEAD] == "00:30:00", at
             except TaskError as error:
                 assert error.reason in ("maintenance", "unschedulable", "timeout"), at
         if state == "drained":
             maintain(world, "drained")
-            assert world.lives(2) is None and world.settings[STORE_DEAD] == "03:00:00", at
+            assert world.node_id_on(2) is None and world.settings[STORE_DEAD] == "03:00:00", at
         maintain(world, "ready")
         check_restored(world)
 
@@ -541,10 +545,10 @@ def test_unfinished_eviction_reports_why_the_pod_is_still_there(
     clock: Clock, third: dict[str, Any], status: int, sent: bool, why: str | None
 ) -> None:
     ctx, client = context_and_server(live(pods=[pod(0, ready=False), pod(1), pod(2, **third)]), clock)
-    asked = []
+    requested = []
 
     def evict(name: str, _namespace: str, *, uid: str) -> None:
-        asked.append((name, uid))
+        requested.append((name, uid))
         if status:
             raise KubeError(status, "Refused", "no")
 
@@ -553,7 +557,7 @@ def test_unfinished_eviction_reports_why_the_pod_is_still_there(
     with pytest.raises(KubeError) if why is None else contextlib.nullcontext():
         found = steps._evict_and_check_pod_gone(ctx, step)
         assert (found.done, found.pod) == (False, "kw-2") and why in found.why
-    assert asked == ([("kw-2", "pod-2")] if sent else [])
+    assert requested == ([("kw-2", "pod-2")] if sent else [])
     assert steps._evict_and_check_pod_gone(ctx, replace(step, uid="the one before")).done
 
 
@@ -563,31 +567,35 @@ EVICT = MaintenanceStep("evict/kw-2", "", pod="kw-2", uid="evicted already")
 @pytest.mark.parametrize(
     ("third_pod", "nodes", "health", "gates"),
     [
-        pytest.param(pod(2, deleting=True), THREE, deep(), False, id="being-deleted"),
-        pytest.param(pod(2, ready=False), THREE[:2], deep(), False, id="down"),
-        pytest.param(pod(2), THREE[:2], deep(), True, id="its-node-is-unknown"),
-        pytest.param(pod(2), THREE, None, True, id="ranges-are-unknown"),
+        pytest.param(pod(2, deleting=True), THREE_ROWS, engine_health(), False, id="being-deleted"),
+        pytest.param(pod(2, ready=False), THREE_ROWS[:2], engine_health(), False, id="down"),
+        pytest.param(pod(2), THREE_ROWS[:2], engine_health(), True, id="its-node-is-unknown"),
+        pytest.param(pod(2), THREE_ROWS, None, True, id="ranges-are-unknown"),
     ],
 )
 def test_eviction_has_gates_unless_the_pod_is_down_or_being_deleted(
     clock: Clock, third_pod: Any, nodes: Any, health: Any, gates: bool
 ) -> None:
     ctx, _client = context_and_server(live(pods=[pod(0), pod(1), third_pod], nodes=nodes), clock)
-    ctx.known = health
+    ctx.fixed_health = health
     assert bool(steps.gates_before_eviction(ctx, EVICT)) is gates
 
 
-@pytest.mark.parametrize(("nodes", "health"), [(THREE[:1], deep()), (None, deep()), (THREE, None)])
+@pytest.mark.parametrize(
+    ("nodes", "health"), [(THREE_ROWS[:1], engine_health()), (None, engine_health()), (THREE_ROWS, None)]
+)
 def test_eviction_ends_only_when_the_database_shows_a_live_majority_for_every_range(
     clock: Clock, nodes: Any, health: Any
 ) -> None:
     ctx, client = context_and_server(live(), clock)
-    ctx.rows, ctx.known = nodes, health
-    client.on_watch = lambda: vars(ctx).update(rows=THREE[:2], known=deep())
-    ctx.handover.timers.ranges_whole.measure_seconds(is_true_now=True)
+    ctx.rows, ctx.fixed_health = nodes, health
+    client.on_watch = lambda: vars(ctx).update(rows=THREE_ROWS[:2], fixed_health=engine_health())
+    ctx.handover.timers.ranges_whole.count_seconds_true(is_true_now=True)
     steps.evict_pod(ctx, EVICT)
-    assert ctx.observed.nodes == THREE[:2]
-    assert ctx.handover.timers.ranges_whole.measure_seconds(is_true_now=True) == 0, "the ranges must prove steady again"
+    assert ctx.observed.nodes == THREE_ROWS[:2]
+    assert ctx.handover.timers.ranges_whole.count_seconds_true(is_true_now=True) == 0, (
+        "the ranges must prove steady again"
+    )
 
 
 def test_wait_for_returning_pods_gives_up_on_an_unschedulable_pod_after_a_minute(clock: Clock) -> None:

@@ -11,7 +11,7 @@ import pytest
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.context.context import Context
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.plan.step import ReuseVolumeStep
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.plan.volumes.make import (
-    refuse_changed_storage,
+    refuse_switch_to_local_storage,
 )
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.plan.volumes.old_stores import (
     find_reusable_claim,
@@ -27,7 +27,6 @@ from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._common.errors 
 from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.factories import (
     ID,
     claim,
-    gone,
     ids,
     kube_node,
     live,
@@ -35,12 +34,13 @@ from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.clus
     plan,
     plan_of,
     pod,
+    removed_row,
     row,
     spec,
-    stamped,
+    store_annotation,
     volume,
 )
-from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.fakes import Clock, worked
+from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.fakes import Clock, finished_status
 from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.runs import context, refused
 from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.single_steps import (
     Server,
@@ -63,7 +63,7 @@ def test_scale_out_reuses_a_kept_volume_of_the_same_cluster() -> None:
 
 def deleted_claim_in_use(ordinal: int) -> dict[str, Any]:
     """Return a claim that was deleted, but is still in use by its pod."""
-    made = claim(ordinal, **stamped(ordinal))
+    made = claim(ordinal, **store_annotation(ordinal))
     return {**made, "metadata": {**made["metadata"], "uid": "old", "deletionTimestamp": "2026-11-23T10:00:00Z"}}
 
 
@@ -74,23 +74,23 @@ def test_scale_out_reuses_the_volume_of_a_claim_that_is_being_deleted() -> None:
     """
     found = plan(live(extra=[deleted_claim_in_use(3), kept_volume()]), replicas=4)
     assert ids(found) == ["free/kw-3", "scale_out/kw-3"] and found.steps[1].title == "replicas 3 → 4"
-    dynamic = live(of=spec(storage="dynamic"), extra=[deleted_claim_in_use(3)])
+    dynamic = live(options=spec(storage="dynamic"), extra=[deleted_claim_in_use(3)])
     assert plan(dynamic, replicas=4).steps[0].title == "replicas 3 → 4"
 
 
 def test_volume_gets_no_new_claim_while_an_orphaned_pod_uses_the_old_one() -> None:
-    kept = volume(1, uid="old", **stamped(1))
-    seen = live(extra=[deleted_claim_in_use(1), kept], without=["StatefulSet/kw"])
+    kept = volume(1, uid="old", **store_annotation(1))
+    state = live(extra=[deleted_claim_in_use(1), kept], without=["StatefulSet/kw"])
     podless = live(extra=[deleted_claim_in_use(1), kept], without=["StatefulSet/kw", "Pod/kw-1"])
-    assert find_reusable_claim(podless, 1) is None and find_reusable_claim(seen, 1)
+    assert find_reusable_claim(podless, 1) is None and find_reusable_claim(state, 1)
     assert find_reusable_claim(live(extra=[deleted_claim_in_use(1)]), 1) is None
-    assert "free/kw-1" not in ids(plan(seen, replicas=3, image="kwdb/kwdb:3.2.1", security="insecure")), (
+    assert "free/kw-1" not in ids(plan(state, replicas=3, image="kwdb/kwdb:3.2.1", security="insecure")), (
         "the run after it reclaims"
     )
 
 
 def test_directory_of_a_kept_volume_is_checked_unless_its_kubernetes_node_is_not_ready() -> None:
-    kept = [volume(number, uid=f"old-{number}", **stamped(number)) for number in range(3)]
+    kept = [volume(number, uid=f"old-{number}", **store_annotation(number)) for number in range(3)]
     nodes = [kube_node("w1"), kube_node("w2", ready=False)]
     steps = [step for step in plan_of(spec(), observed(*kept), nodes).steps if step.id.startswith("free/")]
     assert [step.can_check_directory for step in steps] == [True, False, False], "one that is gone neither"
@@ -102,8 +102,8 @@ def context_with_kept_volume(pod_output: str, *others: Any, **more: Any) -> tupl
     """Return a context and a server on which helper pods succeed with this output."""
     objects = [kept_volume(), *others]
     client = Server(Clock(), *objects)
-    client.on_create = lambda made: {**made, "status": worked(0, pod_output)}
-    return context(client, live(extra=objects, **more), more.get("of")), client
+    client.on_create = lambda made: {**made, "status": finished_status(0, pod_output)}
+    return context(client, live(extra=objects, **more), more.get("options")), client
 
 
 FREE = ReuseVolumeStep("free/kw-3", "", "scale_out", can_check_directory=True)
@@ -143,14 +143,14 @@ def test_kept_volume_is_not_reused_if_its_store_is_missing_or_foreign(
 
 
 def test_kept_volume_of_a_decommissioned_node_is_not_reused() -> None:
-    ctx, _client = context_with_kept_volume(MINE.to_json(), nodes=[row(1, 0), row(2, 1), row(3, 2), gone(4, 3)])
+    ctx, _client = context_with_kept_volume(MINE.to_json(), nodes=[row(1, 0), row(2, 1), row(3, 2), removed_row(4, 3)])
     with refused("store_retired", "archive .* wipe"):
         make.reuse_kept_volumes(ctx, [FREE])
 
 
 @pytest.mark.parametrize(("prepare", "ready"), [("none", True), ("pod", False)])
 def test_kept_volume_is_reused_without_inspection_if_no_pod_can_look_into_it(prepare: str, ready: bool) -> None:
-    ctx, client = context_with_kept_volume(EMPTY, of=spec(local_pv_prepare=prepare))
+    ctx, client = context_with_kept_volume(EMPTY, options=spec(local_pv_prepare=prepare))
     make.reuse_kept_volumes(ctx, [replace(FREE, can_check_directory=ready)])
     assert client.writes == ["patch PersistentVolume/db.kw-3"]
     assert ("w4 is not ready" in str(ctx.handover.lines)) is not ready
@@ -168,7 +168,7 @@ def test_new_volume_is_refused_if_its_directory_has_data_and_the_error_describes
     pod_output: str, expected: str
 ) -> None:
     client = Server(Clock())
-    ctx, client.on_create = context(client), lambda made: {**made, "status": worked(3, "not empty")}
+    ctx, client.on_create = context(client), lambda made: {**made, "status": finished_status(3, "not empty")}
     client.log_text = {True: "", False: pod_output}
     step = plan(replicas=4).steps[0]
     with pytest.raises(Refusal, match=f"is not empty{expected}") as error:  # so the run says changed=false
@@ -187,10 +187,10 @@ def test_local_storage_is_refused_if_claims_of_a_storage_class_are_left() -> Non
     """Otherwise, the next removal would delete these claims."""
     claims = [{**claim(0), "spec": {"volumeName": "pvc-0"}}]
     with pytest.raises(InputError, match=r"^storage: .*datadir-kw-0.*'dynamic'"):
-        refuse_changed_storage(spec(), observed(*claims))
-    refuse_changed_storage(spec(storage="dynamic"), observed(*claims))
-    refuse_changed_storage(spec(), observed())
-    refuse_changed_storage(spec(), live(extra=claims))  # a running cluster knows its storage
+        refuse_switch_to_local_storage(spec(), observed(*claims))
+    refuse_switch_to_local_storage(spec(storage="dynamic"), observed(*claims))
+    refuse_switch_to_local_storage(spec(), observed())
+    refuse_switch_to_local_storage(spec(), live(extra=claims))  # a running cluster knows its storage
 
 
 @pytest.mark.parametrize(("operation", "waits"), [("reconfigure", True), ("scale_out", False)])

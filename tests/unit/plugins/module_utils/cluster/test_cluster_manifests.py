@@ -14,7 +14,7 @@ from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.spec.n
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.spec.options import OPTIONS
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.spec.pod_template import (
     ROOT_SECURITY,
-    paths_rendered_by_earlier_release,
+    find_differences_due_to_earlier_release,
 )
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.spec.spec import Spec
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._engine.profiles import PROFILES
@@ -33,20 +33,20 @@ def statefulset(of: Spec | None = None, sleep_action: bool = True) -> Object:
     return manifests.build_statefulset(of, PROFILES[of.engine], supports_sleep_action=sleep_action)
 
 
-def template(**asked: Any) -> Object:
-    return statefulset(spec(**asked))["spec"]["template"]
+def template(**requested: Any) -> Object:
+    return statefulset(spec(**requested))["spec"]["template"]
 
 
-def pod_spec(**asked: Any) -> Object:
-    return template(**asked)["spec"]
+def pod_spec(**requested: Any) -> Object:
+    return template(**requested)["spec"]
 
 
-def database_container(**asked: Any) -> Object:
-    return pod_spec(**asked)["containers"][0]
+def find_database_container(**requested: Any) -> Object:
+    return pod_spec(**requested)["containers"][0]
 
 
-def cluster_objects(**asked: Any) -> dict[str, Object]:
-    of = spec(**asked)
+def cluster_objects(**requested: Any) -> dict[str, Object]:
+    of = spec(**requested)
     return {
         f"{item['kind']}/{item['metadata']['name']}": item
         for item in manifests.build_cluster_objects(of, PROFILES[of.engine])
@@ -89,7 +89,7 @@ def test_service_options_set_types_ports_and_annotations() -> None:
 def test_engine_without_brpc_gets_no_brpc_port(engine: str) -> None:
     found = cluster_objects(engine=engine)["Service/kw"]["spec"]["ports"]
     assert [port["name"] for port in found] == ["sql", "http"]
-    container = database_container(engine=engine)
+    container = find_database_container(engine=engine)
     assert [port["name"] for port in container["ports"]] == ["sql", "http"]
     assert not any("brpc" in word for word in container["command"])
 
@@ -153,8 +153,8 @@ def test_default_options_give_the_expected_pod_spec() -> None:
 
 
 def test_read_only_root_file_system_gets_writable_tmp() -> None:
-    def volumes_at_tmp(**asked: Any) -> list[str]:
-        made = pod_spec(**asked)
+    def volumes_at_tmp(**requested: Any) -> list[str]:
+        made = pod_spec(**requested)
         names = [item["name"] for item in made["containers"][0]["volumeMounts"] if item["mountPath"] == "/tmp"]
         assert names == [item["name"] for item in made.get("volumes", ()) if item["name"] in names]
         return names
@@ -182,7 +182,10 @@ def test_certificates_and_zones_are_mounted_read_only() -> None:
 def test_only_the_missing_default_security_context_is_attributed_to_an_earlier_release(
     live: Any, desired: Any, is_from_earlier_release: bool
 ) -> None:
-    assert bool(paths_rendered_by_earlier_release({"spec.securityContext": (live, desired)})) is is_from_earlier_release
+    assert (
+        bool(find_differences_due_to_earlier_release({"spec.securityContext": (live, desired)}))
+        is is_from_earlier_release
+    )
 
 
 def test_restricted_user_has_another_file_system_group_than_root() -> None:
@@ -199,31 +202,36 @@ def test_join_list_does_not_depend_on_number_of_replicas(replicas: int) -> None:
 
 
 def test_single_node_starts_without_join_list() -> None:
-    command = database_container(single_node=True)["command"]
+    command = find_database_container(single_node=True)["command"]
     assert command[1] == "start-single-node" and not any(word.startswith(("--join", "--brpc-addr")) for word in command)
 
 
 def test_pre_stop_runs_sleep_command_if_server_has_no_sleep_action() -> None:
     container = statefulset(spec(pre_stop_seconds=7), sleep_action=False)["spec"]["template"]["spec"]["containers"][0]
     assert container["lifecycle"] == {"preStop": {"exec": {"command": ["sleep", "7"]}}}
-    assert "lifecycle" not in database_container(pre_stop_seconds=0)
+    assert "lifecycle" not in find_database_container(pre_stop_seconds=0)
 
 
 def test_cpu_and_memory_become_requests_and_limits() -> None:
     amounts = {"cpu": "2", "memory": "1Gi"}
-    assert database_container(**amounts)["resources"] == {"requests": amounts, "limits": amounts}
-    assert database_container(memory="1Gi")["resources"] == {"requests": {"memory": "1Gi"}, "limits": {"memory": "1Gi"}}
-    assert database_container(cpu="2", resources={"requests": {"cpu": "1"}})["resources"] == {"requests": {"cpu": "1"}}
-    assert "resources" not in database_container()
+    assert find_database_container(**amounts)["resources"] == {"requests": amounts, "limits": amounts}
+    assert find_database_container(memory="1Gi")["resources"] == {
+        "requests": {"memory": "1Gi"},
+        "limits": {"memory": "1Gi"},
+    }
+    assert find_database_container(cpu="2", resources={"requests": {"cpu": "1"}})["resources"] == {
+        "requests": {"cpu": "1"}
+    }
+    assert "resources" not in find_database_container()
 
 
 def test_option_engine_decides_binary_data_path_and_privileges() -> None:
-    old = database_container(engine="kwdb2")
+    old = find_database_container(engine="kwdb2")
     assert old["securityContext"] == {"privileged": True} and old["command"][0] == "/kaiwudb/bin/kwbase"
-    assert database_container(engine="kwdb2", container_security_context={"runAsUser": 0})["securityContext"] == {
+    assert find_database_container(engine="kwdb2", container_security_context={"runAsUser": 0})["securityContext"] == {
         "runAsUser": 0
     }
-    bini = database_container(engine="bini")
+    bini = find_database_container(engine="bini")
     assert bini["command"][0] == "/bini/bini" and bini["volumeMounts"][0]["mountPath"] == "/bini/data"
     assert [entry["name"] for entry in bini["env"]] == ["POD_NAME"] and "securityContext" not in bini
 
@@ -282,8 +290,8 @@ CHANGES: dict[str, tuple[Any, list[str] | Object]] = {
 def test_each_pod_option_shows_up_in_the_pod_template(option: str) -> None:
     value, expected = CHANGES[option]
     if isinstance(expected, list):
-        assert {*database_container(**{option: value})["command"]} >= {*expected} and not {
-            *database_container()["command"]
+        assert {*find_database_container(**{option: value})["command"]} >= {*expected} and not {
+            *find_database_container()["command"]
         } & {*expected}
     else:
         changed, usual = template(**{option: value}), template()
@@ -291,7 +299,7 @@ def test_each_pod_option_shows_up_in_the_pod_template(option: str) -> None:
 
 
 def test_port_options_change_the_ports_of_the_container() -> None:
-    ports = database_container(sql_port=5, http_port=6, brpc_port=7)["ports"]
+    ports = find_database_container(sql_port=5, http_port=6, brpc_port=7)["ports"]
     assert [port["containerPort"] for port in ports] == [5, 6, 7]
 
 
@@ -356,7 +364,7 @@ def test_clusters_of_same_name_in_two_namespaces_share_no_volume_or_directory() 
 
 
 def test_claim_for_erasing_a_volume_is_bound_to_that_volume() -> None:
-    made = volume_manifests.build_erasure_claim(
+    made = volume_manifests.build_claim_for_wiping_volume(
         NAMES, 2, volume_manifests.build_local_volume(spec(storage_size="7Gi"), 2, "w3"), "now"
     )
     assert made["metadata"]["name"] == "datadir-kw-2"

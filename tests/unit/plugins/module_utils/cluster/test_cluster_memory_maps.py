@@ -29,4 +29,4 @@ def test_status_warns_when_half_of_the_memory_maps_are_used(world: World, maps: 
 
 def test_memory_maps_are_not_read_on_an_engine_without_mapped_files() -> None:
     client = Client(Clock())
-    assert read_memory_map_warning(context(client, of=spec(engine="bini"))) == client.sent == []
+    assert read_memory_map_warning(context(client, options=spec(engine="bini"))) == client.sent == []

@@ -18,10 +18,10 @@ from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.clus
     plan,
     pod,
     row,
-    silent,
     spec,
-    stamped,
+    store_annotation,
     volume,
+    without_engine,
 )
 
 DYNAMIC = {"storage": "dynamic"}
@@ -63,29 +63,33 @@ def test_plan_lists_missing_directories_of_existing_volumes() -> None:
     another = plan(state_with_missing_directory(nodes=[*joined[:-1], left]), replicas=4)
     assert len(another.waiting) == 1, "that node was another volume's"
     held = [
-        state_with_missing_directory(extra=[volume(3, "w4", uid="claim-3", **notes)]) for notes in (stamped(3), RETIRED)
+        state_with_missing_directory(extra=[volume(3, "w4", uid="claim-3", **notes)])
+        for notes in (store_annotation(3), RETIRED)
     ]
-    for seen in (
+    for state in (
         *held,
-        silent(state_with_missing_directory()),
+        without_engine(state_with_missing_directory()),
     ):  # the engine does not answer, so it is unknown who has joined
-        assert missing_directories.directories_to_create(spec(replicas=4), seen) == []
+        assert missing_directories.list_possibly_missing_directories(spec(replicas=4), state) == []
     beforehand = observed(volume(0, "w1"), volume(1, "w2"))
     assert [row["node"] for row in plan(beforehand).waiting] == ["w1", "w2"]
-    assert plan().waiting == () and missing_directories.directories_to_create(spec(**DYNAMIC), beforehand) == []
+    assert (
+        plan().waiting == ()
+        and missing_directories.list_possibly_missing_directories(spec(**DYNAMIC), beforehand) == []
+    )
 
 
 def test_remedy_for_a_missing_directory_depends_on_whether_it_had_data() -> None:
     where = "/var/lib/kaiwudb/db.kw-3 on w4"
     for prepare in ("ssh", "pod"):
         wanted = spec(replicas=4, local_pv_prepare=prepare)
-        advice = missing_directories.missing_directory_remedy(wanted, state_with_missing_directory(), "kw-3")
+        advice = missing_directories.describe_missing_directory_remedy(wanted, state_with_missing_directory(), "kw-3")
         assert where in advice and ("prepare_nodes" in advice) is (prepare == "ssh")
-    lost = state_with_missing_directory(extra=[volume(3, "w4", uid="claim-3", **stamped(3))])
-    advice = missing_directories.missing_directory_remedy(wanted, lost, "kw-3")
+    lost = state_with_missing_directory(extra=[volume(3, "w4", uid="claim-3", **store_annotation(3))])
+    advice = missing_directories.describe_missing_directory_remedy(wanted, lost, "kw-3")
     assert advice.startswith(where) and "node 4" in advice and "replace_node, kaiwudb_node=kw-3" in advice
     for other in ("kw.volume-3", "kw-9", "x"):
-        assert where not in missing_directories.missing_directory_remedy(wanted, lost, other)
+        assert where not in missing_directories.describe_missing_directory_remedy(wanted, lost, other)
     alone = spec(single_node=True)
-    single = live(1, of=alone, nodes=[row(1, 0)], extra=[volume(0, "w1", **stamped(0))])
-    assert "replace_node" not in missing_directories.missing_directory_remedy(alone, single, "kw-0")
+    single = live(1, options=alone, nodes=[row(1, 0)], extra=[volume(0, "w1", **store_annotation(0))])
+    assert "replace_node" not in missing_directories.describe_missing_directory_remedy(alone, single, "kw-0")

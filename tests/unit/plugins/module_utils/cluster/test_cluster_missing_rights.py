@@ -27,7 +27,7 @@ def plan_of_steps(*ids: str) -> Plan:
 
 
 def needed_rights(plan: Plan) -> list[str]:
-    return [f"{verb} {resource}" for verb, resource, _group, _namespaced in missing_rights.rights_for_plan(plan)]
+    return [f"{verb} {resource}" for verb, resource, _group, _namespaced in missing_rights.list_rights_for_plan(plan)]
 
 
 RIGHTS_OF_EVERY_RUN = ["create leases", "patch leases", "patch configmaps"]
@@ -68,7 +68,8 @@ def test_local_volume_needs_the_right_to_create_pods_only_if_a_pod_prepares_it()
 def test_scale_in_needs_rights_to_volumes_and_pods_only_for_local_volumes() -> None:
     """A local volume is marked, and then archived or erased by a pod. Volumes of a storage class need neither."""
     local, dynamic = (
-        needed_rights(plan(live(4, of=spec(replicas=4, storage=kind)), replicas=3)) for kind in ("local", "dynamic")
+        needed_rights(plan(live(4, options=spec(replicas=4, storage=kind)), replicas=3))
+        for kind in ("local", "dynamic")
     )
     assert {"patch persistentvolumes", "delete persistentvolumes", "create pods"} <= set(local)
     assert not {"patch persistentvolumes", "delete persistentvolumes", "create pods"} & set(dynamic)
@@ -79,7 +80,7 @@ def test_rights_to_cluster_wide_resources_are_checked_without_a_namespace() -> N
     """No Role can grant these rights, so a check in the namespace would report them as missing."""
     made = ["create/Namespace/db", "create/Service/kw", "repair/PodDisruptionBudget/b", "repair/Pod/kw-1"]
     deleted = "delete/Service/x"
-    needed = missing_rights.rights_for_plan(
+    needed = missing_rights.list_rights_for_plan(
         plan_of_steps(*made, deleted, *STEP_KINDS.keys() - {"create", "repair", "delete"})
     )
     everywhere = {resource for _verb, resource, _group, namespaced in needed if not namespaced}
@@ -91,12 +92,14 @@ def test_rights_to_cluster_wide_resources_are_checked_without_a_namespace() -> N
 def test_each_right_is_checked_once_either_in_the_namespace_or_cluster_wide(clock: Clock) -> None:
     client = Client(clock)
     missing_rights.refuse_missing_rights(client, plan_of(spec(), observed()), "db")  # type: ignore[arg-type]
-    assert len(client.asked) == len(set(client.asked))
-    assert {("patch", "persistentvolumes", "", None), ("patch", "statefulsets", "apps", "db")} <= set(client.asked)
+    assert len(client.checked_rights) == len(set(client.checked_rights))
+    assert {("patch", "persistentvolumes", "", None), ("patch", "statefulsets", "apps", "db")} <= set(
+        client.checked_rights
+    )
 
 
 def test_step_that_writes_a_secret_also_needs_the_right_to_read_it() -> None:
-    rights = missing_rights.rights_for_plan(plan_of_steps("create/Secret/kw-app"))
+    rights = missing_rights.list_rights_for_plan(plan_of_steps("create/Secret/kw-app"))
     assert {("patch", "secrets", "", True), ("get", "secrets", "", True)} <= set(rights)
 
 
@@ -107,7 +110,7 @@ def test_exec_needs_the_verb_create_from_kubernetes_1_35_on(
     client = Client(clock)
     monkeypatch.setattr(client, "server_version", lambda: {"major": "1", "minor": minor})
     missing_rights.refuse_missing_rights(client, plan_of_steps("settle", "initialize"), "db")  # type: ignore[arg-type]
-    assert {verb for verb, resource, *_where in client.asked if resource == "pods/exec"} == wanted
+    assert {verb for verb, resource, *_where in client.checked_rights if resource == "pods/exec"} == wanted
 
 
 def test_missing_rights_are_named_in_the_refusal(clock: Clock) -> None:

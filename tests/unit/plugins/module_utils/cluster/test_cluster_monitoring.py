@@ -19,10 +19,14 @@ from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.clus
     ids,
     live,
     spec,
-    spec_over,
+    spec_for,
 )
 from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.fakes import Clock
-from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.runs import go, kills, refused
+from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.runs import (
+    kill_at_each_write,
+    refused,
+    run_once,
+)
 from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.world import (
     World,
 )
@@ -54,36 +58,36 @@ class WorldWithPrometheus(World):
 def world(clock: Clock) -> WorldWithPrometheus:
     """Create a settled cluster that remembers its options."""
     world = WorldWithPrometheus(clock)
-    go(world)
+    run_once(world)
     world.writes.clear()
     return world
 
 
 def test_monitoring_is_switched_on_and_off_without_pod_restart(world: WorldWithPrometheus) -> None:
     pods = [world[f"Pod/kw-{ordinal}"]["metadata"]["uid"] for ordinal in range(3)]
-    assert go(world, asked=ON)["changed"]
+    assert run_once(world, options=ON)["changed"]
     assert world.monitoring_objects == OBJECTS
     world.writes.clear()
-    assert not go(world, asked=ON)["changed"]
-    assert not go(world)["changed"]  # an option that is not given keeps its value
+    assert not run_once(world, options=ON)["changed"]
+    assert not run_once(world)["changed"]  # an option that is not given keeps its value
     assert world.writes == []
-    assert go(world, asked=OFF)["changed"]
+    assert run_once(world, options=OFF)["changed"]
     assert world.monitoring_objects == []
     assert pods == [world[f"Pod/kw-{ordinal}"]["metadata"]["uid"] for ordinal in range(3)]
 
 
 def test_deploy_sends_no_request_for_pod_monitors_if_monitoring_is_off(world: WorldWithPrometheus) -> None:
     world.listed = []
-    go(world, asked=OFF)
+    run_once(world, options=OFF)
     assert not set(monitoring.MONITORS) & set(world.listed)
 
 
 def test_deploy_repairs_edited_monitoring_objects_and_shows_the_difference(world: WorldWithPrometheus) -> None:
-    go(world, asked=ON)
+    run_once(world, options=ON)
     world["PrometheusRule/kw"]["spec"]["groups"][0]["rules"][0]["for"] = "9h"
     del world.objects["PodMonitor", "kw"]
     world["ConfigMap/kw-dashboard"]["data"] = {"mine.json": "{}"}
-    result = go(world)
+    result = run_once(world)
     assert "PrometheusRule/kw spec.groups[0].rules[0].for: 9h\n" in result["diff"]["before"]
     assert len(result["diff"]["after"]) < 1000  # the text of the dashboard is not shown
     assert world["PrometheusRule/kw"]["spec"]["groups"][0]["rules"][0]["for"] == "1m"
@@ -91,72 +95,72 @@ def test_deploy_repairs_edited_monitoring_objects_and_shows_the_difference(world
     assert world.monitoring_objects == OBJECTS
 
 
-@pytest.mark.parametrize(("before", "asked"), [({}, ON), (ON, OFF)])
+@pytest.mark.parametrize(("before", "requested"), [({}, ON), (ON, OFF)])
 def test_monitoring_is_removed_completely_after_a_run_killed_at_any_write(
-    clock: Clock, before: Any, asked: Any
+    clock: Clock, before: Any, requested: Any
 ) -> None:
     def create_world() -> World:
         world = WorldWithPrometheus(clock)
-        go(world, asked=before)
+        run_once(world, options=before)
         return world
 
-    for at, world in kills(create_world, lambda world: go(world, asked=asked)):
+    for at, world in kill_at_each_write(create_world, lambda world: run_once(world, options=requested)):
         clock.now += 3600  # the lock expires
-        go(world, asked=OFF)
+        run_once(world, options=OFF)
         assert not any(map(world.has, OBJECTS)), f"killed at {at}"
 
 
 def test_pod_monitor_is_refused_without_prometheus_operator(world: WorldWithPrometheus) -> None:
     world.operator = False
     with refused("monitoring_missing", untouched=world):
-        go(world, asked=ON)
+        run_once(world, options=ON)
 
 
 def test_deploy_succeeds_after_prometheus_operator_was_removed(world: WorldWithPrometheus) -> None:
-    go(world, asked=ON)
+    run_once(world, options=ON)
     world.operator = False
-    assert not go(world)["changed"]
-    assert go(world, asked={"monitoring": "annotations"})["changed"]
+    assert not run_once(world)["changed"]
+    assert run_once(world, options={"monitoring": "annotations"})["changed"]
 
 
 def test_monitoring_annotations_are_set_on_headless_service(world: WorldWithPrometheus) -> None:
-    go(world, asked={"monitoring": "annotations"})
+    run_once(world, options={"monitoring": "annotations"})
     assert world["Service/kw"]["metadata"]["annotations"] == {
         **KEPT_BY_ARGO,
         "prometheus.io/scrape": "true",
         "prometheus.io/port": "8080",
         "prometheus.io/path": "/_status/vars",
     }
-    assert "prometheus.io/scrape: true" in go(world, asked=OFF)["diff"]["before"]
+    assert "prometheus.io/scrape: true" in run_once(world, options=OFF)["diff"]["before"]
     assert world["Service/kw"]["metadata"]["annotations"] == KEPT_BY_ARGO
     world["Service/kw"]["metadata"]["annotations"] = {"prometheus.io/scrape": "true"}
-    assert not go(world)["changed"]  # annotations of the user, and no monitoring option is given
+    assert not run_once(world)["changed"]  # annotations of the user, and no monitoring option is given
 
 
 @pytest.mark.parametrize(("security", "scheme"), [("insecure", None), ("generated", "https")])
 def test_prometheus_uses_https_only_for_a_secure_cluster(security: str, scheme: str | None) -> None:
-    monitor = live(of=spec(security=security, **ON)).objects["PodMonitor"]["kw"]
-    service = live(of=spec(security=security, monitoring="annotations")).objects["Service"]["kw"]
+    monitor = live(options=spec(security=security, **ON)).objects["PodMonitor"]["kw"]
+    service = live(options=spec(security=security, monitoring="annotations")).objects["Service"]["kw"]
     assert monitor["spec"]["podMetricsEndpoints"][0].get("scheme") == scheme
     assert service["metadata"]["annotations"].get("prometheus.io/scheme") == scheme
 
 
 def test_cluster_without_replicas_gets_no_alerts_about_missing_replicas() -> None:
-    def alerts(**asked: Any) -> set[str]:
-        rules = live(of=spec(**ON, **asked)).objects["PrometheusRule"]["kw"]["spec"]["groups"][0]["rules"]
+    def alerts(**requested: Any) -> set[str]:
+        rules = live(options=spec(**ON, **requested)).objects["PrometheusRule"]["kw"]["spec"]["groups"][0]["rules"]
         return {rule["alert"] for rule in rules}
 
     assert alerts() - alerts(single_replica=True) == {"KaiwuDBRangesUnderReplicated", "KaiwuDBRangesDoNotMove"}
 
 
 def test_cluster_removal_deletes_monitoring_objects() -> None:
-    seen = live(of=spec(**ON))
-    steps = ids(plan_removal(spec_over(seen, operations=["remove"]), seen))
+    state = live(options=spec(**ON))
+    steps = ids(plan_removal(spec_for(state, operations=["remove"]), state))
     assert steps[3:] == ["remove/objects", "delete/PodMonitor/kw", "delete/PrometheusRule/kw", "remove/journal"]
 
 
 def test_monitoring_labels_are_added_to_each_monitoring_object(world: WorldWithPrometheus) -> None:
-    go(world, asked={**ON, "monitoring_labels": {"release": "stack", "app.kubernetes.io/instance": "not mine"}})
+    run_once(world, options={**ON, "monitoring_labels": {"release": "stack", "app.kubernetes.io/instance": "not mine"}})
     for name in OBJECTS:
         labels = world[name]["metadata"]["labels"]
         assert (labels["release"], labels["app.kubernetes.io/instance"]) == ("stack", "kw")
@@ -167,7 +171,7 @@ def test_each_cluster_has_a_dashboard_with_a_unique_uid() -> None:
     made = [monitoring.build_dashboard(*which) for which in (("db", "kw"), ("db", "kw2"), ("db2", "kw"), ())]
     assert len({item["uid"] for item in made}) == 4
     assert max(len(item["uid"]) for item in made) <= 40
-    assert json.loads(monitoring.dashboard_text("db", "kw")) == made[0]
+    assert json.loads(monitoring.format_dashboard_json("db", "kw")) == made[0]
 
 
 def test_dashboard_panels_fill_their_rows_without_overlap() -> None:

@@ -8,8 +8,8 @@ from typing import Any
 
 import pytest
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.plan.new_cluster import (
-    decide_resource_requests,
-    decide_storage,
+    choose_default_resource_requests,
+    choose_local_or_dynamic_storage,
     refuse_too_few_kube_nodes,
     restore_options_from_pods,
     warn_of_ignored_storage_class,
@@ -35,7 +35,11 @@ from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.clus
     volume,
 )
 from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.fakes import Client, Clock
-from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.runs import failure, go, refused
+from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.runs import (
+    failure,
+    refused,
+    run_once,
+)
 
 NAMESPACE = {"kind": "Namespace", "metadata": {"name": "db"}}
 DENIED = KubeError(403, "Forbidden", "no", "list", "PersistentVolume")
@@ -56,9 +60,9 @@ def server(*objects: Any, nodes: Any = WORKERS) -> Client:
     return Client(Clock(), NAMESPACE, *objects, *({"kind": "Node", **node} for node in nodes))
 
 
-def plan_new_cluster(client: Client, **asked: Any) -> dict[str, Any]:
+def plan_new_cluster(client: Client, **requested: Any) -> dict[str, Any]:
     """Return the result of playbook deploy in check mode, for a new cluster."""
-    return go(client, asked={**REQUIRED, **asked}, check=True)
+    return run_once(client, options={**REQUIRED, **requested}, check=True)
 
 
 STANDARD, FAST = storage_class("standard", default=True), storage_class("fast")
@@ -66,7 +70,7 @@ WITHOUT_PROVISIONER = storage_class("by-hand", "kubernetes.io/no-provisioner", d
 
 
 @pytest.mark.parametrize(
-    ("asked", "classes", "storage", "own_class", "why"),
+    ("requested", "classes", "storage", "own_class", "why"),
     [
         ({}, [FAST, STANDARD], "dynamic", None, "storage class standard "),
         ({}, [FAST], "local", "kaiwudb-local", "no storage class "),
@@ -81,12 +85,12 @@ WITHOUT_PROVISIONER = storage_class("by-hand", "kubernetes.io/no-provisioner", d
     ],
 )  # fmt: skip
 def test_storage_default_depends_on_storage_class_and_local_options(
-    asked: Any, classes: Any, storage: str, own_class: str | None, why: str
+    requested: Any, classes: Any, storage: str, own_class: str | None, why: str
 ) -> None:
-    made = decide_storage(spec(**asked), observed(), lambda: classes, lambda: pytest.fail("asked"))
+    made = choose_local_or_dynamic_storage(spec(**requested), observed(), lambda: classes, lambda: pytest.fail("asked"))
     assert (made.storage, made.storage_class) == (storage, own_class)
     assert why in made.decided["storage"] and "storage" not in made.requested
-    assert decide_storage(made, observed(), list, list) is made
+    assert choose_local_or_dynamic_storage(made, observed(), list, list) is made
 
 
 @pytest.mark.parametrize(
@@ -100,7 +104,7 @@ def test_storage_default_depends_on_storage_class_and_local_options(
 )
 def test_minikube_storage_class_is_used_only_with_one_node(provisioner: str, nodes: Any, storage: str) -> None:
     classes = [storage_class("standard", provisioner, default=True)]
-    made = decide_storage(spec(), observed(), lambda: classes, lambda: nodes)
+    made = choose_local_or_dynamic_storage(spec(), observed(), lambda: classes, lambda: nodes)
     assert made.storage == storage
     assert storage == "dynamic" or "do not stay" in made.decided["storage"]
 
@@ -108,8 +112,8 @@ def test_minikube_storage_class_is_used_only_with_one_node(provisioner: str, nod
 def test_dynamic_storage_warns_if_volumes_do_not_stay_with_their_node() -> None:
     client = server(storage_class("standard", "kubernetes.io/host-path", default=True))
 
-    def storage_warnings(client: Client, **asked: Any) -> list[str]:
-        return [item for item in plan_new_cluster(client, **asked)["warnings"] if "storage class" in item]
+    def storage_warnings(client: Client, **requested: Any) -> list[str]:
+        return [item for item in plan_new_cluster(client, **requested)["warnings"] if "storage class" in item]
 
     (warning,) = storage_warnings(client, storage="dynamic")
     assert "storage class standard" in warning and "storage to local" in warning
@@ -119,15 +123,15 @@ def test_dynamic_storage_warns_if_volumes_do_not_stay_with_their_node() -> None:
 
 @pytest.mark.parametrize("storage", ["local", "dynamic"])
 def test_explicit_storage_option_is_kept_without_reading_storage_classes(storage: str) -> None:
-    asked = spec(storage=storage)
-    assert decide_storage(asked, observed(), lambda: pytest.fail("asked"), list) is asked
+    requested = spec(storage=storage)
+    assert choose_local_or_dynamic_storage(requested, observed(), lambda: pytest.fail("asked"), list) is requested
 
 
 def test_storage_default_follows_the_kind_of_existing_volumes() -> None:
-    found = decide_storage(spec(), observed(volume(0)), lambda: [STANDARD], list)
+    found = choose_local_or_dynamic_storage(spec(), observed(volume(0)), lambda: [STANDARD], list)
     assert found.storage == "local"
     claim_ = {**claim(0), "spec": {"volumeName": "pvc-1"}}
-    assert decide_storage(spec(), observed(claim_), lambda: None, list).storage == "dynamic"
+    assert choose_local_or_dynamic_storage(spec(), observed(claim_), lambda: None, list).storage == "dynamic"
 
 
 def test_plan_shows_the_chosen_storage_and_the_reason() -> None:
@@ -137,7 +141,7 @@ def test_plan_shows_the_chosen_storage_and_the_reason() -> None:
     assert (decision["option"], decision["value"]) == ("storage", "dynamic")
     assert f"  storage dynamic: {decision['why']}" in found["plan_lines"]
     assert not [step for step in found["steps"] if step.startswith("volume/")]
-    only = go(client, asked=REQUIRED, check=True, volumes_only=True)
+    only = run_once(client, options=REQUIRED, check=True, volumes_only=True)
     # Only local volumes are created in advance, so this run chooses them.
     assert only["steps"] == ["volume/kw-0", "volume/kw-1", "volume/kw-2"]
     assert "create 3 volumes" in only["plan_lines"][0]
@@ -160,7 +164,7 @@ def test_dynamic_storage_needs_no_right_to_list_volumes() -> None:
 @pytest.mark.parametrize("storage", ["local", "dynamic"])
 def test_one_kubernetes_node_is_refused_for_three_database_nodes(storage: str, check: bool) -> None:
     client = server(nodes=[kube_node("minikube")])
-    error = failure(go, client, asked={**REQUIRED, "storage": storage}, check=check)
+    error = failure(run_once, client, options={**REQUIRED, "storage": storage}, check=check)
     assert error.reason == "no_node" and "only 1 can be used (minikube)" in error.msg
     assert "profile to trial" in error.msg and "single_node to true" in error.msg
     assert not [verb for verb, _kind, _name in client.sent if verb in ("create", "apply", "patch", "delete")]
@@ -197,37 +201,37 @@ def list_no_pods(_names: Any) -> list[Any]:
 
 
 @pytest.mark.parametrize(
-    "asked",
+    "requested",
     [{}, {"locality": "zone"}, {"locality": "node"}, {"single_replica": True}, {"resources": {"requests": {"cpu": "1"}}}],
 )  # fmt: skip
-def test_lost_locality_start_mode_and_resources_are_restored_from_a_running_pod(asked: dict[str, Any]) -> None:
+def test_lost_locality_start_mode_and_resources_are_restored_from_a_running_pod(requested: dict[str, Any]) -> None:
     """Otherwise the new StatefulSet would restart them without zones or replicas."""
-    wanted = spec(**asked)
+    wanted = spec(**requested)
     made = statefulset(wanted)["spec"]["template"]
     found = restore_options_from_pods(spec(), observed({**pod(0), "spec": made["spec"]}))
-    assert {name: found.values[name] for name in found.decided} == asked
+    assert {name: found.values[name] for name in found.decided} == requested
     given = spec(locality="node", resources={"limits": {"cpu": "2"}})
     kept = restore_options_from_pods(given, observed({**pod(0), "spec": made["spec"]}))
     assert (kept.locality, kept.resources) == (given.locality, given.resources)
 
 
 def test_pods_are_listed_per_node_only_if_there_are_few_nodes() -> None:
-    asked: list[Any] = []
+    requested: list[Any] = []
 
     class RecordingClient(Client):
         def list(self, kind: str, namespace: str | None = None, **how: Any) -> tuple[Any, str]:
-            asked.extend([how.get("fields")] if kind == "Pod" and namespace is None else [])
+            requested.extend([how.get("fields")] if kind == "Pod" and namespace is None else [])
             return super().list(kind, namespace, **how)
 
     for count, lists in ((3, [{"spec.nodeName": f"w{number}"} for number in range(3)]), (11, [None])):
-        asked.clear()
+        requested.clear()
         nodes = [{"kind": "Node", **sized_node(f"w{number}", "8", "32Gi")} for number in range(count)]
         plan_new_cluster(RecordingClient(Clock(), NAMESPACE, *nodes), storage="dynamic")
-        assert asked == lists
+        assert requested == lists
 
 
 def test_recommended_resources_are_requested_if_nodes_have_room() -> None:
-    made = decide_resource_requests(spec(), LARGE, list_no_pods)
+    made = choose_default_resource_requests(spec(), LARGE, list_no_pods)
     assert made.resources == {"requests": {"cpu": "4", "memory": "8Gi"}} and made.decided["resources"]
     assert warn_of_small_nodes(made, LARGE) == ()
     found = plan_new_cluster(server(nodes=LARGE), storage="dynamic")
@@ -241,22 +245,25 @@ def pod_on(node: str, phase: str = "Running", **requests: str) -> Any:
 
 def test_recommended_resources_are_not_requested_on_busy_nodes() -> None:
     busy, over = pod_on("w1", cpu="4500m"), pod_on("w1", "Succeeded", cpu="4", memory="16Gi")
-    made = decide_resource_requests(spec(), LARGE, lambda _names: [busy, pod_on("w2", memory="1Gi")])
+    made = choose_default_resource_requests(spec(), LARGE, lambda _names: [busy, pod_on("w2", memory="1Gi")])
     assert made.resources == {} and made.decided["resources"].startswith("w1 does not have 4 cores and 8Gi free")
-    assert decide_resource_requests(spec(), LARGE, lambda _names: [over, {**busy, "spec": {}}]).resources
-    unseen = decide_resource_requests(spec(), LARGE, lambda _names: None)
+    assert choose_default_resource_requests(spec(), LARGE, lambda _names: [over, {**busy, "spec": {}}]).resources
+    unseen = choose_default_resource_requests(spec(), LARGE, lambda _names: None)
     assert unseen.resources == {} and "may not see" in unseen.decided["resources"]
 
 
-@pytest.mark.parametrize("asked", [{"cpu": "1"}, {"memory": "1Gi"}, {"resources": {}}, {"profile": "trial"}])
-def test_explicit_resources_are_neither_changed_nor_warned_about(asked: Any) -> None:
-    wanted, small = spec(**asked), [*LARGE, sized_node("w9", "2", "4Gi")]
-    assert decide_resource_requests(wanted, LARGE, list_no_pods) is wanted and warn_of_small_nodes(wanted, small) == ()
+@pytest.mark.parametrize("requested", [{"cpu": "1"}, {"memory": "1Gi"}, {"resources": {}}, {"profile": "trial"}])
+def test_explicit_resources_are_neither_changed_nor_warned_about(requested: Any) -> None:
+    wanted, small = spec(**requested), [*LARGE, sized_node("w9", "2", "4Gi")]
+    assert (
+        choose_default_resource_requests(wanted, LARGE, list_no_pods) is wanted
+        and warn_of_small_nodes(wanted, small) == ()
+    )
 
 
 def test_small_kubernetes_nodes_give_a_warning_and_pods_request_nothing() -> None:
     nodes = [*LARGE, sized_node("small", "2", "4Gi")]
-    assert decide_resource_requests(spec(), nodes, list_no_pods).resources is None
+    assert choose_default_resource_requests(spec(), nodes, list_no_pods).resources is None
     (warning,) = warn_of_small_nodes(spec(), nodes)
     assert "4 cores and 8 GB" in warning and "small has 2 cores and 4.3 GB." in warning
     (of_two,) = warn_of_small_nodes(spec(), [sized_node("medium", "3", "4Gi"), *nodes])
@@ -265,7 +272,7 @@ def test_small_kubernetes_nodes_give_a_warning_and_pods_request_nothing() -> Non
 
 
 def test_nodes_of_unknown_size_give_no_warning_and_pods_request_nothing() -> None:
-    assert decide_resource_requests(spec(), None, list_no_pods).resources is None
+    assert choose_default_resource_requests(spec(), None, list_no_pods).resources is None
     assert warn_of_small_nodes(spec(), None) == ()
 
 
@@ -275,14 +282,14 @@ def test_plan_says_why_pods_request_nothing_on_nodes_of_exactly_the_advised_size
     (row,) = found["plan"]["decided"]
     assert (row["option"], row["value"]) == ("resources", {}) and row["why"].endswith("system pods on exact")
     assert not found.get("warnings")
-    assert statefulset(decide_resource_requests(spec(), nodes, list_no_pods)) == statefulset(spec())
+    assert statefulset(choose_default_resource_requests(spec(), nodes, list_no_pods)) == statefulset(spec())
 
 
 def test_unusable_nodes_do_not_influence_default_requests() -> None:
     small = sized_node("small", "1", "1Gi")
     away = {**small, "spec": {"unschedulable": True}}
     for wanted, node in ((spec(), away), (spec(local_nodes="w0,w1,w2"), small)):
-        assert decide_resource_requests(wanted, [*LARGE, node], list_no_pods).resources
+        assert choose_default_resource_requests(wanted, [*LARGE, node], list_no_pods).resources
         assert warn_of_small_nodes(wanted, [*LARGE, node]) == ()
 
 
@@ -299,24 +306,29 @@ def test_new_cluster_warns_if_its_name_exists_in_another_namespace() -> None:
 
 def test_misspelt_storage_class_is_refused_and_unknown_class_warns() -> None:
     def decide_for_class(name: str) -> Spec:
-        return decide_storage(spec(storage_class=name), observed(), lambda: [STANDARD, FAST], lambda: WORKERS)
+        return choose_local_or_dynamic_storage(
+            spec(storage_class=name), observed(), lambda: [STANDARD, FAST], lambda: WORKERS
+        )
 
     with refused("invalid_option", "'fats'.*'fast'", option="storage_class"):
         decide_for_class("fats")
     (line,) = warn_of_ignored_storage_class(decide_for_class("ceph"))
     assert "own disks, in /" in line
     unused_classes = [WITHOUT_PROVISIONER, storage_class("by-hands")]  # the name exists, so it is no typo
-    assert decide_storage(spec(storage_class="by-hand"), observed(), lambda: unused_classes, list).storage == "local"
+    assert (
+        choose_local_or_dynamic_storage(spec(storage_class="by-hand"), observed(), lambda: unused_classes, list).storage
+        == "local"
+    )
     for name in ("fast", "kaiwudb-local"):
         assert warn_of_ignored_storage_class(decide_for_class(name)) == ()
 
 
 @pytest.mark.parametrize(
-    ("asked", "warns"),
+    ("requested", "warns"),
     [
         ({}, False), ({"memory": "4Gi"}, True), ({"resources": {"limits": {"memory": "4Gi"}}}, True), ({"memory": "8Gi"}, False),
         ({"memory": "4Gi", "engine": "kwdb2"}, False), ({"memory": "4Gi", "settings": {"ts.mem_segment_size.max_limit": "64MiB"}}, False),
     ],
 )  # fmt: skip
-def test_memory_limit_too_low_for_time_series_caches_gives_a_warning(asked: dict[str, Any], warns: bool) -> None:
-    assert bool(warn_of_low_memory_limit(spec(**asked))) is warns
+def test_memory_limit_too_low_for_time_series_caches_gives_a_warning(requested: dict[str, Any], warns: bool) -> None:
+    assert bool(warn_of_low_memory_limit(spec(**requested))) is warns

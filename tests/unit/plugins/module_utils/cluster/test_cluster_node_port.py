@@ -25,7 +25,7 @@ def wait_for_port(clock: Clock) -> Callable[..., list[str]]:
     def run(port: int, meanwhile: Callable[[], object] = lambda: None) -> list[str]:
         client = Client(clock)
         open_ = spec(ui="nodeport", ui_node_port=port)
-        ctx = context(client, of=open_)
+        ctx = context(client, options=open_)
         for pod in ctx.observed.pods.values():  # the address is new since the run last read the pods
             client.put({**pod, "status": {**pod["status"], "hostIP": "127.0.0.1"}})
         client.put(ctx.observed.objects["Service"]["kw-ui"])

@@ -12,8 +12,8 @@ from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.page i
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.run import status
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.run.status_lines import _format_node_note
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.state.not_serving import (
-    describe_lost_stores,
-    describe_pod_trouble,
+    describe_pods_that_lost_their_data,
+    describe_start_failure_and_restarts,
     explain_pod_outage,
 )
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._common.call import ModuleCall
@@ -21,15 +21,15 @@ from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._common.errors 
 from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.factories import (
     NAMES,
     NEW,
-    gone,
     kube_node,
     live,
     pod,
+    removed_row,
     row,
     spec,
 )
 from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.pages import NOW, info
-from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.runs import KW, failure, go
+from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.runs import KW, failure, run_once
 from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.world import World
 
 NO_ROOM = "0/5 nodes are available: 1 Insufficient memory"
@@ -50,9 +50,9 @@ def cluster_with(found: Any, kube_node: Any, **more: Any) -> Any:
     return live(pods=[pod(0), *([found] if found else []), pod(2)], kube_nodes={"w2": kube_node}, **more)
 
 
-def note_in_status(seen: Any, log_error: str = "") -> str:
+def note_in_status(state: Any, log_error: str = "") -> str:
     """Return the note about the pod kw-1 in the status. C(log_error) is the last error in its log."""
-    return _format_node_note(status.build_node_entries(seen, {}, None, {"kw-1": log_error})[1])
+    return _format_node_note(status.build_node_entries(state, {}, None, {"kw-1": log_error})[1])
 
 
 @pytest.mark.parametrize(
@@ -68,9 +68,9 @@ def note_in_status(seen: Any, log_error: str = "") -> str:
     ],
 )
 def test_problem_of_the_kubernetes_node_explains_why_a_pod_does_not_serve(found: Any, node: Any, problem: str) -> None:
-    seen = cluster_with(found, node)
-    assert explain_pod_outage(seen, "kw-1") == f"kw-1 belongs on Kubernetes node w2, which {problem}"
-    assert note_in_status(seen) == f"waits: w2 {problem}"
+    state = cluster_with(found, node)
+    assert explain_pod_outage(state, "kw-1") == f"kw-1 belongs on Kubernetes node w2, which {problem}"
+    assert note_in_status(state) == f"waits: w2 {problem}"
 
 
 @pytest.mark.parametrize(
@@ -78,15 +78,15 @@ def test_problem_of_the_kubernetes_node_explains_why_a_pod_does_not_serve(found:
     [
         (unscheduled_pod(tolerations=[{"operator": "Exists"}]), TAINTED, f"cannot be scheduled: {NO_ROOM}", f"not ready; cannot be scheduled: {NO_ROOM}"),
         (pod(1, ready=False), CORDONED, "is not ready on Kubernetes node w2", "not ready"),
-        (pod(1, ready=False, ended=1, restarts=1), CORDONED, "crashes: exit code 1",
+        (pod(1, ready=False, exit_code=1, restarts=1), CORDONED, "crashes: exit code 1",
          "not ready; crashes: exit code 1; restarted 1 time, last after: exit code 1"),
         (None, kube_node("w2"), "does not exist", "does not exist"),
         (pod(1, restarts=26), kube_node("w2"), "is ready on Kubernetes node w2, but no other node reaches it", "restarted 26 times"),
     ],
 )  # fmt: skip
 def test_status_names_the_cause_of_a_pod_that_does_not_serve(found: Any, node: Any, outage: str, note: str) -> None:
-    seen = cluster_with(found, node)
-    assert (explain_pod_outage(seen, "kw-1"), note_in_status(seen)) == (f"kw-1 {outage}", note)
+    state = cluster_with(found, node)
+    assert (explain_pod_outage(state, "kw-1"), note_in_status(state)) == (f"kw-1 {outage}", note)
 
 
 def test_status_shows_how_often_and_why_a_pod_was_restarted() -> None:
@@ -102,14 +102,14 @@ def test_status_shows_how_often_and_why_a_pod_was_restarted() -> None:
 def test_status_names_the_claim_that_has_no_volume() -> None:
     unbound = cluster_with(unscheduled_pod("pod has unbound immediate PersistentVolumeClaims"), kube_node("w2"))
     unbound.claims["datadir-kw-1"]["status"] = {"phase": "Pending"}
-    assert describe_pod_trouble(unbound, "kw-0") == ""
+    assert describe_start_failure_and_restarts(unbound, "kw-0") == ""
     assert note_in_status(unbound) == "not ready; claim datadir-kw-1 is Pending"
     assert explain_pod_outage(unbound, "kw-1") == "kw-1 has no volume, because claim datadir-kw-1 is Pending"
 
 
 def test_missing_pod_is_judged_by_the_tolerations_of_its_template() -> None:
     tolerant = spec(tolerations=[{"key": "disk", "operator": "Exists"}])
-    assert note_in_status(cluster_with(None, TAINTED, of=tolerant)) == "does not exist"
+    assert note_in_status(cluster_with(None, TAINTED, options=tolerant)) == "does not exist"
 
 
 def test_unscheduled_pod_of_drained_node_is_not_shown_as_draining() -> None:
@@ -131,7 +131,7 @@ def test_page_shows_why_a_pod_is_not_ready() -> None:
 def test_upgrade_error_names_pod_node_and_cause(world: World) -> None:
     world["Node/w2"]["spec"]["unschedulable"] = True
     world.delete("Pod", "kw-1")
-    error = failure(go, world, asked={"image": NEW, "pre_pull": False})
+    error = failure(run_once, world, options={"image": NEW, "pre_pull": False})
     assert re.search("kw-1 .* w2, which is cordoned", error.msg)
 
 
@@ -172,7 +172,7 @@ def test_status_shows_that_a_volume_cannot_be_mounted(world: World) -> None:
 
 
 @pytest.mark.parametrize(
-    ("old_node", "pods"), [(row(2, 1, is_live=False), ["kw-1"]), (row(2, 1), []), (gone(2, 1), [])], ids=["dead", "live", "decommissioned"]
+    ("old_node", "pods"), [(row(2, 1, is_live=False), ["kw-1"]), (row(2, 1), []), (removed_row(2, 1), [])], ids=["dead", "live", "decommissioned"]
 )  # fmt: skip
 def test_pod_has_lost_its_data_if_it_serves_at_the_address_of_a_dead_node(old_node: Any, pods: list[str]) -> None:
-    assert list(describe_lost_stores(live(nodes=[row(1, 0), old_node, row(3, 2), row(4, 1)]))) == pods
+    assert list(describe_pods_that_lost_their_data(live(nodes=[row(1, 0), old_node, row(3, 2), row(4, 1)]))) == pods

@@ -26,7 +26,7 @@ from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.clus
     step_of,
 )
 from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.fakes import Client, Clock
-from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.runs import context, go
+from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.runs import context, run_once
 from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.single_steps import (
     Server,
     existing_objects,
@@ -41,9 +41,9 @@ def test_deleted_service_is_created_again() -> None:
 
 
 def test_edited_service_is_repaired_with_a_minimal_patch() -> None:
-    seen = live()
-    seen.objects["Service"]["kw-public"]["spec"]["selector"]["app.kubernetes.io/instance"] = "other"
-    found, path = plan(seen), "spec.selector.app.kubernetes.io/instance"
+    state = live()
+    state.objects["Service"]["kw-public"]["spec"]["selector"]["app.kubernetes.io/instance"] = "other"
+    found, path = plan(state), "spec.selector.app.kubernetes.io/instance"
     assert [(step.id, step.title) for step in found.steps] == [("repair/Service/kw-public", path)]
     patch = step_of(found, "repair/Service/kw-public").patch
     assert patch == {"spec": {"selector": {"app.kubernetes.io/instance": "kw"}}}
@@ -78,7 +78,7 @@ def test_new_statefulset_gets_its_claims_first_and_waits_until_its_pods_run(cloc
     server = Server(clock, *existing_objects(observed()))
     server.on_watch = lambda: [server.put(pod(ordinal)) for ordinal in range(3)]  # type: ignore[assignment]
     ctx = context(server, observed())
-    ctx.observe = ctx.refresh_objects  # type: ignore[method-assign]
+    ctx.refresh_observed_state = ctx.refresh_objects  # type: ignore[method-assign]
     objects.create_object(ctx, Step("create/StatefulSet/kw", ""))
     claims = [f"create PersistentVolumeClaim/datadir-kw-{ordinal}" for ordinal in range(3)]
     assert server.writes == [*claims, "apply StatefulSet/kw"]
@@ -107,7 +107,7 @@ def test_new_image_replaces_existing_pods_at_once_only_before_initialization(
     server.deletes_slowly = True
     server.on_watch = lambda: [server.put(replaced_pod(ordinal)) for ordinal in range(3)]  # type: ignore[assignment]
     ctx = context(server, cluster, spec(image=NEW))
-    ctx.observe = ctx.refresh_objects  # type: ignore[method-assign]
+    ctx.refresh_observed_state = ctx.refresh_objects  # type: ignore[method-assign]
     objects.create_object(ctx, Step("create/StatefulSet/kw", ""))
     assert server.objects["StatefulSet", "kw"]["spec"]["updateStrategy"]["rollingUpdate"]["partition"] == partition
     assert "apply StatefulSet/kw" in server.writes
@@ -116,15 +116,15 @@ def test_new_image_replaces_existing_pods_at_once_only_before_initialization(
 
 def test_pause_and_its_end_are_reported(world: World) -> None:
     for is_paused, words in ((True, "later runs change nothing"), (False, "no longer paused")):
-        assert any(words in line for line in go(world, asked={"paused": is_paused})["progress"])
+        assert any(words in line for line in run_once(world, options={"paused": is_paused})["progress"])
 
 
 def test_diff_of_an_edited_secret_shows_its_labels_but_not_its_data() -> None:
-    seen = live()
-    secret = seen.objects["Secret"]["kw-app"]
+    state = live()
+    secret = state.objects["Secret"]["kw-app"]
     secret["metadata"]["labels"]["app.kubernetes.io/name"] = "other"
     secret["data"]["host"] = "b3RoZXI="
-    assert plan(seen).changes == {
+    assert plan(state).changes == {
         "Secret/kw-app metadata.labels.app.kubernetes.io/name": ("other", "kaiwudb"),
         "Secret/kw-app data.host": ("(not shown)", "(hidden, changed)"),
     }
@@ -133,7 +133,7 @@ def test_diff_of_an_edited_secret_shows_its_labels_but_not_its_data() -> None:
 def test_ui_service_is_created_and_deleted() -> None:
     assert ids(plan(ui="nodeport")) == ["create/Service/kw-ui", "repair/StatefulSet/kw", "answer/kw-ui"]
     assert ids(plan_of(spec(ui="nodeport"), observed()))[-1] == "answer/kw-ui"
-    with_ui = live(of=spec(ui="nodeport"))
+    with_ui = live(options=spec(ui="nodeport"))
     assert ids(plan(with_ui)) == []
     closing = plan(with_ui, ui="none")
     assert ids(closing) == ["repair/StatefulSet/kw", "delete/Service/kw-ui"]
@@ -164,7 +164,7 @@ def test_foreign_pod_with_a_name_of_the_cluster_is_refused(claim_name: str) -> N
 
 
 @pytest.mark.parametrize(
-    ("asked", "options"),
+    ("requested", "options"),
     [
         ({"ui": "nodeport"}, "ui"),
         ({"service_type": "LoadBalancer"}, "service_type"),
@@ -174,8 +174,8 @@ def test_foreign_pod_with_a_name_of_the_cluster_is_refused(claim_name: str) -> N
         ({"ui": "nodeport", "engine": "bini", "image": "bini:release2.0"}, None),
     ],
 )
-def test_plan_warns_of_options_that_open_the_http_port(asked: dict[str, Any], options: str | None) -> None:
-    found = [line for line in plan_of(spec(**asked), observed()).warnings if "HTTP port" in line]
+def test_plan_warns_of_options_that_open_the_http_port(requested: dict[str, Any], options: str | None) -> None:
+    found = [line for line in plan_of(spec(**requested), observed()).warnings if "HTTP port" in line]
     assert [f"({options})" in line for line in found] == ([] if options is None else [True])
 
 
@@ -184,9 +184,9 @@ def test_argo_cd_annotations_are_added_only_to_new_objects(world: World) -> None
     for item in world.objects.values():
         for mark in KEPT_BY_ARGO:
             (item["metadata"].get("annotations") or {}).pop(mark, None)
-    assert go(world)["steps"] == []
+    assert run_once(world)["steps"] == []
     del world.objects["Service", "kw-public"]
-    go(world)
+    run_once(world)
     assert world["Service/kw-public"]["metadata"]["annotations"].items() >= KEPT_BY_ARGO.items()
 
 
@@ -206,9 +206,9 @@ def test_unschedulable_pods_of_a_new_cluster_are_recreated_when_anti_affinity_is
     """The scheduler would not retry them for minutes."""
     old = spec(storage="dynamic")
     pods = [pod(0, ready=False), *(pod(number, unschedulable="anti-affinity") for number in (1, 2))]
-    cluster = live(of=old, pods=pods, nodes=[], journal=Journal())
+    cluster = live(options=old, pods=pods, nodes=[], journal=Journal())
     client = ServerThatReplacesPods(Clock(), *existing_objects(cluster))
     wanted = {"anti_affinity": "preferred", "operations": ("create", "reconfigure")}
-    assert "create/StatefulSet/kw" in go(client, asked=wanted)["steps"]
+    assert "create/StatefulSet/kw" in run_once(client, options=wanted)["steps"]
     ended = [name for verb, kind, name in client.sent if (verb, kind) == ("delete", "Pod")]
     assert sorted(ended) == ["kw-0", "kw-1", "kw-1", "kw-2", "kw-2"]

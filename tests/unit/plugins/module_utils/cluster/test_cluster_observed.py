@@ -15,41 +15,41 @@ from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.run.st
 )
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.spec.names import STOPPED
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.state.journal import Journal, Operation
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.state.observed import is_settled
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.state.observed import are_all_pods_serving
 from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.factories import (
     ID,
     JOURNAL,
     NEW,
     OLD,
     claim,
-    deep,
-    gone,
+    engine_health,
     live,
     observed,
     pod,
+    removed_row,
     row,
-    silent,
     spec,
     statefulset,
     volume,
+    without_engine,
 )
 from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.fakes import Client, Clock
 from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.runs import context
 
 
 def test_node_belongs_to_the_pod_with_exactly_its_address_and_port() -> None:
-    seen = live(11)
-    assert [item.id for pod in ("kw-1", "kw-10") for item in seen.all_database_nodes_of(pod)] == [2, 11]
-    assert seen.database_node_of("kw-11") is None and seen.database_node_of("nonsense") is None
+    state = live(11)
+    assert [item.id for pod in ("kw-1", "kw-10") for item in state.all_database_nodes_of(pod)] == [2, 11]
+    assert state.database_node_of("kw-11") is None and state.database_node_of("nonsense") is None
     assert live(sql_port=26258).database_node_of("kw-0") is None
 
 
 @pytest.mark.parametrize(
     ("rows", "reported", "chosen"),
     [
-        ([gone(4, 3), row(5, 3)], {}, 5), ([row(5, 3), gone(4, 3)], {}, 5),
+        ([removed_row(4, 3), row(5, 3)], {}, 5), ([row(5, 3), removed_row(4, 3)], {}, 5),
         ([row(4, 3), row(5, 3)], {}, 5), ([row(4, 3), row(5, 3)], {"kw-3": 4}, 4),
-        ([row(4, 3), gone(5, 3)], {"kw-3": 5}, 5), ([row(4, 3), row(5, 3)], {"kw-3": 99}, 5),
+        ([row(4, 3), removed_row(5, 3)], {"kw-3": 5}, 5), ([row(4, 3), row(5, 3)], {"kw-3": 99}, 5),
     ],
 )  # fmt: skip
 def test_pod_with_two_nodes_at_its_address_gets_the_one_it_reports_else_the_newest_live_one(
@@ -80,18 +80,18 @@ def test_pod_is_down_only_if_kubernetes_and_the_database_agree(last: Any, node: 
     ("last", "down"),
     [
         (pod(2), False), (pod(2, ready=False), False), (None, True), (UNSCHEDULED, True),
-        (pod(2, ready=False, ended=1), True), (pod(2, ready=False, waiting=("CrashLoopBackOff", "")), True),
+        (pod(2, ready=False, exit_code=1), True), (pod(2, ready=False, waiting=("CrashLoopBackOff", "")), True),
         (pod(2, ready=False, phase="Failed"), True),
         pytest.param({**pod(2, ready=False), "status": {"phase": "Pending"}}, False, id="kubelet-has-not-reported"),
     ],
 )  # fmt: skip
 def test_container_state_tells_whether_a_pod_is_down_if_no_node_answers(last: Any, down: bool) -> None:
     pods = filter(None, (pod(0), pod(1), last))
-    assert silent(live(pods=[*pods])).is_certainly_down("kw-2") is down
+    assert without_engine(live(pods=[*pods])).is_certainly_down("kw-2") is down
 
 
 def test_unready_pod_is_down_before_the_initialization() -> None:
-    never = silent(live(pods=[pod(number, ready=False) for number in range(3)], journal=Journal()))
+    never = without_engine(live(pods=[pod(number, ready=False) for number in range(3)], journal=Journal()))
     assert not never.initialized and never.is_certainly_down("kw-2")
 
 
@@ -100,7 +100,9 @@ def test_unready_pod_is_down_before_the_initialization() -> None:
     [
         pytest.param([row(2, 1, is_live=False, is_available=False)], [1, 2], [1], id="dead"),
         pytest.param([row(3, 2, is_decommissioning=True)], [1, 3], [1], id="leaving"),
-        pytest.param([row(3, 2), gone(4, 3), gone(5), gone(6, 2)], [1, 3], [1, 3], id="decommissioned"),
+        pytest.param(
+            [row(3, 2), removed_row(4, 3), removed_row(5), removed_row(6, 2)], [1, 3], [1, 3], id="decommissioned"
+        ),
         pytest.param([row(4, 3, is_decommissioning=True)], [1], [1], id="still-live-in-gossip-without-its-pod"),
         pytest.param([row(9, 7)], [1, 9], [1, 9], id="outside-the-statefulset"),
     ],
@@ -108,9 +110,9 @@ def test_unready_pod_is_down_before_the_initialization() -> None:
 def test_dead_and_leaving_nodes_are_members_but_decommissioned_ones_are_not(
     rows: list[Any], members: list[int], in_service: list[int]
 ) -> None:
-    seen = live(nodes=[row(1, 0), *rows])
-    assert [item.id for item in seen.member_nodes()] == members
-    assert [item.id for item in seen.live_nodes()] == in_service
+    state = live(nodes=[row(1, 0), *rows])
+    assert [item.id for item in state.member_nodes()] == members
+    assert [item.id for item in state.live_nodes()] == in_service
 
 
 @pytest.mark.parametrize(
@@ -126,8 +128,8 @@ def test_dead_decommissioned_node_is_no_member_although_its_pod_exists(
     last: Any, live_still: bool, member: bool
 ) -> None:
     rows = [row(1, 0), row(2, 1), row(3, 2), row(4, 3, is_decommissioning=True, is_live=live_still)]
-    seen = live(4, pods=[pod(0), pod(1), pod(2), last], nodes=rows)
-    assert (4 in [item.id for item in seen.member_nodes()]) is member
+    state = live(4, pods=[pod(0), pod(1), pod(2), last], nodes=rows)
+    assert (4 in [item.id for item in state.member_nodes()]) is member
 
 
 @pytest.mark.parametrize(
@@ -157,13 +159,13 @@ def test_interrupted_scale_in_keeps_its_requested_number_of_replicas(leaving: di
 def test_options_come_from_the_journal_if_the_annotation_is_lost(note: str | None, options: dict[str, str]) -> None:
     edited = statefulset(spec())
     edited["metadata"]["annotations"] = None if note is None else {"kaiwudb.kubernetes/options": note}
-    seen = live(sts=edited, journal=replace(JOURNAL, options=options))
-    assert seen.stored_options == options and seen.options_in_force == {**options, "image": OLD, "replicas": 3}
+    state = live(sts=edited, journal=replace(JOURNAL, options=options))
+    assert state.stored_options == options and state.options_in_force == {**options, "image": OLD, "replicas": 3}
 
 
 def test_options_in_the_annotation_override_those_in_the_journal() -> None:
     journal = replace(JOURNAL, options={"cache": "1GiB"})
-    known = live(5, of=spec(replicas=5, cache="2GiB"), journal=journal).options_in_force
+    known = live(5, options=spec(replicas=5, cache="2GiB"), journal=journal).options_in_force
     assert known is not None and (known["cache"], known["image"], known["replicas"]) == ("2GiB", OLD, 5)
 
 
@@ -171,12 +173,12 @@ JOURNAL_WITH_OPTIONS = replace(JOURNAL, options=spec(cache="1GiB").options_to_re
 
 
 def test_options_of_a_lost_statefulset_come_from_its_pods_and_the_journal() -> None:
-    seen = observed(pod(0, image=NEW), pod(1), pod(10), journal=JOURNAL_WITH_OPTIONS)
-    known = seen.options_in_force
+    state = observed(pod(0, image=NEW), pod(1), pod(10), journal=JOURNAL_WITH_OPTIONS)
+    known = state.options_in_force
     assert known is not None
     # the image of the lowest pod, and the number of replicas from the highest ordinal
     assert (known["cache"], known["image"], known["replicas"]) == ("1GiB", NEW, 11)
-    assert seen.replicas == 0 and seen.statefulset is None
+    assert state.replicas == 0 and state.statefulset is None
 
 
 @pytest.mark.parametrize(
@@ -198,7 +200,7 @@ def test_cluster_that_lost_its_statefulset_has_at_least_three_replicas(
 )
 def test_namespace_annotation_tells_whether_it_was_created_for_the_cluster(notes: Any, made: bool) -> None:
     assert observed(namespace={"metadata": {"name": "db", "annotations": notes}}).owns_namespace is made
-    assert not observed(there=False).owns_namespace and not observed(namespace={}).owns_namespace
+    assert not observed(has_namespace=False).owns_namespace and not observed(namespace={}).owns_namespace
 
 
 @pytest.mark.parametrize(
@@ -239,14 +241,14 @@ def test_stopped_cluster_keeps_its_replicas_and_the_time_of_the_stop(
 ) -> None:
     stopped = statefulset(spec(), replicas=0)
     stopped["metadata"]["annotations"][STOPPED] = json.dumps({"replicas": 3, "since": "20:00", "who": "ann"})
-    seen = live(sts=stopped, pods=[], journal=replace(JOURNAL, switching=switching))
-    assert (seen.replicas, seen.stopped_since) == (3, stopped_since)
+    state = live(sts=stopped, pods=[], journal=replace(JOURNAL, switching=switching))
+    assert (state.replicas, state.stopped_since) == (3, stopped_since)
     assert live().stopped_since == ""
 
 
 def test_interrupted_removal_keeps_its_options() -> None:
     def removal_options_during(operation: Operation) -> dict[str, Any]:
-        return observed(journal=Journal(operation=operation)).removal_options
+        return observed(journal=Journal(operation=operation)).options_of_unfinished_removal
 
     assert removal_options_during(Operation("remove", options={"image": OLD})) == {"image": OLD}
     assert (
@@ -265,21 +267,23 @@ def test_cluster_id_is_read_from_volumes_if_the_journal_is_lost() -> None:
 
 
 @pytest.mark.parametrize(
-    ("seen", "initialized"),
+    ("state", "initialized"),
     [
         (observed(), False), (observed(pod(0, ready=False)), False), (observed(nodes=[]), False), (observed(pod(0)), True),
         (observed(nodes=[row(1, 0)]), True), (observed(journal=Journal(initialized={"at": "t"})), True), (observed(journal=Journal(cluster_id="x")), True),
         (observed(journal=Journal(initializing={"since": "t"})), False), (observed(pod(0, deleting=True)), False),
     ],
 )  # fmt: skip
-def test_cluster_is_initialized_if_a_pod_serves_or_the_journal_says_so(seen: Any, initialized: bool) -> None:
-    assert seen.initialized is initialized
+def test_cluster_is_initialized_if_a_pod_serves_or_the_journal_says_so(state: Any, initialized: bool) -> None:
+    assert state.initialized is initialized
 
 
 def test_dead_decommissioning_node_is_counted_in_the_status() -> None:
     rows = [row(1, 0), row(2, 1), row(3, 2), row(4, 3, is_live=False, is_available=False, is_decommissioning=True)]
     ctx = context(Client(Clock()), live(4, nodes=rows))
-    assert " 3 of 4 nodes live " in format_status_lines(ctx, build_node_entries(ctx.observed, {}), deep(), [])[0]
+    assert (
+        " 3 of 4 nodes live " in format_status_lines(ctx, build_node_entries(ctx.observed, {}), engine_health(), [])[0]
+    )
 
 
 def test_ready_pods_are_sorted_by_ordinal() -> None:
@@ -292,4 +296,6 @@ def test_ready_pods_are_sorted_by_ordinal() -> None:
 
 
 def test_ready_pod_does_not_count_as_serving_while_its_node_is_dead() -> None:
-    assert is_settled(live()) and not is_settled(live(nodes=[row(1, 0), row(2, 1), row(3, 2, is_live=False)]))
+    assert are_all_pods_serving(live()) and not are_all_pods_serving(
+        live(nodes=[row(1, 0), row(2, 1), row(3, 2, is_live=False)])
+    )

@@ -22,7 +22,7 @@ from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.steps.
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.steps.volumes.old_stores import (
     delete_old_volume,
     keep_archive_or_erase_volume,
-    remove_retired_mark,
+    remove_retired_annotation,
 )
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._common.errors import InputError, TaskError
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._kube.errors import KubeError
@@ -31,8 +31,7 @@ from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.clus
     ID,
     RETIRED,
     claim,
-    deep,
-    gone,
+    engine_health,
     ids,
     live,
     observed,
@@ -40,13 +39,18 @@ from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.clus
     plan_of,
     pod,
     ranges,
+    removed_row,
     spec,
-    stamped,
+    store_annotation,
     volume,
 )
-from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.fakes import Clock, worked
-from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.runs import context, do, refused
-from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.single_steps import THREE
+from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.fakes import Clock, finished_status
+from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.runs import (
+    context,
+    do_step,
+    refused,
+)
+from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.single_steps import THREE_ROWS
 from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.world import Killed
 
 PVC, PV = "PersistentVolumeClaim", "PersistentVolume"
@@ -83,7 +87,7 @@ class Server(single_steps.Server):
             self.wiped += claims
         else:
             self.did.append(("gone" if "mv" not in words[2] else "archive", words[4]))
-        return {**obj, "status": worked()}
+        return {**obj, "status": finished_status()}
 
     def get(self, kind: str, name: str, namespace: str | None = None) -> Any:
         found = super().get(kind, name, namespace)
@@ -110,9 +114,9 @@ PENDING: Any = {**bound_claim(3), "spec": {}, "status": {"phase": "Pending"}}
 CLAIMED = [bound_claim(3), volume(3, uid="claim-3")]
 
 
-def context_for(server: Server, **asked: Any) -> Context:
+def context_for(server: Server, **requested: Any) -> Context:
     volumes = [item for (kind, _name), item in server.objects.items() if kind in (PVC, PV)]
-    return context(server, live(of=spec(**asked), extra=volumes), spec(**asked))
+    return context(server, live(options=spec(**requested), extra=volumes), spec(**requested))
 
 
 def remaining_volumes(server: Server) -> list[str]:
@@ -233,12 +237,12 @@ def test_store_of_a_manually_decommissioned_node_is_deleted_only_when_it_has_no_
     ctx = context_for(server, storage=storage)
     step = OldStoreStep(f"{kind}/kw-3", "", policy="archive", decommissioned_id=4)
     monkeypatch.setattr(ctx, "refresh_database_nodes", lambda: ctx.observed)
-    monkeypatch.setattr(ctx, "health", lambda: deep(ranges((1, 2, 4))))
+    monkeypatch.setattr(ctx, "read_health", lambda: engine_health(ranges((1, 2, 4))))
     with refused("emptied", f"{kind}/kw-3"):
-        do(ctx, step)
+        do_step(ctx, step)
     assert server.writes == []
-    monkeypatch.setattr(ctx, "health", lambda: deep(ranges((1, 2, 3))))
-    do(ctx, step)
+    monkeypatch.setattr(ctx, "read_health", lambda: engine_health(ranges((1, 2, 3))))
+    do_step(ctx, step)
     assert (PVC, "datadir-kw-3") not in server.objects
 
 
@@ -286,7 +290,7 @@ def test_wipe_waits_until_the_claim_is_bound_before_it_starts_its_pod(clock: Clo
 
 def test_retired_annotation_is_removed_only_from_objects_that_have_it() -> None:
     server = Server(bound_claim(3), volume(3, **RETIRED))
-    remove_retired_mark(context_for(server), 3)
+    remove_retired_annotation(context_for(server), 3)
     assert server.writes == ["patch PersistentVolume/db.kw-3"]
     assert not server.objects[PV, "db.kw-3"]["metadata"]["annotations"]
 
@@ -356,7 +360,7 @@ def test_interrupted_wipe_is_completed_whatever_option_volumes_says() -> None:
         found = plan(live(extra=[bound_claim(3, **WIPING), volume(3, "w4", uid="claim-3")]), replicas=4, volumes=policy)
         assert ids(found) == ["reuse/kw-3", "volume/kw-3", "scale_out/kw-3"]
         assert found.steps[0].policy == "wipe" and "as was begun" in found.steps[0].title
-    dynamic = live(of=spec(storage="dynamic"), extra=[claim(3, **WIPING)])
+    dynamic = live(options=spec(storage="dynamic"), extra=[claim(3, **WIPING)])
     found = plan(dynamic, replicas=4)
     assert ids(found) == ["drop/kw-3", "scale_out/kw-3"] and found.steps[0].policy == "wipe"
 
@@ -364,11 +368,11 @@ def test_interrupted_wipe_is_completed_whatever_option_volumes_says() -> None:
 # ---- removal of the cluster
 
 
-def run_removal_steps(server: Server, *parts: str, **asked: Any) -> list[str]:
+def run_removal_steps(server: Server, *parts: str, **requested: Any) -> list[str]:
     """Do these steps of a removal. Return their progress messages."""
-    ctx = context(server, observed(*server.objects.values()), spec(**asked))
+    ctx = context(server, observed(*server.objects.values()), spec(**requested))
     for part in parts:
-        do(ctx, Step(f"remove/{part}", ""))
+        do_step(ctx, Step(f"remove/{part}", ""))
     return ctx.handover.lines
 
 
@@ -410,37 +414,39 @@ OF_OTHER_CLUSTER = {STORE_IDENTITY: StoreIdentity(OTHER, 4).to_json()}
 
 
 def test_scale_out_refuses_a_kept_volume_of_another_cluster() -> None:
-    seen = live(extra=[volume(3, "w4", uid="old", **OF_OTHER_CLUSTER)])
+    state = live(extra=[volume(3, "w4", uid="old", **OF_OTHER_CLUSTER)])
     for policy in ("retain", "delete"):
         with refused(
             "store_foreign", f"db.kw-3 .*node 4 of cluster {OTHER}.* another name", node="kw-3", resumable=False
         ):
-            plan(seen, replicas=4, volumes=policy)
+            plan(state, replicas=4, volumes=policy)
     for policy in ("archive", "wipe"):
-        found = plan(seen, replicas=4, volumes=policy)
+        found = plan(state, replicas=4, volumes=policy)
         assert ids(found) == ["reuse/kw-3", "volume/kw-3", "scale_out/kw-3"]
         assert OTHER in found.steps[0].title and found.steps[0].policy == policy
 
 
 def test_volume_of_another_cluster_is_recognised_by_the_own_claims_if_the_journal_is_missing() -> None:
-    objects = [claim(1, **stamped(1)), volume(3, "w4", uid="old", **OF_OTHER_CLUSTER)]
+    objects = [claim(1, **store_annotation(1)), volume(3, "w4", uid="old", **OF_OTHER_CLUSTER)]
     with refused("store_foreign"):
         plan(live(extra=objects, journal=Journal()), replicas=4)
 
 
 def test_new_cluster_is_refused_on_volumes_of_different_clusters() -> None:
-    kept = [volume(0, **stamped(0)), volume(1, **OF_OTHER_CLUSTER), volume(2, **stamped(2))]
+    kept = [volume(0, **store_annotation(0)), volume(1, **OF_OTHER_CLUSTER), volume(2, **store_annotation(2))]
     for policy in ("retain", "wipe"):
         with refused("store_foreign", f"kw-0: .*{ID}.*; kw-1: .*{OTHER}.*; kw-2: ", resumable=False):
             plan_of(spec(volumes=policy), observed(*kept))
 
 
 def test_scale_out_refuses_an_existing_claim_of_another_cluster() -> None:
-    seen = live(of=spec(storage="dynamic"), extra=[claim(3, **OF_OTHER_CLUSTER)])
+    state = live(options=spec(storage="dynamic"), extra=[claim(3, **OF_OTHER_CLUSTER)])
     with refused("store_foreign", "datadir-kw-3.* delete or wipe"):
-        plan(seen, replicas=4)
-    assert ids(plan(seen, replicas=4, volumes="delete")) == ["drop/kw-3", "scale_out/kw-3"]
-    assert ids(plan(live(of=spec(storage="dynamic"), extra=[claim(3, **stamped(3))]), replicas=4)) == ["scale_out/kw-3"]
+        plan(state, replicas=4)
+    assert ids(plan(state, replicas=4, volumes="delete")) == ["drop/kw-3", "scale_out/kw-3"]
+    assert ids(plan(live(options=spec(storage="dynamic"), extra=[claim(3, **store_annotation(3))]), replicas=4)) == [
+        "scale_out/kw-3"
+    ]
 
 
 # ---- data of decommissioned nodes
@@ -455,14 +461,14 @@ def test_scale_out_refuses_an_existing_claim_of_another_cluster() -> None:
     ],
 )
 def test_refusal_of_a_kept_volume_says_whose_data_it_has(annotations: dict[str, str], owner: str) -> None:
-    seen = live(extra=[volume(3, "w4", uid="old", **annotations)], nodes=[*THREE, gone(4, 3)])
+    state = live(extra=[volume(3, "w4", uid="old", **annotations)], nodes=[*THREE_ROWS, removed_row(4, 3)])
     with refused("store_retired", re.escape(owner), node="kw-3"):
-        plan(seen, replicas=4)
+        plan(state, replicas=4)
 
 
 @pytest.mark.parametrize("replicas", [4, 5])
 def test_lowest_pod_that_came_back_with_a_retired_volume_is_refused(replicas: int) -> None:
     """Somebody has scaled out from three to five pods with kubectl."""
-    retired = [volume(number, uid=f"claim-{number}", **RETIRED, **stamped(number)) for number in (3, 4)]
+    retired = [volume(number, uid=f"claim-{number}", **RETIRED, **store_annotation(number)) for number in (3, 4)]
     with refused("store_retired", "replicas=3", node="kw-3"):
-        plan(live(5, extra=retired, nodes=[*THREE, gone(4, 3), gone(5, 4)]), replicas=replicas)
+        plan(live(5, extra=retired, nodes=[*THREE_ROWS, removed_row(4, 3), removed_row(5, 4)]), replicas=replicas)

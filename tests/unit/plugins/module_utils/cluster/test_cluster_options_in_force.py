@@ -17,9 +17,13 @@ from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.clus
     plan,
     refusal,
     spec,
-    spec_over,
+    spec_for,
 )
-from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.runs import failure, go, refused
+from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.runs import (
+    failure,
+    refused,
+    run_once,
+)
 from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.world import World
 
 # ---- confirmation of a scale in
@@ -31,10 +35,10 @@ def test_scale_in_runs_if_confirmed_by_number_or_cluster_name(confirm: str) -> N
 
 
 @pytest.mark.parametrize(
-    "asked", [{"confirm": "1"}, {"confirm": "3"}, {"confirm": "kx"}, {"confirm": None, "strict": True}]
+    "requested", [{"confirm": "1"}, {"confirm": "3"}, {"confirm": "kx"}, {"confirm": None, "strict": True}]
 )
-def test_scale_in_refuses_wrong_confirmation(asked: dict[str, Any]) -> None:
-    error = refusal(live(5), replicas=3, **asked)
+def test_scale_in_refuses_wrong_confirmation(requested: dict[str, Any]) -> None:
+    error = refusal(live(5), replicas=3, **requested)
     assert error.facts["option"] == "confirm" and "(kw-3, kw-4)" in error.msg
 
 
@@ -57,7 +61,7 @@ def test_scale_in_under_way_continues_without_confirmation() -> None:
 @pytest.mark.parametrize("operations", [["scale_in", "scale_out"], ["upgrade"], ["finalize"], ["reconfigure"]])
 def test_missing_cluster_error_names_other_clusters_and_contexts(operations: list[str], world: World) -> None:
     world.context, world.contexts = "eu-2", ("eu-1", "eu-2")
-    error = failure(go, world, asked={"name": "orders", "operations": operations, "paused": True})
+    error = failure(run_once, world, options={"name": "orders", "operations": operations, "paused": True})
     assert error.reason == "no_cluster" and error.facts["resumable"] is False
     assert all(text in error.msg for text in ("https://world (context eu-2)", "kw in db.", ": eu-1."))
 
@@ -66,20 +70,20 @@ def test_missing_cluster_error_names_other_clusters_and_contexts(operations: lis
 
 
 def test_plan_shows_options_kept_from_earlier_runs_and_how_to_forget_them() -> None:
-    seen = live(of=spec(extra_args=["--bogus=1"]))
-    rows = kept_options.options_of_earlier_runs(spec_over(seen), seen)
+    state = live(options=spec(extra_args=["--bogus=1"]))
+    rows = kept_options.find_options_kept_from_earlier_runs(spec_for(state), state)
     assert [(row["option"], row["value"]) for row in rows] == [("extra_args", ["--bogus=1"])]
-    assert any("forget=extra_args" in line for line in plan(seen).format_plan_lines())
-    assert kept_options.options_of_earlier_runs(spec_over(seen, extra_args=["--bogus=1"]), seen) == ()
+    assert any("forget=extra_args" in line for line in plan(state).format_plan_lines())
+    assert kept_options.find_options_kept_from_earlier_runs(spec_for(state, extra_args=["--bogus=1"]), state) == ()
     with refused("not_in_inventory", "extra_args", kept=list(rows)):
-        kept_options.refuse_earlier_options(rows)
+        kept_options.refuse_options_kept_from_earlier_runs(rows)
     for reason, options, facts in (
         ("container_crash", rows, {"kept": list(rows)}),
         ("container_crash", (), {}),
         ("timeout", rows, {}),
     ):
         failed = TaskError("x", reason)
-        kept_options.mention_options_after_crash(failed, options)
+        kept_options.add_kept_options_to_crash_error(failed, options)
         assert failed.facts == facts and ("extra_args" in failed.msg) is bool(facts)
 
 
@@ -96,25 +100,28 @@ def test_values_that_the_collection_chose_itself_do_not_count_as_kept_options(
     options: dict[str, Any], given_later: list[str], kept: list[str]
 ) -> None:
     journal = replace(JOURNAL, given={name: {"since": "friday", "who": "ben"} for name in given_later})
-    seen = live(of=spec(**options), journal=journal)
-    assert [row["option"] for row in kept_options.options_of_earlier_runs(spec_over(seen), seen)] == kept
+    state = live(options=spec(**options), journal=journal)
+    assert [row["option"] for row in kept_options.find_options_kept_from_earlier_runs(spec_for(state), state)] == kept
 
 
 @pytest.mark.parametrize(("value", "shown"), [(["订单"], '["订单"]'), ("x" * 80, "x" * 80), ("x" * 81, "x" * 79 + "…")])
 def test_value_of_a_kept_option_is_shown_as_typed_unless_it_is_long(value: Any, shown: str) -> None:
-    assert kept_options.format_earlier_options([{"option": "cache", "value": value}])[1] == f"  cache={shown}"
+    assert (
+        kept_options.format_options_kept_from_earlier_runs([{"option": "cache", "value": value}])[1]
+        == f"  cache={shown}"
+    )
 
 
 def test_forgotten_option_returns_to_its_default() -> None:
-    seen = live(of=spec(extra_args=["--bogus=1"]))
-    wanted = spec_over(seen, forget=["extra_args"])
+    state = live(options=spec(extra_args=["--bogus=1"]))
+    wanted = spec_for(state, forget=["extra_args"])
     assert wanted.extra_args == () and "extra_args" in wanted.requested
-    assert kept_options.options_of_earlier_runs(wanted, seen) == ()
+    assert kept_options.find_options_kept_from_earlier_runs(wanted, state) == ()
 
 
 def test_journal_records_who_changed_an_option_after_creation_and_when() -> None:
-    made = JOURNAL.note_options_in_force({"cache": ".25"}, "ann", "monday")
-    changed = made.note_options_in_force({"cache": ".3", "memory": "8Gi"}, "ben", "friday")
-    again = changed.note_options_in_force({"cache": ".3"}, "cem", "sunday")
+    made = JOURNAL.record_current_options({"cache": ".25"}, "ann", "monday")
+    changed = made.record_current_options({"cache": ".3", "memory": "8Gi"}, "ben", "friday")
+    again = changed.record_current_options({"cache": ".3"}, "cem", "sunday")
     assert dict(made.given) == {} and set(changed.given) == {"cache", "memory"}
     assert dict(again.given) == {"cache": {"since": "friday", "who": "ben"}}

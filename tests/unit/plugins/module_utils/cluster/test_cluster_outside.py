@@ -25,13 +25,13 @@ from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.clus
 HOSTS = ["db.example.com", "203.0.113.7", "2001:db8::7"]
 
 
-def outside_service(**asked: Any) -> dict[str, Any]:
-    made = manifests.build_cluster_objects(spec(**asked), PROFILES["kwdb"])
+def outside_service(**requested: Any) -> dict[str, Any]:
+    made = manifests.build_cluster_objects(spec(**requested), PROFILES["kwdb"])
     return next(item for item in made if item["metadata"]["name"] == "kw-outside")
 
 
 @pytest.mark.parametrize(
-    ("asked", "kind", "port"),
+    ("requested", "kind", "port"),
     [
         ({"outside": "nodeport"}, "NodePort", {"port": 26257}),
         ({"outside": "nodeport", "outside_port": 30257}, "NodePort", {"port": 26257, "nodePort": 30257}),
@@ -39,8 +39,8 @@ def outside_service(**asked: Any) -> dict[str, Any]:
         ({"outside": "loadbalancer", "outside_port": 5432}, "LoadBalancer", {"port": 5432}),
     ],
 )
-def test_outside_service_opens_only_the_sql_port(asked: dict[str, Any], kind: str, port: dict[str, int]) -> None:
-    body = outside_service(**asked)["spec"]
+def test_outside_service_opens_only_the_sql_port(requested: dict[str, Any], kind: str, port: dict[str, int]) -> None:
+    body = outside_service(**requested)["spec"]
     assert body["type"] == kind
     assert body["ports"] == [{"name": "sql", "targetPort": 26257, "protocol": "TCP", **port}]
 
@@ -53,18 +53,18 @@ def test_outside_service_has_the_given_annotations() -> None:
 
 def test_outside_service_is_created_and_deleted_without_a_restart() -> None:
     assert ids(plan(outside="nodeport")) == ["create/Service/kw-outside", "repair/StatefulSet/kw"]
-    opened = live(of=spec(outside="nodeport"))
+    opened = live(options=spec(outside="nodeport"))
     assert ids(plan(opened)) == []
     assert ids(plan(opened, outside="none")) == ["repair/StatefulSet/kw", "delete/Service/kw-outside"]
 
 
 def test_outside_address_is_the_given_name_or_the_load_balancer_or_a_node() -> None:
-    balanced = live(of=spec(outside="loadbalancer"))
+    balanced = live(options=spec(outside="loadbalancer"))
     assert find_outside_address(spec(), balanced) is None
     balanced.objects["Service"]["kw-outside"]["status"] = {"loadBalancer": {"ingress": [{"ip": "203.0.113.9"}]}}
     assert find_outside_address(spec(), balanced) == ("203.0.113.9", 26257)
     assert find_outside_address(spec(outside_hosts=HOSTS), balanced) == ("db.example.com", 26257)
-    opened = live(of=spec(outside="nodeport", outside_port=30257))
+    opened = live(options=spec(outside="nodeport", outside_port=30257))
     for pod in opened.pods.values():
         pod["status"]["hostIP"] = "192.0.2.1"
     assert find_outside_address(spec(), opened) == ("192.0.2.1", 30257)
@@ -72,7 +72,7 @@ def test_outside_address_is_the_given_name_or_the_load_balancer_or_a_node() -> N
 
 
 @pytest.mark.parametrize(
-    ("asked", "address"),
+    ("requested", "address"),
     [
         ({}, "postgresql://root@[2001:db8::1]:30257/defaultdb?sslmode=disable"),
         ({"security": "generated"}, "postgresql://app@[2001:db8::1]:30257/defaultdb?sslmode=require (so that "),
@@ -83,11 +83,11 @@ def test_outside_address_is_the_given_name_or_the_load_balancer_or_a_node() -> N
     ],
 )
 def test_status_advises_sslmode_verify_full_only_if_the_certificate_has_the_outside_host(
-    asked: dict[str, Any], address: str
+    requested: dict[str, Any], address: str
 ) -> None:
-    options = spec(outside="nodeport", outside_port=30257, **asked)
-    seen = live(of=options)
-    for pod in seen.pods.values():
+    options = spec(outside="nodeport", outside_port=30257, **requested)
+    state = live(options=options)
+    for pod in state.pods.values():
         pod["status"]["hostIP"] = "2001:db8::1"
-    lines = format_connection_commands(context(Client(Clock()), seen, options))
+    lines = format_connection_commands(context(Client(Clock()), state, options))
     assert lines[lines.index("  from outside Kubernetes") + 1].startswith(f"    {address}")

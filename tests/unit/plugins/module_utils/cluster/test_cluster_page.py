@@ -141,7 +141,7 @@ def test_overview_and_cluster_view_equal_the_stored_page(monkeypatch: pytest.Mon
     }
     unreachable = pages.cluster("orders-us", report=None, insight=None, trouble="no route to host")
     page = pages.page([upgrading, unreachable, pages.cluster("orders-asia", pages.info(nodes=1), insight=None)])
-    parts = [document.render_main_part(page, language="en", cluster=host) for host in ("", "orders-eu")]
+    parts = [document.render_main_element_content(page, language="en", cluster=host) for host in ("", "orders-eu")]
     shown = [" | ".join(line) for part in parts for line in Parsed(part).lines if line]
     assert shown == STORED_PAGE.read_text(encoding="utf-8").splitlines()
 
@@ -192,13 +192,13 @@ def test_served_page_has_a_title_and_links_to_the_overview_and_the_other_languag
 @pytest.mark.parametrize(("count", "live", "has_tooltips"), [(5, False, True), (6, False, False), (6, True, True)])
 def test_charts_have_no_tooltips_in_a_saved_page_of_many_clusters(count: int, live: bool, has_tooltips: bool) -> None:
     page = pages.page([pages.cluster(f"c{number}") for number in range(count)], live=live)
-    assert ("<rect" in document.render_main_part(page, language="en", cluster="c0")) is has_tooltips
+    assert ("<rect" in document.render_main_element_content(page, language="en", cluster="c0")) is has_tooltips
 
 
 @pytest.mark.parametrize(("count", "panels", "titles"), [(6, 6, 0), (7, 0, 0), (23, 0, 0), (24, 0, 4)])
 def test_overview_has_panels_for_few_clusters_and_columns_for_many(count: int, panels: int, titles: int) -> None:
     page = pages.page([pages.cluster(f"c{number}", insight=None) for number in range(count)])
-    html = document.render_main_part(page, language="en", cluster="")
+    html = document.render_main_element_content(page, language="en", cluster="")
     assert (html.count("<section"), html.count("<p><span>Cluster</span><span>Version</span>")) == (panels, titles)
     assert f'data-title="{words.WORDS["clusters"][0]}"' in html and f">{count} healthy<" in html
 
@@ -225,7 +225,7 @@ def test_page_headings_skip_no_level(host: str) -> None:
 def test_refreshed_part_equals_the_main_element_of_the_page() -> None:
     page_data = pages.page_of_four_clusters()
     for host in ("", "orders-eu"):
-        part = document.render_main_part(page_data, language="zh", cluster=host)
+        part = document.render_main_element_content(page_data, language="zh", cluster=host)
         assert f'<main id="main">{part}</main>' in document.render_document(page_data, language="zh", cluster=host)
 
 
@@ -235,7 +235,7 @@ def test_link_to_a_cluster_escapes_its_host_name() -> None:
 
 
 def test_clusters_with_problems_are_listed_first() -> None:
-    text = document.render_main_part(pages.page_of_many_clusters(), language="en", cluster="")
+    text = document.render_main_element_content(pages.page_of_many_clusters(), language="en", cluster="")
     rows = re.findall(r'<tr role="row" class="(\w+)" data-key="([\w-]+)"', text)
     assert [host for _state, host in rows[:4]] == ["shop-042", "shop-078", "shop-017", "shop-058"]
     assert len(rows) == 100 and {state for state, _host in rows[4:]} == {"good"}
@@ -260,7 +260,7 @@ def test_list_of_problems_begins_with_overall_health_and_is_empty_if_healthy_or_
 
 
 def test_version_is_the_image_if_no_node_reports_one() -> None:
-    assert health.format_version({"nodes": [], "cluster": {"version": None, "image": "kwdb:3"}}) == "kwdb:3"
+    assert health.format_running_versions({"nodes": [], "cluster": {"version": None, "image": "kwdb:3"}}) == "kwdb:3"
 
 
 @pytest.mark.parametrize(
@@ -274,7 +274,7 @@ def test_pod_stopped_by_the_current_step_is_not_shown_as_a_problem(
     work = {**pages.running_upgrade(), "pods": restarted_together}
     cluster = pages.cluster("eu", pages.info(down=down, away=is_kube_node_down), work=work)
     assert [item["about"] for item in health.find_unexpected_concerns(cluster)] == problems
-    states = health.state_of(cluster), health.mark_nodes_stopped_by_step(cluster)["nodes"][down]["state"]
+    states = health.judge_displayed_state(cluster), health.mark_nodes_stopped_by_step(cluster)["nodes"][down]["state"]
     assert states == (("warning", "bad") if problems else ("work", "work"))
 
 
@@ -333,7 +333,7 @@ def test_page_of_a_hundred_clusters_is_small_and_fast() -> None:
     page_data = pages.page_of_many_clusters()
     for host, most, seconds in (("", 400_000, 0.5), ("shop-017", 200_000, 0.1)):
         began = time.process_time()
-        text = document.render_main_part(page_data, language="en", cluster=host)
+        text = document.render_main_element_content(page_data, language="en", cluster=host)
         assert time.process_time() - began < seconds and len(text) < most
 
 

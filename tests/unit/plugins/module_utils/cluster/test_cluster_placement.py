@@ -16,7 +16,7 @@ from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.spec.v
 )
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.state.kube_nodes import (
     HOSTNAME_LABEL,
-    build_database_pod,
+    build_database_pod_template,
     find_hostname_label,
     find_new_pod_obstacle,
 )
@@ -32,14 +32,14 @@ from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.clus
 MASTER = {"key": "node-role.kubernetes.io/control-plane", "effect": "NoSchedule"}
 
 
-def chosen_nodes(*asked: Any) -> dict[int, str]:
+def chosen_nodes(*requested: Any) -> dict[int, str]:
     """Return only the chosen nodes, by ordinal."""
-    return {ordinal: choice.node for ordinal, choice in choose_kube_nodes(*asked).items()}
+    return {ordinal: choice.node for ordinal, choice in choose_kube_nodes(*requested).items()}
 
 
-def find_obstacle(node: dict[str, Any], **asked: Any) -> str | None:
+def find_obstacle(node: dict[str, Any], **requested: Any) -> str | None:
     """Return why a new database pod with these options cannot run on a Kubernetes node."""
-    return find_new_pod_obstacle(node, build_database_pod(spec(**asked)))
+    return find_new_pod_obstacle(node, build_database_pod_template(spec(**requested)))
 
 
 def test_kubernetes_node_of_a_volume_comes_from_its_node_affinity() -> None:
@@ -110,8 +110,8 @@ def test_local_nodes_are_used_unchecked_if_nodes_cannot_be_listed() -> None:
 def test_refused_placement_says_why_each_kubernetes_node_is_unsuitable() -> None:
     nodes = [kube_node("cp", taints=[MASTER]), kube_node("w1"), kube_node("w2", cordoned=True)]
     nodes += [kube_node("w3", ready=False), kube_node("w4")]
-    asked = spec(local_nodes="cp,w1,w2,w3,ghost")
-    error = failure(chosen_nodes, asked, range(2), (), nodes)
+    requested = spec(local_nodes="cp,w1,w2,w3,ghost")
+    error = failure(chosen_nodes, requested, range(2), (), nodes)
     assert re.findall(r"(?:: |; )(\w+) ", error.msg) == ["cp", "ghost", "w2", "w3", "w1"]
     assert all(option in error.msg for option in ("local_nodes", "tolerations", "anti_affinity"))
     assert (error.reason, error.facts) == ("no_node", {"node": "kw-1"})

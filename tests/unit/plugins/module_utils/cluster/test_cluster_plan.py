@@ -17,14 +17,13 @@ from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.plan.s
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.state.journal import Journal
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.state.observed import Observed
 from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.factories import (
-    FAR,
     JOURNAL,
     NEW,
+    NEXT_MINOR,
     OLD,
     claim,
-    during,
     ids,
-    left,
+    journal_during,
     live,
     mid_upgrade,
     observed,
@@ -32,9 +31,10 @@ from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.clus
     plan_of,
     pod,
     refusal,
+    remaining_ids,
     row,
-    silent,
     spec,
+    without_engine,
 )
 from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.runs import failure
 
@@ -46,12 +46,12 @@ def cluster_without_statefulset(*ordinals: int) -> Observed:
 
 def cluster_with_leaving_node() -> Observed:
     """Return a state in which kw-3 is leaving the cluster."""
-    journal = replace(during("scale_in", "scale_in/kw-3"), leaving={"pods": ["kw-3"], "replicas": 3})
+    journal = replace(journal_during("scale_in", "scale_in/kw-3"), leaving={"pods": ["kw-3"], "replicas": 3})
     return live(4, nodes=[row(1, 0), row(2, 1), row(3, 2), row(4, 3, is_decommissioning=True)], journal=journal)
 
 
 @pytest.mark.parametrize(
-    ("seen", "asked", "headline"),
+    ("state", "asked", "headline"),
     [
         (observed(), {"single_node": True, "replicas": 1}, f"create 1 node of {OLD} in db"),
         (observed(), {"replicas": 5}, f"create 5 nodes of {OLD} in db"),
@@ -64,7 +64,11 @@ def cluster_with_leaving_node() -> Observed:
         (live(4), {"replicas": 3}, "scale in 4→3, 1 step"),
         (cluster_with_leaving_node(), {"replicas": 4}, "kw-3 stays, 1 step"),
         (cluster_with_leaving_node(), {"replicas": 5}, "kw-3 stays, scale out 4→5, 3 steps"),
-        (live(4, journal=during("scale_out", "scale_out/kw-3", replicas=4)), {}, "complete a scale out, 1 step"),
+        (
+            live(4, journal=journal_during("scale_out", "scale_out/kw-3", replicas=4)),
+            {},
+            "complete a scale out, 1 step",
+        ),
         (live(extra=[claim(3)]), {}, "complete a scale in, 1 step"),
         (mid_upgrade(), {}, f"upgrade to {NEW}, 3 steps"),
         (replace(mid_upgrade(), journal=JOURNAL), {"image": NEW, "pause_after": 1}, "stopped, 2 pods left"),
@@ -72,15 +76,19 @@ def cluster_with_leaving_node() -> Observed:
     ],
 )
 def test_headline_names_the_operation_and_counts_its_steps(
-    seen: Observed, asked: dict[str, Any], headline: str
+    state: Observed, asked: dict[str, Any], headline: str
 ) -> None:
-    found = plan_of(spec(**asked), seen) if seen.statefulset is None else plan(seen, **asked)
+    found = plan_of(spec(**asked), state) if state.statefulset is None else plan(state, **asked)
     assert found.headline == f"kw: {headline}"
 
 
 @pytest.mark.parametrize(
     ("asked", "step"),
-    [({"image": FAR}, "upgrade/kw-2"), ({"replicas": 5}, "scale_out/kw-3"), ({"cache": "1GiB"}, "reconfigure/kw-2")],
+    [
+        ({"image": NEXT_MINOR}, "upgrade/kw-2"),
+        ({"replicas": 5}, "scale_out/kw-3"),
+        ({"cache": "1GiB"}, "reconfigure/kw-2"),
+    ],
 )
 def test_requested_change_is_refused_if_it_is_not_allowed(asked: dict[str, Any], step: str) -> None:
     """The refusal names no step that only prepares the change, such as prepull."""
@@ -91,16 +99,16 @@ def test_requested_change_is_refused_if_it_is_not_allowed(asked: dict[str, Any],
 
 def test_run_that_may_only_scale_out_leaves_an_interrupted_upgrade_for_later() -> None:
     found = plan(mid_upgrade(), replicas=4, operations=["scale_out"])
-    assert left(found) == ["prepull", "upgrade/kw-1", "upgrade/kw-0"]
+    assert remaining_ids(found) == ["prepull", "upgrade/kw-1", "upgrade/kw-0"]
     assert found.headline == "kw: scale out 3→4, 2 steps", "what may not run is not announced"
     assert ids(found) == ["volume/kw-3", "scale_out/kw-3"]
 
 
 def test_operations_create_and_initialize_can_be_done_in_separate_runs() -> None:
     assert refusal(observed(), operations=["initialize"]).facts["step"] == "create/StatefulSet/kw"
-    assert left(plan(observed(), operations=["create"])) == ["initialize"]
+    assert remaining_ids(plan(observed(), operations=["create"])) == ["initialize"]
     waiting = live(pods=[pod(number, ready=False) for number in range(3)], nodes=[], journal=Journal())
-    assert ids(plan(silent(waiting), operations=["initialize"])) == ["initialize"]
+    assert ids(plan(without_engine(waiting), operations=["initialize"])) == ["initialize"]
 
 
 def plan_with_operations(*operations: str, asked: str = "", remaining: str = "") -> Plan:
@@ -128,7 +136,7 @@ def test_plan_is_split_into_allowed_and_remaining_steps(
     found: Plan, allowed: str, steps: list[str], remaining: list[str]
 ) -> None:
     result = exclude_disallowed_steps(found, spec(operations=allowed))
-    assert (ids(result), left(result)) == (steps, remaining)
+    assert (ids(result), remaining_ids(result)) == (steps, remaining)
     assert result.held is found.held
 
 

@@ -25,22 +25,22 @@ from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.clus
     RETIRED,
     WORKERS,
     claim,
-    during,
     ids,
+    journal_during,
     kube_node,
-    left,
     live,
     observed,
     plan,
     pod,
     refusal,
+    remaining_ids,
     row,
-    silent,
     spec,
-    spec_over,
+    spec_for,
     statefulset,
     step_of,
     volume,
+    without_engine,
 )
 from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.runs import refused
 
@@ -60,7 +60,7 @@ STAMP = {CLUSTER_ID: ID}
 
 
 # A cluster that was created and not initialised yet.
-UNINITIALIZED = silent(live(pods=[pod(number, ready=False) for number in range(3)], nodes=[], journal=FRESH))
+UNINITIALIZED = without_engine(live(pods=[pod(number, ready=False) for number in range(3)], nodes=[], journal=FRESH))
 
 
 def cluster_with_leaving_node(**more: Any) -> Observed:
@@ -69,7 +69,10 @@ def cluster_with_leaving_node(**more: Any) -> Observed:
     return live(4, nodes=rows, journal=replace(SCALING_IN, **{"leaving": {"pods": ["kw-3"], "replicas": 3}, **more}))
 
 
-REPAIRING, SCALING_IN = during("reconfigure", "repair/Service/kw"), during("scale_in", "scale_in/kw-3", replicas=3)
+REPAIRING, SCALING_IN = (
+    journal_during("reconfigure", "repair/Service/kw"),
+    journal_during("scale_in", "scale_in/kw-3", replicas=3),
+)
 INIT = [SET, "initialize"]
 
 
@@ -92,7 +95,9 @@ PLANS: dict[str, tuple[Observed, dict[str, Any], list[str]]] = {
     "created, not initialised": (UNINITIALIZED, {}, ["initialize"]),
     "created with another template": (UNINITIALIZED, {"cache": "1GiB"}, INIT),
     "created during a scale out": (
-        replace(UNINITIALIZED, journal=replace(FRESH, operation=during("scale_out", "scale_out/kw-2").operation)),
+        replace(
+            UNINITIALIZED, journal=replace(FRESH, operation=journal_during("scale_out", "scale_out/kw-2").operation)
+        ),
         {},
         ["initialize"],
     ),
@@ -154,18 +159,18 @@ PLANS: dict[str, tuple[Observed, dict[str, Any], list[str]]] = {
     ),
     # ---- a run that was killed
     "Service missing after an interrupted create": (
-        live(without=["Service/kw"], journal=during("create", SET)),
+        live(without=["Service/kw"], journal=journal_during("create", SET)),
         {},
         ["create/Service/kw", SET],
     ),
-    "initialize interrupted": (live(journal=during("initialize", "initialize")), {}, ["initialize"]),
+    "initialize interrupted": (live(journal=journal_during("initialize", "initialize")), {}, ["initialize"]),
     "scale-out interrupted while the node joins": (
-        live(4, journal=during("scale_out", "scale_out/kw-3")),
+        live(4, journal=journal_during("scale_out", "scale_out/kw-3")),
         {},
         ["scale_out/kw-3"],
     ),
     "scale-out interrupted, and its pod not wanted any more": (
-        live(4, journal=during("scale_out", "scale_out/kw-3")),
+        live(4, journal=journal_during("scale_out", "scale_out/kw-3")),
         {"replicas": 3},
         ["scale_in/kw-3"],
     ),
@@ -176,7 +181,7 @@ PLANS: dict[str, tuple[Observed, dict[str, Any], list[str]]] = {
     ),
     "repair complete, pods down": (live(pods=[pod(0), pod(1)], journal=REPAIRING), {}, ["settle", "close"]),
     "upgrade interrupted at its last pod": (
-        live(of=spec(image=NEW), journal=during("upgrade", "upgrade/kw-0", image=NEW, replicas=3)),
+        live(options=spec(image=NEW), journal=journal_during("upgrade", "upgrade/kw-0", image=NEW, replicas=3)),
         {},
         ["upgrade/kw-0"],
     ),
@@ -185,8 +190,8 @@ PLANS: dict[str, tuple[Observed, dict[str, Any], list[str]]] = {
 
 @pytest.mark.parametrize("case", PLANS)
 def test_plan_for_an_observed_state_has_only_the_needed_steps(case: str) -> None:
-    seen, asked, steps = PLANS[case]
-    found = plan(seen, **asked)
+    state, given, steps = PLANS[case]
+    found = plan(state, **given)
     assert ids(found) == steps
     assert found.has_writing_steps is bool(set(steps) - {"settle"})
 
@@ -209,7 +214,7 @@ def test_new_cluster_gets_objects_volumes_statefulset_and_initialize() -> None:
 
 
 def test_missing_namespace_is_refused_unless_it_may_be_created() -> None:
-    nowhere = observed(there=False)
+    nowhere = observed(has_namespace=False)
     error = refusal(nowhere)
     assert (error.reason, error.facts) == ("namespace_missing", {"resumable": False})
     assert "create_namespace" in error.msg
@@ -229,13 +234,13 @@ def test_template_from_an_older_collection_release_causes_no_restart() -> None:
 def test_deploy_refuses_smaller_volumes_and_more_replicas_of_a_single_node() -> None:
     shrunk = refusal(storage_size="5Gi")
     assert shrunk.facts["option"] == "storage_size" and "10Gi" in shrunk.msg
-    assert refusal(live(1, of=spec(single_node=True)), replicas=3).facts["option"] == "replicas"
+    assert refusal(live(1, options=spec(single_node=True)), replicas=3).facts["option"] == "replicas"
 
 
 def test_too_few_kubernetes_nodes_are_refused() -> None:
     error = refusal(observed(), [*WORKERS[:2], kube_node("w3", cordoned=True)])
     assert error.reason == "no_node" and "kw-2" in error.msg and "w3 is cordoned" in error.msg
-    dynamic = live(of=spec(**DYNAMIC))
+    dynamic = live(options=spec(**DYNAMIC))
     says = "4 replicas need as many Kubernetes nodes with anti_affinity=required, but only 3 can be used"
     assert refusal(dynamic, WORKERS[:3], replicas=4).why == says
     assert (
@@ -243,7 +248,7 @@ def test_too_few_kubernetes_nodes_are_refused() -> None:
     )
     assert ids(plan(dynamic, WORKERS[:2])) == [], "no pod is added"
     assert ids(plan(dynamic, None, replicas=4)) == ["scale_out/kw-3"], "nobody knows, so nobody refuses"
-    together = live(of=spec(**DYNAMIC, anti_affinity="preferred"))
+    together = live(options=spec(**DYNAMIC, anti_affinity="preferred"))
     assert ids(plan(together, WORKERS[:3], replicas=4)) == ["scale_out/kw-3"]
 
 
@@ -274,22 +279,22 @@ def test_run_that_may_not_upgrade_still_waits_for_a_pod_that_is_down() -> None:
     half = statefulset(spec(image=NEW), partition=2)
     half["status"]["updateRevision"] = "r2"
     pods = [pod(0), pod(1, ready=False), pod(2, image=NEW, revision="r2")]
-    found = plan(live(of=spec(image=NEW), sts=half, pods=pods), operations=["scale_out"])
-    assert ids(found) == ["settle"] and "upgrade/kw-1" in left(found)
+    found = plan(live(options=spec(image=NEW), sts=half, pods=pods), operations=["scale_out"])
+    assert ids(found) == ["settle"] and "upgrade/kw-1" in remaining_ids(found)
     assert ids(plan(UNINITIALIZED, operations=["create"])) == [], "no pod serves before init"
 
 
 def test_scale_out_is_refused_if_the_cluster_must_be_initialized_first() -> None:
-    begun = live(journal=replace(FRESH, operation=during("initialize", "initialize").operation))
+    begun = live(journal=replace(FRESH, operation=journal_during("initialize", "initialize").operation))
     assert ids(plan(begun, replicas=4)) == ["volume/kw-3", "initialize", "scale_out/kw-3"]
     error = refusal(begun, replicas=4, operations=["scale_out"])
     assert error.reason == "operation_not_allowed" and "initialised" in error.msg
-    assert left(plan(begun, operations=["scale_out"])) == ["initialize"], "nothing was asked for"
+    assert remaining_ids(plan(begun, operations=["scale_out"])) == ["initialize"], "nothing was asked for"
 
 
 def cluster_without_statefulset(**options: Any) -> Observed:
     made = spec(replicas=4, **options)
-    return live(4, of=made, without=["StatefulSet/kw"], journal=replace(JOURNAL, options=made.options_to_record()))
+    return live(4, options=made, without=["StatefulSet/kw"], journal=replace(JOURNAL, options=made.options_to_record()))
 
 
 def test_new_statefulset_takes_over_running_pods_with_their_options() -> None:
@@ -297,7 +302,7 @@ def test_new_statefulset_takes_over_running_pods_with_their_options() -> None:
     assert ids(found) == [SET, "settle"]
     assert found.steps[0].title == f"4 pods of {OLD}, with the pods that run already"
     assert found.changes == {"StatefulSet/kw spec.replicas": (None, 4), "StatefulSet/kw image": (None, OLD)}
-    assert spec_over(cluster_without_statefulset(cache="1GiB")).cache == "1GiB", (
+    assert spec_for(cluster_without_statefulset(cache="1GiB")).cache == "1GiB", (
         "with the options that the journal kept"
     )
 
@@ -337,7 +342,7 @@ def paused_cluster(note: str = SINCE, **more: Any) -> Observed:
 
 
 @pytest.mark.parametrize(
-    ("seen", "asked", "steps", "rest"),
+    ("state", "given", "steps", "rest"),
     [
         (live(), {"paused": True}, ["pause"], []),
         (live(), {"paused": True, "image": NEW}, ["pause"], UPGRADE),
@@ -355,10 +360,10 @@ def paused_cluster(note: str = SINCE, **more: Any) -> Observed:
     ],
 )
 def test_pause_leaves_all_other_changes_for_later(
-    seen: Observed, asked: dict[str, Any], steps: list[str], rest: list[str]
+    state: Observed, given: dict[str, Any], steps: list[str], rest: list[str]
 ) -> None:
-    found = plan(seen, **asked)
-    assert (ids(found), left(found), found.held) == (steps, rest, False)
+    found = plan(state, **given)
+    assert (ids(found), remaining_ids(found), found.held) == (steps, rest, False)
 
 
 def test_diff_of_a_paused_cluster_shows_only_changes_of_this_run() -> None:
@@ -380,19 +385,19 @@ def test_missing_cluster_cannot_be_paused() -> None:
     assert ids(plan(observed(), paused=False))[-1] == "initialize"
 
 
-@pytest.mark.parametrize(("seen", "operation"), [(live(), "reconfigure"), (UNINITIALIZED, "initialize")])
-def test_sql_changes_come_last_and_need_a_confirmation_if_they_delete_data(seen: Observed, operation: str) -> None:
+@pytest.mark.parametrize(("state", "operation"), [(live(), "reconfigure"), (UNINITIALIZED, "initialize")])
+def test_sql_changes_come_last_and_need_a_confirmation_if_they_delete_data(state: Observed, operation: str) -> None:
     change = Change("database/plant", "shorter retention", "ALTER …", deletes_in="plant")
     how: Any = {"kube_nodes": WORKERS, "sql_changes": [change]}
-    found = plan_cluster(spec_over(seen, confirm="plant"), seen, PROFILES["kwdb"], **how)
+    found = plan_cluster(spec_for(state, confirm="plant"), state, PROFILES["kwdb"], **how)
     assert found.steps[-1] == Step("sql/database/plant", "shorter retention", operation)
     with refused("invalid_option", option="confirm"):
-        plan_cluster(spec_over(seen), seen, PROFILES["kwdb"], **how)
+        plan_cluster(spec_for(state), state, PROFILES["kwdb"], **how)
 
 
 def test_plan_for_volumes_only_neither_waits_for_pods_nor_warns() -> None:
-    seen = live(of=spec(single_replica=True), without=["Pod/kw-2"])
-    found = plan_cluster(spec_over(seen), seen, PROFILES["kwdb"], kube_nodes=WORKERS, volumes_only=True)
+    state = live(options=spec(single_replica=True), without=["Pod/kw-2"])
+    found = plan_cluster(spec_for(state), state, PROFILES["kwdb"], kube_nodes=WORKERS, volumes_only=True)
     assert (found.steps, found.warnings) == ((), ())
 
 
@@ -403,6 +408,6 @@ def test_plan_for_volumes_only_neither_waits_for_pods_nor_warns() -> None:
 def test_deploy_and_scale_out_are_refused_while_a_pod_is_down_for_a_replacement_or_maintenance(
     journal: dict[str, Any], reason: str
 ) -> None:
-    seen = live(without=["Pod/kw-2"], journal=replace(JOURNAL, **journal))
-    assert refusal(seen).reason == refusal(seen, replicas=4).reason == reason
-    assert "upgrade/kw-2" in ids(plan(seen, image=NEW)), "its gates decide"
+    state = live(without=["Pod/kw-2"], journal=replace(JOURNAL, **journal))
+    assert refusal(state).reason == refusal(state, replicas=4).reason == reason
+    assert "upgrade/kw-2" in ids(plan(state, image=NEW)), "its gates decide"

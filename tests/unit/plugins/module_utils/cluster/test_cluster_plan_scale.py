@@ -19,20 +19,20 @@ from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.clus
     NEW,
     RETIRED,
     claim,
-    during,
-    gone,
     ids,
+    journal_during,
     live,
     observed,
     plan,
     pod,
     refusal,
+    removed_row,
     row,
     spec,
-    spec_over,
-    stamped,
+    spec_for,
     statefulset,
     step_of,
+    store_annotation,
     volume,
 )
 
@@ -49,7 +49,7 @@ def test_scale_out_adds_nodes_one_by_one() -> None:
 
 def test_interrupted_scale_out_is_completed_and_continued() -> None:
     half = live(4, pods=[pod(0), pod(1), pod(2), pod(3, ready=False)], nodes=[row(1, 0), row(2, 1), row(3, 2)], extra=[volume(4, "w5")],
-                journal=during("scale_out", "scale_out/kw-3", replicas=5))  # fmt: skip
+                journal=journal_during("scale_out", "scale_out/kw-3", replicas=5))  # fmt: skip
     found = plan(half, replicas=5)
     assert ids(found) == ["scale_out/kw-3", "scale_out/kw-4"], "the step under way is seen through"
     title = "was interrupted, and is completed now"
@@ -64,18 +64,18 @@ def test_scale_out_refuses_the_store_of_a_removed_node_unless_option_volumes_cle
     storage: str, what: str, goes: list[str]
 ) -> None:
     kept = claim(3, **RETIRED) if storage == "dynamic" else volume(3, "w4", uid="old", **RETIRED)
-    seen = live(of=spec(storage=storage), extra=[kept])
-    error = refusal(seen, replicas=4)
+    state = live(options=spec(storage=storage), extra=[kept])
+    error = refusal(state, replicas=4)
     assert what in error.msg and "2026-11-23T09:30:00Z" in error.msg
     assert (error.reason, error.facts) == ("store_retired", {"node": "kw-3", "resumable": False})
     for policy in ("archive", "wipe"):
-        found = plan(seen, replicas=4, volumes=policy)
+        found = plan(state, replicas=4, volumes=policy)
         assert ids(found) == [*goes, "scale_out/kw-3"]
         assert (step_of(found, goes[0]).policy, step_of(found, goes[0]).decommissioned_id) == (policy, None)
     if storage == "local":
-        assert refusal(seen, replicas=4, volumes="delete").reason == "store_retired"
+        assert refusal(state, replicas=4, volumes="delete").reason == "store_retired"
     else:
-        assert ids(plan(seen, replicas=4, volumes="delete")) == ["drop/kw-3", "scale_out/kw-3"]
+        assert ids(plan(state, replicas=4, volumes="delete")) == ["drop/kw-3", "scale_out/kw-3"]
 
 
 def cluster_scaled_in_by_hand(storage: str = "local", *, noted: bool = True, **more: Any) -> Observed:
@@ -84,26 +84,26 @@ def cluster_scaled_in_by_hand(storage: str = "local", *, noted: bool = True, **m
     Node 4 was decommissioned with playbook decommission, and its pod removed with C(kubectl scale). Its claim and
     volume have no mark.
     """
-    notes = stamped(3) if noted else {}
+    notes = store_annotation(3) if noted else {}
     kept = [claim(3, **notes), *([volume(3, "w4", uid="claim-3", **notes)] if storage == "local" else [])]
-    rows = [row(1, 0), row(2, 1), row(3, 2), gone(4, 3)]
-    return live(3, **{"of": spec(storage=storage), "extra": kept, "nodes": rows, **more})
+    rows = [row(1, 0), row(2, 1), row(3, 2), removed_row(4, 3)]
+    return live(3, **{"options": spec(storage=storage), "extra": kept, "nodes": rows, **more})
 
 
 @pytest.mark.parametrize("noted", [False, True])
 @pytest.mark.parametrize(("storage", "what"), [("local", "volume db.kw-3"), ("dynamic", "claim datadir-kw-3")])
 def test_scale_out_refuses_an_unmarked_store_of_a_decommissioned_node(storage: str, what: str, noted: bool) -> None:
-    seen = cluster_scaled_in_by_hand(storage, noted=noted)
-    error = refusal(seen, replicas=4)
+    state = cluster_scaled_in_by_hand(storage, noted=noted)
+    error = refusal(state, replicas=4)
     assert what in error.msg and "node 4" in error.msg
     assert (error.reason, error.facts) == ("store_retired", {"node": "kw-3", "resumable": False})
-    found = plan(seen, replicas=4, volumes="archive")
+    found = plan(state, replicas=4, volumes="archive")
     assert ids(found) == [*(["reuse/kw-3", "volume/kw-3"] if storage == "local" else ["drop/kw-3"]), "scale_out/kw-3"]
     assert step_of(found, ids(found)[0]).decommissioned_id == 4 and found.steps[-1].title == "replicas 3 → 4"
 
 
 def test_store_of_a_decommissioned_node_is_refused_even_if_the_database_forgot_its_address() -> None:
-    nameless = cluster_scaled_in_by_hand(nodes=[row(1, 0), row(2, 1), row(3, 2), gone(4)])
+    nameless = cluster_scaled_in_by_hand(nodes=[row(1, 0), row(2, 1), row(3, 2), removed_row(4)])
     error = refusal(nameless, replicas=4)
     assert error.reason == "store_retired" and "node 4" in error.msg
 
@@ -111,8 +111,8 @@ def test_store_of_a_decommissioned_node_is_refused_even_if_the_database_forgot_i
 @pytest.mark.parametrize(
     "more",
     [
-        {"nodes": [row(1, 0), row(2, 1), row(3, 2), gone(4, 3, is_decommissioning=False)]},
-        {"nodes": [row(1, 0), row(2, 1), row(3, 2), gone(9, 3), row(4, is_live=False)]},
+        {"nodes": [row(1, 0), row(2, 1), row(3, 2), removed_row(4, 3, is_decommissioning=False)]},
+        {"nodes": [row(1, 0), row(2, 1), row(3, 2), removed_row(9, 3), row(4, is_live=False)]},
         {"extra": [volume(3, "w4")]},
     ],
     ids=["decommission not complete", "earlier node at the same address decommissioned", "no store identity recorded"],
@@ -131,19 +131,19 @@ def cluster_scaled_out_by_hand(
 
     It was scaled in with the claim kept. After C(kubectl scale), the new pod has mounted the old claim.
     """
-    kept = claim(3, **stamped(3), **(RETIRED if storage == "dynamic" else {}))
-    place = [volume(3, "w4", uid="claim-3", **stamped(3), **RETIRED)] if storage == "local" else []
-    return live(4, of=spec(storage=storage, replicas=4), extra=[kept, *place], nodes=rows, **more)
+    kept = claim(3, **store_annotation(3), **(RETIRED if storage == "dynamic" else {}))
+    place = [volume(3, "w4", uid="claim-3", **store_annotation(3), **RETIRED)] if storage == "local" else []
+    return live(4, options=spec(storage=storage, replicas=4), extra=[kept, *place], nodes=rows, **more)
 
 
 @pytest.mark.parametrize(("storage", "what"), [("dynamic", "claim datadir-kw-3"), ("local", "volume db.kw-3")])
 def test_deploy_refuses_a_pod_that_came_back_with_the_store_of_a_removed_node(storage: str, what: str) -> None:
-    seen = cluster_scaled_out_by_hand(storage=storage)
-    for asked in ({}, {"replicas": 4}, {"replicas": 5}, {"image": NEW}, {"volumes": "wipe"}):
-        error = refusal(seen, **asked)
+    state = cluster_scaled_out_by_hand(storage=storage)
+    for requested in ({}, {"replicas": 4}, {"replicas": 5}, {"image": NEW}, {"volumes": "wipe"}):
+        error = refusal(state, **requested)
         assert all(part in error.msg for part in (what, "node 4", "replicas=3", "kaiwudb_node_state=active"))
         assert (error.reason, error.facts) == ("store_retired", {"node": "kw-3", "resumable": False})
-    assert ids(plan(seen, replicas=3)) == ["scale_in/kw-3"], "the way back"
+    assert ids(plan(state, replicas=3)) == ["scale_in/kw-3"], "the way back"
     assert ids(plan(cluster_scaled_out_by_hand([*LEAVING_FOUR[:3], row(4, 3)], storage))) == [], "put back"
 
 
@@ -157,15 +157,15 @@ def test_pod_with_the_store_of_a_removed_node_is_accepted_during_its_scale_in_or
 
 
 def test_refusal_of_a_removed_node_below_the_highest_ordinal_advises_only_to_recommission_it() -> None:
-    more = live(5, of=spec(storage="dynamic", replicas=5), nodes=[*LEAVING_FOUR, row(5, 4)],
-                extra=[claim(3, **stamped(3), **RETIRED)])  # fmt: skip
+    more = live(5, options=spec(storage="dynamic", replicas=5), nodes=[*LEAVING_FOUR, row(5, 4)],
+                extra=[claim(3, **store_annotation(3), **RETIRED)])  # fmt: skip
     assert "kaiwudb_node_state=active" in refusal(more).msg and "replicas=" not in refusal(more).msg
 
 
 def test_claim_of_a_removed_node_is_deleted_before_the_statefulset_is_created() -> None:
     """Otherwise, its pod would start with the data of a decommissioned node. The operations of the role statefulset allow this."""
-    seen = observed(*[claim(ordinal) for ordinal in range(3)], claim(3, **RETIRED))
-    made = ids(plan(seen, **DYNAMIC, replicas=4, operations=["create", "reconfigure"], volumes="delete"))
+    state = observed(*[claim(ordinal) for ordinal in range(3)], claim(3, **RETIRED))
+    made = ids(plan(state, **DYNAMIC, replicas=4, operations=["create", "reconfigure"], volumes="delete"))
     assert made.index("drop/kw-3") < made.index(SET)
 
 
@@ -175,7 +175,7 @@ def test_scale_in_removes_the_highest_ordinals_one_by_one() -> None:
     title = "node 5 leaves, volume db.kw-4: retain"
     wanted = Step("scale_in/kw-4", title, "scale_in", True, "kw-4", policy="retain", local=True)
     assert found.steps[0] == wanted and found.changes == {"StatefulSet/kw spec.replicas": (5, 3)}
-    claims = plan(live(4, of=spec(replicas=4, **DYNAMIC)), replicas=3, volumes="delete")
+    claims = plan(live(4, options=spec(replicas=4, **DYNAMIC)), replicas=3, volumes="delete")
     assert claims.steps[0].title == "node 4 leaves, claim: delete"
 
 
@@ -188,19 +188,21 @@ def test_scale_in_is_cancelled_by_requesting_the_old_replicas() -> None:
 
 def test_cancelled_scale_in_is_closed_in_the_journal() -> None:
     """The node had not begun to leave, so there is nothing to recommission. But the next run must not remove it."""
-    seen = live(4, journal=replace(JOURNAL, leaving={"pods": ["kw-3"], "replicas": 3}))
-    found = plan(seen, replicas=4)
+    state = live(4, journal=replace(JOURNAL, leaving={"pods": ["kw-3"], "replicas": 3}))
+    found = plan(state, replicas=4)
     assert ids(found) == ["close"]
     assert "kw-3" in found.steps[0].title
-    assert ids(plan(seen)) == ["scale_in/kw-3"], "who only runs again goes on"
+    assert ids(plan(state)) == ["scale_in/kw-3"], "who only runs again goes on"
 
 
 def test_scale_out_is_refused_until_an_interrupted_scale_in_is_complete() -> None:
     """Playbook deploy may scale out, but not in. Without this check, kw-3 would start with a store that is to be retired."""
-    under_way = replace(during("scale_in", "scale_in/kw-3", replicas=3), leaving={"pods": ["kw-3"], "replicas": 3})
-    seen = cluster_scaled_in_by_hand(journal=under_way)
-    assert ids(plan(seen, replicas=4)) == ["scale_in/kw-3", "scale_out/kw-3"]
-    error = refusal(seen, replicas=4, operations=["create", "initialize", "reconfigure", "scale_out"])
+    under_way = replace(
+        journal_during("scale_in", "scale_in/kw-3", replicas=3), leaving={"pods": ["kw-3"], "replicas": 3}
+    )
+    state = cluster_scaled_in_by_hand(journal=under_way)
+    assert ids(plan(state, replicas=4)) == ["scale_in/kw-3", "scale_out/kw-3"]
+    error = refusal(state, replicas=4, operations=["create", "initialize", "reconfigure", "scale_out"])
     assert "scale_in/kw-3" in error.msg and "playbook scale," in error.msg
     assert error.facts == {"step": "scale_out/kw-3", "node": "kw-3", "resumable": False}
     other = cluster_scaled_in_by_hand(
@@ -215,20 +217,20 @@ def test_pod_added_by_kubectl_scale_gets_a_volume(old: list[Any]) -> None:
     """Its claim stays Pending until the collection creates a volume for it."""
     pods = [*(pod(number) for number in range(3)), pod(3, ready=False, unschedulable="unbound claims")]
 
-    def seen(phase: str, **more: Any) -> Observed:
+    def state(phase: str, **more: Any) -> Observed:
         waiting = {**claim(3), "status": {"phase": phase}}
         return live(4, extra=[waiting, *old], without=[] if old else ["PersistentVolume/db.kw-3"], **more)
 
-    found = plan(seen("Pending", pods=pods), replicas=4, volumes="wipe")
+    found = plan(state("Pending", pods=pods), replicas=4, volumes="wipe")
     assert ids(found) == [*(["reuse/kw-3"] if old else []), "volume/kw-3", "settle", "record"]
     assert found.steps[-3].operation == "reconfigure"
-    assert "volume/kw-3" not in ids(plan(seen("Bound"), replicas=4))
+    assert "volume/kw-3" not in ids(plan(state("Bound"), replicas=4))
 
 
 @pytest.mark.parametrize("size", [0, 1, 2])
 def test_deploy_requires_replicas_if_kubectl_scale_set_an_invalid_number(size: int) -> None:
     """`kubectl scale` accepts any size."""
-    shrunk = live(size, of=spec(), sts=statefulset(spec(), replicas=size))
+    shrunk = live(size, options=spec(), sts=statefulset(spec(), replicas=size))
     assert ids(plan(shrunk, replicas=3))[-1] == "scale_out/kw-2"
     assert refusal(shrunk).facts["option"] == "replicas"
 
@@ -236,7 +238,7 @@ def test_deploy_requires_replicas_if_kubectl_scale_set_an_invalid_number(size: i
 def test_nodes_removed_by_kubectl_scale_start_again_together() -> None:
     """`kubectl scale` to 0 leaves five stores, and no node can serve alone. A sixth node is new and joins after them."""
     kept = [claim(number) for number in range(5)] + [volume(number, uid=f"claim-{number}") for number in range(5)]
-    none = live(0, of=spec(replicas=5), sts=statefulset(spec(replicas=5), replicas=0), extra=kept)
+    none = live(0, options=spec(replicas=5), sts=statefulset(spec(replicas=5), replicas=0), extra=kept)
     found = plan(none, replicas=6, anti_affinity="preferred")
     outs = [step for step in found.steps if isinstance(step, ScaleOutStep)]
     assert [step.replicas for step in outs] == [5, 5, 5, 5, 5, 6]
@@ -250,7 +252,7 @@ def node_history(*operations: tuple[str, str]) -> dict[str, Any]:
 
 
 @pytest.mark.parametrize(
-    ("journal", "asked", "is_recommissioned"),
+    ("journal", "requested", "is_recommissioned"),
     [
         ({}, {"replicas": 4}, True),
         ({}, {}, False),
@@ -260,20 +262,22 @@ def node_history(*operations: tuple[str, str]) -> dict[str, Any]:
     ],
 )
 def test_node_that_leaves_for_an_unknown_reason_is_recommissioned_if_replicas_include_it(
-    journal: dict[str, Any], asked: dict[str, Any], is_recommissioned: bool
+    journal: dict[str, Any], requested: dict[str, Any], is_recommissioned: bool
 ) -> None:
-    seen = live(4, nodes=LEAVING_FOUR, journal=replace(JOURNAL, **journal))
-    steps = plan_recommissioning(spec_over(seen, **asked), seen)
+    state = live(4, nodes=LEAVING_FOUR, journal=replace(JOURNAL, **journal))
+    steps = plan_recommissioning(spec_for(state, **requested), state)
     expected = [("recommission/kw-3", "scale_in", False)] if is_recommissioned else []
     assert [(step.id, step.operation, step.requested) for step in steps] == expected
 
 
 def test_leaving_node_is_recommissioned_before_a_lost_statefulset_is_created_again() -> None:
-    seen = live(4, nodes=LEAVING_FOUR, without=["StatefulSet/kw"])
-    assert [(step.pod, step.operation) for step in plan_recommissioning(spec(replicas=4), seen)] == [("kw-3", "create")]
+    state = live(4, nodes=LEAVING_FOUR, without=["StatefulSet/kw"])
+    assert [(step.pod, step.operation) for step in plan_recommissioning(spec(replicas=4), state)] == [
+        ("kw-3", "create")
+    ]
 
 
 def test_scale_in_needs_no_confirmation_for_nodes_that_are_leaving_already() -> None:
-    seen = live(5, journal=replace(JOURNAL, leaving={"pods": ["kw-4"], "replicas": 4}))
-    (warning,) = plan(seen, replicas=3, confirm=None).warnings
+    state = live(5, journal=replace(JOURNAL, leaving={"pods": ["kw-4"], "replicas": 4}))
+    (warning,) = plan(state, replicas=3, confirm=None).warnings
     assert "(kw-3)" in warning and "kaiwudb_confirm=1" in warning

@@ -21,8 +21,8 @@ from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.clus
 from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.living_world import LivingWorld
 from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.runs import (
     context,
-    go,
     refused,
+    run_once,
 )
 from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.stories import NEW, NEWER
 from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.world import World
@@ -43,7 +43,7 @@ def forbid_listing(world: World, monkeypatch: pytest.MonkeyPatch, forbidden_kind
         if (verb, kind) == ("list", forbidden_kind):
             raise KubeError(403, "Forbidden", "no", verb, kind)
 
-    monkeypatch.setattr(world, "_asked", refuse)
+    monkeypatch.setattr(world, "_authorize", refuse)
 
 
 @pytest.mark.parametrize("storage", [{}, {"storage": "dynamic"}])
@@ -52,8 +52,8 @@ def test_new_cluster_with_a_storage_class_needs_no_right_to_list_volumes_or_node
     empty_world: LivingWorld, monkeypatch: pytest.MonkeyPatch, storage: dict[str, str], kind: str
 ) -> None:
     forbid_listing(empty_world, monkeypatch, kind)
-    asked = {"image": NEWER, "security": "insecure", **storage}
-    assert go(empty_world, asked=asked, check=True)["steps"][-1] == "initialize"
+    requested = {"image": NEWER, "security": "insecure", **storage}
+    assert run_once(empty_world, options=requested, check=True)["steps"][-1] == "initialize"
 
 
 @pytest.mark.parametrize("storage", [{}, {"storage": "local"}])
@@ -64,7 +64,7 @@ def test_new_cluster_with_local_volumes_is_refused_without_the_right_to_list_vol
     empty_world.provisions = False
     forbid_listing(empty_world, monkeypatch, kind)
     with refused("api_forbidden", status=403, untouched=empty_world):
-        go(empty_world, asked={"image": NEWER, "security": "insecure", **storage})
+        run_once(empty_world, options={"image": NEWER, "security": "insecure", **storage})
 
 
 def test_removal_without_a_statefulset_is_refused_if_it_cannot_look_for_local_volumes(
@@ -72,25 +72,25 @@ def test_removal_without_a_statefulset_is_refused_if_it_cannot_look_for_local_vo
 ) -> None:
     forbid_listing(empty_world, monkeypatch, "PersistentVolume")
     with refused("api_forbidden"):
-        go(empty_world, RemovalTask)
+        run_once(empty_world, RemovalTask)
 
 
 def test_unconfirmed_removal_is_refused_at_its_first_step(world: World) -> None:
-    asked = {"deletion_protection": False}
-    first_step = go(world, RemovalTask, asked, check=True)["steps"][0]
+    requested = {"deletion_protection": False}
+    first_step = run_once(world, RemovalTask, requested, check=True)["steps"][0]
     with refused("confirmed", step=first_step, untouched=world):
-        go(world, RemovalTask, {**asked, "confirm": "other"})
+        run_once(world, RemovalTask, {**requested, "confirm": "other"})
 
 
 def test_stop_is_refused_before_any_change_if_a_right_is_missing(world: World, monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(world, "can_i", lambda verb, resource, *_where: (verb, resource) != ("delete", "pods"))
     with refused("forbidden", missing=["delete pods"], untouched=world):
-        go(world, SleepTask, state="stopped")
+        run_once(world, SleepTask, state="stopped")
 
 
 def test_headline_of_a_run_for_volumes_only_says_what_is_created(empty_world: LivingWorld) -> None:
     def read_headline(check: bool) -> Any:
-        return go(empty_world, asked=NEW_WITH_NAMESPACE, volumes_only=True, check=check)["plan"]["headline"]
+        return run_once(empty_world, options=NEW_WITH_NAMESPACE, volumes_only=True, check=check)["plan"]["headline"]
 
     assert read_headline(check=False) == "kw: create 3 volumes"
     assert read_headline(check=True) == "kw: nothing to do"
@@ -105,19 +105,21 @@ def test_cluster_of_the_same_name_elsewhere_causes_a_warning_only_in_a_new_names
     monkeypatch.setattr(planning, "warn_of_same_name_in_other_namespace", lambda *_args: ["same name"])
     if not has_namespace:
         del empty_world.objects["Namespace", "db"]
-    assert ("same name" in go(empty_world, asked=NEW_WITH_NAMESPACE, check=True)["warnings"]) is not has_namespace
+    assert (
+        "same name" in run_once(empty_world, options=NEW_WITH_NAMESPACE, check=True)["warnings"]
+    ) is not has_namespace
 
 
 @pytest.mark.parametrize(
-    ("asked", "volumes_only", "warnings"),
+    ("requested", "volumes_only", "warnings"),
     [({"image": NEWER, "replicas": 4}, False, {"stream", "upgrade"}), ({}, False, {"stream"}), ({}, True, set())],
 )
 def test_warnings_about_streams_and_upgrades_appear_only_in_runs_that_they_concern(
-    world: World, monkeypatch: pytest.MonkeyPatch, asked: dict[str, Any], volumes_only: bool, warnings: set[str]
+    world: World, monkeypatch: pytest.MonkeyPatch, requested: dict[str, Any], volumes_only: bool, warnings: set[str]
 ) -> None:
-    monkeypatch.setattr(planning.sql_objects, "warn_of_waiting_streams", lambda _ctx: ["stream"])
+    monkeypatch.setattr(planning.sql_objects, "list_missing_stream_table_warnings", lambda _ctx: ["stream"])
     monkeypatch.setattr(planning.upgrade_warnings, "list_upgrade_warnings", lambda _ctx: ["upgrade"])
-    result = go(world, asked=asked, volumes_only=volumes_only, check=True)
+    result = run_once(world, options=requested, volumes_only=volumes_only, check=True)
     assert {"stream", "upgrade"}.intersection(result["warnings"]) == warnings
 
 
@@ -130,15 +132,15 @@ def test_pods_of_some_kubernetes_nodes_are_listed_together_or_not_at_all(clock: 
 
 
 def test_result_has_the_warning_that_full_volumes_cannot_grow(world: World, monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setattr(run, "request_larger_volumes", lambda ctx: (ctx.spec, ("cannot grow",)))
-    assert "cannot grow" in go(world, check=True)["warnings"]
+    monkeypatch.setattr(run, "increase_storage_size_if_nearly_full", lambda ctx: (ctx.spec, ("cannot grow",)))
+    assert "cannot grow" in run_once(world, check=True)["warnings"]
 
 
 def test_removal_that_wipes_volumes_is_refused_if_the_namespace_is_being_deleted(world: World) -> None:
     world["Namespace/db"]["metadata"]["deletionTimestamp"] = "2026-11-23T10:00:00Z"
     with refused("namespace_missing", untouched=world):
-        go(world, RemovalTask, {"deletion_protection": False, "volumes": "wipe"})
-    go(world, RemovalTask, {"deletion_protection": False, "volumes": "delete"})
+        run_once(world, RemovalTask, {"deletion_protection": False, "volumes": "wipe"})
+    run_once(world, RemovalTask, {"deletion_protection": False, "volumes": "delete"})
     assert "create Lease/kw-lock" not in world.writes, "a lock cannot be created there"
 
 
@@ -147,7 +149,7 @@ def test_volumes_are_expanded_in_place_only_if_their_storage_class_allows_it(clo
     claim_spec = {"resources": {"requests": {"storage": "10Gi"}}, "storageClassName": "fast"}
     claims = [{**claim(ordinal), "spec": claim_spec, "status": {"phase": "Bound"}} for ordinal in range(4)]
     options = {"replicas": 4, "storage": "dynamic"}
-    cluster = live(4, of=spec(**options, storage_size="10Gi"), extra=claims)
+    cluster = live(4, options=spec(**options, storage_size="10Gi"), extra=claims)
     client = Client(clock, {"kind": "StorageClass", "metadata": {"name": "fast"}, "allowVolumeExpansion": expands})
     plan = planning.plan_deployment(context(client, cluster, spec(**options, storage_size="20Gi")))
     assert ("expand/kw" in [step.id for step in plan.steps]) is expands

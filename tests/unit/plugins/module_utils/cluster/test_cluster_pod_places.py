@@ -21,7 +21,7 @@ from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.clus
     live,
     pod,
     spec,
-    spec_over,
+    spec_for,
 )
 from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.fakes import Client, Clock, copied
 from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.runs import context
@@ -40,7 +40,7 @@ CLAIM = claim(2)
 CLAIM["spec"]["volumeName"] = "pv-2"
 
 
-def rescheduling_gate(*nodes: Any, seen: Observed | None = None, refuse: str = "", **asked: Any) -> Gate:
+def rescheduling_gate(*nodes: Any, seen: Observed | None = None, refuse: str = "", **requested: Any) -> Gate:
     """Return the gate before the restart of kw-2 and then of the others, for a run with these options.
 
     Args:
@@ -50,16 +50,16 @@ def rescheduling_gate(*nodes: Any, seen: Observed | None = None, refuse: str = "
     client = Client(Clock(), *nodes)
     if refuse:
         client.fail["get" if refuse == "Node" else "list", refuse] = KubeError(403, "Forbidden", "may not")
-    options = tuple(name for name in asked if name != "image")
+    options = tuple(name for name in requested if name != "image")
     step = RestartStep("upgrade/kw-2", "x", "upgrade", pod="kw-2", options=options, later_pods=LATER_PODS)
     return restart_gates.check_pods_could_start_again(
-        context(client, seen, spec_over(seen, **asked)), step, ["kw-2", *LATER_PODS]
+        context(client, seen, spec_for(seen, **requested)), step, ["kw-2", *LATER_PODS]
     )
 
 
 def test_restart_is_refused_if_the_node_of_a_later_pod_is_cordoned() -> None:
     found = rescheduling_gate(node_with_memory("w1", cordoned=True), image=NEW)
-    assert (found.value, found.holds, found.is_waited_for) == ("1", False, False)
+    assert (found.value, found.holds, found.makes_run_wait) == ("1", False, False)
     assert found.sentence.startswith("kw-0 ") and "kubectl uncordon w1" in found.sentence
     assert rescheduling_gate(image=NEW).holds
 
@@ -73,13 +73,13 @@ def test_restart_is_refused_after_a_new_taint_or_a_removed_label() -> None:
 
 def test_restart_waits_for_a_node_that_is_not_ready() -> None:
     found = rescheduling_gate(node_with_memory("w3", ready=False), image=NEW)
-    assert not found.holds and found.is_waited_for
+    assert not found.holds and found.makes_run_wait
 
 
 @pytest.mark.parametrize("memory", ["64Gi", "26Gi"])
 def test_restart_is_refused_if_no_node_has_the_requested_memory(memory: str) -> None:
     found = rescheduling_gate(*WORKERS, memory=memory, cache="1GiB")
-    assert found.value == "3" and not found.is_waited_for
+    assert found.value == "3" and not found.makes_run_wait
     assert "25.0 GiB" in found.sentence and f"{memory[:2]}.0 GiB" in found.sentence
     assert f"memory={memory}" in found.sentence and "forget=memory" in found.sentence
     assert rescheduling_gate(*WORKERS, memory="24Gi").holds
@@ -121,12 +121,12 @@ def test_restart_is_allowed_by_a_toleration_that_an_admission_policy_added() -> 
     seen.pods["kw-2"]["spec"]["tolerations"] = [given]
     assert rescheduling_gate(kept, seen=seen, image=NEW).holds
     assert rescheduling_gate(kept, seen=seen, memory="8Gi").holds
-    seen.existing_statefulset["spec"]["template"]["spec"]["tolerations"] = [given]
+    seen.statefulset_or_raise["spec"]["template"]["spec"]["tolerations"] = [given]
     assert not rescheduling_gate(kept, seen=seen, tolerations=[]).holds, "what the template itself lets go of is gone"
 
 
 def test_pod_that_tolerates_everything_may_restart_on_a_cordoned_node() -> None:
-    seen = live(of=spec(tolerations=[{"operator": "Exists"}]))
+    seen = live(options=spec(tolerations=[{"operator": "Exists"}]))
     assert rescheduling_gate(node_with_memory("w3", cordoned=True), seen=seen, image=NEW).holds
 
 
@@ -139,7 +139,7 @@ def test_refusal_masks_secrets_in_the_option_that_it_blames() -> None:
 
 def test_placement_of_a_pod_without_a_statefulset_is_checked_with_its_own_spec() -> None:
     ctx = context(Client(Clock(), node_with_memory("w3", cordoned=True)), live(without=["StatefulSet/kw"]))
-    assert not pod_places.check_restart_possible(ctx, ["kw-2"], ctx.observed.pods["kw-2"], {}).holds
+    assert not pod_places.check_pods_could_be_rescheduled(ctx, ["kw-2"], ctx.observed.pods["kw-2"], {}).holds
 
 
 def test_pods_are_not_listed_on_kubernetes_nodes_that_are_too_small_anyway() -> None:
@@ -148,7 +148,7 @@ def test_pods_are_not_listed_on_kubernetes_nodes_that_are_too_small_anyway() -> 
     client = Client(Clock(), volume, *(node_with_memory(f"w{number}") for number in range(3, 30)))
     ctx = context(client, live(extra=[CLAIM]))
     large = {"spec": {"containers": [{"resources": {"requests": {"memory": "64Gi"}}}]}}
-    assert not pod_places.check_restart_possible(ctx, ["kw-2"], large, {}).holds
+    assert not pod_places.check_pods_could_be_rescheduled(ctx, ["kw-2"], large, {}).holds
     assert ("list", "Node", "") in client.sent and ("list", "Pod", "") not in client.sent
 
 
@@ -158,7 +158,7 @@ def test_restart_is_refused_if_a_shared_node_has_no_room_for_all_pods() -> None:
     for made in shared:
         made["kind"], made["spec"]["nodeName"] = "Pod", "w1"
         made["spec"]["containers"][0]["resources"] = {"requests": {"memory": "4Gi"}}
-    seen = live(of=spec(anti_affinity="preferred"), pods=shared)
+    seen = live(options=spec(anti_affinity="preferred"), pods=shared)
     assert rescheduling_gate(node_with_memory("w1"), *shared, seen=seen, memory="8Gi").holds
     found = rescheduling_gate(node_with_memory("w1"), *shared, seen=seen, memory="10Gi")
     assert re.findall(r"[\d.]+ GiB", found.sentence)[:3] == ["25.0 GiB", "20.0 GiB", "10.0 GiB"]
@@ -201,8 +201,8 @@ def test_restart_is_refused_if_the_quota_is_full(used: str, holds: bool) -> None
     why = f'pods "kw-dry-run" is forbidden: exceeded quota: team, {amounts}'
     client.fail["dry run", "Pod"] = KubeError(403, "Forbidden", why)
     seen = live(pods=pods)
-    ctx = context(client, seen, spec_over(seen, image=NEW))
-    found = pod_places.check_restart_possible(ctx, ["kw-2"], seen.existing_statefulset["spec"]["template"], {})
+    ctx = context(client, seen, spec_for(seen, image=NEW))
+    found = pod_places.check_pods_could_be_rescheduled(ctx, ["kw-2"], seen.statefulset_or_raise["spec"]["template"], {})
     assert found.holds is holds
     assert holds or f"team, {amounts}" in found.sentence
 
@@ -213,30 +213,32 @@ def test_restart_is_refused_if_the_quota_has_no_room_for_all_pods() -> None:
     tried = []
 
     def create(made: dict[str, Any], **_how: Any) -> dict[str, Any]:
-        asked = scheduling.resource_limits(made)["memory"]
-        tried.append(asked / 2**20)
-        if asked > 2**30:
-            amounts = f"requested: limits.memory={asked}, used: limits.memory=0, limited: limits.memory=1Gi"
+        requested = scheduling.resource_limits(made)["memory"]
+        tried.append(requested / 2**20)
+        if requested > 2**30:
+            amounts = f"requested: limits.memory={requested}, used: limits.memory=0, limited: limits.memory=1Gi"
             raise KubeError(403, "Forbidden", f'pods "kw-dry-run" is forbidden: exceeded quota: team, {amounts}')
         return made
 
     client.create = create  # type: ignore[method-assign]
     seen = live()
-    ctx, small = context(client, seen, spec_over(seen, memory="512Mi")), seen.existing_statefulset["spec"]["template"]
+    ctx, small = context(client, seen, spec_for(seen, memory="512Mi")), seen.statefulset_or_raise["spec"]["template"]
     large = copied(small)
     small["spec"]["containers"][0]["resources"] = {"limits": {"memory": "64Mi"}}
     large["spec"]["containers"][0]["resources"] = {"limits": {"memory": "512Mi"}}
-    found = pod_places.check_restart_possible(ctx, ["kw-2", "kw-1", "kw-0"], large, {"memory=512Mi": small})
+    found = pod_places.check_pods_could_be_rescheduled(ctx, ["kw-2", "kw-1", "kw-0"], large, {"memory=512Mi": small})
     assert not found.holds and tried == [1536, 192]
     assert found.sentence.startswith("kw-2, kw-1, kw-0 ")
     assert all(part in found.sentence for part in ("quota: team", "memory=512Mi", "forget=memory"))
-    assert pod_places.check_restart_possible(ctx, ["kw-0"], large, {}).holds
+    assert pod_places.check_pods_could_be_rescheduled(ctx, ["kw-0"], large, {}).holds
 
 
 @pytest.mark.parametrize(
-    ("asked", "holds"), [({"cpu": "1", "memory": "4Gi"}, True), ({"cpu": "1", "memory": "8Gi"}, False)]
+    ("requested", "holds"), [({"cpu": "1", "memory": "4Gi"}, True), ({"cpu": "1", "memory": "8Gi"}, False)]
 )
-def test_other_pods_on_the_node_only_count_if_a_request_grows(asked: dict[str, str], holds: bool) -> None:
+def test_other_pods_on_the_node_only_count_if_a_request_grows(requested: dict[str, str], holds: bool) -> None:
     seen = live()
     seen.pods["kw-2"]["spec"]["containers"][0]["resources"] = {"requests": {"cpu": "1", "memory": "4Gi"}}
-    assert rescheduling_gate(node_with_memory("w3"), other_pod_requesting("24Gi"), seen=seen, **asked).holds is holds
+    assert (
+        rescheduling_gate(node_with_memory("w3"), other_pod_requesting("24Gi"), seen=seen, **requested).holds is holds
+    )

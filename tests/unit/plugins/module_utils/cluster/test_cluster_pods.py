@@ -13,13 +13,13 @@ from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.state.
     check_database_container_running,
     check_pod_ready,
     check_pre_pull_pod_succeeded,
-    check_volume_prepared,
-    database_container,
-    describe_overdue_pod,
-    extract_cause,
+    check_volume_pod_succeeded,
+    data_mount_path,
+    describe_pod_stuck_terminating,
+    extract_cause_from_kubelet_message,
+    find_database_container,
     find_start_failure,
-    store_path,
-    was_ever_started,
+    was_database_ever_started,
 )
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.state.verdict import (
     DONE,
@@ -44,7 +44,7 @@ def test_each_waiting_reason_of_a_container_gives_a_reason_code_and_a_time_limit
     expected = Verdict(False, f"pod kw-1 cannot start: {image}{reason}: said so", code, patience, "kw-1", "kaiwudb")
     stuck = pod(1, phase="Pending", waiting=(reason, "said so"), restarts=2)
     assert find_start_failure(stuck) == check_pod_ready(stuck, "kw-1") == expected
-    for judge, own in ((check_volume_prepared, "volume"), (check_pre_pull_pod_succeeded, "pull")):
+    for judge, own in ((check_volume_pod_succeeded, "volume"), (check_pre_pull_pod_succeeded, "pull")):
         stuck["status"]["containerStatuses"][0]["name"] = own
         assert judge(stuck, "kw-1") == replace(expected, container=own)
 
@@ -62,7 +62,7 @@ def test_pod_that_cannot_be_scheduled_is_waited_for_only_a_few_seconds(message: 
 )
 def test_container_counts_as_crashing_after_its_second_failure(ended: int | None, restarts: int, crashes: bool) -> None:
     crash = Verdict(False, "pod kw-0 crashes: exit code 7", "container_crash", 3.0, "kw-0", "kaiwudb")
-    assert find_start_failure(pod(0, ended=ended, restarts=restarts)) == (crash if crashes else None)
+    assert find_start_failure(pod(0, exit_code=ended, restarts=restarts)) == (crash if crashes else None)
 
 
 @pytest.mark.parametrize(
@@ -88,7 +88,7 @@ def test_container_counts_as_crashing_after_its_second_failure(ended: int | None
     ],
 )
 def test_kubelet_message_is_reduced_to_its_cause(message: str, says: str) -> None:
-    assert extract_cause(message) == says
+    assert extract_cause_from_kubelet_message(message) == says
 
 
 def test_failed_image_pull_names_the_new_image() -> None:
@@ -147,7 +147,9 @@ def helper_pod(phase: str, code: int | None = None, message: str = "", *, what: 
 EVICTED = {"metadata": {"name": "x"}, "status": {"phase": "Failed", "message": "Evicted"}}
 
 
-@pytest.mark.parametrize(("what", "judge"), [("volume", check_volume_prepared), ("pull", check_pre_pull_pod_succeeded)])
+@pytest.mark.parametrize(
+    ("what", "judge"), [("volume", check_volume_pod_succeeded), ("pull", check_pre_pull_pod_succeeded)]
+)
 def test_helper_pod_is_done_when_its_container_has_succeeded(what: str, judge: Any) -> None:
     assert judge(helper_pod("Succeeded", 0, what=what), "x") is DONE
     assert judge(helper_pod("Running", 0, what=what), "x") is DONE, "the phase comes later"
@@ -168,7 +170,7 @@ def test_helper_pod_is_done_when_its_container_has_succeeded(what: str, judge: A
 def test_failed_helper_pod_reports_its_message(ended: Any, never: str, of_volume: str, of_image: str) -> None:
     """C(never) is the reason for a pod that prepares a volume."""
     volume, image = (helper_pod(*ended, what=what) if ended else EVICTED for what in ("volume", "pull"))
-    assert check_volume_prepared(volume, "x") == Verdict(False, of_volume, never, 0.0, "x", "volume")
+    assert check_volume_pod_succeeded(volume, "x") == Verdict(False, of_volume, never, 0.0, "x", "volume")
     why = f"the image does not run: {of_image}"
     assert check_pre_pull_pod_succeeded(image, "x") == Verdict(False, why, "container_crash", 0.0, "x", "pull")
 
@@ -193,7 +195,7 @@ def with_mesh_containers(
 
 
 def test_helper_pod_in_a_mesh_is_done_when_its_own_container_has_succeeded() -> None:
-    for judge, what in ((check_volume_prepared, "volume"), (check_pre_pull_pod_succeeded, "pull")):
+    for judge, what in ((check_volume_pod_succeeded, "volume"), (check_pre_pull_pod_succeeded, "pull")):
         busy = with_mesh_containers(helper_pod("Running", what=what))
         assert judge(busy, "x") == Verdict(False, "pod x is Running", pod="x")
         assert judge(with_mesh_containers(helper_pod("Running", 0, what=what)), "x") is DONE, "its proxy never ends"
@@ -206,7 +208,9 @@ def test_helper_pod_in_a_mesh_is_done_when_its_own_container_has_succeeded() -> 
 
 def test_failed_init_container_of_a_helper_pod_is_named() -> None:
     failed = container_status("mesh-init", terminated={"exitCode": 2, "message": "no iptables\n"})
-    found = check_volume_prepared(with_mesh_containers(helper_pod("Failed"), before=[failed], beside=[]), "kw.volume-0")
+    found = check_volume_pod_succeeded(
+        with_mesh_containers(helper_pod("Failed"), before=[failed], beside=[]), "kw.volume-0"
+    )
     assert found.why == "its init container mesh-init failed before it, with exit code 2: no iptables"
     assert found.never == "volume_prepare"
 
@@ -230,10 +234,10 @@ def test_crashing_sidecar_makes_a_database_pod_unready_but_still_running() -> No
 
 def test_database_container_is_found_by_its_name_or_volume() -> None:
     named = with_mesh_containers(pod(0))
-    assert database_container(named)["name"] == "kaiwudb"
+    assert find_database_container(named)["name"] == "kaiwudb"
     named["spec"]["containers"][1] = {"name": "db", "volumeMounts": [{"name": "datadir", "mountPath": "/data"}]}
-    assert database_container(named)["name"] == "db"
-    assert (store_path(named), store_path(pod(0)), store_path(None)) == ("/data", "", "")
+    assert find_database_container(named)["name"] == "db"
+    assert (data_mount_path(named), data_mount_path(pod(0)), data_mount_path(None)) == ("/data", "", "")
 
 
 # When a pod of factories.pod(deleting=True) should have ended.
@@ -242,7 +246,7 @@ DUE = datetime(2026, 11, 23, 10, 0, tzinfo=timezone.utc).timestamp()
 
 @pytest.mark.parametrize(("after", "late"), [(-60, False), (0, False), (30, False), (31, True), (86400, True)])
 def test_pod_that_should_have_ended_names_its_kubernetes_node_and_a_remedy(after: float, late: bool) -> None:
-    text = describe_overdue_pod([pod(0), pod(3, deleting=True)], DUE + after)
+    text = describe_pod_stuck_terminating([pod(0), pod(3, deleting=True)], DUE + after)
     for value in ("Kubernetes node w4 ", "kubectl -n db delete pod --force kw-3"):
         assert (value in text) is bool(text) is late
 
@@ -251,10 +255,10 @@ def test_pod_that_should_have_ended_names_its_kubernetes_node_and_a_remedy(after
     ("found", "was_started"),
     [
         (pod(0), True),
-        (pod(0, ended=1), True),
+        (pod(0, exit_code=1), True),
         (pod(0, waiting=("CrashLoopBackOff", ""), restarts=1), True),
         (pod(0, waiting=("ImagePullBackOff", "")), False),
     ],
 )
 def test_database_was_started_if_its_container_runs_has_ended_or_was_restarted(found: Any, was_started: bool) -> None:
-    assert was_ever_started(found) is was_started
+    assert was_database_ever_started(found) is was_started

@@ -8,7 +8,7 @@ import pytest
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.plan.step import PullImageStep
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.steps.rollout.pre_pull import pre_pull_image
 from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.factories import NEW, live, spec
-from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.fakes import Clock, worked
+from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.fakes import Clock, finished_status
 from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.living_world import LivingWorld
 from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.runs import context, refused
 from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.single_steps import (
@@ -21,8 +21,8 @@ STEP = PullImageStep("prepull", "", "upgrade", kube_node_by_pod={"kw-0": "w1", "
 @pytest.mark.parametrize("build", ["V3.2.2", ""])
 def test_image_runs_once_on_each_node_and_is_recorded_with_its_build(clock: Clock, build: str) -> None:
     world = LivingWorld(clock)
-    world.printed = dict.fromkeys(("kw.pull-0", "kw.pull-2"), f"KaiwuDB Version:  {build}\n" if build else "")
-    ctx = context(world, of=spec(image=NEW))
+    world.pod_logs = dict.fromkeys(("kw.pull-0", "kw.pull-2"), f"KaiwuDB Version:  {build}\n" if build else "")
+    ctx = context(world, options=spec(image=NEW))
     pre_pull_image(ctx, STEP)
     assert [write for write in world.writes if "create" in write] == ["create Pod/kw.pull-0", "create Pod/kw.pull-2"]
     assert world.journal.pulled == {"image": NEW, "nodes": ["w1", "w3"], "build": build}
@@ -34,7 +34,7 @@ def test_image_that_does_not_run_fails_with_its_kubernetes_node_and_database_pod
     client.on_create = lambda helper: {
         **helper,
         "metadata": {**helper["metadata"], "uid": "helper"},
-        "status": worked(132 if helper["spec"]["nodeName"] == "w3" else 0, container="pull"),
+        "status": finished_status(132 if helper["spec"]["nodeName"] == "w3" else 0, container="pull"),
     }
     with refused("container_crash", f"w3 cannot run {NEW}.* exit code 132.* No pod was restarted", node="kw-2"):
         pre_pull_image(ctx, STEP)

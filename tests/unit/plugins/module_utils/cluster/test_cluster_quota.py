@@ -9,8 +9,8 @@ from typing import Any
 import pytest
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.state.quota import (
     has_quota_for_pods,
-    quota_for_larger_claims,
-    quota_for_new_pods,
+    quota_needed_for_larger_claims,
+    quota_needed_for_new_pods,
 )
 from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.factories import pod
 
@@ -23,7 +23,7 @@ FAST = "fast.storageclass.storage.k8s.io"
 
 
 def test_new_claims_count_in_total_and_for_their_storage_class() -> None:
-    assert quota_for_new_pods(2, [claim_of("10", "fast"), claim_of("5")]) == {
+    assert quota_needed_for_new_pods(2, [claim_of("10", "fast"), claim_of("5")]) == {
         **dict.fromkeys(("pods", "count/pods", "persistentvolumeclaims", "count/persistentvolumeclaims"), 2),
         "requests.storage": 15,
         f"{FAST}/persistentvolumeclaims": 1,
@@ -32,7 +32,7 @@ def test_new_claims_count_in_total_and_for_their_storage_class() -> None:
 
 
 def test_larger_claims_need_only_their_growth() -> None:
-    needed = quota_for_larger_claims([claim_of("10", "fast"), claim_of("5"), claim_of("99")], "30")
+    needed = quota_needed_for_larger_claims([claim_of("10", "fast"), claim_of("5"), claim_of("99")], "30")
     assert needed == {"requests.storage": 45, f"{FAST}/requests.storage": 20}
 
 

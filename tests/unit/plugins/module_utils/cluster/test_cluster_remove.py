@@ -32,21 +32,21 @@ from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.clus
     NAMES,
     OLD,
     claim,
-    deep,
-    during,
+    engine_health,
     ids,
+    journal_during,
     kube_node,
     live,
     observed,
     ranges,
-    silent,
     spec,
-    spec_over,
+    spec_for,
     statefulset,
     volume,
+    without_engine,
 )
 from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.fakes import Clock
-from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.runs import KW, go, refused
+from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.runs import KW, refused, run_once
 from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.single_steps import (
     context_and_server,
     helper_pod,
@@ -60,24 +60,24 @@ def namespace_created_for(cluster: str) -> dict[str, Any]:
     return {"metadata": {"name": "db", "annotations": {"kaiwudb.kubernetes/made-for": cluster}}}
 
 
-def plan_removal_of(seen: Any, **asked: Any) -> Plan:
-    return plan_removal(spec_over(seen, operations=["remove"], **asked), seen)
+def plan_removal_of(state: Any, **requested: Any) -> Plan:
+    return plan_removal(spec_for(state, operations=["remove"], **requested), state)
 
 
 CLAIMS = [{**claim(ordinal), "spec": {"volumeName": f"pvc-{ordinal}"}} for ordinal in range(3)]
-PROVISIONED = live(of=spec(storage="dynamic"), extra=CLAIMS, namespace=namespace_created_for("kw"))
+PROVISIONED = live(options=spec(storage="dynamic"), extra=CLAIMS, namespace=namespace_created_for("kw"))
 LEFT = observed(*CLAIMS, namespace=namespace_created_for("kw"))  # what a removal with retained claims leaves
 
 
 def test_removal_deletes_the_statefulset_first_and_the_namespace_last() -> None:
-    seen = live(extra=[JOURNAL_MAP], namespace=namespace_created_for("kw"))
-    found = plan_removal_of(seen, volumes="wipe")
+    state = live(extra=[JOURNAL_MAP], namespace=namespace_created_for("kw"))
+    found = plan_removal_of(state, volumes="wipe")
     parts = ("statefulset", "pods", "claims", "objects", "volumes", "journal", "namespace")
     assert ids(found) == [f"remove/{part}" for part in parts]
     assert all(step.requested and step.operation == "remove" for step in found.steps)
     assert found.headline == "kw: remove, volumes wipe" and found.steps[4].title == "wipe db.kw-0, db.kw-1, db.kw-2"
     assert found.changes["PersistentVolume/db.kw-1"] == ("present", None) and found.steps[4].local
-    kept = plan_removal_of(seen)
+    kept = plan_removal_of(state)
     assert not {"remove/volumes", "remove/namespace"} & set(ids(kept)), "a later wipe needs the namespace"
     assert "PersistentVolume/db.kw-1" not in kept.changes
     assert {"StatefulSet/kw", "Service/kw-public", "PersistentVolumeClaim/datadir-kw-1"} <= set(kept.changes)
@@ -95,18 +95,18 @@ def test_removal_deletes_cron_jobs_and_certificates_before_the_objects_that_they
 
 
 @pytest.mark.parametrize(
-    ("seen", "policies"),
+    ("state", "policies"),
     [
         (live(), {"wipe": ("wipe", True), "archive": ("", False), "delete": ("", False), "retain": ("", False)}),
         (PROVISIONED, {"wipe": ("wipe", False), "archive": ("archive", False), "delete": ("", False)}),
     ],
 )
 def test_claim_removal_step_has_a_policy_only_if_it_wipes_or_archives(
-    seen: Observed, policies: dict[str, tuple[str, bool]]
+    state: Observed, policies: dict[str, tuple[str, bool]]
 ) -> None:
     """The needed rights depend on it."""
     for policy, expected in policies.items():
-        [step] = (step for step in plan_removal_of(seen, volumes=policy).steps if step.id == "remove/claims")
+        [step] = (step for step in plan_removal_of(state, volumes=policy).steps if step.id == "remove/claims")
         assert (step.policy, step.local) == expected, policy
 
 
@@ -114,14 +114,14 @@ def test_claim_removal_step_has_a_policy_only_if_it_wipes_or_archives(
 def test_removal_keeps_the_secret_with_user_passwords_only_if_it_keeps_the_data(policy: str, keeps: bool) -> None:
     """The data contains the users. After another deploy, nobody would know their passwords."""
     secrets = [{"kind": "Secret", "metadata": {"name": name}} for name in ("kw-app", "kw-users")]
-    seen = live(extra=secrets, namespace=namespace_created_for("kw"))
-    found = plan_removal_of(seen, volumes=policy)
+    state = live(extra=secrets, namespace=namespace_created_for("kw"))
+    found = plan_removal_of(state, volumes=policy)
     [gone] = [step.title for step in found.steps if step.id == "remove/objects"]
     assert "Secret/kw-app" in gone and ("Secret/kw-users" not in gone) is keeps
     assert ("Secret/kw-users" not in found.changes) is keeps and ("remove/namespace" not in ids(found)) is keeps
-    left = replace(seen, objects={kind: {} for kind in seen.objects} | {"Secret": {"kw-users": secrets[1]}})
-    left = replace(left, objects={**left.objects, "PersistentVolume": seen.volumes if keeps else {}})
-    again = plan_removal(spec_over(seen, operations=["remove"], volumes=policy), left)
+    left = replace(state, objects={kind: {} for kind in state.objects} | {"Secret": {"kw-users": secrets[1]}})
+    left = replace(left, objects={**left.objects, "PersistentVolume": state.volumes if keeps else {}})
+    again = plan_removal(spec_for(state, operations=["remove"], volumes=policy), left)
     assert (ids(again) == []) is keeps, "what was kept is no reason to begin anew, and goes with the data"
 
 
@@ -133,8 +133,8 @@ def test_removal_keeps_retained_claims_and_their_namespace(policy: str, keeps: b
     found = plan_removal_of(PROVISIONED, volumes=policy)
     assert ({"remove/claims", "remove/namespace"} <= set(ids(found))) is not keeps
     assert ("PersistentVolumeClaim/datadir-kw-1" in found.changes) is not keeps
-    asked = parse_requested_options({"name": "kw", "namespace": "db", "volumes": policy, "operations": ["remove"]})
-    again = plan_removal(resolve_spec(asked, LEFT.options_from_claims), LEFT)
+    requested = parse_requested_options({"name": "kw", "namespace": "db", "volumes": policy, "operations": ["remove"]})
+    again = plan_removal(resolve_spec(requested, LEFT.options_from_claims), LEFT)
     assert (ids(again) == []) is keeps, "of what was left it is known that a storage class made it"
 
 
@@ -163,8 +163,8 @@ def test_removal_keeps_a_namespace_that_it_did_not_create(where: dict[str, Any])
 
 def test_removal_deletes_the_lock_that_a_killed_removal_left() -> None:
 
-    def left(*seen: Any, **how: Any) -> list[str]:
-        return ids(plan_removal(spec(operations=["remove"]), *seen, **{"has_lock": True, **how}))
+    def left(*state: Any, **how: Any) -> list[str]:
+        return ids(plan_removal(spec(operations=["remove"]), *state, **{"has_lock": True, **how}))
 
     assert left(observed()) == left(observed(volume(0))) == ["remove/lock"]
     assert left(observed(namespace=namespace_created_for("kw"))) == ["remove/lock", "remove/namespace"]
@@ -180,7 +180,7 @@ def test_removal_of_a_missing_cluster_has_no_steps() -> None:
 
 def test_removal_is_refused_if_operations_do_not_include_it() -> None:
     with refused("operation_not_allowed", "remove/statefulset"):
-        plan_removal(spec_over(live(), operations=["create"]), live())
+        plan_removal(spec_for(live(), operations=["create"]), live())
 
 
 def test_removal_of_volumes_is_refused_while_they_are_in_use() -> None:
@@ -191,35 +191,35 @@ def test_removal_of_volumes_is_refused_while_they_are_in_use() -> None:
     # A wipe has created this claim.
     wiping = claim(0, **{"kaiwudb.kubernetes/wiping": "now"})
     assert ids(plan_removal(wipe, observed(volume(0), wiping), volumes_only=True)) == ["remove/volumes"]
-    for seen, what in (
+    for state, what in (
         (live(), "datadir-kw-0, datadir-kw-1, datadir-kw-2"),
         (observed(volume(0), statefulset(spec())), "its StatefulSet exists"),
         (live(without=["StatefulSet/kw"]), "datadir-kw-0, datadir-kw-1, datadir-kw-2"),
     ):
         with refused("volumes_in_use", what, resumable=False):
-            plan_removal(wipe, seen, volumes_only=True)
+            plan_removal(wipe, state, volumes_only=True)
 
 
 def test_removal_of_a_paused_cluster_is_refused() -> None:
     marked = statefulset(spec())
     marked["metadata"]["annotations"]["kaiwudb.kubernetes/paused"] = "09:00 by ann"
-    for asked in ({}, {"paused": False}, {"volumes": "wipe"}):
+    for requested in ({}, {"paused": False}, {"volumes": "wipe"}):
         with refused("paused", "09:00 by ann.*kaiwudb_pause=false", resumable=False):
-            plan_removal_of(live(sts=marked), **asked)
+            plan_removal_of(live(sts=marked), **requested)
 
 
 def test_interrupted_removal_continues_without_the_statefulset() -> None:
     """Only a StatefulSet can have the mark of a pause."""
-    seen = live(
+    state = live(
         without=["StatefulSet/kw"], journal=replace(JOURNAL, operation={"name": "remove", "options": {"image": OLD}})
     )
-    found = plan_removal(spec(operations=["remove"]), seen)
+    found = plan_removal(spec(operations=["remove"]), state)
     assert ids(found)[0] == "remove/pods" and "remove/statefulset" not in ids(found)
 
 
 def test_removal_plan_names_claims_whose_data_the_storage_class_erases() -> None:
-    asked = spec_over(PROVISIONED, operations=["remove"], volumes="delete")
-    found = plan_removal(asked, PROVISIONED, erased_claims=["datadir-kw-0"])
+    requested = spec_for(PROVISIONED, operations=["remove"], volumes="delete")
+    found = plan_removal(requested, PROVISIONED, erased_claims=["datadir-kw-0"])
     (step,) = (step for step in found.steps if step.id == "remove/claims")
     assert step.title.endswith("datadir-kw-0")
 
@@ -228,13 +228,13 @@ def test_removal_is_refused_while_a_scheduled_backup_runs(world: World) -> None:
     """A sidecar that still runs after the backup does not count."""
     meta = {"name": "kw-backups-1", "labels": NAMES.backup_selector}
     pod = {"kind": "Pod", "metadata": meta, "spec": {"containers": []}, "status": {"phase": "Running"}}
-    world._put(pod)
+    world.put(pod)
     with refused("jobs_running", "kw-backups-1", untouched=world):
-        go(world, RemovalTask, {"deletion_protection": False})
+        run_once(world, RemovalTask, {"deletion_protection": False})
     ended = {"name": "backup", "state": {"terminated": {"exitCode": 0, "finishedAt": "2026-12-22T02:31:00Z"}}}
     statuses = [ended, {"name": "a-proxy", "state": {"running": {}}}]
-    world._put({**pod, "status": {"phase": "Running", "containerStatuses": statuses}})
-    go(world, RemovalTask, {"deletion_protection": False})
+    world.put({**pod, "status": {"phase": "Running", "containerStatuses": statuses}})
+    run_once(world, RemovalTask, {"deletion_protection": False})
     assert not world.has("StatefulSet/kw")
 
 
@@ -252,7 +252,7 @@ def test_removal_is_refused_while_a_manual_backup_or_restore_runs(
     monkeypatch.setattr(Engine, "run_query", sessions)
     assert "SET application_name = 'kaiwudb.kubernetes backup'" in SESSION_STATEMENTS
     with refused("jobs_running", "root .*2026-12-22 02:30:00 UTC(?!.*second)", untouched=world):
-        go(world, RemovalTask, {"deletion_protection": False})
+        run_once(world, RemovalTask, {"deletion_protection": False})
 
 
 def test_database_is_not_asked_for_running_backups_if_no_pod_is_ready(clock: Clock) -> None:
@@ -266,28 +266,28 @@ def test_deletion_protection_names_at_most_three_tables(tables: str, listed: str
     assert listed in check_deletion_protection(list(tables), is_enabled=True).sentence
 
 
-def planned_removal(clock: Clock, seen: Observed, **asked: Any) -> Plan:
-    ctx, _client = context_and_server(seen, clock, operations=["remove"], **asked)
-    ctx.known = deep()
+def planned_removal(clock: Clock, state: Observed, **requested: Any) -> Plan:
+    ctx, _client = context_and_server(state, clock, operations=["remove"], **requested)
+    ctx.fixed_health = engine_health()
     return RemovalTask(KW).plan(ctx, is_first=False)
 
 
 @pytest.mark.parametrize(
-    ("asked", "reason"),
+    ("requested", "reason"),
     [({}, "confirmed"), ({"confirm": "kw"}, "protected"), ({"confirm": "kw", "deletion_protection": False}, "")],
 )
 @pytest.mark.parametrize("without", [[], ["StatefulSet/kw"]])
 def test_removal_of_pods_without_a_statefulset_still_needs_confirmation(
-    clock: Clock, asked: dict[str, Any], reason: str, without: list[str]
+    clock: Clock, requested: dict[str, Any], reason: str, without: list[str]
 ) -> None:
     with refused(reason) if reason else contextlib.nullcontext():
-        assert planned_removal(clock, live(without=without), **asked).steps
+        assert planned_removal(clock, live(without=without), **requested).steps
 
 
 def test_interrupted_removal_continues_without_checking_deletion_protection_again(clock: Clock) -> None:
     """The StatefulSet is gone and the pods are ending, so the content of the cluster can no longer be checked."""
-    seen = live(without=["StatefulSet/kw"], journal=during("remove", options={"security": "insecure"}))
-    assert planned_removal(clock, seen, confirm="kw").steps
+    state = live(without=["StatefulSet/kw"], journal=journal_during("remove", options={"security": "insecure"}))
+    assert planned_removal(clock, state, confirm="kw").steps
 
 
 @pytest.mark.parametrize(
@@ -303,12 +303,12 @@ def test_interrupted_removal_continues_without_checking_deletion_protection_agai
 def test_removal_needs_the_right_to_delete_secrets_unless_the_cluster_is_insecure_and_none_is_seen(
     clock: Clock, security: str, denied: bool, without: list[str], needs_right: bool, warns: bool
 ) -> None:
-    seen = live(of=spec(security=security), without=without, secret_denied=denied)
+    state = live(options=spec(security=security), without=without, secret_denied=denied)
     how = {"operations": ["remove"], "confirm": "kw", "deletion_protection": False}
-    ctx, client = context_and_server(seen, clock, **how)
-    ctx.known = deep()
+    ctx, client = context_and_server(state, clock, **how)
+    ctx.fixed_health = engine_health()
     found = RemovalTask(KW).plan(ctx, is_first=True)
-    assert (("delete", "secrets", "", "db") in client.asked) is needs_right
+    assert (("delete", "secrets", "", "db") in client.checked_rights) is needs_right
     assert bool(found.warnings) is warns
 
 
@@ -320,34 +320,34 @@ def test_removal_warns_only_of_claims_whose_data_the_storage_class_erases(clock:
         {"kind": "PersistentVolume", "metadata": {"name": name}, "spec": {"persistentVolumeReclaimPolicy": policy}}
         for name, policy in (("pvc-0", "Delete"), ("pvc-1", "Retain"))
     ]
-    seen = live(of=spec(storage="dynamic"), extra=claims)
+    state = live(options=spec(storage="dynamic"), extra=claims)
     how = {"operations": ["remove"], "confirm": "kw", "deletion_protection": False}
     for policy, is_first, erased in (
         ("delete", True, ["datadir-kw-0"]),
         ("delete", False, []),  # the first plan has said so
         ("retain", True, []),
     ):
-        ctx, _client = context_and_server(seen, clock, *volumes, volumes=policy, **how)
-        ctx.known = deep()
+        ctx, _client = context_and_server(state, clock, *volumes, volumes=policy, **how)
+        ctx.fixed_health = engine_health()
         warnings = RemovalTask(KW).plan(ctx, is_first=is_first).warnings
         assert re.findall(r"datadir-kw-\d", str(warnings)) == erased
 
 
 def test_removal_deletes_the_lock_if_nothing_else_of_the_cluster_is_left(clock: Clock) -> None:
     lock = {"kind": "Lease", "metadata": {"name": NAMES.lock, "namespace": "db"}, "spec": {}}
-    for seen, objects, steps in (
+    for state, objects, steps in (
         (observed(), [lock], ["remove/lock"]),
         (observed(), [], []),
-        (observed(there=False), [lock], []),
+        (observed(has_namespace=False), [lock], []),
     ):
-        ctx, _client = context_and_server(seen, clock, *objects, operations=["remove"])
+        ctx, _client = context_and_server(state, clock, *objects, operations=["remove"])
         assert ids(planning.plan_cluster_removal(ctx, is_first=False)) == steps
 
 
 def test_wipe_of_volumes_is_refused_if_the_namespace_is_missing(clock: Clock) -> None:
     for policy, there, is_refused in (("wipe", False, True), ("wipe", True, False), ("delete", False, False)):
-        seen = observed(volume(0), there=there)
-        ctx, _client = context_and_server(seen, clock, operations=["remove"], volumes=policy)
+        state = observed(volume(0), has_namespace=there)
+        ctx, _client = context_and_server(state, clock, operations=["remove"], volumes=policy)
         with refused("namespace_missing") if is_refused else contextlib.nullcontext():
             assert ids(planning.plan_cluster_removal(ctx, is_first=False, volumes_only=True)) == ["remove/volumes"]
 
@@ -392,7 +392,7 @@ def test_removal_step_waits_until_the_deleted_objects_are_gone(clock: Clock, par
     revision = {"kind": "ControllerRevision", "metadata": {"name": "kw-r1", "labels": NAMES.pod_selector}}
     ctx, client = context_and_server(live(), clock, revision)
     client.deletes_slowly = True
-    remove.delete_part(ctx, Step(f"remove/{part}", ""))
+    remove.delete_cluster_part(ctx, Step(f"remove/{part}", ""))
     assert kind not in {kind for kind, _name in client.objects}
     assert (client.writes[-1] == "delete ControllerRevision/kw-r1") is (part == "statefulset")
 
@@ -413,13 +413,13 @@ def test_removal_treats_data_as_the_volumes_option_says(world: World, policy: st
     """The database may still run on a silent machine, so its data is not erased, and its pod not ended by force for that."""
     if machine != "serves":
         world.node_dies("w3", gone=machine == "gone")
-    asked = {"volumes": policy, "deletion_protection": False}
+    requested = {"volumes": policy, "deletion_protection": False}
     if (policy, machine) == ("wipe", "silent"):
         with refused("timeout"):
-            go(world, RemovalTask, asked)
+            run_once(world, RemovalTask, requested)
         assert "by force" not in str(world.writes) and len(world.stores) == 3 and world.has("PersistentVolume/db.kw-0")
         return
-    progress = go(world, RemovalTask, asked)["progress"]
+    progress = run_once(world, RemovalTask, requested)["progress"]
     assert ("delete Pod/kw-2 by force" in world.writes) is (machine != "serves")
     assert "delete Pod/kw-0" in world.writes and "delete Pod/kw-0 by force" not in world.writes
     reached = {"w1", "w2", "w3"} if machine == "serves" else {"w1", "w2"}
@@ -440,7 +440,7 @@ def test_removal_force_deletes_a_pod_on_an_unreachable_node_only_if_its_volume_i
     clock: Clock, policy: str, forced: bool
 ) -> None:
     nodes = {"w1": kube_node("w1"), "w2": kube_node("w2", ready=False), "w3": None}
-    ctx, client = context_and_server(live(of=spec(storage="dynamic"), kube_nodes=nodes), clock, volumes=policy)
+    ctx, client = context_and_server(live(options=spec(storage="dynamic"), kube_nodes=nodes), clock, volumes=policy)
     client.put(helper_pod("kw.volume-0"))
     graces = []
     client.delete = lambda _kind, name, _namespace, *, grace: graces.append((name, grace))  # type: ignore[method-assign]
@@ -461,8 +461,8 @@ def test_removal_force_deletes_a_pod_on_an_unreachable_node_only_if_its_volume_i
 def test_deletion_protection_counts_only_tables_of_users(
     clock: Clock, tables: list[str] | None, answers: bool, value: str, holds: bool
 ) -> None:
-    ctx, _client = context_and_server(live() if answers else silent(live()), clock)
-    ctx.known = tables and deep([*chain(*(ranges(name=name, count=2) for name in tables))])  # type: ignore[assignment]
+    ctx, _client = context_and_server(live() if answers else without_engine(live()), clock)
+    ctx.fixed_health = tables and engine_health([*chain(*(ranges(name=name, count=2) for name in tables))])  # type: ignore[assignment]
     gate = remove.check_deletion_protection(ctx)
     assert (gate.value, gate.holds) == (value, holds)
     ctx.observed = observed()
@@ -471,11 +471,11 @@ def test_deletion_protection_counts_only_tables_of_users(
 
 def test_removal_of_the_statefulset_records_the_options_and_deletes_the_pods(clock: Clock) -> None:
     """Without a StatefulSet, only the journal says what to remove. The pods get a short grace period at once."""
-    seen = live(journal=replace(JOURNAL, recreate={"metadata": {"name": "kw"}}))
-    ctx, client = context_and_server(seen, clock, volumes="archive")
-    remove.delete_part(ctx, Step("remove/statefulset", ""))
+    state = live(journal=replace(JOURNAL, recreate={"metadata": {"name": "kw"}}))
+    ctx, client = context_and_server(state, clock, volumes="archive")
+    remove.delete_cluster_part(ctx, Step("remove/statefulset", ""))
     assert client.writes[1:] == ["delete StatefulSet/kw", *(f"delete Pod/kw-{ordinal}" for ordinal in range(3))]
-    noted = Journal.read(client.objects["ConfigMap", NAMES.journal])
+    noted = Journal.from_configmap(client.objects["ConfigMap", NAMES.journal])
     assert (noted.operation.name, noted.operation.options["image"], noted.recreate) == ("remove", OLD, {})
 
 
@@ -489,8 +489,8 @@ def test_removal_of_the_statefulset_records_the_options_and_deletes_the_pods(clo
 def test_removal_of_pods_keeps_claims_that_a_later_step_needs(
     clock: Clock, storage: str, policy: str, claims_too: bool
 ) -> None:
-    ctx, client = context_and_server(live(of=spec(storage=storage)), clock, volumes=policy)
-    remove.delete_part(ctx, Step("remove/pods", ""))
+    ctx, client = context_and_server(live(options=spec(storage=storage)), clock, volumes=policy)
+    remove.delete_cluster_part(ctx, Step("remove/pods", ""))
     pods = [f"delete Pod/kw-{ordinal}" for ordinal in range(3)]
     assert client.writes == [*pods, *(f"delete {name}" for name in CLAIM_NAMES if claims_too)]
 
@@ -503,14 +503,14 @@ def test_removal_deletes_all_other_objects_except_passwords_of_kept_data(clock: 
         {"kind": "NetworkPolicy", "metadata": {"name": "kw"}},
     ]
     ctx, client = context_and_server(live(extra=[users, *more]), clock, helper_pod("kw.volume-0"), volumes=policy)
-    remove.delete_part(ctx, Step("remove/objects", ""))
+    remove.delete_cluster_part(ctx, Step("remove/objects", ""))
     kinds = ("PodDisruptionBudget", "Service", "ServiceAccount", "NetworkPolicy", "Secret")
     expected = [f"delete {kind}/{name}" for kind in kinds for name in ctx.observed.objects[kind]]
     assert "delete Secret/kw-app" in expected and len(expected) == 7
     assert client.writes == [item for item in expected if policy != "retain" or item != "delete Secret/kw-users"]
     assert ("kw-users" in str(ctx.handover.lines)) is (policy == "retain")
     client.writes.clear()
-    remove.delete_part(ctx, Step("remove/journal", ""))
+    remove.delete_cluster_part(ctx, Step("remove/journal", ""))
     assert client.writes == [
         "delete Pod/kw.volume-0",
         f"delete Lease/{NAMES.backup}",
@@ -523,21 +523,21 @@ def test_removal_deletes_all_other_objects_except_passwords_of_kept_data(clock: 
     [("dynamic", "retain", True), ("dynamic", "delete", False), ("local", "retain", False)],
 )
 def test_removal_reports_the_number_of_kept_claims(clock: Clock, storage: str, policy: str, says: bool) -> None:
-    ctx, _client = context_and_server(live(of=spec(storage=storage)), clock, volumes=policy)
-    remove.delete_part(ctx, Step("remove/journal", ""))
+    ctx, _client = context_and_server(live(options=spec(storage=storage)), clock, volumes=policy)
+    remove.delete_cluster_part(ctx, Step("remove/journal", ""))
     assert ("3 claims kept" in str(ctx.handover.lines)) is says
 
 
 @pytest.mark.parametrize(
-    ("asked", "right"),
+    ("requested", "right"),
     [
         ({"volumes": "wipe"}, "create persistentvolumeclaims"), ({"volumes": "wipe", "storage": "dynamic"}, "create persistentvolumeclaims"),
         ({"volumes": "archive", "storage": "dynamic"}, "patch persistentvolumes"), ({"volumes": "archive"}, "delete persistentvolumes"),
     ],
 )  # fmt: skip
-def test_rights_needed_for_a_removal_depend_on_option_volumes(asked: dict[str, Any], right: str) -> None:
-    made = spec(**asked, operations=["remove"])
-    needed = missing_rights.rights_for_plan(plan_removal(made, live(of=made)))
+def test_rights_needed_for_a_removal_depend_on_option_volumes(requested: dict[str, Any], right: str) -> None:
+    made = spec(**requested, operations=["remove"])
+    needed = missing_rights.list_rights_for_plan(plan_removal(made, live(options=made)))
     assert right in [f"{verb} {resource}" for verb, resource, _group, _namespaced in needed]
-    plain = missing_rights.rights_for_plan(plan_removal(spec(operations=["remove"]), live()))
+    plain = missing_rights.list_rights_for_plan(plan_removal(spec(operations=["remove"]), live()))
     assert not [resource for _verb, resource, _group, _namespaced in plain if resource == "persistentvolumes"]

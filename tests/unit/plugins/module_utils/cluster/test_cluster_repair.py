@@ -13,8 +13,8 @@ from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._common.errors 
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._kube.errors import KubeError
 from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.factories import JOURNAL, OLD, spec
 from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.living_world import LivingWorld
-from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.runs import go, killed
-from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.world import World, stop_clocks
+from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.runs import killed, run_once
+from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.world import World, use_fake_clock
 
 OPERATIONS = ["create", "initialize", "reconfigure", "scale_out"]
 DEPLOY = {"image": OLD, "security": "insecure", "operations": OPERATIONS}
@@ -29,23 +29,23 @@ def test_deploy_repairs_the_image_of_a_pod_and_the_selector_of_a_service(world: 
     """This needs no permission for an upgrade. The Service comes first, because clients cannot connect without it."""
     world["Pod/kw-1"]["spec"]["containers"][0]["image"] = "elsewhere/kwdb:3.2.1"
     world["Service/kw-public"]["spec"]["selector"] = {"wrong": "label"}
-    assert go(world, asked=DEPLOY)["steps"] == ["repair/Service/kw-public", "reconfigure/kw-1"]
+    assert run_once(world, options=DEPLOY)["steps"] == ["repair/Service/kw-public", "reconfigure/kw-1"]
     assert world["Pod/kw-1"]["spec"]["containers"][0]["image"] == OLD
     assert "wrong" not in world["Service/kw-public"]["spec"]["selector"]
-    assert go(world, asked=DEPLOY)["steps"] == []
+    assert run_once(world, options=DEPLOY)["steps"] == []
 
 
 def test_deploy_restores_a_deleted_statefulset_and_claim_with_the_data(world: World) -> None:
     record_options(world)
     world.delete("PersistentVolumeClaim", "datadir-kw-1")
     del world.objects["StatefulSet", "kw"]
-    foreseen = go(world, asked=DEPLOY, check=True)["steps"]
-    assert go(world, asked=DEPLOY)["steps"] == foreseen == ["create/StatefulSet/kw", "settle", "reclaim/kw-1"]
+    foreseen = run_once(world, options=DEPLOY, check=True)["steps"]
+    assert run_once(world, options=DEPLOY)["steps"] == foreseen == ["create/StatefulSet/kw", "settle", "reclaim/kw-1"]
     assert "deletionTimestamp" not in world["PersistentVolumeClaim/datadir-kw-1"]["metadata"]
-    assert world.lives(1) == 2 and world.whole(), "with its data"
-    stamp = store_identity.read_noted_identity(world["PersistentVolumeClaim/datadir-kw-1"])
+    assert world.node_id_on(1) == 2 and world.ranges_whole(), "with its data"
+    stamp = store_identity.identity_from_annotations(world["PersistentVolumeClaim/datadir-kw-1"])
     assert stamp is not None and stamp.node_id == 2, "the new claim says whose data it has"
-    assert go(world, asked=DEPLOY)["steps"] == []
+    assert run_once(world, options=DEPLOY)["steps"] == []
 
 
 def test_deploy_reads_options_from_pods_if_statefulset_and_journal_are_gone(world: World) -> None:
@@ -56,7 +56,7 @@ def test_deploy_reads_options_from_pods_if_statefulset_and_journal_are_gone(worl
         pod["volumes"] = [*(pod.get("volumes") or ()), {"name": "topology", "configMap": {"name": "kw-topology"}}]
         pod["containers"][0]["resources"] = amounts
     del world.objects["StatefulSet", "kw"], world.objects["ConfigMap", "kw-journal"]
-    result = go(world, asked=DEPLOY)
+    result = run_once(world, options=DEPLOY)
     made = world["StatefulSet/kw"]["spec"]["template"]["spec"]
     assert "topology" in [volume["name"] for volume in made["volumes"]]
     assert made["containers"][0]["resources"] == amounts
@@ -69,7 +69,7 @@ def test_deploy_restores_the_statefulset_even_if_a_volume_is_being_deleted(world
     world.delete("PersistentVolume", "db.kw-1")
     world.delete("PersistentVolumeClaim", "datadir-kw-1")
     del world.objects["StatefulSet", "kw"]
-    assert go(world, asked=DEPLOY)["steps"] == ["create/StatefulSet/kw", "settle"]
+    assert run_once(world, options=DEPLOY)["steps"] == ["create/StatefulSet/kw", "settle"]
 
 
 @pytest.mark.parametrize("check", [True, False])
@@ -79,7 +79,7 @@ def test_unreachable_api_server_is_reported_with_nothing_changed(world: World, c
 
     world.get = world.list = fail_to_connect  # type: ignore[method-assign]
     with pytest.raises(TaskError, match=r"Connection refused\. Nothing was changed\.$"):
-        go(world, asked=DEPLOY, check=check)
+        run_once(world, options=DEPLOY, check=check)
 
 
 def test_deploy_reports_that_a_pod_came_back_without_its_data(world: World) -> None:
@@ -87,19 +87,19 @@ def test_deploy_reports_that_a_pod_came_back_without_its_data(world: World) -> N
     record_options(world)
     world.delete("PersistentVolumeClaim", "datadir-kw-1")
     world.delete("Pod", "kw-1")
-    world.empty(1)
+    world.erase_store(1)
     lost = "kw-1 has lost its data and now serves as a new database node. To remove the old node 2, run playbook replace_node with kaiwudb_node=kw-1"
-    result = go(world, asked=DEPLOY)
+    result = run_once(world, options=DEPLOY)
     assert lost in result["progress"] and not any("with its data" in line for line in result["progress"])
-    assert lost in go(world, asked=DEPLOY)["warnings"], "as long as it is so"
+    assert lost in run_once(world, options=DEPLOY)["warnings"], "as long as it is so"
 
 
 def test_plan_after_an_interrupted_rollout_checks_the_gates_for_the_next_pod(monkeypatch: pytest.MonkeyPatch) -> None:
     """The first pod has already restarted."""
-    world = LivingWorld(stop_clocks(monkeypatch))
+    world = LivingWorld(use_fake_clock(monkeypatch))
     with killed(world, after="patch StatefulSet/kw"):
-        go(world, asked={"cache": ".1"})
+        run_once(world, options={"cache": ".1"})
     world["Node/w2"]["spec"]["unschedulable"] = True
-    plan = go(world, asked={"cache": ".1"}, check=True)["plan"]
+    plan = run_once(world, options={"cache": ".1"}, check=True)["plan"]
     assert [step["id"] for step in plan["steps"]] == ["reconfigure/kw-2", "reconfigure/kw-1", "reconfigure/kw-0"]
     assert [gate["name"] for gate in plan["gates"] if not gate["holds"]] == ["ranges_steady", "place_kept"]

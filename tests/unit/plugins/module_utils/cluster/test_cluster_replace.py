@@ -38,22 +38,22 @@ from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.clus
     RETIRED,
     WORKERS,
     claim,
-    deep,
-    during,
-    gone,
+    engine_health,
     ids,
+    journal_during,
     kube_node,
     live,
     observed,
     plan,
     pod,
     ranges,
+    removed_row,
     row,
-    silent,
     spec,
-    spec_over,
+    spec_for,
     statefulset,
     volume,
+    without_engine,
 )
 from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.fakes import Clock
 from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.runs import KW, context, refused
@@ -94,24 +94,24 @@ def state_with_dead_node(
 
 
 def plan_for(
-    seen: Observed,
+    state: Observed,
     nodes: Any = WITHOUT_W3,
     known: EngineHealth | None = None,
     *,
     is_confirmed_lost: bool = False,
     target: str = "",
-    **asked: Any,
+    **requested: Any,
 ) -> Plan:
-    loss = replace(lost_node.diagnose_pod(seen, 2, nodes), is_confirmed_lost=is_confirmed_lost)
+    loss = replace(lost_node.diagnose_pod(state, 2, nodes), is_confirmed_lost=is_confirmed_lost)
     return plan_replace.plan_replacement(
-        spec_over(seen, **asked), seen, known or deep(), 2, nodes, loss=loss, target_kube_node=target
+        spec_for(state, **requested), state, known or engine_health(), 2, nodes, loss=loss, target_kube_node=target
     )
 
 
 def journal_of_replacement(**lost: Any) -> Journal:
     kept = {**LOST.to_dict(), **lost}
-    begun = during("replace_node", f"release_volume/{kept['pod']}", pod=kept["pod"])
-    return begun.begin_replacement(kept, "ann", "2026-11-23T10:00:00Z")
+    begun = journal_during("replace_node", f"release_volume/{kept['pod']}", pod=kept["pod"])
+    return begun.begin_pod_replacement(kept, "ann", "2026-11-23T10:00:00Z")
 
 
 def workers_with_w3(**how: Any) -> list[Any]:
@@ -177,7 +177,7 @@ def test_loss_is_diagnosed_from_the_kubernetes_node_and_the_pod(
         ([row(3, 2)], "none", "node 3 "),
         ([row(3, 2, is_decommissioning=True)], "left", "node 3 "),
         ([row(3, 2, **DEAD), row(4, 2)], "emptied", "node 4, but was node 3"),
-        ([gone(3, 2), row(4, 2)], "none", "node 4 "),  # node 3 was decommissioned
+        ([removed_row(3, 2), row(4, 2)], "none", "node 4 "),  # node 3 was decommissioned
     ],
 )
 def test_pod_that_serves_is_not_diagnosed_as_lost(rows: list[Any], kind: str, text: str) -> None:
@@ -193,14 +193,14 @@ def test_diagnosis_of_an_unschedulable_pod_quotes_the_scheduler() -> None:
 
 def test_deleted_persistent_volume_is_replaced_if_its_disk_is_confirmed_as_lost() -> None:
     lost_claim = {**with_uid(claim(2), "c1"), "status": {"phase": "Lost"}}
-    seen = state_with_dead_node(extra=[lost_claim], without=["PersistentVolume/db.kw-2"])
-    assert ids(plan_for(seen, is_confirmed_lost=True)) == ALL_STEPS
+    state = state_with_dead_node(extra=[lost_claim], without=["PersistentVolume/db.kw-2"])
+    assert ids(plan_for(state, is_confirmed_lost=True)) == ALL_STEPS
 
 
 def test_storage_of_the_first_pod_is_compared_with_its_own_claim() -> None:
     lost, journal = replace(LOST, pod="kw-0"), journal_of_replacement(pod="kw-0", detaching=True)
-    seen = live(extra=[with_uid(claim(0), "c1")], journal=journal)
-    assert not lost_node.is_old_storage_deleted(seen, lost) and not lost_node.has_begun_storage_deletion(seen, lost)
+    state = live(extra=[with_uid(claim(0), "c1")], journal=journal)
+    assert not lost_node.is_old_storage_deleted(state, lost) and not lost_node.has_begun_storage_deletion(state, lost)
 
 
 def test_lost_kubernetes_node_is_taken_from_the_claim_if_pod_and_volume_are_gone() -> None:
@@ -230,27 +230,31 @@ WAITING, SERVING = [*OTHER_PODS, PENDING], [*OTHER_PODS, pod(2)]
 CLAIM, VOLUME = with_uid(claim(2), "c2"), with_uid(volume(2, "w4"), "v2")
 NOTED = with_uid(volume(2, "w4", **{STORE_IDENTITY: StoreIdentity(ID, 4).to_json()}), "v2")
 BACK: dict[str, Any] = {"rows": [*LEAVING, row(4, 2)], "pods": SERVING}
-MOVED = deep(ranges((1, 2, 4)))
+MOVED = engine_health(ranges((1, 2, 4)))
 
 
 @pytest.mark.parametrize(
     ("how", "known", "steps"),
     [
-        ({}, deep(), ALL_STEPS[1:]),
-        ({"without": ["PersistentVolumeClaim/datadir-kw-2"]}, deep(), ALL_STEPS[1:]),  # the old volume is still there
-        ({"extra": [CLAIM], "pods": WAITING, "without": ["PersistentVolume/db.kw-2"]}, deep(), ALL_STEPS[2:]),
-        ({"extra": [CLAIM, VOLUME], "pods": WAITING}, deep(), ALL_STEPS[3:]),
-        ({**BACK, "extra": [CLAIM, VOLUME]}, deep(), ALL_STEPS[4:]),
+        ({}, engine_health(), ALL_STEPS[1:]),
+        (
+            {"without": ["PersistentVolumeClaim/datadir-kw-2"]},
+            engine_health(),
+            ALL_STEPS[1:],
+        ),  # the old volume is still there
+        ({"extra": [CLAIM], "pods": WAITING, "without": ["PersistentVolume/db.kw-2"]}, engine_health(), ALL_STEPS[2:]),
+        ({"extra": [CLAIM, VOLUME], "pods": WAITING}, engine_health(), ALL_STEPS[3:]),
+        ({**BACK, "extra": [CLAIM, VOLUME]}, engine_health(), ALL_STEPS[4:]),
         ({**BACK, "extra": [CLAIM, VOLUME]}, MOVED, ALL_STEPS[4:]),  # the store identity is not written yet
         ({**BACK, "extra": [CLAIM, NOTED]}, MOVED, ["drained/kw-2"]),
         ({**BACK, "extra": [CLAIM, NOTED], "journal": JOURNAL}, MOVED, []),
         # The old node has returned with its store, so it is not the new node.
-        ({"rows": [row(3, 2)], "pods": SERVING}, deep(), ALL_STEPS),
+        ({"rows": [row(3, 2)], "pods": SERVING}, engine_health(), ALL_STEPS),
     ],
 )
 def test_replacement_plans_only_missing_steps(how: dict[str, Any], known: EngineHealth, steps: list[str]) -> None:
-    seen = state_with_dead_node(**{"rows": LEAVING, "journal": journal_of_replacement(), **how})
-    assert ids(plan_for(seen, WORKERS if "pods" in how and how["pods"] is SERVING else WITHOUT_W3, known)) == steps
+    state = state_with_dead_node(**{"rows": LEAVING, "journal": journal_of_replacement(), **how})
+    assert ids(plan_for(state, WORKERS if "pods" in how and how["pods"] is SERVING else WITHOUT_W3, known)) == steps
 
 
 def test_pod_that_rejoined_with_an_empty_store_only_needs_its_old_node_decommissioned() -> None:
@@ -267,8 +271,8 @@ def test_pod_that_rejoined_with_an_empty_store_only_needs_its_old_node_decommiss
 
 
 def test_node_that_was_decommissioned_before_is_not_decommissioned_again() -> None:
-    seen = state_with_dead_node(rows=[gone(3, 2), row(5, 2, **DEAD)])
-    found = plan_for(seen, known=deep(ranges((1, 2, 5))))
+    state = state_with_dead_node(rows=[removed_row(3, 2), row(5, 2, **DEAD)])
+    found = plan_for(state, known=engine_health(ranges((1, 2, 5))))
     assert found.steps[0].ids == (5,)
     assert found.steps[0].lost_node.before == (3, 5)
 
@@ -291,28 +295,29 @@ def test_lost_node_is_found_by_its_id_on_the_volume_after_a_full_restart() -> No
 
 
 def test_new_volume_avoids_the_lost_kubernetes_node_unless_the_user_chooses_it() -> None:
-    seen = state_with_dead_node()
-    assert plan_for(seen, workers_with_w3()).steps[2].node == "w4", "never where it was by itself"
-    assert plan_for(seen, workers_with_w3(), target="w3").steps[2].node == "w3"
+    state = state_with_dead_node()
+    assert plan_for(state, workers_with_w3()).steps[2].node == "w4", "never where it was by itself"
+    assert plan_for(state, workers_with_w3(), target="w3").steps[2].node == "w3"
     with refused("no_node", "w2 already has (?!.*another disk)"):
-        plan_for(seen, workers_with_w3(), target="w2")
+        plan_for(state, workers_with_w3(), target="w2")
     three = [node for node in workers_with_w3() if node["metadata"]["name"] < "w4"]
     with refused("no_node", "Or give w3 itself as kubernetes_node, when it has another disk"):
-        plan_for(seen, three)
+        plan_for(state, three)
     with refused("no_node"):
-        plan_for(seen, workers_with_w3(), local_nodes=["w3"])
-    assert plan_for(seen, None, is_confirmed_lost=True, local_nodes=["w3", "w5"]).steps[2].node == "w5"
+        plan_for(state, workers_with_w3(), local_nodes=["w3"])
+    assert plan_for(state, None, is_confirmed_lost=True, local_nodes=["w3", "w5"]).steps[2].node == "w5"
     for named in ([], ["w3"]):
         with refused("no_node", "kubernetes_node"):
-            plan_for(seen, None, is_confirmed_lost=True, local_nodes=named)
-    assert plan_for(seen, None, is_confirmed_lost=True, target="w5").steps[2].node == "w5"
+            plan_for(state, None, is_confirmed_lost=True, local_nodes=named)
+    assert plan_for(state, None, is_confirmed_lost=True, target="w5").steps[2].node == "w5"
 
 
 def state_with_zones(*, of: str = "zone", told: str = "zone=c") -> Any:
     """Return a cluster with each of its three nodes in a separate zone, which the engine knows."""
     where = spec(locality=of)
     return state_with_dead_node(
-        of=where, extra=[manifests.build_topology_configmap(where, {"kw-0": "zone=a", "kw-1": "zone=b", "kw-2": told})]
+        options=where,
+        extra=[manifests.build_topology_configmap(where, {"kw-0": "zone=a", "kw-1": "zone=b", "kw-2": told})],
     )
 
 
@@ -373,25 +378,25 @@ def test_plan_says_what_happens_to_the_old_local_volume(policy: str, fate: str) 
 
 def test_replacement_with_a_storage_class_has_no_step_that_creates_a_volume() -> None:
     dynamic = spec(storage="dynamic", storage_class="fast")
-    found = plan_for(state_with_dead_node(of=dynamic, without=["PersistentVolume/db.kw-2"]))
+    found = plan_for(state_with_dead_node(options=dynamic, without=["PersistentVolume/db.kw-2"]))
     assert ids(found) == [step for step in ALL_STEPS if not step.startswith("volume/")]
     assert found.steps[1].local is False
 
 
 def test_replacement_starts_again_if_the_new_kubernetes_node_is_lost() -> None:
     extra = [CLAIM, with_uid(volume(2, "w4", uid="c2"), "v2")]
-    seen = state_with_dead_node(rows=LEAVING, journal=journal_of_replacement(), extra=extra, pods=WAITING)
-    found = plan_for(seen, workers_without("w3", "w4"))
+    state = state_with_dead_node(rows=LEAVING, journal=journal_of_replacement(), extra=extra, pods=WAITING)
+    found = plan_for(state, workers_without("w3", "w4"))
     why = "Kubernetes node w4 does not exist any more"
     lost = lost_node.Replacement("kw-2", (3,), (3,), "c2", "v2", ("w3", "w4"), "node_gone", why, "w4")
     assert ids(found) == ALL_STEPS[1:] and found.steps[0].lost_node == lost
     assert found.steps[1].node == "w5"
-    assert ids(plan_for(seen)) == ALL_STEPS[3:], "where the new place is there, it is waited for"
-    assert ids(plan_for(seen, target="w5")) == ALL_STEPS[1:], "unless another one is named"
+    assert ids(plan_for(state)) == ALL_STEPS[3:], "where the new place is there, it is waited for"
+    assert ids(plan_for(state, target="w5")) == ALL_STEPS[1:], "unless another one is named"
 
 
 @pytest.mark.parametrize(
-    ("seen", "notes", "target", "counts"),
+    ("state", "notes", "target", "counts"),
     [
         ("at first", {}, "", True), ("at first", {"lost_on": "w3"}, "", True),
         ("moved", {"lost_on": "w3"}, "", False),  # this run has moved it there
@@ -400,11 +405,11 @@ def test_replacement_starts_again_if_the_new_kubernetes_node_is_lost() -> None:
     ],
 )  # fmt: skip
 def test_option_lost_does_not_apply_to_the_kubernetes_node_that_the_pod_moved_to(
-    seen: str, notes: dict[str, Any], target: str, counts: bool
+    state: str, notes: dict[str, Any], target: str, counts: bool
 ) -> None:
     """The kubelet of that node may only be unavailable for a minute, and the node has the new store."""
     silent_one = [{**node, **kube_node(node["metadata"]["name"], ready=False)} for node in WORKERS]
-    found = state_with_lost_new_node() if seen == "moved" else state_with_dead_node()
+    found = state_with_lost_new_node() if state == "moved" else state_with_dead_node()
     loss = lost_node.diagnose_pod(found, 2, silent_one)
     assert loss.kind == "node_silent"
     task = ReplaceTask(KW, node="2", lost=True, kubernetes_node=target)
@@ -424,7 +429,7 @@ def state_with_lost_new_node(*, is_live: bool = False, uid: str = "c2") -> Obser
 
 def test_replacement_starts_again_if_the_new_disk_fails_before_it_is_complete() -> None:
     """Its Kubernetes node is ready, so a database node that has joined and is dead there is lost."""
-    found = plan_for(state_with_lost_new_node(), WORKERS, deep(ranges((1, 2, 3))))
+    found = plan_for(state_with_lost_new_node(), WORKERS, engine_health(ranges((1, 2, 3))))
     assert ids(found) == ALL_STEPS
     lost = found.steps[0].lost_node
     assert (lost.ids, lost.before, lost.claim, lost.volume) == ((3, 4), (3, 4), "c2", "v2")
@@ -463,7 +468,7 @@ def test_invalid_replacement_in_the_journal_is_ignored() -> None:
     for lost in ({"pod": "kw-2"}, {"pod": "kw-2", "ids": ["x"], "before": [], "claim": "", "volume": ""}):
         assert ids(plan_for(state_with_dead_node(journal=replace(JOURNAL, replacing={"kw-2": lost})))) == ALL_STEPS
     for nonsense in ('{"replacing": 7}', '{"replacing": {"kw-2": 7}}'):
-        assert Journal.read({"data": {"journal": nonsense}}).replacing == {}
+        assert Journal.from_configmap({"data": {"journal": nonsense}}).replacing == {}
 
 
 def test_storage_deletion_counts_as_begun_only_if_it_is_in_the_journal_and_the_claim_is_deleted() -> None:
@@ -483,11 +488,12 @@ def test_storage_deletion_counts_as_begun_only_if_it_is_in_the_journal_and_the_c
 
 
 def gates_for(
-    seen: Observed, known: EngineHealth | None = None, *, kind: str = "node_gone", is_confirmed_lost: bool = False
+    state: Observed, known: EngineHealth | None = None, *, kind: str = "node_gone", is_confirmed_lost: bool = False
 ) -> dict[str, Any]:
     loss = lost_node.PodDiagnosis(kind, "Kubernetes node w3 does not answer", "w3", is_confirmed_lost)
     return {
-        gate.name: gate for gate in check_before_replacement(seen, known or deep(kept_for=15.0, apart=15.0), LOST, loss)
+        gate.name: gate
+        for gate in check_before_replacement(state, known or engine_health(kept_for=15.0, apart=15.0), LOST, loss)
     }
 
 
@@ -499,21 +505,21 @@ def test_dead_node_passes_all_gates_of_a_replacement() -> None:
 
 LIVES, LEAVES = state_with_dead_node(rows=[row(3, 2)]), state_with_dead_node(rows=[row(3, 2, is_decommissioning=True)])
 TWO_DEAD = live(5, nodes=[*OTHER_NODES, row(3, 2, **DEAD), row(4, 3), row(5, 4, **DEAD)])
-SHORT = deep((*ranges(), *ranges((2, 3, 9), 1, name="bank.log")), apart=15.0)
-EMPTY = deep(ranges((1, 2, 4)), kept_for=15.0, apart=15.0)
+SHORT = engine_health((*ranges(), *ranges((2, 3, 9), 1, name="bank.log")), apart=15.0)
+EMPTY = engine_health(ranges((1, 2, 4)), kept_for=15.0, apart=15.0)
 
 
 @pytest.mark.parametrize(
-    ("seen", "known", "kind", "refused", "words", "waits"),
+    ("state", "known", "kind", "refused", "words", "waits"),
     [
         (state_with_dead_node(), SHORT, "node_gone", "ranges_unavailable", "1 (bank.log)", False),
-        (state_with_dead_node(), deep(kept_for=3.0, apart=15.0), "node_gone", "majority_steady", "", True),
+        (state_with_dead_node(), engine_health(kept_for=3.0, apart=15.0), "node_gone", "majority_steady", "", True),
         (TWO_DEAD, None, "node_gone", "", "", False),  # every range keeps its majority
-        (TWO_DEAD, deep(ranges((1, 3, 5)), apart=15.0), "node_gone", "ranges_unavailable", "", False),
+        (TWO_DEAD, engine_health(ranges((1, 3, 5)), apart=15.0), "node_gone", "ranges_unavailable", "", False),
         (LIVES, None, "none", "node_dead", "decommission it first", False),
         (LIVES, None, "store", "node_dead", "", True),  # the engine notices some seconds later
         (LEAVES, None, "left", "node_dead", "kaiwudb_node=id=3, kaiwudb_node_state=active", False),
-        (LEAVES, deep((*ranges((1, 2, 4)), *ranges(count=1))), "left", "node_dead", "", False),
+        (LEAVES, engine_health((*ranges((1, 2, 4)), *ranges(count=1))), "left", "node_dead", "", False),
         (LEAVES, EMPTY, "left", "", "", False),
         (state_with_dead_node(), None, "node_silent", "process_ended", "w3 does not answer.", False),
         (state_with_dead_node(), None, "unknown", "process_ended", "w3 does not answer.", False),
@@ -521,11 +527,11 @@ EMPTY = deep(ranges((1, 2, 4)), kept_for=15.0, apart=15.0)
     ],
 )
 def test_replacement_is_refused_if_the_node_is_live_or_may_return_or_ranges_are_unavailable(
-    seen: Observed, known: Any, kind: str, refused: str, words: str, waits: bool
+    state: Observed, known: Any, kind: str, refused: str, words: str, waits: bool
 ) -> None:
-    gate = next((gate for gate in gates_for(seen, known, kind=kind).values() if not gate.holds), None)
+    gate = next((gate for gate in gates_for(state, known, kind=kind).values() if not gate.holds), None)
     assert (gate.name if gate else "") == refused
-    assert gate is None or (words in gate.sentence and gate.is_waited_for is waits)
+    assert gate is None or (words in gate.sentence and gate.makes_run_wait is waits)
 
 
 def test_node_that_may_return_must_be_confirmed_as_lost() -> None:
@@ -534,8 +540,8 @@ def test_node_that_may_return_must_be_confirmed_as_lost() -> None:
 
 
 def test_replacement_is_refused_while_the_engine_does_not_answer() -> None:
-    assert list(gates_for(silent(state_with_dead_node()))) == ["engine_answers"]
-    assert not gates_for(silent(state_with_dead_node()))["engine_answers"].holds
+    assert list(gates_for(without_engine(state_with_dead_node()))) == ["engine_answers"]
+    assert not gates_for(without_engine(state_with_dead_node()))["engine_answers"].holds
 
 
 def test_missing_directory_is_reported_if_an_interrupted_run_created_its_volume() -> None:
@@ -545,7 +551,7 @@ def test_missing_directory_is_reported_if_an_interrupted_run_created_its_volume(
     )
     wanted = ({"node": "w4", "directory": "/var/lib/kaiwudb/db.kw-2"},)
     found = plan_cluster(
-        spec_over(half, local_pv_prepare="ssh"), half, PROFILES["kwdb"], kube_nodes=None, volumes_only=True
+        spec_for(half, local_pv_prepare="ssh"), half, PROFILES["kwdb"], kube_nodes=None, volumes_only=True
     )
     assert found.waiting == wanted and found.directories_of_new_volumes() == []
     assert plan_for(half).waiting == wanted
@@ -566,7 +572,7 @@ WAITS: dict[str, Any] = {
 
 
 @pytest.mark.parametrize(
-    ("more", "asked"),
+    ("more", "requested"),
     [
         ({}, {}),
         (GIVEN_UP, {}),  # it is not reclaimed
@@ -575,9 +581,9 @@ WAITS: dict[str, Any] = {
         ({}, {"replicas": 4}),
     ],
 )
-def test_deploy_refuses_while_a_replacement_is_incomplete(more: dict[str, Any], asked: dict[str, Any]) -> None:
+def test_deploy_refuses_while_a_replacement_is_incomplete(more: dict[str, Any], requested: dict[str, Any]) -> None:
     with refused("replace_interrupted", "ann .*kw-2.*Nothing was changed"):
-        plan(state_with_dead_node(journal=journal_of_replacement(), **more), **asked)
+        plan(state_with_dead_node(journal=journal_of_replacement(), **more), **requested)
 
 
 def test_deploy_works_during_a_replacement_if_the_pod_serves() -> None:
@@ -596,32 +602,37 @@ def test_option_node_accepts_an_ordinal_or_a_pod_name() -> None:
 
 def test_archive_keeps_a_provisioned_volume_before_its_claim_is_deleted() -> None:
     """Otherwise, the provisioner would delete the volume together with its claim."""
-    seen = state_with_dead_node(pods=OTHER_PODS, without=["PersistentVolume/db.kw-2"], of=spec(storage="dynamic"))
+    state = state_with_dead_node(pods=OTHER_PODS, without=["PersistentVolume/db.kw-2"], options=spec(storage="dynamic"))
     provisioned = with_uid({**claim(2), "spec": {"volumeName": "pvc-2"}}, "c1")
     for policy, is_kept in (("archive", True), ("retain", True), ("delete", False)):
-        found = plan_for(seen, volumes=policy)
+        found = plan_for(state, volumes=policy)
         client = Server(Clock(), provisioned, {"kind": "PersistentVolume", "metadata": {"name": "pvc-2"}})
-        ctx = context(client, seen, spec_over(seen, volumes=policy))
+        ctx = context(client, state, spec_for(state, volumes=policy))
         delete_lost_volume(ctx, next(step for step in found.steps if step.id == "release_volume/kw-2"))
         kept = ["patch PersistentVolume/pvc-2"] if is_kept else []
         assert client.writes[1:] == [*kept, "delete PersistentVolumeClaim/datadir-kw-2"]
         assert ("volume pvc-2 " in str(ctx.handover.lines)) is (policy == "retain")
-        needed = missing_rights.rights_for_plan(found)
+        needed = missing_rights.list_rights_for_plan(found)
         assert (("patch", "persistentvolumes", "", False) in needed) is (policy == "archive")
 
 
-def plan_by_module(clock: Clock, seen: Observed, *objects: Any, is_first: bool = True, **asked: Any) -> Plan:
+def plan_by_module(clock: Clock, state: Observed, *objects: Any, is_first: bool = True, **requested: Any) -> Plan:
     """Return the plan of the module for kw-2, whose Kubernetes node is gone. C(denied) is a resource without rights."""
-    denied = asked.pop("denied", "")
-    ctx, client = context_and_server(seen, clock, *({"kind": "Node", **node} for node in WITHOUT_W3), *objects, **asked)
-    ctx.known, client.allowed = deep(kept_for=15.0, apart=15.0), lambda _verb, resource, *_where: resource != denied
+    denied = requested.pop("denied", "")
+    ctx, client = context_and_server(
+        state, clock, *({"kind": "Node", **node} for node in WITHOUT_W3), *objects, **requested
+    )
+    ctx.fixed_health, client.allowed = (
+        engine_health(kept_for=15.0, apart=15.0),
+        lambda _verb, resource, *_where: resource != denied,
+    )
     return ReplaceTask(KW, node="2").plan(ctx, is_first=is_first)
 
 
 PAUSED = statefulset(spec())
 PAUSED["metadata"]["annotations"]["kaiwudb.kubernetes/paused"] = "09:00 by ann"
 PROVISIONED = state_with_dead_node(
-    of=spec(storage="dynamic", storage_class="fast"),
+    options=spec(storage="dynamic", storage_class="fast"),
     extra=[with_uid({**claim(2), "spec": {"volumeName": "pvc-2"}}, "c1")],
     without=["PersistentVolume/db.kw-2"],
 )
@@ -629,7 +640,7 @@ FOREIGN_VOLUME = {"kind": "PersistentVolume", "metadata": {"name": "db.kw-2"}, "
 
 
 @pytest.mark.parametrize(
-    ("seen", "objects", "denied", "reason", "is_checked_again"),
+    ("state", "objects", "denied", "reason", "is_checked_again"),
     [
         (observed(), [], "", "no_cluster", True),
         (state_with_dead_node(sts=PAUSED), [], "", "paused", True),
@@ -639,12 +650,12 @@ FOREIGN_VOLUME = {"kind": "PersistentVolume", "metadata": {"name": "db.kw-2"}, "
     ],
 )
 def test_module_refuses_a_replacement_that_could_not_be_completed(
-    clock: Clock, seen: Observed, objects: list[Any], denied: str, reason: str, is_checked_again: bool
+    clock: Clock, state: Observed, objects: list[Any], denied: str, reason: str, is_checked_again: bool
 ) -> None:
     with refused(reason):
-        plan_by_module(clock, seen, *objects, denied=denied)
+        plan_by_module(clock, state, *objects, denied=denied)
     with refused(reason) if is_checked_again else nullcontext():
-        plan_by_module(clock, seen, *objects, denied=denied, is_first=False)
+        plan_by_module(clock, state, *objects, denied=denied, is_first=False)
 
 
 @pytest.mark.parametrize(

@@ -33,7 +33,7 @@ from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.clus
     JOURNAL,
     RETIRED,
     claim,
-    deep,
+    engine_health,
     kube_node,
     live,
     pod,
@@ -45,11 +45,11 @@ from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.clus
 from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.runs import (
     context,
     failure,
-    go,
-    go_in_calls,
+    kill_at_each_write,
     killed,
-    kills,
     refused,
+    run_in_calls,
+    run_once,
 )
 from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.single_steps import (
     context_and_server,
@@ -61,7 +61,7 @@ STORE = "w4:/var/lib/kaiwudb/db.kw-2"  # the directory of the new volume
 
 
 def replace_node(world: World, node: str = "2", **how: Any) -> dict[str, Any]:
-    return go(world, ReplaceTask, node=node, **how)
+    return run_once(world, ReplaceTask, node=node, **how)
 
 
 def node_returns(world: World, node: str) -> None:
@@ -77,9 +77,9 @@ def start_and_kill_replacement(world: World, until: str = "patch PersistentVolum
 
 def check_replaced(world: World, new: int = 4) -> None:
     """Check that the third pod serves as a new node, that the cluster is healthy, and that further runs write nothing."""
-    assert world.lives(2) == new and world.whole() and world.journal.operation == Operation()
+    assert world.node_id_on(2) == new and world.ranges_whole() and world.journal.operation == Operation()
     world.writes.clear()
-    assert replace_node(world)["steps"] == [] and go(world)["steps"] == [] and world.writes == []
+    assert replace_node(world)["steps"] == [] and run_once(world)["steps"] == [] and world.writes == []
 
 
 def build_step(kind: str, lost: Replacement, **fields: Any) -> ReplaceStep:
@@ -116,13 +116,13 @@ def test_two_dead_nodes_are_replaced_one_after_the_other(clock: Clock) -> None:
     first = replace_node(world, node="2")
     assert first["steps"] == ALL_STEPS and "node 5 (kw-4) is down" in str(first["progress"])
     assert replace_node(world, node="4")["steps"] == [step.replace("kw-2", "kw-4") for step in ALL_STEPS]
-    assert world.whole() and (world.lives(2), world.lives(4)) == (6, 7)
+    assert world.ranges_whole() and (world.node_id_on(2), world.node_id_on(4)) == (6, 7)
     assert replace_node(world, node="2")["steps"] == replace_node(world, node="4")["steps"] == []
 
 
 def replace_in_short_calls(world: World, seconds: float = 5.0, **how: Any) -> tuple[list[str], int]:
     """Run the replacement in several short calls. Return its steps and the number of calls."""
-    result, calls = go_in_calls(world, ReplaceTask, seconds=seconds, node="2", **how)
+    result, calls = run_in_calls(world, ReplaceTask, seconds=seconds, node="2", **how)
     return result["steps"], calls
 
 
@@ -136,12 +136,12 @@ def test_volume_being_deleted_is_replaced_after_its_data_has_moved(clock: Clock,
         world.delete("PersistentVolumeClaim", "datadir-kw-2")
     world.writes.clear()
     with refused("volume_going", untouched=world):
-        go(world, asked={} if claim_too else {"storage_size": "20Gi"})
-    assert world.lives(2) == 3
+        run_once(world, options={} if claim_too else {"storage_size": "20Gi"})
+    assert world.node_id_on(2) == 3
     if not claim_too:
-        idle = go(world)
+        idle = run_once(world)
         assert idle["steps"] == [] and "kw-2" in idle["progress"][0]
-    assert go(world, DecommissionTask, node="kw-2", state="decommissioned")["steps"] == ["decommission/3"]
+    assert run_once(world, DecommissionTask, node="kw-2", state="decommissioned")["steps"] == ["decommission/3"]
     assert replace_node(world)["steps"] == ["release_volume/kw-2", "volume/kw-2", "join/kw-2", "drained/kw-2"]
     assert world["Pod/kw-2"]["spec"]["nodeName"] == "w5" and world.stores["w3:/var/lib/kaiwudb/db.kw-2"] == 3
     check_replaced(world, new=5)
@@ -149,7 +149,7 @@ def test_volume_being_deleted_is_replaced_after_its_data_has_moved(clock: Clock,
 
 def test_replacement_onto_data_of_a_decommissioned_node_is_refused_before_its_claim_is_deleted(clock: Clock) -> None:
     world = World(clock, replicas=4, workers=5)
-    go(world, DecommissionTask, node="kw-2", state="decommissioned")
+    run_once(world, DecommissionTask, node="kw-2", state="decommissioned")
     world.disk_dies(2)
     world.writes.clear()
     with refused("volume_not_empty", "w3"):
@@ -165,10 +165,10 @@ def test_deploy_does_not_end_a_pod_whose_volume_is_being_deleted(world: World) -
         if world.journal.operation:
             world["PersistentVolume/db.kw-2"]["metadata"]["deletionTimestamp"] = "2026-11-23T10:00:00Z"
 
-    world.meanwhile = delete_volume_too
+    world.after_request = delete_volume_too
     with refused("volume_going"):
-        go(world)
-    assert world.lives(2) == 3 and "delete Pod/kw-2" not in world.writes
+        run_once(world)
+    assert world.node_id_on(2) == 3 and "delete Pod/kw-2" not in world.writes
 
 
 @pytest.mark.parametrize("cut", [False, True])
@@ -192,7 +192,7 @@ def test_replacement_on_the_same_kubernetes_node_succeeds_with_volumes_wipe(worl
     world.disk_dies(2)
     with refused("volume_not_empty"):
         replace_node(world, kubernetes_node="w3")  # the old store lies there still
-    result = replace_node(world, kubernetes_node="w3", asked={"volumes": "wipe"})
+    result = replace_node(world, kubernetes_node="w3", options={"volumes": "wipe"})
     assert result["steps"] == [*ALL_STEPS[:2], "clean_directory/kw-2", *ALL_STEPS[2:]]
     assert world["PersistentVolume/db.kw-2"]["spec"]["nodeAffinity"] and world["Pod/kw-2"]["spec"]["nodeName"] == "w3"
     check_replaced(world)
@@ -203,9 +203,9 @@ def test_new_disk_that_fails_during_a_replacement_is_replaced(clock: Clock, targ
     world = World(clock, workers=5)
     world.node_dies("w3", gone=True)
     start_and_kill_replacement(world)
-    assert world.lives(2) == 4
+    assert world.node_id_on(2) == 4
     world.disk_dies(2)
-    result = replace_node(world, kubernetes_node=target, asked={"volumes": policy})
+    result = replace_node(world, kubernetes_node=target, options={"volumes": policy})
     assert [step for step in result["steps"] if step != "clean_directory/kw-2"] == ALL_STEPS
     assert world["Pod/kw-2"]["spec"]["nodeName"] == (target or "w5")
     check_replaced(world, 5)
@@ -224,7 +224,7 @@ def test_replacement_is_refused_if_the_data_is_on_a_cordoned_node(clock: Clock) 
 def test_replacement_on_the_same_node_refuses_old_data_before_any_deletion(world: World, policy: str) -> None:
     world.disk_dies(2)
     with refused("volume_not_empty", "w3 .* archive"):
-        replace_node(world, kubernetes_node="w3", asked={"volumes": policy})
+        replace_node(world, kubernetes_node="w3", options={"volumes": policy})
     assert [write for write in world.writes if write.startswith(("delete Persistent", "node decommission"))] == []
     assert world.journal.replacing == {}, "so deploy asks nobody to complete it"
 
@@ -233,7 +233,7 @@ def test_new_store_that_is_emptied_during_a_replacement_is_replaced(world: World
     """One run decommissions both earlier nodes."""
     world.node_dies("w3", gone=True)
     start_and_kill_replacement(world)
-    world.empty(2)
+    world.erase_store(2)
     assert replace_node(world)["steps"] == ["decommission_lost/kw-2", "drained/kw-2"]
     check_replaced(world, 5)
 
@@ -246,14 +246,14 @@ def test_replacement_fails_if_the_pod_comes_back_with_the_store_of_a_decommissio
     world = World(clock, workers=5)
     world.node_dies("w3")
     replace_node(world, lost=True)
-    assert world.lives(2) == 4 and world.stores["w3:/var/lib/kaiwudb/db.kw-2"] == 3
+    assert world.node_id_on(2) == 4 and world.stores["w3:/var/lib/kaiwudb/db.kw-2"] == 3
     node_returns(world, "w3")
     world.forgotten = {3}  # a full restart
     world.node_dies("w4", gone=True)
-    asked = {"local_pv_prepare": "ssh"}
+    requested = {"local_pv_prepare": "ssh"}
     with refused("store_returned", "node 3, which was decommissioned.* archive or wipe"):
-        replace_node(world, kubernetes_node="w3", asked=asked)
-    replace_node(world, kubernetes_node=target, asked={**asked, "volumes": policy})
+        replace_node(world, kubernetes_node="w3", options=requested)
+    replace_node(world, kubernetes_node=target, options={**requested, "volumes": policy})
     assert world["Pod/kw-2"]["spec"]["nodeName"] == (target or "w5")
     check_replaced(world, 5)
 
@@ -266,7 +266,7 @@ def test_failed_replacement_can_be_repeated_on_another_kubernetes_node(clock: Cl
         if any(write.startswith("apply PersistentVolume/db.kw-2") for write in world.writes):
             world.crashing.add(STORE)
 
-    world.meanwhile = break_new_disk
+    world.after_request = break_new_disk
     with pytest.raises(TaskError, match="kubernetes_node") as error:
         replace_node(world)
     assert error.value.facts["step"] == "join/kw-2"
@@ -279,11 +279,11 @@ def test_store_of_another_cluster_is_never_erased(world: World, policy: str) -> 
     world.stores[STORE], world.beside[STORE] = 99, store_identity.StoreIdentity("another", 7).to_json()
     world.node_dies("w3", gone=True)
     with refused("store_foreign", "node 7 of cluster another"):
-        replace_node(world, asked={"volumes": policy})
+        replace_node(world, options={"volumes": policy})
     assert world.stores[STORE] == 99
     del world.stores[STORE], world.beside[STORE]
     world.writes.clear()
-    replace_node(world, asked={"volumes": policy})
+    replace_node(world, options={"volumes": policy})
     assert world.writes.count("create Pod/kw.volume-2") == 3, "two look, one makes the directory; nothing is put aside"
     check_replaced(world)
 
@@ -302,7 +302,7 @@ def test_directory_of_unknown_origin_is_never_erased(world: World, found: str, p
     world.stores[STORE], world.beside[STORE] = 99, found
     world.node_dies("w3", gone=True)
     with refused(reason):
-        replace_node(world, asked={"volumes": policy})
+        replace_node(world, options={"volumes": policy})
     assert world.stores[STORE] == 99 and not world.archived
 
 
@@ -310,18 +310,18 @@ def test_wipe_that_outlasts_a_module_call_is_continued_and_not_restarted(world: 
     """The next call neither starts it again nor judges the remaining files."""
     world.stores[STORE], world.beside[STORE] = 98, store_identity.StoreIdentity(ID, 98).to_json()
     world.node_dies("w3", gone=True)
-    world.work = 7.0
-    _steps, calls = replace_in_short_calls(world, 2.0, asked={"volumes": "wipe"})
+    world.helper_seconds = 7.0
+    _steps, calls = replace_in_short_calls(world, 2.0, options={"volumes": "wipe"})
     assert calls > 3
     assert world.writes.count("create Pod/kw.volume-2") == 4, "two look, one erases, one makes the directory"
     assert store_identity.parse_identity(world.beside[STORE]).node_id == 4
-    world.work = 0.0
+    world.helper_seconds = 0.0
     check_replaced(world)
 
 
 @pytest.mark.parametrize("prepare", ["pod", "none"])
 def test_archive_directory_gets_the_same_name_when_a_killed_run_is_repeated(clock: Clock, prepare: str) -> None:
-    asked = {"volumes": "archive", "local_pv_prepare": prepare}
+    requested = {"volumes": "archive", "local_pv_prepare": prepare}
     names: list[tuple[str, str]] = []
 
     def make() -> World:
@@ -340,9 +340,9 @@ def test_archive_directory_gets_the_same_name_when_a_killed_run_is_repeated(cloc
         world.create = create_and_record_archive_name  # type: ignore[method-assign]
         return world
 
-    for at, world in kills(make, lambda world: replace_node(world, asked=asked)):
+    for at, world in kill_at_each_write(make, lambda world: replace_node(world, options=requested)):
         clock.now += 90.0
-        replace_node(world, asked=asked)
+        replace_node(world, options=requested)
         assert len({node for node, _suffix in names}) == len(set(names)) == 2, (at, names)
         assert {place for place, _suffix in world.archived} == {"w3:/var/lib/kaiwudb/db.kw-2", STORE}, at
     assert world["Pod/kw-2"]["spec"]["nodeName"] == "w4", "never back to the disk that was lost"
@@ -350,12 +350,12 @@ def test_archive_directory_gets_the_same_name_when_a_killed_run_is_repeated(cloc
 
 
 def recorded_node_id(world: World) -> Any:
-    return store_identity.read_noted_identity(world["PersistentVolume/db.kw-2"]).node_id
+    return store_identity.identity_from_annotations(world["PersistentVolume/db.kw-2"]).node_id
 
 
 def test_store_identity_is_written_by_the_run_after_a_killed_one(world: World) -> None:
     world.node_dies("w3", gone=True)
-    with killed(world, after=lambda: world.lives(2) == 4):
+    with killed(world, after=lambda: world.node_id_on(2) == 4):
         replace_node(world)
     assert recorded_node_id(world) is None and world.beside.get(STORE) is None
     assert replace_node(world)["steps"] == ["drained/kw-2"]
@@ -364,7 +364,7 @@ def test_store_identity_is_written_by_the_run_after_a_killed_one(world: World) -
 
 
 def test_replacement_of_an_emptied_store_only_decommissions_its_old_node(world: World) -> None:
-    world.empty(2)
+    world.erase_store(2)
     assert replace_node(world)["steps"] == ["decommission_lost/kw-2", "drained/kw-2"]
     assert recorded_node_id(world) == 4
     check_replaced(world)
@@ -372,7 +372,7 @@ def test_replacement_of_an_emptied_store_only_decommissions_its_old_node(world: 
 
 def test_old_store_in_the_new_directory_is_archived_under_the_time_when_the_replacement_began(world: World) -> None:
     world.stores[STORE] = 98
-    journal = JOURNAL.begin_replacement({"pod": "kw-2"}, "ann", "2026-11-23T10:00:00Z")
+    journal = JOURNAL.begin_pod_replacement({"pod": "kw-2"}, "ann", "2026-11-23T10:00:00Z")
     step = build_step("clean_directory", Replacement("kw-2"), kube_node="w4")
     replace.archive_or_erase_old_store(context(world, live(journal=journal), spec(volumes="archive")), step)
     assert world.archived == {(STORE, "20261123-100000")}
@@ -393,7 +393,7 @@ def test_interrupted_replacement_continues_if_another_node_dies_after_the_old_vo
     world.node_dies("w1")
     with pytest.raises(TaskError) as error:
         replace_node(world)
-    assert error.value.reason in ("stalled", "timeout", "emptied") and world.lives(2) == 4
+    assert error.value.reason in ("stalled", "timeout", "emptied") and world.node_id_on(2) == 4
     node_returns(world, "w1")
     replace_node(world)
     check_replaced(world)
@@ -404,14 +404,14 @@ def test_interrupted_replacement_does_not_wipe_the_old_volume_if_another_node_di
     """The old volume may have the only copy of a range."""
     world.disk_dies(2)
     with killed(world, after=write):
-        replace_node(world, asked={"volumes": "wipe"})
+        replace_node(world, options={"volumes": "wipe"})
     world.node_dies("w1")
     world.writes.clear()
     with refused("ranges_unavailable", untouched=world):
-        replace_node(world, asked={"volumes": "wipe"})
+        replace_node(world, options={"volumes": "wipe"})
     assert world.has("PersistentVolume/db.kw-2") and world.crashing
     node_returns(world, "w1")
-    replace_node(world, asked={"volumes": "wipe"})
+    replace_node(world, options={"volumes": "wipe"})
     check_replaced(world)
 
 
@@ -423,7 +423,7 @@ def test_deleted_claim_does_not_bypass_the_gate_for_unavailable_ranges(world: Wo
     world.delete("PersistentVolumeClaim", "datadir-kw-2", "db")
     world.writes.clear()
     with refused("ranges_unavailable", untouched=world):
-        replace_node(world, asked={"volumes": "wipe"})
+        replace_node(world, options={"volumes": "wipe"})
 
 
 def test_pod_on_an_unreachable_kubernetes_node_is_replaced_only_with_option_lost(world: World) -> None:
@@ -443,12 +443,12 @@ def test_node_that_returned_during_a_replacement_is_not_replaced(world: World) -
     with killed(world, after="patch PersistentVolume/db.kw-2"):
         replace_node(world, lost=True)
     node_returns(world, "w3")
-    go(world, DecommissionTask, node="2", state="active")
+    run_once(world, DecommissionTask, node="2", state="active")
     world.node_dies("w2")
     world.writes.clear()
     with refused("node_dead", r"Node 3 \(kw-2\) is live", untouched=world):
-        replace_node(world, asked={"volumes": "wipe"})
-    assert world.lives(2) == 3
+        replace_node(world, options={"volumes": "wipe"})
+    assert world.node_id_on(2) == 3
 
 
 def test_lost_disk_is_replaced_after_a_run_killed_at_any_write(clock: Clock) -> None:
@@ -460,21 +460,21 @@ def test_lost_disk_is_replaced_after_a_run_killed_at_any_write(clock: Clock) -> 
         return world
 
     def wipe(world: World) -> None:
-        replace_node(world, asked={"volumes": "wipe"})
+        replace_node(world, options={"volumes": "wipe"})
 
-    for _at, world in kills(make, wipe):
+    for _at, world in kill_at_each_write(make, wipe):
         wipe(world)
         check_replaced(world)
 
 
 def test_claim_is_deleted_only_when_the_engine_reports_the_node_as_leaving(world: World) -> None:
-    world.lag = 6.0
+    world.gossip_lag = 6.0
     world.node_dies("w3", gone=True)
     moments: dict[str, float] = {}
-    world.meanwhile = lambda: [moments.setdefault(write, world.clock.now) for write in world.writes] and None
+    world.after_request = lambda: [moments.setdefault(write, world.clock.now) for write in world.writes] and None
     assert replace_node(world)["steps"] == ALL_STEPS
     assert moments["delete PersistentVolumeClaim/datadir-kw-2"] - moments["node decommission 3"] >= 6.0
-    world.meanwhile = lambda: None
+    world.after_request = lambda: None
     check_replaced(world)
 
 
@@ -502,9 +502,9 @@ def test_replacement_killed_at_any_write_is_completed_by_the_next_run(clock: Clo
         world.node_dies("w3", gone=True)
         return world
 
-    for at, world in kills(make, replace_node, before=before):
+    for at, world in kill_at_each_write(make, replace_node, before=before):
         try:  # a deploy in between refuses, or has nothing to do
-            assert go(world)["steps"] in ([], ["settle"]), at
+            assert run_once(world)["steps"] in ([], ["settle"]), at
         except TaskError as error:
             assert error.reason in ("replace_interrupted", "unschedulable", "timeout"), at
         replace_node(world)
@@ -517,7 +517,7 @@ def test_journal_has_no_open_operation_after_a_replacement_that_a_killed_drain_i
     world.node_dies("w3", gone=True)
     start_and_kill_replacement(world, "node decommission 3")
     with killed(world, 3):
-        go(world, MaintenanceTask, state="drained", kubernetes_node="w5", window=10800)
+        run_once(world, MaintenanceTask, state="drained", kubernetes_node="w5", window=10800)
     assert world.journal.operation.name == "maintain_node" and world.journal.operation.within
     replace_node(world)
     check_replaced(world)
@@ -577,7 +577,7 @@ def test_deletion_of_the_lost_volume_is_journaled_and_ends_only_when_the_volume_
         live(pods=[pod(0), pod(1)], extra=[old_claim, old_volume]), clock, volumes="archive"
     )
     client.deletes_slowly = True
-    ctx.handover.timers.ranges_whole.measure_seconds(is_true_now=True)
+    ctx.handover.timers.ranges_whole.count_seconds_true(is_true_now=True)
     replace.delete_lost_volume(
         ctx, build_step("release_volume", Replacement("kw-2", claim="c1", volume="v1"), local=True)
     )
@@ -586,7 +586,9 @@ def test_deletion_of_the_lost_volume_is_journaled_and_ends_only_when_the_volume_
         *("delete PersistentVolumeClaim/datadir-kw-2", "delete PersistentVolume/db.kw-2"),
     ]
     assert not client.ending and ctx.observed.journal.replacing == {"kw-2": {"detaching": True}}
-    assert ctx.handover.timers.ranges_whole.measure_seconds(is_true_now=True) == 0, "the ranges must prove steady again"
+    assert ctx.handover.timers.ranges_whole.count_seconds_true(is_true_now=True) == 0, (
+        "the ranges must prove steady again"
+    )
 
 
 def test_timeout_names_the_finalizers_that_keep_the_lost_claim(clock: Clock) -> None:
@@ -611,7 +613,7 @@ def test_volume_on_which_a_new_node_serves_is_not_deleted(
 ) -> None:
     """The lost node 3 can still be decommissioned."""
     ctx = context(Client(Clock()), live(nodes=[row(1, 0), row(2, 1), row(9, 2)]))
-    monkeypatch.setattr(ctx, "health", deep)
+    monkeypatch.setattr(ctx, "read_health", engine_health)
     step = build_step(kind, Replacement("kw-2", (3,), (3,)))
     judged = {gate.name: gate.holds for gate in evaluate_step_gates(ctx, step)}
     assert judged["node_dead"] is holds

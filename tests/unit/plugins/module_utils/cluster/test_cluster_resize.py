@@ -31,8 +31,8 @@ from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.steps.
     delete_small_claim,
     enlarge_claim_template,
     expand_claims,
-    gates_before_renewal,
-    renew_volume,
+    gates_before_decommission_for_resize,
+    replace_small_volume,
 )
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._engine.errors import EngineError
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._engine.profiles import PROFILES
@@ -42,20 +42,20 @@ from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.clus
     NAMES,
     NEW,
     claim,
-    during,
     ids,
+    journal_during,
     live,
     plan,
     pod,
     row,
     spec,
-    spec_over,
-    stamped,
+    spec_for,
     statefulset,
+    store_annotation,
 )
-from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.fakes import Clock, stop_time
+from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.fakes import Clock, use_clock
 from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.runs import context as run_context
-from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.runs import do, refused
+from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.runs import do_step, refused
 from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.world import Killed
 
 PVC, PV, STS = "PersistentVolumeClaim", "PersistentVolume", "StatefulSet"
@@ -64,7 +64,7 @@ GROW = {"storage_size": "20Gi"}
 
 
 def sized_claim(ordinal: int, size: str = "10Gi", *, going: bool = False, **status: Any) -> Any:
-    made = claim(ordinal, **stamped(ordinal))
+    made = claim(ordinal, **store_annotation(ordinal))
     made["metadata"]["uid"] = f"claim-{ordinal}"
     requested = {"requests": {"storage": size}}
     made["spec"] = {"resources": requested, "storageClassName": "fast", "volumeName": f"db.kw-{ordinal}"}
@@ -78,11 +78,11 @@ GROWN = [sized_claim(number, "20Gi") for number in range(3)]
 
 
 def cluster_with_small_claims(*extra: Any, of: dict[str, Any] | None = None, **more: Any) -> Any:
-    return live(of=spec(**(of or {})), extra=[*(sized_claim(number) for number in range(3)), *extra], **more)
+    return live(options=spec(**(of or {})), extra=[*(sized_claim(number) for number in range(3)), *extra], **more)
 
 
-def plan_resize(seen: Any, expands: bool = True, **asked: Any) -> Any:
-    return plan_cluster(spec_over(seen, **asked), seen, PROFILES["kwdb"], kube_nodes=None, can_expand_volumes=expands)
+def plan_resize(state: Any, expands: bool = True, **given: Any) -> Any:
+    return plan_cluster(spec_for(state, **given), state, PROFILES["kwdb"], kube_nodes=None, can_expand_volumes=expands)
 
 
 def test_larger_local_volumes_get_new_claims_one_by_one() -> None:
@@ -108,7 +108,7 @@ def test_storage_class_expands_claims_without_a_restart() -> None:
 def test_next_run_waits_for_an_expansion_under_way() -> None:
     def found(**status: Any) -> list[str]:
         claims = [sized_claim(0, "20Gi"), sized_claim(1, "20Gi", **status), sized_claim(2, "20Gi")]
-        return ids(plan_resize(live(of=spec(**DYNAMIC, **GROW), extra=claims)))
+        return ids(plan_resize(live(options=spec(**DYNAMIC, **GROW), extra=claims)))
 
     small: dict[str, Any] = {"capacity": {"storage": "10Gi"}}
     pending = [{"type": "FileSystemResizePending", "status": "True"}]
@@ -119,10 +119,10 @@ def test_next_run_waits_for_an_expansion_under_way() -> None:
 
 def test_interrupted_expansion_is_completed_even_if_all_claims_have_grown() -> None:
     """The interrupted run has not reported yet which file systems wait for a restart of their pods."""
-    grown_all = live(of=spec(**DYNAMIC, **GROW), extra=GROWN)
-    found = plan_resize(replace(grown_all, journal=during("reconfigure", "expand/kw", image=spec().image)))
+    grown_all = live(options=spec(**DYNAMIC, **GROW), extra=GROWN)
+    found = plan_resize(replace(grown_all, journal=journal_during("reconfigure", "expand/kw", image=spec().image)))
     assert ids(found) == ["expand/kw"] and not found.steps[0].pod
-    found = plan_resize(replace(grown_all, journal=during("reconfigure", "expand/kw-1", image=spec().image)))
+    found = plan_resize(replace(grown_all, journal=journal_during("reconfigure", "expand/kw-1", image=spec().image)))
     assert ids(found) == ["close"]
 
 
@@ -135,40 +135,42 @@ def test_volumes_are_replaced_one_by_one_if_their_storage_class_cannot_expand_th
 def test_interrupted_resize_continues_without_a_given_size() -> None:
     """The StatefulSet has the new size in its annotation, so any later run continues."""
     bigger = spec(**GROW)
-    seen = live(of=bigger, extra=[sized_claim(0, "20Gi"), sized_claim(1), sized_claim(2, "20Gi")])
-    assert ids(plan(seen)) == ["rebind/kw-1"] and not plan(seen).steps[0].requested
-    assert ids(plan(live(of=bigger, extra=GROWN))) == []
+    state = live(options=bigger, extra=[sized_claim(0, "20Gi"), sized_claim(1), sized_claim(2, "20Gi")])
+    assert ids(plan(state)) == ["rebind/kw-1"] and not plan(state).steps[0].requested
+    assert ids(plan(live(options=bigger, extra=GROWN))) == []
 
 
 def test_claim_that_is_being_deleted_is_replaced_during_a_resize() -> None:
-    seen = live(of=spec(**GROW), extra=[sized_claim(0, "20Gi"), sized_claim(1, going=True), sized_claim(2, "20Gi")])
-    assert ids(plan(seen)) == ["reclaim/kw-1"]
-    killed = replace(seen, journal=during("reconfigure", "rebind/kw-1", image=spec().image))
+    state = live(
+        options=spec(**GROW), extra=[sized_claim(0, "20Gi"), sized_claim(1, going=True), sized_claim(2, "20Gi")]
+    )
+    assert ids(plan(state)) == ["reclaim/kw-1"]
+    killed = replace(state, journal=journal_during("reconfigure", "rebind/kw-1", image=spec().image))
     found = plan(killed)
     assert ids(found) == ["reclaim/kw-1", "rebind/kw-1"] and found.steps[1].operation == "reconfigure"
 
 
 def test_interrupted_replacement_of_a_small_volume_is_completed_if_its_pod_is_not_ready() -> None:
     claims, pods = GROWN, [pod(0), pod(1, ready=False), pod(2)]
-    seen = live(of=spec(**GROW), pods=pods, extra=claims, journal=during("reconfigure", "renew/kw-1"))
-    assert ids(plan(seen)) == ["renew/kw-1"]
+    state = live(options=spec(**GROW), pods=pods, extra=claims, journal=journal_during("reconfigure", "renew/kw-1"))
+    assert ids(plan(state)) == ["renew/kw-1"]
 
 
 def test_volumes_of_leaving_nodes_are_not_resized() -> None:
-    seen = live(4, extra=[sized_claim(number) for number in range(4)])
-    assert resize.ordinals_to_enlarge(spec(**GROW), seen) == [2, 1, 0]
-    found = plan(seen, **GROW, replicas=3)
+    state = live(4, extra=[sized_claim(number) for number in range(4)])
+    assert resize.ordinals_with_too_small_claims(spec(**GROW), state) == [2, 1, 0]
+    found = plan(state, **GROW, replicas=3)
     assert ids(found) == ["template/kw", "rebind/kw-2", "rebind/kw-1", "rebind/kw-0", "scale_in/kw-3"]
 
 
 def test_resize_changes_only_storage_size_in_the_stored_options() -> None:
-    seen = cluster_with_small_claims()
-    note = json.loads(resize.build_options_annotation(seen, "20Gi"))
-    assert list(note.items()) == sorted({**seen.stored_options, "storage_size": "20Gi"}.items())
-    both = plan(seen, **GROW, cache="2GiB")
+    state = cluster_with_small_claims()
+    note = json.loads(resize.build_options_annotation_with_size(state, "20Gi"))
+    assert list(note.items()) == sorted({**state.stored_options, "storage_size": "20Gi"}.items())
+    both = plan(state, **GROW, cache="2GiB")
     assert [name for name in ids(both) if name.startswith("reconfigure/")], "the cache is rolled out all the same"
-    assert "repair/StatefulSet/kw" not in ids(plan(seen, **GROW))
-    assert "repair/StatefulSet/kw" in ids(plan(seen, **GROW, ui="nodeport"))
+    assert "repair/StatefulSet/kw" not in ids(plan(state, **GROW))
+    assert "repair/StatefulSet/kw" in ids(plan(state, **GROW, ui="nodeport"))
 
 
 def test_recreated_statefulset_differs_only_in_its_claims() -> None:
@@ -195,13 +197,13 @@ def test_recreated_statefulset_differs_only_in_its_claims() -> None:
 class Engine:
     """An engine that only knows the ids of its nodes and stores."""
 
-    def node_status(self, **_how: Any) -> Any:
+    def read_node_status(self, **_how: Any) -> Any:
         return [row(number + 1, number) for number in range(3)]
 
     def run_query(self, _statement: str) -> list[Any]:
         return []
 
-    def node_id(self, _pod: str) -> int:
+    def read_node_id(self, _pod: str) -> int:
         raise EngineError("cut", "no answer")
 
 
@@ -228,10 +230,10 @@ def server_with_cluster(*more: Any, of: dict[str, Any] | None = None, **how: Any
     return Server(*single_steps.existing_objects(cluster_with_small_claims(of=of)), *more, **how)
 
 
-def context(client: Server, **asked: Any) -> Context:
-    ctx = run_context(client, of=spec(**{**GROW, **asked}))
+def context(client: Server, **given: Any) -> Context:
+    ctx = run_context(client, options=spec(**{**GROW, **given}))
     ctx.engine = Engine()  # type: ignore[assignment]
-    ctx.observe()
+    ctx.refresh_observed_state()
     return ctx
 
 
@@ -273,13 +275,13 @@ def test_statefulset_recreation_killed_at_any_write_is_completed_by_the_next_run
         with pytest.raises(Killed):
             enlarge_claim_template(context(client), TEMPLATE)
         client.after = None
-        seen = look.read_cluster_objects(client, NAMES)  # type: ignore[arg-type]
-        seen = replace(seen, nodes=tuple(row(number + 1, number) for number in range(3)))
-        assert seen.replicas == 3 and seen.image == spec().image, "it counts as there"
-        asked = {} if after > 1 else GROW
-        wanted = spec_over(seen, **asked)
+        state = look.read_cluster_objects(client, NAMES)  # type: ignore[arg-type]
+        state = replace(state, nodes=tuple(row(number + 1, number) for number in range(3)))
+        assert state.replicas == 3 and state.image == spec().image, "it counts as there"
+        given = {} if after > 1 else GROW
+        wanted = spec_for(state, **given)
         assert wanted.storage_size == "20Gi" and wanted.replicas == 3
-        planned = plan_cluster(wanted, seen, PROFILES["kwdb"], kube_nodes=None)
+        planned = plan_cluster(wanted, state, PROFILES["kwdb"], kube_nodes=None)
         assert ids(planned)[0] == "template/kw" and "create/StatefulSet/kw" not in ids(planned)
         assert not [name for name in ids(planned) if name.startswith(("upgrade", "reconfigure"))], "nothing else rolls"
         ctx = context(client)
@@ -300,9 +302,9 @@ def test_next_run_after_a_killed_resize_can_request_another_size() -> None:
 
 def test_invalid_statefulset_in_the_journal_is_ignored() -> None:
     for recreate in ({"spec": {}}, {"metadata": {}}, {"spec": 1, "metadata": {}}, "x"):
-        assert Journal.read({"data": {"journal": json.dumps({"recreate": recreate})}}).recreate == {}
+        assert Journal.from_configmap({"data": {"journal": json.dumps({"recreate": recreate})}}).recreate == {}
     kept = replace(JOURNAL, recreate={"metadata": {"name": "kw"}, "spec": {}})
-    assert Journal.read({"data": kept.to_configmap_data()}) == kept
+    assert Journal.from_configmap({"data": kept.to_configmap_data()}) == kept
 
 
 NOT_BEGUN = "the driver of its storage class has not begun to expand it to 20Gi"
@@ -408,7 +410,7 @@ def test_expansion_reports_file_systems_that_grow_only_when_their_pods_restart()
 
 def test_impossible_expansion_fails_with_its_reason(monkeypatch: pytest.MonkeyPatch) -> None:
     ctx, client = context_with_expanding_claims(allocatedResourceStatuses={"storage": "ControllerResizeInfeasible"})
-    stop_time(monkeypatch, client.clock)
+    use_clock(monkeypatch, client.clock)
     with refused("resize_failed", "20Gi"):
         expand_claims(ctx, EXPAND)
 
@@ -420,7 +422,7 @@ def gates(monkeypatch: pytest.MonkeyPatch) -> Mock:
     monkeypatch.setattr(disruption, "check_before_disruption", made)
     monkeypatch.setattr(gates_of_scale, "check_before_scale_in", made)
     monkeypatch.setattr(gates_of_scale, "check_node_is_empty", made)
-    monkeypatch.setattr(Context, "health", lambda _self: None)
+    monkeypatch.setattr(Context, "read_health", lambda _self: None)
     return made
 
 
@@ -441,7 +443,7 @@ def test_claim_replacement_checks_the_gates_again_before_it_ends_the_pod(gates: 
     client = server_with_cluster(statefulset(spec(**GROW)))
     ctx = context(client)
     with refused("nodes_needed"):
-        do(ctx, REBIND)
+        do_step(ctx, REBIND)
     assert ctx.handover.changed
     assert client.writes[1:] == ["delete PersistentVolumeClaim/datadir-kw-1"]
 
@@ -450,7 +452,7 @@ def test_claim_replacement_is_refused_if_the_volume_is_being_deleted(gates: Mock
     client = server_with_cluster(statefulset(spec(**GROW)))
     client.objects[PV, "db.kw-1"]["metadata"]["deletionTimestamp"] = "2026-11-24T10:00:00Z"
     with refused("volume_going"):
-        do(context(client), REBIND)
+        do_step(context(client), REBIND)
     assert client.writes == []
 
 
@@ -471,7 +473,7 @@ def test_claim_replacement_checks_the_gates_if_the_claim_is_gone_but_its_pod_ser
 
 
 @pytest.mark.parametrize(
-    ("there", "lives", "asked"),
+    ("there", "lives", "given"),
     [
         (pod(1, ready=False), False, 0),
         (pod(1, ready=False, deleting=True), True, 0),
@@ -479,12 +481,12 @@ def test_claim_replacement_checks_the_gates_if_the_claim_is_gone_but_its_pod_ser
     ],
 )
 def test_claim_replacement_needs_no_gates_if_the_pod_is_down_or_ends(
-    there: Any, lives: bool, asked: int, gates: Mock
+    there: Any, lives: bool, given: int, gates: Mock
 ) -> None:
     ctx = context(server_with_cluster(there))
     ctx.observed = replace(ctx.observed, nodes=(row(1, 0), row(2, 1, is_live=lives), row(3, 2)))
     claims.gates_before_claim_replacement(ctx, REBIND)
-    assert gates.call_count == asked
+    assert gates.call_count == given
 
 
 RENEW = Step("renew/kw-1", "", "reconfigure", pod="kw-1")
@@ -503,11 +505,11 @@ def test_replacement_of_a_small_volume_decommissions_the_node_before_it_deletes_
     monkeypatch.setattr(identity, "record_store_identities", lambda _ctx: order.append("record"))
     later_claims = [sized_claim(1, "20Gi"), sized_claim(1, going=True)]
     client.on_watch = lambda: client.put(later_claims.pop())
-    ctx.handover.timers.ranges_whole.measure_seconds(is_true_now=True)
-    do(ctx, RENEW)
+    ctx.handover.timers.ranges_whole.count_seconds_true(is_true_now=True)
+    do_step(ctx, RENEW)
     assert order == [2, "record"] and later_claims == [], "it waits until the larger claim exists"
     assert ctx.handover.lines[-1] == "pod kw-1 joined as node 2 with a volume of 20Gi"
-    assert ctx.handover.timers.ranges_whole.measure_seconds(is_true_now=True) == 0
+    assert ctx.handover.timers.ranges_whole.count_seconds_true(is_true_now=True) == 0
     assert client.writes[-2:] == ["delete PersistentVolumeClaim/datadir-kw-1", "delete Pod/kw-1"]
     kept = client.objects[PV, "db.kw-1"]["spec"]["persistentVolumeReclaimPolicy"]
     assert kept == ("Retain" if policy == "archive" else "Delete")
@@ -521,22 +523,22 @@ def test_replacement_of_a_small_volume_deletes_nothing_if_the_node_id_is_unknown
     client = server_with_cluster(of=DYNAMIC)
     ctx = context(client, **DYNAMIC)
     ctx.observed = replace(ctx.observed, nodes=nodes)
-    ctx.refresh_database_nodes = ctx.observe = lambda: ctx.observed  # type: ignore[method-assign]
-    monkeypatch.setattr(Context, "health", lambda _self: None)
-    stop_time(monkeypatch, client.clock)
+    ctx.refresh_database_nodes = ctx.refresh_observed_state = lambda: ctx.observed  # type: ignore[method-assign]
+    monkeypatch.setattr(Context, "read_health", lambda _self: None)
+    use_clock(monkeypatch, client.clock)
     if nodes:
         request.getfixturevalue("gates")
     with refused(reason):
-        do(ctx, RENEW)
+        do_step(ctx, RENEW)
     assert client.writes == []
 
 
 def test_replacement_of_a_small_volume_checks_no_gates_once_the_new_claim_exists(gates: Mock) -> None:
     ctx = context(server_with_cluster(of=DYNAMIC), **DYNAMIC)
-    gates_before_renewal(ctx, RENEW)
+    gates_before_decommission_for_resize(ctx, RENEW)
     assert gates.call_count == 1
     new = context(server_with_cluster(sized_claim(1, "20Gi"), of=DYNAMIC), **DYNAMIC)
-    gates_before_renewal(new, RENEW)
+    gates_before_decommission_for_resize(new, RENEW)
     assert gates.call_count == 1
 
 
@@ -547,7 +549,7 @@ def test_claim_that_has_grown_since_it_was_observed_is_not_deleted(
     ctx = context(client, **DYNAMIC)
     client.put(sized_claim(1, "20Gi"))
     monkeypatch.setattr(identity, "record_store_identities", lambda _ctx: None)
-    renew_volume(ctx, RENEW)
+    replace_small_volume(ctx, RENEW)
     assert client.writes == []
 
 

@@ -32,31 +32,35 @@ from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._common.call im
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._engine.profiles import PROFILES
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._kube.errors import KubeError
 from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.factories import (
-    FAR,
     NEW,
+    NEXT_MINOR,
     OLD,
-    deep,
-    during,
+    engine_health,
+    index_by_name,
+    journal_during,
     live,
     mid_upgrade,
-    named,
     pod,
     ranges,
     row,
     spec,
-    spec_over,
+    spec_for,
     statefulset,
     with_managed_fields,
 )
 from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.fakes import Client, Clock
 from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.living_world import LivingWorld
-from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.runs import context, do, refused
+from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.runs import (
+    context,
+    do_step,
+    refused,
+)
 from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.single_steps import (
     context_and_server,
 )
 
 STEP = RestartStep("upgrade/kw-2", "x", "upgrade", pod="kw-2")
-UNDER_WAY = during("upgrade", "upgrade/kw-2", image=NEW)
+UNDER_WAY = journal_during("upgrade", "upgrade/kw-2", image=NEW)
 CALLS = (5.0, 10.0, 20.0, 30.0)  # seconds of the first calls; all later calls have the last value
 
 
@@ -87,7 +91,7 @@ class FakeCluster:
             return row(number, number - 1, build=build, is_live=alive, is_available=alive)
 
         rows = [node_row(number) for number in (1, 2, 3)]
-        return live(of=spec(image=NEW), sts=self.set, pods=list(self.pods()), nodes=rows, journal=self.journal)
+        return live(options=spec(image=NEW), sts=self.set, pods=list(self.pods()), nodes=rows, journal=self.journal)
 
 
 class FakeContext(Context):
@@ -96,7 +100,7 @@ class FakeContext(Context):
     world: FakeCluster
 
     def refresh_pods(self) -> Any:
-        found = {"Pod": named(*self.world.pods()), "StatefulSet": named(self.world.set)}
+        found = {"Pod": index_by_name(*self.world.pods()), "StatefulSet": index_by_name(self.world.set)}
         self.observed = replace(self.observed, objects={**self.observed.objects, **found})
         return self.observed.pods
 
@@ -105,13 +109,13 @@ class FakeContext(Context):
         self.observed = replace(self.observed, nodes=self.world.seen().nodes)
         return self.observed
 
-    def observe(self) -> Observed:
+    def refresh_observed_state(self) -> Observed:
         return self.refresh_database_nodes()
 
-    def health(self) -> Any:
-        found = deep(self.world.ranges, apart=15.0)
-        lasted = self.handover.timers.ranges_whole.measure_seconds(
-            is_true_now=found.replication(self.observed).is_complete
+    def read_health(self) -> Any:
+        found = engine_health(self.world.ranges, apart=15.0)
+        lasted = self.handover.timers.ranges_whole.count_seconds_true(
+            is_true_now=found.assess_replication(self.observed).is_complete
         )
         restarted = any(statefulset_step.is_pod_up_to_date(self, name) for name in self.observed.pods)
         return replace(found, whole_for=lasted if restarted else 99.0)
@@ -128,7 +132,7 @@ def world(clock: Clock) -> FakeCluster:
 
 
 def run_step(
-    world: FakeCluster, step: Step = STEP, act: Any = do, limit: float = 1500.0, **asked: Any
+    world: FakeCluster, step: Step = STEP, act: Any = do_step, limit: float = 1500.0, **requested: Any
 ) -> tuple[FakeContext, float]:
     """Do a step to its end in as many calls as necessary. Return the last context and the seconds that the step took.
 
@@ -141,7 +145,7 @@ def run_step(
         client.event_list, client.log_text = world.events, {True: "", False: world.log}
         client.delete = lambda _kind, name, *_where, **_how: world.ended.add(name)  # type: ignore[assignment, method-assign, misc]
         client.put(world.set)
-        made = spec_over(world.seen(), **{"image": NEW, **asked})
+        made = spec_for(world.seen(), **{"image": NEW, **requested})
         seconds = CALLS[min(turns, len(CALLS) - 1)]
         call = ModuleCall("ann", "r1", seconds=seconds, handover=Handover.from_dict(json.loads(json.dumps(known))))
         ctx = FakeContext(client, made, PROFILES["kwdb"], call)  # type: ignore[arg-type]
@@ -298,7 +302,7 @@ def test_pod_whose_image_a_webhook_rewrites_is_restarted_at_most_once(
 
     def act(ctx: FakeContext, step: Step) -> None:
         ctx.client.delete = lambda *_what, uid: gone.append(uid)  # type: ignore[assignment, method-assign, misc]
-        do(ctx, step)
+        do_step(ctx, step)
 
     world.third_pod = third_pod
     run_step(world, act=act)
@@ -310,7 +314,7 @@ def test_pod_that_served_until_its_restart_is_not_skipped_if_it_stays_down(
     world: FakeCluster, noted: tuple[str, ...]
 ) -> None:
     """Neither the state in Kubernetes nor the state at the start of the operation matters. While this pod is down, no other one may stop."""
-    world.journal = during("upgrade", "upgrade/kw-2", image=NEW, down=noted)
+    world.journal = journal_during("upgrade", "upgrade/kw-2", image=NEW, down=noted)
     world.third_pod = lambda: pod(2, ready=False) if world.past < 8 else restarted_pod(ready=False)
     world.live = lambda: {1, 2, 3} if world.past < 8 else {1, 2}
     with refused("timeout"):
@@ -321,7 +325,7 @@ def test_pod_that_served_until_its_restart_is_not_skipped_if_it_stays_down(
 def test_restart_waits_until_the_controller_has_seen_the_template(world: FakeCluster) -> None:
     """Until then, its status has the revisions of the previous template, and every pod would seem to be new."""
     of = spec(image=NEW)
-    unseen, after = statefulset(of, partition=3, seen=False), statefulset(of, partition=2)
+    unseen, after = statefulset(of, partition=3, is_observed=False), statefulset(of, partition=2)
     after["status"]["updateRevision"] = "r2"
     world.set = unseen
     world.third_pod = lambda: restarted_pod() if world.past > 30 else pod(2)
@@ -347,7 +351,7 @@ def test_restart_accepts_that_the_controller_has_replaced_the_old_pod_first(cloc
     written = statefulset(spec(image=NEW), partition=2)
     written["status"]["updateRevision"] = "r2"
     ctx, client = context_and_server(live(sts=written), clock)
-    ctx.known, ctx.rows = deep(), [row(1, 0), row(2, 1), row(3, 2, build="V3.2.2")]
+    ctx.fixed_health, ctx.rows = engine_health(), [row(1, 0), row(2, 1), row(3, 2, build="V3.2.2")]
     client.fail["delete", "Pod"] = KubeError(409, "Conflict", "another pod has this name")
     client.on_watch = lambda: client.put(restarted_pod())  # type: ignore[assignment]
     restart_pods(ctx, replace(STEP, batch=("kw-2",)))
@@ -357,8 +361,8 @@ def test_restart_accepts_that_the_controller_has_replaced_the_old_pod_first(cloc
 def test_restart_resets_the_time_of_health(clock: Clock) -> None:
     """Otherwise the time before the restart would count towards the soak time."""
     world = LivingWorld(clock)
-    ctx = context(world, of=spec(image=NEW, soak=30))
-    ctx.observe()
+    ctx = context(world, options=spec(image=NEW, soak=30))
+    ctx.refresh_observed_state()
     ctx.handover.timers.ranges_whole[""] = clock.time() - 600
     restart_pods(ctx, STEP)
     assert clock.now == 1030.0
@@ -367,8 +371,10 @@ def test_restart_resets_the_time_of_health(clock: Clock) -> None:
 def cluster_with_crashing_second_pod(clock: Clock) -> LivingWorld:
     """Return a cluster in which kw-2 serves with the new image, and kw-1 crashes with it."""
     world = LivingWorld(clock)
-    fails = world._fails
-    world._fails = lambda item, place: fails(item, place) or (item["metadata"]["name"], image_of(item)) == ("kw-1", NEW)  # type: ignore[method-assign, assignment]
+    fails = world._cannot_serve
+    world._cannot_serve = lambda item, place: (
+        fails(item, place) or (item["metadata"]["name"], image_of(item)) == ("kw-1", NEW)
+    )  # type: ignore[method-assign, assignment]
     change = world["StatefulSet/kw"]["spec"]
     change["template"]["spec"]["containers"][0]["image"], change["updateStrategy"]["rollingUpdate"]["partition"] = (
         NEW,
@@ -386,8 +392,8 @@ def image_of(item: Any) -> Any:
 @pytest.mark.parametrize("image", [OLD, NEW], ids=["template-is-not-written-yet", "template-is-written"])
 def test_crashing_pod_returns_to_the_previous_template_and_no_other_pod_restarts(clock: Clock, image: str) -> None:
     world = cluster_with_crashing_second_pod(clock)
-    ctx, before = context(world, of=spec(image=image)), world.uids()
-    ctx.observe()
+    ctx, before = context(world, options=spec(image=image)), world.uids()
+    ctx.refresh_observed_state()
     return_pod_to_old_template(ctx, RestartStep("revert/kw-1", "x", "upgrade", pod="kw-1"))
     assert [name for name, uid in world.uids().items() if uid != before[name]] == ["kw-1"]
     assert ctx.observed.is_serving("kw-1") and ctx.handover.lines[-1] == f"kw-1 runs {OLD} again"
@@ -412,7 +418,7 @@ def test_run_deletes_an_old_pod_itself_only_if_its_container_cannot_start(
 
 
 def test_restart_fails_if_the_node_reports_another_build_than_the_image(world: FakeCluster) -> None:
-    world.set["spec"]["template"]["spec"]["containers"][0]["image"] = FAR
-    world.third_pod = lambda: pod(2, image=FAR, revision="r2")
+    world.set["spec"]["template"]["spec"]["containers"][0]["image"] = NEXT_MINOR
+    world.third_pod = lambda: pod(2, image=NEXT_MINOR, revision="r2")
     with refused("build", "V3.2.2", node="kw-2"):
-        run_step(world, image=FAR)
+        run_step(world, image=NEXT_MINOR)

@@ -29,13 +29,13 @@ from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._modules.kaiwud
 from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.factories import (
     NEW,
     OLD,
-    deep,
+    engine_health,
     live,
     mid_upgrade,
     pod,
     row,
     spec,
-    spec_over,
+    spec_for,
 )
 from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.fakes import Client, Clock
 from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.living_world import (
@@ -45,10 +45,10 @@ from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.clus
 from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.runs import (
     context,
     failure,
-    go,
-    go_in_calls,
+    kill_at_each_write,
     killed,
-    kills,
+    run_in_calls,
+    run_once,
 )
 
 TOGETHER = {"image": NEW, "restart_together": "zone"}
@@ -122,7 +122,7 @@ def test_node_with_a_range_that_has_no_spare_replica_stays_out_of_the_batch() ->
 
 
 @pytest.mark.parametrize(
-    ("asked", "batches"),
+    ("requested", "batches"),
     [
         ({"restart_together": "zone"}, [(5, 2), (4, 1), (3, 0)]),
         ({"restart_together": 2}, [(5, 2), (4, 1), (3, 0)]),
@@ -130,9 +130,11 @@ def test_node_with_a_range_that_has_no_spare_replica_stays_out_of_the_batch() ->
         ({"restart_together": "zone", "pause_after": 4}, [(5,), (4,), (3,), (2,)]),
     ],
 )
-def test_each_restart_step_has_its_batch_and_the_pods_after_it(asked: dict[str, Any], batches: list[Any]) -> None:
-    seen = live(6, nodes=[row(number + 1, number, locality=f"zone=z{number % 3}") for number in range(6)])
-    steps: Any = plan_rollout(spec_over(seen, cache="1GiB", **asked), seen, PROFILES["kwdb"], {}, deep())[0]
+def test_each_restart_step_has_its_batch_and_the_pods_after_it(requested: dict[str, Any], batches: list[Any]) -> None:
+    snapshot = live(6, nodes=[row(number + 1, number, locality=f"zone=z{number % 3}") for number in range(6)])
+    steps: Any = plan_rollout(
+        spec_for(snapshot, cache="1GiB", **requested), snapshot, PROFILES["kwdb"], {}, engine_health()
+    )[0]
     expected = [tuple(f"kw-{ordinal}" for ordinal in batch) for batch in batches]
     assert [step.batch or (step.pod,) for step in steps] == expected
     assert steps[0].later_pods == tuple(itertools.chain(*expected[1:]))
@@ -199,84 +201,86 @@ DONE = {"type": "RollingUpdate", "rollingUpdate": {"partition": 0}}  # the updat
 
 
 def test_all_pods_of_a_zone_restart_together(world: LivingWorld) -> None:
-    planned = go(world, asked=TOGETHER, check=True)["plan"]["steps"]
+    planned = run_once(world, options=TOGETHER, check=True)["plan"]["steps"]
     assert [step["title"] for step in planned if step["id"].startswith("upgrade")] == [
         f"together with kw-{low} (region=eu,zone=z{low}): {OLD} → {NEW}" for low in (2, 1, 0)
     ]
-    result = go(world, asked=TOGETHER)
+    result = run_once(world, options=TOGETHER)
     assert restart_step_ids(result) == ["upgrade/kw-5", "upgrade/kw-4", "upgrade/kw-3"]
     assert deleted_together(world) == [["kw-5", "kw-2"], ["kw-4", "kw-1"], ["kw-3", "kw-0"]]
     assert world.images() == {NEW} and strategy(world) == DONE
     assert any(line.startswith("kw-5, kw-2 run V3.2.2 ") for line in result["progress"])
-    assert go(world, asked=TOGETHER)["steps"] == []
+    assert run_once(world, options=TOGETHER)["steps"] == []
 
 
 def test_batch_shrinks_if_replicas_have_moved_since_the_plan(world: LivingWorld) -> None:
     world.ranges[7] = {6, 3, 1}  # the nodes of kw-5 and kw-2
-    ctx = context(world, of=spec(replicas=6, **TOGETHER))
-    ctx.observe()
+    ctx = context(world, options=spec(replicas=6, **TOGETHER))
+    ctx.refresh_observed_state()
     restart_pods(ctx, RestartStep("upgrade/kw-5", "", "upgrade", pod="kw-5", batch=("kw-5", "kw-2")))
     assert deleted_together(world) == [["kw-5"]] and ctx.handover.lines[0].startswith("kw-2 ")
 
 
 def test_plan_says_why_fewer_pods_restart_together(world: LivingWorld) -> None:
     world.ranges[7] = {1, 4, 2}  # nodes 1 and 4 are in the same zone
-    titles = [step["title"] for step in go(world, asked=TOGETHER, check=True)["plan"]["steps"]]
+    titles = [step["title"] for step in run_once(world, options=TOGETHER, check=True)["plan"]["steps"]]
     assert titles[-2] == (
         f"node 4: {OLD} → {NEW}; node 1 not with it, for range 7 (bank.accounts) would lose its majority"
     )
-    go(world, asked=TOGETHER)
+    run_once(world, options=TOGETHER)
     assert world.images() == {NEW}
 
 
 @pytest.mark.parametrize("again", [TOGETHER, {"image": NEW}], ids=["together", "one-by-one"])
 def test_killed_restart_of_whole_zones_is_completed_by_the_next_run(clock: Clock, again: dict[str, str]) -> None:
-    for at, world in kills(lambda: cluster_in_three_zones(clock), lambda world: go(world, asked=TOGETHER)):
-        go(world, asked=again)
-        assert world.images() == {NEW} and world.whole(), at
+    for at, world in kill_at_each_write(
+        lambda: cluster_in_three_zones(clock), lambda world: run_once(world, options=TOGETHER)
+    ):
+        run_once(world, options=again)
+        assert world.images() == {NEW} and world.ranges_whole(), at
         assert strategy(world) == DONE, at
-        assert go(world, asked=again)["steps"] == [], at
+        assert run_once(world, options=again)["steps"] == [], at
 
 
 def test_run_waits_if_another_node_dies_while_a_zone_restarts(world: LivingWorld) -> None:
 
     def kill_node_after_first_deletion() -> None:
-        if any(write.startswith("delete Pod/kw-") for write in world.writes) and world.lives(0):
+        if any(write.startswith("delete Pod/kw-") for write in world.writes) and world.node_id_on(0):
             world.node_dies("w1")
 
-    world.meanwhile = kill_node_after_first_deletion
-    failure(go, world, asked={**TOGETHER, "wait_timeout": 60})
+    world.after_request = kill_node_after_first_deletion
+    failure(run_once, world, options={**TOGETHER, "wait_timeout": 60})
     new = {name for name in world.uids() if world["Pod/" + name]["spec"]["containers"][0]["image"] == NEW}
     assert new == {"kw-5", "kw-2"}, "no other pod has restarted"
-    world.meanwhile = lambda: None
+    world.after_request = lambda: None
     world["Node/w1"]["status"]["conditions"][0]["status"] = "True"
     world.settle()
-    go(world, asked=TOGETHER)
-    assert world.images() == {NEW} and world.whole()
+    run_once(world, options=TOGETHER)
+    assert world.images() == {NEW} and world.ranges_whole()
 
 
 def test_restart_of_whole_zones_continues_over_short_calls(world: LivingWorld) -> None:
-    go_in_calls(world, asked=TOGETHER, seconds=5.0)
+    run_in_calls(world, options=TOGETHER, seconds=5.0)
     assert world.images() == {NEW} and strategy(world)["type"] == "RollingUpdate"
 
 
 def test_zone_whose_pods_do_not_start_with_a_new_image_is_rolled_back(world: LivingWorld) -> None:
-    error = failure(go, world, asked={**TOGETHER, "image": BROKEN, "on_failure": "rollback"})
-    assert error.facts["rolled_back"] and world.images() == {OLD} and world.whole()
+    error = failure(run_once, world, options={**TOGETHER, "image": BROKEN, "on_failure": "rollback"})
+    assert error.facts["rolled_back"] and world.images() == {OLD} and world.ranges_whole()
     assert strategy(world) == DONE
 
 
 def test_canary_restarts_alone_and_the_others_together(world: LivingWorld) -> None:
-    assert restart_step_ids(go(world, asked={**TOGETHER, "pause_after": 1})) == ["upgrade/kw-5"]
-    assert restart_step_ids(go(world, asked=TOGETHER)) == ["upgrade/kw-4", "upgrade/kw-3", "upgrade/kw-2"]
+    assert restart_step_ids(run_once(world, options={**TOGETHER, "pause_after": 1})) == ["upgrade/kw-5"]
+    assert restart_step_ids(run_once(world, options=TOGETHER)) == ["upgrade/kw-4", "upgrade/kw-3", "upgrade/kw-2"]
     assert world.images() == {NEW}
 
 
 def test_canary_after_a_killed_run_stays_the_only_new_pod(world: LivingWorld) -> None:
     """With the update strategy OnDelete, each evicted pod would come back with the new image."""
     with killed(world, after=lambda: strategy(world)["type"] == "OnDelete"):
-        go(world, asked=TOGETHER)
-    go(world, asked={"image": NEW, "pause_after": 1})
+        run_once(world, options=TOGETHER)
+    run_once(world, options={"image": NEW, "pause_after": 1})
     assert strategy(world) == {"type": "RollingUpdate", "rollingUpdate": {"partition": 5}}
     world["Pod/kw-4"]["metadata"]["deletionTimestamp"] = "2026-11-23T10:00:00Z"
     world.settle()
@@ -285,38 +289,38 @@ def test_canary_after_a_killed_run_stays_the_only_new_pod(world: LivingWorld) ->
 
 def test_update_strategy_returns_to_rolling_update_even_if_a_pod_stays_down(world: LivingWorld) -> None:
     world.disk_dies(5)
-    assert failure(go, world, asked=TOGETHER).reason == "nodes_live"
+    assert failure(run_once, world, options=TOGETHER).reason == "nodes_live"
     assert strategy(world) == {"type": "RollingUpdate", "rollingUpdate": {"partition": 5}}
 
 
 def test_drain_is_refused_until_the_pods_of_a_killed_upgrade_are_back(world: LivingWorld) -> None:
     """The first run is killed, and one of its pods comes back late. Until then no other pod is evicted."""
     with killed(world, after="delete Pod/kw-2"):
-        go(world, asked=TOGETHER)
+        run_once(world, options=TOGETHER)
     late, other = (world[f"Pod/kw-{at}"]["spec"]["nodeName"] for at in (2, 4))
     world.node_dies(late)
     how: Any = {"kubernetes_node": other, "window": 10800}
-    assert failure(go, world, MaintenanceTask, state="drained", **how).reason == "nodes_live"
-    assert world.lives(4)
+    assert failure(run_once, world, MaintenanceTask, state="drained", **how).reason == "nodes_live"
+    assert world.node_id_on(4)
     world[f"Node/{late}"]["status"]["conditions"][0]["status"] = "True"
     world.settle()
-    assert "evict/kw-4" in go(world, MaintenanceTask, state="drained", **how)["steps"]
-    go(world, MaintenanceTask, state="ready", **how)
-    go(world, asked=TOGETHER)
-    assert world.images() == {NEW} and world.whole() and strategy(world)["type"] == "RollingUpdate"
+    assert "evict/kw-4" in run_once(world, MaintenanceTask, state="drained", **how)["steps"]
+    run_once(world, MaintenanceTask, state="ready", **how)
+    run_once(world, options=TOGETHER)
+    assert world.images() == {NEW} and world.ranges_whole() and strategy(world)["type"] == "RollingUpdate"
 
 
 ONE_DOWN = {"kw-0": pod(0), "kw-1": pod(1), "kw-2": pod(2, ready=False)}
 
 
 @pytest.mark.parametrize(
-    ("seen", "is_planned_again"),
+    ("snapshot", "is_planned_again"),
     [
         (mid_upgrade(), True),
         pytest.param(mid_upgrade().with_replaced_objects(Pod=ONE_DOWN), False, id="one-pod-is-down"),
-        pytest.param(live(of=spec(image=NEW)), False, id="all-pods-have-restarted"),
+        pytest.param(live(options=spec(image=NEW)), False, id="all-pods-have-restarted"),
     ],
 )
-def test_next_batch_is_chosen_again_after_all_pods_of_a_batch_serve(seen: Observed, is_planned_again: bool) -> None:
+def test_next_batch_is_chosen_again_after_all_pods_of_a_batch_serve(snapshot: Observed, is_planned_again: bool) -> None:
     step = RestartStep("upgrade/kw-2", "x", "upgrade", pod="kw-2", batch=("kw-2", "kw-1"))
-    assert run._needs_new_plan(context(Client(Clock()), seen, spec(image=NEW)), step, []) is is_planned_again
+    assert run._needs_new_plan(context(Client(Clock()), snapshot, spec(image=NEW)), step, []) is is_planned_again

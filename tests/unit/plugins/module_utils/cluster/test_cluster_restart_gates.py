@@ -14,8 +14,8 @@ from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.contex
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.gates import disruption
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.gates.gate import (
     Gate,
-    mark_waived,
-    refusing_gates,
+    mark_waived_gates,
+    select_failed_gates,
 )
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.plan.step import MaintenanceStep, RestartStep
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.state.observed import Observed
@@ -27,19 +27,19 @@ from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.clus
     OLD,
     WORKERS,
     claim,
-    deep,
+    engine_health,
     gate_names,
     live,
     mid_upgrade,
     pod,
     row,
-    silent,
     spec,
     statefulset,
+    without_engine,
 )
 from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.single_steps import (
     context_with_settings,
-    summaries,
+    gate_summaries,
 )
 
 
@@ -47,14 +47,14 @@ def upgrade_step(*pre_pull: str, pod: str = "kw-2") -> RestartStep:
     return RestartStep(f"upgrade/{pod}", "x", "upgrade", pod=pod, pre_pull=pre_pull)
 
 
-def gates_before(seen: Observed, step: RestartStep) -> list[Gate]:
+def gates_before(state: Observed, step: RestartStep) -> list[Gate]:
     """Return the gates before a restart with a new image."""
-    return restart_gates.gates_before_restart(context_with_settings(seen, image=NEW), step)
+    return restart_gates.gates_before_restart(context_with_settings(state, image=NEW), step)
 
 
-def failing_gates(seen: Observed, step: RestartStep) -> list[str]:
+def failing_gates(state: Observed, step: RestartStep) -> list[str]:
     """Return the names of the gates that fail."""
-    return gate_names(refusing_gates(gates_before(seen, step)))
+    return gate_names(select_failed_gates(gates_before(state, step)))
 
 
 @pytest.mark.parametrize(
@@ -70,14 +70,14 @@ def failing_gates(seen: Observed, step: RestartStep) -> list[str]:
 def test_restart_waits_until_the_image_has_run_on_every_node(
     nodes: list[str], image: str, value: str, holds: bool, missing: str
 ) -> None:
-    seen = live(journal=replace(JOURNAL, pulled={"image": image, "nodes": nodes}))
-    found = gates_before(seen, upgrade_step("w1", "w2", "w3"))[-1]
-    assert summaries([found]) == [("image_pullable", value, "all", holds)] and found.is_waited_for is not holds
+    state = live(journal=replace(JOURNAL, pulled={"image": image, "nodes": nodes}))
+    found = gates_before(state, upgrade_step("w1", "w2", "w3"))[-1]
+    assert gate_summaries([found]) == [("image_pullable", value, "all", holds)] and found.makes_run_wait is not holds
     assert holds or f" {missing} " in found.sentence
 
 
 def test_restart_of_a_healthy_pod_has_exactly_these_gates() -> None:
-    common = gate_names(disruption.check_before_disruption(live(), deep()))
+    common = gate_names(disruption.check_before_disruption(live(), engine_health()))
     expected = [*common, "claims_kept", "place_kept", "version_path"]
     assert gate_names(gates_before(live(), upgrade_step())) == expected
     assert gate_names(gates_before(live(), upgrade_step("w3"))) == [*expected, "image_pullable"]
@@ -87,30 +87,32 @@ def test_restart_of_a_healthy_pod_has_exactly_these_gates() -> None:
 def test_restart_of_a_pod_that_is_down_needs_no_health_gates(down: Any) -> None:
     """Its own failure is the reason for the incomplete ranges, so its restart makes nothing worse."""
     pods = [pod(0), pod(1), *([down] if down else [])]
-    seen = live(pods=pods, nodes=[row(1, 0), row(2, 1), row(3, 2, is_live=False)])
-    assert gate_names(gates_before(seen, upgrade_step("w3"))) == ["version_path", "image_pullable"]
-    assert failing_gates(seen, upgrade_step()) == []
-    assert "nodes_live" in failing_gates(seen, upgrade_step(pod="kw-1"))
+    state = live(pods=pods, nodes=[row(1, 0), row(2, 1), row(3, 2, is_live=False)])
+    assert gate_names(gates_before(state, upgrade_step("w3"))) == ["version_path", "image_pullable"]
+    assert failing_gates(state, upgrade_step()) == []
+    assert "nodes_live" in failing_gates(state, upgrade_step(pod="kw-1"))
 
 
 def test_batch_needs_health_gates_unless_all_its_pods_are_down() -> None:
-    seen = live(pods=[pod(0), pod(1)], nodes=[row(1, 0), row(2, 1), row(3, 2, is_live=False)])
-    assert "nodes_live" in failing_gates(seen, replace(upgrade_step(), batch=("kw-2", "kw-1")))
+    state = live(pods=[pod(0), pod(1)], nodes=[row(1, 0), row(2, 1), row(3, 2, is_live=False)])
+    assert "nodes_live" in failing_gates(state, replace(upgrade_step(), batch=("kw-2", "kw-1")))
 
 
 def test_restart_of_an_unready_pod_needs_health_gates_while_its_node_is_live() -> None:
     """kw-0 is dead, and the kubelet of kw-2 does not answer. The end of kw-2 would stop the second of three nodes."""
-    seen = live(pods=[pod(0), pod(1), pod(2, ready=False)], nodes=[row(1, 0, is_live=False), row(2, 1), row(3, 2)])
-    assert "nodes_live" in failing_gates(seen, upgrade_step())
-    assert "nodes_live" in failing_gates(seen, replace(upgrade_step(), id="revert/kw-2"))
+    state = live(pods=[pod(0), pod(1), pod(2, ready=False)], nodes=[row(1, 0, is_live=False), row(2, 1), row(3, 2)])
+    assert "nodes_live" in failing_gates(state, upgrade_step())
+    assert "nodes_live" in failing_gates(state, replace(upgrade_step(), id="revert/kw-2"))
 
 
 def test_only_a_crashing_pod_may_restart_while_the_engine_does_not_answer() -> None:
     """A new template may be the only way to repair pods that crash. For pods that run, it is unknown which ranges need them."""
     slow = [pod(number, ready=False) for number in range(3)]
-    assert failing_gates(silent(live(pods=slow)), upgrade_step()) == ["engine_answers"]
+    assert failing_gates(without_engine(live(pods=slow)), upgrade_step()) == ["engine_answers"]
     crashing = pod(2, ready=False, waiting=("CrashLoopBackOff", ""), restarts=5)
-    assert gate_names(gates_before(silent(live(pods=[*slow[:2], crashing])), upgrade_step())) == ["version_path"]
+    assert gate_names(gates_before(without_engine(live(pods=[*slow[:2], crashing])), upgrade_step())) == [
+        "version_path"
+    ]
 
 
 def test_terminating_pod_needs_health_gates_until_the_new_template_is_written() -> None:
@@ -119,8 +121,8 @@ def test_terminating_pod_needs_health_gates_until_the_new_template_is_written() 
     assert "nodes_live" in failing_gates(live(pods=stopping, nodes=nodes), upgrade_step())
     written = statefulset(spec(image=NEW), partition=2)
     written["status"]["updateRevision"] = "r2"
-    seen = live(sts=written, pods=stopping, nodes=nodes)
-    assert failing_gates(seen, upgrade_step()) == [], "this operation ended it, and only waits for it"
+    state = live(sts=written, pods=stopping, nodes=nodes)
+    assert failing_gates(state, upgrade_step()) == [], "this operation ended it, and only waits for it"
 
 
 @pytest.mark.parametrize(("is_written", "pods"), [(False, ("kw-2", "kw-1", "kw-0")), (True, ("kw-2",))])
@@ -140,18 +142,18 @@ def test_all_pods_must_be_schedulable_before_a_new_template_is_written(
 
 
 def test_pod_that_has_already_restarted_needs_no_gates() -> None:
-    seen = replace(mid_upgrade(), nodes=(row(1, 0), row(2, 1), row(3, 2, is_live=False)))
-    assert gates_before(seen, upgrade_step()) == [], "kw-2 has the new template already"
-    assert "nodes_live" in failing_gates(seen, upgrade_step(pod="kw-1"))
+    state = replace(mid_upgrade(), nodes=(row(1, 0), row(2, 1), row(3, 2, is_live=False)))
+    assert gates_before(state, upgrade_step()) == [], "kw-2 has the new template already"
+    assert "nodes_live" in failing_gates(state, upgrade_step(pod="kw-1"))
 
 
 def test_restart_checks_no_further_gates_if_the_database_does_not_answer() -> None:
-    assert gate_names(gates_before(silent(live()), upgrade_step())) == ["engine_answers", "claims_kept"]
+    assert gate_names(gates_before(without_engine(live()), upgrade_step())) == ["engine_answers", "claims_kept"]
 
 
-def context_and_reconfigure_step(seen: Observed, **asked: Any) -> tuple[Context, RestartStep]:
-    ctx = context_with_settings(seen, **asked)
-    options = tuple(name for name in asked if name != "image")
+def context_and_reconfigure_step(state: Observed, **requested: Any) -> tuple[Context, RestartStep]:
+    ctx = context_with_settings(state, **requested)
+    options = tuple(name for name in requested if name != "image")
     return ctx, RestartStep("reconfigure/kw-2", "x", "reconfigure", pod="kw-2", options=options)
 
 
@@ -159,7 +161,7 @@ def cluster_with_edited_template(change: Any, **options: Any) -> Observed:
     """Return a cluster whose pod template was changed by hand, or written by an older version of the collection."""
     made = statefulset(spec(**options))
     change(made["spec"]["template"])
-    return live(of=spec(**options), sts=made)
+    return live(options=spec(**options), sts=made)
 
 
 def template_gate(change: Any, **options: Any) -> Gate:
@@ -171,7 +173,7 @@ def template_gate(change: Any, **options: Any) -> Gate:
 
 
 @pytest.mark.parametrize(
-    "asked",
+    "requested",
     [
         {"cache": "1GiB"}, {"memory": "2Gi"}, {"cpu": "2", "memory": "2Gi"}, {"env": {"A": "1"}}, {"restart_id": "1"}, {"pod_labels": {"a": "b"}},
         {"extra_args": ["--x"]}, {"anti_affinity": "preferred"}, {"termination_grace_period": 9}, {"pre_stop_seconds": 0},
@@ -179,8 +181,8 @@ def template_gate(change: Any, **options: Any) -> Gate:
         {"node_selector": {"a": "b"}}, {"pod_overrides": {"spec": {"hostNetwork": True}}}, {"cache": "1GiB", "image": NEW},
     ],
 )  # fmt: skip
-def test_gate_template_expected_accepts_changes_that_the_options_cause(asked: dict[str, Any]) -> None:
-    ctx, step = context_and_reconfigure_step(live(), **asked)
+def test_gate_template_expected_accepts_changes_that_the_options_cause(requested: dict[str, Any]) -> None:
+    ctx, step = context_and_reconfigure_step(live(), **requested)
     (found,) = restart_gates.check_no_unrequested_template_changes(ctx, step)
     assert (found.name, found.holds, found.limit) == ("template_expected", True, "0 others")
     assert found.value.startswith("0 of ") and not found.value.endswith(" of 0"), "something does change"
@@ -188,7 +190,7 @@ def test_gate_template_expected_accepts_changes_that_the_options_cause(asked: di
 
 
 def test_changed_value_of_an_option_is_no_unexpected_template_change() -> None:
-    ctx, step = context_and_reconfigure_step(live(of=spec(memory="2Gi", cache="1GiB")), memory="4Gi")
+    ctx, step = context_and_reconfigure_step(live(options=spec(memory="2Gi", cache="1GiB")), memory="4Gi")
     assert restart_gates.check_no_unrequested_template_changes(ctx, step)[0].holds
 
 
@@ -200,7 +202,7 @@ def test_restart_is_refused_if_it_would_revert_manual_changes() -> None:
     found = template_gate(edit_by_hand)
     assert (found.value, found.holds) == ("2 of 3", False)
     assert "spec.containers[0].livenessProbe.periodSeconds, spec.hostNetwork." in found.sentence
-    assert mark_waived([found], ["template_expected"])[0].waived
+    assert mark_waived_gates([found], ["template_expected"])[0].waived
 
 
 @pytest.mark.parametrize("options", [{}, {"run_as": "restricted"}, {"security": "generated"}])
@@ -248,17 +250,17 @@ def test_gate_template_expected_accepts_defaults_that_the_api_server_adds() -> N
 
 
 def test_dry_run_of_a_new_pod_template_keeps_replicas_and_partition() -> None:
-    ctx, step = context_and_reconfigure_step(live(5, of=spec(replicas=5)), cache="1GiB", replicas=3)
-    seen: list[dict[str, Any]] = []
-    ctx.client.on_dry_run = lambda obj: (seen.append(copy.deepcopy(obj)), obj)[1]  # type: ignore[attr-defined]
+    ctx, step = context_and_reconfigure_step(live(5, options=spec(replicas=5)), cache="1GiB", replicas=3)
+    state: list[dict[str, Any]] = []
+    ctx.client.on_dry_run = lambda obj: (state.append(copy.deepcopy(obj)), obj)[1]  # type: ignore[attr-defined]
     restart_gates.check_no_unrequested_template_changes(ctx, step)
-    assert seen[0]["spec"]["replicas"] == 5 and seen[0]["spec"]["updateStrategy"]["rollingUpdate"] == {"partition": 5}
+    assert state[0]["spec"]["replicas"] == 5 and state[0]["spec"]["updateStrategy"]["rollingUpdate"] == {"partition": 5}
 
 
 def test_template_is_not_checked_without_options_or_after_it_was_written() -> None:
     ctx, step = context_and_reconfigure_step(live(), cache="1GiB")
     assert restart_gates.check_no_unrequested_template_changes(ctx, replace(step, options=())) == []
-    written = live(of=spec(cache="1GiB"))
+    written = live(options=spec(cache="1GiB"))
     ctx = context_with_settings(written, cache="1GiB")
     assert restart_gates.check_no_unrequested_template_changes(ctx, step) == [] and ctx.client.sent == []  # type: ignore[attr-defined]
 
@@ -290,11 +292,11 @@ def test_pod_of_a_single_node_may_move_only_if_its_volume_moves_with_it(
 ) -> None:
     """The volumes of some storage classes are a directory on whichever Kubernetes node the pod starts."""
     only = spec(single_node=True, storage="dynamic", replicas=1)
-    ctx = context_with_settings(live(1, of=only, extra=[{**claim(0), "spec": {"volumeName": "pv"}}]), image=NEW)
+    ctx = context_with_settings(live(1, options=only, extra=[{**claim(0), "spec": {"volumeName": "pv"}}]), image=NEW)
     for node in WORKERS[:kube_nodes]:
         ctx.client.put({"kind": "Node", **node})  # type: ignore[attr-defined]
     objects = {"PersistentVolume": {"spec": volume}}
     ctx.client.get = lambda kind, *_how: objects.get(kind)  # type: ignore[method-assign]
     kind = RestartStep if gates_of is restart_gates.gates_before_restart else MaintenanceStep
     step = kind("upgrade/kw-0", "", pod="kw-0")
-    assert ("claims_kept" in gate_names(refusing_gates(gates_of(ctx, step)))) is refused
+    assert ("claims_kept" in gate_names(select_failed_gates(gates_of(ctx, step)))) is refused

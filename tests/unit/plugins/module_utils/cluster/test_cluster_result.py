@@ -36,7 +36,7 @@ def result_of(clock: Clock, newest_plan: Plan, cluster: Any = None, check: bool 
 
 
 def test_result_has_requests_and_seconds_of_all_calls_and_a_summary_of_the_cluster(clock: Clock) -> None:
-    cluster = live(1, of=spec(replicas=1, single_node=True, ui="nodeport", ui_node_port=30080))
+    cluster = live(1, options=spec(replicas=1, single_node=True, ui="nodeport", ui_node_port=30080))
     result = result_of(clock, Plan("kw", ()), cluster, range_state="whole")
     assert (result["did"], result["requests"], result["seconds"]) == ("nothing to do", {"reads": 9, "writes": 1}, 12.3)
     assert " exec -it kw-0 " in result["sql_shell"] and result["cluster"] == {

@@ -33,8 +33,8 @@ from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.steps.
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.steps.rollout.rollback import (
     ROLLBACK_REASONS,
     begin_rollback_if_possible,
-    build_earlier_spec,
-    read_current_rollback,
+    build_spec_for_rollback,
+    find_rollback_of_this_run,
 )
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._common.call import ModuleCall
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._common.errors import TaskError
@@ -54,23 +54,23 @@ from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.clus
     NAMES,
     NEW,
     OLD,
-    during,
     ids,
-    left,
+    index_by_name,
+    journal_during,
     live,
     mid_upgrade,
-    named,
     plan_of,
     pod,
+    remaining_ids,
     spec,
-    spec_over,
+    spec_for,
 )
 from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.fakes import Client, Clock
 from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.runs import (
     KW,
     context,
     failure,
-    go,
+    run_once,
 )
 from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.world import World
 
@@ -79,12 +79,12 @@ ORIGIN = {"image": OLD, "options": WAS.options_to_record()}
 
 
 def journal_during_upgrade(origin: Any = None) -> Journal:
-    return during("upgrade", "upgrade/kw-2", origin=ORIGIN if origin is None else origin)
+    return journal_during("upgrade", "upgrade/kw-2", origin=ORIGIN if origin is None else origin)
 
 
 def test_rollback_restores_image_and_options_together() -> None:
-    asked = {"cache": "2GiB", "memory": "4Gi", "pod_labels": {"a": "c"}, "restart_id": "1"}
-    back = build_earlier_spec(spec(image=NEW, image_pull_secrets=["a"], **asked), journal_during_upgrade())
+    requested = {"cache": "2GiB", "memory": "4Gi", "pod_labels": {"a": "c"}, "restart_id": "1"}
+    back = build_spec_for_rollback(spec(image=NEW, image_pull_secrets=["a"], **requested), journal_during_upgrade())
     assert (back.image, back.cache, back.pod_labels) == (OLD, "1GiB", {"a": "b"})
     assert (back.memory, back.restart_id) == (None, None), "what was not set is not set"
     assert back.image_pull_secrets == ("a",), "as a value of its kind, not as the journal's JSON has it"
@@ -97,15 +97,15 @@ def test_rollback_restores_image_and_options_together() -> None:
 def test_rollback_restores_a_secret_that_a_later_run_changed(ended: str) -> None:
     """The first run only changed the image, so it did not keep the secret."""
     before, later = spec(env={"TOKEN": "first"}), spec(image=NEW, env={"TOKEN": "second"})
-    seen = live(of=before)
+    snapshot = live(options=before)
     begun = rollback.find_image_and_options_for_rollback(
-        seen, seen.journal, "upgrade", spec(image=NEW, env={"TOKEN": "first"})
+        snapshot, snapshot.journal, "upgrade", spec(image=NEW, env={"TOKEN": "first"})
     )
     assert "first" not in str(begun)
     journal = journal_during_upgrade(begun).end_operation("10:00", ended) if ended else journal_during_upgrade(begun)
-    kept = rollback.find_image_and_options_for_rollback(seen, journal, "upgrade", later)
-    assert build_earlier_spec(later, journal_during_upgrade(kept)).env == {"TOKEN": "first"}
-    changed = live(of=later)
+    kept = rollback.find_image_and_options_for_rollback(snapshot, journal, "upgrade", later)
+    assert build_spec_for_rollback(later, journal_during_upgrade(kept)).env == {"TOKEN": "first"}
+    changed = live(options=later)
     assert (
         rollback.find_image_and_options_for_rollback(changed, journal_during_upgrade(kept), "upgrade", later) == kept
     ), "while it goes on"
@@ -113,23 +113,23 @@ def test_rollback_restores_a_secret_that_a_later_run_changed(ended: str) -> None
 
 @pytest.mark.parametrize("token", ["first", "second"])
 def test_rollback_ends_with_the_old_secret_whether_or_not_the_upgrade_changed_it(token: str) -> None:
-    seen, wanted = live(of=spec(env={"TOKEN": "first"})), spec(image=NEW, env={"TOKEN": token})
-    origin = rollback.find_image_and_options_for_rollback(seen, seen.journal, "upgrade", wanted)
-    earlier = build_earlier_spec(wanted, journal_during_upgrade(origin))
+    snapshot, wanted = live(options=spec(env={"TOKEN": "first"})), spec(image=NEW, env={"TOKEN": token})
+    origin = rollback.find_image_and_options_for_rollback(snapshot, snapshot.journal, "upgrade", wanted)
+    earlier = build_spec_for_rollback(wanted, journal_during_upgrade(origin))
     assert (origin["image"], earlier.env) == (OLD, {"TOKEN": "first"})
 
 
 def test_rollback_marks_only_the_options_that_it_changes_as_requested() -> None:
-    wanted = spec_over(live(of=WAS), image=NEW)
-    back = build_earlier_spec(wanted, journal_during_upgrade())
+    wanted = spec_for(live(options=WAS), image=NEW)
+    back = build_spec_for_rollback(wanted, journal_during_upgrade())
     assert back.requested == {"name", "namespace", "image"} and back.values["cache"] == "1GiB"
 
 
 def test_rollback_keeps_options_that_do_not_affect_pods() -> None:
-    asked = {"replicas": 5, "ui": "nodeport", "volumes": "wipe", "storage_size": "20Gi", "soak": 7}
-    wanted = spec(image=NEW, pause_after=1, **asked)
-    back = build_earlier_spec(wanted, journal_during_upgrade())
-    assert {name: back.values[name] for name in asked} == asked and back.operations == wanted.operations
+    requested = {"replicas": 5, "ui": "nodeport", "volumes": "wipe", "storage_size": "20Gi", "soak": 7}
+    wanted = spec(image=NEW, pause_after=1, **requested)
+    back = build_spec_for_rollback(wanted, journal_during_upgrade())
+    assert {name: back.values[name] for name in requested} == requested and back.operations == wanted.operations
     assert back.pause_after == 0, "going back holds nowhere"
 
 
@@ -137,26 +137,28 @@ def test_rollback_keeps_options_that_do_not_affect_pods() -> None:
 def test_rollback_without_recorded_options_restores_only_the_image(origin: dict[str, Any]) -> None:
     """Defaults could differ from both the old and the new options."""
     wanted = spec(image=NEW, cache="2GiB", sql_port=26258)
-    back = build_earlier_spec(wanted, journal_during_upgrade(origin))
+    back = build_spec_for_rollback(wanted, journal_during_upgrade(origin))
     assert (
         dict(back.values) == {**wanted.values, "image": origin.get("image", NEW)} and back.requested == wanted.requested
     )
 
 
 def test_rollback_restarts_only_upgraded_pods() -> None:
-    seen = mid_upgrade(origin={"image": OLD, "options": spec().options_to_record()})
-    back = build_earlier_spec(spec_over(seen, image=NEW, on_failure="rollback", pause_after=1), seen.journal)
-    found = plan_of(back, seen)
-    assert ids(found) == ["prepull", "upgrade/kw-2"] and left(found) == [] and not found.held
+    snapshot = mid_upgrade(origin={"image": OLD, "options": spec().options_to_record()})
+    back = build_spec_for_rollback(
+        spec_for(snapshot, image=NEW, on_failure="rollback", pause_after=1), snapshot.journal
+    )
+    found = plan_of(back, snapshot)
+    assert ids(found) == ["prepull", "upgrade/kw-2"] and remaining_ids(found) == [] and not found.held
 
 
 STEP = RestartStep("upgrade/kw-2", "x", "upgrade", True, "kw-2")
 
 
-def upgrade_context(seen: Any, *, run_id: str = "r1", **asked: Any) -> Context:
+def upgrade_context(snapshot: Any, *, run_id: str = "r1", **requested: Any) -> Context:
     """Return the context of a running upgrade of this cluster."""
-    ctx = context(Client(Clock()), seen, spec(**{"image": NEW, **asked}), run_id=run_id)
-    ctx.observe = lambda: ctx.observed  # type: ignore[method-assign]
+    ctx = context(Client(Clock()), snapshot, spec(**{"image": NEW, **requested}), run_id=run_id)
+    ctx.refresh_observed_state = lambda: ctx.observed  # type: ignore[method-assign]
     return ctx
 
 
@@ -202,8 +204,8 @@ def test_upgrade_is_not_rolled_back_after_other_failures(
 @pytest.mark.parametrize(("tables", "undone"), [(["meters"], False), ([], True)])
 def test_upgrade_is_not_rolled_back_if_time_series_would_be_unreadable(tables: list[str], undone: bool) -> None:
     was, now = "kwdb/kwdb:3.2.0", "kwdb/kwdb:3.2.1"
-    seen = mid_upgrade(now, origin={**ORIGIN, "image": was})
-    ctx = upgrade_context(seen, image=now, on_failure="rollback")
+    snapshot = mid_upgrade(now, origin={**ORIGIN, "image": was})
+    ctx = upgrade_context(snapshot, image=now, on_failure="rollback")
     rows = [{"database_name": "plant", "table_name": name} for name in tables]
     ctx.engine = SimpleNamespace(run_query=lambda _statement: rows)  # type: ignore[assignment]
     error = TaskError("pod kw-2 cannot start.", "container_crash", node="kw-2")
@@ -218,7 +220,7 @@ CLUSTER = ClusterTask(KW)
 
 def record_step(ctx: Context, steps: Iterable[Step], step: Step, task: Task = CLUSTER) -> None:
     """Write the journal as a run does before one of these steps."""
-    journal_entries.write_step(task, ctx, Plan("kw", tuple(steps)), step)
+    journal_entries.record_step_start_in_journal(task, ctx, Plan("kw", tuple(steps)), step)
 
 
 def operation_recorded_for(ctx: Context, step: Step = STEP) -> Operation:
@@ -228,14 +230,14 @@ def operation_recorded_for(ctx: Context, step: Step = STEP) -> Operation:
 
 
 HELD = journal_during_upgrade().end_operation("10:00", "held")
-UNREADABLE = [Operation.read({"name": "upgrade", "outcome": "held", "origin": item}) for item in ("x", [1], 5)]
-OPTIONS = during("reconfigure", "reconfigure/kw-2", origin={"image": "x:1", "options": {}})
+UNREADABLE = [Operation.from_dict({"name": "upgrade", "outcome": "held", "origin": item}) for item in ("x", [1], 5)]
+OPTIONS = journal_during("reconfigure", "reconfigure/kw-2", origin={"image": "x:1", "options": {}})
 
 
 @pytest.mark.parametrize(
-    "seen",
+    "snapshot",
     [
-        live(of=WAS),
+        live(options=WAS),
         mid_upgrade(origin=ORIGIN),  # the template is already new, so the recorded origin stays
         # Held: the StatefulSet has the new image, and a failure of the second pod must lead back to the old one.
         replace(mid_upgrade(), journal=HELD),
@@ -249,15 +251,15 @@ OPTIONS = during("reconfigure", "reconfigure/kw-2", origin={"image": "x:1", "opt
             .begin_operation("scale_out", "ben", "10:05"),
         ),
         # No origin was recorded, but the pods still show it.
-        live(of=WAS, journal=during("upgrade", "upgrade/kw-2", image=NEW)),
-        live(of=WAS, journal=OPTIONS),  # the origin of another operation does not count
-        live(of=WAS, journal=OPTIONS.end_operation("10:00", "held")),
-        *(live(of=WAS, journal=replace(JOURNAL, history=(nonsense,))) for nonsense in UNREADABLE),
+        live(options=WAS, journal=journal_during("upgrade", "upgrade/kw-2", image=NEW)),
+        live(options=WAS, journal=OPTIONS),  # the origin of another operation does not count
+        live(options=WAS, journal=OPTIONS.end_operation("10:00", "held")),
+        *(live(options=WAS, journal=replace(JOURNAL, history=(nonsense,))) for nonsense in UNREADABLE),
     ],
 )
-def test_upgrade_records_the_image_for_a_rollback_before_its_first_write(seen: Observed) -> None:
+def test_upgrade_records_the_image_for_a_rollback_before_its_first_write(snapshot: Observed) -> None:
     for run_id in ("r1", "r2"):  # killed in the middle, and run again
-        ctx = upgrade_context(seen, run_id=run_id, on_failure="rollback")
+        ctx = upgrade_context(snapshot, run_id=run_id, on_failure="rollback")
         operation = operation_recorded_for(ctx, Step("prepull", "x", "upgrade"))
         assert (operation.name, operation.step, operation.image) == ("upgrade", "prepull", NEW)
         assert operation.origin == ORIGIN
@@ -281,8 +283,8 @@ def test_upgrade_can_be_rolled_back_after_a_repair_in_between() -> None:
 
 @pytest.mark.parametrize("outcome", ["done", "undone", "rolled back"])
 def test_upgrade_after_a_completed_one_starts_from_the_current_image(outcome: str) -> None:
-    seen = live(of=spec(image=NEW), journal=journal_during_upgrade().end_operation("10:00", outcome))
-    assert operation_recorded_for(upgrade_context(seen, image="kwdb/kwdb:3.2.3")).origin["image"] == NEW
+    snapshot = live(options=spec(image=NEW), journal=journal_during_upgrade().end_operation("10:00", outcome))
+    assert operation_recorded_for(upgrade_context(snapshot, image="kwdb/kwdb:3.2.3")).origin["image"] == NEW
 
 
 def test_scale_out_records_no_image_for_a_rollback() -> None:
@@ -293,7 +295,7 @@ def test_scale_out_records_no_image_for_a_rollback() -> None:
 
 
 def test_continued_canary_upgrade_still_records_the_original_image() -> None:
-    assert operation_recorded_for(upgrade_context(live(of=spec(image=NEW), journal=HELD))).was["image"] == OLD
+    assert operation_recorded_for(upgrade_context(live(options=spec(image=NEW), journal=HELD))).was["image"] == OLD
 
 
 @pytest.mark.parametrize(("run_id", "still"), [("r1", True), ("r2", False)])
@@ -318,7 +320,7 @@ def cluster_during_rollback(**why: Any) -> Observed:
 def do_steps(ctx: Context, *steps: Step) -> dict[str, Any]:
     plan = Plan("kw", steps)
     ctx.handover.first = build_plan_result(plan)
-    return run._do_steps(CLUSTER, ctx, plan)
+    return run._run_planned_steps(CLUSTER, ctx, plan)
 
 
 @pytest.mark.parametrize(("run_id", "mark"), [("r1", {"paused": True}), ("r2", {})])
@@ -330,16 +332,16 @@ def test_rollback_is_marked_as_paused_if_its_run_reaches_the_time_limit(run_id: 
     assert "paused" not in operation_recorded_for(ctx).undoing, "one that is killed afterwards was not cut by its time"
 
 
-def begin_run(task: Task, seen: Observed, run_id: str) -> Context:
+def begin_run(task: Task, snapshot: Observed, run_id: str) -> Context:
     """Return the context of a run that has just read the state of this cluster."""
-    journal = manifests.build_journal_configmap(NAMES, seen.journal.to_configmap_data())
-    objects = [item for kind in seen.objects.values() for item in kind.values() if item["kind"] != "ConfigMap"]
+    journal = manifests.build_journal_configmap(NAMES, snapshot.journal.to_configmap_data())
+    objects = [item for kind in snapshot.objects.values() for item in kind.values() if item["kind"] != "ConfigMap"]
     client = Client(Clock(), *objects, journal, {"kind": "Namespace", "metadata": {"name": "db"}})
-    return run._prepare_context(task, client, ModuleCall("ann", run_id))  # type: ignore[arg-type]
+    return run._read_cluster_and_build_context(task, client, ModuleCall("ann", run_id))  # type: ignore[arg-type]
 
 
 @pytest.mark.parametrize(
-    ("case", "run_id", "paused", "asked", "goes"),
+    ("case", "run_id", "paused", "requested", "goes"),
     [
         ("next call of the same run", "r1", False, {}, True),
         ("next run with the same options", "r2", True, {}, True),
@@ -352,13 +354,15 @@ def begin_run(task: Task, seen: Observed, run_id: str) -> Context:
     ],
 )
 def test_paused_rollback_continues_only_with_the_same_options(
-    case: str, run_id: str, paused: bool, asked: dict[str, Any], goes: bool
+    case: str, run_id: str, paused: bool, requested: dict[str, Any], goes: bool
 ) -> None:
     ctx = begin_run(
-        ClusterTask(parse_requested_options({**KW, **SAME, **asked})), cluster_during_rollback(paused=paused), run_id
+        ClusterTask(parse_requested_options({**KW, **SAME, **requested})),
+        cluster_during_rollback(paused=paused),
+        run_id,
     )
     assert (ctx.spec.image == OLD) is goes, case
-    assert bool(read_current_rollback(ctx)) is goes
+    assert bool(find_rollback_of_this_run(ctx)) is goes
     assert len(ctx.handover.lines) == (goes and run_id == "r2")
     assert all("upgrade/kw-2" in line and OLD in line for line in ctx.handover.lines)
     assert operation_recorded_for(ctx).undoing == ({**WHY, "run": run_id} if goes else {})
@@ -366,9 +370,11 @@ def test_paused_rollback_continues_only_with_the_same_options(
 
 def test_paused_rollback_continues_after_an_interrupted_decommission() -> None:
     """The decommission began during the rollback. Its end does not end the rollback."""
-    seen = cluster_during_rollback(paused=True)
-    seen = replace(seen, journal=seen.journal.begin_operation("decommission", "eve", "10:00", step="decommission/4"))
-    ctx = begin_run(ClusterTask(parse_requested_options({**KW, **SAME})), seen, "r2")
+    snapshot = cluster_during_rollback(paused=True)
+    snapshot = replace(
+        snapshot, journal=snapshot.journal.begin_operation("decommission", "eve", "10:00", step="decommission/4")
+    )
+    ctx = begin_run(ClusterTask(parse_requested_options({**KW, **SAME})), snapshot, "r2")
     assert ctx.spec.image == OLD and operation_recorded_for(ctx).undoing == {**WHY, "run": "r2"}
 
 
@@ -380,7 +386,7 @@ OTHERS = [DecommissionTask(ROLLBACK, node="id=3", state="decommissioned"), Remov
 def test_run_that_restarts_no_pod_does_not_continue_a_rollback(task: Task) -> None:
     """Its on_failure only concerns itself. Without an image of its own, it seems to request the one that failed."""
     ctx = begin_run(task, cluster_during_rollback(paused=True, target={"image": NEW}), "r2")
-    assert ctx.spec.image == NEW and not read_current_rollback(ctx) and ctx.handover.lines == []
+    assert ctx.spec.image == NEW and not find_rollback_of_this_run(ctx) and ctx.handover.lines == []
 
 
 @pytest.mark.parametrize(
@@ -390,10 +396,10 @@ def test_continued_rollback_fails_with_the_reason_of_the_first_run(
     monkeypatch: pytest.MonkeyPatch, ready: bool, ends: str
 ) -> None:
     ctx = upgrade_context(cluster_during_rollback(paused=True), run_id="r2", **SAME)
-    ctx.resumed_rollback_id, ctx.spec = "r1", build_earlier_spec(ctx.spec, ctx.observed.journal)
-    ctx.health = lambda: None  # type: ignore[method-assign]
-    ctx.observed = ctx.observed.with_replaced_objects(Pod=named(pod(0), pod(1), pod(2, ready=ready)))
-    monkeypatch.setattr(run, "_do_batch", lambda *_what: None)
+    ctx.resumed_rollback_id, ctx.spec = "r1", build_spec_for_rollback(ctx.spec, ctx.observed.journal)
+    ctx.read_health = lambda: None  # type: ignore[method-assign]
+    ctx.observed = ctx.observed.with_replaced_objects(Pod=index_by_name(pod(0), pod(1), pod(2, ready=ready)))
+    monkeypatch.setattr(run, "_run_step_batch", lambda *_what: None)
     error = failure(do_steps, ctx, Step("record", "x"))
     assert error.msg.startswith("pod kw-2 cannot start.") and OLD in error.msg and error.msg.endswith(ends)
     assert error.reason == "image_pull" and error.facts["rolled_back"]
@@ -414,7 +420,9 @@ def test_call_that_ends_during_its_first_step_reports_a_change(monkeypatch: pyte
     assert not build_run_result(ctx, Plan("kw", ()))["changed"]
 
 
-PAUSED = during("upgrade", "upgrade/kw-1", image=NEW, origin=ORIGIN, undoing={**WHY, "run": "before", "paused": True})
+PAUSED = journal_during(
+    "upgrade", "upgrade/kw-1", image=NEW, origin=ORIGIN, undoing={**WHY, "run": "before", "paused": True}
+)
 W3 = {"kubernetes_node": "w3", "window": 10800}
 
 
@@ -434,7 +442,7 @@ def test_paused_rollback_is_kept_during_maintenance_or_replacement_of_a_node(
     if name != "maintain_node":
         world.node_dies("w4")
     for task, how in calls:
-        assert go(world, task, **how)["steps"]
+        assert run_once(world, task, **how)["steps"]
         assert world.journal.operation == PAUSED.operation
     assert {(item.name, item.outcome) for item in world.journal.history} == {(name, "done")}
 
@@ -452,11 +460,11 @@ def test_step_of_an_earlier_call_counts_as_done_if_it_is_no_longer_planned(
     at: str, planned: tuple[str, ...], done: list[str]
 ) -> None:
     """Only the next call of the same run counts it."""
-    ctx = upgrade_context(live(journal=during("upgrade", "upgrade/kw-2")))
+    ctx = upgrade_context(live(journal=journal_during("upgrade", "upgrade/kw-2")))
     ctx.handover.at = {"id": at, "since": time.time() - 9} if at else {}
     found = Plan("kw", tuple(Step(name, "x", "upgrade") for name in planned))
-    run._mark_interrupted_step_done(ctx, found)
-    run._mark_interrupted_step_done(ctx, found)  # looked at again under the lock: counted once
+    run._mark_interrupted_step_done_if_unplanned(ctx, found)
+    run._mark_interrupted_step_done_if_unplanned(ctx, found)  # looked at again under the lock: counted once
     assert ctx.handover.steps == done and [item["step"] for item in ctx.handover.times] == done
     assert all(item["seconds"] >= 9 for item in ctx.handover.times)
 
@@ -498,8 +506,8 @@ def test_progress_after_a_restart_shows_pods_done_and_time_left(
         {"step": name, "seconds": seconds, **({"gates": {"nodes_live": "3 of 3"}} if seconds else {})}
         for name, seconds in done.items()
     )
-    journal = during("upgrade", "upgrade/kw-1", steps=times) if earlier else JOURNAL
-    ctx = upgrade_context(live(replicas, of=spec(replicas=replicas), journal=journal), replicas=replicas)
+    journal = journal_during("upgrade", "upgrade/kw-1", steps=times) if earlier else JOURNAL
+    ctx = upgrade_context(live(replicas, options=spec(replicas=replicas), journal=journal), replicas=replicas)
     ctx.handover.times = [] if earlier else list(times)
     run._report_restart_progress(ctx, step, later)
     assert ctx.handover.lines == ([said] if said else [])

@@ -13,8 +13,8 @@ from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.gates.
 )
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.plan.rollout import (
     changed_template_options,
-    find_pods_broken_by_edit,
-    outdated_pods,
+    find_pods_down_after_image_edit,
+    list_outdated_pods,
     restart_id_to_continue,
 )
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.plan.step import RestartStep
@@ -22,32 +22,32 @@ from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.state 
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.state.journal import Journal, Operation
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.state.observed import Observed
 from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.factories import (
-    FAR,
     JOURNAL,
     NEW,
+    NEXT_MINOR,
     OLD,
-    deep,
-    during,
+    engine_health,
     ids,
-    left,
+    index_by_name,
+    journal_during,
     live,
     mid_upgrade,
-    named,
     observed,
     plan,
     pod,
     refusal,
+    remaining_ids,
     row,
-    silent,
     spec,
-    spec_over,
+    spec_for,
     statefulset,
     step_of,
     with_managed_fields,
+    without_engine,
 )
 from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.living_world import LivingWorld
-from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.runs import go, killed
-from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.world import stop_clocks
+from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.runs import killed, run_once
+from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.world import use_fake_clock
 
 DOWN = ["upgrade/kw-2", "upgrade/kw-1", "upgrade/kw-0"]
 CHANGED = ["reconfigure/kw-2", "reconfigure/kw-1", "reconfigure/kw-0"]
@@ -62,10 +62,10 @@ def cluster_with_build(build: str | None) -> Observed:
     return live(nodes=[row(number + 1, number, build=build) for number in range(3)])
 
 
-def upgraded_cluster(image: str = FAR, journal: Journal = HELD) -> Observed:
+def upgraded_cluster(image: str = NEXT_MINOR, journal: Journal = HELD) -> Observed:
     """Return a cluster in which all pods run the new release, and the cluster version is still the old one."""
     nodes = cluster_with_build(f"V{image.rpartition(':')[2]}").nodes
-    return replace(live(of=spec(image=image), journal=journal), nodes=nodes)
+    return replace(live(options=spec(image=image), journal=journal), nodes=nodes)
 
 
 def with_newer_revision(sts: Any, revision: str = "r2") -> Any:
@@ -75,23 +75,27 @@ def with_newer_revision(sts: Any, revision: str = "r2") -> Any:
 
 
 def cluster_of_engine(engine: str, image: str) -> Observed:
-    return live(of=spec(engine=engine, image=image), nodes=[row(1, 0, build=f"V{image.rpartition(':')[2]}")])
+    return live(options=spec(engine=engine, image=image), nodes=[row(1, 0, build=f"V{image.rpartition(':')[2]}")])
 
 
 BINI = ("bini", "bini/bini:release2.0")  # nobody knows its versions
 WIDER = {"image": NEW, "replicas": 4}
-ONCE = live(of=spec(restart_id="20261124"))
-SMALL = live(of=spec(cpu="0.5", memory="1024Mi"))
+ONCE = live(options=spec(restart_id="20261124"))
+SMALL = live(options=spec(cpu="0.5", memory="1024Mi"))
 TWO_PODS = live(pods=[pod(0), pod(2)])
 HALF = replace(mid_upgrade(), journal=JOURNAL)  # a canary that was held
 UNDER_WAY = mid_upgrade(pulled=PULLED)
-FIRST = replace(mid_upgrade(), journal=during("upgrade", "upgrade/kw-2", image=NEW))
+FIRST = replace(mid_upgrade(), journal=journal_during("upgrade", "upgrade/kw-2", image=NEW))
 MORE = spec(memory="4Gi")
-UNSEEN = live(of=MORE, sts=statefulset(MORE, partition=3, seen=False), journal=during("reconfigure", CHANGED[0]))
+UNSEEN = live(
+    options=MORE,
+    sts=statefulset(MORE, partition=3, is_observed=False),
+    journal=journal_during("reconfigure", CHANGED[0]),
+)
 
 
 @pytest.mark.parametrize(
-    ("seen", "asked", "steps", "later"),
+    ("state", "asked", "steps", "later"),
     [
         (live(), {"restart_id": "20261124"}, CHANGED, []),
         (ONCE, {"restart_id": "20261124"}, [], []),  # the same text restarts nothing
@@ -104,7 +108,7 @@ UNSEEN = live(of=MORE, sts=statefulset(MORE, partition=3, seen=False), journal=d
         (UNDER_WAY, {}, DOWN[1:], []),
         (UNDER_WAY, {"image": NEW}, DOWN[1:], []),
         (live(), {"image": NEW, "pre_pull": False}, DOWN, []),
-        (live(1, of=spec(single_node=True)), {"image": FAR}, ["prepull", "upgrade/kw-0"], []),
+        (live(1, options=spec(single_node=True)), {"image": NEXT_MINOR}, ["prepull", "upgrade/kw-0"], []),
         # A missing pod restarts in its turn. If it were skipped, two pods would restart without gates between them.
         (TWO_PODS, {"image": NEW}, ["prepull", *DOWN], []),
         (TWO_PODS, {}, ["settle"], []),
@@ -130,10 +134,10 @@ UNSEEN = live(of=MORE, sts=statefulset(MORE, partition=3, seen=False), journal=d
     ],
 )
 def test_plan_restarts_only_outdated_pods(
-    seen: Observed, asked: dict[str, Any], steps: list[str], later: list[str]
+    state: Observed, asked: dict[str, Any], steps: list[str], later: list[str]
 ) -> None:
-    found = plan(seen, **asked)
-    assert (ids(found), left(found), found.held) == (steps, later, bool(later))
+    found = plan(state, **asked)
+    assert (ids(found), remaining_ids(found), found.held) == (steps, later, bool(later))
 
 
 def test_upgrade_restarts_pods_from_the_highest_ordinal_down() -> None:
@@ -168,23 +172,25 @@ def test_requesting_the_old_image_during_an_upgrade_restarts_only_upgraded_pods(
 def test_image_that_a_policy_rewrites_in_the_statefulset_causes_no_restart() -> None:
     """Kyverno rewrites images in pods and in StatefulSets."""
     mirror = f"mirror.example/{OLD}"
-    journal = JOURNAL.note_rewritten_image(OLD, mirror)
-    seen = live(
+    journal = JOURNAL.record_image_rewritten_by_policy(OLD, mirror)
+    state = live(
         sts=statefulset(spec(image=mirror)), pods=[pod(number, image=mirror) for number in range(3)], journal=journal
     )
-    assert seen.image == OLD and Journal.read({"data": journal.to_configmap_data()}) == journal
-    assert ids(plan(seen, image=OLD)) == ids(plan(seen)) == []
-    assert ids(plan(seen, image=NEW)) == ["prepull", *DOWN]
-    assert ids(plan(replace(seen, journal=JOURNAL), image=OLD)) != [], "where nobody has told it, it is another image"
-    assert journal.note_rewritten_image(mirror, mirror) == JOURNAL, "somebody asks for the mirror itself"
+    assert state.image == OLD and Journal.from_configmap({"data": journal.to_configmap_data()}) == journal
+    assert ids(plan(state, image=OLD)) == ids(plan(state)) == []
+    assert ids(plan(state, image=NEW)) == ["prepull", *DOWN]
+    assert ids(plan(replace(state, journal=JOURNAL), image=OLD)) != [], "where nobody has told it, it is another image"
+    assert journal.record_image_rewritten_by_policy(mirror, mirror) == JOURNAL, "somebody asks for the mirror itself"
 
 
 def test_outdated_pods_are_found_by_their_revision() -> None:
-    unseen = with_newer_revision(statefulset(spec(), seen=False), "r0")
-    assert outdated_pods(spec(), live(sts=unseen)) == [], "what the controller has not seen yet says nothing"
-    seen = live(sts=with_newer_revision(statefulset(spec())))
-    assert outdated_pods(spec(), seen) == ["kw-2", "kw-1", "kw-0"] and outdated_pods(spec(), observed()) == []
-    assert [step.title for step in plan(seen).steps] == [f"node {number}: new template" for number in (3, 2, 1)]
+    unseen = with_newer_revision(statefulset(spec(), is_observed=False), "r0")
+    assert list_outdated_pods(spec(), live(sts=unseen)) == [], "what the controller has not seen yet says nothing"
+    state = live(sts=with_newer_revision(statefulset(spec())))
+    assert (
+        list_outdated_pods(spec(), state) == ["kw-2", "kw-1", "kw-0"] and list_outdated_pods(spec(), observed()) == []
+    )
+    assert [step.title for step in plan(state).steps] == [f"node {number}: new template" for number in (3, 2, 1)]
 
 
 def edited_pod(ordinal: int, **how: Any) -> Any:
@@ -193,7 +199,7 @@ def edited_pod(ordinal: int, **how: Any) -> Any:
 
 def test_edited_pods_that_are_down_are_deleted_without_gates() -> None:
     """Two of three pods are down, so the engine does not answer, and no gate could pass."""
-    found = plan(silent(live(pods=[pod(0), edited_pod(1), edited_pod(2)])))
+    found = plan(without_engine(live(pods=[pod(0), edited_pod(1), edited_pod(2)])))
     assert ids(found) == ["delete/Pod/kw-1", "delete/Pod/kw-2", "settle"]
     assert step_of(found, "delete/Pod/kw-1").uid == "pod-1" and found.steps[2].title == "until kw-1, kw-2 serve again"
 
@@ -211,13 +217,13 @@ def test_pod_with_an_edited_image_restarts_with_gates_unless_it_is_certainly_dow
     case: str, other: Any, by: str
 ) -> None:
     assert ids(plan(live(pods=[pod(0), other, pod(2)])))[-1] == f"{by}/kw-1", case
-    assert find_pods_broken_by_edit(live(pods=[pod(0), other, pod(2)])) == [], case
+    assert find_pods_down_after_image_edit(live(pods=[pod(0), other, pod(2)])) == [], case
 
 
 def test_old_image_does_not_count_as_edited_by_hand_before_the_controller_has_seen_the_new_template() -> None:
-    unseen = statefulset(spec(image=NEW), seen=False)
-    assert find_pods_broken_by_edit(live(sts=unseen, pods=[pod(0), pod(1), pod(2, ready=False)])) == []
-    assert find_pods_broken_by_edit(observed()) == []
+    unseen = statefulset(spec(image=NEW), is_observed=False)
+    assert find_pods_down_after_image_edit(live(sts=unseen, pods=[pod(0), pod(1), pod(2, ready=False)])) == []
+    assert find_pods_down_after_image_edit(observed()) == []
 
 
 MIRROR = "registry.local/kwdb@sha256:" + "a" * 64
@@ -227,8 +233,8 @@ def test_image_that_a_webhook_rewrites_in_pods_causes_no_restart() -> None:
     settled = live(pods=[with_managed_fields(pod(number, image=MIRROR)) for number in range(3)])
     assert ids(plan(settled)) == ids(plan(settled, image=OLD)) == []
     pods = [with_managed_fields(pod(number, image=MIRROR, ready=number != 1)) for number in range(3)]
-    assert find_pods_broken_by_edit(live(pods=pods)) == []
-    assert check_before_finalizing_upgrade(settled, deep(), (3, 2, 1))[-1].holds, "all run the same release"
+    assert find_pods_down_after_image_edit(live(pods=pods)) == []
+    assert check_before_finalizing_upgrade(settled, engine_health(), (3, 2, 1))[-1].holds, "all run the same release"
     found = plan(settled, image=NEW)
     assert ids(found) == ["prepull", *DOWN] and found.steps[1].title == f"node 3: {OLD} → {NEW}"
 
@@ -250,21 +256,21 @@ def test_image_that_a_user_edits_in_a_pod_causes_a_restart(editor: str) -> None:
 def test_change_of_options_is_no_upgrade_although_a_webhook_rewrites_images(held: bool) -> None:
     """Pods of the previous template have the same image, but its name does not show this."""
     made = spec(cpu="2")
-    journal = during("reconfigure", CHANGED[0], origin={"image": OLD, "options": spec().options_to_record()})
+    journal = journal_during("reconfigure", CHANGED[0], origin={"image": OLD, "options": spec().options_to_record()})
     pods = [
         with_managed_fields(pod(number, image=MIRROR, revision="r2" if number == 2 else "r1")) for number in range(3)
     ]
-    seen = live(
-        of=made,
+    state = live(
+        options=made,
         sts=with_newer_revision(statefulset(made, partition=2)),
         pods=pods,
         journal=journal.end_operation("10:00", "held") if held else journal,
     )
-    assert [step for step in ids(plan(seen)) if step != "reconfigure/kw-2"] == CHANGED[1:]
+    assert [step for step in ids(plan(state)) if step != "reconfigure/kw-2"] == CHANGED[1:]
 
 
 def test_missing_pod_restarts_in_its_turn_during_an_upgrade() -> None:
-    pods = named(pod(0), pod(2, image=NEW, revision="r2"))
+    pods = index_by_name(pod(0), pod(2, image=NEW, revision="r2"))
     half = plan(replace(UNDER_WAY, objects={**UNDER_WAY.objects, "Pod": pods}))
     assert ids(half) == ["upgrade/kw-1", "upgrade/kw-0"] and half.steps[0].title == f"node 2: no pod → {NEW}"
 
@@ -272,14 +278,14 @@ def test_missing_pod_restarts_in_its_turn_during_an_upgrade() -> None:
 def test_pod_missing_for_too_much_memory_is_restarted_first_with_the_corrected_value() -> None:
     """It requests more memory than the quota allows. In its turn, the template is written again with the new value."""
     wrong = spec(memory="64Gi")
-    seen = live(
-        of=wrong,
+    state = live(
+        options=wrong,
         sts=with_newer_revision(statefulset(wrong, partition=2)),
         pods=[pod(0), pod(1)],
         nodes=[row(1, 0), row(2, 1), row(3, 2, is_live=False)],
-        journal=during("reconfigure", CHANGED[0], origin={"image": OLD, "options": spec().options_to_record()}),
+        journal=journal_during("reconfigure", CHANGED[0], origin={"image": OLD, "options": spec().options_to_record()}),
     )
-    found = plan(seen, memory="4Gi")
+    found = plan(state, memory="4Gi")
     assert ids(found) == CHANGED and step_of(found, "reconfigure/kw-2").options == ("memory",)
 
 
@@ -293,12 +299,12 @@ def cluster_with_crashed_pod(middle: Any, sts: Any = None) -> Observed:
         sts=sts or with_newer_revision(statefulset(spec(image=NEW), partition=1)),
         pods=[pod(0), *([middle] if middle else []), pod(2, image=NEW, revision="r2")],
         nodes=nodes,
-        journal=replace(during("upgrade", "upgrade/kw-1", image=NEW), pulled=PULLED),
+        journal=replace(journal_during("upgrade", "upgrade/kw-1", image=NEW), pulled=PULLED),
     )
 
 
 @pytest.mark.parametrize(
-    ("seen", "image"),
+    ("state", "image"),
     [
         (cluster_with_crashed_pod(DOWN_ON_NEW), OLD),
         (cluster_with_crashed_pod(DOWN_ON_NEW), "kwdb/kwdb:3.2.3"),
@@ -309,17 +315,17 @@ def cluster_with_crashed_pod(middle: Any, sts: Any = None) -> Observed:
         ),  # the template is written already
     ],
 )
-def test_crashing_second_pod_returns_to_the_old_revision_first(seen: Observed, image: str) -> None:
+def test_crashing_second_pod_returns_to_the_old_revision_first(state: Observed, image: str) -> None:
     """While the second pod is down, the gates prevent a restart of the first one."""
-    found = plan(seen, image=image)
+    found = plan(state, image=image)
     assert [step for step in ids(found) if step != "prepull"][:2] == ["revert/kw-1", "upgrade/kw-2"]
     step = step_of(found, "revert/kw-1")
     assert (step.pod, step.operation, step.ordinal, step.options) == ("kw-1", "upgrade", 1, ())
 
 
 def test_missing_first_pod_is_not_reverted_while_it_is_below_the_partition() -> None:
-    seen = mid_upgrade().with_replaced_objects(Pod=named(pod(1), pod(2, image=NEW, revision="r2")))
-    assert ids(plan(seen, image=OLD, pre_pull=False))[:2] == ["upgrade/kw-2", "upgrade/kw-0"]
+    state = mid_upgrade().with_replaced_objects(Pod=index_by_name(pod(1), pod(2, image=NEW, revision="r2")))
+    assert ids(plan(state, image=OLD, pre_pull=False))[:2] == ["upgrade/kw-2", "upgrade/kw-0"]
 
 
 def test_down_pod_is_not_reverted_if_the_upgrade_continues_or_it_has_the_old_revision() -> None:
@@ -337,7 +343,7 @@ def test_pre_pull_runs_the_image_once_on_each_node_with_pods() -> None:
     assert step_of(plan(image=NEW, pause_after=1), "prepull") == step, "also for the pods that follow a canary"
     pods = [pod(0), pod(1), pod(2)]
     pods[1]["spec"]["nodeName"] = "w1"
-    shared = plan(live(pods=pods, of=spec(anti_affinity="preferred")), image=NEW)
+    shared = plan(live(pods=pods, options=spec(anti_affinity="preferred")), image=NEW)
     assert (
         sorted(step_of(shared, "prepull").kube_node_by_pod.values())
         == list(step_of(shared, DOWN[0]).pre_pull)
@@ -362,34 +368,34 @@ def test_pre_pull_is_repeated_only_if_a_node_lacks_the_image(pulled: Any, again:
 
 
 @pytest.mark.parametrize(
-    ("seen", "image", "held"),
+    ("state", "image", "held"),
     [
         (cluster_with_build("V3.2.1"), NEW, False),  # both have cluster version 20.1-3
-        (cluster_with_build("V3.2.1"), FAR, True),  # the cluster version of 3.3 is unknown
-        (cluster_with_build("V3.2.2-28-gabc"), FAR, True),
-        (cluster_with_build(None), FAR, True),  # the image tag shows the running release
-        (silent(live()), FAR, True),
-        (silent(live()), NEW, False),
-        (cluster_with_build("V3.3.0"), FAR, False),  # the same release
-        (cluster_with_build("V3.4.0"), FAR, False),  # an older release raises nothing
+        (cluster_with_build("V3.2.1"), NEXT_MINOR, True),  # the cluster version of 3.3 is unknown
+        (cluster_with_build("V3.2.2-28-gabc"), NEXT_MINOR, True),
+        (cluster_with_build(None), NEXT_MINOR, True),  # the image tag shows the running release
+        (without_engine(live()), NEXT_MINOR, True),
+        (without_engine(live()), NEW, False),
+        (cluster_with_build("V3.3.0"), NEXT_MINOR, False),  # the same release
+        (cluster_with_build("V3.4.0"), NEXT_MINOR, False),  # an older release raises nothing
         (cluster_with_build("V3.2.1"), LATEST, True),  # the release is unknown
         (cluster_with_build("V3.2.1"), f"kwdb/kwdb@sha256:{'a' * 64}", True),
         (cluster_with_build("V3.3.0"), "kwdb/kwdb:3.3.1", True),
         # The running release counts, not that of the template.
-        (live(sts=with_newer_revision(statefulset(spec(image=FAR), partition=3))), FAR, True),
+        (live(sts=with_newer_revision(statefulset(spec(image=NEXT_MINOR), partition=3))), NEXT_MINOR, True),
         (cluster_of_engine(*BINI), "bini/bini:release2.1", True),
         (cluster_of_engine("kwdb2", "kwdb/kwdb:2.0.4"), "kwdb/kwdb:2.1.0", True),  # 20.1 and 20.1-1
         (cluster_of_engine("kwdb2", "kwdb/kwdb:2.2.0"), "kwdb/kwdb:2.2.2", False),  # 20.1-1 both
-        (live(journal=HELD), FAR, False),  # a killed run already holds it
-        (live(1, of=spec(single_node=True)), FAR, False),
+        (live(journal=HELD), NEXT_MINOR, False),  # a killed run already holds it
+        (live(1, options=spec(single_node=True)), NEXT_MINOR, False),
     ],
 )
-def test_cluster_version_is_held_back_if_the_new_release_may_raise_it(seen: Observed, image: str, held: bool) -> None:
-    found = plan(seen, image=image)
+def test_cluster_version_is_held_back_if_the_new_release_may_raise_it(state: Observed, image: str, held: bool) -> None:
+    found = plan(state, image=image)
     assert [name for name in ids(found) if name not in DOWN] == ["prepull", *(["preserve"] if held else [])]
     if held:
         step = step_of(found, "preserve")
-        assert step.operation == "upgrade" and not step.is_disruptive and left(found) == ["finalize"]
+        assert step.operation == "upgrade" and not step.is_disruptive and remaining_ids(found) == ["finalize"]
 
 
 def test_change_of_options_does_not_hold_back_the_cluster_version() -> None:
@@ -403,26 +409,30 @@ def test_next_run_holds_back_the_cluster_version_if_a_killed_run_has_only_record
 ) -> None:
     """Otherwise, the cluster version would rise by itself after the last pod."""
     held = {"version": "20.1-3", "image": OLD, "since": "x", "who": "ann", "set": done}
-    journal = replace(during("upgrade", "preserve", image=FAR), unfinalized=held, pulled={**PULLED, "image": FAR})
-    found = plan(live(journal=journal), image=FAR)
-    assert [*ids(found), *left(found)] == steps
+    journal = replace(
+        journal_during("upgrade", "preserve", image=NEXT_MINOR),
+        unfinalized=held,
+        pulled={**PULLED, "image": NEXT_MINOR},
+    )
+    found = plan(live(journal=journal), image=NEXT_MINOR)
+    assert [*ids(found), *remaining_ids(found)] == steps
 
 
 def test_finalize_runs_last_and_only_if_it_is_allowed() -> None:
-    found = plan(image=FAR)
-    assert left(found) == ["finalize"]
-    assert found.headline == f"kw: upgrade {OLD} → {FAR}, 5 steps", "what may not run is not announced"
-    allowed = plan(image=FAR, operations=EVERYTHING)
+    found = plan(image=NEXT_MINOR)
+    assert remaining_ids(found) == ["finalize"]
+    assert found.headline == f"kw: upgrade {OLD} → {NEXT_MINOR}, 5 steps", "what may not run is not announced"
+    allowed = plan(image=NEXT_MINOR, operations=EVERYTHING)
     assert ids(allowed) == ["prepull", "preserve", *DOWN, "finalize"] and allowed.remaining == ()
     assert allowed.steps[-1].is_disruptive and allowed.steps[-1].operation == "finalize"
-    with_more = plan(image=FAR, replicas=4, operations=EVERYTHING)
+    with_more = plan(image=NEXT_MINOR, replicas=4, operations=EVERYTHING)
     assert ids(with_more)[-2:] == ["scale_out/kw-3", "finalize"], "last of all"
-    canary = plan(image=FAR, pause_after=1, operations=EVERYTHING)
+    canary = plan(image=NEXT_MINOR, pause_after=1, operations=EVERYTHING)
     assert ids(canary) == ["prepull", "preserve", "upgrade/kw-2"], "nothing is finalised while it is held"
 
 
 @pytest.mark.parametrize(
-    ("seen", "asked", "steps", "later"),
+    ("state", "asked", "steps", "later"),
     [
         (upgraded_cluster(), {}, [], ["finalize"]),
         (upgraded_cluster(), {"operations": ["finalize"]}, ["finalize"], []),
@@ -449,14 +459,14 @@ def test_finalize_runs_last_and_only_if_it_is_allowed() -> None:
             ["release"],
             [],
         ),
-        (replace(mid_upgrade(FAR), journal=HELD), {"image": OLD}, ["prepull", "upgrade/kw-2", "release"], []),
+        (replace(mid_upgrade(NEXT_MINOR), journal=HELD), {"image": OLD}, ["prepull", "upgrade/kw-2", "release"], []),
     ],
 )
 def test_cluster_version_is_held_back_until_finalize_or_a_rollback(
-    seen: Observed, asked: dict[str, Any], steps: list[str], later: list[str]
+    state: Observed, asked: dict[str, Any], steps: list[str], later: list[str]
 ) -> None:
-    found = plan(seen, **asked)
-    assert (ids(found), left(found)) == (steps, later)
+    found = plan(state, **asked)
+    assert (ids(found), remaining_ids(found)) == (steps, later)
     assert steps or (found.headline, found.has_writing_steps) == ("kw: nothing to do", False)
 
 
@@ -465,7 +475,7 @@ def test_cluster_version_is_held_back_until_finalize_or_a_rollback(
     [
         (NEW, "20.1-3", "release"),  # the release has the held version, so there is nothing to finalise
         (NEW, "20.1-1", "finalize"),
-        (FAR, "20.1-3", "finalize"),  # the version of the release is unknown
+        (NEXT_MINOR, "20.1-3", "finalize"),  # the version of the release is unknown
         (LATEST, "20.1-3", "finalize"),
     ],
 )
@@ -488,20 +498,22 @@ def test_cluster_version_needs_no_finalize_if_the_new_release_has_the_same_one(
 def test_paused_change_of_options_does_not_prevent_a_scale_out(asked: dict[str, Any], refused: bool) -> None:
     made = spec(cpu="2")
     held = live(
-        of=made, sts=with_newer_revision(statefulset(made, partition=2)), pods=[pod(0), pod(1), pod(2, revision="r2")]
+        options=made,
+        sts=with_newer_revision(statefulset(made, partition=2)),
+        pods=[pod(0), pod(1), pod(2, revision="r2")],
     )
     if refused:
         assert refusal(held, operations=["scale_out"], **asked).facts["step"] == "reconfigure/kw-2"
         return
     found = plan(held, operations=["scale_out"], **asked)
-    assert ids(found) == ["volume/kw-3", "scale_out/kw-3"] and left(found) == CHANGED[1:]
+    assert ids(found) == ["volume/kw-3", "scale_out/kw-3"] and remaining_ids(found) == CHANGED[1:]
 
 
 @pytest.mark.parametrize("pods", [[], [pod(number, ready=False) for number in range(3)]])
-@pytest.mark.parametrize("asked", [{"image": FAR}, {"cache": "1GiB"}, {"image": FAR, "pause_after": 1}])
+@pytest.mark.parametrize("asked", [{"image": NEXT_MINOR}, {"cache": "1GiB"}, {"image": NEXT_MINOR, "pause_after": 1}])
 def test_uninitialized_cluster_gets_the_new_template_at_once(pods: list[Any], asked: dict[str, Any]) -> None:
     """This also applies if no pod could be created yet."""
-    fresh = silent(live(pods=pods, nodes=[], journal=Journal()))
+    fresh = without_engine(live(pods=pods, nodes=[], journal=Journal()))
     found = plan(fresh, **asked)
     assert ids(found) == ["create/StatefulSet/kw", "initialize"] and found.remaining == ()
     assert found.changes == {"StatefulSet/kw image": (OLD, asked.get("image", OLD))}
@@ -509,14 +521,14 @@ def test_uninitialized_cluster_gets_the_new_template_at_once(pods: list[Any], as
 
 
 def test_security_changes_with_the_template_before_the_initialization() -> None:
-    fresh = silent(live(pods=[], nodes=[], journal=Journal()))
-    assert changed_template_options(spec_over(fresh, security="generated", ui="nodeport"), fresh) == ["security"]
+    fresh = without_engine(live(pods=[], nodes=[], journal=Journal()))
+    assert changed_template_options(spec_for(fresh, security="generated", ui="nodeport"), fresh) == ["security"]
     assert "security/kw" not in ids(plan(fresh, security="generated"))
 
 
 def test_upgrade_is_complete_though_a_webhook_renames_the_image(monkeypatch: pytest.MonkeyPatch) -> None:
     """Otherwise, every later run would find another image than the requested one, and restart all pods again."""
-    world = LivingWorld(stop_clocks(monkeypatch))
+    world = LivingWorld(use_fake_clock(monkeypatch))
     patch = world.patch
 
     def patch_and_rename_image(kind: str, name: str, namespace: str | None, body: Any, **how: Any) -> Any:
@@ -526,26 +538,26 @@ def test_upgrade_is_complete_though_a_webhook_renames_the_image(monkeypatch: pyt
         return patch(kind, name, namespace, body, **how)
 
     monkeypatch.setattr(world, "patch", patch_and_rename_image)
-    go(world, asked={"image": NEW})
-    assert world.images() == {f"mirror.example/{NEW}"} and go(world, asked={"image": NEW})["steps"] == []
+    run_once(world, options={"image": NEW})
+    assert world.images() == {f"mirror.example/{NEW}"} and run_once(world, options={"image": NEW})["steps"] == []
 
 
 def test_interrupted_restart_continues_and_restarts_each_pod_once(monkeypatch: pytest.MonkeyPatch) -> None:
     """Playbook restart names each restart by its time, so a second run asks for another one."""
     first, second, later = ({"restart_id": f"2026-12-22T20:{minute}:00Z"} for minute in ("00", "05", "59"))
-    whole = LivingWorld(stop_clocks(monkeypatch))
-    go(whole, asked=first)
+    whole = LivingWorld(use_fake_clock(monkeypatch))
+    run_once(whole, options=first)
     told: list[str] = []
-    for at in range(1, whole.calls - 1):  # after the last two writes, the restart is complete
-        world = LivingWorld(stop_clocks(monkeypatch))
+    for at in range(1, whole.write_count - 1):  # after the last two writes, the restart is complete
+        world = LivingWorld(use_fake_clock(monkeypatch))
         before, had = world.uids(), set[tuple[str, str]]()
-        world.meanwhile = lambda world=world, had=had: had.update(world.uids().items())  # type: ignore[misc]
+        world.after_request = lambda world=world, had=had: had.update(world.uids().items())  # type: ignore[misc]
         with killed(world, at):
-            go(world, asked=first)
-        told += go(world, asked=second)["progress"]
+            run_once(world, options=first)
+        told += run_once(world, options=second)["progress"]
         assert sorted(pod for pod, _uid in had - before.items()) == sorted(before), at
     assert any(first["restart_id"] in line for line in told)
-    assert len(go(world, asked=later)["steps"]) == 3, "the next restart is another one"
+    assert len(run_once(world, options=later)["steps"]) == 3, "the next restart is another one"
 
 
 EARLIER, LATER = "2026-12-22T20:00:00Z", "2026-12-22T20:05:00Z"
@@ -564,13 +576,13 @@ EARLIER, LATER = "2026-12-22T20:00:00Z", "2026-12-22T20:05:00Z"
 def test_restart_keeps_the_id_of_an_interrupted_restart(
     operation: str, recorded_since: str | None, requested: str, continued: str
 ) -> None:
-    journal = during(operation, since="10:00")
+    journal = journal_during(operation, since="10:00")
     if recorded_since:
         journal = replace(journal, options={"restart_id": EARLIER}, given={"restart_id": {"since": recorded_since}})
-    seen = live(of=spec(restart_id=EARLIER), journal=journal)
-    assert restart_id_to_continue({"restart_id": requested}, seen) == continued
+    state = live(options=spec(restart_id=EARLIER), journal=journal)
+    assert restart_id_to_continue({"restart_id": requested}, state) == continued
 
 
 def test_pod_with_an_edited_image_restarts_with_all_others_if_options_change() -> None:
-    seen = silent(live(pods=[pod(0), pod(1), edited_pod(2)]))
-    assert outdated_pods(spec_over(seen, cache="1GiB"), seen) == ["kw-2", "kw-1", "kw-0"]
+    state = without_engine(live(pods=[pod(0), pod(1), edited_pod(2)]))
+    assert list_outdated_pods(spec_for(state, cache="1GiB"), state) == ["kw-2", "kw-1", "kw-0"]

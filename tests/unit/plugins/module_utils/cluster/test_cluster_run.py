@@ -14,7 +14,10 @@ from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.contex
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.gates.gate import Gate
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.plan.plan import Plan
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.plan.step import RestartStep, Step
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.plan.step_kinds import Part, summarize_steps
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.plan.step_kinds import (
+    Part,
+    format_step_summary,
+)
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.run import journal_entries, lock, run
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.steps.actions import PARTS
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._common.call import Handover
@@ -33,7 +36,7 @@ from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._sql.engine_que
 from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.factories import (
     JOURNAL,
     REQUIRED,
-    during,
+    journal_during,
     live,
 )
 from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.fakes import Client, Clock
@@ -43,17 +46,17 @@ from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.clus
 )
 from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.runs import (
     KW,
-    Planned,
+    FixedPlanTask,
     failure,
-    go,
-    go_in_calls,
     killed,
     refused,
+    run_in_calls,
+    run_once,
 )
 from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.single_steps import (
-    LATER,
+    NOT_YET,
     context_and_server,
-    judge,
+    in_turn,
 )
 from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.stories import NEW, NEWER
 from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.story_runs import (
@@ -76,16 +79,22 @@ def test_refusal_in_a_later_module_call_says_whether_earlier_calls_changed_somet
 ) -> None:
     """A call that ended while it waited for the gates has changed nothing."""
     gate = Gate("jobs_running", "1", "0", gate_holds, "It is not so.")
-    part = Part(lambda ctx, step: wait_until_done(ctx, judge(LATER), step.id), lambda _ctx, _step: [gate])
+    part = Part(lambda ctx, step: wait_until_done(ctx, in_turn(NOT_YET), step.id), lambda _ctx, _step: [gate])
     monkeypatch.setitem(PARTS, step.partition("/")[0], [part])
     client = Client(clock, {"kind": "Namespace", "metadata": {"name": "db"}})
-    ended = go(client, Planned, REQUIRED, run_id="r1", seconds=5, again=True, made=lambda: plan_of_steps(step))
+    ended = run_once(
+        client, FixedPlanTask, REQUIRED, run_id="r1", seconds=5, again=True, make_plan=lambda: plan_of_steps(step)
+    )
     assert ended["in_progress"] and ended["at"] == step and ended["changed"] is changed
     says = "Earlier changes of this run remain." if changed else "Nothing was changed."
     for resumable, again in ((True, " Run it again to continue." if changed else ""), (False, "")):
         refusal = Refusal("kw is paused", "locked", "Set it.", resumable=resumable)
-        how = {"run_id": "r1", "handover": Handover.from_dict(ended["handover"]), "made": lambda error=refusal: error}
-        error = failure(go, client, Planned, REQUIRED, **how)
+        how = {
+            "run_id": "r1",
+            "handover": Handover.from_dict(ended["handover"]),
+            "make_plan": lambda error=refusal: error,
+        }
+        error = failure(run_once, client, FixedPlanTask, REQUIRED, **how)
         assert str(error) == error.msg == f"kw is paused. {says}{again} Set it."
 
 
@@ -105,19 +114,19 @@ def test_refusal_of_a_step_says_whether_earlier_steps_changed_something(
 
     monkeypatch.setitem(PARTS, "close", [Part(act)])
     client = Client(clock, {"kind": "Namespace", "metadata": {"name": "db"}})
-    error = failure(go, client, Planned, REQUIRED, made=lambda: plan_of_steps("close", "close"))
+    error = failure(run_once, client, FixedPlanTask, REQUIRED, make_plan=lambda: plan_of_steps("close", "close"))
     assert error.msg == f"no database node answers. {says}"
     assert error.result().get("changed", False) is bool(before)
 
 
 def test_upgrade_resumed_after_a_killed_decommission_keeps_the_image_for_its_rollback(clock: Clock) -> None:
     """The decommission was killed, and the node returned by itself."""
-    half = during("upgrade", "upgrade/kw-1", since="09:00", origin={"image": "kwdb/kwdb:3.2.0"})
+    half = journal_during("upgrade", "upgrade/kw-1", since="09:00", origin={"image": "kwdb/kwdb:3.2.0"})
     ctx, _client = context_and_server(
         live(journal=half.begin_operation("decommission", "bob", "10:00", step="decommission/5")), clock
     )
     step = Step("upgrade/kw-0", "", "upgrade", pod="kw-0")
-    journal_entries.write_step(ClusterTask(KW), ctx, Plan("x", (step,)), step)
+    journal_entries.record_step_start_in_journal(ClusterTask(KW), ctx, Plan("x", (step,)), step)
     known = ctx.observed.journal
     assert (known.operation.origin, known.operation.since) == (half.operation.origin, "09:00")
     assert [item.name for item in known.history] == ["decommission"]
@@ -142,7 +151,7 @@ def test_journal_entry_that_another_run_wrote_before_the_lock_was_taken_is_kept(
     newer = replace(JOURNAL, unfinalized={"version": "20.1-3", "image": "x", "since": "10:00", "who": "bob"})
     configmap = leaving_world["ConfigMap/kw-journal"]
     change_before_lock(monkeypatch, lambda: configmap.update(data=newer.to_configmap_data()))
-    assert go(leaving_world, DecommissionTask, node="kw-3", state="active")["steps"] == ["recommission/4"]
+    assert run_once(leaving_world, DecommissionTask, node="kw-3", state="active")["steps"] == ["recommission/4"]
     assert leaving_world.journal.unfinalized == newer.unfinalized
 
 
@@ -150,7 +159,7 @@ def test_step_that_another_run_did_before_the_lock_is_not_repeated(
     leaving_world: World, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     change_before_lock(monkeypatch, lambda: leaving_world.engine[4].update(leaving=False))
-    found = go(leaving_world, DecommissionTask, node="kw-3", state="active")
+    found = run_once(leaving_world, DecommissionTask, node="kw-3", state="active")
     assert found["steps"] == [] and not found["changed"] and leaving_world.writes == []
 
 
@@ -160,7 +169,7 @@ def test_run_is_refused_if_the_cluster_was_paused_before_the_lock(
     notes = leaving_world["StatefulSet/kw"]["metadata"]["annotations"]
     change_before_lock(monkeypatch, lambda: notes.update({"kaiwudb.kubernetes/paused": "by bob"}))
     with refused("paused"):
-        go(leaving_world, DecommissionTask, node="kw-3", state="active")
+        run_once(leaving_world, DecommissionTask, node="kw-3", state="active")
     assert leaving_world.writes == []
 
 
@@ -169,7 +178,7 @@ def test_later_call_retries_its_first_read_after_a_transient_error(
 ) -> None:
     world, look = World(clock, 4), run.look.read_cluster_objects
     how: dict[str, Any] = {"node": "kw-3", "state": "decommissioned", "run_id": "r1", "again": True}
-    first = go(world, DecommissionTask, seconds=1, **how)
+    first = run_once(world, DecommissionTask, seconds=1, **how)
     errors = iter([KubeError(503, "ServiceUnavailable", "away")])
 
     def read_after_errors(*args: Any, **more: Any) -> Any:
@@ -178,27 +187,27 @@ def test_later_call_retries_its_first_read_after_a_transient_error(
         return look(*args, **more)
 
     monkeypatch.setattr(run.look, "read_cluster_objects", read_after_errors)
-    assert not go(world, DecommissionTask, handover=Handover.from_dict(first["handover"]), **how)["in_progress"]
+    assert not run_once(world, DecommissionTask, handover=Handover.from_dict(first["handover"]), **how)["in_progress"]
 
 
 def test_recommission_is_recorded_in_the_history(leaving_world: World) -> None:
-    go(leaving_world, DecommissionTask, node="kw-3", state="active")
+    run_once(leaving_world, DecommissionTask, node="kw-3", state="active")
     (ended,) = leaving_world.journal.history
     assert [item["step"] for item in ended.steps] == ["recommission/4"] and ended.outcome == "done"
 
 
 def test_history_contains_the_gate_results_of_each_step(clock: Clock) -> None:
     world = World(clock, 4)
-    go(world, asked={"replicas": 3})
+    run_once(world, options={"replicas": 3})
     steps = {step["step"]: step.get("gates", {}) for step in world.journal.history[-1].steps}
     assert steps["scale_in/kw-3"]["nodes_live"] == "3 of 3 others", steps
 
 
 def test_result_summarizes_the_operations_that_were_done_or_planned(clock: Clock) -> None:
     world = World(clock, 4)
-    go(world)
-    asked = {"replicas": 3}
-    did = [go(world, asked=asked, check=check)["did"] for check in (True, False, True, False)]
+    run_once(world)
+    requested = {"replicas": 3}
+    did = [run_once(world, options=requested, check=check)["did"] for check in (True, False, True, False)]
     assert did == ["would: scale_in", "scale_in", "nothing to do", "nothing to do"]
 
 
@@ -218,11 +227,15 @@ def test_run_waits_for_a_busy_database_until_wait_timeout(
 
     monkeypatch.setattr(world, "exec", busy)
     if not ends:
-        assert failure(go, world, asked={"replicas": 3}).reason in ("engine_answers", "engine_timeout", "timeout")
+        assert failure(run_once, world, options={"replicas": 3}).reason in (
+            "engine_answers",
+            "engine_timeout",
+            "timeout",
+        )
         assert clock.now < until
         return
-    go(world, asked={"replicas": 3})
-    assert world["StatefulSet/kw"]["spec"]["replicas"] == 3 and world.whole()
+    run_once(world, options={"replicas": 3})
+    assert world["StatefulSet/kw"]["spec"]["replicas"] == 3 and world.ranges_whole()
 
 
 # By story: its steps, and the numbers of its reads, writes, commands in pods, and dry runs.
@@ -255,11 +268,11 @@ def test_operation_makes_exactly_the_expected_steps_and_number_of_requests(clock
     story = STORY_BY_NAME[name]
     world = LivingWorld(clock, **story.world)
     if world.initialized:
-        go(world)
+        run_once(world)
     story.before(world)
     world.counts = dict.fromkeys(world.counts, 0)
     result = run_story_command(world, story.command)
-    assert (summarize_steps(result["steps"]), tuple(world.counts.values())) == STEPS_AND_REQUESTS[name]
+    assert (format_step_summary(result["steps"]), tuple(world.counts.values())) == STEPS_AND_REQUESTS[name]
     assert "differences" not in result
 
 
@@ -267,15 +280,15 @@ FIRST_POD_DONE, SECOND_POD_DONE = "1 of 3 pods done   about 30 s left", "2 of 3 
 
 
 @pytest.mark.parametrize(
-    ("asked", "lines"),
+    ("requested", "lines"),
     [
         ({}, [FIRST_POD_DONE, SECOND_POD_DONE]),
         ({"pause_after": 1}, [FIRST_POD_DONE]),
         ({"replicas": 4}, [FIRST_POD_DONE, SECOND_POD_DONE]),
     ],
 )
-def test_upgrade_reports_how_many_pods_are_done(clock: Clock, asked: dict[str, Any], lines: list[str]) -> None:
-    progress = go(LivingWorld(clock), asked={"image": NEWER, **asked})["progress"]
+def test_upgrade_reports_how_many_pods_are_done(clock: Clock, requested: dict[str, Any], lines: list[str]) -> None:
+    progress = run_once(LivingWorld(clock), options={"image": NEWER, **requested})["progress"]
     assert [line for line in progress if "pods done" in line] == lines
 
 
@@ -286,33 +299,33 @@ def test_progress_for_other_users_names_the_step_its_pods_and_the_later_steps(
     for kind in ("revert", "settle", "close"):
         monkeypatch.setitem(PARTS, kind, [Part(lambda ctx, _step: shown.append(ctx.run_progress))])
     steps = (RestartStep("revert/kw-2", "", batch=("kw-2", "kw-1")), Step("settle", ""), Step("close", ""))
-    go(world, Planned, made=lambda: Plan("", steps))
+    run_once(world, FixedPlanTask, make_plan=lambda: Plan("", steps))
     expected = [("revert/kw-2", "kw-2, kw-1", ("settle",)), ("settle", "", ()), ("close", "", ())]
     assert [(progress.step, progress.pods, progress.later) for progress in shown] == expected
 
 
 def test_check_mode_returns_differences_only_for_a_deployment(world: World) -> None:
-    assert "differences" in go(world, asked={"replicas": 4}, check=True)
-    assert "differences" not in go(world, RemovalTask, {"deletion_protection": False}, check=True)
+    assert "differences" in run_once(world, options={"replicas": 4}, check=True)
+    assert "differences" not in run_once(world, RemovalTask, {"deletion_protection": False}, check=True)
 
 
 def test_cluster_is_created_in_a_namespace_that_does_not_exist_yet(clock: Clock) -> None:
     world = LivingWorld(clock, empty=True)
     del world.objects["Namespace", "db"]
-    steps = go(world, asked={**NEW, "create_namespace": True})["steps"]
+    steps = run_once(world, options={**NEW, "create_namespace": True})["steps"]
     assert steps.count("create/Namespace/db") == 1 and world.writes[0].endswith("Namespace/db")
     assert world.writes[1] == "create Lease/kw-lock"
 
 
 def test_run_in_short_calls_lists_the_same_steps_as_a_run_in_one_call(clock: Clock) -> None:
-    result, calls = go_in_calls(LivingWorld(clock), asked={"image": NEWER}, seconds=1)
-    assert calls > 1 and result["steps"] == go(LivingWorld(clock), asked={"image": NEWER})["steps"]
+    result, calls = run_in_calls(LivingWorld(clock), options={"image": NEWER}, seconds=1)
+    assert calls > 1 and result["steps"] == run_once(LivingWorld(clock), options={"image": NEWER})["steps"]
 
 
 def test_crash_of_a_pod_names_the_options_that_were_kept_from_earlier_runs(clock: Clock) -> None:
     world = LivingWorld(clock)
-    go(world, asked={"cache": "1GiB"})
-    error = failure(go, world, asked={"image": BROKEN})
+    run_once(world, options={"cache": "1GiB"})
+    error = failure(run_once, world, options={"image": BROKEN})
     assert error.reason == "container_crash" and [item["option"] for item in error.facts["kept"]] == ["cache"]
     assert error.facts["plan"]["steps"]
 
@@ -332,11 +345,11 @@ def test_each_step_may_fail_twice_with_a_temporary_error(
     monkeypatch.setitem(PARTS, "close", [Part(lambda _ctx, _step: None)])
     plan = plan_of_steps(*errors_left, "close")
     if completes:
-        result = go(world, Planned, made=lambda: plan)
+        result = run_once(world, FixedPlanTask, make_plan=lambda: plan)
         assert result["steps"][-1] == "close" and result["progress"][0].startswith("settle/a: temporary error")
     else:
         with refused("api_serviceunavailable", step="settle/a"):
-            go(world, Planned, made=lambda: plan)
+            run_once(world, FixedPlanTask, make_plan=lambda: plan)
 
 
 def test_busy_database_is_asked_again_for_exactly_wait_timeout(world: World, monkeypatch: pytest.MonkeyPatch) -> None:
@@ -348,20 +361,22 @@ def test_busy_database_is_asked_again_for_exactly_wait_timeout(world: World, mon
 
     monkeypatch.setitem(PARTS, "close", [Part(refuse)])
     with refused("engine_draining"):
-        go(world, Planned, {"wait_timeout": 20}, made=lambda: plan_of_steps("close"))
+        run_once(world, FixedPlanTask, {"wait_timeout": 20}, make_plan=lambda: plan_of_steps("close"))
     assert attempt_times[-1] - attempt_times[0] == 20
 
 
 def test_next_step_does_not_begin_after_the_time_limit(world: World, monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setitem(PARTS, "close", [Part(lambda _ctx, _step: world.clock.sleep(10))])
-    result = go(world, Planned, seconds=5, made=lambda: plan_of_steps("close/a", "close/b"))
+    result = run_once(world, FixedPlanTask, seconds=5, make_plan=lambda: plan_of_steps("close/a", "close/b"))
     assert (result["steps"], result["at"]) == (["close/a"], "close/b")
 
 
 @pytest.mark.parametrize("plans", [[()], [("close",), ()]], ids=["before the lock", "under the lock"])
 def test_step_of_an_earlier_call_is_listed_as_done_if_no_longer_needed(world: World, plans: list[Any]) -> None:
     handover, step_ids = Handover(at={"id": "close"}), iter(plans)
-    assert go(world, Planned, handover=handover, made=lambda: plan_of_steps(*next(step_ids)))["steps"] == ["close"]
+    assert run_once(world, FixedPlanTask, handover=handover, make_plan=lambda: plan_of_steps(*next(step_ids)))[
+        "steps"
+    ] == ["close"]
 
 
 def test_remaining_steps_are_planned_again_after_certificates_were_issued(
@@ -370,48 +385,48 @@ def test_remaining_steps_are_planned_again_after_certificates_were_issued(
     done: list[str] = []
     for kind in ("issuance", "close"):
         monkeypatch.setitem(PARTS, kind, [Part(lambda _ctx, step: done.append(step.id))])
-    go(world, Planned, made=lambda: plan_of_steps("close" if done else "issuance"))
+    run_once(world, FixedPlanTask, make_plan=lambda: plan_of_steps("close" if done else "issuance"))
     assert done == ["issuance", "close"]
 
 
 @pytest.mark.usefixtures("no_lock_renewal")
 def test_rollback_makes_exactly_the_expected_steps_and_number_of_requests(clock: Clock) -> None:
     world = LivingWorld(clock)
-    error = failure(go, world, asked={"image": BROKEN, "on_failure": "rollback"})
-    assert summarize_steps(error.facts["steps"]) == "prepull, upgrade"
+    error = failure(run_once, world, options={"image": BROKEN, "on_failure": "rollback"})
+    assert format_step_summary(error.facts["steps"]) == "prepull, upgrade"
     assert world.counts == {"reads": 144, "writes": 20, "execs": 27, "dry_runs": 10}
 
 
 def test_cluster_domain_can_be_corrected_until_the_cluster_is_initialised(clock: Clock) -> None:
     world = LivingWorld(clock, empty=True)
     with killed(world, after="apply StatefulSet/kw"):
-        go(world, asked={**NEW, "cluster_domain": "wrong.local"})
-    assert "initialize" in go(world, asked={**NEW, "cluster_domain": "cluster.local"}, check=True)["steps"]
+        run_once(world, options={**NEW, "cluster_domain": "wrong.local"})
+    assert "initialize" in run_once(world, options={**NEW, "cluster_domain": "cluster.local"}, check=True)["steps"]
     with refused("invalid_option", option="cluster_domain"):
-        go(World(clock), asked={"cluster_domain": "other.local"})
+        run_once(World(clock), options={"cluster_domain": "other.local"})
 
 
 def test_sql_session_is_closed_when_the_run_ends(world: World, monkeypatch: pytest.MonkeyPatch) -> None:
     closed: list[bool] = []
     monkeypatch.setattr(QueryRunner, "close", lambda _session: closed.append(True))
-    go(world, check=True)
+    run_once(world, check=True)
     assert closed
 
 
 def test_stopped_cluster_refuses_a_deployment_but_can_be_started(clock: Clock) -> None:
     world = LivingWorld(clock)
-    go(world, SleepTask, state="stopped")
+    run_once(world, SleepTask, state="stopped")
     with refused("stopped"):
-        go(world)
-    assert go(world, SleepTask, state="started", check=True)["changed"]
+        run_once(world)
+    assert run_once(world, SleepTask, state="started", check=True)["changed"]
 
 
 def test_restart_that_continues_an_interrupted_one_says_so(clock: Clock) -> None:
     world = LivingWorld(clock)
-    go(world)
+    run_once(world)
     with killed(world, after="patch StatefulSet/kw"):
-        go(world, asked={"restart_id": "2026-11-23T10:00:00Z"})
-    progress = go(world, asked={"restart_id": "2026-11-23T11:00:00Z"}, check=True)["progress"]
+        run_once(world, options={"restart_id": "2026-11-23T10:00:00Z"})
+    progress = run_once(world, options={"restart_id": "2026-11-23T11:00:00Z"}, check=True)["progress"]
     assert "2026-11-23T10:00:00Z" in progress[0]
 
 
@@ -422,7 +437,7 @@ def test_run_that_restarts_pods_fails_at_its_end_if_a_pod_is_still_down(
         monkeypatch.setitem(PARTS, kind, [Part(lambda _ctx, _step: None)])
     world.disk_dies(1)
     with refused("pod_down", node="kw-1"):
-        go(world, Planned, made=lambda: plan_of_steps("upgrade/kw-2", "close"))
+        run_once(world, FixedPlanTask, make_plan=lambda: plan_of_steps("upgrade/kw-2", "close"))
 
 
 @pytest.mark.parametrize(("error_class", "operation"), [(Refusal, ""), (TaskError, "finalize")])
@@ -433,10 +448,10 @@ def test_operation_stays_in_the_journal_if_its_first_step_fails_but_not_if_it_is
         raise error_class("no", "timeout")
 
     monkeypatch.setitem(PARTS, "finalize", [Part(fail, changes_cluster=False)])
-    failure(go, world, Planned, made=lambda: Plan("", (Step("finalize", "", "finalize"),)))
+    failure(run_once, world, FixedPlanTask, make_plan=lambda: Plan("", (Step("finalize", "", "finalize"),)))
     assert world.journal.operation.name == operation
 
 
 def test_deployment_asks_the_database_for_its_nodes_also_without_deletion_protection(world: World) -> None:
-    go(world, asked={"deletion_protection": False}, check=True)
+    run_once(world, options={"deletion_protection": False}, check=True)
     assert world.counts["execs"] > 0

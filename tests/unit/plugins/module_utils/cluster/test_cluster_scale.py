@@ -10,7 +10,7 @@ from typing import Any
 import pytest
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.context.context import Context
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.gates import scale as gates_of_scale
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.gates.gate import refusing_gates
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.gates.gate import select_failed_gates
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.plan.step import NodeStep, ScaleOutStep, Step
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.state.engine_health import EngineHealth
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.state.observed import Observed
@@ -23,8 +23,8 @@ from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.clus
     ID,
     NAMES,
     claim,
-    deep,
-    during,
+    engine_health,
+    journal_during,
     live,
     pod,
     ranges,
@@ -34,13 +34,13 @@ from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.clus
 )
 from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.fakes import Clock
 from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.runs import (
-    go,
-    kills,
+    kill_at_each_write,
     refused,
+    run_once,
 )
 from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.single_steps import (
     STORE,
-    THREE,
+    THREE_ROWS,
     ContextWithFixedEngine,
     Engine,
     Server,
@@ -52,7 +52,7 @@ OLD_STORE = {"kaiwudb.kubernetes/cluster-id": ID, "kaiwudb.kubernetes/store": "n
 LAST = Step("scale_in/kw-3", "", "scale_in", pod="kw-3")
 
 
-HEALTHY = deep(whole_for=20, apart=15, stores=[store(number) for number in range(1, 8)])
+HEALTHY = engine_health(whole_for=20, apart=15, stores=[store(number) for number in range(1, 8)])
 
 
 def replicas_of(client: Server) -> Any:
@@ -68,14 +68,14 @@ def remove_last_pod(ctx: ContextWithFixedEngine, client: Server) -> None:
             client.objects.pop(("Pod", "kw-3"), None)
 
     client.on_watch = delete_pod_like_controller
-    runs.do(ctx, LAST)
+    runs.do_step(ctx, LAST)
 
 
-def scale_in_from_four_pods(clock: Clock, *last_pod: Any, nodes: Any = THREE, extra: Any = ()) -> Server:
+def scale_in_from_four_pods(clock: Clock, *last_pod: Any, nodes: Any = THREE_ROWS, extra: Any = ()) -> Server:
     """Remove the last of four pods. By default no database node runs in it."""
-    seen = live(4, pods=[pod(0), pod(1), pod(2), *last_pod], nodes=nodes, extra=extra)
-    ctx, client = context_and_server(seen, clock, volumes="delete")
-    ctx.known = HEALTHY
+    state = live(4, pods=[pod(0), pod(1), pod(2), *last_pod], nodes=nodes, extra=extra)
+    ctx, client = context_and_server(state, clock, volumes="delete")
+    ctx.fixed_health = HEALTHY
     remove_last_pod(ctx, client)
     return client
 
@@ -94,10 +94,10 @@ def test_scale_in_removes_a_pod_that_never_joined(clock: Clock, pods: list[Any])
 @pytest.mark.parametrize(
     ("last", "extra", "nodes", "reason"),
     [
-        (NEVER, [claim(3, **STORE)], THREE, "node_unknown"),
-        (NEVER, [volume(3, uid="claim-3", **STORE)], THREE, "node_unknown"),
-        (NEVER, [volume(3, uid="claim-3", **OLD_STORE)], THREE, "node_unknown"),
-        (pod(3), [], THREE, "node_unknown"),
+        (NEVER, [claim(3, **STORE)], THREE_ROWS, "node_unknown"),
+        (NEVER, [volume(3, uid="claim-3", **STORE)], THREE_ROWS, "node_unknown"),
+        (NEVER, [volume(3, uid="claim-3", **OLD_STORE)], THREE_ROWS, "node_unknown"),
+        (pod(3), [], THREE_ROWS, "node_unknown"),
         (NEVER, [], [row(1, 0), row(2, 1, is_live=False), row(3, 2)], "nodes_live"),  # another node is not live
     ],
 )
@@ -115,7 +115,7 @@ def test_pod_that_joins_while_its_gates_are_checked_is_decommissioned(
         raise Refusal(f"node {node} leaves", "leaves")
 
     def refresh_with_joined_pod(ctx: ContextWithFixedEngine) -> Observed:
-        ctx.rows = [*THREE, row(4, 3)]
+        ctx.rows = [*THREE_ROWS, row(4, 3)]
         return look(ctx)
 
     look = ContextWithFixedEngine.refresh_database_nodes
@@ -144,8 +144,8 @@ def test_scale_in_is_refused_if_somebody_has_added_pods_meanwhile(clock: Clock, 
     """A scale-in from five to three nodes has removed kw-4. Then somebody scales to seven, and kw-3 is next."""
     nodes = [row(number + 1, number, is_decommissioning=is_leaving and number == 3) for number in range(7)]
     ctx, client = context_and_server(live(7, nodes=nodes), clock, replicas=3)
-    ctx.known = HEALTHY
-    error = runs.failure(runs.do, ctx, LAST)
+    ctx.fixed_health = HEALTHY
+    error = runs.failure(runs.do_step, ctx, LAST)
     assert error.reason == "scaled_meanwhile" and "kw-4, kw-5, kw-6" in error.why
     assert ("kaiwudb_node=id=4" in error.remedy) is is_leaving
     assert client.writes == []
@@ -185,8 +185,8 @@ def test_scale_in_that_lost_its_lock_sends_no_more_commands_and_writes(
     clock: Clock, when: str, before: list[list[int]], monkeypatch: pytest.MonkeyPatch
 ) -> None:
     """Its machine was suspended. Meanwhile, another run has recommissioned the node."""
-    ctx, client = context_and_server(live(4, journal=during("scale_in", "scale_in/kw-3")), clock)
-    ctx.known = HEALTHY
+    ctx, client = context_and_server(live(4, journal=journal_during("scale_in", "scale_in/kw-3")), clock)
+    ctx.fixed_health = HEALTHY
     judged = decommission.gates_for_leaving_node
 
     def lose_lock(*args: Any) -> Any:
@@ -199,8 +199,8 @@ def test_scale_in_that_lost_its_lock_sends_no_more_commands_and_writes(
     else:
         monkeypatch.setattr(decommission, "gates_for_leaving_node", lose_lock)
     with refused("lock_lost"):
-        runs.do(ctx, LAST)
-    assert engine.told == before and client.writes == []
+        runs.do_step(ctx, LAST)
+    assert engine.decommissioned == before and client.writes == []
 
 
 STORES = tuple(store(number) for number in range(1, 6))
@@ -214,40 +214,40 @@ def test_scale_in_of_two_nodes_does_not_begin_if_the_second_cannot_leave(
 ) -> None:
     """A zone needs kw-3, so a scale-in from five to three nodes keeps kw-4 too. A scale-in to four nodes is allowed."""
     ctx, client = context_and_server(REGIONS, clock, replicas=replicas)
-    ctx.known, ctx.engine = ON_KW_3, Engine()  # type: ignore[assignment]
+    ctx.fixed_health, ctx.engine = ON_KW_3, Engine()  # type: ignore[assignment]
     step = Step(f"scale_in/kw-{ordinal}", "", "scale_in", pod=f"kw-{ordinal}")
-    gates = [gate.name for gate in refusing_gates(scale.gates_before_scale_in(ctx, step))]
+    gates = [gate.name for gate in select_failed_gates(scale.gates_before_scale_in(ctx, step))]
     assert gates == ([] if holds else ["zone_constraints"])
     if not holds and ordinal == 4:  # kw-3 leaves only after kw-4
         with refused("zone_constraints"):
-            runs.do(ctx, step)
+            runs.do_step(ctx, step)
         assert client.writes == []
     other = NodeStep("decommission/5", "", "scale_in", pod="kw-4", node_id=5)
-    assert refusing_gates(decommission.gates_before_decommission(ctx, other)) == [], "it asks for one node alone"
+    assert select_failed_gates(decommission.gates_before_decommission(ctx, other)) == [], "it asks for one node alone"
 
 
 def test_killed_scale_in_is_completed_once_if_the_next_run_wants_the_pod_again(clock: Clock) -> None:
     """Kill it at every write. A new plan after the pod is gone must not contain the interrupted step again."""
 
     def scale_to(world: World, replicas: int) -> Any:
-        return go(world, asked={"replicas": replicas, "volumes": "wipe"})
+        return run_once(world, options={"replicas": replicas, "volumes": "wipe"})
 
-    for at, world in kills(lambda: World(clock, 4), lambda world: scale_to(world, 3)):
+    for at, world in kill_at_each_write(lambda: World(clock, 4), lambda world: scale_to(world, 3)):
         steps = scale_to(world, 4)["steps"]
         assert len(steps) == len(set(steps)) and world["StatefulSet/kw"]["spec"]["replicas"] == 4, (at, steps)
-        assert world.whole()
+        assert world.ranges_whole()
 
 
 def test_refused_scale_in_is_not_resumed_by_the_next_run(clock: Clock, monkeypatch: pytest.MonkeyPatch) -> None:
     """The run waited for the gate, so the journal already contained the step."""
     world = World(clock, 5, workers=6)
-    ask, busy = world._sql, csv_of("job_id job_type", [(7, "BACKUP")])
-    monkeypatch.setattr(world, "_sql", lambda text, number: busy if ".jobs" in text else ask(text, number))
+    ask, busy = world._answer_sql, csv_of("job_id job_type", [(7, "BACKUP")])
+    monkeypatch.setattr(world, "_answer_sql", lambda text, number: busy if ".jobs" in text else ask(text, number))
     with refused("jobs_running"):
-        go(world, asked={"replicas": 4})
+        run_once(world, options={"replicas": 4})
     assert world.journal.leaving == {} and not world.journal.operation
     monkeypatch.undo()
-    assert go(world)["steps"] == []
+    assert run_once(world)["steps"] == []
 
 
 def test_volume_is_not_wiped_while_its_pod_is_still_ending(clock: Clock) -> None:
@@ -256,7 +256,7 @@ def test_volume_is_not_wiped_while_its_pod_is_still_ending(clock: Clock) -> None
     world.stuck.add("kw-3")
     there = dict(world.stores)
     with refused("timeout"):
-        go(world, asked={"replicas": 3, "volumes": "wipe"})
+        run_once(world, options={"replicas": 3, "volumes": "wipe"})
     assert world.stores == there and world.has("PersistentVolume/db.kw-3")
 
 
@@ -268,15 +268,17 @@ def test_killed_scale_in_can_be_reversed_without_journal_or_statefulset(clock: C
     """
     made = ["create", "initialize", "reconfigure", "scale_out"]
     ends = 0
-    for at, world in kills(lambda: World(clock, 4), lambda world: go(world, asked={"replicas": 3})):
+    for at, world in kill_at_each_write(
+        lambda: World(clock, 4), lambda world: run_once(world, options={"replicas": 3})
+    ):
         if world.replicas < 4:
             break
         if not world.journal.options:
             continue  # only the StatefulSet has the options yet
         del world.objects[("ConfigMap", NAMES.journal) if lost == "journal" else ("StatefulSet", "kw")]
-        go(world, asked={"replicas": 4, "operations": ["scale_out", "scale_in"] if lost == "journal" else made})
+        run_once(world, options={"replicas": 4, "operations": ["scale_out", "scale_in"] if lost == "journal" else made})
         assert world["StatefulSet/kw"]["spec"]["replicas"] == 4 and not world.engine[4]["leaving"], at
-        assert world.whole()
+        assert world.ranges_whole()
         ends = at
     assert ends > 4, "the node was told to leave"
 
@@ -284,23 +286,23 @@ def test_killed_scale_in_can_be_reversed_without_journal_or_statefulset(clock: C
 def test_wipe_in_a_service_mesh_waits_until_the_store_is_erased(clock: Clock) -> None:
     """A container of the mesh ends first, long before the files of the store are deleted."""
     world = World(clock, 4)
-    world.mesh, world.work = True, 30.0
+    world.mesh, world.helper_seconds = True, 30.0
     there = set(world.stores)
-    go(world, asked={"replicas": 3, "volumes": "wipe"})
+    run_once(world, options={"replicas": 3, "volumes": "wipe"})
     assert len(there - set(world.stores)) == 1 and len(world.stores) == 3
 
 
 @pytest.mark.parametrize(("planned", "replicas"), [(0, 4), (5, 5)], ids=["interrupted-step", "pods-return-together"])
 def test_scale_out_sets_the_replicas_and_waits_until_the_pods_serve(clock: Clock, planned: int, replicas: int) -> None:
     ctx, client = context_and_server(live(), clock)
-    ctx.engine, ctx.rows = Engine(), [*THREE, row(4, 3), row(5, 4)]  # type: ignore[assignment]
+    ctx.engine, ctx.rows = Engine(), [*THREE_ROWS, row(4, 3), row(5, 4)]  # type: ignore[assignment]
     client.on_watch = lambda: [client.put(pod(number)) for number in range(3, replicas)]  # type: ignore[assignment, return-value]
     scale.add_pod(ctx, ScaleOutStep("scale_out/kw-3", "", replicas=planned))
     assert replicas_of(client) == replicas and ctx.observed.is_serving("kw-3")
 
 
 def test_scale_out_fails_if_the_new_pod_has_the_store_of_a_decommissioned_node(clock: Clock) -> None:
-    ctx, _client = context_and_server(live(4, nodes=[*THREE, row(4, 3, is_decommissioning=True)]), clock)
+    ctx, _client = context_and_server(live(4, nodes=[*THREE_ROWS, row(4, 3, is_decommissioning=True)]), clock)
     with pytest.raises(TaskError, match="node 4") as error:
         scale.add_pod(ctx, ScaleOutStep("scale_out/kw-3", ""))
     result = error.value.result()
@@ -310,7 +312,7 @@ def test_scale_out_fails_if_the_new_pod_has_the_store_of_a_decommissioned_node(c
 @pytest.mark.parametrize("replicas", [4, 3])
 def test_removal_of_a_pod_writes_the_replicas_once_and_resets_the_time_of_health(clock: Clock, replicas: int) -> None:
     ctx, client = context_and_server(live(replicas, pods=[pod(0), pod(1), pod(2)]), clock, volumes="delete")
-    ctx.handover.timers.ranges_whole.measure_seconds()
+    ctx.handover.timers.ranges_whole.count_seconds_true()
     scale.remove_last_pod(ctx, LAST)
     assert client.writes.count("patch StatefulSet/kw") == replicas - 3
     assert bool(ctx.handover.timers.ranges_whole) is (replicas == 3)

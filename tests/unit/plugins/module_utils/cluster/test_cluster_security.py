@@ -22,15 +22,15 @@ from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.clus
     NAMES,
     NEW,
     OLD,
-    during,
     gate_names,
+    journal_during,
     live,
     mid_upgrade,
     plan,
     refusal,
-    silent,
     spec,
     step_of,
+    without_engine,
 )
 from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.fakes import Clock
 from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.living_world import (
@@ -40,9 +40,9 @@ from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.clus
 from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.runs import (
     context,
     failure,
-    go,
     killed,
     refused,
+    run_once,
 )
 from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.single_steps import (
     context_with_settings,
@@ -66,7 +66,7 @@ class MixedSecurityWorld(World):
         super().__init__(*how)
         for pod in self._database_pods():
             self._apply_template(pod)
-        self._sets()
+        self._reconcile_statefulset()
 
     def _apply_template(self, pod: Any) -> None:
         template = self["StatefulSet/kw"]["spec"]["template"]
@@ -78,7 +78,7 @@ class MixedSecurityWorld(World):
         template = json.dumps(self["StatefulSet/kw"]["spec"]["template"], sort_keys=True)
         return hashlib.sha256(template.encode()).hexdigest()[:8]
 
-    def _sets(self) -> None:
+    def _reconcile_statefulset(self) -> None:
         there, now = {pod["metadata"]["uid"] for pod in self._database_pods()}, self._revision()
         self["StatefulSet/kw"]["metadata"]["generation"] = 4
         self["StatefulSet/kw"]["status"] = {"observedGeneration": 4, "updateRevision": now, "currentRevision": now}
@@ -86,7 +86,7 @@ class MixedSecurityWorld(World):
         rolls = strategy["type"] == "RollingUpdate"
         assert not (rolls and self.revisions() != {now} and there), "its controller would end them one by one"
         assert rolls or not strategy.get("rollingUpdate"), "the API server refuses that"
-        super()._sets()
+        super()._reconcile_statefulset()
         for pod in self._database_pods():
             if pod["metadata"]["uid"] not in there:
                 self._apply_template(pod)
@@ -98,8 +98,8 @@ class MixedSecurityWorld(World):
         commands = [" ".join(pod["spec"]["containers"][0]["command"]) for pod in self._database_pods()]
         return {"insecure" if "--insecure" in words else "secure" for words in commands}
 
-    def _engine(self) -> None:
-        super()._engine()
+    def _update_engine(self) -> None:
+        super()._update_engine()
         if len(self.security_modes()) > 1 or self.broken in self.security_modes():
             for row in self.engine.values():
                 row["live"] = False
@@ -113,8 +113,8 @@ class MixedSecurityWorld(World):
             )
         return super().exec(namespace, pod, container, argv, timeout=timeout)
 
-    def _sql(self, statement: str, number: int) -> str:
-        return f"value\n{ID}\n" if "'ClusterID'" in statement else super()._sql(statement, number)
+    def _answer_sql(self, statement: str, number: int) -> str:
+        return f"value\n{ID}\n" if "'ClusterID'" in statement else super()._answer_sql(statement, number)
 
     def secrets(self) -> set[str]:
         return {name for kind, name in self.objects if kind == "Secret"}
@@ -135,7 +135,7 @@ def world(clock: Clock, monkeypatch: pytest.MonkeyPatch) -> MixedSecurityWorld:
 
 def assert_settled(world: MixedSecurityWorld, kind: str) -> None:
     """Check that all pods have this mode, and that the next run has nothing to do."""
-    assert world.security_modes() == {kind} and world.journal.switching == {} and world.whole()
+    assert world.security_modes() == {kind} and world.journal.switching == {} and world.ranges_whole()
     assert world["StatefulSet/kw"]["spec"]["updateStrategy"] == {
         "type": "RollingUpdate",
         "rollingUpdate": {"partition": 0},
@@ -145,22 +145,22 @@ def assert_settled(world: MixedSecurityWorld, kind: str) -> None:
     assert (NAMES.certificates in world.secrets()) is secure and world.has("NetworkPolicy/kw") is secure
     assert ("password" in world[f"Secret/{NAMES.app}"]["data"]) is secure
     before = list(world.writes)
-    assert go(world)["steps"] == [] and world.writes == before
+    assert run_once(world)["steps"] == [] and world.writes == before
 
 
 def test_cluster_becomes_secure_and_insecure_again(world: MixedSecurityWorld) -> None:
     steps = ["certificates/issue", "security/kw", "account/kw-app", "create/NetworkPolicy/kw"]
-    result = go(world, asked=SECURE)
+    result = run_once(world, options=SECURE)
     assert result["steps"] == steps and "every pod is generated now" in result["progress"]
     assert_settled(world, "secure")
-    assert go(world, asked=INSECURE)["steps"] == ["security/kw", "repair/Secret/kw-app"]
+    assert run_once(world, options=INSECURE)["steps"] == ["security/kw", "repair/Secret/kw-app"]
     assert_settled(world, "insecure")
 
 
 def test_security_change_is_refused_while_a_range_lacks_a_replica(world: MixedSecurityWorld) -> None:
-    go(world)
+    run_once(world)
     world.ranges[2] = {1}
-    assert failure(go, world, asked={**SECURE, "confirm": "kw"}).reason == "ranges_underreplicated"
+    assert failure(run_once, world, options={**SECURE, "confirm": "kw"}).reason == "ranges_underreplicated"
     assert world.security_modes() == {"insecure"}
 
 
@@ -171,19 +171,19 @@ def test_next_run_completes_a_security_change_that_was_killed_at_any_write(world
     """
     for turn in range(13):
         to, option = ("insecure", INSECURE) if turn % 2 else ("secure", SECURE)
-        asked = {**option, "waive": "ranges_steady"}
+        requested = {**option, "waive": "ranges_steady"}
         with killed(world, 3 + turn):
-            go(world, asked=asked)
-        go(world, asked=asked)
-        assert world.security_modes() == {to} and world.journal.switching == {} and world.whole(), turn
+            run_once(world, options=requested)
+        run_once(world, options=requested)
+        assert world.security_modes() == {to} and world.journal.switching == {} and world.ranges_whole(), turn
         if turn > 10:
             assert_settled(world, to)
 
 
 def test_security_change_is_rolled_back_if_nodes_return_with_another_cluster_id(world: MixedSecurityWorld) -> None:
-    own = world._sql
-    world._sql = lambda *what: own(*what).replace(ID, "other" if world.security_modes() == {"secure"} else ID)
-    error = failure(go, world, asked=SECURE)
+    own = world._answer_sql
+    world._answer_sql = lambda *what: own(*what).replace(ID, "other" if world.security_modes() == {"secure"} else ID)
+    error = failure(run_once, world, options=SECURE)
     assert (error.reason, error.facts["rolled_back"], world.security_modes()) == ("cluster_id", True, {"insecure"})
 
 
@@ -192,12 +192,12 @@ def test_security_change_is_rolled_back_if_pods_do_not_become_ready(
     world: MixedSecurityWorld, before: str, after: dict[str, str]
 ) -> None:
     if before == "secure":
-        go(world, asked=SECURE)
+        run_once(world, options=SECURE)
     world.broken = "secure" if after is SECURE else "insecure"
-    error = failure(go, world, asked=after)
+    error = failure(run_once, world, options=after)
     assert error.reason == "timeout" and error.facts["rolled_back"]
     assert f"rolled back to security={'insecure' if after is SECURE else 'generated'}." in error.msg
-    go(world)
+    run_once(world)
     assert_settled(world, before)
 
 
@@ -211,7 +211,9 @@ def test_security_change_needs_confirmation_and_allows_no_other_change() -> None
 
 def test_security_change_is_refused_during_an_upgrade_or_a_scale_out() -> None:
     assert "such as upgrade/kw-1" in refusal(mid_upgrade(), image=NEW, **SECURE).msg
-    assert "such as scale_out/kw-2" in refusal(live(journal=during("scale_out", "scale_out/kw-2")), **SECURE).msg
+    assert (
+        "such as scale_out/kw-2" in refusal(live(journal=journal_during("scale_out", "scale_out/kw-2")), **SECURE).msg
+    )
 
 
 def test_plan_of_a_security_change_announces_the_outage() -> None:
@@ -239,30 +241,30 @@ UPGRADE = {"image": NEW, "pre_pull": False}
 
 
 def test_upgrade_of_a_single_replica_cluster_restarts_all_pods_together(single: MixedSecurityWorld) -> None:
-    assert "full_stop/kw" in go(single, asked=UPGRADE)["steps"] and images_of(single) == {NEW}
+    assert "full_stop/kw" in run_once(single, options=UPGRADE)["steps"] and images_of(single) == {NEW}
     ended = [write for write in single.writes if write.startswith("delete Pod/kw-")]
     assert len(ended) == 3 and single.journal.switching == {}
     before = list(single.writes)
-    assert go(single)["steps"] == [] and single.writes == before
+    assert run_once(single)["steps"] == [] and single.writes == before
 
 
 def test_next_run_completes_a_killed_full_stop_of_a_single_replica_cluster(single: MixedSecurityWorld) -> None:
     for turn, image in enumerate([NEW, OLD] * 4):
         with killed(single, 3 + turn):
-            go(single, asked={**UPGRADE, "image": image})
-        go(single, asked={**UPGRADE, "image": image, "operations": ["upgrade", "scale_out"]})
+            run_once(single, options={**UPGRADE, "image": image})
+        run_once(single, options={**UPGRADE, "image": image, "operations": ["upgrade", "scale_out"]})
         assert images_of(single) == {image} and single.journal.switching == {}, turn
 
 
 def test_upgrade_of_a_single_replica_cluster_is_rolled_back_if_pods_do_not_start(single: MixedSecurityWorld) -> None:
-    starts = single._engine
+    starts = single._update_engine
 
     def engine() -> None:
         single.broken = "insecure" if images_of(single) == {NEW} else ""
         starts()
 
-    single._engine = engine  # type: ignore[method-assign]
-    error = failure(go, single, asked=UPGRADE)
+    single._update_engine = engine  # type: ignore[method-assign]
+    error = failure(run_once, single, options=UPGRADE)
     assert error.facts["rolled_back"] and images_of(single) == {OLD} and single.journal.switching == {}
     assert f"rolled back to {OLD}." in error.msg and single.journal.history[-1].outcome == "rolled back"
 
@@ -277,8 +279,8 @@ def test_full_stop_is_refused_if_pods_could_start_without_their_data(single: Mix
         volume = single[f"PersistentVolume/{NAMES.volume_name(ordinal)}"]
         single[f"PersistentVolumeClaim/{NAMES.claim_name(ordinal)}"]["spec"]["volumeName"] = volume["metadata"]["name"]
         volume["spec"] = {**volume["spec"], "hostPath": {"path": "/tmp/a"}, "nodeAffinity": {}}
-    for asked in (UPGRADE, SECURE):
-        error = failure(go, single, asked=asked)
+    for requested in (UPGRADE, SECURE):
+        error = failure(run_once, single, options=requested)
         assert error.reason == "claims_kept" and "could start" not in error.msg and "without its data" in error.msg
     assert images_of(single) == {OLD}
 
@@ -286,31 +288,31 @@ def test_full_stop_is_refused_if_pods_could_start_without_their_data(single: Mix
 def test_full_restart_ends_its_sql_session_and_waits_for_replicas_with_a_new_time_of_health(clock: Clock) -> None:
     """An admission policy rewrites the image, which the journal has to note."""
     world, closed = LivingWorld(clock), list[bool]()
-    ctx, apply = context(world, of=spec(image=NEW)), world.apply
+    ctx, apply = context(world, options=spec(image=NEW)), world.apply
 
     def apply_with_mirror(item: Any, **how: Any) -> Any:
         return apply(json.loads(json.dumps(item).replace(f'"image": "{NEW}"', f'"image": "mirror/{NEW}"')), **how)
 
     world.apply, ctx.sql_session.close = apply_with_mirror, lambda: closed.append(True)  # type: ignore[method-assign, assignment]
-    ctx.observe()
+    ctx.refresh_observed_state()
     ctx.handover.timers.ranges_whole[""] = 0.0
     security.restart_all_pods_or_roll_back(ctx, RestartStep("full_stop/kw", "", "upgrade"))
     assert world.journal.rewritten == {f"mirror/{NEW}": NEW} and closed
     assert [write for write in world.writes if "StatefulSet" in write] == [
         f"{verb} StatefulSet/kw" for verb in ("patch", "apply", "patch")
     ], "OnDelete, the template, RollingUpdate"
-    assert ctx.observed.existing_statefulset["spec"]["updateStrategy"]["type"] == "RollingUpdate"
+    assert ctx.observed.statefulset_or_raise["spec"]["updateStrategy"]["type"] == "RollingUpdate"
     assert ctx.handover.timers.ranges_whole[""] >= 1.7e9
     assert ctx.handover.lines == ["every range has all its replicas"]
 
 
 def test_rollback_of_a_full_restart_is_continued_by_the_next_call(clock: Clock) -> None:
     world = LivingWorld(clock)
-    ctx, step = context(world, of=spec(image=BROKEN)), RestartStep("full_stop/kw", "", "upgrade")
-    ctx.observe()
+    ctx, step = context(world, options=spec(image=BROKEN)), RestartStep("full_stop/kw", "", "upgrade")
+    ctx.refresh_observed_state()
     with killed(world, after=lambda: "failed" in world.journal.switching):
         security.restart_all_pods_or_roll_back(ctx, step)
-    ctx.observe()
+    ctx.refresh_observed_state()
     with refused("container_crash", rolled_back=True):
         security.restart_all_pods_or_roll_back(ctx, step)
     assert world.images() == {OLD} and ["(container_crash)" in line for line in ctx.handover.lines] == [True]
@@ -320,11 +322,13 @@ def test_rollback_of_a_full_restart_is_continued_by_the_next_call(clock: Clock) 
 def test_offline_upgrade_needs_live_nodes_unless_the_cluster_keeps_a_single_copy(
     is_single_replica: bool, checks_nodes: bool
 ) -> None:
-    ctx = context_with_settings(live(of=spec(single_replica=is_single_replica)), image=NEW, upgrade_offline=True)
+    ctx = context_with_settings(live(options=spec(single_replica=is_single_replica)), image=NEW, upgrade_offline=True)
     gates = security.gates_before_full_restart(ctx, RestartStep("full_stop/kw", "", "upgrade"))
     assert ("nodes_live" in gate_names(gates)) is checks_nodes
 
 
 def test_security_change_checks_no_further_gates_if_the_database_does_not_answer() -> None:
-    gates = security.gates_before_security_change(context_with_settings(silent(live())), RestartStep("security/kw", ""))
+    gates = security.gates_before_security_change(
+        context_with_settings(without_engine(live())), RestartStep("security/kw", "")
+    )
     assert gate_names(gates) == ["engine_answers", "claims_kept", "rollout_idle"]

@@ -112,14 +112,14 @@ def test_repeated_report_queries_rows_and_size_of_a_table_only_every_ten_minutes
     """The live page queries the tables continuously, even if the database is slow."""
     database = Database(clock, states=7200.0)
     first = series.query_series_tables(database)
-    asked = len(database.asked)
+    requested = len(database.asked)
     assert series.query_series_tables(database, previous=first).series == first.series
-    assert asked == 10 and len(database.asked) - asked == 2
+    assert requested == 10 and len(database.asked) - requested == 2
     clock.now += 600
     assert series.query_series_tables(database, previous=first).measured_at == first.measured_at
     clock.now += 1
     assert len(series.query_series_tables(database, previous=first).series) == 1
-    assert len(database.asked) - asked == 8
+    assert len(database.asked) - requested == 8
 
 
 def test_slow_database_is_first_queried_about_silent_tables(clock: Clock) -> None:

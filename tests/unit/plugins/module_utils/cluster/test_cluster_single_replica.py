@@ -11,9 +11,9 @@ import pytest
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.gates import disruption
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.plan.maintenance import plan_kube_node_drain
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.plan.single_replica import (
-    summarize_missing_copies,
+    describe_risks_of_single_copy,
 )
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.run.result import range_state_of
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.run.result import classify_replication_state
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.state.observed import Observed
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.state.ranges import Range
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._modules.kaiwudb_node_decommission import (
@@ -26,7 +26,7 @@ from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.clus
     OLD,
     WORKERS,
     claim,
-    deep,
+    engine_health,
     ids,
     kube_node,
     live,
@@ -36,9 +36,9 @@ from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.clus
     refusal,
     row,
     spec,
-    stamped,
     statefulset,
     step_of,
+    store_annotation,
 )
 from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.runs import context, refused
 
@@ -55,7 +55,7 @@ def single_replica_cluster(*, down: int = 0, **more: Any) -> Observed:
     """
     nodes = [row(number, number - 1, start_mode="start-single-replica", is_live=number != down, is_available=number != down)
              for number in (1, 2, 3)]  # fmt: skip
-    return live(of=ONE, **{"nodes": nodes, **more})
+    return live(options=ONE, **{"nodes": nodes, **more})
 
 
 def test_new_single_replica_cluster_uses_start_single_replica() -> None:
@@ -73,9 +73,9 @@ def test_single_replica_is_refused_with_single_node_or_another_engine(more: dict
         spec(single_replica=True, **more)
 
 
-@pytest.mark.parametrize(("seen", "wanted"), [(live(), True), (single_replica_cluster(), False)])
-def test_change_of_single_replica_is_refused_with_cause_and_alternative(seen: Observed, wanted: bool) -> None:
-    error = refusal(seen, single_replica=wanted)
+@pytest.mark.parametrize(("snapshot", "wanted"), [(live(), True), (single_replica_cluster(), False)])
+def test_change_of_single_replica_is_refused_with_cause_and_alternative(snapshot: Observed, wanted: bool) -> None:
+    error = refusal(snapshot, single_replica=wanted)
     assert error.facts["option"] == "single_replica" and "restore a backup" in error.msg
 
 
@@ -89,30 +89,32 @@ def test_scale_out_says_that_only_new_tables_use_the_added_node() -> None:
 
 
 @pytest.mark.parametrize(
-    ("asked", "operation", "change"),
+    ("requested", "operation", "change"),
     [({"image": NEW}, "upgrade", f"{OLD} → {NEW}"), ({"cache": "1GiB"}, "reconfigure", "cache")],
 )
 def test_single_replica_cluster_restarts_all_pods_together_after_confirmation(
-    asked: dict[str, Any], operation: str, change: str
+    requested: dict[str, Any], operation: str, change: str
 ) -> None:
-    made = plan(single_replica_cluster(), **asked)
+    made = plan(single_replica_cluster(), **requested)
     stop = step_of(made, "full_stop/kw")
     assert stop.title.startswith(f"{change}: THE WHOLE CLUSTER STOPS") and (stop.operation, stop.requested) == (
         operation,
         True,
     )
     assert not [step.id for step in made.steps if step.kind in ("upgrade", "reconfigure", "revert")]
-    error = refusal(single_replica_cluster(down=2), **asked, confirm="")
+    error = refusal(single_replica_cluster(down=2), **requested, confirm="")
     assert error.facts["option"] == "confirm" and "stop all 3 nodes" in error.msg
 
 
 def test_larger_storage_restarts_single_replica_pods_after_confirmation() -> None:
     size = {"resources": {"requests": {"storage": "10Gi"}}}
-    seen = single_replica_cluster(extra=[{**claim(ordinal, **stamped(ordinal)), "spec": size} for ordinal in range(3)])
-    assert "rebind/kw-2" in ids(plan(seen, storage_size="200Gi"))
-    error = refusal(seen, storage_size="200Gi", confirm="")
+    snapshot = single_replica_cluster(
+        extra=[{**claim(ordinal, **store_annotation(ordinal)), "spec": size} for ordinal in range(3)]
+    )
+    assert "rebind/kw-2" in ids(plan(snapshot, storage_size="200Gi"))
+    error = refusal(snapshot, storage_size="200Gi", confirm="")
     assert error.facts["option"] == "confirm" and "restart 3 nodes" in error.msg
-    assert "stop all 3 nodes" in refusal(seen, storage_size="200Gi", cache="1GiB", confirm="").msg
+    assert "stop all 3 nodes" in refusal(snapshot, storage_size="200Gi", cache="1GiB", confirm="").msg
 
 
 def test_drain_of_a_node_with_a_single_replica_cluster_says_to_stop_applications_first() -> None:
@@ -145,16 +147,16 @@ def test_single_replica_cluster_without_a_backup_schedule_gets_a_warning() -> No
 
 
 def test_gates_accept_single_replicas_even_if_zones_request_more() -> None:
-    gates = disruption.check_before_disruption(single_replica_cluster(), deep(RANGES), None)
+    gates = disruption.check_before_disruption(single_replica_cluster(), engine_health(RANGES), None)
     assert {"ranges_underreplicated", "ranges_unavailable"} <= {gate.name for gate in gates if gate.holds}
-    assert range_state_of(deep(RANGES), single_replica_cluster()) == "whole"
+    assert classify_replication_state(engine_health(RANGES), single_replica_cluster()) == "whole"
 
 
 def test_dead_node_makes_its_single_replica_ranges_unavailable() -> None:
     """The database's own metric, ranges_unavailable, is 0 in this case."""
-    found = deep(RANGES).replication(single_replica_cluster(down=2))
+    found = engine_health(RANGES).assess_replication(single_replica_cluster(down=2))
     assert [item.id for item in found.unavailable] == [58] and not found.underreplicated
-    assert range_state_of(deep(RANGES), single_replica_cluster(down=2)) == "unavailable"
+    assert classify_replication_state(engine_health(RANGES), single_replica_cluster(down=2)) == "unavailable"
 
 
 def test_single_replica_cluster_refuses_to_replace_or_decommission_a_node() -> None:
@@ -167,4 +169,7 @@ def test_single_replica_cluster_refuses_to_replace_or_decommission_a_node() -> N
 
 
 def test_status_describes_the_risks_only_for_a_single_replica_cluster() -> None:
-    assert "3 nodes" in summarize_missing_copies(single_replica_cluster()) and summarize_missing_copies(live()) == ""
+    assert (
+        "3 nodes" in describe_risks_of_single_copy(single_replica_cluster())
+        and describe_risks_of_single_copy(live()) == ""
+    )

@@ -39,9 +39,9 @@ def test_proposed_cluster_size_grows_with_the_load(load: Any, nodes_cores_memory
     assert calculate_cluster_size(parse_load(*load)) == Size(*nodes_cores_memory_disk)
 
 
-@pytest.mark.parametrize("asked", [(3000, "1s", 1, "365d"), (3000, "1s", 20, "365d"), (100_000, "1s", 10, "2y")])
-def test_proposed_disks_hold_all_replicas_and_a_third_stays_free(asked: Any) -> None:
-    load, size = parse_load(*asked), calculate_cluster_size(parse_load(*asked))
+@pytest.mark.parametrize("requested", [(3000, "1s", 1, "365d"), (3000, "1s", 20, "365d"), (100_000, "1s", 10, "2y")])
+def test_proposed_disks_hold_all_replicas_and_a_third_stays_free(requested: Any) -> None:
+    load, size = parse_load(*requested), calculate_cluster_size(parse_load(*requested))
     assert size.disk * size.nodes * GIB * DATA_SHARE >= load.disk_bytes_per_data_copy * REPLICAS
     assert size.disk <= 4096 * 1.1 and size.cores <= 16
 
@@ -61,16 +61,16 @@ def test_proposal_shows_decimals_only_for_low_rates(devices: int, rate: str) -> 
 
 
 @pytest.mark.parametrize(
-    ("asked", "option"),
+    ("requested", "option"),
     [
         (("", "1s"), "size_devices"), ((0, "1s"), "size_devices"), (("3_000", "1s"), "size_devices"),
         ((1, "often"), "size_every"), ((1, 0), "size_every"), ((1, "1s", -1), "size_values"), ((1, "1s", 1, "ever"), "size_retention"),
         ((1, "1s", 1, "365"), "write 365d for days"), ((1, "1s", 1, 365), "write 365d for days"),
     ],
 )  # fmt: skip
-def test_invalid_load_is_refused_with_the_name_of_its_option(asked: Any, option: str) -> None:
+def test_invalid_load_is_refused_with_the_name_of_its_option(requested: Any, option: str) -> None:
     with pytest.raises(InputError, match=option):
-        parse_load(*asked)
+        parse_load(*requested)
 
 
 def test_load_that_needs_too_many_nodes_is_refused() -> None:

@@ -11,7 +11,7 @@ from types import SimpleNamespace
 from typing import Any
 
 import pytest
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.gates.gate import refusing_gates
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.gates.gate import select_failed_gates
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.plan.sleep import (
     plan_cluster_start,
     plan_cluster_stop,
@@ -34,24 +34,24 @@ from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._common.errors 
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._engine.profiles import PROFILES
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._kube.errors import KubeError
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._modules.kaiwudb_cluster import RemovalTask, SleepTask
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._modules.kaiwudb_sql import list_running_pods
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._modules.kaiwudb_sql import list_running_pods_or_fail
 from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.factories import (
     ID,
     JOURNAL,
     NAMES,
     OLD,
     claim,
-    deep,
-    during,
+    engine_health,
     gate_names,
     ids,
+    journal_during,
     live,
     pod,
     row,
-    silent,
     spec,
     statefulset,
     step_of,
+    without_engine,
 )
 from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.fakes import Clock
 from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.living_world import (
@@ -60,9 +60,9 @@ from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.clus
 )
 from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.runs import (
     context,
-    go,
-    kills,
+    kill_at_each_write,
     refused,
+    run_once,
 )
 from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.single_steps import (
     context_and_server,
@@ -76,7 +76,7 @@ WHO = {"name": "kw", "namespace": "db"}
 
 
 def set_state(world: World, state: str, **how: Any) -> dict[str, Any]:
-    return go(world, SleepTask, state=state, **how)
+    return run_once(world, SleepTask, state=state, **how)
 
 
 def pod_names(world: World) -> list[str]:
@@ -115,11 +115,11 @@ def test_stop_keeps_claims_and_lets_each_node_drain(world: World, monkeypatch: p
         raise KubeError(403, "Forbidden", "no cluster may stop")
 
     monkeypatch.setattr(world, "delete", record_grace_period)
-    monkeypatch.setattr(world, "refused", forbid_stop)
+    monkeypatch.setattr(world, "validate", forbid_stop)
     with pytest.raises(TaskError, match="no cluster may stop"):
         set_state(world, "stopped")
-    assert graces == [] and world.whole()
-    monkeypatch.setattr(world, "refused", lambda _obj: None)
+    assert graces == [] and world.ranges_whole()
+    monkeypatch.setattr(world, "validate", lambda _obj: None)
     set_state(world, "stopped")
     seconds = spec().pre_stop_seconds + 15
     assert graces == [(f"kw-{ordinal}", seconds, 3) for ordinal in range(3)]
@@ -133,7 +133,7 @@ def test_pod_with_data_of_another_cluster_is_refused(
     clock: Clock, noted: str | None, ignored: list[str], named: str
 ) -> None:
     ctx, _client = context_and_server(live(journal=replace(JOURNAL, cluster_id=noted)), clock)
-    ctx.engine = SimpleNamespace(cluster_id=lambda pod: "another" if pod == "kw-1" else ID)  # type: ignore[assignment]
+    ctx.engine = SimpleNamespace(read_cluster_id=lambda pod: "another" if pod == "kw-1" else ID)  # type: ignore[assignment]
     with refused("cluster_id", f"^{named} came") if named else contextlib.nullcontext():
         raise_if_pod_has_other_cluster_id(ctx, ignored)
 
@@ -141,17 +141,17 @@ def test_pod_with_data_of_another_cluster_is_refused(
 def test_status_of_a_stopped_cluster_names_its_remaining_costs() -> None:
     sized = {**claim(0), "spec": {}, "status": {"capacity": {"storage": "20Gi"}}}
     requested = {**claim(1), "spec": {"resources": {"requests": {"storage": "10Gi"}}}}
-    seen = live(of=spec(outside="loadbalancer"), extra=[sized, requested, {**claim(2), "spec": {}}])
+    snapshot = live(options=spec(outside="loadbalancer"), extra=[sized, requested, {**claim(2), "spec": {}}])
     costs = "3 volumes (30.0 GiB), the load balancer of Service kw-outside, stored backups, Kubernetes nodes w1, w2, w3"
-    assert f"Still costs money: {costs}. " in describe_costs_of_stopped_cluster(seen)
+    assert f"Still costs money: {costs}. " in describe_costs_of_stopped_cluster(snapshot)
 
 
 def test_start_brings_back_the_same_data(world: World) -> None:
     before = dict(world.stores)
     set_state(world, "stopped")
     assert set_state(world, "started")["steps"] == ["start/kw"]
-    assert pod_names(world) == ["kw-0", "kw-1", "kw-2"] and world.whole() and world.stores == before
-    assert set_state(world, "started")["steps"] == [] and go(world, asked=DEPLOY)["steps"] == []
+    assert pod_names(world) == ["kw-0", "kw-1", "kw-2"] and world.ranges_whole() and world.stores == before
+    assert set_state(world, "started")["steps"] == [] and run_once(world, options=DEPLOY)["steps"] == []
 
 
 def test_start_repairs_the_headless_service_before_it_starts_pods(world: World) -> None:
@@ -167,7 +167,7 @@ def test_start_gives_a_local_volume_the_claim_that_somebody_deleted(world: World
     set_state(world, "stopped")
     del world.objects["PersistentVolumeClaim", NAMES.claim_name(1)]
     assert set_state(world, "started")["steps"] == ["free/kw-1", "start/kw"]
-    assert world.whole() and world.stores == before
+    assert world.ranges_whole() and world.stores == before
 
 
 @pytest.mark.parametrize(
@@ -187,19 +187,23 @@ def test_start_is_refused_if_a_pod_would_have_no_data(world: World, lost: list[i
 @pytest.mark.parametrize("before", [True, False])
 @pytest.mark.parametrize("then", ["stopped", "started"])
 def test_killed_stop_can_be_completed_or_undone(clock: Clock, before: bool, then: str) -> None:
-    for _at, world in kills(lambda: LivingWorld(clock), lambda world: set_state(world, "stopped"), before=before):
+    for _at, world in kill_at_each_write(
+        lambda: LivingWorld(clock), lambda world: set_state(world, "stopped"), before=before
+    ):
         set_state(world, then)
         assert len(pod_names(world)) == (3 if then == "started" else 0)
         assert read_status(world)["journal"]["operation"] is None
         set_state(world, "started")
-        assert world.whole() and go(world, asked=DEPLOY)["steps"] == []
+        assert world.ranges_whole() and run_once(world, options=DEPLOY)["steps"] == []
 
 
 @pytest.mark.parametrize("before", [True, False])
 def test_killed_start_is_completed_by_the_next_one(clock: Clock, before: bool) -> None:
-    for _at, world in kills(lambda: stopped_world(clock), lambda world: set_state(world, "started"), before=before):
+    for _at, world in kill_at_each_write(
+        lambda: stopped_world(clock), lambda world: set_state(world, "started"), before=before
+    ):
         set_state(world, "started")
-        assert len(pod_names(world)) == 3 and world.whole() and go(world, asked=DEPLOY)["steps"] == []
+        assert len(pod_names(world)) == 3 and world.ranges_whole() and run_once(world, options=DEPLOY)["steps"] == []
 
 
 def test_stop_fails_if_a_controller_starts_the_pods_again(world: World) -> None:
@@ -207,15 +211,19 @@ def test_stop_fails_if_a_controller_starts_the_pods_again(world: World) -> None:
         live = world.objects["StatefulSet", "kw"]
         live["spec"]["replicas"] = live["spec"]["replicas"] or 3
 
-    world.meanwhile = scale_up_again
+    world.after_request = scale_up_again
     with refused("scaled_meanwhile", "Argo CD"):
         set_state(world, "stopped")
-    world.meanwhile = lambda: None
-    assert set_state(world, "started") is not None and world.whole() and go(world, asked=DEPLOY)["steps"] == []
+    world.after_request = lambda: None
+    assert (
+        set_state(world, "started") is not None
+        and world.ranges_whole()
+        and run_once(world, options=DEPLOY)["steps"] == []
+    )
 
 
 def test_paused_cluster_is_neither_stopped_nor_started(world: World) -> None:
-    go(world, asked={"paused": True})
+    run_once(world, options={"paused": True})
     world.writes.clear()
     with refused("paused", untouched=world):
         set_state(world, "stopped")
@@ -225,16 +233,16 @@ def test_deploy_removal_and_sql_on_a_stopped_cluster_say_how_to_start_it(world: 
     set_state(world, "stopped")
     world.writes.clear()
     with refused("stopped", r"kw was stopped at \S+ by ann.*run playbook start", untouched=world):
-        go(world, asked=DEPLOY)
+        run_once(world, options=DEPLOY)
     with refused("stopped", untouched=world):
-        go(world, RemovalTask)
+        run_once(world, RemovalTask)
     with refused("stopped", "run playbook start"):
-        list_running_pods(world, NAMES)  # type: ignore[arg-type]
+        list_running_pods_or_fail(world, NAMES)  # type: ignore[arg-type]
 
 
 def test_stopped_cluster_can_be_removed_without_deletion_protection(world: World) -> None:
     set_state(world, "stopped")
-    go(world, RemovalTask, {"deletion_protection": False})
+    run_once(world, RemovalTask, {"deletion_protection": False})
     assert not world.has("StatefulSet/kw")
 
 
@@ -253,26 +261,26 @@ OFFLINE = {"image": NEWER, "upgrade_offline": True}
 def test_offline_upgrade_ends_every_old_pod_before_a_new_one_starts(clock: Clock) -> None:
     world = LivingWorld(clock)
     together: set[frozenset[str]] = set()
-    world.meanwhile = lambda: together.add(frozenset(world.images()))
-    result = go(world, asked=OFFLINE)
+    world.after_request = lambda: together.add(frozenset(world.images()))
+    result = run_once(world, options=OFFLINE)
     assert result["steps"] == ["prepull", "full_stop/kw"] and any("have ended" in line for line in result["progress"])
-    assert world.images() == {NEWER} and world.whole() and frozenset() in together
+    assert world.images() == {NEWER} and world.ranges_whole() and frozenset() in together
     assert frozenset({OLD, NEWER}) not in together
-    assert go(world, asked={"image": NEWER})["steps"] == []
+    assert run_once(world, options={"image": NEWER})["steps"] == []
 
 
 def test_killed_offline_upgrade_is_completed_by_running_it_again(clock: Clock) -> None:
-    for _at, world in kills(lambda: LivingWorld(clock), lambda world: go(world, asked=OFFLINE)):
-        go(world, asked=OFFLINE)
-        assert world.images() == {NEWER} and len(pod_names(world)) == 3 and world.whole()
-        assert go(world, asked={"image": NEWER})["steps"] == []
+    for _at, world in kill_at_each_write(lambda: LivingWorld(clock), lambda world: run_once(world, options=OFFLINE)):
+        run_once(world, options=OFFLINE)
+        assert world.images() == {NEWER} and len(pod_names(world)) == 3 and world.ranges_whole()
+        assert run_once(world, options={"image": NEWER})["steps"] == []
 
 
 def test_failed_offline_upgrade_returns_to_the_old_image(clock: Clock) -> None:
     world = LivingWorld(clock)
     with refused("container_crash"):
-        go(world, asked={**OFFLINE, "image": BROKEN})
-    assert world.images() == {OLD} and world.whole()
+        run_once(world, options={**OFFLINE, "image": BROKEN})
+    assert world.images() == {OLD} and world.ranges_whole()
 
 
 def stopped_cluster(**more: Any) -> Observed:
@@ -289,48 +297,50 @@ def test_diff_of_stop_and_start_shows_the_replicas() -> None:
 
 def test_start_first_repairs_deleted_volumes_and_claims() -> None:
     lost = {**claim(0), "status": {"phase": "Lost"}}
-    seen = stopped_cluster(extra=[lost], without=["PersistentVolume/db.kw-0", "PersistentVolumeClaim/datadir-kw-1"])
-    found = plan_cluster_start(spec(), seen, PROFILES["kwdb"])
+    snapshot = stopped_cluster(extra=[lost], without=["PersistentVolume/db.kw-0", "PersistentVolumeClaim/datadir-kw-1"])
+    found = plan_cluster_start(spec(), snapshot, PROFILES["kwdb"])
     assert ids(found) == ["recover/kw-0", "free/kw-1", "start/kw"] and step_of(found, "free/kw-1").can_check_directory
 
 
 def test_stop_and_start_are_refused_after_an_interrupted_restart_of_all_nodes() -> None:
-    seen = live(journal=replace(JOURNAL, switching={"operation": "upgrade"}))
+    snapshot = live(journal=replace(JOURNAL, switching={"operation": "upgrade"}))
     with refused("interrupted", "playbook upgrade"):
-        plan_cluster_stop(spec(), seen)
+        plan_cluster_stop(spec(), snapshot)
     with refused("interrupted"):
-        plan_cluster_start(spec(), seen, PROFILES["kwdb"])
+        plan_cluster_start(spec(), snapshot, PROFILES["kwdb"])
 
 
 STOP, ONE_DEAD = RestartStep("stop/kw", "", "stop"), [row(1, 0), row(2, 1), row(3, 2, is_live=False)]
 
 
 @pytest.mark.parametrize(
-    ("seen", "failed", "checks_pods"),
+    ("snapshot", "failed", "checks_pods"),
     [
-        pytest.param(live(journal=during("stop")), [], True, id="healthy"),
-        pytest.param(silent(live()), ["engine_answers"], False, id="no-answer"),
+        pytest.param(live(journal=journal_during("stop")), [], True, id="healthy"),
+        pytest.param(without_engine(live()), ["engine_answers"], False, id="no-answer"),
         pytest.param(live(nodes=ONE_DEAD), ["nodes_live"], True, id="node-is-down"),
-        pytest.param(live(nodes=ONE_DEAD, journal=during("stop")), ["engine_answers"], False, id="after-a-killed-stop"),
+        pytest.param(
+            live(nodes=ONE_DEAD, journal=journal_during("stop")), ["engine_answers"], False, id="after-a-killed-stop"
+        ),
     ],
 )
 def test_stop_waits_for_a_dead_node_only_after_an_interrupted_stop(
-    seen: Observed, failed: list[str], checks_pods: bool
+    snapshot: Observed, failed: list[str], checks_pods: bool
 ) -> None:
-    gates = gates_before_stop(context_with_settings(seen, known=deep([]), past="default"), STOP)
-    assert (gate_names(refusing_gates(gates)), "place_kept" in gate_names(gates)) == (failed, checks_pods)
+    gates = gates_before_stop(context_with_settings(snapshot, health=engine_health([]), setting_age="default"), STOP)
+    assert (gate_names(select_failed_gates(gates)), "place_kept" in gate_names(gates)) == (failed, checks_pods)
 
 
 def test_stop_waits_for_a_running_backup() -> None:
     ctx: Any = context_with_settings(live())
     ctx.engine.run_query = lambda _statement: [{"user_name": "ann", "session_start": "10:00"}]
-    assert gate_names(refusing_gates(gates_before_stop(ctx, STOP))) == ["jobs_running"]
+    assert gate_names(select_failed_gates(gates_before_stop(ctx, STOP))) == ["jobs_running"]
 
 
 def test_stop_closes_its_sql_session_and_waits_until_the_last_pod_has_ended(world: World) -> None:
     world.stuck.add("kw-1")
-    ctx, closed = context(world, of=spec(wait_timeout=10)), list[bool]()
-    ctx.observe()
+    ctx, closed = context(world, options=spec(wait_timeout=10)), list[bool]()
+    ctx.refresh_observed_state()
     ctx.sql_session.close = lambda: closed.append(True)  # type: ignore[method-assign]
     with refused("timeout", "1 pod still stopping"):
         scale_to_zero_and_wait(ctx, STOP.id)
@@ -353,14 +363,14 @@ def test_start_waits_for_pods_then_checks_their_data_and_waits_for_replicas(
     """Node 3 is down, so ranges lack a replica. That only ends the wait if its pod was known to have lost its data."""
     missing = [f"PersistentVolumeClaim/datadir-{lost_pod}", f"PersistentVolume/db.{lost_pod}"]
     ctx: Any = context_and_server(stopped_cluster(without=missing), clock, wait_timeout=10)[0]
-    ctx.rows, ctx.known = [*ONE_DEAD, *([] if lost_pod else [row(4, 2)])], deep()
+    ctx.rows, ctx.fixed_health = [*ONE_DEAD, *([] if lost_pod else [row(4, 2)])], engine_health()
     ctx.client.on_watch = lambda: [ctx.client.put(pod(number)) for number in range(3)]
 
     def cluster_id(name: str) -> str:
         assert ctx.observed.is_serving(name)
         return "other" if name == foreign_pod else ID
 
-    ctx.engine = SimpleNamespace(cluster_id=cluster_id)
+    ctx.engine = SimpleNamespace(read_cluster_id=cluster_id)
     with refused(reason) if reason else contextlib.nullcontext():
         start_cluster(ctx, Step("start/kw", ""))
     assert ctx.observed.stopped_since == ""

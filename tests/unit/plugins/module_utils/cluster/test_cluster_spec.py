@@ -135,11 +135,11 @@ LEAST = [("storage_size", 10, "640Mi"), ("storage_size", "639Mi", "640Mi"), ("me
 @pytest.mark.parametrize(("option", "given", "least"), LEAST)
 def test_too_small_quantity_is_refused_unless_the_cluster_already_has_it(option: str, given: Any, least: str) -> None:
     words = f"{str(given)!r} is too small for a database node .* Use {least} or more"
-    asked = parse_requested_options({**REQUIRED, option: given})
+    requested = parse_requested_options({**REQUIRED, option: given})
     for known in (None, {"security": "insecure", option: "700Mi"}):
         with pytest.raises(InputError, match=f"{option}: {words}"):
-            resolve_spec(asked, known)
-    assert resolve_spec(asked, {"security": "insecure", option: str(given)}).values[option] == str(given)
+            resolve_spec(requested, known)
+    assert resolve_spec(requested, {"security": "insecure", option: str(given)}).values[option] == str(given)
 
 
 @pytest.mark.parametrize("option", [option.name for option in OPTIONS if option.name not in ("name", "namespace")])
@@ -162,7 +162,7 @@ def test_invalid_entry_of_a_list_is_refused_with_its_index(option: str, entry: A
 
 
 @pytest.mark.parametrize(
-    ("asked", "option"),
+    ("requested", "option"),
     [
         ({"replicas": 3, "single_node": True}, "replicas"),
         ({"replicas": 1, "single_node": False}, "replicas"),
@@ -174,13 +174,13 @@ def test_invalid_entry_of_a_list_is_refused_with_its_index(option: str, entry: A
         ({"storage_size": "11Gi", "storage_limit": "10Gi"}, "storage_size"),
     ],
 )
-def test_conflicting_options_are_refused(asked: dict[str, Any], option: str) -> None:
+def test_conflicting_options_are_refused(requested: dict[str, Any], option: str) -> None:
     with refuses_option(option):
-        spec(**asked)
+        spec(**requested)
 
 
 @pytest.mark.parametrize(
-    "asked",
+    "requested",
     [
         {"replicas": 1, "single_node": True},
         {"brpc_port": 27258, "engine": "kwdb"},
@@ -189,8 +189,8 @@ def test_conflicting_options_are_refused(asked: dict[str, Any], option: str) -> 
         {"storage_size": "640Mi", "memory": "256Mi"},
     ],
 )
-def test_compatible_options_and_values_at_their_limits_are_accepted(asked: dict[str, Any]) -> None:
-    assert spec(**asked).values.items() >= asked.items()
+def test_compatible_options_and_values_at_their_limits_are_accepted(requested: dict[str, Any]) -> None:
+    assert spec(**requested).values.items() >= requested.items()
 
 
 def test_new_cluster_gets_the_default_options() -> None:
@@ -335,20 +335,20 @@ def test_gates_against_data_loss_cannot_be_waived() -> None:
 )
 def test_environment_variable_reaches_the_container_as_typed(typed: Any, arrives: str) -> None:
     """Kubernetes turns C($$) into one dollar, and replaces C($(NAME)) by the value of that variable."""
-    asked = {**REQUIRED, "env": {"X": typed}}
-    new = resolve_spec(asked, None)
+    requested = {**REQUIRED, "env": {"X": typed}}
+    new = resolve_spec(requested, None)
     written = new.env["X"]
     assert re.sub(r"\$\$|\$\((\w+)\)", lambda found: "?" if found[1] else "$", written) == arrives
-    again = resolve_spec(asked, {**new.options_to_record(), "security": "insecure"})
+    again = resolve_spec(requested, {**new.options_to_record(), "security": "insecure"})
     assert again.env == new.env
 
 
 @pytest.mark.parametrize("value", [True, 23, 1.1])
 def test_unquoted_env_value_is_refused_unless_the_cluster_already_has_it(value: Any) -> None:
-    asked = {**REQUIRED, "env": {"UMASK": value}}
+    requested = {**REQUIRED, "env": {"UMASK": value}}
     with pytest.raises(InputError, match=r"env\.UMASK: .* in quotes"):
-        resolve_spec(asked, None)
+        resolve_spec(requested, None)
     for before in (value, str(value)):  # the text comes from an adopted StatefulSet
         known = {"security": "insecure", "env": {"UMASK": before, "OLD": "$(POD_NAME)", "NONE": None}}
-        asked["env"].update(OLD="$(POD_NAME)", NONE=None)
-        assert resolve_spec(asked, known).env == known["env"]
+        requested["env"].update(OLD="$(POD_NAME)", NONE=None)
+        assert resolve_spec(requested, known).env == known["env"]

@@ -25,8 +25,8 @@ from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.clus
     spec,
 )
 from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.runs import (
-    go,
     refused,
+    run_once,
 )
 from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.single_steps import (
     context_with_settings,
@@ -40,14 +40,14 @@ def test_split_setting_is_corrected_once_per_cluster(world: World) -> None:
     """Check mode only shows the change. A value that a user sets later stays."""
     world.settings[SPLIT_INTERVAL] = "10"
     world.forget_settings()
-    checked = go(world, check=True)
+    checked = run_once(world, check=True)
     assert checked["steps"] == ["spread"] and world.settings[SPLIT_INTERVAL] == "10"
     assert f"setting/{SPLIT_INTERVAL}: 0" in checked["diff"]["after"]
-    result = go(world)
+    result = run_once(world)
     assert result["steps"] == ["spread"] and world.settings[SPLIT_INTERVAL] == "0"
     assert any("from 10 to 0" in line for line in result["progress"]) and world.journal.settings == JOURNAL.settings
     world.settings[SPLIT_INTERVAL] = "10"
-    assert go(world)["steps"] == [] and world.settings[SPLIT_INTERVAL] == "10"
+    assert run_once(world)["steps"] == [] and world.settings[SPLIT_INTERVAL] == "10"
 
 
 def test_restart_corrects_the_split_setting_before_it_checks_gates(
@@ -58,39 +58,39 @@ def test_restart_corrects_the_split_setting_before_it_checks_gates(
     world.forget_settings()
     monkeypatch.setattr(look, "_read_time_series_ranges", lambda _engine: {1: TABLES})
     world.ranges[1] = {1}
-    checked = go(world, asked={"cache": "1GiB"}, check=True)
+    checked = run_once(world, options={"cache": "1GiB"}, check=True)
     assert checked["steps"][:2] == ["spread", "reconfigure/kw-2"]
     gate = next(item for item in checked["plan"]["gates"] if item["name"] == "ranges_underreplicated")
     assert gate["waits"] and not gate["holds"]
-    go(world)
+    run_once(world)
     assert world.settings[SPLIT_INTERVAL] == "0"
     world.settings[SPLIT_INTERVAL] = "10"  # set by a user
     with refused("ranges_underreplicated", "Range 1 "):
-        go(world, asked={"cache": "1GiB"}, check=True)
+        run_once(world, options={"cache": "1GiB"}, check=True)
 
 
 def test_database_without_the_split_setting_is_not_changed(world: World) -> None:
     world.forget_settings()
-    assert go(world)["steps"] == ["spread"] and SPLIT_INTERVAL not in world.settings
-    assert go(world)["steps"] == []
+    assert run_once(world)["steps"] == ["spread"] and SPLIT_INTERVAL not in world.settings
+    assert run_once(world)["steps"] == []
 
 
 def test_split_setting_of_a_single_node_is_not_corrected() -> None:
     uncorrected = replace(JOURNAL, settings={})
     assert ids(plan(live(journal=uncorrected))) == ["spread"]
-    assert ids(plan(live(1, of=spec(single_node=True, replicas=1), journal=uncorrected))) == []
+    assert ids(plan(live(1, options=spec(single_node=True, replicas=1), journal=uncorrected))) == []
 
 
 @pytest.mark.parametrize(
-    ("seen", "is_set"),
+    ("state", "is_set"),
     [
         pytest.param(live(journal=Journal()), True, id="new-cluster"),
         pytest.param(live(), False, id="set-before"),
-        pytest.param(live(1, of=spec(single_node=True), journal=Journal()), False, id="single-node"),
+        pytest.param(live(1, options=spec(single_node=True), journal=Journal()), False, id="single-node"),
     ],
 )
-def test_initialization_sets_the_split_setting_of_a_replicated_cluster_once(seen: Observed, is_set: bool) -> None:
-    ctx: Any = context_with_settings(seen)
+def test_initialization_sets_the_split_setting_of_a_replicated_cluster_once(state: Observed, is_set: bool) -> None:
+    ctx: Any = context_with_settings(state)
     ctx.engine.run_query = lambda _statement: [{"value": "10"}]
-    set_range_split_setting_once(ctx, seen.journal)
+    set_range_split_setting_once(ctx, state.journal)
     assert ctx.engine.asked == [f"SET CLUSTER SETTING {SPLIT_INTERVAL} = 0"] * is_set

@@ -28,7 +28,11 @@ from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.clus
     spec,
 )
 from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.fakes import Client, Clock
-from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.runs import context, failure, go
+from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.runs import (
+    context,
+    failure,
+    run_once,
+)
 from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.world import World, csv_of
 
 ASKED = {"databases": [{"name": "shop"}], "settings": {"audit.enabled": True}}
@@ -43,7 +47,7 @@ class SqlObjectsWorld(World):
         self.retentions = dict[str, int]()  # retention times of time series databases
         self.passwords = dict[str, str]()
 
-    def rows_as_text(self, statement: str) -> list[Row]:
+    def read_text_rows(self, statement: str) -> list[Row]:
         if statement.startswith("SHOW DATABASES"):
             names = {**dict.fromkeys(self.databases, "RELATIONAL"), **dict.fromkeys(self.retentions, "TIME SERIES")}
             return [{"database_name": name, "engine_type": kind, "comment": "NULL"} for name, kind in names.items()]
@@ -69,12 +73,12 @@ class SqlObjectsWorld(World):
         elif keeps := re.match('ALTER TS DATABASE "(.*)" SET RETENTIONS = (.*)s', change.statement):
             self.retentions[keeps[1]] = int(keeps[2])
 
-    def _sql(self, statement: str, number: int) -> str:
+    def _answer_sql(self, statement: str, number: int) -> str:
         if re.search("DATABASE|system.settings|kwdb_retention|ALL CLUSTER", statement):
-            rows = self.rows_as_text(statement)
+            rows = self.read_text_rows(statement)
             header = list(rows[0]) if rows else ["name", "value", "valueType"]
             return csv_of(" ".join(header), [list(row.values()) for row in rows])
-        return super()._sql(statement, number)
+        return super()._answer_sql(statement, number)
 
 
 @pytest.fixture
@@ -85,31 +89,31 @@ def world(clock: Clock, monkeypatch: pytest.MonkeyPatch) -> World:
 
 
 def test_missing_database_and_setting_are_created_once(world: SqlObjectsWorld) -> None:
-    would = go(world, asked=ASKED, check=True)
+    would = run_once(world, options=ASKED, check=True)
     assert would["steps"] == ["sql/setting/audit.enabled", "sql/database/shop"] and not world.statements
     assert would["diff"]["after"] == "database/shop: created\nsetting/audit.enabled: true\n"
-    result = go(world, asked=ASKED)
+    result = run_once(world, options=ASKED)
     assert result["changed"] and "database shop" in str(result["progress"]) and "kw-users" not in str(result)
     assert world.statements == ["SET CLUSTER SETTING audit.enabled = 'true'", 'CREATE DATABASE "shop"']
-    assert not go(world, asked=ASKED)["changed"] and len(world.statements) == 2
+    assert not run_once(world, options=ASKED)["changed"] and len(world.statements) == 2
 
 
 def test_unknown_setting_is_refused_also_in_check_mode(world: SqlObjectsWorld) -> None:
     for check in (True, False):
         with pytest.raises(Refusal, match=r"audit\.enabld"):
-            go(world, asked={"settings": {"audit.enabld": True}}, check=check)
+            run_once(world, options={"settings": {"audit.enabld": True}}, check=check)
 
 
 def test_error_names_the_first_step_if_the_login_fails(world: SqlObjectsWorld, monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(sql_objects, "open_admin_session", Mock(side_effect=SqlError("login", "no")))
     with fails_with("login", step="sql/setting/audit.enabled"):
-        go(world, asked=ASKED)
+        run_once(world, options=ASKED)
 
 
 def test_error_names_the_sql_change_that_failed(world: SqlObjectsWorld, monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(world, "apply_change", Mock(side_effect=[None, SqlError("resources", "disk full")]))
     with fails_with("resources", "sql/database/shop: disk full", step="sql/database/shop"):
-        go(world, asked=ASKED)
+        run_once(world, options=ASKED)
 
 
 SHORTER = {
@@ -124,17 +128,17 @@ def test_shorter_retention_is_refused_without_confirmation(world: SqlObjectsWorl
     world.retentions = {"plant": 31536000}
     for check in (True, False):
         with pytest.raises(Refusal, match=r"12 minutes .*1 year"):
-            go(world, asked=SHORTER, check=check)
+            run_once(world, options=SHORTER, check=check)
     assert not world.statements
-    assert go(world, asked={**SHORTER, "confirm": "plant"})["changed"] and world.retentions == {"plant": 720}
-    assert not go(world, asked=SHORTER)["changed"]
+    assert run_once(world, options={**SHORTER, "confirm": "plant"})["changed"] and world.retentions == {"plant": 720}
+    assert not run_once(world, options=SHORTER)["changed"]
 
 
 def test_run_that_may_only_scale_out_leaves_sql_changes_undone_and_needs_no_confirmation(
     world: SqlObjectsWorld,
 ) -> None:
     world.retentions = {"plant": 31536000}
-    result = go(world, asked={**SHORTER, "operations": ("scale_out",)})
+    result = run_once(world, options={**SHORTER, "operations": ("scale_out",)})
     assert (result["steps"], result["remaining"]) == (
         [],
         ["sql/setting/audit.enabled", "sql/database/plant/retentions"],
@@ -143,19 +147,19 @@ def test_run_that_may_only_scale_out_leaves_sql_changes_undone_and_needs_no_conf
 
 def test_insecure_cluster_refuses_a_user_with_a_password(world: SqlObjectsWorld) -> None:
     with pytest.raises(InputError, match="insecure"):
-        go(world, asked={"users": [{"name": "report", "password": "s3cret"}]})
+        run_once(world, options={"users": [{"name": "report", "password": "s3cret"}]})
 
 
 @pytest.mark.parametrize(
     ("password", "problem"), [("x" * 72, ""), ("x" * 73, "72 bytes"), ("", "no key"), (None, "no key")]
 )
 def test_user_password_is_read_from_a_secret_and_checked(clock: Clock, password: str | None, problem: str) -> None:
-    asked = {"security": "generated", "users": [{"name": "plant", "password_secret": "logins/password"}]}
+    requested = {"security": "generated", "users": [{"name": "plant", "password_secret": "logins/password"}]}
     client = Client(clock)
     if password is not None:
         data = {"password": base64.b64encode(password.encode()).decode()}
         client.put({"kind": "Secret", "metadata": {"name": "logins"}, "data": data})
-    ctx = context(client, observed(), spec(**asked))
+    ctx = context(client, observed(), spec(**requested))
     if problem:
         assert problem in failure(sql_objects.list_sql_changes, ctx).msg
     else:
@@ -167,15 +171,15 @@ def test_plan_says_that_a_stream_waits_for_missing_tables() -> None:
     query = "SELECT first(ts) AS ts, last(ts) AS until, device AS device FROM plant.m GROUP BY device, time_bucket(ts, '1h')"
     wanted = spec(streams=[{"name": "hourly", "table": "history.hourly", "query": query}])
     ctx = context(None, observed(), wanted)
-    (warning,) = sql_objects.warn_of_waiting_streams(ctx)
+    (warning,) = sql_objects.list_missing_stream_table_warnings(ctx)
     assert "history.hourly, plant.m" in warning
     assert sql_objects.list_sql_changes(ctx) == []
 
 
 def test_nothing_is_planned_while_the_database_does_not_answer() -> None:
     wanted = spec(**ASKED, streams=[{"name": "s", "table": "a.b", "query": "SELECT 1 FROM a.c"}])
-    ctx = context(None, replace(live(of=wanted), nodes=None), wanted)
-    assert (sql_objects.list_sql_changes(ctx), sql_objects.warn_of_waiting_streams(ctx)) == ([], ())
+    ctx = context(None, replace(live(options=wanted), nodes=None), wanted)
+    assert (sql_objects.list_sql_changes(ctx), sql_objects.list_missing_stream_table_warnings(ctx)) == ([], ())
 
 
 def test_setting_that_a_maintenance_has_raised_is_left_alone() -> None:

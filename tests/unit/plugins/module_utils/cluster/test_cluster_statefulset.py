@@ -34,7 +34,7 @@ def test_new_image_in_the_statefulset_restarts_no_pod(clock: Clock, monkeypatch:
     """The StatefulSet controller checks no gates, so the partition of the update stops it."""
     world = World(clock)
     monkeypatch.setattr(statefulset_step, "wait_until_template_processed", lambda *_what: None)
-    ctx = context(world, of=spec(image=NEW))
+    ctx = context(world, options=spec(image=NEW))
     ctx.refresh_objects()
     statefulset_step.write_template_without_restart(ctx, STEP)
     written = world["StatefulSet/kw"]["spec"]
@@ -49,8 +49,8 @@ def test_new_image_in_the_statefulset_restarts_no_pod(clock: Clock, monkeypatch:
 def test_recreated_statefulset_loses_its_partition_only_if_all_pods_match_it(
     clock: Clock, revision: str, partition: int
 ) -> None:
-    seen = live(sts=statefulset(spec(), partition=3), pods=[pod(0), pod(1, revision=revision)])
-    ctx, client = context_and_server(seen, clock)
+    state = live(sts=statefulset(spec(), partition=3), pods=[pod(0), pod(1, revision=revision)])
+    ctx, client = context_and_server(state, clock)
     statefulset_step.complete_statefulset_recreation(ctx)
     assert rolling_update_partition(client.objects["StatefulSet", "kw"]) == partition
 
@@ -58,11 +58,11 @@ def test_recreated_statefulset_loses_its_partition_only_if_all_pods_match_it(
 def test_deletion_of_only_the_statefulset_waits_until_it_is_gone(clock: Clock) -> None:
     ctx, client = context_and_server(live(), clock)
     client.deletes_slowly = True
-    statefulset_step.delete_statefulset_only(ctx, ctx.observed.existing_statefulset, "template")
+    statefulset_step.delete_statefulset_but_keep_pods(ctx, ctx.observed.statefulset_or_raise, "template")
     assert ("StatefulSet", "kw") not in client.objects and client.writes == ["delete StatefulSet/kw"]
 
 
 def test_new_template_keeps_the_claim_templates_because_they_are_immutable() -> None:
-    seen = live()
-    updated = statefulset_step.build_updated_statefulset(context(Client(Clock()), seen, spec(storage_size="99Gi")))
-    assert updated["spec"]["volumeClaimTemplates"] == seen.existing_statefulset["spec"]["volumeClaimTemplates"]
+    state = live()
+    updated = statefulset_step.build_updated_statefulset(context(Client(Clock()), state, spec(storage_size="99Gi")))
+    assert updated["spec"]["volumeClaimTemplates"] == state.statefulset_or_raise["spec"]["volumeClaimTemplates"]

@@ -12,7 +12,7 @@ import pytest
 import yaml
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.run import status
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.run.figures import Figures
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.run.result import range_state_of
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.run.result import classify_replication_state
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.run.status_lines import (
     _format_security,
     format_data_kept_after_removal,
@@ -31,23 +31,23 @@ from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.clus
     NEW,
     OLD,
     claim,
-    deep,
-    during,
-    gone,
+    engine_health,
+    journal_during,
     live,
     observed,
     pod,
     ranges,
+    removed_row,
     row,
-    silent,
     spec,
     statefulset,
     volume,
+    without_engine,
 )
 from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.fakes import Client, Clock
 from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.living_world import LivingWorld
-from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.runs import KW, context, go
-from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.world import World, stop_clocks
+from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.runs import KW, context, run_once
+from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.world import World, use_fake_clock
 
 
 def status_lines(cluster: Any, health: Any = None, drift: Any = (), **requested: Any) -> list[str]:
@@ -68,7 +68,7 @@ def test_commands_in_the_status_contain_nothing_that_json_escapes() -> None:
 
 def test_commands_in_the_status_fit_ports_login_and_context_of_the_cluster() -> None:
     options = {"security": "generated", "sql_port": 5432, "http_port": 9090, "ui": "nodeport", "ui_node_port": 30080}
-    cluster = live(of=spec(**options), pods=[pod(0, ready=False), pod(1), pod(2)])
+    cluster = live(options=spec(**options), pods=[pod(0, ready=False), pod(1), pod(2)])
     for item in cluster.pods.values():
         item["status"]["hostIP"] = "2001:db8::1"
     client = Client(Clock())
@@ -86,14 +86,14 @@ def test_commands_in_the_status_fit_ports_login_and_context_of_the_cluster() -> 
 def test_statistics_of_time_series_are_not_read_unless_requested(
     world: World, monkeypatch: pytest.MonkeyPatch, limits: Any
 ) -> None:
-    asked: list[Any] = []
+    given: list[Any] = []
     monkeypatch.setattr(
         status.figures,
         "read_series_and_error_statistics",
-        lambda *what: asked.append(what[2]) or status.figures.Figures(),
+        lambda *what: given.append(what[2]) or status.figures.Figures(),
     )
     status.read_cluster_info(world, KW, ModuleCall(), limits)  # type: ignore[arg-type]
-    assert asked == ([] if limits is None else [{}])
+    assert given == ([] if limits is None else [{}])
 
 
 def test_status_shows_a_volume_that_is_being_deleted() -> None:
@@ -108,23 +108,26 @@ def test_status_shows_a_volume_that_is_being_deleted() -> None:
     [((1, 2, 3), True, "whole"), ((1,), True, "spreading"), ((1, 2, 3), False, "under-replicated"), ((3,), False, "unavailable")],
 )  # fmt: skip
 def test_missing_replicas_count_as_spreading_only_if_all_nodes_are_live(replicas, is_node_3_live, state) -> None:
-    cluster, health = live(nodes=[row(1, 0), row(2, 1), row(3, 2, is_live=is_node_3_live)]), deep(ranges(replicas))
-    assert range_state_of(health, cluster) == state
+    cluster, health = (
+        live(nodes=[row(1, 0), row(2, 1), row(3, 2, is_live=is_node_3_live)]),
+        engine_health(ranges(replicas)),
+    )
+    assert classify_replication_state(health, cluster) == state
     assert ("spreading" in status_lines(cluster, health)[0]) is (state == "spreading")
 
 
 def test_status_shows_nodes_operations_and_connection_commands() -> None:
     history = (Operation("upgrade", outcome="done", until="09:12", who="awx-job-1"),)
-    working = replace(during("scale_in", "scale_in/kw-2", since="09:41"), history=history)
+    working = replace(journal_during("scale_in", "scale_in/kw-2", since="09:41"), history=history)
     rows = [
         row(1, 0, started_at="2026-11-23 09:00:01.123456+00:00"),
         row(2, 1, is_live=False),
         row(7, 2, is_decommissioning=True),
-        gone(8),  # history: the engine lists it for ever
-        gone(9, gossiped_replicas=3),
+        removed_row(8),  # history: the engine lists it for ever
+        removed_row(9, gossiped_replicas=3),
     ]
     cluster = live(nodes=rows, journal=working, pods=[pod(0), pod(1, ready=False), pod(2)])
-    lines = status_lines(cluster, deep(ranges((1, 2, 7), 4)), ["settle"])
+    lines = status_lines(cluster, engine_health(ranges((1, 2, 7), 4)), ["settle"])
     ranges_lack = "ranges 4, 0 unavailable, 4 under-replicated"
     assert lines[0] == f"kw   KaiwuDB V3.2.1 · 1 of 3 nodes live · {ranges_lack} · insecure (!)"
     head, first, second, third, podless = (" ".join(line.split()) for line in lines[1:6])
@@ -160,7 +163,7 @@ def test_status_shows_nodes_operations_and_connection_commands() -> None:
     ],
 )  # fmt: skip
 def test_status_shows_change_and_duration_of_the_last_operation(last: dict[str, Any], change: str) -> None:
-    ended = Operation.read({**last, "outcome": "done", "until": "2026-11-23T09:12:00Z", "who": "ann"})
+    ended = Operation.from_dict({**last, "outcome": "done", "until": "2026-11-23T09:12:00Z", "who": "ann"})
     lines = lines_beginning_with("last", live(journal=replace(JOURNAL, history=(ended,))))
     assert lines == [f"  last     {change}2026-11-23T09:12:00Z, ann     running  nothing     drift  none"]
 
@@ -176,7 +179,7 @@ def test_certificates_count_as_expired_only_after_their_last_day(days: int, vali
 
 
 def test_status_of_a_lost_majority_names_the_pods_that_are_down() -> None:
-    (line,) = lines_beginning_with("majority", silent(live(pods=[pod(0)])))
+    (line,) = lines_beginning_with("majority", without_engine(live(pods=[pod(0)])))
     assert "2 of 3 database nodes are down (kw-1, kw-2)." in line
 
 
@@ -188,8 +191,8 @@ def test_status_has_lines_about_a_maintenance_a_replacement_and_missing_copies_o
 
 
 def test_headline_tells_a_cluster_that_does_not_answer_from_one_that_is_not_initialized() -> None:
-    assert " · no node answers: cannot dial server · " in status_lines(silent(live()))[0]
-    fresh = silent(live(pods=[pod(number, ready=False) for number in range(3)], journal=Journal()))
+    assert " · no node answers: cannot dial server · " in status_lines(without_engine(live()))[0]
+    fresh = without_engine(live(pods=[pod(number, ready=False) for number in range(3)], journal=Journal()))
     assert status_lines(fresh)[0] == f"kw   KaiwuDB {OLD} · not initialised · insecure (!)"
     assert lines_beginning_with("last", live()) == ["  last     nothing     running  nothing     drift  none"]
 
@@ -220,15 +223,24 @@ def test_status_of_a_lost_store_names_the_playbook_to_run() -> None:
 
 def test_status_omits_a_dead_node_without_ranges() -> None:
     """The database never updates the replica count that the node reported last."""
-    cluster = live(nodes=[row(1, 0), row(3, 2), row(4, 1), gone(2, gossiped_replicas=28)])
-    assert [node["id"] for node in status.build_node_entries(cluster, {}, deep(ranges((1, 3, 4))))] == [1, 4, 3]
-    assert [node["id"] for node in status.build_node_entries(cluster, {}, deep(ranges((1, 2, 4))))] == [1, 4, 3, 2]
+    cluster = live(nodes=[row(1, 0), row(3, 2), row(4, 1), removed_row(2, gossiped_replicas=28)])
+    assert [node["id"] for node in status.build_node_entries(cluster, {}, engine_health(ranges((1, 3, 4))))] == [
+        1,
+        4,
+        3,
+    ]
+    assert [node["id"] for node in status.build_node_entries(cluster, {}, engine_health(ranges((1, 2, 4))))] == [
+        1,
+        4,
+        3,
+        2,
+    ]
 
 
 def test_status_shows_dynamically_provisioned_volumes() -> None:
     made = claim(0)
     made["spec"]["volumeName"], made["status"] = "pvc-1", {"capacity": {"storage": "20Gi"}}
-    cluster = live(of=spec(storage="dynamic"), extra=[made], without=["PersistentVolume/db.kw-0"])
+    cluster = live(options=spec(storage="dynamic"), extra=[made], without=["PersistentVolume/db.kw-0"])
     assert [(node["volume"], node["size"]) for node in status.build_node_entries(cluster, {})][0] == ("pvc-1", "20Gi")
 
 
@@ -236,9 +248,9 @@ def test_status_shows_dynamically_provisioned_volumes() -> None:
     ("step", "holder", "interrupted"), [("", "", False), ("prepull", "ann/1", False), ("prepull", "", True)]
 )
 def test_operation_is_shown_as_interrupted_if_no_run_holds_the_lock(world: World, step, holder, interrupted):
-    journal = during("upgrade", step, since="09:41") if step else JOURNAL
-    world._put(manifests.build_journal_configmap(NAMES, journal.to_configmap_data()))
-    world._put(manifests.build_lock_lease(NAMES, holder, format_lease_time(), 20))
+    journal = journal_during("upgrade", step, since="09:41") if step else JOURNAL
+    world.put(manifests.build_journal_configmap(NAMES, journal.to_configmap_data()))
+    world.put(manifests.build_lock_lease(NAMES, holder, format_lease_time(), 20))
     info = status.read_cluster_info(world, KW, ModuleCall())  # type: ignore[arg-type]
     assert info["journal"]["interrupted"] is interrupted and info["msg"] == info["status"][0]
     assert ("interrupted: upgrade at prepull since 09:41, ann" in str(info["status"])) is interrupted
@@ -290,7 +302,7 @@ def test_status_of_a_removed_cluster_names_its_kept_volumes() -> None:
 
 
 def test_status_shows_the_http_address() -> None:
-    cluster = live(of=spec(ui="nodeport", ui_node_port=30080))
+    cluster = live(options=spec(ui="nodeport", ui_node_port=30080))
     assert "http://NODE:30080/health " in lines_beginning_with("HTTP", cluster)[0]
     assert "http://NODE:30080 " in lines_beginning_with("HTTP", cluster, engine="bini")[0]  # it has an Admin UI
     for address, host in (("172.18.0.3", "172.18.0.3"), ("fd00::3", "[fd00::3]")):
@@ -300,7 +312,7 @@ def test_status_shows_the_http_address() -> None:
 
 
 def test_node_list_includes_nodes_without_pod_and_missing_pods() -> None:
-    rows = [row(1, 0), row(2, 1), row(3, 2), gone(7), gone(8, gossiped_replicas=1)]
+    rows = [row(1, 0), row(2, 1), row(3, 2), removed_row(7), removed_row(8, gossiped_replicas=1)]
     first, *_rest, podless = status.build_node_entries(live(nodes=rows), {"w1": "a"})
     assert first == {
         "pod": "kw-0", "ordinal": 0, "id": 1, "kubernetes_node": "w1", "zone": "a", "ready": True, "volume": "db.kw-0", "size": "10Gi", "image": OLD,
@@ -331,8 +343,8 @@ def test_status_lists_options_missing_from_the_inventory_unless_only_the_name_is
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:
     """A user who gives only the cluster's name does not mean that the inventory lacks all other options."""
-    world = LivingWorld(stop_clocks(monkeypatch))
-    go(world, asked={"cache": "1GiB"})
+    world = LivingWorld(use_fake_clock(monkeypatch))
+    run_once(world, options={"cache": "1GiB"})
     plans = [
         status.read_cluster_info(world, {**KW, **requested}, ModuleCall())["plan"]  # type: ignore[arg-type]
         for requested in ({}, {"replicas": 3})
@@ -343,7 +355,7 @@ def test_status_lists_options_missing_from_the_inventory_unless_only_the_name_is
 def test_status_returns_options_and_held_version_of_the_live_cluster_and_not_of_the_inventory(world: World) -> None:
     """The inventory has another option, and somebody has released the version without the journal."""
     journal = replace(world.journal, unfinalized={"version": "20.1-3", "image": OLD})
-    world._put(manifests.build_journal_configmap(NAMES, journal.to_configmap_data()))
+    world.put(manifests.build_journal_configmap(NAMES, journal.to_configmap_data()))
     found = status.read_cluster_info(world, {**KW, "cache": ".1"}, ModuleCall())  # type: ignore[arg-type]
     assert "reconfigure/kw-0" in found["drift"] and found["cluster"]["options"].get("cache") != ".1"
     assert found["journal"]["unfinalized"]["set"] is False

@@ -15,18 +15,18 @@ from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.plan.s
     RestartStep,
     ScaleOutStep,
     Step,
-    build_interrupted_step,
+    rebuild_interrupted_step,
 )
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.plan.step_kinds import (
     STEP_KINDS,
-    summarize_steps,
+    format_step_summary,
 )
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.run import missing_rights
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.steps.actions import PARTS
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.steps.remove import DELETE_FUNCTIONS
 from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.factories import (
-    during,
     ids,
+    journal_during,
     live,
     plan,
 )
@@ -111,22 +111,22 @@ def test_only_waiting_steps_and_parts_count_as_no_change() -> None:
 
 
 def test_rights_are_checked_in_the_namespace_except_for_nodes_and_volumes() -> None:
-    for _verb, resource, _group, is_namespaced in missing_rights.rights_of_all_steps():
+    for _verb, resource, _group, is_namespaced in missing_rights.list_rights_of_all_steps():
         assert is_namespaced is (resource not in ("nodes", "persistentvolumes")), resource
 
 
 def test_interrupted_step_of_an_unknown_kind_is_dropped() -> None:
     """Another version of the collection may have written it."""
-    assert ids(plan(live(journal=during("upgrade", "polish/kw-1")))) == ["close"]
+    assert ids(plan(live(journal=journal_during("upgrade", "polish/kw-1")))) == ["close"]
 
 
 def test_interrupted_step_is_rebuilt_with_the_step_class_of_its_kind() -> None:
     classes = {"scale_out": ScaleOutStep, **dict.fromkeys(("upgrade", "reconfigure", "revert"), RestartStep)}
     resumed = [name for name, kind in STEP_KINDS.items() if kind.resumes]
-    made = {name: type(build_interrupted_step(f"{name}/kw-1", "", "", "kw-1")) for name in resumed}
+    made = {name: type(rebuild_interrupted_step(f"{name}/kw-1", "", "", "kw-1")) for name in resumed}
     assert made == {name: classes.get(name, Step) for name in resumed}
 
 
 def test_summary_of_steps_counts_repeated_kinds() -> None:
-    assert summarize_steps(["create/Service/a", "create/Service/b", "initialize"]) == "create ×2, initialize"
-    assert summarize_steps([]) == ""
+    assert format_step_summary(["create/Service/a", "create/Service/b", "initialize"]) == "create ×2, initialize"
+    assert format_step_summary([]) == ""

@@ -25,8 +25,8 @@ from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.clus
 from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.runs import (
     context,
     failure,
-    go,
     refused,
+    run_once,
 )
 
 DEFAULT = {"storageclass.kubernetes.io/is-default-class": "true"}
@@ -55,9 +55,9 @@ def check_storage_class(
     if denied:
         client.fail["list", "StorageClass"] = KubeError(403, "Forbidden", "may not")
     of = spec(storage=storage, storage_class=name)
-    ctx = context(client, live(of=of, extra=[kept] if kept else ()), of)
+    ctx = context(client, live(options=of, extra=[kept] if kept else ()), of)
     if name is not None:
-        ctx.observed.existing_statefulset["spec"]["volumeClaimTemplates"][0]["spec"]["storageClassName"] = name
+        ctx.observed.statefulset_or_raise["spec"]["volumeClaimTemplates"][0]["spec"]["storageClassName"] = name
     steps = (*(OldStoreStep(each, "x") for each in before), Step(step, "x", "x", pod=step.partition("/")[2]))
     storage_class.refuse_missing_storage_class(ctx, Plan("x", steps))
 
@@ -103,24 +103,24 @@ def test_new_cluster_with_a_misspelt_storage_class_is_refused_before_any_write()
     namespace = {"kind": "Namespace", "metadata": {"name": "db"}, "status": {"phase": "Active"}}
     nodes = [{"kind": "Node", **kube_node(f"w{number}")} for number in (1, 2, 3)]
     client = Client(Clock(), namespace, *nodes, storage_class_named("fast"))
-    error = failure(go, client, asked={**REQUIRED, "storage": "dynamic", "storage_class": "fats"})
+    error = failure(run_once, client, options={**REQUIRED, "storage": "dynamic", "storage_class": "fats"})
     assert error.reason == "storage_class_missing" and "(storage_class)" in error.msg
     assert not [verb for verb, _kind, _name in client.sent if verb in ("create", "apply", "patch", "delete")]
 
 
 def test_volumes_can_expand_only_if_their_storage_class_allows_it() -> None:
-    seen = live(extra=[{**claim(0), "spec": {"storageClassName": "fast"}}])
+    state = live(extra=[{**claim(0), "spec": {"storageClassName": "fast"}}])
     client: Any = Client(Clock())
-    assert "fast" in storage_class.find_expansion_obstacle(client, seen), "the class does not exist"
+    assert "fast" in storage_class.find_expansion_obstacle(client, state), "the class does not exist"
     assert "no storage class" in storage_class.find_expansion_obstacle(client, live())
     for is_allowed in (True, False):
         client.put({**storage_class_named("fast"), "allowVolumeExpansion": is_allowed})
-        assert (storage_class.find_expansion_obstacle(client, seen) == "") is is_allowed
+        assert (storage_class.find_expansion_obstacle(client, state) == "") is is_allowed
     client.fail["get", "StorageClass"] = KubeError(403, "Forbidden", "no")
-    assert storage_class.find_expansion_obstacle(client, seen) == "", "then the API server judges the write"
+    assert storage_class.find_expansion_obstacle(client, state) == "", "then the API server judges the write"
     client.fail["get", "StorageClass"] = KubeError(500, "InternalError", "no")
     with pytest.raises(KubeError):
-        storage_class.find_expansion_obstacle(client, seen)
+        storage_class.find_expansion_obstacle(client, state)
 
 
 @pytest.mark.parametrize(

@@ -14,7 +14,7 @@ from typing import Any
 import pytest
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.context.context import Context
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.plan.volumes.identity import (
-    plan_owner_records,
+    plan_store_identity_corrections,
 )
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.state.journal import Journal
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.state.observed import Observed
@@ -24,8 +24,8 @@ from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.state.
     UNKNOWN,
     StoreIdentity,
     find_reuse_obstacle,
+    identity_from_annotations,
     parse_identity,
-    read_noted_identity,
 )
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.steps.volumes import identity
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._common.store_files import IDENTITY_FILE
@@ -36,19 +36,23 @@ from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.clus
     JOURNAL,
     RETIRED,
     claim,
-    during,
-    gone,
     ids,
+    journal_during,
     live,
     plan,
     pod,
+    removed_row,
     row,
     spec,
     statefulset,
     volume,
 )
 from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.fakes import Client, Clock
-from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.runs import context, go, refused
+from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.runs import (
+    context,
+    refused,
+    run_once,
+)
 from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.single_steps import Server
 from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.world import World
 
@@ -63,7 +67,7 @@ def identity_annotations(ordinal: int = 3, cluster: str = ID, node: int | None =
 
 def cluster_with_provisioned_claims(*claims: Any) -> Observed:
     """Return a cluster with these claims of a storage class."""
-    return live(of=spec(storage="dynamic"), extra=claims)
+    return live(options=spec(storage="dynamic"), extra=claims)
 
 
 def test_store_identity_is_read_back_unchanged() -> None:
@@ -71,13 +75,13 @@ def test_store_identity_is_read_back_unchanged() -> None:
     assert StoreIdentity(ID).to_json() == f'{{"cluster_id": "{ID}", "format": 1}}', (
         "another text would be written again"
     )
-    assert read_noted_identity(volume(3, **identity_annotations())) == MINE
+    assert identity_from_annotations(volume(3, **identity_annotations())) == MINE
 
 
 def test_store_identity_in_a_newer_format_is_refused() -> None:
     later = json.dumps({**json.loads(MINE.to_json()), "format": 2})
     with refused("format", "format 2"):
-        read_noted_identity(volume(3, **{KEY: later}))
+        identity_from_annotations(volume(3, **{KEY: later}))
 
 
 @pytest.mark.parametrize("text", [None, "", "nonsense", "[]", "null", "{}", '{"cluster_id": 7}', '"x"'])
@@ -91,11 +95,11 @@ def test_field_of_the_wrong_type_in_a_store_identity_is_ignored() -> None:
 
 def test_store_identity_of_an_earlier_version_is_read() -> None:
     old = {"kaiwudb.kubernetes/cluster-id": ID, "kaiwudb.kubernetes/store": "node 4"}
-    assert read_noted_identity(volume(3, **old)) == StoreIdentity(ID, 4)
-    assert read_noted_identity(volume(3, **{**old, "kaiwudb.kubernetes/store": "nonsense"})) == StoreIdentity(ID)
-    assert read_noted_identity(volume(3, **{**old, KEY: "nonsense"})) == StoreIdentity(ID, 4)
+    assert identity_from_annotations(volume(3, **old)) == StoreIdentity(ID, 4)
+    assert identity_from_annotations(volume(3, **{**old, "kaiwudb.kubernetes/store": "nonsense"})) == StoreIdentity(ID)
+    assert identity_from_annotations(volume(3, **{**old, KEY: "nonsense"})) == StoreIdentity(ID, 4)
     for empty in (volume(3), None, {"metadata": {"annotations": None}}):
-        assert read_noted_identity(empty) is None
+        assert identity_from_annotations(empty) is None
 
 
 def test_message_about_a_store_names_its_cluster_node_and_pod() -> None:
@@ -149,11 +153,12 @@ def test_store_identity_is_corrected_if_the_pod_joined_with_a_new_node_id() -> N
     """The volume was emptied, and its pod joined as another node. The plan only updates the record."""
     noted = volume(2, uid="claim-2", **identity_annotations(2, node=3))
     assert ids(plan(live(extra=[noted]))) == []
-    found = plan(live(extra=[noted], nodes=[row(1, 0), row(2, 1), gone(3, 2), row(7, 2)]))
+    found = plan(live(extra=[noted], nodes=[row(1, 0), row(2, 1), removed_row(3, 2), row(7, 2)]))
     assert ids(found) == ["record"] and found.steps[0].operation == "reconfigure" and not found.steps[0].is_disruptive
     assert re.findall(r"node \d", found.steps[0].title) == ["node 7", "node 3"] and found.steps[0].local
     dead = live(
-        extra=[noted], nodes=[row(1, 0), row(2, 1), gone(3, 2, is_decommissioning=False), row(7, 2, is_live=False)]
+        extra=[noted],
+        nodes=[row(1, 0), row(2, 1), removed_row(3, 2, is_decommissioning=False), row(7, 2, is_live=False)],
     )
     assert "record" not in ids(plan(dead)), "only one that lives"
     dynamic = cluster_with_provisioned_claims(claim(2, **identity_annotations(2, node=9)))
@@ -164,33 +169,35 @@ def test_store_identity_is_corrected_if_the_pod_joined_with_a_new_node_id() -> N
 def test_missing_store_identity_is_recorded(notes: dict[str, str]) -> None:
     """For example, `kubectl scale` created the pod."""
     local, dynamic = volume(2, uid="claim-2", **notes), claim(2, **notes)
-    for seen in (live(extra=[local]), cluster_with_provisioned_claims(dynamic)):
-        found = plan(seen)
+    for state in (live(extra=[local]), cluster_with_provisioned_claims(dynamic)):
+        found = plan(state)
         assert ids(found) == ["record"] and "node 3" in found.steps[0].title
     assert ids(plan(live(extra=[volume(2, uid="claim-2", **RETIRED, **notes)]))) == [], "never one that was given up"
     replaced = replace(JOURNAL, replacing={"kw-2": {}})
-    assert plan_owner_records(spec(), live(extra=[local], journal=replaced)) == [], "its replacement does it"
+    assert plan_store_identity_corrections(spec(), live(extra=[local], journal=replaced)) == [], (
+        "its replacement does it"
+    )
 
 
 def test_resumed_scale_out_needs_no_extra_step_to_record_the_store_identity() -> None:
     """The run may not be allowed to do the separate step."""
-    seen = live(
+    state = live(
         extra=[volume(2, uid="claim-2", **identity_annotations(2, node=None))],
-        journal=during("scale_out", "scale_out/kw-2"),
+        journal=journal_during("scale_out", "scale_out/kw-2"),
     )
-    assert ids(plan(seen)) == ["scale_out/kw-2"]
-    assert ids(plan(seen, replicas=4)) == ["scale_out/kw-2", "volume/kw-3", "scale_out/kw-3"]
+    assert ids(plan(state)) == ["scale_out/kw-2"]
+    assert ids(plan(state, replicas=4)) == ["scale_out/kw-2", "volume/kw-3", "scale_out/kw-3"]
 
 
 def test_store_identity_is_recorded_only_after_the_node_has_joined() -> None:
     """Until then, the address of the pod may still belong to the previous node."""
     fresh, two = volume(2, uid="claim-2", **identity_annotations(2, node=None)), [pod(0), pod(1)]
     waiting = live(extra=[fresh], pods=[*two, pod(2, ready=False)])
-    assert plan_owner_records(spec(), waiting) == [] and ids(plan(waiting)) == ["settle", "record"]
+    assert plan_store_identity_corrections(spec(), waiting) == [] and ids(plan(waiting)) == ["settle", "record"]
     assert plan(waiting).steps[1].title == "when kw-2 has joined"
     assert ids(plan(live(pods=[*two, pod(2, ready=False)]))) == ["settle"], "what is noted stays"
     unknown = live(extra=[fresh], nodes=[row(1, 0), row(2, 1)])
-    assert plan_owner_records(spec(), unknown) == [] and ids(plan(unknown)) == ["settle", "record"]
+    assert plan_store_identity_corrections(spec(), unknown) == [] and ids(plan(unknown)) == ["settle", "record"]
 
 
 @pytest.mark.parametrize("waits", [False, True])
@@ -205,13 +212,13 @@ def test_store_identity_of_a_manually_added_pod_is_recorded_once(clock: Clock, w
         world["PersistentVolumeClaim/datadir-kw-3"]["status"] = {"phase": "Pending"}
         world.settle()
 
-    assert go(world)["steps"] == (["volume/kw-3", "settle", "record"] if waits else ["record"])
+    assert run_once(world)["steps"] == (["volume/kw-3", "settle", "record"] if waits else ["record"])
     for kind in ("PersistentVolumeClaim/datadir-kw-3", "PersistentVolume/db.kw-3"):
-        mark = read_noted_identity(world[kind])
-        assert mark is not None and mark.node_id == world.lives(3)
+        mark = identity_from_annotations(world[kind])
+        assert mark is not None and mark.node_id == world.node_id_on(3)
         assert world.beside["w4:/var/lib/kaiwudb/db.kw-3"] == mark.to_json()
     world.writes.clear()
-    assert go(world)["steps"] == [] and world.writes == []
+    assert run_once(world)["steps"] == [] and world.writes == []
 
 
 class EngineWithStoreIds:
@@ -228,7 +235,7 @@ class EngineWithStoreIds:
 
 def context_and_client(*objects: Any, of: Any = None, **more: Any) -> tuple[Context, Server]:
     client = Server(Clock(), *objects)
-    ctx = context(client, live(of=of, **more), of)
+    ctx = context(client, live(options=of, **more), of)
     ctx.engine = EngineWithStoreIds()  # type: ignore[assignment]
     return ctx, client
 
@@ -253,7 +260,7 @@ def answer_commands(client: Client, answer: ExecResult | KubeError) -> dict[str,
 
 def recorded_identities(client: Client, ordinal: int) -> list[StoreIdentity | None]:
     return [
-        read_noted_identity(client.objects[key])
+        identity_from_annotations(client.objects[key])
         for key in (("PersistentVolumeClaim", f"datadir-kw-{ordinal}"), ("PersistentVolume", f"db.kw-{ordinal}"))
     ]
 
@@ -291,10 +298,10 @@ def test_pod_on_the_wiped_volume_of_a_removed_node_can_restart(clock: Clock) -> 
     """The database confuses the new node with the removed one, and does not store the start mode."""
     world = World(clock, replicas=4, workers=5)
     for count in (3, 4):
-        go(world, asked={"replicas": count, "volumes": "wipe"})
-    assert world.lives(3) == 5
+        run_once(world, options={"replicas": count, "volumes": "wipe"})
+    assert world.node_id_on(3) == 5
     world.delete("Pod", "kw-3", "db")
-    assert world.lives(3) == 5
+    assert world.node_id_on(3) == 5
 
 
 def test_run_fails_if_the_start_mode_file_cannot_be_written(tmp_path: Path) -> None:
@@ -342,7 +349,7 @@ def test_store_identity_is_kept_if_the_database_does_not_know_the_pod() -> None:
     )
     identity.record_store_identities(ctx)
     assert [item and item.store_id for item in recorded_identities(client, 0)] == [11, 11]
-    assert recorded_identities(client, 2)[1] == read_noted_identity(volume(2, **identity_annotations(2, node=3)))
+    assert recorded_identities(client, 2)[1] == identity_from_annotations(volume(2, **identity_annotations(2, node=3)))
 
 
 @pytest.mark.parametrize(

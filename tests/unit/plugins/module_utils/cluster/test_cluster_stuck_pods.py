@@ -11,7 +11,7 @@ import pytest
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.context.context import Context
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.context.stuck_pods import (
     make_controller_retry_pod_creation,
-    read_last_log,
+    read_container_log_tail,
 )
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.context.waiting import (
     wait_until_done,
@@ -30,9 +30,9 @@ from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.clus
 from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.fakes import Clock
 from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.runs import failure
 from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.single_steps import (
-    LATER,
+    NOT_YET,
     context,
-    judge,
+    in_turn,
 )
 
 PULL = Verdict(False, "pod kw-2 cannot start: ImagePullBackOff", "image_pull", 3.0, "kw-2", "kaiwudb")
@@ -41,7 +41,7 @@ CRASH = replace(PULL, never="container_crash", patience=0.0)
 
 def wait(ctx: Context, *verdicts: Verdict, **how: Any) -> None:
     """Wait with a check that returns these verdicts one after the other. The last one repeats."""
-    wait_until_done(ctx, judge(*verdicts), "upgrade/kw-2", **how)
+    wait_until_done(ctx, in_turn(*verdicts), "upgrade/kw-2", **how)
 
 
 @pytest.mark.parametrize("made", [1, -30])  # seconds after the run began, by a clock that may be behind
@@ -62,7 +62,7 @@ def test_pod_that_failed_before_this_run_is_recreated_once(clock: Clock, mended:
 
     client.delete = delete  # type: ignore[method-assign, assignment]
     if mended:
-        wait(ctx, CRASH, LATER, DONE)
+        wait(ctx, CRASH, NOT_YET, DONE)
     else:
         error = failure(wait, ctx, CRASH)
         assert error.reason == "container_crash"
@@ -160,4 +160,4 @@ def test_controller_is_made_to_retry_the_creation_of_a_pod_once(clock: Clock, st
 def test_log_is_read_from_the_database_container_by_default(clock: Clock, container: str, expected: str) -> None:
     ctx, client = context(clock)
     client.logs = lambda _namespace, _pod, name, **_how: f"log of {name}"  # type: ignore[method-assign, assignment, misc]
-    assert read_last_log(ctx, "kw-2", container) == f"log of {expected}"
+    assert read_container_log_tail(ctx, "kw-2", container) == f"log of {expected}"

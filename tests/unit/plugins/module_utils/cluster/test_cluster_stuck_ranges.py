@@ -15,7 +15,7 @@ from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.page.l
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.plan.step import Step
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.run import status
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.run.result import (
-    range_state_of,
+    classify_replication_state,
     summarize_ranges,
 )
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.state import look
@@ -33,7 +33,7 @@ from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.steps.
 )
 from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.factories import (
     Engine,
-    deep,
+    engine_health,
     gate_sentence,
     live,
     range_row,
@@ -49,7 +49,7 @@ from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.clus
 TABLES = ("plant.states", "shop.events")
 UNSPLIT = {SPLIT_INTERVAL: "10", REPLACE_DEAD: "true"}
 ONE_COPY = Range(75, "plant.states", frozenset({1}), 3, True, TABLES)
-STUCK = deep([ONE_COPY], settings=UNSPLIT)
+STUCK = engine_health([ONE_COPY], settings=UNSPLIT)
 FOUR = [row(1, 0), row(2, 1), row(3, 2), row(4, 3, is_live=False, is_available=False)]
 
 
@@ -94,34 +94,35 @@ def test_tables_in_ranges_are_queried_only_if_a_setting_can_block_copying() -> N
     ("nodes", "known", "cause", "remedy"),
     [
         (None, STUCK, "unsplit", f"SET CLUSTER SETTING {SPLIT_INTERVAL} = 0"),
-        (None, deep([ONE_COPY], settings=UNSPLIT | {SPLIT_INTERVAL: "0"}), "", ""),
-        (None, deep([Range(75, "a.b", frozenset({1}), 3, True)], settings=UNSPLIT), "", ""),
-        (FOUR, deep([Range(9, "a.b", frozenset({1, 2, 4}), 3, True)], settings={REPLACE_DEAD: "false"}), "dead_kept", f"{REPLACE_DEAD} = true"),
-        (FOUR, deep([Range(9, "a.b", frozenset({1, 2, 4}), 3)], settings={REPLACE_DEAD: "false"}), "", ""),
-        (FOUR, deep([Range(9, "a.b", frozenset({1, 2}), 3, True)], settings={REPLACE_DEAD: "false"}), "", ""),
-        (None, deep([Range(9, "a.b", frozenset({1, 2}), 3)], stores=[store(3, used=96, available=4)]), "disks_full", "kaiwudb_replicas=4"),
-        (None, deep([Range(9, "a.b", frozenset({1, 2}), 3)], stores=[store(3, used=0, available=0)]), "", ""),
-        ([row(number, number - 1, start_mode="start-single-replica") for number in (1, 2, 3)], deep([Range(9, "", frozenset({1}), 5)]), "one_copy", "backup"),
+        (None, engine_health([ONE_COPY], settings=UNSPLIT | {SPLIT_INTERVAL: "0"}), "", ""),
+        (None, engine_health([Range(75, "a.b", frozenset({1}), 3, True)], settings=UNSPLIT), "", ""),
+        (FOUR, engine_health([Range(9, "a.b", frozenset({1, 2, 4}), 3, True)], settings={REPLACE_DEAD: "false"}), "dead_kept", f"{REPLACE_DEAD} = true"),
+        (FOUR, engine_health([Range(9, "a.b", frozenset({1, 2, 4}), 3)], settings={REPLACE_DEAD: "false"}), "", ""),
+        (FOUR, engine_health([Range(9, "a.b", frozenset({1, 2}), 3, True)], settings={REPLACE_DEAD: "false"}), "", ""),
+        (None, engine_health([Range(9, "a.b", frozenset({1, 2}), 3)], stores=[store(3, used=96, available=4)]), "disks_full", "kaiwudb_replicas=4"),
+        (None, engine_health([Range(9, "a.b", frozenset({1, 2}), 3)], stores=[store(3, used=0, available=0)]), "", ""),
+        ([row(number, number - 1, start_mode="start-single-replica") for number in (1, 2, 3)],
+         engine_health([Range(9, "", frozenset({1}), 5)]), "one_copy", "backup"),
     ],
 )  # fmt: skip
 def test_stuck_range_has_a_cause_and_a_remedy(nodes: Any, known: Any, cause: str, remedy: str) -> None:
-    seen = live(len(nodes or FOUR[:3]), nodes=nodes)
-    found = find_stuck_ranges(known, seen, known.ranges)
+    snapshot = live(len(nodes or FOUR[:3]), nodes=nodes)
+    found = find_stuck_ranges(known, snapshot, known.ranges)
     assert [item.cause for item in found] == ([cause] if cause else [])
     assert not found or (remedy in found[0].remedy and found[0].remedy in found[0].message)
 
 
 def test_cause_of_a_stuck_range_is_shown_by_status_gate_and_page() -> None:
-    seen = live()
+    snapshot = live()
     says = (
         f"Range 75 (plant.states, shop.events) cannot be copied to another node: the database does not split it while {SPLIT_INTERVAL} is 10. "
         f"To correct this, run playbook sql -e \"kaiwudb_query='SET CLUSTER SETTING {SPLIT_INTERVAL} = 0'\"."
     )
-    ctx = context(Client(Clock()), seen)
-    lines = status.format_status_lines(ctx, status.build_node_entries(seen, {}), STUCK, [])
+    ctx = context(Client(Clock()), snapshot)
+    lines = status.format_status_lines(ctx, status.build_node_entries(snapshot, {}), STUCK, [])
     assert f"  ranges   {says}" in lines and "1 under-replicated" in lines[0]
-    assert says in gate_sentence(disruption.check_before_disruption(seen, STUCK, None), "ranges_underreplicated")
-    (concern,) = attention.find_concerns({"ranges": summarize_ranges(STUCK, seen)}, [])
+    assert says in gate_sentence(disruption.check_before_disruption(snapshot, STUCK, None), "ranges_underreplicated")
+    (concern,) = attention.find_problems_and_hints({"ranges": summarize_ranges(STUCK, snapshot)}, [])
     for code, word in (("en", "no further replicas"), ("zh", "不再创建更多副本")):
         sentence = Translator(code).translate_sentence(concern)
         assert word in sentence and "plant.states, shop.events" in sentence
@@ -131,15 +132,19 @@ def test_cause_of_a_stuck_range_is_shown_by_status_gate_and_page() -> None:
     ("interval", "may_pass_later", "state"), [("10", False, "under-replicated"), ("0", True, "spreading")]
 )
 def test_restart_waits_for_replicas_unless_a_range_is_stuck(interval: str, may_pass_later: bool, state: str) -> None:
-    known = deep([ONE_COPY], settings=UNSPLIT | {SPLIT_INTERVAL: interval})
+    known = engine_health([ONE_COPY], settings=UNSPLIT | {SPLIT_INTERVAL: interval})
     gates = {item.name: item for item in disruption.check_before_disruption(live(), known, None)}
     gate = gates["ranges_underreplicated"]
-    assert (gate.holds, gate.may_pass_later, range_state_of(known, live())) == (False, may_pass_later, state)
+    assert (gate.holds, gate.may_pass_later, classify_replication_state(known, live())) == (
+        False,
+        may_pass_later,
+        state,
+    )
 
 
 def test_scale_in_is_refused_if_replicas_cannot_leave_the_node() -> None:
     whole = Range(75, "plant.states", frozenset({1, 2, 4}), 3, True, TABLES)
-    known = deep([whole], settings=UNSPLIT, stores=[store(number) for number in (1, 2, 3, 4)])
+    known = engine_health([whole], settings=UNSPLIT, stores=[store(number) for number in (1, 2, 3, 4)])
     found = {item.name: item for item in scale.check_before_scale_in(live(4), known, 4, "kw-3")}
     assert not found["ranges_can_move"].holds and found["ranges_underreplicated"].holds
     other = {item.name: item for item in scale.check_before_scale_in(live(4), known, 3, "kw-2")}
@@ -149,9 +154,9 @@ def test_scale_in_is_refused_if_replicas_cannot_leave_the_node() -> None:
 def test_wait_for_a_stuck_range_ends_with_the_cause(monkeypatch: pytest.MonkeyPatch) -> None:
     verdict = check_missing_replicas(STUCK, live(), Countdown("ranges", "r1"))
     assert verdict.never == "stalled" and "kv.kvserver.ts_split_interval is 10" in verdict.why
-    assert not check_missing_replicas(deep([ONE_COPY]), live(), Countdown("ranges", "r1")).never
+    assert not check_missing_replicas(engine_health([ONE_COPY]), live(), Countdown("ranges", "r1")).never
     ctx = context(Client(Clock()), live())
-    monkeypatch.setattr(ctx, "health", lambda: STUCK)
+    monkeypatch.setattr(ctx, "read_health", lambda: STUCK)
     error = failure(decommission._fail_stalled_decommission, ctx, Step("decommission/1", "", pod="kw-0"), 1, 1, 300.0)
     assert "5 min" in error.msg and "Range 75 (plant.states, shop.events)" in error.msg
 

@@ -33,8 +33,8 @@ from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._modules import
 from ansible_collections.kaiwudb.kubernetes.tests.unit.failures import fails_with, refuses_option
 from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.factories import (
     NAMES,
+    index_by_name,
     kube_node,
-    named,
     volume,
 )
 from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.fakes import Clock
@@ -80,7 +80,7 @@ class WorldWithSecrets(World):
         self._plant("Lease", "kw-lock", spec={"holderIdentity": f"ann password={self.secret()}"})
 
     def _plant(self, kind: str, name: str, labels: Object | None = None, **fields: Any) -> None:
-        self._put({"kind": kind, "metadata": {"name": name, "labels": labels or {}}, **fields})
+        self.put({"kind": kind, "metadata": {"name": name, "labels": labels or {}}, **fields})
 
     def secret(self) -> str:
         self.count += 1
@@ -95,12 +95,12 @@ class WorldWithSecrets(World):
         container["command"] = ["kwbase", "start", "--token", self.secret(), f"--license-key={self.secret()}"]
         container["args"] = [f"export PGPASSWORD={self.secret()}; run"]
 
-    def _asked(self, verb: str, kind: str) -> None:
+    def _authorize(self, verb: str, kind: str) -> None:
         if kind in self.refuses:
             raise self.refuses[kind]
 
     def logs(self, _namespace: str, pod: str, _container: str, *, tail: int, previous: bool) -> str:
-        self._asked("get", "log")
+        self._authorize("get", "log")
         return f"{'before ' if previous else ''}{self.known}\n{self.log_text(pod)}"
 
 
@@ -136,17 +136,17 @@ def test_support_archive_contains_no_secret(world: WorldWithSecrets) -> None:
 
 
 def objects_in(bundle: SupportBundle, kind: str) -> dict[str, Object]:
-    return named(*json.loads(bundle.files[f"kubernetes/{kind}.json"]))
+    return index_by_name(*json.loads(bundle.files[f"kubernetes/{kind}.json"]))
 
 
 def test_bundle_has_only_the_events_volumes_and_kubernetes_nodes_of_the_cluster(world: WorldWithSecrets) -> None:
     """Pod kw-7 no longer exists. Kubernetes node w4 has no pod of the cluster, but a volume."""
     for about in ("kw-public", "kw-7", "datadir-kw-7", "kw-public-7"):
         world._plant("Event", about, involvedObject={"name": about}, message="磁盘")
-    world._put(volume(3))
+    world.put(volume(3))
     world._plant("PersistentVolume", "pvc-1", spec={"capacity": {"storage": "10Gi"}})
     world["PersistentVolumeClaim/datadir-kw-0"]["spec"]["volumeName"] = "pvc-1"
-    world._put({"kind": "Node", **kube_node("w5")})
+    world.put({"kind": "Node", **kube_node("w5")})
     world["Node/w1"]["status"]["images"] = [{"names": ["kwdb"]}]
     bundle = create_bundle(world)
     assert set(objects_in(bundle, "Event")) == {"e1", "kw-public", "kw-7", "datadir-kw-7"}
@@ -186,7 +186,7 @@ def test_no_further_log_of_a_pod_is_requested_if_its_kubelet_does_not_answer(wor
 def test_support_report_shows_running_and_completed_steps(world: WorldWithSecrets) -> None:
     configmap = world[f"ConfigMap/{NAMES.journal}"]
     operation = Operation("upgrade", "ann", "2026-11-23T09:59:18Z", "upgrade/kw-1")
-    configmap["data"] = replace(Journal.read(configmap), operation=operation).to_configmap_data()
+    configmap["data"] = replace(Journal.from_configmap(configmap), operation=operation).to_configmap_data()
     progress = RunProgress("upgrade/kw-1", operation.since, f"3 ranges left, says {world.known}", (), ("upgrade/kw-0",))
     world["Lease/kw-lock"]["metadata"]["annotations"] = {AT_WORK: progress.to_json()}
     html = create_bundle(world).files["report.html"]
@@ -223,7 +223,7 @@ def test_support_bundle_is_created_if_nodes_are_down(world: WorldWithSecrets) ->
 
 
 def test_support_bundle_stops_reading_at_max_runtime(world: WorldWithSecrets) -> None:
-    world.away = 2.0
+    world.latency = 2.0
     assert "max_runtime" in str(create_bundle(world, time_limit=10).missing)
     assert world.counts["reads"] < 10
 
@@ -242,7 +242,7 @@ def test_support_bundle_is_created_even_if_every_request_is_forbidden(world: Wor
     def refuse(*_request: str) -> None:
         raise FORBIDDEN
 
-    world._asked = refuse
+    world._authorize = refuse
     assert {"Namespace", "StatefulSet", "Lease"} <= set(create_bundle(world).missing)
 
 

@@ -66,8 +66,8 @@ def test_random_option_value_is_either_refused_or_survives_saving_and_loading(se
         generator = random.Random(seed)
         given = {option.name: generator.choice(NONSENSE) for option in generator.sample(OPTIONS, 2)}
         try:
-            asked = parse_requested_options({**REQUIRED, **given})
-            spec = resolve_spec(asked, None)
+            requested = parse_requested_options({**REQUIRED, **given})
+            spec = resolve_spec(requested, None)
         except InputError as error:
             option = str(error.facts["option"]).partition("[")[0].partition(".")[0]
             assert option in given or option in ("replicas", "image", "locality"), (seed, given, error.msg)
@@ -76,4 +76,4 @@ def test_random_option_value_is_either_refused_or_survives_saving_and_loading(se
         statefulset(spec)  # must not raise an error
         # Every later run reads the remembered values, and must get the same options.
         known = json.loads(json.dumps(spec.options_to_record()))
-        assert resolve_spec(asked, known).options_to_record() == spec.options_to_record(), (seed, given)
+        assert resolve_spec(requested, known).options_to_record() == spec.options_to_record(), (seed, given)

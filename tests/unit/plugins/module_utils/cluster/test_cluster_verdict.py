@@ -11,7 +11,7 @@ from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.state.
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.state.verdict import (
     DONE,
     Verdict,
-    judge_pods,
+    check_each_pod,
     worst_verdict,
 )
 from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.factories import pod
@@ -27,11 +27,13 @@ def test_worst_verdict_is_the_first_for_which_waiting_cannot_help() -> None:
 def test_verdict_of_several_pods_counts_those_that_are_done() -> None:
     pods = {"kw-0": pod(0), "kw-1": pod(1, ready=False), "kw-2": pod(2, phase="Pending")}
     names = ["kw-0", "kw-1", "kw-2"]
-    assert judge_pods(pods, names[:2], check_database_container_running, "running") is DONE
-    found = judge_pods(pods, names, check_pod_ready, "ready")
+    assert check_each_pod(pods, names[:2], check_database_container_running, "running") is DONE
+    found = check_each_pod(pods, names, check_pod_ready, "ready")
     assert (found.progress, found.why) == ("1 of 3 pods ready", "pod kw-1 runs but is not ready")
-    assert judge_pods(pods, names, check_database_container_running, "running").progress == "2 of 3 pods running"
-    assert judge_pods({}, ["kw-0"], check_database_container_running, "running").progress == "", "one pod is no number"
+    assert check_each_pod(pods, names, check_database_container_running, "running").progress == "2 of 3 pods running"
+    assert check_each_pod({}, ["kw-0"], check_database_container_running, "running").progress == "", (
+        "one pod is no number"
+    )
     stuck = {**pods, "kw-2": pod(2, phase="Pending", waiting=("ErrImagePull", "x"))}
-    worst_of_all = judge_pods(stuck, names, check_pod_ready, "ready")
+    worst_of_all = check_each_pod(stuck, names, check_pod_ready, "ready")
     assert (worst_of_all.never, worst_of_all.progress) == ("image_pull", "1 of 3 pods ready")

@@ -14,7 +14,7 @@ from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.steps.
     wait_for_replicas,
 )
 from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.factories import (
-    deep,
+    engine_health,
     live,
     ranges,
     row,
@@ -31,10 +31,10 @@ def wait_in_healing_cluster(
     """Wait while node 3 is down; it is back after one poll. Return whether the wait took time, and its progress lines."""
     ctx, client = context_and_server(live(4), clock)
     ctx.rows = (row(1, 0), row(2, 1), row(3, 2, is_live=False), row(4, 3)) if answers else None
-    ctx.known, began = first_ranges and deep(first_ranges), clock.now
+    ctx.fixed_health, began = first_ranges and engine_health(first_ranges), clock.now
 
     def heal() -> None:
-        ctx.rows, ctx.known = live(4).nodes, deep()
+        ctx.rows, ctx.fixed_health = live(4).nodes, engine_health()
 
     client.on_watch = heal
     wait_for_replicas(ctx, "whole/w3", **how)
@@ -66,13 +66,13 @@ def test_wait_continues_while_ranges_or_nodes_cannot_be_read(clock: Clock, found
 
 
 def test_progress_counts_a_range_once_if_it_is_both_unavailable_and_underreplicated() -> None:
-    health = deep((*ranges((1, 2), 3), *ranges((1, 8, 9), 5)[3:]))
+    health = engine_health((*ranges((1, 2), 3), *ranges((1, 8, 9), 5)[3:]))
     verdict = check_missing_replicas(health, live(), Countdown("ranges", "r1"))
     assert (verdict.done, verdict.progress) == (False, "5 of 5 ranges left")
 
 
 def test_wait_gives_up_if_a_setting_keeps_a_range_from_being_copied() -> None:
     one_copy = Range(75, "plant.states", frozenset({1}), 3, True, ("plant.states", "shop.events"))
-    health = deep([one_copy], settings={"kv.kvserver.ts_split_interval": "10"})
+    health = engine_health([one_copy], settings={"kv.kvserver.ts_split_interval": "10"})
     verdict = check_missing_replicas(health, live(), Countdown("ranges", "r1"))
     assert (verdict.done, verdict.never) == (False, "stalled")

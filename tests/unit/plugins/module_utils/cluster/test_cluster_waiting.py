@@ -25,14 +25,14 @@ from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.clus
     kube_node,
     live,
     pod,
-    silent,
+    without_engine,
 )
 from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.fakes import Clock
 from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.runs import failure
 from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.single_steps import (
-    LATER,
+    NOT_YET,
     context,
-    judge,
+    in_turn,
 )
 
 PULL = Verdict(False, "pod kw-2 cannot start: ImagePullBackOff", "image_pull", 3.0, "kw-2", "kaiwudb")
@@ -41,21 +41,21 @@ CRASH = replace(PULL, never="container_crash", patience=0.0)
 
 def wait(ctx: Context, *verdicts: Verdict, **how: Any) -> None:
     """Wait with a check that returns these verdicts one after the other. The last one repeats."""
-    wait_until_done(ctx, judge(*verdicts), "upgrade/kw-2", **how)
+    wait_until_done(ctx, in_turn(*verdicts), "upgrade/kw-2", **how)
 
 
 def test_wait_returns_when_its_condition_holds(clock: Clock) -> None:
     ctx, client = context(clock)
     wait(ctx, DONE)
     assert clock.now == 1000.0 and client.sent == []
-    wait(ctx, LATER, LATER, DONE, poll_seconds=3.0)
+    wait(ctx, NOT_YET, NOT_YET, DONE, poll_seconds=3.0)
     assert clock.now == 1006.0 and [verb for verb, _kind, _name in client.sent] == ["list", "watch"] * 2
     assert ctx.handover.lines == [], "quiet while it is short"
 
 
 def test_long_wait_reports_its_cause_once(clock: Clock) -> None:
     ctx, _client = context(clock)
-    wait(ctx, *[LATER] * 12, Verdict(False, "another"), DONE)
+    wait(ctx, *[NOT_YET] * 12, Verdict(False, "another"), DONE)
     assert ctx.handover.lines == ["upgrade/kw-2   pod kw-2 is Pending"]
 
 
@@ -94,7 +94,7 @@ def test_wait_for_a_pod_that_cannot_start_ends_soon_with_its_events_and_log(cloc
 
 
 @pytest.mark.parametrize(
-    ("verdict", "log", "asked", "advice"),
+    ("verdict", "log", "requested", "advice"),
     [
         (
             Verdict(False, "4 Insufficient memory", "unschedulable", 8.0, "kw-2"),
@@ -114,9 +114,9 @@ def test_wait_for_a_pod_that_cannot_start_ends_soon_with_its_events_and_log(cloc
     ],
 )
 def test_permanent_failure_of_a_pod_names_the_log_error_or_the_option_to_correct(
-    clock: Clock, verdict: Verdict, log: str, asked: dict[str, Any], advice: str
+    clock: Clock, verdict: Verdict, log: str, requested: dict[str, Any], advice: str
 ) -> None:
-    ctx, client = context(clock, memory="64Gi", **asked)
+    ctx, client = context(clock, memory="64Gi", **requested)
     client.log_text[True] = log
     assert re.search(advice, failure(wait, ctx, verdict).remedy)
 
@@ -133,7 +133,7 @@ def test_run_waits_longer_for_an_unbound_claim_of_a_local_volume(clock: Clock, s
 def test_time_before_giving_up_starts_again_if_the_error_disappears(clock: Clock) -> None:
     """For example, ErrImagePull disappears for a moment and returns."""
     ctx, _client = context(clock)
-    wait(ctx, PULL, PULL, PULL, LATER, PULL, PULL, DONE)
+    wait(ctx, PULL, PULL, PULL, NOT_YET, PULL, PULL, DONE)
     assert ctx.handover.lines == []
 
 
@@ -150,7 +150,7 @@ def test_crash_on_a_store_that_the_old_process_still_locks_is_waited_for(clock: 
     busy = "could not lock temporary directory /data, may still be in use: IO error: lock: Resource temporarily unavailable"
     ctx, client = context(clock, wait_timeout=60)
     client.log_text = {True: f"start\n{busy}\nFailed running start\n", False: ""}
-    wait(ctx, CRASH, CRASH, LATER, CRASH, DONE)
+    wait(ctx, CRASH, CRASH, NOT_YET, CRASH, DONE)
     error = failure(wait, ctx, CRASH)
     assert error.reason == "timeout", "but not for ever"
     client.log_text[True] = "unknown flag"
@@ -178,7 +178,7 @@ def test_missing_volume_directory_ends_the_wait_with_its_event(
     ctx, client = context(clock, wait_timeout=60)
     mount_error = {"reason": "FailedMount", "message": GONE, **event}
     client.event_list = [{"reason": "Scheduled", "message": "x"}, mount_error]
-    error = failure(wait, ctx, LATER)
+    error = failure(wait, ctx, NOT_YET)
     assert error.reason == reason
     if reason == "volume_mount":
         assert GONE in error.msg and "/var/lib/kaiwudb/db.kw-2 on w3 " in error.msg
@@ -203,7 +203,7 @@ def test_wait_that_is_not_about_one_pod_reads_no_events(clock: Clock) -> None:
 
 def test_wait_without_progress_ends_after_wait_timeout(clock: Clock) -> None:
     ctx, _client = context(clock, wait_timeout=60)
-    error = failure(wait, ctx, LATER)
+    error = failure(wait, ctx, NOT_YET)
     assert error.reason == "timeout" and error.facts["waited"] == 62 and error.facts["node"] == "kw-2"
 
 
@@ -211,18 +211,18 @@ UNREADY = [pod(number, ready=False) for number in range(3)]
 
 
 @pytest.mark.parametrize(
-    ("seen", "hint"),
+    ("state", "hint"),
     [
-        pytest.param(silent(live(pods=UNREADY)), ID, id="no-pod-is-ready"),
-        pytest.param(silent(live(pods=UNREADY[:1])), "2 of 3 database nodes", id="majority-is-down"),
-        pytest.param(silent(live(pods=UNREADY, journal=Journal(), nodes=[])), "", id="not-initialized"),
+        pytest.param(without_engine(live(pods=UNREADY)), ID, id="no-pod-is-ready"),
+        pytest.param(without_engine(live(pods=UNREADY[:1])), "2 of 3 database nodes", id="majority-is-down"),
+        pytest.param(without_engine(live(pods=UNREADY, journal=Journal(), nodes=[])), "", id="not-initialized"),
         pytest.param(live(pods=UNREADY), "", id="database-answers"),
-        pytest.param(silent(live()), "", id="pods-are-ready"),
+        pytest.param(without_engine(live()), "", id="pods-are-ready"),
     ],
 )
-def test_timeout_explains_why_no_pod_of_an_initialized_cluster_serves(clock: Clock, seen: Observed, hint: str) -> None:
+def test_timeout_explains_why_no_pod_of_an_initialized_cluster_serves(clock: Clock, state: Observed, hint: str) -> None:
     ctx, _client = context(clock, wait_timeout=10)
-    ctx.observed = seen
+    ctx.observed = state
     more = failure(wait, ctx, Verdict(False, "no answer")).remedy.partition("to continue.")[2]
     assert hint in more and bool(more) is bool(hint)
 
@@ -233,8 +233,8 @@ def test_wait_shows_its_cause_or_progress_to_other_users_until_it_ends(clock: Cl
     shown = []
     client.on_watch = lambda: shown.append(ctx.run_progress.waits)
     client.fail["get", "Node"] = KubeError(403, "Forbidden", "no")
-    wait(ctx, LATER, replace(LATER, progress="1 of 3 pods ready"), replace(DONE, why="ready"), poll_seconds=11.0)
-    assert [*shown, ctx.run_progress.waits] == [LATER.why, "1 of 3 pods ready", ""]
+    wait(ctx, NOT_YET, replace(NOT_YET, progress="1 of 3 pods ready"), replace(DONE, why="ready"), poll_seconds=11.0)
+    assert [*shown, ctx.run_progress.waits] == [NOT_YET.why, "1 of 3 pods ready", ""]
 
 
 def test_timeout_of_a_node_that_reaches_no_peers_names_the_ports_to_allow(clock: Clock) -> None:
@@ -266,20 +266,20 @@ def test_next_call_continues_wait_timeout_of_the_same_step(clock: Clock) -> None
     working = Journal(cluster_id="id", operation=Operation("upgrade"))
     ctx, client = context(clock, journal=working, seconds=5, wait_timeout=60)
     with pytest.raises(CallTimeOver):
-        wait(ctx, LATER)
+        wait(ctx, NOT_YET)
     assert clock.now == 1005.0, "never beyond the call's end"
     known = {"step": "upgrade/kw-2", "troubles": ["pod kw-2 is Pending"], "since": 1.7e9 + 1000.0, "said": False}
     assert ctx.handover.waiting == known
     assert "apply" not in [verb for verb, _kind, _name in client.sent], "it dies with the run, so it is written nowhere"
     clock.now += 58
     following, _client = context(clock, handover=ctx.handover, seconds=5, wait_timeout=60)
-    error = failure(wait, following, LATER)
+    error = failure(wait, following, NOT_YET)
     assert error.reason == "timeout" and error.facts["waited"] == 63
     other, _client = context(clock, handover=ctx.handover, seconds=5, wait_timeout=60)
     wait(other, DONE)
     assert other.handover.waiting == known, "an earlier wait of the step, which is done, leaves the timers alone"
     with pytest.raises(CallTimeOver):
-        wait_until_done(other, judge(LATER), "upgrade/kw-1")
+        wait_until_done(other, in_turn(NOT_YET), "upgrade/kw-1")
     assert other.handover.waiting["step"] == "upgrade/kw-1" and other.handover.waiting["since"] == 1.7e9 + 1063.0
 
 
@@ -289,11 +289,11 @@ def test_wait_over_many_calls_is_reported_once_and_times_out(clock: Clock) -> No
     for _call in range(12):
         ctx, _client = context(clock, handover=handover, seconds=5, wait_timeout=60)
         with pytest.raises(CallTimeOver):
-            wait(ctx, LATER)
+            wait(ctx, NOT_YET)
         handover = ctx.handover
     assert handover.lines == ["upgrade/kw-2   pod kw-2 is Pending"]
     ctx, _client = context(clock, handover=handover, seconds=5, wait_timeout=60)
-    error = failure(wait, ctx, LATER)
+    error = failure(wait, ctx, NOT_YET)
     assert error.reason == "timeout" and 60 <= error.facts["waited"] < 70
 
 
@@ -324,11 +324,11 @@ def test_second_wait_of_the_same_step_gets_the_full_timeout(clock: Clock) -> Non
     """An upgrade that is rolled back restarts a pod twice in one run: the same step waits for the same cause."""
     ctx, _client = context(clock, seconds=50, wait_timeout=60)
     with pytest.raises(CallTimeOver):
-        wait(ctx, LATER)
+        wait(ctx, NOT_YET)
     following, _client = context(clock, handover=ctx.handover, wait_timeout=60)
-    wait(following, LATER, DONE)
+    wait(following, NOT_YET, DONE)
     began = clock.now
-    error = failure(wait, following, LATER)
+    error = failure(wait, following, NOT_YET)
     assert clock.now - began > 60 and error.facts["waited"] < 65
 
 
@@ -350,7 +350,7 @@ def test_progress_of_several_pods_is_reported_when_it_changes(clock: Clock) -> N
         DONE,
         poll_seconds=2.0,
     )
-    wait(ctx, progress_verdict(4), *[LATER] * 4, DONE, poll_seconds=1.0)
+    wait(ctx, progress_verdict(4), *[NOT_YET] * 4, DONE, poll_seconds=1.0)
     # Not reported: 1, where the wait began, 3, which came within five seconds of 2, and verdicts without a count.
     assert ctx.handover.lines == [f"upgrade/kw-2   {done} of 5 pods ready" for done in (2, 4)]
 
@@ -358,6 +358,6 @@ def test_progress_of_several_pods_is_reported_when_it_changes(clock: Clock) -> N
 def test_wait_ends_if_another_run_takes_over_the_lock(clock: Clock) -> None:
     ctx, _client = context(clock)
     ctx.find_lock_taker = lambda: "eve/9"
-    error = failure(wait, ctx, LATER)
+    error = failure(wait, ctx, NOT_YET)
     assert error.reason == "lock_lost"
     assert "eve/9" in error.msg

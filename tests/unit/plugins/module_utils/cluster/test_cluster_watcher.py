@@ -31,7 +31,7 @@ from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._kube.masking i
 from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.factories import (
     JOURNAL,
     NAMES,
-    deep,
+    engine_health,
     observed,
 )
 from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.fakes import Clock
@@ -63,11 +63,11 @@ def read_everything(eu: watcher.Watcher) -> Any:
 
 
 def put_operation(world: World, operation: Operation) -> None:
-    world._put(manifests.build_journal_configmap(NAMES, replace(JOURNAL, operation=operation).to_configmap_data()))
+    world.put(manifests.build_journal_configmap(NAMES, replace(JOURNAL, operation=operation).to_configmap_data()))
 
 
 def put_lock(world: World, holder: str, waits: str = "") -> None:
-    lease = world._put(manifests.build_lock_lease(NAMES, holder, format_lease_time(), 20))
+    lease = world.put(manifests.build_lock_lease(NAMES, holder, format_lease_time(), 20))
     lease["metadata"]["annotations"] = {AT_WORK: RunProgress(UPGRADE.step, waits=waits).to_json()}
 
 
@@ -102,7 +102,7 @@ def test_watcher_rereads_all_objects_after_a_pod_changed_or_after_twenty_seconds
         return eu._has_changed.is_set()
 
     assert [reads_everything(), reads_everything(20), reads_everything(1), reads_everything()] == [1, 0, 1, 0]
-    world._put(world["Pod/kw-1"])
+    world.put(world["Pod/kw-1"])
     assert [reads_everything(), reads_everything()] == [True, False]
 
 
@@ -110,8 +110,8 @@ def test_watcher_skips_events_at_first_and_then_reads_them_at_most_every_ten_sec
     shown = []
     for number, seconds in enumerate((0, 0, 10, 1)):
         for about in ("kw-0", "other-0"):
-            world._put({"kind": "Event", "metadata": {"name": f"{about}.{number}"}, "involvedObject": {"name": about}})
-        world._put(world["Pod/kw-0"])
+            world.put({"kind": "Event", "metadata": {"name": f"{about}.{number}"}, "involvedObject": {"name": about}})
+        world.put(world["Pod/kw-0"])
         world.clock.now += seconds
         eu._poll_kubernetes()
         shown.append((len(eu._snapshot.events), len(eu._snapshot.kube_nodes)))
@@ -200,7 +200,7 @@ def record_queries(eu: watcher.Watcher, clock: Clock, seconds: int, each_second:
 
 @pytest.fixture
 def sql_session(monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setattr(Engine, "uses_session", True)
+    monkeypatch.setattr(Engine, "uses_sql_session", True)
 
 
 @pytest.mark.usefixtures("sql_session")
@@ -220,7 +220,7 @@ def test_database_is_queried_only_for_what_the_open_page_shows(fleet: Fleet, eu,
 def test_closed_page_queries_the_database_only_for_30_seconds_after_a_change(world: World, eu):
     def change_a_pod(second: int) -> None:
         if second == 50:
-            world._put(world["Pod/kw-0"])
+            world.put(world["Pod/kw-0"])
             eu._poll_kubernetes()
 
     assert record_queries(eu, world.clock, 90, change_a_pod) == {"nodes": [*range(30), *range(50, 80)], "ranges": [0]}
@@ -251,10 +251,10 @@ def test_missing_right_to_query_the_database_makes_the_state_unknown_and_not_bad
         if kind == "pods/exec":
             raise KubeError(403, "Forbidden", "ann cannot exec")
 
-    world._asked = refuse_exec
+    world._authorize = refuse_exec
     report = read_everything(eu)["report"]
     assert report["state"] == "unknown" and "ann cannot exec" in str(report["missing"])
-    del world._asked
+    del world._authorize
     fleet.render_page(OVERVIEW)
     report = read_everything(eu)["report"]
     assert (report["state"], report["missing"]) == ("good", {})
@@ -263,7 +263,7 @@ def test_missing_right_to_query_the_database_makes_the_state_unknown_and_not_bad
 @pytest.mark.parametrize(("queried_at", "tables"), [(0.0, None), (1.0, [])])
 def test_tables_are_listed_only_when_it_is_known_which_were_dropped(queried_at: float, tables: Any):
     snapshot, report = (
-        view.ClusterSnapshot(engine=view.EngineAnswers(health=deep())),
+        view.ClusterSnapshot(engine=view.EngineAnswers(health=engine_health())),
         SeriesReport(queried_at, (), frozenset()),
     )
     insight = view._build_database_statistics(snapshot, observed(), Figures(report), Masker(()))

@@ -9,7 +9,7 @@ from typing import Any
 import pytest
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.context.context import Context
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.gates.gate import (
-    refusing_gates,
+    select_failed_gates,
 )
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.run import planning
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.state.observed import Observed
@@ -27,11 +27,11 @@ from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.clus
     spec,
 )
 from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.living_world import LivingWorld
-from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.runs import go
+from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.runs import run_once
 from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.single_steps import (
     context_with_settings,
 )
-from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.world import stop_clocks
+from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.world import use_fake_clock
 
 
 def cluster_with_builds(*builds: str | None, **more: Any) -> Observed:
@@ -58,7 +58,7 @@ def add_time_series_tables(ctx: Context, *tables: str) -> Context:
 def cluster_with_canary(*last_build: str, **last_pod: Any) -> Observed:
     """Return a cluster of three nodes with 3.1.0, in which the last one runs 3.2.1, or has tried to start with it."""
     pods = [pod(0, image=WAS), pod(1, image=WAS), pod(2, image=NOW, revision="r2", **last_pod)]
-    return cluster_with_builds("V3.1.0", "V3.1.0", *last_build, of=spec(image=NOW), pods=pods)
+    return cluster_with_builds("V3.1.0", "V3.1.0", *last_build, options=spec(image=NOW), pods=pods)
 
 
 RUNNING = cluster_with_canary("V3.2.1")
@@ -67,15 +67,15 @@ UNPULLED = cluster_with_canary(ready=False, waiting=("ImagePullBackOff", "back-o
 
 
 @pytest.mark.parametrize(
-    ("case", "seen", "image", "refuses"),
+    ("case", "state", "image", "refuses"),
     [
-        ("downgrade", cluster_with_builds(*SAME, of=spec(image=NOW)), WAS, ["version_path"]),
+        ("downgrade", cluster_with_builds(*SAME, options=spec(image=NOW)), WAS, ["version_path"]),
         ("downgrade after a canary", RUNNING, WAS, ["version_path"]),
         ("downgrade after the first pod crashed", CRASHED, WAS, ["series_readable"]),
         ("downgrade after a failed image pull", UNPULLED, WAS, []),
         (
             "downgrade to a release with the same format",
-            cluster_with_builds(*("V3.2.2",) * 3, of=spec(image=NEW)),
+            cluster_with_builds(*("V3.2.2",) * 3, options=spec(image=NEW)),
             NOW,
             [],
         ),
@@ -84,42 +84,44 @@ UNPULLED = cluster_with_canary(ready=False, waiting=("ImagePullBackOff", "back-o
     ],
 )
 def test_downgrade_is_refused_if_time_series_would_be_unreadable(
-    case: str, seen: Observed, image: str, refuses: list[str]
+    case: str, state: Observed, image: str, refuses: list[str]
 ) -> None:
     for tables, names in ((["meters"], refuses), ([], [])):  # without time series, nothing prevents a downgrade
         ctx = add_time_series_tables(
-            context_with_settings(seen, image=image, settings={"version": "20.1-3", PERIOD: "0s"}), *tables
+            context_with_settings(state, image=image, settings={"version": "20.1-3", PERIOD: "0s"}), *tables
         )
-        found = refusing_gates(restart_gates.check_version_change_allowed(ctx))
+        found = select_failed_gates(restart_gates.check_version_change_allowed(ctx))
         assert [gate.name for gate in found if gate.name != "setting_lasts"] == names, case
 
 
 def test_refusal_of_a_downgrade_explains_the_reason_and_the_alternatives() -> None:
     ctx = context_with_settings(cluster_with_builds(*SAME), image=WAS, settings={"version": "20.1-3"})
     add_time_series_tables(ctx, "meters", "states", "a", "b", "c")
-    (found,) = refusing_gates(restart_gates.check_version_change_allowed(ctx))
+    (found,) = select_failed_gates(restart_gates.check_version_change_allowed(ctx))
     causes = ("version update type: 11", "block version 2", "plant.meters, plant.states, plant.a and 2 more")
     assert all(part in found.sentence for part in (*causes, "image to kwdb/kwdb:3.2.1", "restore a backup"))
 
 
 def test_downgrade_is_refused_if_it_is_unknown_whether_time_series_exist() -> None:
-    ctx = context_with_settings(live(), image="kwdb/kwdb:3.2.0", past="broken", settings={"version": "20.1-3"})
-    assert "time series" in refusing_gates(restart_gates.check_version_change_allowed(ctx))[0].sentence
+    ctx = context_with_settings(live(), image="kwdb/kwdb:3.2.0", setting_age="broken", settings={"version": "20.1-3"})
+    assert "time series" in select_failed_gates(restart_gates.check_version_change_allowed(ctx))[0].sentence
 
 
 @pytest.mark.parametrize(
-    ("asked", "words"),
+    ("requested", "words"),
     [
         ({}, ["from 3.1.0 to 3.2.1", "plant.meters"]),
         ({"pause_after": 1}, ["queries on time series"]),
         ({"on_failure": "rollback"}, ["on_failure=rollback"]),
     ],
 )
-def test_upgrade_warns_if_time_series_will_prevent_a_downgrade(asked: dict[str, Any], words: list[str]) -> None:
+def test_upgrade_warns_if_time_series_will_prevent_a_downgrade(requested: dict[str, Any], words: list[str]) -> None:
     def warnings(image: str, *tables: str) -> tuple[str, ...]:
-        seen = cluster_with_builds(*OLDER[:2], "V" + image.partition(":")[2], of=spec(image=WAS))  # after a canary
+        state = cluster_with_builds(
+            *OLDER[:2], "V" + image.partition(":")[2], options=spec(image=WAS)
+        )  # after a canary
         return planning.plan_deployment(
-            add_time_series_tables(context_with_settings(seen, image=image, **asked), *tables), is_first=True
+            add_time_series_tables(context_with_settings(state, image=image, **requested), *tables), is_first=True
         ).warnings
 
     (found,) = warnings(NOW, "meters")
@@ -127,20 +129,20 @@ def test_upgrade_warns_if_time_series_will_prevent_a_downgrade(asked: dict[str, 
     assert warnings(NOW) == warnings("kwdb/kwdb:3.1.1", "meters") == ()
 
 
-@pytest.mark.parametrize(("seen", "may_try"), [(RUNNING, False), (CRASHED, True)])
+@pytest.mark.parametrize(("state", "may_try"), [(RUNNING, False), (CRASHED, True)])
 def test_rollback_after_the_newer_release_has_only_crashed_is_offered_as_a_waiver(
-    seen: Observed, may_try: bool
+    state: Observed, may_try: bool
 ) -> None:
     """The pods are read again first, because the failed one may have started since the last look."""
     ctx = add_time_series_tables(context_with_settings(UNPULLED), "meters")
-    ctx.observe = lambda: setattr(ctx, "observed", seen)  # type: ignore[method-assign, assignment, return-value]
+    ctx.refresh_observed_state = lambda: setattr(ctx, "observed", state)  # type: ignore[method-assign, assignment, return-value]
     obstacle = explain_impossible_rollback(ctx, WAS)
     assert "plant.meters" in obstacle and ("waive series_readable. If kw-2 then" in obstacle) is may_try
 
 
 @pytest.mark.parametrize(("value", "warned"), [("2", True), ("3", False), (None, False)])
 def test_upgrade_warns_of_a_setting_whose_value_gets_another_meaning(value: str | None, warned: bool) -> None:
-    ctx = context_with_settings(cluster_with_builds(*OLDER, of=spec(image=WAS)), image=NOW)
+    ctx = context_with_settings(cluster_with_builds(*OLDER, options=spec(image=WAS)), image=NOW)
     rows = [{"value": value}] if value else []
     ctx.engine.run_query = lambda statement: rows if "ts.compress.stage" in statement else []  # type: ignore[method-assign]
     text = "ts.compress.stage is 2. From 3.2 on 3 means the same: set it after the upgrade, also in settings."
@@ -150,9 +152,9 @@ def test_upgrade_warns_of_a_setting_whose_value_gets_another_meaning(value: str 
 def test_warnings_about_an_upgrade_are_collected_once_and_only_before_an_upgrade(
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:
-    world, calls = LivingWorld(stop_clocks(monkeypatch)), []
+    world, calls = LivingWorld(use_fake_clock(monkeypatch)), []
     monkeypatch.setattr(planning.upgrade_warnings, "list_upgrade_warnings", lambda ctx: calls.append(ctx) or ())
-    go(world, asked={"restart_id": "7"}, check=True)
+    run_once(world, options={"restart_id": "7"}, check=True)
     assert calls == []
-    go(world, asked={"image": NEW})
+    run_once(world, options={"image": NEW})
     assert len(calls) == 1

@@ -15,7 +15,7 @@ from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.state.
     has_partition_replica_counts,
 )
 from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.factories import (
-    health_of,
+    health_from_tables,
     range_row,
 )
 
@@ -50,7 +50,7 @@ ZONES = [zone_row(name, count) for name, count in COUNTS.items()]
     ],
 )  # fmt: skip
 def test_wanted_replicas_of_a_range_come_from_its_zone(start: Any, database: Any, table: Any, wanted: int) -> None:
-    found = health_of(zones=ZONES, ranges_no_leases=[range_row("{1,2,13}", start, database, table)])
+    found = health_from_tables(zones=ZONES, ranges_no_leases=[range_row("{1,2,13}", start, database, table)])
     name = ".".join(filter(None, (database, table)))
     assert found.ranges == (Range(7, name, frozenset({1, 2, 13}), wanted),)
 
@@ -67,7 +67,7 @@ def test_zone_inherits_the_number_of_replicas(
         zone_row("bank.", of_database),
         zone_row("default", of_default),
     ]
-    assert [item.count for item in health_of(zones=zones).constraints] == [count]
+    assert [item.count for item in health_from_tables(zones=zones).constraints] == [count]
 
 
 POINTS = [
@@ -92,14 +92,16 @@ POINTS = [
 def test_replica_count_of_a_partition_applies_only_to_its_ranges(start: str, wanted: int) -> None:
     zones = [zone_row("plant.meters", 5, partition_name="p_low"), zone_row("plant.meters", 1, partition_name="p_odd")]
     rows = [range_row("{1}", start, "plant", "meters")]
-    assert health_of(zones=zones, partitions=POINTS, ranges_no_leases=rows).ranges[0].desired_replicas == wanted
+    assert (
+        health_from_tables(zones=zones, partitions=POINTS, ranges_no_leases=rows).ranges[0].desired_replicas == wanted
+    )
 
 
 @pytest.mark.parametrize(("count", "wanted"), [(1, 1), (5, 3)])
 def test_lowest_possible_count_applies_if_the_partition_of_a_range_is_unknown(count: int, wanted: int) -> None:
     """Keys of a relational table do not tell the partition."""
     rows = [range_row("{1}", '/Table/79/1/"a"', "plant", "meters")]
-    found = health_of(zones=[zone_row("plant.meters", count, partition_name="p_low")], ranges_no_leases=rows)
+    found = health_from_tables(zones=[zone_row("plant.meters", count, partition_name="p_low")], ranges_no_leases=rows)
     assert found.ranges[0].desired_replicas == wanted
 
 
@@ -110,7 +112,7 @@ def test_replica_count_of_an_index_applies_only_to_its_ranges() -> None:
         zone_row("bank.accounts", 7, index_name="by_name"),
     ]
     rows = [{**range_row("{1}", "/Table/60"), "index_name": name} for name in ("by_name", "")]
-    assert [item.desired_replicas for item in health_of(zones=zones, ranges_no_leases=rows).ranges] == [7, 5]
+    assert [item.desired_replicas for item in health_from_tables(zones=zones, ranges_no_leases=rows).ranges] == [7, 5]
 
 
 def test_max_range_size_is_the_largest_limit_of_any_zone() -> None:
@@ -120,7 +122,7 @@ def test_max_range_size_is_the_largest_limit_of_any_zone() -> None:
         zone_row("bank.small", None, "range_max_bytes = 1048576"),
         zone_row("bank.other", None, "gc.ttlseconds = 600"),
     ]
-    assert health_of(zones=zones).max_range_size == 1073741824
+    assert health_from_tables(zones=zones).max_range_size == 1073741824
 
 
 def test_constraints_are_read_from_zones() -> None:
@@ -130,7 +132,7 @@ def test_constraints_are_read_from_zones() -> None:
         zone_row("bank.accounts", None, "constraints = '{+region=a: 1, +region=b: 2}'"),
         {**zone_row("bank.", 1, "constraints = '[+region=c]'"), "target": None},
     ]
-    assert health_of(zones=zones).constraints == (
+    assert health_from_tables(zones=zones).constraints == (
         Constraint("bank.", ("region=a",), 5, (), True),
         Constraint("bank.accounts", ("region=a",), 1),
         Constraint("bank.accounts", ("region=b",), 2),

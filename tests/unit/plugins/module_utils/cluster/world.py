@@ -35,15 +35,15 @@ from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.clus
     NAMES,
     kube_node,
     live,
-    stamped,
+    store_annotation,
 )
 from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.fakes import (
     Clock,
     apply_patch,
     copied,
+    finished_status,
     merge,
-    stop_time,
-    worked,
+    use_clock,
 )
 
 Object = dict[str, Any]
@@ -55,10 +55,10 @@ class Killed(BaseException):
     """The run was killed, or was dead already."""
 
 
-def stop_clocks(monkeypatch: pytest.MonkeyPatch) -> Clock:
+def use_fake_clock(monkeypatch: pytest.MonkeyPatch) -> Clock:
     """Create a clock that all parts of the collection use."""
     clock = Clock()
-    stop_time(monkeypatch, clock)
+    use_clock(monkeypatch, clock)
     return clock
 
 
@@ -79,10 +79,10 @@ class World:
         self.objects: dict[tuple[str, str], Object] = {}
         self.version, self.next_id = 100, replicas + 1
         self.counts: dict[str, int] = {"reads": 0, "writes": 0, "execs": 0, "dry_runs": 0}
-        self.calls = 0  # number of writes so far
-        self.deadly = 0  # number of the write at which the run is killed; 0 for never
-        self.deadly_before = False  # whether it is killed before that write takes effect, instead of after it
-        self.dead = False  # whether the run was killed; then all its requests fail
+        self.write_count = 0  # number of writes so far
+        self.kill_at = 0  # number of the write at which the run is killed; 0 for never
+        self.kill_before = False  # whether it is killed before that write takes effect, instead of after it
+        self.was_killed = False  # whether the run was killed; then all its requests fail
         self.writes: list[str] = []
         self.beside: dict[str, str] = {}  # directory -> content of the identity file beside its store
         self.settings = {STORE_DEAD: "00:30:00"}
@@ -93,36 +93,36 @@ class World:
         self.modeless: dict[str, str] = {}
         self.budget = 1  # maxUnavailable of the PodDisruptionBudget
         self.zone = 3  # num_replicas of the default zone configuration
-        self.work = 0.0  # seconds that a helper pod takes
+        self.helper_seconds = 0.0  # seconds that a helper pod takes
         self.maps = 611  # memory maps of each database
         self.quota = 99  # helper pods that may exist at the same time
         self.mesh = False  # whether a webhook puts an init container and a proxy into every helper pod
         self.archived: set[tuple[str, str]] = set()  # directory, and the suffix of its archive
-        self.lag = 0.0  # seconds until gossip reports that a node is leaving
-        self.away = 0.0  # seconds that every request takes
+        self.gossip_lag = 0.0  # seconds until gossip reports that a node is leaving
+        self.latency = 0.0  # seconds that every request takes
         self.stuck: set[str] = set()  # names of pods that stay Terminating
         # Engine nodes that were down during a full restart. They have no address until they are back.
         self.forgotten: set[int] = set()
-        self.printed: dict[str, str] = {}  # name of a helper pod -> its log
+        self.pod_logs: dict[str, str] = {}  # name of a helper pod -> its log
         self.mounted: dict[str, str] = {}  # uid of a pod -> its directory, even after the volume is deleted
         self.crashing: set[str] = set()  # directories on which the database does not start
-        self.meanwhile: Callable[[], None] = lambda: None  # called after each request
-        self.refused: Callable[[Object], None] = lambda _obj: None  # called in dry runs; raises to reject
-        self.made = live(replicas, journal=Journal()).objects  # what the controllers create objects from
-        for by_name in self.made.values():
+        self.after_request: Callable[[], None] = lambda: None  # called after each request
+        self.validate: Callable[[Object], None] = lambda _obj: None  # called in dry runs; raises to reject
+        self.blueprints = live(replicas, journal=Journal()).objects  # what the controllers create objects from
+        for by_name in self.blueprints.values():
             for item in by_name.values():
-                self._put(item)
+                self.put(item)
         for number in range(1, workers + 1):
             node = kube_node(f"w{number}", **{"kubernetes.io/hostname": f"w{number}"})
-            self._put({"apiVersion": "v1", "kind": "Node", **node})
-        self._put({"apiVersion": "v1", "kind": "Namespace", "metadata": {"name": "db"}})
-        self._put(manifests.build_journal_configmap(NAMES, JOURNAL.to_configmap_data()))
+            self.put({"apiVersion": "v1", "kind": "Node", **node})
+        self.put({"apiVersion": "v1", "kind": "Namespace", "metadata": {"name": "db"}})
+        self.put(manifests.build_journal_configmap(NAMES, JOURNAL.to_configmap_data()))
         for ordinal in range(replicas):
             claim = self.objects["PersistentVolumeClaim", NAMES.claim_name(ordinal)]
             volume = self.objects["PersistentVolume", NAMES.volume_name(ordinal)]
             volume["spec"]["claimRef"]["uid"] = claim["metadata"]["uid"]
             for item in (claim, volume):
-                item["metadata"].setdefault("annotations", {}).update(stamped(ordinal))
+                item["metadata"].setdefault("annotations", {}).update(store_annotation(ordinal))
             self.stores[self._directory(volume)] = ordinal + 1
             self.engine[ordinal + 1] = {"ordinal": ordinal, "leaving": False, "live": True}
         spread = [[(start + step) % replicas + 1 for step in range(3)] for start in range(ranges)]
@@ -159,7 +159,7 @@ class World:
         self.crashing.add(self._directory(self._volume(ordinal)))
         self.settle()
 
-    def volume_goes(self, ordinal: int) -> None:
+    def delete_volume(self, ordinal: int) -> None:
         """Delete a PersistentVolume and its finalizer, as a user could."""
         self.settle()
         del self.objects["PersistentVolume", NAMES.volume_name(ordinal)]
@@ -167,13 +167,13 @@ class World:
         claim["spec"]["volumeName"], claim["status"] = NAMES.volume_name(ordinal), {"phase": "Lost"}
         self.settle()
 
-    def empty(self, ordinal: int) -> None:
+    def erase_store(self, ordinal: int) -> None:
         """Erase the directory of a pod, and restart the pod."""
         directory = self._directory(self._volume(ordinal))
         self.engine[self.stores.pop(directory)]["live"] = False
         self.settle()
 
-    def lives(self, ordinal: int) -> int | None:
+    def node_id_on(self, ordinal: int) -> int | None:
         """Return the id of the engine node that serves on that pod; None if there is none."""
         return next(
             (node_id for node_id, row in self.engine.items() if row["ordinal"] == ordinal and row["live"]), None
@@ -181,20 +181,20 @@ class World:
 
     def forget_settings(self) -> None:
         """Write the journal like a release that did not change any settings of the database."""
-        self._put(manifests.build_journal_configmap(NAMES, replace(self.journal, settings={}).to_configmap_data()))
+        self.put(manifests.build_journal_configmap(NAMES, replace(self.journal, settings={}).to_configmap_data()))
 
-    def whole(self) -> bool:
+    def ranges_whole(self) -> bool:
         """Return whether every range has three replicas, all on live nodes that are not leaving."""
         healthy = {node_id for node_id, row in self.engine.items() if row["live"] and not row["leaving"]}
         return all(len(ids & healthy) == len(ids) == 3 for ids in self.ranges.values())
 
     @property
     def journal(self) -> Journal:
-        return Journal.read(self.objects.get(("ConfigMap", NAMES.journal)))
+        return Journal.from_configmap(self.objects.get(("ConfigMap", NAMES.journal)))
 
     # ---- controllers
 
-    def _put(self, item: Object) -> Object:
+    def put(self, item: Object) -> Object:
         self.version += 1
         stored = copied(item)
         old = self.objects.get((stored["kind"], stored["metadata"]["name"]))
@@ -207,7 +207,7 @@ class World:
     def _directory(volume: Any) -> str:
         return f"{kube_node_of(volume)}:{volume['spec']['local']['path']}"
 
-    def _answers(self, name: str | None) -> bool:
+    def _is_node_ready(self, name: str | None) -> bool:
         """Return whether a Kubernetes node exists and is ready."""
         node = self.objects.get(("Node", name))
         return node is not None and node["status"]["conditions"][0]["status"] == "True"
@@ -220,9 +220,9 @@ class World:
             self._run_kubelets()
             self._run_finalizers()
             self._bind_volumes()
-            self._sets()
+            self._reconcile_statefulset()
             self._schedule_pods()
-        self._engine()
+        self._update_engine()
         for number in self.ranges:
             self._move_replica(number)
 
@@ -238,10 +238,12 @@ class World:
     def _run_kubelets(self) -> None:
         for pod in self._database_pods():
             node_name = pod["spec"].get("nodeName")
-            can_terminate = not node_name or (self._answers(node_name) and pod["metadata"]["name"] not in self.stuck)
+            can_terminate = not node_name or (
+                self._is_node_ready(node_name) and pod["metadata"]["name"] not in self.stuck
+            )
             if pod["metadata"].get("deletionTimestamp") and can_terminate:
                 self._remove("Pod", pod["metadata"]["name"])
-            elif node_name and not self._answers(node_name):
+            elif node_name and not self._is_node_ready(node_name):
                 pod["status"]["conditions"] = [{"type": "Ready", "status": "False"}]
 
     def _run_finalizers(self) -> None:
@@ -268,8 +270,8 @@ class World:
                 volume["spec"]["claimRef"].update(name=name, uid=uid)
                 claim["status"] = {"phase": "Bound"}
 
-    def _sets(self) -> None:
-        blueprints, statefulset = self.made, self.objects.get(("StatefulSet", "kw"))
+    def _reconcile_statefulset(self) -> None:
+        blueprints, statefulset = self.blueprints, self.objects.get(("StatefulSet", "kw"))
         if statefulset is None:
             return
         statefulset["metadata"].setdefault("generation", 4)  # a recreated StatefulSet keeps its previous template
@@ -287,7 +289,7 @@ class World:
             if existing is not None and existing["metadata"].get("deletionTimestamp"):
                 continue
             if existing is None:
-                self._put(blueprints["PersistentVolumeClaim"][claim_name])
+                self.put(blueprints["PersistentVolumeClaim"][claim_name])
             if ("Pod", name) not in self.objects:
                 pod = copied(blueprints["Pod"][name])
                 del pod["spec"]["nodeName"]
@@ -298,7 +300,7 @@ class World:
                     "message": "its PersistentVolumeClaim",
                 }
                 pod["status"] = {"phase": "Pending", "conditions": [condition]}
-                self._put(pod)
+                self.put(pod)
 
     def _schedule_pods(self) -> None:
         for ordinal in range(self.replicas):
@@ -310,12 +312,12 @@ class World:
             if pod is None or owner != claim["metadata"]["uid"] or pod["spec"].get("nodeName"):
                 continue
             node_name = kube_node_of(volume) or ""
-            if self._answers(node_name) and not self["Node/" + node_name]["spec"].get("unschedulable"):
+            if self._is_node_ready(node_name) and not self["Node/" + node_name]["spec"].get("unschedulable"):
                 self.version += 1
                 pod["spec"]["nodeName"] = node_name
-                pod["status"] = copied(self.made["Pod"][pod["metadata"]["name"]]["status"])
+                pod["status"] = copied(self.blueprints["Pod"][pod["metadata"]["name"]]["status"])
 
-    def _engine(self) -> None:
+    def _update_engine(self) -> None:
         for row in self.engine.values():
             row["live"] = False
         for ordinal in range(self.replicas):
@@ -326,10 +328,10 @@ class World:
                 self.mounted[uid] = self._directory(volume)
             if pod is None or uid not in self.mounted or pod["metadata"].get("deletionTimestamp"):
                 continue
-            if not self._answers(node_name):
+            if not self._is_node_ready(node_name):
                 continue
             directory = self.mounted[uid]
-            is_down = self._fails(pod, directory)
+            is_down = self._cannot_serve(pod, directory)
             pod["status"]["conditions"] = [{"type": "Ready", "status": "False" if is_down else "True"}]
             if is_down:
                 continue
@@ -341,7 +343,7 @@ class World:
                 self.next_id += 1
             self.engine[self.stores[directory]]["live"] = True
 
-    def _fails(self, pod: Object, directory: str) -> bool:
+    def _cannot_serve(self, pod: Object, directory: str) -> bool:
         """Return whether the database in that pod cannot serve with the store in that directory."""
         uid = pod["metadata"]["uid"]
         return directory in self.crashing or self.modeless.get(directory, uid) != uid
@@ -365,20 +367,20 @@ class World:
 
     # ---- the API server
 
-    def _asked(self, verb: str, kind: str) -> None:
+    def _authorize(self, verb: str, kind: str) -> None:
         """Raise an error if the API server refuses this request. Tests replace this method."""
 
     def _begin_request(self, counter: str, write: str = "") -> None:
         """Count a request, and record it if it is a write. Raise Killed if the run is to die before it."""
-        if self.dead:
+        if self.was_killed:
             raise Killed
         self.counts[counter] += 1
-        self.clock.now += self.away
+        self.clock.now += self.latency
         if not write:
             return
-        self.calls += 1
-        if self.calls == self.deadly and self.deadly_before:
-            self.dead = True
+        self.write_count += 1
+        if self.write_count == self.kill_at and self.kill_before:
+            self.was_killed = True
             raise Killed
         self.writes.append(write)
 
@@ -386,13 +388,13 @@ class World:
         """Let the controllers and the test react to a request. Raise Killed if the run is to die after it."""
         if changed:
             self.settle()
-        self.meanwhile()
-        if self.deadly and self.calls == self.deadly:
-            self.dead = True
+        self.after_request()
+        if self.kill_at and self.write_count == self.kill_at:
+            self.was_killed = True
             raise Killed
 
     def get(self, kind: str, name: str, namespace: str | None = None) -> Object | None:
-        self._asked("get", kind)
+        self._authorize("get", kind)
         self._begin_request("reads")
         item = self.objects.get((kind, name))
         if item is not None and "ends" in item and self.clock.now >= item["ends"]:
@@ -405,7 +407,7 @@ class World:
     def list(
         self, kind: str, namespace: str | None = None, labels: Mapping[str, str] | None = None, **_options: Any
     ) -> tuple[Any, str]:
-        self._asked("list", kind)
+        self._authorize("list", kind)
         self._begin_request("reads")
         wanted = (labels or {}).items()
         items = [item for (item_kind, _name), item in self.objects.items() if item_kind == kind]
@@ -419,30 +421,30 @@ class World:
         self._finish_request()
         return iter(())
 
-    def _tried(self, obj: Object) -> Object:
+    def _dry_run(self, obj: Object) -> Object:
         """Answer a dry run. Raise an error if the test rejects the object."""
         self._begin_request("dry_runs")
-        self.refused(obj)
+        self.validate(obj)
         return copied(obj)
 
     def create(self, obj: Object, *, dry_run: bool = False) -> Object:
-        self._asked("create", obj["kind"])
+        self._authorize("create", obj["kind"])
         if dry_run:
-            return self._tried(obj)
+            return self._dry_run(obj)
         self._begin_request("writes", f"create {obj['kind']}/{obj['metadata']['name']}")
         if obj["kind"] == "Pod":
             helper_pods = [name for kind, name in self.objects if kind == "Pod" and ".volume-" in name]
             if len(helper_pods) >= self.quota:
                 raise KubeError(403, "Forbidden", "pods is forbidden: exceeded quota: team, requested: pods=1")
             if self.mesh:
-                obj = {**obj, "status": _status_in_mesh({"running": {}}), "ends": self.clock.now + self.work}
-            elif self.work:
-                obj = {**obj, "status": {"phase": "Pending"}, "ends": self.clock.now + self.work}
+                obj = {**obj, "status": _status_in_mesh({"running": {}}), "ends": self.clock.now + self.helper_seconds}
+            elif self.helper_seconds:
+                obj = {**obj, "status": {"phase": "Pending"}, "ends": self.clock.now + self.helper_seconds}
             else:
                 obj = {**obj, "status": self._run_helper_pod(obj)}
         if (obj["kind"], obj["metadata"]["name"]) in self.objects:
             raise KubeError(409, "AlreadyExists", "already exists")
-        stored = copied(self._put(obj))
+        stored = copied(self.put(obj))
         self._finish_request()
         return stored
 
@@ -452,12 +454,12 @@ class World:
         command = pod["spec"]["containers"][0]["command"]
         directory = f"{node_name}:{command[4]}"
         if command[2] == directories.SCRIPTS["make"] and directory in self.stores:
-            self.printed[pod["metadata"]["name"]] = f"not empty:\nranges.db\n{self.beside.get(directory, '')}"
-            return worked(3)
+            self.pod_logs[pod["metadata"]["name"]] = f"not empty:\nranges.db\n{self.beside.get(directory, '')}"
+            return finished_status(3)
         message = self._run_directory_script(node_name, command)
-        if not self._answers(node_name):
+        if not self._is_node_ready(node_name):
             return {"phase": "Pending"}
-        status = worked(message=message)
+        status = finished_status(message=message)
         return _status_in_mesh(status["containerStatuses"][0]["state"]) if self.mesh else status
 
     def _run_directory_script(self, node_name: str, command: Sequence[str]) -> str:
@@ -465,7 +467,7 @@ class World:
         if command[2] == directories.SCRIPTS["look"]:
             has_data = directory in self.stores or directory in self.crashing
             return self.beside.get(directory, UNKNOWN) if has_data else MISSING
-        if command[2] != directories.SCRIPTS["make"] and self._answers(node_name):
+        if command[2] != directories.SCRIPTS["make"] and self._is_node_ready(node_name):
             erases = command[2] in (directories.SCRIPTS["erase"], directories.SCRIPTS["wipe"])
             if not erases and directory in self.stores.keys() | self.crashing:
                 self.archived.add((directory, command[5]))
@@ -475,22 +477,22 @@ class World:
         return ""
 
     def apply(self, obj: Object, *, dry_run: bool = False) -> Object:
-        self._asked("patch", obj["kind"])
+        self._authorize("patch", obj["kind"])
         if dry_run:
-            return self._tried(obj)
+            return self._dry_run(obj)
         self._begin_request("writes", f"apply {obj['kind']}/{obj['metadata']['name']}")
-        stored = copied(self._put(obj))
+        stored = copied(self.put(obj))
         self._finish_request()
         return stored
 
     def patch(
         self, kind: str, name: str, namespace: str | None, body: Any, *, dry_run: bool = False, **_options: Any
     ) -> Object:
-        self._asked("patch", kind)
+        self._authorize("patch", kind)
         if dry_run:
             patched = copied(self.objects[kind, name])
             merge(patched, body)
-            return self._tried(patched)
+            return self._dry_run(patched)
         self._begin_request("writes", f"patch {kind}/{name}")
         if (kind, name) not in self.objects:
             raise KubeError(404, "NotFound", "not found")
@@ -512,7 +514,7 @@ class World:
         grace: int | None = None,
         **_options: Any,
     ) -> bool:
-        self._asked("delete", kind)
+        self._authorize("delete", kind)
         self._begin_request("writes", f"delete {kind}/{name}{' by force' if grace == 0 else ''}")
         item = self.objects.get((kind, name))
         if item is not None:
@@ -527,12 +529,12 @@ class World:
         return item is not None
 
     def evict(self, name: str, namespace: str, *, uid: str) -> None:
-        self._asked("create", "pods/eviction")
+        self._authorize("create", "pods/eviction")
         self._begin_request("writes", f"evict Pod/{name}")
         pod = self.objects.get(("Pod", name))
         if pod is None:
             raise KubeError(404, "NotFound", "no such pod")
-        down = sum(self.lives(ordinal) is None for ordinal in range(self.replicas))
+        down = sum(self.node_id_on(ordinal) is None for ordinal in range(self.replicas))
         if down >= self.budget:
             raise KubeError(429, "TooManyRequests", "Cannot evict pod as it would violate the pod's disruption budget.")
         pod["metadata"].setdefault("deletionTimestamp", DELETED_AT)
@@ -542,7 +544,7 @@ class World:
         return []
 
     def logs(self, _namespace: str, pod: str, *_container: Any, **_options: Any) -> str:
-        return self.printed.get(pod, "")
+        return self.pod_logs.get(pod, "")
 
     def can_i(self, *_right: Any) -> bool:
         self._begin_request("reads")
@@ -554,7 +556,7 @@ class World:
     # ---- the engine's command line
 
     def exec(self, namespace: str, pod: str, container: str, argv: Sequence[str], *, timeout: float) -> ExecResult:
-        self._asked("create", "pods/exec")
+        self._authorize("create", "pods/exec")
         if "max_map_count" in argv[-1]:
             return ExecResult(0, f"65530\n{self.maps}\n", "")
         words = list(argv[5:])
@@ -564,7 +566,7 @@ class World:
             changes = [" ".join(words[:3])]
         self._begin_request("execs", "; ".join(changes))
         ordinal = ordinal_in_name(pod) or 0
-        node_id = self.lives(ordinal)
+        node_id = self.node_id_on(ordinal)
         if node_id is None:
             raise KubeError(404, "NotFound", f"pod {pod} does not run")
         if words[0] == "-c":  # writes the start mode file and the identity file
@@ -576,7 +578,7 @@ class World:
         text = (
             self._answer_node_command(words)
             if words[0] == "node"
-            else "".join(self._sql(text, node_id) for text in statements)
+            else "".join(self._answer_sql(text, node_id) for text in statements)
         )
         self._finish_request(changed=bool(changes))
         return ExecResult(0, text, "")
@@ -625,12 +627,12 @@ class World:
 
     def _is_reported_leaving(self, row: Mapping[str, Any]) -> bool:
         """Return whether gossip reports that the node is leaving."""
-        return bool(row["leaving"]) and self.clock.now >= row.get("told", 0.0) + self.lag
+        return bool(row["leaving"]) and self.clock.now >= row.get("told", 0.0) + self.gossip_lag
 
     def _count_replicas(self, node_id: int) -> int:
         return sum(node_id in ids for ids in self.ranges.values())
 
-    def _sql(self, statement: str, number: int) -> str:
+    def _answer_sql(self, statement: str, number: int) -> str:
         setting = re.match(r"(SET|SHOW|RESET) CLUSTER SETTING (\S+)(?: = '(.*)')?$", statement)
         if setting and setting[1] == "SHOW":
             return csv_of(setting[2], [(self.settings.get(setting[2], ""),)])

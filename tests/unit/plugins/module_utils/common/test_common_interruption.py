@@ -78,11 +78,11 @@ def test_signal_is_not_delayed_by_a_write_of_another_thread() -> None:
 
 def test_further_signals_are_ignored_until_the_cleanup_deadline() -> None:
     with interrupt_on_signal():
-        assert interruption.cleanup_deadline() == float("inf")
+        assert interruption.get_cleanup_deadline() == float("inf")
         with pytest.raises(Interrupted):
             signal.raise_signal(signal.SIGTERM)
         signal.raise_signal(signal.SIGTERM)
-        assert 0 < interruption.cleanup_deadline() - time.monotonic() <= interruption.CLEANUP_SECONDS
+        assert 0 < interruption.get_cleanup_deadline() - time.monotonic() <= interruption.CLEANUP_SECONDS
 
 
 def test_caller_is_watched_until_its_output_is_closed_or_the_block_ends(monkeypatch: pytest.MonkeyPatch) -> None:

@@ -23,7 +23,7 @@ from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._modules import
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._sql.errors import SqlError
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._sql.objects import password_hashes
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._tls.certificates import create_ca, parse_certificates
-from ansible_collections.kaiwudb.kubernetes.tests.unit.typed import foreign, saved
+from ansible_collections.kaiwudb.kubernetes.tests.unit.typed import saved_forms, undecodable_forms
 
 pytest.importorskip("cryptography")
 
@@ -46,7 +46,7 @@ def read_connection(**options: Any) -> Any:
     return (
         found.server,
         found.context,
-        found.identity.current_credentials(),
+        found.identity.get_or_fetch_credentials(),
         [parse_certificates(found.tls.authorities)] if found.tls.authorities else [],
     )
 
@@ -63,7 +63,7 @@ def read_backup_manifest(file: Path) -> Any:
 
 def read_as_secret_value(file: Path) -> str:
     found = {"data": {"file": b64encode(file.read_bytes()).decode()}}
-    if why := secrets.find_unreadable_values(found):
+    if why := secrets.explain_undecodable_values(found):
         raise ValueError(why["file"])
     return secrets.decode_secret(found)["file"]
 
@@ -114,7 +114,7 @@ def test_file_is_read_the_same_in_utf8_utf16_and_with_any_line_ends(kind: str, t
     text = KINDS[kind][0]
     wanted = write_and_read_as(kind, text.encode(), tmp_path)
     assert wanted
-    for form, content in saved(text).items():
+    for form, content in saved_forms(text).items():
         found = write_and_read_as(kind, content, tmp_path)
         if kind == "SQL":  # within a statement line ends stay as they are
             found = [each.replace("\r", "").replace(" \n", "\n") for each in found]
@@ -123,7 +123,7 @@ def test_file_is_read_the_same_in_utf8_utf16_and_with_any_line_ends(kind: str, t
 
 @pytest.mark.parametrize("kind", [kind for kind in KINDS if kind != "certificate of a backup's pod"])
 def test_file_without_a_known_encoding_is_refused(kind: str, tmp_path: Path) -> None:
-    for form, content in foreign(KINDS[kind][0]).items():
+    for form, content in undecodable_forms(KINDS[kind][0]).items():
         if (kind, form) == ("manifest of a backup", "UTF-16 without a byte order mark"):
             continue  # its first characters tell, for it is JSON
         with pytest.raises((*REFUSALS, ValueError), match=r"probably|binary|damaged"):
@@ -132,7 +132,7 @@ def test_file_without_a_known_encoding_is_refused(kind: str, tmp_path: Path) -> 
 
 def check_damaged_files_cause_no_crash(kind: str, seeds: range, folder: Path) -> None:
     """Read files with a missing end, a changed byte or a repeated line. They must be accepted, or refused with a message."""
-    forms = list(saved(KINDS[kind][0]).values())
+    forms = list(saved_forms(KINDS[kind][0]).values())
     for seed in seeds:
         draw = random.Random(seed)
         content = bytearray(draw.choice(forms))

@@ -6,8 +6,8 @@ from __future__ import annotations
 
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._common.tables import (
     UNLIMITED_WIDTH,
-    display_width,
     format_table,
+    measure_display_width,
     shorten_text,
 )
 
@@ -15,7 +15,7 @@ from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._common.tables 
 def test_columns_of_a_table_align_with_chinese_characters_and_accents() -> None:
     lines = format_table(("name", "rows"), [("订单", 1), ("cafe\u0301", 20), ("orders", 300)], right_aligned=(1,))
     assert lines == ["name    rows", "订单       1", "cafe\u0301      20", "orders   300"]
-    assert {display_width(line) for line in lines} == {12}
+    assert {measure_display_width(line) for line in lines} == {12}
 
 
 def test_empty_column_of_a_table_is_omitted() -> None:

@@ -59,7 +59,7 @@ def succeed_with(stdout: str) -> ExecResult:
 
 def test_engine_command_has_a_time_limit_inside_the_container() -> None:
     pods = FakePods(kw_0=succeed_with(STATUS))
-    assert build_engine(pods, timeout=7).node_status()[0].id == 1
+    assert build_engine(pods, timeout=7).read_node_status()[0].id == 1
     _pod, argv, timeout = pods.calls[0]
     assert argv == [
         *("timeout", "-s", "KILL", "7", "/kaiwudb/bin/kwbase", "node", "status", "--decommission", "--format=csv"),
@@ -70,7 +70,7 @@ def test_engine_command_has_a_time_limit_inside_the_container() -> None:
 
 def test_engine_command_uses_certificates_binary_and_port_of_the_pod() -> None:
     pods = FakePods(kw_0=succeed_with(STATUS))
-    build_engine(pods, certs_dir="/certs", binary="/opt/bini", sql_port=1).node_status()
+    build_engine(pods, certs_dir="/certs", binary="/opt/bini", sql_port=1).read_node_status()
     argv = pods.calls[0][1]
     assert argv[4] == "/opt/bini" and "--certs-dir=/certs" in argv and "--host=localhost:1" in argv
     assert "--insecure" not in argv
@@ -90,9 +90,9 @@ def test_engine_command_uses_certificates_binary_and_port_of_the_pod() -> None:
 def test_next_pod_is_tried_if_the_first_fails(failure: Answer) -> None:
     pods = FakePods(kw_0=failure, kw_1=succeed_with(STATUS))
     run = build_engine(pods)
-    assert run.node_status()[0].id == 1
+    assert run.read_node_status()[0].id == 1
     assert pods.called_pods == ["kw-0", "kw-1"]
-    run.node_status()
+    run.read_node_status()
     assert pods.called_pods[2:] == ["kw-1"]  # the one that served is asked first
 
 
@@ -102,7 +102,7 @@ def test_next_pod_is_tried_if_the_first_fails(failure: Answer) -> None:
 def test_api_error_that_affects_every_pod_is_not_retried(failure: KubeError) -> None:
     pods = FakePods(kw_0=failure, kw_1=succeed_with(STATUS))
     with pytest.raises(KubeError):
-        build_engine(pods).node_status()
+        build_engine(pods).read_node_status()
     assert pods.called_pods == ["kw-0"]
 
 
@@ -118,9 +118,9 @@ def test_timeout_doubles_while_the_database_is_slow() -> None:
     busy = build_engine(pods, timeout=8.0)
     for seconds in (8, 16, 30):
         with fails_with("timeout", f"({seconds} s)"):
-            busy.node_status()
-    busy.node_status()
-    busy.node_status()
+            busy.read_node_status()
+    busy.read_node_status()
+    busy.read_node_status()
     assert [argv[3] for _pod, argv, _timeout in pods.calls] == ["8", "16", "30", "30", "8"]
 
 
@@ -128,10 +128,10 @@ def test_timeout_does_not_grow_after_other_failures_or_an_explicit_limit() -> No
     pods = FakePods(kw_0=[KILLED, ExecResult(1, "", DIAL), succeed_with(STATUS)])
     engine = build_engine(pods, timeout=8.0)
     with fails_with("timeout"):
-        engine.sql("SELECT 1", timeout=0.1)
+        engine.run_sql_in_pod("SELECT 1", timeout=0.1)
     with fails_with("unreachable", pod="kw-0", command="sql"):
-        engine.sql("SELECT 1")
-    engine.node_status()
+        engine.run_sql_in_pod("SELECT 1")
+    engine.read_node_status()
     assert [argv[3] for _pod, argv, _timeout in pods.calls] == ["1", "8", "8"]
 
 
@@ -147,16 +147,16 @@ def test_no_further_pod_is_tried_after_the_total_timeout(monkeypatch: pytest.Mon
     pods = FakePods(kw_0=KILLED, kw_1=KILLED, kw_2=KILLED)
     monkeypatch.setattr(engine_module, "time", SimpleNamespace(monotonic=lambda: 8.0 * len(pods.calls)))
     with fails_with("timeout", pod="kw-1"):
-        build_engine(pods, timeout=8.0, total_timeout=16.0).node_status()
+        build_engine(pods, timeout=8.0, total_timeout=16.0).read_node_status()
 
 
 @pytest.mark.parametrize(("failure", "reason"), [(KILLED, "timeout"), (CUT, "cut")])
 def test_write_that_may_have_run_is_not_repeated(failure: Answer, reason: str) -> None:
     pods = FakePods(kw_0=failure, kw_1=succeed_with("INSERT 1\n"))
     with fails_with(reason):
-        build_engine(pods).sql("INSERT INTO t VALUES (1)")
+        build_engine(pods).run_sql_in_pod("INSERT INTO t VALUES (1)")
     assert pods.called_pods == ["kw-0"]
-    assert build_engine(pods).sql("SET CLUSTER SETTING a = 1", repeatable=True) == "INSERT 1\n"
+    assert build_engine(pods).run_sql_in_pod("SET CLUSTER SETTING a = 1", repeatable=True) == "INSERT 1\n"
 
 
 @pytest.mark.parametrize(
@@ -167,7 +167,7 @@ def test_write_that_may_have_run_is_not_repeated(failure: Answer, reason: str) -
     ],
 )
 def test_query_is_repeated_once_if_the_connection_to_every_pod_was_lost(pods: FakePods, called_pods: list[str]) -> None:
-    assert build_engine(pods).node_status()[0].id == 1 and pods.called_pods == called_pods
+    assert build_engine(pods).read_node_status()[0].id == 1 and pods.called_pods == called_pods
 
 
 @pytest.mark.parametrize(
@@ -177,7 +177,7 @@ def test_query_is_repeated_once_if_the_connection_to_every_pod_was_lost(pods: Fa
 def test_query_that_fails_everywhere_ends_with_an_error(failure: Answer, called_pods: list[str]) -> None:
     pods = FakePods(kw_0=failure, kw_1=failure)
     with pytest.raises(EngineError):
-        build_engine(pods).node_status()
+        build_engine(pods).read_node_status()
     assert pods.called_pods == called_pods
 
 
@@ -193,7 +193,7 @@ def test_query_that_fails_everywhere_ends_with_an_error(failure: Answer, called_
 )
 def test_init_with_unknown_outcome_is_not_sent_to_another_pod(failure: Answer) -> None:
     pods = FakePods(kw_0=failure, kw_1=succeed_with(""))
-    assert build_engine(pods).init("kw-0")[0] == "not_ready" and pods.called_pods == ["kw-0"]
+    assert build_engine(pods).initialize_cluster("kw-0")[0] == "not_ready" and pods.called_pods == ["kw-0"]
 
 
 @pytest.mark.parametrize(
@@ -205,18 +205,18 @@ def test_init_with_unknown_outcome_is_not_sent_to_another_pod(failure: Answer) -
 )
 def test_init_fails_if_exec_is_forbidden_or_the_binary_is_missing(failure: Answer, reason: str) -> None:
     with fails_with(reason):
-        build_engine(FakePods(kw_0=failure)).init("kw-0")
+        build_engine(FakePods(kw_0=failure)).initialize_cluster("kw-0")
 
 
 def test_write_goes_to_the_next_pod_if_the_first_refused_the_connection() -> None:
     pods = FakePods(kw_0=ExecResult(1, "", DIAL), kw_1=succeed_with("INSERT 1\n"))
-    assert build_engine(pods).sql("INSERT INTO t VALUES (1)") == "INSERT 1\n"
+    assert build_engine(pods).run_sql_in_pod("INSERT INTO t VALUES (1)") == "INSERT 1\n"
     assert pods.calls[1][1][-1] == "--execute=INSERT INTO t VALUES (1)"
 
 
 def test_query_without_a_running_pod_fails() -> None:
     with fails_with("no_pod"):
-        Engine(PROFILES["kwdb"], FakePods(), list).node_status()
+        Engine(PROFILES["kwdb"], FakePods(), list).read_node_status()
 
 
 def test_decommission_does_not_wait_and_reports_remaining_replicas() -> None:
@@ -234,11 +234,11 @@ def test_decommission_without_a_node_id_is_refused() -> None:
 @pytest.mark.parametrize(
     ("query", "stdout", "answer"),
     [
-        (lambda e: e.node_id("kw-0"), "node_id\n3\n", 3),
-        (lambda e: e.cluster_id(), "value\n5ab2-x\n", "5ab2-x"),
+        (lambda e: e.read_node_id("kw-0"), "node_id\n3\n", 3),
+        (lambda e: e.read_cluster_id(), "value\n5ab2-x\n", "5ab2-x"),
         (lambda e: e.run_query("SELECT 1"), "a,b\n1,NULL\n", [{"a": "1", "b": None}]),
-        (lambda e: e.setting("version"), "version\n20.2\n", "20.2"),
-        (lambda e: e.setting("version"), "version\n", ""),
+        (lambda e: e.read_setting("version"), "version\n20.2\n", "20.2"),
+        (lambda e: e.read_setting("version"), "version\n", ""),
     ],
 )
 def test_node_id_cluster_id_setting_and_rows_are_read_from_csv(
@@ -248,7 +248,7 @@ def test_node_id_cluster_id_setting_and_rows_are_read_from_csv(
 
 
 @pytest.mark.parametrize(
-    "query", [lambda e: e.node_id("kw-0"), lambda e: e.cluster_id("kw-0"), lambda e: e.node_status()]
+    "query", [lambda e: e.read_node_id("kw-0"), lambda e: e.read_cluster_id("kw-0"), lambda e: e.read_node_status()]
 )
 def test_unreadable_output_is_an_error(query: Callable[[Engine], object]) -> None:
     with fails_with("output", pod="kw-0"):
@@ -257,12 +257,12 @@ def test_unreadable_output_is_an_error(query: Callable[[Engine], object]) -> Non
 
 def test_query_whose_output_was_lost_is_repeated_once() -> None:
     """A busy machine can lose the output of a command in a pod, although the command succeeds."""
-    assert build_engine(FakePods(kw_0=[succeed_with(""), succeed_with("node_id\n3\n")])).node_id("kw-0") == 3
+    assert build_engine(FakePods(kw_0=[succeed_with(""), succeed_with("node_id\n3\n")])).read_node_id("kw-0") == 3
     assert build_engine(FakePods(kw_0=[succeed_with(""), succeed_with("a\n1\n")])).run_queries("SELECT a") == [
         [{"a": "1"}]
     ]
     status = FakePods(kw_0=[succeed_with("id,address\n1"), succeed_with(STATUS)])
-    assert build_engine(status).node_status()[0].id == 1 and len(status.calls) == 2
+    assert build_engine(status).read_node_status()[0].id == 1 and len(status.calls) == 2
 
 
 # ---- several queries at once, and over a SQL session
@@ -297,7 +297,7 @@ def test_queries_over_a_session_start_no_process_in_a_pod() -> None:
         ranges_no_leases=[{"range_id": "1"}, {"range_id": "2"}],
     )
     run = build_engine(pods, query_session=session)
-    (node,) = run.node_status()
+    (node,) = run.read_node_status()
     assert (node.id, node.is_available, node.gossiped_replicas, node.is_decommissioning) == (4, True, 7, True)
     assert run.read_decommission_state(4) == (True, 2)
     assert run.run_query("SELECT range_id FROM ranges_no_leases")[0] == {"range_id": "1"}
@@ -307,12 +307,12 @@ def test_queries_over_a_session_start_no_process_in_a_pod() -> None:
 def test_command_line_is_used_if_no_session_is_possible() -> None:
     session = FakeSession()
     run = build_engine(FakePods(kw_0=succeed_with(STATUS)), query_session=session)
-    assert [run.node_status()[0].id, run.node_status()[0].id] == [1, 1] and session.queries == 1
+    assert [run.read_node_status()[0].id, run.read_node_status()[0].id] == [1, 1] and session.queries == 1
 
 
 def test_query_for_one_pod_does_not_use_the_session() -> None:
     pods, session = FakePods(kw_0=succeed_with("node_id\n3\n")), FakeSession(node_id=[{"node_id": "1"}])
-    assert build_engine(pods, query_session=session).node_id("kw-0") == 3 and session.queries == 0
+    assert build_engine(pods, query_session=session).read_node_id("kw-0") == 3 and session.queries == 0
 
 
 @pytest.mark.parametrize(

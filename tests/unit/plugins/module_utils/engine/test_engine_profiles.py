@@ -91,7 +91,7 @@ def test_versions_are_the_same_release_if_the_numbers_that_both_have_are_equal(
     ],
 )  # fmt: skip
 def test_cluster_version_follows_from_the_release(profile: str, version: tuple[int, ...] | None, known: str) -> None:
-    assert profiles.newest_cluster_version(PROFILES[profile], version) == known
+    assert profiles.find_newest_cluster_version(PROFILES[profile], version) == known
 
 
 def test_cluster_versions_increase_with_releases() -> None:
@@ -125,4 +125,4 @@ def test_cluster_versions_are_compared_by_number(one: str, other: str, older: bo
 def test_downgrade_lists_time_series_formats_that_the_older_release_cannot_read(
     source: tuple[int, ...] | None, target: tuple[int, ...] | None, since: list[tuple[int, ...]]
 ) -> None:
-    assert [each.since for each in profiles.unreadable_series_formats(PROFILES["kwdb"], source, target)] == since
+    assert [each.since for each in profiles.list_unreadable_series_formats(PROFILES["kwdb"], source, target)] == since

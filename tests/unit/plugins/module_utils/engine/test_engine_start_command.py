@@ -18,7 +18,7 @@ from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._engine.start_c
     build_start_command,
     parse_start_command,
     parse_start_settings,
-    wrap_start_command,
+    wrap_in_preparation_script,
 )
 
 JOIN = [f"kw-{i}.kw.db.svc.cluster.local:26257" for i in range(3)]
@@ -81,7 +81,9 @@ def test_binary_and_tls_settings_are_parsed_from_a_generated_start_command(
             certs_dir=certs_dir,
             binary=binary,
         )
-        container = {"command": wrap_start_command(command, add_locality=zoned, copy_certificates=bool(certs_dir))}
+        container = {
+            "command": wrap_in_preparation_script(command, add_locality=zoned, copy_certificates=bool(certs_dir))
+        }
         assert parse_start_settings(container) == StartSettings(
             binary or PROFILES[profile].binary, certs_dir is None, certs_dir
         )
@@ -96,7 +98,7 @@ def test_pod_deletes_old_log_files_of_time_series(tmp_path: Path) -> None:
                 file.truncate(size * 10**6)
             os.utime(logs / name, (10**9 - age, 10**9 - age))
     (logs / "TsEngine.log").symlink_to("TsEngine.2026-12-00.log")
-    command = wrap_start_command(
+    command = wrap_in_preparation_script(
         ["sh", "-c", "sleep 2", f"--store={tmp_path}"], add_locality=True, copy_certificates=False
     )
     words = [word.replace("sleep 3600", "sleep 0.2") for word in command]

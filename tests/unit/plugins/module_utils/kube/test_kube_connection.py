@@ -67,7 +67,7 @@ def file(tmp_path: Path) -> str:
 
 
 def authorization(client: Client) -> str:
-    return client.connection.identity.current_credentials().authorization
+    return client.connection.identity.get_or_fetch_credentials().authorization
 
 
 # ---- server and proxy
@@ -99,7 +99,7 @@ def test_service_account_of_the_pod_is_used_only_with_in_cluster_and_only_in_a_p
     if not missing:
         found = connection.build_connection_from_options({"in_cluster": True})
         assert (found.server, found.tls.authorities) == ("https://[fd00::1]:443", "my-ca.crt")
-        assert found.identity.current_credentials().authorization == "Bearer my-token"
+        assert found.identity.get_or_fetch_credentials().authorization == "Bearer my-token"
 
 
 def test_default_kubeconfig_may_begin_with_a_tilde(file: str, monkeypatch: pytest.MonkeyPatch) -> None:
@@ -128,7 +128,7 @@ def test_proxy_option_wins_over_kubeconfig_and_environment(monkeypatch: pytest.M
     given = {**named, "proxy": "http://me:x@option.example"}
     proxies = [Client(options).connection.proxy for options in ({"host": "https://api.test:6443"}, named, given)]
     assert proxies == ["http://environment.example", "http://file.example", "http://me:x@option.example"]
-    assert Client(named).kubeconfig_cluster_entry()["proxy-url"] == "http://file.example"
+    assert Client(named).build_kubeconfig_cluster_entry()["proxy-url"] == "http://file.example"
 
 
 @pytest.mark.parametrize(
@@ -251,7 +251,8 @@ def test_invalid_kubeconfig_is_refused_with_its_path(file: str, monkeypatch: pyt
 
 def test_exported_kubeconfig_entry_has_the_tls_settings_of_the_connection() -> None:
     entries = [
-        Client({"host": "https://a.example", "validate_certs": verify}).kubeconfig_cluster_entry() for verify in (True, False)
+        Client({"host": "https://a.example", "validate_certs": verify}).build_kubeconfig_cluster_entry()
+        for verify in (True, False)
     ]
     assert entries == [{"server": "https://a.example"}, {"server": "https://a.example", "insecure-skip-tls-verify": True}]
 
@@ -300,7 +301,7 @@ def test_random_connection_options_are_refused_without_a_crash(seed: int) -> Non
         try:
             connection.build_connection_from_options(
                 {"kubeconfig": damage_randomly(FULL, chance), **more}
-            ).identity.current_credentials()
+            ).identity.get_or_fetch_credentials()
             usable += 1
         except KubeError as error:
             assert error.reason == "ConfigInvalid"
@@ -328,7 +329,7 @@ def test_credentials_of_a_kubeconfig_are_not_sent_without_tls_but_impersonation_
     user = {**TOKEN, "as": "Ann Lee", "as-uid": 7, "as-groups": ["a", "b"], "as-user-extra": {"x/y": ["z"], "no": None}}
     options = {"kubeconfig": kubeconfig(user=user, server="http://a.example")}
     identity = Client(options).connection.identity
-    assert identity.build_auth_headers(identity.current_credentials()) == (
+    assert identity.build_auth_headers(identity.get_or_fetch_credentials()) == (
         ("Impersonate-User", "Ann Lee"),
         ("Impersonate-Uid", "7"),
         ("Impersonate-Group", "a"),
@@ -346,7 +347,7 @@ def test_token_file_is_read_again_after_a_minute(tmp_path: Path, monkeypatch: py
     for seconds, text, token in ((0.0, "one\n", "one"), (0.0, "two\r\n", "one"), (60.0, "two\r\n", "two")):
         file.write_text(text)
         now.seconds = seconds
-        assert user.current_credentials().authorization == f"Bearer {token}"
+        assert user.get_or_fetch_credentials().authorization == f"Bearer {token}"
 
 
 def write_login_program(folder: Path, script: str) -> dict[str, Any]:
@@ -380,7 +381,7 @@ def test_login_program_beside_the_kubeconfig_gives_the_token_unless_the_user_has
     for more, expected in (({}, "Bearer t0ken"), (certificate, "")):
         (tmp_path / "config").write_text(json.dumps(kubeconfig(user={"exec": plugin, **more})))
         identity = connection.build_connection_from_options({"kubeconfig": str(tmp_path / "config")}).identity
-        assert identity.current_credentials().authorization == expected
+        assert identity.get_or_fetch_credentials().authorization == expected
 
 
 @pytest.mark.parametrize(
@@ -403,8 +404,8 @@ def test_token_of_an_openid_auth_provider_is_used() -> None:
     token = ".".join(base64.urlsafe_b64encode(json.dumps(part).encode()).decode().rstrip("=") for part in parts) + ".x"
     given = {"name": "oidc", "config": {"id-token": token}}
     identity = Client({"kubeconfig": kubeconfig(user={"auth-provider": given})}).connection.identity
-    first = identity.current_credentials()
-    assert first.authorization == f"Bearer {token}" and identity.current_credentials() is first
+    first = identity.get_or_fetch_credentials()
+    assert first.authorization == f"Bearer {token}" and identity.get_or_fetch_credentials() is first
     with fails_with("ConfigInvalid", "auth-provider"):
         authorization(Client({"kubeconfig": kubeconfig(user={"auth-provider": {"name": "azure"}})}))
 
@@ -414,11 +415,11 @@ def test_no_log_hides_only_the_secrets_of_a_kubeconfig_and_not_its_other_values(
     program = {"command": "login", "args": ["get-token", "--client-secret", "s1", "--password=s2"]}
     given = kubeconfig(user={**TOKEN, "exec": program}, **{"proxy-url": "http://me:s3@proxy.example"})
     params = {"kubeconfig": given, "proxy": "http://me:s4@proxy.example", "host": "https://a.example", "context": "a"}
-    hidden = {*connection_options.nested_texts(given), "password-of-sql"}
-    options = connection_options.connection_options_of(SimpleNamespace(params=params, no_log_values=hidden))  # type: ignore[arg-type]
+    hidden = {*connection_options.iterate_nested_texts(given), "password-of-sql"}
+    options = connection_options.read_connection_options(SimpleNamespace(params=params, no_log_values=hidden))  # type: ignore[arg-type]
     assert options == {**dict.fromkeys(connection_options.AUTH_ARGS), **params}
     assert hidden == {"hunter2", "s1", "--password=s2", "me:s3", "me:s4", "password-of-sql"}
     for text, still_hidden in (("/home/me/.kube/config", set()), ("token: x\n", {"token: x\n"})):
         module: Any = SimpleNamespace(params={"kubeconfig": text}, no_log_values={text})
-        connection_options.connection_options_of(module)
+        connection_options.read_connection_options(module)
         assert module.no_log_values == still_hidden

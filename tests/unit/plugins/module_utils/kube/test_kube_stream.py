@@ -128,7 +128,7 @@ def test_closing_a_port_forward_ends_its_connections_threads_and_sockets(is_clos
             connection.connect(address)
             assert echo(connection, b"x") == b"x"
             if is_closed_early:
-                relay.cut()
+                relay.close_all_connections()
                 assert connection.recv(1) == b""
         assert not [thread for thread in threading.enumerate() if thread.name == "kaiwudb-port-forward"]
         assert connection.recv(1) == b"" and relay.error is None

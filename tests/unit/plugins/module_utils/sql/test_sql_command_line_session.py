@@ -20,7 +20,7 @@ class FakeEngine:
         self.answer = answer
         self.sent: list[tuple[str, dict[str, Any]]] = []
 
-    def sql(self, text: str, **options: Any) -> str:
+    def run_sql_in_pod(self, text: str, **options: Any) -> str:
         self.sent.append((text, options))
         if isinstance(self.answer, EngineError):
             raise self.answer

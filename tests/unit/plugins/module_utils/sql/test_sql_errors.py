@@ -25,7 +25,7 @@ from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._sql import err
     ],
 )
 def test_reason_code_follows_from_sqlstate_or_message(sqlstate: str | None, message: str, reason: str) -> None:
-    assert errors.reason_code_of(sqlstate, message) == reason
+    assert errors.classify_sql_error(sqlstate, message) == reason
 
 
 @pytest.mark.parametrize(("facts", "message"), [

@@ -45,7 +45,7 @@ def test_times_are_converted_to_iso_8601() -> None:
     ],
 )
 def test_time_is_formatted_like_a_cast_to_string_in_the_engine(sent: str, expected: str) -> None:
-    assert json_values.format_time_like_cast(sent) == expected
+    assert json_values.format_time_like_string_cast(sent) == expected
 
 
 def test_duplicate_column_names_get_a_number() -> None:

@@ -112,7 +112,7 @@ class Server:
     def __exit__(self, *_exc: object) -> None:
         self.relay_events.append("closed")
 
-    def cut(self) -> None:
+    def close_all_connections(self) -> None:
         self.relay_events.append("cut")
 
 
@@ -290,7 +290,7 @@ def test_streamed_rows_are_text_and_an_error_among_them_sends_no_cancel_request(
 def test_only_queries_of_the_collection_get_limit_all(server: Server) -> None:
     server.answers = [encode_result({"a": INT4}, ["1"])] * 2
     with build_session(server) as session:
-        assert session.rows_as_text("SELECT a FROM own") == [{"a": "1"}]
+        assert session.read_text_rows("SELECT a FROM own") == [{"a": "1"}]
         session.run(Statement(1, "SELECT a FROM users"), None)
     assert b"FROM own LIMIT ALL\0" in server.received and b"FROM users\0" in server.received
 

@@ -9,7 +9,7 @@ from typing import Any
 
 import pytest
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._kube.errors import KubeError
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._sql.errors import SqlError, reason_code_of
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._sql.errors import SqlError, classify_sql_error
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._sql.pods import DatabasePod
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._sql.run import (
     StatementReport,
@@ -121,7 +121,7 @@ def test_login_and_permission_errors_are_not_retried_at_another_pod(failure: Exc
     ("failure", "reason"),
     [
         (SqlError("connection", "lost", may_have_run=True), "connection"),
-        (SqlError(reason_code_of("40003"), "result is ambiguous", sqlstate="40003"), "outcome_unknown"),
+        (SqlError(classify_sql_error("40003"), "result is ambiguous", sqlstate="40003"), "outcome_unknown"),
     ],
 )
 def test_statement_that_may_have_run_is_not_repeated(failure: SqlError, reason: str) -> None:

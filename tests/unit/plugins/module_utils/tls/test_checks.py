@@ -15,7 +15,7 @@ from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._tls.certificat
     join_certificates,
 )
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._tls.checks import find_certificate_faults
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._tls.expiry import expiry_times
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._tls.expiry import find_expiry_time_by_file
 from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.tls.certificate_files import (
     BOTH,
     CA,
@@ -249,7 +249,7 @@ def test_faults_of_openssl_version_1_certificates_are_reported() -> None:
 def test_malformed_certificate_is_reported_without_a_crash(text: str) -> None:
     for key in VALID:
         assert key in {fault.key for fault in find_certificate_faults(VALID | {key: text}, NAMES, NOW)}
-    assert expiry_times({"node.crt": text}) == {}
+    assert find_expiry_time_by_file({"node.crt": text}) == {}
 
 
 def test_fault_messages_name_the_file_and_contain_no_private_key() -> None:

@@ -28,22 +28,25 @@ from cryptography.hazmat.primitives.serialization import (
 
 def test_each_file_expires_with_its_earliest_certificate() -> None:
     files = VALID | {"ca.crt": CA.certificate + create_ca_with(None, "kw", end=NOW - DAY).certificate}
-    assert expiry.expiry_times(files) == {
+    assert expiry.find_expiry_time_by_file(files) == {
         "ca.crt": NOW - DAY,
         "node.crt": NOW + 365 * DAY,
         "client.root.crt": NOW + 365 * DAY,
     }
     assert (
-        expiry.days_until_expiry(files, NOW),
-        expiry.days_until_expiry(VALID, NOW),
-        expiry.days_until_expiry({}, NOW),
+        expiry.count_days_until_expiry(files, NOW),
+        expiry.count_days_until_expiry(VALID, NOW),
+        expiry.count_days_until_expiry({}, NOW),
     ) == (-1, 365, None)
 
 
 def test_renewal_is_due_after_two_thirds_of_a_certificates_lifetime_and_four_fifths_of_a_cas() -> None:
     """Both lifetimes include the day by which they are backdated."""
     second, ca = timedelta(seconds=1), create_ca("kw", days=99, now=NOW).certificate
-    assert [bool(expiry.renewal_reason(VALID, NOW + 243 * DAY + late * second)) for late in (0, 1)] == [False, True]
+    assert [bool(expiry.explain_why_renewal_is_due(VALID, NOW + 243 * DAY + late * second)) for late in (0, 1)] == [
+        False,
+        True,
+    ]
     assert [expiry.needs_new_ca(ca, NOW + 79 * DAY + late * second) for late in (0, 1)] == [False, True]
 
 
@@ -52,4 +55,4 @@ def test_switch_to_a_new_ca_is_due_with_the_first_certificate_that_must_be_renew
     earlier_ca = create_ca_with(None, "kw", key=load_pem_private_key(CA.key.encode(), None), end=NOW - DAY / 2)
     files = VALID | pair_to_files("node", issue_node(CA, days=89)) | {"ca.crt": earlier_ca.certificate + CA.certificate}
     assert find_certificate_faults(files, NAMES, NOW) == []
-    assert expiry.ca_replacement_time(files, NOW, NOW) == NOW + 59 * DAY
+    assert expiry.calculate_switch_time_to_new_ca(files, NOW, NOW) == NOW + 59 * DAY

@@ -90,10 +90,10 @@ def test_stream_with_a_missing_table_is_refused() -> None:
 
 def test_deploy_leaves_out_streams_whose_tables_are_missing() -> None:
     wanted = declared.parse_declared_objects({"streams": [HOURLY]})
-    assert streams.find_missing_tables_by_stream(wanted.streams, declared.answer_as_new_cluster) == {
+    assert streams.find_missing_tables_by_stream(wanted.streams, declared.answer_query_as_new_cluster) == {
         "hourly": "history.hourly, plant.m"
     }
-    assert wanted.without_streams_that_lack_tables(declared.answer_as_new_cluster).streams == ()
+    assert wanted.without_streams_that_lack_tables(declared.answer_query_as_new_cluster).streams == ()
 
 
 @pytest.mark.parametrize(("given", "option"), [
