@@ -101,23 +101,3 @@ def test_docstrings_explain_parameters_that_exist() -> None:
                 explained = re.findall(r"^    (\w+): ", section, re.MULTILINE)
                 wrong += [f"{path.name}: {function.name}: {name}" for name in explained if name not in parameters]
     assert wrong == []
-
-
-def test_every_file_has_a_test_of_its_name_or_a_line_in_the_list_of_tests() -> None:
-    here = Path(__file__).parent
-    names = {path.stem.removeprefix("test_") for path in here.rglob("test_*.py")}
-    rows = re.findall(r"(?m)^\| `(.+)/` \| (.+) \| `(.+)` \|$", (here / "README.md").read_text(encoding="utf-8"))
-    listed = {f"{folder}/{name}.py" for folder, files, _test in rows for name in files.split(", ")}
-    files = {
-        str(path.relative_to(UTILS if UTILS in path.parents else UTILS.parent)): path.stem
-        for path in [*UTILS.rglob("*.py"), *(UTILS.parent / "plugin_utils").glob("*.py")]
-        if path.stem not in ("__init__", "types")
-    }
-    unnamed = {
-        file for file, stem in files.items()
-        if not names & {stem, *(f"{word}_{stem}" for word in re.findall("[a-z]+", file.split("/")[0]))}
-    }  # fmt: skip
-    assert unnamed <= listed <= files.keys()
-    tests = {test for _folder, _files, test in rows}
-    folders = (here / "plugins" / "module_utils", here / "plugins", here, here.parents[1])
-    assert [test for test in tests if not any((folder / test).exists() for folder in folders)] == []

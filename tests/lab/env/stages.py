@@ -165,10 +165,10 @@ def snapshot(log: Path, echo: bool) -> list[Check]:
     return [
         _checked(
             f"{tool} of {version}",
-            [environment.venv / "bin" / "python", ws.REPO / "tests" / "tools" / f"{tool}.py", tree, version],
-            log, echo, cwd=ws.REPO, env=ws.ansible_env(environment),
+            [environment.venv / "bin" / "python", ws.REPO / "tests" / "tools" / f"{tool}.py", *arguments],
+            log, echo, cwd=ws.REPO, env={**ws.ansible_env(environment), "PYTHONPATH": ws.TREE},
         )
-        for tool in ("interface", "record_states")
+        for tool, arguments in (("interface", (tree, version)), ("record_states", (version,)))
     ]  # fmt: skip
 
 

@@ -2,8 +2,7 @@
 # Copyright (c) 2026, kaiwudb.kubernetes contributors
 """A World with a StatefulSet controller that creates pods from templates, revision by revision.
 
-Its state can be saved as data, and continued later. tests/tools/record_states.py also runs it with the code of earlier
-releases, so it imports the collection only through C(world).
+Its state can be saved as data, and continued later.
 """
 
 from __future__ import annotations

@@ -41,7 +41,6 @@ class Story:
         world: Arguments for LivingWorld.
         fails: The reason with which the run fails, if it does.
         then: The runs that the user starts afterwards, one after the other.
-        needs_later_release: Whether it needs a later release than the first.
     """
 
     name: str
@@ -50,7 +49,6 @@ class Story:
     world: dict[str, Any] = field(default_factory=dict)
     fails: str = ""
     then: tuple[Command, ...] = ()
-    needs_later_release: bool = False
 
 
 NEW = {"image": IMAGE, "security": "insecure", "storage": "local"}
@@ -81,7 +79,6 @@ STORIES = (
         "create_secure",
         Command(options={**NEW, "security": "generated", "certificate_days": 3600}),
         world={"empty": True},
-        needs_later_release=True,
     ),
     Story("scale_out", Command(options={"replicas": 4, "volumes": "wipe"})),
     Story("scale_in", Command(options={"replicas": 3}), world={"replicas": 4}),

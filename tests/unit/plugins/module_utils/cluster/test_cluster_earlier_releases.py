@@ -14,12 +14,9 @@ from pathlib import Path
 from typing import Any
 
 import pytest
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._sql.engine_queries import QueryRunner
 from ansible_collections.kaiwudb.kubernetes.tests.tools import interface
-from ansible_collections.kaiwudb.kubernetes.tests.tools.record_states import (
-    later_release_runner,
-    query_runner_class,
-    result_keys,
-)
+from ansible_collections.kaiwudb.kubernetes.tests.tools.record_states import record_story, result_keys
 from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.living_world import (
     LivingWorld,
     as_if_connected,
@@ -65,7 +62,7 @@ def restore_world(
     saved_objects = {name: objects[number] for name, number in state["world"]["objects"].items()}
     world = LivingWorld.from_state(use_fake_clock(monkeypatch), {**state["world"], "objects": saved_objects})
     world.rights = read_rights_of_release(release)
-    monkeypatch.setattr(query_runner_class(), "__call__", as_if_connected(query_runner_class().__call__))
+    monkeypatch.setattr(QueryRunner, "__call__", as_if_connected(QueryRunner.__call__))
     return world
 
 
@@ -131,10 +128,7 @@ def test_run_of_an_earlier_release_is_completed(
 
 
 def test_tool_that_records_states_for_later_releases_still_works(monkeypatch: pytest.MonkeyPatch) -> None:
-    """The tests of later releases need these states.
-
-    The tool finds parts of the code by name and runs only before a release.
-    """
-    world = LivingWorld(use_fake_clock(monkeypatch))
-    monkeypatch.setattr(query_runner_class(), "__call__", as_if_connected(query_runner_class().__call__))
-    assert later_release_runner()(world, Command(options={"paused": True}))["steps"] == ["pause"]
+    """The tests of later releases need these states, but the tool runs only before a release."""
+    states = list(record_story(STORY_BY_NAME["pause"], monkeypatch))
+    assert {state["ended"] for state in states[:-1]} == {"killed"} and states[-1]["ended"] == "done"
+    assert "steps" in states[-1]["returns"]
