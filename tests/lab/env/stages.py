@@ -42,7 +42,7 @@ class Stage:
     """
 
     name: str
-    helper_seconds: Callable[[Path, bool], list[Check]]
+    work: Callable[[Path, bool], list[Check]]
     after_lab: bool = False
     nodes: bool = False
     newer: bool = False
