@@ -139,12 +139,14 @@ def test_role_has_no_default_values(role):
 
 
 @pytest.mark.parametrize("path", sorted((ROOT / "plugins/filter").glob("*.py")), ids=lambda path: path.stem)
-def test_parameters_of_a_filter_have_their_documented_names(path):
+def test_parameters_of_a_filter_have_their_documented_names_and_defaults(path):
     """Users may give them by name."""
     plugin = generate.import_file(f"plugins.filter.{path.stem}")
     [function] = plugin.FilterModule().filters().values()
-    _input, *parameters = inspect.signature(function).parameters
-    assert parameters == [name for name in yaml.safe_load(plugin.DOCUMENTATION)["options"] if name != "_input"]
+    options, parameters = yaml.safe_load(plugin.DOCUMENTATION)["options"], inspect.signature(function).parameters
+    assert list(parameters)[1:] == [name for name in options if name != "_input"]
+    defaults = {name: option["default"] for name, option in options.items() if "default" in option}
+    assert {name: parameters[name].default for name in defaults} == defaults
 
 
 def test_playbook_writes_to_the_current_directory_if_pwd_is_not_set():

@@ -14,6 +14,14 @@ from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._modules.kaiwud
     SleepTask,
     create_task,
 )
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._modules.kaiwudb_cluster_adopt import AdoptTask
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._modules.kaiwudb_node_decommission import (
+    DecommissionTask,
+)
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._modules.kaiwudb_node_maintenance import (
+    MaintenanceTask,
+)
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._modules.kaiwudb_node_replace import ReplaceTask
 from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.fakes import Client, Clock
 from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.runs import KW, refused, run_once
 
@@ -28,6 +36,18 @@ def module_with(**params: Any) -> Any:
 )
 def test_option_state_decides_the_task(state: str, task: type) -> None:
     assert type(create_task(module_with(state=state, confirm="kw"))) is task
+
+
+@pytest.mark.parametrize(("task", "flags"), [
+    (ClusterTask(KW), "writes_journal may_create grows_volumes continues_rollback returns_differences"),
+    (RemovalTask(KW), "may_create is_removal"),
+    (SleepTask, "writes_journal accepts_stopped"),
+    (AdoptTask, "writes_journal may_create grows_volumes"),
+    *((task, "writes_journal") for task in (DecommissionTask, MaintenanceTask, ReplaceTask)),
+])  # fmt: skip
+def test_task_may_do_only_what_its_module_is_for(task: object, flags: str) -> None:
+    """For example, the maintenance of a node must not enlarge volumes or continue a rollback."""
+    assert {name for name in dir(task) if getattr(task, name) is True} == set(flags.split())
 
 
 def test_password_of_a_user_is_hidden_in_the_result_but_not_its_name() -> None:

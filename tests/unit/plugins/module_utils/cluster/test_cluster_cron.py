@@ -21,6 +21,7 @@ MINUTE = 34  # of the cluster called db/kw
     ("typed", "fields", "zone"),
     [
         ("0 * * * *", "0 * * * *", "UTC"),
+        ("0-59 0-23 1-31 1-12 0-7", "0-59 0-23 1-31 1-12 0-7", "UTC"),  # the limits of each field
         ("30 2 * * 1-5", "30 2 * * 1-5", "UTC"),
         ("*/15 0-6,22 * JAN-mar MON", "*/15 0-6,22 * jan-mar mon", "UTC"),
         ("0 2 * * * Asia/Shanghai", "0 2 * * *", "Asia/Shanghai"),
@@ -62,7 +63,8 @@ def test_time_without_time_zone_is_explained_unless_local_time_is_utc() -> None:
 @pytest.mark.parametrize(
     "typed",
     ["0 0 2 * * *", "60 * * * *", "0 24 * * *", "5-1 * * * *", "*/0 * * * *", "0 2 * * xyz", "tomorrow", "daily 25:00", "every 7 hours", "every 0 hours",
-     "daily 02:30 or so", "02:30 +05:30", "UTC", "* * * *", "1440", "every 40 min", "02:30 +15:00"],
+     "daily 02:30 or so", "02:30 +05:30", "UTC", "* * * *", "1440", "every 40 min", "02:30 +15:00",
+     "0 0 0 * *", "0 0 32 * *", "0 0 * 0 *", "0 0 * 13 *", "0 0 * * 8"],
 )  # fmt: skip
 def test_invalid_schedule_is_refused(typed: str) -> None:
     with pytest.raises(ValueError, match="is not allowed"):

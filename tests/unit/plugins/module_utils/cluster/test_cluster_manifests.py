@@ -188,6 +188,13 @@ def test_only_the_missing_default_security_context_is_attributed_to_an_earlier_r
     )
 
 
+def test_restricted_container_meets_the_pod_security_standard_and_has_a_read_only_image() -> None:
+    assert pod_spec(run_as="restricted")["containers"][0]["securityContext"] == {
+        "runAsNonRoot": True, "runAsUser": 1000, "runAsGroup": 1000, "allowPrivilegeEscalation": False,
+        "capabilities": {"drop": ["ALL"]}, "seccompProfile": {"type": "RuntimeDefault"}, "readOnlyRootFilesystem": True,
+    }  # fmt: skip
+
+
 def test_restricted_user_has_another_file_system_group_than_root() -> None:
     """With the same group, the kubelet would not change the owner of files that root created, and the restricted user could not write them."""
     as_root, restricted = (pod_spec(run_as=name)["securityContext"] for name in ("image", "restricted"))

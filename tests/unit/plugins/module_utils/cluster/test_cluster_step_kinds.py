@@ -111,7 +111,8 @@ def test_only_waiting_steps_and_parts_count_as_no_change() -> None:
 
 
 def test_rights_are_checked_in_the_namespace_except_for_nodes_and_volumes() -> None:
-    for _verb, resource, _group, is_namespaced in missing_rights.list_rights_of_all_steps():
+    rights = {*missing_rights.list_rights_of_all_steps(), *missing_rights.SECRET_REMOVAL_RIGHTS}
+    for _verb, resource, _group, is_namespaced in rights:
         assert is_namespaced is (resource not in ("nodes", "persistentvolumes")), resource
 
 

@@ -1,0 +1,197 @@
+# Copyright (c) 2026, kaiwudb.kubernetes contributors
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Constants agree with what the documentation promises, and with facts of Kubernetes, the database and other programs."""
+
+from __future__ import annotations
+
+import dataclasses
+import unicodedata
+from pathlib import Path
+from typing import Any
+
+import pytest
+from ansible_collections.kaiwudb.kubernetes.plugins.action import kaiwudb_cluster, kaiwudb_show
+from ansible_collections.kaiwudb.kubernetes.plugins.inventory.clusters import InventoryModule
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup import bucket, older_formats, scheduled
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.live import server
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.plan.step import CertificateStep
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.run import figures, lock
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.spec.certificates import CA_DAYS
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.state import (
+    growth,
+    journal,
+    ranges,
+    store_identity,
+)
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.state.observed import Observed
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._common.times import parse_duration
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._engine import profiles
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._host_storage.plan import MIN_DEVICE_BYTES
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._kube import (
+    connection,
+    credentials,
+    kubeconfig,
+    resources,
+    retries,
+)
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._sql import run, script, session, statements
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._sql.objects import change, declared, settings
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._tls import expiry
+from ansible_collections.kaiwudb.kubernetes.plugins.plugin_utils import waves
+from ansible_collections.kaiwudb.kubernetes.tests.unit.failures import refuses_option
+from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.sql.objects.recorded_database import (
+    plan_changes,
+)
+from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.tls.certificate_files import DAY, NOW, VALID
+
+ROOT = Path(__file__).resolve().parents[2]
+WORDS: dict[float, str] = {3: "three", 10: "ten"}
+
+# ---- promises of the documentation
+
+
+@pytest.mark.parametrize(("page", "promise", "value"), [
+    ("docs/en/how-it-works.md", "The lock of a killed run expires after {} s", lock.LEASE_SECONDS),
+    ("docs/en/day-to-day.md", "runs a file of up to {} MB", script.MAX_FILE_BYTES // 10**6),
+    ("docs/en/live-page.md", "127.0.0.1:{}", server.DEFAULT_PORT),
+    ("docs/en/many-clusters.md", "kaiwudb_waves: {}", str(list(waves.WAVES)).replace("'", '"')),
+    ("plugins/doc_fragments/cluster.py", "The CA is valid for {} years", WORDS.get(CA_DAYS / 365)),
+    ("plugins/modules/kaiwudb_cluster_info.py", "not within {:g} years", growth.MAX_FORECAST / (365 * 86400)),
+    ("plugins/modules/kaiwudb_cluster_info.py", "together take {} seconds at most", WORDS.get(figures._MAX_READ_SECONDS)),
+    ("plugins/modules/kaiwudb_node_replace.py", "snapshot rate, at least {:g}.", ranges.MIN_STALL_SECONDS),
+    ("plugins/modules/kaiwudb_sql.py", "runs it again, at most {} times", WORDS.get(run.SERIALIZATION_RETRIES)),
+])  # fmt: skip
+def test_documentation_names_the_value_that_the_code_uses(page: str, promise: str, value: object) -> None:
+    assert promise.format(value) in " ".join((ROOT / page).read_text(encoding="utf-8").split())
+
+
+@pytest.mark.parametrize(("trusted_on_day", "switch_on_day"), [(300, 307), (334, 335)])
+def test_switch_to_a_new_ca_waits_a_week_but_not_into_the_last_30_days(trusted_on_day: int, switch_on_day: int) -> None:
+    trusted_since = NOW + trusted_on_day * DAY
+    assert expiry.calculate_switch_time_to_new_ca(VALID, trusted_since, trusted_since) == NOW + switch_on_day * DAY
+
+
+def test_actions_support_check_mode_and_modules_also_async() -> None:
+    """Otherwise Ansible skips or refuses the task. A text is shown without a connection to the host."""
+    module, show = kaiwudb_cluster.ActionModule, kaiwudb_show.ActionModule
+    assert module._supports_check_mode and module._supports_async and show._supports_check_mode
+    assert not show._requires_connection and not show.TRANSFERS_FILES
+
+
+def test_ansible_does_not_mark_texts_of_the_inventory_as_unsafe() -> None:
+    assert InventoryModule.trusted_by_default
+
+
+def test_stored_formats_have_the_numbers_that_released_versions_read() -> None:
+    """A release refuses a higher number, so raising one is a breaking change."""
+    assert (older_formats.FORMAT, journal.FORMAT, store_identity.FORMAT) == (3, 2, 1)
+    assert {2, older_formats.FORMAT} <= set(older_formats.SUMMARY_FORMATS)
+
+
+@pytest.mark.parametrize(("holder", "secrets"), [
+    (connection.TlsSettings, "certificate"), (connection.Connection, "identity proxy proxy_url"),
+    (credentials.Credentials, "authorization certificate"), (kubeconfig.Kubeconfig, "clusters users"),
+    (session.Login, "password"), (settings.Setting, "value"), (change.Change, "arguments"),
+    (Observed, "provided"), (CertificateStep, "files"),
+])  # fmt: skip
+def test_printed_object_leaves_out_its_secrets(holder: Any, secrets: str) -> None:
+    assert set(secrets.split()) <= {field.name for field in dataclasses.fields(holder) if not field.repr}
+
+
+# ---- the database
+
+
+@pytest.mark.parametrize(("source", "target", "allowed"), [((3, 0), (2, 2, 2), False), ((3, 1), (3, 0), True)])
+def test_release_3_0_is_the_oldest_to_which_3_x_can_return(
+    source: profiles.Version, target: profiles.Version, allowed: bool
+) -> None:
+    assert profiles.check_version_change(profiles.PROFILES["kwdb"], source, target).allowed is allowed
+
+
+def test_products_differ_in_their_admin_ui_and_in_how_long_a_dead_node_counts_as_live() -> None:
+    facts = {name: (profile.has_admin_ui, profile.liveness_seconds) for name, profile in profiles.PROFILES.items()}
+    assert facts == {"kwdb": (False, 15), "kwdb2": (False, 9), "bini": (True, 15)}
+
+
+@pytest.mark.parametrize(("kind", "entry", "option", "last_allowed", "first_refused"), [
+    ("zones", {"database": "a"}, "num_replicas", 1, 0),
+    ("zones", {"database": "a"}, "gc_ttlseconds", 1, 0),
+    ("zones", {"database": "a", "range_max_bytes": "1Gi"}, "range_min_bytes", "1Mi", "1023Ki"),
+    ("zones", {"database": "a", "range_min_bytes": "1Mi"}, "range_max_bytes", "64Mi", "63Mi"),
+    ("databases", {"name": "a", "engine": "time_series"}, "retentions", "1000y", "365001d"),
+])  # fmt: skip
+def test_option_is_accepted_up_to_the_limit_of_the_database(
+    kind: str, entry: dict[str, Any], option: str, last_allowed: object, first_refused: object
+) -> None:
+    declared.parse_declared_objects({kind: [entry | {option: last_allowed}]})
+    with refuses_option(f"{kind}[0].{option}"):
+        declared.parse_declared_objects({kind: [entry | {option: first_refused}]})
+
+
+@pytest.mark.parametrize("stored", ["true", "false"])
+@pytest.mark.parametrize(("typed", "meaning"), [("on", "true"), ("off", "false")])
+def test_boolean_setting_changes_only_if_its_meaning_differs(stored: str, typed: str, meaning: str) -> None:
+    rows = [{"name": "new.one", "value": stored, "valueType": "b"}]
+    changes = plan_changes({'SELECT name, value, "valueType" FROM system.settings': rows}, settings={"new.one": typed})
+    assert bool(changes) is (stored != meaning)
+
+
+@pytest.mark.parametrize(("text", "same"), [
+    ("1000ns", "1us"), ("1us", "1µs"), ("1000us", "1ms"), ("1000ms", "1s"), ("60s", "1m"), ("60m", "1h"), ("24h", "1d"),
+    ("7d", "1w"), ("30d", "1mon"), ("365d", "1y"),
+])  # fmt: skip
+def test_units_of_durations_agree_with_each_other(text: str, same: str) -> None:
+    assert parse_duration(text) == pytest.approx(parse_duration(same), abs=0, rel=1e-9)
+
+
+def is_refused_in_sql(characters: str) -> bool:
+    try:
+        statements.refuse_client_commands_and_lookalikes(statements.Statement(1, f"select a{characters}b"))
+    except statements.SplitError:
+        return True
+    return False
+
+
+def test_sql_with_an_invisible_character_is_refused_but_not_with_letters_of_any_script() -> None:
+    category = {chr(code): unicodedata.category(chr(code)) for code in range(0x20000)}
+    hangul_filler = "\u3164"  # a letter for Unicode, but blank
+    invisible = {character for character, kind in category.items() if kind in ("Cc", "Zs", "Zl", "Zp")} - {*" \t\n\f\r"}
+    invisible |= {*"\xad\u180e\u200b\u200e\u200f\u202e\u2060\u206f\ufeff", hangul_filler}
+    assert [character for character in invisible if not is_refused_in_sql(character)] == []
+    letters = {character for character, kind in category.items() if kind[0] in "LN"} - {hangul_filler}
+    assert not is_refused_in_sql("".join(sorted(letters)))
+
+
+# ---- Kubernetes and other programs
+
+
+def test_only_cluster_wide_kinds_have_paths_without_a_namespace() -> None:
+    assert {kind for kind in resources.KINDS if "/db/" not in resources.build_rest_path(kind, "a", "db")} == {
+        "Namespace", "Node", "PersistentVolume", "StorageClass", "ClusterRole", "ClusterRoleBinding", "SelfSubjectAccessReview",
+    }  # fmt: skip
+
+
+def test_only_statuses_of_an_overloaded_or_restarting_api_server_are_retried() -> None:
+    assert sorted(retries.RETRY_STATUS) == [429, 500, 502, 503, 504]
+
+
+def test_termination_message_fits_into_the_4096_bytes_that_kubernetes_keeps() -> None:
+    for length in (1300, 1400, 5000):
+        assert len(scheduled.format_termination_message({"failed": "错" * length}).encode()) <= 4096
+
+
+def test_backup_pod_knows_the_ports_that_stop_the_proxies_of_istio_and_linkerd() -> None:
+    assert dict(scheduled.MESHES) == {15020: "/quitquitquit", 4191: "/shutdown"}
+
+
+def test_smallest_device_for_xfs_is_that_of_mkfs() -> None:
+    assert MIN_DEVICE_BYTES["xfs"] == 300 * 2**20
+
+
+@pytest.mark.parametrize(("host", "region", "style"), [
+    ("s3.eu-west-1.amazonaws.com", "eu-west-1", "path"), ("oss-cn-beijing.aliyuncs.com", "cn-beijing", "virtual"),
+    ("obs.cn-north-4.myhuaweicloud.com", "cn-north-4", "virtual"), ("tos-s3-cn-beijing.volces.com", "cn-beijing", "virtual"),
+])  # fmt: skip
+def test_endpoint_of_a_known_provider_decides_region_and_addressing_style(host: str, region: str, style: str) -> None:
+    store = bucket.parse_endpoint_options("backups", {"s3_endpoint": f"https://{host}"})
+    assert (store.region, store.style) == (region, style)
