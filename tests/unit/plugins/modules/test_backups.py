@@ -50,8 +50,10 @@ def test_ambiguous_name_of_a_backup_is_refused_with_its_matches() -> None:
     assert [backups.find_backup_by_name_prefix(SUMMARIES, typed) for typed in ("2025", "/")] == [None, None]
 
 
-def test_schedule_with_an_invalid_bucket_is_refused() -> None:
-    with refuses_option("location", "ftp://host"):
-        backups.prepare_options_for_backup_pods(
-            {"backup_schedule": "daily", "backup_options": {"location": "ftp://host"}}
-        )
+@pytest.mark.parametrize(
+    ("options", "option", "problem"),
+    [({"location": "ftp://host"}, "location", "ftp://host"), ({}, "backup_location", "need a location")],
+)
+def test_schedule_without_a_valid_bucket_is_refused(options: dict[str, str], option: str, problem: str) -> None:
+    with refuses_option(option, problem):
+        backups.prepare_options_for_backup_pods({"backup_schedule": "daily", "backup_options": options})

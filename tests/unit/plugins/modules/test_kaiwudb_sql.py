@@ -8,10 +8,12 @@ import sys
 from pathlib import Path
 from types import SimpleNamespace
 from typing import Any
+from unittest.mock import Mock
 
 import pytest
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._kube.errors import ExecResult
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._modules import kaiwudb_sql
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._sql.errors import SqlError
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._sql.run import StatementRequest
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._sql.statements import Statement
 from ansible_collections.kaiwudb.kubernetes.plugins.plugin_utils import in_process
@@ -44,6 +46,14 @@ def test_invalid_option_is_refused(options: dict[str, Any], named: str, monkeypa
     monkeypatch.setenv("KAIWUDB_OPTION_VARIABLES", '{"src": "kaiwudb_sql_file"}')
     with fails_with("input", named):
         kaiwudb_sql.build_statement_request(DEFAULTS | options, check_mode=False)
+
+
+@pytest.mark.parametrize(
+    ("tls", "mode"), [(None, "require"), ({"ca_cert": "ca"}, "verify-ca"), ({"mode": "verify-full"}, "verify-full")]
+)
+def test_login_has_the_password_and_verifies_the_server_if_a_ca_is_given(tls: Any, mode: str) -> None:
+    login = kaiwudb_sql.build_login(DEFAULTS | {"password": "pw", "tls": tls})
+    assert (login.password, login.tls_mode) == ("pw", mode)
 
 
 @pytest.fixture
@@ -93,6 +103,26 @@ def test_rows_beyond_max_rows_go_only_to_the_result_file(tmp_path: Path) -> None
     assert (result["changed"], file.read_text()) == (False, '{"a": "1"}\n{"a": "2"}\n')
 
 
+@pytest.mark.usefixtures("commands")
+@pytest.mark.parametrize(("max_rows", "warning_count"), [(1, 1), (2, 0)])
+def test_omitted_rows_cause_a_warning(monkeypatch: pytest.MonkeyPatch, max_rows: int, warning_count: int) -> None:
+    monkeypatch.setattr("ansible.module_utils.basic.AnsibleModule.warn", warn := Mock())
+    run_module("SELECT a", max_rows=max_rows)
+    assert warn.call_count == warning_count
+
+
+@pytest.mark.usefixtures("commands")
+def test_pod_that_does_not_run_is_named_in_the_error() -> None:
+    result = run_module("INSERT", pod="7")
+    assert result["reason"] == "no_pod" and "pod 7 of cluster kw" in result["msg"]
+
+
+def test_password_is_refused_if_any_pod_is_insecure() -> None:
+    pods = [pod("kw-0", command=["kwbase", "start", "--certs-dir=/certs"]), pod("kw-1")]
+    with fails_with("security"):
+        kaiwudb_sql.list_running_pods_or_fail(Mock(list=Mock(return_value=(pods, "1"))), Mock(), password="pw")
+
+
 def test_no_statement_runs_if_the_result_file_cannot_be_written(commands: list[Any], tmp_path: Path) -> None:
     assert run_module("INSERT", result_file=str(tmp_path / "missing" / "rows"))["option"] == "result_file"
     assert commands == []
@@ -105,7 +135,8 @@ def test_no_statement_runs_if_the_result_file_cannot_be_written(commands: list[A
     ("INSERT", {"unless": "SELECT a"}, {"changed": False, "skipped_by_unless": True, "rowcount": 0}),
     ("CANCEL JOB 1", {"_ansible_check_mode": True}, {"msg": "kw-0: would change something", "unjudged": [1]}),
     ("SELECT", {}, {"reason": "syntax", "sqlstate": "42601", "statement": 1, "pod": "kw-0"}),
-    ("INSERT", {"pod": "7"}, {"reason": "no_pod"}),
+    ("EXPLAIN SELECT a", {}, {"changed": False}),
+    ("WITH b AS (DELETE FROM t RETURNING a) SELECT a", {}, {"changed": True}),
     ("INSERT", {"transport": "wire", "pod": "7"}, {"reason": "library_missing"}),
 ])  # fmt: skip
 @pytest.mark.usefixtures("commands")
@@ -126,3 +157,10 @@ def test_statement_arguments_are_hidden_in_the_parameters_but_not_masked_in_rows
     module = SimpleNamespace(params=params | {option: value}, no_log_values={"a", "pw"})
     assert kaiwudb_sql._hide_statement_arguments(module) == {"a", "pw"}
     assert (module.params, module.no_log_values) == (params | {option: "VALUE_SPECIFIED_IN_NO_LOG_PARAMETER"}, {"pw"})
+
+
+def test_arguments_of_more_than_five_characters_are_masked_in_errors(monkeypatch: pytest.MonkeyPatch) -> None:
+    error = SqlError("sql", "duplicate key (s3cret, short)")
+    monkeypatch.setattr(kaiwudb_sql, "read_connection_options", Mock(side_effect=error))
+    result = run_module("INSERT", transport="wire", positional_args=["s3cret", "short"])
+    assert "(********, short)" in result["msg"]

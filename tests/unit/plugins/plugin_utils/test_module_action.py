@@ -441,3 +441,8 @@ def test_run_that_changes_the_cluster_reports_extra_vars_that_differ_from_the_in
     action._templar.template = render
     result = action.run(task_vars={"hostvars": hostvars, "inventory_hostname": "kw", **extra_vars})
     assert result.get("inventory") == expected and manager._extra_vars is extra_vars
+
+
+def test_own_task_may_leave_out_the_option_paused(remote: CreateAction, monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setattr(Action, "MODULE", Module(OPTIONS, work))
+    assert not remote([{}]).run().get("failed")

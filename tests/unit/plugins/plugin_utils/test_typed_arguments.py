@@ -91,7 +91,7 @@ def test_valid_values_are_not_reported() -> None:
 def test_unquoted_password_is_reported_without_its_value() -> None:
     arguments = {"password": {"type": "str", "no_log": True}, "database": {"type": "str"}, "replicas": {"type": "str"}}
     messages = explain_unquoted_values(
-        arguments, {"password": 42798, "database": True, "replicas": 3}, {"password": "kaiwudb_password"}
+        arguments, {"password": 42798, "database": True, "replicas": 30}, {"password": "kaiwudb_password"}
     )
     assert [line.partition(":")[0] for line in messages] == ["kaiwudb_password", "database"]
     assert "42798" not in messages[0] and messages[0].endswith("write it in quotes")

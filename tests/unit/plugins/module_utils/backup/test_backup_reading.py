@@ -123,6 +123,12 @@ def test_first_backup_saves_all_rows_as_csv_with_their_checksum(shop: Shop) -> N
     assert (reader.rows, reader.size) == (2, 22)
 
 
+def test_saved_rows_can_be_read_after_a_column_was_renamed(shop: Shop) -> None:
+    shop.back_up()
+    renamed = replace(ORDERS, columns=(*ORDERS.columns[:2], Column("state", "STRING")))
+    assert next(saved_rows.read_rows_of_part(shop.directory, shop.backup, renamed, shop.parts[0])) == ["0", "c0", "new"]
+
+
 @pytest.mark.parametrize("key", [("id",), ("code",), ("id", "code")])
 def test_incremental_backup_reads_only_changed_rows_and_has_all_current_ones(shop: Shop, key: tuple[str, ...]) -> None:
     shop.table, shop.values, generator = replace(ORDERS, key=key), dict.fromkeys(range(200), "new"), random.Random(7)

@@ -45,7 +45,9 @@ def test_backup_volume_without_write_access_is_reported_with_its_claim(
 
 
 @pytest.mark.parametrize(
-    ("error", "length"), [("x" * 3969, 3969), ("x" * 3970, 1000), ("订" * 2000, 1000)], ids=["fits", "long", "Chinese"]
+    ("error", "length"),
+    [("x" * 3969, 3969), ("x" * 3970, 1000), ("订" * 1300, 1300), ("订" * 2000, 1000)],
+    ids=["fits", "long", "Chinese fits", "Chinese long"],
 )
 def test_long_error_is_shortened_to_fit_into_the_termination_message(error: str, length: int) -> None:
     message = scheduled.format_termination_message({"failed": error, "reason": "sql"})

@@ -149,6 +149,7 @@ def test_refused_settings_and_zones_are_reported_and_the_restore_continues(unkno
             for target, value in (
                 ("TABLE plant.public.meters", "constraints = '[+region=NODE1]'"),
                 ("DATABASE plant", "ts_merge.days = 5m0s,\n\tconstraints = '[]'"),
+                ("RANGE meta", "num_replicas = 5"),  # belongs to no restored database
             )
         ],
     )

@@ -63,6 +63,12 @@ def test_node_with_a_problem_gets_a_playbook_only_if_it_may_be_lost(changes: Any
     assert [(item["code"], item["remedy"]) for item in pages.build_report(info)["attention"]] == [(code, remedy)]
 
 
+def test_warnings_have_the_number_of_further_silent_tables_and_the_day_when_disks_are_full() -> None:
+    info = {"time_series": [SILENT] * 7, "disks": {"days_left": 9, "full_at": "2026-12-30T10:00:00Z"}}
+    figures = {item["code"]: item["figures"] for item in find_problems_and_hints(info, [])}
+    assert (figures["tables_silent"], figures["disks_fill"]) == ({"tables": 2}, {"days": 9, "day": "2026-12-30"})
+
+
 @pytest.mark.parametrize(("tables", "listed"), [("abcde", "a, b, c, d, e"), ("abcdef", "a, b, c, d, e …")])
 def test_warning_of_stuck_ranges_names_at_most_five_tables(tables: str, listed: str) -> None:
     stuck = {"tables": list(tables), "cause": "disks_full", "setting": "", "value": "", "remedy": ""}

@@ -375,3 +375,15 @@ def test_backups_are_shown_as_never_verified_only_if_there_are_any() -> None:
 def test_summary_shows_when_the_disks_are_full_or_stop_growing(forecast: Any, language: str, text: str) -> None:
     disks = {"percent": 62, "full_at": None, "levels_at": None, "levels_at_percent": None, **forecast}
     assert text in page_text(pages.info(disks=disks), language=language)
+
+
+@pytest.mark.parametrize(("trouble", "code"), [("no route to host", "unread"), ("", "not_yet")])
+def test_header_without_a_report_says_whether_reading_has_failed(trouble: str, code: str) -> None:
+    page = pages.page([pages.cluster("eu", report=None, insight=None, trouble=trouble)])
+    header = document.render_main_element_content(page, language="en", cluster="eu").partition("</header>")[0]
+    assert Parsed(f"{header}</header>").text.endswith(words.WORDS[code][0])
+
+
+@pytest.mark.parametrize("live", [True, False])
+def test_only_the_live_page_may_connect_to_its_server(live: bool) -> None:
+    assert ("connect-src" in document.render_document(pages.page([pages.cluster("eu")], live=live))) is live

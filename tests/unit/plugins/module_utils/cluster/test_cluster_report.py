@@ -53,3 +53,8 @@ def test_warnings_with_the_same_object_and_reason_are_counted_together() -> None
     events.append(warning_event("kw-0", 70, series={"count": 2}))
     [merged] = pages.build_report(pages.info(), Event=[*events, warning_event("kw-1", 5, type="Normal")])["events"]
     assert merged == {"about": "kw-0", "reason": "Unhealthy", "message": "newest", "count": 7, "at": pages.ago(9)}
+
+
+def test_report_without_a_status_takes_its_nodes_from_the_pods() -> None:
+    nodes = pages.build_report(None, Pod=[pod(0), pod(1, ready=False)])["nodes"]
+    assert [(node["pod"], bool(node["condition"])) for node in nodes] == [("kw-0", False), ("kw-1", True)]

@@ -219,6 +219,7 @@ def test_passwords_are_generated_and_stored_for_new_users_that_log_in(world: Sql
     stored = decode_secret(world.get("Secret", "kw-users", "db"))
     assert stored == {"stored": "old", "new": world.passwords["new"]} and len(stored["new"]) == 32
     assert world.passwords == stored | {"own": "mine"} and "kw-users" in ctx.handover.lines[-1]
+    assert ctx.observed.decoded_secret_data("kw-users") == stored, "later steps must not generate them again"
 
 
 def test_retention_that_has_grown_since_the_plan_is_not_shortened_without_confirmation(world: SqlObjectsWorld) -> None:

@@ -6,6 +6,8 @@ from __future__ import annotations
 
 import json
 from dataclasses import replace
+from datetime import date
+from types import SimpleNamespace
 from typing import Any
 
 import pytest
@@ -291,6 +293,20 @@ def test_status_reads_the_log_of_a_crashed_pod_and_the_events_of_one_that_never_
     assert problem.rpartition(" ")[2] == source
 
 
+@pytest.mark.parametrize(("phases", "day"), [("replace distrust", "2027-01-01"), ("trust replace", "2027-01-08")])
+def test_status_names_a_later_day_for_the_new_ca_if_pods_do_not_trust_it_yet(
+    monkeypatch: pytest.MonkeyPatch, phases: str, day: str
+) -> None:
+    steps = [SimpleNamespace(subject=phase, operation="finalize") for phase in phases.split()]
+    monkeypatch.setattr(f"{_format_security.__module__}.plan_certificates", lambda *_state: steps)
+    monkeypatch.setattr(
+        f"{_format_security.__module__}.calculate_time_of_automatic_ca_switch",
+        lambda _observed, is_new_ca_trusted: date(2027, 1, 1 if is_new_ca_trusted else 8),
+    )
+    [line] = lines_beginning_with("CA", live(), security="generated")
+    assert day in line and not lines_beginning_with("CA", live())
+
+
 def test_status_of_a_removed_cluster_names_its_kept_volumes() -> None:
     assert format_data_kept_after_removal(observed()) == []
     (line,) = format_data_kept_after_removal(observed(volume(0), volume(1)))
@@ -309,6 +325,12 @@ def test_status_shows_the_http_address() -> None:
         for each in cluster.pods.values():
             each["status"]["hostIP"] = address
         assert f"http://{host}:30080/health" in lines_beginning_with("HTTP", cluster)[0]
+
+
+def test_node_without_pod_and_replicas_is_listed_until_it_is_both_dead_and_leaving() -> None:
+    rows = [row(7, is_live=False), row(8, is_decommissioning=True), removed_row(9, gossiped_replicas=3)]
+    entries = status.build_node_entries(live(nodes=rows), {}, engine_health())
+    assert [entry["id"] for entry in entries if not entry["pod"]] == [7, 8]
 
 
 def test_node_list_includes_nodes_without_pod_and_missing_pods() -> None:
@@ -345,11 +367,12 @@ def test_status_lists_options_missing_from_the_inventory_unless_only_the_name_is
     """A user who gives only the cluster's name does not mean that the inventory lacks all other options."""
     world = LivingWorld(use_fake_clock(monkeypatch))
     run_once(world, options={"cache": "1GiB"})
-    plans = [
-        status.read_cluster_info(world, {**KW, **requested}, ModuleCall())["plan"]  # type: ignore[arg-type]
+    results = [
+        status.read_cluster_info(world, {**KW, **requested}, ModuleCall())  # type: ignore[arg-type]
         for requested in ({}, {"replicas": 3})
     ]
-    assert [[item["option"] for item in plan["kept"]] for plan in plans] == [[], ["cache"]]
+    assert [[item["option"] for item in result["plan"]["kept"]] for result in results] == [[], ["cache"]]
+    assert ["1GiB" in str(result["status"]) for result in results] == [False, True]
 
 
 def test_status_returns_options_and_held_version_of_the_live_cluster_and_not_of_the_inventory(world: World) -> None:

@@ -259,7 +259,7 @@ def test_tolerant_client_returns_nothing_on_errors_except_for_leases_and_unknown
 
 
 @pytest.mark.parametrize("option", ["log_lines", "max_runtime"])
-def test_module_refuses_a_negative_limit_and_takes_zero(world: WorldWithSecrets, monkeypatch, tmp_path, option) -> None:
+def test_module_applies_limits_unless_negative(world: WorldWithSecrets, monkeypatch, tmp_path, option) -> None:
     def run(value: int) -> dict[str, Any]:
         options = {"name": "kw", "namespace": "db", "dest": f"{tmp_path}/x.tar.gz", option: value}
         params = ArgumentSpecValidator(kaiwudb_support_bundle.MODULE.arguments).validate(options).validated_parameters
@@ -270,10 +270,12 @@ def test_module_refuses_a_negative_limit_and_takes_zero(world: WorldWithSecrets,
     with refuses_option(option, "-1"):
         run(-1)
     result = run(0)
-    assert (result["changed"], result["missing"]) == (True, {})
+    assert (result["changed"], result["missing"]) == (True, {}) and result["msg"].endswith(" files)")
     assert ("logs/kw-0/kaiwudb.log" in result["files"]) is (option == "max_runtime")
     with tarfile.open(result["dest"]) as archive:
         assert sorted(archive.getnames()) == [f"x/{name}" for name in result["files"]]
+    world.latency = 0.5
+    assert bool(run(1)["missing"]) is (option == "max_runtime")
 
 
 def test_support_bundle_has_a_report_even_if_the_cluster_is_missing(world: WorldWithSecrets) -> None:

@@ -16,16 +16,18 @@ import pytest
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.live import metrics, view, watcher
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.live.fleet import Fleet, WatchedCluster
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.live.metrics_requests import MetricsReader
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.live.node_answers import NodeStatistics
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.live.server import PageRequest
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.run.figures import Figures
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.spec import manifests
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.spec.names import AT_WORK
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.state.journal import Operation
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.state.run_progress import RunProgress
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.state.series import SeriesReport
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.state.series import SeriesReport, SeriesTable
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._common.call import ModuleCall
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._common.times import format_lease_time
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._engine.engine import Engine
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._engine.errors import EngineError
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._kube.errors import KubeError
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._kube.masking import Masker
 from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.factories import (
@@ -33,6 +35,7 @@ from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.clus
     NAMES,
     engine_health,
     observed,
+    spec,
 )
 from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.fakes import Clock
 from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.world import World
@@ -234,6 +237,31 @@ def test_ranges_are_queried_soon_after_a_change(fleet: Fleet, eu: watcher.Watche
     assert queries["ranges"] == [0, 30, 36] and queries["nodes"][31:34] == [33, 35, 36]
 
 
+@pytest.mark.usefixtures("sql_session")
+@pytest.mark.parametrize(("rate", "query_count"), [(None, 2), (1.0, 1)])
+def test_slow_query_of_time_series_is_repeated_sooner_if_rates_are_missing(
+    fleet: Fleet, eu, clock: Clock, monkeypatch, rate, query_count
+):
+    report = SeriesReport(1.0, (SeriesTable("plant", "meters", rate=rate),))
+    monkeypatch.setattr(watcher.series, "query_series_tables", lambda *_engine, **_previous: clock.sleep(20) or report)
+    queries = record_queries(eu, clock, 100, lambda _second: fleet._last_requests.update(eu=clock.now))
+    assert len(queries["series"]) == query_count
+
+
+@pytest.mark.usefixtures("sql_session")
+def test_view_that_the_engine_lacks_is_reported_and_not_queried_again(fleet: Fleet, eu, clock: Clock, monkeypatch):
+    run_queries = Engine.run_queries
+
+    def refuse_jobs(engine: Engine, *queries: str, **options: Any) -> Any:
+        if queries == (watcher.database.JOBS_QUERY.format("kwdb_internal"),):
+            raise EngineError("sql", "no such view")
+        return run_queries(engine, *queries, **options)
+
+    monkeypatch.setattr(Engine, "run_queries", refuse_jobs)
+    queries = record_queries(eu, clock, 20, lambda _second: fleet._last_requests.update(eu=clock.now))
+    assert (queries["jobs"], list(eu._snapshot.missing)) == ([1], ["jobs"])
+
+
 @pytest.mark.parametrize("dead_nodes", [(), ("w1", "w2")])
 def test_time_series_are_queried_only_while_all_ranges_have_a_majority(world: World, fleet: Fleet, eu, dead_nodes):
     """Otherwise the query might never end."""
@@ -325,6 +353,29 @@ def test_charts_keep_their_newest_values_while_a_page_is_open(fleet: Fleet, eu, 
 def test_change_of_range_counts_in_the_metrics_wakes_the_database_queries(eu, poll_metrics, rounds, has_changed):
     poll_metrics(rounds)
     assert eu._has_changed.is_set() is has_changed
+
+
+def test_metrics_are_read_only_from_pods_with_an_http_port(world: World, eu: watcher.Watcher, poll_metrics):
+    for name in ("Pod/kw-1", "Pod/kw-2"):
+        world[name]["spec"]["containers"][0]["ports"] = []
+    assert poll_metrics(3, eu.build_cluster_data) == [2, 2, 5] and eu._snapshot.points[-1].statements == 2
+
+
+def test_page_gets_the_nodes_error_counts_and_why_metrics_are_missing(eu: watcher.Watcher, poll_metrics, monkeypatch):
+    def fail_to_read(reader: MetricsReader, _targets: Any) -> metrics.MetricsRound:
+        reader.last_error = "kw-0: timed out"
+        return 0.0, {}
+
+    monkeypatch.setattr(NodeStatistics, "error_counts_by_sqlstate", (("42703", 5),))
+    monkeypatch.setattr(MetricsReader, "read_metrics", fail_to_read)
+    poll_metrics(1)
+    assert eu._snapshot.errors == (("42703", 5),) and "timed out" in str(eu._snapshot.missing)
+
+
+def test_sessions_to_nodes_get_the_certificates_once_they_were_read(eu: watcher.Watcher):
+    assert eu._get_certificate_files() == {}
+    eu._update_snapshot(objects=observed(manifests.build_secret(spec(), NAMES.certificates, {"ca.crt": "ours"})))
+    assert eu._get_certificate_files() == {"ca.crt": "ours"}
 
 
 def test_reading_of_metrics_stops_ten_minutes_after_the_page_was_closed(eu: watcher.Watcher, poll_metrics):

@@ -10,6 +10,7 @@ import subprocess
 import sys
 import threading
 import time
+from unittest.mock import Mock
 
 import pytest
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._common import interruption
@@ -121,3 +122,10 @@ def test_module_process_ends_when_its_parent_is_killed() -> None:
         killed = time.monotonic()
         assert shell.stdout.read() == "ended by SIGTERM\n"
         assert time.monotonic() - killed < 2
+
+
+@pytest.mark.parametrize("is_orphaned", [False, True])
+def test_process_is_terminated_only_if_its_parent_has_died(monkeypatch: pytest.MonkeyPatch, is_orphaned: bool) -> None:
+    monkeypatch.setattr(interruption, "os", system := Mock(getppid=lambda: 1 if is_orphaned else 77))
+    interruption._terminate_when_caller_is_gone(77, None, Mock(wait=Mock(side_effect=[False, True])))
+    assert system.kill.called is is_orphaned

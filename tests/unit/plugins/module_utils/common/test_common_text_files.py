@@ -45,5 +45,5 @@ def test_undecodable_text_is_refused_with_its_position_and_probable_format(
 def test_too_large_file_is_refused_before_it_is_read(tmp_path: Path) -> None:
     (tmp_path / "a.sql").write_bytes(b"x" * 2_000_001)
     assert read_text_file(str(tmp_path / "a.sql"), 2_000_001)
-    with pytest.raises(ValueError, match="2 MB"):
+    with pytest.raises(ValueError, match=r"has 2 MB.* 1 MB"):
         read_text_file(str(tmp_path / "a.sql"), 10**6)

@@ -21,3 +21,8 @@ def test_value_that_yaml_does_not_read_as_a_plain_text_is_refused(typed: str) ->
 @pytest.mark.parametrize(("typed", "text"), [("'00123456'", "00123456"), ("0", "0"), ("7", "7"), ("", "")])
 def test_quoted_number_and_single_octal_digit_are_accepted_as_text(typed: str, text: str) -> None:
     assert refuse_unquoted_number("x", yaml.safe_load(typed)) == text
+
+
+def test_list_is_refused_without_the_advice_to_quote_a_number() -> None:
+    with refuses_option("x", "a list"):
+        refuse_unquoted_number("x", ["a"])

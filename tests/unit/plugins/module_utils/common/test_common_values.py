@@ -8,6 +8,7 @@ from typing import Any
 
 import pytest
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._common import values
+from ansible_collections.kaiwudb.kubernetes.tests.unit.failures import refuses_option
 
 
 @pytest.mark.parametrize(
@@ -30,3 +31,8 @@ def test_seconds_are_parsed_from_numbers_and_durations() -> None:
     assert [values.parse_seconds(text) for text in ("180", 180, " 3m\n", "3 min", "00:03:00")] == [180.0] * 5
     assert [values.parse_seconds(text) for text in ("-1", "x", None, True, "3 x")] == [None] * 5
     assert values.parse_seconds("0") == 0
+
+
+def test_refusal_of_a_text_that_is_no_dictionary_names_the_accepted_formats() -> None:
+    with refuses_option("x", "JSON or YAML"):
+        values.parse_list_or_dict("x", "{a", dict)

@@ -29,6 +29,7 @@ from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._kube.client im
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._kube.connection import Connection, TlsSettings
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._kube.credentials import Credentials, Identity
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._kube.errors import ExecResult, KubeError
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._kube.transport import Transport
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._tls.certificates import create_ca, issue_certificate
 from ansible_collections.kaiwudb.kubernetes.tests.unit.failures import fails_with
 
@@ -411,6 +412,16 @@ def test_connection_error_gets_a_reason_and_quotes_its_cause_if_that_is_safe(
 ) -> None:
     found_reason, message, unsent = answers.classify_connection_error(error, "https://k", 30)
     assert (found_reason, "cause" in message, unsent) == (reason, is_quoted, False)
+
+
+def test_open_connections_are_closed_when_the_client_certificate_changes(api: Api) -> None:
+    ca = create_ca("ca", days=1, now=datetime.now(timezone.utc))
+    login = Identity(lambda: Credentials(certificate=ca.certificate + ca.key))
+    transport = Transport(Connection(api.url, login, TlsSettings()))
+    transport._manager = pools = Mock()
+    transport.fetch_auth_headers()
+    transport.fetch_auth_headers()
+    assert pools.mock_calls == [call.clear()]
 
 
 def test_tls_verifies_the_server_and_sends_the_client_certificate(api: Api, tmp_path: Path) -> None:

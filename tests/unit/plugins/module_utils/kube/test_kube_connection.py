@@ -109,7 +109,7 @@ def test_default_kubeconfig_may_begin_with_a_tilde(file: str, monkeypatch: pytes
 
 def test_expect_server_refuses_any_other_server(file: str) -> None:
     assert Client({"kubeconfig": file, "expect_server": "HTTPS://one.example:443/"}).context == "one"
-    with fails_with("WrongServer", "https://one.example"):
+    with fails_with("WrongServer", "https://one.example (context one)"):
         Client({"kubeconfig": file, "expect_server": "https://two.example"})
 
 
@@ -371,6 +371,25 @@ def test_failed_login_program_is_reported_without_its_secrets(tmp_path: Path, ch
     with fails_with("ConfigInvalid", cause) as error:
         authorization(Client({"kubeconfig": kubeconfig(user=user)}))
     assert "hunter2" not in str(error.value)
+
+
+def fetch_credentials_from_program(folder: Path, status: dict[str, str]) -> credentials.Credentials:
+    """Return the credentials that result from a login program that prints this status."""
+    script = f"echo '{json.dumps({'apiVersion': 'v1', 'status': status})}'; exit 0"
+    user = {"exec": write_login_program(folder, script) | {"apiVersion": "v1"}}
+    found = connection.build_connection_from_options({"kubeconfig": kubeconfig(user=user)})
+    return found.identity.get_or_fetch_credentials()
+
+
+@pytest.mark.parametrize(("key", "certificate"), [("key", "crt\nkey"), ("", "")])
+def test_certificate_from_a_login_program_is_used_only_with_its_key(tmp_path: Path, key: str, certificate: str) -> None:
+    status = {"clientCertificateData": "crt", "clientKeyData": key}
+    assert fetch_credentials_from_program(tmp_path, status).certificate == certificate
+
+
+def test_login_program_that_prints_no_credentials_is_reported(tmp_path: Path) -> None:
+    with fails_with("ConfigInvalid", "neither a token"):
+        fetch_credentials_from_program(tmp_path, {})
 
 
 def test_login_program_beside_the_kubeconfig_gives_the_token_unless_the_user_has_a_certificate(tmp_path: Path) -> None:

@@ -298,3 +298,8 @@ def test_only_queries_of_the_collection_get_limit_all(server: Server) -> None:
 def test_missing_argument_is_not_mistaken_for_a_lost_connection(server: Server) -> None:
     with build_session(server) as session, fails_with("sql", "placeholders", may_have_run=False):
         session.run(Statement(1, "INSERT INTO t VALUES (%s, %s)"), [1])
+
+
+@pytest.mark.parametrize(("tag", "row_count"), [("UPDATE 3", 3), ("CREATE TABLE", 0)])
+def test_write_reports_the_number_of_changed_rows(server: Server, tag: str, row_count: int) -> None:
+    assert run_statement(server, tag, encode_message(b"C", tag.encode(), b"\0")) == Outcome(1, tag, row_count)

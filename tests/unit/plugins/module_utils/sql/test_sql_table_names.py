@@ -63,6 +63,7 @@ def test_unquoted_names_are_compared_in_lower_case() -> None:
     ("DROP TABLE IF EXISTS items", ["items"]),
     ("SELECT 1 FROM (SELECT 1 FROM items)", ["items"]),
     ("SELECT 1 FROM a.b.1", ["a.b"]),
+    ("SELECT items.from, a FROM parts", ["parts"]),
 ])  # fmt: skip
 def test_table_names_are_listed_without_columns_and_keywords(text: str, names: list[str]) -> None:
     assert [".".join(name) for name in list_table_names(text)] == names

@@ -133,3 +133,9 @@ def test_limiting_an_unlimited_retention_needs_confirmation() -> None:
 def test_impossible_change_of_a_database_is_refused(given: dict[str, Any], reason: str, cause: str) -> None:
     with fails_with(reason, cause):
         plan_changes(databases=[given])
+
+
+def test_diff_shows_the_old_and_the_new_comment() -> None:
+    row = {"database_name": "shop", "engine_type": "RELATIONAL", "comment": "old"}
+    [change] = plan_changes({"SHOW DATABASES WITH COMMENT": [row]}, databases=[{"name": "shop", "comment": "new"}])
+    assert change.diff == {"database/shop comment": ("old", "new")}
