@@ -5,6 +5,7 @@
 from __future__ import annotations
 
 import dataclasses
+import ssl
 import unicodedata
 from pathlib import Path
 from typing import Any
@@ -33,6 +34,7 @@ from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._kube import (
     kubeconfig,
     resources,
     retries,
+    transport,
 )
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._sql import run, script, session, statements
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._sql.objects import change, declared, settings
@@ -42,7 +44,12 @@ from ansible_collections.kaiwudb.kubernetes.tests.unit.failures import refuses_o
 from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.sql.objects.recorded_database import (
     plan_changes,
 )
-from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.tls.certificate_files import DAY, NOW, VALID
+from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.tls.certificate_files import (
+    CA,
+    DAY,
+    NOW,
+    VALID,
+)
 
 ROOT = Path(__file__).resolve().parents[2]
 WORDS: dict[float, str] = {3: "three", 10: "ten"}
@@ -175,9 +182,9 @@ def test_only_statuses_of_an_overloaded_or_restarting_api_server_are_retried() -
     assert sorted(retries.RETRY_STATUS) == [429, 500, 502, 503, 504]
 
 
-def test_termination_message_fits_into_the_4096_bytes_that_kubernetes_keeps() -> None:
-    for length in (1300, 1400, 5000):
-        assert len(scheduled.format_termination_message({"failed": "错" * length}).encode()) <= 4096
+def test_api_server_with_its_own_ca_is_not_verified_with_those_of_the_system() -> None:
+    context = transport._build_tls_context(connection.TlsSettings(authorities=CA.certificate))
+    assert (context.verify_mode, len(context.get_ca_certs()), context.check_hostname) == (ssl.CERT_REQUIRED, 1, False)
 
 
 def test_backup_pod_knows_the_ports_that_stop_the_proxies_of_istio_and_linkerd() -> None:

@@ -76,6 +76,11 @@ def test_scale_in_needs_rights_to_volumes_and_pods_only_for_local_volumes() -> N
     assert "delete persistentvolumeclaims" in local and "delete persistentvolumeclaims" in dynamic
 
 
+def test_claim_that_is_retained_needs_the_right_to_patch_it() -> None:
+    retained = Plan("", (Step("close", "", policy="retain"),))
+    assert needed_rights(retained) == [*RIGHTS_OF_EVERY_RUN, "patch persistentvolumeclaims"]
+
+
 def test_rights_to_cluster_wide_resources_are_checked_without_a_namespace() -> None:
     """No Role can grant these rights, so a check in the namespace would report them as missing."""
     made = ["create/Namespace/db", "create/Service/kw", "repair/PodDisruptionBudget/b", "repair/Pod/kw-1"]

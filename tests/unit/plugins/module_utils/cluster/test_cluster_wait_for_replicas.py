@@ -46,18 +46,16 @@ def test_wait_ends_at_once_if_all_ranges_have_their_replicas(clock: Clock) -> No
 
 
 @pytest.mark.parametrize(
-    ("found", "include_down_nodes", "waits"),
+    ("found", "waits"),
     [
-        pytest.param(ranges((1, 2, 3)), True, True, id="replica-on-a-down-node"),
-        pytest.param(ranges((1, 2, 3)), False, False, id="replica-on-a-down-node-is-ignored"),
-        pytest.param((*ranges((1, 2, 3)), *ranges((1, 2))), False, True, id="another-range-lacks-a-replica"),
-        pytest.param(ranges((1, 3, 9)), False, True, id="no-majority"),
+        pytest.param(ranges((1, 2, 3)), False, id="replica-on-a-down-node-is-ignored"),
+        pytest.param((*ranges((1, 2, 3)), *ranges((1, 2))), True, id="another-range-lacks-a-replica"),
+        pytest.param(ranges((1, 3, 9)), True, id="no-majority"),
     ],
 )
-def test_wait_ignores_only_replicas_on_down_nodes_and_only_if_asked_to(
-    clock: Clock, found: Any, include_down_nodes: bool, waits: bool
-) -> None:
-    assert wait_in_healing_cluster(clock, found, include_down_nodes=include_down_nodes)[0] is waits
+def test_wait_ignores_only_replicas_on_down_nodes_and_only_if_asked_to(clock: Clock, found: Any, waits: bool) -> None:
+    assert wait_in_healing_cluster(clock, found, include_down_nodes=False)[0] is waits
+    assert wait_in_healing_cluster(clock, found)[0]
 
 
 @pytest.mark.parametrize(("found", "answers"), [(None, True), (ranges((1, 2, 4)), False)])
