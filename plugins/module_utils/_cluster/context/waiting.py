@@ -205,8 +205,7 @@ def _build_permanent_failure_error(
     node_problem = describe_kube_node_problem(ctx.refresh_objects(), verdict.pod) if is_unschedulable else ""
     crash_cause = find_crash_cause("\n".join(evidence["log"]))[0]
     if NO_SPACE in crash_cause and verdict.pod in ctx.observed.expected_pods():
-        advice = growth.explain_full_volume(ctx.spec, ctx.observed)
-        remedy = advice[:1].upper() + advice[1:] + "."
+        remedy = f"The pod cannot start, because {growth.explain_full_volume(ctx.spec, ctx.observed)}."
     elif "permission denied" in crash_cause and not ctx.spec.container_security_context:
         remedy = (
             f"With this storage class only root can write into the volumes: set {user_option_name('run_as')} to "
@@ -222,11 +221,11 @@ def _build_permanent_failure_error(
         remedy = _describe_remedy_for_reason(verdict.never)
     remedy += f" Last events: {'; '.join(evidence['events'][-3:])}." if evidence["events"] else ""
     remedy += f" Last log: {crash_cause}" if evidence["log"] else ""
-    cause = "; its Kubernetes node ".join(filter(None, (verdict.why, node_problem)))
+    what_is_stuck = "; its Kubernetes node ".join(filter(None, (verdict.why, node_problem)))
     facts: dict[str, t.Any] = {"step": step_id, "node": verdict.pod, "waited": round(lasted), "evidence": evidence}
     if verdict.never == "store_retired":  # as where the plan refuses such a store
         facts["resumable"] = False
-    return TaskError(f"{cause} (for {lasted:.0f} s)", verdict.never, remedy, **facts)
+    return TaskError(f"{what_is_stuck} (for {lasted:.0f} s)", verdict.never, remedy, **facts)
 
 
 def _describe_remedy_for_reason(reason_code: str) -> str:

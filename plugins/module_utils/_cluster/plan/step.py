@@ -48,7 +48,7 @@ class Step:
         """The ordinal of the step's pod. Raise ValueError if the step has no pod."""
         number = ordinal_in_name(self.pod or self.subject)
         if number is None:
-            raise ValueError(f"step {self.id} is about no pod")
+            raise ValueError(f"internal error: step {self.id} has no pod, so it has no ordinal")
         return number
 
     @property

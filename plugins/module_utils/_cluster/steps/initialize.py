@@ -87,7 +87,7 @@ def _refuse_wrong_cluster_domain(ctx: Context, pod: str) -> None:
             "cluster_domain",
             f"{ctx.spec.cluster_domain!r} is not the DNS domain of this Kubernetes cluster, so the nodes "
             "could not find each other. Nothing was initialised. Run again with "
-            f"{user_option_name('cluster_domain')}={domain}; allowed is {domain!r}",
+            f"{user_option_name('cluster_domain')}={domain}",
         )
 
 

@@ -146,7 +146,7 @@ def delete_remaining_objects(ctx: Context, step: Step) -> None:
         _delete_cluster_objects_of_kind(ctx, kind)
     _delete_cluster_objects_of_kind(ctx, "Secret", kept_secret)
     if kept_secret:
-        ctx.report_progress(f"Secret {kept_secret} and its namespace kept: it has the passwords of database users")
+        ctx.report_progress(f"Secret {kept_secret} has the users' passwords, so it and its namespace are kept")
 
 
 def delete_or_keep_claims(ctx: Context, step: Step) -> None:

@@ -107,7 +107,7 @@ def has_on_delete_strategy(ctx: Context) -> bool:
 def set_on_delete_strategy(ctx: Context) -> None:
     """Set the update strategy OnDelete, so that every deleted pod comes back with the newest template.
 
-    With a partition this is only possible for the highest ordinals, and it would replace them one after the other.
+    A partition could update only the highest ordinals, and Kubernetes would replace those pods one after the other.
     """
     if not has_on_delete_strategy(ctx):
         patch_statefulset(ctx, {"spec": {"updateStrategy": {"type": "OnDelete", "rollingUpdate": None}}})

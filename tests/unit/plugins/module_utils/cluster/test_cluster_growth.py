@@ -349,7 +349,7 @@ def test_crash_on_a_full_volume_without_storage_limit_names_the_option_to_set(cl
     world = deploy_and_fill_volumes(clock, [1])
     error = failure(run_once, world, options=ASKED)
     assert error.reason == "container_crash"
-    assert "Its volume is full: set storage_size to more than 10Gi and run playbook deploy." in error.msg
+    assert "its volume is full: set storage_size to more than 10Gi and run playbook deploy." in error.msg
     run_once(world, options={**ASKED, "storage_size": "20Gi"})
     assert all(world.node_id_on(ordinal) for ordinal in range(3))
 

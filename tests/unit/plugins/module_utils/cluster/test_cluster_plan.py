@@ -188,7 +188,7 @@ def test_columns_of_a_long_plan_are_aligned() -> None:
 def test_step_id_contains_its_kind_and_ordinal(step: Step, kind: str, ordinal: int | None) -> None:
     assert step.kind == kind
     if ordinal is None:
-        with pytest.raises(ValueError, match=f"step {step.id} is about no pod"):
+        with pytest.raises(ValueError, match=f"step {step.id} has no pod"):
             step.ordinal  # noqa: B018
     else:
         assert step.ordinal == ordinal
