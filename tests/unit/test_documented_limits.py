@@ -68,7 +68,9 @@ WORDS: dict[float, str] = {3: "three", 10: "ten"}
     ("plugins/modules/kaiwudb_node_replace.py", "snapshot rate, at least {:g}.", ranges.MIN_STALL_SECONDS),
     ("plugins/modules/kaiwudb_sql.py", "runs it again, at most {} times", WORDS.get(run.SERIALIZATION_RETRIES)),
 ])  # fmt: skip
-def test_documentation_names_the_value_that_the_code_uses(page: str, promise: str, value: object) -> None:
+def test_constant_in_the_code_has_the_value_that_the_documentation_promises(
+    page: str, promise: str, value: object
+) -> None:
     assert promise.format(value) in " ".join((ROOT / page).read_text(encoding="utf-8").split())
 
 
@@ -115,7 +117,7 @@ def test_release_3_0_is_the_oldest_to_which_3_x_can_return(
     assert profiles.check_version_change(profiles.PROFILES["kwdb"], source, target).allowed is allowed
 
 
-def test_products_differ_in_their_admin_ui_and_in_how_long_a_dead_node_counts_as_live() -> None:
+def test_constants_for_admin_ui_and_liveness_agree_with_the_facts_of_each_product() -> None:
     facts = {name: (profile.has_admin_ui, profile.liveness_seconds) for name, profile in profiles.PROFILES.items()}
     assert facts == {"kwdb": (False, 15), "kwdb2": (False, 9), "bini": (True, 15)}
 
@@ -127,7 +129,7 @@ def test_products_differ_in_their_admin_ui_and_in_how_long_a_dead_node_counts_as
     ("zones", {"database": "a", "range_min_bytes": "1Mi"}, "range_max_bytes", "64Mi", "63Mi"),
     ("databases", {"name": "a", "engine": "time_series"}, "retentions", "1000y", "365001d"),
 ])  # fmt: skip
-def test_option_is_accepted_up_to_the_limit_of_the_database(
+def test_limits_for_options_of_declared_sql_objects_agree_with_those_of_the_database(
     kind: str, entry: dict[str, Any], option: str, last_allowed: object, first_refused: object
 ) -> None:
     declared.parse_declared_objects({kind: [entry | {option: last_allowed}]})
@@ -178,7 +180,7 @@ def test_only_cluster_wide_kinds_have_paths_without_a_namespace() -> None:
     }  # fmt: skip
 
 
-def test_only_statuses_of_an_overloaded_or_restarting_api_server_are_retried() -> None:
+def test_constant_of_retried_http_statuses_has_only_those_of_an_overloaded_or_restarting_api_server() -> None:
     assert sorted(retries.RETRY_STATUS) == [429, 500, 502, 503, 504]
 
 
@@ -187,11 +189,11 @@ def test_api_server_with_its_own_ca_is_not_verified_with_those_of_the_system() -
     assert (context.verify_mode, len(context.get_ca_certs()), context.check_hostname) == (ssl.CERT_REQUIRED, 1, False)
 
 
-def test_backup_pod_knows_the_ports_that_stop_the_proxies_of_istio_and_linkerd() -> None:
+def test_constants_for_stopping_mesh_proxies_agree_with_the_ports_of_istio_and_linkerd() -> None:
     assert dict(scheduled.MESHES) == {15020: "/quitquitquit", 4191: "/shutdown"}
 
 
-def test_smallest_device_for_xfs_is_that_of_mkfs() -> None:
+def test_constant_for_the_smallest_xfs_device_agrees_with_the_limit_of_mkfs() -> None:
     assert MIN_DEVICE_BYTES["xfs"] == 300 * 2**20
 
 

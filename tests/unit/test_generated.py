@@ -50,7 +50,7 @@ def test_generated_files_are_up_to_date():
     assert generate.find_outdated_files(generate.build_all_files()) == {}
 
 
-def test_alerts_are_the_same_in_both_languages():
+def test_generated_tables_of_alerts_are_the_same_in_both_languages():
     rows = [
         re.findall(
             r"^\| (\**`KaiwuDB\w+`\**) \| (\w+) \|",
@@ -62,7 +62,7 @@ def test_alerts_are_the_same_in_both_languages():
     assert rows[0] == rows[1] and len(rows[0]) == len(generate.MONITORING.ALERTS)
 
 
-def test_generated_account_has_every_right_that_the_code_uses():
+def test_generated_rbac_rules_have_every_right_that_the_code_uses():
     """This finds the rights of steps, and of calls that name their kind.
 
     Tests on a cluster run with these rights and find the rest.
@@ -115,7 +115,7 @@ def test_role_documents_the_variables_that_its_task_reads(role):
     }
 
 
-def test_live_page_gets_every_option_of_the_connection():
+def test_playbook_task_of_the_live_page_passes_every_generated_connection_option_to_its_module():
     _module, given, _task = TASKS["playbooks/tasks/live_page.yml"]
     assert {*generate.CONNECTION} <= {*re.findall(r"'(\w+)'", given["clusters"])}
 

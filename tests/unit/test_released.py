@@ -55,7 +55,7 @@ def flatten(arguments, prefix=""):
 
 
 @pytest.mark.parametrize("name", sorted(path.stem for path in ROOT.glob("plugins/module_utils/_modules/kaiwudb_*.py")))
-def test_module_has_the_documented_defaults_and_hides_its_secrets(name, now):
+def test_documented_interface_that_a_release_records_matches_defaults_and_secrets_of_each_module(name, now):
     """The interface of a release is read from the documentation, so the code has to agree with it."""
     module = import_module(f"{_modules.__name__}.{name}").MODULE
     assert (f"module {name} option remote_call" in now) is module.long
@@ -122,7 +122,7 @@ def test_snapshot_of_a_release_keeps_only_entries_that_a_newer_one_changes():
     assert list(interface.outdated_entries(OLD, new)) == ["variable kaiwudb_size", "step grow", "right role /pods"]
 
 
-def test_ansible_reports_a_former_option_name_as_deprecated(monkeypatch):
+def test_option_name_of_an_earlier_release_still_works_and_is_reported_as_deprecated(monkeypatch):
     monkeypatch.setitem(options.BY_NAME, "soak", replace(options.BY_NAME["soak"], former="rest"))
     spec = options.argument_spec("soak")["soak"]
     assert spec["aliases"] == ["rest"]

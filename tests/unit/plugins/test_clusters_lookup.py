@@ -67,13 +67,17 @@ def test_clusters_outside_of_the_group_are_left_out_with_a_warning(tmp_path: Pat
         ("empty", "", "empty matches no host"),
     ],
 )
-def test_mistyped_target_is_refused(tmp_path: Path, pattern: str, hosts: str, message: str) -> None:
+def test_mistyped_pattern_of_hosts_for_a_playbook_is_refused(
+    tmp_path: Path, pattern: str, hosts: str, message: str
+) -> None:
     inventory = {"kaiwudb": {"hosts": {"orders": {}, "billing": {}}}, "eu": {"hosts": {"orders": {}}}, "empty": {}}
     found, printed = run(tmp_path, inventory, "play.yml", "-e", f"kaiwudb_hosts={pattern}", fails=bool(message))
     assert found == ([hosts] if hosts else []) and message in " ".join(printed.split())
 
 
-def test_failure_is_printed_without_the_json_of_its_result(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+def test_playbook_prints_the_failure_of_a_host_without_the_json_of_its_result(
+    tmp_path: Path, monkeypatch: pytest.MonkeyPatch
+) -> None:
     monkeypatch.setenv("ANSIBLE_DISPLAY_FAILED_STDERR", "yes")
     inventory = {"kaiwudb": {"hosts": {"orders": {"kaiwudb_namespace": "db"}}}}
     _hosts, message = run(tmp_path, inventory, "kaiwudb.kubernetes.remove", "-e", "kaiwudb_confirm=billing", fails=True)
@@ -82,7 +86,9 @@ def test_failure_is_printed_without_the_json_of_its_result(tmp_path: Path, monke
 
 
 @pytest.mark.parametrize(("encoding", "message"), [("utf-16", "must be saved as UTF-8"), ("", "does not exist")])
-def test_unreadable_inventory_is_named(tmp_path: Path, encoding: str, message: str) -> None:
+def test_lookup_of_hosts_fails_with_the_name_of_an_unreadable_inventory(
+    tmp_path: Path, encoding: str, message: str
+) -> None:
     """Windows saves files like this. Ansible's own warnings do not name the cause."""
     if encoding:
         (tmp_path / "mine.yml").write_text("kaiwudb: {hosts: {orders: }}\n", encoding)

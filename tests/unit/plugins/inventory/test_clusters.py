@@ -97,7 +97,7 @@ def test_inventory_entry_of_a_healthy_cluster_has_its_whole_state():
     ("ready", "maps", "health"),
     [(3, [journal_configmap()], "ready"), (1, [journal_configmap()], "degraded"), (None, [journal_configmap()], "down"), (None, [], "new")],
 )
-def test_health_follows_from_the_number_of_ready_pods(ready, maps, health):
+def test_health_of_an_inventory_entry_follows_from_the_number_of_ready_pods(ready, maps, health):
     assert live_state(build_statefulset(ready), *maps)["health"] == health and health in cluster_list.HEALTH_STATES
 
 
@@ -106,7 +106,7 @@ def test_inventory_has_the_running_operation():
     assert live_state(STATEFULSET, journal_configmap(operation=operation | {"image": "x:1"}))["operation"] == operation
 
 
-def test_cluster_is_found_while_its_statefulset_is_recreated():
+def test_inventory_lists_a_cluster_from_its_journal_while_its_statefulset_is_recreated():
     away = {key: STATEFULSET[key] for key in ("apiVersion", "kind", "metadata", "spec")}
     away["metadata"] = {key: value for key, value in away["metadata"].items() if key != "uid"}
     (cluster,) = cluster_list.build_cluster_entries([], [journal_configmap(recreate=away)], NOW)

@@ -18,7 +18,9 @@ NAMES = ["20261221T220000Z-5a2b", "20261221T020000Z-77c1", "20261219T020000Z-000
 SUMMARIES = [replace(build_backup().summary, folder=f"orders-1/{name}") for name in NAMES]
 
 
-def test_backup_reports_that_the_cluster_was_removed_during_the_run(monkeypatch: pytest.MonkeyPatch) -> None:
+def test_session_for_backups_does_not_suggest_deploy_if_the_cluster_was_removed_meanwhile(
+    monkeypatch: pytest.MonkeyPatch
+) -> None:
     """The message for a missing cluster suggests to deploy it, which is wrong in this case."""
     gone = TaskError("there is no KaiwuDB cluster orders. Run playbook deploy.", "no_cluster")
     monkeypatch.setattr(backups, "list_running_pods_or_fail", Mock(side_effect=[[], gone]))
@@ -31,7 +33,7 @@ def test_backup_reports_that_the_cluster_was_removed_during_the_run(monkeypatch:
 @pytest.mark.parametrize(
     ("parallel", "reason"), [(0, "invalid_option"), (33, "invalid_option"), (32, "library_missing")]
 )
-def test_invalid_session_count_or_missing_driver_is_reported_before_any_request(
+def test_backup_modules_report_an_invalid_session_count_or_missing_driver_before_any_request(
     monkeypatch: pytest.MonkeyPatch, parallel: int, reason: str
 ) -> None:
     monkeypatch.setattr(backups, "import_psycopg", Mock(side_effect=TaskError("no psycopg", "library_missing")))
@@ -54,6 +56,8 @@ def test_ambiguous_name_of_a_backup_is_refused_with_its_matches() -> None:
     ("options", "option", "problem"),
     [({"location": "ftp://host"}, "location", "ftp://host"), ({}, "backup_location", "need a location")],
 )
-def test_schedule_without_a_valid_bucket_is_refused(options: dict[str, str], option: str, problem: str) -> None:
+def test_options_of_backup_pods_are_refused_without_a_valid_bucket(
+    options: dict[str, str], option: str, problem: str
+) -> None:
     with refuses_option(option, problem):
         backups.prepare_options_for_backup_pods({"backup_schedule": "daily", "backup_options": options})

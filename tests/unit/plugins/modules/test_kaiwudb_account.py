@@ -82,7 +82,7 @@ def test_account_is_created_once_and_removed_with_all_its_rights(server: Server)
     assert list(server.objects) == [("Namespace", "orders")]
 
 
-def test_edited_role_binding_is_repaired_and_keeps_its_other_subjects(server: Server) -> None:
+def test_account_module_repairs_an_edited_role_binding_and_keeps_its_other_subjects(server: Server) -> None:
     server.run_module()
     own = {"kind": "ServiceAccount", "name": "ann", "namespace": "orders"}
     server.objects["RoleBinding", "ann"]["subjects"] = [other := {**own, "namespace": "shop"}]
@@ -90,7 +90,7 @@ def test_edited_role_binding_is_repaired_and_keeps_its_other_subjects(server: Se
     assert server.objects["RoleBinding", "ann"]["subjects"] == [other, own] and not server.run_module()["changed"]
 
 
-def test_removal_warns_of_rights_in_other_namespaces_if_it_may_list_them(server: Server) -> None:
+def test_removal_of_an_account_warns_of_its_rights_in_other_namespaces_if_it_may_list_them(server: Server) -> None:
     server.run_module()
     binding = server.objects["RoleBinding", "ann"]
     server.objects["RoleBinding", "other"] = {**binding, "metadata": {"name": "ann", "namespace": "billing"}}
@@ -100,7 +100,9 @@ def test_removal_warns_of_rights_in_other_namespaces_if_it_may_list_them(server:
     assert server.run_module(state="absent")["warnings"] == []
 
 
-def test_kubeconfig_with_an_expiring_token_replaces_all_contexts_of_the_file(server: Server, tmp_path: Path) -> None:
+def test_account_module_with_an_expiring_token_replaces_all_contexts_of_its_kubeconfig(
+    server: Server, tmp_path: Path
+) -> None:
     dest = tmp_path / "config"
     assert "would be in" in server.run_module(dest=str(dest), check=True)["msg"] and not dest.exists()
     assert server.run_module(dest=str(dest))["warnings"] == server.run_module(dest=str(dest))["warnings"] == []

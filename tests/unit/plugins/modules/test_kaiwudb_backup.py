@@ -16,7 +16,9 @@ from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.back
 
 
 @pytest.mark.parametrize("option", ["as_of", "keep_for", "max_age"])
-def test_invalid_option_is_refused_before_the_location_is_opened(monkeypatch: pytest.MonkeyPatch, option: str) -> None:
+def test_backup_module_refuses_an_invalid_option_before_it_opens_the_location(
+    monkeypatch: pytest.MonkeyPatch, option: str
+) -> None:
     monkeypatch.setattr(kaiwudb_backup, "open_destination", lambda _params: pytest.fail("opened"))
     params = {**run.DEFAULTS, "name": "orders", "namespace": "db", "max_age": None, option: "soon"}
     with refuses_option(option, "soon"):
@@ -24,7 +26,7 @@ def test_invalid_option_is_refused_before_the_location_is_opened(monkeypatch: py
 
 
 @pytest.mark.parametrize(("max_age", "due"), [(3600, "1970-01-01T01:00:01"), (None, "")])
-def test_lease_records_when_the_next_backup_is_due(max_age: int | None, due: str) -> None:
+def test_backup_module_records_in_the_lease_when_the_next_backup_is_due(max_age: int | None, due: str) -> None:
     client, backup = Mock(), replace(build_backup(), cluster={"name": "orders", "namespace": "db"})
     kaiwudb_backup._record_backup_in_lease(client, backup, "/backups", max_age)
     assert client.apply.call_args.args[0]["spec"].get("renewTime", "")[:19] == due

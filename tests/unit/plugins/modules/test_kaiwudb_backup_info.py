@@ -73,13 +73,13 @@ def test_module_fails_if_the_newest_backup_is_too_old_or_missing(
         run_module(tmp_path, **options)
 
 
-def test_location_without_backups_of_the_cluster_is_explained(tmp_path: Path) -> None:
+def test_list_of_backups_names_the_other_clusters_if_the_location_has_none_of_this_one(tmp_path: Path) -> None:
     create_backups(tmp_path)
     assert "no backups of crm, only of orders" in run_module(tmp_path, cluster="crm")["msg"]
 
 
 @pytest.mark.parametrize(("cluster_id", "others"), [("bbbbbbbb", "ac"), (None, "c")])
-def test_backups_of_other_clusters_with_the_same_name_do_not_count(
+def test_list_of_backups_leaves_out_those_of_other_clusters_with_the_same_name(
     tmp_path: Path, create_client: Mock, cluster_id: str | None, others: str
 ) -> None:
     """Without a journal, the namespace distinguishes the clusters."""
@@ -95,7 +95,7 @@ def test_backups_of_other_clusters_with_the_same_name_do_not_count(
 
 
 @pytest.mark.parametrize(("is_own_cronjob", "said"), [(True, ["failed"]), (False, [])])
-def test_problems_of_the_backup_schedule_are_returned_without_the_first_line_of_its_status(
+def test_list_of_backups_returns_the_problems_of_the_schedule_only_for_the_clusters_own_cronjob(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch, create_client: Mock, is_own_cronjob: bool, said: list[str]
 ) -> None:
     create_client.return_value.get = lambda kind, *_name: {"kind": kind} if kind == "CronJob" else None

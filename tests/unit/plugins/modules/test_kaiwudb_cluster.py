@@ -45,22 +45,24 @@ def test_option_state_decides_the_task(state: str, task: type) -> None:
     (AdoptTask, "writes_journal may_create grows_volumes"),
     *((task, "writes_journal") for task in (DecommissionTask, MaintenanceTask, ReplaceTask)),
 ])  # fmt: skip
-def test_task_may_do_only_what_its_module_is_for(task: object, flags: str) -> None:
+def test_each_task_of_the_cluster_modules_may_do_only_what_its_module_is_for(task: object, flags: str) -> None:
     """For example, the maintenance of a node must not enlarge volumes or continue a rollback."""
     assert {name for name in dir(task) if getattr(task, name) is True} == set(flags.split())
 
 
-def test_password_of_a_user_is_hidden_in_the_result_but_not_its_name() -> None:
+def test_cluster_module_hides_the_password_of_a_declared_user_but_not_its_name() -> None:
     module = module_with(users=[{"name": "app", "password": "s3cret"}])
     create_task(module)
     assert module.no_log_values == {"s3cret"}
 
 
 @pytest.mark.parametrize(("prepare", "required"), [("pod", ("image",)), ("ssh", ())])
-def test_volumes_alone_need_an_image_only_if_pods_prepare_them(prepare: str, required: tuple[str, ...]) -> None:
+def test_cluster_module_with_volumes_only_requires_an_image_only_if_pods_prepare_the_volumes(
+    prepare: str, required: tuple[str, ...]
+) -> None:
     assert create_task(module_with(local_pv_prepare=prepare), volumes_only=True).required_options == required
 
 
-def test_stop_of_a_cluster_that_does_not_exist_is_refused() -> None:
+def test_cluster_module_with_state_stopped_is_refused_if_the_cluster_does_not_exist() -> None:
     with refused("no_cluster", "https://fake"):
         run_once(Client(Clock(), {"kind": "Namespace", "metadata": {"name": "db"}}), SleepTask, state="stopped")

@@ -50,17 +50,17 @@ def test_page_is_served_with_option_serve_or_seconds_and_otherwise_written_to_a_
 
 
 @pytest.mark.parametrize(("option", "value"), [("port", -1), ("port", 65536), ("seconds", 0)])
-def test_port_or_seconds_out_of_range_is_refused(option: str, value: int):
+def test_live_page_refuses_options_port_and_seconds_out_of_range(option: str, value: int):
     with refuses_option(option, str(value)):
         run(ORDERS, **{option: value})
 
 
-def test_huge_seconds_are_refused_with_the_limit():
+def test_huge_option_seconds_of_the_live_page_is_refused_with_the_limit():
     with refuses_option("seconds", str(65535**2)):
         run(ORDERS, seconds=10**400)
 
 
-def test_two_clusters_with_the_same_host_name_are_refused():
+def test_live_page_module_refuses_two_clusters_with_the_same_host_name():
     with refuses_option("clusters", "orders"):
         run(ORDERS, ORDERS | {"namespace": "other"})
 

@@ -45,7 +45,9 @@ def load_backup(directory: Directory, name: str = "latest", cluster: str = "orde
     return kaiwudb_restore.read_chosen_backup(directory, cluster, name, warnings.append, ""), warnings
 
 
-def test_backup_of_single_tables_is_the_latest_only_if_there_is_no_other(directory: Directory) -> None:
+def test_restore_chooses_a_backup_of_single_tables_as_the_latest_only_if_there_is_no_other(
+    directory: Directory
+) -> None:
     partial = create_backup(directory, 2, asked={"tables": ["shop.orders"]})
     assert load_backup(directory) == (partial, [])
     full = create_backup(directory, 1)
@@ -63,7 +65,9 @@ def test_restore_of_a_partial_backup_names_an_older_one_that_has_the_missing_dat
     assert str(error.value).count("backup=") == 1
 
 
-def test_damaged_or_unfinished_backup_is_refused_by_name_and_is_not_the_latest(directory: Directory) -> None:
+def test_restore_refuses_a_damaged_or_unfinished_backup_by_name_and_skips_it_as_the_latest(
+    directory: Directory
+) -> None:
     older_damaged, intact, damaged = (create_backup(directory, hour) for hour in (1, 2, 3))
     for backup in (older_damaged, damaged):
         Path(directory.url, backup.folder, "manifest.json").write_text("{")
@@ -80,7 +84,7 @@ def test_damaged_or_unfinished_backup_is_refused_by_name_and_is_not_the_latest(d
 
 
 @pytest.mark.parametrize(("cluster", "existing"), [("crm", "only of orders."), ("orders-2", "of orders-0a1b2c3d.")])
-def test_cluster_without_backups_is_refused_with_those_that_have_some(
+def test_restore_from_a_cluster_without_backups_is_refused_and_names_the_clusters_that_have_some(
     directory: Directory, cluster: str, existing: str
 ) -> None:
     create_backup(directory, 1)
@@ -125,7 +129,7 @@ def test_restore_is_refused_if_several_other_clusters_have_the_same_name() -> No
     assert "orders-cccccccc" in str(error.value)
 
 
-def test_location_that_ends_with_a_backup_folder_selects_that_backup() -> None:
+def test_backup_to_restore_is_chosen_by_a_location_that_ends_with_its_folder() -> None:
     asked = {"location": f"/backup/{ONE}", "name": "orders-new", "cluster": None, "backup": "latest"}
     assert choose_cluster_and_backup(asked) == ("orders-1c2d3e4f", "20261219T080000Z-5a2b")
     assert choose_cluster_and_backup(asked | {"backup": "another", "cluster": "orders"}) == ("orders", "another")

@@ -31,7 +31,9 @@ SELECT = Statement(1, "SELECT 1")
     ({"unless": "SELECT 2;"}, StatementRequest([SELECT], unless=Statement(0, "SELECT 2"))),
     ({"query": ["SELECT 1;", "BEGIN"], "transport": "exec"}, StatementRequest([SELECT, Statement(2, "BEGIN")])),
 ])  # fmt: skip
-def test_options_are_converted_to_a_request(options: dict[str, Any], expected: StatementRequest) -> None:
+def test_options_of_the_sql_module_are_converted_to_a_statement_request(
+    options: dict[str, Any], expected: StatementRequest
+) -> None:
     assert kaiwudb_sql.build_statement_request(DEFAULTS | options, check_mode=False) == expected
 
 
@@ -42,7 +44,9 @@ def test_options_are_converted_to_a_request(options: dict[str, Any], expected: S
     ({"statement_timeout": -1}, "statement_timeout"), ({"connect_timeout": 0}, "connect_timeout"),
     ({"query": "COMMIT", "single_transaction": True}, "COMMIT"), ({"max_rows": -1}, "max_rows"),
 ])  # fmt: skip
-def test_invalid_option_is_refused(options: dict[str, Any], named: str, monkeypatch: pytest.MonkeyPatch) -> None:
+def test_invalid_option_of_the_sql_module_is_refused(
+    options: dict[str, Any], named: str, monkeypatch: pytest.MonkeyPatch
+) -> None:
     monkeypatch.setenv("KAIWUDB_OPTION_VARIABLES", '{"src": "kaiwudb_sql_file"}')
     with fails_with("input", named):
         kaiwudb_sql.build_statement_request(DEFAULTS | options, check_mode=False)
@@ -51,7 +55,7 @@ def test_invalid_option_is_refused(options: dict[str, Any], named: str, monkeypa
 @pytest.mark.parametrize(
     ("tls", "mode"), [(None, "require"), ({"ca_cert": "ca"}, "verify-ca"), ({"mode": "verify-full"}, "verify-full")]
 )
-def test_login_has_the_password_and_verifies_the_server_if_a_ca_is_given(tls: Any, mode: str) -> None:
+def test_sql_module_passes_on_the_password_and_verifies_the_server_if_a_ca_is_given(tls: Any, mode: str) -> None:
     login = kaiwudb_sql.build_login(DEFAULTS | {"password": "pw", "tls": tls})
     assert (login.password, login.tls_mode) == ("pw", mode)
 
@@ -105,19 +109,21 @@ def test_rows_beyond_max_rows_go_only_to_the_result_file(tmp_path: Path) -> None
 
 @pytest.mark.usefixtures("commands")
 @pytest.mark.parametrize(("max_rows", "warning_count"), [(1, 1), (2, 0)])
-def test_omitted_rows_cause_a_warning(monkeypatch: pytest.MonkeyPatch, max_rows: int, warning_count: int) -> None:
+def test_sql_module_warns_if_its_result_omits_rows_beyond_max_rows(
+    monkeypatch: pytest.MonkeyPatch, max_rows: int, warning_count: int
+) -> None:
     monkeypatch.setattr("ansible.module_utils.basic.AnsibleModule.warn", warn := Mock())
     run_module("SELECT a", max_rows=max_rows)
     assert warn.call_count == warning_count
 
 
 @pytest.mark.usefixtures("commands")
-def test_pod_that_does_not_run_is_named_in_the_error() -> None:
+def test_sql_module_names_the_requested_pod_in_the_error_if_it_does_not_run() -> None:
     result = run_module("INSERT", pod="7")
     assert result["reason"] == "no_pod" and "pod 7 of cluster kw" in result["msg"]
 
 
-def test_password_is_refused_if_any_pod_is_insecure() -> None:
+def test_sql_module_refuses_a_password_if_any_pod_is_insecure() -> None:
     pods = [pod("kw-0", command=["kwbase", "start", "--certs-dir=/certs"]), pod("kw-1")]
     with fails_with("security"):
         kaiwudb_sql.list_running_pods_or_fail(Mock(list=Mock(return_value=(pods, "1"))), Mock(), password="pw")
@@ -140,14 +146,16 @@ def test_no_statement_runs_if_the_result_file_cannot_be_written(commands: list[A
     ("INSERT", {"transport": "wire", "pod": "7"}, {"reason": "library_missing"}),
 ])  # fmt: skip
 @pytest.mark.usefixtures("commands")
-def test_result_says_what_ran_or_why_not(query: str, options: dict[str, Any], expected: dict[str, Any]) -> None:
+def test_result_of_the_sql_module_says_what_ran_or_why_not(
+    query: str, options: dict[str, Any], expected: dict[str, Any]
+) -> None:
     result = run_module(query, **options)
     assert {key: result[key] for key in expected} == expected
 
 
 @pytest.mark.usefixtures("commands")
 @pytest.mark.parametrize(("query", "has_hint"), [("SELECT", True), ("SELECT SELECT", False)])
-def test_syntax_error_in_a_query_of_one_word_suggests_quotes(query: str, has_hint: bool) -> None:
+def test_sql_module_suggests_quotes_after_a_syntax_error_in_a_query_of_one_word(query: str, has_hint: bool) -> None:
     assert ("quotes" in run_module(query)["msg"]) is has_hint
 
 
@@ -159,7 +167,7 @@ def test_statement_arguments_are_hidden_in_the_parameters_but_not_masked_in_rows
     assert (module.params, module.no_log_values) == (params | {option: "VALUE_SPECIFIED_IN_NO_LOG_PARAMETER"}, {"pw"})
 
 
-def test_arguments_of_more_than_five_characters_are_masked_in_errors(monkeypatch: pytest.MonkeyPatch) -> None:
+def test_sql_module_masks_arguments_of_more_than_five_characters_in_errors(monkeypatch: pytest.MonkeyPatch) -> None:
     error = SqlError("sql", "duplicate key (s3cret, short)")
     monkeypatch.setattr(kaiwudb_sql, "read_connection_options", Mock(side_effect=error))
     result = run_module("INSERT", transport="wire", positional_args=["s3cret", "short"])

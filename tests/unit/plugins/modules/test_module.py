@@ -36,7 +36,7 @@ def test_max_runtime_becomes_the_time_limit_of_the_call() -> None:
     assert alone.check and alone.run_id and not alone.again and alone.show is print
 
 
-def test_remote_call_passes_run_id_time_limit_and_state_of_the_previous_call() -> None:
+def test_module_reads_run_id_time_limit_and_previous_state_from_its_argument_remote_call() -> None:
     told = {"run_id": "r1", "seconds": 5.0, "again": True, "handover": {"locked": True, "steps": ["x"]}}
     call = capture_module_call(max_runtime="90", remote_call=told)
     assert (call.run_id, call.seconds, call.again) == ("r1", 5.0, True)
@@ -51,7 +51,7 @@ def test_remote_call_passes_run_id_time_limit_and_state_of_the_previous_call() -
         (KubeError(403, "Forbidden", "no"), "api_forbidden"),
     ],
 )
-def test_failure_of_any_kind_has_the_same_fields(error: Exception, reason: str) -> None:
+def test_failure_of_a_module_has_the_same_fields_for_any_kind_of_error(error: Exception, reason: str) -> None:
     """Only a long module adds that nothing was changed."""
 
     def fails(_module: AnsibleModule, _call: ModuleCall) -> Result:
@@ -64,7 +64,7 @@ def test_failure_of_any_kind_has_the_same_fields(error: Exception, reason: str) 
     assert ("Nothing was changed" in long["msg"]) is not isinstance(error, TaskError)
 
 
-def test_caller_is_named_after_the_awx_job_or_else_the_user(monkeypatch: pytest.MonkeyPatch) -> None:
+def test_caller_of_any_module_is_named_after_the_awx_job_or_else_the_user(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(module.socket, "gethostname", lambda: "awx-7")
     for name in ("AWX_JOB_ID", "JOB_ID"):
         monkeypatch.delenv(name, raising=False)
@@ -74,14 +74,14 @@ def test_caller_is_named_after_the_awx_job_or_else_the_user(monkeypatch: pytest.
     assert module.describe_awx_job_or_user() == "awx-job-4711 on awx-7"
 
 
-def test_missing_required_option_is_refused_before_any_request() -> None:
+def test_every_module_refuses_an_empty_required_option() -> None:
     """A playbook passes an empty text if the variable is not set."""
     named = {name: {"type": "str", "required": True} for name in ("name", "namespace")}
     found = in_process.run_in_process(Module(named, lambda *_asked: {}), {"name": "kw", "namespace": ""}, print)
     assert (found["failed"], found["reason"], found["option"]) == (True, "invalid_option", "namespace")
 
 
-def test_private_key_in_an_option_for_a_path_is_hidden() -> None:
+def test_every_module_hides_a_private_key_that_is_given_in_an_option_for_a_path() -> None:
     hidden: list[str] = []
 
     def work(module: AnsibleModule, _call: ModuleCall) -> Result:
@@ -93,7 +93,9 @@ def test_private_key_in_an_option_for_a_path_is_hidden() -> None:
     assert hidden == [key]
 
 
-def test_warnings_of_a_successful_or_failed_run_are_shown_and_not_returned(monkeypatch: pytest.MonkeyPatch) -> None:
+def test_every_module_shows_its_warnings_after_success_or_failure_and_does_not_return_them(
+    monkeypatch: pytest.MonkeyPatch
+) -> None:
     shown: list[str] = []
     monkeypatch.setattr(AnsibleModule, "warn", lambda _self, text: shown.append(text))
 

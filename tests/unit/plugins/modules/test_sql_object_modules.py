@@ -54,13 +54,13 @@ def test_module_logs_in_as_root_and_reports_that_nothing_differs(session: Simple
     assert (result["changed"], result["msg"], session.login) == (False, "kw-0: nothing to do", Login("system", "root"))
 
 
-def test_check_mode_lists_the_changes_without_applying_them(session: SimpleNamespace) -> None:
+def test_database_module_in_check_mode_lists_its_changes_without_applying_them(session: SimpleNamespace) -> None:
     result = run_module(kaiwudb_db, **PLANT, retentions="1y", comment="new", _ansible_check_mode=True)
     assert (result["changed"], len(result["queries"]), session.applied) == (True, 4, [])
     assert result["msg"] == f"kw-0: would: {'; '.join(result['changes'][:3])}, and 1 more change"
 
 
-def test_shorter_retention_is_applied_only_with_confirmation(session: SimpleNamespace) -> None:
+def test_module_for_databases_applies_a_shorter_retention_only_with_confirmation(session: SimpleNamespace) -> None:
     refused = run_module(kaiwudb_db, **PLANT, retentions="12m")
     assert (refused["reason"], refused["option"], session.applied) == ("invalid_option", "confirm", [])
     result = run_module(kaiwudb_db, **PLANT, retentions="12m", confirm="plant")
@@ -68,18 +68,20 @@ def test_shorter_retention_is_applied_only_with_confirmation(session: SimpleName
 
 
 @pytest.mark.parametrize("option", ["password", "login_password"])
-def test_password_is_refused_by_an_insecure_cluster(session: SimpleNamespace, option: str) -> None:
+def test_user_module_refuses_a_password_for_an_insecure_cluster(session: SimpleNamespace, option: str) -> None:
     assert run_module(kaiwudb_user, user="ann", **{option: "s3cret"})["reason"] == "security"
 
 
-def test_setting_needs_a_value_or_reset(session: SimpleNamespace) -> None:
+def test_setting_module_needs_a_value_or_reset(session: SimpleNamespace) -> None:
     assert run_module(kaiwudb_setting, setting="audit.enabled")["option"] == "value"
     result = run_module(kaiwudb_setting, setting="audit.enabled", reset=True)
     assert result["queries"] == ["RESET CLUSTER SETTING audit.enabled"]
 
 
 @pytest.mark.parametrize(("setting", "is_shown"), [("cluster.secret", False), ("new.one", True)])
-def test_only_the_value_of_a_secret_setting_is_masked(session: SimpleNamespace, setting: str, is_shown: bool) -> None:
+def test_module_for_settings_masks_the_value_in_its_result_only_if_the_setting_is_secret(
+    session: SimpleNamespace, setting: str, is_shown: bool
+) -> None:
     result = run_module(kaiwudb_setting, setting=setting, value="kw-0")
     assert (result["pod"] == "kw-0") is is_shown
 

@@ -75,7 +75,7 @@ def run_module_with(name: str, option: str, value: Any) -> dict[str, Any]:
 @pytest.mark.parametrize(
     "given", [random.Random(1).sample(ALL, 300), pytest.param(ALL, marks=pytest.mark.thorough)], ids=["some", "all"]
 )
-def test_invalid_value_is_refused_with_the_name_of_its_option(given: list[tuple[str, str, Any]]) -> None:
+def test_every_module_names_the_option_when_it_refuses_a_random_value(given: list[tuple[str, str, Any]]) -> None:
     for name, option, value in given:
         found = run_module_with(name, option, value)
         hidden = MODULES[name].arguments[option].get("no_log")  # also in the message

@@ -75,7 +75,9 @@ def test_warnings_that_older_ansible_keeps_in_the_process_are_cleared(monkeypatc
     assert in_process.warnings._global_warnings == []
 
 
-def test_progress_is_shown_at_once_and_other_output_is_hidden(capsys: pytest.CaptureFixture[str]) -> None:
+def test_module_in_ansibles_process_shows_progress_at_once_and_hides_other_output(
+    capsys: pytest.CaptureFixture[str]
+) -> None:
     lines: list[str] = []
 
     def print_and_show(module: AnsibleModule, call: ModuleCall) -> Result:
@@ -87,7 +89,7 @@ def test_progress_is_shown_at_once_and_other_output_is_hidden(capsys: pytest.Cap
     assert capsys.readouterr().out == ""
 
 
-def test_temporary_files_of_a_module_are_deleted() -> None:
+def test_temporary_files_of_a_module_in_ansibles_process_are_deleted() -> None:
     """Ansible's workers skip Python's exit handlers."""
 
     def leave_a_temporary_file(module: AnsibleModule, _call: ModuleCall) -> Result:

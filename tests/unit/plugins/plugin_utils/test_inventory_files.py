@@ -51,7 +51,7 @@ def test_misplaced_or_misnamed_file_of_variables_is_reported(
     assert not explain()
 
 
-def test_unreadable_files_do_not_fail_the_run(tmp_path: Path) -> None:
+def test_unreadable_inventory_files_do_not_fail_the_run(tmp_path: Path) -> None:
     """The lock file of an editor is a broken link, and a list of hosts may be longer than a path can be."""
     (tmp_path / "group_vars").mkdir()
     (tmp_path / "prod.yml").touch()

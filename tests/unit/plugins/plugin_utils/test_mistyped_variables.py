@@ -40,12 +40,12 @@ def test_misspelt_prefix_of_a_variable_is_reported(name: str) -> None:
         ("kaiwudb_backup_databases=shop, crm, 订单", '-e \'{"kaiwudb_backup_databases": "shop, crm, 订单"}\''),
     ],
 )
-def test_value_that_ansible_cuts_off_at_a_space_is_reported(typed: str, right: str) -> None:
+def test_hint_is_given_for_a_variable_whose_value_ansible_cuts_off_at_a_space(typed: str, right: str) -> None:
     [message] = explain_values_cut_at_a_space([typed])
     assert message.endswith(f" {right}")
 
 
-def test_quoted_json_and_foreign_extra_vars_are_not_reported_as_cut_off() -> None:
+def test_quoted_json_and_foreign_extra_vars_get_no_hint_about_a_value_cut_at_a_space() -> None:
     whole = ["kaiwudb_as_of='2026-12-21 14:30' kaiwudb_name=kw", '{"kaiwudb_name": "a b"}', "@my kaiwudb_x=a b"]
     assert explain_values_cut_at_a_space([*whole, "mine=1 2", ""]) == []
 

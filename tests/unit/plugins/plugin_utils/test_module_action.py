@@ -161,7 +161,7 @@ WRITTEN = {
 }
 
 
-def test_messages_name_variables_instead_of_options(
+def test_module_action_passes_the_names_of_variables_to_the_module_for_its_messages(
     local: CreateAction, remote: CreateAction, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     """The names are passed in the task's environment. Messages of the database do not change."""
@@ -186,7 +186,7 @@ def test_messages_name_variables_instead_of_options(
     assert there._task.environment[0] == {"A": "b"} and "kaiwudb_pause" in there._task.environment[1][OPTION_VARIABLES]
 
 
-def test_task_of_a_role_reads_variables_instead_of_module_defaults(remote: CreateAction) -> None:
+def test_action_gives_the_task_of_a_role_its_variables_instead_of_module_defaults(remote: CreateAction) -> None:
     known = {"kaiwudb_name": "mine", "kaiwudb_namespace": "shop", "kaiwudb_image": "i"}
     for reads, wanted in (
         (None, KW),
@@ -204,7 +204,9 @@ def test_async_task_does_not_run_in_process(local: CreateAction) -> None:
     assert [call["wrap_async"] for call in action.calls] == [60] and "remote_call" not in action.calls[0]
 
 
-def test_interpreter_is_compared_by_its_path(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+def test_interpreter_counts_as_that_of_ansibles_own_process_only_by_its_path(
+    tmp_path: Path, monkeypatch: pytest.MonkeyPatch
+) -> None:
     """Two virtual environments may share a binary, but have different libraries."""
     for name in ("here/python3.11", "there/python3"):
         (tmp_path / name).parent.mkdir()
@@ -217,7 +219,9 @@ def test_interpreter_is_compared_by_its_path(tmp_path: Path, monkeypatch: pytest
     assert is_current_interpreter("python3")
 
 
-def test_signal_ends_the_module_and_then_the_worker(local: CreateAction, monkeypatch: pytest.MonkeyPatch) -> None:
+def test_action_passes_a_signal_to_the_worker_after_it_has_ended_the_module(
+    local: CreateAction, monkeypatch: pytest.MonkeyPatch
+) -> None:
     heard: list[int] = []
     before = signal.signal(signal.SIGTERM, lambda number, _frame: heard.append(number))
     try:
@@ -293,7 +297,7 @@ def test_remote_calls_end_at_max_runtime_and_the_last_one_is_marked(
 
 
 @pytest.mark.parametrize("nonsense", ["soon", None, "", [1]])
-def test_invalid_max_runtime_is_left_to_the_module(remote: CreateAction, nonsense: Any) -> None:
+def test_action_passes_an_invalid_max_runtime_on_to_the_module(remote: CreateAction, nonsense: Any) -> None:
     action = remote([dict(DONE)], {"max_runtime": nonsense})
     action.run()
     assert action.calls[0]["max_runtime"] == nonsense and action.remote_calls[0]["seconds"] == 5.0
@@ -309,7 +313,9 @@ def test_short_module_is_called_once_without_remote_call(remote: CreateAction, m
 # ---- output
 
 
-def test_check_mode_shows_the_plan_as_one_text(remote: CreateAction, local: CreateAction, lines: list[str]) -> None:
+def test_action_shows_the_plan_lines_of_the_module_as_one_text_in_check_mode(
+    remote: CreateAction, local: CreateAction, lines: list[str]
+) -> None:
     answer = {**DONE, "plan_lines": ["kw: upgrade", "  1 upgrade/kw-2"]}
     remote([dict(answer)], check_mode=True).run()
     assert lines == ["kw: upgrade\n  1 upgrade/kw-2"]
@@ -333,7 +339,7 @@ def test_task_with_no_log_shows_nothing(remote: CreateAction, local: CreateActio
 
 @pytest.mark.parametrize(("path", "is_hidden"), [(f"{PLUGINS.parent}/roles/x.yml:3", True), ("/mine.yml:3", False)])
 @pytest.mark.parametrize("failed", [True, False])
-def test_yaml_of_a_task_is_hidden_only_if_it_belongs_to_the_collection_and_fails(
+def test_action_hides_the_yaml_of_a_task_only_if_it_belongs_to_the_collection_and_fails(
     remote: CreateAction, path: str, is_hidden: bool, failed: bool
 ) -> None:
     action = remote([{"failed": failed}], get_path=lambda: path, _ds="yaml")
@@ -357,7 +363,7 @@ def test_progress_lines_begin_with_the_inventory_host(
     assert lines[2:] == [f"{label}: upgrade\n  1 kw: x"]
 
 
-def test_inventory_path_and_host_are_passed_to_modules_that_have_these_options(
+def test_action_passes_inventory_path_and_host_to_modules_that_have_these_options(
     remote: CreateAction, monkeypatch: pytest.MonkeyPatch, tmp_path: Path
 ) -> None:
     monkeypatch.chdir(tmp_path)
@@ -411,7 +417,9 @@ def test_bad_variable_is_refused_before_the_module_runs_or_causes_a_warning(
         assert [problem in warning for warning in action.warnings] == [True] and len(action.calls) == 1
 
 
-def test_task_of_a_user_gets_no_warnings_about_variables(remote: CreateAction) -> None:
+def test_action_of_a_users_own_task_runs_the_module_without_warnings_about_mistyped_variables(
+    remote: CreateAction
+) -> None:
     action = remote([{}])
     assert "failed" not in action.run(task_vars={"kaiwudb_replica": 3, "kaiwudb_strict": True}) and not action.warnings
 
@@ -424,7 +432,7 @@ def test_task_of_a_user_gets_no_warnings_about_variables(remote: CreateAction) -
         ("a:1", True, None),
     ],
 )
-def test_run_that_changes_the_cluster_reports_extra_vars_that_differ_from_the_inventory(
+def test_action_reports_extra_vars_that_differ_from_the_inventory_after_a_run_that_changes_the_cluster(
     remote: CreateAction, monkeypatch: pytest.MonkeyPatch, saved: str, check_mode: bool, expected: Any
 ) -> None:
     def render(value: Any) -> Any:
@@ -443,6 +451,8 @@ def test_run_that_changes_the_cluster_reports_extra_vars_that_differ_from_the_in
     assert result.get("inventory") == expected and manager._extra_vars is extra_vars
 
 
-def test_own_task_may_leave_out_the_option_paused(remote: CreateAction, monkeypatch: pytest.MonkeyPatch) -> None:
+def test_action_accepts_a_users_own_task_without_the_option_paused(
+    remote: CreateAction, monkeypatch: pytest.MonkeyPatch
+) -> None:
     monkeypatch.setattr(Action, "MODULE", Module(OPTIONS, work))
     assert not remote([{}]).run().get("failed")

@@ -24,7 +24,7 @@ DONE: dict[str, Any] = {"did": "upgrade ×3", "took": "41 s", "cluster": CLUSTER
 IMAGE = {"kaiwudb_image": {"wanted": "kwdb/kwdb:3.2.2", "inventory": "kwdb/kwdb:3.2.1"}}
 
 
-def test_total_of_nodes_is_the_number_of_ready_pods_if_the_statefulset_is_missing() -> None:
+def test_run_table_takes_the_number_of_ready_pods_as_total_of_nodes_if_the_statefulset_is_missing() -> None:
     orphans = {"did": "would: create", "cluster": {"nodes_live": 3, "replicas": 0, "ready": 4}}
     assert "3/4" in format_run_summary({"orders": orphans}, "deploy")[1]
 
@@ -47,7 +47,7 @@ def test_messages_of_failures_are_repeated_below_a_table_of_several_clusters() -
     assert last_lines == ["e: pod billing-2 cannot start", "and 1 more"]
 
 
-def test_paused_change_says_how_to_continue() -> None:
+def test_hint_below_the_run_table_says_how_to_continue_a_paused_change() -> None:
     (line,) = format_run_summary({"orders": DONE | {"held": True, "inventory": IMAGE}, "other": DONE}, "upgrade")[4:]
     assert "run the same command without kaiwudb_pause_after" in line
 
@@ -67,7 +67,7 @@ def test_advice_for_the_inventory_is_given_once_for_all_clusters() -> None:
     assert "of orders" in format_run_summary({"orders": unsaved, "billing": DONE}, "upgrade")[-2]
 
 
-def test_only_changed_options_of_the_cluster_are_suggested_for_the_inventory() -> None:
+def test_hint_after_a_run_suggests_only_extra_vars_of_the_cluster_that_differ_from_the_inventory() -> None:
     typed = {name: f"kaiwudb_{name}" for name in ("image", "replicas", "confirm", "memory", "namespace")}
     given = {"kaiwudb_image": "a:2", "kaiwudb_replicas": "4", "kaiwudb_confirm": "orders"}
     given |= {"kaiwudb_memory": "8Gi", "kaiwudb_namespace": "x"}
@@ -80,7 +80,7 @@ def test_only_changed_options_of_the_cluster_are_suggested_for_the_inventory() -
     }
 
 
-def test_values_for_the_inventory_are_shown_as_plain_yaml_on_one_line() -> None:
+def test_inventory_hint_after_a_run_shows_each_value_as_plain_yaml_on_one_line() -> None:
     class Unsafe(str):
         """The type of variables in ansible-core before 2.19."""
 
@@ -110,7 +110,9 @@ PLAY = """
 
 
 @pytest.mark.parametrize(("may_fail", "begun"), [("0", "ab"), ("49%", "ab"), ("50", "abcdef"), ("", "abcdef")])
-def test_no_other_batch_starts_after_too_many_failures(tmp_path: Path, may_fail: str, begun: str) -> None:
+def test_run_shows_its_table_and_stops_before_the_next_cluster_above_max_fail_percentage(
+    tmp_path: Path, may_fail: str, begun: str
+) -> None:
     summary = Path(__file__).resolve().parents[4] / "playbooks/tasks/summary.yml"
     (tmp_path / "play.yml").write_text(PLAY.replace("SUMMARY", str(summary)))
     hosts, limit = "a,b,c,d,e,f,", f"kaiwudb_max_fail_percentage={may_fail}"
@@ -120,7 +122,7 @@ def test_no_other_batch_starts_after_too_many_failures(tmp_path: Path, may_fail:
     assert done.returncode == 2 and stopped is (begun == "ab")
 
 
-def test_node_that_has_just_stopped_is_not_counted_as_live() -> None:
+def test_run_table_leaves_out_the_live_nodes_after_a_drain_or_a_removal() -> None:
     """The database still reports it as live for some seconds."""
     drained = {"did": "evict", "cluster": {**CLUSTER, "ready": 2}}
     removed = {"did": "remove", "cluster": {**CLUSTER, "replicas": 0, "ready": 0}}

@@ -78,7 +78,7 @@ def test_table_of_clusters_shows_those_with_problems_first() -> None:
         (cluster_info(initialized=False, nodes_live=None), "needs attention", "Not initialised yet"),
     ],
 )  # fmt: skip
-def test_state_and_note_are_the_same_as_on_the_web_page(found: dict[str, Any], state: str, note: str) -> None:
+def test_status_table_has_the_same_state_and_note_as_the_web_page(found: dict[str, Any], state: str, note: str) -> None:
     line = next(line for line in format_status({"a": found, "b": cluster_info()}, False, NOW) if line.startswith("a  "))
     assert re.split("  +", line)[1] == state and note in line
     web_page_cluster = pages.cluster("a", report=pages.build_report(found, "kw"), insight=None)
@@ -105,7 +105,7 @@ def test_row_shows_nodes_data_operation_backup_certificates_and_drift(info: dict
     assert row[3 : 3 + len(cells)] == cells and ("1 step" in row) is ("1 step" in cells)
 
 
-def test_backup_of_some_tables_is_marked_as_partial() -> None:
+def test_status_table_and_page_mark_a_backup_of_some_tables_as_partial() -> None:
     """This holds in the table and on the web page, for one cluster and for all."""
     last = {"at": "2026-12-21T23:00:00Z", "where": "", "rows": None, "size": None, "databases": 0, "tables": 2}
     some = cluster_info() | {"backup": pages.info()["backup"] | {"last": last}}

@@ -66,12 +66,14 @@ def test_arguments_are_converted_from_texts_with_blanks_and_units() -> None:
         ({"type": "list"}, ["a", "\0"], "NUL"),
     ],
 )
-def test_invalid_value_is_reported_with_its_variable(kind: dict[str, Any], value: Any, named: str) -> None:
+def test_task_argument_with_an_invalid_value_is_reported_with_its_variable(
+    kind: dict[str, Any], value: Any, named: str
+) -> None:
     [message] = explain_invalid_values({"a": kind}, {"a": value}, {"a": "kaiwudb_a"})
     assert message.startswith("kaiwudb_a: ") and named in message
 
 
-def test_valid_values_are_not_reported() -> None:
+def test_task_arguments_with_valid_values_are_not_reported() -> None:
     kinds = {
         "n": {"type": "int"},
         "b": {"type": "bool"},
@@ -88,7 +90,7 @@ def test_valid_values_are_not_reported() -> None:
         assert explain_invalid_values(kinds, given, {}) == []
 
 
-def test_unquoted_password_is_reported_without_its_value() -> None:
+def test_task_argument_with_an_unquoted_password_is_reported_without_its_value() -> None:
     arguments = {"password": {"type": "str", "no_log": True}, "database": {"type": "str"}, "replicas": {"type": "str"}}
     messages = explain_unquoted_values(
         arguments, {"password": 42798, "database": True, "replicas": 30}, {"password": "kaiwudb_password"}

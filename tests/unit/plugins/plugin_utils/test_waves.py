@@ -92,11 +92,11 @@ def test_invalid_variable_of_a_rollout_is_refused_with_its_name(name: str, value
 
 
 @pytest.mark.parametrize("soak", [300, "300", " 5m ", "1h30m", "", None])
-def test_soak_time_may_be_a_duration(soak: Any, tmp_path: Path) -> None:
+def test_soak_time_of_a_rollout_in_waves_may_be_a_duration(soak: Any, tmp_path: Path) -> None:
     refuse_invalid_variables({"kaiwudb_soak": soak, "kaiwudb_wave_soak": soak}, str(tmp_path))
 
 
-def test_query_of_a_rollout_requires_the_url_of_prometheus(tmp_path: Path) -> None:
+def test_query_between_waves_requires_the_url_of_prometheus(tmp_path: Path) -> None:
     with pytest.raises(ValueError, match=r"^kaiwudb_prometheus_url: "):
         refuse_invalid_variables({"kaiwudb_wave_query": "up == 0"}, str(tmp_path))
     (tmp_path / "after.yml").touch()
@@ -185,7 +185,9 @@ def test_stopped_cluster_is_left_out_of_a_rollout_without_a_failure() -> None:
 
 
 @pytest.mark.parametrize(("limit", "wanted"), [("", "!dead"), ("eu", "eu:!dead"), ("eu,us", "eu,us,!dead")])
-def test_suggested_limit_excludes_broken_clusters_and_keeps_the_current_limit(limit: str, wanted: str) -> None:
+def test_limit_suggested_for_a_rollout_in_waves_excludes_broken_clusters_and_keeps_the_current_limit(
+    limit: str, wanted: str
+) -> None:
     looks = {"well": cluster_status(), "dead": {"msg": "cannot be reached"}}
     assert f"--limit '{wanted}'," in find_clusters_to_leave_out(looks, limit)["lines"][-1]
     assert find_clusters_to_leave_out({"dead": looks["dead"]}, limit)["lines"] == ["dead  cannot be reached"]

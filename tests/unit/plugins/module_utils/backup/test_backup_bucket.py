@@ -279,14 +279,14 @@ def test_bucket_without_keys_uses_the_role_of_the_service_account(
         ("lab", {"s3_access_key": "", "s3_secret_key": ""}, "s3_access_key and s3_secret_key"),
     ],
 )
-def test_refused_request_is_reported_with_the_option_to_change(
+def test_request_that_the_s3_store_refuses_is_reported_with_the_option_to_change(
     oss: dict[str, str], bucket: str, options: dict[str, str], remedy: str
 ) -> None:
     with fails_with("destination", remedy):
         Bucket(bucket, "", oss | options).delete_files(["one"])
 
 
-def test_denied_read_is_not_blamed_on_encryption(oss: dict[str, str]) -> None:
+def test_denied_read_from_a_bucket_is_not_blamed_on_encryption(oss: dict[str, str]) -> None:
     with fails_with("destination", "AccessDenied") as error:
         Bucket("denied", "", oss).open_file("one")
     assert "s3_encryption" not in str(error.value)
@@ -307,7 +307,7 @@ def test_metadata_service_is_asked_for_keys_only_if_the_store_is_aws(
     ("supports_ranges", "cuts"),
     [(True, [*[0] * 4, 200_000, *[0] * 4, 70_000]), (True, [70_000] * 6), (False, [200_000, 70_000])],
 )
-def test_interrupted_download_is_continued(
+def test_interrupted_download_from_a_bucket_is_continued(
     oss: dict[str, str], monkeypatch: pytest.MonkeyPatch, supports_ranges: bool, cuts: list[int]
 ) -> None:
     monkeypatch.setattr(Oss, "supports_ranges", supports_ranges)
@@ -317,7 +317,7 @@ def test_interrupted_download_is_continued(
     assert file is not None and file.read() == content and not Oss.cuts
 
 
-def test_download_fails_after_several_interruptions_without_progress(oss: dict[str, str]) -> None:
+def test_download_from_a_bucket_fails_after_several_interruptions_without_progress(oss: dict[str, str]) -> None:
     Oss.files["lab/one"] = os.urandom(300_000)
     Oss.cuts = [200_000, *[0] * 5]
     with fails_with("destination", "several times"):

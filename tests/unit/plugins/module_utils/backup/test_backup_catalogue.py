@@ -13,7 +13,7 @@ from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup.items i
 from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.backup.factories import TABLE
 
 
-def test_column_defaults_are_restored_with_correct_text() -> None:
+def test_misprinted_column_defaults_are_corrected_in_the_create_statement_read_from_the_database() -> None:
     """KWDB 3.2.1 prints them with lost capitals, a wrong letter for an umlaut, and unbalanced quotes."""
     printed = r"""CREATE TABLE d (
     id INT8 NOT NULL,
@@ -50,7 +50,7 @@ def test_materialized_view_is_created_without_its_hidden_columns() -> None:
     )
 
 
-def test_backup_of_an_earlier_release_lists_functions_and_triggers_as_left_out() -> None:
+def test_catalogue_of_an_earlier_release_lists_functions_and_triggers_as_left_out() -> None:
     data = asdict(Catalogue(left_out={"meters": "time series"}))
     del data["programs"]
     found = catalogue.parse_catalogue(data)
@@ -61,7 +61,7 @@ def test_backup_of_an_earlier_release_lists_functions_and_triggers_as_left_out()
 @pytest.mark.parametrize(
     ("clause", "left_out"), [("", ["tag indexes, hash points and partitions of time series"]), (" WITH HASH(30)", [])]
 )
-def test_backup_of_an_earlier_release_lists_tag_indexes_and_partitions_as_left_out(
+def test_catalogue_of_an_earlier_release_lists_tag_indexes_and_partitions_as_left_out(
     clause: str, left_out: list[str]
 ) -> None:
     meters = replace(TABLE, create=f"CREATE TABLE meters (v INT8){clause}", series=True)

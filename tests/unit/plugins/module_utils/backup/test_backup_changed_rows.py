@@ -42,7 +42,7 @@ def test_only_row_groups_with_changed_checksums_are_read_again() -> None:
     assert changed_rows.list_key_ranges_of_groups([-1, 0], 4) == [(-16, 15)]
 
 
-def test_sparse_keys_are_shifted_by_more_bits_but_at_most_63() -> None:
+def test_groups_of_rows_that_are_compared_for_changes_span_more_bits_of_sparse_keys_but_at_most_63() -> None:
     """KWDB 3.2.1 refuses to shift a number by more than 63 bits."""
     low, high = -(1 << 63), (1 << 63) - 1
     keys = ((1, 100, 100_000), (1, 7, 16), (1, 8, 16), (1, 100_000, 100_000), (0, 10**12, 100_000), (low, high, 3))
@@ -79,5 +79,5 @@ def test_collected_checksums_equal_those_that_the_database_returns(
     assert collector.compute_group_checksums() == (changed_rows.parse_group_checksums(answer), shift_bits)
 
 
-def test_empty_table_has_the_checksum_zero() -> None:
+def test_row_group_checksums_of_an_empty_table_are_zero() -> None:
     assert changed_rows.parse_group_checksums([("0", "0", None)]) == changed_rows.SliceChecksums(0, {0: 0})

@@ -18,7 +18,7 @@ KINDS = Item(
 SAVED = [["1", "1.1", "1.1", "ARRAY[0.1,NULL]"], ["2", None, None, None], ["3", "NaN", "Infinity", None]]
 
 
-def test_float4_values_are_equal_in_the_formats_of_all_releases() -> None:
+def test_comparison_with_a_backup_finds_no_difference_between_float4_formats_of_releases() -> None:
     """Backups of 3.1.0 have the short form. 3.2.1 returns more digits for the same value."""
     now = [["1", "1.100000023841858", "1.1", "ARRAY[0.10000000149011612,NULL]"], *SAVED[1:]]
     assert compare_rows(KINDS, SAVED, now) == Differences() and not Differences().description

@@ -56,7 +56,9 @@ def test_invalid_location_is_refused_and_creates_no_directory(
     assert not list(tmp_path.iterdir())
 
 
-def test_written_file_is_closed_and_listed_only_when_it_is_complete(directory: Directory) -> None:
+def test_file_written_to_a_local_backup_location_is_closed_and_listed_only_when_it_is_complete(
+    directory: Directory
+) -> None:
     seen_while_writing = []
 
     class Content(io.BytesIO):
@@ -71,7 +73,7 @@ def test_written_file_is_closed_and_listed_only_when_it_is_complete(directory: D
     assert len(os.listdir("/proc/self/fd")) == len(open_files)
 
 
-def test_written_file_is_private_and_is_synced_to_disk_with_its_folder(
+def test_file_written_to_a_backup_location_is_private_and_is_synced_to_disk_with_its_folder(
     directory: Directory, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     synced = list[os.stat_result]()

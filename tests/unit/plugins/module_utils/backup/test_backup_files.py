@@ -96,13 +96,13 @@ def test_finished_backup_is_read_as_it_was_written_until_it_is_removed(directory
     assert directory.list_files() == []
 
 
-def test_summary_counts_tables_rows_and_own_and_reused_bytes(directory: Directory) -> None:
+def test_summary_of_a_backup_counts_tables_rows_and_own_and_reused_bytes(directory: Directory) -> None:
     one, two, three, _four = create_backup_chain(directory)
     assert [(each.size, each.added) for each in (one.summary, two.summary, three.summary)] == [(2, 2), (2, 1), (2, 0)]
     assert (three.summary.tables, three.summary.rows, three.summary.lies_with) == (1, 10, [one.name, two.name])
 
 
-def test_abandoned_backup_cannot_be_continued(directory: Directory) -> None:
+def test_backup_folder_marked_as_abandoned_is_listed_as_not_continuable(directory: Directory) -> None:
     backup = build_unfinished_backup(directory, time.time() / HOUR, build_table("订单"))
     backup_files.mark_as_begun(directory, backup)
     assert "订单" in Path(directory.url, backup.folder, "begun.json").read_text(encoding="utf-8")
@@ -126,7 +126,7 @@ def test_damaged_file_of_an_older_backup_is_named_with_that_backup(directory: Di
 @pytest.mark.parametrize(
     ("is_series", "checksum", "is_used"), [(False, "", True), (True, "1", True), (True, "", False)]
 )
-def test_part_of_an_interrupted_run_is_used_unless_it_has_time_series_in_an_old_format(
+def test_metadata_file_of_an_interrupted_backup_is_read_unless_it_has_time_series_in_an_old_format(
     directory: Directory, is_series: bool, checksum: str, is_used: bool
 ) -> None:
     backup, part = build_unfinished_backup(directory, 1, TABLE), replace(build_part(None), mark=checksum)
@@ -139,7 +139,7 @@ def test_part_of_an_interrupted_run_is_used_unless_it_has_time_series_in_an_old_
 
 
 @pytest.mark.parametrize(("format_number", "reusable"), [(2, ["54"]), (3, ["80", "54"])])
-def test_unfinished_backup_of_an_earlier_release_reads_time_series_again(
+def test_conversion_of_an_earlier_backup_format_drops_the_reusable_files_of_time_series(
     format_number: int, reusable: list[str]
 ) -> None:
     items = [{"id": 80, "series": True}, {"id": 54}]

@@ -79,7 +79,7 @@ def read_programs(answers: dict[str, Rows]) -> tuple[dict[str, StoredProgram], l
     return {program.display_name: program for program in programs}, list(left_out)
 
 
-def test_create_statements_are_built_from_system_tables() -> None:
+def test_create_statements_of_functions_procedures_triggers_and_streams_are_built_from_system_tables() -> None:
     programs, left_out = read_programs(ANSWERS)
     assert {name: (program.create, *program.then) for name, program in programs.items()} == {
         "function shout": (
@@ -105,7 +105,7 @@ def test_create_statements_are_built_from_system_tables() -> None:
     assert functions_and_triggers.parse_stored_programs(map(asdict, programs.values())) == tuple(programs.values())
 
 
-def test_running_stream_is_created_stopped_and_started_afterwards() -> None:
+def test_backup_of_a_running_stream_creates_it_stopped_and_starts_it_afterwards() -> None:
     """KWDB 3.2.1 refuses the option process_history if the target table has rows, and a restored table has rows."""
     running = STREAM | {"options": '{"enable":"on","process_history":"on","sync_time":"1m"}'}
     stream = read_programs(ANSWERS | {"kwdb_internal.kwdb_streams": [running]})[0]["stream shop.cpu"]

@@ -78,7 +78,7 @@ def test_last_readable_moment_is_offered_in_the_time_zone_that_was_typed(typed: 
     assert parse_past_moment("as_of", offered, NOW)
 
 
-def test_table_that_never_existed_is_reported_as_not_found() -> None:
+def test_table_without_any_readable_period_is_reported_as_not_found() -> None:
     error = add_period_to_error(TaskError("x", "not_found"), "-7200s", "-2h", "shop.nosuch")
     assert (error.reason, error.facts) == ("not_found", {"resumable": False})
     assert "shop.nosuch" in error.msg and "25 h" in error.msg

@@ -145,7 +145,9 @@ def test_incremental_backup_reads_only_changed_rows_and_has_all_current_ones(sho
 
 
 @pytest.mark.parametrize(("changed", "read"), [(4, 4), (5, 16)])
-def test_slice_is_read_completely_if_more_than_a_quarter_has_changed(shop: Shop, changed: int, read: int) -> None:
+def test_backup_reads_all_rows_of_a_slice_if_more_than_a_quarter_has_changed(
+    shop: Shop, changed: int, read: int
+) -> None:
     shop.back_up()
     shop.values |= dict.fromkeys(range(changed), "changed")
     assert shop.back_up().rows == read
@@ -199,7 +201,7 @@ def test_slice_is_read_completely_if_its_checksum_file_is_unusable(shop: Shop, c
         (True, range(1, 7), [5, 6, 5, 2]),
     ],
 )
-def test_slice_is_divided_if_it_has_more_than_twice_the_usual_rows(
+def test_backup_reads_a_slice_into_several_files_if_it_has_more_than_twice_the_usual_rows(
     shop: Shop, monkeypatch: pytest.MonkeyPatch, is_busy: bool, added: range, sizes: list[int]
 ) -> None:
     monkeypatch.setattr(table_csv, "ROWS_PER_SLICE", 5)
@@ -229,21 +231,25 @@ def test_slice_whose_rows_were_all_deleted_gets_no_file(shop: Shop, monkeypatch:
     assert [(part.rows, part.last) for part in shop.parts] == [(6, ("11",)), (0, None)]
 
 
-def test_rows_are_read_from_the_node_that_stores_them(shop: Shop, monkeypatch: pytest.MonkeyPatch) -> None:
+def test_backup_reads_its_rows_over_a_second_session_to_the_node_that_stores_them(
+    shop: Shop, monkeypatch: pytest.MonkeyPatch
+) -> None:
     monkeypatch.setattr(table_csv, "ROWS_PER_SLICE", 10)
     shop.back_up()
     first_words = [sql.split()[1] for sql in shop.statements if "application_name" in sql or '"value" FROM' in sql]
     assert shop.addresses == [None, "db-0"] and first_words == ["application_name"] * 2 + ['"id",'] * 2
 
 
-def test_rest_of_a_slice_is_read_from_the_same_node_by_another_session(shop: Shop) -> None:
+def test_reader_saves_the_rest_of_a_slice_over_a_session_to_the_address_that_the_slice_names(shop: Shop) -> None:
     reader = reading.SliceReader(shop.directory, build_unfinished_backup(shop.directory, 1, ORDERS), TaskQueue([]), {})
     with RetryingSession(shop.open_session) as session:
         reader.save_slice(session, slices.Slice(ORDERS).build_slice_after_key(("5",), "db-2"))
     assert shop.addresses == ["db-2"]
 
 
-def test_rows_of_an_interrupted_query_do_not_count_as_progress(shop: Shop, monkeypatch: pytest.MonkeyPatch) -> None:
+def test_slice_reader_does_not_count_the_rows_of_an_interrupted_query(
+    shop: Shop, monkeypatch: pytest.MonkeyPatch
+) -> None:
     def return_one_row_and_fail() -> Iterator[tuple[str, str, str]]:
         yield "1", "c1", "a"
         raise SqlError("connection", "lost")

@@ -38,7 +38,7 @@ class FailingNode:
 
 
 @pytest.mark.parametrize("sqlstate", ["40001", "40003", "57P01", "08006"])
-def test_statement_is_repeated_on_the_next_node_after_a_transient_error(
+def test_retrying_session_repeats_a_statement_on_the_next_node_after_a_transient_error(
     sqlstate: str, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     monkeypatch.setattr(reconnecting_session, "_RETRY_PAUSE_SECONDS", 0)
@@ -48,14 +48,14 @@ def test_statement_is_repeated_on_the_next_node_after_a_transient_error(
     assert (node.opened, node.closed) == ([0, 1], 2)
 
 
-def test_permanent_sql_error_is_reported_without_a_retry() -> None:
+def test_retrying_session_reports_a_permanent_sql_error_at_once() -> None:
     node = FailingNode("23505")
     with reconnecting_session.RetryingSession(node.open) as session, pytest.raises(TaskError) as error:
         session.run_sql("INSERT INTO t VALUES (1)")
     assert error.value.reason == "constraint" and (node.opened, node.closed) == ([0], 1)
 
 
-def test_session_is_opened_again_only_for_another_node() -> None:
+def test_retrying_session_reconnects_only_if_it_is_switched_to_another_node() -> None:
     database = FakeDatabase()
     with reconnecting_session.RetryingSession(database.open_session) as session:
         for address in (None, "a", "a", None, "b"):

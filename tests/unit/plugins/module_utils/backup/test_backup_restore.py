@@ -18,7 +18,7 @@ from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._common.errors 
 from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.backup.factories import build_backup
 
 
-def test_grants_and_zones_are_omitted_only_for_the_missing_one_of_two_tables_with_the_same_name() -> None:
+def test_restore_omits_grants_and_zones_only_of_the_missing_one_of_two_tables_with_the_same_name() -> None:
     missing, restored = (
         RestoredItem(Item("shop", schema, "items", "table", 5, ""), "shop", "items", "") for schema in ("crm", "public")
     )

@@ -52,7 +52,9 @@ def test_foreign_key_to_a_table_that_is_not_restored_is_listed_as_left_out(refer
 
 
 @pytest.mark.parametrize(("name", "left_out"), [("orders", ["foreign keys", "triggers"]), ("items", [])])
-def test_foreign_keys_and_triggers_of_a_single_table_are_listed_as_left_out(name: str, left_out: list[str]) -> None:
+def test_restore_plan_for_a_single_table_lists_its_foreign_keys_and_triggers_as_left_out(
+    name: str, left_out: list[str]
+) -> None:
     backup = build_backup(build_table(alter=("ALTER TABLE orders …",)), build_table("items"))
     programs = (
         StoredProgram("trigger", "orders.first", ("shop",), ""),
@@ -94,7 +96,7 @@ def test_new_table_name_may_include_a_schema(schema: str, old: str, new: str, ti
     assert restored.display_name == title
 
 
-def test_new_name_of_a_table_with_a_dot_in_its_name_may_have_one_too() -> None:
+def test_restore_plan_accepts_a_dot_in_the_new_name_of_a_table_that_has_one() -> None:
     plan = restore_plan.plan_restore(build_backup(build_table("v1.0")), None, {"shop.v1.0": "bank.v1.1"}, ())
     assert plan.targets[0].final_sql_name == '"bank"."public"."v1.1"'
 
@@ -107,7 +109,9 @@ def test_new_name_of_a_table_with_a_dot_in_its_name_may_have_one_too() -> None:
         (1, "bank.public.items", 'ALTER TABLE "b 2026" ADD FOREIGN KEY (id) REFERENCES bank.public.items (id)'),
     ],
 )
-def test_tables_with_the_same_name_in_two_schemas_are_not_confused(owner: int, referenced: str, restored: str) -> None:
+def test_restored_statements_do_not_confuse_tables_with_the_same_name_in_two_schemas(
+    owner: int, referenced: str, restored: str
+) -> None:
     """Only the first one has its final name already."""
     tables = tuple(
         restore_plan.RestoredItem(replace(build_table("items"), schema=schema, id=id), "copy", name, f"{name} 2026")
@@ -130,7 +134,9 @@ def test_tables_with_the_same_name_can_be_restored_into_one_schema() -> None:
 
 
 @pytest.mark.parametrize(("databases", "tables"), [({"nosuch": "x"}, None), (None, {"shop.nosuch": "x"})])
-def test_missing_database_or_table_is_refused_with_the_content_of_the_backup(databases: Any, tables: Any) -> None:
+def test_restore_of_a_database_or_table_name_that_the_backup_lacks_is_refused_with_its_content(
+    databases: Any, tables: Any
+) -> None:
     with fails_with("not_found", "nosuch", resumable=False) as error:
         restore_plan.plan_restore(build_backup(build_table()), databases, tables, ())
     assert "shop" in str(error.value)

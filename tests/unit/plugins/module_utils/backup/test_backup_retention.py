@@ -151,7 +151,7 @@ def test_partial_backup_does_not_replace_a_full_one(directory: Directory) -> Non
     assert retention.remove_old_backups(directory, partial, 1, 1.0) == []
 
 
-def test_run_never_deletes_the_backup_that_it_has_created(directory: Directory) -> None:
+def test_deletion_of_old_backups_spares_the_backup_that_the_run_has_created(directory: Directory) -> None:
     """Another backup that began at the same time may be of a later moment and end first."""
     oldest, mine, _theirs = (create_backup(directory, hour, build_part(None)) for hour in (1, 2, 3))
     assert retention.remove_old_backups(directory, mine, 1, None) == [oldest.name]

@@ -43,14 +43,14 @@ def test_backups_beyond_keep_or_keep_for_are_deleted_after_the_new_one(
     assert len(read_all_backups(directory)) == 3 - removed and len(lines) == is_begun
 
 
-def test_table_names_must_include_their_database() -> None:
+def test_backup_option_tables_refuses_a_name_without_its_database() -> None:
     request = run.parse_backup_request(OPTIONS | {"tables": ["shop.public.orders", "shop.crm.people"]})
     assert request.tables == ("shop.orders", "shop.crm.people")
     with refuses_option("tables", "'orders'"):
         run.parse_backup_request(OPTIONS | {"tables": ["orders"]})
 
 
-def test_duration_option_with_an_unknown_unit_is_refused() -> None:
+def test_backup_option_keep_for_with_an_unknown_unit_is_refused() -> None:
     assert run.parse_duration_option("keep_for", "4w") == 2419200
     with refuses_option("keep_for", "7 moons"):
         run.parse_duration_option("keep_for", "7 moons")

@@ -33,7 +33,7 @@ def test_scheduled_run_that_completes_an_old_backup_also_makes_a_new_one(
     assert make_backup.call_args.args[2]["s3_ca_cert"] == __file__
 
 
-def test_backup_volume_without_write_access_is_reported_with_its_claim(
+def test_program_of_a_scheduled_backup_names_the_claim_if_it_cannot_write_to_its_volume(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     """The pod does not know the variable in which the user named the claim."""
@@ -54,7 +54,9 @@ def test_long_error_is_shortened_to_fit_into_the_termination_message(error: str,
     assert json.loads(message) == {"failed": error[:length], "reason": "sql"} and len(message.encode()) <= 4000
 
 
-def test_connection_to_a_mesh_proxy_has_a_timeout_and_is_closed(monkeypatch: pytest.MonkeyPatch) -> None:
+def test_connection_of_a_scheduled_backup_pod_to_its_mesh_proxy_has_a_timeout_and_is_closed(
+    monkeypatch: pytest.MonkeyPatch
+) -> None:
     monkeypatch.setattr(scheduled, "HTTPConnection", connect := Mock())
     scheduled.end_meshes([(1, "/quit")])
     assert connect.call_args.kwargs["timeout"] and connect.return_value.close.called

@@ -158,7 +158,7 @@ def test_hourly_backup_reads_only_new_and_changed_time_windows(
 
 
 @pytest.mark.parametrize(("other", "hours"), [((1200, 2), 1), ((1200, 1), 14 * 24)])
-def test_values_swapped_between_rows_are_saved_within_two_weeks(
+def test_time_series_values_swapped_between_rows_are_saved_within_two_weeks(
     directory: Directory, database: Database, other: tuple[int, int], hours: int
 ) -> None:
     database.rows = dict(sorted(database.rows.items())[:100])
@@ -180,14 +180,16 @@ def test_backup_has_the_current_tags_of_each_device_even_without_rows(directory:
     assert [part.backup for part in third.parts[80] if part.devices == 3] == [second.name]
 
 
-def test_rows_inserted_during_a_backup_are_saved_by_the_next_one(directory: Directory, database: Database) -> None:
+def test_time_series_rows_inserted_during_a_backup_are_saved_by_the_next_one(
+    directory: Directory, database: Database
+) -> None:
     database.meanwhile = [(60, 3), (120, 3)]
     first = back_up(directory, database, 48)
     assert len(read_saved_rows(directory, first)) == len(database.rows) - 2 and not first.catalogue.left_out
     assert read_saved_rows(directory, back_up(directory, database, 49, first)) == database.rows
 
 
-def test_backup_reports_rows_that_the_database_counts_but_does_not_return(
+def test_backup_reports_time_series_rows_that_the_database_counts_but_does_not_return(
     directory: Directory, database: Database
 ) -> None:
     database.rows = {(second, device): 0 for second in (60, 6000) for device in range(9)}  # two time windows
@@ -198,7 +200,7 @@ def test_backup_reports_rows_that_the_database_counts_but_does_not_return(
     assert read_saved_rows(directory, back_up(directory, database, 49, backup)) == database.rows
 
 
-def test_backup_resumed_after_a_killed_run_has_all_rows(directory: Directory, database: Database) -> None:
+def test_time_series_backup_resumed_after_a_killed_run_has_all_rows(directory: Directory, database: Database) -> None:
     """Parallel sessions finish in any order.
 
     More rows were inserted meanwhile, so the first time window would now end elsewhere.
@@ -333,13 +335,13 @@ def test_tags_are_read_from_the_create_statement_of_the_table() -> None:
         ("min", 1, [None, None], False),
     ],
 )
-def test_saved_aggregates_of_slices_are_combined_and_compared_with_the_current_one(
+def test_saved_aggregates_of_time_series_slices_are_combined_and_compared_with_the_current_one(
     function: str, current: Any, saved: list[Any], matches: bool
 ) -> None:
     assert series._matches_saved_aggregates(function, current, saved) is matches
 
 
-def test_aggregates_query_weights_sums_by_device_but_not_minimum_and_maximum() -> None:
+def test_aggregates_query_of_time_series_weights_sums_by_device_but_not_minimum_and_maximum() -> None:
     query = table_csv.build_aggregates_query(tags.remove_secondary_tags(METERS), None, None)
     assert query.startswith(
         "SELECT COALESCE(sum(a0), 0)::INT8 AS a0, min(a1) AS a1, max(a2) AS a2, sum(a3 * factor) AS a3, min(a4) AS a4,"
@@ -357,7 +359,7 @@ def test_size_of_a_time_series_is_estimated_from_the_rows_read_so_far(directory:
 
 
 @pytest.mark.parametrize("reason", ["differs", "damaged"])
-def test_backup_is_not_finished_if_row_counts_differ_or_a_reused_file_disappears(
+def test_time_series_backup_fails_if_row_counts_differ_or_a_reused_file_disappears(
     directory: Directory, database: Database, monkeypatch: pytest.MonkeyPatch, reason: str
 ) -> None:
     first = back_up(directory, database, 48)
@@ -375,7 +377,7 @@ def test_backup_is_not_finished_if_row_counts_differ_or_a_reused_file_disappears
     assert not newest.finished and Path(directory.url, newest.folder, "dead.json").exists() == (reason == "differs")
 
 
-def test_rows_are_read_again_if_their_file_in_an_older_backup_is_damaged_or_removed(
+def test_time_series_are_read_again_if_their_file_in_an_older_backup_is_damaged_or_removed(
     directory: Directory, database: Database
 ) -> None:
     first = back_up(directory, database, 48)

@@ -42,7 +42,7 @@ def test_rest_of_a_divided_slice_gets_a_file_name_that_no_other_slice_has() -> N
     assert [slice.file_name_prefix for slice in ordered] == ["000001", "000001-1", "000001-2", "000002", "000003"]
 
 
-def test_device_tags_are_compared_only_with_an_existing_file_of_tags() -> None:
+def test_slice_of_device_tags_refers_to_an_older_part_only_if_its_file_exists() -> None:
     rows, tags = build_part(None), replace(build_part(None), devices=3)
     assert slices.build_device_tags_slice(TABLE, [rows, tags]).older is tags
     assert slices.build_device_tags_slice(TABLE, [rows, replace(tags, size=-1)]).older is None

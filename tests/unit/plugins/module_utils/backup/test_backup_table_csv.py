@@ -48,7 +48,7 @@ def test_values_are_written_in_the_text_form_of_the_database() -> None:
     ]
 
 
-def test_csv_value_with_many_lines_is_parsed_in_linear_time() -> None:
+def test_csv_row_of_a_backup_with_a_value_of_many_lines_is_parsed_in_linear_time() -> None:
     class Counted(str):
         """A line that tells how often its characters are looked at."""
 
@@ -84,7 +84,7 @@ def test_csv_that_ends_within_a_quoted_value_is_refused() -> None:
         ),
     ],
 )
-def test_slice_query_selects_a_key_range_without_gap_or_overlap(
+def test_query_that_reads_rows_selects_a_key_range_without_gap_or_overlap(
     changes: dict[str, Any], bounds: Any, rest: str
 ) -> None:
     table = replace(TABLE, columns=(Column("id", "INT8"), Column("x", "FLOAT4")), **changes)
@@ -93,14 +93,16 @@ def test_slice_query_selects_a_key_range_without_gap_or_overlap(
 
 
 @pytest.mark.parametrize("rows", [[("1",)], [("1", "a"), ("2", "b", "c")]])
-def test_rows_with_a_wrong_number_of_values_are_refused_instead_of_cut_off(rows: list[Any]) -> None:
+def test_conversion_of_rows_to_text_refuses_a_wrong_number_of_values(rows: list[Any]) -> None:
     with pytest.raises(ValueError):
         table_csv.convert_rows_to_text(build_table(), rows)
 
 
 @pytest.mark.parametrize("convert", [table_csv.format_csv_lines, table_csv.compute_row_checksums])
 @pytest.mark.parametrize("columns", [[["1"]], [["1", "2"], ["a"]]])
-def test_missing_columns_or_values_are_refused_instead_of_cut_off(convert: Any, columns: list[list[str]]) -> None:
+def test_csv_conversion_refuses_missing_columns_or_values_instead_of_cutting_them_off(
+    convert: Any, columns: list[list[str]]
+) -> None:
     with pytest.raises(ValueError):
         convert(build_table(), columns)
 
@@ -114,7 +116,7 @@ def test_row_checksum_distinguishes_empty_text_from_null() -> None:
     [(None, 1200, [500, 500, 200]), ("x" * (2**19 - 9), 5, [2, 2, 1]), ("x" * (2**19 - 10), 6, [3, 3])],
     ids=["short", "half a MiB", "less"],
 )
-def test_insert_statement_ends_after_500_rows_or_one_mebibyte(
+def test_query_that_inserts_csv_rows_ends_after_500_rows_or_one_mebibyte(
     text: str | None, row_count: int, sizes: list[int]
 ) -> None:
     statements = list(table_csv.build_insert_statements(build_table(), "orders", [["0", text]] * row_count))
@@ -124,7 +126,7 @@ def test_insert_statement_ends_after_500_rows_or_one_mebibyte(
     )
 
 
-def test_few_changed_groups_are_selected_by_key_range_and_many_by_group_number() -> None:
+def test_query_that_reads_rows_selects_few_groups_by_key_range_and_many_by_group_number() -> None:
     """The database takes longer to plan a query with thousands of ranges than to read the slice."""
     assert (
         table_csv.build_condition_for_row_groups(TABLE, [2, 3, 9], 4)
@@ -136,7 +138,7 @@ def test_few_changed_groups_are_selected_by_key_range_and_many_by_group_number()
 
 
 @pytest.mark.parametrize(("key", "group"), [("id", '"id"'), ("text", 'crc32ieee(concat("text"::STRING))')])
-def test_database_computes_group_checksums_as_of_the_backup_and_marks_null_in_texts(key: str, group: str) -> None:
+def test_query_for_group_checksums_reads_as_of_the_backup_and_marks_null_in_texts(key: str, group: str) -> None:
     query = table_csv.build_group_checksums_query(replace(build_table(), key=(key,)), "t", None, None, 4, "1.0")
     assert query == (
         f"""SELECT {group} >> 4, count(*), xor_agg(md5("id"::STRING, '|Qm5vX2kd|', """

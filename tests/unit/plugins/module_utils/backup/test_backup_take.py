@@ -52,7 +52,7 @@ def test_backup_reuses_the_last_one_with_the_same_databases(directory: Directory
         (replace(TABLE, series=True), False),  # an earlier release saved its tags with each row
     ],
 )
-def test_table_that_was_created_again_or_changed_is_read_completely(
+def test_new_backup_reuses_nothing_of_a_table_that_was_created_again_or_changed(
     directory: Directory, item: Item, reused: bool
 ) -> None:
     last = create_backup(directory, 1, build_part("1"), build_part(None))

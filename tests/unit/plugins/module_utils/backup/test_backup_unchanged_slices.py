@@ -100,7 +100,7 @@ def test_range_written_within_a_minute_before_the_last_backup_is_read_again(
     assert written.is_unchanged(slices.Slice(TABLE)) is untouched
 
 
-def test_rows_are_not_counted_if_the_whole_table_was_written_to() -> None:
+def test_search_for_unchanged_slices_counts_no_rows_if_the_whole_table_was_written_to() -> None:
     """The rows are compared anyway, and the state of all ranges of a large cluster takes long to read."""
     busy = DatabaseWithRangeStats(BUSY)
     assert not find_written_ranges(busy, TABLE).rows

@@ -35,7 +35,7 @@ def kubeconfig_with(*contexts, **options):
     return config
 
 
-def test_service_account_is_parsed_from_a_token():
+def test_account_is_parsed_from_the_token_in_an_account_file():
     bound = encode_token({"kubernetes.io": {"namespace": "orders", "serviceaccount": {"name": "a", "uid": "u"}}})
     assert account_file.parse_token_account(bound) == account_file.TokenAccount("orders", "a", "u")
     owner = account_file.TokenAccount("orders", "kaiwudb-ansible", "u-1", "kaiwudb-ansible-token")

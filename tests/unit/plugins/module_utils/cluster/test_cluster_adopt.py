@@ -188,7 +188,7 @@ def test_adoption_derives_type_and_sql_node_port_from_the_public_service(
 @pytest.mark.parametrize(
     ("store", "inside"), [("/data/store", "store"), ("path=/data/a/b,size=80%", "a/b"), ("/data", None), ("data", None)]
 )
-def test_store_in_a_subdirectory_of_the_volume_is_mounted_by_subpath(
+def test_adopted_store_in_a_subdirectory_of_the_volume_is_mounted_by_subpath(
     world: World, store: str, inside: str | None
 ) -> None:
     find_database_container(world)["command"][2] = COMMAND.replace("/data", store)
@@ -206,7 +206,7 @@ def test_inventory_variables_from_an_adoption_result_in_the_same_options(world: 
     assert again.options_to_record() == spec.options_to_record() and variables["kaiwudb_image"] == "kwdb/kwdb:3.2.1"
 
 
-def test_password_in_the_pods_environment_is_never_shown(world: World) -> None:
+def test_adoption_never_shows_a_password_in_the_pods_environment(world: World) -> None:
     find_database_container(world)["env"].append({"name": "DB_PASSWORD", "value": "hunter2x"})
     result = adopt(world)
     assert "hunter2x" not in str(result) and "kaiwudb_env" not in result["variables"]

@@ -63,14 +63,14 @@ def test_node_with_a_problem_gets_a_playbook_only_if_it_may_be_lost(changes: Any
     assert [(item["code"], item["remedy"]) for item in pages.build_report(info)["attention"]] == [(code, remedy)]
 
 
-def test_warnings_have_the_number_of_further_silent_tables_and_the_day_when_disks_are_full() -> None:
+def test_attention_items_have_the_number_of_further_silent_tables_and_the_day_when_disks_are_full() -> None:
     info = {"time_series": [SILENT] * 7, "disks": {"days_left": 9, "full_at": "2026-12-30T10:00:00Z"}}
     figures = {item["code"]: item["figures"] for item in find_problems_and_hints(info, [])}
     assert (figures["tables_silent"], figures["disks_fill"]) == ({"tables": 2}, {"days": 9, "day": "2026-12-30"})
 
 
 @pytest.mark.parametrize(("tables", "listed"), [("abcde", "a, b, c, d, e"), ("abcdef", "a, b, c, d, e …")])
-def test_warning_of_stuck_ranges_names_at_most_five_tables(tables: str, listed: str) -> None:
+def test_attention_item_for_stuck_ranges_lists_at_most_five_tables(tables: str, listed: str) -> None:
     stuck = {"tables": list(tables), "cause": "disks_full", "setting": "", "value": "", "remedy": ""}
     assert find_problems_and_hints({"ranges": {"stuck": [stuck]}}, [])[0]["figures"]["tables"] == listed
 
@@ -87,6 +87,8 @@ def test_warning_of_stuck_ranges_names_at_most_five_tables(tables: str, listed: 
         (Operation("decommission"), ""),
     ],
 )
-def test_interrupted_operation_is_continued_with_the_options_in_its_journal_entry(operation, playbook) -> None:
+def test_suggested_playbook_for_an_interrupted_operation_has_the_options_of_its_journal_entry(
+    operation, playbook
+) -> None:
     """The cluster has five pods at present."""
     assert suggest_playbook_to_continue(operation, 5) == playbook

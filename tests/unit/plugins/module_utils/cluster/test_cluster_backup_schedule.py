@@ -189,7 +189,7 @@ def test_only_changes_of_backup_pods_or_settings_are_tested_by_a_backup(
     assert [step.id.removesuffix("/kw-backups") for step in planned if step.id.endswith("/kw-backups")] == steps
 
 
-def test_cronjob_is_annotated_only_if_the_backup_is_partial(scheduled_world: World) -> None:
+def test_backup_schedule_annotates_its_cronjob_only_if_the_backup_is_partial(scheduled_world: World) -> None:
     """The annotation is on the CronJob because the CronJob outlives its pods."""
     partial = {"backup_options": {**BUCKET, "tables": "shop.orders, shop.items"}}
 
@@ -209,7 +209,7 @@ def test_cronjob_is_annotated_only_if_the_backup_is_partial(scheduled_world: Wor
     assert EXCERPT not in annotations()
 
 
-def test_status_shows_a_missing_backup_cronjob_as_drift(world: World) -> None:
+def test_backup_schedule_whose_cronjob_is_missing_counts_as_drift_until_it_is_deployed(world: World) -> None:
     assert "create/CronJob/kw-backups" in read_status(world, "hourly")["drift"]
     deploy_with_schedule(world, {"backup_schedule": "hourly"})
     found = read_status(world, "hourly")
@@ -295,7 +295,7 @@ def test_empty_backup_schedule_deletes_its_objects(scheduled_world: World, nothi
     assert run_once(scheduled_world, options=requested)["steps"] == []
 
 
-def test_cluster_removal_deletes_the_backup_cronjob_first(scheduled_world: World) -> None:
+def test_cronjob_of_the_backup_schedule_is_deleted_first_when_the_cluster_is_removed(scheduled_world: World) -> None:
     gone = run_once(scheduled_world, RemovalTask, {"deletion_protection": False}, check=True)["plan"]["steps"]
     assert gone[0]["id"] == "delete/CronJob/kw-backups", "a CronJob creates further pods"
     assert len({step["id"] for step in gone}) == len(gone)
@@ -345,7 +345,7 @@ def test_options_that_scheduled_backups_cannot_use_are_refused(
         prepare_options_for_backup_pods({"backup_schedule": "hourly", "backup_options": options, **more})
 
 
-def test_backup_options_are_parsed_as_for_a_manual_backup() -> None:
+def test_options_of_a_backup_schedule_are_parsed_as_for_a_manual_backup() -> None:
     """The values are texts, as a survey sends them."""
     typed = {"databases": "shop, crm ", "tables": "", "keep": " 3", "passwords": "yes ", "s3_region": "cn-north-1\n"}
     meant = {"databases": ("shop", "crm"), "keep": 3, "passwords": True, "s3_region": "cn-north-1"}
@@ -353,7 +353,7 @@ def test_backup_options_are_parsed_as_for_a_manual_backup() -> None:
 
 
 @pytest.mark.parametrize("option", [*OPTIONS, *S3_ARGS])
-def test_error_for_an_invalid_backup_option_names_the_option(option: str) -> None:
+def test_invalid_backup_option_of_a_schedule_is_refused_by_name(option: str) -> None:
     for value in NONSENSE:
         try:
             json.dumps(parse_backup_options({option: value}, S3_ARGS))
@@ -482,7 +482,7 @@ def let_server_reject_backup_pods(world: World, message: str) -> None:
         'spec.containers[0].resources.requests: Invalid value: "256Mi": must be less than or equal to memory limit of 128Mi',
     ],
 )
-def test_backup_pod_outside_a_limit_range_is_refused_before_changes(world: World, why: str) -> None:
+def test_backup_schedule_whose_pod_is_outside_a_limit_range_is_refused_before_changes(world: World, why: str) -> None:
     let_server_reject_backup_pods(world, f'pods "kw-backups" is forbidden: {why}')
     with refused("api_refused", "Pod kw-backups: .* backup_resources ", untouched=world):
         deploy_with_schedule(world)
@@ -495,7 +495,7 @@ def test_deploy_reports_that_the_first_backup_waits_for_quota(world: World) -> N
     assert any("first backup waits" in line and "exceeded quota: team" in line for line in progress)
 
 
-def test_backup_program_has_the_functions_that_its_cronjob_calls() -> None:
+def test_start_script_of_the_backup_cronjob_calls_only_functions_that_exist() -> None:
     called = re.findall(r"scheduled\.(\w+)\(", START_SCRIPT)
     assert called == ["main", "end_meshes"] and all(callable(getattr(scheduled, name)) for name in called)
 
@@ -544,7 +544,7 @@ def test_backup_program_fits_into_a_configmap_and_needs_no_installed_library(tmp
 @pytest.mark.parametrize(
     ("variables", "called"), [("{}", "keep"), ('{"backup_keep": "kaiwudb_backup_keep"}', "kaiwudb_backup_keep")]
 )
-def test_error_in_a_backup_pod_names_the_option_as_the_user_typed_it(
+def test_archive_of_the_backup_program_names_an_invalid_option_as_the_user_typed_it(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch, variables: str, called: str
 ) -> None:
     monkeypatch.setenv(OPTION_VARIABLES, variables)

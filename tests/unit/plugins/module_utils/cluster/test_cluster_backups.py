@@ -137,7 +137,9 @@ def test_status_shows_a_failed_backup_until_one_succeeds() -> None:
     ("text", "exit_code", "why"),
     [("Traceback\n  x\nMemoryError", 137, "MemoryError"), ("", 0, "no output"), ('{"at": "1"}', 1, '{"at": "1"}')],
 )
-def test_backup_pod_that_ends_without_a_report_or_with_an_error_has_failed(text: str, exit_code: int, why: str) -> None:
+def test_state_of_backups_is_failed_if_their_pod_ends_without_a_report_or_with_an_error(
+    text: str, exit_code: int, why: str
+) -> None:
     assert build_backup_state(None, cronjob(lastScheduleTime=STARTED), [pod(ENDED, text, exit_code)], NOW).why == why
 
 

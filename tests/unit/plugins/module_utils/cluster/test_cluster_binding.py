@@ -41,7 +41,7 @@ def create_claims(clock: Clock, *, binds: bool = True, fails: int = 0, **request
     return client, clock.now - began
 
 
-def test_missing_claim_is_created_from_the_claim_template_of_the_statefulset(clock: Clock) -> None:
+def test_claim_is_created_before_its_pod_from_the_claim_template_of_the_statefulset(clock: Clock) -> None:
     client, seconds = create_claims(clock)
     assert [item for item in client.sent if item[0] == "create"] == [("create", PVC, "datadir-kw-3")]
     made = client.objects[PVC, "datadir-kw-3"]

@@ -174,7 +174,9 @@ def test_certificate_of_cert_manager_with_a_wrong_key_is_refused(issued_world: W
         run_once(issued_world, check=True)
 
 
-def test_deploy_waits_for_a_certificate_that_is_not_valid_yet(issued_world: WorldWithCertManager) -> None:
+def test_deploy_waits_for_a_certificate_of_cert_manager_that_is_not_valid_yet(
+    issued_world: WorldWithCertManager
+) -> None:
     """The clock of cert-manager may be ahead."""
     issued_world.now += timedelta(days=2)
     issued_world.issued.pop(NAMES.node)
@@ -286,7 +288,9 @@ def test_deploy_waits_only_for_a_manually_triggered_renewal(
     assert decode_secret(issued_world["Secret/kw-node-tls"])["tls.key"] == issued_world.files_in_use()["node.key"]
 
 
-def test_deploy_continues_with_a_warning_after_a_failed_certificate_renewal(issued_world: WorldWithCertManager) -> None:
+def test_deploy_continues_with_a_warning_after_cert_manager_failed_to_renew_a_certificate(
+    issued_world: WorldWithCertManager
+) -> None:
     assert run_once(issued_world)["warnings"] == []
     status = issued_world["Certificate/kw-node"]["status"]
     status["conditions"].append({"type": "Issuing", "status": "False", "reason": "Failed", "message": "no such key"})
@@ -324,7 +328,7 @@ def test_failed_certificate_is_deleted_and_requested_again(world: WorldWithCertM
     assert_next_run_writes_nothing(world)
 
 
-def test_removal_deletes_certificates_before_their_secrets() -> None:
+def test_certificate_objects_of_cert_manager_are_deleted_before_their_issuer_and_secrets() -> None:
     """While a Certificate exists, cert-manager recreates its Secret."""
     state = live(options=spec(**ISSUED))
     steps = ids(plan_removal(spec_for(state, operations=["remove"]), state))

@@ -96,7 +96,7 @@ def test_valid_certificates_need_no_step() -> None:
     assert phases(secure_cluster(files_signed_by(ca), ca)) == []
 
 
-def test_certificate_of_root_cannot_be_used_as_that_of_a_server() -> None:
+def test_certificate_step_creates_a_certificate_of_root_for_client_authentication_only() -> None:
     root = x509.load_pem_x509_certificate(files_signed_by(new_ca())["client.root.crt"].encode())
     assert list(root.extensions.get_extension_for_class(x509.ExtendedKeyUsage).value) == [
         ExtendedKeyUsageOID.CLIENT_AUTH
@@ -116,13 +116,13 @@ def test_plan_of_a_new_cluster_says_where_its_certificates_come_from(source: str
     assert changes == {"Secret/kw-certificates": (None, "created")}
 
 
-def test_own_ca_with_the_key_of_another_ca_is_refused() -> None:
+def test_plan_of_certificates_refuses_an_own_ca_with_the_key_of_another_ca() -> None:
     options = spec(security="generated", ca_certificate=new_ca().certificate, ca_key=new_ca().key)
     error = failure(planning.plan_certificates, options, observed(at=NOW), {})
     assert "the CA cannot be used" in error.msg and error.facts["resumable"] is False
 
 
-def test_damaged_node_certificate_is_not_reported_as_a_fault_of_the_ca() -> None:
+def test_planning_of_certificate_renewal_fails_on_a_damaged_node_certificate_without_blaming_the_ca() -> None:
     ca = new_ca()
     with pytest.raises(CertificateError):
         phases(secure_cluster({**files_signed_by(ca), "node.crt": "damaged"}, ca))
@@ -142,7 +142,7 @@ def test_certificates_are_renewed_to_contain_new_outside_hosts() -> None:
 
 
 @pytest.mark.parametrize(("days", "expected"), [(200, []), (250, ["renew"]), (400, ["renew"])])
-def test_certificates_are_renewed_in_the_last_third_of_their_life_and_after_expiry(
+def test_certificate_steps_are_planned_in_the_last_third_of_their_life_and_after_expiry(
     days: int, expected: list[str]
 ) -> None:
     ca = new_ca()
@@ -150,7 +150,9 @@ def test_certificates_are_renewed_in_the_last_third_of_their_life_and_after_expi
 
 
 @pytest.mark.parametrize(("days", "first"), [(10, []), (400, ["certificates/renew"])])
-def test_start_of_a_stopped_cluster_renews_expired_certificates_first(days: int, first: list[str]) -> None:
+def test_steps_that_renew_expired_certificates_come_before_the_start_of_a_stopped_cluster(
+    days: int, first: list[str]
+) -> None:
     ca = new_ca()
     cluster = secure_cluster(files_signed_by(ca), ca, NOW + days * DAY)
     statefulset = copied(cluster.statefulset_or_raise)
@@ -251,7 +253,7 @@ def with_secret(cluster: Observed, secret: dict[str, Any]) -> Observed:
     return cluster.with_replaced_objects(Secret={**cluster.objects["Secret"], secret["metadata"]["name"]: secret})
 
 
-def test_connection_secret_is_updated_when_a_ca_is_added() -> None:
+def test_new_ca_certificate_plans_a_repair_of_the_secret_of_user_app() -> None:
     ca = new_ca()
     cluster = secure_cluster(files_signed_by(ca), ca)
     assert [(step.id, step.operation) for step in app_user_steps(cluster)] == [("account/kw-app", "reconfigure")]
@@ -262,7 +264,7 @@ def test_connection_secret_is_updated_when_a_ca_is_added() -> None:
     assert [step.id for step in app_user_steps(cluster)] == [f"repair/Secret/{NAMES.app}"]
 
 
-def test_password_edited_in_the_secret_is_set_in_the_database(clock: Clock) -> None:
+def test_password_of_user_app_edited_in_its_secret_is_set_in_the_database(clock: Clock) -> None:
     """Otherwise applications would be locked out, and a leaked password would stay valid."""
     ca = new_ca()
     cluster = secure_cluster(files_signed_by(ca), ca)
@@ -351,7 +353,7 @@ def test_provided_certificates_of_the_same_ca_replace_the_old_ones_at_once() -> 
     ]
 
 
-def test_generated_ca_is_replaced_long_before_it_expires() -> None:
+def test_steps_to_replace_a_generated_ca_are_planned_in_order_long_before_it_expires() -> None:
     ca = new_ca()
     assert phases(secure_cluster(files_signed_by(ca, NOW + 2900 * DAY), ca, NOW + 2900 * DAY)) == []
     late = NOW + 2950 * DAY
@@ -362,7 +364,7 @@ def test_generated_ca_is_replaced_long_before_it_expires() -> None:
     ("days", "validity"),
     [(364, "for 1 day"), (363, "for 2 days"), (366, "expired 1 day ago (!)"), (367, "expired 2 days ago (!)")],
 )
-def test_status_shows_how_long_certificates_are_valid(days: int, validity: str) -> None:
+def test_validity_of_generated_certificates_is_in_the_headline_of_the_status(days: int, validity: str) -> None:
     ca = new_ca()
     cluster = secure_cluster(files_signed_by(ca), ca, NOW + days * DAY)
     headline = format_status_lines(context(Client(Clock()), cluster, spec_for(cluster)), [], None, [])[0]

@@ -68,7 +68,7 @@ def test_volume_of_a_deleted_claim_gets_a_new_claim(state: Observed, what: str) 
 DELETING_PV = being_deleted(volume(1, uid="claim-1", **store_annotation(1)))
 
 
-def test_restart_is_refused_if_volume_and_claim_are_being_deleted() -> None:
+def test_deleted_claim_refuses_a_restart_if_its_volume_is_being_deleted_too() -> None:
     """After `kubectl delete pv,pvc`, both only wait for the pod to end."""
     state = live(extra=[being_deleted(claim(1)), DELETING_PV])
     for given in ({}, {"image": NEW}, {"image": NEW, "operations": ["upgrade"]}, {"replicas": 4}):
@@ -90,7 +90,7 @@ def test_restart_is_allowed_if_only_the_volume_is_being_deleted() -> None:
     assert refusal(state, storage_size="20Gi").reason == "volume_going", "a new claim would take it along"
 
 
-def test_scale_out_refuses_a_kept_volume_that_is_being_deleted() -> None:
+def test_deleted_claim_whose_kept_volume_is_also_being_deleted_prevents_a_scale_out() -> None:
     """Otherwise, a new volume would be created, and the data of a member would be lost."""
     kept = being_deleted(volume(3, "w4", uid="claim-3", **store_annotation(3)))
     error = refusal(live(extra=[being_deleted(claim(3)), kept]), replicas=4)
@@ -127,7 +127,7 @@ def test_only_a_volume_whose_claim_was_deleted_gets_a_new_claim(state: Observed,
 
 
 @pytest.mark.parametrize(("requested", "capacity"), [("5Gi", "10Gi"), ("10Gi", "10Gi"), ("20Gi", "20Gi")])
-def test_released_volume_loses_the_old_claim_uid_and_grows_to_the_requested_size(
+def test_volume_of_a_deleted_claim_loses_the_old_claim_uid_and_grows_to_the_requested_size(
     clock: Clock, requested: str, capacity: str
 ) -> None:
     """Kubernetes binds no volume that names the uid of another claim, or that is smaller than the claim requests."""
@@ -174,7 +174,7 @@ def test_pod_of_a_deleted_claim_is_restarted_and_its_volume_released_once_the_ne
     ("cause", "reason"),
     [("unbound immediate PersistentVolumeClaims", "timeout"), ("Insufficient cpu", "unschedulable")],
 )
-def test_unschedulable_pod_is_waited_for_until_the_timeout_only_if_its_claim_is_unbound(
+def test_wait_after_replacing_a_deleted_claim_tolerates_an_unschedulable_pod_only_if_its_claim_is_unbound(
     clock: Clock, cause: str, reason: str
 ) -> None:
     ctx, _client = context_and_server(live(pods=[pod(0), pod(1, phase="Pending", unschedulable=cause), pod(2)]), clock)

@@ -52,7 +52,9 @@ def journal_after_close(state: Observed, replicas: int) -> Journal:
     ("replicas", "requested", "still"),
     [(5, 3, ["kw-3", "kw-4"]), (5, 4, ["kw-4"]), (5, 5, []), (4, 3, ["kw-3"]), (4, 4, []), (3, 3, [])],
 )
-def test_journal_forgets_leaving_nodes_that_are_gone_or_stay(replicas: int, requested: int, still: list[str]) -> None:
+def test_close_step_forgets_leaving_nodes_that_are_gone_or_stay(
+    replicas: int, requested: int, still: list[str]
+) -> None:
     """Otherwise, the next run would remove a node that this one was told to keep."""
     leaving = {"pods": ["kw-3", "kw-4"], "replicas": 3}
     state = live(
@@ -63,7 +65,7 @@ def test_journal_forgets_leaving_nodes_that_are_gone_or_stay(replicas: int, requ
     assert journal.operation == Operation() and journal.history[-1].outcome == "done"
 
 
-def test_upgrade_whose_image_was_never_applied_ends_as_undone(world: World) -> None:
+def test_step_close_ends_an_upgrade_as_undone_if_its_image_was_never_applied(world: World) -> None:
     """The image could not be pulled, and the next run asks for the old one again."""
     begun = world.journal.begin_operation("upgrade", "ann", "2026-11-24T10:00:00Z", image="kwdb:9", was={"image": OLD})
     world["ConfigMap/kw-journal"]["data"] = begun.to_configmap_data()
@@ -79,7 +81,9 @@ def test_upgrade_whose_image_was_never_applied_ends_as_undone(world: World) -> N
         live(4, journal=FOUR_TO_THREE, nodes=THREE_ROWS),
     ],
 )
-def test_cancelled_scale_in_recommissions_the_node_when_the_database_answers(state: Observed) -> None:
+def test_close_step_keeps_a_cancelled_scale_in_in_the_journal_until_the_node_can_be_recommissioned(
+    state: Observed
+) -> None:
     """The journal keeps the node until then, otherwise it would stay decommissioning.
 
     The next run without options uses the replicas that were requested last.

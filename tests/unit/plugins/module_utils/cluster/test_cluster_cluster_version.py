@@ -216,7 +216,7 @@ def test_interrupted_finalize_is_completed_by_the_next_run() -> None:
         (SAME, "kwdb/kwdb:latest", "3.2.1→unknown", True),
     ],
 )
-def test_upgrade_from_2_x_to_3_x_is_refused(
+def test_gate_version_path_refuses_an_upgrade_from_2_x_to_3_x(
     builds: tuple[str | None, ...], image: str, value: str, holds: bool
 ) -> None:
     found = version_change_gates(cluster_with_builds(*builds), image)
@@ -224,11 +224,11 @@ def test_upgrade_from_2_x_to_3_x_is_refused(
     assert holds or "Export the data" in found[0].sentence
 
 
-def test_running_release_is_taken_from_the_image_tag_if_no_node_answers() -> None:
+def test_version_gate_takes_the_running_release_from_the_image_tag_if_no_node_answers() -> None:
     assert version_change_gates(without_engine(live()))[0].value == "3.2.1→3.2.2"
 
 
-def test_release_of_an_image_without_version_tag_is_taken_from_the_pre_pull() -> None:
+def test_version_gate_takes_the_release_of_an_image_without_version_tag_from_the_pre_pull() -> None:
     latest = "kwdb/kwdb:latest"
     for pulled, value in (
         ({"image": latest, "build": "V2.2.2"}, "3.2.1→2.2.2"),
@@ -294,7 +294,7 @@ def test_downgrade_is_refused_after_the_cluster_version_has_risen(active: str, h
         ([], ""),
     ],
 )
-def test_downgrade_is_refused_if_a_table_uses_a_type_that_is_too_new(
+def test_version_gate_refuses_a_downgrade_if_a_table_uses_a_type_that_is_too_new(
     found: list[dict[str, str]] | EngineError, sentence: str
 ) -> None:
     ctx = context_with_settings(cluster_with_builds(*SAME), image="kwdb/kwdb:3.1.0", settings={"version": "20.1-3"})
@@ -318,7 +318,7 @@ _COLUMN = "0a016d10021a23080f100018002a11656e5f75735f755f6b735f6c6576656c3230135
 _ARRAY = "0a016d10021a4a080f100018002a11656e5f75735f755f6b735f6c6576656c323013380a5087c7055a23"
 
 
-def test_column_type_is_found_in_stored_table_descriptors() -> None:
+def test_column_type_that_a_downgrade_cannot_read_is_found_in_stored_table_descriptors() -> None:
     (citext,) = list_unreadable_column_types(PROFILES["kwdb"], (3, 2, 1), (3, 1, 0))
     check = b"(s::CITEXT = 'a'::CITEXT)".hex()
     used = [any(mark.hex() in text for mark in citext.traces) for text in (_PLAIN, _COLUMN, _ARRAY, check)]
@@ -353,7 +353,7 @@ def test_version_gates_are_checked_even_if_only_one_node_runs_another_release(
     assert [gate.holds for gate in found] == [True, False]
 
 
-def test_downgrade_is_allowed_if_the_storage_formats_of_the_releases_are_unknown() -> None:
+def test_version_gate_allows_a_downgrade_between_releases_that_it_does_not_know() -> None:
     state = cluster_with_builds("release2.1", options=spec(engine="bini", image="bini/bini:release2.1"))
     found = version_change_gates(state, "bini/bini:release2.0", settings={"version": "20.1"})
     assert [gate.holds for gate in found] == [True]

@@ -41,7 +41,7 @@ def test_connection_secret_of_an_insecure_cluster_has_no_password() -> None:
     assert (elsewhere["host"], elsewhere["port"]) == ("kw-public.db.svc.example", "26000")
 
 
-def test_password_with_special_characters_is_escaped_in_every_connection_string() -> None:
+def test_connection_secret_escapes_special_characters_of_the_password_in_every_connection_string() -> None:
     password = r"a/b:c@d?e&f=g\h %+"
     entries = AppConnection("h", 1, user="o'neil@x", password=password, sslmode="verify-full").secret_entries()
     assert entries["password"] == password
@@ -96,12 +96,14 @@ def test_deploy_without_the_right_to_read_secrets_warns_and_continues(world: Wor
     assert "may not read Secrets in namespace db" in warning
 
 
-def test_status_without_the_right_to_read_secrets_shows_no_drift(world: World, deny: Any) -> None:
+def test_connection_secret_is_not_reported_as_drift_without_the_right_to_read_secrets(world: World, deny: Any) -> None:
     deny("Secret", "secrets")
     assert read_cluster_info(world, KW, ModuleCall("ann"))["drift"] == []  # type: ignore[arg-type]
 
 
-def test_removal_without_the_right_to_delete_secrets_deletes_the_rest(world: World, deny: Any) -> None:
+def test_removal_without_the_right_to_delete_the_connection_secret_warns_and_deletes_the_rest(
+    world: World, deny: Any
+) -> None:
     deny("Secret", "secrets")
     result = run_once(world, RemovalTask, {"deletion_protection": False})
     (warning,) = result["warnings"]

@@ -34,7 +34,7 @@ from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.clus
 )
 
 
-def test_expired_watch_ends_the_wait_for_a_pod_change_without_an_error(clock: Clock) -> None:
+def test_context_ends_its_wait_for_a_pod_change_without_an_error_if_the_watch_has_expired(clock: Clock) -> None:
     ctx, client = context(clock)
     client.fail["watch", "Pod"] = KubeError(410, "Expired", "too old")
     ctx.wait_for_pod_change()
@@ -43,7 +43,7 @@ def test_expired_watch_ends_the_wait_for_a_pod_change_without_an_error(clock: Cl
         ctx.wait_for_pod_change()
 
 
-def test_repeated_progress_line_is_reported_once(clock: Clock) -> None:
+def test_context_reports_a_repeated_progress_line_once(clock: Clock) -> None:
     ctx, _client = context(clock)
     shown: list[str] = []
     ctx.call.show = shown.append
@@ -64,7 +64,7 @@ def test_journal_is_written_only_if_it_differs_from_the_stored_one(clock: Clock)
     assert Journal.from_configmap(client.objects["ConfigMap", "kw-journal"]) == ctx.observed.journal
 
 
-def test_journal_keeps_the_options_if_the_statefulset_is_deleted(clock: Clock) -> None:
+def test_context_writes_the_options_into_the_journal_and_keeps_them_if_the_statefulset_is_deleted(clock: Clock) -> None:
     """If somebody deletes the StatefulSet or its annotation, the next run still knows the options."""
     ctx, _client = context(clock)
     ctx.observed = live(options=spec(cache="1GiB"))
@@ -170,7 +170,7 @@ def test_reset_of_the_range_timers_leaves_the_timer_of_a_terminating_pod(clock: 
 
 
 @pytest.mark.parametrize("action", [Context.raise_if_time_over_or_lock_lost, Context.wait_for_pod_change])
-def test_lost_lock_stops_the_run(clock: Clock, action: Callable[[Context], None]) -> None:
+def test_context_sends_no_request_after_the_lock_is_lost(clock: Clock, action: Callable[[Context], None]) -> None:
     ctx, client = context(clock)
     ctx.find_lock_taker = lambda: "bob"
     with fails_with("lock_lost", "bob", resumable=True):
@@ -178,21 +178,21 @@ def test_lost_lock_stops_the_run(clock: Clock, action: Callable[[Context], None]
     assert client.sent == []
 
 
-def test_lock_that_is_lost_during_the_wait_for_a_pod_change_stops_the_run(clock: Clock) -> None:
+def test_context_stops_the_run_if_the_lock_is_lost_during_its_wait_for_a_pod_change(clock: Clock) -> None:
     ctx, client = context(clock)
     ctx.find_lock_taker = lambda: "bob" if client.sent else ""
     with fails_with("lock_lost"):
         ctx.wait_for_pod_change()
 
 
-def test_wait_cause_is_shown_in_the_progress_of_the_run(clock: Clock) -> None:
+def test_context_keeps_the_cause_of_a_wait_in_its_progress(clock: Clock) -> None:
     ctx, _client = context(clock)
     ctx.record_wait_cause("pod kw-2 is Pending")
     assert ctx.run_progress.waits == "pod kw-2 is Pending"
 
 
 @pytest.mark.parametrize(("security", "directory"), [("insecure", None), ("generated", CERTS_DIR)])
-def test_certificate_directory_follows_the_options_if_no_pod_is_ready(
+def test_context_takes_the_certificate_directory_from_the_options_if_no_pod_is_ready(
     clock: Clock, security: str, directory: str | None
 ) -> None:
     ctx, _client = context(clock, security=security)

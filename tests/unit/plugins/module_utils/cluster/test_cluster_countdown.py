@@ -79,7 +79,7 @@ def test_rising_count_resets_the_stall_time_and_gives_a_rate_of_zero() -> None:
     assert progress.progress_text == "7 of 14 replicas left   0.1/s   about 2 min left"
 
 
-def test_rate_is_calculated_over_at_least_one_second() -> None:
+def test_rate_of_a_countdown_is_calculated_over_at_least_one_second() -> None:
     progress, _messages = countdown_after([(100, 0), (90, 0.001)])
     assert progress.items_per_second == 10.0
 
@@ -87,7 +87,7 @@ def test_rate_is_calculated_over_at_least_one_second() -> None:
 # ---- several calls of one run
 
 
-def test_next_call_of_a_run_continues_the_progress_of_the_previous_one() -> None:
+def test_countdown_of_the_next_call_continues_from_that_of_the_previous_one() -> None:
     first, _messages = countdown_after([(341, 0), (241, 50)])
     second = Countdown("replicas", "r1", first.state_for_journal())
     assert second.record_count_and_format_progress(241, THEN + 80) == ""
@@ -128,7 +128,7 @@ def test_rate_does_not_include_progress_between_two_runs() -> None:
     assert second.items_per_second == 0.0 and second.progress_text == "31 of 341 replicas left"
 
 
-def test_stall_is_found_across_several_short_runs() -> None:
+def test_countdown_finds_a_stall_across_several_short_runs() -> None:
     """Each run watches for a minute, on a machine with a different clock and hours after the last one.
 
     The count never changes.
@@ -153,7 +153,7 @@ def test_time_without_progress_restarts_from_zero_after_a_reported_stall() -> No
 
 
 @pytest.mark.parametrize("nonsense", ["x", None, [], -5.0, float("nan")])
-def test_invalid_saved_time_without_progress_counts_as_zero(nonsense: Any) -> None:
+def test_countdown_takes_an_invalid_saved_time_without_progress_as_zero(nonsense: Any) -> None:
     progress, _messages = countdown_after([(7, 0)], known={"run": "r0", "left": 7, "first": 7, "still": nonsense})
     assert progress.seconds_without_progress(THEN) == 0.0
 

@@ -51,7 +51,7 @@ def test_parsed_schedule_records_whether_the_user_gave_a_time_zone() -> None:
     assert parse_schedule("02:30 UTC", "db/kw").has_zone and not parse_schedule("02:30", "db/kw").has_zone
 
 
-def test_time_without_time_zone_is_explained_unless_local_time_is_utc() -> None:
+def test_schedule_without_a_time_zone_is_explained_unless_local_time_is_utc() -> None:
     here = datetime(2026, 12, 21, 18, 0, tzinfo=timezone(timedelta(hours=8)))
     text = explain_assumed_time_zone("daily 02:30", here) or ""
     assert re.search("18:00 at 10:00 UTC.*daily 02:30 [+]08:00.*daily 02:30 UTC", text)

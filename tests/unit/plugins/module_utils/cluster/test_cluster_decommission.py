@@ -143,7 +143,7 @@ def test_decommission_reports_its_progress_and_pauses_at_growing_intervals(clock
 
 
 @pytest.mark.parametrize(("requested", "seconds"), [({}, 384), ({"stall_timeout": 20}, 20)])
-def test_stall_timeout_is_the_option_or_follows_from_range_size_and_snapshot_rate(
+def test_decommission_stalls_after_option_stall_timeout_or_a_time_from_range_size_and_snapshot_rate(
     clock: Clock, requested: dict[str, int], seconds: int
 ) -> None:
     ctx = draining_context(clock, {0: 7}, **requested)
@@ -164,7 +164,7 @@ def test_decommission_sends_no_command_after_it_has_lost_the_lock(clock: Clock) 
     assert ctx.engine.decommissioned == []
 
 
-def test_decommissioned_node_is_not_recommissioned_by_a_run_that_asks_for_the_same_replicas(clock: Clock) -> None:
+def test_manual_decommission_is_not_undone_by_a_deploy_with_the_same_replicas(clock: Clock) -> None:
     world = World(clock, 4)
     run_once(world, DecommissionTask, node="kw-1", state="decommissioned")
     assert run_once(world, options={"replicas": 4})["steps"] == [] and world.engine[2]["leaving"]
@@ -259,7 +259,7 @@ def test_decommission_reports_a_stall_even_if_each_run_is_shorter_than_the_limit
 
 
 @pytest.mark.parametrize("node", ["kw-9-3", "id=x", "-1", "other-1"])
-def test_invalid_node_is_refused(node: str) -> None:
+def test_decommission_refuses_an_invalid_option_node(node: str) -> None:
     with refused("invalid_option", node, option="node"):
         DecommissionTask(KW, node=node, state="active")
 
@@ -284,7 +284,7 @@ EMPTY = {"is_decommissioning": True, "gossiped_replicas": 0}
         ("active", {}, (1, 2, 3), "", []),
     ],
 )
-def test_module_plans_only_what_is_left_to_do_for_its_node(
+def test_decommission_and_recommission_plan_only_what_is_left_to_do_for_their_node(
     state: str, fields: dict[str, Any], holders: tuple[int, ...], last_step: str, steps: list[str]
 ) -> None:
     journal = journal_during("decommission", last_step) if last_step else JOURNAL
@@ -299,7 +299,9 @@ def test_module_plans_only_what_is_left_to_do_for_its_node(
     ("node", "state", "advice"),
     [("3", "decommissioned", "scale in by one"), ("2", "decommissioned", "replace_node"), ("id=5", "decommissioned", "no pod"), ("3", "active", "^$")],
 )  # fmt: skip
-def test_result_says_what_to_do_with_the_pod_of_the_node(clock: Clock, node: str, state: str, advice: str) -> None:
+def test_result_of_a_decommission_says_what_to_do_with_the_pod_of_the_node(
+    clock: Clock, node: str, state: str, advice: str
+) -> None:
     world = World(clock, 4)
     world.engine[5] = {"ordinal": 4, "leaving": True, "live": False}
     assert re.search(advice, run_once(world, DecommissionTask, node=node, state=state, check=True)["follows"])

@@ -273,7 +273,7 @@ def test_unreadable_directory_is_an_error_instead_of_counting_as_empty(tmp_path:
 @pytest.mark.parametrize(
     ("retired_at", "suffix"), [("2026-11-23T09:30:00Z", "20261123-093000"), ("", "20261124-100000")]
 )
-def test_archive_is_named_after_the_time_when_its_node_left_or_else_when_the_operation_began(
+def test_directory_script_names_an_archive_after_the_time_when_its_node_left_or_the_operation_began(
     world: World, retired_at: str, suffix: str
 ) -> None:
     ctx = context(world, live(journal=journal_during("scale_in", since="2026-11-24T10:00:00Z")))
@@ -282,7 +282,7 @@ def test_archive_is_named_after_the_time_when_its_node_left_or_else_when_the_ope
     assert world.archived == {("w1:/var/lib/kaiwudb/db.kw-0", suffix)}
 
 
-def test_directory_pod_without_an_image_is_refused_before_any_write(world: World) -> None:
+def test_script_in_the_directory_of_a_volume_is_refused_without_an_image_before_any_write(world: World) -> None:
     ctx = context(world)
     ctx.spec = replace(ctx.spec, values={**ctx.spec.values, "image": None})
     with refused("invalid_option", "image", untouched=world):

@@ -64,7 +64,9 @@ def let_server_reject(world: World, what: str, message: str, bad: str = "", stat
 @pytest.mark.parametrize(
     ("families", "works"), [(["IPv6"], False), (["IPv6", "IPv4"], False), (["IPv4", "IPv6"], True)]
 )
-def test_new_cluster_is_refused_if_services_prefer_ipv6(no_cluster: World, families: list[str], works: bool) -> None:
+def test_dry_run_refuses_a_new_cluster_if_its_services_would_prefer_ipv6(
+    no_cluster: World, families: list[str], works: bool
+) -> None:
     tried = no_cluster._dry_run
 
     def with_families(obj: dict[str, Any]) -> dict[str, Any]:
@@ -152,7 +154,7 @@ def test_dry_run_ignores_errors_that_are_not_about_the_object(
     assert any(message in line for line in found["progress"]) is (status == 400)
 
 
-def test_full_quota_does_not_prevent_pod_restarts(world: World) -> None:
+def test_dry_run_allows_pod_restarts_although_the_quota_is_full(world: World) -> None:
     let_server_reject(world, "Pod", "exceeded quota: pods=3", status=403)
     assert run_once(world, options={"cache": ".1"}, check=True)["steps"][-1] == "reconfigure/kw-0"
 
@@ -160,7 +162,7 @@ def test_full_quota_does_not_prevent_pod_restarts(world: World) -> None:
 @pytest.mark.parametrize(
     ("used", "limited", "fits"), [("12Gi", "24Gi", True), ("14Gi", "24Gi", False), ("12Gi", "23Gi", False)]
 )
-def test_restart_with_more_memory_is_refused_if_it_exceeds_the_quota(
+def test_dry_run_refuses_a_restart_with_more_memory_if_it_exceeds_the_quota(
     world: World, used: str, limited: str, fits: bool
 ) -> None:
     """Three pods grow from 4Gi to 8Gi each. The rest of the used quota belongs to others."""
@@ -176,7 +178,7 @@ def test_restart_with_more_memory_is_refused_if_it_exceeds_the_quota(
 
 
 @pytest.mark.parametrize(("replicas", "given"), [(3, {"resources": {"limits": {"cpu": "2"}}}), (3, {}), (4, {})])
-def test_new_pods_are_refused_if_the_quota_has_no_room_for_all(
+def test_dry_run_refuses_new_pods_if_the_quota_has_no_room_for_all(
     world: World, replicas: int, given: dict[str, Any]
 ) -> None:
     """This applies to new and to growing clusters, also if a LimitRange sets default and maximum limits."""
@@ -276,7 +278,7 @@ def test_dry_run_sends_only_objects_that_will_change(world: World, asked: Any, k
     assert [obj["kind"] for obj in tried] == kinds
 
 
-def test_new_cluster_is_refused_if_local_volumes_are_forbidden(no_cluster: World) -> None:
+def test_new_cluster_is_refused_before_any_write_if_the_api_server_rejects_its_volumes(no_cluster: World) -> None:
     let_server_reject(no_cluster, "PersistentVolume", "no local volumes", status=403)
     with refused("api_refused", "PersistentVolume db.kw-0", untouched=no_cluster):
         create(no_cluster)

@@ -13,7 +13,9 @@ from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._sql.engine_que
 from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.fakes import Clock
 
 
-def test_node_that_does_not_answer_is_asked_again_after_a_minute(monkeypatch: pytest.MonkeyPatch, clock: Clock):
+def test_query_to_each_node_asks_one_that_does_not_answer_again_after_a_minute(
+    monkeypatch: pytest.MonkeyPatch, clock: Clock
+):
     requested, closed = [], []
     errors = {"kw-1": NoSession("no pod serves"), "kw-2": EngineError("sql", "no such table", "kw-2", "sql")}
 

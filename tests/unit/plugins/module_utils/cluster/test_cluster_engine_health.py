@@ -17,7 +17,7 @@ from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.clus
 )
 
 
-def test_ranges_count_as_fully_replicated_if_the_remaining_nodes_have_all_replicas() -> None:
+def test_engine_health_reports_full_replication_if_the_remaining_nodes_have_all_replicas() -> None:
     rows = [row(1, 0), row(2, 1), row(3, 2), row(4, 3, is_decommissioning=True)]
     with_leaving_node = [Range(1, "a.b", frozenset({1, 2, 4}), 3)]
     assert engine_health(with_leaving_node).assess_replication(live(4, nodes=rows)).is_complete
@@ -27,7 +27,7 @@ def test_ranges_count_as_fully_replicated_if_the_remaining_nodes_have_all_replic
     assert not engine_health(five).assess_replication(live(5)).is_complete
 
 
-def test_replication_can_be_assessed_as_if_one_dead_node_were_live() -> None:
+def test_engine_health_can_assess_replication_as_if_one_dead_node_were_live() -> None:
     state = live(4, nodes=[row(1, 0), row(2, 1), row(3, 2), row(4, 3, is_available=False)])
     lacking = engine_health(ranges((1, 2, 4)))
     assert (
@@ -42,7 +42,7 @@ FOUR = [store(number) for number in range(1, 5)]
 DEAD_FOUR = live(4, nodes=[row(1, 0), row(2, 1), row(3, 2), row(4, 3, is_live=False, is_available=False)])
 
 
-def test_only_live_remaining_nodes_provide_free_space() -> None:
+def test_free_bytes_of_stores_count_only_live_nodes_that_remain() -> None:
     """The database lists the stores of dead and former nodes for a long time, and shows them as empty or full."""
     rows = [
         row(1, 0),

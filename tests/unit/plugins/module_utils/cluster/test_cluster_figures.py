@@ -80,7 +80,9 @@ def test_disk_fills_more_slowly_after_one_table_has_stopped_growing(free, until_
         ([SeriesTable("plant", "idle", rate=0.0), SeriesTable("plant", "unmeasured")], None),
     ],
 )
-def test_growth_is_known_only_if_a_table_was_measured(tables: list[SeriesTable], per_day: int | None) -> None:
+def test_disk_forecast_knows_the_growth_only_if_a_table_was_measured(
+    tables: list[SeriesTable], per_day: int | None
+) -> None:
     forecast = growth.forecast_disk_usage(stores(400, 400, 400), {1, 2, 3}, tables)
     assert forecast is not None and forecast.growth_per_day == per_day
 
@@ -111,7 +113,9 @@ def test_failed_statements_are_counted_by_error_code_over_all_nodes() -> None:
 
 
 @pytest.mark.parametrize(("query_seconds", "rate"), [(0.25, 10.0), (2.0, 5.0)])
-def test_rate_of_failures_is_measured_over_at_least_a_second(monkeypatch, clock: Clock, query_seconds, rate) -> None:
+def test_rate_of_failed_statements_is_measured_over_at_least_a_second(
+    monkeypatch, clock: Clock, query_seconds, rate
+) -> None:
     counts = iter(("5", "15"))
     row = {"feature_name": "errorcodes.42703"}
     monkeypatch.setattr(

@@ -91,7 +91,7 @@ def test_waived_gate_is_not_waited_for(clock: Clock) -> None:
     assert ctx.handover.proven == {"jobs_running": "1 (waived)"}
 
 
-def test_gates_are_evaluated_only_after_the_controller_has_seen_the_new_template(clock: Clock) -> None:
+def test_wait_for_gates_evaluates_them_only_after_the_controller_has_seen_the_new_template(clock: Clock) -> None:
     ctx, server = context_and_server(live(sts=statefulset(spec(), is_observed=False)), clock)
     server.on_watch = lambda: server.objects["StatefulSet", "kw"].update(statefulset(spec()))
     wait_for_gates(ctx, lambda: [_gate("space", clock.now > 1000.0)], STEP)
@@ -105,7 +105,7 @@ def test_refusal_after_wait_timeout_is_based_on_newly_read_objects(clock: Clock)
         wait_for_gates(ctx, lambda: [_gate("jobs_running" if ctx.observed.claim(2) else "claims_kept")], STEP)
 
 
-def test_lock_that_is_lost_while_gates_are_evaluated_stops_the_step(clock: Clock) -> None:
+def test_wait_for_gates_fails_if_the_lock_is_lost_while_they_are_evaluated(clock: Clock) -> None:
     ctx, _client = context(clock)
     ctx.find_lock_taker = lambda: "bob" if ctx.handover.proven else ""
     with fails_with("lock_lost"):

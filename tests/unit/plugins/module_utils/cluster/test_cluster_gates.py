@@ -88,7 +88,9 @@ def test_every_gate_rule_has_steps_and_a_description() -> None:
 @pytest.mark.parametrize(
     ("confirm", "value", "holds"), [("kw", "kw", True), (None, "nothing", False), ("", "nothing", False), ("kw-1", "kw-1", False), ("KW", "KW", False)]
 )  # fmt: skip
-def test_removal_needs_the_cluster_name_as_confirmation(confirm: str | None, value: str, holds: bool) -> None:
+def test_gate_before_a_removal_holds_only_if_the_cluster_name_is_confirmed(
+    confirm: str | None, value: str, holds: bool
+) -> None:
     found = removal.check_removal_confirmed("kw", confirm)
     assert gate([found], "confirmed") == (value, "kw", holds) and "'kw'" in found.sentence
 
@@ -103,7 +105,9 @@ def test_removal_needs_the_cluster_name_as_confirmation(confirm: str | None, val
         (None, "unknown", ""),
     ],
 )
-def test_cluster_with_tables_is_protected_from_removal(tables: list[str] | None, value: str, listed: str) -> None:
+def test_gate_protected_fails_before_the_removal_of_a_cluster_with_tables(
+    tables: list[str] | None, value: str, listed: str
+) -> None:
     found = removal.check_deletion_protection(tables, is_enabled=True)
     assert gate([found], "protected") == (value, "no tables, or off", tables == [])
     assert listed in found.sentence and "deletion_protection" in found.sentence

@@ -200,7 +200,9 @@ def test_step_checks_exactly_the_gates_listed_for_its_kind(
 
 
 @pytest.mark.parametrize("requested", [{"image": NEWER}, {"cache": "1GiB"}], ids=["upgrade", "reconfigure"])
-def test_rollout_stops_after_the_first_pod_if_a_range_loses_replicas(requested: dict[str, str], clock: Clock) -> None:
+def test_failed_gate_before_the_next_step_stops_a_rollout_if_a_range_loses_replicas(
+    requested: dict[str, str], clock: Clock
+) -> None:
     world = LivingWorld(clock, 4)
     run_once(world)
     before = world.uids()

@@ -38,7 +38,7 @@ def cluster_whose_third_node_has(**fields: Any) -> Observed:
     return live(4, nodes=[row(1, 0), row(2, 1), row(3, 2, **fields), row(4, 3)])
 
 
-def test_healthy_cluster_passes_all_gates() -> None:
+def test_healthy_cluster_passes_all_gates_before_a_disruption() -> None:
     found = check_before_disruption(live(), engine_health())
     assert gate_names(found) == [
         "engine_answers",
@@ -77,7 +77,7 @@ CRASHED = pod(0, ready=False, waiting=("CrashLoopBackOff", "back-off 5m0s"))
         pytest.param(without_engine(live(pods=[CRASHED]), "no pod"), None, "no", "CrashLoopBackOff", id="pods-crash"),
     ],
 )
-def test_no_other_gate_is_checked_if_no_database_node_answers(
+def test_only_gate_engine_answers_is_checked_before_a_disruption_if_no_database_node_answers(
     state: Observed, known: EngineHealth | None, value: str, why: str
 ) -> None:
     found = check_before_disruption(state, known)
@@ -107,7 +107,7 @@ def test_gate_nodes_live_fails_if_a_node_is_not_live(fields: dict[str, Any]) -> 
         ),
     ],
 )
-def test_advice_for_a_dead_node_depends_on_its_kubernetes_node(node: Any, remedy: str) -> None:
+def test_remedy_of_gate_nodes_live_for_a_dead_node_depends_on_its_kubernetes_node(node: Any, remedy: str) -> None:
     waiting = pod(2, phase="Pending", unschedulable="0/4 nodes are available")
     del waiting["spec"]["nodeName"]
     rows = [row(1, 0), row(2, 1), row(3, 2, is_live=False)]
@@ -222,13 +222,15 @@ def test_gate_claims_kept_fails_if_a_claim_is_missing_deleted_or_lost() -> None:
     assert found.value == "1" and "playbook deploy" in found.sentence
 
 
-def test_gate_claims_kept_advises_decommission_and_replacement_for_a_lost_dynamic_volume() -> None:
+def test_disruption_gate_claims_kept_advises_decommission_and_replacement_for_a_lost_dynamic_volume() -> None:
     text = disruption.check_pods_have_volumes(live(options=spec(storage="dynamic"), extra=[LOST])).sentence
     assert "datadir-kw-1" in text and re.search("playbook decommission.* replace_node", text)
     assert "playbook deploy" not in text
 
 
 @pytest.mark.parametrize(("obstacle", "waits"), [("is not ready", True), ("is cordoned", False)])
-def test_gate_place_kept_is_waited_for_only_if_all_obstacles_are_unready_nodes(obstacle: str, waits: bool) -> None:
+def test_disruption_gate_place_kept_is_waited_for_only_if_all_obstacles_are_unready_nodes(
+    obstacle: str, waits: bool
+) -> None:
     found = disruption.build_gate_from_restart_obstacles({"kw-0": ("w1", "is not ready"), "kw-1": ("w2", obstacle)})
     assert (found.holds, found.makes_run_wait) == (False, waits)

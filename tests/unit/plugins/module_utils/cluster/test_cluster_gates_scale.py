@@ -176,7 +176,7 @@ def test_scale_in_gates_consider_all_nodes_that_the_run_will_remove() -> None:
     assert "the ranges need 3 (they have 5 replicas now)" in gate_sentence(wide, "nodes_needed")
 
 
-def test_scale_in_of_a_pod_that_never_joined_checks_the_nodes_that_leave_next() -> None:
+def test_gates_before_scale_in_of_a_pod_that_never_joined_check_the_nodes_that_leave_next() -> None:
     rows = [row(number, number - 1) for number in range(1, 5)]
     known = engine_health(stores=[*FOUR[:3], store(4, used=226)])
     found = scale.check_before_scale_in(live(5, nodes=rows), known, None, "kw-4", {4})
@@ -278,7 +278,7 @@ HALFWAY = statefulset(spec(replicas=4), partition=2)
 HALFWAY["status"]["updateRevision"] = "r2"
 
 
-def test_dead_node_can_leave_during_a_rollout() -> None:
+def test_scale_in_gate_rollout_idle_is_left_out_if_only_a_dead_node_leaves() -> None:
     state = replace(DEAD_FOUR, objects=live(4, sts=HALFWAY).objects)
     assert "rollout_idle" not in gate_names(scale_in_gates(state, engine_health(), 3))
     assert not gate(scale_in_gates(state, engine_health(), 2), "rollout_idle")[2]
@@ -288,14 +288,14 @@ def test_dead_node_can_leave_during_a_rollout() -> None:
     ("revisions", "old"),
     [("1111", "kw-0, kw-1, kw-2, kw-3"), ("1122", "kw-0, kw-1"), ("2221", "kw-3"), ("2222", ""), ("222", "")],
 )
-def test_gate_rollout_idle_fails_while_pods_have_the_old_template(revisions: str, old: str) -> None:
+def test_gate_rollout_idle_fails_before_a_scale_in_while_pods_have_the_old_template(revisions: str, old: str) -> None:
     pods = [pod(ordinal, revision=f"r{number}") for ordinal, number in enumerate(revisions)]
     found = scale_in_gates(live(4, pods=pods, sts=HALFWAY), engine_health(), 3)
     assert gate(found, "rollout_idle") == ("no" if old else "yes", "yes", not old)
     assert gate_sentence(found, "rollout_idle").startswith(f"{old} ")
 
 
-def test_statefulset_without_status_does_not_count_as_a_rollout() -> None:
+def test_scale_in_gate_rollout_idle_holds_for_a_statefulset_without_status() -> None:
     unreported = statefulset(spec(replicas=4))
     unreported.pop("status")
     assert gate(scale_in_gates(live(4, sts=unreported), engine_health(), 3), "rollout_idle") == ("yes", "yes", True)

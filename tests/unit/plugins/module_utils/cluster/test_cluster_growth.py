@@ -89,7 +89,7 @@ def test_volumes_grow_if_the_fullest_one_is_more_than_75_percent_full() -> None:
     assert find_nearly_full_volume([usage(76), usage(90), usage(10)]) == usage(90)
 
 
-def test_volume_counts_as_full_if_its_file_system_is_full() -> None:
+def test_volume_counts_as_full_enough_to_grow_if_its_file_system_is_full() -> None:
     """`df` shows the same share. A much smaller file system is that of the volume before it grew."""
     assert find_nearly_full_volume([usage(95, disk=95 * GIB)]).used_percent == 100  # type: ignore[union-attr]
     assert find_nearly_full_volume([usage(60, disk=66 * GIB)]) is None
@@ -215,7 +215,7 @@ def test_node_that_stopped_because_its_volume_was_full_gets_a_larger_one(answers
     assert grow(pods=pods, nodes=rows, log="panic: another reason", answers=answers)[:2] == ("10Gi", ())
 
 
-def test_log_message_about_a_full_volume_is_ignored_after_the_volume_has_grown(grow: Grow) -> None:
+def test_volume_does_not_grow_again_for_a_no_space_message_from_before_its_last_growth(grow: Grow) -> None:
     for changed, size in (("2026-12-23T01:00:00Z", "15Gi"), ("2026-12-23T02:00:00Z", "10Gi")):
         assert grow(pods=[crashed_pod(), pod(1), pod(2)], log=NO_SPACE, changed=changed)[0] == size
 
@@ -242,13 +242,15 @@ def test_warning_says_that_local_volumes_do_not_grow(grow: Grow) -> None:
     assert grow(options={"storage": "local"}, disks=FULL)[:2] == ("10Gi", (f"kw: {LOCAL_VOLUME_ADVICE}",))
 
 
-def test_advice_for_a_full_volume_names_its_actual_size() -> None:
+def test_advice_to_grow_a_full_volume_names_its_actual_size() -> None:
     snapshot = live(options=spec(storage="dynamic", storage_size="20Gi"))
     assert "more than 20Gi" in explain_full_volume(spec(storage="dynamic"), snapshot)
 
 
 @pytest.mark.parametrize("options", [{"storage_limit": None}, {"operations": ["upgrade"]}])
-def test_disk_usage_is_not_queried_if_volumes_may_not_grow(options: dict[str, Any], grow: Grow) -> None:
+def test_growth_sends_no_request_and_keeps_the_size_if_volumes_may_not_grow(
+    options: dict[str, Any], grow: Grow
+) -> None:
     """An upgrade could not write the larger size: the claim template of a StatefulSet cannot change."""
     size, warnings, ctx = grow(options=options, disks=FULL)
     assert size == "10Gi" and not warnings and not ctx.client.sent
@@ -364,7 +366,9 @@ def test_failed_run_says_why_a_full_volume_cannot_grow(clock: Clock) -> None:
 
 
 @pytest.mark.parametrize("full", [[1], [0, 1, 2]])
-def test_cluster_with_full_volumes_serves_again_after_one_run(full: list[int], monkeypatch: pytest.MonkeyPatch) -> None:
+def test_full_volumes_grow_by_themselves_and_the_cluster_serves_again_after_one_run(
+    full: list[int], monkeypatch: pytest.MonkeyPatch
+) -> None:
     """The inventory stays as it is, and the run may be killed after any write."""
     requested = {**ASKED, "storage_limit": "50Gi"}
     world = deploy_and_fill_volumes(use_fake_clock(monkeypatch), full, **requested)

@@ -12,7 +12,7 @@ from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.clus
 )
 
 
-def test_ready_pod_is_waited_for_until_its_database_node_is_live(clock: Clock) -> None:
+def test_ready_pod_does_not_count_as_serving_while_its_database_node_is_not_live(clock: Clock) -> None:
     ctx, _server = context_and_server(live(nodes=[row(1, 0), row(2, 1, is_live=False), row(3, 2)]), clock)
     found = health.check_pods_serve(ctx)
     assert (found.done, found.pod) == (False, "kw-1")

@@ -39,7 +39,9 @@ from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.clus
         ({"engine": "kwdb", "binary": "/opt/kw"}, "/opt/kw"),
     ],
 )
-def test_pod_that_pre_pulls_an_image_runs_it_once_and_mounts_nothing(requested: dict[str, str], binary: str) -> None:
+def test_helper_pod_that_pre_pulls_an_image_runs_it_once_and_mounts_nothing(
+    requested: dict[str, str], binary: str
+) -> None:
     of = spec(image="x:2", image_pull_policy="Always", image_pull_secrets=["s"], **requested)
     made = pre_pull.build_pre_pull_pod(of, PROFILES[requested["engine"]], 2, "w7")
     body, labels = made["spec"], {**LABELS, "app.kubernetes.io/component": "pull"}
@@ -82,7 +84,7 @@ def test_helper_pods_inherit_metadata_and_security_context_of_database_pods() ->
         assert made["spec"]["readinessGates"]
 
 
-def test_directory_pod_runs_as_root_without_privilege_escalation() -> None:
+def test_helper_pod_for_a_directory_runs_as_root_without_privilege_escalation() -> None:
     made = directories.build_directory_pod(spec(**MANY_POD_OPTIONS), 2, "w7", "/data/db.kw-2", "erase")
     own = made["spec"]["containers"][0]["securityContext"]
     assert own == {"runAsUser": 0, "allowPrivilegeEscalation": False, "seccompProfile": {"type": "RuntimeDefault"}}

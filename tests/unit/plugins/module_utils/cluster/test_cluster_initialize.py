@@ -152,7 +152,7 @@ def test_pod_that_crashes_before_initialization_is_reported_as_a_crash(clock: Cl
         (observed(nodes=[row(1, 0)]), "a pod that serves"),
     ],
 )
-def test_gate_never_initialised_fails_on_any_evidence_of_an_earlier_init(state: Observed, trace: str) -> None:
+def test_initialisation_is_refused_by_its_gate_on_any_evidence_of_an_earlier_one(state: Observed, trace: str) -> None:
     found = check_before_initialization(state)
     assert gate(found, "never_initialised") == (trace or "no trace", "no trace", not trace)
     assert not trace or f"({trace})" in gate_sentence(found, "never_initialised")

@@ -130,7 +130,7 @@ def test_history_keeps_only_the_last_20_operations() -> None:
     assert [item.name for item in journal.history] == [f"op{number}" for number in range(3, 23)]
 
 
-def test_duration_of_an_operation_includes_all_runs_and_is_never_negative() -> None:
+def test_duration_in_the_journals_history_includes_all_runs_of_an_operation_and_is_never_negative() -> None:
     journal = journal_with_operation(since="2026-11-23T23:30:00Z").begin_operation(
         "upgrade", "bob", "2026-11-23T23:45:00Z"
     )
@@ -164,7 +164,7 @@ STEP = {"step": "upgrade/kw-2", "seconds": 3.5, "at": "t"}
     ("stored", "steps"),
     [*((nonsense, ()) for nonsense in ("x", 5, True, {"a": 1}, None)), ([STEP, 5, "x", {}, {"step": "upgrade/kw-1"}, {"seconds": 4}, None], (STEP,))],
 )  # fmt: skip
-def test_steps_without_name_or_duration_are_ignored(stored: Any, steps: tuple[Any, ...]) -> None:
+def test_steps_without_name_or_duration_in_a_stored_journal_are_ignored(stored: Any, steps: tuple[Any, ...]) -> None:
     assert parse_journal(operation={"name": "upgrade", "steps": stored}).operation == Operation("upgrade", steps=steps)
 
 
@@ -178,7 +178,7 @@ def test_valid_fields_of_an_operation_are_kept() -> None:
 # ---- leaving pods
 
 
-def test_leaving_pods_are_remembered_until_they_have_left() -> None:
+def test_journal_remembers_leaving_pods_across_operations_until_each_is_removed() -> None:
     journal = Journal(leaving={"pods": ["kw-3", "kw-4"], "replicas": 3}, unfinalized=UNFINALIZED)
     assert journal.leaving_pods == ["kw-3", "kw-4"]
     one = journal.remove_from_leaving_pods("kw-4")
@@ -203,7 +203,9 @@ def test_leaving_pods_are_remembered_until_they_have_left() -> None:
         ("", {"pods": ["kw-3", "kw-4"], "replicas": 3}),
     ],
 )
-def test_cancelled_removal_of_a_pod_also_keeps_pods_with_lower_ordinals(pod: str, leaving: dict[str, Any]) -> None:
+def test_journal_cancels_the_removal_of_a_pod_together_with_those_of_lower_ordinals(
+    pod: str, leaving: dict[str, Any]
+) -> None:
     assert Journal(leaving={"pods": ["kw-3", "kw-4"], "replicas": 3}).cancel_pod_removal(pod).leaving == leaving
 
 
@@ -217,7 +219,7 @@ def test_invalid_list_of_leaving_pods_is_read_as_empty(nonsense: dict[str, Any])
 # ---- the steps of an operation and their times
 
 
-def test_completed_steps_of_several_runs_are_added_to_the_same_operation() -> None:
+def test_journal_adds_completed_steps_to_the_same_operation_when_it_is_begun_again() -> None:
     one, two, three = ({"step": f"upgrade/kw-{number}", "at": "t", "seconds": 4.0} for number in (2, 1, 0))
     journal = journal_with_operation().add_completed_steps([one]).add_completed_steps([two, three])
     assert journal.operation.steps == (one, two, three)
@@ -226,7 +228,7 @@ def test_completed_steps_of_several_runs_are_added_to_the_same_operation() -> No
     assert journal.begin_operation("scale_in", "ann", "12:00").operation.steps == ()
 
 
-def test_journal_stays_unchanged_without_an_operation_or_completed_steps() -> None:
+def test_adding_no_steps_or_adding_steps_without_an_operation_returns_the_same_journal() -> None:
     idle, busy = Journal(), journal_with_operation()
     assert idle.add_completed_steps([{"step": "a", "seconds": 1}]) is idle and busy.add_completed_steps([]) is busy
 
@@ -263,7 +265,7 @@ def test_history_keeps_the_former_options_of_a_paused_upgrade() -> None:
 
 
 @pytest.mark.parametrize("outcome", ["done", "held", "rolled back"])
-def test_pulled_images_are_remembered_until_the_upgrade_ends(outcome: str) -> None:
+def test_journal_keeps_the_pulled_images_until_the_upgrade_ends(outcome: str) -> None:
     """Other operations in between do not pull again.
 
     The next upgrade does, because Kubernetes nodes delete unused images.
@@ -285,7 +287,7 @@ def test_only_the_newest_operation_keeps_its_gate_results() -> None:
     assert newest.steps == (step,) and older.steps == ({"step": "upgrade/kw-2", "at": "t", "seconds": 4.0},)
 
 
-def test_upgrade_that_returns_to_its_first_image_ends_as_undone() -> None:
+def test_journal_records_an_upgrade_that_returns_to_its_first_image_as_undone() -> None:
     upgrade = journal_with_operation(image="kwdb:2", was={"image": "kwdb:1"})
     back = upgrade.begin_operation("upgrade", "ann", "10:04", image="kwdb:1")
     for journal, outcome, noted in (
@@ -299,7 +301,7 @@ def test_upgrade_that_returns_to_its_first_image_ends_as_undone() -> None:
 LEAVING, REPLACING = {"pods": ["kw-2"], "replicas": 2}, {"kw-1": {"who": "ann"}, "kw-2": {"who": "ben"}}
 
 
-def test_changed_options_are_noted_with_the_time_of_their_operation() -> None:
+def test_journal_records_who_changed_an_option_and_the_time_of_the_operation() -> None:
     earlier = {name: {"since": "08:00", "who": "ben"} for name in ("cache", "gone")}
     journal = Journal(options={"cache": "1GiB", "gone": 1, "memory": "4Gi"}, given=earlier)
     options = {"cache": "1GiB", "memory": "8Gi"}
@@ -327,6 +329,6 @@ def test_journal_omits_secrets_of_environment_variables() -> None:
     assert observed(made, journal=journal).stored_options == note
 
 
-def test_replacement_that_is_begun_again_keeps_its_first_time_and_user() -> None:
+def test_journal_keeps_the_first_time_and_user_of_a_replacement_that_is_begun_again() -> None:
     first = Journal().begin_pod_replacement({"pod": "kw-1"}, "ann", "10:00")
     assert first.begin_pod_replacement({"pod": "kw-1"}, "ben", "11:00") == first

@@ -139,7 +139,7 @@ def test_step_without_an_operation_is_not_recorded(step: Step, task: Task) -> No
     assert ctx.client.sent == [] and ctx.observed.journal == JOURNAL
 
 
-def test_plan_that_only_waits_records_nothing() -> None:
+def test_plan_that_only_waits_writes_no_journal_entry() -> None:
     ctx = upgrade_context(live())
     record_step(ctx, [Step("settle", "x")], STEP)
     assert ctx.client.sent == []

@@ -139,7 +139,7 @@ def test_latency_ignores_the_previous_histogram_of_a_node_that_restarted(uptime,
     assert latency_between({2: 7, inf: 7}, {2: 7, inf: 7}, uptime, statements) == latency
 
 
-def test_latency_is_that_of_the_slowest_node():
+def test_latency_in_the_live_metrics_is_that_of_the_slowest_node():
     before = {pod: sample(1, 1) for pod in ("kw-0", "kw-1")}
     now = {pod: replace(sample(2, 2), latency={bound: 1}) for pod, bound in (("kw-0", 1e6), ("kw-1", 5e6))}
     assert metrics.compute_chart_point((1.0, before), (2.0, now)).latency == 5
@@ -148,7 +148,7 @@ def test_latency_is_that_of_the_slowest_node():
 # ---- how often a database is queried
 
 
-def test_slow_database_is_queried_less_often():
+def test_query_schedule_for_the_data_of_the_live_page_slows_down_for_a_slow_database():
     schedule = QuerySchedule(3)
     assert schedule.is_due(100.0)
     schedule.schedule_next_query(100.0, 100.001)
@@ -165,7 +165,7 @@ def test_slow_database_is_queried_less_often():
 # ---- answers of the database
 
 
-def test_tables_are_listed_largest_first_without_system_tables():
+def test_live_page_lists_tables_largest_first_without_system_tables():
     sizes = [
         {"database_name": "shop", "table_name": name, "size": size}
         for name, size in (("empty", None), ("tiny", "1"), ("a.b", "900"))
@@ -182,7 +182,7 @@ def test_tables_are_listed_largest_first_without_system_tables():
 @pytest.mark.parametrize(
     ("replicas", "unavailable", "underreplicated"), [((1, 2, 4), 0, 0), ((1, 2, 3), 0, 1), ((1, 3, 5), 1, 1)]
 )
-def test_table_summary_counts_the_ranges_that_lack_replicas(replicas, unavailable, underreplicated):
+def test_table_data_of_the_live_page_counts_the_ranges_that_lack_replicas(replicas, unavailable, underreplicated):
     """Nodes 3 and 5 are dead."""
     rows = [row(number, number - 1, is_live=number not in (3, 5)) for number in range(1, 6)]
     health = EngineHealth((Range(1, "shop.orders", frozenset(replicas), 3),), (), ())
@@ -243,7 +243,7 @@ def queried_pods(monkeypatch: pytest.MonkeyPatch) -> list[str]:
     return pods
 
 
-def test_errors_of_all_nodes_are_added_and_kept_until_their_pod_is_gone(queried_pods: list[str]):
+def test_live_metrics_add_the_errors_of_all_nodes_and_keep_them_until_their_pod_is_gone(queried_pods: list[str]):
     statistics, pods = NodeStatistics(Any, "db", "kwdb_internal", dict), index_by_name(pod(0), pod(1), pod(2))
     at, samples = statistics.query_and_add_error_counts((10.0, dict.fromkeys(pods, sample(10, 1))), pods)
     assert (at, [item.client_errors for item in samples.values()]) == (10.0, [5, 5, None])
@@ -252,7 +252,7 @@ def test_errors_of_all_nodes_are_added_and_kept_until_their_pod_is_gone(queried_
     assert statistics.error_counts_by_sqlstate == (("42703", 5),)
 
 
-def test_slow_statements_are_read_from_all_nodes_twice_a_minute(queried_pods: list[str], clock: Clock):
+def test_node_statistics_read_slow_statements_from_all_nodes_twice_a_minute(queried_pods: list[str], clock: Clock):
     statistics = NodeStatistics(Any, "db", "kwdb_internal", dict)
     statistics.refresh_slow_statements_if_due(index_by_name(pod(2)))
     assert (statistics.statements, statistics.last_error) == (None, "no pod serves")
@@ -263,7 +263,7 @@ def test_slow_statements_are_read_from_all_nodes_twice_a_minute(queried_pods: li
     assert (statistics.statements, statistics.last_error) == (({"key": "SELECT kw-0"}, {"key": "SELECT kw-1"}), "")
 
 
-def test_job_has_its_progress_and_start_if_the_database_tells_them():
+def test_job_data_of_the_live_page_has_progress_and_start_if_the_database_tells_them():
     job = {"job_id": "7", "job_type": "IMPORT", "description": "shop", "status": "running"}
     job |= {"created": "2026-12-21 09:36:30.123456+00:00", "fraction_completed": "0.5"}
     assert database.build_job_entries([job, dict.fromkeys(job)], str.upper) == [
@@ -272,7 +272,7 @@ def test_job_has_its_progress_and_start_if_the_database_tells_them():
     ]  # fmt: skip
 
 
-def test_equal_statements_are_merged_and_passwords_are_hidden():
+def test_live_list_of_slowest_statements_merges_equal_ones_and_hides_passwords():
     select = {"key": "SELECT _", "database": "shop", "count": "3", "service_lat_avg": "0.010"}
     alter = {**select, "key": "ALTER USER a WITH PASSWORD 'hunter2'", "count": "1", "service_lat_avg": "0.0012345"}
     unmeasured = [{**select, "key": "SHOW a", "count": None}, {**select, "key": "SHOW b", "service_lat_avg": None}]
@@ -284,7 +284,7 @@ def test_equal_statements_are_merged_and_passwords_are_hidden():
 
 
 @pytest.mark.parametrize(("image", "has_ui"), [("kwdb/kwdb:3.2.1", False), ("registry/bini:release2.0", True)])
-def test_admin_ui_of_a_foreign_cluster_is_recognized_by_image(image: str, has_ui: bool):
+def test_live_page_recognizes_by_the_image_whether_a_foreign_cluster_has_an_admin_ui(image: str, has_ui: bool):
     template = {"spec": {"containers": [{"name": "db", "image": image}]}}
     assert admin_ui.supports_admin_ui({"metadata": {}, "spec": {"template": template}}) is has_ui
 
@@ -293,7 +293,7 @@ def test_admin_ui_of_a_foreign_cluster_is_recognized_by_image(image: str, has_ui
     ("engine", "error", "has_ui"),
     [("bini", None, True), ("kwdb", None, False), (None, None, False), ("bini", KubeError(0, "Timeout", ""), False)],
 )
-def test_admin_ui_is_detected_from_the_statefulset_without_retries(monkeypatch, engine, error, has_ui):
+def test_live_page_detects_the_admin_ui_from_the_statefulset_without_retries(monkeypatch, engine, error, has_ui):
     """There are no retries, because the page waits for all clusters."""
     client, events = Client(Clock(), *([statefulset(spec(engine=engine))] if engine else [])), []
     client.fail = {("get", "StatefulSet"): error} if error else {}

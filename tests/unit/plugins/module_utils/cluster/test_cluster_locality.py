@@ -144,7 +144,7 @@ def cluster_in_three_zones(**more: Any) -> Any:
     return live(options=made, extra=[manifests.build_topology_configmap(made, localities), *volumes], **more)
 
 
-def test_scale_out_updates_the_topology_configmap_without_restarts() -> None:
+def test_locality_of_a_new_node_is_added_to_the_topology_configmap_without_restarts() -> None:
     assert ids(plan(cluster_in_three_zones())) == []
     found = plan(cluster_in_three_zones(), nodes=ZONED, replicas=4)
     assert ids(found) == ["volume/kw-3", "repair/ConfigMap/kw-topology", "scale_out/kw-3"]
@@ -258,7 +258,7 @@ def test_check_mode_shows_placement_and_topology_configmap_and_writes_nothing() 
     [[], ["create/ConfigMap/kw-topology"], ["repair/ConfigMap/kw-topology"]],
     ids=["complete", "deleted", "emptied"],
 )
-def test_lost_topology_configmap_is_recreated_by_a_run_without_options(steps: list[str]) -> None:
+def test_lost_configmap_of_localities_is_recreated_by_a_run_without_options(steps: list[str]) -> None:
     """Otherwise new pods would start without their zone. Kubernetes nodes are listed only if the topology is lost."""
     client = zoned_server(*(item for kind in cluster_in_three_zones().objects.values() for item in kind.values()))
     if steps == ["create/ConfigMap/kw-topology"]:
@@ -275,7 +275,7 @@ def test_lost_topology_configmap_is_recreated_by_a_run_without_options(steps: li
     assert topology_steps() == []
 
 
-def test_upgrade_recreates_a_lost_topology_configmap_before_pods_restart() -> None:
+def test_upgrade_recreates_the_lost_configmap_with_the_locality_of_nodes_before_pods_restart() -> None:
     found = plan(
         cluster_in_three_zones(without=["ConfigMap/kw-topology"]),
         nodes=ZONED,
@@ -286,7 +286,7 @@ def test_upgrade_recreates_a_lost_topology_configmap_before_pods_restart() -> No
     assert names.index("create/ConfigMap/kw-topology") < names.index("upgrade/kw-2"), names
 
 
-def test_status_has_no_zones_without_the_right_to_list_nodes() -> None:
+def test_kubernetes_nodes_for_the_locality_are_an_empty_list_if_listing_is_forbidden() -> None:
     client = zoned_server()
     assert len(status.list_kube_nodes_if_allowed(client)) == 4  # type: ignore[arg-type]
     client.fail["list", "Node"] = FORBIDDEN

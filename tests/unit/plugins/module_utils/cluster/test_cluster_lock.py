@@ -172,7 +172,7 @@ def api_error(reason: str = "api_conflict", **facts: Any) -> TaskError:
         pytest.param([api_error(), api_error(), None, api_error(), api_error(), None], True, id="success-in-between"),
     ],
 )
-def test_run_keeps_its_lock_while_it_retries_after_a_transient_error(
+def test_lock_stays_held_during_retries_after_a_transient_error(
     client: Client, clock: Clock, monkeypatch: pytest.MonkeyPatch, turns: list[Exception | None], passes: bool
 ) -> None:
     """Without the lock, another run could change the cluster in between."""
@@ -311,7 +311,7 @@ def test_lock_of_a_dead_run_is_taken_over_after_its_duration(client: Client, clo
     assert own_lock.read_who_took_lock_away() == "" and client.sent == [], "it was renewed after the wait"
 
 
-def test_watch_of_an_old_lease_starts_at_the_current_resource_version(
+def test_wait_for_the_lock_watches_an_old_lease_from_the_current_resource_version(
     client: Client, own_lock: Lock, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     """The API server may no longer know the Lease's own version."""
@@ -423,7 +423,7 @@ def test_held_lock_is_renewed(client: Client) -> None:
     assert lease_spec(client)["renewTime"] != THEN and lease_spec(client)["acquireTime"] == THEN
 
 
-def test_new_progress_is_written_before_the_next_renewal(client: Client) -> None:
+def test_lock_is_renewed_early_when_the_progress_text_changes(client: Client) -> None:
     give_lock_to(client, "ann/1")
     texts = iter(["3 left", "3 left", "3 left", "2 left", "2 left", "2 left", "2 left", "2 left"])
     run_renewals(client, 3, lambda: next(texts, "2 left"))
@@ -527,7 +527,7 @@ def test_lock_is_lost_if_another_run_takes_it_during_the_renewal(
     assert own_lock.read_who_took_lock_away() == "eve/9" and holder_of(client) == "eve/9"
 
 
-def test_run_counts_as_active_while_its_lease_is_renewed(client: Client, own_lock: Lock) -> None:
+def test_lock_counts_as_held_by_an_active_run_while_its_lease_is_renewed(client: Client, own_lock: Lock) -> None:
     operation = Operation("upgrade", "ann", "2026-11-23T09:41:00Z")
     client.put(manifests.build_journal_configmap(NAMES, Journal(operation=operation).to_configmap_data()))
     assert not lock.may_have_active_run(client, NAMES)

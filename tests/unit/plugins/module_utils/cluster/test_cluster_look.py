@@ -83,7 +83,7 @@ def test_only_the_secrets_that_the_options_need_are_read(
 
 
 @pytest.mark.parametrize(("requested", "port"), [({}, 26257), ({"sql_port": 26258}, 26258)])
-def test_nodes_are_looked_for_at_the_requested_sql_port(requested: dict[str, int], port: int) -> None:
+def test_reading_the_objects_of_a_cluster_uses_the_requested_sql_port(requested: dict[str, int], port: int) -> None:
     assert read_cluster_objects(client_with(), NAMES, requested).sql_port == port
 
 
@@ -113,7 +113,7 @@ def test_pod_whose_labels_were_edited_is_found_by_its_name(world: World, lost: s
     assert read_cluster_objects(world, NAMES).strays == {}
 
 
-def test_missing_namespace_is_distinguished_from_an_unreadable_one() -> None:
+def test_reading_of_objects_distinguishes_a_missing_namespace_from_an_unreadable_one() -> None:
     client: Any = Client(Clock())
     assert read_cluster_objects(client, NAMES).namespace is None
     assert [kind for verb, kind, _name in client.sent if verb == "list"] == ["PersistentVolume"]
@@ -135,7 +135,7 @@ def test_missing_namespace_is_distinguished_from_an_unreadable_one() -> None:
         pytest.param(None, None, False, id="status-of-a-missing-cluster"),
     ],
 )
-def test_right_to_list_volumes_is_needed_only_for_local_storage(
+def test_reading_the_objects_fails_on_forbidden_volumes_only_for_local_storage(
     storage: str | None, volumes: bool | None, raises: bool
 ) -> None:
     client = client_with(*([statefulset(spec(storage=storage))] if storage else []))
@@ -152,7 +152,7 @@ def test_missing_namespace_does_not_mean_that_secrets_are_unreadable() -> None:
         assert read_cluster_objects(client, NAMES).secret_denied is is_denied
 
 
-def test_interrupted_removal_with_dynamic_storage_needs_no_right_to_list_volumes() -> None:
+def test_objects_are_read_without_the_right_to_list_volumes_during_a_removal_with_dynamic_storage() -> None:
     removing = replace(JOURNAL, operation=Operation("remove", options={"storage": "dynamic"}))
     client = client_with(build_journal_configmap(NAMES, removing.to_configmap_data()))
     client.fail["list", "PersistentVolume"] = FORBIDDEN
@@ -162,14 +162,14 @@ def test_interrupted_removal_with_dynamic_storage_needs_no_right_to_list_volumes
         read_cluster_objects(client, NAMES)
 
 
-def test_node_status_is_queried_from_ready_pods_in_order_of_their_ordinals() -> None:
+def test_look_reads_database_nodes_from_ready_pods_in_order_of_their_ordinals() -> None:
     engine = Engine([row(1, 0)])
     state = observed(pod(10), pod(2), pod(0, ready=False))
     found = read_database_nodes(engine, state)
     assert engine.asked == [["kw-2", "kw-10"]] and found.nodes == (row(1, 0),) and found.engine_silence == ""
 
 
-def test_reason_why_the_database_does_not_answer_is_recorded() -> None:
+def test_reading_the_database_nodes_records_why_the_database_does_not_answer() -> None:
     assert read_database_nodes(Engine(), observed(pod(0, ready=False))).engine_silence == "no pod is ready"
     hung = read_database_nodes(Engine(), live())
     assert hung.nodes is None and "node status did not answer" in hung.engine_silence
@@ -185,7 +185,7 @@ def test_pods_whose_address_several_nodes_share_are_asked_for_their_node_id() ->
     assert (found.database_node_of("kw-1"), found.database_node_of("kw-2")) == (rows[1], rows[4])
 
 
-def test_null_values_in_zones_ranges_jobs_and_stores_get_defaults() -> None:
+def test_look_takes_defaults_for_null_values_in_zones_ranges_jobs_and_stores() -> None:
     stores = [{"node_id": "1", "store_id": "1", "capacity": "100", "available": "9e1", "used": None}]
     silent_zone = dict.fromkeys(("target", "range_name", "database_name", "table_name", "raw_config_sql"))
     unheld = range_row(None, "/Table/1", "", "")
@@ -197,7 +197,7 @@ def test_null_values_in_zones_ranges_jobs_and_stores_get_defaults() -> None:
     assert health_from_tables().max_range_size == 0
 
 
-def test_store_ids_of_a_range_are_converted_to_node_ids() -> None:
+def test_reading_of_ranges_converts_their_store_ids_to_node_ids() -> None:
     """Nodes and stores have separate counters. These differ for ever if a first start was killed between the two."""
     stores = [
         {"node_id": node, "store_id": store, "capacity": "9", "available": "9", "used": "0"}
@@ -209,7 +209,7 @@ def test_store_ids_of_a_range_are_converted_to_node_ids() -> None:
     }
 
 
-def test_health_is_unknown_if_sql_does_not_answer() -> None:
+def test_reading_of_the_engine_health_returns_nothing_if_sql_does_not_answer() -> None:
     engine = Engine()
     engine.tables.clear()
     assert read_engine_health(engine, live()) is None

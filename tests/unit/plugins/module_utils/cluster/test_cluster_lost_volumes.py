@@ -38,7 +38,7 @@ def world(world: World) -> World:
     return world
 
 
-def test_upgrade_is_refused_while_a_volume_is_missing(world: World) -> None:
+def test_upgrade_is_refused_after_a_persistent_volume_was_deleted(world: World) -> None:
     with refused("claims_kept", "datadir-kw-1", untouched=world):
         run_once(world, options={"image": NEW, "operations": ["upgrade"]}, check=True)
 
@@ -54,7 +54,7 @@ def test_plan_says_on_which_kubernetes_node_the_deleted_volume_is_recreated() ->
     assert (step.id, step.local) == ("recover/kw-1", True) and step.title.endswith(" on w2")
 
 
-def test_step_waits_until_the_claim_is_bound_again_and_is_a_no_op_afterwards(clock: Clock) -> None:
+def test_lost_volume_is_recreated_once_and_the_step_waits_until_its_claim_is_bound_again(clock: Clock) -> None:
     ctx, client = context_and_server(WITHOUT_VOLUME, clock, local_pv_prepare="none")
     client.on_watch = lambda: client.put({**LOST_CLAIM, "status": {"phase": "Bound"}})  # type: ignore[assignment]
     for _again in range(2):
@@ -114,7 +114,7 @@ def test_volume_is_not_recreated_if_its_directory_cannot_be_checked(world: World
     assert "recover/kw-1" in run_once(world, options={"local_pv_prepare": "none"})["steps"]
 
 
-def test_error_says_that_the_search_for_a_lost_store_needs_the_right_to_list_nodes(
+def test_search_for_the_store_of_a_deleted_volume_is_refused_without_the_right_to_list_nodes(
     world: World, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     world.delete("Pod", "kw-1", "db")
@@ -158,7 +158,7 @@ def test_deleted_volume_is_not_recreated_if_its_store_is_found_on_two_nodes(worl
     "name", ["/mnt/disk{0}", "/data/pv-0{1}/kwdb", "/mnt/ssd"], ids=["counted", "from-one", "one-name"]
 )
 @pytest.mark.parametrize(("lost", "runs"), [(1, False), (0, True)])
-def test_lost_store_of_an_adopted_cluster_is_found_by_paths_of_other_volumes(
+def test_deleted_persistent_volume_of_an_adopted_cluster_is_recovered_by_the_paths_of_other_volumes(
     name: str, lost: int, runs: bool, clock: Clock
 ) -> None:
     world = World(clock)
@@ -195,7 +195,7 @@ def test_search_for_a_lost_store_tries_at_most_three_guessed_directories(clock: 
 
 
 @pytest.mark.parametrize("other_system", ["windows/amd64", "linux/s390x"])
-def test_search_for_a_lost_store_skips_kubernetes_nodes_that_cannot_run_the_image(
+def test_search_for_the_store_of_a_deleted_volume_skips_kubernetes_nodes_that_cannot_run_the_image(
     world: World, other_system: str
 ) -> None:
     for number, system in enumerate(("linux/amd64", "linux/amd64", "linux/arm64", other_system), 1):

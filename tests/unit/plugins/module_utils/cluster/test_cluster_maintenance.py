@@ -598,7 +598,7 @@ def test_eviction_ends_only_when_the_database_shows_a_live_majority_for_every_ra
     )
 
 
-def test_wait_for_returning_pods_gives_up_on_an_unschedulable_pod_after_a_minute(clock: Clock) -> None:
+def test_end_of_maintenance_gives_up_waiting_for_an_unschedulable_pod_after_a_minute(clock: Clock) -> None:
     stuck = pod(2, phase="Pending", unschedulable="Insufficient cpu")
     ctx, _client = context_and_server(live(pods=[pod(0), pod(1), stuck]), clock)
     began = clock.now

@@ -78,7 +78,7 @@ def test_scale_out_reuses_the_volume_of_a_claim_that_is_being_deleted() -> None:
     assert plan(dynamic, replicas=4).steps[0].title == "replicas 3 → 4"
 
 
-def test_volume_gets_no_new_claim_while_an_orphaned_pod_uses_the_old_one() -> None:
+def test_kept_volume_is_not_bound_to_a_new_claim_while_an_orphaned_pod_uses_the_old_one() -> None:
     kept = volume(1, uid="old", **store_annotation(1))
     state = live(extra=[deleted_claim_in_use(1), kept], without=["StatefulSet/kw"])
     podless = live(extra=[deleted_claim_in_use(1), kept], without=["StatefulSet/kw", "Pod/kw-1"])
@@ -142,7 +142,7 @@ def test_kept_volume_is_not_reused_if_its_store_is_missing_or_foreign(
     assert ("Pod", "kw.volume-3") not in client.objects
 
 
-def test_kept_volume_of_a_decommissioned_node_is_not_reused() -> None:
+def test_kept_volume_of_a_decommissioned_node_is_not_bound_to_a_new_claim() -> None:
     ctx, _client = context_with_kept_volume(MINE.to_json(), nodes=[row(1, 0), row(2, 1), row(3, 2), removed_row(4, 3)])
     with refused("store_retired", "archive .* wipe"):
         make.reuse_kept_volumes(ctx, [FREE])
@@ -183,7 +183,7 @@ def test_kept_volume_that_is_too_small_is_enlarged_for_its_new_claim() -> None:
         assert len(free) == 3 and free[0].endswith(", now with 20Gi")
 
 
-def test_local_storage_is_refused_if_claims_of_a_storage_class_are_left() -> None:
+def test_new_local_volumes_are_refused_if_kept_claims_of_a_storage_class_exist() -> None:
     """Otherwise, the next removal would delete these claims."""
     claims = [{**claim(0), "spec": {"volumeName": "pvc-0"}}]
     with pytest.raises(InputError, match=r"^storage: .*datadir-kw-0.*'dynamic'"):
@@ -194,7 +194,7 @@ def test_local_storage_is_refused_if_claims_of_a_storage_class_are_left() -> Non
 
 
 @pytest.mark.parametrize(("operation", "waits"), [("reconfigure", True), ("scale_out", False)])
-def test_step_waits_for_pods_only_if_one_of_its_new_volumes_belongs_to_an_existing_pod(
+def test_creation_of_volumes_waits_for_pods_only_if_a_new_volume_belongs_to_an_existing_pod(
     clock: Clock, operation: str, waits: bool
 ) -> None:
     ctx, client = context_and_server(live(pods=[pod(0), pod(1), pod(2, ready=False)]), clock, local_pv_prepare="none")

@@ -179,7 +179,7 @@ def test_certificates_and_zones_are_mounted_read_only() -> None:
     ("live", "desired", "is_from_earlier_release"),
     [(None, ROOT_SECURITY, True), (None, {"fsGroup": 7}, False), ({"fsGroup": 7}, ROOT_SECURITY, False)],
 )
-def test_only_the_missing_default_security_context_is_attributed_to_an_earlier_release(
+def test_only_a_missing_default_security_context_in_the_pod_manifest_is_due_to_an_earlier_release(
     live: Any, desired: Any, is_from_earlier_release: bool
 ) -> None:
     assert (
@@ -208,7 +208,7 @@ def test_join_list_does_not_depend_on_number_of_replicas(replicas: int) -> None:
     assert template(replicas=replicas) == template()
 
 
-def test_single_node_starts_without_join_list() -> None:
+def test_container_in_the_manifest_of_a_single_node_has_no_join_list() -> None:
     command = find_database_container(single_node=True)["command"]
     assert command[1] == "start-single-node" and not any(word.startswith(("--join", "--brpc-addr")) for word in command)
 
@@ -323,7 +323,7 @@ def test_restart_id_changes_only_an_annotation_of_the_template() -> None:
     assert made == {"kaiwudb.kubernetes/restart-id": "1"}
 
 
-def test_user_labels_do_not_replace_the_collections_own() -> None:
+def test_option_pod_labels_does_not_replace_the_collections_labels_in_the_pod_template() -> None:
     labels = template(pod_labels={"app.kubernetes.io/name": "mine"})["metadata"]["labels"]
     assert labels["app.kubernetes.io/name"] == "kaiwudb"
 
@@ -363,14 +363,14 @@ def test_local_volume_is_bound_to_its_node_and_claim() -> None:
     assert (claim["resources"]["requests"]["storage"], claim["storageClassName"]) == ("7Gi", "kaiwudb-local")
 
 
-def test_clusters_of_same_name_in_two_namespaces_share_no_volume_or_directory() -> None:
+def test_volume_manifests_of_same_named_clusters_in_two_namespaces_share_no_name_or_directory() -> None:
     specs = (spec(namespace=namespace) for namespace in ("db", "other"))
     one, other = (volume_manifests.build_local_volume(made, 0, "w1") for made in specs)
     assert one["metadata"]["name"] != other["metadata"]["name"] and one["spec"]["local"] != other["spec"]["local"]
     assert one["metadata"]["labels"] != other["metadata"]["labels"]
 
 
-def test_claim_for_erasing_a_volume_is_bound_to_that_volume() -> None:
+def test_manifest_of_the_claim_for_wiping_a_volume_names_that_volume() -> None:
     made = volume_manifests.build_claim_for_wiping_volume(
         NAMES, 2, volume_manifests.build_local_volume(spec(storage_size="7Gi"), 2, "w3"), "now"
     )

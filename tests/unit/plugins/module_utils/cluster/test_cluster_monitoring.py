@@ -123,7 +123,9 @@ def test_deploy_succeeds_after_prometheus_operator_was_removed(world: WorldWithP
     assert run_once(world, options={"monitoring": "annotations"})["changed"]
 
 
-def test_monitoring_annotations_are_set_on_headless_service(world: WorldWithPrometheus) -> None:
+def test_run_adds_monitoring_annotations_to_the_headless_service_and_removes_only_its_own(
+    world: WorldWithPrometheus
+) -> None:
     run_once(world, options={"monitoring": "annotations"})
     assert world["Service/kw"]["metadata"]["annotations"] == {
         **KEPT_BY_ARGO,
@@ -159,7 +161,7 @@ def test_cluster_removal_deletes_monitoring_objects() -> None:
     assert steps[3:] == ["remove/objects", "delete/PodMonitor/kw", "delete/PrometheusRule/kw", "remove/journal"]
 
 
-def test_monitoring_labels_are_added_to_each_monitoring_object(world: WorldWithPrometheus) -> None:
+def test_run_with_monitoring_adds_monitoring_labels_to_each_object_that_it_creates(world: WorldWithPrometheus) -> None:
     run_once(world, options={**ON, "monitoring_labels": {"release": "stack", "app.kubernetes.io/instance": "not mine"}})
     for name in OBJECTS:
         labels = world[name]["metadata"]["labels"]

@@ -109,7 +109,7 @@ def test_minikube_storage_class_is_used_only_with_one_node(provisioner: str, nod
     assert storage == "dynamic" or "do not stay" in made.decided["storage"]
 
 
-def test_dynamic_storage_warns_if_volumes_do_not_stay_with_their_node() -> None:
+def test_new_cluster_with_dynamic_storage_warns_if_volumes_do_not_stay_with_their_node() -> None:
     client = server(storage_class("standard", "kubernetes.io/host-path", default=True))
 
     def storage_warnings(client: Client, **requested: Any) -> list[str]:
@@ -127,7 +127,7 @@ def test_explicit_storage_option_is_kept_without_reading_storage_classes(storage
     assert choose_local_or_dynamic_storage(requested, observed(), lambda: pytest.fail("asked"), list) is requested
 
 
-def test_storage_default_follows_the_kind_of_existing_volumes() -> None:
+def test_default_of_local_or_dynamic_storage_for_a_new_cluster_follows_the_kind_of_existing_volumes() -> None:
     found = choose_local_or_dynamic_storage(spec(), observed(volume(0)), lambda: [STANDARD], list)
     assert found.storage == "local"
     claim_ = {**claim(0), "spec": {"volumeName": "pvc-1"}}
@@ -148,7 +148,7 @@ def test_plan_shows_the_chosen_storage_and_the_reason() -> None:
     assert {line.partition("/")[0] for line in only["diff"]["after"].splitlines()} == {"PersistentVolume"}
 
 
-def test_dynamic_storage_needs_no_right_to_list_volumes() -> None:
+def test_new_cluster_chooses_dynamic_storage_without_the_right_to_list_volumes() -> None:
     client = server(STANDARD)
     client.fail["list", "PersistentVolume"] = DENIED
     assert plan_new_cluster(client)["plan"]["decided"][0]["value"] == "dynamic"
@@ -177,13 +177,13 @@ def test_trial_profile_or_single_node_fits_one_kubernetes_node(way: Any, storage
     assert "create/StatefulSet/kw" in found["steps"]
 
 
-def test_without_the_right_to_list_nodes_only_local_nodes_are_counted() -> None:
+def test_size_check_of_a_new_cluster_counts_only_local_nodes_without_the_right_to_list_nodes() -> None:
     refuse_too_few_kube_nodes(spec(storage="dynamic"), None)
     with refused("no_node", r"2 can be used \(a, b\).*profile to trial"):
         refuse_too_few_kube_nodes(spec(local_nodes="a,b"), None)
 
 
-def test_refusal_of_six_replicas_on_five_nodes_advises_preferred_anti_affinity() -> None:
+def test_new_cluster_with_more_replicas_than_kubernetes_nodes_is_refused_with_advice_on_anti_affinity() -> None:
     error = failure(refuse_too_few_kube_nodes, spec(replicas=6), WORKERS)
     assert error.reason == "no_node" and "anti_affinity to preferred" in error.msg and "trial" not in error.msg
     with refused("no_node", "w1 is cordoned"):
@@ -215,7 +215,7 @@ def test_lost_locality_start_mode_and_resources_are_restored_from_a_running_pod(
     assert (kept.locality, kept.resources) == (given.locality, given.resources)
 
 
-def test_pods_are_listed_per_node_only_if_there_are_few_nodes() -> None:
+def test_plan_of_a_new_cluster_lists_pods_per_kubernetes_node_only_if_there_are_few_nodes() -> None:
     requested: list[Any] = []
 
     class RecordingClient(Client):
@@ -304,7 +304,7 @@ def test_new_cluster_warns_if_its_name_exists_in_another_namespace() -> None:
     assert warn_of_same_name_in_other_namespace(Client(Clock(), other), NAMES) == ()
 
 
-def test_misspelt_storage_class_is_refused_and_unknown_class_warns() -> None:
+def test_new_cluster_refuses_a_misspelt_storage_class_and_warns_of_an_unknown_one() -> None:
     def decide_for_class(name: str) -> Spec:
         return choose_local_or_dynamic_storage(
             spec(storage_class=name), observed(), lambda: [STANDARD, FAST], lambda: WORKERS
@@ -330,5 +330,7 @@ def test_misspelt_storage_class_is_refused_and_unknown_class_warns() -> None:
         ({"memory": "4Gi", "engine": "kwdb2"}, False), ({"memory": "4Gi", "settings": {"ts.mem_segment_size.max_limit": "64MiB"}}, False),
     ],
 )  # fmt: skip
-def test_memory_limit_too_low_for_time_series_caches_gives_a_warning(requested: dict[str, Any], warns: bool) -> None:
+def test_memory_limit_of_a_new_cluster_that_is_too_low_for_time_series_caches_gives_a_warning(
+    requested: dict[str, Any], warns: bool
+) -> None:
     assert bool(warn_of_low_memory_limit(spec(**requested))) is warns

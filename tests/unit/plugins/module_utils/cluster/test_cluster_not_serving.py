@@ -84,12 +84,14 @@ def test_problem_of_the_kubernetes_node_explains_why_a_pod_does_not_serve(found:
         (pod(1, restarts=26), kube_node("w2"), "is ready on Kubernetes node w2, but no other node reaches it", "restarted 26 times"),
     ],
 )  # fmt: skip
-def test_status_names_the_cause_of_a_pod_that_does_not_serve(found: Any, node: Any, outage: str, note: str) -> None:
+def test_pod_that_does_not_serve_has_its_cause_in_the_outage_message_and_in_its_status_note(
+    found: Any, node: Any, outage: str, note: str
+) -> None:
     state = cluster_with(found, node)
     assert (explain_pod_outage(state, "kw-1"), note_in_status(state)) == (f"kw-1 {outage}", note)
 
 
-def test_status_shows_how_often_and_why_a_pod_was_restarted() -> None:
+def test_message_about_a_crashing_pod_says_how_often_and_why_it_was_restarted() -> None:
     back_off = "back-off 5m0s restarting failed container=kaiwudb pod=kw-1_db(2ed3d72c-c792)"
     crashing = pod(1, ready=False, waiting=("CrashLoopBackOff", back_off), restarts=7)
     last = {"terminated": {"reason": "OOMKilled", "exitCode": 137}}
@@ -99,7 +101,7 @@ def test_status_shows_how_often_and_why_a_pod_was_restarted() -> None:
     )
 
 
-def test_status_names_the_claim_that_has_no_volume() -> None:
+def test_message_about_a_pod_that_does_not_serve_names_its_claim_without_a_volume() -> None:
     unbound = cluster_with(unscheduled_pod("pod has unbound immediate PersistentVolumeClaims"), kube_node("w2"))
     unbound.claims["datadir-kw-1"]["status"] = {"phase": "Pending"}
     assert describe_start_failure_and_restarts(unbound, "kw-0") == ""
@@ -107,12 +109,12 @@ def test_status_names_the_claim_that_has_no_volume() -> None:
     assert explain_pod_outage(unbound, "kw-1") == "kw-1 has no volume, because claim datadir-kw-1 is Pending"
 
 
-def test_missing_pod_is_judged_by_the_tolerations_of_its_template() -> None:
+def test_message_about_a_missing_pod_names_no_taint_that_its_template_tolerates() -> None:
     tolerant = spec(tolerations=[{"key": "disk", "operator": "Exists"}])
     assert note_in_status(cluster_with(None, TAINTED, options=tolerant)) == "does not exist"
 
 
-def test_unscheduled_pod_of_drained_node_is_not_shown_as_draining() -> None:
+def test_message_about_an_unscheduled_pod_names_the_cordon_and_not_the_draining() -> None:
     """The engine reports a drained node as draining until it is back."""
     rows = [row(1, 0), row(2, 1, is_draining=True, is_live=False), row(3, 2)]
     assert note_in_status(cluster_with(unscheduled_pod(), CORDONED, nodes=rows)) == "waits: w2 is cordoned"
@@ -128,7 +130,7 @@ def test_page_shows_why_a_pod_is_not_ready() -> None:
     assert "orders-1: not ready: restarted 7 times" in made["warnings"]
 
 
-def test_upgrade_error_names_pod_node_and_cause(world: World) -> None:
+def test_upgrade_error_names_the_pod_that_does_not_serve_and_its_cordoned_node(world: World) -> None:
     world["Node/w2"]["spec"]["unschedulable"] = True
     world.delete("Pod", "kw-1")
     error = failure(run_once, world, options={"image": NEW, "pre_pull": False})
@@ -143,7 +145,9 @@ def waiting_database(reason: str, restarts: int = 0) -> dict[str, Any]:
     return {"name": "kaiwudb", "restartCount": restarts, "state": {"waiting": {"reason": reason}}}
 
 
-def test_status_shows_the_last_log_error_of_a_crashing_pod(world: World, monkeypatch: pytest.MonkeyPatch) -> None:
+def test_message_about_a_crashing_pod_has_the_last_error_of_its_log(
+    world: World, monkeypatch: pytest.MonkeyPatch
+) -> None:
     """If the plan cannot be created, the status says so instead of reporting no drift."""
     world.disk_dies(2)
     world["Pod/kw-2"]["status"]["containerStatuses"] = [waiting_database("CrashLoopBackOff", 7)]
@@ -163,7 +167,7 @@ def test_status_shows_the_last_log_error_of_a_crashing_pod(world: World, monkeyp
     assert any("drift  could not be compared: another run holds a canary" in line for line in found["status"])
 
 
-def test_status_shows_that_a_volume_cannot_be_mounted(world: World) -> None:
+def test_message_about_a_pod_that_does_not_serve_names_the_volume_that_cannot_be_mounted(world: World) -> None:
     world["Pod/kw-2"]["status"] = {"phase": "Pending", "containerStatuses": [waiting_database("ContainerCreating")]}
     failed = 'MountVolume.NewMounter initialization failed for volume "db.kw-2" : path "/data/db.kw-2" does not exist'
     world.events = lambda *_of: [{"reason": "FailedMount", "message": failed}]
@@ -174,5 +178,7 @@ def test_status_shows_that_a_volume_cannot_be_mounted(world: World) -> None:
 @pytest.mark.parametrize(
     ("old_node", "pods"), [(row(2, 1, is_live=False), ["kw-1"]), (row(2, 1), []), (removed_row(2, 1), [])], ids=["dead", "live", "decommissioned"]
 )  # fmt: skip
-def test_pod_has_lost_its_data_if_it_serves_at_the_address_of_a_dead_node(old_node: Any, pods: list[str]) -> None:
+def test_message_says_that_a_pod_lost_its_data_if_it_serves_at_the_address_of_a_dead_node(
+    old_node: Any, pods: list[str]
+) -> None:
     assert list(describe_pods_that_lost_their_data(live(nodes=[row(1, 0), old_node, row(3, 2), row(4, 1)]))) == pods

@@ -54,7 +54,9 @@ def test_edited_service_is_repaired_with_a_minimal_patch() -> None:
 
 
 @pytest.mark.parametrize(("target", "steps"), [("sql", []), ("http", ["repair/Service/kw-public"])])
-def test_service_port_keeps_its_name_and_a_correct_target_name(target: str, steps: list[str]) -> None:
+def test_repair_of_a_service_leaves_a_renamed_port_and_a_correct_target_name_alone(
+    target: str, steps: list[str]
+) -> None:
     cluster = live()
     cluster.objects["Service"]["kw-public"]["spec"]["ports"][0] |= {"name": "grpc", "targetPort": target}
     assert ids(plan(cluster)) == steps
@@ -67,14 +69,16 @@ def test_namespace_that_somebody_created_meanwhile_is_no_error(clock: Clock) -> 
 
 
 @pytest.mark.parametrize(("minor", "action"), [("29", "exec"), ("30", "sleep")])
-def test_pods_use_the_sleep_action_from_kubernetes_1_30_on(clock: Clock, minor: str, action: str) -> None:
+def test_statefulset_is_created_with_the_sleep_action_if_the_server_has_kubernetes_1_30_or_later(
+    clock: Clock, minor: str, action: str
+) -> None:
     client = Client(clock)
     client.server_version = lambda: {"major": "1", "minor": minor}  # type: ignore[method-assign]
     (container,) = objects.build_statefulset(context(client), spec())["spec"]["template"]["spec"]["containers"]
     assert list(container["lifecycle"]["preStop"]) == [action]
 
 
-def test_new_statefulset_gets_its_claims_first_and_waits_until_its_pods_run(clock: Clock) -> None:
+def test_creation_of_the_statefulset_object_includes_its_claims_and_waits_until_its_pods_run(clock: Clock) -> None:
     server = Server(clock, *existing_objects(observed()))
     server.on_watch = lambda: [server.put(pod(ordinal)) for ordinal in range(3)]  # type: ignore[assignment]
     ctx = context(server, observed())
@@ -100,7 +104,7 @@ def replaced_pod(ordinal: int) -> Any:
     ],
     ids=["statefulset-lost", "never-initialised", "no-pods-yet"],
 )
-def test_new_image_replaces_existing_pods_at_once_only_before_initialization(
+def test_creation_of_the_statefulset_replaces_pods_of_an_old_image_at_once_only_before_initialization(
     clock: Clock, cluster: Observed, partition: int
 ) -> None:
     server = Server(clock, *existing_objects(cluster))
@@ -114,12 +118,12 @@ def test_new_image_replaces_existing_pods_at_once_only_before_initialization(
     assert ctx.observed.pods["kw-0"]["metadata"]["uid"] == ("pod-0" if partition else "new")
 
 
-def test_pause_and_its_end_are_reported(world: World) -> None:
+def test_run_that_sets_or_ends_option_paused_says_so_in_its_progress(world: World) -> None:
     for is_paused, words in ((True, "later runs change nothing"), (False, "no longer paused")):
         assert any(words in line for line in run_once(world, options={"paused": is_paused})["progress"])
 
 
-def test_diff_of_an_edited_secret_shows_its_labels_but_not_its_data() -> None:
+def test_planned_repair_of_an_edited_secret_shows_its_labels_but_not_its_data() -> None:
     state = live()
     secret = state.objects["Secret"]["kw-app"]
     secret["metadata"]["labels"]["app.kubernetes.io/name"] = "other"
@@ -150,7 +154,7 @@ def cluster_with_edited_pod(claim_name: str = "datadir-kw-1") -> Observed:
     return live(pods=[pod(0), pod(2)], strays={"kw-1": edited})
 
 
-def test_pod_that_mounts_a_claim_of_the_cluster_gets_its_labels_back() -> None:
+def test_repair_step_gives_a_pod_its_labels_back_if_it_mounts_a_claim_of_the_cluster() -> None:
     found = plan(cluster_with_edited_pod())
     assert ids(found) == ["repair/Pod/kw-1", "settle"]
     step, labels = step_of(found, "repair/Pod/kw-1"), {**LABELS, "app.kubernetes.io/component": "database"}
@@ -158,7 +162,9 @@ def test_pod_that_mounts_a_claim_of_the_cluster_gets_its_labels_back() -> None:
 
 
 @pytest.mark.parametrize("claim_name", ["datadir-kw-10", "datadir-kw-2", "other", ""])
-def test_foreign_pod_with_a_name_of_the_cluster_is_refused(claim_name: str) -> None:
+def test_pod_with_a_name_of_the_cluster_is_refused_as_a_foreign_object_instead_of_being_repaired(
+    claim_name: str
+) -> None:
     error = refusal(cluster_with_edited_pod(claim_name))
     assert error.reason == "foreign_object" and "Pod kw-1" in error.msg
 
@@ -202,7 +208,7 @@ class ServerThatReplacesPods(Client):
         return True
 
 
-def test_unschedulable_pods_of_a_new_cluster_are_recreated_when_anti_affinity_is_relaxed() -> None:
+def test_statefulset_is_created_again_with_its_unschedulable_pods_if_a_new_cluster_relaxes_anti_affinity() -> None:
     """The scheduler would not retry them for minutes."""
     old = spec(storage="dynamic")
     pods = [pod(0, ready=False), *(pod(number, unschedulable="anti-affinity") for number in (1, 2))]

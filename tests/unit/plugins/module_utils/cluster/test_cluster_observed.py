@@ -71,7 +71,9 @@ UNSCHEDULED = {**pod(2, ready=False, unschedulable="no room"), "spec": {"contain
         (None, row(3, 2), True), (pod(2, deleting=True), row(3, 2), False), (pod(2, deleting=True), row(3, 2, is_live=False), True),
     ],
 )  # fmt: skip
-def test_pod_is_down_only_if_kubernetes_and_the_database_agree(last: Any, node: Any, down: bool) -> None:
+def test_observed_pod_is_certainly_down_only_if_kubernetes_and_the_database_agree(
+    last: Any, node: Any, down: bool
+) -> None:
     pods, nodes = filter(None, (pod(0), pod(1), last)), filter(None, (row(1, 0), row(2, 1), node))
     assert live(pods=[*pods], nodes=[*nodes]).is_certainly_down("kw-2") is down
 
@@ -85,12 +87,14 @@ def test_pod_is_down_only_if_kubernetes_and_the_database_agree(last: Any, node: 
         pytest.param({**pod(2, ready=False), "status": {"phase": "Pending"}}, False, id="kubelet-has-not-reported"),
     ],
 )  # fmt: skip
-def test_container_state_tells_whether_a_pod_is_down_if_no_node_answers(last: Any, down: bool) -> None:
+def test_observed_state_tells_from_its_container_whether_a_pod_is_down_if_no_node_answers(
+    last: Any, down: bool
+) -> None:
     pods = filter(None, (pod(0), pod(1), last))
     assert without_engine(live(pods=[*pods])).is_certainly_down("kw-2") is down
 
 
-def test_unready_pod_is_down_before_the_initialization() -> None:
+def test_observed_state_counts_an_unready_pod_as_certainly_down_before_the_initialization() -> None:
     never = without_engine(live(pods=[pod(number, ready=False) for number in range(3)], journal=Journal()))
     assert not never.initialized and never.is_certainly_down("kw-2")
 
@@ -147,7 +151,7 @@ def test_dead_decommissioned_node_is_no_member_although_its_pod_exists(
         ({}, 5),
     ],
 )
-def test_interrupted_scale_in_keeps_its_requested_number_of_replicas(leaving: dict[str, Any], replicas: int) -> None:
+def test_observed_replicas_are_the_target_of_an_interrupted_scale_in(leaving: dict[str, Any], replicas: int) -> None:
     """The target also stays if another operation ran in between."""
     for operation in (Operation(), Operation("scale_in", replicas=3), Operation("upgrade", replicas=7)):
         known = live(5, journal=replace(JOURNAL, leaving=leaving, operation=operation)).options_in_force
@@ -198,7 +202,9 @@ def test_cluster_that_lost_its_statefulset_has_at_least_three_replicas(
     ("notes", "made"),
     [({"kaiwudb.kubernetes/made-for": "kw"}, True), ({"kaiwudb.kubernetes/made-for": "kw-2"}, False), (None, False)],
 )
-def test_namespace_annotation_tells_whether_it_was_created_for_the_cluster(notes: Any, made: bool) -> None:
+def test_observed_state_tells_from_an_annotation_whether_the_namespace_was_created_for_the_cluster(
+    notes: Any, made: bool
+) -> None:
     assert observed(namespace={"metadata": {"name": "db", "annotations": notes}}).owns_namespace is made
     assert not observed(has_namespace=False).owns_namespace and not observed(namespace={}).owns_namespace
 
@@ -236,7 +242,7 @@ def test_pause_annotation_tells_who_paused_the_cluster(notes: dict[str, str] | N
     [({}, "20:00 by ann"), ({"settings": {"a": "1"}}, "")],
     ids=["stopped-by-a-user", "stopped-for-a-moment-by-another-operation"],
 )
-def test_stopped_cluster_keeps_its_replicas_and_the_time_of_the_stop(
+def test_observed_state_of_a_stopped_cluster_has_its_replicas_and_the_time_of_the_stop(
     switching: dict[str, Any], stopped_since: str
 ) -> None:
     stopped = statefulset(spec(), replicas=0)
@@ -246,7 +252,7 @@ def test_stopped_cluster_keeps_its_replicas_and_the_time_of_the_stop(
     assert live().stopped_since == ""
 
 
-def test_interrupted_removal_keeps_its_options() -> None:
+def test_observed_state_has_the_options_of_an_unfinished_removal() -> None:
     def removal_options_during(operation: Operation) -> dict[str, Any]:
         return observed(journal=Journal(operation=operation)).options_of_unfinished_removal
 
@@ -258,7 +264,7 @@ def test_interrupted_removal_keeps_its_options() -> None:
     )
 
 
-def test_cluster_id_is_read_from_volumes_if_the_journal_is_lost() -> None:
+def test_observed_cluster_id_comes_from_volumes_if_the_journal_is_lost() -> None:
     stamp = {"kaiwudb.kubernetes/cluster-id": "stamped"}
     assert observed().cluster_id is None
     assert observed(claim(0), claim(1, **stamp)).cluster_id == "stamped"
@@ -286,7 +292,7 @@ def test_dead_decommissioning_node_is_counted_in_the_status() -> None:
     )
 
 
-def test_ready_pods_are_sorted_by_ordinal() -> None:
+def test_observed_state_lists_ready_pods_sorted_by_ordinal() -> None:
     assert observed(pod(10), pod(2), pod(1), pod(0), pod(3, ready=False)).ready_pods == [
         "kw-0",
         "kw-1",

@@ -229,7 +229,7 @@ def test_archive_keeps_the_pending_claim_of_a_waiting_pod() -> None:
 
 
 @pytest.mark.parametrize(("kind", "storage"), [("reuse", "local"), ("drop", "dynamic")])
-def test_store_of_a_manually_decommissioned_node_is_deleted_only_when_it_has_no_replicas(
+def test_old_store_of_a_manually_decommissioned_node_is_archived_or_dropped_only_without_replicas(
     monkeypatch: pytest.MonkeyPatch, kind: str, storage: str
 ) -> None:
     """The node was decommissioned by hand. Only the replicas of the ranges show whether that was completed."""
@@ -246,7 +246,7 @@ def test_store_of_a_manually_decommissioned_node_is_deleted_only_when_it_has_no_
     assert (PVC, "datadir-kw-3") not in server.objects
 
 
-def test_wipe_continues_if_a_directory_cannot_be_mounted_because_it_was_removed_already(
+def test_wipe_of_old_stores_continues_if_a_killed_run_has_already_removed_a_directory(
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:
     """If a run was killed after it removed the directory, the claim can no longer be mounted."""
@@ -268,7 +268,7 @@ def test_wipe_continues_if_a_directory_cannot_be_mounted_because_it_was_removed_
 
 
 @pytest.mark.parametrize(("prepare", "reason"), [("none", "volume_mount"), ("pod", "timeout")])
-def test_wipe_fails_on_any_error_except_a_missing_directory_that_the_collection_created(
+def test_wipe_of_old_stores_fails_on_any_error_except_a_missing_directory_that_the_collection_created(
     monkeypatch: pytest.MonkeyPatch, prepare: str, reason: str
 ) -> None:
     """Only the administrator removes a directory of the administrator, so its disk may just be unavailable."""
@@ -288,14 +288,14 @@ def test_wipe_waits_until_the_claim_is_bound_before_it_starts_its_pod(clock: Clo
     assert server.wiped == ["datadir-kw-3"]
 
 
-def test_retired_annotation_is_removed_only_from_objects_that_have_it() -> None:
+def test_mark_of_a_retired_store_is_removed_only_from_claims_and_volumes_that_have_it() -> None:
     server = Server(bound_claim(3), volume(3, **RETIRED))
     remove_retired_annotation(context_for(server), 3)
     assert server.writes == ["patch PersistentVolume/db.kw-3"]
     assert not server.objects[PV, "db.kw-3"]["metadata"]["annotations"]
 
 
-def test_wipe_without_image_is_refused_before_any_request() -> None:
+def test_wipe_of_old_stores_without_an_image_is_refused_before_any_request() -> None:
     server = Server(*CLAIMED)
     ctx = context_for(server)
     ctx.spec = type(ctx.spec)(ctx.spec.requested, {**ctx.spec.values, "image": None})
@@ -340,7 +340,7 @@ def test_option_volumes_decides_whether_a_claim_of_a_storage_class_is_kept_delet
 
 
 @pytest.mark.parametrize("policy", ["retain", "delete", "archive", "wipe"])
-def test_removal_of_a_node_succeeds_if_its_claim_is_already_deleted(policy: str) -> None:
+def test_keeping_or_wiping_the_data_of_a_removed_node_succeeds_if_its_claim_is_already_deleted(policy: str) -> None:
     """A killed run or a user has deleted it, and the next run may have another policy."""
     line = keep_archive_or_erase_volume(context_for(Server(), storage="dynamic", volumes=policy), 3, STEP)
     assert ("already" in line) is (policy == "retain")
@@ -376,7 +376,7 @@ def run_removal_steps(server: Server, *parts: str, **requested: Any) -> list[str
     return ctx.handover.lines
 
 
-def test_removal_with_wipe_keeps_claims_until_their_volumes_are_erased() -> None:
+def test_option_volumes_wipe_keeps_claims_in_a_removal_until_their_stores_are_erased() -> None:
     three = [*map(bound_claim, range(3)), *(volume(number, uid=f"claim-{number}") for number in range(3))]
     server = Server(*three)
     run_removal_steps(server, "pods", volumes="wipe")
@@ -389,7 +389,7 @@ def test_removal_with_wipe_keeps_claims_until_their_volumes_are_erased() -> None
     assert remaining_volumes(early) == ["db.kw-0", "db.kw-1", "db.kw-2"]
 
 
-def test_removal_also_erases_volumes_without_claims() -> None:
+def test_option_volumes_wipe_also_erases_old_stores_without_claims_in_a_removal() -> None:
     server = Server(volume(0, uid="old-0"), volume(3, uid="old-3", **RETIRED))
     run_removal_steps(server, "volumes", volumes="wipe")
     assert remaining_volumes(server) == [] and sorted(server.wiped) == ["datadir-kw-0", "datadir-kw-3"]
@@ -399,7 +399,9 @@ def test_removal_also_erases_volumes_without_claims() -> None:
     ("policy", "stays"),
     [("archive", ["pvc-0"]), ("delete", ["pvc-0"]), ("wipe", ["pvc-0"]), ("retain", ["datadir-kw-0", "pvc-0"])],
 )
-def test_removal_keeps_deletes_or_erases_provisioned_claims_by_policy(policy: str, stays: list[str]) -> None:
+def test_option_volumes_decides_whether_provisioned_volumes_of_a_removed_cluster_are_kept_or_wiped(
+    policy: str, stays: list[str]
+) -> None:
     server = Server(bound_claim(0, "pvc-0"), provisioned_volume(0))
     run_removal_steps(server, "pods", "claims", storage="dynamic", volumes=policy)
     assert remaining_volumes(server) == stays and bool(server.wiped) is (policy == "wipe")
@@ -432,7 +434,7 @@ def test_volume_of_another_cluster_is_recognised_by_the_own_claims_if_the_journa
         plan(live(extra=objects, journal=Journal()), replicas=4)
 
 
-def test_new_cluster_is_refused_on_volumes_of_different_clusters() -> None:
+def test_new_cluster_is_refused_on_old_stores_of_different_clusters() -> None:
     kept = [volume(0, **store_annotation(0)), volume(1, **OF_OTHER_CLUSTER), volume(2, **store_annotation(2))]
     for policy in ("retain", "wipe"):
         with refused("store_foreign", f"kw-0: .*{ID}.*; kw-1: .*{OTHER}.*; kw-2: ", resumable=False):
@@ -460,7 +462,9 @@ def test_scale_out_refuses_an_existing_claim_of_another_cluster() -> None:
         (IDENTITY_OF_NODE_4, f"the data of node 4 of cluster {ID}, which was decommissioned"),
     ],
 )
-def test_refusal_of_a_kept_volume_says_whose_data_it_has(annotations: dict[str, str], owner: str) -> None:
+def test_refusal_of_the_old_store_of_a_removed_node_says_whose_data_it_is(
+    annotations: dict[str, str], owner: str
+) -> None:
     state = live(extra=[volume(3, "w4", uid="old", **annotations)], nodes=[*THREE_ROWS, removed_row(4, 3)])
     with refused("store_retired", re.escape(owner), node="kw-3"):
         plan(state, replicas=4)

@@ -53,5 +53,5 @@ def test_step_that_began_in_the_future_has_taken_no_time():
 
 
 @pytest.mark.parametrize("seconds", [None, "long", -3])
-def test_invalid_duration_in_the_journal_counts_as_zero(seconds: Any):
+def test_operation_under_way_shows_zero_seconds_for_a_step_with_an_invalid_duration(seconds: Any):
     assert duration_of_step({"seconds": seconds}) == 0

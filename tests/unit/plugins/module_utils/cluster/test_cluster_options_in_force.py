@@ -37,12 +37,14 @@ def test_scale_in_runs_if_confirmed_by_number_or_cluster_name(confirm: str) -> N
 @pytest.mark.parametrize(
     "requested", [{"confirm": "1"}, {"confirm": "3"}, {"confirm": "kx"}, {"confirm": None, "strict": True}]
 )
-def test_scale_in_refuses_wrong_confirmation(requested: dict[str, Any]) -> None:
+def test_option_confirm_with_a_wrong_value_is_refused_and_names_the_pods_that_would_leave(
+    requested: dict[str, Any]
+) -> None:
     error = refusal(live(5), replicas=3, **requested)
     assert error.facts["option"] == "confirm" and "(kw-3, kw-4)" in error.msg
 
 
-def test_scale_in_without_confirmation_runs_with_a_deprecation_warning() -> None:
+def test_missing_option_confirm_gives_a_deprecation_warning_if_replicas_are_lowered() -> None:
     found = plan(live(5), replicas=3, confirm=None)
     assert ids(found) == ["scale_in/kw-4", "scale_in/kw-3"]
     (warning,) = found.warnings

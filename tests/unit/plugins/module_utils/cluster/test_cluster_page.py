@@ -120,7 +120,7 @@ def test_numbers_and_times_are_formatted_for_their_language() -> None:
     [(-5, "< 1 s", "0 s"), (1, "1 s", "1 s"), (89, "1 min 29 s", "89 s"), (90, "1 min 30 s", "2 min"),
      (5399, "1 h 29 min", "90 min"), (5400, "1 h 30 min", "2 h"), (172800, "48 h", "2 days")],
 )  # fmt: skip
-def test_duration_is_shown_in_the_units_that_fit_its_length(seconds: int, exact: str, rounded: str) -> None:
+def test_page_shows_a_duration_in_the_units_that_fit_its_length(seconds: int, exact: str, rounded: str) -> None:
     english = Translator("en")
     assert (english.format_exact_duration(seconds), english.format_rounded_duration(seconds)) == (exact, rounded)
 
@@ -234,7 +234,7 @@ def test_link_to_a_cluster_escapes_its_host_name() -> None:
     assert links.count("./a%2Fb%20c%3F?lang=en") == 2
 
 
-def test_clusters_with_problems_are_listed_first() -> None:
+def test_page_lists_clusters_with_problems_first() -> None:
     text = document.render_main_element_content(pages.page_of_many_clusters(), language="en", cluster="")
     rows = re.findall(r'<tr role="row" class="(\w+)" data-key="([\w-]+)"', text)
     assert [host for _state, host in rows[:4]] == ["shop-042", "shop-078", "shop-017", "shop-058"]
@@ -244,14 +244,14 @@ def test_clusters_with_problems_are_listed_first() -> None:
 @pytest.mark.parametrize(
     ("full_disks", "line"), [(0, "healthy"), (1, "orders-0 its disk is 100 % full"), (2, "orders-0 its disk is 100 % full · and 1 more")]
 )  # fmt: skip
-def test_state_line_shows_the_worst_problem_and_the_number_of_others(full_disks: int, line: str) -> None:
+def test_state_line_of_the_page_shows_the_worst_problem_and_the_number_of_others(full_disks: int, line: str) -> None:
     info = pages.info()
     for store in info["stores"][:full_disks]:
         store["available"] = 0
     assert health.format_state_line(pages.cluster("eu", info), Translator("en")) == line
 
 
-def test_list_of_problems_begins_with_overall_health_and_is_empty_if_healthy_or_stopped() -> None:
+def test_problems_on_the_page_begin_with_overall_health_and_are_empty_if_healthy_or_stopped() -> None:
     verdict, pod = health.describe_cluster_problems(pages.info(down=4, away=False))
     assert verdict.startswith("4 of 5 nodes live; 118 ranges ") and pod.startswith("orders-4 ")
     stopped = pages.info()
@@ -259,7 +259,7 @@ def test_list_of_problems_begins_with_overall_health_and_is_empty_if_healthy_or_
     assert health.describe_cluster_problems(stopped) == health.describe_cluster_problems(pages.info()) == []
 
 
-def test_version_is_the_image_if_no_node_reports_one() -> None:
+def test_page_shows_the_image_as_version_if_no_node_reports_one() -> None:
     assert health.format_running_versions({"nodes": [], "cluster": {"version": None, "image": "kwdb:3"}}) == "kwdb:3"
 
 
@@ -267,7 +267,7 @@ def test_version_is_the_image_if_no_node_reports_one() -> None:
     ("down", "is_kube_node_down", "restarted_together", "problems"),
     [(2, False, "", []), (4, False, "", ["orders-4"]), (2, True, "", ["orders-2"]), (4, False, "orders-2, orders-4", [])],
 )  # fmt: skip
-def test_pod_stopped_by_the_current_step_is_not_shown_as_a_problem(
+def test_page_shows_a_pod_stopped_by_the_current_step_as_work_and_not_as_a_warning(
     down, is_kube_node_down, restarted_together, problems
 ):
     """The current step upgrades pod 2."""
@@ -289,7 +289,7 @@ def test_long_operation_shows_three_steps_around_the_current_one_and_folds_the_o
     assert html.count("118 (≤ 0)") == 1, "what the step waits for is not shown beside the same text of its gate"
 
 
-def test_interrupted_operation_shows_the_command_that_continues_it() -> None:
+def test_page_shows_the_command_that_continues_an_interrupted_operation() -> None:
     operation = {"name": "upgrade", "who": "ann", "since": pages.ago(900), "image": "kwdb/kwdb:3.2.2"}
     info = pages.info(journal={"operation": operation, "history": []})
     command = "ansible-playbook -i fleet.yml kaiwudb.kubernetes.upgrade --limit eu -e kaiwudb_image=kwdb/kwdb:3.2.2"
@@ -337,13 +337,13 @@ def test_page_of_a_hundred_clusters_is_small_and_fast() -> None:
         assert time.process_time() - began < seconds and len(text) < most
 
 
-def test_disk_that_is_85_percent_full_is_marked_and_suggests_another_node() -> None:
+def test_page_marks_the_bar_of_a_disk_that_is_85_percent_full_and_shows_the_scale_command() -> None:
     info = pages.info(nodes=3)
     info["stores"][0]["available"] = 75 * 1024**3  # of 500 GiB
     assert "scale --limit eu -e kaiwudb_replicas=4 --check" in page_text(info) and '"bar full"' in page_html(info)
 
 
-def test_pod_that_has_not_joined_shows_the_size_of_its_volume_and_no_node_id() -> None:
+def test_page_shows_the_volume_size_and_no_node_id_for_a_pod_that_has_not_joined() -> None:
     info = pages.info(nodes=3)
     info["nodes"][1]["id"] = None
     assert "orders-1</strong>  <small>volume of 500Gi</small>" in page_html(info)
@@ -357,7 +357,7 @@ def test_page_shows_why_slow_statements_cannot_be_read() -> None:
     assert why in text and "Slow statements" not in text and "None yet." not in text
 
 
-def test_backups_are_shown_as_never_verified_only_if_there_are_any() -> None:
+def test_page_shows_backups_as_never_verified_only_if_there_are_any() -> None:
     unverified = pages.info()["backup"] | {"proved": ""}
     for backup, is_shown in ((pages.BACKUP, False), (unverified, True)):
         assert ("Verified by a restorenever" in page_text(pages.info(backup=backup))) is is_shown
@@ -372,7 +372,9 @@ def test_backups_are_shown_as_never_verified_only_if_there_are_any() -> None:
         ({"full_at": "2027-03-15T04:00:00Z"}, "zh", "已用 62%，2027-03-15 写满"),
     ],
 )
-def test_summary_shows_when_the_disks_are_full_or_stop_growing(forecast: Any, language: str, text: str) -> None:
+def test_page_shows_in_each_language_when_the_disks_are_full_or_stop_growing(
+    forecast: Any, language: str, text: str
+) -> None:
     disks = {"percent": 62, "full_at": None, "levels_at": None, "levels_at_percent": None, **forecast}
     assert text in page_text(pages.info(disks=disks), language=language)
 
@@ -385,5 +387,5 @@ def test_header_without_a_report_says_whether_reading_has_failed(trouble: str, c
 
 
 @pytest.mark.parametrize("live", [True, False])
-def test_only_the_live_page_may_connect_to_its_server(live: bool) -> None:
+def test_html_of_the_page_allows_connections_to_its_server_only_if_it_is_live(live: bool) -> None:
     assert ("connect-src" in document.render_document(pages.page([pages.cluster("eu")], live=live))) is live

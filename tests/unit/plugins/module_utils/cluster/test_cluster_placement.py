@@ -123,7 +123,7 @@ def test_volume_on_a_deleted_kubernetes_node_does_not_affect_the_placement_of_ne
     assert chosen_nodes(spec(), [1], [volume(0, "vanished")], WORKERS) == {1: "w1"}
 
 
-def test_volume_affinity_uses_the_hostname_label_if_it_differs_from_the_node_name() -> None:
+def test_placed_volume_is_tied_to_the_hostname_label_of_its_node_if_that_differs_from_the_node_name() -> None:
     """The scheduler matches the label, but the pods that create the directory are bound by name. The volume keeps both."""
     nodes = [{"metadata": {"name": "n1.cloud", "labels": {HOSTNAME_LABEL: "ip-10-0-0-1"}}}]
     assert find_hostname_label("n1.cloud", nodes) == "ip-10-0-0-1"

@@ -75,7 +75,7 @@ def cluster_with_leaving_node() -> Observed:
         (live(), {"image": NEW, "pause_after": 2}, f"upgrade {OLD} → {NEW}, 3 steps, then stops with 1 pod left"),
     ],
 )
-def test_headline_names_the_operation_and_counts_its_steps(
+def test_headline_of_a_plan_names_the_operation_and_counts_its_steps(
     state: Observed, asked: dict[str, Any], headline: str
 ) -> None:
     found = plan_of(spec(**asked), state) if state.statefulset is None else plan(state, **asked)
@@ -104,7 +104,7 @@ def test_run_that_may_only_scale_out_leaves_an_interrupted_upgrade_for_later() -
     assert ids(found) == ["volume/kw-3", "scale_out/kw-3"]
 
 
-def test_operations_create_and_initialize_can_be_done_in_separate_runs() -> None:
+def test_plan_limited_to_operation_create_or_initialize_does_not_do_the_other_one() -> None:
     assert refusal(observed(), operations=["initialize"]).facts["step"] == "create/StatefulSet/kw"
     assert remaining_ids(plan(observed(), operations=["create"])) == ["initialize"]
     waiting = live(pods=[pod(number, ready=False) for number in range(3)], nodes=[], journal=Journal())

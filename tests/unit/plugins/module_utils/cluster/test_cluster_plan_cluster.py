@@ -213,7 +213,7 @@ def test_new_cluster_gets_objects_volumes_statefulset_and_initialize() -> None:
     }  # fmt: skip
 
 
-def test_missing_namespace_is_refused_unless_it_may_be_created() -> None:
+def test_first_step_creates_a_missing_namespace_if_allowed_and_else_the_plan_is_refused() -> None:
     nowhere = observed(has_namespace=False)
     error = refusal(nowhere)
     assert (error.reason, error.facts) == ("namespace_missing", {"resumable": False})
@@ -223,7 +223,7 @@ def test_missing_namespace_is_refused_unless_it_may_be_created() -> None:
     assert made.changes["Namespace/db"] == (None, "created")
 
 
-def test_template_from_an_older_collection_release_causes_no_restart() -> None:
+def test_plan_has_no_steps_if_only_the_template_of_an_older_collection_release_differs() -> None:
     """Only changed options count. Other differences from the template that it renders, such as another probe, do not."""
     changed = statefulset(spec())
     changed["spec"]["template"]["spec"]["containers"][0]["command"].append("--of-an-older-collection")
@@ -237,7 +237,7 @@ def test_deploy_refuses_smaller_volumes_and_more_replicas_of_a_single_node() -> 
     assert refusal(live(1, options=spec(single_node=True)), replicas=3).facts["option"] == "replicas"
 
 
-def test_too_few_kubernetes_nodes_are_refused() -> None:
+def test_plan_of_a_cluster_that_adds_pods_is_refused_if_too_few_kubernetes_nodes_can_be_used() -> None:
     error = refusal(observed(), [*WORKERS[:2], kube_node("w3", cordoned=True)])
     assert error.reason == "no_node" and "kw-2" in error.msg and "w3 is cordoned" in error.msg
     dynamic = live(options=spec(**DYNAMIC))
@@ -259,7 +259,9 @@ def test_too_few_kubernetes_nodes_are_refused() -> None:
      {"step": "scale_out/kw-3"}, {"step": "reclaim/kw-3"}, {"step": "create/Service/kw"},
      {"step": "initialize/kw-0"}, {"step": "prepull"}, {"step": "preserve"}, {"step": "finalize"}],
 )  # fmt: skip
-def test_interrupted_operation_with_nothing_left_to_do_is_closed_in_the_journal(operation: dict[str, Any]) -> None:
+def test_plan_has_only_the_step_close_if_an_interrupted_operation_has_nothing_left_to_do(
+    operation: dict[str, Any]
+) -> None:
     """Otherwise, the journal would keep its operation under way for ever."""
     found = plan(live(journal=replace(JOURNAL, operation=Operation("x", **operation))))
     title = "x of an earlier run is over"
@@ -270,12 +272,14 @@ def test_interrupted_operation_with_nothing_left_to_do_is_closed_in_the_journal(
     "operation",
     [Operation("decommission", step="decommission/4"), Operation("recommission"), Operation(step="upgrade/kw-0")],
 )
-def test_deploy_does_not_close_an_unfinished_decommission_in_the_journal(operation: Operation) -> None:
+def test_plan_of_deploy_has_no_steps_for_an_unfinished_operation_of_the_decommission_module(
+    operation: Operation
+) -> None:
     """Only kaiwudb_node_decommission ends its own operations."""
     assert ids(plan(live(journal=replace(JOURNAL, operation=operation)))) == []
 
 
-def test_run_that_may_not_upgrade_still_waits_for_a_pod_that_is_down() -> None:
+def test_plan_of_a_run_that_may_not_upgrade_still_has_the_step_that_waits_for_a_pod_that_is_down() -> None:
     half = statefulset(spec(image=NEW), partition=2)
     half["status"]["updateRevision"] = "r2"
     pods = [pod(0), pod(1, ready=False), pod(2, image=NEW, revision="r2")]
@@ -284,7 +288,7 @@ def test_run_that_may_not_upgrade_still_waits_for_a_pod_that_is_down() -> None:
     assert ids(plan(UNINITIALIZED, operations=["create"])) == [], "no pod serves before init"
 
 
-def test_scale_out_is_refused_if_the_cluster_must_be_initialized_first() -> None:
+def test_plan_initializes_before_a_scale_out_and_is_refused_if_the_run_may_only_scale_out() -> None:
     begun = live(journal=replace(FRESH, operation=journal_during("initialize", "initialize").operation))
     assert ids(plan(begun, replicas=4)) == ["volume/kw-3", "initialize", "scale_out/kw-3"]
     error = refusal(begun, replicas=4, operations=["scale_out"])
@@ -297,7 +301,7 @@ def cluster_without_statefulset(**options: Any) -> Observed:
     return live(4, options=made, without=["StatefulSet/kw"], journal=replace(JOURNAL, options=made.options_to_record()))
 
 
-def test_new_statefulset_takes_over_running_pods_with_their_options() -> None:
+def test_plan_for_running_pods_without_a_statefulset_creates_one_with_their_options() -> None:
     found = plan(cluster_without_statefulset(cache="1GiB"))
     assert ids(found) == [SET, "settle"]
     assert found.steps[0].title == f"4 pods of {OLD}, with the pods that run already"
@@ -321,7 +325,7 @@ def test_new_statefulset_with_fewer_replicas_than_kept_volumes_is_refused(make: 
     assert SET in ids(plan(observed(*kept[:3], *others), storage=storage))
 
 
-def test_new_statefulset_with_fewer_replicas_than_running_pods_is_refused() -> None:
+def test_plan_for_pods_without_a_statefulset_is_refused_if_it_would_leave_orphaned_pods() -> None:
     error = refusal(cluster_without_statefulset(), replicas=3)
     assert (error.reason, error.facts) == ("orphaned_pods", {"resumable": False})
     assert "kw-3" in error.msg and "replicas to 4" in error.msg
@@ -359,34 +363,36 @@ def paused_cluster(note: str = SINCE, **more: Any) -> Observed:
         (live(), {"paused": False}, [], []),
     ],
 )
-def test_pause_leaves_all_other_changes_for_later(
+def test_plan_of_a_paused_cluster_leaves_all_other_steps_for_later(
     state: Observed, given: dict[str, Any], steps: list[str], rest: list[str]
 ) -> None:
     found = plan(state, **given)
     assert (ids(found), remaining_ids(found), found.held) == (steps, rest, False)
 
 
-def test_diff_of_a_paused_cluster_shows_only_changes_of_this_run() -> None:
+def test_plan_for_a_paused_cluster_lists_only_the_changes_of_this_run() -> None:
     assert plan(paused=True, image=NEW).changes == {"StatefulSet/kw paused": (None, "paused")}
     assert plan(paused_cluster(without=["Service/kw"])).changes == {}
     going_on = {"StatefulSet/kw paused": ("paused", None), "StatefulSet/kw image": (OLD, NEW)}
     assert plan(paused_cluster(), paused=False, image=NEW).changes == going_on
 
 
-def test_deploy_refuses_changes_of_a_paused_cluster() -> None:
+def test_deploy_plan_for_a_paused_cluster_is_refused_with_its_first_pending_step() -> None:
     error = refusal(paused_cluster(), image=NEW)
     assert all(part in error.msg for part in (SINCE, "prepull and 3 more", "kaiwudb_pause=false"))
     assert (error.reason, error.facts) == ("paused", {"step": "prepull", "resumable": False})
     assert re.search("somebody.* volume/kw-3 and 1 more", refusal(paused_cluster(""), replicas=4).msg)
 
 
-def test_missing_cluster_cannot_be_paused() -> None:
+def test_plan_for_a_missing_cluster_refuses_option_paused() -> None:
     assert refusal(observed(), paused=True).facts["option"] == "paused"
     assert ids(plan(observed(), paused=False))[-1] == "initialize"
 
 
 @pytest.mark.parametrize(("state", "operation"), [(live(), "reconfigure"), (UNINITIALIZED, "initialize")])
-def test_sql_changes_come_last_and_need_a_confirmation_if_they_delete_data(state: Observed, operation: str) -> None:
+def test_cluster_plan_ends_with_the_sql_steps_and_needs_a_confirmation_if_they_delete_data(
+    state: Observed, operation: str
+) -> None:
     change = Change("database/plant", "shorter retention", "ALTER …", deletes_in="plant")
     how: Any = {"kube_nodes": WORKERS, "sql_changes": [change]}
     found = plan_cluster(spec_for(state, confirm="plant"), state, PROFILES["kwdb"], **how)

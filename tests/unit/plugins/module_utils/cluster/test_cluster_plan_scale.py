@@ -60,7 +60,7 @@ def test_interrupted_scale_out_is_completed_and_continued() -> None:
     ("storage", "what", "goes"),
     [("local", "volume db.kw-3", ["reuse/kw-3", "volume/kw-3"]), ("dynamic", "claim datadir-kw-3", ["drop/kw-3"])],
 )
-def test_scale_out_refuses_the_store_of_a_removed_node_unless_option_volumes_clears_it(
+def test_scale_out_plan_refuses_the_store_of_a_node_that_left_unless_option_volumes_clears_it(
     storage: str, what: str, goes: list[str]
 ) -> None:
     kept = claim(3, **RETIRED) if storage == "dynamic" else volume(3, "w4", uid="old", **RETIRED)
@@ -92,7 +92,7 @@ def cluster_scaled_in_by_hand(storage: str = "local", *, noted: bool = True, **m
 
 @pytest.mark.parametrize("noted", [False, True])
 @pytest.mark.parametrize(("storage", "what"), [("local", "volume db.kw-3"), ("dynamic", "claim datadir-kw-3")])
-def test_scale_out_refuses_an_unmarked_store_of_a_decommissioned_node(storage: str, what: str, noted: bool) -> None:
+def test_scale_out_plan_refuses_an_unmarked_store_of_a_node_that_left(storage: str, what: str, noted: bool) -> None:
     state = cluster_scaled_in_by_hand(storage, noted=noted)
     error = refusal(state, replicas=4)
     assert what in error.msg and "node 4" in error.msg
@@ -102,7 +102,7 @@ def test_scale_out_refuses_an_unmarked_store_of_a_decommissioned_node(storage: s
     assert step_of(found, ids(found)[0]).decommissioned_id == 4 and found.steps[-1].title == "replicas 3 → 4"
 
 
-def test_store_of_a_decommissioned_node_is_refused_even_if_the_database_forgot_its_address() -> None:
+def test_plan_after_kubectl_scale_refuses_the_store_of_a_node_that_left_even_if_its_address_is_forgotten() -> None:
     nameless = cluster_scaled_in_by_hand(nodes=[row(1, 0), row(2, 1), row(3, 2), removed_row(4)])
     error = refusal(nameless, replicas=4)
     assert error.reason == "store_retired" and "node 4" in error.msg
@@ -137,7 +137,9 @@ def cluster_scaled_out_by_hand(
 
 
 @pytest.mark.parametrize(("storage", "what"), [("dynamic", "claim datadir-kw-3"), ("local", "volume db.kw-3")])
-def test_deploy_refuses_a_pod_that_came_back_with_the_store_of_a_removed_node(storage: str, what: str) -> None:
+def test_plan_refuses_a_pod_that_a_manual_scale_out_brought_back_with_the_store_of_a_removed_node(
+    storage: str, what: str
+) -> None:
     state = cluster_scaled_out_by_hand(storage=storage)
     for requested in ({}, {"replicas": 4}, {"replicas": 5}, {"image": NEW}, {"volumes": "wipe"}):
         error = refusal(state, **requested)
@@ -150,7 +152,7 @@ def test_deploy_refuses_a_pod_that_came_back_with_the_store_of_a_removed_node(st
 @pytest.mark.parametrize(
     "journal", [{"leaving": {"pods": ["kw-3"], "replicas": 3}}, {"replacing": {"kw-3": {"who": "ann"}}}]
 )
-def test_pod_with_the_store_of_a_removed_node_is_accepted_during_its_scale_in_or_replacement(
+def test_plan_after_kubectl_scale_accepts_the_store_of_a_node_that_left_during_its_scale_in_or_replacement(
     journal: dict[str, Any],
 ) -> None:
     assert "scale_in/kw-3" not in ids(plan(cluster_scaled_out_by_hand(journal=replace(JOURNAL, **journal)), replicas=4))
@@ -162,7 +164,7 @@ def test_refusal_of_a_removed_node_below_the_highest_ordinal_advises_only_to_rec
     assert "kaiwudb_node_state=active" in refusal(more).msg and "replicas=" not in refusal(more).msg
 
 
-def test_claim_of_a_removed_node_is_deleted_before_the_statefulset_is_created() -> None:
+def test_plan_for_more_nodes_deletes_the_claim_of_a_removed_node_before_it_creates_the_statefulset() -> None:
     """Otherwise, its pod would start with the data of a decommissioned node. The operations of the role statefulset allow this."""
     state = observed(*[claim(ordinal) for ordinal in range(3)], claim(3, **RETIRED))
     made = ids(plan(state, **DYNAMIC, replicas=4, operations=["create", "reconfigure"], volumes="delete"))
@@ -179,14 +181,14 @@ def test_scale_in_removes_the_highest_ordinals_one_by_one() -> None:
     assert claims.steps[0].title == "node 4 leaves, claim: delete"
 
 
-def test_scale_in_is_cancelled_by_requesting_the_old_replicas() -> None:
+def test_plan_recommissions_the_leaving_node_if_the_old_replicas_are_requested() -> None:
     leaving = live(4, nodes=LEAVING_FOUR, journal=replace(JOURNAL, leaving={"pods": ["kw-3"], "replicas": 3}))
     found = plan(leaving, replicas=4, image=NEW)
     title = "node 4 was leaving and now stays"
     assert found.steps[0] == NodeStep("recommission/kw-3", title, "scale_in", True, "kw-3", node_id=4)
 
 
-def test_cancelled_scale_in_is_closed_in_the_journal() -> None:
+def test_plan_back_to_the_old_number_of_nodes_only_closes_a_scale_in_that_had_not_begun() -> None:
     """The node had not begun to leave, so there is nothing to recommission. But the next run must not remove it."""
     state = live(4, journal=replace(JOURNAL, leaving={"pods": ["kw-3"], "replicas": 3}))
     found = plan(state, replicas=4)

@@ -48,7 +48,7 @@ def forbid_listing(world: World, monkeypatch: pytest.MonkeyPatch, forbidden_kind
 
 @pytest.mark.parametrize("storage", [{}, {"storage": "dynamic"}])
 @pytest.mark.parametrize("kind", ["PersistentVolume", "Node"])
-def test_new_cluster_with_a_storage_class_needs_no_right_to_list_volumes_or_nodes(
+def test_planning_a_new_cluster_with_a_storage_class_works_if_volumes_or_nodes_cannot_be_listed(
     empty_world: LivingWorld, monkeypatch: pytest.MonkeyPatch, storage: dict[str, str], kind: str
 ) -> None:
     forbid_listing(empty_world, monkeypatch, kind)
@@ -58,7 +58,7 @@ def test_new_cluster_with_a_storage_class_needs_no_right_to_list_volumes_or_node
 
 @pytest.mark.parametrize("storage", [{}, {"storage": "local"}])
 @pytest.mark.parametrize("kind", ["PersistentVolume", "Node"])
-def test_new_cluster_with_local_volumes_is_refused_without_the_right_to_list_volumes_or_nodes(
+def test_planning_refuses_new_local_volumes_if_volumes_or_nodes_cannot_be_listed(
     empty_world: LivingWorld, monkeypatch: pytest.MonkeyPatch, storage: dict[str, str], kind: str
 ) -> None:
     empty_world.provisions = False
@@ -75,20 +75,22 @@ def test_removal_without_a_statefulset_is_refused_if_it_cannot_look_for_local_vo
         run_once(empty_world, RemovalTask)
 
 
-def test_unconfirmed_removal_is_refused_at_its_first_step(world: World) -> None:
+def test_planning_refuses_an_unconfirmed_removal_and_names_its_first_step(world: World) -> None:
     requested = {"deletion_protection": False}
     first_step = run_once(world, RemovalTask, requested, check=True)["steps"][0]
     with refused("confirmed", step=first_step, untouched=world):
         run_once(world, RemovalTask, {**requested, "confirm": "other"})
 
 
-def test_stop_is_refused_before_any_change_if_a_right_is_missing(world: World, monkeypatch: pytest.MonkeyPatch) -> None:
+def test_planning_of_a_stop_refuses_it_before_any_change_if_a_right_is_missing(
+    world: World, monkeypatch: pytest.MonkeyPatch
+) -> None:
     monkeypatch.setattr(world, "can_i", lambda verb, resource, *_where: (verb, resource) != ("delete", "pods"))
     with refused("forbidden", missing=["delete pods"], untouched=world):
         run_once(world, SleepTask, state="stopped")
 
 
-def test_headline_of_a_run_for_volumes_only_says_what_is_created(empty_world: LivingWorld) -> None:
+def test_planning_for_volumes_only_gives_a_headline_that_says_what_is_created(empty_world: LivingWorld) -> None:
     def read_headline(check: bool) -> Any:
         return run_once(empty_world, options=NEW_WITH_NAMESPACE, volumes_only=True, check=check)["plan"]["headline"]
 
@@ -123,7 +125,7 @@ def test_warnings_about_streams_and_upgrades_appear_only_in_runs_that_they_conce
     assert {"stream", "upgrade"}.intersection(result["warnings"]) == warnings
 
 
-def test_pods_of_some_kubernetes_nodes_are_listed_together_or_not_at_all(clock: Clock) -> None:
+def test_planning_reads_the_pods_of_the_given_kubernetes_nodes_or_none_if_that_is_forbidden(clock: Clock) -> None:
     client: Any = Client(clock, pod(0), pod(1), pod(2))
     pods = planning._list_pods_on_kube_nodes(client, ["w1", "w3"])
     assert [item["metadata"]["name"] for item in pods or ()] == ["kw-0", "kw-2"]
@@ -131,7 +133,9 @@ def test_pods_of_some_kubernetes_nodes_are_listed_together_or_not_at_all(clock: 
     assert planning._list_pods_on_kube_nodes(client, ["w1", "w3"]) is None
 
 
-def test_result_has_the_warning_that_full_volumes_cannot_grow(world: World, monkeypatch: pytest.MonkeyPatch) -> None:
+def test_planning_passes_on_the_warning_that_full_volumes_cannot_grow(
+    world: World, monkeypatch: pytest.MonkeyPatch
+) -> None:
     monkeypatch.setattr(run, "increase_storage_size_if_nearly_full", lambda ctx: (ctx.spec, ("cannot grow",)))
     assert "cannot grow" in run_once(world, check=True)["warnings"]
 
@@ -145,7 +149,7 @@ def test_removal_that_wipes_volumes_is_refused_if_the_namespace_is_being_deleted
 
 
 @pytest.mark.parametrize("expands", [True, False])
-def test_volumes_are_expanded_in_place_only_if_their_storage_class_allows_it(clock: Clock, expands: bool) -> None:
+def test_planning_reads_from_the_storage_class_whether_volumes_can_be_expanded(clock: Clock, expands: bool) -> None:
     claim_spec = {"resources": {"requests": {"storage": "10Gi"}}, "storageClassName": "fast"}
     claims = [{**claim(ordinal), "spec": claim_spec, "status": {"phase": "Bound"}} for ordinal in range(4)]
     options = {"replicas": 4, "storage": "dynamic"}
@@ -155,7 +159,7 @@ def test_volumes_are_expanded_in_place_only_if_their_storage_class_allows_it(clo
     assert ("expand/kw" in [step.id for step in plan.steps]) is expands
 
 
-def test_local_volumes_are_refused_if_the_kept_claims_come_from_a_storage_class(clock: Clock) -> None:
+def test_planning_refuses_local_volumes_if_the_kept_claims_come_from_a_storage_class(clock: Clock) -> None:
     kept_claim = {**claim(0), "spec": {"volumeName": "pvc-0"}}
     with refused("invalid_option", option="storage"):
         planning.plan_deployment(context(Client(clock), observed(kept_claim), spec(storage="local")))

@@ -71,7 +71,7 @@ def test_restart_is_refused_after_a_new_taint_or_a_removed_label() -> None:
     assert "node_selector={'disk': 'ssd'}" in rescheduling_gate(*nodes, node_selector={"disk": "ssd"}).sentence
 
 
-def test_restart_waits_for_a_node_that_is_not_ready() -> None:
+def test_gate_that_a_pod_can_be_scheduled_again_waits_for_a_kubernetes_node_that_is_not_ready() -> None:
     found = rescheduling_gate(node_with_memory("w3", ready=False), image=NEW)
     assert not found.holds and found.makes_run_wait
 
@@ -130,7 +130,7 @@ def test_pod_that_tolerates_everything_may_restart_on_a_cordoned_node() -> None:
     assert rescheduling_gate(node_with_memory("w3", cordoned=True), seen=seen, image=NEW).holds
 
 
-def test_refusal_masks_secrets_in_the_option_that_it_blames() -> None:
+def test_refusal_of_a_pod_that_cannot_be_scheduled_again_masks_secrets_in_pod_overrides() -> None:
     container = {"name": "beside", "image": "x", "env": [{"name": "DB_PASSWORD", "value": "correct horse"}]}
     overrides = {"spec": {"nodeSelector": {"disk": "ssd"}, "containers": [container]}}
     sentence = rescheduling_gate(node_with_memory("w3"), pod_overrides=overrides).sentence
@@ -142,7 +142,7 @@ def test_placement_of_a_pod_without_a_statefulset_is_checked_with_its_own_spec()
     assert not pod_places.check_pods_could_be_rescheduled(ctx, ["kw-2"], ctx.observed.pods["kw-2"], {}).holds
 
 
-def test_pods_are_not_listed_on_kubernetes_nodes_that_are_too_small_anyway() -> None:
+def test_check_that_a_pod_can_be_rescheduled_lists_no_pods_if_all_kubernetes_nodes_are_too_small() -> None:
     """A volume that can follow its pod may have hundreds of nodes to choose from."""
     volume = {"kind": "PersistentVolume", "metadata": {"name": "pv-2"}, "spec": {}}
     client = Client(Clock(), volume, *(node_with_memory(f"w{number}") for number in range(3, 30)))
@@ -207,7 +207,7 @@ def test_restart_is_refused_if_the_quota_is_full(used: str, holds: bool) -> None
     assert holds or f"team, {amounts}" in found.sentence
 
 
-def test_restart_is_refused_if_the_quota_has_no_room_for_all_pods() -> None:
+def test_pod_is_not_ended_if_the_quota_has_no_room_to_schedule_all_pods_again() -> None:
     """One larger pod would fit, but three would not, so the last one could not start."""
     client = Client(Clock(), *WORKERS)
     tried = []

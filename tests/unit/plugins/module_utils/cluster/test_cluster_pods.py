@@ -52,7 +52,9 @@ def test_each_waiting_reason_of_a_container_gives_a_reason_code_and_a_time_limit
 @pytest.mark.parametrize(
     ("message", "seconds"), [("0/5 nodes are available", 8.0), ("unbound PersistentVolumeClaims", 14.0)]
 )
-def test_pod_that_cannot_be_scheduled_is_waited_for_only_a_few_seconds(message: str, seconds: float) -> None:
+def test_pod_status_unschedulable_is_a_start_failure_with_a_few_seconds_of_patience(
+    message: str, seconds: float
+) -> None:
     found = find_start_failure(pod(2, phase="Pending", unschedulable=message))
     assert found == Verdict(False, f"pod kw-2 cannot be scheduled: {message}", "unschedulable", seconds, "kw-2")
 
@@ -87,11 +89,11 @@ def test_container_counts_as_crashing_after_its_second_failure(ended: int | None
         ('OCI runtime create failed: exec: "nope": not found', 'OCI runtime create failed: exec: "nope": not found'),
     ],
 )
-def test_kubelet_message_is_reduced_to_its_cause(message: str, says: str) -> None:
+def test_kubelet_message_in_the_status_of_a_pod_is_reduced_to_its_cause(message: str, says: str) -> None:
     assert extract_cause_from_kubelet_message(message) == says
 
 
-def test_failed_image_pull_names_the_new_image() -> None:
+def test_pod_that_cannot_pull_its_image_is_reported_with_the_image_of_its_spec_not_of_its_status() -> None:
     """The container status still has the image that the pod ran before."""
     changed = pod(1, ready=False, image="kwdb/kwdb:9", waiting=("ErrImagePull", "not found"))
     changed["status"]["containerStatuses"][0]["image"] = "docker.io/kwdb/kwdb:3.2.1"
@@ -150,7 +152,7 @@ EVICTED = {"metadata": {"name": "x"}, "status": {"phase": "Failed", "message": "
 @pytest.mark.parametrize(
     ("what", "judge"), [("volume", check_volume_pod_succeeded), ("pull", check_pre_pull_pod_succeeded)]
 )
-def test_helper_pod_is_done_when_its_container_has_succeeded(what: str, judge: Any) -> None:
+def test_status_of_a_pod_counts_as_done_once_its_container_has_succeeded(what: str, judge: Any) -> None:
     assert judge(helper_pod("Succeeded", 0, what=what), "x") is DONE
     assert judge(helper_pod("Running", 0, what=what), "x") is DONE, "the phase comes later"
     assert judge(helper_pod("Running", what=what), "x") == Verdict(False, "pod x is Running", pod="x")
@@ -167,7 +169,9 @@ def test_helper_pod_is_done_when_its_container_has_succeeded(what: str, judge: A
         (None, "volume_prepare", "Evicted", "Evicted"),
     ],
 )
-def test_failed_helper_pod_reports_its_message(ended: Any, never: str, of_volume: str, of_image: str) -> None:
+def test_status_of_a_failed_volume_or_pull_pod_gives_a_verdict_with_its_message(
+    ended: Any, never: str, of_volume: str, of_image: str
+) -> None:
     """C(never) is the reason for a pod that prepares a volume."""
     volume, image = (helper_pod(*ended, what=what) if ended else EVICTED for what in ("volume", "pull"))
     assert check_volume_pod_succeeded(volume, "x") == Verdict(False, of_volume, never, 0.0, "x", "volume")
@@ -194,7 +198,7 @@ def with_mesh_containers(
     return {**found, "spec": spec, "status": status}
 
 
-def test_helper_pod_in_a_mesh_is_done_when_its_own_container_has_succeeded() -> None:
+def test_status_of_a_pod_in_a_mesh_means_done_when_its_own_container_has_succeeded() -> None:
     for judge, what in ((check_volume_pod_succeeded, "volume"), (check_pre_pull_pod_succeeded, "pull")):
         busy = with_mesh_containers(helper_pod("Running", what=what))
         assert judge(busy, "x") == Verdict(False, "pod x is Running", pod="x")
@@ -206,7 +210,7 @@ def test_helper_pod_in_a_mesh_is_done_when_its_own_container_has_succeeded() -> 
         ).done
 
 
-def test_failed_init_container_of_a_helper_pod_is_named() -> None:
+def test_verdict_on_the_status_of_a_failed_pod_names_its_failed_init_container() -> None:
     failed = container_status("mesh-init", terminated={"exitCode": 2, "message": "no iptables\n"})
     found = check_volume_pod_succeeded(
         with_mesh_containers(helper_pod("Failed"), before=[failed], beside=[]), "kw.volume-0"
@@ -232,7 +236,7 @@ def test_crashing_sidecar_makes_a_database_pod_unready_but_still_running() -> No
     assert check_pod_ready(with_mesh_containers(pod(0), beside=[CRASHES]), "kw-0") is DONE
 
 
-def test_database_container_is_found_by_its_name_or_volume() -> None:
+def test_database_container_of_a_pod_with_sidecars_is_found_by_its_name_or_volume() -> None:
     named = with_mesh_containers(pod(0))
     assert find_database_container(named)["name"] == "kaiwudb"
     named["spec"]["containers"][1] = {"name": "db", "volumeMounts": [{"name": "datadir", "mountPath": "/data"}]}
@@ -245,7 +249,7 @@ DUE = datetime(2026, 11, 23, 10, 0, tzinfo=timezone.utc).timestamp()
 
 
 @pytest.mark.parametrize(("after", "late"), [(-60, False), (0, False), (30, False), (31, True), (86400, True)])
-def test_pod_that_should_have_ended_names_its_kubernetes_node_and_a_remedy(after: float, late: bool) -> None:
+def test_pod_stuck_terminating_is_described_with_its_kubernetes_node_and_a_remedy(after: float, late: bool) -> None:
     text = describe_pod_stuck_terminating([pod(0), pod(3, deleting=True)], DUE + after)
     for value in ("Kubernetes node w4 ", "kubectl -n db delete pod --force kw-3"):
         assert (value in text) is bool(text) is late

@@ -30,7 +30,9 @@ from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.state.
         (7, 3, 3), (7, 4, 3), (7, 5, 5), (7, 6, 5), (7, 7, 7), (7, 8, 7),
     ],
 )  # fmt: skip
-def test_needed_replicas_depend_on_zone_and_number_of_nodes(wanted: int, nodes: int, kept: int) -> None:
+def test_range_needs_as_many_replicas_as_are_wanted_and_the_number_of_nodes_allows(
+    wanted: int, nodes: int, kept: int
+) -> None:
     assert needed_replicas(wanted, nodes) == kept
 
 
@@ -60,7 +62,7 @@ def test_half_of_an_even_number_of_replicas_is_no_majority() -> None:
     assert find_ranges_lacking_replicas([even, lost], {1, 2, 3}, 4).unavailable == (lost,)
 
 
-def test_three_replicas_are_enough_for_a_zone_of_five_until_there_are_five_nodes() -> None:
+def test_range_that_wants_five_replicas_has_enough_with_three_until_there_are_five_nodes() -> None:
     item = range_on(1, 1, 2, 3, wanted=5)
     assert find_ranges_lacking_replicas([item], {1, 2, 3}, 3).is_complete
     assert find_ranges_lacking_replicas([item], {1, 2, 3, 4}, 4).is_complete

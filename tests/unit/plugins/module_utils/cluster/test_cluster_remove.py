@@ -178,7 +178,7 @@ def test_removal_of_a_missing_cluster_has_no_steps() -> None:
     assert (found.steps, found.headline, found.has_writing_steps) == ((), "kw: nothing to remove", False)
 
 
-def test_removal_is_refused_if_operations_do_not_include_it() -> None:
+def test_plan_that_removes_a_cluster_is_refused_if_option_operations_lacks_remove() -> None:
     with refused("operation_not_allowed", "remove/statefulset"):
         plan_removal(spec_for(live(), operations=["create"]), live())
 
@@ -255,7 +255,7 @@ def test_removal_is_refused_while_a_manual_backup_or_restore_runs(
         run_once(world, RemovalTask, {"deletion_protection": False})
 
 
-def test_database_is_not_asked_for_running_backups_if_no_pod_is_ready(clock: Clock) -> None:
+def test_removal_does_not_ask_the_database_for_running_backups_if_no_pod_is_ready(clock: Clock) -> None:
     ctx, _client = context_and_server(live(pods=[]), clock)
     ctx.engine = None  # type: ignore[assignment]
     assert remove.check_no_backup_runs(ctx).holds
@@ -333,7 +333,7 @@ def test_removal_warns_only_of_claims_whose_data_the_storage_class_erases(clock:
         assert re.findall(r"datadir-kw-\d", str(warnings)) == erased
 
 
-def test_removal_deletes_the_lock_if_nothing_else_of_the_cluster_is_left(clock: Clock) -> None:
+def test_removal_plan_has_a_step_for_the_lock_if_nothing_else_of_the_cluster_is_left(clock: Clock) -> None:
     lock = {"kind": "Lease", "metadata": {"name": NAMES.lock, "namespace": "db"}, "spec": {}}
     for state, objects, steps in (
         (observed(), [lock], ["remove/lock"]),
@@ -458,7 +458,7 @@ def test_removal_force_deletes_a_pod_on_an_unreachable_node_only_if_its_volume_i
         (["system.jobs"], False, "unknown", False),
     ],
 )
-def test_deletion_protection_counts_only_tables_of_users(
+def test_removal_counts_only_tables_of_users_for_the_deletion_protection(
     clock: Clock, tables: list[str] | None, answers: bool, value: str, holds: bool
 ) -> None:
     ctx, _client = context_and_server(live() if answers else without_engine(live()), clock)
@@ -469,7 +469,7 @@ def test_deletion_protection_counts_only_tables_of_users(
     assert remove.check_deletion_protection(ctx).holds, "a cluster that was never initialised has no tables"
 
 
-def test_removal_of_the_statefulset_records_the_options_and_deletes_the_pods(clock: Clock) -> None:
+def test_cluster_removal_records_the_options_before_it_deletes_the_statefulset_and_the_pods(clock: Clock) -> None:
     """Without a StatefulSet, only the journal says what to remove. The pods get a short grace period at once."""
     state = live(journal=replace(JOURNAL, recreate={"metadata": {"name": "kw"}}))
     ctx, client = context_and_server(state, clock, volumes="archive")
@@ -486,7 +486,7 @@ def test_removal_of_the_statefulset_records_the_options_and_deletes_the_pods(clo
         *(("dynamic", policy, policy == "delete") for policy in ("retain", "archive", "delete", "wipe")),
     ],
 )
-def test_removal_of_pods_keeps_claims_that_a_later_step_needs(
+def test_removal_of_a_cluster_deletes_claims_with_the_pods_unless_a_later_step_needs_them(
     clock: Clock, storage: str, policy: str, claims_too: bool
 ) -> None:
     ctx, client = context_and_server(live(options=spec(storage=storage)), clock, volumes=policy)

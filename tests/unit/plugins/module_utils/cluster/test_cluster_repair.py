@@ -63,7 +63,7 @@ def test_deploy_reads_options_from_pods_if_statefulset_and_journal_are_gone(worl
     assert any("journal" in line for line in result["warnings"])
 
 
-def test_deploy_restores_the_statefulset_even_if_a_volume_is_being_deleted(world: World) -> None:
+def test_deploy_repairs_a_manually_deleted_statefulset_even_if_a_volume_is_being_deleted(world: World) -> None:
     """The data can only be moved away with a StatefulSet."""
     record_options(world)
     world.delete("PersistentVolume", "db.kw-1")
@@ -73,7 +73,9 @@ def test_deploy_restores_the_statefulset_even_if_a_volume_is_being_deleted(world
 
 
 @pytest.mark.parametrize("check", [True, False])
-def test_unreachable_api_server_is_reported_with_nothing_changed(world: World, check: bool) -> None:
+def test_deploy_of_an_existing_cluster_says_nothing_was_changed_if_the_api_server_is_unreachable(
+    world: World, check: bool
+) -> None:
     def fail_to_connect(*_what: Any, **_how: Any) -> Any:
         raise KubeError(0, "ConnectionFailed", "https://world cannot be reached: Connection refused", unsent=True)
 
@@ -82,7 +84,7 @@ def test_unreachable_api_server_is_reported_with_nothing_changed(world: World, c
         run_once(world, options=DEPLOY, check=check)
 
 
-def test_deploy_reports_that_a_pod_came_back_without_its_data(world: World) -> None:
+def test_deploy_that_repairs_a_deleted_claim_and_pod_reports_that_the_data_was_lost(world: World) -> None:
     """Somebody deleted the claim, its pod and the content of the directory."""
     record_options(world)
     world.delete("PersistentVolumeClaim", "datadir-kw-1")

@@ -185,19 +185,19 @@ def test_pod_that_serves_is_not_diagnosed_as_lost(rows: list[Any], kind: str, te
     assert found.kind == kind and text in found.explanation
 
 
-def test_diagnosis_of_an_unschedulable_pod_quotes_the_scheduler() -> None:
+def test_diagnosis_of_a_lost_node_quotes_the_scheduler_if_its_pod_is_unschedulable() -> None:
     assert (
         "0/4 nodes" in lost_node.diagnose_pod(state_with_dead_node(pods=[*OTHER_PODS, PENDING]), 2, WORKERS).explanation
     )
 
 
-def test_deleted_persistent_volume_is_replaced_if_its_disk_is_confirmed_as_lost() -> None:
+def test_replacement_is_planned_for_a_node_without_persistent_volume_if_its_disk_is_confirmed_as_lost() -> None:
     lost_claim = {**with_uid(claim(2), "c1"), "status": {"phase": "Lost"}}
     state = state_with_dead_node(extra=[lost_claim], without=["PersistentVolume/db.kw-2"])
     assert ids(plan_for(state, is_confirmed_lost=True)) == ALL_STEPS
 
 
-def test_storage_of_the_first_pod_is_compared_with_its_own_claim() -> None:
+def test_replacement_of_the_first_pod_does_not_count_its_storage_as_deleted_while_its_claim_exists() -> None:
     lost, journal = replace(LOST, pod="kw-0"), journal_of_replacement(pod="kw-0", detaching=True)
     state = live(extra=[with_uid(claim(0), "c1")], journal=journal)
     assert not lost_node.is_old_storage_deleted(state, lost) and not lost_node.has_begun_storage_deletion(state, lost)
@@ -270,7 +270,7 @@ def test_pod_that_rejoined_with_an_empty_store_only_needs_its_old_node_decommiss
     assert ids(plan_for(marked, WORKERS, MOVED)) == []
 
 
-def test_node_that_was_decommissioned_before_is_not_decommissioned_again() -> None:
+def test_plan_of_a_replacement_omits_a_node_that_was_decommissioned_before() -> None:
     state = state_with_dead_node(rows=[removed_row(3, 2), row(5, 2, **DEAD)])
     found = plan_for(state, known=engine_health(ranges((1, 2, 5))))
     assert found.steps[0].ids == (5,)
@@ -321,7 +321,7 @@ def state_with_zones(*, of: str = "zone", told: str = "zone=c") -> Any:
     )
 
 
-def test_replacement_in_another_zone_updates_the_topology_config_map_before_the_pod_starts() -> None:
+def test_replacement_plan_for_another_zone_updates_the_topology_config_map_before_the_pod_starts() -> None:
     zones = [kube_node(name, zone=zone) for name, zone in (("w1", "a"), ("w2", "b"), ("w4", "d"))]
     found = plan_for(state_with_zones(), zones)
     assert ids(found) == [*ALL_STEPS[:2], "repair/ConfigMap/kw-topology", *ALL_STEPS[2:]]
@@ -337,7 +337,7 @@ def test_replacement_in_another_zone_updates_the_topology_config_map_before_the_
     )
 
 
-def test_plan_shows_the_new_kubernetes_node_and_directory() -> None:
+def test_replacement_plan_shows_the_new_kubernetes_node_and_directory() -> None:
     found = plan_for(state_with_dead_node()).to_module_result()
     (row_of_it,) = [item for item in found["placement"] if item["ordinal"] == 2]
     assert (row_of_it["kubernetes_node"], row_of_it["why"]) == ("w4", "fewest volumes so far: 0 on w4")
@@ -383,7 +383,7 @@ def test_replacement_with_a_storage_class_has_no_step_that_creates_a_volume() ->
     assert found.steps[1].local is False
 
 
-def test_replacement_starts_again_if_the_new_kubernetes_node_is_lost() -> None:
+def test_plan_of_a_replacement_starts_again_if_the_new_kubernetes_node_is_lost() -> None:
     extra = [CLAIM, with_uid(volume(2, "w4", uid="c2"), "v2")]
     state = state_with_dead_node(rows=LEAVING, journal=journal_of_replacement(), extra=extra, pods=WAITING)
     found = plan_for(state, workers_without("w3", "w4"))
@@ -427,7 +427,7 @@ def state_with_lost_new_node(*, is_live: bool = False, uid: str = "c2") -> Obser
     return state_with_dead_node(rows=rows, journal=journal_of_replacement(), extra=extra, pods=[*OTHER_PODS, there])
 
 
-def test_replacement_starts_again_if_the_new_disk_fails_before_it_is_complete() -> None:
+def test_replacement_is_planned_from_the_start_if_the_new_disk_fails_before_it_is_complete() -> None:
     """Its Kubernetes node is ready, so a database node that has joined and is dead there is lost."""
     found = plan_for(state_with_lost_new_node(), WORKERS, engine_health(ranges((1, 2, 3))))
     assert ids(found) == ALL_STEPS
@@ -462,7 +462,7 @@ def test_replacement_is_refused_while_another_one_is_incomplete() -> None:
     assert ids(serves) == ALL_STEPS and serves.steps[0].lost_node.ids == (3,), "the other one's ids are not this one's"
 
 
-def test_invalid_replacement_in_the_journal_is_ignored() -> None:
+def test_replacement_is_planned_anew_if_its_stored_record_is_invalid() -> None:
     complete = replace(LOST, kind="store", why="it crashes", on="w3")
     assert lost_node.Replacement.from_dict(complete.to_dict()) == complete
     for lost in ({"pod": "kw-2"}, {"pod": "kw-2", "ids": ["x"], "before": [], "claim": "", "volume": ""}):
@@ -544,7 +544,7 @@ def test_replacement_is_refused_while_the_engine_does_not_answer() -> None:
     assert not gates_for(without_engine(state_with_dead_node()))["engine_answers"].holds
 
 
-def test_missing_directory_is_reported_if_an_interrupted_run_created_its_volume() -> None:
+def test_plan_of_an_interrupted_replacement_still_names_the_directory_of_its_new_volume() -> None:
     """The volume exists, so no step names its directory any more."""
     half = state_with_dead_node(
         rows=LEAVING, journal=journal_of_replacement(ids=[3]), extra=[volume(2, "w4", uid="claim-2")]
@@ -592,7 +592,7 @@ def test_deploy_works_during_a_replacement_if_the_pod_serves() -> None:
     assert "volume/kw-2" in ids(plan(state_with_dead_node(**WAITS))), "where nobody replaces it"
 
 
-def test_option_node_accepts_an_ordinal_or_a_pod_name() -> None:
+def test_node_to_replace_is_given_as_an_ordinal_or_a_pod_name() -> None:
     assert parse_pod_name("kw", "2") == parse_pod_name("kw", "kw-2") == "kw-2"
     assert parse_pod_name("kw", "0") == "kw-0"
     for wrong in ("-1", "kw-9-3", "id=3", "", "kx-2"):
@@ -600,7 +600,7 @@ def test_option_node_accepts_an_ordinal_or_a_pod_name() -> None:
             parse_pod_name("kw", wrong)
 
 
-def test_archive_keeps_a_provisioned_volume_before_its_claim_is_deleted() -> None:
+def test_replacement_with_policy_archive_keeps_a_provisioned_volume_before_its_claim_is_deleted() -> None:
     """Otherwise, the provisioner would delete the volume together with its claim."""
     state = state_with_dead_node(pods=OTHER_PODS, without=["PersistentVolume/db.kw-2"], options=spec(storage="dynamic"))
     provisioned = with_uid({**claim(2), "spec": {"volumeName": "pvc-2"}}, "c1")

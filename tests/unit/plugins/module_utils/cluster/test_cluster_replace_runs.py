@@ -127,7 +127,9 @@ def replace_in_short_calls(world: World, seconds: float = 5.0, **how: Any) -> tu
 
 
 @pytest.mark.parametrize("claim_too", [False, True])
-def test_volume_being_deleted_is_replaced_after_its_data_has_moved(clock: Clock, claim_too: bool) -> None:
+def test_replacement_run_replaces_a_volume_being_deleted_after_its_data_has_moved(
+    clock: Clock, claim_too: bool
+) -> None:
     """After `kubectl delete pv`, deploy refuses to end the pod. Its message names the steps that follow here."""
     world = World(clock, replicas=4, workers=5)
     world.delete("PersistentVolume", "db.kw-2")
@@ -172,7 +174,9 @@ def test_deploy_does_not_end_a_pod_whose_volume_is_being_deleted(world: World) -
 
 
 @pytest.mark.parametrize("cut", [False, True])
-def test_pod_that_does_not_end_is_replaced_only_if_confirmed_as_lost(world: World, cut: bool) -> None:
+def test_replacement_run_deletes_a_pod_that_does_not_end_only_if_it_is_confirmed_as_lost(
+    world: World, cut: bool
+) -> None:
     """When a disk hangs, the Kubernetes node is ready, but its pod never ends.
 
     Args:
@@ -211,7 +215,7 @@ def test_new_disk_that_fails_during_a_replacement_is_replaced(clock: Clock, targ
     check_replaced(world, 5)
 
 
-def test_replacement_is_refused_if_the_data_is_on_a_cordoned_node(clock: Clock) -> None:
+def test_replacement_run_is_refused_if_the_data_is_on_a_cordoned_node(clock: Clock) -> None:
     world = World(clock, workers=3)
     world["Node/w3"]["spec"]["unschedulable"] = True
     world.objects.pop(("Pod", "kw-2"))
@@ -275,7 +279,7 @@ def test_failed_replacement_can_be_repeated_on_another_kubernetes_node(clock: Cl
 
 
 @pytest.mark.parametrize("policy", ["archive", "wipe"])
-def test_store_of_another_cluster_is_never_erased(world: World, policy: str) -> None:
+def test_replacement_run_never_erases_the_store_of_another_cluster(world: World, policy: str) -> None:
     world.stores[STORE], world.beside[STORE] = 99, store_identity.StoreIdentity("another", 7).to_json()
     world.node_dies("w3", gone=True)
     with refused("store_foreign", "node 7 of cluster another"):
@@ -297,7 +301,9 @@ def test_store_of_another_cluster_is_never_erased(world: World, policy: str) -> 
         ("", "archive", "look_lost"),
     ],
 )
-def test_directory_of_unknown_origin_is_never_erased(world: World, found: str, policy: str, reason: str) -> None:
+def test_replacement_run_never_erases_a_directory_of_unknown_origin(
+    world: World, found: str, policy: str, reason: str
+) -> None:
     """The identity beside the store is damaged, or the pod that read it disappeared before its result was known."""
     world.stores[STORE], world.beside[STORE] = 99, found
     world.node_dies("w3", gone=True)
@@ -306,7 +312,7 @@ def test_directory_of_unknown_origin_is_never_erased(world: World, found: str, p
     assert world.stores[STORE] == 99 and not world.archived
 
 
-def test_wipe_that_outlasts_a_module_call_is_continued_and_not_restarted(world: World) -> None:
+def test_replacement_of_a_lost_node_continues_a_wipe_that_outlasts_a_module_call(world: World) -> None:
     """The next call neither starts it again nor judges the remaining files."""
     world.stores[STORE], world.beside[STORE] = 98, store_identity.StoreIdentity(ID, 98).to_json()
     world.node_dies("w3", gone=True)
@@ -320,7 +326,7 @@ def test_wipe_that_outlasts_a_module_call_is_continued_and_not_restarted(world: 
 
 
 @pytest.mark.parametrize("prepare", ["pod", "none"])
-def test_archive_directory_gets_the_same_name_when_a_killed_run_is_repeated(clock: Clock, prepare: str) -> None:
+def test_killed_and_repeated_replacement_archives_the_directory_under_the_same_name(clock: Clock, prepare: str) -> None:
     requested = {"volumes": "archive", "local_pv_prepare": prepare}
     names: list[tuple[str, str]] = []
 
@@ -353,7 +359,7 @@ def recorded_node_id(world: World) -> Any:
     return store_identity.identity_from_annotations(world["PersistentVolume/db.kw-2"]).node_id
 
 
-def test_store_identity_is_written_by_the_run_after_a_killed_one(world: World) -> None:
+def test_replacement_killed_after_the_new_node_joined_records_its_store_identity_in_the_next_run(world: World) -> None:
     world.node_dies("w3", gone=True)
     with killed(world, after=lambda: world.node_id_on(2) == 4):
         replace_node(world)
@@ -363,7 +369,7 @@ def test_store_identity_is_written_by_the_run_after_a_killed_one(world: World) -
     check_replaced(world)
 
 
-def test_replacement_of_an_emptied_store_only_decommissions_its_old_node(world: World) -> None:
+def test_whole_replacement_of_an_emptied_store_only_decommissions_its_old_node(world: World) -> None:
     world.erase_store(2)
     assert replace_node(world)["steps"] == ["decommission_lost/kw-2", "drained/kw-2"]
     assert recorded_node_id(world) == 4
@@ -378,7 +384,7 @@ def test_old_store_in_the_new_directory_is_archived_under_the_time_when_the_repl
     assert world.archived == {(STORE, "20261123-100000")}
 
 
-def test_serving_node_is_neither_replaced_nor_moved(world: World) -> None:
+def test_replacement_run_neither_replaces_nor_moves_a_serving_node(world: World) -> None:
     result = replace_node(world)
     assert not result["changed"] and "node 3" in result["msg"] and world.writes == []
     with refused("node_dead", "decommission it first", untouched=world):
@@ -415,7 +421,7 @@ def test_interrupted_replacement_does_not_wipe_the_old_volume_if_another_node_di
     check_replaced(world)
 
 
-def test_deleted_claim_does_not_bypass_the_gate_for_unavailable_ranges(world: World) -> None:
+def test_replacement_run_is_refused_for_unavailable_ranges_even_if_the_claim_was_deleted(world: World) -> None:
     """The second copy of each range is on the disk of a pod that only crashes."""
     world.node_dies("w2")
     world.crashing.add("w3:/var/lib/kaiwudb/db.kw-2")
@@ -426,7 +432,7 @@ def test_deleted_claim_does_not_bypass_the_gate_for_unavailable_ranges(world: Wo
         replace_node(world, options={"volumes": "wipe"})
 
 
-def test_pod_on_an_unreachable_kubernetes_node_is_replaced_only_with_option_lost(world: World) -> None:
+def test_whole_replacement_on_an_unreachable_kubernetes_node_runs_only_with_option_lost(world: World) -> None:
     """A claim that somebody deleted is no confirmation."""
     world.node_dies("w3")
     world.delete("PersistentVolumeClaim", "datadir-kw-2", "db")
@@ -467,7 +473,7 @@ def test_lost_disk_is_replaced_after_a_run_killed_at_any_write(clock: Clock) -> 
         check_replaced(world)
 
 
-def test_claim_is_deleted_only_when_the_engine_reports_the_node_as_leaving(world: World) -> None:
+def test_replacement_run_deletes_the_claim_only_when_the_engine_reports_the_node_as_leaving(world: World) -> None:
     world.gossip_lag = 6.0
     world.node_dies("w3", gone=True)
     moments: dict[str, float] = {}
@@ -478,7 +484,9 @@ def test_claim_is_deleted_only_when_the_engine_reports_the_node_as_leaving(world
     check_replaced(world)
 
 
-def test_interrupted_replacement_stays_in_the_journal_while_other_operations_run(world: World) -> None:
+def test_interrupted_replacement_of_a_lost_node_is_completed_after_another_operation_ran_in_between(
+    world: World
+) -> None:
     """The pod has joined, and somebody scales out before the replacement is complete."""
     world.node_dies("w3", gone=True)
     start_and_kill_replacement(world)
@@ -511,7 +519,7 @@ def test_replacement_killed_at_any_write_is_completed_by_the_next_run(clock: Clo
         check_replaced(world)
 
 
-def test_journal_has_no_open_operation_after_a_replacement_that_a_killed_drain_interrupted(clock: Clock) -> None:
+def test_replacement_run_leaves_no_open_operation_after_a_killed_drain_interrupted_it(clock: Clock) -> None:
     """Otherwise, each of the two operations would keep the other one in the journal."""
     world = World(clock, workers=5)
     world.node_dies("w3", gone=True)
@@ -561,7 +569,7 @@ def test_old_pod_is_deleted_by_force_only_if_no_kubelet_will_end_it(
     assert verdict.patience == (60.0 if node == "silent" and reason else 0.0)
 
 
-def test_pod_that_waits_for_the_deleted_claim_is_deleted(clock: Clock) -> None:
+def test_replacement_step_deletes_a_pod_that_waits_for_the_deleted_claim(clock: Clock) -> None:
     """Its successor is scheduled at once, with a new claim."""
     waiting = pod(2, phase="Pending", unschedulable="its claim is being deleted")
     del waiting["spec"]["nodeName"]
@@ -608,7 +616,7 @@ def test_failed_join_suggests_another_kubernetes_node_only_for_local_volumes(clo
 
 
 @pytest.mark.parametrize(("kind", "holds"), [("decommission_lost", True), ("release_volume", False)])
-def test_volume_on_which_a_new_node_serves_is_not_deleted(
+def test_replacement_does_not_delete_a_volume_on_which_a_new_node_serves(
     kind: str, holds: bool, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     """The lost node 3 can still be decommissioned."""

@@ -17,7 +17,7 @@ def warning_event(about: str, seconds_ago: float, **fields: Any) -> dict[str, An
 
 
 @pytest.mark.parametrize(("nodes", "code"), [(1, "one_whole"), (2, "all_whole")])
-def test_healthy_single_node_cluster_has_a_headline_in_the_singular(nodes: int, code: str) -> None:
+def test_report_on_a_healthy_single_node_cluster_has_a_headline_in_the_singular(nodes: int, code: str) -> None:
     assert [sentence["code"] for sentence in pages.build_report(pages.info(nodes=nodes))["verdict"]] == [code]
 
 
@@ -38,7 +38,7 @@ def test_report_has_restarts_of_each_pod_unused_volumes_and_time_series() -> Non
     ]
 
 
-def test_warnings_from_a_second_before_until_a_minute_after_a_successful_operation_are_hidden() -> None:
+def test_report_hides_warning_events_from_a_second_before_until_a_minute_after_a_successful_operation() -> None:
     upgrade = {**pages.past_upgrade(), "since": pages.ago(900), "until": pages.ago(600)}
     failed = {**upgrade, "since": pages.ago(3000), "until": pages.ago(2900), "outcome": "interrupted"}
     events = [warning_event(str(seconds), seconds) for seconds in (2950, 902, 901, 700, 540, 539)]
@@ -48,7 +48,7 @@ def test_warnings_from_a_second_before_until_a_minute_after_a_successful_operati
     assert [item["about"] for item in report["events"]] == ["539", "902", "2950"]
 
 
-def test_warnings_with_the_same_object_and_reason_are_counted_together() -> None:
+def test_report_counts_warning_events_with_the_same_object_and_reason_together() -> None:
     events = [warning_event("kw-0", 9, message="newest"), warning_event("kw-0", 50, count=4)]
     events.append(warning_event("kw-0", 70, series={"count": 2}))
     [merged] = pages.build_report(pages.info(), Event=[*events, warning_event("kw-1", 5, type="Normal")])["events"]

@@ -448,7 +448,7 @@ def test_claim_replacement_checks_the_gates_again_before_it_ends_the_pod(gates: 
     assert client.writes[1:] == ["delete PersistentVolumeClaim/datadir-kw-1"]
 
 
-def test_claim_replacement_is_refused_if_the_volume_is_being_deleted(gates: Mock) -> None:
+def test_resize_by_another_claim_is_refused_if_the_volume_is_being_deleted(gates: Mock) -> None:
     client = server_with_cluster(statefulset(spec(**GROW)))
     client.objects[PV, "db.kw-1"]["metadata"]["deletionTimestamp"] = "2026-11-24T10:00:00Z"
     with refused("volume_going"):
@@ -464,7 +464,7 @@ def test_claim_replacement_keeps_a_claim_that_is_large_enough(gates: Mock) -> No
     assert client.writes == []
 
 
-def test_claim_replacement_checks_the_gates_if_the_claim_is_gone_but_its_pod_serves(gates: Mock) -> None:
+def test_resize_by_another_claim_checks_the_gates_if_the_old_claim_is_gone_but_its_pod_serves(gates: Mock) -> None:
     """The pod still serves, and must end before a new one can use the new claim."""
     client = server_with_cluster()
     del client.objects[PVC, "datadir-kw-1"]

@@ -184,7 +184,7 @@ def test_restart_waits_for_the_whole_soak_time_over_many_calls(world: FakeCluste
     assert soak <= took < soak + 1 and re.fullmatch(r"kw-2 \(node 3\) runs V3.2.2 .* \d\d? s", ctx.handover.lines[-1])
 
 
-def test_outage_restarts_a_long_soak_time_but_causes_no_timeout(world: FakeCluster) -> None:
+def test_outage_after_a_pod_restart_begins_a_long_soak_time_again_but_causes_no_timeout(world: FakeCluster) -> None:
     """Health that lasts longer than wait_timeout counts as progress, even if an outage follows."""
     world.live = lambda: {2, 3} if any(begin <= world.past < begin + 20 for begin in (650, 1400)) else {1, 2, 3}
     _ctx, took = run_step(world, soak=900, wait_timeout=600, limit=3000.0)
@@ -266,7 +266,7 @@ def test_pod_that_stays_down_is_skipped_after_a_volume_error_but_not_after_a_cra
     assert took < 60 and "kw-2" in last and "volume" in last
 
 
-def test_pod_with_a_higher_ordinal_that_is_down_on_the_new_template_is_skipped(world: FakeCluster) -> None:
+def test_restart_of_a_pod_skips_a_higher_one_that_was_down_before_on_the_new_template(world: FakeCluster) -> None:
     """An earlier run has skipped it, and its operation is closed. The controller waits for it for ever, so the collection ends the next pod itself."""
     stuck = restarted_pod(ready=False, waiting=("ContainerCreating", ""))
     world.pods = lambda: [pod(0), pod(1, image=NEW, revision="r2") if "kw-1" in world.ended else pod(1), stuck]
@@ -390,7 +390,9 @@ def image_of(item: Any) -> Any:
 
 
 @pytest.mark.parametrize("image", [OLD, NEW], ids=["template-is-not-written-yet", "template-is-written"])
-def test_crashing_pod_returns_to_the_previous_template_and_no_other_pod_restarts(clock: Clock, image: str) -> None:
+def test_restart_returns_a_crashing_pod_to_the_previous_template_and_ends_no_other_pod(
+    clock: Clock, image: str
+) -> None:
     world = cluster_with_crashing_second_pod(clock)
     ctx, before = context(world, options=spec(image=image)), world.uids()
     ctx.refresh_observed_state()
@@ -408,7 +410,7 @@ def test_crashing_pod_returns_to_the_previous_template_and_no_other_pod_restarts
         (pod(2), False),
     ],
 )
-def test_run_deletes_an_old_pod_itself_only_if_its_container_cannot_start(
+def test_restart_deletes_an_old_pod_itself_only_if_its_container_cannot_start(
     world: FakeCluster, old_pod: Any, is_deleted: bool
 ) -> None:
     """The StatefulSet controller would wait for such a pod for ever. It replaces the others by itself."""

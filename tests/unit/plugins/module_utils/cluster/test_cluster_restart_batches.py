@@ -276,7 +276,7 @@ def test_canary_restarts_alone_and_the_others_together(world: LivingWorld) -> No
     assert world.images() == {NEW}
 
 
-def test_canary_after_a_killed_run_stays_the_only_new_pod(world: LivingWorld) -> None:
+def test_canary_after_a_killed_run_with_restart_together_stays_the_only_new_pod(world: LivingWorld) -> None:
     """With the update strategy OnDelete, each evicted pod would come back with the new image."""
     with killed(world, after=lambda: strategy(world)["type"] == "OnDelete"):
         run_once(world, options=TOGETHER)
@@ -287,13 +287,13 @@ def test_canary_after_a_killed_run_stays_the_only_new_pod(world: LivingWorld) ->
     assert [world[f"Pod/kw-{at}"]["spec"]["containers"][0]["image"] for at in (4, 5)] == [OLD, NEW]
 
 
-def test_update_strategy_returns_to_rolling_update_even_if_a_pod_stays_down(world: LivingWorld) -> None:
+def test_restart_together_sets_the_strategy_back_to_rolling_update_even_if_a_pod_stays_down(world: LivingWorld) -> None:
     world.disk_dies(5)
     assert failure(run_once, world, options=TOGETHER).reason == "nodes_live"
     assert strategy(world) == {"type": "RollingUpdate", "rollingUpdate": {"partition": 5}}
 
 
-def test_drain_is_refused_until_the_pods_of_a_killed_upgrade_are_back(world: LivingWorld) -> None:
+def test_drain_is_refused_until_the_pods_of_a_killed_restart_batch_are_back(world: LivingWorld) -> None:
     """The first run is killed, and one of its pods comes back late. Until then no other pod is evicted."""
     with killed(world, after="delete Pod/kw-2"):
         run_once(world, options=TOGETHER)

@@ -67,7 +67,7 @@ def failing_gates(state: Observed, step: RestartStep) -> list[str]:
         (["w1", "w2", "w3"], OLD, "0 of 3", False, "w1, w2, w3"),
     ],
 )
-def test_restart_waits_until_the_image_has_run_on_every_node(
+def test_gate_image_pullable_delays_a_restart_until_the_image_was_tested_on_every_node(
     nodes: list[str], image: str, value: str, holds: bool, missing: str
 ) -> None:
     state = live(journal=replace(JOURNAL, pulled={"image": image, "nodes": nodes}))
@@ -93,7 +93,7 @@ def test_restart_of_a_pod_that_is_down_needs_no_health_gates(down: Any) -> None:
     assert "nodes_live" in failing_gates(state, upgrade_step(pod="kw-1"))
 
 
-def test_batch_needs_health_gates_unless_all_its_pods_are_down() -> None:
+def test_restart_of_several_pods_needs_health_gates_if_only_one_of_them_is_down() -> None:
     state = live(pods=[pod(0), pod(1)], nodes=[row(1, 0), row(2, 1), row(3, 2, is_live=False)])
     assert "nodes_live" in failing_gates(state, replace(upgrade_step(), batch=("kw-2", "kw-1")))
 
@@ -105,7 +105,7 @@ def test_restart_of_an_unready_pod_needs_health_gates_while_its_node_is_live() -
     assert "nodes_live" in failing_gates(state, replace(upgrade_step(), id="revert/kw-2"))
 
 
-def test_only_a_crashing_pod_may_restart_while_the_engine_does_not_answer() -> None:
+def test_restart_gates_let_only_a_crashing_pod_restart_while_the_engine_does_not_answer() -> None:
     """A new template may be the only way to repair pods that crash. For pods that run, it is unknown which ranges need them."""
     slow = [pod(number, ready=False) for number in range(3)]
     assert failing_gates(without_engine(live(pods=slow)), upgrade_step()) == ["engine_answers"]
@@ -126,7 +126,7 @@ def test_terminating_pod_needs_health_gates_until_the_new_template_is_written() 
 
 
 @pytest.mark.parametrize(("is_written", "pods"), [(False, ("kw-2", "kw-1", "kw-0")), (True, ("kw-2",))])
-def test_all_pods_must_be_schedulable_before_a_new_template_is_written(
+def test_restart_gates_check_the_later_pods_too_until_the_new_template_is_written(
     monkeypatch: pytest.MonkeyPatch, is_written: bool, pods: tuple[str, ...]
 ) -> None:
     """From then on, any pod that ends starts with the new template."""
@@ -141,13 +141,13 @@ def test_all_pods_must_be_schedulable_before_a_new_template_is_written(
     assert checked == [pods]
 
 
-def test_pod_that_has_already_restarted_needs_no_gates() -> None:
+def test_restart_has_no_gates_if_the_pod_already_has_the_new_template() -> None:
     state = replace(mid_upgrade(), nodes=(row(1, 0), row(2, 1), row(3, 2, is_live=False)))
     assert gates_before(state, upgrade_step()) == [], "kw-2 has the new template already"
     assert "nodes_live" in failing_gates(state, upgrade_step(pod="kw-1"))
 
 
-def test_restart_checks_no_further_gates_if_the_database_does_not_answer() -> None:
+def test_restart_gates_are_only_engine_answers_and_claims_kept_if_the_database_does_not_answer() -> None:
     assert gate_names(gates_before(without_engine(live()), upgrade_step())) == ["engine_answers", "claims_kept"]
 
 
@@ -226,7 +226,7 @@ def test_gate_template_expected_accepts_a_template_of_an_earlier_collection_rele
 
 
 @pytest.mark.parametrize(("count", "says"), [(5, "added4. Somebody edited it"), (7, "added4 …. Somebody edited it")])
-def test_long_list_of_unexpected_changes_is_shortened(count: int, says: str) -> None:
+def test_gate_template_expected_shortens_a_long_list_of_unexpected_changes(count: int, says: str) -> None:
     def add_fields(template: dict[str, Any]) -> None:
         template["spec"].update({f"added{number}": 1 for number in range(count)})
 
@@ -249,7 +249,7 @@ def test_gate_template_expected_accepts_defaults_that_the_api_server_adds() -> N
     assert restart_gates.check_no_unrequested_template_changes(ctx, step)[0].holds
 
 
-def test_dry_run_of_a_new_pod_template_keeps_replicas_and_partition() -> None:
+def test_gate_for_unexpected_template_changes_keeps_replicas_and_partition_in_its_dry_run() -> None:
     ctx, step = context_and_reconfigure_step(live(5, options=spec(replicas=5)), cache="1GiB", replicas=3)
     state: list[dict[str, Any]] = []
     ctx.client.on_dry_run = lambda obj: (state.append(copy.deepcopy(obj)), obj)[1]  # type: ignore[attr-defined]
@@ -274,7 +274,9 @@ def test_template_is_not_checked_without_options_or_after_it_was_written() -> No
         ("spec.a.b", "spec.a.c", False),
     ],
 )  # fmt: skip
-def test_field_paths_overlap_if_they_are_equal_or_nested(expected: str, path: str, covers: bool) -> None:
+def test_gate_for_unexpected_template_changes_matches_field_paths_that_are_equal_or_nested(
+    expected: str, path: str, covers: bool
+) -> None:
     assert restart_gates._paths_overlap(expected, path) is covers
 
 
@@ -287,7 +289,7 @@ def test_field_paths_overlap_if_they_are_equal_or_nested(expected: str, path: st
     ],
 )
 @pytest.mark.parametrize("gates_of", [restart_gates.gates_before_restart, maintenance.gates_before_eviction])
-def test_pod_of_a_single_node_may_move_only_if_its_volume_moves_with_it(
+def test_restart_gate_claims_kept_fails_for_a_single_node_whose_pod_could_move_without_its_volume(
     volume: dict[str, Any], kube_nodes: int, refused: bool, gates_of: Any
 ) -> None:
     """The volumes of some storage classes are a directory on whichever Kubernetes node the pod starts."""

@@ -202,7 +202,7 @@ def test_upgrade_is_not_rolled_back_after_other_failures(
 
 
 @pytest.mark.parametrize(("tables", "undone"), [(["meters"], False), ([], True)])
-def test_upgrade_is_not_rolled_back_if_time_series_would_be_unreadable(tables: list[str], undone: bool) -> None:
+def test_automatic_rollback_does_not_begin_if_time_series_would_be_unreadable(tables: list[str], undone: bool) -> None:
     was, now = "kwdb/kwdb:3.2.0", "kwdb/kwdb:3.2.1"
     snapshot = mid_upgrade(now, origin={**ORIGIN, "image": was})
     ctx = upgrade_context(snapshot, image=now, on_failure="rollback")
@@ -282,7 +282,7 @@ def test_upgrade_can_be_rolled_back_after_a_repair_in_between() -> None:
 
 
 @pytest.mark.parametrize("outcome", ["done", "undone", "rolled back"])
-def test_upgrade_after_a_completed_one_starts_from_the_current_image(outcome: str) -> None:
+def test_rollback_target_of_an_upgrade_after_a_completed_one_is_the_current_image(outcome: str) -> None:
     snapshot = live(options=spec(image=NEW), journal=journal_during_upgrade().end_operation("10:00", outcome))
     assert operation_recorded_for(upgrade_context(snapshot, image="kwdb/kwdb:3.2.3")).origin["image"] == NEW
 
@@ -294,7 +294,7 @@ def test_scale_out_records_no_image_for_a_rollback() -> None:
     )
 
 
-def test_continued_canary_upgrade_still_records_the_original_image() -> None:
+def test_continued_canary_upgrade_still_records_the_original_image_for_a_rollback() -> None:
     assert operation_recorded_for(upgrade_context(live(options=spec(image=NEW), journal=HELD))).was["image"] == OLD
 
 

@@ -183,7 +183,7 @@ def test_image_that_a_policy_rewrites_in_the_statefulset_causes_no_restart() -> 
     assert journal.record_image_rewritten_by_policy(mirror, mirror) == JOURNAL, "somebody asks for the mirror itself"
 
 
-def test_outdated_pods_are_found_by_their_revision() -> None:
+def test_rollout_restarts_the_pods_with_an_outdated_revision() -> None:
     unseen = with_newer_revision(statefulset(spec(), is_observed=False), "r0")
     assert list_outdated_pods(spec(), live(sts=unseen)) == [], "what the controller has not seen yet says nothing"
     state = live(sts=with_newer_revision(statefulset(spec())))
@@ -197,7 +197,7 @@ def edited_pod(ordinal: int, **how: Any) -> Any:
     return pod(ordinal, image="nowhere/kwdb:3.2.1", **{"ready": False, **how})
 
 
-def test_edited_pods_that_are_down_are_deleted_without_gates() -> None:
+def test_rollout_plan_deletes_edited_pods_that_are_down_without_gates() -> None:
     """Two of three pods are down, so the engine does not answer, and no gate could pass."""
     found = plan(without_engine(live(pods=[pod(0), edited_pod(1), edited_pod(2)])))
     assert ids(found) == ["delete/Pod/kw-1", "delete/Pod/kw-2", "settle"]
@@ -213,14 +213,14 @@ def test_edited_pods_that_are_down_are_deleted_without_gates() -> None:
         ("pod has an older template", edited_pod(1, revision="r0"), "upgrade"),
     ],
 )
-def test_pod_with_an_edited_image_restarts_with_gates_unless_it_is_certainly_down(
+def test_rollout_restarts_a_pod_with_an_edited_image_behind_gates_unless_it_is_certainly_down(
     case: str, other: Any, by: str
 ) -> None:
     assert ids(plan(live(pods=[pod(0), other, pod(2)])))[-1] == f"{by}/kw-1", case
     assert find_pods_down_after_image_edit(live(pods=[pod(0), other, pod(2)])) == [], case
 
 
-def test_old_image_does_not_count_as_edited_by_hand_before_the_controller_has_seen_the_new_template() -> None:
+def test_rollout_plan_assumes_no_manual_image_edit_before_the_controller_has_seen_the_new_template() -> None:
     unseen = statefulset(spec(image=NEW), is_observed=False)
     assert find_pods_down_after_image_edit(live(sts=unseen, pods=[pod(0), pod(1), pod(2, ready=False)])) == []
     assert find_pods_down_after_image_edit(observed()) == []
@@ -315,7 +315,9 @@ def cluster_with_crashed_pod(middle: Any, sts: Any = None) -> Observed:
         ),  # the template is written already
     ],
 )
-def test_crashing_second_pod_returns_to_the_old_revision_first(state: Observed, image: str) -> None:
+def test_change_of_the_image_plans_to_revert_a_crashing_second_pod_before_other_pods_restart(
+    state: Observed, image: str
+) -> None:
     """While the second pod is down, the gates prevent a restart of the first one."""
     found = plan(state, image=image)
     assert [step for step in ids(found) if step != "prepull"][:2] == ["revert/kw-1", "upgrade/kw-2"]
@@ -336,7 +338,7 @@ def test_down_pod_is_not_reverted_if_the_upgrade_continues_or_it_has_the_old_rev
     assert "revert/kw-1" not in ids(plan(before, image=NEW)), "it is of the revision before already"
 
 
-def test_pre_pull_runs_the_image_once_on_each_node_with_pods() -> None:
+def test_plan_for_a_new_image_has_a_pre_pull_step_for_each_kubernetes_node_with_pods() -> None:
     step = step_of(plan(image=NEW), "prepull")
     assert step.title == f"run {NEW} once on w1, w2, w3"
     assert step.kube_node_by_pod == {"kw-0": "w1", "kw-1": "w2", "kw-2": "w3"} and not step.pod
@@ -360,7 +362,7 @@ def test_pre_pull_runs_the_image_once_on_each_node_with_pods() -> None:
         ({"image": NEW, "nodes": ["w1", "w2"]}, False), ({"image": NEW, "nodes": ["w2", "w3"]}, True),
     ],
 )  # fmt: skip
-def test_pre_pull_is_repeated_only_if_a_node_lacks_the_image(pulled: Any, again: bool) -> None:
+def test_continued_upgrade_plans_the_pre_pull_again_only_if_a_node_lacks_the_image(pulled: Any, again: bool) -> None:
     """kw-0 and kw-1 have not been restarted yet, and are on w1 and w2."""
     found = plan(mid_upgrade(pulled=pulled), image=NEW)
     assert ("prepull" in ids(found)) is again
@@ -390,7 +392,9 @@ def test_pre_pull_is_repeated_only_if_a_node_lacks_the_image(pulled: Any, again:
         (live(1, options=spec(single_node=True)), NEXT_MINOR, False),
     ],
 )
-def test_cluster_version_is_held_back_if_the_new_release_may_raise_it(state: Observed, image: str, held: bool) -> None:
+def test_rollout_of_a_release_that_may_raise_the_cluster_version_has_step_preserve_before_the_restarts(
+    state: Observed, image: str, held: bool
+) -> None:
     found = plan(state, image=image)
     assert [name for name in ids(found) if name not in DOWN] == ["prepull", *(["preserve"] if held else [])]
     if held:
@@ -404,7 +408,7 @@ def test_change_of_options_does_not_hold_back_the_cluster_version() -> None:
 
 
 @pytest.mark.parametrize(("done", "steps"), [(False, ["preserve", *DOWN, "finalize"]), (True, [*DOWN, "finalize"])])
-def test_next_run_holds_back_the_cluster_version_if_a_killed_run_has_only_recorded_it(
+def test_rollout_plans_the_step_that_holds_back_the_cluster_version_if_a_killed_run_only_recorded_it(
     done: bool, steps: list[str]
 ) -> None:
     """Otherwise, the cluster version would rise by itself after the last pod."""
@@ -462,7 +466,7 @@ def test_finalize_runs_last_and_only_if_it_is_allowed() -> None:
         (replace(mid_upgrade(NEXT_MINOR), journal=HELD), {"image": OLD}, ["prepull", "upgrade/kw-2", "release"], []),
     ],
 )
-def test_cluster_version_is_held_back_until_finalize_or_a_rollback(
+def test_rollout_plan_holds_back_the_cluster_version_until_finalize_or_a_rollback(
     state: Observed, asked: dict[str, Any], steps: list[str], later: list[str]
 ) -> None:
     found = plan(state, **asked)
@@ -479,7 +483,7 @@ def test_cluster_version_is_held_back_until_finalize_or_a_rollback(
         (LATEST, "20.1-3", "finalize"),
     ],
 )
-def test_cluster_version_needs_no_finalize_if_the_new_release_has_the_same_one(
+def test_rollout_ends_without_finalize_if_the_new_release_has_the_same_cluster_version(
     image: str, version: str, last: str
 ) -> None:
     held = replace(JOURNAL, unfinalized={**HELD.unfinalized, "version": version})
@@ -495,7 +499,7 @@ def test_cluster_version_needs_no_finalize_if_the_new_release_has_the_same_one(
     ("asked", "refused"),
     [({"replicas": 4}, False), ({"replicas": 4, "cpu": "2"}, False), ({"cpu": "3"}, True), ({"memory": "4Gi"}, True)],
 )
-def test_paused_change_of_options_does_not_prevent_a_scale_out(asked: dict[str, Any], refused: bool) -> None:
+def test_paused_rollout_of_new_options_does_not_prevent_a_scale_out(asked: dict[str, Any], refused: bool) -> None:
     made = spec(cpu="2")
     held = live(
         options=made,
@@ -520,7 +524,7 @@ def test_uninitialized_cluster_gets_the_new_template_at_once(pods: list[Any], as
     assert refusal(fresh, operations=["initialize"], **asked).facts["step"] == "create/StatefulSet/kw"
 
 
-def test_security_changes_with_the_template_before_the_initialization() -> None:
+def test_security_is_an_ordinary_template_option_of_a_rollout_before_the_initialization() -> None:
     fresh = without_engine(live(pods=[], nodes=[], journal=Journal()))
     assert changed_template_options(spec_for(fresh, security="generated", ui="nodeport"), fresh) == ["security"]
     assert "security/kw" not in ids(plan(fresh, security="generated"))
@@ -542,7 +546,9 @@ def test_upgrade_is_complete_though_a_webhook_renames_the_image(monkeypatch: pyt
     assert world.images() == {f"mirror.example/{NEW}"} and run_once(world, options={"image": NEW})["steps"] == []
 
 
-def test_interrupted_restart_continues_and_restarts_each_pod_once(monkeypatch: pytest.MonkeyPatch) -> None:
+def test_interrupted_rolling_restart_is_continued_under_a_new_restart_id_and_restarts_each_pod_once(
+    monkeypatch: pytest.MonkeyPatch
+) -> None:
     """Playbook restart names each restart by its time, so a second run asks for another one."""
     first, second, later = ({"restart_id": f"2026-12-22T20:{minute}:00Z"} for minute in ("00", "05", "59"))
     whole = LivingWorld(use_fake_clock(monkeypatch))

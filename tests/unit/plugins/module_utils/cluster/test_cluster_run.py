@@ -74,7 +74,7 @@ def plan_of_steps(*ids: str) -> Plan:
     ("step", "gate_holds", "changed"),
     [("upgrade/kw-2", True, True), ("upgrade/kw-2", False, False), ("settle", True, False)],
 )
-def test_refusal_in_a_later_module_call_says_whether_earlier_calls_changed_something(
+def test_run_that_is_refused_in_a_later_call_says_whether_earlier_calls_changed_something(
     clock: Clock, monkeypatch: pytest.MonkeyPatch, step: str, gate_holds: bool, changed: bool
 ) -> None:
     """A call that ended while it waited for the gates has changed nothing."""
@@ -173,7 +173,7 @@ def test_run_is_refused_if_the_cluster_was_paused_before_the_lock(
     assert leaving_world.writes == []
 
 
-def test_later_call_retries_its_first_read_after_a_transient_error(
+def test_run_retries_the_first_read_of_a_later_call_after_a_transient_error(
     clock: Clock, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     world, look = World(clock, 4), run.look.read_cluster_objects
@@ -190,13 +190,13 @@ def test_later_call_retries_its_first_read_after_a_transient_error(
     assert not run_once(world, DecommissionTask, handover=Handover.from_dict(first["handover"]), **how)["in_progress"]
 
 
-def test_recommission_is_recorded_in_the_history(leaving_world: World) -> None:
+def test_history_of_a_run_records_its_recommission_step_as_done(leaving_world: World) -> None:
     run_once(leaving_world, DecommissionTask, node="kw-3", state="active")
     (ended,) = leaving_world.journal.history
     assert [item["step"] for item in ended.steps] == ["recommission/4"] and ended.outcome == "done"
 
 
-def test_history_contains_the_gate_results_of_each_step(clock: Clock) -> None:
+def test_history_of_a_whole_run_contains_the_gate_results_of_each_step(clock: Clock) -> None:
     world = World(clock, 4)
     run_once(world, options={"replicas": 3})
     steps = {step["step"]: step.get("gates", {}) for step in world.journal.history[-1].steps}
@@ -287,12 +287,14 @@ FIRST_POD_DONE, SECOND_POD_DONE = "1 of 3 pods done   about 30 s left", "2 of 3 
         ({"replicas": 4}, [FIRST_POD_DONE, SECOND_POD_DONE]),
     ],
 )
-def test_upgrade_reports_how_many_pods_are_done(clock: Clock, requested: dict[str, Any], lines: list[str]) -> None:
+def test_progress_lines_of_a_whole_upgrade_run_say_how_many_pods_are_done(
+    clock: Clock, requested: dict[str, Any], lines: list[str]
+) -> None:
     progress = run_once(LivingWorld(clock), options={"image": NEWER, **requested})["progress"]
     assert [line for line in progress if "pods done" in line] == lines
 
 
-def test_progress_for_other_users_names_the_step_its_pods_and_the_later_steps(
+def test_run_sets_its_progress_to_the_current_step_its_pods_and_the_later_steps(
     world: World, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     shown = []
@@ -304,12 +306,12 @@ def test_progress_for_other_users_names_the_step_its_pods_and_the_later_steps(
     assert [(progress.step, progress.pods, progress.later) for progress in shown] == expected
 
 
-def test_check_mode_returns_differences_only_for_a_deployment(world: World) -> None:
+def test_run_in_check_mode_returns_differences_for_a_deployment_but_not_for_a_removal(world: World) -> None:
     assert "differences" in run_once(world, options={"replicas": 4}, check=True)
     assert "differences" not in run_once(world, RemovalTask, {"deletion_protection": False}, check=True)
 
 
-def test_cluster_is_created_in_a_namespace_that_does_not_exist_yet(clock: Clock) -> None:
+def test_run_creates_a_missing_namespace_once_and_before_its_lock(clock: Clock) -> None:
     world = LivingWorld(clock, empty=True)
     del world.objects["Namespace", "db"]
     steps = run_once(world, options={**NEW, "create_namespace": True})["steps"]
@@ -322,7 +324,7 @@ def test_run_in_short_calls_lists_the_same_steps_as_a_run_in_one_call(clock: Clo
     assert calls > 1 and result["steps"] == run_once(LivingWorld(clock), options={"image": NEWER})["steps"]
 
 
-def test_crash_of_a_pod_names_the_options_that_were_kept_from_earlier_runs(clock: Clock) -> None:
+def test_run_that_fails_with_a_crash_returns_its_plan_and_the_options_kept_from_earlier_runs(clock: Clock) -> None:
     world = LivingWorld(clock)
     run_once(world, options={"cache": "1GiB"})
     error = failure(run_once, world, options={"image": BROKEN})
@@ -352,7 +354,9 @@ def test_each_step_may_fail_twice_with_a_temporary_error(
             run_once(world, FixedPlanTask, make_plan=lambda: plan)
 
 
-def test_busy_database_is_asked_again_for_exactly_wait_timeout(world: World, monkeypatch: pytest.MonkeyPatch) -> None:
+def test_run_retries_a_step_on_a_draining_database_for_exactly_wait_timeout(
+    world: World, monkeypatch: pytest.MonkeyPatch
+) -> None:
     attempt_times = []
 
     def refuse(_ctx: Context, _step: Step) -> None:
@@ -372,14 +376,16 @@ def test_next_step_does_not_begin_after_the_time_limit(world: World, monkeypatch
 
 
 @pytest.mark.parametrize("plans", [[()], [("close",), ()]], ids=["before the lock", "under the lock"])
-def test_step_of_an_earlier_call_is_listed_as_done_if_no_longer_needed(world: World, plans: list[Any]) -> None:
+def test_run_lists_the_step_of_an_earlier_call_as_done_if_it_is_no_longer_needed(
+    world: World, plans: list[Any]
+) -> None:
     handover, step_ids = Handover(at={"id": "close"}), iter(plans)
     assert run_once(world, FixedPlanTask, handover=handover, make_plan=lambda: plan_of_steps(*next(step_ids)))[
         "steps"
     ] == ["close"]
 
 
-def test_remaining_steps_are_planned_again_after_certificates_were_issued(
+def test_run_plans_its_remaining_steps_again_after_a_step_of_kind_issuance(
     world: World, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     done: list[str] = []
@@ -390,14 +396,14 @@ def test_remaining_steps_are_planned_again_after_certificates_were_issued(
 
 
 @pytest.mark.usefixtures("no_lock_renewal")
-def test_rollback_makes_exactly_the_expected_steps_and_number_of_requests(clock: Clock) -> None:
+def test_whole_run_of_a_failed_upgrade_makes_exactly_the_expected_steps_and_number_of_requests(clock: Clock) -> None:
     world = LivingWorld(clock)
     error = failure(run_once, world, options={"image": BROKEN, "on_failure": "rollback"})
     assert format_step_summary(error.facts["steps"]) == "prepull, upgrade"
     assert world.counts == {"reads": 144, "writes": 20, "execs": 27, "dry_runs": 10}
 
 
-def test_cluster_domain_can_be_corrected_until_the_cluster_is_initialised(clock: Clock) -> None:
+def test_next_run_can_change_option_cluster_domain_only_until_the_cluster_is_initialised(clock: Clock) -> None:
     world = LivingWorld(clock, empty=True)
     with killed(world, after="apply StatefulSet/kw"):
         run_once(world, options={**NEW, "cluster_domain": "wrong.local"})
@@ -421,7 +427,7 @@ def test_stopped_cluster_refuses_a_deployment_but_can_be_started(clock: Clock) -
     assert run_once(world, SleepTask, state="started", check=True)["changed"]
 
 
-def test_restart_that_continues_an_interrupted_one_says_so(clock: Clock) -> None:
+def test_progress_of_a_run_names_the_interrupted_restart_that_it_continues(clock: Clock) -> None:
     world = LivingWorld(clock)
     run_once(world)
     with killed(world, after="patch StatefulSet/kw"):
@@ -441,7 +447,7 @@ def test_run_that_restarts_pods_fails_at_its_end_if_a_pod_is_still_down(
 
 
 @pytest.mark.parametrize(("error_class", "operation"), [(Refusal, ""), (TaskError, "finalize")])
-def test_operation_stays_in_the_journal_if_its_first_step_fails_but_not_if_it_is_refused(
+def test_run_keeps_its_operation_open_if_its_first_step_fails_but_not_if_it_is_refused(
     world: World, monkeypatch: pytest.MonkeyPatch, error_class: type[TaskError], operation: str
 ) -> None:
     def fail(_ctx: Context, _step: Step) -> None:
@@ -452,6 +458,6 @@ def test_operation_stays_in_the_journal_if_its_first_step_fails_but_not_if_it_is
     assert world.journal.operation.name == operation
 
 
-def test_deployment_asks_the_database_for_its_nodes_also_without_deletion_protection(world: World) -> None:
+def test_run_of_a_deployment_queries_the_database_also_without_deletion_protection(world: World) -> None:
     run_once(world, options={"deletion_protection": False}, check=True)
     assert world.counts["execs"] > 0

@@ -101,7 +101,7 @@ def test_scale_in_removes_a_pod_that_never_joined(clock: Clock, pods: list[Any])
         (NEVER, [], [row(1, 0), row(2, 1, is_live=False), row(3, 2)], "nodes_live"),  # another node is not live
     ],
 )
-def test_scale_in_is_refused_if_a_pod_may_have_data_but_its_node_is_unknown(
+def test_scale_in_step_refuses_a_pod_that_may_have_data_if_its_node_is_unknown(
     clock: Clock, last: Any, extra: list[Any], nodes: list[Any], reason: str
 ) -> None:
     with refused(reason):
@@ -126,7 +126,7 @@ def test_pod_that_joins_while_its_gates_are_checked_is_decommissioned(
 
 
 @pytest.mark.parametrize("late", [False, True])
-def test_wait_for_a_pod_that_does_not_end_names_its_kubernetes_node(
+def test_scale_in_and_removal_name_the_kubernetes_node_of_a_pod_that_does_not_end(
     clock: Clock, monkeypatch: pytest.MonkeyPatch, late: bool
 ) -> None:
     """If that machine is off, the pod stays Terminating until a person deletes it by force."""
@@ -209,7 +209,7 @@ REGIONS = live(5, nodes=[row(number + 1, number, locality=f"region={'abcde'[numb
 
 
 @pytest.mark.parametrize(("replicas", "ordinal", "holds"), [(3, 4, False), (3, 3, False), (4, 4, True)])
-def test_scale_in_of_two_nodes_does_not_begin_if_the_second_cannot_leave(
+def test_first_step_of_a_scale_in_of_two_nodes_is_refused_if_the_second_cannot_leave(
     clock: Clock, replicas: int, ordinal: int, holds: bool
 ) -> None:
     """A zone needs kw-3, so a scale-in from five to three nodes keeps kw-4 too. A scale-in to four nodes is allowed."""
@@ -250,7 +250,7 @@ def test_refused_scale_in_is_not_resumed_by_the_next_run(clock: Clock, monkeypat
     assert run_once(world)["steps"] == []
 
 
-def test_volume_is_not_wiped_while_its_pod_is_still_ending(clock: Clock) -> None:
+def test_scale_in_does_not_wipe_a_volume_while_its_pod_is_still_ending(clock: Clock) -> None:
     """The database process may still write to it."""
     world = World(clock, 4)
     world.stuck.add("kw-3")
@@ -283,7 +283,7 @@ def test_killed_scale_in_can_be_reversed_without_journal_or_statefulset(clock: C
     assert ends > 4, "the node was told to leave"
 
 
-def test_wipe_in_a_service_mesh_waits_until_the_store_is_erased(clock: Clock) -> None:
+def test_scale_in_with_wipe_in_a_service_mesh_waits_until_the_store_is_erased(clock: Clock) -> None:
     """A container of the mesh ends first, long before the files of the store are deleted."""
     world = World(clock, 4)
     world.mesh, world.helper_seconds = True, 30.0
@@ -293,7 +293,9 @@ def test_wipe_in_a_service_mesh_waits_until_the_store_is_erased(clock: Clock) ->
 
 
 @pytest.mark.parametrize(("planned", "replicas"), [(0, 4), (5, 5)], ids=["interrupted-step", "pods-return-together"])
-def test_scale_out_sets_the_replicas_and_waits_until_the_pods_serve(clock: Clock, planned: int, replicas: int) -> None:
+def test_scale_out_step_sets_the_replicas_and_waits_until_the_pods_serve(
+    clock: Clock, planned: int, replicas: int
+) -> None:
     ctx, client = context_and_server(live(), clock)
     ctx.engine, ctx.rows = Engine(), [*THREE_ROWS, row(4, 3), row(5, 4)]  # type: ignore[assignment]
     client.on_watch = lambda: [client.put(pod(number)) for number in range(3, replicas)]  # type: ignore[assignment, return-value]
@@ -301,7 +303,7 @@ def test_scale_out_sets_the_replicas_and_waits_until_the_pods_serve(clock: Clock
     assert replicas_of(client) == replicas and ctx.observed.is_serving("kw-3")
 
 
-def test_scale_out_fails_if_the_new_pod_has_the_store_of_a_decommissioned_node(clock: Clock) -> None:
+def test_step_that_adds_a_pod_fails_if_the_pod_has_the_store_of_a_decommissioned_node(clock: Clock) -> None:
     ctx, _client = context_and_server(live(4, nodes=[*THREE_ROWS, row(4, 3, is_decommissioning=True)]), clock)
     with pytest.raises(TaskError, match="node 4") as error:
         scale.add_pod(ctx, ScaleOutStep("scale_out/kw-3", ""))

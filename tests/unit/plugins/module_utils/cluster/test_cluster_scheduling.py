@@ -62,12 +62,12 @@ def test_node_rules_in_pod_overrides_restrict_the_placement_of_volumes(where: di
 
 
 @pytest.mark.parametrize("removed", [{"spec": None}, {"metadata": None}, {"spec": {"containers": None}}])
-def test_placement_does_not_crash_if_pod_overrides_remove_required_fields(removed: dict[str, Any]) -> None:
+def test_scheduling_rules_do_not_crash_if_pod_overrides_remove_required_fields(removed: dict[str, Any]) -> None:
     """Its dry run refuses them with a better message than a plan could."""
     assert choose_kube_nodes(spec(pod_overrides=removed), [0], {}, NODES)[0].node == "w1"
 
 
-def test_refused_placement_names_the_cause_for_each_excluded_node() -> None:
+def test_scheduling_refusal_names_the_affinity_or_taint_that_excludes_each_node() -> None:
     error = failure(chosen_nodes, **required_node_affinity(expression("pool", "In", "db")))
     assert "pool In db" in error.msg and "taint dedicated" in error.msg
 
@@ -102,7 +102,7 @@ def test_pod_anti_affinity_by_rack_allows_one_volume_per_rack() -> None:
     assert "same rack" in failure(chosen_nodes, replicas=4, **apart, **TOLERATED).msg
 
 
-def test_node_with_too_little_memory_gets_no_volume() -> None:
+def test_scheduling_rules_keep_a_volume_off_a_node_with_too_little_memory() -> None:
     small, large = kube_node("w1"), kube_node("w2")
     small["status"]["allocatable"], large["status"]["allocatable"] = {"memory": "7Gi"}, {"memory": "16Gi"}
     assert choose_kube_nodes(spec(memory="8Gi"), [0], {}, [small, large])[0].node == "w2"
@@ -138,7 +138,7 @@ def test_pod_request_is_the_sum_of_its_containers_or_a_larger_init_container() -
     assert scheduling.requested_resources(made) == {"memory": 9 * 1024**3}
 
 
-def test_runtime_overhead_counts_towards_requests_and_limits() -> None:
+def test_runtime_overhead_counts_towards_the_resources_of_a_pod_to_be_scheduled() -> None:
     """Resource quotas count the overhead of sandboxed pods too."""
     container = {"resources": {"requests": {"memory": "1Gi", "cpu": "1"}, "limits": {"memory": "2Gi"}}}
     made = {"spec": {"containers": [container], "overhead": {"memory": "1Gi", "cpu": "1"}}}
@@ -183,7 +183,7 @@ def test_node_without_the_spread_label_cannot_get_a_pod() -> None:
         ([MASTER, {"key": "k", "effect": "NoSchedule"}], [{"key": MASTER["key"]}], "has the taint k:NoSchedule"),
     ],
 )
-def test_pod_cannot_be_scheduled_on_a_node_whose_taints_it_does_not_tolerate(
+def test_taint_that_a_pod_does_not_tolerate_is_a_scheduling_obstacle(
     taints: list[dict[str, str]], tolerations: list[dict[str, str]], why: str | None
 ) -> None:
     found = scheduling.find_scheduling_obstacle(kube_node("w", taints=taints), {"spec": {"tolerations": tolerations}})

@@ -269,7 +269,9 @@ def test_upgrade_of_a_single_replica_cluster_is_rolled_back_if_pods_do_not_start
     assert f"rolled back to {OLD}." in error.msg and single.journal.history[-1].outcome == "rolled back"
 
 
-def test_full_stop_is_refused_if_pods_could_start_without_their_data(single: MixedSecurityWorld) -> None:
+def test_security_change_or_offline_upgrade_is_refused_if_pods_could_start_without_their_data(
+    single: MixedSecurityWorld
+) -> None:
     """The storage class of kind (kubernetes.io/host-path) does not bind a volume to its Kubernetes node.
 
     A pod returned on another one, as a new and empty database node.

@@ -108,7 +108,7 @@ def test_table_without_new_rows_counts_as_silent_only_if_it_had_received_rows_al
     assert tables["states"].rate == 0
 
 
-def test_repeated_report_queries_rows_and_size_of_a_table_only_every_ten_minutes(clock: Clock) -> None:
+def test_repeated_queries_read_rows_and_size_of_a_time_series_table_only_every_ten_minutes(clock: Clock) -> None:
     """The live page queries the tables continuously, even if the database is slow."""
     database = Database(clock, states=7200.0)
     first = series.query_series_tables(database)
@@ -130,13 +130,13 @@ def test_slow_database_is_first_queried_about_silent_tables(clock: Clock) -> Non
     assert tables_in(Database(clock, seconds=0.7, states=7200.0))["states"].steady is None, "time is left for sizes"
 
 
-def test_slow_database_is_first_queried_about_the_size_of_growing_tables(clock: Clock) -> None:
+def test_queries_about_time_series_ask_a_slow_database_first_for_the_size_of_growing_tables(clock: Clock) -> None:
     """The other table is queried first about its rate, because it may have stopped receiving rows."""
     tables = tables_in(Database(clock, hours=0, seconds=0.9, states=7200.0, meters=1.0))
     assert (tables["meters"].size, tables["states"].size) == (1350000, None)
 
 
-def test_rows_and_sizes_of_the_last_query_are_kept_if_the_database_is_slow(clock: Clock) -> None:
+def test_time_series_keep_rows_and_sizes_of_the_last_query_if_the_database_is_slow(clock: Clock) -> None:
     """The newest value is not kept, because an old one would look like silence."""
     database = Database(clock, meters=1.0)
     whole = series.query_series_tables(database)

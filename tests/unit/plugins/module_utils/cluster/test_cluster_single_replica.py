@@ -84,7 +84,7 @@ def test_single_replica_cluster_refuses_to_scale_in() -> None:
     assert error.reason == "single_replica" and "4 → 3" in error.msg and "restore a backup" in error.msg
 
 
-def test_scale_out_says_that_only_new_tables_use_the_added_node() -> None:
+def test_scale_out_of_a_single_replica_cluster_says_that_only_new_tables_use_the_added_node() -> None:
     assert "new tables only" in step_of(plan(single_replica_cluster(), replicas=4), "scale_out/kw-3").title
 
 
@@ -117,7 +117,7 @@ def test_larger_storage_restarts_single_replica_pods_after_confirmation() -> Non
     assert "stop all 3 nodes" in refusal(snapshot, storage_size="200Gi", cache="1GiB", confirm="").msg
 
 
-def test_drain_of_a_node_with_a_single_replica_cluster_says_to_stop_applications_first() -> None:
+def test_single_replica_cluster_warns_to_stop_applications_before_its_pod_is_evicted() -> None:
     made = plan_kube_node_drain(ONE, single_replica_cluster(), "w2", WORKERS[1], 3600)
     assert ids(made) == ["cordon/w2", "evict/kw-1"] and "applications" in made.steps[1].title
 
@@ -152,7 +152,7 @@ def test_gates_accept_single_replicas_even_if_zones_request_more() -> None:
     assert classify_replication_state(engine_health(RANGES), single_replica_cluster()) == "whole"
 
 
-def test_dead_node_makes_its_single_replica_ranges_unavailable() -> None:
+def test_dead_node_of_a_single_replica_cluster_makes_its_ranges_unavailable() -> None:
     """The database's own metric, ranges_unavailable, is 0 in this case."""
     found = engine_health(RANGES).assess_replication(single_replica_cluster(down=2))
     assert [item.id for item in found.unavailable] == [58] and not found.underreplicated

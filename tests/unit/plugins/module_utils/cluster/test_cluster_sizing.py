@@ -73,6 +73,6 @@ def test_invalid_load_is_refused_with_the_name_of_its_option(requested: Any, opt
         parse_load(*requested)
 
 
-def test_load_that_needs_too_many_nodes_is_refused() -> None:
+def test_sizing_refuses_a_load_that_needs_too_many_nodes() -> None:
     with pytest.raises(InputError, match="1,613,353 database nodes"):
         calculate_cluster_size(parse_load(10_000_000, "1s", 100, "10y"))

@@ -129,7 +129,7 @@ def test_stop_keeps_claims_and_lets_each_node_drain(world: World, monkeypatch: p
 @pytest.mark.parametrize(
     ("noted", "ignored", "named"), [(ID, [], "kw-1"), (ID, ["kw-1"], ""), ("another", [], "kw-0, kw-2"), (None, [], "")]
 )
-def test_pod_with_data_of_another_cluster_is_refused(
+def test_start_of_a_stopped_cluster_refuses_a_pod_with_data_of_another_cluster(
     clock: Clock, noted: str | None, ignored: list[str], named: str
 ) -> None:
     ctx, _client = context_and_server(live(journal=replace(JOURNAL, cluster_id=noted)), clock)
@@ -138,7 +138,7 @@ def test_pod_with_data_of_another_cluster_is_refused(
         raise_if_pod_has_other_cluster_id(ctx, ignored)
 
 
-def test_status_of_a_stopped_cluster_names_its_remaining_costs() -> None:
+def test_remaining_costs_of_a_stopped_cluster_are_volumes_load_balancer_backups_and_nodes() -> None:
     sized = {**claim(0), "spec": {}, "status": {"capacity": {"storage": "20Gi"}}}
     requested = {**claim(1), "spec": {"resources": {"requests": {"storage": "10Gi"}}}}
     snapshot = live(options=spec(outside="loadbalancer"), extra=[sized, requested, {**claim(2), "spec": {}}])
@@ -162,7 +162,7 @@ def test_start_repairs_the_headless_service_before_it_starts_pods(world: World) 
     assert world["Service/kw"]["spec"]["publishNotReadyAddresses"] is True
 
 
-def test_start_gives_a_local_volume_the_claim_that_somebody_deleted(world: World) -> None:
+def test_start_of_a_stopped_cluster_first_recreates_the_missing_claim_of_a_local_volume(world: World) -> None:
     before = dict(world.stores)
     set_state(world, "stopped")
     del world.objects["PersistentVolumeClaim", NAMES.claim_name(1)]

@@ -144,19 +144,19 @@ def test_too_small_quantity_is_refused_unless_the_cluster_already_has_it(option:
 
 @pytest.mark.parametrize("option", [option.name for option in OPTIONS if option.name not in ("name", "namespace")])
 @pytest.mark.parametrize("empty", [None, "", [""]])
-def test_empty_value_as_from_an_awx_survey_counts_as_not_given(option: str, empty: Any) -> None:
+def test_empty_value_of_a_cluster_option_as_from_an_awx_survey_counts_as_not_given(option: str, empty: Any) -> None:
     ended = {option: None} if BY_NAME[option].empty_means_off and empty == "" else {}
     assert parse_requested_options({**KW, option: empty}) == {**KW, **ended}
 
 
 @pytest.mark.parametrize("option", ["name", "namespace"])
-def test_missing_name_or_namespace_is_refused(option: str) -> None:
+def test_empty_option_name_or_namespace_is_refused(option: str) -> None:
     with pytest.raises(InputError, match=f"^{option}: must be given"):
         parse_requested_options({**KW, option: ""})
 
 
 @pytest.mark.parametrize(("option", "entry"), [("tolerations", "x"), ("users", {"name": "ann", "nonsense": 1})])
-def test_invalid_entry_of_a_list_is_refused_with_its_index(option: str, entry: Any) -> None:
+def test_invalid_entry_of_a_cluster_option_that_is_a_list_is_refused_with_its_index(option: str, entry: Any) -> None:
     with pytest.raises(InputError, match=rf"^{option}\[0\]"):
         parse_requested_options({**KW, option: [entry]})
 
@@ -193,7 +193,7 @@ def test_compatible_options_and_values_at_their_limits_are_accepted(requested: d
     assert spec(**requested).values.items() >= requested.items()
 
 
-def test_new_cluster_gets_the_default_options() -> None:
+def test_spec_has_the_default_of_every_option_that_is_not_given() -> None:
     made = spec()
     assert made.requested == frozenset(REQUIRED)
     assert dict(made.values) == {**DEFAULT, **REQUIRED, "storage": "local", "storage_class": "kaiwudb-local"}
@@ -201,7 +201,7 @@ def test_new_cluster_gets_the_default_options() -> None:
     assert spec(storage_class="mine").storage_class == "mine" and spec(single_node=True).replicas == 1
 
 
-def test_trial_profile_changes_only_the_defaults_of_a_new_cluster() -> None:
+def test_option_profile_trial_changes_only_defaults_and_is_not_remembered() -> None:
     small, usual = spec(profile="trial"), spec()
     other = {name: value for name, value in small.values.items() if value != usual.values[name]}
     assert other == {
@@ -213,32 +213,32 @@ def test_trial_profile_changes_only_the_defaults_of_a_new_cluster() -> None:
     assert resolve_spec({"profile": "trial"}, remembered(usual)).options_to_record() == usual.options_to_record()
 
 
-def test_new_memory_value_replaces_remembered_resources() -> None:
+def test_spec_drops_remembered_resources_if_option_memory_is_given() -> None:
     kept = remembered(spec(resources={"requests": {"cpu": "4"}}))
     assert resolve_spec({"memory": "16Gi"}, kept).resources is None
     assert resolve_spec({}, kept).resources == {"requests": {"cpu": "4"}}
 
 
 @pytest.mark.parametrize("option", ["image", "security"])
-def test_new_cluster_without_image_or_security_is_refused(option: str) -> None:
+def test_options_image_and_security_have_no_default_and_are_refused_if_missing(option: str) -> None:
     with pytest.raises(InputError) as error:
         resolve_spec({name: value for name, value in REQUIRED.items() if name != option}, None)
     assert error.value.facts["option"] == option and ", ".join(BY_NAME[option].choices) in error.value.msg
 
 
-def test_caller_can_override_which_options_are_required() -> None:
+def test_caller_can_override_which_options_a_spec_requires() -> None:
     assert resolve_spec(KW, None, required=()).image is None
     with pytest.raises(InputError, match=r"^image: "):
         resolve_spec(KW, None, required=("image",))
 
 
-def test_option_that_is_not_given_keeps_its_remembered_value() -> None:
+def test_spec_takes_the_remembered_value_of_an_option_that_is_not_given() -> None:
     again = resolve_spec({**KW, "memory": "1Gi"}, remembered(spec(cache="1GiB", replicas=5)))
     assert (again.cache, again.replicas, again.image, again.memory) == ("1GiB", 5, OLD, "1Gi")
     assert again.requested == {"name", "namespace", "memory"}
 
 
-def test_remembered_options_are_restored_unchanged() -> None:
+def test_spec_resolved_from_remembered_options_has_the_same_values() -> None:
     made = spec(tolerations=[{"operator": "Exists"}], env={"A": "1"}, extra_args=["--a=1,2"], image_pull_secrets=["s"], pre_stop_seconds=0,
                 deletion_protection=False)  # fmt: skip
     again = resolve_spec(KW, remembered(made))
@@ -246,7 +246,7 @@ def test_remembered_options_are_restored_unchanged() -> None:
     assert {name: again.values[name] for name in shown} == {name: made.values[name] for name in shown}
 
 
-def test_options_of_a_single_run_are_not_remembered() -> None:
+def test_spec_omits_the_options_of_a_single_run_from_the_values_to_record() -> None:
     kept = spec(soak=5, confirm="kw", waive=["space"], volumes="wipe", extra_args=["--a"], env={}, pause_after=1, on_failure="rollback", paused=False,
                 pre_pull=False, stall_timeout=20).options_to_record()  # fmt: skip
     assert not {"soak", "confirm", "waive", "volumes", "name", "namespace", "image", "replicas", "env"} & set(kept)
@@ -254,11 +254,11 @@ def test_options_of_a_single_run_are_not_remembered() -> None:
     assert kept["extra_args"] == ["--a"] and kept["storage_size"] == "10Gi" and kept["single_node"] is False
 
 
-def test_remembered_option_of_a_newer_version_is_ignored() -> None:
+def test_spec_ignores_an_unknown_remembered_option_of_a_newer_version() -> None:
     assert resolve_spec(KW, {"of_the_future": 1, "image": OLD}).image == OLD
 
 
-def test_invalid_remembered_image_can_be_replaced() -> None:
+def test_given_value_of_option_image_is_accepted_although_the_remembered_one_is_invalid() -> None:
     assert resolve_spec({"image": OLD}, {"image": "KWDB/kwdb", "security": "insecure"}).image == OLD
 
 
@@ -267,7 +267,7 @@ FIXED = {"engine": "kwdb2", "single_node": True, "single_replica": True, "storag
 
 
 @pytest.mark.parametrize(("option", "other"), FIXED.items())
-def test_fixed_option_cannot_change_after_creation(option: str, other: Any) -> None:
+def test_other_value_for_a_fixed_option_is_refused_with_the_old_and_the_new_value(option: str, other: Any) -> None:
     made = spec(storage_class="mine")
     now = made.values[option]
     assert resolve_spec({**KW, option: now}, remembered(made)).values[option] == now
@@ -277,7 +277,7 @@ def test_fixed_option_cannot_change_after_creation(option: str, other: Any) -> N
     assert ("restore a backup" in error.value.msg) is (option in ("single_node", "single_replica"))
 
 
-def test_fixed_option_may_change_if_the_cluster_has_lost_its_recorded_options() -> None:
+def test_value_of_a_fixed_option_is_accepted_if_no_earlier_value_is_known() -> None:
     """The value is unknown if the annotation was lost, or if a removal is repeated."""
     for known in ({}, {"image": OLD, "replicas": 3}):
         assert resolve_spec({**REQUIRED, "engine": "bini", "sql_port": 5}, known).engine == "bini"
@@ -322,7 +322,7 @@ def test_option_table_has_valid_kinds_scopes_texts_and_defaults() -> None:
     assert set(BY_NAME["operations"].default) == set(OPERATIONS) - {"remove", "finalize"}
 
 
-def test_gates_against_data_loss_cannot_be_waived() -> None:
+def test_only_gates_that_guard_no_data_are_accepted_values_for_waiving() -> None:
     assert set(WAIVABLE) == {
         "nodes_settled", "ranges_underreplicated", "ranges_steady", "jobs_running",
         "nodes_live", "place_kept", "ranges_can_move", "series_readable", "space", "template_expected",
@@ -333,7 +333,7 @@ def test_gates_against_data_loss_cannot_be_waived() -> None:
     ("typed", "arrives"),
     [("a$$b", "a$$b"), ("$(POD_NAME)", "$(POD_NAME)"), ("a$b $ $$$", "a$b $ $$$"), (None, ""), (" x\n", " x\n")],
 )
-def test_environment_variable_reaches_the_container_as_typed(typed: Any, arrives: str) -> None:
+def test_value_of_option_env_is_escaped_so_that_kubernetes_does_not_expand_it(typed: Any, arrives: str) -> None:
     """Kubernetes turns C($$) into one dollar, and replaces C($(NAME)) by the value of that variable."""
     requested = {**REQUIRED, "env": {"X": typed}}
     new = resolve_spec(requested, None)
@@ -344,7 +344,7 @@ def test_environment_variable_reaches_the_container_as_typed(typed: Any, arrives
 
 
 @pytest.mark.parametrize("value", [True, 23, 1.1])
-def test_unquoted_env_value_is_refused_unless_the_cluster_already_has_it(value: Any) -> None:
+def test_option_env_refuses_an_unquoted_value_unless_the_cluster_already_has_it(value: Any) -> None:
     requested = {**REQUIRED, "env": {"UMASK": value}}
     with pytest.raises(InputError, match=r"env\.UMASK: .* in quotes"):
         resolve_spec(requested, None)

@@ -98,19 +98,23 @@ def test_missing_database_and_setting_are_created_once(world: SqlObjectsWorld) -
     assert not run_once(world, options=ASKED)["changed"] and len(world.statements) == 2
 
 
-def test_unknown_setting_is_refused_also_in_check_mode(world: SqlObjectsWorld) -> None:
+def test_run_refuses_an_unknown_declared_setting_also_in_check_mode(world: SqlObjectsWorld) -> None:
     for check in (True, False):
         with pytest.raises(Refusal, match=r"audit\.enabld"):
             run_once(world, options={"settings": {"audit.enabld": True}}, check=check)
 
 
-def test_error_names_the_first_step_if_the_login_fails(world: SqlObjectsWorld, monkeypatch: pytest.MonkeyPatch) -> None:
+def test_failed_login_for_declared_sql_objects_names_the_first_sql_step(
+    world: SqlObjectsWorld, monkeypatch: pytest.MonkeyPatch
+) -> None:
     monkeypatch.setattr(sql_objects, "open_admin_session", Mock(side_effect=SqlError("login", "no")))
     with fails_with("login", step="sql/setting/audit.enabled"):
         run_once(world, options=ASKED)
 
 
-def test_error_names_the_sql_change_that_failed(world: SqlObjectsWorld, monkeypatch: pytest.MonkeyPatch) -> None:
+def test_failed_run_names_the_declared_sql_object_whose_change_failed(
+    world: SqlObjectsWorld, monkeypatch: pytest.MonkeyPatch
+) -> None:
     monkeypatch.setattr(world, "apply_change", Mock(side_effect=[None, SqlError("resources", "disk full")]))
     with fails_with("resources", "sql/database/shop: disk full", step="sql/database/shop"):
         run_once(world, options=ASKED)
@@ -123,7 +127,9 @@ SHORTER = {
 }
 
 
-def test_shorter_retention_is_refused_without_confirmation(world: SqlObjectsWorld) -> None:
+def test_whole_run_is_refused_if_a_declared_database_gets_a_shorter_retention_without_confirmation(
+    world: SqlObjectsWorld
+) -> None:
     """The run is refused before any other change, also in check mode."""
     world.retentions = {"plant": 31536000}
     for check in (True, False):
@@ -153,7 +159,9 @@ def test_insecure_cluster_refuses_a_user_with_a_password(world: SqlObjectsWorld)
 @pytest.mark.parametrize(
     ("password", "problem"), [("x" * 72, ""), ("x" * 73, "72 bytes"), ("", "no key"), (None, "no key")]
 )
-def test_user_password_is_read_from_a_secret_and_checked(clock: Clock, password: str | None, problem: str) -> None:
+def test_password_of_a_user_declared_in_the_inventory_is_read_from_its_secret_and_checked(
+    clock: Clock, password: str | None, problem: str
+) -> None:
     requested = {"security": "generated", "users": [{"name": "plant", "password_secret": "logins/password"}]}
     client = Client(clock)
     if password is not None:
@@ -176,13 +184,13 @@ def test_plan_says_that_a_stream_waits_for_missing_tables() -> None:
     assert sql_objects.list_sql_changes(ctx) == []
 
 
-def test_nothing_is_planned_while_the_database_does_not_answer() -> None:
+def test_no_changes_of_declared_sql_objects_are_planned_while_the_database_does_not_answer() -> None:
     wanted = spec(**ASKED, streams=[{"name": "s", "table": "a.b", "query": "SELECT 1 FROM a.c"}])
     ctx = context(None, replace(live(options=wanted), nodes=None), wanted)
     assert (sql_objects.list_sql_changes(ctx), sql_objects.list_missing_stream_table_warnings(ctx)) == ([], ())
 
 
-def test_setting_that_a_maintenance_has_raised_is_left_alone() -> None:
+def test_run_leaves_a_declared_setting_alone_while_a_maintenance_has_raised_it() -> None:
     wanted = spec(settings={"server.time_until_store_dead": "5m", "audit.enabled": True})
     for window, count in (({}, 2), ({"node": "w1"}, 1)):
         changes = sql_objects.list_sql_changes(context(None, observed(journal=Journal(window=window)), wanted))
@@ -222,14 +230,18 @@ def test_passwords_are_generated_and_stored_for_new_users_that_log_in(world: Sql
     assert ctx.observed.decoded_secret_data("kw-users") == stored, "later steps must not generate them again"
 
 
-def test_retention_that_has_grown_since_the_plan_is_not_shortened_without_confirmation(world: SqlObjectsWorld) -> None:
+def test_run_does_not_shorten_a_declared_retention_without_confirmation_if_it_has_grown_since_the_plan(
+    world: SqlObjectsWorld
+) -> None:
     world.retentions = {"plant": 31536000}
     with refuses_option("confirm"):
         apply_declared_objects(world, **SHORTER)
     assert not world.statements
 
 
-def test_nothing_is_changed_after_the_lock_is_lost(world: SqlObjectsWorld, monkeypatch: pytest.MonkeyPatch) -> None:
+def test_run_changes_no_more_declared_sql_objects_after_the_lock_is_lost(
+    world: SqlObjectsWorld, monkeypatch: pytest.MonkeyPatch
+) -> None:
     monkeypatch.setattr(Context, "raise_if_lock_lost", Mock(side_effect=[None, TaskError("taken over", "lock_lost")]))
     with fails_with("lock_lost"):
         apply_declared_objects(world, **ASKED)

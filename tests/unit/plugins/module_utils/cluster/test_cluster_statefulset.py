@@ -55,7 +55,7 @@ def test_recreated_statefulset_loses_its_partition_only_if_all_pods_match_it(
     assert rolling_update_partition(client.objects["StatefulSet", "kw"]) == partition
 
 
-def test_deletion_of_only_the_statefulset_waits_until_it_is_gone(clock: Clock) -> None:
+def test_statefulset_step_that_keeps_the_pods_waits_until_the_statefulset_is_gone(clock: Clock) -> None:
     ctx, client = context_and_server(live(), clock)
     client.deletes_slowly = True
     statefulset_step.delete_statefulset_but_keep_pods(ctx, ctx.observed.statefulset_or_raise, "template")

@@ -85,7 +85,7 @@ def test_commands_in_the_status_fit_ports_login_and_context_of_the_cluster() -> 
 
 
 @pytest.mark.parametrize("limits", [None, {}])
-def test_statistics_of_time_series_are_not_read_unless_requested(
+def test_status_reads_statistics_of_time_series_only_if_requested(
     world: World, monkeypatch: pytest.MonkeyPatch, limits: Any
 ) -> None:
     given: list[Any] = []
@@ -98,7 +98,7 @@ def test_statistics_of_time_series_are_not_read_unless_requested(
     assert given == ([] if limits is None else [{}])
 
 
-def test_status_shows_a_volume_that_is_being_deleted() -> None:
+def test_status_text_has_a_line_for_a_volume_only_if_it_is_being_deleted() -> None:
     going = volume(1, uid="claim-1")
     going["metadata"]["deletionTimestamp"] = "2026-11-24T10:00:00Z"
     (line,) = lines_beginning_with("volume", live(extra=[going]))
@@ -109,7 +109,7 @@ def test_status_shows_a_volume_that_is_being_deleted() -> None:
     ("replicas", "is_node_3_live", "state"),
     [((1, 2, 3), True, "whole"), ((1,), True, "spreading"), ((1, 2, 3), False, "under-replicated"), ((3,), False, "unavailable")],
 )  # fmt: skip
-def test_missing_replicas_count_as_spreading_only_if_all_nodes_are_live(replicas, is_node_3_live, state) -> None:
+def test_status_shows_missing_replicas_as_spreading_only_if_all_nodes_are_live(replicas, is_node_3_live, state) -> None:
     cluster, health = (
         live(nodes=[row(1, 0), row(2, 1), row(3, 2, is_live=is_node_3_live)]),
         engine_health(ranges(replicas)),
@@ -176,11 +176,11 @@ def test_sql_command_in_the_status_uses_the_first_pod_if_none_is_ready() -> None
 
 
 @pytest.mark.parametrize(("days", "validity"), [(0, "for 0 days"), (-1, "expired 1 day ago (!)")])
-def test_certificates_count_as_expired_only_after_their_last_day(days: int, validity: str) -> None:
+def test_status_shows_certificates_as_expired_only_after_their_last_day(days: int, validity: str) -> None:
     assert _format_security("generated", days) == f"generated certificates {validity}"
 
 
-def test_status_of_a_lost_majority_names_the_pods_that_are_down() -> None:
+def test_status_text_has_a_line_majority_that_names_the_pods_that_are_down() -> None:
     (line,) = lines_beginning_with("majority", without_engine(live(pods=[pod(0)])))
     assert "2 of 3 database nodes are down (kw-1, kw-2)." in line
 
@@ -249,7 +249,7 @@ def test_status_shows_dynamically_provisioned_volumes() -> None:
 @pytest.mark.parametrize(
     ("step", "holder", "interrupted"), [("", "", False), ("prepull", "ann/1", False), ("prepull", "", True)]
 )
-def test_operation_is_shown_as_interrupted_if_no_run_holds_the_lock(world: World, step, holder, interrupted):
+def test_status_shows_an_operation_as_interrupted_if_no_run_holds_the_lock(world: World, step, holder, interrupted):
     journal = journal_during("upgrade", step, since="09:41") if step else JOURNAL
     world.put(manifests.build_journal_configmap(NAMES, journal.to_configmap_data()))
     world.put(manifests.build_lock_lease(NAMES, holder, format_lease_time(), 20))
@@ -258,14 +258,16 @@ def test_operation_is_shown_as_interrupted_if_no_run_holds_the_lock(world: World
     assert ("interrupted: upgrade at prepull since 09:41, ann" in str(info["status"])) is interrupted
 
 
-def test_paused_cluster_shows_the_drift_that_waits_for_the_end_of_the_pause(world: World) -> None:
+def test_status_of_a_paused_cluster_lists_the_steps_that_wait_for_the_end_of_the_pause(world: World) -> None:
     world["StatefulSet/kw"]["metadata"]["annotations"][names.PAUSED] = "09:00 by ann"
     info = status.read_cluster_info(world, {**KW, "cache": ".1"}, ModuleCall())  # type: ignore[arg-type]
     assert info["cluster"]["paused"] == "09:00 by ann" and "reconfigure/kw-0" in info["drift"]
 
 
 @pytest.mark.parametrize(("replicas", "overdue"), [(3, 60), (0, 0)])
-def test_backup_of_a_stopped_cluster_is_never_overdue(replicas: int, overdue: int) -> None:
+def test_status_text_of_a_stopped_cluster_says_since_when_and_omits_the_overdue_warning(
+    replicas: int, overdue: int
+) -> None:
     stateful_set = statefulset(spec(), replicas=replicas)
     stateful_set["metadata"]["annotations"][names.STOPPED] = '{"since": "09:00", "who": "ann"}'
     ctx, backup = context(Client(Clock()), live(sts=stateful_set)), backups.BackupState(overdue=60)

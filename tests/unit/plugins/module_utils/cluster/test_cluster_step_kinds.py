@@ -61,11 +61,11 @@ def test_no_source_file_compares_the_kind_of_a_step_with_a_fixed_name() -> None:
     assert [text for text in found if not text.startswith("kaiwudb_node_maintenance.py:")] == []
 
 
-def test_each_planned_removal_step_has_a_delete_function() -> None:
+def test_table_of_delete_functions_has_an_entry_for_each_kind_of_removal_step() -> None:
     assert {*re.findall(r'"remove/([a-z]+)"', SOURCE), "statefulset", "pods", "claims"} == set(DELETE_FUNCTIONS)
 
 
-def test_disruptive_steps_and_initialize_check_gates_before_their_first_write() -> None:
+def test_every_disruptive_step_kind_and_initialize_have_gates_in_their_first_writing_part() -> None:
     writing = {name: [part for part in parts if part.changes_cluster] for name, parts in PARTS.items()}
     assert [name for name, kind in STEP_KINDS.items() if kind.disruptive and not writing[name][0].gates] == []
     assert writing["initialize"][0].gates
@@ -104,7 +104,7 @@ def test_each_flag_is_set_for_exactly_the_expected_step_kinds(name: str, kinds: 
     assert {kind.name for kind in STEP_KINDS.values() if getattr(kind, name)} == set(kinds.split())
 
 
-def test_only_waiting_steps_and_parts_count_as_no_change() -> None:
+def test_only_waiting_step_kinds_and_parts_count_as_no_change() -> None:
     assert [name for name, kind in STEP_KINDS.items() if not kind.writes] == ["settle", "answer"]
     waiting_parts = [name for name, parts in PARTS.items() for part in parts if not part.changes_cluster]
     assert waiting_parts == ["issuance", "initialize"]
@@ -116,7 +116,7 @@ def test_rights_are_checked_in_the_namespace_except_for_nodes_and_volumes() -> N
         assert is_namespaced is (resource not in ("nodes", "persistentvolumes")), resource
 
 
-def test_interrupted_step_of_an_unknown_kind_is_dropped() -> None:
+def test_unknown_step_kind_of_an_interrupted_operation_is_left_out_of_the_plan() -> None:
     """Another version of the collection may have written it."""
     assert ids(plan(live(journal=journal_during("upgrade", "polish/kw-1")))) == ["close"]
 
@@ -128,6 +128,6 @@ def test_interrupted_step_is_rebuilt_with_the_step_class_of_its_kind() -> None:
     assert made == {name: classes.get(name, Step) for name in resumed}
 
 
-def test_summary_of_steps_counts_repeated_kinds() -> None:
+def test_summary_of_step_kinds_counts_those_that_are_repeated() -> None:
     assert format_step_summary(["create/Service/a", "create/Service/b", "initialize"]) == "create ×2, initialize"
     assert format_step_summary([]) == ""

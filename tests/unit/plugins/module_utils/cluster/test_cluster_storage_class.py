@@ -88,7 +88,7 @@ def test_scale_out_to_a_kept_volume_needs_no_storage_class() -> None:
         check_storage_class(OUT, kept=kept, before=("drop/kw-3",))
 
 
-def test_empty_storage_class_name_is_accepted_for_manual_volumes() -> None:
+def test_check_that_the_storage_class_exists_accepts_an_empty_name_for_manual_volumes() -> None:
     check_storage_class(OUT, name="")
 
 
@@ -108,7 +108,7 @@ def test_new_cluster_with_a_misspelt_storage_class_is_refused_before_any_write()
     assert not [verb for verb, _kind, _name in client.sent if verb in ("create", "apply", "patch", "delete")]
 
 
-def test_volumes_can_expand_only_if_their_storage_class_allows_it() -> None:
+def test_storage_class_is_an_obstacle_to_expansion_unless_it_exists_and_allows_it() -> None:
     state = live(extra=[{**claim(0), "spec": {"storageClassName": "fast"}}])
     client: Any = Client(Clock())
     assert "fast" in storage_class.find_expansion_obstacle(client, state), "the class does not exist"

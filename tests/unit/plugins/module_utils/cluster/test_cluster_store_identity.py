@@ -125,7 +125,7 @@ def test_time_and_store_id_are_kept_only_from_a_record_of_the_same_store() -> No
         (EMPTY, None, ID, (), ""), (MISSING, StoreIdentity(ID), ID, (), ""),
     ],
 )  # fmt: skip
-def test_volume_is_refused_if_its_data_is_missing_or_belongs_to_another_cluster_or_a_removed_node(
+def test_store_identity_prevents_reuse_if_data_is_missing_or_of_another_cluster_or_a_removed_node(
     found: str, noted: StoreIdentity | None, cluster: str | None, left: tuple[int, ...], reason: str
 ) -> None:
     said = find_reuse_obstacle(found, noted, cluster, left)
@@ -135,7 +135,9 @@ def test_volume_is_refused_if_its_data_is_missing_or_belongs_to_another_cluster_
 
 
 @pytest.mark.parametrize("there", ["", "start-single-replica"])
-def test_script_writes_the_identity_file_and_keeps_an_existing_start_mode_file(tmp_path: Path, there: str) -> None:
+def test_store_identity_is_written_to_its_file_and_an_existing_start_mode_file_is_kept(
+    tmp_path: Path, there: str
+) -> None:
     """One file has the start mode of the store, the other one its identity."""
     mode, mine = tmp_path / "kwbase.start_mode", tmp_path / IDENTITY_FILE
     if there:
@@ -281,7 +283,7 @@ def test_identity_file_is_written_before_claim_and_volume_are_annotated() -> Non
     assert order == ["exec", "patch", "patch"]
 
 
-def test_missing_start_mode_file_is_written_into_the_store() -> None:
+def test_recording_of_store_identities_also_writes_a_missing_start_mode_file() -> None:
     """Without this file, the database does not start again. Only the running database knows the mode."""
     ctx, client = context_and_client(
         *claims_and_volumes(), nodes=[row(1, 0, start_mode="start"), row(2, 1), row(3, 2, start_mode="start")]
@@ -304,7 +306,7 @@ def test_pod_on_the_wiped_volume_of_a_removed_node_can_restart(clock: Clock) -> 
     assert world.node_id_on(3) == 5
 
 
-def test_run_fails_if_the_start_mode_file_cannot_be_written(tmp_path: Path) -> None:
+def test_no_store_identity_is_recorded_if_the_start_mode_file_cannot_be_written(tmp_path: Path) -> None:
     """No identity is recorded, so the next run tries again."""
     nowhere = [str(tmp_path / "gone" / name) for name in ("kwbase.start_mode", IDENTITY_FILE)]
     argv = ["/bin/sh", "-c", identity._WRITE_STORE_FILES, "sh", "start", nowhere[0], MINE.to_json(), nowhere[1]]

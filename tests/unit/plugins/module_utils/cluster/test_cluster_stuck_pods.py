@@ -97,7 +97,7 @@ def test_failed_pod_is_recreated_only_if_that_can_help(
     assert clock.now - 1000 == (7 if is_recreated else 3), "a new pod gets the whole time again"
 
 
-def test_missing_pod_is_reported_with_its_creation_error(clock: Clock) -> None:
+def test_wait_for_a_pod_that_the_statefulset_cannot_create_reports_the_creation_error(clock: Clock) -> None:
     """Only events of the StatefulSet contain this error. Events about another pod or a removed cluster do not count."""
     ctx, client = context(clock, wait_timeout=60)
     ctx.observed = live(pods=[pod(0), pod(1)])
@@ -157,7 +157,9 @@ def test_controller_is_made_to_retry_the_creation_of_a_pod_once(clock: Clock, st
 
 
 @pytest.mark.parametrize(("container", "expected"), [("", "kaiwudb"), ("mesh-proxy", "mesh-proxy")])
-def test_log_is_read_from_the_database_container_by_default(clock: Clock, container: str, expected: str) -> None:
+def test_log_of_a_stuck_pod_is_read_from_the_database_container_by_default(
+    clock: Clock, container: str, expected: str
+) -> None:
     ctx, client = context(clock)
     client.logs = lambda _namespace, _pod, name, **_how: f"log of {name}"  # type: ignore[method-assign, assignment, misc]
     assert read_container_log_tail(ctx, "kw-2", container) == f"log of {expected}"

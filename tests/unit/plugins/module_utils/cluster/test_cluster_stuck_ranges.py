@@ -65,7 +65,9 @@ FOUR = [row(1, 0), row(2, 1), row(3, 2), row(4, 3, is_live=False, is_available=F
         ("/Min", "/Table/86", ()),
     ],
 )
-def test_range_contains_the_tables_between_its_keys(start: str, end: str, found: tuple[str, ...]) -> None:
+def test_tables_that_share_a_stuck_range_are_those_between_its_keys(
+    start: str, end: str, found: tuple[str, ...]
+) -> None:
     assert list_tables_sharing_range(start, end, {number: f"a.t{number}" for number in (84, 85, 86)}) == found
 
 
@@ -142,7 +144,7 @@ def test_restart_waits_for_replicas_unless_a_range_is_stuck(interval: str, may_p
     )
 
 
-def test_scale_in_is_refused_if_replicas_cannot_leave_the_node() -> None:
+def test_stuck_range_fails_gate_ranges_can_move_only_for_the_nodes_that_hold_it() -> None:
     whole = Range(75, "plant.states", frozenset({1, 2, 4}), 3, True, TABLES)
     known = engine_health([whole], settings=UNSPLIT, stores=[store(number) for number in (1, 2, 3, 4)])
     found = {item.name: item for item in scale.check_before_scale_in(live(4), known, 4, "kw-3")}

@@ -183,7 +183,9 @@ def test_no_further_log_of_a_pod_is_requested_if_its_kubelet_does_not_answer(wor
     assert sum(what.startswith("log of ") for what in create_bundle(world).missing) == requests
 
 
-def test_support_report_shows_running_and_completed_steps(world: WorldWithSecrets) -> None:
+def test_html_report_in_the_support_bundle_shows_running_and_completed_steps_without_secrets(
+    world: WorldWithSecrets
+) -> None:
     configmap = world[f"ConfigMap/{NAMES.journal}"]
     operation = Operation("upgrade", "ann", "2026-11-23T09:59:18Z", "upgrade/kw-1")
     configmap["data"] = replace(Journal.from_configmap(configmap), operation=operation).to_configmap_data()
@@ -204,7 +206,7 @@ def test_support_bundle_lists_objects_that_cannot_be_read(world: WorldWithSecret
         assert f"  {what}: {why}" in bundle.files["README.txt"]
 
 
-def test_cluster_that_cannot_be_read_is_not_reported_as_missing(world: WorldWithSecrets) -> None:
+def test_support_bundle_does_not_report_an_unreadable_cluster_as_missing(world: WorldWithSecrets) -> None:
     world.refuses = {"StatefulSet": KubeError(500, "InternalError", "etcd is slow")}
     bundle = create_bundle(world)
     assert bundle.headline == "The cluster's state could not be read" and "logs/kw-0/kaiwudb.log" in bundle.files
@@ -246,7 +248,9 @@ def test_support_bundle_is_created_even_if_every_request_is_forbidden(world: Wor
     assert {"Namespace", "StatefulSet", "Lease"} <= set(create_bundle(world).missing)
 
 
-def test_tolerant_client_returns_nothing_on_errors_except_for_leases_and_unknown_kinds(world: WorldWithSecrets) -> None:
+def test_client_of_the_support_bundle_returns_nothing_on_errors_except_for_leases_and_unknown_kinds(
+    world: WorldWithSecrets
+) -> None:
     client = TolerantClient(world, 60)  # type: ignore[arg-type]
     world.refuses = dict.fromkeys(("Namespace", "Service", "Lease"), KubeError(500, "InternalError", "etcd is slow"))
     world.refuses["Certificate"] = KubeError(404, "NotFound", "no such kind")
@@ -259,7 +263,9 @@ def test_tolerant_client_returns_nothing_on_errors_except_for_leases_and_unknown
 
 
 @pytest.mark.parametrize("option", ["log_lines", "max_runtime"])
-def test_module_applies_limits_unless_negative(world: WorldWithSecrets, monkeypatch, tmp_path, option) -> None:
+def test_support_bundle_module_applies_its_limits_and_refuses_negative_ones(
+    world: WorldWithSecrets, monkeypatch, tmp_path, option
+) -> None:
     def run(value: int) -> dict[str, Any]:
         options = {"name": "kw", "namespace": "db", "dest": f"{tmp_path}/x.tar.gz", option: value}
         params = ArgumentSpecValidator(kaiwudb_support_bundle.MODULE.arguments).validate(options).validated_parameters
@@ -293,7 +299,7 @@ def test_support_bundle_goes_to_a_file_or_an_existing_directory(tmp_path: Any) -
         destination(f"{tmp_path}/gone/")
 
 
-def test_report_can_be_written_to_an_s3_bucket(monkeypatch: pytest.MonkeyPatch) -> None:
+def test_report_of_the_support_bundle_can_be_written_to_an_s3_bucket(monkeypatch: pytest.MonkeyPatch) -> None:
     stored: dict[str, bytes] = {}
 
     class Store:

@@ -13,7 +13,7 @@ from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.clus
 GIB = 1024**3
 
 
-def test_size_of_a_volume_is_the_larger_one_of_requested_and_actual_size(clock: Clock) -> None:
+def test_measured_volume_use_takes_the_larger_one_of_requested_and_actual_size(clock: Clock) -> None:
     """A storage class may round the size up. While a volume is expanded, it is smaller than requested."""
     claims = [{**claim(0), "status": {"capacity": {"storage": "16Gi"}}}]
     claims += [{**claim(1), "status": {"capacity": {"storage": "5Gi"}}}]

@@ -63,13 +63,13 @@ def test_wait_continues_while_ranges_or_nodes_cannot_be_read(clock: Clock, found
     assert wait_in_healing_cluster(clock, found, answers=answers, include_down_nodes=False)[0]
 
 
-def test_progress_counts_a_range_once_if_it_is_both_unavailable_and_underreplicated() -> None:
+def test_wait_for_replicas_counts_a_range_once_if_it_is_both_unavailable_and_underreplicated() -> None:
     health = engine_health((*ranges((1, 2), 3), *ranges((1, 8, 9), 5)[3:]))
     verdict = check_missing_replicas(health, live(), Countdown("ranges", "r1"))
     assert (verdict.done, verdict.progress) == (False, "5 of 5 ranges left")
 
 
-def test_wait_gives_up_if_a_setting_keeps_a_range_from_being_copied() -> None:
+def test_wait_for_replicas_gives_up_if_a_setting_keeps_a_range_from_being_copied() -> None:
     one_copy = Range(75, "plant.states", frozenset({1}), 3, True, ("plant.states", "shop.events"))
     health = engine_health([one_copy], settings={"kv.kvserver.ts_split_interval": "10"})
     verdict = check_missing_replicas(health, live(), Countdown("ranges", "r1"))

@@ -59,7 +59,7 @@ def test_long_wait_reports_its_cause_once(clock: Clock) -> None:
     assert ctx.handover.lines == ["upgrade/kw-2   pod kw-2 is Pending"]
 
 
-def test_kubernetes_node_that_fails_during_a_wait_is_named_within_a_minute(clock: Clock) -> None:
+def test_wait_notices_within_a_minute_that_the_kubernetes_node_of_its_pod_has_failed(clock: Clock) -> None:
     ctx, client = context(clock, wait_timeout=600)
     ctx.observed = live()
     failed = clock.now + 40.0
@@ -113,7 +113,7 @@ def test_wait_for_a_pod_that_cannot_start_ends_soon_with_its_events_and_log(cloc
         (CRASH, "ERROR: permission denied", {"container_security_context": {"runAsUser": 7}}, "last log line"),
     ],
 )
-def test_permanent_failure_of_a_pod_names_the_log_error_or_the_option_to_correct(
+def test_wait_that_ends_on_a_permanent_pod_failure_names_the_log_error_or_the_option_to_correct(
     clock: Clock, verdict: Verdict, log: str, requested: dict[str, Any], advice: str
 ) -> None:
     ctx, client = context(clock, memory="64Gi", **requested)
@@ -130,7 +130,7 @@ def test_run_waits_longer_for_an_unbound_claim_of_a_local_volume(clock: Clock, s
     assert error.reason == "unschedulable" and until - 1 <= clock.now - 1000.0 <= until
 
 
-def test_time_before_giving_up_starts_again_if_the_error_disappears(clock: Clock) -> None:
+def test_wait_starts_its_time_before_giving_up_again_if_the_error_disappears(clock: Clock) -> None:
     """For example, ErrImagePull disappears for a moment and returns."""
     ctx, _client = context(clock)
     wait(ctx, PULL, PULL, PULL, NOT_YET, PULL, PULL, DONE)
@@ -145,7 +145,7 @@ def test_permanent_error_ends_the_wait_at_once(clock: Clock) -> None:
     assert clock.now == 1000.0 and error.value.facts["evidence"]["events"][0].startswith("could not be read: ")
 
 
-def test_crash_on_a_store_that_the_old_process_still_locks_is_waited_for(clock: Clock) -> None:
+def test_wait_continues_after_a_crash_on_a_store_that_the_old_process_still_locks(clock: Clock) -> None:
     """After a pod was deleted by force, the new one crashes until the old process has ended."""
     busy = "could not lock temporary directory /data, may still be in use: IO error: lock: Resource temporarily unavailable"
     ctx, client = context(clock, wait_timeout=60)
@@ -185,7 +185,7 @@ def test_missing_volume_directory_ends_the_wait_with_its_event(
         assert SECONDS_BEFORE_REPORT < clock.now - 1000 <= SECONDS_BEFORE_REPORT + 6
 
 
-def test_mount_error_of_a_helper_pod_ends_the_wait(clock: Clock) -> None:
+def test_wait_ends_early_with_the_mount_error_of_the_awaited_pod(clock: Clock) -> None:
     """Here, a file may have the name of the directory."""
     ctx, client = context(clock, wait_timeout=60)
     client.put({"kind": "Pod", "metadata": {"name": "kw.volume-2", "uid": "helper"}})
@@ -220,7 +220,9 @@ UNREADY = [pod(number, ready=False) for number in range(3)]
         pytest.param(without_engine(live()), "", id="pods-are-ready"),
     ],
 )
-def test_timeout_explains_why_no_pod_of_an_initialized_cluster_serves(clock: Clock, state: Observed, hint: str) -> None:
+def test_timeout_of_a_wait_explains_why_no_pod_of_an_initialized_cluster_serves(
+    clock: Clock, state: Observed, hint: str
+) -> None:
     ctx, _client = context(clock, wait_timeout=10)
     ctx.observed = state
     more = failure(wait, ctx, Verdict(False, "no answer")).remedy.partition("to continue.")[2]
@@ -237,7 +239,7 @@ def test_wait_shows_its_cause_or_progress_to_other_users_until_it_ends(clock: Cl
     assert [*shown, ctx.run_progress.waits] == [NOT_YET.why, "1 of 3 pods ready", ""]
 
 
-def test_timeout_of_a_node_that_reaches_no_peers_names_the_ports_to_allow(clock: Clock) -> None:
+def test_wait_that_times_out_names_the_ports_to_allow_if_the_node_reaches_no_peers(clock: Clock) -> None:
     """For example, a NetworkPolicy blocks all outgoing connections. The pod has no other visible problem."""
     ctx, client = context(clock, wait_timeout=60)
     client.log_text[False] = "* WARNING: The server appears to be unable to contact the other nodes in the\n" * 9
@@ -297,7 +299,7 @@ def test_wait_over_many_calls_is_reported_once_and_times_out(clock: Clock) -> No
     assert error.reason == "timeout" and 60 <= error.facts["waited"] < 70
 
 
-def test_time_before_giving_up_is_counted_over_several_calls(clock: Clock) -> None:
+def test_time_before_a_wait_gives_up_is_counted_over_several_calls(clock: Clock) -> None:
     silent = Verdict(False, "its Kubernetes node does not answer", "pod_stays", 60.0, "kw-2")
     began, handover = clock.now, Handover()
     for _call in range(10):
@@ -332,7 +334,7 @@ def test_second_wait_of_the_same_step_gets_the_full_timeout(clock: Clock) -> Non
     assert clock.now - began > 60 and error.facts["waited"] < 65
 
 
-def test_progress_of_several_pods_is_reported_when_it_changes(clock: Clock) -> None:
+def test_wait_reports_the_progress_of_several_pods_when_it_changes(clock: Clock) -> None:
     ctx, _client = context(clock)
 
     def progress_verdict(done: int) -> Verdict:

@@ -44,7 +44,7 @@ def test_healthy_cluster_is_checked_every_ten_seconds_until_the_time_is_over(clo
 
 
 @pytest.mark.parametrize("history", [[], [{"until": format_utc(Clock().time() - 600)}]])
-def test_cluster_without_a_recent_operation_is_checked_once(clock: Clock, history: list[Any]) -> None:
+def test_watch_checks_a_cluster_without_a_recent_operation_only_once(clock: Clock, history: list[Any]) -> None:
     read, calls = results_in_turn(clock, HEALTHY | {"journal": {"operation": None, "history": history}})
     watch.ensure_stays_healthy(read, 600, print)
     assert calls == [0]
@@ -56,7 +56,7 @@ def test_problem_that_is_gone_three_seconds_later_does_not_end_the_watch(clock: 
     assert calls == [0, 10, 13, 20]
 
 
-def test_dead_nodes_without_a_pod_do_not_count_as_restarted(clock: Clock) -> None:
+def test_watch_of_a_cluster_does_not_count_dead_nodes_without_a_pod_as_restarted(clock: Clock) -> None:
     before, after = (
         [{"pod": None, "started_at": time} for time in times] for times in (("07:00", "08:00"), ("07:00",))
     )

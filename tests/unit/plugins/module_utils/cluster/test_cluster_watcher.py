@@ -84,7 +84,7 @@ def record_snapshots(eu: watcher.Watcher) -> list[view.ClusterSnapshot]:
 # ---- Kubernetes
 
 
-def test_cluster_is_shown_only_when_its_database_was_queried_too(eu: watcher.Watcher):
+def test_watcher_shows_a_cluster_only_when_its_database_was_queried_too(eu: watcher.Watcher):
     assert eu._poll_database() == eu._poll_metrics() == 0.5, "they wait for the first read of Kubernetes"
     eu._poll_kubernetes()
     assert eu.build_cluster_data()["report"] is None and not eu.is_ready_to_show and eu._poll_metrics() == 0.5
@@ -131,7 +131,7 @@ def test_changed_pods_are_shown_at_once_without_those_of_other_tools(world: Worl
     assert list(eu._snapshot.objects.pods) == ["kw-0"] and eu._has_changed.is_set() and world.counts["reads"] == 0
 
 
-def test_operation_shows_what_its_run_waits_for(world: World, eu: watcher.Watcher):
+def test_live_page_reads_again_what_the_run_of_an_operation_waits_for(world: World, eu: watcher.Watcher):
     put_operation(world, UPGRADE)
     for waits in ("9 ranges left", "3 ranges left"):
         put_lock(world, "ann/1", waits)
@@ -171,7 +171,7 @@ def test_page_shows_the_last_error_until_the_next_successful_read(eu: watcher.Wa
     assert eu._poll_kubernetes() == 1.0 and eu.build_cluster_data()["trouble"] == ""
 
 
-def test_kubeconfig_is_read_again_after_its_token_was_refused(world: World, eu: watcher.Watcher, monkeypatch):
+def test_watcher_opens_a_new_client_after_its_token_was_refused(world: World, eu: watcher.Watcher, monkeypatch):
     opened, closed = [], []
     monkeypatch.setattr(watcher, "Client", lambda *_connection, **_limits: opened.append(world) or world)
     monkeypatch.setattr(world, "close", lambda: closed.append(world), raising=False)
@@ -230,7 +230,7 @@ def test_closed_page_queries_the_database_only_for_30_seconds_after_a_change(wor
 
 
 @pytest.mark.usefixtures("sql_session")
-def test_ranges_are_queried_soon_after_a_change(fleet: Fleet, eu: watcher.Watcher, clock: Clock):
+def test_watcher_queries_ranges_soon_after_a_change(fleet: Fleet, eu: watcher.Watcher, clock: Clock):
     queries = record_queries(
         eu, clock, 45, lambda at: fleet.render_page(OVERVIEW) and at == 34 and eu._has_changed.set()
     )
@@ -239,7 +239,7 @@ def test_ranges_are_queried_soon_after_a_change(fleet: Fleet, eu: watcher.Watche
 
 @pytest.mark.usefixtures("sql_session")
 @pytest.mark.parametrize(("rate", "query_count"), [(None, 2), (1.0, 1)])
-def test_slow_query_of_time_series_is_repeated_sooner_if_rates_are_missing(
+def test_live_page_repeats_a_slow_query_of_time_series_sooner_if_rates_are_missing(
     fleet: Fleet, eu, clock: Clock, monkeypatch, rate, query_count
 ):
     report = SeriesReport(1.0, (SeriesTable("plant", "meters", rate=rate),))
@@ -249,7 +249,7 @@ def test_slow_query_of_time_series_is_repeated_sooner_if_rates_are_missing(
 
 
 @pytest.mark.usefixtures("sql_session")
-def test_view_that_the_engine_lacks_is_reported_and_not_queried_again(fleet: Fleet, eu, clock: Clock, monkeypatch):
+def test_live_page_does_not_read_a_view_again_that_the_engine_lacks(fleet: Fleet, eu, clock: Clock, monkeypatch):
     run_queries = Engine.run_queries
 
     def refuse_jobs(engine: Engine, *queries: str, **options: Any) -> Any:
@@ -263,7 +263,7 @@ def test_view_that_the_engine_lacks_is_reported_and_not_queried_again(fleet: Fle
 
 
 @pytest.mark.parametrize("dead_nodes", [(), ("w1", "w2")])
-def test_time_series_are_queried_only_while_all_ranges_have_a_majority(world: World, fleet: Fleet, eu, dead_nodes):
+def test_watcher_queries_time_series_only_while_all_ranges_have_a_majority(world: World, fleet: Fleet, eu, dead_nodes):
     """Otherwise the query might never end."""
     for name in dead_nodes:
         world.node_dies(name)
@@ -274,7 +274,9 @@ def test_time_series_are_queried_only_while_all_ranges_have_a_majority(world: Wo
     assert ([item["name"] for item in insight["tables"]], insight["jobs"]) == (["accounts"] if dead_nodes else [], [])
 
 
-def test_missing_right_to_query_the_database_makes_the_state_unknown_and_not_bad(world: World, fleet: Fleet, eu):
+def test_live_page_reads_the_state_as_unknown_and_not_bad_without_the_right_to_query_the_database(
+    world: World, fleet: Fleet, eu
+):
     def refuse_exec(_verb: str, kind: str) -> None:
         if kind == "pods/exec":
             raise KubeError(403, "Forbidden", "ann cannot exec")
@@ -289,7 +291,7 @@ def test_missing_right_to_query_the_database_makes_the_state_unknown_and_not_bad
 
 
 @pytest.mark.parametrize(("queried_at", "tables"), [(0.0, None), (1.0, [])])
-def test_tables_are_listed_only_when_it_is_known_which_were_dropped(queried_at: float, tables: Any):
+def test_live_page_lists_tables_only_after_it_has_read_which_were_dropped(queried_at: float, tables: Any):
     snapshot, report = (
         view.ClusterSnapshot(engine=view.EngineAnswers(health=engine_health())),
         SeriesReport(queried_at, (), frozenset()),
@@ -299,7 +301,7 @@ def test_tables_are_listed_only_when_it_is_known_which_were_dropped(queried_at: 
 
 
 @pytest.mark.parametrize(("connections", "has_charts"), [((None, None), False), ((None, 3), True)])
-def test_charts_are_shown_without_sql_if_a_node_has_sent_metrics(connections: Any, has_charts: bool):
+def test_watcher_snapshot_gives_charts_without_sql_if_a_node_has_sent_metrics(connections: Any, has_charts: bool):
     snapshot = view.ClusterSnapshot(
         points=tuple(metrics.Point(1, None, None, None, count, None) for count in connections)
     )
@@ -355,13 +357,15 @@ def test_change_of_range_counts_in_the_metrics_wakes_the_database_queries(eu, po
     assert eu._has_changed.is_set() is has_changed
 
 
-def test_metrics_are_read_only_from_pods_with_an_http_port(world: World, eu: watcher.Watcher, poll_metrics):
+def test_watcher_reads_metrics_only_from_pods_with_an_http_port(world: World, eu: watcher.Watcher, poll_metrics):
     for name in ("Pod/kw-1", "Pod/kw-2"):
         world[name]["spec"]["containers"][0]["ports"] = []
     assert poll_metrics(3, eu.build_cluster_data) == [2, 2, 5] and eu._snapshot.points[-1].statements == 2
 
 
-def test_page_gets_the_nodes_error_counts_and_why_metrics_are_missing(eu: watcher.Watcher, poll_metrics, monkeypatch):
+def test_live_page_reads_the_error_counts_of_nodes_and_keeps_why_reading_metrics_failed(
+    eu: watcher.Watcher, poll_metrics, monkeypatch
+):
     def fail_to_read(reader: MetricsReader, _targets: Any) -> metrics.MetricsRound:
         reader.last_error = "kw-0: timed out"
         return 0.0, {}
@@ -372,7 +376,7 @@ def test_page_gets_the_nodes_error_counts_and_why_metrics_are_missing(eu: watche
     assert eu._snapshot.errors == (("42703", 5),) and "timed out" in str(eu._snapshot.missing)
 
 
-def test_sessions_to_nodes_get_the_certificates_once_they_were_read(eu: watcher.Watcher):
+def test_live_page_has_the_certificates_for_its_sessions_once_it_has_read_their_secret(eu: watcher.Watcher):
     assert eu._get_certificate_files() == {}
     eu._update_snapshot(objects=observed(manifests.build_secret(spec(), NAMES.certificates, {"ca.crt": "ours"})))
     assert eu._get_certificate_files() == {"ca.crt": "ours"}
@@ -448,7 +452,9 @@ def wait_until(condition: Callable[[], bool]) -> None:
         time.sleep(0.02)
 
 
-def test_unreachable_clusters_do_not_delay_others_and_all_threads_end(monkeypatch: pytest.MonkeyPatch):
+def test_live_page_reads_other_clusters_without_waiting_for_unreachable_ones_and_ends_all_threads(
+    monkeypatch: pytest.MonkeyPatch
+):
     timeout, earlier_threads = threading.Event(), set(threading.enumerate())
     monkeypatch.setattr(watcher, "Client", partial(EmptyKubernetes, timeout))
     hosts = {f"kw-{number}": "dead" if number % 2 else "alive" for number in range(24)}

@@ -94,7 +94,7 @@ def test_downgrade_is_refused_if_time_series_would_be_unreadable(
         assert [gate.name for gate in found if gate.name != "setting_lasts"] == names, case
 
 
-def test_refusal_of_a_downgrade_explains_the_reason_and_the_alternatives() -> None:
+def test_refused_downgrade_names_the_time_series_that_the_older_release_cannot_read_and_the_alternatives() -> None:
     ctx = context_with_settings(cluster_with_builds(*SAME), image=WAS, settings={"version": "20.1-3"})
     add_time_series_tables(ctx, "meters", "states", "a", "b", "c")
     (found,) = select_failed_gates(restart_gates.check_version_change_allowed(ctx))

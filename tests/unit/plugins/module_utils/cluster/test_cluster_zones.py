@@ -140,6 +140,6 @@ def test_constraints_are_read_from_zones() -> None:
     )
 
 
-def test_partitions_are_only_queried_if_one_sets_a_replica_count() -> None:
+def test_zones_need_partitions_only_if_one_of_them_sets_a_replica_count() -> None:
     assert has_partition_replica_counts([zone_row("plant.meters", 5, partition_name="p_low")])
     assert not has_partition_replica_counts([zone_row("plant.meters", 5), zone_row("plant.meters", partition_name="p")])

@@ -11,7 +11,9 @@ from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._common import 
 
 
 @pytest.mark.parametrize(("end", "seconds"), [(100.26, 0.3), (90.0, 0.0)], ids=["later", "clock set back"])
-def test_completed_step_has_its_duration_and_gates(end: float, seconds: float, monkeypatch: pytest.MonkeyPatch) -> None:
+def test_record_of_a_completed_step_in_the_handover_has_its_duration_and_gates(
+    end: float, seconds: float, monkeypatch: pytest.MonkeyPatch
+) -> None:
     handover = call.Handover(at={"id": "a", "since": 100.0}, proven={"quorum": "3 of 3"})
     monkeypatch.setattr(call, "time", SimpleNamespace(time=lambda: end))
     handover.record_completed_steps(["a"], str)

@@ -28,7 +28,7 @@ def test_path_becomes_absolute_with_home_and_variables_expanded(monkeypatch: pyt
     assert {text: parse_local_path("dest", text) for text in typed} == typed
 
 
-def test_file_gets_its_default_name_if_a_directory_is_given(tmp_path: Path) -> None:
+def test_local_path_of_a_directory_gets_the_default_file_name(tmp_path: Path) -> None:
     typed = {str(tmp_path): f"{tmp_path}/page.html", "/new/": "/new/page.html", "/new/a.html": "/new/a.html"}
     assert {text: parse_file_path("dest", text, "page.html") for text in typed} == typed
 

@@ -27,7 +27,7 @@ def test_parallel_writers_with_the_file_lock_lose_no_update(tmp_path):
     assert [item.name for item in tmp_path.iterdir()] == ["numbers"]
 
 
-def test_unwritable_path_is_refused_with_its_option(tmp_path):
+def test_lock_of_a_private_file_refuses_an_unwritable_path_with_its_option(tmp_path):
     with refuses_option("dest"), hold_file_lock(str(tmp_path / "missing" / "file")):
         pass
 

@@ -38,7 +38,9 @@ def test_invalid_quantity_is_refused(text: object) -> None:
         ("1", "1m", False), ("x", "x", False), ("1", "x", False), ("x", "1", False),
     ],
 )  # fmt: skip
-def test_quantities_are_compared_by_value(one: object, other: object, same: bool) -> None:
+def test_quantities_in_different_notations_are_the_same_if_their_values_are_equal(
+    one: object, other: object, same: bool
+) -> None:
     assert quantities.is_same_quantity(one, other) is same
 
 

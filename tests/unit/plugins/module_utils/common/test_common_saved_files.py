@@ -110,7 +110,7 @@ def mount_certificates_in_tmp_path(tmp_path: Path, monkeypatch: pytest.MonkeyPat
 
 
 @pytest.mark.parametrize("kind", KINDS)
-def test_file_is_read_the_same_in_utf8_utf16_and_with_any_line_ends(kind: str, tmp_path: Path) -> None:
+def test_every_kind_of_file_is_read_the_same_in_utf8_utf16_and_with_any_line_ends(kind: str, tmp_path: Path) -> None:
     text = KINDS[kind][0]
     wanted = write_and_read_as(kind, text.encode(), tmp_path)
     assert wanted
@@ -122,7 +122,7 @@ def test_file_is_read_the_same_in_utf8_utf16_and_with_any_line_ends(kind: str, t
 
 
 @pytest.mark.parametrize("kind", [kind for kind in KINDS if kind != "certificate of a backup's pod"])
-def test_file_without_a_known_encoding_is_refused(kind: str, tmp_path: Path) -> None:
+def test_every_kind_of_file_is_refused_without_a_known_encoding(kind: str, tmp_path: Path) -> None:
     for form, content in undecodable_forms(KINDS[kind][0]).items():
         if (kind, form) == ("manifest of a backup", "UTF-16 without a byte order mark"):
             continue  # its first characters tell, for it is JSON
@@ -151,11 +151,11 @@ def check_damaged_files_cause_no_crash(kind: str, seeds: range, folder: Path) ->
 
 
 @pytest.mark.parametrize("kind", KINDS)
-def test_damaged_file_is_refused_without_a_crash(kind: str, tmp_path: Path) -> None:
+def test_damaged_file_of_every_kind_is_refused_without_a_crash(kind: str, tmp_path: Path) -> None:
     check_damaged_files_cause_no_crash(kind, range(40), tmp_path)
 
 
 @pytest.mark.thorough
 @pytest.mark.parametrize("kind", KINDS)
-def test_many_damaged_files_are_refused_without_a_crash(kind: str, tmp_path: Path) -> None:
+def test_saved_files_of_every_kind_cause_no_crash_with_thousands_of_random_damages(kind: str, tmp_path: Path) -> None:
     check_damaged_files_cause_no_crash(kind, range(40, 4_000), tmp_path)

@@ -42,7 +42,7 @@ def test_undecodable_text_is_refused_with_its_position_and_probable_format(
     assert position in str(error.value)
 
 
-def test_too_large_file_is_refused_before_it_is_read(tmp_path: Path) -> None:
+def test_too_large_text_file_is_refused_before_it_is_read(tmp_path: Path) -> None:
     (tmp_path / "a.sql").write_bytes(b"x" * 2_000_001)
     assert read_text_file(str(tmp_path / "a.sql"), 2_000_001)
     with pytest.raises(ValueError, match=r"has 2 MB.* 1 MB"):

@@ -28,7 +28,7 @@ def test_time_is_parsed_in_all_usual_forms(typed: object) -> None:
     assert parse_time(typed).isoformat() == MEANT
 
 
-def test_fraction_of_a_second_is_parsed() -> None:
+def test_time_with_a_fraction_of_a_second_is_parsed() -> None:
     assert parse_time("2026-12-21 06:30:00.5").microsecond == 500_000
 
 

@@ -27,12 +27,12 @@ def test_list_is_parsed_from_text_and_json(typed: Any, entries: list[str]) -> No
     assert values.parse_list("x", typed) == entries == list(values.parse_text_list("x", typed))
 
 
-def test_seconds_are_parsed_from_numbers_and_durations() -> None:
+def test_duration_value_typed_as_a_number_or_with_units_is_parsed_to_seconds() -> None:
     assert [values.parse_seconds(text) for text in ("180", 180, " 3m\n", "3 min", "00:03:00")] == [180.0] * 5
     assert [values.parse_seconds(text) for text in ("-1", "x", None, True, "3 x")] == [None] * 5
     assert values.parse_seconds("0") == 0
 
 
-def test_refusal_of_a_text_that_is_no_dictionary_names_the_accepted_formats() -> None:
+def test_typed_value_that_is_no_list_or_dictionary_is_refused_with_the_accepted_formats() -> None:
     with refuses_option("x", "JSON or YAML"):
         values.parse_list_or_dict("x", "{a", dict)

@@ -87,7 +87,7 @@ def test_engine_command_uses_certificates_binary_and_port_of_the_pod() -> None:
         KubeError(0, "ConnectionFailed", "connection reset by peer"),  # the handshake of this call
     ],
 )
-def test_next_pod_is_tried_if_the_first_fails(failure: Answer) -> None:
+def test_call_of_the_engine_tries_the_next_pod_if_the_first_fails(failure: Answer) -> None:
     pods = FakePods(kw_0=failure, kw_1=succeed_with(STATUS))
     run = build_engine(pods)
     assert run.read_node_status()[0].id == 1
@@ -99,7 +99,7 @@ def test_next_pod_is_tried_if_the_first_fails(failure: Answer) -> None:
 @pytest.mark.parametrize(
     "failure", [KubeError(403, "Forbidden", "no"), KubeError(0, "ConnectionFailed", "refused", unsent=True)]
 )
-def test_api_error_that_affects_every_pod_is_not_retried(failure: KubeError) -> None:
+def test_engine_command_is_not_retried_after_an_api_error_that_affects_every_pod(failure: KubeError) -> None:
     pods = FakePods(kw_0=failure, kw_1=succeed_with(STATUS))
     with pytest.raises(KubeError):
         build_engine(pods).read_node_status()
@@ -113,7 +113,7 @@ def test_refused_engine_command_is_not_retried() -> None:
     assert pods.called_pods == ["kw-0"]
 
 
-def test_timeout_doubles_while_the_database_is_slow() -> None:
+def test_time_limit_of_engine_commands_doubles_while_the_database_is_slow() -> None:
     pods = FakePods(kw_0=[KILLED, KILLED, KILLED, succeed_with(STATUS)])
     busy = build_engine(pods, timeout=8.0)
     for seconds in (8, 16, 30):
@@ -124,7 +124,7 @@ def test_timeout_doubles_while_the_database_is_slow() -> None:
     assert [argv[3] for _pod, argv, _timeout in pods.calls] == ["8", "16", "30", "30", "8"]
 
 
-def test_timeout_does_not_grow_after_other_failures_or_an_explicit_limit() -> None:
+def test_engine_timeout_does_not_grow_after_other_failures_or_an_explicit_limit() -> None:
     pods = FakePods(kw_0=[KILLED, ExecResult(1, "", DIAL), succeed_with(STATUS)])
     engine = build_engine(pods, timeout=8.0)
     with fails_with("timeout"):
@@ -136,7 +136,7 @@ def test_timeout_does_not_grow_after_other_failures_or_an_explicit_limit() -> No
 
 
 @pytest.mark.parametrize(("seconds", "timeout"), [(3.9, 8), (4.0, 16)])
-def test_timeout_is_reset_only_by_an_answer_within_half_of_its_first_value(seconds: float, timeout: int) -> None:
+def test_engine_timeout_is_reset_only_by_an_answer_within_half_of_its_first_value(seconds: float, timeout: int) -> None:
     adaptive = AdaptiveTimeout(8)
     adaptive.double_after_timeout()
     adaptive.reset_if_answer_was_quick(seconds)
@@ -151,7 +151,7 @@ def test_no_further_pod_is_tried_after_the_total_timeout(monkeypatch: pytest.Mon
 
 
 @pytest.mark.parametrize(("failure", "reason"), [(KILLED, "timeout"), (CUT, "cut")])
-def test_write_that_may_have_run_is_not_repeated(failure: Answer, reason: str) -> None:
+def test_engine_command_with_a_write_that_may_have_run_is_not_repeated(failure: Answer, reason: str) -> None:
     pods = FakePods(kw_0=failure, kw_1=succeed_with("INSERT 1\n"))
     with fails_with(reason):
         build_engine(pods).run_sql_in_pod("INSERT INTO t VALUES (1)")
@@ -166,7 +166,9 @@ def test_write_that_may_have_run_is_not_repeated(failure: Answer, reason: str) -
         (FakePods(kw_0=[CUT, succeed_with(STATUS)], kw_1=CUT), ["kw-0", "kw-1", "kw-0"]),
     ],
 )
-def test_query_is_repeated_once_if_the_connection_to_every_pod_was_lost(pods: FakePods, called_pods: list[str]) -> None:
+def test_engine_command_that_reads_is_repeated_once_if_the_connection_to_every_pod_was_lost(
+    pods: FakePods, called_pods: list[str]
+) -> None:
     assert build_engine(pods).read_node_status()[0].id == 1 and pods.called_pods == called_pods
 
 
@@ -174,7 +176,9 @@ def test_query_is_repeated_once_if_the_connection_to_every_pod_was_lost(pods: Fa
     ("failure", "called_pods"),
     [(CUT, ["kw-0", "kw-1", "kw-0", "kw-1"]), (ExecResult(1, "", DIAL), ["kw-0", "kw-1"]), (KILLED, ["kw-0", "kw-1"])],
 )
-def test_query_that_fails_everywhere_ends_with_an_error(failure: Answer, called_pods: list[str]) -> None:
+def test_engine_command_that_fails_in_every_pod_ends_with_an_engine_error(
+    failure: Answer, called_pods: list[str]
+) -> None:
     pods = FakePods(kw_0=failure, kw_1=failure)
     with pytest.raises(EngineError):
         build_engine(pods).read_node_status()
@@ -191,7 +195,7 @@ def test_query_that_fails_everywhere_ends_with_an_error(failure: Answer, called_
         KubeError(0, "ExecFailed", 'unable to upgrade connection: container not found ("kaiwudb")'),
     ],
 )
-def test_init_with_unknown_outcome_is_not_sent_to_another_pod(failure: Answer) -> None:
+def test_engine_command_init_with_unknown_outcome_is_not_sent_to_another_pod(failure: Answer) -> None:
     pods = FakePods(kw_0=failure, kw_1=succeed_with(""))
     assert build_engine(pods).initialize_cluster("kw-0")[0] == "not_ready" and pods.called_pods == ["kw-0"]
 
@@ -203,18 +207,18 @@ def test_init_with_unknown_outcome_is_not_sent_to_another_pod(failure: Answer) -
         (ExecResult(127, "", "timeout: failed to run command '/x': No such file or directory\n"), "binary_missing"),
     ],
 )
-def test_init_fails_if_exec_is_forbidden_or_the_binary_is_missing(failure: Answer, reason: str) -> None:
+def test_engine_command_init_fails_if_exec_is_forbidden_or_the_binary_is_missing(failure: Answer, reason: str) -> None:
     with fails_with(reason):
         build_engine(FakePods(kw_0=failure)).initialize_cluster("kw-0")
 
 
-def test_write_goes_to_the_next_pod_if_the_first_refused_the_connection() -> None:
+def test_engine_command_that_writes_goes_to_the_next_pod_if_the_first_refused_the_connection() -> None:
     pods = FakePods(kw_0=ExecResult(1, "", DIAL), kw_1=succeed_with("INSERT 1\n"))
     assert build_engine(pods).run_sql_in_pod("INSERT INTO t VALUES (1)") == "INSERT 1\n"
     assert pods.calls[1][1][-1] == "--execute=INSERT INTO t VALUES (1)"
 
 
-def test_query_without_a_running_pod_fails() -> None:
+def test_engine_command_without_a_running_pod_fails() -> None:
     with fails_with("no_pod"):
         Engine(PROFILES["kwdb"], FakePods(), list).read_node_status()
 
@@ -226,7 +230,7 @@ def test_decommission_does_not_wait_and_reports_remaining_replicas() -> None:
     assert pods.calls[0][1][5:9] == ["node", "decommission", "4", "--wait=none"]
 
 
-def test_decommission_without_a_node_id_is_refused() -> None:
+def test_engine_command_decommission_is_refused_without_a_node_id() -> None:
     with pytest.raises(ValueError, match="no node id"):
         build_engine(FakePods(kw_0=succeed_with(TABLE))).decommission([])
 
@@ -241,7 +245,7 @@ def test_decommission_without_a_node_id_is_refused() -> None:
         (lambda e: e.read_setting("version"), "version\n", ""),
     ],
 )
-def test_node_id_cluster_id_setting_and_rows_are_read_from_csv(
+def test_engine_calls_return_node_id_cluster_id_setting_and_rows(
     query: Callable[[Engine], object], stdout: str, answer: object
 ) -> None:
     assert query(build_engine(FakePods(kw_0=succeed_with(stdout)))) == answer
@@ -250,12 +254,12 @@ def test_node_id_cluster_id_setting_and_rows_are_read_from_csv(
 @pytest.mark.parametrize(
     "query", [lambda e: e.read_node_id("kw-0"), lambda e: e.read_cluster_id("kw-0"), lambda e: e.read_node_status()]
 )
-def test_unreadable_output_is_an_error(query: Callable[[Engine], object]) -> None:
+def test_call_of_the_engine_with_unreadable_output_fails_and_names_the_pod(query: Callable[[Engine], object]) -> None:
     with fails_with("output", pod="kw-0"):
         query(build_engine(FakePods(kw_0=succeed_with("x\ny\n"))))
 
 
-def test_query_whose_output_was_lost_is_repeated_once() -> None:
+def test_engine_command_whose_output_was_lost_is_repeated_once() -> None:
     """A busy machine can lose the output of a command in a pod, although the command succeeds."""
     assert build_engine(FakePods(kw_0=[succeed_with(""), succeed_with("node_id\n3\n")])).read_node_id("kw-0") == 3
     assert build_engine(FakePods(kw_0=[succeed_with(""), succeed_with("a\n1\n")])).run_queries("SELECT a") == [
@@ -289,7 +293,7 @@ class FakeSession:
         return next(rows for word, rows in self.answers.items() if word in statement)
 
 
-def test_queries_over_a_session_start_no_process_in_a_pod() -> None:
+def test_engine_calls_no_command_line_in_a_pod_if_it_has_an_sql_session() -> None:
     pods = FakePods(kw_0=succeed_with(""))
     session = FakeSession(
         gossip_liveness=[{"node_id": "4", "expiration": "9.5,0", "now": "9.1", "decommissioning": "true"}],
@@ -304,13 +308,13 @@ def test_queries_over_a_session_start_no_process_in_a_pod() -> None:
     assert pods.calls == []
 
 
-def test_command_line_is_used_if_no_session_is_possible() -> None:
+def test_engine_is_called_by_its_command_line_if_no_sql_session_is_possible() -> None:
     session = FakeSession()
     run = build_engine(FakePods(kw_0=succeed_with(STATUS)), query_session=session)
     assert [run.read_node_status()[0].id, run.read_node_status()[0].id] == [1, 1] and session.queries == 1
 
 
-def test_query_for_one_pod_does_not_use_the_session() -> None:
+def test_engine_reads_the_node_id_of_a_pod_by_its_command_line_and_not_over_the_session() -> None:
     pods, session = FakePods(kw_0=succeed_with("node_id\n3\n")), FakeSession(node_id=[{"node_id": "1"}])
     assert build_engine(pods, query_session=session).read_node_id("kw-0") == 3 and session.queries == 0
 
@@ -323,5 +327,7 @@ def test_query_for_one_pod_does_not_use_the_session() -> None:
         ("decommissioning\nkaiwudb_kubernetes_next\n1\nrange_id\n", (False, 0)),
     ],
 )
-def test_replicas_of_a_decommissioning_node_are_counted(stdout: str, state: tuple[bool, int]) -> None:
+def test_engine_call_for_the_decommission_state_counts_the_replicas_of_the_node(
+    stdout: str, state: tuple[bool, int]
+) -> None:
     assert build_engine(FakePods(kw_0=succeed_with(stdout))).read_decommission_state(4) == state

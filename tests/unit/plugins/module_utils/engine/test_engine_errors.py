@@ -35,14 +35,14 @@ def test_error_output_is_converted_to_a_reason_code(name: str, reason: str, text
     assert error is not None and error.reason == reason and text in error.text
 
 
-def test_sqlstate_detail_and_hint_are_parsed() -> None:
+def test_sqlstate_detail_and_hint_are_parsed_from_the_error_output_of_an_engine_command() -> None:
     error = errors.find_command_error(read_recorded_result("sql_syntax"))
     assert error is not None and (error.sqlstate, error.detail) == ("42601", "source SQL:")
     error = errors.find_command_error(read_recorded_result("init_already"))
     assert error is not None and error.hint == "Please ensure all your start commands are using --join."
 
 
-def test_successful_output_is_no_error() -> None:
+def test_output_of_a_successful_engine_command_has_no_error() -> None:
     assert errors.find_command_error(read_recorded_result("node_status")) is None
     assert errors.find_command_error(read_recorded_result("decommission_again")) is None
 
@@ -85,6 +85,6 @@ def test_crash_cause_is_found_in_the_log_of_a_container(log: str, why: str, line
     assert (cause, len(kept)) == (why, lines)
 
 
-def test_error_message_has_pod_and_sqlstate_if_they_are_known() -> None:
+def test_engine_error_message_has_pod_and_sqlstate_if_they_are_known() -> None:
     assert str(errors.EngineError("sql", "no", "kw-0", "sql", "42601")) == "sql at kw-0: no (SQLSTATE 42601) [sql]"
     assert str(errors.EngineError("no_pod", "no")) == "engine: no [no_pod]"

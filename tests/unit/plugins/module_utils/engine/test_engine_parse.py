@@ -48,7 +48,7 @@ def build_rows_from_gossip(**liveness: str | None) -> list[parse.NodeRow]:
     )
 
 
-def test_node_status_from_sql_is_the_same_as_from_the_command() -> None:
+def test_node_status_parsed_from_gossip_rows_equals_that_from_the_output_of_the_command() -> None:
     rows = parse_recorded_status("node_status_decommission")
     assert build_rows_from_gossip() == [rows[0], rows[-1]]
 
@@ -78,7 +78,7 @@ def test_node_missing_in_gossip_nodes_is_listed_without_address_and_replicas() -
 # ---- several results
 
 
-def test_output_with_several_results_is_split() -> None:
+def test_csv_output_of_the_engine_with_several_results_is_split() -> None:
     """One has no rows, one has a value with two lines, and one has a row that looks empty."""
     text = 'a,b\n1,"two\nlines"\n{0}\n1\nc\n{0}\n1\nd\n""\n'.format(parse.NEXT.split()[-1])
     assert parse.parse_csv_results(text, 3) == [[{"a": "1", "b": "two\nlines"}], [], [{"d": ""}]]
@@ -93,12 +93,12 @@ def test_output_with_too_few_results_is_an_error(text: str, count: int) -> None:
 @pytest.mark.parametrize(
     "text", ["id,is_live\n1\n", "id,gossiped_replicas\n1,x\n", "id,is_live\n1,perhaps\n", "address\nkw-0:26257\n"]
 )
-def test_unexpected_node_status_is_an_error(text: str) -> None:
+def test_parsing_of_an_unexpected_node_status_is_an_error(text: str) -> None:
     with pytest.raises(parse.OutputError):
         parse.parse_node_status(text)
 
 
-def test_csv_values_are_parsed() -> None:
+def test_csv_output_of_the_engine_is_parsed_with_nulls_commas_quotes_and_line_breaks() -> None:
     row = parse.parse_csv_rows(read_recorded_result("sql_types").stdout)[0]
     assert row["a"] is None and row["b"] is None  # the text 'NULL' cannot be told from NULL here
     assert row["c"] == "x,y" and row["d"] == "line1\nline2" and row["l"] == 'a"b' and row["f"] == "1.50"

@@ -90,7 +90,9 @@ def test_versions_are_the_same_release_if_the_numbers_that_both_have_are_equal(
         ("kwdb", (1, 9), ""), ("kwdb", None, ""), ("bini", (2, 0), ""), ("bini", (3, 2, 1), ""), ("bini", None, ""),
     ],
 )  # fmt: skip
-def test_cluster_version_follows_from_the_release(profile: str, version: tuple[int, ...] | None, known: str) -> None:
+def test_newest_cluster_version_of_a_release_is_taken_from_its_engine_profile(
+    profile: str, version: tuple[int, ...] | None, known: str
+) -> None:
     assert profiles.find_newest_cluster_version(PROFILES[profile], version) == known
 
 
@@ -110,7 +112,7 @@ def test_cluster_versions_increase_with_releases() -> None:
         ("20.1-9", "20.1-10", True), ("20.1-10", "20.1-9", False), ("19.2-14", "20.1", True), ("20.2", "20.1-3", False), ("20.1-3", "", False),
     ],
 )  # fmt: skip
-def test_cluster_versions_are_compared_by_number(one: str, other: str, older: bool) -> None:
+def test_engine_profiles_compare_cluster_versions_by_number(one: str, other: str, older: bool) -> None:
     assert profiles.is_older_cluster_version(one, other) is older
 
 
@@ -122,7 +124,7 @@ def test_cluster_versions_are_compared_by_number(one: str, other: str, older: bo
         ((3, 2, 2), (3, 2, 1), []), ((3, 2, 1), (3, 2, 1), []), ((3, 1, 0), (3, 2, 1), []), (None, (3, 1, 0), []), ((3, 2, 1), None, []),
     ],
 )  # fmt: skip
-def test_downgrade_lists_time_series_formats_that_the_older_release_cannot_read(
+def test_engine_profile_lists_the_time_series_formats_that_are_unreadable_after_a_downgrade(
     source: tuple[int, ...] | None, target: tuple[int, ...] | None, since: list[tuple[int, ...]]
 ) -> None:
     assert [each.since for each in profiles.list_unreadable_series_formats(PROFILES["kwdb"], source, target)] == since

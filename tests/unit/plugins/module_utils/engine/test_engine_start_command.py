@@ -89,7 +89,7 @@ def test_binary_and_tls_settings_are_parsed_from_a_generated_start_command(
         )
 
 
-def test_pod_deletes_old_log_files_of_time_series(tmp_path: Path) -> None:
+def test_script_around_the_start_command_deletes_old_log_files_of_time_series(tmp_path: Path) -> None:
     logs = tmp_path / "logs"
     logs.mkdir()
     for age, size in enumerate((30, 60, 20, 1)):

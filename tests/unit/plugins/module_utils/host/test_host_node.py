@@ -190,7 +190,7 @@ def test_free_space_is_that_of_the_nearest_existing_directory(tmp_path: Path, mo
     assert node._read_free_bytes(str(tmp_path / "a" / "b")) == node._read_free_bytes(str(tmp_path)) == 7
 
 
-def test_new_files_are_readable_whatever_the_umask_is(machine: Machine) -> None:
+def test_preparation_of_a_disk_makes_directories_and_fstab_readable_whatever_the_umask_is(machine: Machine) -> None:
     before = os.umask(0o077)
     try:
         assert machine.prepare_disk(directories=("db.kw-0",))["changed"]
@@ -202,7 +202,9 @@ def test_new_files_are_readable_whatever_the_umask_is(machine: Machine) -> None:
     assert modes == [0o755, 0o755, 0o644]
 
 
-def test_owner_and_group_are_changed_only_if_they_are_given(machine: Machine, monkeypatch: pytest.MonkeyPatch) -> None:
+def test_ownership_step_calls_chown_only_with_the_owner_or_group_that_is_given(
+    machine: Machine, monkeypatch: pytest.MonkeyPatch
+) -> None:
     changed: list[tuple[str, int, int]] = []
     monkeypatch.setattr(os, "chown", lambda *how: changed.append(how))
     for options in ({"owner": 7}, {"group": 0}):
@@ -210,7 +212,9 @@ def test_owner_and_group_are_changed_only_if_they_are_given(machine: Machine, mo
     assert changed == [("/x", 7, -1), ("/x", -1, 0)]
 
 
-def test_disk_that_gets_a_filesystem_after_planning_is_not_formatted(machine: Machine, monkeypatch: pytest.MonkeyPatch) -> None:
+def test_disk_that_gets_a_filesystem_after_planning_is_not_formatted(
+    machine: Machine, monkeypatch: pytest.MonkeyPatch
+) -> None:
     """mkfs.ext4 overwrites existing data if there is no terminal to ask."""
     write = machine.node._write_fstab
 
@@ -301,7 +305,7 @@ def test_mount_by_systemd_in_the_meantime_is_no_error(machine: Machine, monkeypa
     assert result["failed"] and result["reason"] == "command_failed" and "wrong fs type" in result["msg"]
 
 
-def test_ownership_is_changed_after_the_mount(machine: Machine) -> None:
+def test_preparation_of_a_disk_changes_the_ownership_after_the_mount(machine: Machine) -> None:
     machine.prepare_disk()
     machine.mounted = False
     owner, group = os.getuid(), os.getgid()
@@ -322,7 +326,7 @@ def test_second_preparation_of_a_node_at_the_same_time_is_refused(machine: Machi
         pass
 
 
-def test_file_is_refused_as_a_device(machine: Machine, tmp_path: Path) -> None:
+def test_reading_the_state_of_a_nodes_disk_refuses_a_file_as_the_device(machine: Machine, tmp_path: Path) -> None:
     with fails_with("device_kind"):
         machine.node.read_state(StorageSpec(str(machine.path), device=str(machine.fstab)))
     assert machine.node.read_state(StorageSpec(str(machine.path), device=str(tmp_path / "none"))).device is None
@@ -338,7 +342,9 @@ def test_file_is_refused_as_a_device(machine: Machine, tmp_path: Path) -> None:
         (".hidden", False, ""),
     ],
 )
-def test_directory_with_only_lost_and_found_counts_as_empty(tmp_path: Path, name: str, empty: bool, aside: str) -> None:
+def test_directory_on_the_host_with_only_lost_and_found_is_read_as_empty(
+    tmp_path: Path, name: str, empty: bool, aside: str
+) -> None:
     (tmp_path / name).mkdir()
     state = node._read_path_state(str(tmp_path), aside)
     assert state is not None and (state.kind, state.empty) == ("directory", empty)
@@ -369,7 +375,7 @@ def test_synchronisation_of_the_clock_is_read_from_the_kernel(
     assert node.is_clock_synchronised() is expected
 
 
-def test_module_options_are_parsed_with_owner_and_group_by_name_or_number() -> None:
+def test_options_for_the_preparation_of_a_disk_accept_owner_and_group_by_name_or_number() -> None:
     params = {name: option.get("default") for name, option in module.ARGUMENTS.items()}
     given = {"owner": "root", "group": "0", "device": "/dev/sdz", "mount_options": [" noatime"], "min_free": "1Ki"}
     assert module.parse_storage_spec(params | given) == StorageSpec(

@@ -120,7 +120,7 @@ def test_valid_lines_of_fstab_are_read() -> None:
     )
 
 
-def test_adding_or_replacing_an_fstab_entry_keeps_all_other_lines() -> None:
+def test_fstab_text_keeps_all_other_lines_when_an_entry_is_added_or_replaced() -> None:
     entry = FstabEntry("UUID=3", "/data/new one", "ext4", ("noatime", "nofail"), 0, 2)
     line = "UUID=3 /data/new\\040one ext4 noatime,nofail 0 2\n"
     assert parse.replace_fstab_entry(FSTAB, entry) == FSTAB + line
@@ -133,7 +133,7 @@ def test_adding_or_replacing_an_fstab_entry_keeps_all_other_lines() -> None:
     )
 
 
-def test_fstab_with_special_blanks_and_line_ends_is_kept() -> None:
+def test_fstab_is_parsed_only_at_spaces_tabs_and_line_feeds_and_its_other_lines_are_kept() -> None:
     """Like mount, the parser separates only at spaces, tabs and line feeds. All other lines stay the same, byte for byte."""
     text = "# disks\x0cof the team\r\nUUID=1 / ext4 defaults 0 1\r\nUUID=2 /data/a\u00a0b ext4 defaults 0 2\r\n"
     assert [(entry.target, entry.passno) for entry in parse.parse_fstab(text)] == [("/", 1), ("/data/a\u00a0b", 2)]
@@ -142,7 +142,7 @@ def test_fstab_with_special_blanks_and_line_ends_is_kept() -> None:
     assert parse.parse_mountinfo("2 1 7:1 / /data/a\u00a0b rw - ext4 /dev/loop1 rw\n")[0].target == "/data/a\u00a0b"
 
 
-def test_planned_fstab_entry_is_written_as_a_comment_and_later_replaced() -> None:
+def test_planned_fstab_entry_is_a_comment_that_is_parsed_back_and_later_replaced() -> None:
     entry = FstabEntry("UUID=3", "/data", "ext4", ("nofail",), 0, 2)
     with_intent = parse.replace_fstab_entry(FSTAB, entry, as_comment=True)
     assert with_intent == FSTAB + "# kaiwudb_host_storage makes: UUID=3 /data ext4 nofail 0 2\n"

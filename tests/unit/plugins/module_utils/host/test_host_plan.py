@@ -121,7 +121,7 @@ def test_prepared_node_needs_no_step() -> None:
     assert plan.steps == () and plan.warnings == () and plan.mount == MOUNTED
 
 
-def test_node_with_volumes_in_use_needs_no_step() -> None:
+def test_plan_for_a_disk_has_no_step_while_its_volumes_are_in_use() -> None:
     """While pods run, the kubelet mounts directories of the device elsewhere, and the path is not empty."""
     bound = Mount("/var/lib/kubelet/pods/1/volumes/kubernetes.io~local-volume/db.kw-0", "/dev/sdb", "ext4", "8:16")
     state = prepared_state(
@@ -140,7 +140,9 @@ def test_node_with_volumes_in_use_needs_no_step() -> None:
     ],
     ids=["killed before the filesystem", "killed before anything"],
 )
-def test_run_killed_before_it_created_the_filesystem_is_continued(fstab: str, left: list[str]) -> None:
+def test_disk_plan_has_the_remaining_steps_of_a_run_killed_before_it_created_the_filesystem(
+    fstab: str, left: list[str]
+) -> None:
     plan = plan_storage(disk_spec(), host_state(fstab=fstab, path=EMPTY), "NEW")
     assert [step.id for step in plan.steps] == left
     assert plan.steps[-2].entry.source == ("UUID=NOTED" if "NOTED" in fstab else "UUID=NEW")
@@ -158,7 +160,7 @@ def test_recorded_uuid_is_not_reused_if_another_device_has_it() -> None:
         assert {step.entry.source for step in plan.steps if step.entry} == {f"UUID={uuid}"}
 
 
-def test_run_killed_after_it_created_the_filesystem_is_continued() -> None:
+def test_plan_for_a_disk_with_a_new_filesystem_has_only_the_steps_that_a_killed_run_left() -> None:
     assert step_ids(disk_spec(), unmounted_state(fstab=SYSTEM + INTENT)) == ["fstab", "mount"]
     assert step_ids(disk_spec(), unmounted_state()) == ["mount"]
     assert step_ids(disk_spec(owner=7, directories=("a",)), unmounted_state()) == ["mount"]
@@ -242,7 +244,7 @@ def test_device_that_fstab_mounts_elsewhere_is_refused() -> None:
         check_refusal(disk_spec(), replace(elsewhere, mounts=(ROOT, MOUNTED)), "fstab", "device")
 
 
-def test_missing_mkfs_program_is_reported_with_its_package() -> None:
+def test_plan_for_a_disk_is_refused_with_the_package_of_a_missing_mkfs_program() -> None:
     check_refusal(disk_spec(fstype="xfs"), host_state(tools=("mkfs.ext4",)), "no_tool", "fstype", "xfsprogs")
     assert step_ids(disk_spec(), unmounted_state(tools=())) == ["mount"]
 
@@ -276,12 +278,12 @@ def test_mount_over_a_directory_with_files_is_refused() -> None:
         check_refusal(disk_spec(), state, "path_not_empty", "path")
 
 
-def test_path_that_is_no_directory_is_refused() -> None:
+def test_host_storage_plan_refuses_a_path_that_is_no_directory() -> None:
     check_refusal(disk_spec(), host_state(path=PathState("file")), "path_kind", "path")
     check_refusal(directory_spec(), host_state(real_path="/mnt/big"), "path_kind", "path", "/mnt/big")
 
 
-def test_path_whose_disk_is_not_mounted_is_refused() -> None:
+def test_disk_plan_refuses_a_path_whose_disk_is_in_fstab_but_not_mounted() -> None:
     check_refusal(directory_spec(), host_state(fstab=LINE, path=EMPTY), "not_mounted", "path", "UUID=OLD")
 
 
@@ -318,7 +320,7 @@ def test_path_without_a_device_is_created_and_gets_its_owner_and_mode() -> None:
     assert step_ids(directory_spec(owner=0, group=0, mode=0o755), host_state(path=EMPTY)) == []
 
 
-def test_path_on_nfs_causes_a_warning_and_on_tmpfs_is_refused() -> None:
+def test_host_storage_plan_warns_of_a_path_on_nfs_and_refuses_one_on_tmpfs() -> None:
     nfs = Mount("/data", "nas:/x", "nfs4", "0:60")
     (warning,) = plan_storage(directory_spec(), host_state(mounts=(ROOT, nfs)), "NEW").warnings
     assert warning.startswith("path: ") and "nfs4" in warning
@@ -333,7 +335,7 @@ def test_path_on_nfs_causes_a_warning_and_on_tmpfs_is_refused() -> None:
 # ---- directories of volumes, space, the node
 
 
-def test_directory_of_a_new_volume_must_be_empty() -> None:
+def test_disk_preparation_is_refused_if_a_new_directory_is_not_empty_or_a_directory_is_a_link() -> None:
     full = prepared_state(children={"a": replace(EMPTY, empty=False)})
     check_refusal(disk_spec(new_directories=("a",)), full, "directory_not_empty", "new_directories")
     assert step_ids(disk_spec(directories=("a",)), full) == []
@@ -343,7 +345,7 @@ def test_directory_of_a_new_volume_must_be_empty() -> None:
     check_refusal(disk_spec(directories=("a",)), linked, "path_kind", "directories")
 
 
-def test_too_little_space_is_refused_for_new_directories_and_otherwise_only_a_warning() -> None:
+def test_disk_plan_refuses_too_little_space_for_new_directories_and_otherwise_only_warns() -> None:
     check_refusal(disk_spec(min_free=200 * GIB), host_state(), "too_small", "min_free", "100.0 GiB free")
     assert step_ids(disk_spec(min_free=100 * GIB), host_state())[0] == "directory"
     check_refusal(disk_spec(min_free=60 * GIB, new_directories=("a",)), prepared_state(), "too_small", "min_free")
@@ -362,7 +364,7 @@ def test_too_little_space_is_refused_for_new_directories_and_otherwise_only_a_wa
         ("clock", {"synchronised": None}, "clock", "does not report"),
     ],
 )
-def test_huge_pages_and_clock_cause_a_warning_or_an_error_as_requested(
+def test_plan_for_a_disk_warns_of_huge_pages_and_clock_or_refuses_as_requested(
     reason: str, facts: dict[str, Any], name: str, finding: str
 ) -> None:
     (warning,) = plan_storage(disk_spec(), prepared_state(**facts), "NEW").warnings
@@ -398,7 +400,7 @@ def test_valid_host_storage_options_are_accepted() -> None:
     refuse_invalid_spec(disk_spec(max_map_count=65530))
 
 
-def test_quantities_and_file_modes_are_parsed() -> None:
+def test_options_min_free_and_mode_of_a_disk_preparation_are_parsed_or_refused() -> None:
     assert [parse_bytes("min_free", size) for size in ("1.5Gi", "0", "")] == [3 * GIB // 2, 0, None]
     assert parse_optional_file_mode("0750") == 0o750 and parse_optional_file_mode(None) is None
     for bad in ("750", "488", "0800", "u=rwx", "00750"):

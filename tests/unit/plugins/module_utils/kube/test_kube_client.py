@@ -236,7 +236,7 @@ def test_failed_precondition_of_a_patch_is_a_conflict(api: Api) -> None:
             api.client().patch("StatefulSet", "kw", "db", body, type=how)  # type: ignore[arg-type]
 
 
-def test_delete_sends_its_options(api: Api) -> None:
+def test_client_sends_grace_period_propagation_and_uid_with_a_delete(api: Api) -> None:
     assert api.client().delete("Pod", "a", "db", grace=1, propagation="Orphan", uid="u") is True
     assert api.requests[0].body == {
         "apiVersion": "v1",
@@ -297,7 +297,7 @@ def test_eviction_is_limited_to_the_uid_of_the_pod(api: Api) -> None:
     assert body == {"apiVersion": "policy/v1", "kind": "Eviction", "metadata": POD["metadata"], **options}
 
 
-def test_eviction_refused_by_a_disruption_budget_is_not_retried(api: Api) -> None:
+def test_client_does_not_retry_an_eviction_that_a_disruption_budget_refuses(api: Api) -> None:
     why = "Cannot evict pod as it would violate the pod's disruption budget."
     api.answers = [error_status(429, "TooManyRequests", why)]
     with fails_with("TooManyRequests", status=429):
@@ -313,7 +313,7 @@ def test_eviction_refused_by_a_disruption_budget_is_not_retried(api: Api) -> Non
         "failed to convert new object: quantities",
     ],
 )
-def test_permanent_server_error_is_not_retried(api: Api, message: str) -> None:
+def test_client_does_not_retry_a_permanent_error_of_the_api_server(api: Api, message: str) -> None:
     """Its status is 500, as if the server had a temporary problem."""
     api.answers = [error_status(500, "Unknown", message)]
     with pytest.raises(KubeError, match=message):
@@ -407,14 +407,14 @@ def test_forbidden_request_is_reported_with_the_missing_right(
         (ValueError("cause"), "ConnectionFailed", False),  # it may quote a header with a token
     ],
 )
-def test_connection_error_gets_a_reason_and_quotes_its_cause_if_that_is_safe(
+def test_failed_request_to_the_api_server_gets_a_reason_and_quotes_its_cause_if_that_is_safe(
     error: Exception, reason: str, is_quoted: bool
 ) -> None:
     found_reason, message, unsent = answers.classify_connection_error(error, "https://k", 30)
     assert (found_reason, "cause" in message, unsent) == (reason, is_quoted, False)
 
 
-def test_open_connections_are_closed_when_the_client_certificate_changes(api: Api) -> None:
+def test_connections_to_the_api_server_are_closed_when_the_client_certificate_changes(api: Api) -> None:
     ca = create_ca("ca", days=1, now=datetime.now(timezone.utc))
     login = Identity(lambda: Credentials(certificate=ca.certificate + ca.key))
     transport = Transport(Connection(api.url, login, TlsSettings()))
@@ -451,7 +451,9 @@ def test_tls_verifies_the_server_and_sends_the_client_certificate(api: Api, tmp_
 
 
 @pytest.mark.parametrize(("login", "header"), [("", None), ("me@", "Basic bWU6"), ("me:a%40b@", "Basic bWU6YUBi")])
-def test_proxy_gets_plain_requests_whole_and_tunnels_tls(api: Api, refusing_url: str, login: str, header: Any) -> None:
+def test_client_sends_plain_requests_whole_to_a_proxy_and_tunnels_tls(
+    api: Api, refusing_url: str, login: str, header: Any
+) -> None:
     proxy, address = api.url.replace("//", f"//{login}"), refusing_url.removeprefix("http://")
     api.answers = [(200, {}), (403, b"")]
     Client({"host": refusing_url, "proxy": proxy}).server_version()
@@ -464,7 +466,7 @@ def test_proxy_gets_plain_requests_whole_and_tunnels_tls(api: Api, refusing_url:
     ]
 
 
-def test_lost_exec_connection_is_not_reported_as_a_certificate_error() -> None:
+def test_client_reports_a_cut_tls_handshake_of_exec_as_a_failed_connection_and_not_as_a_certificate_error() -> None:
     with socket.create_server(("127.0.0.1", 0)) as server:
 
         def cut() -> None:
@@ -496,19 +498,21 @@ def test_exec_returns_exit_code_and_output_of_both_channels(api: Api, end: list[
 @pytest.mark.parametrize(
     ("frames", "seconds", "reason"), [([b"\1x"], 5, "ExecCut"), ([None], 5, "ExecCut"), ([SUCCESS], 0, "ExecTimeout")]
 )
-def test_exec_without_an_exit_code_in_time_fails(api: Api, frames: list[Any], seconds: float, reason: str) -> None:
+def test_client_fails_an_exec_whose_exit_code_does_not_arrive_in_time(
+    api: Api, frames: list[Any], seconds: float, reason: str
+) -> None:
     api.answers = [frames]
     with fails_with(reason, "pod a in namespace db", status=0, unsent=False):
         api.client().exec("db", "a", "kaiwudb", ["true"], timeout=seconds)
 
 
-def test_exec_is_retried_a_second_after_status_429(api: Api, pauses: list[float]) -> None:
+def test_client_retries_an_exec_request_a_second_after_status_429(api: Api, pauses: list[float]) -> None:
     api.answers = [error_status(429, "TooManyRequests"), [SUCCESS]]
     exec_in_pod(api.client())
     assert pauses == [1.0]
 
 
-def test_exec_that_may_have_started_is_not_retried(api: Api) -> None:
+def test_client_does_not_retry_an_exec_that_may_have_started(api: Api) -> None:
     api.answers = [CUT]
     client = api.client()
     with pytest.raises(KubeError) as caught:
@@ -544,7 +548,7 @@ def test_credentials_are_renewed_once_after_401(api: Api, monkeypatch: pytest.Mo
 
 
 @pytest.mark.parametrize("verb", ["get", "create"])
-def test_forbidden_exec_is_reported_with_the_missing_verb(api: Api, verb: str) -> None:
+def test_client_reports_a_forbidden_exec_with_the_missing_verb(api: Api, verb: str) -> None:
     why = f'pods "a" is forbidden: User "ci" cannot {verb} resource "pods/exec" in API group ""'
     api.answers = [error_status(403, "Forbidden", why)]
     with fails_with("Forbidden", f"verb '{verb}' on resource 'pods/exec'", status=403) as caught:
@@ -567,7 +571,9 @@ def test_watch_yields_complete_events_and_fails_if_its_resource_version_has_expi
     ]
 
 
-def test_watch_waits_for_data_only_until_its_deadline(monkeypatch: pytest.MonkeyPatch) -> None:
+def test_watch_request_to_the_api_server_waits_for_data_only_until_its_deadline(
+    monkeypatch: pytest.MonkeyPatch
+) -> None:
     monkeypatch.setattr(answers, "time", SimpleNamespace(monotonic=iter([100.0, 109.5, 110.0]).__next__))
     timeouts: list[float] = []
     response = SimpleNamespace(
@@ -585,7 +591,7 @@ def test_watch_that_is_left_early_closes_its_connection(api: Api, monkeypatch: p
     assert response.method_calls[-2:] == [call.close(), call.release_conn()]
 
 
-def test_logs_of_a_container_that_never_ran_are_empty(api: Api) -> None:
+def test_client_returns_empty_logs_for_a_container_that_never_ran(api: Api) -> None:
     api.answers = [(200, "gr\u00fc\u00df\n".encode())]
     assert api.client().logs("db", "a", "kaiwudb", tail=5) == "gr\u00fc\u00df\n"
     api.answers = [error_status(400, "BadRequest", "previous terminated container not found")]
@@ -596,7 +602,7 @@ def test_logs_of_a_container_that_never_ran_are_empty(api: Api) -> None:
     ]
 
 
-def test_events_are_sorted_by_time(api: Api) -> None:
+def test_client_returns_the_events_of_an_object_sorted_by_time(api: Api) -> None:
     newer = {"metadata": {"name": "2"}, "lastTimestamp": "2026-01-02T00:00:00Z"}
     older = {"metadata": {"name": "1"}, "eventTime": "2026-01-01T00:00:00Z"}
     api.answers = [(200, {"metadata": {}, "items": [newer, older]})]
@@ -604,7 +610,9 @@ def test_events_are_sorted_by_time(api: Api) -> None:
     assert api.requests[0].query["fieldSelector"] == ["involvedObject.name=a"]
 
 
-def test_signal_interrupts_a_read_at_once_but_lets_a_write_finish(api: Api, monkeypatch: pytest.MonkeyPatch) -> None:
+def test_signal_interrupts_a_get_request_of_the_client_at_once_but_lets_a_post_finish(
+    api: Api, monkeypatch: pytest.MonkeyPatch
+) -> None:
     client = api.client()
     request = client._sender.transport.request
 

@@ -292,7 +292,7 @@ def damage_randomly(value: Any, chance: random.Random) -> Any:
 
 
 @pytest.mark.parametrize("seed", range(4))
-def test_random_connection_options_are_refused_without_a_crash(seed: int) -> None:
+def test_randomly_damaged_kubeconfig_proxy_or_host_is_refused_without_a_crash(seed: int) -> None:
     """The message of an unexpected Python exception could contain secrets."""
     chance = random.Random(seed)
     usable = 0
@@ -429,7 +429,7 @@ def test_token_of_an_openid_auth_provider_is_used() -> None:
         authorization(Client({"kubeconfig": kubeconfig(user={"auth-provider": {"name": "azure"}})}))
 
 
-def test_no_log_hides_only_the_secrets_of_a_kubeconfig_and_not_its_other_values() -> None:
+def test_connection_options_hide_only_the_secrets_of_a_kubeconfig_and_not_its_other_values() -> None:
     """Otherwise texts such as v1 and default would be hidden in the whole result."""
     program = {"command": "login", "args": ["get-token", "--client-secret", "s1", "--password=s2"]}
     given = kubeconfig(user={**TOKEN, "exec": program}, **{"proxy-url": "http://me:s3@proxy.example"})

@@ -77,7 +77,7 @@ def test_json_in_an_annotation_is_masked_as_an_object() -> None:
     assert masking.mask_secrets(annotation) == '[{"name": "PW", "value": "(masked)"}, "订单"]'
 
 
-def test_masked_environment_variables_are_restored_or_else_left_out() -> None:
+def test_masking_of_environment_variables_is_reversed_for_known_secrets_and_drops_the_others() -> None:
     stored = masking.mask_env_secrets({"env": {"TZ": "UTC", "PASSWORD": "a", "TOKEN": "b", "SECRET": "c"}})
     assert stored == {"env": {"TZ": "UTC", "PASSWORD": MASK, "TOKEN": MASK, "SECRET": MASK}}
     restored = masking.restore_env_secrets(stored, {"PASSWORD": "a", "SECRET": None})
@@ -113,5 +113,5 @@ def test_known_secret_is_masked_in_json_base64_and_urls(written: str) -> None:
         (3, 5, (3, 5)),
     ],
 )
-def test_difference_is_shown_without_its_secrets(live: Any, wanted: Any, shown: Any) -> None:
+def test_secrets_are_masked_in_the_live_and_wanted_values_of_a_difference(live: Any, wanted: Any, shown: Any) -> None:
     assert masking.mask_diff(live, wanted) == shown

@@ -168,7 +168,7 @@ def test_data_buffered_by_tls_through_a_proxy_is_noticed(decrypted: int, encrypt
     assert stream._has_buffered_data(SimpleNamespace(sslobj=tls, incoming=incoming)) is expected
 
 
-def test_stopped_port_forward_ends_without_an_error() -> None:
+def test_relay_of_a_port_forward_ends_without_an_error_when_it_is_stopped() -> None:
     local, client = socket.socketpair()
     stop, stopped = socket.socketpair()
     stop.close()
@@ -196,7 +196,7 @@ def test_message_on_the_error_channel_ends_the_connection_and_becomes_the_error_
     assert relay.error and (relay.error.status, relay.error.reason, relay.error.message) == (0, "ConnectionFailed", "!")
 
 
-def test_error_of_an_unreachable_kubelet_does_not_repeat_the_command_line() -> None:
+def test_exec_error_of_an_unreachable_kubelet_does_not_repeat_the_command_line() -> None:
     message = (
         'error sending request: Post "https://172.18.0.4:10250/exec/db/kw-1/kaiwudb?command=timeout&command=%2Fbin%2Fsh&error=1": '
         "dial tcp 172.18.0.4:10250: connect: connection refused"

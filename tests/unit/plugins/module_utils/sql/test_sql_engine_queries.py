@@ -104,7 +104,7 @@ def test_statement_timeout_doubles_after_a_timeout_and_resets_after_a_quick_answ
     assert [timeout for _mode, timeout in server.logins] == [first, 2 * first, first]
 
 
-def test_session_of_a_secure_cluster_verifies_the_server(server: Server) -> None:
+def test_session_for_engine_queries_verifies_the_server_of_a_secure_cluster(server: Server) -> None:
     secure = pod("kw-0", command=["kwbase", "start", "--certs-dir=/certs"])
     query = QueryRunner(None, "db", lambda: [secure], lambda: {"ca.crt": "CA"})  # type: ignore[arg-type]
     assert query("SELECT 1") and server.logins == [("verify-full", engine_queries.STATEMENT_TIMEOUT)]
@@ -113,13 +113,15 @@ def test_session_of_a_secure_cluster_verifies_the_server(server: Server) -> None
 @pytest.mark.parametrize(
     ("failure", "reason"), [(LOST, "cut"), (SqlError("statement_timeout", "too long", sqlstate="57014"), "timeout")]
 )
-def test_query_that_fails_at_two_pods_raises_an_engine_error(server: Server, failure: SqlError, reason: str) -> None:
+def test_query_over_the_sql_session_that_fails_at_two_pods_raises_an_engine_error(
+    server: Server, failure: SqlError, reason: str
+) -> None:
     server.answers = {"kw-0": [failure], "kw-1": [failure]}
     with fails_with(reason, pod="kw-1", command="sql"):
         build_runner(3)("SELECT 1")
 
 
-def test_statement_with_a_syntax_error_is_not_sent_to_another_pod(server: Server) -> None:
+def test_query_with_a_syntax_error_keeps_its_session_and_is_not_sent_to_another_pod(server: Server) -> None:
     server.answers["kw-0"] = [SqlError("syntax", "at or near", sqlstate="42601"), [{"a": 1}]]
     query = build_runner(2)
     with fails_with("sql", sqlstate="42601"):
@@ -128,7 +130,7 @@ def test_statement_with_a_syntax_error_is_not_sent_to_another_pod(server: Server
 
 
 @pytest.mark.parametrize("failure", [SqlError("login", "no"), KubeError(404, "NotFound", "gone")])
-def test_pod_that_refuses_the_session_is_skipped(server: Server, failure: Exception) -> None:
+def test_query_session_is_opened_at_the_next_pod_if_the_first_one_refuses(server: Server, failure: Exception) -> None:
     server.opening["kw-0"] = [failure]
     assert build_runner(2)("SELECT 1") and server.log[:2] == ["open kw-0", "open kw-1"]
 

@@ -24,11 +24,11 @@ def test_values_are_converted_to_json_types(value: Any, expected: Any) -> None:
     (None, None), ("it's", "it's"), (True, "true"), (5, "5"), (1.25, "1.25"), ([1, None, 'a,"b\\'], '{"1",NULL,"a,\\"b\\\\"}'),
     ([[1, 2], [3, 4]], '{{"1","2"},{"3","4"}}'), ({"a": [1]}, '{"a": [1]}'), (b"\x00\xff", "\\x00ff"),
 ])  # fmt: skip
-def test_arguments_are_converted_to_text(value: Any, expected: str | None) -> None:
+def test_arguments_of_sql_statements_are_converted_from_json_values_to_text(value: Any, expected: str | None) -> None:
     assert json_values.format_argument(value) == expected
 
 
-def test_times_are_converted_to_iso_8601() -> None:
+def test_sql_times_are_converted_to_iso_8601_for_json() -> None:
     assert json_values.to_iso_time("2026-01-01 19:04:05.678+00:00") == "2026-01-01T19:04:05.678+00:00"
     assert json_values.to_iso_time("2026-01-01 19:04:05+08") == "2026-01-01T19:04:05+08:00"
     assert json_values.to_iso_time("2026-01-01") == "2026-01-01" and json_values.to_iso_time("infinity") == "infinity"
@@ -44,7 +44,7 @@ def test_times_are_converted_to_iso_8601() -> None:
         ("4714-11-24 00:00:00 BC", "-4713-11-24 00:00:00+00:00"),
     ],
 )
-def test_time_is_formatted_like_a_cast_to_string_in_the_engine(sent: str, expected: str) -> None:
+def test_sql_time_value_is_converted_to_the_text_of_a_cast_to_string(sent: str, expected: str) -> None:
     assert json_values.format_time_like_string_cast(sent) == expected
 
 
@@ -60,5 +60,5 @@ def test_duplicate_column_names_get_a_number() -> None:
         ("2026-11-23T03:11:55.563748", "2026-11-23 03:11:55.563748"), ("2026-11-23Today", "2026-11-23Today"),
     ],
 )  # fmt: skip
-def test_values_are_formatted_as_the_command_line_prints_them(value: object, text: str | None) -> None:
+def test_sql_values_are_converted_to_the_text_that_the_command_line_prints(value: object, text: str | None) -> None:
     assert json_values.format_csv_value(value) == text

@@ -9,7 +9,7 @@ from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._sql.pods impor
 from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.sql.pods import pod
 
 
-def test_ready_pods_are_tried_first() -> None:
+def test_ready_pods_get_sql_connections_first() -> None:
     leaving = pod("kw-3")
     leaving["metadata"]["deletionTimestamp"] = "now"
     new = {"metadata": {"name": "kw-4"}, "spec": {"containers": []}}
@@ -24,7 +24,7 @@ def test_only_the_chosen_pod_gets_sql_statements(chosen: str, found: list[str]) 
     assert [item.pod for item in list_database_pods([pod("kw-0"), pod("kw-1")], chosen)] == found
 
 
-def test_binary_port_and_certificates_are_read_from_the_pod() -> None:
+def test_binary_port_and_certificates_for_sql_connections_are_read_from_the_pod() -> None:
     command = ["/x/kwbase", "start", "--certs-dir=/certs"]
     found = list_database_pods([pod("kw-0", command=command, ports=[{"name": "sql", "containerPort": 5}])])[0]
     assert (found.binary, found.insecure, found.certs_dir, found.port) == ("/x/kwbase", False, "/certs", 5)

@@ -180,13 +180,13 @@ def test_session_whose_login_failed_can_still_be_closed(server: Server) -> None:
     assert server.relay_events.count("closed") == 1
 
 
-def test_end_of_a_session_closes_connection_and_relay(server: Server) -> None:
+def test_end_of_a_psycopg_session_closes_connection_and_relay(server: Server) -> None:
     with build_session(server) as _session:
         assert server.relay_events == [("127.0.0.1", 0)]
     assert server.relay_events[1:] == ["closed"] and server.disconnected.wait(2)
 
 
-def test_relay_is_closed_if_the_connection_is_lost_right_after_the_login(server: Server) -> None:
+def test_psycopg_session_closes_its_relay_if_the_connection_is_lost_right_after_the_login(server: Server) -> None:
     assert catch_login_error(server, statement_timeout=9).reason == "connection"
     assert server.relay_events[1:] == ["closed"]
 
@@ -209,7 +209,9 @@ def test_failed_login_has_its_reason(
 
 
 @pytest.mark.parametrize(("password", "reason"), [("hunter2\0x", "login"), ("hunter2\udcff", "connection")])
-def test_password_with_invalid_characters_is_neither_sent_nor_shown(server: Server, password: str, reason: str) -> None:
+def test_psycopg_login_neither_sends_nor_shows_a_password_with_invalid_characters(
+    server: Server, password: str, reason: str
+) -> None:
     error = catch_login_error(server, password=password)
     assert (error.reason, server.logins) == (reason, []) and "hunter2" not in str(error)
 
@@ -223,7 +225,9 @@ def test_password_with_invalid_characters_is_neither_sent_nor_shown(server: Serv
         ("SELEC 'hunter2'", "selec", "selec"),
     ],
 )
-def test_password_is_masked_in_a_syntax_error(server: Server, statement: str, near: str, shown: str) -> None:
+def test_psycopg_session_masks_a_password_in_a_syntax_error(
+    server: Server, statement: str, near: str, shown: str
+) -> None:
     error = encode_error("42601", f'at or near "{near}": syntax error', f"source SQL:\n{statement}\n   ^", "try again")
     facts = {"message": f'at or near "{shown}": syntax error', "detail": "source SQL:\n(masked)", "hint": "try again"}
     with fails_with("syntax", sqlstate="42601", statement=1, **facts):
@@ -231,7 +235,9 @@ def test_password_is_masked_in_a_syntax_error(server: Server, statement: str, ne
 
 
 @pytest.mark.parametrize(("text", "may_have_run"), [("INSERT INTO t VALUES (1)", True), ("SELECT 1", False)])
-def test_only_a_write_may_have_run_after_a_lost_connection(server: Server, text: str, may_have_run: bool) -> None:
+def test_psycopg_session_reports_only_a_write_as_possibly_run_after_a_lost_connection(
+    server: Server, text: str, may_have_run: bool
+) -> None:
     """Otherwise the write would be repeated at another pod."""
     with fails_with("connection", may_have_run=may_have_run):
         run_statement(server, text)
@@ -255,7 +261,7 @@ def test_connection_is_cut_if_the_server_is_silent_beyond_the_statement_timeout(
     assert all(timer.seconds > 9 and timer.daemon is True and timer.cancel.called for timer in timers)
 
 
-def test_result_has_json_values_and_the_names_of_their_types(server: Server) -> None:
+def test_psycopg_result_has_json_values_and_the_names_of_their_types(server: Server) -> None:
     answer = encode_result(
         {"a": INT4, "b": 1700, "c": 1114, "d": 1007, "e": 99999}, ["1", "1.50", "0044-03-15 12:00:00 BC", "{2}", "x"]
     )
@@ -287,7 +293,7 @@ def test_streamed_rows_are_text_and_an_error_among_them_sends_no_cancel_request(
     assert (caplog.messages, len(server.logins)) == ([], 1)
 
 
-def test_only_queries_of_the_collection_get_limit_all(server: Server) -> None:
+def test_psycopg_session_adds_limit_all_only_to_queries_of_the_collection(server: Server) -> None:
     server.answers = [encode_result({"a": INT4}, ["1"])] * 2
     with build_session(server) as session:
         assert session.read_text_rows("SELECT a FROM own") == [{"a": "1"}]
@@ -295,11 +301,11 @@ def test_only_queries_of_the_collection_get_limit_all(server: Server) -> None:
     assert b"FROM own LIMIT ALL\0" in server.received and b"FROM users\0" in server.received
 
 
-def test_missing_argument_is_not_mistaken_for_a_lost_connection(server: Server) -> None:
+def test_psycopg_error_for_a_missing_argument_is_not_mistaken_for_a_lost_connection(server: Server) -> None:
     with build_session(server) as session, fails_with("sql", "placeholders", may_have_run=False):
         session.run(Statement(1, "INSERT INTO t VALUES (%s, %s)"), [1])
 
 
 @pytest.mark.parametrize(("tag", "row_count"), [("UPDATE 3", 3), ("CREATE TABLE", 0)])
-def test_write_reports_the_number_of_changed_rows(server: Server, tag: str, row_count: int) -> None:
+def test_psycopg_result_of_a_write_has_the_number_of_changed_rows(server: Server, tag: str, row_count: int) -> None:
     assert run_statement(server, tag, encode_message(b"C", tag.encode(), b"\0")) == Outcome(1, tag, row_count)

@@ -101,7 +101,7 @@ def test_statements_that_read_or_match_no_row_report_no_change() -> None:
 @pytest.mark.parametrize(
     "failure", [SqlError("connection", "refused"), SqlError("draining", "no"), KubeError(404, "NotFound", "gone")]
 )
-def test_next_pod_is_tried_if_no_statement_ran(failure: Exception) -> None:
+def test_script_runs_at_the_next_pod_if_no_statement_ran(failure: Exception) -> None:
     server = Server(kw_0=failure)
     assert run_script(server, "INSERT INTO t VALUES (1)").pod == "kw-1"
     assert server.log[0] == "kw-1"
@@ -110,7 +110,7 @@ def test_next_pod_is_tried_if_no_statement_ran(failure: Exception) -> None:
 @pytest.mark.parametrize(
     "failure", [SqlError("login", "no"), KubeError(401, "Unauthorized", "no"), KubeError(403, "Forbidden", "no")]
 )
-def test_login_and_permission_errors_are_not_retried_at_another_pod(failure: Exception) -> None:
+def test_script_is_not_run_at_another_pod_after_a_login_or_permission_error(failure: Exception) -> None:
     server = Server(kw_0=failure)
     with pytest.raises(type(failure)):
         run_script(server, "SELECT 1")
@@ -138,13 +138,13 @@ def test_no_other_pod_is_tried_after_a_statement_succeeded() -> None:
     assert "kw-1" not in server.log
 
 
-def test_at_most_three_pods_are_tried() -> None:
+def test_script_is_tried_on_at_most_three_pods() -> None:
     gone = {f"kw_{i}": SqlError("connection", "refused", pod=f"kw-{i}") for i in range(5)}
     with fails_with("connection", pod="kw-2"):
         run_script(Server(**gone), "SELECT 1", [f"kw-{i}" for i in range(5)])
 
 
-def test_statement_without_a_running_pod_fails() -> None:
+def test_execution_of_a_script_without_a_running_pod_fails() -> None:
     with fails_with("no_pod"):
         run_script(Server(), "SELECT 1", [])
 

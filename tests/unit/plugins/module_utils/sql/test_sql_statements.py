@@ -171,5 +171,5 @@ def test_command_tag_shows_whether_a_statement_changed_data(tag: str | None, cha
         ("INSERT INTO t SELECT 1", "INSERT INTO t SELECT 1"),
     ],
 )
-def test_query_without_limit_gets_limit_all(query: str, sent: str) -> None:
+def test_sql_statement_that_is_a_query_without_limit_gets_limit_all_appended(query: str, sent: str) -> None:
     assert add_limit_all(query) == sent

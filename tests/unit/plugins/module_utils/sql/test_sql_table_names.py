@@ -46,7 +46,7 @@ def test_names_of_tables_change_but_strings_and_comments_stay(text: str) -> None
     assert rename_tables(text.replace("{}", "shop"), rename_shop_to_old) == text.replace("{}", '"old"')
 
 
-def test_unquoted_names_are_compared_in_lower_case() -> None:
+def test_renaming_of_tables_in_sql_text_compares_unquoted_names_in_lower_case() -> None:
     assert (
         rename_tables('SELECT 1 FROM SHOP.a, "SHOP".a, "shop".a', rename_shop_to_old)
         == 'SELECT 1 FROM "old".a, "SHOP".a, "old".a'

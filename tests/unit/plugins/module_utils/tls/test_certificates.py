@@ -40,7 +40,9 @@ def issue_node(ca: CertificateAndKey = CA, *, days: int = 10, now: datetime = NO
     ("dns", "ips", "days", "later"),
     list(product([[], ["localhost", "*.kw.db.svc"]], [[], ["::1", "10.0.0.1"]], [1, 5000], [0, 99])),
 )
-def test_issued_certificates_have_no_faults(dns: list[str], ips: list[str], days: int, later: int) -> None:
+def test_newly_created_certificates_are_valid_and_have_the_requested_names(
+    dns: list[str], ips: list[str], days: int, later: int
+) -> None:
     now = NOW + later * DAY
     node = issue_certificate(CA, "node", dns=dns, ips=ips, server=True, client=True, days=days, now=now)
     client = issue_certificate(CA, "root", server=False, client=True, days=days, now=now)
@@ -68,7 +70,7 @@ def test_certificate_does_not_outlive_its_ca() -> None:
         issue_node(now=NOW + 100 * DAY)
 
 
-def test_ca_with_a_foreign_key_or_without_the_right_to_sign_is_refused() -> None:
+def test_creation_of_a_certificate_refuses_a_ca_with_a_foreign_key_or_without_the_right_to_sign() -> None:
     other = issue_node()
     with fails_with("certificates_invalid", fault="key_mismatch"):
         issue_node(CertificateAndKey(CA.certificate, other.key))
@@ -93,7 +95,7 @@ def test_long_name_of_a_ca_is_shortened() -> None:
     assert facts.subject == f"CN={'n' * 63}/"
 
 
-def test_private_key_is_not_in_the_repr() -> None:
+def test_private_key_is_not_in_the_repr_of_a_created_ca() -> None:
     assert "PRIVATE" not in repr(CA)
 
 

@@ -98,7 +98,7 @@ def encrypt_node_key(form: PrivateFormat) -> str:
     ],
     ids=lambda value: value[:15],
 )
-def test_missing_or_damaged_file_is_reported_with_its_reason(key: str, reason: str, text: str) -> None:
+def test_missing_or_damaged_certificate_file_is_reported_with_its_reason(key: str, reason: str, text: str) -> None:
     assert list_faults(VALID | {key: text}) == [(key, reason)]
 
 

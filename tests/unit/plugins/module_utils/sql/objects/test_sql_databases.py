@@ -42,7 +42,7 @@ def test_databases_are_created_altered_and_dropped() -> None:
     ]
 
 
-def test_diff_says_which_databases_are_created_and_how_many_tables_are_dropped() -> None:
+def test_diff_of_declared_databases_says_which_are_created_and_how_many_tables_are_dropped() -> None:
     given = [
         {"name": "new"},
         {"name": "defaultdb", "state": "absent"},
@@ -135,7 +135,7 @@ def test_impossible_change_of_a_database_is_refused(given: dict[str, Any], reaso
         plan_changes(databases=[given])
 
 
-def test_diff_shows_the_old_and_the_new_comment() -> None:
+def test_change_of_a_database_comment_shows_the_old_and_the_new_one_in_the_diff() -> None:
     row = {"database_name": "shop", "engine_type": "RELATIONAL", "comment": "old"}
     [change] = plan_changes({"SHOW DATABASES WITH COMMENT": [row]}, databases=[{"name": "shop", "comment": "new"}])
     assert change.diff == {"database/shop comment": ("old", "new")}

@@ -93,7 +93,7 @@ def test_unknown_role_database_or_setting_is_refused_with_similar_existing_names
     assert error.value.args[0].startswith(f"{location}: ") and f" {name} " in error.value.args[0]
 
 
-def test_grant_may_name_a_user_to_be_created_and_revocation_a_missing_user() -> None:
+def test_references_between_declared_objects_may_name_a_user_to_be_created_or_revoke_from_a_missing_one() -> None:
     given = {"users": [{"name": "bob"}], "databases": [{"name": "new"}]}
     grants = [{**GRANT, "roles": "bob, public", "database": "new"}, {**GRANT, "roles": "gone", "state": "absent"}]
     assert plan_changes(**given, grants=grants)
@@ -131,14 +131,16 @@ def test_name_with_sql_in_it_is_quoted_as_one_name(text: str) -> None:
         ("databases: [{name: on}]", "databases[0].name"),
     ],
 )
-def test_unquoted_number_is_refused_as_a_new_name_or_password(typed: str, option: str) -> None:
+def test_declared_object_with_an_unquoted_number_as_new_name_or_password_is_refused(typed: str, option: str) -> None:
     """YAML may have changed it: 0123 would be 83."""
     with refuses_option(option, "in quotes") as error:
         plan_changes(**yaml.safe_load(typed))
     assert "654321" not in str(error.value) and "42798" not in str(error.value)
 
 
-def test_unquoted_number_stays_valid_as_an_existing_name_or_password(monkeypatch: pytest.MonkeyPatch) -> None:
+def test_unquoted_number_stays_valid_as_name_or_password_of_a_declared_object_that_exists(
+    monkeypatch: pytest.MonkeyPatch
+) -> None:
     monkeypatch.setattr(password_hashes, "is_hash_of_password", lambda password, _hash: password == "123456")
     answers = {
         "SHOW DATABASES WITH COMMENT": parse_table("database_name | engine_type | comment\n2024 | RELATIONAL | -")
@@ -147,7 +149,7 @@ def test_unquoted_number_stays_valid_as_an_existing_name_or_password(monkeypatch
 
 
 @pytest.mark.parametrize("text", INVALID_NAMES)
-def test_invalid_name_is_refused(text: str) -> None:
+def test_invalid_name_of_a_declared_database_or_user_is_refused(text: str) -> None:
     for option in ("databases", "users"):
         with refuses_option(f"{option}[0].name"):
             plan_changes(**{option: [{"name": text}]})
@@ -188,13 +190,13 @@ def test_invalid_value_in_a_declaration_is_refused_with_its_option(given: dict[s
         declared.parse_declared_objects(given)
 
 
-def test_longest_names_and_password_are_accepted() -> None:
+def test_declared_objects_with_the_longest_names_and_password_are_accepted() -> None:
     users = [{"name": "a" * 63, "password": "x" * 72}]
     declared.parse_declared_objects({"users": users, "databases": [{"name": "a" * 63}], "settings": {"a" * 200: 1}})
 
 
 @pytest.mark.parametrize(("count", "end"), [(10, "i, j."), (11, "i, j and 1 more.")])
-def test_refusal_of_an_unknown_name_lists_at_most_ten_existing_ones(count: int, end: str) -> None:
+def test_refusal_of_an_unknown_name_in_a_declared_object_lists_at_most_ten_existing_ones(count: int, end: str) -> None:
     with fails_with("not_found", end):
         missing.refuse_unknown_name("table", "z", list("abcdefghijk"[:count]), "grants")
 
@@ -203,6 +205,8 @@ def test_refusal_of_an_unknown_name_lists_at_most_ten_existing_ones(count: int, 
     ({"users": [{"name": "root"}]}, "without TLS"), ({"grants": [{**GRANT, "privs": "usage"}]}, "USAGE"),
     ({"databases": [{"name": "a", "engine": "time_series", "retentions": "1.5s"}]}, "0 for ever"),
 ])  # fmt: skip
-def test_refusal_of_a_value_explains_its_special_case(given: dict[str, Any], advice: str) -> None:
+def test_refused_option_of_a_declared_user_grant_or_database_explains_its_special_case(
+    given: dict[str, Any], advice: str
+) -> None:
     with fails_with("invalid_option", advice):
         declared.parse_declared_objects(given)

@@ -34,7 +34,9 @@ def test_only_settings_that_differ_are_written() -> None:
     ("z", "-16000000", "16 MB", False), ("z", "16000000", "16 MB", True),
     ("d", "300ms", "100ms200ms", True), ("d", "1ns", "2ns", False),
 ])  # fmt: skip
-def test_values_are_compared_by_their_meaning(kind: str, stored: str, declared: str, is_same: bool) -> None:
+def test_values_of_cluster_settings_are_compared_by_their_meaning(
+    kind: str, stored: str, declared: str, is_same: bool
+) -> None:
     rows = [{"name": "new.one", "value": stored, "valueType": kind}]
     changes = plan_changes(
         {'SELECT name, value, "valueType" FROM system.settings': rows}, settings={"new.one": declared}

@@ -88,7 +88,7 @@ def test_stream_with_a_missing_table_is_refused() -> None:
         plan_statements(tables=TABLES[:1])
 
 
-def test_deploy_leaves_out_streams_whose_tables_are_missing() -> None:
+def test_declared_streams_whose_tables_are_missing_are_left_out() -> None:
     wanted = declared.parse_declared_objects({"streams": [HOURLY]})
     assert streams.find_missing_tables_by_stream(wanted.streams, declared.answer_query_as_new_cluster) == {
         "hourly": "history.hourly, plant.m"

@@ -56,7 +56,7 @@ def test_password_appears_only_in_the_arguments_of_a_change() -> None:
     )
 
 
-def test_roles_are_created_before_members_and_privileges_revoked_before_users_are_dropped() -> None:
+def test_changes_of_users_create_roles_before_members_and_revoke_privileges_before_a_drop() -> None:
     given = [
         {"name": "bob", "member_of": "writers"},
         {"name": "writers", "role": True},
@@ -78,7 +78,7 @@ def test_title_says_on_how_many_tables_a_dropped_user_loses_its_privileges() -> 
     )
 
 
-def test_login_secret_is_for_defaultdb_unless_a_database_is_given() -> None:
+def test_database_of_a_declared_user_is_defaultdb_unless_one_is_given() -> None:
     users = [{"name": "a"}, {"name": "b", "database": "shop"}]
     assert [user.database for user in declared.parse_declared_objects({"users": users}).users] == ["defaultdb", "shop"]
 
