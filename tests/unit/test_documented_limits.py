@@ -1,6 +1,8 @@
 # Copyright (c) 2026, kaiwudb.kubernetes contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Constants agree with what the documentation promises, and with facts of Kubernetes, the database and other programs."""
+"""Constants that no other file tests agree with the documentation and with facts of other programs: limits, ports,
+numbers of stored formats, invisible characters in SQL, and secrets left out of printed objects.
+"""
 
 from __future__ import annotations
 
@@ -11,9 +13,7 @@ from pathlib import Path
 from typing import Any
 
 import pytest
-from ansible_collections.kaiwudb.kubernetes.plugins.action import kaiwudb_cluster, kaiwudb_show
-from ansible_collections.kaiwudb.kubernetes.plugins.inventory.clusters import InventoryModule
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup import bucket, older_formats, scheduled
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup import older_formats, scheduled
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.live import server
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.plan.step import CertificateStep
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.run import figures, lock
@@ -25,30 +25,21 @@ from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.state 
     store_identity,
 )
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.state.observed import Observed
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._common.times import parse_duration
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._engine import profiles
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._host_storage.plan import MIN_DEVICE_BYTES
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._kube import (
     connection,
     credentials,
     kubeconfig,
-    resources,
     retries,
     transport,
 )
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._sql import run, script, session, statements
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._sql.objects import change, declared, settings
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._tls import expiry
 from ansible_collections.kaiwudb.kubernetes.plugins.plugin_utils import waves
 from ansible_collections.kaiwudb.kubernetes.tests.unit.failures import refuses_option
-from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.sql.objects.recorded_database import (
-    plan_changes,
-)
 from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.tls.certificate_files import (
     CA,
-    DAY,
-    NOW,
-    VALID,
 )
 
 ROOT = Path(__file__).resolve().parents[2]
@@ -74,23 +65,6 @@ def test_constant_in_the_code_has_the_value_that_the_documentation_promises(
     assert promise.format(value) in " ".join((ROOT / page).read_text(encoding="utf-8").split())
 
 
-@pytest.mark.parametrize(("trusted_on_day", "switch_on_day"), [(300, 307), (334, 335)])
-def test_switch_to_a_new_ca_waits_a_week_but_not_into_the_last_30_days(trusted_on_day: int, switch_on_day: int) -> None:
-    trusted_since = NOW + trusted_on_day * DAY
-    assert expiry.calculate_switch_time_to_new_ca(VALID, trusted_since, trusted_since) == NOW + switch_on_day * DAY
-
-
-def test_actions_support_check_mode_and_modules_also_async() -> None:
-    """Otherwise Ansible skips or refuses the task. A text is shown without a connection to the host."""
-    module, show = kaiwudb_cluster.ActionModule, kaiwudb_show.ActionModule
-    assert module._supports_check_mode and module._supports_async and show._supports_check_mode
-    assert not show._requires_connection and not show.TRANSFERS_FILES
-
-
-def test_ansible_does_not_mark_texts_of_the_inventory_as_unsafe() -> None:
-    assert InventoryModule.trusted_by_default
-
-
 def test_stored_formats_have_the_numbers_that_released_versions_read() -> None:
     """A release refuses a higher number, so raising one is a breaking change."""
     assert (older_formats.FORMAT, journal.FORMAT, store_identity.FORMAT) == (3, 2, 1)
@@ -108,13 +82,6 @@ def test_printed_object_leaves_out_its_secrets(holder: Any, secrets: str) -> Non
 
 
 # ---- the database
-
-
-@pytest.mark.parametrize(("source", "target", "allowed"), [((3, 0), (2, 2, 2), False), ((3, 1), (3, 0), True)])
-def test_release_3_0_is_the_oldest_to_which_3_x_can_return(
-    source: profiles.Version, target: profiles.Version, allowed: bool
-) -> None:
-    assert profiles.check_version_change(profiles.PROFILES["kwdb"], source, target).allowed is allowed
 
 
 def test_constants_for_admin_ui_and_liveness_agree_with_the_facts_of_each_product() -> None:
@@ -135,22 +102,6 @@ def test_limits_for_options_of_declared_sql_objects_agree_with_those_of_the_data
     declared.parse_declared_objects({kind: [entry | {option: last_allowed}]})
     with refuses_option(f"{kind}[0].{option}"):
         declared.parse_declared_objects({kind: [entry | {option: first_refused}]})
-
-
-@pytest.mark.parametrize("stored", ["true", "false"])
-@pytest.mark.parametrize(("typed", "meaning"), [("on", "true"), ("off", "false")])
-def test_boolean_setting_changes_only_if_its_meaning_differs(stored: str, typed: str, meaning: str) -> None:
-    rows = [{"name": "new.one", "value": stored, "valueType": "b"}]
-    changes = plan_changes({'SELECT name, value, "valueType" FROM system.settings': rows}, settings={"new.one": typed})
-    assert bool(changes) is (stored != meaning)
-
-
-@pytest.mark.parametrize(("text", "same"), [
-    ("1000ns", "1us"), ("1us", "1µs"), ("1000us", "1ms"), ("1000ms", "1s"), ("60s", "1m"), ("60m", "1h"), ("24h", "1d"),
-    ("7d", "1w"), ("30d", "1mon"), ("365d", "1y"),
-])  # fmt: skip
-def test_units_of_durations_agree_with_each_other(text: str, same: str) -> None:
-    assert parse_duration(text) == pytest.approx(parse_duration(same), abs=0, rel=1e-9)
 
 
 def is_refused_in_sql(characters: str) -> bool:
@@ -174,12 +125,6 @@ def test_sql_with_an_invisible_character_is_refused_but_not_with_letters_of_any_
 # ---- Kubernetes and other programs
 
 
-def test_only_cluster_wide_kinds_have_paths_without_a_namespace() -> None:
-    assert {kind for kind in resources.KINDS if "/db/" not in resources.build_rest_path(kind, "a", "db")} == {
-        "Namespace", "Node", "PersistentVolume", "StorageClass", "ClusterRole", "ClusterRoleBinding", "SelfSubjectAccessReview",
-    }  # fmt: skip
-
-
 def test_constant_of_retried_http_statuses_has_only_those_of_an_overloaded_or_restarting_api_server() -> None:
     assert sorted(retries.RETRY_STATUS) == [429, 500, 502, 503, 504]
 
@@ -195,12 +140,3 @@ def test_constants_for_stopping_mesh_proxies_agree_with_the_ports_of_istio_and_l
 
 def test_constant_for_the_smallest_xfs_device_agrees_with_the_limit_of_mkfs() -> None:
     assert MIN_DEVICE_BYTES["xfs"] == 300 * 2**20
-
-
-@pytest.mark.parametrize(("host", "region", "style"), [
-    ("s3.eu-west-1.amazonaws.com", "eu-west-1", "path"), ("oss-cn-beijing.aliyuncs.com", "cn-beijing", "virtual"),
-    ("obs.cn-north-4.myhuaweicloud.com", "cn-north-4", "virtual"), ("tos-s3-cn-beijing.volces.com", "cn-beijing", "virtual"),
-])  # fmt: skip
-def test_endpoint_of_a_known_provider_decides_region_and_addressing_style(host: str, region: str, style: str) -> None:
-    store = bucket.parse_endpoint_options("backups", {"s3_endpoint": f"https://{host}"})
-    assert (store.region, store.style) == (region, style)

@@ -1,6 +1,8 @@
 # Copyright (c) 2026, kaiwudb.kubernetes contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Files that are generated from the table of options are up to date, and match the modules that they call."""
+"""Generated files (roles, RBAC rules, tables of alerts) are up to date, and roles, filters and the action group
+match their documentation and modules.
+"""
 
 from __future__ import annotations
 
@@ -147,10 +149,3 @@ def test_parameters_of_a_filter_have_their_documented_names_and_defaults(path):
     assert list(parameters)[1:] == [name for name in options if name != "_input"]
     defaults = {name: option["default"] for name, option in options.items() if "default" in option}
     assert {name: parameters[name].default for name in defaults} == defaults
-
-
-def test_playbook_writes_to_the_current_directory_if_pwd_is_not_set():
-    """Services and `env -i` start playbooks without PWD. An empty path would be invalid."""
-    texts = [path.read_text(encoding="utf-8") for path in (ROOT / "playbooks").rglob("*.yml")]
-    places = [found for text in texts for found in re.findall(r"'PWD'\)([^,]{0,40})", text)]
-    assert len(places) == 5 and all("".join(place.split()).startswith("|default('.'") for place in places)

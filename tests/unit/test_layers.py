@@ -1,7 +1,7 @@
 # Copyright (c) 2026, kaiwudb.kubernetes contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Rules for all source files: no package imports a higher one (see CONTRIBUTING.md), pure files use neither the network nor processes, and docstrings
-explain parameters that exist.
+"""Rules for all source files: what a package or module may import (see CONTRIBUTING.md), no network or processes in
+pure files, frozen dataclasses, and parameters in docstrings.
 """
 
 from __future__ import annotations

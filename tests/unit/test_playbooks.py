@@ -1,14 +1,16 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 # Copyright (c) 2026, kaiwudb.kubernetes contributors
-"""Settings that all playbooks of the collection have for the machine where they run."""
+"""What all playbooks do on the machine where they run: they ignore ansible_become, and work without PWD."""
 
 from __future__ import annotations
 
+import re
 from pathlib import Path
 
 import yaml
 
-PLAYBOOKS = sorted((Path(__file__).resolve().parents[2] / "playbooks").glob("*.yml"))
+ROOT = Path(__file__).resolve().parents[2]
+PLAYBOOKS = sorted((ROOT / "playbooks").glob("*.yml"))
 
 
 def test_local_plays_ignore_ansible_become_of_the_inventory() -> None:
@@ -16,3 +18,10 @@ def test_local_plays_ignore_ansible_become_of_the_inventory() -> None:
     plays = [play for path in PLAYBOOKS for play in yaml.safe_load(path.read_text(encoding="utf-8"))]
     local = [play["vars"] for play in plays if play.get("connection") == "local"]
     assert len(local) > 20 and all(play["ansible_become"].startswith("{{ ansible_connection") for play in local)
+
+
+def test_playbook_writes_to_the_current_directory_if_pwd_is_not_set():
+    """Services and `env -i` start playbooks without PWD. An empty path would be invalid."""
+    texts = [path.read_text(encoding="utf-8") for path in (ROOT / "playbooks").rglob("*.yml")]
+    places = [found for text in texts for found in re.findall(r"'PWD'\)([^,]{0,40})", text)]
+    assert len(places) == 5 and all("".join(place.split()).startswith("|default('.'") for place in places)

@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 # Copyright (c) 2026, kaiwudb.kubernetes contributors
-"""Hosts on which playbooks run, determined by Ansible itself."""
+"""The lookup of the hosts on which playbooks run, and how a playbook prints the failure of a host."""
 
 from __future__ import annotations
 

@@ -1,6 +1,6 @@
 # Copyright (c) 2026, kaiwudb.kubernetes contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The inventory of clusters, from objects of the API server, and queries of several contexts at the same time."""
+"""The inventory plugin: its entries for clusters, their names, and queries of several contexts at the same time."""
 
 from __future__ import annotations
 
@@ -12,6 +12,7 @@ from datetime import datetime, timezone
 from pathlib import Path
 
 import pytest
+from ansible_collections.kaiwudb.kubernetes.plugins.inventory.clusters import InventoryModule
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.state import cluster_list
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._kube.errors import KubeError
 from ansible_collections.kaiwudb.kubernetes.plugins.plugin_utils import contexts
@@ -121,6 +122,10 @@ def test_jinja_syntax_in_kubernetes_objects_is_removed_from_the_inventory():
     operation = {"name": "{% set x = 1 %}", "who": "{{ 1 }}", "since": "", "step": "{# #}"}
     texts = json.dumps(live_state(evil, journal_configmap(operation=operation))).split('"')
     assert not {"{{", "{%", "{#"} & {text[:2] for text in texts}
+
+
+def test_ansible_does_not_mark_texts_of_the_inventory_as_unsafe() -> None:
+    assert InventoryModule.trusted_by_default
 
 
 # ---- an API server

@@ -1,17 +1,29 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 # Copyright (c) 2026, kaiwudb.kubernetes contributors
-"""What the modules for backups share: their sessions, the choice of a backup, and options of backup pods."""
+"""What the modules for backups share: their sessions, finding a backup by name, options of backup pods, and the
+record of a verification.
+"""
 
 from __future__ import annotations
 
 from dataclasses import replace
+from pathlib import Path
 from unittest.mock import Mock
 
 import pytest
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup.backup_files import Backup
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup.catalogue import Catalogue
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.spec.names import Names
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.state.journal import Journal
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._common.errors import TaskError
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._modules import backups
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._modules.backups import (
+    prepare_options_for_backup_pods,
+    record_verification_in_lease,
+)
 from ansible_collections.kaiwudb.kubernetes.tests.unit.failures import fails_with, refuses_option
 from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.backup.factories import build_backup
+from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.fakes import Client, Clock
 
 OPTIONS = {"name": "orders", "namespace": "db", "parallel": 1, "login_user": None, "login_password": None}
 NAMES = ["20261221T220000Z-5a2b", "20261221T020000Z-77c1", "20261219T020000Z-0001"]
@@ -61,3 +73,26 @@ def test_options_of_backup_pods_are_refused_without_a_valid_bucket(
 ) -> None:
     with refuses_option(option, problem):
         backups.prepare_options_for_backup_pods({"backup_schedule": "daily", "backup_options": options})
+
+
+def test_private_ca_file_is_read_into_the_backup_options(tmp_path: Path) -> None:
+    (tmp_path / "ca.crt").write_text("-----BEGIN CERTIFICATE-----")
+    options = {"location": "s3://backups/kaiwudb", "s3_ca_cert": str(tmp_path / "ca.crt")}
+    found = prepare_options_for_backup_pods({"backup_schedule": "daily 02:30", "backup_options": options})
+    assert found["backup_options"]["s3_ca"].startswith("-----BEGIN")
+
+
+@pytest.mark.parametrize(("tables", "proved"), [(None, True), (["shop.orders"], False)])
+def test_recovery_of_one_table_does_not_mark_backups_as_verified(tables: list[str] | None, proved: bool) -> None:
+    """The recovery restores a backup of this table only, which proves nothing about the other backups."""
+    names = Names("kw", "db")
+    about = {"name": names.name, "namespace": names.namespace, "id": "1c2d"}
+    journal = {
+        "kind": "ConfigMap",
+        "metadata": {"name": names.journal},
+        "data": Journal(cluster_id="1c2d").to_configmap_data(),
+    }
+    client = Client(Clock(), journal)
+    known = Backup("kw-1c2d/x", about, "1.0", 1.0, 90000, {"databases": None, "tables": tables}, Catalogue())
+    record_verification_in_lease(client, known)
+    assert (("Lease", names.backup) in client.objects) == proved

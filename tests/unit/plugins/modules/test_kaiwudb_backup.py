@@ -1,6 +1,8 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 # Copyright (c) 2026, kaiwudb.kubernetes contributors
-"""The module that makes a backup: its options, and the record of the backup in the cluster."""
+"""Module kaiwudb_backup: its options, its refusal while a scheduled backup runs, and the record of the backup in
+the cluster.
+"""
 
 from __future__ import annotations
 
@@ -13,6 +15,8 @@ from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._common.call im
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._modules import kaiwudb_backup
 from ansible_collections.kaiwudb.kubernetes.tests.unit.failures import refuses_option
 from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.backup.factories import build_backup
+from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.factories import NAMES
+from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.runs import refused
 
 
 @pytest.mark.parametrize("option", ["as_of", "keep_for", "max_age"])
@@ -30,3 +34,16 @@ def test_backup_module_records_in_the_lease_when_the_next_backup_is_due(max_age:
     client, backup = Mock(), replace(build_backup(), cluster={"name": "orders", "namespace": "db"})
     kaiwudb_backup._record_backup_in_lease(client, backup, "/backups", max_age)
     assert client.apply.call_args.args[0]["spec"].get("renewTime", "")[:19] == due
+
+
+def test_manual_backup_is_refused_while_a_scheduled_one_runs() -> None:
+    pods = [
+        {"metadata": {"creationTimestamp": "2026-12-21T02:30:00Z"}, "status": {"phase": phase}}
+        for phase in ("Succeeded", "Running")
+    ]
+    client = Mock()
+    client.list.return_value = (pods[:1], "")
+    kaiwudb_backup.refuse_during_scheduled_backup(client, NAMES)
+    client.list.return_value = (pods, "")
+    with refused("backup_running", "2026-12-21T02:30:00Z"):
+        kaiwudb_backup.refuse_during_scheduled_backup(client, NAMES)

@@ -1,6 +1,8 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 # Copyright (c) 2026, kaiwudb.kubernetes contributors
-"""Differences between inventory and cluster, from results of the module in check mode."""
+"""Drift between inventory and cluster, from results of the module in check mode: its kinds, and who is blamed for
+it.
+"""
 
 from __future__ import annotations
 

@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 # Copyright (c) 2026, kaiwudb.kubernetes contributors
-"""Hints for mistyped variables."""
+"""Hints for mistyped names of variables, and for values that Ansible has cut at a space."""
 
 from __future__ import annotations
 

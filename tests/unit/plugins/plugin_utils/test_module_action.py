@@ -1,6 +1,8 @@
 # Copyright (c) 2026, kaiwudb.kubernetes contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Whether a module runs in Ansible's own process or as a module, and how its progress is shown."""
+"""The action plugin: whether a module runs in Ansible's process or remotely, what is passed to it, how its plan,
+progress and failure are shown, and warnings about variables and extra vars.
+"""
 
 from __future__ import annotations
 
@@ -17,6 +19,7 @@ import pytest
 from ansible import errors
 from ansible.module_utils.basic import AnsibleModule
 from ansible.plugins.action import ActionBase
+from ansible_collections.kaiwudb.kubernetes.plugins.action import kaiwudb_cluster, kaiwudb_show
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._common import interruption
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._common.call import ModuleCall
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._common.errors import TaskError
@@ -243,6 +246,13 @@ def test_every_module_has_an_action_plugin(name: str) -> None:
         importlib.import_module(f"{package}.{kind}.{name}") for kind in ("action", "module_utils._modules")
     )
     assert issubclass(action.ActionModule, ModuleAction) and action.ActionModule.MODULE is module.MODULE
+
+
+def test_actions_support_check_mode_and_modules_also_async() -> None:
+    """Otherwise Ansible skips or refuses the task. A text is shown without a connection to the host."""
+    module, show = kaiwudb_cluster.ActionModule, kaiwudb_show.ActionModule
+    assert module._supports_check_mode and module._supports_async and show._supports_check_mode
+    assert not show._requires_connection and not show.TRANSFERS_FILES
 
 
 # ---- one run in several calls

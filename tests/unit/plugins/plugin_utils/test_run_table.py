@@ -1,6 +1,8 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 # Copyright (c) 2026, kaiwudb.kubernetes contributors
-"""The table at the end of a run and the hints below it."""
+"""The table at the end of a run, and the hints below it: how to continue, how to connect, and extra vars for the
+inventory.
+"""
 
 from __future__ import annotations
 

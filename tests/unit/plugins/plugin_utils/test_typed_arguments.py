@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 # Copyright (c) 2026, kaiwudb.kubernetes contributors
-"""Arguments of a task in the forms in which users type them."""
+"""Conversion of a task's arguments as users type them, and messages about invalid and unquoted values."""
 
 from __future__ import annotations
 

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""S3 stores other than AWS: the options for them, and backups to a local stand-in that refuses what Aliyun OSS refuses."""
+"""S3 buckets: endpoints and regions of providers, credentials, uploads, downloads and their errors."""
 
 from __future__ import annotations
 
@@ -22,6 +22,7 @@ from unittest.mock import Mock
 from urllib.parse import parse_qs, unquote, urlsplit
 
 import pytest
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup import bucket
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup.bucket import (
     Bucket,
     parse_endpoint_options,
@@ -354,3 +355,12 @@ def test_aws_endpoint_is_chosen_by_region_if_none_is_given(
 ) -> None:
     monkeypatch.setenv("AWS_DEFAULT_REGION", "cn-north-1")
     assert Bucket("lab", "", oss | {"s3_endpoint": ""} | options)._client.meta.endpoint_url == url
+
+
+@pytest.mark.parametrize(("host", "region", "style"), [
+    ("s3.eu-west-1.amazonaws.com", "eu-west-1", "path"), ("oss-cn-beijing.aliyuncs.com", "cn-beijing", "virtual"),
+    ("obs.cn-north-4.myhuaweicloud.com", "cn-north-4", "virtual"), ("tos-s3-cn-beijing.volces.com", "cn-beijing", "virtual"),
+])  # fmt: skip
+def test_endpoint_of_a_known_provider_decides_region_and_addressing_style(host: str, region: str, style: str) -> None:
+    store = bucket.parse_endpoint_options("backups", {"s3_endpoint": f"https://{host}"})
+    assert (store.region, store.style) == (region, style)

@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 # Copyright (c) 2026, kaiwudb.kubernetes contributors
-"""Which rows have changed since the last backup.
+"""Groups of rows, whose checksums show which rows have changed since the last backup.
 
 Tests with a database: tests/lab/backup/test_hourly.py.
 """

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Locations of backups in the forms in which users type or paste them."""
+"""Locations of backups as users type them, and writing and listing files in a local directory."""
 
 from __future__ import annotations
 

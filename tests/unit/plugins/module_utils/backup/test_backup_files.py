@@ -1,6 +1,8 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 # Copyright (c) 2026, kaiwudb.kubernetes contributors
-"""Files of a backup: names of folders, manifests, and formats of earlier releases."""
+"""Files of a backup: names of folders, manifests, summaries, marks of begun and abandoned backups, and formats of
+earlier releases.
+"""
 
 from __future__ import annotations
 

@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 # Copyright (c) 2026, kaiwudb.kubernetes contributors
-"""Functions, triggers, streams and the like in backups, with recorded answers of KWDB 3.2.1.
+"""How functions, procedures, triggers, streams and pipes are read for a backup.
 
 tests/lab/backup/test_programs.py checks that the database accepts the statements.
 """

@@ -1,10 +1,12 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 # Copyright (c) 2026, kaiwudb.kubernetes contributors
-"""The archives from which backup pods get their program and its libraries."""
+"""The archives from which backup pods get their program and its libraries: content, size and hash."""
 
 from __future__ import annotations
 
 import io
+import subprocess
+import sys
 import tarfile
 from pathlib import Path
 
@@ -40,3 +42,17 @@ def test_hash_of_the_program_changes_with_its_code(tmp_path: Path, monkeypatch: 
         file.write_text(code)
         hashes.add(packing.hash_collection_code())
     assert list(map(len, hashes)) == [16, 16]
+
+
+def test_backup_program_fits_into_a_configmap_and_needs_no_installed_library(tmp_path: Path) -> None:
+    """A Kubernetes object holds at most 1 MiB."""
+    packed = packing.build_archive("program")
+    assert len(packed) < 700_000 and len(packing.hash_collection_code()) == 16
+    with tarfile.open(fileobj=io.BytesIO(packed)) as content:
+        names = content.getnames()
+        assert {entry.mode for entry in content} == {0o644}  # the pods' user is not the owner
+        content.extractall(tmp_path)
+    assert "kaiwudb_backup/_backup/scheduled.py" in names and "psycopg/__init__.py" in names
+    assert not [name for name in names if "ansible" in name or name.startswith("kubernetes")]
+    code = f"import sys; sys.path.append({str(tmp_path)!r}); import kaiwudb_backup._backup.scheduled, yaml"
+    subprocess.run([sys.executable, "-I", "-S", "-c", code], check=True)

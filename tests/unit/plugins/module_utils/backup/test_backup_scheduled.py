@@ -1,12 +1,17 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 # Copyright (c) 2026, kaiwudb.kubernetes contributors
-"""The program in the pods of scheduled backups."""
+"""The program in the pods of scheduled backups: its runs, its termination message, and stopping the proxy of a
+service mesh.
+"""
 
 from __future__ import annotations
 
 import json
 import time
+from http.server import BaseHTTPRequestHandler, HTTPServer
 from pathlib import Path
+from threading import Thread
+from typing import Any
 from unittest.mock import Mock
 
 import pytest
@@ -60,3 +65,22 @@ def test_connection_of_a_scheduled_backup_pod_to_its_mesh_proxy_has_a_timeout_an
     monkeypatch.setattr(scheduled, "HTTPConnection", connect := Mock())
     scheduled.end_meshes([(1, "/quit")])
     assert connect.call_args.kwargs["timeout"] and connect.return_value.close.called
+
+
+@pytest.mark.parametrize("status", [200, 500])
+def test_service_mesh_proxy_is_stopped_after_the_backup(status: int) -> None:
+    requested = []
+
+    class Proxy(BaseHTTPRequestHandler):
+        def do_POST(self) -> None:  # pylint: disable=invalid-name
+            requested.append(self.path)
+            self.send_response(status)
+            self.end_headers()
+
+        def log_message(self, *_args: Any) -> None: ...
+
+    with HTTPServer(("127.0.0.1", 0), Proxy) as proxy:
+        Thread(target=proxy.handle_request, daemon=True).start()
+        scheduled.end_meshes([(proxy.server_port, "/quitquitquit")])
+    assert requested == ["/quitquitquit"]
+    scheduled.end_meshes([(proxy.server_port, "/quitquitquit")])  # the proxy has stopped: no error

@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 # Copyright (c) 2026, kaiwudb.kubernetes contributors
-"""Backups of time series: all values and the tags of each device are saved, and only new values are read.
+"""Backups of time series: time windows, tags of devices, aggregates that show changes, and the estimate of their
+size.
 
 Tests with a database: tests/lab/backup/test_series.py.
 """

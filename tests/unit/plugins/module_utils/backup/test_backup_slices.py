@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 # Copyright (c) 2026, kaiwudb.kubernetes contributors
-"""Division of tables into slices."""
+"""Division of tables into slices: their bounds, their file names, and the slice of device tags."""
 
 from __future__ import annotations
 

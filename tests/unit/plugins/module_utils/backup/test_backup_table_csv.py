@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 # Copyright (c) 2026, kaiwudb.kubernetes contributors
-"""Conversion of rows to CSV and back, and the queries that read and insert them."""
+"""Conversion of rows to CSV and back, and the SQL that reads rows, inserts them and calculates their checksums."""
 
 from __future__ import annotations
 

@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 # Copyright (c) 2026, kaiwudb.kubernetes contributors
-"""Restores of users, settings and zones."""
+"""How a restore creates users, privileges, settings, zones, functions, triggers and audits."""
 
 from __future__ import annotations
 

@@ -194,6 +194,7 @@ def kube_node(
 
 
 WORKERS = [kube_node(f"w{number}") for number in range(1, 6)]
+ZONED = [kube_node("a1", zone="a"), kube_node("a2", zone="a"), kube_node("b1", zone="b"), kube_node("c1", zone="c")]
 
 
 def statefulset(options: Spec, *, replicas: int | None = None, partition: int = 0, is_observed: bool = True) -> Object:

@@ -1,6 +1,6 @@
 # Copyright (c) 2026, kaiwudb.kubernetes contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""A kubeconfig with accounts for several Kubernetes clusters."""
+"""The kubeconfig of an account: the account of a token, and contexts for several Kubernetes clusters."""
 
 from __future__ import annotations
 

@@ -1,6 +1,8 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 # Copyright (c) 2026, kaiwudb.kubernetes contributors
-"""Scheduled backups: the objects that one variable creates, later runs, and removal."""
+"""Option backup_schedule: its CronJob, Secret and pods, the checks of its options, the first backup, drift, missing
+rights, and removal.
+"""
 
 from __future__ import annotations
 
@@ -11,9 +13,7 @@ import subprocess
 import sys
 import tarfile
 from datetime import datetime, timezone
-from http.server import BaseHTTPRequestHandler, HTTPServer
 from pathlib import Path
-from threading import Thread
 from typing import Any
 
 import pytest
@@ -41,7 +41,6 @@ from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._common.wording
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._engine.profiles import PROFILES
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._kube import secrets
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._kube.errors import KubeError
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._modules import kaiwudb_backup
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._modules.backups import prepare_options_for_backup_pods
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._modules.kaiwudb_cluster import (
     ClusterTask,
@@ -361,18 +360,6 @@ def test_invalid_backup_option_of_a_schedule_is_refused_by_name(option: str) -> 
             assert option in error.msg, value
 
 
-def test_manual_backup_is_refused_while_a_scheduled_one_runs(world: World, monkeypatch: pytest.MonkeyPatch) -> None:
-    pods = [
-        {"metadata": {"creationTimestamp": "2026-12-21T02:30:00Z"}, "status": {"phase": phase}}
-        for phase in ("Succeeded", "Running")
-    ]
-    monkeypatch.setattr(world, "list", lambda *_what, **_how: (pods[:1], ""))
-    kaiwudb_backup.refuse_during_scheduled_backup(world, NAMES)  # type: ignore[arg-type]
-    monkeypatch.setattr(world, "list", lambda *_what, **_how: (pods, ""))
-    with refused("backup_running", "2026-12-21T02:30:00Z"):
-        kaiwudb_backup.refuse_during_scheduled_backup(world, NAMES)  # type: ignore[arg-type]
-
-
 MANY_POD_OPTIONS = {
     "security": "generated",
     "resources": {"requests": {"cpu": "4", "memory": "8Gi"}, "limits": {"memory": "8Gi"}},
@@ -498,47 +485,6 @@ def test_deploy_reports_that_the_first_backup_waits_for_quota(world: World) -> N
 def test_start_script_of_the_backup_cronjob_calls_only_functions_that_exist() -> None:
     called = re.findall(r"scheduled\.(\w+)\(", START_SCRIPT)
     assert called == ["main", "end_meshes"] and all(callable(getattr(scheduled, name)) for name in called)
-
-
-@pytest.mark.parametrize("status", [200, 500])
-def test_service_mesh_proxy_is_stopped_after_the_backup(status: int) -> None:
-    requested = []
-
-    class Proxy(BaseHTTPRequestHandler):
-        def do_POST(self) -> None:  # pylint: disable=invalid-name
-            requested.append(self.path)
-            self.send_response(status)
-            self.end_headers()
-
-        def log_message(self, *_args: Any) -> None: ...
-
-    with HTTPServer(("127.0.0.1", 0), Proxy) as proxy:
-        Thread(target=proxy.handle_request, daemon=True).start()
-        scheduled.end_meshes([(proxy.server_port, "/quitquitquit")])
-    assert requested == ["/quitquitquit"]
-    scheduled.end_meshes([(proxy.server_port, "/quitquitquit")])  # the proxy has stopped: no error
-
-
-def test_private_ca_file_is_read_into_the_backup_options(tmp_path: Path) -> None:
-    (tmp_path / "ca.crt").write_text("-----BEGIN CERTIFICATE-----")
-    found = prepare_options_for_backup_pods(
-        {**SCHEDULE, "backup_options": {**BUCKET, "s3_ca_cert": str(tmp_path / "ca.crt")}}
-    )
-    assert found["backup_options"]["s3_ca"].startswith("-----BEGIN")
-
-
-def test_backup_program_fits_into_a_configmap_and_needs_no_installed_library(tmp_path: Path) -> None:
-    """A Kubernetes object holds at most 1 MiB."""
-    packed = packing.build_archive("program")
-    assert len(packed) < 700_000 and len(packing.hash_collection_code()) == 16
-    with tarfile.open(fileobj=io.BytesIO(packed)) as content:
-        names = content.getnames()
-        assert {entry.mode for entry in content} == {0o644}  # the pods' user is not the owner
-        content.extractall(tmp_path)
-    assert "kaiwudb_backup/_backup/scheduled.py" in names and "psycopg/__init__.py" in names
-    assert not [name for name in names if "ansible" in name or name.startswith("kubernetes")]
-    code = f"import sys; sys.path.append({str(tmp_path)!r}); import kaiwudb_backup._backup.scheduled, yaml"
-    subprocess.run([sys.executable, "-I", "-S", "-c", code], check=True)
 
 
 @pytest.mark.parametrize(

@@ -11,23 +11,17 @@ from types import SimpleNamespace
 from typing import Any
 
 import pytest
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup.backup_files import Backup
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup.catalogue import Catalogue
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.spec import cron, manifests
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.spec import manifests
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.spec.names import EXCERPT, PROVED
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.state.backups import (
     build_backup_state,
     format_backup_state,
     read_backup_state,
 )
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.state.journal import Journal
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._common.times import format_utc
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._modules import kaiwudb_backup
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._modules.backups import record_verification_in_lease
 from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.factories import NAMES
 from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.fakes import (
-    Client,
-    Clock,
     finished_status,
 )
 
@@ -173,30 +167,6 @@ def test_backup_is_overdue_if_the_schedule_never_ran() -> None:
     assert build_backup_state(None, cronjob(), [], NOW).overdue == (20.5 * 24 - 31) * 3600, "due after 31 hours"
     [line] = status_lines(cronjob())
     assert line.startswith("  backup   there is none yet; A NEW ONE IS 19 days OVERDUE")
-
-
-@pytest.mark.parametrize(
-    ("fields", "hours"),
-    [("0 * * * *", 1), ("*/15 * * * *", 0.25), ("30 2 * * *", 24), ("30 2 * * 1-5", 72), ("0 3 * * 7", 168), ("0 3 * * sun", 168), ("0 8,20 * * *", 12),
-     ("0 0 1 * *", 744), ("0 3 * jan *", 744), ("@daily", 24), ("@every 2h", 2), ("@yearly", 744)],
-)  # fmt: skip
-def test_longest_interval_between_runs_is_calculated_from_cron_fields(fields: str, hours: float) -> None:
-    assert cron.longest_interval_seconds(fields) == hours * 3600
-
-
-@pytest.mark.parametrize(("tables", "proved"), [(None, True), (["shop.orders"], False)])
-def test_recovery_of_one_table_does_not_mark_backups_as_verified(tables: list[str] | None, proved: bool) -> None:
-    """The recovery restores a backup of this table only, which proves nothing about the other backups."""
-    about = {"name": NAMES.name, "namespace": NAMES.namespace, "id": "1c2d"}
-    journal = {
-        "kind": "ConfigMap",
-        "metadata": {"name": NAMES.journal},
-        "data": Journal(cluster_id="1c2d").to_configmap_data(),
-    }
-    client = Client(Clock(), journal)
-    known = Backup("kw-1c2d/x", about, "1.0", NOW, 90000, {"databases": None, "tables": tables}, Catalogue())
-    record_verification_in_lease(client, known)
-    assert (("Lease", NAMES.backup) in client.objects) == proved
 
 
 def test_backup_ends_with_its_own_container_and_not_with_sidecars() -> None:

@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 # Copyright (c) 2026, kaiwudb.kubernetes contributors
-"""Whole runs that switch an existing cluster to certificates of cert-manager.
+"""Certificates of cert-manager: their objects, the wait for them, and runs that switch a cluster to them.
 
 Tests with a real API server: tests/integration/test_cert_manager.py.
 """

@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 # Copyright (c) 2026, kaiwudb.kubernetes contributors
-"""Which certificates are created, renewed and replaced, and in which order.
+"""Plans and steps that create and renew certificates and replace a CA, also provided ones; their validity in the
+status; the user app and its password.
 
 Each plan is applied to data, and the next plan is made from the result.
 """

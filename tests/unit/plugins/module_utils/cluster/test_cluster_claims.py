@@ -1,6 +1,8 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 # Copyright (c) 2026, kaiwudb.kubernetes contributors
-"""Claims that somebody deleted."""
+"""Claims that somebody deleted: their volumes get new claims, and restarts are refused while a volume is being
+deleted too.
+"""
 
 from __future__ import annotations
 
@@ -32,10 +34,11 @@ from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.clus
     without_engine,
 )
 from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.fakes import Clock
-from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.runs import refused
+from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.runs import refused, run_once
 from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.single_steps import (
     context_and_server,
 )
+from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.world import World
 
 SET = "create/StatefulSet/kw"
 FRESH = Journal()
@@ -180,3 +183,17 @@ def test_wait_after_replacing_a_deleted_claim_tolerates_an_unschedulable_pod_onl
     ctx, _client = context_and_server(live(pods=[pod(0), pod(1, phase="Pending", unschedulable=cause), pod(2)]), clock)
     with refused(reason):
         wait_until_claims_bind_and_pods_serve(ctx, "reclaim/kw-1")
+
+
+def test_deploy_does_not_end_a_pod_whose_volume_is_being_deleted(world: World) -> None:
+    world.delete("PersistentVolumeClaim", "datadir-kw-2")
+    world.writes.clear()
+
+    def delete_volume_too() -> None:  # right after the step has begun
+        if world.journal.operation:
+            world["PersistentVolume/db.kw-2"]["metadata"]["deletionTimestamp"] = "2026-11-23T10:00:00Z"
+
+    world.after_request = delete_volume_too
+    with refused("volume_going"):
+        run_once(world)
+    assert world.node_id_on(2) == 3 and "delete Pod/kw-2" not in world.writes

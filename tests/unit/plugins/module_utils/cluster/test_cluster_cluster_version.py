@@ -1,6 +1,8 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 # Copyright (c) 2026, kaiwudb.kubernetes contributors
-"""Upgrades and downgrades that are allowed: the cluster version, required settings, and the gates before finalize."""
+"""The cluster version (holding it back, and finalize with its gates), and the gates for upgrades and downgrades:
+version_path, required settings, and column types that are too new.
+"""
 
 from __future__ import annotations
 

@@ -1,6 +1,8 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 # Copyright (c) 2026, kaiwudb.kubernetes contributors
-"""What a context keeps between calls: progress, the journal, and since when all ranges have had all their replicas."""
+"""The context of a run: its progress lines, its writes of the journal, its timers across calls, its wait for a pod
+change, and its stop once the lock is lost.
+"""
 
 from __future__ import annotations
 

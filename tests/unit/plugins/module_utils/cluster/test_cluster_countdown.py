@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 # Copyright (c) 2026, kaiwudb.kubernetes contributors
-"""Progress of a falling count across pauses, several calls, and another run with a different clock."""
+"""The countdown of a falling number: rate, time left and stalls, also across calls and runs."""
 
 from __future__ import annotations
 
@@ -12,30 +12,8 @@ from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.contex
     REPORT_INTERVAL,
     Countdown,
 )
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._common.times import (
-    format_duration,
-    format_rounded_duration,
-)
 
 THEN = 1.7e9
-
-
-@pytest.mark.parametrize(
-    ("seconds", "text"),
-    [
-        (0, "1 s"), (0.4, "1 s"), (1.6, "2 s"), (40, "40 s"), (89.4, "89 s"), (90, "2 min"), (100, "2 min"), (239, "4 min"), (3600, "60 min"),
-        (5399, "90 min"), (5400, "2 h"), (7200, "2 h"), (90000, "25 h"),
-    ],
-)  # fmt: skip
-def test_duration_is_rounded_to_seconds_minutes_or_hours(seconds: float, text: str) -> None:
-    assert format_rounded_duration(seconds) == text
-
-
-@pytest.mark.parametrize(
-    ("seconds", "text"), [(0.4, "0 s"), (59.4, "59 s"), (59.6, "1 min 0 s"), (192, "3 min 12 s"), (3725, "62 min 5 s")]
-)
-def test_duration_is_formatted_in_minutes_and_seconds(seconds: float, text: str) -> None:
-    assert format_duration(seconds) == text
 
 
 def countdown_after(

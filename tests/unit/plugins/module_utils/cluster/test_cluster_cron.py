@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 # Copyright (c) 2026, kaiwudb.kubernetes contributors
-"""Backup schedules in the forms in which users type them."""
+"""Cron expressions: schedules as users type them, their time zones, and the longest interval between two runs."""
 
 from __future__ import annotations
 
@@ -8,6 +8,7 @@ import re
 from datetime import datetime, timedelta, timezone
 
 import pytest
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.spec import cron
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.spec.cron import (
     explain_assumed_time_zone,
     longest_interval_seconds,
@@ -80,3 +81,12 @@ def test_invalid_schedule_is_refused(typed: str) -> None:
 )  # fmt: skip
 def test_longest_interval_of_a_schedule_is_its_largest_gap_in_a_week(schedule: str, hours: float) -> None:
     assert longest_interval_seconds(schedule) == hours * 3600
+
+
+@pytest.mark.parametrize(
+    ("fields", "hours"),
+    [("0 * * * *", 1), ("*/15 * * * *", 0.25), ("30 2 * * *", 24), ("30 2 * * 1-5", 72), ("0 3 * * 7", 168), ("0 3 * * sun", 168), ("0 8,20 * * *", 12),
+     ("0 0 1 * *", 744), ("0 3 * jan *", 744), ("@daily", 24), ("@every 2h", 2), ("@yearly", 744)],
+)  # fmt: skip
+def test_longest_interval_between_runs_is_calculated_from_cron_fields(fields: str, hours: float) -> None:
+    assert cron.longest_interval_seconds(fields) == hours * 3600

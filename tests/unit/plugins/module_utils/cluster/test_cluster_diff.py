@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 # Copyright (c) 2026, kaiwudb.kubernetes contributors
-"""Comparison of live objects with manifests, and the smallest patch for a difference."""
+"""Comparison of live objects with manifests, the smallest patch for a difference, and merging of overrides."""
 
 from __future__ import annotations
 

@@ -1,6 +1,6 @@
 # Copyright (c) 2026, kaiwudb.kubernetes contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Who is named as the last editor of a field that differs from the inventory."""
+"""Which editor is read from the managed fields of an object that differs from its manifest."""
 
 from __future__ import annotations
 

@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 # Copyright (c) 2026, kaiwudb.kubernetes contributors
-"""Objects that the API server would refuse stop a run before its first write, also in check mode."""
+"""The dry run before the first write: objects that the API server, a policy, a LimitRange or a quota would refuse."""
 
 from __future__ import annotations
 

@@ -1,6 +1,8 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 # Copyright (c) 2026, kaiwudb.kubernetes contributors
-"""What follows from the database's ranges and stores."""
+"""What follows from the database's ranges and stores: whether replication is complete (also with leaving or dead
+nodes), free space, and bytes to move.
+"""
 
 from __future__ import annotations
 

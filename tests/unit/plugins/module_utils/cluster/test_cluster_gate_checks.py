@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 # Copyright (c) 2026, kaiwudb.kubernetes contributors
-"""Gates that fail: refused at once, waited for, or waived."""
+"""What a step does about a failed gate: it is refused at once, waits, or skips a waived gate."""
 
 from __future__ import annotations
 

@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 # Copyright (c) 2026, kaiwudb.kubernetes contributors
-"""What all gates have in common, and the gates before a removal and a replacement."""
+"""What all gates have in common (catalog, text, which are waived), and gate protected before a removal."""
 
 from __future__ import annotations
 
@@ -32,7 +32,6 @@ from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.clus
     gate_names,
     live,
     observed,
-    row,
     store,
 )
 
@@ -113,17 +112,3 @@ def test_gate_protected_fails_before_the_removal_of_a_cluster_with_tables(
     assert listed in found.sentence and "deletion_protection" in found.sentence
     off = removal.check_deletion_protection(tables, is_enabled=False)
     assert gate([off], "protected") == ("off", "no tables, or off", True)
-
-
-@pytest.mark.parametrize(
-    ("is_live", "diagnosis", "value"),
-    [(True, "none", "live: 3"), (True, "store", "unknown"), (False, "store", "dead")],
-    ids=["pod-serves", "pod-has-just-stopped", "dead"],
-)
-def test_gate_node_dead_shows_whether_the_lost_node_is_live(is_live: bool, diagnosis: str, value: str) -> None:
-    state = live(nodes=[row(1, 0), row(2, 1), row(3, 2, is_live=is_live)])
-    found = check_before_replacement(
-        state, engine_health(), Replacement("kw-2", before=(3,)), PodDiagnosis(diagnosis, "x")
-    )
-    assert gate(found, "node_dead") == (value, "dead", value == "dead")
-    assert gate(found, "process_ended")[0] == diagnosis

@@ -1,6 +1,8 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 # Copyright (c) 2026, kaiwudb.kubernetes contributors
-"""Gates before a disruption: when each one holds, what it measures, and which remedy it names."""
+"""Gates before a restart or drain: engine_answers, nodes_live, nodes_settled, ranges_unavailable,
+ranges_underreplicated, ranges_steady, jobs_running, majority_kept, claims_kept and place_kept.
+"""
 
 from __future__ import annotations
 

@@ -1,6 +1,8 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 # Copyright (c) 2026, kaiwudb.kubernetes contributors
-"""Gates before a database node leaves the cluster, alone or with others."""
+"""Gates before a database node leaves the cluster: nodes_needed, one_node, free space, zone_constraints,
+rollout_idle and emptied.
+"""
 
 from __future__ import annotations
 

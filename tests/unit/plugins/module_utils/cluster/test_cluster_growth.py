@@ -1,6 +1,8 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 # Copyright (c) 2026, kaiwudb.kubernetes contributors
-"""Volumes that grow by themselves, up to option storage_limit."""
+"""Volumes that grow by themselves up to option storage_limit: how their use is measured, their new size, and the
+advice for a full volume.
+"""
 
 from __future__ import annotations
 
@@ -19,6 +21,7 @@ from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.plan.v
 )
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.run import growth, planning
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.state import series
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.state.engine_health import Store
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._common.times import format_utc
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._engine.errors import EngineError
 from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.factories import (
@@ -254,6 +257,17 @@ def test_growth_sends_no_request_and_keeps_the_size_if_volumes_may_not_grow(
     """An upgrade could not write the larger size: the claim template of a StatefulSet cannot change."""
     size, warnings, ctx = grow(options=options, disks=FULL)
     assert size == "10Gi" and not warnings and not ctx.client.sent
+
+
+def test_measured_volume_use_takes_the_larger_one_of_requested_and_actual_size(clock: Clock) -> None:
+    """A storage class may round the size up. While a volume is expanded, it is smaller than requested."""
+    claims = [{**claim(0), "status": {"capacity": {"storage": "16Gi"}}}]
+    claims += [{**claim(1), "status": {"capacity": {"storage": "5Gi"}}}]
+    stores = [Store(node, 10 * GIB, GIB, 9 * GIB) for node in (1, 2, 3)]
+    usages = growth._measure_volume_use(context(Client(clock), live(extra=claims)), "10Gi", stores)
+    assert list(usages) == [
+        VolumeUsage(f"kw-{ordinal}", size * GIB, 9 * GIB, 10 * GIB) for ordinal, size in enumerate((16, 10, 10))
+    ]
 
 
 # ---- the inventory keeps the first size

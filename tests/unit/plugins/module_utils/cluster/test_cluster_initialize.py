@@ -1,6 +1,8 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 # Copyright (c) 2026, kaiwudb.kubernetes contributors
-"""The initialisation of a cluster: it happens once, and stores of other clusters are refused."""
+"""The initialisation of a cluster: it happens once (gate never_initialised), and stores of other clusters are
+refused.
+"""
 
 from __future__ import annotations
 

@@ -1,6 +1,8 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 # Copyright (c) 2026, kaiwudb.kubernetes contributors
-"""The journal of a cluster can be read again after it was written, and invalid content counts as empty."""
+"""The class Journal: its stored format, invalid content, how operations begin, continue and end, its history,
+leaving pods, and who changed an option.
+"""
 
 from __future__ import annotations
 
@@ -173,6 +175,21 @@ def test_valid_fields_of_an_operation_are_kept() -> None:
              "moving": {"node": 4, "left": 7}, "origin": {"image": "x:0", "options": {}}, "down": ["kw-1"],
              "undoing": {"run": "r"}, "within": {"name": "scale_in", "step": "scale_in/kw-3"}, "steps": [{"step": "a", "seconds": 1}]}  # fmt: skip
     assert parse_journal(operation=sound).operation.to_dict() == sound
+
+
+def test_journal_records_who_changed_an_option_after_creation_and_when() -> None:
+    made = JOURNAL.record_current_options({"cache": ".25"}, "ann", "monday")
+    changed = made.record_current_options({"cache": ".3", "memory": "8Gi"}, "ben", "friday")
+    again = changed.record_current_options({"cache": ".3"}, "cem", "sunday")
+    assert dict(made.given) == {} and set(changed.given) == {"cache", "memory"}
+    assert dict(again.given) == {"cache": {"since": "friday", "who": "ben"}}
+
+
+def test_invalid_statefulset_in_the_journal_is_ignored() -> None:
+    for recreate in ({"spec": {}}, {"metadata": {}}, {"spec": 1, "metadata": {}}, "x"):
+        assert Journal.from_configmap({"data": {"journal": json.dumps({"recreate": recreate})}}).recreate == {}
+    kept = replace(JOURNAL, recreate={"metadata": {"name": "kw"}, "spec": {}})
+    assert Journal.from_configmap({"data": kept.to_configmap_data()}) == kept
 
 
 # ---- leaving pods

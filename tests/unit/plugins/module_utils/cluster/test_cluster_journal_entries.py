@@ -36,6 +36,9 @@ from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.clus
     KW,
     context,
 )
+from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.single_steps import (
+    context_and_server,
+)
 
 LEAVING, REPLACING = {"pods": ["kw-1", "kw-2"], "replicas": 1}, {"kw-1": {"who": "ann"}, "kw-2": {"who": "ben"}}
 
@@ -160,3 +163,16 @@ def test_end_of_an_operation_records_its_outcome_and_forgets_pods_that_stay(
     ctx = upgrade_context(live(4, journal=journal), replicas=4)
     journal_entries.write_operation_end(ctx, Plan("kw", tuple(Step(name, "") for name in steps)), operation, {})
     assert (ctx.observed.journal.history[-1].outcome, ctx.observed.journal.leaving_pods) == (outcome, leaving)
+
+
+def test_upgrade_resumed_after_a_killed_decommission_keeps_the_image_for_its_rollback(clock: Clock) -> None:
+    """The decommission was killed, and the node returned by itself."""
+    half = journal_during("upgrade", "upgrade/kw-1", since="09:00", origin={"image": "kwdb/kwdb:3.2.0"})
+    ctx, _client = context_and_server(
+        live(journal=half.begin_operation("decommission", "bob", "10:00", step="decommission/5")), clock
+    )
+    step = Step("upgrade/kw-0", "", "upgrade", pod="kw-0")
+    journal_entries.record_step_start_in_journal(ClusterTask(KW), ctx, Plan("x", (step,)), step)
+    known = ctx.observed.journal
+    assert (known.operation.origin, known.operation.since) == (half.operation.origin, "09:00")
+    assert [item.name for item in known.history] == ["decommission"]

@@ -1,6 +1,8 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 # Copyright (c) 2026, kaiwudb.kubernetes contributors
-"""The data of the live page: metrics of nodes, tables and statements, lines at the terminal, and its HTTP server."""
+"""The data and HTTP server of the live page: metrics, tables, jobs, statements, the schedule of queries, detection
+of the admin UI, and lines at the terminal.
+"""
 
 from __future__ import annotations
 

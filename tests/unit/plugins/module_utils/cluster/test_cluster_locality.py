@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 # Copyright (c) 2026, kaiwudb.kubernetes contributors
-"""A plan shows where volumes are placed, and the engine receives the locality of its nodes.
+"""The locality of database nodes: labels, the topology ConfigMap and the start of a pod with it; the table of
+placements in a plan.
 
 No node restarts because others are added or removed.
 """
@@ -18,9 +19,6 @@ from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.plan.n
     choose_default_locality,
 )
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.plan.plan import format_volume_table
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.plan.volumes.placement import (
-    choose_kube_nodes,
-)
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.run import status
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.spec import manifests, pod_template
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.state.kube_nodes import (
@@ -32,6 +30,7 @@ from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.clus
     REQUIRED,
     RETIRED,
     WORKERS,
+    ZONED,
     ids,
     kube_node,
     live,
@@ -47,24 +46,10 @@ from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.clus
 from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.fakes import Client, Clock
 from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.runs import run_once
 
-ZONED = [kube_node("a1", zone="a"), kube_node("a2", zone="a"), kube_node("b1", zone="b"), kube_node("c1", zone="c")]
 REGION = {"topology.kubernetes.io/region": "eu-1"}
 
 
 # ---- placement of volumes
-
-
-def test_volume_placement_gives_a_reason_for_each_kubernetes_node() -> None:
-    found = choose_kube_nodes(spec(), range(4), (), ZONED)
-    assert [(choice.node, choice.zone) for choice in found.values()] == [
-        ("a1", "a"),
-        ("b1", "b"),
-        ("c1", "c"),
-        ("a2", "a"),
-    ]
-    assert found[0].explanation.endswith("0 in zone a, 0 on a1") and "only node" in found[3].explanation
-    crowded = choose_kube_nodes(spec(anti_affinity="preferred"), range(3), (), WORKERS[:2])[2]
-    assert (crowded.node, crowded.zone) == ("w1", "") and crowded.explanation.endswith("1 on w1")
 
 
 def test_plan_with_new_volumes_shows_their_placement() -> None:
@@ -108,19 +93,6 @@ def test_localities_are_read_from_labels_of_kubernetes_nodes() -> None:
         "w2": "zone=b",
     }
     assert localities_by_kube_node(None) == {}
-
-
-@pytest.mark.parametrize(
-    ("requested", "nodes", "value"),
-    [
-        ({}, ZONED, "node"), ({}, WORKERS, None), ({}, None, None), ({"locality": "none"}, ZONED, "none"), ({"storage": "dynamic"}, ZONED, None),
-        ({"single_node": True}, ZONED, None), ({"single_replica": True}, ZONED, None), ({"locality": "zone"}, WORKERS, "zone"),
-    ],
-)  # fmt: skip
-def test_new_cluster_gets_a_locality_if_its_nodes_have_zones(
-    requested: dict[str, Any], nodes: Any, value: str | None
-) -> None:
-    assert choose_default_locality(spec(**requested), nodes).locality == value
 
 
 def test_new_cluster_gets_its_topology_configmap_before_its_pods() -> None:

@@ -1,6 +1,10 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 # Copyright (c) 2026, kaiwudb.kubernetes contributors
-"""The lock that allows only one run at a time: taking it, refusal, takeover and loss. The clock is a stand-in."""
+"""The lock that allows only one run at a time: taking, renewal, release, takeover and loss, and whether a run is
+active.
+
+The clock is a stand-in.
+"""
 
 from __future__ import annotations
 
@@ -200,12 +204,6 @@ def test_lock_stays_held_during_retries_after_a_transient_error(
         assert left == [None]
     assert holder_of(client) == ""
     assert [verb for verb, kind, _name in client.sent if kind == "Lease"] == ["get", "create", "patch", "get", "patch"]
-
-
-def test_connection_error_before_the_first_step_ends_the_run(client: Client) -> None:
-    client.fail["get", "Namespace"] = KubeError(0, "ConnectionFailed", "refused")
-    error = failure(run_once, client, FixedPlanTask, REQUIRED, make_plan=lambda: Plan("kw", ()))
-    assert error.reason == "api_connectionfailed" and client.sent == [("get", "Namespace", "db")]
 
 
 @pytest.mark.parametrize(

@@ -1,6 +1,10 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 # Copyright (c) 2026, kaiwudb.kubernetes contributors
-"""Somebody has deleted a PersistentVolume and its finalizer. Its data is still on the disk, and one run makes it usable again."""
+"""A PersistentVolume that somebody deleted: the search for its store on the Kubernetes nodes, its recreation, and
+what is refused meanwhile.
+
+Its data is still on the disk, and one run makes it usable again.
+"""
 
 from __future__ import annotations
 

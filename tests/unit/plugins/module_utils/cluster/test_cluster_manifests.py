@@ -1,6 +1,8 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 # Copyright (c) 2026, kaiwudb.kubernetes contributors
-"""Each option changes the right object, and known problems of real clusters do not return."""
+"""The manifests of pods, Services, volumes and other objects for each option, and differences that are due to an
+earlier release.
+"""
 
 from __future__ import annotations
 

@@ -1,13 +1,15 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 # Copyright (c) 2026, kaiwudb.kubernetes contributors
-"""Kubernetes rights that a plan needs."""
+"""Kubernetes rights that each step and a removal need, where they are checked, and the refusal if one is missing."""
 
 from __future__ import annotations
 
 from dataclasses import replace
+from typing import Any
 
 import pytest
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.plan.plan import Plan
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.plan.remove import plan_removal
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.plan.step import Step
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.plan.step_kinds import STEP_KINDS
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.run import missing_rights
@@ -125,3 +127,24 @@ def test_missing_rights_are_named_in_the_refusal(clock: Clock) -> None:
     error = failure(missing_rights.refuse_missing_rights, client, plan_of(spec(), observed()), "db")
     assert "statefulsets in namespace db" in error.msg
     assert (error.reason, error.facts) == ("forbidden", {"missing": missing, "resumable": False})
+
+
+@pytest.mark.parametrize(
+    ("requested", "right"),
+    [
+        ({"volumes": "wipe"}, "create persistentvolumeclaims"), ({"volumes": "wipe", "storage": "dynamic"}, "create persistentvolumeclaims"),
+        ({"volumes": "archive", "storage": "dynamic"}, "patch persistentvolumes"), ({"volumes": "archive"}, "delete persistentvolumes"),
+    ],
+)  # fmt: skip
+def test_rights_needed_for_a_removal_depend_on_option_volumes(requested: dict[str, Any], right: str) -> None:
+    made = spec(**requested, operations=["remove"])
+    needed = missing_rights.list_rights_for_plan(plan_removal(made, live(options=made)))
+    assert right in [f"{verb} {resource}" for verb, resource, _group, _namespaced in needed]
+    plain = missing_rights.list_rights_for_plan(plan_removal(spec(operations=["remove"]), live()))
+    assert not [resource for _verb, resource, _group, _namespaced in plain if resource == "persistentvolumes"]
+
+
+def test_rights_are_checked_in_the_namespace_except_for_nodes_and_volumes() -> None:
+    rights = {*missing_rights.list_rights_of_all_steps(), *missing_rights.SECRET_REMOVAL_RIGHTS}
+    for _verb, resource, _group, is_namespaced in rights:
+        assert is_namespaced is (resource not in ("nodes", "persistentvolumes")), resource

@@ -4,15 +4,12 @@
 
 from __future__ import annotations
 
-from typing import Any
-
 import pytest
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.spec.names import (
     Names,
     has_cluster_labels,
     ordinal_in_name,
 )
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._common.errors import InputError, TaskError
 from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.factories import LABELS
 
 KW = Names("kw", "db")
@@ -63,15 +60,3 @@ def test_object_belongs_to_the_cluster_only_with_all_three_labels(labels: dict[s
         has_cluster_labels({"metadata": {"name": "x", **({"labels": labels} if labels is not None else {})}}, KW)
         is ours
     )
-
-
-def test_every_error_result_has_the_same_fields() -> None:
-    usual = {"step": None, "node": None, "resumable": True}
-    assert TaskError("no", "because").result() == {"msg": "no", "reason": "because", **usual}
-    facts: dict[str, Any] = {"step": "upgrade/kw-2", "node": "kw-2", "waited": 3, "resumable": False}
-    assert TaskError("no", "because", **facts).result() == {"msg": "no", "reason": "because", **facts}
-    wrong = InputError("replicas", "2 is not allowed")
-    assert str(wrong) == "replicas: 2 is not allowed"
-    assert wrong.result() == {
-        "msg": "replicas: 2 is not allowed", "reason": "invalid_option", "option": "replicas", "step": None, "node": None, "resumable": False,
-    }  # fmt: skip

@@ -1,6 +1,8 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 # Copyright (c) 2026, kaiwudb.kubernetes contributors
-"""Defaults of a new cluster that depend on the Kubernetes cluster, and the refusal of a Kubernetes cluster that is too small."""
+"""Defaults and warnings for a new cluster: local or dynamic storage, resources, locality, too few Kubernetes nodes,
+the same name in another namespace, and options restored from running pods.
+"""
 
 from __future__ import annotations
 
@@ -8,6 +10,7 @@ from typing import Any
 
 import pytest
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.plan.new_cluster import (
+    choose_default_locality,
     choose_default_resource_requests,
     choose_local_or_dynamic_storage,
     refuse_too_few_kube_nodes,
@@ -26,6 +29,7 @@ from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.clus
     NAMES,
     REQUIRED,
     WORKERS,
+    ZONED,
     claim,
     kube_node,
     observed,
@@ -155,6 +159,19 @@ def test_new_cluster_chooses_dynamic_storage_without_the_right_to_list_volumes()
     client.fail["list", "StorageClass"] = KubeError(403, "Forbidden", "no", "list", "StorageClass")
     with refused("api_forbidden", "storage to dynamic"):
         plan_new_cluster(client)
+
+
+@pytest.mark.parametrize(
+    ("requested", "nodes", "value"),
+    [
+        ({}, ZONED, "node"), ({}, WORKERS, None), ({}, None, None), ({"locality": "none"}, ZONED, "none"), ({"storage": "dynamic"}, ZONED, None),
+        ({"single_node": True}, ZONED, None), ({"single_replica": True}, ZONED, None), ({"locality": "zone"}, WORKERS, "zone"),
+    ],
+)  # fmt: skip
+def test_new_cluster_gets_a_locality_if_its_nodes_have_zones(
+    requested: dict[str, Any], nodes: Any, value: str | None
+) -> None:
+    assert choose_default_locality(spec(**requested), nodes).locality == value
 
 
 # ---- few Kubernetes nodes

@@ -1,6 +1,8 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 # Copyright (c) 2026, kaiwudb.kubernetes contributors
-"""Messages about a pod that does not serve: which one it is, where it should run, and the cause."""
+"""Messages about a pod that does not serve, in errors and in the status: its Kubernetes node, its claim, crashes
+and lost data.
+"""
 
 from __future__ import annotations
 
@@ -8,7 +10,6 @@ import re
 from typing import Any
 
 import pytest
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.page import report
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.run import status
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.run.status_lines import _format_node_note
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.state.not_serving import (
@@ -19,7 +20,6 @@ from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.state.
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._common.call import ModuleCall
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._common.errors import TaskError
 from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.factories import (
-    NAMES,
     NEW,
     kube_node,
     live,
@@ -28,7 +28,6 @@ from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.clus
     row,
     spec,
 )
-from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.pages import NOW, info
 from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.runs import KW, failure, run_once
 from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.world import World
 
@@ -120,14 +119,6 @@ def test_message_about_an_unscheduled_pod_names_the_cordon_and_not_the_draining(
     assert note_in_status(cluster_with(unscheduled_pod(), CORDONED, nodes=rows)) == "waits: w2 is cordoned"
     assert note_in_status(cluster_with(pod(1, ready=False), CORDONED, nodes=rows)) == "not ready"
     assert note_in_status(live(nodes=[row(2, 1, is_draining=True)])) == "draining"
-
-
-def test_page_shows_why_a_pod_is_not_ready() -> None:
-    down = info(down=1, away=False)
-    down["nodes"][1]["trouble"] = "restarted 7 times"
-    made = report.build_report(down, {}, {}, created_at=NOW, names=NAMES, server="")
-    assert made["nodes"][1]["note"] == "not ready: restarted 7 times"
-    assert "orders-1: not ready: restarted 7 times" in made["warnings"]
 
 
 def test_upgrade_error_names_the_pod_that_does_not_serve_and_its_cordoned_node(world: World) -> None:

@@ -1,6 +1,8 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 # Copyright (c) 2026, kaiwudb.kubernetes contributors
-"""Creation, repair and deletion of a cluster's Services, Secrets, pods and StatefulSet."""
+"""Steps that create, repair and delete Services, Secrets and other objects; refusal of foreign objects; setting
+option paused; the warning about an open HTTP port.
+"""
 
 from __future__ import annotations
 

@@ -1,6 +1,8 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 # Copyright (c) 2026, kaiwudb.kubernetes contributors
-"""Members, replicas and options of a cluster, derived from its observed state."""
+"""What follows from the observed state of a cluster: its members, pods that are down, replicas, id, and the options
+in annotations, pods and claims.
+"""
 
 from __future__ import annotations
 
@@ -9,20 +11,14 @@ from dataclasses import replace
 from typing import Any
 
 import pytest
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.run.status import (
-    build_node_entries,
-    format_status_lines,
-)
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.spec.names import STOPPED
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.state.journal import Journal, Operation
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.state.observed import are_all_pods_serving
 from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.factories import (
     ID,
     JOURNAL,
     NEW,
     OLD,
     claim,
-    engine_health,
     live,
     observed,
     pod,
@@ -33,8 +29,6 @@ from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.clus
     volume,
     without_engine,
 )
-from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.fakes import Client, Clock
-from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.runs import context
 
 
 def test_node_belongs_to_the_pod_with_exactly_its_address_and_port() -> None:
@@ -284,14 +278,6 @@ def test_cluster_is_initialized_if_a_pod_serves_or_the_journal_says_so(state: An
     assert state.initialized is initialized
 
 
-def test_dead_decommissioning_node_is_counted_in_the_status() -> None:
-    rows = [row(1, 0), row(2, 1), row(3, 2), row(4, 3, is_live=False, is_available=False, is_decommissioning=True)]
-    ctx = context(Client(Clock()), live(4, nodes=rows))
-    assert (
-        " 3 of 4 nodes live " in format_status_lines(ctx, build_node_entries(ctx.observed, {}), engine_health(), [])[0]
-    )
-
-
 def test_observed_state_lists_ready_pods_sorted_by_ordinal() -> None:
     assert observed(pod(10), pod(2), pod(1), pod(0), pod(3, ready=False)).ready_pods == [
         "kw-0",
@@ -301,7 +287,6 @@ def test_observed_state_lists_ready_pods_sorted_by_ordinal() -> None:
     ]
 
 
-def test_ready_pod_does_not_count_as_serving_while_its_node_is_dead() -> None:
-    assert are_all_pods_serving(live()) and not are_all_pods_serving(
-        live(nodes=[row(1, 0), row(2, 1), row(3, 2, is_live=False)])
-    )
+def test_claims_of_local_volumes_are_not_mistaken_for_dynamic_storage() -> None:
+    local = live(extra=[{**claim(ordinal), "spec": {"volumeName": f"db.kw-{ordinal}"}} for ordinal in range(3)])
+    assert local.options_from_claims == {} and live().options_from_claims == {}

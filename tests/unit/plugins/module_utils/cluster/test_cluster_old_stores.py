@@ -1,6 +1,8 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 # Copyright (c) 2026, kaiwudb.kubernetes contributors
-"""Data of removed nodes and of other clusters: when it is refused, and how option volumes keeps or wipes it."""
+"""Data of removed nodes and of removed or other clusters: when it is refused, the mark of a retired store, and how
+option volumes keeps, archives or wipes it.
+"""
 
 from __future__ import annotations
 

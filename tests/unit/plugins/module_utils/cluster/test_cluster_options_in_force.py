@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 # Copyright (c) 2026, kaiwudb.kubernetes contributors
-"""Options that a user gives, options that apply without being given, and options that need a confirmation."""
+"""Options that are kept from earlier runs or forgotten, and option confirm for a scale-in."""
 
 from __future__ import annotations
 
@@ -20,11 +20,8 @@ from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.clus
     spec_for,
 )
 from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.runs import (
-    failure,
     refused,
-    run_once,
 )
-from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.world import World
 
 # ---- confirmation of a scale in
 
@@ -55,17 +52,6 @@ def test_missing_option_confirm_gives_a_deprecation_warning_if_replicas_are_lowe
 def test_scale_in_under_way_continues_without_confirmation() -> None:
     journal = replace(JOURNAL, leaving={"pods": ["kw-3", "kw-4"], "replicas": 3})
     assert ids(plan(live(5, journal=journal), replicas=3, confirm=None))[:1] == ["scale_in/kw-4"]
-
-
-# ---- a wrong context or namespace
-
-
-@pytest.mark.parametrize("operations", [["scale_in", "scale_out"], ["upgrade"], ["finalize"], ["reconfigure"]])
-def test_missing_cluster_error_names_other_clusters_and_contexts(operations: list[str], world: World) -> None:
-    world.context, world.contexts = "eu-2", ("eu-1", "eu-2")
-    error = failure(run_once, world, options={"name": "orders", "operations": operations, "paused": True})
-    assert error.reason == "no_cluster" and error.facts["resumable"] is False
-    assert all(text in error.msg for text in ("https://world (context eu-2)", "kw in db.", ": eu-1."))
 
 
 # ---- options that apply without being given
@@ -119,11 +105,3 @@ def test_forgotten_option_returns_to_its_default() -> None:
     wanted = spec_for(state, forget=["extra_args"])
     assert wanted.extra_args == () and "extra_args" in wanted.requested
     assert kept_options.find_options_kept_from_earlier_runs(wanted, state) == ()
-
-
-def test_journal_records_who_changed_an_option_after_creation_and_when() -> None:
-    made = JOURNAL.record_current_options({"cache": ".25"}, "ann", "monday")
-    changed = made.record_current_options({"cache": ".3", "memory": "8Gi"}, "ben", "friday")
-    again = changed.record_current_options({"cache": ".3"}, "cem", "sunday")
-    assert dict(made.given) == {} and set(changed.given) == {"cache", "memory"}
-    assert dict(again.given) == {"cache": {"since": "friday", "who": "ben"}}

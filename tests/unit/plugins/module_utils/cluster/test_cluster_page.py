@@ -1,6 +1,8 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 # Copyright (c) 2026, kaiwudb.kubernetes contributors
-"""The page of clusters is complete in both languages, safe with any text in names, and fast with a hundred clusters."""
+"""The HTML of the page of clusters: both languages, escaping, the state line, the list of problems, charts, tables
+and durations.
+"""
 
 from __future__ import annotations
 

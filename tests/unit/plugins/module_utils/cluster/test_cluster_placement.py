@@ -23,6 +23,7 @@ from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.state.
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.state.volumes import kube_node_of, ordinals_of
 from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.factories import (
     WORKERS,
+    ZONED,
     kube_node,
     spec,
     volume,
@@ -132,3 +133,16 @@ def test_placed_volume_is_tied_to_the_hostname_label_of_its_node_if_that_differs
     term = made["spec"]["nodeAffinity"]["required"]["nodeSelectorTerms"][0]["matchExpressions"][0]
     assert term["values"] == ["ip-10-0-0-1"]
     assert kube_node_of(made) == "n1.cloud"
+
+
+def test_volume_placement_gives_a_reason_for_each_kubernetes_node() -> None:
+    found = choose_kube_nodes(spec(), range(4), (), ZONED)
+    assert [(choice.node, choice.zone) for choice in found.values()] == [
+        ("a1", "a"),
+        ("b1", "b"),
+        ("c1", "c"),
+        ("a2", "a"),
+    ]
+    assert found[0].explanation.endswith("0 in zone a, 0 on a1") and "only node" in found[3].explanation
+    crowded = choose_kube_nodes(spec(anti_affinity="preferred"), range(3), (), WORKERS[:2])[2]
+    assert (crowded.node, crowded.zone) == ("w1", "") and crowded.explanation.endswith("1 on w1")

@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 # Copyright (c) 2026, kaiwudb.kubernetes contributors
-"""Plans as data and as text, and operations that a run may not do."""
+"""The class Plan: its headline, text and data, and the refusal of operations that a run may not do."""
 
 from __future__ import annotations
 

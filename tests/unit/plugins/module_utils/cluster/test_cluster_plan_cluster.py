@@ -1,6 +1,8 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 # Copyright (c) 2026, kaiwudb.kubernetes contributors
-"""The steps from any existing state of a cluster to the wanted one."""
+"""Which steps a deployment plans for a new or paused cluster, for pods or volumes without a StatefulSet, and in a
+run with limited operations.
+"""
 
 from __future__ import annotations
 

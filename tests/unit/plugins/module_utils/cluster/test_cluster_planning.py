@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 # Copyright (c) 2026, kaiwudb.kubernetes contributors
-"""What is read, refused and warned of while a deployment or removal is planned."""
+"""What a run reads from Kubernetes while it plans, and the refusals and warnings that it passes on."""
 
 from __future__ import annotations
 
@@ -138,14 +138,6 @@ def test_planning_passes_on_the_warning_that_full_volumes_cannot_grow(
 ) -> None:
     monkeypatch.setattr(run, "increase_storage_size_if_nearly_full", lambda ctx: (ctx.spec, ("cannot grow",)))
     assert "cannot grow" in run_once(world, check=True)["warnings"]
-
-
-def test_removal_that_wipes_volumes_is_refused_if_the_namespace_is_being_deleted(world: World) -> None:
-    world["Namespace/db"]["metadata"]["deletionTimestamp"] = "2026-11-23T10:00:00Z"
-    with refused("namespace_missing", untouched=world):
-        run_once(world, RemovalTask, {"deletion_protection": False, "volumes": "wipe"})
-    run_once(world, RemovalTask, {"deletion_protection": False, "volumes": "delete"})
-    assert "create Lease/kw-lock" not in world.writes, "a lock cannot be created there"
 
 
 @pytest.mark.parametrize("expands", [True, False])

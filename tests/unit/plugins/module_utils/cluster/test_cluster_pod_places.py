@@ -1,6 +1,8 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 # Copyright (c) 2026, kaiwudb.kubernetes contributors
-"""A healthy pod is ended only if it can be scheduled again on its Kubernetes node."""
+"""A healthy pod is ended only if it can be scheduled again: cordons, taints, room on its Kubernetes node, and room
+in the quota.
+"""
 
 from __future__ import annotations
 

@@ -1,6 +1,8 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 # Copyright (c) 2026, kaiwudb.kubernetes contributors
-"""What the status of one pod means: running, ready, terminating, or unable to start."""
+"""What the status of one database or helper pod means (running, ready, succeeded, failed, terminating, unable to
+start), and which container is the database.
+"""
 
 from __future__ import annotations
 

@@ -1,6 +1,8 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 # Copyright (c) 2026, kaiwudb.kubernetes contributors
-"""Which ranges have enough replicas, what the constraints of zones require, and when copying counts as stalled."""
+"""Which ranges are underreplicated or unavailable, parsing and matching of zone constraints and lease preferences,
+and the time limit of a stall.
+"""
 
 from __future__ import annotations
 

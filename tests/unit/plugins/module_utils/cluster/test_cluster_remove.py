@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 # Copyright (c) 2026, kaiwudb.kubernetes contributors
-"""The plan that removes a cluster: all its objects, in the right order."""
+"""The removal of a cluster: its plan, its steps, the deletion protection, and what else refuses it."""
 
 from __future__ import annotations
 
@@ -16,7 +16,7 @@ from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.gates.
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.plan.plan import Plan
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.plan.remove import plan_removal
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.plan.step import Step
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.run import missing_rights, planning
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.run import planning
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.spec.allowed_values import (
     parse_requested_options,
 )
@@ -136,11 +136,6 @@ def test_removal_keeps_retained_claims_and_their_namespace(policy: str, keeps: b
     requested = parse_requested_options({"name": "kw", "namespace": "db", "volumes": policy, "operations": ["remove"]})
     again = plan_removal(resolve_spec(requested, LEFT.options_from_claims), LEFT)
     assert (ids(again) == []) is keeps, "of what was left it is known that a storage class made it"
-
-
-def test_claims_of_local_volumes_are_not_mistaken_for_dynamic_storage() -> None:
-    local = live(extra=[{**claim(ordinal), "spec": {"volumeName": f"db.kw-{ordinal}"}} for ordinal in range(3)])
-    assert local.options_from_claims == {} and live().options_from_claims == {}
 
 
 UNMARKED = {"metadata": {"name": "db"}}
@@ -528,16 +523,9 @@ def test_removal_reports_the_number_of_kept_claims(clock: Clock, storage: str, p
     assert ("3 claims kept" in str(ctx.handover.lines)) is says
 
 
-@pytest.mark.parametrize(
-    ("requested", "right"),
-    [
-        ({"volumes": "wipe"}, "create persistentvolumeclaims"), ({"volumes": "wipe", "storage": "dynamic"}, "create persistentvolumeclaims"),
-        ({"volumes": "archive", "storage": "dynamic"}, "patch persistentvolumes"), ({"volumes": "archive"}, "delete persistentvolumes"),
-    ],
-)  # fmt: skip
-def test_rights_needed_for_a_removal_depend_on_option_volumes(requested: dict[str, Any], right: str) -> None:
-    made = spec(**requested, operations=["remove"])
-    needed = missing_rights.list_rights_for_plan(plan_removal(made, live(options=made)))
-    assert right in [f"{verb} {resource}" for verb, resource, _group, _namespaced in needed]
-    plain = missing_rights.list_rights_for_plan(plan_removal(spec(operations=["remove"]), live()))
-    assert not [resource for _verb, resource, _group, _namespaced in plain if resource == "persistentvolumes"]
+def test_removal_that_wipes_volumes_is_refused_if_the_namespace_is_being_deleted(world: World) -> None:
+    world["Namespace/db"]["metadata"]["deletionTimestamp"] = "2026-11-23T10:00:00Z"
+    with refused("namespace_missing", untouched=world):
+        run_once(world, RemovalTask, {"deletion_protection": False, "volumes": "wipe"})
+    run_once(world, RemovalTask, {"deletion_protection": False, "volumes": "delete"})
+    assert "create Lease/kw-lock" not in world.writes, "a lock cannot be created there"

@@ -1,6 +1,8 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 # Copyright (c) 2026, kaiwudb.kubernetes contributors
-"""The first run of playbook deploy with unchanged options repairs manual changes of a cluster."""
+"""Whole runs of playbook deploy that repair an edited pod, a deleted StatefulSet, claim or pod, or an interrupted
+rollout.
+"""
 
 from __future__ import annotations
 

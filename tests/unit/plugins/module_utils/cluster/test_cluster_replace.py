@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 # Copyright (c) 2026, kaiwudb.kubernetes contributors
-"""Replacement of a lost node: diagnosis of the loss, plan, gates, and deploy meanwhile."""
+"""The plan for replacing a lost node: diagnosis of the loss, steps, gates such as node_dead, and deploy meanwhile."""
 
 from __future__ import annotations
 
@@ -21,6 +21,10 @@ from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.spec.n
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.state import lost_node
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.state.engine_health import EngineHealth
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.state.journal import Journal
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.state.lost_node import (
+    PodDiagnosis,
+    Replacement,
+)
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.state.observed import Observed
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.state.store_identity import StoreIdentity
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.steps.replace import delete_lost_volume
@@ -39,6 +43,7 @@ from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.clus
     WORKERS,
     claim,
     engine_health,
+    gate,
     ids,
     journal_during,
     kube_node,
@@ -679,3 +684,17 @@ def test_plan_says_whether_the_storage_class_erases_the_old_volume(
 def test_replacement_is_planned_if_the_claim_of_a_storage_class_is_already_deleted(clock: Clock) -> None:
     unclaimed = PROVISIONED.with_replaced_objects(PersistentVolumeClaim={})
     assert "join/kw-2" in ids(plan_by_module(clock, unclaimed, is_first=False, volumes="delete"))
+
+
+@pytest.mark.parametrize(
+    ("is_live", "diagnosis", "value"),
+    [(True, "none", "live: 3"), (True, "store", "unknown"), (False, "store", "dead")],
+    ids=["pod-serves", "pod-has-just-stopped", "dead"],
+)
+def test_gate_node_dead_shows_whether_the_lost_node_is_live(is_live: bool, diagnosis: str, value: str) -> None:
+    state = live(nodes=[row(1, 0), row(2, 1), row(3, 2, is_live=is_live)])
+    found = check_before_replacement(
+        state, engine_health(), Replacement("kw-2", before=(3,)), PodDiagnosis(diagnosis, "x")
+    )
+    assert gate(found, "node_dead") == (value, "dead", value == "dead")
+    assert gate(found, "process_ended")[0] == diagnosis

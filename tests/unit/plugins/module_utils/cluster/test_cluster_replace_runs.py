@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 # Copyright (c) 2026, kaiwudb.kubernetes contributors
-"""Whole replacements of a lost node, also killed at any write."""
+"""Whole runs and single steps that replace a lost node, also killed at any write."""
 
 from __future__ import annotations
 
@@ -157,20 +157,6 @@ def test_replacement_onto_data_of_a_decommissioned_node_is_refused_before_its_cl
     with refused("volume_not_empty", "w3"):
         replace_node(world, kubernetes_node="w3")
     assert "delete Persistent" not in str(world.writes) and "patch Persistent" not in str(world.writes)
-
-
-def test_deploy_does_not_end_a_pod_whose_volume_is_being_deleted(world: World) -> None:
-    world.delete("PersistentVolumeClaim", "datadir-kw-2")
-    world.writes.clear()
-
-    def delete_volume_too() -> None:  # right after the step has begun
-        if world.journal.operation:
-            world["PersistentVolume/db.kw-2"]["metadata"]["deletionTimestamp"] = "2026-11-23T10:00:00Z"
-
-    world.after_request = delete_volume_too
-    with refused("volume_going"):
-        run_once(world)
-    assert world.node_id_on(2) == 3 and "delete Pod/kw-2" not in world.writes
 
 
 @pytest.mark.parametrize("cut", [False, True])

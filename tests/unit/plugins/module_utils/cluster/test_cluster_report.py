@@ -1,14 +1,16 @@
 # Copyright (c) 2026, kaiwudb.kubernetes contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The report on a cluster as data, which the page shows and the support bundle contains as JSON."""
+"""The report on a cluster as data, for the page and the support bundle: warnings, events, and notes on pods."""
 
 from __future__ import annotations
 
 from typing import Any
 
 import pytest
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.page import report
 from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster import pages
-from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.factories import pod
+from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.factories import NAMES, pod
+from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.pages import NOW, info
 
 
 def warning_event(about: str, seconds_ago: float, **fields: Any) -> dict[str, Any]:
@@ -58,3 +60,11 @@ def test_report_counts_warning_events_with_the_same_object_and_reason_together()
 def test_report_without_a_status_takes_its_nodes_from_the_pods() -> None:
     nodes = pages.build_report(None, Pod=[pod(0), pod(1, ready=False)])["nodes"]
     assert [(node["pod"], bool(node["condition"])) for node in nodes] == [("kw-0", False), ("kw-1", True)]
+
+
+def test_page_shows_why_a_pod_is_not_ready() -> None:
+    down = info(down=1, away=False)
+    down["nodes"][1]["trouble"] = "restarted 7 times"
+    made = report.build_report(down, {}, {}, created_at=NOW, names=NAMES, server="")
+    assert made["nodes"][1]["note"] == "not ready: restarted 7 times"
+    assert "orders-1: not ready: restarted 7 times" in made["warnings"]

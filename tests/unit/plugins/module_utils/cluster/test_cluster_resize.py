@@ -23,7 +23,6 @@ from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.plan.s
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.plan.volumes import resize
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.spec.names import KEPT_BY_ARGO
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.state import look, volumes
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.state.journal import Journal
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.state.verdict import DONE, Verdict
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.steps import decommission, scale
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.steps.volumes import claims, identity
@@ -38,7 +37,6 @@ from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._engine.errors 
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._engine.profiles import PROFILES
 from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster import single_steps
 from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.factories import (
-    JOURNAL,
     NAMES,
     NEW,
     claim,
@@ -298,13 +296,6 @@ def test_next_run_after_a_killed_resize_can_request_another_size() -> None:
     assert (STS, "kw") not in client.objects
     enlarge_claim_template(context(client, storage_size="30Gi"), TEMPLATE)
     assert volumes.claim_template_size(client.objects[STS, "kw"]) == "30Gi"
-
-
-def test_invalid_statefulset_in_the_journal_is_ignored() -> None:
-    for recreate in ({"spec": {}}, {"metadata": {}}, {"spec": 1, "metadata": {}}, "x"):
-        assert Journal.from_configmap({"data": {"journal": json.dumps({"recreate": recreate})}}).recreate == {}
-    kept = replace(JOURNAL, recreate={"metadata": {"name": "kw"}, "spec": {}})
-    assert Journal.from_configmap({"data": kept.to_configmap_data()}) == kept
 
 
 NOT_BEGUN = "the driver of its storage class has not begun to expand it to 20Gi"

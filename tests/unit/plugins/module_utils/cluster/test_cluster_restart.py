@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 # Copyright (c) 2026, kaiwudb.kubernetes contributors
-"""The restart of one pod, divided into calls as over a remote connection: waiting, time limits, and pods that were down before.
+"""The step that restarts one pod: its waits, the soak time, time limits, and pods that were down before.
 
 The clock is a stand-in.
 """

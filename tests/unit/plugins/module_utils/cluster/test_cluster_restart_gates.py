@@ -1,6 +1,8 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 # Copyright (c) 2026, kaiwudb.kubernetes contributors
-"""Conditions before the restart of a pod: health, a tested image, and no unexpected change of the template."""
+"""Which gates the restart of a pod has, also for the later pods, and the gates image_pullable and
+template_expected.
+"""
 
 from __future__ import annotations
 

@@ -1,6 +1,6 @@
 # Copyright (c) 2026, kaiwudb.kubernetes contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The result of a run: what it did, what it cost, and the summary of the cluster."""
+"""The result of a run: the summary of its operations, its steps, requests and seconds, and whether it was held."""
 
 from __future__ import annotations
 
@@ -22,7 +22,8 @@ from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.clus
     spec,
 )
 from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.fakes import Client, Clock
-from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.runs import context
+from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.runs import context, run_once
+from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.world import World
 
 UPGRADE = plan(image=NEW)
 
@@ -58,3 +59,11 @@ def test_result_is_held_only_if_the_run_reached_the_pause_in_its_plan(clock: Clo
     result = result_of(clock, Plan("kw", UPGRADE.steps, held=is_held), current_step=step)
     assert (result["held"], result["in_progress"]) == (is_held and not is_time_over, is_time_over)
     assert (result["did"], result["at"]) == ("waiting", step and step.id)
+
+
+def test_result_summarizes_the_operations_that_were_done_or_planned(clock: Clock) -> None:
+    world = World(clock, 4)
+    run_once(world)
+    requested = {"replicas": 3}
+    did = [run_once(world, options=requested, check=check)["did"] for check in (True, False, True, False)]
+    assert did == ["would: scale_in", "scale_in", "nothing to do", "nothing to do"]

@@ -1,6 +1,8 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 # Copyright (c) 2026, kaiwudb.kubernetes contributors
-"""Automatic rollback of a failed upgrade: when it happens, to which options, and what the journal stores for it."""
+"""Automatic rollback of a failed upgrade: when it happens, to which options, and how it is paused and continued;
+progress and finished steps across the calls of an upgrade.
+"""
 
 from __future__ import annotations
 

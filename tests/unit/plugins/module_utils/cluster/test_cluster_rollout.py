@@ -1,6 +1,8 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 # Copyright (c) 2026, kaiwudb.kubernetes contributors
-"""Changes of the image or of options: which pods restart, in which order, and which steps come before and after them."""
+"""The plan for a new image, new options or edited pods: which pods restart in which order, and when it has the
+steps pre-pull, preserve and finalize.
+"""
 
 from __future__ import annotations
 

@@ -1,6 +1,8 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 # Copyright (c) 2026, kaiwudb.kubernetes contributors
-"""Whole runs: their steps and requests, progress, changes by others before the lock, retries, and history."""
+"""The course of a whole run: its steps and requests, progress lines, changes by others before the lock, retries,
+time limits, and history.
+"""
 
 from __future__ import annotations
 
@@ -18,16 +20,14 @@ from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.plan.s
     Part,
     format_step_summary,
 )
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.run import journal_entries, lock, run
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.run import lock, run
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.steps.actions import PARTS
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._common.call import Handover
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._common.errors import Refusal, TaskError
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._engine.errors import EngineError
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._kube.errors import ExecResult, KubeError
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._modules.kaiwudb_cluster import (
-    ClusterTask,
     RemovalTask,
-    SleepTask,
 )
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._modules.kaiwudb_node_decommission import (
     DecommissionTask,
@@ -36,8 +36,6 @@ from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._sql.engine_que
 from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.factories import (
     JOURNAL,
     REQUIRED,
-    journal_during,
-    live,
 )
 from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.fakes import Client, Clock
 from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.living_world import (
@@ -45,7 +43,6 @@ from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.clus
     LivingWorld,
 )
 from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.runs import (
-    KW,
     FixedPlanTask,
     failure,
     killed,
@@ -55,7 +52,6 @@ from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.clus
 )
 from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.single_steps import (
     NOT_YET,
-    context_and_server,
     in_turn,
 )
 from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.stories import NEW, NEWER
@@ -117,19 +113,6 @@ def test_refusal_of_a_step_says_whether_earlier_steps_changed_something(
     error = failure(run_once, client, FixedPlanTask, REQUIRED, make_plan=lambda: plan_of_steps("close", "close"))
     assert error.msg == f"no database node answers. {says}"
     assert error.result().get("changed", False) is bool(before)
-
-
-def test_upgrade_resumed_after_a_killed_decommission_keeps_the_image_for_its_rollback(clock: Clock) -> None:
-    """The decommission was killed, and the node returned by itself."""
-    half = journal_during("upgrade", "upgrade/kw-1", since="09:00", origin={"image": "kwdb/kwdb:3.2.0"})
-    ctx, _client = context_and_server(
-        live(journal=half.begin_operation("decommission", "bob", "10:00", step="decommission/5")), clock
-    )
-    step = Step("upgrade/kw-0", "", "upgrade", pod="kw-0")
-    journal_entries.record_step_start_in_journal(ClusterTask(KW), ctx, Plan("x", (step,)), step)
-    known = ctx.observed.journal
-    assert (known.operation.origin, known.operation.since) == (half.operation.origin, "09:00")
-    assert [item.name for item in known.history] == ["decommission"]
 
 
 @pytest.fixture
@@ -201,14 +184,6 @@ def test_history_of_a_whole_run_contains_the_gate_results_of_each_step(clock: Cl
     run_once(world, options={"replicas": 3})
     steps = {step["step"]: step.get("gates", {}) for step in world.journal.history[-1].steps}
     assert steps["scale_in/kw-3"]["nodes_live"] == "3 of 3 others", steps
-
-
-def test_result_summarizes_the_operations_that_were_done_or_planned(clock: Clock) -> None:
-    world = World(clock, 4)
-    run_once(world)
-    requested = {"replicas": 3}
-    did = [run_once(world, options=requested, check=check)["did"] for check in (True, False, True, False)]
-    assert did == ["would: scale_in", "scale_in", "nothing to do", "nothing to do"]
 
 
 @pytest.mark.parametrize(("minutes", "ends"), [(5, True), (30, False)])
@@ -419,14 +394,6 @@ def test_sql_session_is_closed_when_the_run_ends(world: World, monkeypatch: pyte
     assert closed
 
 
-def test_stopped_cluster_refuses_a_deployment_but_can_be_started(clock: Clock) -> None:
-    world = LivingWorld(clock)
-    run_once(world, SleepTask, state="stopped")
-    with refused("stopped"):
-        run_once(world)
-    assert run_once(world, SleepTask, state="started", check=True)["changed"]
-
-
 def test_progress_of_a_run_names_the_interrupted_restart_that_it_continues(clock: Clock) -> None:
     world = LivingWorld(clock)
     run_once(world)
@@ -461,3 +428,10 @@ def test_run_keeps_its_operation_open_if_its_first_step_fails_but_not_if_it_is_r
 def test_run_of_a_deployment_queries_the_database_also_without_deletion_protection(world: World) -> None:
     run_once(world, options={"deletion_protection": False}, check=True)
     assert world.counts["execs"] > 0
+
+
+def test_connection_error_before_the_first_step_ends_the_run(clock: Clock) -> None:
+    client = Client(clock)
+    client.fail["get", "Namespace"] = KubeError(0, "ConnectionFailed", "refused")
+    error = failure(run_once, client, FixedPlanTask, REQUIRED, make_plan=lambda: Plan("kw", ()))
+    assert error.reason == "api_connectionfailed" and client.sent == [("get", "Namespace", "db")]

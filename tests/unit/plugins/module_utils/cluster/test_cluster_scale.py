@@ -1,6 +1,8 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 # Copyright (c) 2026, kaiwudb.kubernetes contributors
-"""Steps of a scale-in: what they refuse, and what they leave after they were killed or cancelled."""
+"""The steps that add a pod in a scale-out and remove one in a scale-in: what they refuse, and what they leave after
+they were killed.
+"""
 
 from __future__ import annotations
 

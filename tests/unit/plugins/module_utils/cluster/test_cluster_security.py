@@ -1,6 +1,8 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 # Copyright (c) 2026, kaiwudb.kubernetes contributors
-"""An existing cluster becomes secure, and insecure again: the plan, and whole runs that are killed at any write."""
+"""The full stop of all pods that turns TLS on or off or upgrades a single-replica cluster, with its rollback, and
+the gates before it and before an offline upgrade.
+"""
 
 from __future__ import annotations
 

@@ -1,6 +1,8 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 # Copyright (c) 2026, kaiwudb.kubernetes contributors
-"""Clusters with a single replica of all data: refused operations, restarts, and gates that take this into account."""
+"""Clusters with a single replica of all data: refused operations, confirmation and plan of a restart, warnings, and
+gates that accept single replicas.
+"""
 
 from __future__ import annotations
 

@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 # Copyright (c) 2026, kaiwudb.kubernetes contributors
-"""A cluster is stopped and started again with the same data, also if a run was killed at any write."""
+"""Playbooks stop and start, what a stopped cluster refuses, and whole offline upgrades, also killed at any write."""
 
 from __future__ import annotations
 
@@ -374,3 +374,11 @@ def test_start_waits_for_pods_then_checks_their_data_and_waits_for_replicas(
     with refused(reason) if reason else contextlib.nullcontext():
         start_cluster(ctx, Step("start/kw", ""))
     assert ctx.observed.stopped_since == ""
+
+
+def test_stopped_cluster_refuses_a_deployment_but_can_be_started(clock: Clock) -> None:
+    world = LivingWorld(clock)
+    run_once(world, SleepTask, state="stopped")
+    with refused("stopped"):
+        run_once(world)
+    assert run_once(world, SleepTask, state="started", check=True)["changed"]

@@ -1,6 +1,8 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 # Copyright (c) 2026, kaiwudb.kubernetes contributors
-"""Values of each option: accepted forms, defaults, and messages of refusals."""
+"""The options of a cluster: accepted and refused values, defaults, conflicts, fixed options, which values are
+remembered, and which gates can be waived.
+"""
 
 from __future__ import annotations
 

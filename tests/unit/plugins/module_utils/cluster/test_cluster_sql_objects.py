@@ -1,6 +1,8 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 # Copyright (c) 2026, kaiwudb.kubernetes contributors
-"""Databases, users and settings that an inventory declares: whole runs plan them, create them once, and never show passwords."""
+"""Whole runs with databases, users and settings that the inventory declares: planned, created once, and without
+showing passwords.
+"""
 
 from __future__ import annotations
 

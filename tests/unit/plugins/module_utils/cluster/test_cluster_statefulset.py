@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 # Copyright (c) 2026, kaiwudb.kubernetes contributors
-"""Writes of the StatefulSet's template and update strategy."""
+"""Writes of the StatefulSet's template and update strategy, and its deletion without its pods."""
 
 from __future__ import annotations
 

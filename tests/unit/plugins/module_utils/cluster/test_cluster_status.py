@@ -1,6 +1,8 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 # Copyright (c) 2026, kaiwudb.kubernetes contributors
-"""The status of a cluster as text, and its list of database nodes and volumes."""
+"""The status of one cluster as text and data: headline, nodes, volumes, operations, commands to connect, and
+options that the inventory lacks.
+"""
 
 from __future__ import annotations
 
@@ -15,6 +17,10 @@ import yaml
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.run import status
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.run.figures import Figures
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.run.result import classify_replication_state
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.run.status import (
+    build_node_entries,
+    format_status_lines,
+)
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.run.status_lines import (
     _format_security,
     format_data_kept_after_removal,
@@ -390,3 +396,11 @@ def test_status_of_a_missing_cluster_needs_no_right_to_list_volumes() -> None:
     client = Client(Clock())
     client.fail["list", "PersistentVolume"] = KubeError(403, "Forbidden", "no")
     assert status.read_cluster_info(client, KW, "ann")["exists"] is False  # type: ignore[arg-type]
+
+
+def test_dead_decommissioning_node_is_counted_in_the_status() -> None:
+    rows = [row(1, 0), row(2, 1), row(3, 2), row(4, 3, is_live=False, is_available=False, is_decommissioning=True)]
+    ctx = context(Client(Clock()), live(4, nodes=rows))
+    assert (
+        " 3 of 4 nodes live " in format_status_lines(ctx, build_node_entries(ctx.observed, {}), engine_health(), [])[0]
+    )

@@ -21,7 +21,6 @@ from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.plan.s
     STEP_KINDS,
     format_step_summary,
 )
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.run import missing_rights
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.steps.actions import PARTS
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.steps.remove import DELETE_FUNCTIONS
 from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.factories import (
@@ -108,12 +107,6 @@ def test_only_waiting_step_kinds_and_parts_count_as_no_change() -> None:
     assert [name for name, kind in STEP_KINDS.items() if not kind.writes] == ["settle", "answer"]
     waiting_parts = [name for name, parts in PARTS.items() for part in parts if not part.changes_cluster]
     assert waiting_parts == ["issuance", "initialize"]
-
-
-def test_rights_are_checked_in_the_namespace_except_for_nodes_and_volumes() -> None:
-    rights = {*missing_rights.list_rights_of_all_steps(), *missing_rights.SECRET_REMOVAL_RIGHTS}
-    for _verb, resource, _group, is_namespaced in rights:
-        assert is_namespaced is (resource not in ("nodes", "persistentvolumes")), resource
 
 
 def test_unknown_step_kind_of_an_interrupted_operation_is_left_out_of_the_plan() -> None:

@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 # Copyright (c) 2026, kaiwudb.kubernetes contributors
-"""A pod gives up its volume only if a storage class exists that can create a new one."""
+"""Whether the storage class for a new claim exists, and whether it allows expansion."""
 
 from __future__ import annotations
 

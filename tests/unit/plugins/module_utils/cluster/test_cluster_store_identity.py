@@ -1,6 +1,8 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 # Copyright (c) 2026, kaiwudb.kubernetes contributors
-"""The store identity (which node's data a volume has): its format, and when and how it is recorded."""
+"""The store identity (which node's data a volume has): its format, when and how it is recorded, and the start mode
+file beside it.
+"""
 
 from __future__ import annotations
 

@@ -1,6 +1,8 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 # Copyright (c) 2026, kaiwudb.kubernetes contributors
-"""Pods that a wait recreates, because Kubernetes itself would retry only after minutes."""
+"""Failed or unscheduled pods that a wait recreates, pods that the StatefulSet cannot create, and reading the log of
+a stuck pod.
+"""
 
 from __future__ import annotations
 

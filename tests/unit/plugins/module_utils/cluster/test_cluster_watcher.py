@@ -1,6 +1,8 @@
 # Copyright (c) 2026, kaiwudb.kubernetes contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""How the live page reads its clusters: when, how often, and what it shows if that fails."""
+"""The watcher of the live page: when it reads objects, operations, metrics, certificates and the database,
+unreachable clusters, and when the page is rendered again.
+"""
 
 from __future__ import annotations
 

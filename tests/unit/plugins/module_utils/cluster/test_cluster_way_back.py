@@ -1,6 +1,8 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 # Copyright (c) 2026, kaiwudb.kubernetes contributors
-"""Whether an older release can read the time series, and the warnings before an upgrade."""
+"""Downgrades and rollbacks that are refused because the older release cannot read the time series, and the warnings
+before an upgrade.
+"""
 
 from __future__ import annotations
 

@@ -1,6 +1,8 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 # Copyright (c) 2026, kaiwudb.kubernetes contributors
-"""How many replicas a range should have, according to the zone configurations."""
+"""The number of replicas and the range size that zone configurations set for a range (for parsing of constraints,
+see ranges).
+"""
 
 from __future__ import annotations
 

@@ -4,7 +4,9 @@
 
 from __future__ import annotations
 
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._common.errors import Refusal, TaskError
+from typing import Any
+
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._common.errors import InputError, Refusal, TaskError
 
 
 def test_error_message_has_cause_resulting_state_and_remedy() -> None:
@@ -21,3 +23,15 @@ def test_advice_is_appended_to_the_remedy() -> None:
     for sentence in ("Make room.", "Or wait."):
         refusal.add_remedy(sentence)
     assert refusal.msg == "it is full. Nothing was changed. Make room. Or wait."
+
+
+def test_every_error_result_has_the_same_fields() -> None:
+    usual = {"step": None, "node": None, "resumable": True}
+    assert TaskError("no", "because").result() == {"msg": "no", "reason": "because", **usual}
+    facts: dict[str, Any] = {"step": "upgrade/kw-2", "node": "kw-2", "waited": 3, "resumable": False}
+    assert TaskError("no", "because", **facts).result() == {"msg": "no", "reason": "because", **facts}
+    wrong = InputError("replicas", "2 is not allowed")
+    assert str(wrong) == "replicas: 2 is not allowed"
+    assert wrong.result() == {
+        "msg": "replicas: 2 is not allowed", "reason": "invalid_option", "option": "replicas", "step": None, "node": None, "resumable": False,
+    }  # fmt: skip

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Times and durations in the forms in which users type them."""
+"""Parsing and formatting of times, time zones and durations with units."""
 
 from __future__ import annotations
 
@@ -10,6 +10,7 @@ from datetime import date, datetime, timedelta, timezone
 import pytest
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._common.times import (
     find_time_zone,
+    format_duration,
     format_exact_duration,
     format_rounded_duration,
     parse_duration,
@@ -94,3 +95,29 @@ def test_duration_is_formatted_in_a_suitable_unit() -> None:
     assert {seconds: format_rounded_duration(seconds) for seconds in rounded} == rounded
     exact = {0: "0 seconds", 61: "61 seconds", 5400: "90 minutes", 3600: "1 hour", 86400: "1 day"}
     assert {seconds: format_exact_duration(seconds) for seconds in exact} == exact
+
+
+@pytest.mark.parametrize(
+    ("seconds", "text"), [(0.4, "0 s"), (59.4, "59 s"), (59.6, "1 min 0 s"), (192, "3 min 12 s"), (3725, "62 min 5 s")]
+)
+def test_duration_is_formatted_in_minutes_and_seconds(seconds: float, text: str) -> None:
+    assert format_duration(seconds) == text
+
+
+@pytest.mark.parametrize(
+    ("seconds", "text"),
+    [
+        (0, "1 s"), (0.4, "1 s"), (1.6, "2 s"), (40, "40 s"), (89.4, "89 s"), (90, "2 min"), (100, "2 min"), (239, "4 min"), (3600, "60 min"),
+        (5399, "90 min"), (5400, "2 h"), (7200, "2 h"), (90000, "25 h"),
+    ],
+)  # fmt: skip
+def test_duration_is_rounded_to_seconds_minutes_or_hours(seconds: float, text: str) -> None:
+    assert format_rounded_duration(seconds) == text
+
+
+@pytest.mark.parametrize(("text", "same"), [
+    ("1000ns", "1us"), ("1us", "1µs"), ("1000us", "1ms"), ("1000ms", "1s"), ("60s", "1m"), ("60m", "1h"), ("24h", "1d"),
+    ("7d", "1w"), ("30d", "1mon"), ("365d", "1y"),
+])  # fmt: skip
+def test_units_of_durations_agree_with_each_other(text: str, same: str) -> None:
+    assert parse_duration(text) == pytest.approx(parse_duration(same), abs=0, rel=1e-9)

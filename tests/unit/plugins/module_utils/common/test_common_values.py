@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 # Copyright (c) 2026, kaiwudb.kubernetes contributors
-"""Lists and durations in the forms in which users type them."""
+"""Option values that users type as text or JSON and that become lists, dictionaries or seconds."""
 
 from __future__ import annotations
 

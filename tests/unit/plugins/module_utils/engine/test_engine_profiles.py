@@ -1,6 +1,8 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 # Copyright (c) 2026, kaiwudb.kubernetes contributors
-"""Engine and version of an image, and allowed upgrades."""
+"""Engine and version of an image, allowed changes of release, and the cluster version and formats of time series of
+each release.
+"""
 
 from __future__ import annotations
 
@@ -128,3 +130,10 @@ def test_engine_profile_lists_the_time_series_formats_that_are_unreadable_after_
     source: tuple[int, ...] | None, target: tuple[int, ...] | None, since: list[tuple[int, ...]]
 ) -> None:
     assert [each.since for each in profiles.list_unreadable_series_formats(PROFILES["kwdb"], source, target)] == since
+
+
+@pytest.mark.parametrize(("source", "target", "allowed"), [((3, 0), (2, 2, 2), False), ((3, 1), (3, 0), True)])
+def test_release_3_0_is_the_oldest_to_which_3_x_can_return(
+    source: profiles.Version, target: profiles.Version, allowed: bool
+) -> None:
+    assert profiles.check_version_change(profiles.PROFILES["kwdb"], source, target).allowed is allowed

@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 # Copyright (c) 2026, kaiwudb.kubernetes contributors
-"""The database's start command: writing it, and reading it from a pod."""
+"""The database's start command: writing it, the script around it that deletes old logs, and reading it from a pod."""
 
 from __future__ import annotations
 

@@ -1,6 +1,6 @@
 # Copyright (c) 2026, kaiwudb.kubernetes contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Preparation of a node's disk with recorded answers of the commands."""
+"""Whole preparations of a node's disk, with recorded answers of the commands, and the module's options."""
 
 from __future__ import annotations
 

@@ -1,6 +1,6 @@
 # Copyright (c) 2026, kaiwudb.kubernetes contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Parsing of recorded output of Linux tools (Debian 12, util-linux 2.38.1)."""
+"""Parsing of recorded output of Linux tools (Debian 12, util-linux 2.38.1), and editing the text of fstab."""
 
 from __future__ import annotations
 

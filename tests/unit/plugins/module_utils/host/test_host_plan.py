@@ -1,6 +1,9 @@
 # Copyright (c) 2026, kaiwudb.kubernetes contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The steps that prepare a node's disk, and refusals. No disk is needed."""
+"""The plan that prepares a node's disk: its steps, valid options, and unsuitable devices, paths and file systems.
+
+No disk is needed.
+"""
 
 from __future__ import annotations
 

@@ -1,6 +1,10 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 # Copyright (c) 2026, kaiwudb.kubernetes contributors
-"""The client with a scripted HTTP server: retries and errors. Tests with a real one: tests/integration/test_kube_client.py."""
+"""Requests to the API server: paths of each kind, retries, errors, exec, watches, logs, events, and connections
+with TLS or through a proxy.
+
+Tests with a real API server: tests/integration/test_kube_client.py.
+"""
 
 from __future__ import annotations
 
@@ -24,7 +28,7 @@ from urllib.parse import parse_qs
 
 import pytest
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._common import interruption
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._kube import answers, retries
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._kube import answers, resources, retries
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._kube.client import Client
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._kube.connection import Connection, TlsSettings
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._kube.credentials import Credentials, Identity
@@ -639,3 +643,19 @@ def test_run_interrupted_by_a_signal_stops_retrying_an_unreachable_server(
         with pytest.raises(KubeError):
             client.get("Lease", "kw-lock", "db")
     assert sum(pauses) < interruption.CLEANUP_SECONDS + 1
+
+
+def test_api_paths_are_built_for_each_kind() -> None:
+    assert resources.build_rest_path("Pod", "a", "db", "exec") == "/api/v1/namespaces/db/pods/a/exec"
+    assert resources.build_rest_path("StatefulSet") == "/apis/apps/v1/statefulsets"
+    assert resources.build_rest_path("CronJob", None, "db") == "/apis/batch/v1/namespaces/db/cronjobs"
+    assert resources.build_rest_path("Node", "n", "db") == "/api/v1/nodes/n"
+    assert resources.build_rest_path("Lease", "a/b", "db").endswith("/leases/a%2Fb")
+    with pytest.raises(ValueError, match="needs a namespace"):
+        resources.build_rest_path("Pod", "a")
+
+
+def test_only_cluster_wide_kinds_have_paths_without_a_namespace() -> None:
+    assert {kind for kind in resources.KINDS if "/db/" not in resources.build_rest_path(kind, "a", "db")} == {
+        "Namespace", "Node", "PersistentVolume", "StorageClass", "ClusterRole", "ClusterRoleBinding", "SelfSubjectAccessReview",
+    }  # fmt: skip

@@ -1,6 +1,9 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 # Copyright (c) 2026, kaiwudb.kubernetes contributors
-"""The choice of server, credentials and proxy, and messages without secrets. Nothing here sends a request.
+"""The choice of server, credentials and proxy from options and kubeconfig, login programs, and messages without
+secrets.
+
+Nothing here sends a request.
 
 A comparison with kubectl: tests/integration/test_like_kubectl.py.
 """
@@ -25,7 +28,6 @@ from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._kube import (
     credentials,
     login_program,
     proxies,
-    resources,
 )
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._kube.client import Client
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._kube.errors import KubeError
@@ -169,16 +171,6 @@ def test_servers_on_this_machine_need_no_proxy(monkeypatch: pytest.MonkeyPatch) 
         monkeypatch.setenv("HTTPS_PROXY", wrong)
         with fails_with("ConfigInvalid", "HTTPS_PROXY"):
             proxies.find_environment_proxy("https://a.test")
-
-
-def test_api_paths_are_built_for_each_kind() -> None:
-    assert resources.build_rest_path("Pod", "a", "db", "exec") == "/api/v1/namespaces/db/pods/a/exec"
-    assert resources.build_rest_path("StatefulSet") == "/apis/apps/v1/statefulsets"
-    assert resources.build_rest_path("CronJob", None, "db") == "/apis/batch/v1/namespaces/db/cronjobs"
-    assert resources.build_rest_path("Node", "n", "db") == "/api/v1/nodes/n"
-    assert resources.build_rest_path("Lease", "a/b", "db").endswith("/leases/a%2Fb")
-    with pytest.raises(ValueError, match="needs a namespace"):
-        resources.build_rest_path("Pod", "a")
 
 
 @pytest.mark.parametrize("verify", [True, False])

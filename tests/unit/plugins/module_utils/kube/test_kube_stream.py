@@ -1,6 +1,8 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 # Copyright (c) 2026, kaiwudb.kubernetes contributors
-"""Exit codes of exec, and the relay of port-forward with real sockets and a scripted WebSocket."""
+"""The relay of port-forward with real sockets and a scripted WebSocket, and parsing of the exit status and refusals
+of exec.
+"""
 
 from __future__ import annotations
 

@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 # Copyright (c) 2026, kaiwudb.kubernetes contributors
-"""Conversion of values between SQL and JSON."""
+"""Conversion of SQL values to JSON and to text, and of arguments from JSON."""
 
 from __future__ import annotations
 

@@ -6,6 +6,7 @@ from __future__ import annotations
 
 from datetime import timedelta
 
+import pytest
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._tls import expiry
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._tls.certificates import (
     create_ca,
@@ -56,3 +57,9 @@ def test_switch_to_a_new_ca_is_due_with_the_first_certificate_that_must_be_renew
     files = VALID | pair_to_files("node", issue_node(CA, days=89)) | {"ca.crt": earlier_ca.certificate + CA.certificate}
     assert find_certificate_faults(files, NAMES, NOW) == []
     assert expiry.calculate_switch_time_to_new_ca(files, NOW, NOW) == NOW + 59 * DAY
+
+
+@pytest.mark.parametrize(("trusted_on_day", "switch_on_day"), [(300, 307), (334, 335)])
+def test_switch_to_a_new_ca_waits_a_week_but_not_into_the_last_30_days(trusted_on_day: int, switch_on_day: int) -> None:
+    trusted_since = NOW + trusted_on_day * DAY
+    assert expiry.calculate_switch_time_to_new_ca(VALID, trusted_since, trusted_since) == NOW + switch_on_day * DAY

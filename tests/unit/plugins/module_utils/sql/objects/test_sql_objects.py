@@ -1,6 +1,8 @@
 # Copyright (c) 2026, kaiwudb.kubernetes contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""What all declared objects share: the checks of their options and names, and references between them."""
+"""Parsing and planning of a whole declaration of SQL objects, without a run: checks of options and names, and
+references between objects.
+"""
 
 from __future__ import annotations
 

@@ -42,3 +42,11 @@ def test_values_of_cluster_settings_are_compared_by_their_meaning(
         {'SELECT name, value, "valueType" FROM system.settings': rows}, settings={"new.one": declared}
     )
     assert (changes == []) is is_same
+
+
+@pytest.mark.parametrize("stored", ["true", "false"])
+@pytest.mark.parametrize(("typed", "meaning"), [("on", "true"), ("off", "false")])
+def test_boolean_setting_changes_only_if_its_meaning_differs(stored: str, typed: str, meaning: str) -> None:
+    rows = [{"name": "new.one", "value": stored, "valueType": "b"}]
+    changes = plan_changes({'SELECT name, value, "valueType" FROM system.settings': rows}, settings={"new.one": typed})
+    assert bool(changes) is (stored != meaning)
