@@ -40,7 +40,8 @@ def page(root: Path) -> str:
     progress: dict[str, set[str]] = defaultdict(set)
     values: dict[str, set[str]] = defaultdict(set)
     trees = {path: ast.parse(path.read_text(encoding="utf-8")) for path in sorted((root / "plugins").rglob("*.py"))}
-    returned = _returned_texts(trees.values())
+    constants = {name: values for tree in trees.values() for name, values in _assigned(tree.body).items()}
+    returned = {**constants, **_returned_texts(trees.values())}  # constants may be imported from another file
     for path, tree in trees.items():
         for call, scope in _calls(tree, returned):
             name, args = _called(call), call.args

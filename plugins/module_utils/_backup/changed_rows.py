@@ -139,7 +139,7 @@ def decode_group_checksums(data: bytes) -> dict[int, int]:
         raise ValueError(str(error)) from error
     count, extra_bytes = divmod(len(content), 8 + _DIGITS)
     if extra_bytes:
-        raise ValueError("cut off")
+        raise ValueError("the file with the checksums of row groups ends in the middle of an entry")
     differences, checksums = struct.unpack_from(f"<{count}Q", content), content[8 * count :]
     _start, *numbers = accumulate(differences, initial=-(1 << 63))
     return {

@@ -85,7 +85,7 @@ def parse_list(option: str, value: t.Any) -> list[t.Any]:
             parts = _split_command_line_arguments(word) if word.startswith("-") else word.split(",")
             value = [part.strip() for part in parts if part.strip()]
     if not isinstance(value, (list, tuple)):
-        raise InputError(option, f"{value!r} is not a list")
+        raise InputError(option, f"{value!r} is not a list; write it like [a, b] or a,b")
     return list(value)
 
 

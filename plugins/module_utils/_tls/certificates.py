@@ -93,7 +93,7 @@ class CertificateFacts:
         return (self.common_name, *self.dns)
 
     @property
-    def is_root(self) -> bool:
+    def is_self_issued(self) -> bool:
         """Whether the certificate names itself as its issuer. The signature is not verified."""
         return self.subject == self.issuer
 
@@ -181,7 +181,7 @@ def issue_certificate(
     if names:
         builder = builder.add_extension(x509.SubjectAlternativeName(names), critical=False)
     certificate = builder.sign(ca_key, hashes.SHA256())
-    intermediates = (authority.x509 for authority in authorities if not authority.is_root)
+    intermediates = (authority.x509 for authority in authorities if not authority.is_self_issued)
     return CertificateAndKey("".join(map(_certificate_to_pem, (certificate, *intermediates))), _key_to_pem(key))
 
 

@@ -85,7 +85,7 @@ def _find_weak_crypto_faults(file_name: str, certificates: Sequence[CertificateF
         if problem := find_key_problem(certificate):
             yield CertificateFault(file_name, problem[0], f"{file_name}: {certificate.subject} {problem[1]}.")
         # The signature of a root certificate is never verified.
-        if certificate.signature_hash in WEAK_HASHES and not certificate.is_root:
+        if certificate.signature_hash in WEAK_HASHES and not certificate.is_self_issued:
             weakness = f"is signed with {certificate.signature_hash.upper()}, which nodes refuse; issue it with SHA-256"
             yield CertificateFault(file_name, "weak_signature", f"{file_name}: {certificate.subject} {weakness}.")
 
@@ -149,7 +149,7 @@ def _find_chain_faults(
     """Yield the reasons why no valid certificate chain leads from the leaf to a root CA; nothing if one does."""
     leaf = chain[0]
     candidates = list(dict.fromkeys((*chain[1:], *authorities)))
-    roots = {authority for authority in authorities if authority.is_root}
+    roots = {authority for authority in authorities if authority.is_self_issued}
     find_problem = partial(_find_issuer_problem, leaf=leaf, purposes=purposes, now=now)
     if _find_certificate_chain(leaf, candidates, roots, lambda issuer, cas_below: not find_problem(issuer, cas_below)):
         return

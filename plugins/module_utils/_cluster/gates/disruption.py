@@ -180,7 +180,7 @@ def _ordinals_with_lost_claim(observed: Observed) -> list[int]:
     ]
 
 
-def list_pods_missing_data_at_start(observed: Observed) -> list[str]:
+def list_pods_that_would_start_without_data(observed: Observed) -> list[str]:
     """Return the pods of a stopped cluster that would start without their data.
 
     A pod with a local volume only needs that volume, because the start creates a missing claim.
@@ -197,7 +197,7 @@ def check_volumes_before_start(observed: Observed) -> Gate:
 
     If only one pod lacks its data and the others have copies, return the gate C(nodes_live), which can be waived.
     """
-    pods = list_pods_missing_data_at_start(observed)
+    pods = list_pods_that_would_start_without_data(observed)
     problem = f"The claim or volume of {', '.join(pods)} is missing, so it would start without its data."
     if len(pods) != 1 or observed.replicas < 3 or observed.keeps_single_copy:
         explanation = f"{problem} Bring it back, or restore a backup into a new cluster."

@@ -295,7 +295,8 @@ def _refuse_during_replacement_or_maintenance(observed: Observed) -> None:
         raise Refusal(
             f"Kubernetes node {node} is in maintenance since {since} ({user}), and not every pod serves",
             "maintenance",
-            f"End it (playbook maintain_node, kaiwudb_kubernetes_node={node}, kaiwudb_maintenance_state=ready).",
+            f"End the maintenance (playbook maintain_node, kaiwudb_kubernetes_node={node}, "
+            "kaiwudb_maintenance_state=ready).",
         )
 
 

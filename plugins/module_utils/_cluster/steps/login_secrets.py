@@ -62,7 +62,7 @@ def _build_login_secret(ctx: Context, user: User) -> Manifest:
     """Return the Secret with the user's connection data. Raise InputError if the password is not known."""
     namespace, name = user.secret or ("", "")
     if ctx.spec.is_secure and not user.password:
-        cause = f"user {user.name} exists, but its password is not known; give password or password_secret"
+        cause = f"user {user.name} exists, and its login Secret needs its password; give password or password_secret"
         raise InputError("users", cause)
     app_connection = manifests.build_app_connection(ctx.spec)
     connection = replace(app_connection, user=user.name, password=user.password or "", dbname=user.database)

@@ -111,7 +111,7 @@ def start_cluster(ctx: Context, step: Step) -> None:
     """
     live, without_data = ctx.observed.statefulset_or_raise, list[str]()
     if not live["spec"]["replicas"]:
-        without_data = disruption.list_pods_missing_data_at_start(ctx.observed)
+        without_data = disruption.list_pods_that_would_start_without_data(ctx.observed)
         meta = {"uid": live["metadata"]["uid"], "annotations": {STOPPED: None}}
         statefulset.patch_statefulset(ctx, {"metadata": meta, "spec": {"replicas": ctx.observed.replicas}})
         ctx.refresh_objects()

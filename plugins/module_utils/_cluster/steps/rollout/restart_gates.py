@@ -224,7 +224,7 @@ def check_no_unrequested_template_changes(ctx: Context, step: RestartStep) -> li
     harmless = pod_template.find_differences_due_to_earlier_release(diff.find_differences(new_template, live_template))
     fields = sorted(path for path in changed - harmless if not any(_paths_overlap(item, path) for item in expected))
     cause = (
-        f"This would also change, although you did not ask for it: {', '.join(fields[:5])}"
+        f"The pod template would also change where you did not ask for it: {', '.join(fields[:5])}"
         f"{' …' if fields[5:] else ''}. Somebody edited it, or this release of the collection writes it differently. "
         "To accept it, waive template_expected."
     )

@@ -122,7 +122,7 @@ def test_restored_statements_do_not_confuse_tables_with_the_same_name_in_two_sch
     assert plan.replace_database_and_table_names(saved, tables[owner], {54}) == restored
 
 
-def test_tables_with_the_same_name_can_be_restored_into_one_schema() -> None:
+def test_tables_of_the_same_name_that_are_restored_into_one_schema_get_different_temporary_names() -> None:
     """They need different temporary names. Otherwise, one of them would have no table for its rows."""
     both = build_backup(build_table(), replace(build_table(), schema="crm", id=55))
     plan = restore_plan.plan_restore(both, None, {"shop.orders": "before", "shop.crm.orders": "shop.public.old"}, ())

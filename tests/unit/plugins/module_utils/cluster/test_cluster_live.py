@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 # Copyright (c) 2026, kaiwudb.kubernetes contributors
-"""The data and HTTP server of the live page: metrics, tables, jobs, statements, the schedule of queries, detection
+"""The data and HTTP server of the live page: metrics, tables, jobs, statements, the queue of due queries, detection
 of the admin UI, and lines at the terminal.
 """
 

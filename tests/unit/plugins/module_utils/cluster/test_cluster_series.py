@@ -1,6 +1,9 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 # Copyright (c) 2026, kaiwudb.kubernetes contributors
-"""Queries about tables of time series, and which of them count as silent. The answers are those of KWDB 3.2.1."""
+"""Queries about tables of time series for status and the live page: how often they are read, and which are silent.
+
+The answers are those of KWDB 3.2.1.
+"""
 
 from __future__ import annotations
 
