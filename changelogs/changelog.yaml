@@ -711,6 +711,10 @@ releases:
       - Gates - They see schema changes of time series, ``num_replicas`` of a single
         partition or index, and all ranges if ``sql.auto_limit.quantity`` is set.
         They wait until a node that has just started has reported its disk.
+      - SQL sessions - if the connection is lost right after the login, its port-forward
+        is closed at once, and no longer stays open until the module ends.
+      - The progress of a wait for replicas (``N of M under-replicated ranges left``)
+        counted each unavailable range twice.
       - Time series - Tables ``WITH HASH(1)`` to ``WITH HASH(19)``, and all tables
         that were created after them, had a single copy, so that one lost disk lost
         them. New clusters copy them, and the next ``deploy`` corrects existing clusters
@@ -769,13 +773,34 @@ releases:
         on other Kubernetes nodes. It is refused now.
       - kaiwudb_cluster - a continued run that a gate refuses before it did anything
         reports ``changed=false``.
+      - kaiwudb_cluster - a node that was emptied with playbook ``decommission`` stays
+        decommissioned. A later run that gave ``replicas`` and was allowed to scale
+        in, such as playbook ``scale``, made it active again, because the journal
+        did not name its pod.
+      - kaiwudb_cluster - after an offline upgrade, or a restart of a cluster with
+        ``single_replica``, was rolled back, the message names the image that the
+        pods run again. It named the option ``security``, which had not changed.
+      - kaiwudb_cluster - if a new pod starts with the data of a decommissioned node,
+        the failure (``store_retired``) has ``resumable=false``, like the refusals
+        with this reason.
       - kaiwudb_cluster - if somebody removed the pod of a scale in by hand, the run
         now also asks the ranges whether the node is empty, before it archives or
         erases the volume.
+      - kaiwudb_cluster - on Kubernetes nodes with 4 cores and 8 GB, the plan of a
+        new cluster says why its pods request no CPU and memory. It gave no reason.
+      - kaiwudb_cluster_info - ``healthy_for`` no longer crashes on a cluster that
+        still lists several dead database nodes without a pod.
       - kaiwudb_extra_args - a text with several arguments and only blanks between
         them is refused. The database got it as one argument.
+      - kaiwudb_host_storage - the documentation names Python 3.10, which the module
+        has always needed on the node. It said 3.8.
       - kaiwudb_live_page - if no node answers queries about slow statements, the
         page keeps showing why.
+      - kaiwudb_live_page - the message about a ``port`` above 65535 names the upper
+        limit.
+      - kaiwudb_restore - if one of several ``tables`` already existed and another
+        was to go into a missing database, the module crashed with a KeyError instead
+        of refusing the restore.
       - kaiwudb_restore - running streams with ``process_history`` were left out.
       - kaiwudb_sql - if a statement has a typing error, the failure no longer repeats
         it, because a password in it could not be told from other words.
@@ -815,6 +840,8 @@ releases:
       - restore - time series tables of KWDB 3.0 and 3.1 can be restored on 3.2, and
         the reverse. Columns whose names have become reserved words, such as ``fill``
         and ``comment``, are quoted.
+      - scheduled backups - a very long error message with many Chinese characters
+        did not fit into the pod's termination message, so its reason was lost.
       - sql - without a query the message names ``kaiwudb_query`` and ``kaiwudb_sql_file``.
       - status - It says that the plan could not be made, where it said that nothing
         differs.
@@ -943,10 +970,14 @@ releases:
     fragments:
     - 1.2.0.yml
     - argocd-flux.yml
+    - backup-errors.yml
     - backups-of-time-series.yml
     - company-buckets.yml
+    - decommissioned-node-stays-out.yml
     - figures.yml
+    - full-restart-rollback-message.yml
     - gates_by_the_run.yml
+    - host-storage-python.yml
     - in-trouble.yml
     - lost_answers.yml
     - masked-statements.yml
@@ -955,17 +986,22 @@ releases:
     - namesakes.yml
     - outside.yml
     - pods.yml
+    - range-countdown.yml
     - ranges-that-do-not-move.yml
     - read_variables.yml
     - removal-volumes.yml
     - remove_during_backup.yml
+    - requests-on-advised-nodes.yml
     - restart-together.yml
     - retentions.yml
+    - retired-store-not-resumable.yml
     - series-schema.yml
     - short_causes.yml
     - single-node-volume.yml
     - single-replica.yml
     - sleep.yml
+    - soak-with-dead-nodes.yml
+    - sql-session-setup.yml
     - status-details.yml
     - storage-limit.yml
     - typed-structures.yml
@@ -981,4 +1017,4 @@ releases:
       - description: Propose the size of a cluster for devices that write measurements
         name: sizing
         namespace: null
-    release_date: '2026-12-23'
+    release_date: '2026-12-25'
