@@ -36,7 +36,7 @@ def test_backup_is_created_and_verified(cluster: None, place: Place) -> None:
     [manifest] = Path(place.home, "backups").glob("*/*/manifest.json")
     assert manifest.stat().st_mode & 0o077 == 0
     said = run_playbook(place, "verify_backup", kaiwudb_verify_namespace=place.namespace)
-    assert "shop.orders: 300 rows, the same" in said
+    assert "shop.orders: 300 rows, same as in the backup" in said
     assert json.loads(manifest.read_text())["verified"]["good"] is True
     until("nothing is left of the cluster that was made for it", lambda: not place.pods(f"{NAME}-verify"))
     assert place.get("statefulset", f"{NAME}-verify") is None

@@ -111,10 +111,8 @@ def test_newer_collection_release_restarts_no_pod(first_result: Result, place: P
         )
     template = new / "plugins" / "module_utils" / "_cluster" / "spec" / "pod_template.py"
     text = template.read_text()
-    changed = text.replace('"periodSeconds": 10,', '"periodSeconds": 17,')
-    assert '"periodSeconds": 17,' in changed, (
-        "the template is not rendered differently, so the test would prove nothing"
-    )
+    changed = text.replace("period=10,", "period=17,")
+    assert changed != text, "the template is not rendered differently, so the test would prove nothing"
     template.write_text(changed)
     before, generation = place.uids(NAME), place.get("statefulset", NAME)["metadata"]["generation"]
     result = place.good(NAME, collections=tmp_path)
