@@ -40,7 +40,7 @@ def backup(bench: Bench) -> list[Figure]:
     sys.path.insert(0, str(ws.TREE))
     from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup.destination import Directory
 
-    from backup.conftest import Side
+    from backup.conftest import ClusterUnderTest
     from backup.test_backup import Traffic, bank
 
     processors = sorted(os.sched_getaffinity(0))
@@ -51,7 +51,7 @@ def backup(bench: Bench) -> list[Figure]:
         os.sched_setaffinity(0, processors[half:])  # the nodes inherit this
         cluster.form(1, 2, 3)
         os.sched_setaffinity(0, processors[:half] or processors)
-        side = Side(cluster)
+        side = ClusterUnderTest(cluster)
         side.run("CREATE DATABASE big", f"CREATE TABLE big.rows ({COLUMNS})")
         for first in range(1, ROWS_OF_TABLE, 20_000):
             series = f"generate_series({first}, {first + 19_999}) AS g(i)"
@@ -118,12 +118,12 @@ def hourly(bench: Bench) -> list[Figure]:
     sys.path.insert(0, str(ws.TREE))
     from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup.destination import Directory
 
-    from backup.conftest import Side
+    from backup.conftest import ClusterUnderTest
 
     figures = []
     with Cluster(Path(program), bench.home / "hourly") as cluster:
         cluster.form(1)
-        side, some = Side(cluster), ROWS_OF_HOUR // 1000
+        side, some = ClusterUnderTest(cluster), ROWS_OF_HOUR // 1000
         side.run("CREATE DATABASE big", f"CREATE TABLE big.rows ({COLUMNS})")
 
         def insert(first: int, rows: int) -> None:
@@ -182,12 +182,12 @@ def series(bench: Bench) -> list[Figure]:
     sys.path.insert(0, str(ws.TREE))
     from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup.destination import Directory
 
-    from backup.conftest import Side
+    from backup.conftest import ClusterUnderTest
 
     minutes = VALUES_OF_SERIES // _COLUMNS // _DEVICES
     with Cluster(Path(program), bench.home / "series") as cluster:
         cluster.form(1)
-        side, start = Side(cluster), int(time.time()) // 60 - minutes - 60
+        side, start = ClusterUnderTest(cluster), int(time.time()) // 60 - minutes - 60
         side.run(
             "CREATE TS DATABASE big",
             "CREATE TABLE big.rows (ts TIMESTAMPTZ(3) NOT NULL, a FLOAT8, b FLOAT8, c INT8, d INT4, e BOOL) TAGS (device INT4 NOT NULL, place VARCHAR(30))"
@@ -242,11 +242,11 @@ def back_up_in_subprocess(address: str, folder: str) -> None:
     """Make one backup. The benchmark starts this file as a program to call it."""
     from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup.destination import Directory
 
-    from backup.conftest import Side
+    from backup.conftest import ClusterUnderTest
 
     cluster = Cluster(Path("/bin/true"), Path(folder))
     cluster.nodes[1] = Node(1, address, "", "", Path(folder))
-    Side(cluster).back_up(Directory(folder), databases=("big",))
+    ClusterUnderTest(cluster).back_up(Directory(folder), databases=("big",))
 
 
 ROWS = {"backup": backup, "hourly": hourly, "series": series}

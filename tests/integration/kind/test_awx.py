@@ -100,7 +100,7 @@ LIFE = [
     thorough_only(Job("restart", {**ALL, "kaiwudb_restart": "2026-12-17"}, r"orders-staging +restart +reconfigure ×4")),
     thorough_only(Job("replace a lost node", {**ALL, "kaiwudb_node": "orders-staging-1", "kaiwudb_lost": "false"}, r"replace orders-staging-1 +nothing to do")),
     thorough_only(Job("maintain a Kubernetes node", {**ALL, "kaiwudb_kubernetes_node": "that of the second pod", "kaiwudb_maintenance_state": "drained"},
-             r"cordon", check=True)),
+                      r"cordon", check=True)),
     thorough_only(Job("pause", {**ALL, "kaiwudb_pause": "true"}, r"orders-staging +pause +pause")),
     thorough_only(Job("pause", {**ALL, "kaiwudb_pause": "false"}, r"orders-staging +resume +")),
     thorough_only(Job("recover a table", {**ALL, "kaiwudb_table": "shop.orders", "kaiwudb_as_of": "-10s"}, "shop.orders did not exist", good=False)),

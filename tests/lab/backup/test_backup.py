@@ -31,7 +31,7 @@ from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._sql.statements
 from ansible_collections.kaiwudb.kubernetes.tests.unit.failures import refuses_option
 from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.backup.factories import read_all_backups
 
-from backup.conftest import Killed, Side
+from backup.conftest import ClusterUnderTest, Killed
 from local.cluster import until
 
 ACCOUNTS = 120
@@ -58,7 +58,7 @@ class FailingDirectory(Directory):
             raise self.error("no space left on device", "destination")
 
 
-def bank(live: Side, name: str) -> tuple[str, str]:
+def bank(live: ClusterUnderTest, name: str) -> tuple[str, str]:
     """Create two databases with accounts, and a log of the transfers between them."""
     one, two = f"{name}_a", f"{name}_b"
     for database in (one, two):
@@ -78,7 +78,7 @@ class Traffic:
     so there a transfer consists of four independent statements.
     """
 
-    def __init__(self, live: Side, databases: tuple[str, str]) -> None:
+    def __init__(self, live: ClusterUnderTest, databases: tuple[str, str]) -> None:
         self.live, self.databases = live, databases
         self.whole = not live.stand_in
         self.done, self.failures = 0, list[str]()
@@ -130,7 +130,7 @@ class Traffic:
             session.run(Statement(0, text), None)
 
 
-def check_accounts_match_transfers(side: Side, traffic: Traffic) -> None:
+def check_accounts_match_transfers(side: ClusterUnderTest, traffic: Traffic) -> None:
     """Check that each account matches its log, that each transfer has both entries, and that the total amount is unchanged."""
     wrong, ends = 0, Counter[int]()
     money = 0
@@ -153,7 +153,7 @@ def check_accounts_match_transfers(side: Side, traffic: Traffic) -> None:
 
 
 def test_backup_during_transfers_is_consistent_after_a_restore(
-    live: Side, other: Side, place: Directory, name: str
+    live: ClusterUnderTest, other: ClusterUnderTest, place: Directory, name: str
 ) -> None:
     databases = bank(live, name)
     with Traffic(live, databases) as traffic:
@@ -169,7 +169,7 @@ def test_backup_during_transfers_is_consistent_after_a_restore(
 
 @pytest.mark.parametrize("error", [Killed, TaskError])
 def test_interrupted_backup_is_completed_with_the_same_moment(
-    live: Side, other: Side, tmp_path: Path, name: str, error: type[BaseException]
+    live: ClusterUnderTest, other: ClusterUnderTest, tmp_path: Path, name: str, error: type[BaseException]
 ) -> None:
     """Interrupt each run after up to six writes, until the backup is complete. All runs must use the same moment."""
     databases = bank(live, name)
@@ -187,7 +187,9 @@ def test_interrupted_backup_is_completed_with_the_same_moment(
     check_accounts_match_transfers(other, traffic)
 
 
-def test_backup_is_complete_although_a_node_is_killed(live: Side, other: Side, place: Directory, name: str) -> None:
+def test_backup_is_complete_although_a_node_is_killed(
+    live: ClusterUnderTest, other: ClusterUnderTest, place: Directory, name: str
+) -> None:
     databases = bank(live, name)
     until("every range has three replicas", live.cluster.whole, 120)
     killed = threading.Event()
@@ -211,7 +213,7 @@ def test_backup_is_complete_although_a_node_is_killed(live: Side, other: Side, p
 
 
 def test_damaged_backup_file_is_found_before_the_restore_begins(
-    live: Side, other: Side, place: Directory, name: str
+    live: ClusterUnderTest, other: ClusterUnderTest, place: Directory, name: str
 ) -> None:
     databases = bank(live, name)
     backup = live.back_up(place, databases=databases)
@@ -263,7 +265,9 @@ OF_THE_PRODUCT = {  # types that the stand-in does not support
 }
 
 
-def test_values_of_every_type_are_restored_unchanged(live: Side, other: Side, place: Directory, name: str) -> None:
+def test_values_of_every_type_are_restored_unchanged(
+    live: ClusterUnderTest, other: ClusterUnderTest, place: Directory, name: str
+) -> None:
     types = TYPES if live.stand_in else TYPES | OF_THE_PRODUCT
     columns = ", ".join(f"{column} {kind}" for column, (kind, _values) in types.items())
     live.run(f"CREATE DATABASE {name}", f'CREATE TABLE {name}."odd ""name" ({columns})')
@@ -283,7 +287,9 @@ def test_values_of_every_type_are_restored_unchanged(live: Side, other: Side, pl
     assert live.run(asked) == other.run(asked)
 
 
-def test_time_series_are_restored_and_only_changes_are_read_again(alone: Side, place: Directory, name: str) -> None:
+def test_time_series_are_restored_and_only_changes_are_read_again(
+    alone: ClusterUnderTest, place: Directory, name: str
+) -> None:
     if alone.stand_in:
         pytest.skip("the stand-in has no time series: run it on the product, --kwbase=PATH")
     table = f"{name}.meters"
@@ -325,7 +331,9 @@ def test_time_series_are_restored_and_only_changes_are_read_again(alone: Side, p
         alone.back_up(place, databases=(name,), as_of="-1s")
 
 
-def test_table_schema_is_restored_completely(live: Side, other: Side, place: Directory, name: str) -> None:
+def test_table_schema_is_restored_completely(
+    live: ClusterUnderTest, other: ClusterUnderTest, place: Directory, name: str
+) -> None:
     live.run(
         f"CREATE DATABASE {name}",
         f"CREATE TABLE {name}.things (id INT8 PRIMARY KEY, name STRING NOT NULL UNIQUE, note STRING DEFAULT 'none')",
@@ -343,7 +351,9 @@ def test_table_schema_is_restored_completely(live: Side, other: Side, place: Dir
         other.restore(place, backup, databases={name: copy})
 
 
-def test_sequences_views_and_foreign_keys_are_restored(live: Side, other: Side, place: Directory, name: str) -> None:
+def test_sequences_views_and_foreign_keys_are_restored(
+    live: ClusterUnderTest, other: ClusterUnderTest, place: Directory, name: str
+) -> None:
     if live.stand_in:
         pytest.skip("the stand-in has none of them: run it on the product, --kwbase=PATH")
     live.run(
@@ -366,7 +376,9 @@ def test_sequences_views_and_foreign_keys_are_restored(live: Side, other: Side, 
 
 
 @pytest.mark.parametrize("accident", ["DELETE FROM", "DROP TABLE"])
-def test_emptied_or_dropped_table_is_recovered(live: Side, place: Directory, name: str, accident: str) -> None:
+def test_emptied_or_dropped_table_is_recovered(
+    live: ClusterUnderTest, place: Directory, name: str, accident: str
+) -> None:
     live.run(
         f"CREATE DATABASE {name}",
         f"CREATE TABLE {name}.lost (id INT8 PRIMARY KEY, text STRING)",
@@ -381,7 +393,7 @@ def test_emptied_or_dropped_table_is_recovered(live: Side, place: Directory, nam
     ]
 
 
-def test_table_is_recovered_as_of_a_time_in_any_time_zone(live: Side, place: Directory, name: str) -> None:
+def test_table_is_recovered_as_of_a_time_in_any_time_zone(live: ClusterUnderTest, place: Directory, name: str) -> None:
     live.run(
         f"CREATE DATABASE {name}",
         f"CREATE TABLE {name}.lost (id INT8 PRIMARY KEY)",
@@ -399,7 +411,9 @@ def test_table_is_recovered_as_of_a_time_in_any_time_zone(live: Side, place: Dir
         assert backup.row_count == 2, typed
 
 
-def test_users_and_grants_are_restored(live: Side, other: Side, place: Directory, name: str) -> None:
+def test_users_and_grants_are_restored(
+    live: ClusterUnderTest, other: ClusterUnderTest, place: Directory, name: str
+) -> None:
     live.run(
         f"CREATE DATABASE {name}",
         f"CREATE TABLE {name}.things (id INT8 PRIMARY KEY)",
@@ -412,7 +426,7 @@ def test_users_and_grants_are_restored(live: Side, other: Side, place: Directory
     assert row["privilege_type"] == "SELECT"
 
 
-def test_backup_can_be_read_without_the_collection(live: Side, place: Directory, name: str) -> None:
+def test_backup_can_be_read_without_the_collection(live: ClusterUnderTest, place: Directory, name: str) -> None:
     """Any program that supports gzip and CSV can read it."""
     import csv
     import gzip

@@ -19,7 +19,7 @@ from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup.destina
 )
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._common.errors import TaskError
 
-from backup.conftest import Side
+from backup.conftest import ClusterUnderTest
 from local.bucket import served
 
 
@@ -111,7 +111,7 @@ def test_s3_region_is_read_from_the_store_if_it_is_not_given(strict: dict[str, s
 
 
 def test_backup_is_written_to_and_restored_from_each_destination(
-    live: Side, other: Side, anywhere: Destination, name: str
+    live: ClusterUnderTest, other: ClusterUnderTest, anywhere: Destination, name: str
 ) -> None:
     live.run(
         f"CREATE DATABASE {name}",

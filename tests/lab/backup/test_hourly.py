@@ -29,7 +29,7 @@ from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._sql.errors imp
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._sql.statements import Statement
 from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.backup.factories import read_all_backups
 
-from backup.conftest import Killed, Side
+from backup.conftest import ClusterUnderTest, Killed
 from backup.test_backup import FailingDirectory
 
 ROWS = 1000  # twenty slices
@@ -42,7 +42,7 @@ def use_small_row_groups(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(unchanged_slices, "_TOLERANCE", 0)  # otherwise all rows of the first minute count as changed
 
 
-def create_filled_table(live: Side, name: str, key: str = "id INT8 PRIMARY KEY", value: str = "i") -> str:
+def create_filled_table(live: ClusterUnderTest, name: str, key: str = "id INT8 PRIMARY KEY", value: str = "i") -> str:
     """Create a database with one table, and return the name of the table."""
     table = f"{name}.things"
     live.run(
@@ -53,11 +53,11 @@ def create_filled_table(live: Side, name: str, key: str = "id INT8 PRIMARY KEY",
     return table
 
 
-def read_rows(side: Side, table: str) -> list[dict[str, Any]]:
+def read_rows(side: ClusterUnderTest, table: str) -> list[dict[str, Any]]:
     return side.run(f"SELECT * FROM {table} ORDER BY id")
 
 
-def restore_and_read_rows(other: Side, place: Directory, backup: Backup, name: str) -> list[dict[str, Any]]:
+def restore_and_read_rows(other: ClusterUnderTest, place: Directory, backup: Backup, name: str) -> list[dict[str, Any]]:
     """Restore a backup with a single table, and return its rows."""
     copy = f"{name}_{next(_COPIES)}"
     assert [item.same for item in other.restore(place, backup, databases={name: copy})] == [True]
@@ -65,7 +65,7 @@ def restore_and_read_rows(other: Side, place: Directory, backup: Backup, name: s
 
 
 def test_every_hourly_backup_can_be_restored_and_saves_only_changes(
-    live: Side, other: Side, place: Directory, name: str
+    live: ClusterUnderTest, other: ClusterUnderTest, place: Directory, name: str
 ) -> None:
     table, chance = create_filled_table(live, name), random.Random(11)
     first = live.back_up(place, databases=(name,))
@@ -110,7 +110,13 @@ def test_every_hourly_backup_can_be_restored_and_saves_only_changes(
     ],
 )
 def test_scattered_changes_are_saved_for_each_kind_of_primary_key(
-    live: Side, other: Side, place: Directory, name: str, key: str, value: str, monkeypatch: pytest.MonkeyPatch
+    live: ClusterUnderTest,
+    other: ClusterUnderTest,
+    place: Directory,
+    name: str,
+    key: str,
+    value: str,
+    monkeypatch: pytest.MonkeyPatch,
 ) -> None:
     """After changes to a few scattered rows, a backup saves only these rows and their neighbours."""
     monkeypatch.setattr(table_csv, "ROWS_PER_SLICE", ROWS // 2)
@@ -132,7 +138,7 @@ def test_scattered_changes_are_saved_for_each_kind_of_primary_key(
     ("key", "value"), [("id INT8 PRIMARY KEY", "i"), ("id STRING PRIMARY KEY", "'k' || i::STRING")]
 )
 def test_table_with_changes_everywhere_is_read_without_a_comparison(
-    live: Side, place: Directory, name: str, key: str, value: str, monkeypatch: pytest.MonkeyPatch
+    live: ClusterUnderTest, place: Directory, name: str, key: str, value: str, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     """A comparison would cost the database more than reading all rows, in vain. When fewer rows change, they are compared again."""
     asked, real = [], table_csv.build_group_checksums_query
@@ -152,7 +158,7 @@ def test_table_with_changes_everywhere_is_read_without_a_comparison(
 
 @pytest.mark.parametrize("families", ["", ", FAMILY one (id, name), FAMILY two (amount)"])
 def test_changed_row_is_found_in_a_table_that_only_had_new_rows_before(
-    live: Side, other: Side, place: Directory, name: str, families: str
+    live: ClusterUnderTest, other: ClusterUnderTest, place: Directory, name: str, families: str
 ) -> None:
     """Setting a NULL value replaces nothing in the engine if the column has a family of its own."""
     table = f"{name}.things"
@@ -175,7 +181,7 @@ def test_changed_row_is_found_in_a_table_that_only_had_new_rows_before(
 
 
 def test_swapped_values_with_the_same_sum_of_checksums_are_saved(
-    live: Side, other: Side, place: Directory, name: str
+    live: ClusterUnderTest, other: ClusterUnderTest, place: Directory, name: str
 ) -> None:
     """Here the sum of the lines' CRC-32 is the same before and after the change."""
     before, after = ({7006: "f8c5d", 3798: "a80d8"}, {7006: "a80d8", 3798: "f8c5d"})
@@ -190,7 +196,9 @@ def test_swapped_values_with_the_same_sum_of_checksums_are_saved(
     assert restore_and_read_rows(other, place, backup, name) == read_rows(live, table)
 
 
-def test_rows_whose_joined_columns_look_alike_are_distinguished(live: Side, place: Directory, name: str) -> None:
+def test_rows_whose_joined_columns_look_alike_are_distinguished(
+    live: ClusterUnderTest, place: Directory, name: str
+) -> None:
     table = f"{name}.things"
     live.run(f"CREATE DATABASE {name}", f"CREATE TABLE {table} (id INT8 PRIMARY KEY, one STRING, two STRING)")
     pairs = ["'ab', 'c'", "'a', 'bc'", "e'a\\x1fb', 'c'", "'a', e'b\\x1fc'", "NULL, ''", "'', NULL", "e'\\x01', NULL"]
@@ -209,7 +217,7 @@ def test_rows_whose_joined_columns_look_alike_are_distinguished(live: Side, plac
     ],
 )
 def test_altered_or_recreated_table_is_saved_correctly(
-    live: Side, other: Side, place: Directory, name: str, change: str
+    live: ClusterUnderTest, other: ClusterUnderTest, place: Directory, name: str, change: str
 ) -> None:
     table = create_filled_table(live, name)
     live.back_up(place, databases=(name,))
@@ -217,7 +225,7 @@ def test_altered_or_recreated_table_is_saved_correctly(
     assert restore_and_read_rows(other, place, live.back_up(place, databases=(name,)), name) == read_rows(live, table)
 
 
-def test_next_backup_contains_every_schema_change(live: Side, place: Directory, name: str) -> None:
+def test_next_backup_contains_every_schema_change(live: ClusterUnderTest, place: Directory, name: str) -> None:
     table = create_filled_table(live, name)
     live.back_up(place, databases=(name,))
     changes = [f"ALTER TABLE {table} ADD COLUMN more INT8", f"CREATE TABLE {name}.other (id INT8 PRIMARY KEY)"]
@@ -236,7 +244,7 @@ def test_next_backup_contains_every_schema_change(live: Side, place: Directory, 
 
 
 def test_incremental_backup_killed_at_any_write_is_completed_by_the_next_run(
-    live: Side, other: Side, place: Directory, name: str
+    live: ClusterUnderTest, other: ClusterUnderTest, place: Directory, name: str
 ) -> None:
     table = create_filled_table(live, name)
     live.back_up(place, databases=(name,))
@@ -252,7 +260,7 @@ def test_incremental_backup_killed_at_any_write_is_completed_by_the_next_run(
 
 
 def test_missing_file_of_an_older_backup_is_reported_and_its_rows_are_read_again(
-    live: Side, other: Side, place: Directory, name: str
+    live: ClusterUnderTest, other: ClusterUnderTest, place: Directory, name: str
 ) -> None:
     table, told = create_filled_table(live, name), list[str]()
     first = live.back_up(place, databases=(name,))
@@ -271,7 +279,7 @@ def test_missing_file_of_an_older_backup_is_reported_and_its_rows_are_read_again
 
 
 def test_backup_fails_if_an_older_file_disappears_meanwhile_and_the_next_is_complete(
-    live: Side, other: Side, place: Directory, name: str
+    live: ClusterUnderTest, other: ClusterUnderTest, place: Directory, name: str
 ) -> None:
     """One file belongs to a changed slice, and one to an unchanged slice."""
     table = create_filled_table(live, name)
@@ -293,7 +301,7 @@ def test_backup_fails_if_an_older_file_disappears_meanwhile_and_the_next_is_comp
 
 
 def test_backups_in_the_first_and_the_current_format_share_a_location(
-    live: Side, other: Side, place: Directory, name: str
+    live: ClusterUnderTest, other: ClusterUnderTest, place: Directory, name: str
 ) -> None:
     table = create_filled_table(live, name)
     first = live.back_up(place, databases=(name,))
@@ -313,7 +321,9 @@ def test_backups_in_the_first_and_the_current_format_share_a_location(
         assert restore_and_read_rows(other, place, known, name) == read_rows(live, table)
 
 
-def test_rows_written_during_a_backup_are_saved_by_the_next_one(live: Side, place: Directory, name: str) -> None:
+def test_rows_written_during_a_backup_are_saved_by_the_next_one(
+    live: ClusterUnderTest, place: Directory, name: str
+) -> None:
     """The table has many ranges. Slow transactions write to a few of them at a time."""
     table, over, failures = create_filled_table(live, name), threading.Event(), list[str]()
     if not live.stand_in:

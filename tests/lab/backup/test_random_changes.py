@@ -21,7 +21,7 @@ from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup.unchang
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._common.errors import TaskError
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._sql.objects.change import quote_identifier
 
-from backup.conftest import Side
+from backup.conftest import ClusterUnderTest
 
 HOURS = int(os.environ.get("BACKUP_HOURS", "12"))
 SEED = int(os.environ.get("BACKUP_SEED", "1"))
@@ -51,7 +51,7 @@ def use_small_row_groups(monkeypatch: pytest.MonkeyPatch) -> None:
 class Changes:
     """A generator of random changes to tables."""
 
-    def __init__(self, live: Side, name: str, chance: random.Random) -> None:
+    def __init__(self, live: ClusterUnderTest, name: str, chance: random.Random) -> None:
         self.live, self.name, self.chance = live, name, chance
         self.done = Counter[str]()
 
@@ -141,7 +141,7 @@ def read_rows_of_backup(place: Directory, backup: Backup) -> dict[str, Counter[t
     }
 
 
-def read_rows_of_cluster(live: Side, backup: Backup) -> dict[str, Counter[tuple[str | None, ...]]]:
+def read_rows_of_cluster(live: ClusterUnderTest, backup: Backup) -> dict[str, Counter[tuple[str | None, ...]]]:
     """Return the rows of each table in the cluster, as of the backup's moment."""
     found = {}
     for item in backup.catalogue.items:
@@ -152,7 +152,7 @@ def read_rows_of_cluster(live: Side, backup: Backup) -> dict[str, Counter[tuple[
 
 
 def test_backup_after_random_changes_has_exactly_the_current_rows(
-    live: Side, other: Side, place: Directory, name: str, monkeypatch: pytest.MonkeyPatch
+    live: ClusterUnderTest, other: ClusterUnderTest, place: Directory, name: str, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     if live.stand_in:
         pytest.skip("only the product tells where nobody has written")
@@ -186,7 +186,7 @@ def test_backup_after_random_changes_has_exactly_the_current_rows(
 
 
 def test_backup_is_complete_after_a_primary_key_was_changed_and_changed_back(
-    live: Side, place: Directory, name: str
+    live: ClusterUnderTest, place: Directory, name: str
 ) -> None:
     """The engine writes all rows again to other ranges, and reports that no value was ever replaced there."""
     if live.stand_in:

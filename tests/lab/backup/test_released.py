@@ -20,7 +20,7 @@ import pytest
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup.destination import Directory
 from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.backup.factories import read_all_backups
 
-from backup.conftest import Side
+from backup.conftest import ClusterUnderTest
 
 
 def unpack_backups(made_by: str, folder: Path) -> Directory:
@@ -31,7 +31,7 @@ def unpack_backups(made_by: str, folder: Path) -> Directory:
 
 
 @pytest.mark.parametrize("made_by", ["d5d7d12"])
-def test_backup_of_an_earlier_release_is_restored(other: Side, tmp_path: Path, made_by: str) -> None:
+def test_backup_of_an_earlier_release_is_restored(other: ClusterUnderTest, tmp_path: Path, made_by: str) -> None:
     place = unpack_backups(made_by, tmp_path)
     [backup] = read_all_backups(place, "orders")
     # The stand-in does not support sequences, foreign keys and views.
@@ -53,7 +53,9 @@ def test_backup_of_an_earlier_release_is_restored(other: Side, tmp_path: Path, m
         ]
 
 
-def test_time_series_of_an_earlier_release_is_restored_with_its_newest_tags(other: Side, tmp_path: Path) -> None:
+def test_time_series_of_an_earlier_release_is_restored_with_its_newest_tags(
+    other: ClusterUnderTest, tmp_path: Path
+) -> None:
     place = unpack_backups("911faa0", tmp_path)
     newest, first = read_all_backups(place, "orders")
     for backup, rows, hall in ((newest, 482, "hall-9"), (first, 480, "hall-1")):
@@ -67,7 +69,7 @@ def test_time_series_of_an_earlier_release_is_restored_with_its_newest_tags(othe
         assert [device["place"] for device in devices][:2] == [hall, "hall-2"]
 
 
-def test_time_series_of_kwdb_3_1_are_restored(other: Side, tmp_path: Path) -> None:
+def test_time_series_of_kwdb_3_1_are_restored(other: ClusterUnderTest, tmp_path: Path) -> None:
     if other.stand_in:
         pytest.skip("it does not have all types of time series")
     place = unpack_backups("kwdb-3.1.0", tmp_path)

@@ -30,7 +30,7 @@ from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._sql.objects.ch
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._sql.psycopg_session import WireSession
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._sql.statements import Statement
 
-from backup.conftest import Killed, Side
+from backup.conftest import ClusterUnderTest, Killed
 
 ROWS = 120
 TABLES = ("items", "log")
@@ -43,7 +43,7 @@ class KilledSessions:
         last: The number of the write at which to kill the restore. None: never.
     """
 
-    def __init__(self, side: Side, last: int | None = None) -> None:
+    def __init__(self, side: ClusterUnderTest, last: int | None = None) -> None:
         self.side, self.last, self.writes = side, last, 0
         self._lock = threading.Lock()
 
@@ -72,7 +72,7 @@ class KilledSessions:
 class Application:
     """An application that writes to every table of some databases, and remembers all acknowledged rows."""
 
-    def __init__(self, side: Side, databases: tuple[str, ...], seed: int) -> None:
+    def __init__(self, side: ClusterUnderTest, databases: tuple[str, ...], seed: int) -> None:
         self.side, self.databases, self.chance = side, databases, random.Random(seed)
         self.rows: dict[tuple[str, str, int], str] = {}  # texts by database, table and key
         self._over = threading.Event()
@@ -116,7 +116,7 @@ class Application:
                     assert error.reason in ("not_found", "serialization"), error
 
 
-def create_shop_database(side: Side, name: str, rows: int = ROWS) -> None:
+def create_shop_database(side: ClusterUnderTest, name: str, rows: int = ROWS) -> None:
     """Create a database with two tables."""
     side.run(
         f"CREATE DATABASE {name}",
@@ -128,7 +128,9 @@ def create_shop_database(side: Side, name: str, rows: int = ROWS) -> None:
     )
 
 
-def start_and_kill_restore(side: Side, place: Directory, backup: Backup, last: int | None, **wanted: Any) -> int:
+def start_and_kill_restore(
+    side: ClusterUnderTest, place: Directory, backup: Backup, last: int | None, **wanted: Any
+) -> int:
     """Start a restore that is killed at a write. Return the number of its writes.
 
     Args:
@@ -145,7 +147,7 @@ def start_and_kill_restore(side: Side, place: Directory, backup: Backup, last: i
 
 
 def check_killed_restore_loses_no_rows(
-    side: Side, place: Directory, backup: Backup, name: str, turn: int, write: int
+    side: ClusterUnderTest, place: Directory, backup: Backup, name: str, turn: int, write: int
 ) -> None:
     """Kill a restore, and repeat it, while an application writes to the new database and to another one. No row may be lost."""
     copy, used = f"{name}_{turn}", f"{name}_used_{turn}"
@@ -174,7 +176,7 @@ def check_killed_restore_loses_no_rows(
 
 @pytest.mark.parametrize("share", [5, pytest.param(1, marks=pytest.mark.thorough)])
 def test_restore_killed_at_any_write_is_completed_without_lost_rows(
-    other: Side, place: Directory, name: str, share: int, monkeypatch: pytest.MonkeyPatch
+    other: ClusterUnderTest, place: Directory, name: str, share: int, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     """Run twenty restores, each killed at another write. The quick variant runs every fifth one."""
     monkeypatch.setattr(table_csv, "ROWS_PER_SLICE", 15 if share == 1 else 50)
@@ -187,7 +189,7 @@ def test_restore_killed_at_any_write_is_completed_without_lost_rows(
 
 
 def test_restore_keeps_tables_that_a_user_created_in_the_unfinished_database(
-    other: Side, place: Directory, name: str
+    other: ClusterUnderTest, place: Directory, name: str
 ) -> None:
     create_shop_database(other, name)
     backup = other.back_up(place, databases=(name,))
@@ -200,7 +202,7 @@ def test_restore_keeps_tables_that_a_user_created_in_the_unfinished_database(
 
 
 def test_continued_restore_refuses_an_existing_table_before_any_change(
-    other: Side, place: Directory, name: str
+    other: ClusterUnderTest, place: Directory, name: str
 ) -> None:
     create_shop_database(other, name)
     backup = other.back_up(place, databases=(name,))
@@ -215,7 +217,9 @@ def test_continued_restore_refuses_an_existing_table_before_any_change(
     assert other.run(f"SELECT id FROM {copy}.items") == [{"id": 7}]
 
 
-def test_unfinished_restore_of_an_earlier_release_is_not_changed(other: Side, place: Directory, name: str) -> None:
+def test_unfinished_restore_of_an_earlier_release_is_not_changed(
+    other: ClusterUnderTest, place: Directory, name: str
+) -> None:
     """Earlier releases loaded tables under their final names. Only the database's comment marked the unfinished restore."""
     create_shop_database(other, name)
     backup = other.back_up(place, databases=(name,))
@@ -228,7 +232,9 @@ def test_unfinished_restore_of_an_earlier_release_is_not_changed(other: Side, pl
     assert other.run(f"SELECT count(*) AS rows FROM {copy}.items") == [{"rows": 5}]
 
 
-def test_unfinished_restore_cannot_continue_with_another_backup(other: Side, place: Directory, name: str) -> None:
+def test_unfinished_restore_cannot_continue_with_another_backup(
+    other: ClusterUnderTest, place: Directory, name: str
+) -> None:
     create_shop_database(other, name)
     first, second = (other.back_up(place, databases=(name,)) for _turn in range(2))
     copy = f"{name}_copy"
@@ -239,7 +245,7 @@ def test_unfinished_restore_cannot_continue_with_another_backup(other: Side, pla
         other.restore(place, second, databases={name: copy})
 
 
-def interrupt_restore_and_change_rows(side: Side, name: str, copy: str, place: Directory) -> Backup:
+def interrupt_restore_and_change_rows(side: ClusterUnderTest, name: str, copy: str, place: Directory) -> Backup:
     """Return the backup of an interrupted restore, after somebody has changed one row and added another in a table that was being loaded."""
     create_shop_database(side, name)
     backup = side.back_up(place, databases=(name,))
@@ -250,7 +256,7 @@ def interrupt_restore_and_change_rows(side: Side, name: str, copy: str, place: D
 
 
 def test_table_with_differences_needs_confirmation_and_the_others_are_restored(
-    other: Side, place: Directory, name: str
+    other: ClusterUnderTest, place: Directory, name: str
 ) -> None:
     copy = f"{name}_copy"
     backup = interrupt_restore_and_change_rows(other, name, copy, place)
@@ -273,7 +279,7 @@ def test_table_with_differences_needs_confirmation_and_the_others_are_restored(
 
 @pytest.mark.parametrize("write", [6, 9])  # while rows are loaded, and between the renaming of the two tables
 def test_interrupted_restore_of_single_tables_is_continued(
-    other: Side, place: Directory, name: str, write: int
+    other: ClusterUnderTest, place: Directory, name: str, write: int
 ) -> None:
     create_shop_database(other, name)
     backup = other.back_up(place, databases=(name,))
@@ -292,7 +298,9 @@ def test_interrupted_restore_of_single_tables_is_continued(
         )
 
 
-def test_rows_that_violate_a_not_valid_constraint_are_restored(other: Side, place: Directory, name: str) -> None:
+def test_rows_that_violate_a_not_valid_constraint_are_restored(
+    other: ClusterUnderTest, place: Directory, name: str
+) -> None:
     """A constraint that was added as NOT VALID applies only to new rows. Such a table must not stop the restore."""
     if other.stand_in:
         pytest.skip("the stand-in has no such constraints: run it on the product, --kwbase=PATH")
@@ -313,7 +321,7 @@ def test_rows_that_violate_a_not_valid_constraint_are_restored(other: Side, plac
 
 
 def test_table_that_the_database_refuses_does_not_stop_the_restore_of_others(
-    other: Side, place: Directory, name: str
+    other: ClusterUnderTest, place: Directory, name: str
 ) -> None:
     """For example, another release has no such type, or the engine writes a wrong CREATE TABLE."""
     create_shop_database(other, name)

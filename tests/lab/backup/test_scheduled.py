@@ -16,11 +16,11 @@ from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._sql import psy
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._sql.errors import SqlError
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._sql.statements import Statement
 
-from backup.conftest import Side
+from backup.conftest import ClusterUnderTest
 
 
 @pytest.fixture
-def cluster(alone: Side, monkeypatch: pytest.MonkeyPatch) -> dict[str, Any]:
+def cluster(alone: ClusterUnderTest, monkeypatch: pytest.MonkeyPatch) -> dict[str, Any]:
     """Return the cluster's settings in the pod. The name of its Service resolves to this machine."""
     resolve = socket.getaddrinfo
 
@@ -40,7 +40,7 @@ def cluster(alone: Side, monkeypatch: pytest.MonkeyPatch) -> dict[str, Any]:
 
 
 def test_scheduled_backup_reports_its_result_when_it_ends(
-    cluster: dict[str, Any], alone: Side, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
+    cluster: dict[str, Any], alone: ClusterUnderTest, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     alone.run("CREATE DATABASE shop", "CREATE TABLE shop.t (id INT PRIMARY KEY)", "INSERT INTO shop.t VALUES (1), (2)")
     for name in ("SETTINGS", "CLAIM", "TERMINATION_LOG"):
@@ -55,7 +55,7 @@ def test_scheduled_backup_reports_its_result_when_it_ends(
 
 
 def test_scheduled_backup_ends_if_the_server_stops_answering(
-    cluster: dict[str, Any], alone: Side, monkeypatch: pytest.MonkeyPatch
+    cluster: dict[str, Any], alone: ClusterUnderTest, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     """Otherwise the pod would never end, and no later backup would begin."""
     monkeypatch.setattr(scheduled, "_STATEMENT_TIMEOUT", 1)

@@ -21,7 +21,7 @@ from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._common.times i
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._sql.errors import SqlError
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._sql.statements import Statement
 
-from backup.conftest import Side
+from backup.conftest import ClusterUnderTest
 
 DEVICES = 20
 ROUNDS = 20
@@ -30,12 +30,12 @@ Key = tuple[int, int]  # a Unix time in milliseconds, and a device
 
 
 @pytest.fixture(autouse=True)
-def use_small_time_windows(monkeypatch: pytest.MonkeyPatch, alone: Side) -> None:
+def use_small_time_windows(monkeypatch: pytest.MonkeyPatch, alone: ClusterUnderTest) -> None:
     monkeypatch.setattr(table_csv, "ROWS_PER_SLICE", 1000)
     monkeypatch.setattr(series, "LATE_ROWS_SECONDS", 2)
 
 
-def create_time_series(side: Side, name: str) -> str:
+def create_time_series(side: ClusterUnderTest, name: str) -> str:
     """Create a time series database with one table, and return the name of the table."""
     side.run(
         f"CREATE TS DATABASE {name}",
@@ -57,7 +57,7 @@ class Devices:
     C(acknowledged) has the values that the table must contain.
     """
 
-    side: Side
+    side: ClusterUnderTest
     table: str
     acknowledged: dict[Key, int | None] = field(default_factory=dict)  # None: deleted
     places: dict[int, str] = field(default_factory=dict)
@@ -128,7 +128,7 @@ class Devices:
             self.places.setdefault(device, f"hall {device}")
 
 
-def read_values_and_places(side: Side, table: str) -> tuple[dict[Key, int], dict[int, str]]:
+def read_values_and_places(side: ClusterUnderTest, table: str) -> tuple[dict[Key, int], dict[int, str]]:
     """Return all values of a table by key, and the place of each device."""
     rows = side.run(f"SELECT ts, number, device, place FROM {table}")
     values = {(round(parse_time(row["ts"]).timestamp() * 1000), row["device"]): row["number"] for row in rows}
@@ -142,7 +142,9 @@ def list_wrong_values(before: dict[Key, int | None], after: dict[Key, int | None
 
 
 @pytest.mark.thorough
-def test_backup_of_time_series_has_every_acknowledged_value(alone: Side, place: Directory, name: str) -> None:
+def test_backup_of_time_series_has_every_acknowledged_value(
+    alone: ClusterUnderTest, place: Directory, name: str
+) -> None:
     table = create_time_series(alone, name)
     chance = random.Random(5)
     with Devices(alone, table) as devices:
@@ -175,7 +177,7 @@ def read_saved_rows(place: Directory, backup: Backup) -> Iterator[list[str | Non
     "setting", ["sql.auto_limit.quantity = 10", "sql.txn.cluster_transaction_isolation = 'read committed'"]
 )
 def test_cluster_settings_do_not_reduce_the_rows_of_a_backup(
-    alone: Side, place: Directory, name: str, setting: str
+    alone: ClusterUnderTest, place: Directory, name: str, setting: str
 ) -> None:
     table = create_time_series(alone, name)
     values = ", ".join(
@@ -188,7 +190,9 @@ def test_cluster_settings_do_not_reduce_the_rows_of_a_backup(
     assert [compared.rows for compared in alone.restore(place, backup, databases={name: f"{name}_copy"})] == [500]
 
 
-def test_devices_are_restored_with_their_tags_even_without_rows(alone: Side, place: Directory, name: str) -> None:
+def test_devices_are_restored_with_their_tags_even_without_rows(
+    alone: ClusterUnderTest, place: Directory, name: str
+) -> None:
     table = create_time_series(alone, name)
     alone.run(f"INSERT INTO {table} VALUES ('2026-12-01 01:00:00', 1.5, 1, NULL, 1, 'hall-1', 0.1)")
     alone.run(f"INSERT INTO {table} (device, place) VALUES (2, 'hall-2')")
@@ -206,7 +210,7 @@ def test_devices_are_restored_with_their_tags_even_without_rows(alone: Side, pla
 
 
 def test_values_swapped_between_two_devices_are_saved_by_the_next_backup(
-    alone: Side, place: Directory, name: str
+    alone: ClusterUnderTest, place: Directory, name: str
 ) -> None:
     """This happens if two sensors were connected the wrong way round. Number, sum, minimum and maximum of all rows stay the same."""
     table = create_time_series(alone, name)

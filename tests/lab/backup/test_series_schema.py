@@ -10,7 +10,7 @@ from typing import Any
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup import backup_files, restore, restore_plan
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup.destination import Directory
 
-from backup.conftest import Side
+from backup.conftest import ClusterUnderTest
 
 TABLES = (
     'CREATE TABLE {0}.meters (ts TIMESTAMPTZ NOT NULL, v FLOAT8, "fill" INT4) TAGS (id INT4 NOT NULL, kw FLOAT8, hall INT2) PRIMARY TAGS (id) WITH HASH(30)',
@@ -29,7 +29,7 @@ MORE = (
 )
 
 
-def read_table_descriptors(side: Side, database: str) -> dict[str, Any]:
+def read_table_descriptors(side: ClusterUnderTest, database: str) -> dict[str, Any]:
     """Return the engine's descriptions of a database's tables, without properties that always differ, such as ids."""
     found = {}
     for row in side.run(
@@ -47,7 +47,7 @@ def read_table_descriptors(side: Side, database: str) -> dict[str, Any]:
 
 
 def test_time_series_table_is_restored_with_all_its_properties(
-    live: Side, other: Side, place: Directory, name: str
+    live: ClusterUnderTest, other: ClusterUnderTest, place: Directory, name: str
 ) -> None:
     live.run(f"CREATE TS DATABASE {name} RETENTIONS 365d")
     for statement in TABLES if live.stand_in else TABLES + MORE:

@@ -354,7 +354,7 @@ _KINDS = (
         "label", "label {on}", "为 {on} 加标签",
         lambda do: [Part(do.adopt.label_cluster_objects)],
         (_PATCH_CLAIM, _PATCH_POD, ("patch", "services", "", True), ("patch", "serviceaccounts", "", True),
-        ("patch", "poddisruptionbudgets", "policy", True)), harmless=True),
+         ("patch", "poddisruptionbudgets", "policy", True)), harmless=True),
     StepKind(
         "adopt", "take over {on}", "接管 {on}",
         lambda do: [Part(do.adopt.adopt_statefulset)],
