@@ -269,7 +269,7 @@ def test_missing_file_of_an_older_backup_is_reported_and_its_rows_are_read_again
     Path(place.url, first.path_of_data_file(cut)).write_bytes(b"half")
     backup = live.back_up(place, told.append, databases=(name,))
     [line] = told
-    assert f"backup {first.name} is damaged" in line and lost.file in line and "and 1 more" in line
+    assert f"backup {first.name} has missing or incomplete files" in line and lost.file in line and "and 1 more" in line
     assert restore_and_read_rows(other, place, backup, name) == read_rows(live, table)
     with pytest.raises(TaskError, match=f"{lost.file} is missing"):
         other.restore(place, first, databases={name: f"{name}_first"})

@@ -75,9 +75,9 @@ def test_default_options_give_two_services_a_disruption_budget_and_a_service_acc
     assert found["Service/kw-public"]["metadata"]["annotations"] == KEPT_BY_ARGO
 
 
-                            def test_service_options_set_types_ports_and_annotations() -> None:
+def test_service_options_set_types_ports_and_annotations() -> None:
     found = cluster_objects(service_type="NodePort", sql_node_port=30257, service_annotations={"a": "b"}, sql_port=1, http_port=2, brpc_port=3,
-                    ui="nodeport", ui_node_port=30080)  # fmt: skip
+                            ui="nodeport", ui_node_port=30080)  # fmt: skip
     public = found["Service/kw-public"]
     assert public["spec"]["type"] == "NodePort" and public["metadata"]["annotations"] == {**KEPT_BY_ARGO, "a": "b"}
     assert [(port["port"], port.get("nodePort")) for port in public["spec"]["ports"]] == [(1, 30257), (2, None)]
