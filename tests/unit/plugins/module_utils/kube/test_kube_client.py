@@ -33,6 +33,7 @@ from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._kube.client im
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._kube.connection import Connection, TlsSettings
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._kube.credentials import Credentials, Identity
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._kube.errors import ExecResult, KubeError
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._kube.stream import CONNECT_TIMEOUT
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._kube.transport import Transport
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._tls.certificates import create_ca, issue_certificate
 from ansible_collections.kaiwudb.kubernetes.tests.unit.failures import fails_with
@@ -508,6 +509,18 @@ def test_client_fails_an_exec_whose_exit_code_does_not_arrive_in_time(
     api.answers = [frames]
     with fails_with(reason, "pod a in namespace db", status=0, unsent=False):
         api.client().exec("db", "a", "kaiwudb", ["true"], timeout=seconds)
+
+
+@pytest.mark.parametrize(("seconds", "connect_seconds"), [(5, 5), (3600, CONNECT_TIMEOUT)])
+def test_client_waits_for_the_connection_of_an_exec_no_longer_than_for_its_command(
+    api: Api, monkeypatch: pytest.MonkeyPatch, seconds: float, connect_seconds: float
+) -> None:
+    """A command that may take an hour must not wait that long for a server that does not answer."""
+    limits, open_socket = [], Transport.open_socket
+    monkeypatch.setattr(Transport, "open_socket", lambda self, limit: limits.append(limit) or open_socket(self, limit))
+    api.answers = [[SUCCESS]]
+    api.client().exec("db", "a", "kaiwudb", ["true"], timeout=seconds)
+    assert limits == [connect_seconds]
 
 
 def test_client_retries_an_exec_request_a_second_after_status_429(api: Api, pauses: list[float]) -> None:
