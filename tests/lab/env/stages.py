@@ -180,7 +180,7 @@ def units(log: Path, echo: bool, thorough: bool = False) -> list[Check]:
     tree = ws.sync_tree()
     return _pytest(
         log, echo, [tree / "tests" / "unit"], "-n", "2", "-m", "thorough" if thorough else "not thorough",
-        environment=ws.python("newer"), cwd=tree, collections=ws.TREE, env={"PYTHONDONTWRITEBYTECODE": ""}, seconds=600,
+        environment=ws.python("newer"), cwd=tree, collections=ws.TREE, env={"PYTHONDONTWRITEBYTECODE": ""},
     )  # fmt: skip
 
 
