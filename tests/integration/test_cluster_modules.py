@@ -80,7 +80,7 @@ def describe_writes(requests: list[Any]) -> list[str]:
 # ---- input
 
 # One wrong value for each option.
-INVALID = {option: value for option, value, *_ in reversed(BAD) if option != "extra_args"}  # a list may have any text
+INVALID = {option: value for option, value, *_rest in reversed(BAD) if option != "extra_args"}  # a list may have any text
 INVALID |= {"ca_certificate": "ca.crt", "ca_key": "ca.key"}
 
 

@@ -20,7 +20,7 @@ from .._sql.statements import Statement
 from .table_csv import SESSION_STATEMENTS
 
 T = t.TypeVar("T")
-TextRows = t.Iterator[tuple[str | None, ...]]
+TextRows = t.Iterator[tuple[str | None, ...]]  # pylint: disable=unsupported-binary-operation
 # Opens a session. The number spreads sessions over the pods; the address, if any, selects a node if it is reachable.
 OpenSession = t.Callable[[int, "str | None"], AbstractContextManager[WireSession]]
 

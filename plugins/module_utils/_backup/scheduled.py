@@ -158,16 +158,17 @@ def main() -> int:
         os.environ[OPTION_VARIABLES] = (Path(__file__).parents[1] / VARIABLES_FILE).read_text(encoding="utf-8")
     settings = json.loads(SETTINGS.read_text(encoding="utf-8"))
     os.environ.update(settings["options"].pop("env", {}))
+    # pylint: disable-next=ansible-bad-function
     signal.signal(signal.SIGTERM, lambda *_signal: sys.exit(143))  # the next pod continues this backup
     try:
-        result = make_scheduled_backup(settings, lambda line: print(line, flush=True))
+        result = make_scheduled_backup(settings, lambda line: print(line, flush=True))  # pylint: disable=ansible-bad-function
     except TaskError as error:
         result = {"failed": error.msg, "reason": error.reason}
-    print(json.dumps(result, ensure_ascii=False), flush=True)
+    print(json.dumps(result, ensure_ascii=False), flush=True)  # pylint: disable=ansible-bad-function
     with suppress(OSError):
         TERMINATION_LOG.write_text(format_termination_message(result), encoding="utf-8")
     return 1 if "failed" in result else 0
 
 
 if __name__ == "__main__":
-    sys.exit(main())
+    sys.exit(main())  # pylint: disable=ansible-bad-function

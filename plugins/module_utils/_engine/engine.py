@@ -53,7 +53,7 @@ class Engine:
     profile: Profile
     run: RunInPod  # runs a command in a pod; see C(build_pod_command_runner)
     pods: Sequence[str] | Callable[[], Sequence[str]] = ()  # names of pods to try, the best first
-    _: KW_ONLY
+    _: KW_ONLY  # pylint: disable=disallowed-name
     # Directory in the pods with root's client certificate. None means ``--insecure``.
     certs_dir: str | Callable[[], str | None] | None = None
     binary: str | None = None  # by default the profile's

@@ -15,6 +15,7 @@ from . import errors
 from .errors import KubeError
 
 Object = dict[str, Any]
+# pylint: disable-next=unsupported-binary-operation
 Request = tuple[str, str, str | None, str | None]  # verb, kind, name and namespace, for error messages
 
 

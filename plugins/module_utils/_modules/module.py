@@ -19,6 +19,8 @@ from ansible.module_utils.basic import AnsibleModule
 
 from .._cluster.run.transient_errors import convert_to_task_error
 from .._cluster.spec.allowed_values import refuse_empty_name_or_namespace
+
+# pylint: disable-next=useless-import-alias
 from .._cluster.spec.options import ArgumentSpec as ArgumentSpec  # other files import it from here
 from .._common import interruption, values
 from .._common.call import Handover, ModuleCall

@@ -58,7 +58,7 @@ class SqlError(Exception):
 
     reason: str  # from C(classify_sql_error), or connection, login, security, library_missing, no_pod, timeout
     message: str
-    _: KW_ONLY
+    _: KW_ONLY  # pylint: disable=disallowed-name
     sqlstate: str | None = None
     statement: int | None = None  # its number, counted from 1; None if no statement failed
     line: int | None = None

@@ -4,7 +4,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Mapping, Sequence
+from collections.abc import Mapping, Sequence  # pylint: disable=unused-import
 from dataclasses import dataclass, field
 from typing import Any, Protocol, TypeAlias
 

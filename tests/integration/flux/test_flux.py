@@ -32,7 +32,7 @@ class GitHandler(BaseHTTPRequestHandler):
     """Serves the repositories below the server's `root` over HTTP, through `git http-backend`."""
 
     def do_GET(self) -> None:
-        path, _, query = self.path.partition("?")
+        path, _separator, query = self.path.partition("?")
         variables = {
             "GIT_PROJECT_ROOT": str(self.server.root),  # type: ignore[attr-defined]
             "GIT_HTTP_EXPORT_ALL": "1", "PATH_INFO": path, "QUERY_STRING": query, "REQUEST_METHOD": self.command,
@@ -43,7 +43,7 @@ class GitHandler(BaseHTTPRequestHandler):
         done = subprocess.run(
             ["git", "http-backend"], input=body, env=os.environ | variables, capture_output=True, check=True
         )
-        head, _, content = done.stdout.partition(b"\r\n\r\n")
+        head, _separator, content = done.stdout.partition(b"\r\n\r\n")
         fields = dict(line.split(": ", 1) for line in head.decode().splitlines())
         self.send_response(int(fields.pop("Status", "200").split()[0]))
         for name, value in fields.items():

@@ -49,8 +49,8 @@ def render_progress_bar(operation: CurrentOperation, translator: Translator) -> 
     steps = operation["steps"]
     done = sum(step["state"] == "done" for step in steps)
     pieces = (tag("i", class_=step["state"]) for step in steps) if len(steps) <= _MAX_BAR_PIECES else ()
-    bar = tag("span", *pieces, class_="pieces", aria_hidden="true") if steps else None
-    return tag("span", bar, translator("progress", done=done, steps=len(steps)), class_="progress")
+    bar_html = tag("span", *pieces, class_="pieces", aria_hidden="true") if steps else None
+    return tag("span", bar_html, translator("progress", done=done, steps=len(steps)), class_="progress")
 
 
 def _render_folded_steps(code: str, steps: t.Sequence[StepProgress], translator: Translator) -> Html | None:
@@ -129,9 +129,9 @@ def _render_step_timeline(operation: Data, translator: Translator) -> Html:
     lines = []
     for step, begin, length in times:
         name = tag("span", translator.describe_step(str(step.get("step", ""))), class_="step")
-        bar = tag("span", tag("i", style=_format_bar_position_css(begin, length, total)), class_="bar")
+        bar_html = tag("span", tag("i", style=_format_bar_position_css(begin, length, total)), class_="bar")
         gates = " · ".join(f"{gate} {value}" for gate, value in (step.get("gates") or {}).items())
-        lines.append(tag("li", name, bar, _render_duration(length, translator), tag("small", gates) if gates else None))
+        lines.append(tag("li", name, bar_html, _render_duration(length, translator), tag("small", gates) if gates else None))
     return tag("ol", *lines, class_="times")
 
 

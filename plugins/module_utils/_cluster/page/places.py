@@ -61,12 +61,12 @@ def _render_kube_node(kube_node: Data, nodes: t.Mapping[str, Data], translator: 
 
 
 def _render_pod(node: Data, translator: Translator) -> Html:
-    percent, usage, bar = node["disk_percent"], None, None
+    percent, usage, bar_html = node["disk_percent"], None, None
     if percent is not None:
         disk_size = tag("span", " ", translator("disk_of", size=node["disk_size"]), class_="of")
         usage = tag("small", translator("disk_used", percent=percent), disk_size)
         used = tag("i", style=f"width:{min(100, max(1, percent))}%")
-        bar = tag("span", used, class_="bar full" if percent >= MAX_FILL_PERCENT else "bar")
+        bar_html = tag("span", used, class_="bar full" if percent >= MAX_FILL_PERCENT else "bar")
     elif node["size"]:  # not known how full: the database has not answered
         usage = tag("small", translator("volume_of", size=node["size"]))
     return tag(
@@ -75,7 +75,7 @@ def _render_pod(node: Data, translator: Translator) -> Html:
         " ",
         tag("span", translator("node", id=node["id"]), class_="dim") if node["id"] and node["pod"] else None,
         _render_node_problem(node, translator, "p"),
-        bar,
+        bar_html,
         " ",
         usage,
         class_=f"pod {node['state']}",

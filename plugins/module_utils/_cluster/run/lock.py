@@ -241,7 +241,7 @@ def hold_lock(ctx: Context) -> t.Iterator[None]:
         ctx.names,
         ctx.call.lock_holder,
         is_already_held=ctx.handover.locked,
-        describe_progress=lambda: ctx.run_progress.to_json(),
+        describe_progress=lambda: ctx.run_progress.to_json(),  # pylint: disable=unnecessary-lambda
     )
     ctx.find_lock_taker = lock.read_who_took_lock_away
     ctx.raise_if_lock_lost()  # the machine may have slept since an earlier call of this run took the lock

@@ -54,11 +54,12 @@ def format_status_lines(
     return [
         _format_headline(ctx, health),
         *_format_node_table(nodes),
-        *([f"  majority {down}"] if (down := explain_lost_majority(observed, causes_known=True)) else []),
+        *([f"  majority {down}"] if (down := explain_lost_majority(observed, causes_known=True)) else []),  # pylint: disable=used-before-assignment
         *(f"  pods     {pod}: {remedy}" for pod, remedy in remedies.items() if remedy),
         *(f"  ranges   {item['why']}" for item in (summarize_ranges(health, observed) or {}).get("stuck", ())),
         _format_operations_and_drift(observed, ", ".join(drift) or "none", has_active_run=has_active_run),
         *_format_unfinished_changes(observed),
+        # pylint: disable-next=used-before-assignment
         *([f"  copies   {copies}"] if (copies := single_replica.describe_risks_of_single_copy(observed)) else []),
         *(f"  lost     {what}" for what in describe_pods_that_lost_their_data(observed).values()),
         *_format_ca_replacement(ctx),

@@ -7,6 +7,7 @@ from __future__ import annotations
 import typing as t
 from dataclasses import dataclass
 
+# pylint: disable-next=useless-import-alias
 from ..._common.store_files import CLAIM_TEMPLATE_NAME as CLAIM_TEMPLATE_NAME  # other files import it from here
 from ..._common.types import Object
 from ..._kube.resources import KINDS

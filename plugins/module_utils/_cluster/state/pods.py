@@ -12,7 +12,7 @@ import re
 import typing as t
 
 from ..._common.times import to_unix_time
-from ..._engine.start_command import (
+from ..._engine.start_command import (  # pylint: disable=useless-import-alias
     find_database_container as find_database_container,  # other modules import it from here
 )
 from ..spec.names import CLAIM_TEMPLATE_NAME

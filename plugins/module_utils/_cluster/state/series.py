@@ -84,6 +84,7 @@ class SeriesReport(t.NamedTuple):
 
 
 _NOTHING_MEASURED = SeriesReport()
+# pylint: disable-next=unsupported-binary-operation
 QueryNumbers = t.Callable[[str, str, float], list[float] | None]  # C(query_numbers) in C(query_series_tables)
 
 

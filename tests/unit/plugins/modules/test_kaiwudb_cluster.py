@@ -35,7 +35,7 @@ def module_with(**params: Any) -> Any:
     [("present", ClusterTask), ("absent", RemovalTask), ("stopped", SleepTask), ("started", SleepTask)],
 )
 def test_option_state_decides_the_task(state: str, task: type) -> None:
-    assert type(create_task(module_with(state=state, confirm="kw"))) is task
+    assert type(create_task(module_with(state=state, confirm="kw"))) is task  # pylint: disable=unidiomatic-typecheck
 
 
 @pytest.mark.parametrize(("task", "flags"), [

@@ -32,7 +32,7 @@ def test_query_to_each_node_asks_one_that_does_not_answer_again_after_a_minute(
         return list(requested), rows, sessions.last_error
 
     monkeypatch.setattr(QueryRunner, "__call__", answer)
-    monkeypatch.setattr(QueryRunner, "close", lambda session: closed.append(session))
+    monkeypatch.setattr(QueryRunner, "close", lambda session: closed.append(session))  # pylint: disable=unnecessary-lambda
     sessions, first = NodeSessions(Any, "db", dict), {"kw-0": ["kw-0"]}  # type: ignore[arg-type]
     assert query("kw-0", "kw-2", "kw-1") == (["kw-0", "kw-2", "kw-1"], first, "no pod serves")
     assert query("kw-0", "kw-1") == (["kw-0"], first, "no pod serves") and len(closed) == 1

@@ -333,10 +333,10 @@ class FullDisks(LivingWorld):
             self[f"{kind}/{name}"]["metadata"]["managedFields"] = [{"time": format_utc(self.clock.time())}]
         return found
 
-    def _cannot_serve(self, pod: Any, place: str) -> bool:
+    def _cannot_serve(self, pod: Any, directory: str) -> bool:
         ordinal = int(pod["metadata"]["name"][-1])
         if self.data.get(ordinal, 0) < self._size(ordinal):
-            return super()._cannot_serve(pod, place)
+            return super()._cannot_serve(pod, directory)
         ended = {"terminated": {"exitCode": 2, "finishedAt": format_utc(self.clock.time())}}
         state = {"waiting": {"reason": "CrashLoopBackOff", "message": "back-off"}}
         status = {"name": "kaiwudb", "image": "kwdb", "restartCount": 5, "state": state, "lastState": ended}

@@ -47,7 +47,7 @@ def test_helper_pod_that_pre_pulls_an_image_runs_it_once_and_mounts_nothing(
     body, labels = made["spec"], {**LABELS, "app.kubernetes.io/component": "pull"}
     assert (made["kind"], made["apiVersion"]) == ("Pod", "v1")
     assert made["metadata"] == {"name": "kw.pull-2", "namespace": "db", "labels": labels}
-    assert not POD_LABELS.items() <= labels.items(), "a Service would send traffic to this pod"
+    assert not POD_LABELS.items() <= labels.items(), "a Service would send traffic to this pod"  # pylint: disable=unnecessary-negation
     assert (body["nodeName"], body["restartPolicy"], body["tolerations"]) == ("w7", "Never", [{"operator": "Exists"}])
     assert body["imagePullSecrets"] == [{"name": "s"}] and body["terminationGracePeriodSeconds"] == 1
     assert body["automountServiceAccountToken"] is body["enableServiceLinks"] is False

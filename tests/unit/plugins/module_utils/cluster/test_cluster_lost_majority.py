@@ -43,9 +43,9 @@ from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.clus
 class WorldThatNeedsMajority(World):
     """A world in which no pod is ready while the database lacks a majority of its nodes."""
 
-    def _cannot_serve(self, pod: Any, place: str) -> bool:
+    def _cannot_serve(self, pod: Any, directory: str) -> bool:
         up = [number for number in range(1, 4) if self._is_node_ready(f"w{number}")]
-        return len(up) < 2 or super()._cannot_serve(pod, place)
+        return len(up) < 2 or super()._cannot_serve(pod, directory)
 
 
 def cluster_with_dead_nodes(clock: Clock, *nodes: str, gone: bool) -> WorldThatNeedsMajority:

@@ -171,7 +171,7 @@ def test_replacement_run_deletes_a_pod_that_does_not_end_only_if_it_is_confirmed
     world.disk_dies(2)
     world.stuck.add("kw-2")
     with refused("pod_stays", "disk"):
-        _ = replace_in_short_calls(world) if cut else replace_node(world)
+        (replace_in_short_calls if cut else replace_node)(world)
     assert world.has("PersistentVolumeClaim/datadir-kw-2")
     steps = replace_in_short_calls(world, lost=True)[0] if cut else replace_node(world, lost=True)["steps"]
     assert steps[-3:] == ALL_STEPS[-3:] and "delete Pod/kw-2 by force" in world.writes

@@ -40,7 +40,7 @@ def expression(key: str, operator: str, *values: str) -> dict[str, Any]:
     return {"key": key, "operator": operator, **({"values": list(values)} if values else {})}
 
 
-def chosen_nodes(nodes: Any = NODES, replicas: int = 3, **overrides: Any) -> list[str]:
+def chosen_nodes(nodes: Any = NODES, replicas: int = 3, **overrides: Any) -> list[str]:  # pylint: disable=dangerous-default-value
     found = choose_kube_nodes(
         spec(replicas=max(3, replicas), pod_overrides={"spec": overrides}), range(replicas), {}, nodes
     )

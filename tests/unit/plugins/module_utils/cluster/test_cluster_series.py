@@ -107,7 +107,7 @@ def test_table_without_new_rows_counts_as_silent_only_if_it_had_received_rows_al
     silence: float, hours: int, is_silent: bool, clock: Clock
 ) -> None:
     tables = tables_in(Database(clock, hours, states=silence))
-    assert bool(series.find_silent_tables(tables.values(), {}, NOW)) == is_silent is tables["states"].steady
+    assert bool(series.find_silent_tables(tables.values(), {}, NOW)) == is_silent is tables["states"].steady  # pylint: disable=bad-chained-comparison
     assert tables["states"].rate == 0
 
 

@@ -103,7 +103,7 @@ def test_script_around_the_start_command_deletes_old_log_files_of_time_series(tm
     )
     words = [word.replace("sleep 3600", "sleep 0.2") for word in command]
     with subprocess.Popen(words, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, start_new_session=True) as process:
-        output, _ = process.communicate()
+        output, _errors = process.communicate()
     os.killpg(process.pid, signal.SIGKILL)  # the loop that deletes them
     assert (process.returncode, output) == (0, b"")
     assert sorted(path.name for path in logs.glob("TsEngine.*")) == [

@@ -221,7 +221,7 @@ def test_can_i_server_version_and_create_token_send_their_requests_and_parse_the
         {"resourceAttributes": {"verb": "create", "resource": "pods", "subresource": "exec", "namespace": "db"}},
         {"resourceAttributes": {"verb": "get", "group": "coordination.k8s.io", "resource": "leases"}},
     ]
-    assert [(method, path) for method, path, *_rest in api.requests] == [
+    assert [(method, path) for method, path, *_rest in api.requests] == [  # pylint: disable=unnecessary-comprehension
         *[("POST", "/apis/authorization.k8s.io/v1/selfsubjectaccessreviews")] * 2,
         ("GET", "/version"),
         ("POST", "/api/v1/namespaces/db/serviceaccounts/ci/token"),

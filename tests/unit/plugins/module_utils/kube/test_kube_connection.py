@@ -177,7 +177,7 @@ def test_servers_on_this_machine_need_no_proxy(monkeypatch: pytest.MonkeyPatch) 
 def test_system_certificates_are_loaded_only_for_verification(monkeypatch: pytest.MonkeyPatch, verify: bool) -> None:
     """Loading takes 50 ms, and the page of a hundred clusters creates as many clients."""
     read: list[object] = []
-    monkeypatch.setattr("ssl.SSLContext.load_default_certs", lambda context: read.append(context))
+    monkeypatch.setattr("ssl.SSLContext.load_default_certs", lambda context: read.append(context))  # pylint: disable=unnecessary-lambda
     Client({"host": "https://127.0.0.1:1", "api_key": "token", "validate_certs": verify})
     assert len(read) == verify
 

@@ -118,7 +118,7 @@ def test_missing_or_damaged_certificate_file_is_reported_with_its_reason(key: st
         ("node.crt", "key_usage", lambda: sign_unchecked(CA, extensions=(SANS, _build_key_usage("key_agreement")))),
         ("node.crt", "unknown_ca", lambda: issue_node(OTHER_CA)),
         ("client.root.crt", "unknown_ca", lambda: issue_root(OTHER_CA)),
-        ("node.crt", "unknown_ca", lambda: sign_unchecked()),
+        ("node.crt", "unknown_ca", sign_unchecked),
         ("node.crt", "short_key", lambda: sign_unchecked(CA, key=rsa.generate_private_key(65537, 1024))),
         ("node.crt", "key_type", lambda: sign_unchecked(CA, key=ed25519.Ed25519PrivateKey.generate())),
         ("node.crt", "key_type", lambda: sign_unchecked(CA, key=ec.generate_private_key(ec.SECP256K1()))),

@@ -28,7 +28,7 @@ def build_stream_row(
     return {"name": "hourly", "target_table_name": table, "options": stored, "query": query, "status": status}
 
 
-def plan_statements(
+def plan_statements(  # pylint: disable=dangerous-default-value
     given: Any = None, *live: Row, tables: Any = TABLES, syntax: str = SYNTAX, error: str = ""
 ) -> list[str]:
     """Return the statements that change the existing streams to the declared one."""
