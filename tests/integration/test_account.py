@@ -5,17 +5,12 @@
 The tests in kind run with the same rights.
 """
 
-from __future__ import annotations
-
 import importlib
 import json
 import re
 import shutil
 import stat
 import time
-from collections.abc import Callable, Iterator
-from pathlib import Path
-from typing import Any
 
 import pytest
 from plain_api import PlainApi, ensure_programs
@@ -24,17 +19,15 @@ pytest.importorskip("kubernetes")
 UTILS = "ansible_collections.kaiwudb.kubernetes.plugins.module_utils"
 
 
-def test_account_is_created_used_and_removed(
-    plain_api: Any, admin: Any, call: Callable[..., dict[str, Any]], tmp_path: Path
-) -> None:
+def test_account_is_created_used_and_removed(plain_api, admin, call, tmp_path):
     space, file = f"{plain_api.namespace('account')}-new", tmp_path / "ansible.kubeconfig"
 
-    def run_account_module(check: bool = False, **options: Any) -> dict[str, Any]:
+    def run_account_module(check=False, **options):
         return call(
             "kaiwudb_account", {"kubeconfig": str(plain_api.kubeconfig), "namespace": space, **options}, check=check
         )
 
-    def check_deploy_with_account(**options: Any) -> dict[str, Any]:
+    def check_deploy_with_account(**options):
         """Run a deployment in check mode with the account.
 
         This reads all kinds of objects and checks every permission that the real run needs.
@@ -77,7 +70,7 @@ def test_account_is_created_used_and_removed(
 
 
 @pytest.fixture(scope="module")
-def two_contexts() -> Iterator[Path]:
+def two_contexts():
     """Yield an administrator's kubeconfig with two contexts and no current one.
 
     Both contexts lead to the same API server, which writes tokens into Secrets.
@@ -96,10 +89,10 @@ def two_contexts() -> Iterator[Path]:
 class Accounts:
     """Calls kaiwudb_account with an administrator's kubeconfig, and reads the kubeconfig that it writes."""
 
-    def __init__(self, admins: Path, call: Callable[..., dict[str, Any]], file: Path) -> None:
+    def __init__(self, admins, call, file):
         self.admins, self.call, self.file = admins, call, file
 
-    def __call__(self, context: str, namespace: str, **options: Any) -> dict[str, Any]:
+    def __call__(self, context, namespace, **options):
         given = {
             "kubeconfig": str(self.admins), "dest": str(self.file), "lasting": True, "context": context, "namespace": namespace, **options,
         }  # fmt: skip
@@ -108,10 +101,10 @@ class Accounts:
         assert not any(token in json.dumps(found) for token in tokens)
         return found
 
-    def tokens(self) -> dict[str, str]:
+    def tokens(self):
         return {user["name"]: user["user"]["token"] for user in json.loads(self.file.read_text())["users"]}
 
-    def may(self, context: str, namespace: str, file: Path | None = None) -> bool:
+    def may(self, context, namespace, file=None):
         """Return whether the account of the kubeconfig may change StatefulSets in the namespace."""
         client = importlib.import_module(f"{UTILS}._kube.client").Client(
             {"kubeconfig": str(file or self.file), "context": context}
@@ -120,11 +113,11 @@ class Accounts:
 
 
 @pytest.fixture
-def accounts(two_contexts: Path, call: Callable[..., dict[str, Any]], tmp_path: Path) -> Accounts:
+def accounts(two_contexts, call, tmp_path):
     return Accounts(two_contexts, call, tmp_path / "awx.kubeconfig")
 
 
-def test_accounts_of_several_clusters_are_written_into_one_kubeconfig(accounts: Accounts) -> None:
+def test_accounts_of_several_clusters_are_written_into_one_kubeconfig(accounts):
     assert accounts("eu", "orders")["changed"]
     billing = accounts("eu", "billing")
     assert "ServiceAccount/kaiwudb-ansible" not in billing["objects"]
@@ -157,12 +150,12 @@ def test_accounts_of_several_clusters_are_written_into_one_kubeconfig(accounts: 
     assert accounts.may("eu", "billing")
 
 
-def test_account_can_renew_its_own_token(accounts: Accounts, monkeypatch: pytest.MonkeyPatch) -> None:
+def test_account_can_renew_its_own_token(accounts, monkeypatch):
     accounts("eu", "stock")
     first, second = (accounts.file.with_name(name) for name in ("first", "second"))
     shutil.copy(accounts.file, first)
 
-    def renew_token(as_of: Path) -> dict[str, Any]:
+    def renew_token(as_of):
         now = int(time.time())
         while int(time.time()) == now:  # Kubernetes' timestamps have whole seconds
             time.sleep(0.05)
@@ -185,7 +178,7 @@ def test_account_can_renew_its_own_token(accounts: Accounts, monkeypatch: pytest
     assert accounts.may("eu", "stock") and accounts.may("eu", "stock", second)
 
 
-def test_kubeconfig_of_another_account_is_not_overwritten(accounts: Accounts) -> None:
+def test_kubeconfig_of_another_account_is_not_overwritten(accounts):
     accounts("eu", "stock")
     before = accounts.file.read_text()
     other = accounts("eu", "stock", account="auditor")

@@ -2,13 +2,9 @@
 # Copyright (c) 2026, kaiwudb.kubernetes contributors
 """The same play, once in Ansible's own process and once with a process for each module. The results must be equal."""
 
-from __future__ import annotations
-
 import json
 import re
 import sys
-from collections.abc import Callable
-from typing import Any
 
 import pytest
 
@@ -55,9 +51,7 @@ WAYS = ("here", "modules")
 
 
 @pytest.fixture(scope="module")
-def results_by_way(
-    play: Callable[..., Any], plain_api: Any, workers: list[str], tmp_path_factory: pytest.TempPathFactory
-) -> dict[str, dict[str, Any]]:
+def results_by_way(play, plain_api, workers, tmp_path_factory):
     """Return for both ways what the tasks returned.
 
     `text` is the printed output, and `holder` who held the lock afterwards.
@@ -67,7 +61,7 @@ def results_by_way(
     # For another path to the same Python, Ansible starts a process for each module.
     (place / "python").write_text(f'#!/bin/sh\nexec "{sys.executable}" "$@"\n')
     (place / "python").chmod(0o755)
-    answers: dict[str, dict[str, Any]] = {}
+    answers = {}
     for way in WAYS:
         space, out = plain_api.namespace(f"ways-{way}"), place / f"{way}.json"
         given = {
@@ -82,7 +76,7 @@ def results_by_way(
     return answers
 
 
-def normalize(value: Any) -> Any:
+def normalize(value):
     """Replace everything that differs between any two runs, such as times."""
     if isinstance(value, dict):
         own = ("ansible_facts", "seconds", "ansible_job_id", "results_file", "started", "finished")
@@ -102,9 +96,7 @@ TASKS = ("nothing", "planned", "refused", "unknown", "elsewhere", "secret", "beg
 
 
 @pytest.mark.parametrize("task", TASKS)
-def test_module_returns_the_same_result_inside_ansible_and_in_its_own_process(
-    results_by_way: dict[str, dict[str, Any]], task: str
-) -> None:
+def test_module_returns_the_same_result_inside_ansible_and_in_its_own_process(results_by_way, task):
     here, modules = (normalize(results_by_way[way][task]) for way in WAYS)
     if task == "begun":  # it ends by max_runtime, so its number of requests varies
         del here["requests"], modules["requests"]
@@ -112,9 +104,7 @@ def test_module_returns_the_same_result_inside_ansible_and_in_its_own_process(
 
 
 @pytest.mark.parametrize("way", WAYS)
-def test_tasks_return_correct_results_inside_ansible_and_in_their_own_process(
-    results_by_way: dict[str, dict[str, Any]], way: str
-) -> None:
+def test_tasks_return_correct_results_inside_ansible_and_in_their_own_process(results_by_way, way):
     """Each result is also checked by itself, because both could be wrong in the same way."""
     answer = results_by_way[way]
     assert answer["nothing"]["exists"] is False and not answer["nothing"]["changed"]
@@ -128,6 +118,6 @@ def test_tasks_return_correct_results_inside_ansible_and_in_their_own_process(
 
 
 @pytest.mark.parametrize("way", WAYS)
-def test_password_is_not_printed_when_a_task_fails(results_by_way: dict[str, dict[str, Any]], way: str) -> None:
+def test_password_is_not_printed_when_a_task_fails(results_by_way, way):
     assert results_by_way[way]["secret"]["failed"] and "127.0.0.1:9" in results_by_way[way]["text"]
     assert "hunter2" not in results_by_way[way]["text"]

@@ -5,16 +5,11 @@
 The test issues the certificates instead of cert-manager's controller.
 """
 
-from __future__ import annotations
-
-from collections.abc import Callable
 from datetime import datetime, timezone
 from pathlib import Path
-from typing import Any
 
 import pytest
 import yaml
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._kube.client import Client
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._kube.secrets import decode_secret, encode_secret
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._tls.certificates import (
     CertificateAndKey,
@@ -31,7 +26,7 @@ ROLE = yaml.safe_load((REPO / "examples/rbac/role.yml").read_text(encoding="utf-
 CERTIFICATES = ["kw-ca", "kw-node", "kw-root"]
 
 
-def issue_certificates(client: Client, namespace: str) -> None:
+def issue_certificates(client, namespace):
     """Issue each Certificate from the CA of its issuer, and mark it as ready, as cert-manager's controller does."""
     for name in CERTIFICATES:
         asked = client.get("Certificate", name, namespace) or {}
@@ -64,21 +59,15 @@ def issue_certificates(client: Client, namespace: str) -> None:
         client.patch("Certificate", name, namespace, {"status": {"conditions": [ready]}}, subresource="status")
 
 
-def test_cert_manager_objects_are_created_updated_and_deleted(
-    bring: Callable[[dict[str, Any]], None],
-    api_user: Any,
-    admin: Client,
-    api_namespace: str,
-    as_far: Callable[..., dict[str, Any]],
-) -> None:
+def test_cert_manager_objects_are_created_updated_and_deleted(bring, api_user, admin, api_namespace, as_far):
     """The user has exactly the rights of the example's Role."""
     user = api_user(ROLE)
 
-    def run(security: str, until: str = "create/StatefulSet/kw", **options: Any) -> dict[str, Any]:
+    def run(security, until="create/StatefulSet/kw", **options):
         base = {"kubeconfig": str(user), "name": "kw", "namespace": api_namespace, "image": "kwdb/kwdb:3.2.1"}
         return as_far(until, **base, security=security, storage="dynamic", **options)
 
-    def read_secret(name: str) -> dict[str, str]:
+    def read_secret(name):
         return decode_secret(admin.get("Secret", name, api_namespace))
 
     refused = run("cert_manager")

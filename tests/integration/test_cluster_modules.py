@@ -11,7 +11,7 @@ from __future__ import annotations
 import json
 import threading
 import time
-from collections.abc import Callable, Iterator
+from collections.abc import Callable
 from pathlib import Path
 from typing import Any
 
@@ -25,7 +25,6 @@ from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.spec.d
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.spec.options import OPTIONS
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.spec.spec import resolve_spec
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._engine.profiles import PROFILES
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._kube.client import Client
 from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.test_cluster_spec import BAD
 
 pytest.importorskip("kubernetes")
@@ -45,10 +44,10 @@ Module = Callable[..., dict[str, Any]]
 
 
 @pytest.fixture
-def cluster(plain_api: Any, api_namespace: str, workers: list[str], call: Module) -> Module:
+def cluster(plain_api, api_namespace, workers, call):
     """Return a function that runs kaiwudb_cluster, or another `module`, for the cluster kw in a new namespace."""
 
-    def run(*, check: bool = False, module: str = "kaiwudb_cluster", **options: Any) -> dict[str, Any]:
+    def run(*, check=False, module="kaiwudb_cluster", **options):
         base = {"kubeconfig": str(plain_api.kubeconfig), "name": "kw", "namespace": api_namespace}
         if module in ("kaiwudb_cluster", "kaiwudb_local_volume") and options.get("state") != "absent":
             base |= {"image": IMAGE, "local_pv_prepare": "none"} | (
@@ -60,11 +59,11 @@ def cluster(plain_api: Any, api_namespace: str, workers: list[str], call: Module
 
 
 @pytest.fixture
-def sent(plain_api: Any) -> Callable[[], Any]:
+def sent(plain_api):
     """Return `sent()`, which returns the administrator's requests since its last call or the begin of the test."""
     mark = plain_api.audit.mark()
 
-    def take_new_requests() -> list[Any]:
+    def take_new_requests():
         nonlocal mark
         found: list[Any]
         found, mark = plain_api.audit.take(mark, user="kubernetes-admin")
@@ -73,7 +72,7 @@ def sent(plain_api: Any) -> Callable[[], Any]:
     return take_new_requests
 
 
-def describe_writes(requests: list[Any]) -> list[str]:
+def describe_writes(requests):
     return [f"{item.verb} {item.resource}" for item in requests if item.kind not in ("read", "dry_run")]
 
 
@@ -84,8 +83,8 @@ INVALID = {option: value for option, value, *_rest in reversed(BAD) if option !=
 INVALID |= {"ca_certificate": "ca.crt", "ca_key": "ca.key"}
 
 
-def test_invalid_option_is_refused_before_any_request(cluster: Module, sent: Callable[[], Any]) -> None:
-    cases: list[tuple[dict[str, Any], str]] = [
+def test_invalid_option_is_refused_before_any_request(cluster, sent):
+    cases = [
         *(({option: value}, option) for option, value in INVALID.items()),
         ({"replicas": 1}, "replicas"), ({"replicas": "0"}, "replicas"), ({"replicas": 5, "single_node": "true"}, "replicas"),
         ({"name": "kwbase"}, "name"), ({"engine": "bini", "brpc_port": 1}, "brpc_port"), ({"state": "absent"}, "confirm"),
@@ -111,20 +110,18 @@ def test_invalid_option_is_refused_before_any_request(cluster: Module, sent: Cal
         ({"kubeconfig": "/nonexistent/kubeconfig"}, "configinvalid", "/nonexistent/kubeconfig"),
     ],
 )
-def test_api_server_other_than_expect_server_is_refused_before_any_request(
-    cluster: Module, sent: Callable[[], Any], options: dict[str, str], reason: str, says: str
-) -> None:
+def test_api_server_other_than_expect_server_is_refused_before_any_request(cluster, sent, options, reason, says):
     failed = cluster(**options)
     assert failed["failed"] and failed["reason"].endswith(reason) and says in failed["msg"], failed
     assert sent() == []
 
 
-def test_api_server_that_matches_expect_server_is_accepted(plain_api: Any, cluster: Module) -> None:
+def test_api_server_that_matches_expect_server_is_accepted(plain_api, cluster):
     done = cluster(check=True, expect_server=plain_api.url)
     assert not done.get("failed") and done["server"] == plain_api.url and done["context"] == "plain"
 
 
-def test_unreachable_server_is_reported_within_15_seconds(cluster: Module, plain_api: Any) -> None:
+def test_unreachable_server_is_reported_within_15_seconds(cluster, plain_api):
     begun = time.monotonic()
     failed = cluster(kubeconfig=None, host="https://127.0.0.1:1", api_key="secret-token-1", validate_certs=False)
     assert failed["failed"] and "127.0.0.1:1" in failed["msg"] and failed["resumable"] and time.monotonic() - begun < 15
@@ -134,9 +131,7 @@ def test_unreachable_server_is_reported_within_15_seconds(cluster: Module, plain
 # ---- check mode
 
 
-def test_check_mode_for_a_missing_cluster_writes_nothing(
-    cluster: Module, sent: Callable[[], Any], api_namespace: str
-) -> None:
+def test_check_mode_for_a_missing_cluster_writes_nothing(cluster, sent, api_namespace):
     found = cluster(check=True, replicas="3")
     assert found["steps"] == [step["id"] for step in found["plan"]["steps"]] == [*CREATED, "initialize"]
     assert found["changed"] and not found["in_progress"] and found["remaining"] == []
@@ -171,16 +166,14 @@ def test_check_mode_for_a_missing_cluster_writes_nothing(
         ({"tolerations": [{"operator": "Magic"}]}, "Magic"),
     ],
 )
-def test_option_that_the_api_server_refuses_is_reported_before_any_write(
-    cluster: Module, sent: Callable[[], Any], admin: Client, options: dict[str, Any], says: str, check: bool
-) -> None:
+def test_option_that_the_api_server_refuses_is_reported_before_any_write(cluster, sent, admin, options, says, check):
     failed = cluster(check=check, max_runtime=1, **options)
     assert failed.get("reason") == "invalid_option" and failed["option"] == next(iter(options)), failed
     assert says in failed["msg"], failed
     assert describe_writes(sent()) == []
 
 
-def test_objects_are_validated_before_their_namespace_exists(cluster: Module, sent: Callable[[], Any]) -> None:
+def test_objects_are_validated_before_their_namespace_exists(cluster, sent):
     """The API server validates the objects in another namespace, because their own does not exist yet."""
     how = {"namespace": "not-there-yet", "create_namespace": True}
     assert cluster(check=True, **how)["steps"][0] == "create/Namespace/not-there-yet"
@@ -189,7 +182,7 @@ def test_objects_are_validated_before_their_namespace_exists(cluster: Module, se
     assert describe_writes(sent()) == []
 
 
-def test_options_given_as_strings_or_empty_strings_are_accepted(cluster: Module) -> None:
+def test_options_given_as_strings_or_empty_strings_are_accepted(cluster):
     empty = dict.fromkeys(
         (
             option.name
@@ -209,9 +202,7 @@ def test_options_given_as_strings_or_empty_strings_are_accepted(cluster: Module)
         "volume/kw-3", "create/StatefulSet/kw", "initialize"]  # fmt: skip
 
 
-def test_run_refused_for_missing_nodes_namespace_or_cluster_writes_nothing(
-    cluster: Module, sent: Callable[[], Any], plain_api: Any, admin: Client
-) -> None:
+def test_run_refused_for_missing_nodes_namespace_or_cluster_writes_nothing(cluster, sent, plain_api, admin):
     admin.delete("Namespace", plain_api.namespace("on-its-way-out"))  # no controller deletes it
     sent()
     too_few = cluster(replicas=4)
@@ -225,7 +216,7 @@ def test_run_refused_for_missing_nodes_namespace_or_cluster_writes_nothing(
     assert describe_writes(sent()) == []
 
 
-def test_missing_cluster_is_no_error_for_status_and_removal(cluster: Module, sent: Callable[[], Any]) -> None:
+def test_missing_cluster_is_no_error_for_status_and_removal(cluster, sent):
     found = cluster(module="kaiwudb_cluster_info")
     assert (found["exists"], found["changed"], found["nodes"], found["plan"]) == (False, False, [], None)
     gone = cluster(state="absent", confirm="kw", volumes="wipe")
@@ -238,7 +229,7 @@ def test_missing_cluster_is_no_error_for_status_and_removal(cluster: Module, sen
 # ---- missing permissions, and objects of other owners
 
 
-def _read_example_rules(file: str) -> list[dict[str, Any]]:
+def _read_example_rules(file):
     return next(
         item["rules"]
         for item in yaml.safe_load_all((REPO / "examples" / "rbac" / file).read_text())
@@ -246,9 +237,7 @@ def _read_example_rules(file: str) -> list[dict[str, Any]]:
     )
 
 
-def test_missing_write_permissions_are_reported_before_any_write(
-    plain_api: Any, cluster: Module, api_user: Callable[..., Path]
-) -> None:
+def test_missing_write_permissions_are_reported_before_any_write(plain_api, cluster, api_user):
     rules = [
         {**rule, "verbs": [verb for verb in rule["verbs"] if verb not in ("create", "patch", "delete", "update")]}
         if set(rule["resources"]) & {"statefulsets", "leases"} else rule for rule in _read_example_rules("role.yml")
@@ -264,9 +253,7 @@ def test_missing_write_permissions_are_reported_before_any_write(
     assert [item for item in plain_api.audit.since(mark) if item.kind != "read" and "serviceaccount" in item.user] == []
 
 
-def test_missing_read_permission_is_reported(
-    cluster: Module, api_user: Callable[..., Path], api_namespace: str
-) -> None:
+def test_missing_read_permission_is_reported(cluster, api_user, api_namespace):
     failed = cluster(kubeconfig=str(api_user([{"apiGroups": [""], "resources": ["services"], "verbs": ["list"]}])))
     assert failed["failed"] and failed["reason"].endswith("forbidden"), failed
     assert "verb 'list' on resource 'statefulsets.apps'" in failed["msg"] and api_namespace in failed["msg"]
@@ -282,14 +269,14 @@ def test_missing_read_permission_is_reported(
     ],
 )
 def test_run_is_refused_if_an_unrelated_object_has_the_name_of_a_cluster_object(
-    cluster: Module,
-    admin: Client,
-    sent: Callable[[], Any],
-    api_namespace: str,
-    kind: str,
-    name: str,
-    body: dict[str, Any],
-) -> None:
+    cluster,
+    admin,
+    sent,
+    api_namespace,
+    kind,
+    name,
+    body,
+):
     api = "policy/v1" if kind == "PodDisruptionBudget" else "v1"
     made = admin.create(
         {"apiVersion": api, "kind": kind, "metadata": {"name": name, "namespace": api_namespace}, **body}
@@ -302,9 +289,7 @@ def test_run_is_refused_if_an_unrelated_object_has_the_name_of_a_cluster_object(
     assert live is not None and live["metadata"]["resourceVersion"] == made["metadata"]["resourceVersion"]
 
 
-def test_run_is_refused_if_an_unrelated_volume_has_the_name_of_a_cluster_volume(
-    cluster: Module, admin: Client, sent: Callable[[], Any], api_namespace: str
-) -> None:
+def test_run_is_refused_if_an_unrelated_volume_has_the_name_of_a_cluster_volume(cluster, admin, sent, api_namespace):
     made = volume_manifests.build_local_volume(
         resolve_spec(
             parse_requested_options({"name": "kw", "namespace": api_namespace, "image": IMAGE, "security": "insecure"}),
@@ -325,9 +310,7 @@ def test_run_is_refused_if_an_unrelated_volume_has_the_name_of_a_cluster_volume(
 
 
 @pytest.fixture
-def created(
-    plain_api: Any, api_namespace: str, workers: list[str], as_far: Module, admin: Client
-) -> Iterator[dict[str, Any]]:
+def created(plain_api, api_namespace, workers, as_far, admin):
     """Yield the result of a run that has created the cluster's objects and waits for pods, which never start."""
     yield as_far(
         "create/StatefulSet/kw", kubeconfig=str(plain_api.kubeconfig), name="kw", namespace=api_namespace, image=IMAGE,
@@ -340,7 +323,7 @@ def created(
 STEPS = [*OBJECTS[:3], "create/Service/kw-ui", *OBJECTS[3:], *VOLUMES, "create/StatefulSet/kw"]
 
 
-def test_created_objects_equal_their_manifests(created: dict[str, Any], admin: Client, api_namespace: str) -> None:
+def test_created_objects_equal_their_manifests(created, admin, api_namespace):
     assert created["in_progress"] and created["changed"] and not created.get("failed"), created
     assert created["at"] == "create/StatefulSet/kw" and [*created["steps"], created["at"]] == STEPS
     assert created["remaining"] == ["initialize"]
@@ -374,9 +357,7 @@ def test_created_objects_equal_their_manifests(created: dict[str, Any], admin: C
     )
 
 
-def test_second_run_with_the_same_options_changes_no_object(
-    created: dict[str, Any], cluster: Module, sent: Callable[[], Any]
-) -> None:
+def test_second_run_with_the_same_options_changes_no_object(created, cluster, sent):
     sent()
     again = cluster(operations=["create"], max_runtime=1, ui="nodeport", cpu="500m", memory="1Gi")
     assert again["in_progress"] and again["steps"] == [] and again["at"] == "create/StatefulSet/kw", again
@@ -385,9 +366,7 @@ def test_second_run_with_the_same_options_changes_no_object(
     )
 
 
-def test_change_of_an_immutable_option_is_refused_without_a_write(
-    created: dict[str, Any], cluster: Module, sent: Callable[[], Any]
-) -> None:
+def test_change_of_an_immutable_option_is_refused_without_a_write(created, cluster, sent):
     sent()
     for options in (
         {"storage_size": "5Gi"}, {"storage": "dynamic"}, {"sql_port": 5}, {"single_node": True, "replicas": 1}, {"engine": "kwdb2"},
@@ -415,12 +394,10 @@ def test_change_of_an_immutable_option_is_refused_without_a_write(
     assert describe_writes(sent()) == []
 
 
-def test_run_is_refused_while_another_one_renews_its_lock(
-    created: dict[str, Any], cluster: Module, admin: Client, sent: Callable[[], Any], api_namespace: str
-) -> None:
+def test_run_is_refused_while_another_one_renews_its_lock(created, cluster, admin, sent, api_namespace):
     stop = threading.Event()
 
-    def keep_renewing_lock() -> None:
+    def keep_renewing_lock():
         count = 0
         while not stop.is_set():
             count += 1
@@ -450,9 +427,7 @@ def test_run_is_refused_while_another_one_renews_its_lock(
 # ---- module kaiwudb_local_volume
 
 
-def test_module_local_volume_creates_and_deletes_only_volumes(
-    cluster: Module, admin: Client, sent: Callable[[], Any], api_namespace: str
-) -> None:
+def test_module_local_volume_creates_and_deletes_only_volumes(cluster, admin, sent, api_namespace):
     names = [f"{api_namespace}.kw-{ordinal}" for ordinal in range(3)]
     check = cluster(module="kaiwudb_local_volume", check=True, storage_size="7Gi")
     assert check["steps"] == VOLUMES and describe_writes(sent()) == []

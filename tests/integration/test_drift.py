@@ -5,12 +5,7 @@
 Manual changes are reported with the names of those who made them, and nothing is changed.
 """
 
-from __future__ import annotations
-
 import json
-from collections.abc import Callable
-from pathlib import Path
-from typing import Any
 
 import plain_api as lab
 import pytest
@@ -21,19 +16,12 @@ IMAGE = "kwdb/kwdb:3.2.1"
 
 
 @pytest.fixture
-def drift(play: Callable[..., Any], fleet: Callable[..., Path]) -> Callable[[str], Any]:
+def drift(play, fleet):
     """Return `drift("NAME=value")`, which runs the playbook for two clusters with one variable."""
     return lambda variable: play("-i", fleet("orders", "sales"), "kaiwudb.kubernetes.drift", "-e", variable)
 
 
-def test_drift_shows_manual_changes_and_who_made_them(
-    drift: Callable[[str], Any],
-    tmp_path: Path,
-    admin: Any,
-    api_namespace: str,
-    call: Callable[..., Any],
-    plain_api: Any,
-) -> None:
+def test_drift_shows_manual_changes_and_who_made_them(drift, tmp_path, admin, api_namespace, call, plain_api):
     asked = {"kubeconfig": str(plain_api.kubeconfig), "name": "orders", "namespace": api_namespace, "image": IMAGE}
     asked |= {"security": "insecure", "local_pv_prepare": "none", "max_runtime": "10"}
     while admin.get("StatefulSet", "orders", api_namespace) is None:  # its pods never run, so no deployment ends
@@ -52,14 +40,12 @@ def test_drift_shows_manual_changes_and_who_made_them(
     assert "service" in found["orders"]["kinds"] and "0 of 2 clusters are as the inventory says" in done.stdout
 
 
-def test_drift_playbook_fails_on_differences_if_fail_on_drift_is_set(drift: Callable[[str], Any]) -> None:
+def test_drift_playbook_fails_on_differences_if_fail_on_drift_is_set(drift):
     done = drift("kaiwudb_fail_on_drift=true")
     assert done.returncode and "Clusters that differ: orders, sales" in done.stdout
 
 
-def test_drift_playbook_prints_its_table_and_then_fails_if_a_cluster_is_unreachable(
-    drift: Callable[[str], Any],
-) -> None:
+def test_drift_playbook_prints_its_table_and_then_fails_if_a_cluster_is_unreachable(drift):
     done = drift("kaiwudb_context=nowhere")
     assert done.returncode and "orders: could not be compared" in done.stdout
     assert "Clusters that could not be compared: orders, sales" in done.stdout

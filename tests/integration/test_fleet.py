@@ -9,8 +9,6 @@ process for each machine, or over a pipe if its binary (KAIWUDB_RECEPTOR) is mis
 clusters and slices, such as 200/4.
 """
 
-from __future__ import annotations
-
 import contextlib
 import json
 import os
@@ -20,9 +18,7 @@ import subprocess
 import sys
 import time
 from collections import Counter
-from collections.abc import Iterator
 from pathlib import Path
-from typing import Any
 
 import pytest
 
@@ -43,13 +39,13 @@ RECEPTOR = os.environ.get("KAIWUDB_RECEPTOR")
 class Mesh(contextlib.ExitStack):
     """The receptor nodes: the controller, and one execution node for each slice."""
 
-    def __init__(self, home: Path, env: dict[str, str]) -> None:
+    def __init__(self, home, env):
         super().__init__()
         self.home, self.env = home, env
-        self.nodes: dict[str, subprocess.Popen[bytes]] = {}
+        self.nodes = {}
         self.control = [RUNNER.with_name("receptorctl"), "--socket", home / "control"]
 
-    def form(self) -> None:
+    def form(self):
         port = self.enter_context(reserve_port()).getsockname()[1]
         self._start(
             "controller", f"filename={self.home / 'control'}", "--tcp-listener", "bindaddr=127.0.0.1", f"port={port}"
@@ -59,14 +55,14 @@ class Mesh(contextlib.ExitStack):
             self.nodes[name] = self._start(name, "--tcp-peer", f"address=127.0.0.1:{port}", *work)
         until("the controller knows a way to every node", lambda: self._reachable_nodes() == set(self.nodes))
 
-    def worker(self, number: int) -> list[str | Path]:
+    def worker(self, number):
         """Return the command that reads a slice's job from its standard input and writes the results to its standard output."""
         if not self.nodes:
             return [RUNNER, "worker"]
         node = list(self.nodes)[number % len(self.nodes)]
         return [*self.control, "work", "submit", "ansible-runner", "--node", node, "--payload", "-", "--follow", "--rm"]
 
-    def lose(self, job: Slice) -> None:
+    def lose(self, job):
         """Kill the newest execution node and the connection to its job.
 
         AWX also gives up such a job, after some missed heartbeats.
@@ -75,12 +71,12 @@ class Mesh(contextlib.ExitStack):
             kill_process_tree(self.nodes.popitem()[1])
         kill_process_tree(job.worker)
 
-    def _reachable_nodes(self) -> set[str]:
+    def _reachable_nodes(self):
         argv = [*self.control, "status", "--json"]
         told = subprocess.run(argv, capture_output=True, text=True, timeout=60, check=False).stdout
         return set(json.loads(told)["RoutingTable"] or ()) if told else set()
 
-    def _start(self, name: str, *words: str) -> subprocess.Popen[bytes]:
+    def _start(self, name, *words):
         argv = [str(RECEPTOR), "--node", f"id={name}", f"datadir={self.home / name}", "--log-level", "error"]
         argv += ["--control-service", "service=control", *words]
         with (self.home / f"{name}.log").open("wb") as log:
@@ -89,7 +85,7 @@ class Mesh(contextlib.ExitStack):
         return process
 
 
-def kill_process_tree(process: subprocess.Popen[bytes]) -> None:
+def kill_process_tree(process):
     """Kill a process with all its descendants.
 
     A process group is not enough, because ansible-runner starts Ansible in a new session.
@@ -103,7 +99,7 @@ def kill_process_tree(process: subprocess.Popen[bytes]) -> None:
 class Slice:
     """The job of one slice, and the events that the controller has received from it."""
 
-    def __init__(self, number: int, mesh: Mesh, inventory: dict[str, Any]) -> None:
+    def __init__(self, number, mesh, inventory):
         here, self.known = (mesh.home / f"{part}-{number}" for part in ("controller", "known"))
         for place in (here / "inventory", self.known):
             shutil.rmtree(place, ignore_errors=True)
@@ -125,18 +121,18 @@ class Slice:
             stream.close()
         self.sent = sent
 
-    def done(self) -> int:
+    def done(self):
         """Return the number of clusters whose results the controller has received."""
         return sum('"did"' in path.read_text() for path in self.known.rglob("job_events/*-*.json"))
 
-    def succeeded(self) -> bool:
+    def succeeded(self):
         for process in (self.sent, self.worker, self.end):
             process.wait(1800)
         return [path.read_text() for path in self.known.rglob("status")] == ["successful"]
 
 
 @pytest.fixture(scope="module")
-def fleet(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Fleet]:
+def fleet(tmp_path_factory):
     env = {**os.environ, "PATH": f"{RUNNER.parent}:{os.environ['PATH']}"}
     try:
         with Fleet(tmp_path_factory.mktemp("fleet"), env) as made:
@@ -146,7 +142,7 @@ def fleet(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Fleet]:
         pytest.skip(str(why))
 
 
-def test_relaunched_awx_job_changes_every_cluster_only_once(fleet: Fleet, tmp_path: Path) -> None:
+def test_relaunched_awx_job_changes_every_cluster_only_once(fleet, tmp_path):
     inventory = json.loads(fleet.inventory(CLUSTERS).read_text())["all"]
     # This restarts nothing and writes one Service of each cluster.
     inventory["vars"]["kaiwudb_monitoring"] = "annotations"
@@ -157,7 +153,7 @@ def test_relaunched_awx_job_changes_every_cluster_only_once(fleet: Fleet, tmp_pa
     print(f"\n{told}")
 
 
-def lose_a_slice_and_relaunch(fleet: Fleet, mesh: Mesh, inventory: dict[str, Any]) -> str:
+def lose_a_slice_and_relaunch(fleet, mesh, inventory):
     mark, began = fleet.api.audit.mark(), time.monotonic()
     slices = [Slice(number, mesh, inventory) for number in range(SLICES)]
     assert set().union(*(each.hosts for each in slices)) == {namespace(number) for number in range(CLUSTERS)}
@@ -182,7 +178,7 @@ def lose_a_slice_and_relaunch(fleet: Fleet, mesh: Mesh, inventory: dict[str, Any
     )
 
 
-def count_service_writes(fleet: Fleet, mark: Any) -> Counter[str]:
+def count_service_writes(fleet, mark):
     """Count the writes to the Service of each cluster."""
     requests = fleet.api.audit.take(mark, user="kubernetes-admin")[0]
     return Counter(
@@ -190,11 +186,11 @@ def count_service_writes(fleet: Fleet, mark: Any) -> Counter[str]:
     )
 
 
-def test_alert_playbook_replaces_a_node_only_after_kubernetes_reports_its_machine_as_lost(fleet: Fleet) -> None:
+def test_alert_playbook_replaces_a_node_only_after_kubernetes_reports_its_machine_as_lost(fleet):
     """The playbook runs in check mode, because a new pod would never start here."""
     here, pod = ("-n", namespace(0)), f"{NAME}-2"
 
-    def run_replace_playbook() -> str:
+    def run_replace_playbook():
         playbook, host = REPO / "examples" / "eda" / "replace_node.yml", f"kaiwudb_hosts={namespace(0)}"
         argv = [RUNNER.with_name("ansible-playbook"), "--check", "-i", fleet.inventory(1), "-e", host, playbook]
         done = subprocess.run(argv, env=fleet.env, capture_output=True, text=True, timeout=300, check=False)

@@ -5,18 +5,15 @@
 Only the installation of packages is left out, because the tests' environment has them.
 """
 
-from __future__ import annotations
-
 import json
 import os
 import re
 import shutil
 import subprocess
 import threading
-from collections.abc import Callable, Iterator, Mapping
+from collections.abc import Callable, Mapping
 from http.server import BaseHTTPRequestHandler, HTTPServer
 from pathlib import Path
-from typing import Any
 
 import pytest
 import yaml
@@ -28,13 +25,13 @@ PASSWORD, TOKEN = "a-password-of-the-store", "a-token-of-the-store"
 Job = Callable[[Path, Mapping[str, str], str], int]
 
 
-def run_shell(lines: str, here: Path, env: Mapping[str, str]) -> int:
+def run_shell(lines, here, env):
     """Run a script with the same shell options as GitHub and GitLab, and return its exit code."""
     argv = ["bash", "--noprofile", "--norc", "-eo", "pipefail", "-c", lines]
     return subprocess.run(argv, cwd=here, env=env, stdin=subprocess.DEVNULL, timeout=400, check=False).returncode
 
 
-def run_gitlab_job(here: Path, env: Mapping[str, str], event: str) -> int:
+def run_gitlab_job(here, env, event):
     """Run the job for this event, and return its exit code."""
     jobs = yaml.safe_load((here / ".gitlab-ci.yml").read_text())
     job = jobs[{"pull_request": "plan", "push": "rollout"}[event]]
@@ -48,7 +45,7 @@ def run_gitlab_job(here: Path, env: Mapping[str, str], event: str) -> int:
     return code
 
 
-def run_github_workflow(here: Path, env: Mapping[str, str], event: str) -> int:
+def run_github_workflow(here, env, event):
     """Run the workflow's steps for this event, and return the exit code of the last step that failed, or 0.
 
     After a failure only steps with `!cancelled()` run.
@@ -82,12 +79,12 @@ def run_github_workflow(here: Path, env: Mapping[str, str], event: str) -> int:
 
 
 @pytest.fixture
-def comments() -> Iterator[tuple[str, list[tuple[str, str]]]]:
+def comments():
     """Yield the URL of a server and the comments that it received with the right token, as path and text."""
-    posted: list[tuple[str, str]] = []
+    posted = []
 
     class Handler(BaseHTTPRequestHandler):
-        def do_POST(self) -> None:
+        def do_POST(self):
             text = self.rfile.read(int(self.headers["Content-Length"]))
             known = TOKEN in (
                 self.headers.get("PRIVATE-TOKEN"),
@@ -98,7 +95,7 @@ def comments() -> Iterator[tuple[str, list[tuple[str, str]]]]:
             self.send_response(201 if known else 401)
             self.end_headers()
 
-        def log_message(self, *_: object) -> None:
+        def log_message(self, *_):
             """Print nothing."""
 
     server = HTTPServer(("127.0.0.1", 0), Handler)
@@ -117,15 +114,15 @@ def comments() -> Iterator[tuple[str, list[tuple[str, str]]]]:
     ],
 )
 def test_merge_request_gets_a_plan_and_a_merge_starts_the_rollout(
-    job: Job,
-    path: str,
-    tmp_path: Path,
-    comments: Any,
-    plain_api: Any,
-    api_namespace: str,
-    admin: Any,
-    workers: list[str],
-) -> None:
+    job,
+    path,
+    tmp_path,
+    comments,
+    plain_api,
+    api_namespace,
+    admin,
+    workers,
+):
     here, (server, posted) = tmp_path / "checkout", comments
     env = {
         **os.environ,
@@ -170,12 +167,12 @@ def test_merge_request_gets_a_plan_and_a_merge_starts_the_rollout(
 
 
 @pytest.mark.skipif(not shutil.which("kubectl"), reason="kubectl builds the manifests, as Argo CD and Flux do")
-def test_job_manifest_for_argocd_and_flux_changes_only_when_the_inventory_changes(tmp_path: Path) -> None:
+def test_job_manifest_for_argocd_and_flux_changes_only_when_the_inventory_changes(tmp_path):
     """Both run the Job again if its manifest has changed."""
     here = tmp_path / "clusters"
     shutil.copytree(EXAMPLE.parent / "argocd-flux", here)
 
-    def kustomize() -> dict[str, Any]:
+    def kustomize():
         text = subprocess.run(["kubectl", "kustomize", here], capture_output=True, check=True, timeout=30).stdout
         return {item["kind"]: item for item in yaml.safe_load_all(text)}
 

@@ -2,8 +2,6 @@
 # Copyright (c) 2026, kaiwudb.kubernetes contributors
 """The inventory plugin with two API servers: one answers, the other accepts connections but never responds."""
 
-from __future__ import annotations
-
 import copy
 import json
 import os
@@ -11,9 +9,8 @@ import secrets
 import socket
 import subprocess
 import sys
-from collections.abc import Callable, Iterator
+from collections.abc import Callable
 from pathlib import Path
-from typing import Any
 
 import pytest
 import yaml
@@ -36,7 +33,7 @@ HERE = f"namespaces: [{ORDERS}, {SALES}]\n"
 Run = Callable[..., subprocess.CompletedProcess[str]]
 
 
-def create_cluster_objects(admin: Any, name: str, *, ready: int, journal: Journal) -> None:
+def create_cluster_objects(admin, name, *, ready, journal):
     """Create the objects of a cluster that the inventory reads, in a namespace of the same name.
 
     It has no pods, only their number.
@@ -50,7 +47,7 @@ def create_cluster_objects(admin: Any, name: str, *, ready: int, journal: Journa
 
 
 @pytest.fixture(scope="module")
-def clusters(admin: Any) -> None:
+def clusters(admin):
     begun = Journal(initialized={"at": "2026-11-23T09:00:00Z", "who": "ann"})
     upgrade = Operation("upgrade", who="{{ lookup('pipe', 'id') }}", since="2026-11-23T10:00:00Z", step="upgrade/kw-1")
     create_cluster_objects(admin, ORDERS, ready=3, journal=begun)
@@ -58,7 +55,7 @@ def clusters(admin: Any) -> None:
 
 
 @pytest.fixture
-def kubeconfig(plain_api: Any, clusters: None, tmp_path: Path) -> Iterator[Path]:
+def kubeconfig(plain_api, clusters, tmp_path):
     """Yield a kubeconfig with three contexts: `plain`, `again` for the same server, and `dead`, whose server never responds."""
     known = yaml.safe_load(plain_api.kubeconfig.read_text())
     with socket.socket() as silent:
@@ -78,10 +75,10 @@ def kubeconfig(plain_api: Any, clusters: None, tmp_path: Path) -> Iterator[Path]
 
 
 @pytest.fixture
-def inventory(kubeconfig: Path, tmp_path: Path) -> Run:
+def inventory(kubeconfig, tmp_path):
     """Return `inventory(options, "--graph")`, which runs ansible-inventory with these options of the plugin."""
 
-    def run(options: str, *words: str, program: str = "ansible-inventory") -> subprocess.CompletedProcess[str]:
+    def run(options, *words, program="ansible-inventory"):
         (tmp_path / "my.kaiwudb.yml").write_text(f"{PLUGIN}timeout: {SECONDS}\n{options}")
         argv = [Path(sys.executable).with_name(program), "-i", tmp_path / "my.kaiwudb.yml", *words]
         env = os.environ | {"ANSIBLE_NOCOLOR": "1", "K8S_AUTH_KUBECONFIG": str(kubeconfig), "COLUMNS": "1000"}
@@ -90,7 +87,7 @@ def inventory(kubeconfig: Path, tmp_path: Path) -> Run:
     return run
 
 
-def test_context_that_does_not_answer_causes_one_warning(inventory: Run) -> None:
+def test_context_that_does_not_answer_causes_one_warning(inventory):
     """The unit tests check the time limit, because this machine may be busy with other tests."""
     done = inventory(HERE, "--graph")
     assert done.returncode == 0 and done.stderr.count("[WARNING]") == 1
@@ -101,7 +98,7 @@ def test_context_that_does_not_answer_causes_one_warning(inventory: Run) -> None
         assert "\n".join([f"  |--@{group}:", *(f"  |  |--{host}" for host in hosts)]) + "\n" in done.stdout
 
 
-def test_inventory_host_has_variables_of_its_cluster(inventory: Run, plain_api: Any) -> None:
+def test_inventory_host_has_variables_of_its_cluster(inventory, plain_api):
     mark = plain_api.audit.mark()
     options = (
         "contexts: [plain]\ngroups: {busy: kaiwudb_live.operation is not none}\ncompose: {pods: kaiwudb_live.ready}\n"
@@ -137,7 +134,7 @@ def test_inventory_host_has_variables_of_its_cluster(inventory: Run, plain_api: 
     }
 
 
-def test_playbook_needs_no_variables_besides_the_dynamic_inventory(inventory: Run) -> None:
+def test_playbook_needs_no_variables_besides_the_dynamic_inventory(inventory):
     """If the inventory names a kubeconfig, the one of the environment is not needed, either."""
     done = inventory(
         "contexts: [plain]\nkubeconfigs: [kubeconfig]\n",
@@ -150,9 +147,7 @@ def test_playbook_needs_no_variables_besides_the_dynamic_inventory(inventory: Ru
     assert done.returncode == 0, done.stdout + done.stderr
 
 
-def test_cached_inventory_sends_no_request_to_contexts_that_have_answered(
-    inventory: Run, plain_api: Any, tmp_path: Path
-) -> None:
+def test_cached_inventory_sends_no_request_to_contexts_that_have_answered(inventory, plain_api, tmp_path):
     options = f"cache: true\ncache_plugin: ansible.builtin.jsonfile\ncache_connection: {tmp_path / 'cache'}\ncontexts: [plain, dead]\n{HERE}"
     first = inventory(options, "--list").stdout
     mark = plain_api.audit.mark()
@@ -161,7 +156,7 @@ def test_cached_inventory_sends_no_request_to_contexts_that_have_answered(
     assert plain_api.audit.take(mark, user="kubernetes-admin")[0] == []
 
 
-def test_account_limited_to_one_namespace_finds_its_cluster(inventory: Run, plain_api: Any, clusters: None) -> None:
+def test_account_limited_to_one_namespace_finds_its_cluster(inventory, plain_api, clusters):
     rules = [{"apiGroups": ["", "apps"], "resources": ["statefulsets", "configmaps"], "verbs": ["list"]}]
     path = plain_api.user("reader", SALES, rules)
     known = json.loads(inventory(f"kubeconfigs: [{path}]", "--list").stdout)
@@ -178,7 +173,7 @@ def test_account_limited_to_one_namespace_finds_its_cluster(inventory: Run, plai
         ("timeout: soon", "timeout"),
     ],
 )
-def test_invalid_inventory_option_is_reported(inventory: Run, options: str, said: str) -> None:
+def test_invalid_inventory_option_is_reported(inventory, options, said):
     done = inventory(options, "--list")
     assert said in done.stderr, done.stderr
     assert options.partition(":")[0] in done.stderr

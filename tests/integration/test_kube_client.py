@@ -5,17 +5,13 @@
 The second half needs nodes: a kubeconfig in KUBECONFIG or the lab's kind cluster, with the image of KAIWUDB_IMAGE.
 """
 
-from __future__ import annotations
-
 import os
 import secrets
 import socket
 import threading
 import time
-from collections.abc import Callable, Iterator
 from contextlib import suppress
 from pathlib import Path
-from typing import Any
 
 import pytest
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._kube.client import Client
@@ -24,7 +20,7 @@ from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._kube.errors im
 pytest.importorskip("kubernetes")
 
 
-def build_config_map(namespace: str, name: str = "a", **data: str) -> dict[str, Any]:
+def build_config_map(namespace, name="a", **data):
     return {
         "apiVersion": "v1",
         "kind": "ConfigMap",
@@ -34,16 +30,16 @@ def build_config_map(namespace: str, name: str = "a", **data: str) -> dict[str, 
 
 
 @pytest.fixture
-def client(plain_api: Any) -> Client:
+def client(plain_api):
     return Client({"kubeconfig": str(plain_api.kubeconfig)})
 
 
-def test_client_reads_the_server_version(client: Client) -> None:
+def test_client_reads_the_server_version(client):
     assert client.server_version()["major"] == "1"
     assert client.server.startswith("https://")
 
 
-def test_object_is_applied_read_and_deleted(client: Client, api_namespace: str) -> None:
+def test_object_is_applied_read_and_deleted(client, api_namespace):
     made = client.apply(build_config_map(api_namespace, k="1"))
     again = client.apply(build_config_map(api_namespace, k="1"))
     assert again["metadata"]["resourceVersion"] == made["metadata"]["resourceVersion"]
@@ -59,7 +55,7 @@ def test_object_is_applied_read_and_deleted(client: Client, api_namespace: str) 
     assert client.get("ConfigMap", "a", api_namespace) is None
 
 
-def test_patch_with_an_old_resource_version_is_a_conflict(client: Client, api_namespace: str) -> None:
+def test_patch_with_an_old_resource_version_is_a_conflict(client, api_namespace):
     made = client.create(build_config_map(api_namespace, k="1"))
     with pytest.raises(KubeError) as twice:
         client.create(build_config_map(api_namespace, k="1"))
@@ -77,7 +73,7 @@ def test_patch_with_an_old_resource_version_is_a_conflict(client: Client, api_na
     assert judged.value.reason == "Conflict"
 
 
-def test_watch_starts_at_the_resource_version_of_a_list(client: Client, api_namespace: str) -> None:
+def test_watch_starts_at_the_resource_version_of_a_list(client, api_namespace):
     for name in ("a", "b"):
         client.create(build_config_map(api_namespace, name))
     items, version = client.list("ConfigMap", api_namespace, labels={"app": "t"})
@@ -92,16 +88,14 @@ def test_watch_starts_at_the_resource_version_of_a_list(client: Client, api_name
     timer.join()
 
 
-def test_watch_ends_after_its_timeout(client: Client, api_namespace: str) -> None:
+def test_watch_ends_after_its_timeout(client, api_namespace):
     _items, version = client.list("ConfigMap", api_namespace)
     begun = time.monotonic()
     assert [k for k, _o in client.watch("ConfigMap", api_namespace, resource_version=version, timeout=1.2)] == []
     assert 1.0 < time.monotonic() - begun < 4
 
 
-def test_list_with_several_pages_is_complete(
-    client: Client, api_namespace: str, monkeypatch: pytest.MonkeyPatch
-) -> None:
+def test_list_with_several_pages_is_complete(client, api_namespace, monkeypatch):
     import ansible_collections.kaiwudb.kubernetes.plugins.module_utils._kube.client as under_test
 
     monkeypatch.setattr(under_test, "PAGE", 2)
@@ -111,7 +105,7 @@ def test_list_with_several_pages_is_complete(
     assert len(items) == 5
 
 
-def test_client_reports_missing_permissions(api_user: Callable[..., Path], api_namespace: str) -> None:
+def test_client_reports_missing_permissions(api_user, api_namespace):
     rules = [{"apiGroups": [""], "resources": ["configmaps"], "verbs": ["get", "list"]}]
     client = Client({"kubeconfig": str(api_user(rules))})
     assert client.get("ConfigMap", "nothing", api_namespace) is None
@@ -124,7 +118,7 @@ def test_client_reports_missing_permissions(api_user: Callable[..., Path], api_n
     assert "verb 'patch'" in text and "'configmaps'" in text and api_namespace in text
 
 
-def test_client_counts_the_same_requests_as_the_audit_log(plain_api: Any, api_namespace: str) -> None:
+def test_client_counts_the_same_requests_as_the_audit_log(plain_api, api_namespace):
     client = Client({"kubeconfig": str(plain_api.kubeconfig)})
     mark = plain_api.audit.mark()
     client.get("ConfigMap", "a", api_namespace)
@@ -137,7 +131,7 @@ def test_client_counts_the_same_requests_as_the_audit_log(plain_api: Any, api_na
     assert dict(client.counts) == {"reads": 3, "writes": 1, "execs": 0, "dry_runs": 1}
 
 
-def test_unscheduled_pod_has_empty_logs_and_refuses_exec(client: Client, api_namespace: str) -> None:
+def test_unscheduled_pod_has_empty_logs_and_refuses_exec(client, api_namespace):
     pod = {
         "apiVersion": "v1",
         "kind": "Pod",
@@ -165,7 +159,7 @@ SERVE = "exec nc -ll -p 26257 -e cat"  # an echo server
 
 
 @pytest.fixture(scope="module")
-def lab() -> Iterator[tuple[Client, str]]:
+def lab():
     """Yield a client and a namespace with the running pod `kw-0`, whose port 26257 echoes all data."""
     if not LAB.is_file():
         pytest.skip("no cluster with nodes: neither KUBECONFIG nor .lab/kubeconfig")
@@ -196,26 +190,26 @@ def lab() -> Iterator[tuple[Client, str]]:
         client.delete("Namespace", namespace, propagation="Background")
 
 
-def test_exec_returns_exit_code_stdout_and_stderr(lab: tuple[Client, str]) -> None:
+def test_exec_returns_exit_code_stdout_and_stderr(lab):
     client, namespace = lab
     done = client.exec(namespace, "kw-0", "kaiwudb", ["sh", "-c", "echo out; echo err >&2; exit 7"], timeout=20)
     assert (done.rc, done.stdout, done.stderr) == (7, "out\n", "err\n")
 
 
-def test_exec_returns_large_unicode_output_unchanged(lab: tuple[Client, str]) -> None:
+def test_exec_returns_large_unicode_output_unchanged(lab):
     client, namespace = lab
     script = "yes é雪 | head -n 200000"
     done = client.exec(namespace, "kw-0", "kaiwudb", ["sh", "-c", script], timeout=30)
     assert done.rc == 0 and done.stdout == "é雪\n" * 200000
 
 
-def test_exec_ends_after_the_timeout_in_the_container(lab: tuple[Client, str]) -> None:
+def test_exec_ends_after_the_timeout_in_the_container(lab):
     client, namespace = lab
     done = client.exec(namespace, "kw-0", "kaiwudb", ["timeout", "-s", "KILL", "1", "sleep", "30"], timeout=20)
     assert done.rc in (124, 137)
 
 
-def test_exec_reports_a_timeout_or_a_missing_program(lab: tuple[Client, str]) -> None:
+def test_exec_reports_a_timeout_or_a_missing_program(lab):
     client, namespace = lab
     with pytest.raises(KubeError) as late:
         client.exec(namespace, "kw-0", "kaiwudb", ["sleep", "5"], timeout=1)
@@ -226,7 +220,7 @@ def test_exec_reports_a_timeout_or_a_missing_program(lab: tuple[Client, str]) ->
 
 
 @pytest.mark.parametrize("bind", [("127.0.0.1", 0), None], ids=["tcp", "unix"])
-def test_port_forward_transfers_data_in_both_directions(lab: tuple[Client, str], bind: tuple[str, int] | None) -> None:
+def test_port_forward_transfers_data_in_both_directions(lab, bind):
     client, namespace = lab
     blob = os.urandom(1_000_000)
     with client.port_forward(namespace, "kw-0", 26257, bind=bind) as address:
@@ -244,7 +238,7 @@ def test_port_forward_transfers_data_in_both_directions(lab: tuple[Client, str],
     assert got == blob
 
 
-def test_port_forward_to_a_closed_port_ends_the_connection(lab: tuple[Client, str]) -> None:
+def test_port_forward_to_a_closed_port_ends_the_connection(lab):
     client, namespace = lab
     relay = client.port_forward(namespace, "kw-0", 4444)
     with relay as address, socket.create_connection(address) as connection:

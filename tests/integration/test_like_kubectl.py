@@ -5,8 +5,6 @@
 Both get the same generated kubeconfigs, and servers of the test record the connections.
 """
 
-from __future__ import annotations
-
 import json
 import os
 import shutil
@@ -23,9 +21,7 @@ OWN_NETWORK = ("unshare", "--map-root-user", "--net", "--mount")
 
 
 @pytest.mark.parametrize(("count", "seed"), [(80, 1), pytest.param(1500, 2, marks=pytest.mark.thorough)])
-def test_client_uses_the_same_server_user_and_proxy_as_kubectl(
-    count: int, seed: int, capsys: pytest.CaptureFixture[str]
-) -> None:
+def test_client_uses_the_same_server_user_and_proxy_as_kubectl(count, seed, capsys):
     kubectl = shutil.which("kubectl", path=f"{os.environ.get('KAIWUDB_LAB_BIN', '')}:{os.environ['PATH']}")
     assert kubectl, "kubectl is needed"
     # If this user may not create a network namespace, only loopback addresses can be tested. NO_PROXY does not apply to them.

@@ -5,13 +5,9 @@
 Each is reported at once, with the value as it was typed and a solution, and nothing is changed.
 """
 
-from __future__ import annotations
-
 import json
 import re
 import time
-from collections.abc import Callable
-from typing import Any
 
 import pytest
 
@@ -21,7 +17,7 @@ GOOD = {
     "kaiwudb_max_runtime": 3,  # pods never start here, so a mistake that is not refused must not wait for them
 }  # fmt: skip
 # By host: the wrong variables (None: left out), the expected reason, and names and values that the message must contain.
-MISTAKES: dict[str, tuple[dict[str, Any], str, tuple[str, ...]]] = {
+MISTAKES = {
     "mistyped": ({"kaiwudb_replica": 5, "kaiwudb_strict": True}, "unknown_variable", ("kaiwudb_replicas?",)),
     "two-nodes": ({"kaiwudb_replicas": 2}, "invalid_option", ("kaiwudb_replicas: 2", "3 and more")),
     "one-node": ({"kaiwudb_replicas": 1}, "invalid_option", ("kaiwudb_replicas: 1", "kaiwudb_single_node=true")),
@@ -48,9 +44,7 @@ MISTAKES: dict[str, tuple[dict[str, Any], str, tuple[str, ...]]] = {
 
 
 @pytest.fixture(scope="module")
-def errors_by_host(
-    play: Callable[..., Any], plain_api: Any, workers: list[str], tmp_path_factory: pytest.TempPathFactory
-) -> dict[str, Any]:
+def errors_by_host(play, plain_api, workers, tmp_path_factory):
     """Return the error of each host.
 
     `seconds` is the duration of the whole run, and `left` are objects that it has created.
@@ -76,7 +70,7 @@ def errors_by_host(
 
 
 @pytest.mark.parametrize("host", MISTAKES)
-def test_mistake_in_an_inventory_is_reported_with_its_reason(errors_by_host: dict[str, Any], host: str) -> None:
+def test_mistake_in_an_inventory_is_reported_with_its_reason(errors_by_host, host):
     _wrong, reason, says = MISTAKES[host]
     found = errors_by_host[host]
     print(f"{host}: {found['msg']}")  # shown by pytest -rP
@@ -85,6 +79,6 @@ def test_mistake_in_an_inventory_is_reported_with_its_reason(errors_by_host: dic
     assert found["changed"] is False
 
 
-def test_inventory_mistakes_create_nothing_and_end_quickly(errors_by_host: dict[str, Any]) -> None:
+def test_inventory_mistakes_create_nothing_and_end_quickly(errors_by_host):
     assert errors_by_host["left"] == []
     assert errors_by_host["seconds"] < len(MISTAKES) * SECONDS

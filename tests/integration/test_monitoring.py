@@ -2,11 +2,7 @@
 # Copyright (c) 2026, kaiwudb.kubernetes contributors
 """The objects for monitoring, on a real API server, without and with the kinds of the Prometheus Operator."""
 
-from __future__ import annotations
-
-from collections.abc import Callable
 from pathlib import Path
-from typing import Any
 
 import pytest
 import yaml
@@ -20,13 +16,11 @@ ROLE = yaml.safe_load((REPO / "examples/rbac/role.yml").read_text(encoding="utf-
 NAMES = ["ConfigMap/kw-dashboard", "PrometheusRule/kw", "PodMonitor/kw"]
 
 
-def test_monitoring_is_enabled_changed_and_disabled(
-    bring: Callable[[dict[str, Any]], None], api_user: Any, api_namespace: str, as_far: Callable[..., dict[str, Any]]
-) -> None:
+def test_monitoring_is_enabled_changed_and_disabled(bring, api_user, api_namespace, as_far):
     """The user has exactly the rights of the example's Role."""
     user = api_user(ROLE)
 
-    def run(monitoring: str, **options: Any) -> dict[str, Any]:
+    def run(monitoring, **options):
         base = {"kubeconfig": str(user), "name": "kw", "namespace": api_namespace, "image": "kwdb/kwdb:3.2.1"}
         base |= {"security": "insecure", "storage": "dynamic", "monitoring": monitoring}
         return as_far("create/StatefulSet/kw", **base, **options)

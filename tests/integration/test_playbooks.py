@@ -2,8 +2,6 @@
 # Copyright (c) 2026, kaiwudb.kubernetes contributors
 """The hosts that the playbooks treat as clusters, and the examples in the roles' READMEs, which must run unchanged."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Callable
 from pathlib import Path
@@ -42,15 +40,13 @@ Play = Callable[..., Any]
         (GROUP, [], ["orders"]),
     ],
 )
-def test_playbooks_run_only_for_hosts_that_are_clusters(
-    play: Play, tmp_path: Path, inventory: str, more: list[str], hosts: list[str]
-) -> None:
+def test_playbooks_run_only_for_hosts_that_are_clusters(play, tmp_path, inventory, more, hosts):
     (tmp_path / "hosts.yml").write_text(inventory)
     listed = play("-i", tmp_path / "hosts.yml", "kaiwudb.kubernetes.deploy", "--list-hosts", *more).stdout
     assert sorted(re.findall(r"^      (\S+)$", listed, re.MULTILINE)) == hosts, listed
 
 
-def test_inventory_without_clusters_is_refused_with_an_explanation(play: Play, tmp_path: Path) -> None:
+def test_inventory_without_clusters_is_refused_with_an_explanation(play, tmp_path):
     (tmp_path / "hosts.yml").write_text(MAIL)
     done = play("-i", tmp_path / "hosts.yml", "kaiwudb.kubernetes.deploy")
     assert done.returncode and "No host of this run is a KaiwuDB cluster" in done.stdout
@@ -59,7 +55,7 @@ def test_inventory_without_clusters_is_refused_with_an_explanation(play: Play, t
 # ---- the roles' examples
 
 
-def read_readme_examples() -> dict[str, Any]:
+def read_readme_examples():
     """Return every example of the roles' READMEs, by role and number."""
     found = {}
     for page in sorted((REPO / "roles").glob("*/README.md")):
@@ -70,7 +66,7 @@ def read_readme_examples() -> dict[str, Any]:
     return found
 
 
-def test_examples_in_role_readmes_are_valid_playbooks(play: Play, tmp_path: Path) -> None:
+def test_examples_in_role_readmes_are_valid_playbooks(play, tmp_path):
     known = read_readme_examples()
     assert {name.rpartition("-")[0] for name in known} == {path.name for path in (REPO / "roles").iterdir()}
     # One example is an inventory, not a play.
@@ -84,9 +80,7 @@ def test_examples_in_role_readmes_are_valid_playbooks(play: Play, tmp_path: Path
         assert set(local) <= {"local"}, name
 
 
-def test_example_in_the_readme_of_role_cluster_runs_as_written(
-    play: Play, tmp_path: Path, plain_api: Any, workers: list[str]
-) -> None:
+def test_example_in_the_readme_of_role_cluster_runs_as_written(play, tmp_path, plain_api, workers):
     (tmp_path / "cluster.yml").write_text(read_readme_examples()["cluster-0"])
     done = play("-i", "orders,", tmp_path / "cluster.yml", "--check", K8S_AUTH_KUBECONFIG=str(plain_api.kubeconfig))
     assert done.returncode == 0, done.stdout

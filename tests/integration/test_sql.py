@@ -5,14 +5,12 @@
 This needs nodes: a kubeconfig in KUBECONFIG or the lab's kind cluster, with the image of KAIWUDB_IMAGE.
 """
 
-from __future__ import annotations
-
 import json
 import secrets
 import sys
 import threading
 import time
-from collections.abc import Callable, Iterator
+from collections.abc import Callable
 from pathlib import Path
 from typing import Any
 
@@ -34,7 +32,7 @@ Module = Callable[..., dict[str, Any]]
 
 
 @pytest.fixture(scope="module")
-def cluster(tmp_path_factory: pytest.TempPathFactory) -> Iterator[tuple[Client, str, Engine]]:
+def cluster(tmp_path_factory):
     """Yield a cluster of three nodes in a namespace of its own."""
     if why := explain_unusable_cluster():
         pytest.skip(why)
@@ -52,10 +50,10 @@ def cluster(tmp_path_factory: pytest.TempPathFactory) -> Iterator[tuple[Client, 
 
 
 @pytest.fixture(scope="module")
-def sql(cluster: tuple[Client, str, Engine], call: Module) -> Module:
+def sql(cluster, call):
     """Return a function that runs kaiwudb_sql as Ansible does and returns its result."""
 
-    def run(*query: str, check: bool = False, **options: Any) -> dict[str, Any]:
+    def run(*query, check=False, **options):
         asked = {"kubeconfig": LAB, "name": NAME, "namespace": cluster[1], "query": list(query) or None} | options
         return call("kaiwudb_sql", asked, check=check)
 
@@ -69,13 +67,13 @@ def sql(cluster: tuple[Client, str, Engine], call: Module) -> Module:
 # ---- the engine's command line
 
 
-def test_init_of_an_initialized_cluster_is_reported_as_already_done(cluster: tuple[Client, str, Engine]) -> None:
+def test_init_of_an_initialized_cluster_is_reported_as_already_done(cluster):
     _client, _namespace, engine = cluster
     assert engine.initialize_cluster(f"{NAME}-0")[0] == "already"
     assert engine.initialize_cluster(f"{NAME}-1")[0] == "already"
 
 
-def test_node_status_has_the_addresses_of_all_pods(cluster: tuple[Client, str, Engine]) -> None:
+def test_node_status_has_the_addresses_of_all_pods(cluster):
     _client, namespace, engine = cluster
     rows = engine.read_node_status()
     by_address = {row.address: row.id for row in rows}
@@ -86,7 +84,7 @@ def test_node_status_has_the_addresses_of_all_pods(cluster: tuple[Client, str, E
     assert len({engine.read_cluster_id(f"{NAME}-{ordinal}") for ordinal in range(3)}) == 1
 
 
-def test_database_cli_errors_are_raised_with_a_reason_code(cluster: tuple[Client, str, Engine]) -> None:
+def test_database_cli_errors_are_raised_with_a_reason_code(cluster):
     _client, _namespace, engine = cluster
     with pytest.raises(EngineError) as unknown:
         engine.decommission([99])
@@ -106,7 +104,7 @@ VALUES = (
 ).replace(r"\"", '"')
 
 
-def test_query_returns_values_with_json_types(sql: Module) -> None:
+def test_query_returns_values_with_json_types(sql):
     assert sql(VALUES)["rows"] == [
         {
             "a": None,
@@ -122,13 +120,13 @@ def test_query_returns_values_with_json_types(sql: Module) -> None:
     ]
 
 
-def test_query_over_exec_returns_values_as_text(sql: Module) -> None:
+def test_query_over_exec_returns_values_as_text(sql):
     row = sql(VALUES, transport="exec")["rows"][0]
     assert row["a"] is None and row["c"] == "x,y" and row["d"] == "line1\nline2" and row["f"] == "1.50"
     assert row["k"] == "true" and row["n"] == "7"
 
 
-def test_bound_arguments_are_stored_unchanged(sql: Module) -> None:
+def test_bound_arguments_are_stored_unchanged(sql):
     sql("CREATE TABLE IF NOT EXISTS bank.v (id INT PRIMARY KEY, s STRING, b BYTES, d DECIMAL, t TIMESTAMPTZ)")
     text = 'it\'s "quoted", with; a comma\nand two lines'
     stored = sql(
@@ -142,7 +140,7 @@ def test_bound_arguments_are_stored_unchanged(sql: Module) -> None:
 
 
 @pytest.mark.parametrize("transport", TRANSPORTS)
-def test_changed_is_true_only_if_rows_or_objects_changed(sql: Module, transport: str) -> None:
+def test_changed_is_true_only_if_rows_or_objects_changed(sql, transport):
     key = secrets.randbelow(10**9)
     assert sql(f"INSERT INTO bank.t VALUES ({key}, 1)", transport=transport)["changed"]
     assert not sql(f"SELECT * FROM bank.t WHERE id = {key}", transport=transport)["changed"]
@@ -151,7 +149,7 @@ def test_changed_is_true_only_if_rows_or_objects_changed(sql: Module, transport:
 
 
 @pytest.mark.parametrize("transport", TRANSPORTS)
-def test_statement_is_skipped_if_the_unless_query_returns_a_row(sql: Module, transport: str) -> None:
+def test_statement_is_skipped_if_the_unless_query_returns_a_row(sql, transport):
     key = secrets.randbelow(10**9)
     asked = {"unless": f"SELECT 1 FROM bank.t WHERE id = {key}", "transport": transport}
     first = sql(f"INSERT INTO bank.t VALUES ({key}, 1)", **asked)
@@ -161,7 +159,7 @@ def test_statement_is_skipped_if_the_unless_query_returns_a_row(sql: Module, tra
 
 
 @pytest.mark.parametrize("transport", TRANSPORTS)
-def test_check_mode_writes_nothing(sql: Module, transport: str) -> None:
+def test_check_mode_writes_nothing(sql, transport):
     key = secrets.randbelow(10**9)
     judged = sql(
         f"INSERT INTO bank.t VALUES ({key}, 1)",
@@ -180,14 +178,14 @@ def test_check_mode_writes_nothing(sql: Module, transport: str) -> None:
 
 
 @pytest.mark.parametrize("transport", TRANSPORTS)
-def test_sql_error_says_which_statement_of_the_script_failed(sql: Module, transport: str) -> None:
+def test_sql_error_says_which_statement_of_the_script_failed(sql, transport):
     failed = sql("SELECT 1; SELECT * FROM bank.nosuch", transport=transport)
     assert failed["failed"] and (failed["sqlstate"], failed["statement"]) == ("42P01", 2)
     assert failed["reason"] == "not_found" and "nosuch" in failed["error"] and not failed["may_have_run"]
     assert sql("selec 1", transport=transport)["reason"] == "syntax"
 
 
-def test_single_transaction_is_all_or_nothing(sql: Module) -> None:
+def test_single_transaction_is_all_or_nothing(sql):
     key = secrets.randbelow(10**9)
     insert = f"INSERT INTO bank.t VALUES ({key}, 1)"
     failed = sql(insert, insert, single_transaction=True)
@@ -195,7 +193,7 @@ def test_single_transaction_is_all_or_nothing(sql: Module) -> None:
     assert sql(f"SELECT 1 FROM bank.t WHERE id = {key}")["rows"] == []
 
 
-def test_result_file_gets_all_rows_although_the_result_is_truncated(sql: Module, tmp_path: Path) -> None:
+def test_result_file_gets_all_rows_although_the_result_is_truncated(sql, tmp_path):
     key = 2 * 10**9 + secrets.randbelow(10**8)
     sql("INSERT INTO bank.t VALUES " + ", ".join(f"({key + n}, {n})" for n in range(50)))
     path = tmp_path / "rows.jsonl"
@@ -206,7 +204,7 @@ def test_result_file_gets_all_rows_although_the_result_is_truncated(sql: Module,
     assert result["truncated"] and result["rowcount"] == 50 and path.stat().st_mode & 0o777 == 0o600
 
 
-def test_statements_are_read_from_a_file(sql: Module, tmp_path: Path) -> None:
+def test_statements_are_read_from_a_file(sql, tmp_path):
     key = secrets.randbelow(10**9)
     source = tmp_path / "x.sql"
     source.write_text(
@@ -226,23 +224,19 @@ def test_statements_are_read_from_a_file(sql: Module, tmp_path: Path) -> None:
         ({"expect_server": "https://another.example"}, "api_wrongserver"),
     ],
 )
-def test_invalid_sql_option_is_refused_without_showing_the_password(
-    sql: Module, options: dict[str, Any], reason: str
-) -> None:
+def test_invalid_sql_option_is_refused_without_showing_the_password(sql, options, reason):
     failed = sql("SELECT 1", **options)
     assert failed["failed"] and failed["reason"] == reason and "hunter2" not in json.dumps(failed)
 
 
 @pytest.mark.parametrize("transport", TRANSPORTS)
-def test_statement_ends_after_its_timeout(sql: Module, transport: str) -> None:
+def test_statement_ends_after_its_timeout(sql, transport):
     begun = time.monotonic()
     failed = sql("SELECT pg_sleep(20)", statement_timeout=1, transport=transport)
     assert failed["reason"] == "statement_timeout" and time.monotonic() - begun < 15
 
 
-def test_write_on_a_killed_pod_is_reported_as_possibly_executed(
-    sql: Module, cluster: tuple[Client, str, Engine]
-) -> None:
+def test_write_on_a_killed_pod_is_reported_as_possibly_executed(sql, cluster):
     """Another pod answers reads. A write without an answer is reported as possibly executed.
 
     This test must be the last one, because it leaves only two nodes.
@@ -255,7 +249,7 @@ def test_write_on_a_killed_pod_is_reported_as_possibly_executed(
     while lacking := engine.run_query(few):
         assert time.monotonic() < deadline, lacking
 
-    def kill_when_begun() -> None:
+    def kill_when_begun():
         end = time.monotonic() + 60
         while time.monotonic() < end:
             if engine.run_query(f"SELECT 1 AS a FROM bank.t WHERE id = {key}", pod=f"{NAME}-1"):

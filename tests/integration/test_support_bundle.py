@@ -5,14 +5,10 @@
 It is made by three accounts: with all rights, with those of our example, and with hardly any.
 """
 
-from __future__ import annotations
-
 import json
 import stat
 import tarfile
-from collections.abc import Callable
 from pathlib import Path
-from typing import Any
 
 import pytest
 
@@ -21,16 +17,16 @@ pytest.importorskip("kubernetes")
 PASSWORD = "correct-horse-battery"
 
 
-def read_archive(path: str) -> dict[str, str]:
+def read_archive(path):
     with tarfile.open(path) as archive:
         return {item.name.partition("/")[2]: archive.extractfile(item).read().decode() for item in archive}  # type: ignore[union-attr]
 
 
 def test_support_bundle_is_created_with_full_normal_and_minimal_permissions(
-    plain_api: Any, api_namespace: str, api_user: Callable[..., Path], workers: list[str], call: Callable[..., dict[str, Any]],
-    as_far: Callable[..., dict[str, Any]], tmp_path: Path
-) -> None:  # fmt: skip
-    def create_bundle(kubeconfig: Path, check: bool = False, **options: Any) -> dict[str, Any]:
+    plain_api, api_namespace, api_user, workers, call,
+    as_far, tmp_path
+):  # fmt: skip
+    def create_bundle(kubeconfig, check=False, **options):
         base = {"kubeconfig": str(kubeconfig), "name": "kw", "namespace": api_namespace, "dest": str(tmp_path)}
         return call("kaiwudb_support_bundle", base | options, check=check)
 

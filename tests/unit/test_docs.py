@@ -5,11 +5,8 @@
 tests/integration/kind/test_docs.py runs the commands.
 """
 
-from __future__ import annotations
-
 import re
 import shlex
-from collections.abc import Iterator
 from pathlib import Path
 
 import pytest
@@ -25,21 +22,21 @@ BLOCK = re.compile(r"^```(\w+)[^\n]*\n(.*?)^```$", re.MULTILINE | re.DOTALL)
 PLAYBOOKS = {f"kaiwudb.kubernetes.{path.stem}" for path in (ROOT / "playbooks").glob("*.yml")}
 
 
-def read(path: Path) -> str:
+def read(path):
     return path.read_text(encoding="utf-8")
 
 
-def first_cells(language: str, page: str) -> list[str]:
+def first_cells(language, page):
     """Return the first cell of each row in the tables of a page."""
     return re.findall(r"^\| ([^|]+) \|", read(DOCS[language] / page), re.MULTILINE)
 
 
-def code(text: str, *languages: str) -> list[str]:
+def code(text, *languages):
     """Return the code blocks in these languages."""
     return [block for language, block in BLOCK.findall(text) if language in languages]
 
 
-def commands(text: str) -> Iterator[list[str]]:
+def commands(text):
     """Yield the words of each C(ansible-playbook) command in a text."""
     for block in code(text, "bash", "console"):
         for line in block.replace("\\\n", " ").splitlines():
@@ -50,7 +47,7 @@ def commands(text: str) -> Iterator[list[str]]:
 # ---- two languages
 
 
-def shape(text: str) -> dict[str, list[str]]:
+def shape(text):
     """Return what a page and its translation must have in common: levels of headings, commands, and code in the first column of tables."""
     prose = BLOCK.sub("", text)
     return {

@@ -4,13 +4,10 @@
 numbers of stored formats, invisible characters in SQL, and secrets left out of printed objects.
 """
 
-from __future__ import annotations
-
 import dataclasses
 import ssl
 import unicodedata
 from pathlib import Path
-from typing import Any
 
 import pytest
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup import older_formats, scheduled
@@ -38,12 +35,10 @@ from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._sql import run
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._sql.objects import change, declared, settings
 from ansible_collections.kaiwudb.kubernetes.plugins.plugin_utils import waves
 from ansible_collections.kaiwudb.kubernetes.tests.unit.failures import refuses_option
-from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.tls.certificate_files import (
-    CA,
-)
+from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.tls.certificate_files import CA
 
 ROOT = Path(__file__).resolve().parents[2]
-WORDS: dict[float, str] = {3: "three", 10: "ten"}
+WORDS = {3: "three", 10: "ten"}
 
 # ---- promises of the documentation
 
@@ -59,13 +54,11 @@ WORDS: dict[float, str] = {3: "three", 10: "ten"}
     ("plugins/modules/kaiwudb_node_replace.py", "snapshot rate, at least {:g}.", ranges.MIN_STALL_SECONDS),
     ("plugins/modules/kaiwudb_sql.py", "runs it again, at most {} times", WORDS.get(run.SERIALIZATION_RETRIES)),
 ])  # fmt: skip
-def test_constant_in_the_code_has_the_value_that_the_documentation_promises(
-    page: str, promise: str, value: object
-) -> None:
+def test_constant_in_the_code_has_the_value_that_the_documentation_promises(page, promise, value):
     assert promise.format(value) in " ".join((ROOT / page).read_text(encoding="utf-8").split())
 
 
-def test_stored_formats_have_the_numbers_that_released_versions_read() -> None:
+def test_stored_formats_have_the_numbers_that_released_versions_read():
     """A release refuses a higher number, so raising one is a breaking change."""
     assert (older_formats.FORMAT, journal.FORMAT, store_identity.FORMAT) == (3, 2, 1)
     assert {2, older_formats.FORMAT} <= set(older_formats.SUMMARY_FORMATS)
@@ -77,14 +70,14 @@ def test_stored_formats_have_the_numbers_that_released_versions_read() -> None:
     (session.Login, "password"), (settings.Setting, "value"), (change.Change, "arguments"),
     (Observed, "provided"), (CertificateStep, "files"),
 ])  # fmt: skip
-def test_printed_object_leaves_out_its_secrets(holder: Any, secrets: str) -> None:
+def test_printed_object_leaves_out_its_secrets(holder, secrets):
     assert set(secrets.split()) <= {field.name for field in dataclasses.fields(holder) if not field.repr}
 
 
 # ---- the database
 
 
-def test_constants_for_admin_ui_and_liveness_agree_with_the_facts_of_each_product() -> None:
+def test_constants_for_admin_ui_and_liveness_agree_with_the_facts_of_each_product():
     facts = {name: (profile.has_admin_ui, profile.liveness_seconds) for name, profile in profiles.PROFILES.items()}
     assert facts == {"kwdb": (False, 15), "kwdb2": (False, 9), "bini": (True, 15)}
 
@@ -97,14 +90,14 @@ def test_constants_for_admin_ui_and_liveness_agree_with_the_facts_of_each_produc
     ("databases", {"name": "a", "engine": "time_series"}, "retentions", "1000y", "365001d"),
 ])  # fmt: skip
 def test_limits_for_options_of_declared_sql_objects_agree_with_those_of_the_database(
-    kind: str, entry: dict[str, Any], option: str, last_allowed: object, first_refused: object
-) -> None:
+    kind, entry, option, last_allowed, first_refused
+):
     declared.parse_declared_objects({kind: [entry | {option: last_allowed}]})
     with refuses_option(f"{kind}[0].{option}"):
         declared.parse_declared_objects({kind: [entry | {option: first_refused}]})
 
 
-def is_refused_in_sql(characters: str) -> bool:
+def is_refused_in_sql(characters):
     try:
         statements.refuse_client_commands_and_lookalikes(statements.Statement(1, f"select a{characters}b"))
     except statements.SplitError:
@@ -112,7 +105,7 @@ def is_refused_in_sql(characters: str) -> bool:
     return False
 
 
-def test_sql_with_an_invisible_character_is_refused_but_not_with_letters_of_any_script() -> None:
+def test_sql_with_an_invisible_character_is_refused_but_not_with_letters_of_any_script():
     category = {chr(code): unicodedata.category(chr(code)) for code in range(0x20000)}
     hangul_filler = "\u3164"  # a letter for Unicode, but blank
     invisible = {character for character, kind in category.items() if kind in ("Cc", "Zs", "Zl", "Zp")} - {*" \t\n\f\r"}
@@ -125,18 +118,18 @@ def test_sql_with_an_invisible_character_is_refused_but_not_with_letters_of_any_
 # ---- Kubernetes and other programs
 
 
-def test_constant_of_retried_http_statuses_has_only_those_of_an_overloaded_or_restarting_api_server() -> None:
+def test_constant_of_retried_http_statuses_has_only_those_of_an_overloaded_or_restarting_api_server():
     assert sorted(retries.RETRY_STATUS) == [429, 500, 502, 503, 504]
 
 
-def test_api_server_with_its_own_ca_is_not_verified_with_those_of_the_system() -> None:
+def test_api_server_with_its_own_ca_is_not_verified_with_those_of_the_system():
     context = transport._build_tls_context(connection.TlsSettings(authorities=CA.certificate))
     assert (context.verify_mode, len(context.get_ca_certs()), context.check_hostname) == (ssl.CERT_REQUIRED, 1, False)
 
 
-def test_constants_for_stopping_mesh_proxies_agree_with_the_ports_of_istio_and_linkerd() -> None:
+def test_constants_for_stopping_mesh_proxies_agree_with_the_ports_of_istio_and_linkerd():
     assert dict(scheduled.MESHES) == {15020: "/quitquitquit", 4191: "/shutdown"}
 
 
-def test_constant_for_the_smallest_xfs_device_agrees_with_the_limit_of_mkfs() -> None:
+def test_constant_for_the_smallest_xfs_device_agrees_with_the_limit_of_mkfs():
     assert MIN_DEVICE_BYTES["xfs"] == 300 * 2**20

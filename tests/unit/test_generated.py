@@ -4,8 +4,6 @@
 match their documentation and modules.
 """
 
-from __future__ import annotations
-
 import inspect
 import re
 from pathlib import Path
@@ -23,7 +21,7 @@ OF_ONE_CLUSTER = sorted(
 )
 
 
-def documented(module: str) -> dict[str, dict]:
+def documented(module):
     """Return the documented options of a module, including those of this collection's fragments."""
     data = generate.read_documentation(module)
     options = dict(data.get("options") or {})
@@ -34,7 +32,7 @@ def documented(module: str) -> dict[str, dict]:
     return options
 
 
-def _tasks() -> dict[str, tuple[str, dict, dict]]:
+def _tasks():
     """Return the tasks of roles and playbooks that read variables: path -> module, its arguments, the whole task."""
     found = {}
     for path in sorted([*(ROOT / "roles").rglob("tasks/*.yml"), *(ROOT / "playbooks/tasks").rglob("*.yml")]):

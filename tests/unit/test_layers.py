@@ -4,11 +4,8 @@
 pure files, frozen dataclasses, and parameters in docstrings.
 """
 
-from __future__ import annotations
-
 import ast
 import re
-from collections.abc import Iterator
 from pathlib import Path
 
 UTILS = Path(__file__).resolve().parents[2] / "plugins" / "module_utils"
@@ -21,11 +18,11 @@ LAYERS = (
 TALKERS = {"ansible", "kubernetes", "psycopg", "boto3", "requests", "socket", "subprocess", "urllib3", "websocket"}
 
 
-def parse(path: Path) -> ast.Module:
+def parse(path):
     return ast.parse(path.read_text(encoding="utf-8"))
 
 
-def imported(path: Path) -> Iterator[tuple[str, ...]]:
+def imported(path):
     """Yield the imports of a file at runtime, each as the parts of its name. Names of the collection begin below module_utils."""
     tree = parse(path)
     typing = {id(inner) for node in ast.walk(tree) if isinstance(node, ast.If) and "TYPE_CHECKING" in ast.unparse(node.test)
@@ -39,13 +36,13 @@ def imported(path: Path) -> Iterator[tuple[str, ...]]:
             yield from (tuple(name.name.split(".")) for name in node.names)
 
 
-def layer_of(parts: tuple[str, ...]) -> int:
+def layer_of(parts):
     """Return the number of the layer of a file or an import; -1 for other libraries."""
     name = ".".join(parts[:2]) if parts[0] == "_cluster" else parts[0]
     return LAYERS.index(name) if name in LAYERS else -1
 
 
-def test_no_file_imports_a_higher_layer() -> None:
+def test_no_file_imports_a_higher_layer():
     files = {path: path.relative_to(UTILS) for path in UTILS.rglob("*.py")}
     assert {layer_of(file.parts) for file in files.values()} >= {*range(len(LAYERS))}
     assert [
@@ -56,7 +53,7 @@ def test_no_file_imports_a_higher_layer() -> None:
     ] == []
 
 
-def test_pure_file_imports_no_library_for_network_or_processes() -> None:
+def test_pure_file_imports_no_library_for_network_or_processes():
     pure = [path for path in UTILS.rglob("*.py") if " Pure" in (ast.get_docstring(parse(path)) or "")]
     assert len(pure) > 50
     assert [
@@ -64,7 +61,7 @@ def test_pure_file_imports_no_library_for_network_or_processes() -> None:
     ] == []
 
 
-def test_dataclasses_are_frozen_except_in_files_that_do_input_and_output() -> None:
+def test_dataclasses_are_frozen_except_in_files_that_do_input_and_output():
     """Check mode and the real run could disagree if options, observations or plans were changed in place."""
     mutable = {
         path.name
@@ -77,7 +74,7 @@ def test_dataclasses_are_frozen_except_in_files_that_do_input_and_output() -> No
     }  # fmt: skip
 
 
-def test_module_kaiwudb_sql_does_not_import_certificate_code() -> None:
+def test_module_kaiwudb_sql_does_not_import_certificate_code():
     """Each task runs in its own process and pays for its imports, and cryptography is slow to import."""
     first = UTILS / "_modules" / "kaiwudb_sql.py"
     needed, left = {first}, [first]
@@ -91,7 +88,7 @@ def test_module_kaiwudb_sql_does_not_import_certificate_code() -> None:
     assert len(needed) > 20 and not [path for path in needed if path.parent.name == "_tls"]
 
 
-def test_docstrings_explain_parameters_that_exist() -> None:
+def test_docstrings_explain_parameters_that_exist():
     wrong = []
     for path in UTILS.rglob("*.py"):
         for function in ast.walk(parse(path)):

@@ -2,8 +2,6 @@
 # Copyright (c) 2026, kaiwudb.kubernetes contributors
 """What all playbooks do on the machine where they run: they ignore ansible_become, and work without PWD."""
 
-from __future__ import annotations
-
 import re
 from pathlib import Path
 
@@ -13,7 +11,7 @@ ROOT = Path(__file__).resolve().parents[2]
 PLAYBOOKS = sorted((ROOT / "playbooks").glob("*.yml"))
 
 
-def test_local_plays_ignore_ansible_become_of_the_inventory() -> None:
+def test_local_plays_ignore_ansible_become_of_the_inventory():
     """Inventories often set C(ansible_become) for all hosts, but mean only remote machines."""
     plays = [play for path in PLAYBOOKS for play in yaml.safe_load(path.read_text(encoding="utf-8"))]
     local = [play["vars"] for play in plays if play.get("connection") == "local"]

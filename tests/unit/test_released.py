@@ -5,8 +5,6 @@
 Data that earlier releases have stored is tested beside the code that reads it.
 """
 
-from __future__ import annotations
-
 import json
 import re
 from dataclasses import replace

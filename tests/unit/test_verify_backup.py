@@ -2,8 +2,6 @@
 # Copyright (c) 2026, kaiwudb.kubernetes contributors
 """The name of the temporary cluster in which a backup is verified."""
 
-from __future__ import annotations
-
 import hashlib
 from pathlib import Path
 
@@ -17,7 +15,7 @@ from jinja2 import Environment
 PLAYBOOK = Path(__file__).parents[2] / "playbooks/verify_backup.yml"
 
 
-def render_temporary_cluster_name(name: str) -> str:
+def render_temporary_cluster_name(name):
     variables = yaml.safe_load(PLAYBOOK.read_text())[0]["vars"]
     templates = Environment()
     templates.filters["hash"] = lambda text, kind: hashlib.new(kind, text.encode()).hexdigest()
@@ -26,7 +24,7 @@ def render_temporary_cluster_name(name: str) -> str:
 
 
 @pytest.mark.parametrize("length", [1, 33, 34, 40])
-def test_temporary_cluster_has_a_valid_name_for_any_length_of_the_original(length: int) -> None:
+def test_temporary_cluster_has_a_valid_name_for_any_length_of_the_original(length):
     name = "a" * length
     temporary_name = render_temporary_cluster_name(name)
     assert parse_requested_options({"name": temporary_name, "namespace": "shop"})[
@@ -35,7 +33,7 @@ def test_temporary_cluster_has_a_valid_name_for_any_length_of_the_original(lengt
     assert temporary_name.startswith(name if length < 34 else name[:26])
 
 
-def test_temporary_clusters_of_two_long_names_have_different_names() -> None:
+def test_temporary_clusters_of_two_long_names_have_different_names():
     assert render_temporary_cluster_name("orders-of-the-european-warehouses-1") != render_temporary_cluster_name(
         "orders-of-the-european-warehouses-2"
     )

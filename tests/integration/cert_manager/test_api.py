@@ -5,16 +5,11 @@
 There is only an API server, without pods.
 """
 
-from __future__ import annotations
-
-from collections.abc import Callable, Iterator
 from datetime import datetime, timezone
 from pathlib import Path
-from typing import Any
 
 import pytest
 import yaml
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._kube.client import Client
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._kube.secrets import decode_secret, encode_secret
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._tls.certificates import create_ca, parse_certificates
 
@@ -23,7 +18,7 @@ ROLE = yaml.safe_load((REPO / "examples/rbac/role.yml").read_text(encoding="utf-
 
 
 @pytest.fixture(scope="module")
-def running_cert_manager(cert_manager: Any, plain_api: Any, tmp_path_factory: pytest.TempPathFactory) -> Iterator[Any]:
+def running_cert_manager(cert_manager, plain_api, tmp_path_factory):
     with cert_manager(plain_api.kubeconfig, tmp_path_factory.mktemp("cert-manager") / "log") as found:
         yield found
 
@@ -34,17 +29,17 @@ class Cluster:
     They end when they wait for pods, which never start.
     """
 
-    def __init__(self, admin: Client, as_far: Callable[..., dict[str, Any]], user: Path, namespace: str) -> None:
+    def __init__(self, admin, as_far, user, namespace):
         self._admin, self._as_far, self.namespace = admin, as_far, namespace
         self._known = {
             "kubeconfig": str(user), "name": "kw", "namespace": namespace, "image": "kwdb/kwdb:3.2.1", "storage": "dynamic",
             "security": "cert_manager",
         }  # fmt: skip
 
-    def run(self, until: str = "create/StatefulSet/kw", **options: Any) -> dict[str, Any]:
+    def run(self, until="create/StatefulSet/kw", **options):
         return self._as_far(until, **self._known, **options)
 
-    def renewed(self, running_cert_manager: Any, **options: Any) -> dict[str, Any]:
+    def renewed(self, running_cert_manager, **options):
         """Request a renewal, begin a run before cert-manager has done it, and return the result of the next run."""
         running_cert_manager.stop()
         running_cert_manager.renew(self.namespace, "kw-node", "kw-root")
@@ -52,10 +47,10 @@ class Cluster:
         running_cert_manager.start()
         return self.run(**options)
 
-    def secret(self, name: str) -> dict[str, str]:
+    def secret(self, name):
         return decode_secret(self._admin.get("Secret", name, self.namespace))
 
-    def uses_issued_certificates(self) -> bool:
+    def uses_issued_certificates(self):
         force = self.secret("kw-certificates")
         return (force["node.key"], force["client.root.key"]) == tuple(
             self.secret(f"{name}-tls")["tls.key"] for name in ("kw-node", "kw-root")
@@ -63,19 +58,11 @@ class Cluster:
 
 
 @pytest.fixture
-def cluster(
-    running_cert_manager: Any,
-    admin: Client,
-    as_far: Callable[..., dict[str, Any]],
-    api_user: Callable[..., Path],
-    api_namespace: str,
-) -> Cluster:
+def cluster(running_cert_manager, admin, as_far, api_user, api_namespace):
     return Cluster(admin, as_far, api_user(ROLE), api_namespace)
 
 
-def test_default_issuer_issues_certificates_and_renews_them_with_the_same_ca(
-    running_cert_manager: Any, cluster: Cluster
-) -> None:
+def test_default_issuer_issues_certificates_and_renews_them_with_the_same_ca(running_cert_manager, cluster):
     made = cluster.run()
     assert "certificates/issue" in made["steps"] and cluster.uses_issued_certificates(), made
     assert cluster.run()["steps"] == [], "what cert-manager made of it is what was asked for"
@@ -87,7 +74,7 @@ def test_default_issuer_issues_certificates_and_renews_them_with_the_same_ca(
     assert cluster.run()["steps"] == []
 
 
-def test_certificates_of_an_intermediate_ca_include_their_chain(running_cert_manager: Any, cluster: Cluster) -> None:
+def test_certificates_of_an_intermediate_ca_include_their_chain(running_cert_manager, cluster):
     """Each node sends the intermediate certificate, because applications trust only the root."""
     running_cert_manager.make("ClusterIssuer", "itself", "", {"selfSigned": {}})
     for name, by in (("root", "itself"), ("company", "root")):
@@ -106,14 +93,12 @@ def test_certificates_of_an_intermediate_ca_include_their_chain(running_cert_man
     assert not cluster.secret("kw-ca-tls"), "no CA of its own"
 
 
-def test_failed_certificate_request_is_reported_and_retried_by_the_next_run(
-    running_cert_manager: Any, cluster: Cluster
-) -> None:
+def test_failed_certificate_request_is_reported_and_retried_by_the_next_run(running_cert_manager, cluster):
     """cert-manager itself would retry only after an hour."""
     now = datetime.now(timezone.utc)
     good, other = create_ca("company", days=9, now=now), create_ca("company", days=9, now=now)
 
-    def store_ca_with_key(key: str) -> None:
+    def store_ca_with_key(key):
         secret = {"apiVersion": "v1", "kind": "Secret", "metadata": {"name": "company", "namespace": cluster.namespace}}
         running_cert_manager.kubectl(
             "apply", "-f", "-", stdin={**secret, "data": encode_secret({"tls.crt": good.certificate, "tls.key": key})}

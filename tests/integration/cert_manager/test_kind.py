@@ -5,17 +5,12 @@
 Each test continues where the last one ended.
 """
 
-from __future__ import annotations
-
 import re
 import socket
 import ssl
 import struct
 import subprocess
-from collections.abc import Iterator
 from contextlib import contextmanager
-from pathlib import Path
-from typing import Any
 
 import psycopg
 import pytest
@@ -26,7 +21,7 @@ SECURITY = {"security": "cert_manager"}
 
 
 @pytest.fixture(scope="module")
-def place(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Place]:
+def place(tmp_path_factory):
     if why := explain_unusable_cluster():
         pytest.skip(why)
     mine = Place(tmp_path_factory.mktemp("place"))
@@ -37,14 +32,14 @@ def place(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Place]:
 
 
 @pytest.fixture(scope="module")
-def running_cert_manager(cert_manager: Any, place: Place) -> Iterator[Any]:
+def running_cert_manager(cert_manager, place):
     """Yield a cert-manager that works only in the tests' namespace."""
     with cert_manager(KUBECONFIG, place.home / "cert-manager.log", place.namespace) as found:
         yield found
 
 
 @contextmanager
-def forward_sql_port(place: Place, pod: str) -> Iterator[int]:
+def forward_sql_port(place, pod):
     """Yield a local port that is forwarded to the pod's SQL port."""
     argv = [program("kubectl"), "--kubeconfig", str(KUBECONFIG), "-n", place.namespace, "port-forward", pod, ":26257"]
     with subprocess.Popen(argv, stdout=subprocess.PIPE, text=True) as process:
@@ -57,7 +52,7 @@ def forward_sql_port(place: Place, pod: str) -> Iterator[int]:
             process.terminate()
 
 
-def read_served_certificate(place: Place, pod: str) -> str:
+def read_served_certificate(place, pod):
     """Return the certificate that a pod presents on its SQL port."""
     context = ssl.SSLContext(ssl.PROTOCOL_TLS_CLIENT)
     context.check_hostname, context.verify_mode = False, ssl.CERT_NONE
@@ -68,7 +63,7 @@ def read_served_certificate(place: Place, pod: str) -> str:
             return ssl.DER_cert_to_PEM_cert(connection.getpeercert(binary_form=True) or b"")
 
 
-def read_rows_as_application(place: Place, home: Path) -> list[Any]:
+def read_rows_as_application(place, home):
     """Return the rows that an application reads with only its Secret. It verifies the server's certificate and name."""
     app, ca = place.secret(f"{NAME}-app"), home / "ca.crt"
     ca.write_text(app["ca.crt"])
@@ -81,9 +76,7 @@ def read_rows_as_application(place: Place, home: Path) -> list[Any]:
         return application.execute("SELECT id FROM orders").fetchall()
 
 
-def test_pods_use_the_certificate_that_cert_manager_issued(
-    running_cert_manager: Any, place: Place, tmp_path: Path
-) -> None:
+def test_pods_use_the_certificate_that_cert_manager_issued(running_cert_manager, place, tmp_path):
     place.good(NAME, **SECURITY)
     issued = place.secret(f"{NAME}-node-tls")["tls.crt"]
     assert [read_served_certificate(place, pod) for pod in place.pods(NAME)] == [issued] * 3
@@ -92,9 +85,7 @@ def test_pods_use_the_certificate_that_cert_manager_issued(
     assert again.steps == [] and again.writes == []
 
 
-def test_renewed_certificate_reaches_every_pod_without_a_restart(
-    running_cert_manager: Any, place: Place, tmp_path: Path
-) -> None:
+def test_renewed_certificate_reaches_every_pod_without_a_restart(running_cert_manager, place, tmp_path):
     pods, before = place.uids(NAME), place.secret(f"{NAME}-node-tls")["tls.crt"]
     running_cert_manager.renew(place.namespace, f"{NAME}-node", f"{NAME}-root")
     assert place.good(NAME, **SECURITY).steps[-1:] == [
@@ -105,7 +96,7 @@ def test_renewed_certificate_reaches_every_pod_without_a_restart(
     assert place.uids(NAME) == pods and read_rows_as_application(place, tmp_path) == [(1,)]
 
 
-def test_cluster_removal_deletes_its_cert_manager_objects(running_cert_manager: Any, place: Place) -> None:
+def test_cluster_removal_deletes_its_cert_manager_objects(running_cert_manager, place):
     """No Certificate may remain, because cert-manager would create its Secret again."""
     place.good(NAME, security=None, state="absent", confirm=NAME, deletion_protection="false", volumes="wipe")
     kinds = "secrets,issuers.cert-manager.io,certificates.cert-manager.io"

@@ -2,21 +2,15 @@
 # Copyright (c) 2026, kaiwudb.kubernetes contributors
 """The example for Flux with its real controllers: each commit of the inventory runs `deploy`, and a failed run makes the Kustomization not ready."""
 
-from __future__ import annotations
-
 import json
 import os
 import shutil
-import socket
 import subprocess
 import threading
 import time
 import urllib.request
-from collections.abc import Iterator
 from contextlib import ExitStack, contextmanager, suppress
 from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
-from pathlib import Path
-from typing import Any
 
 import pytest
 from controller_image import build_ansible_image
@@ -31,7 +25,7 @@ GIT = ["git", "-c", "user.name=test", "-c", "user.email=test@example.com"]
 class GitHandler(BaseHTTPRequestHandler):
     """Serves the repositories below the server's `root` over HTTP, through `git http-backend`."""
 
-    def do_GET(self) -> None:
+    def do_GET(self):
         path, _separator, query = self.path.partition("?")
         variables = {
             "GIT_PROJECT_ROOT": str(self.server.root),  # type: ignore[attr-defined]
@@ -53,14 +47,14 @@ class GitHandler(BaseHTTPRequestHandler):
 
     do_POST = do_GET
 
-    def log_message(self, *_words: object) -> None:
+    def log_message(self, *_words):
         """Print nothing."""
 
 
 class Repository:
     """A Git repository with the example, whose clusters are on the stand-in database."""
 
-    def __init__(self, path: Path, namespace: str) -> None:
+    def __init__(self, path, namespace):
         self.path = path
         shutil.copytree(REPO / "examples" / "argocd-flux", path)
         self.edit("kustomization.yml", "namespace: orders", f"namespace: {namespace}")
@@ -70,12 +64,12 @@ class Repository:
         self.edit("inventory.yml", "100Gi", "1Gi\n    kaiwudb_run_as: image")  # only root can write into kind's volumes
         subprocess.run([*GIT, "init", "-q", "--initial-branch=main", path], check=True)
 
-    def edit(self, file: str, old: str, new: str) -> None:
+    def edit(self, file, old, new):
         text = (self.path / file).read_text()
         assert old in text, f"{file} does not contain {old!r}"
         (self.path / file).write_text(text.replace(old, new))
 
-    def commit(self, message: str) -> str:
+    def commit(self, message):
         """Commit all files, and return the revision as Flux prints it."""
         subprocess.run([*GIT, "-C", self.path, "add", "--all"], check=True)
         subprocess.run([*GIT, "-C", self.path, "commit", "-q", "-m", message], check=True)
@@ -84,7 +78,7 @@ class Repository:
 
 
 @contextmanager
-def git_server(root: Path) -> Iterator[str]:
+def git_server(root):
     """Serve all repositories below `root`, and yield the address."""
     with ThreadingHTTPServer(("127.0.0.1", 0), GitHandler) as server:
         server.root = root  # type: ignore[attr-defined]
@@ -95,12 +89,12 @@ def git_server(root: Path) -> Iterator[str]:
             server.shutdown()
 
 
-def address_of(held: socket.socket) -> str:
+def address_of(held):
     return f"127.0.0.1:{held.getsockname()[1]}"
 
 
 @contextmanager
-def run_controller(name: str, namespace: str, logs: Path, *options: str) -> Iterator[None]:
+def run_controller(name, namespace, logs, *options):
     """Run one of Flux's controllers on this machine, for the objects of one namespace."""
     log = logs / f"{name}.log"
     with reserve_port() as metrics, reserve_port() as health, log.open("wb") as file:
@@ -111,7 +105,7 @@ def run_controller(name: str, namespace: str, logs: Path, *options: str) -> Iter
         env = os.environ | {"KUBECONFIG": str(KUBECONFIG), "RUNTIME_NAMESPACE": namespace}
         process = subprocess.Popen(argv, env=env, stdout=file, stderr=file, stdin=subprocess.DEVNULL)
 
-        def is_ready() -> bool:
+        def is_ready():
             assert process.poll() is None, log.read_text()[-3000:]
             with suppress(OSError), urllib.request.urlopen(f"http://{address_of(health)}/readyz", timeout=5):
                 return True
@@ -126,7 +120,7 @@ def run_controller(name: str, namespace: str, logs: Path, *options: str) -> Iter
 
 
 @pytest.fixture(scope="module")
-def place(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Place]:
+def place(tmp_path_factory):
     if why := explain_unusable_cluster():
         pytest.skip(why)
     mine = Place(tmp_path_factory.mktemp("place"))
@@ -137,7 +131,7 @@ def place(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Place]:
 
 
 @pytest.fixture(scope="module")
-def flux(place: Place, tmp_path_factory: pytest.TempPathFactory) -> Iterator[Repository]:
+def flux(place, tmp_path_factory):
     """Yield a repository that Flux applies to the namespace of `place`."""
     home = tmp_path_factory.mktemp("flux")
     build_ansible_image(ANSIBLE_IMAGE, home / "image", place.collections)
@@ -156,13 +150,13 @@ def flux(place: Place, tmp_path_factory: pytest.TempPathFactory) -> Iterator[Rep
         kubectl("delete", f"--filename={repository.path / 'flux.yml'}", "--timeout=60s", check=False, seconds=90)
 
 
-def reconcile(place: Place, revision: str) -> dict[str, Any]:
+def reconcile(place, revision):
     """Let Flux apply the commit, as `flux reconcile` does, and return the condition Ready after the Job has ended."""
     for kind in ("gitrepository", "kustomization"):
         words = ("annotate", kind, "kaiwudb-clusters", f"reconcile.fluxcd.io/requestedAt={time.time()}", "--overwrite")
         place.kubectl(*words)
 
-    def read_final_condition() -> dict[str, Any] | None:
+    def read_final_condition():
         status = json.loads(place.kubectl("get", "kustomization", "kaiwudb-clusters", "--output=json")).get(
             "status", {}
         )
@@ -170,11 +164,10 @@ def reconcile(place: Place, revision: str) -> dict[str, Any]:
         tried = status.get("lastAttemptedRevision") == revision
         return ready if tried and ready["status"] != "Unknown" else None
 
-    found: dict[str, Any] = until(f"Flux has applied {revision}", read_final_condition, 600, 1)
-    return found
+    return until(f"Flux has applied {revision}", read_final_condition, 600, 1)
 
 
-def test_flux_deploys_each_commit_and_reports_a_refused_inventory_as_not_ready(place: Place, flux: Repository) -> None:
+def test_flux_deploys_each_commit_and_reports_a_refused_inventory_as_not_ready(place, flux):
     first = flux.commit("A cluster")
     place.kubectl("apply", f"--filename={flux.path / 'flux.yml'}")
     ready = reconcile(place, first)

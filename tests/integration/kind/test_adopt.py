@@ -5,18 +5,14 @@
 One cluster was created from plain manifests, and one has the objects of a typical Helm chart.
 """
 
-from __future__ import annotations
-
 import json
 import shutil
 import socket
 import subprocess
 import sys
 import threading
-from collections.abc import Iterator
 from datetime import datetime, timezone
 from types import SimpleNamespace
-from typing import Any
 
 import pytest
 import yaml
@@ -28,7 +24,6 @@ from kindlab import (
     KWBASE,
     REPO,
     UPGRADE_IMAGE,
-    Place,
     is_ready,
     kubectl,
     on_node,
@@ -122,7 +117,7 @@ SECURE = (
 )
 
 
-def create_unmanaged_cluster(place: Place, text: str, login: str = "--insecure", *, release: str = "") -> None:
+def create_unmanaged_cluster(place, text, login="--insecure", *, release=""):
     """Create a cluster like a user without the collection: volumes on three workers, the objects, and init.
 
     With `release`, Helm installs the objects as a release of this name.
@@ -150,7 +145,7 @@ def create_unmanaged_cluster(place: Place, text: str, login: str = "--insecure",
     until("every pod is ready", lambda: sum(map(is_ready, read_pods(place))) == 3, 60)
 
 
-def install_with_helm(place: Place, text: str, release: str) -> None:
+def install_with_helm(place, text, release):
     """Install the objects as a Helm chart."""
     chart = place.home / release
     (chart / "templates").mkdir(parents=True)
@@ -160,11 +155,11 @@ def install_with_helm(place: Place, text: str, release: str) -> None:
     subprocess.run(words, check=True, capture_output=True)
 
 
-def read_pods(place: Place) -> list[dict[str, Any]]:
+def read_pods(place):
     return [pod for name in PODS if (pod := place.get("pod", name))]
 
 
-def read_restart_markers(place: Place) -> list[tuple[str, int]]:
+def read_restart_markers(place):
     """Return the pods' uids and restart counts, which change with every restart."""
     return [(pod["metadata"]["uid"], pod["status"]["containerStatuses"][0]["restartCount"]) for pod in read_pods(place)]
 
@@ -172,7 +167,7 @@ def read_restart_markers(place: Place) -> list[tuple[str, int]]:
 class Applications:
     """Applications that use the cluster over a Service's node port: a workload, and a loop that opens new connections."""
 
-    def __init__(self, place: Place, service: str) -> None:
+    def __init__(self, place, service):
         address = place.addresses(service)[0]
         host, _colon, port = address.partition(":")
         self.there, self.refused, self.over = (host, port), list[str](), threading.Event()
@@ -182,27 +177,27 @@ class Applications:
         self.knocker = threading.Thread(target=self._connect_repeatedly, daemon=True)
         self.knocker.start()
 
-    def _connect_repeatedly(self) -> None:
+    def _connect_repeatedly(self):
         while not self.over.wait(0.02):
             try:
                 socket.create_connection(self.there, 2).close()
             except OSError as error:
                 self.refused.append(str(error))
 
-    def assert_no_errors_so_far(self) -> None:
+    def assert_no_errors_so_far(self):
         """Check that no connection and no statement has failed so far. After this, single errors are allowed."""
         self.over.set()
         self.knocker.join()
         figures = self.rows.phase("after")
         assert (self.refused, figures["errors"]) == ([], {})
 
-    def assert_no_row_lost(self) -> None:
+    def assert_no_row_lost(self):
         summary = self.rows.finish()
         assert summary.rows.lost == 0 and summary.rows.acknowledged > 100, summary.rows.as_dict()
 
 
 @pytest.fixture
-def made(place: Place) -> Iterator[Place]:
+def made(place):
     """Yield a namespace where runs have almost no default options, and delete the objects of the test afterwards."""
     place.defaults = {"namespace": place.namespace, "waive": ["ranges_steady"]}
     yield place
@@ -214,7 +209,7 @@ def made(place: Place) -> Iterator[Place]:
         on_node(worker, "rm", "-rf", place.local_path, check=False)
 
 
-def options_of(variables: dict[str, Any]) -> dict[str, Any]:
+def options_of(variables):
     """Return the module's options for these variables of an inventory."""
     return {
         name.removeprefix("kaiwudb_"): value
@@ -224,7 +219,7 @@ def options_of(variables: dict[str, Any]) -> dict[str, Any]:
 
 
 @pytest.mark.thorough
-def test_cluster_from_manifests_is_adopted(made: Place) -> None:
+def test_cluster_from_manifests_is_adopted(made):
     place = made
     create_unmanaged_cluster(place, ARTICLE)
     applications, before = Applications(place, "bini-public"), read_restart_markers(place)
@@ -273,14 +268,14 @@ def test_cluster_from_manifests_is_adopted(made: Place) -> None:
 
 @pytest.mark.thorough
 @pytest.mark.parametrize("by", ["kubectl", "helm"])
-def test_cluster_from_a_helm_chart_is_adopted(made: Place, by: str) -> None:
+def test_cluster_from_a_helm_chart_is_adopted(made, by):
     if by == "helm" and not shutil.which(HELM):
         pytest.skip("needs Helm: go install helm.sh/helm/v3/cmd/helm@latest")
     place = made
     create_unmanaged_cluster(place, CHART, release="orders" if by == "helm" else "")
     applications, before = Applications(place, "orders-sql"), read_restart_markers(place)
 
-    def has_adopted_selector() -> bool:
+    def has_adopted_selector():
         return place.get("service", "orders-sql")["spec"]["selector"].keys() == {"kaiwudb.kubernetes/adopted"}
 
     place.kill_when("bini", "the Service has its selector", has_adopted_selector, pause=0.02, module=ADOPT)
@@ -298,7 +293,7 @@ def test_cluster_from_a_helm_chart_is_adopted(made: Place, by: str) -> None:
 
 
 @pytest.mark.thorough
-def test_adopted_secure_cluster_keeps_its_certificates(made: Place) -> None:
+def test_adopted_secure_cluster_keeps_its_certificates(made):
     place, now = made, datetime.now(timezone.utc)
     asked = {"name": "bini", "namespace": place.namespace, "cluster_domain": "cluster.local", "certificate_days": 300}
     ca = create_ca("somebody's", days=900, now=now)
@@ -318,7 +313,7 @@ def test_adopted_secure_cluster_keeps_its_certificates(made: Place) -> None:
     place.good("bini", **query | {"query": "SELECT * FROM defaultdb.kept"})
 
 
-def test_adoption_of_an_unsupported_cluster_is_refused_with_the_reason(made: Place) -> None:
+def test_adoption_of_an_unsupported_cluster_is_refused_with_the_reason(made):
     """The clusters have no pods, because none of these checks needs one."""
     place = made
     documents = list(yaml.safe_load_all(ARTICLE.replace("NAMESPACE", place.namespace).replace("IMAGE", IMAGE)))

@@ -14,7 +14,6 @@ import re
 import shutil
 import subprocess
 import sys
-from collections.abc import Iterator
 from contextlib import ExitStack
 from dataclasses import dataclass, field
 from pathlib import Path
@@ -22,7 +21,7 @@ from typing import Any
 
 import pytest
 import yaml
-from kindlab import ACCOUNT, IMAGE, KWBASE, REPO, UPGRADE_IMAGE, Place, kubectl
+from kindlab import ACCOUNT, IMAGE, KWBASE, REPO, UPGRADE_IMAGE, kubectl
 
 sys.path.insert(0, str(REPO / "tests" / "lab"))
 sys.path.insert(0, str(REPO / "tests" / "lab" / "awx"))
@@ -74,7 +73,7 @@ class Job:
     sql: str = ""
 
 
-def thorough_only(job: Job) -> Any:
+def thorough_only(job):
     return pytest.param(job, marks=pytest.mark.thorough)
 
 
@@ -128,7 +127,7 @@ class Awx:
     empty, backups go to a directory that the jobs share.
     """
 
-    def __init__(self, place: Place, bucket: dict[str, str], url: str) -> None:
+    def __init__(self, place, bucket, url):
         self.place, self.home = place, place.home / "awx"
         shutil.copytree(EXAMPLES / "project", self.home / "project")
         (self.home / "inventory").mkdir()
@@ -154,7 +153,7 @@ class Awx:
             "CONTROLLER_HOST": url, "CONTROLLER_OAUTH_TOKEN": controller.TOKEN, "CONTROLLER_VERIFY_SSL": "True",
         }  # fmt: skip
 
-    def _read_shipped_inventory(self) -> dict[str, Any]:
+    def _read_shipped_inventory(self):
         """Return the shipped inventory as AWX imports it from the project."""
         program = Path(self.place.environment()["ANSIBLE_PYTHON_INTERPRETER"]).parent / "ansible-inventory"
         argv = [program, "-i", self.home / "project" / "inventory.yml", "--list", "--export"]
@@ -163,7 +162,7 @@ class Awx:
         )
         return dict(json.loads(done.stdout))
 
-    def account(self, *more: str) -> str:
+    def account(self, *more):
         """Create the jobs' kubeconfig as an administrator, with all contexts of the inventory, and return the output."""
         admins = json.loads(kubectl("config", "view", "--raw", "--minify", "--flatten", "--output=json"))
         admins["contexts"] = [
@@ -181,7 +180,7 @@ class Awx:
         assert done.returncode == 0, done.stdout[-3000:]
         return done.stdout
 
-    def run(self, job: Job) -> subprocess.CompletedProcess[str]:
+    def run(self, job):
         template = TEMPLATES[job.template]
         questions, own = template["survey"], template.get("extra_vars", {})
         blank = {
@@ -205,7 +204,7 @@ class Awx:
         self.options.update(job.noted)
         return done
 
-    def _write_inventory(self) -> None:
+    def _write_inventory(self):
         """Write the inventory as AWX passes it to a job: as a program that prints it."""
         group = {
             "hosts": list(self.clusters),
@@ -214,14 +213,14 @@ class Awx:
         inventory = json.dumps({"kaiwudb": group, "_meta": {"hostvars": self.clusters}})
         self._write("inventory/hosts", f"#!/usr/bin/env python3\nprint({inventory!r})\n")
 
-    def _write(self, name: str, text: str) -> None:
+    def _write(self, name, text):
         path = self.home / name
         path.write_text(text)
         path.chmod(0o700)
 
 
 @pytest.fixture(scope="module")
-def awx_with_kubeconfig_credential() -> controller.Controller:
+def awx_with_kubeconfig_credential():
     """Return an AWX with the credential that contains the kubeconfig, so that a job can update it."""
     there = controller.Controller()
     there.answer("POST", "credential_types", {}, {"name": "KaiwuDB kubeconfig", "kind": "cloud"})
@@ -231,9 +230,7 @@ def awx_with_kubeconfig_credential() -> controller.Controller:
 
 
 @pytest.fixture(scope="module")
-def awx(
-    place: Place, awx_with_kubeconfig_credential: controller.Controller, tmp_path_factory: pytest.TempPathFactory
-) -> Iterator[Awx]:
+def awx(place, awx_with_kubeconfig_credential, tmp_path_factory):
     with ExitStack() as stack:
         bucket = {}
         if shutil.which("versitygw"):
@@ -246,7 +243,7 @@ def awx(
         kubectl("delete", "clusterrole,clusterrolebinding", f"{place.namespace}.{ACCOUNT}", check=False)
 
 
-def test_every_awx_job_template_has_a_test_case() -> None:
+def test_every_awx_job_template_has_a_test_case():
     jobs = [getattr(each, "values", (each,))[0] for each in LIFE]
     assert {job.template for job in jobs} == set(TEMPLATES)
 
@@ -254,16 +251,14 @@ def test_every_awx_job_template_has_a_test_case() -> None:
 @pytest.mark.parametrize(
     "job", LIFE, ids=lambda job: f"{job.template}{' (check)' if job.check else ''}".replace(" ", "-")
 )
-def test_awx_job_ends_with_the_expected_exit_code_and_output(awx: Awx, job: Job) -> None:
+def test_awx_job_ends_with_the_expected_exit_code_and_output(awx, job):
     done = awx.run(job)
     assert (done.returncode == 0) == job.good, done.stdout[-4000:]
     assert re.search(job.says, done.stdout), done.stdout[-4000:]
 
 
 @pytest.mark.thorough
-def test_token_from_an_interrupted_renewal_is_stored_in_the_awx_credential(
-    awx: Awx, awx_with_kubeconfig_credential: controller.Controller
-) -> None:
+def test_token_from_an_interrupted_renewal_is_stored_in_the_awx_credential(awx, awx_with_kubeconfig_credential):
     """An earlier run was killed after it had created a newer token. The next run passes that token on to AWX."""
     before = (awx.home / "env" / "kubeconfig").read_text()
     newer = {
@@ -279,7 +274,7 @@ def test_token_from_an_interrupted_renewal_is_stored_in_the_awx_credential(
     assert not any(token in done.stdout + done.stderr for token in tokens)
 
 
-def test_awx_job_starts_no_further_batch_after_a_cluster_has_failed(awx: Awx) -> None:
+def test_awx_job_starts_no_further_batch_after_a_cluster_has_failed(awx):
     """The extra variables have the types that the job templates give them: numbers, one of which is 0."""
     there = awx.clusters[CLUSTER]
     awx.clusters = {"broken": {**there, "kaiwudb_context": "nowhere"}, CLUSTER: there, "spared": there}

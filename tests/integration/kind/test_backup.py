@@ -5,32 +5,30 @@
 The contents of backups and their failures are tested in tests/lab/backup.
 """
 
-from __future__ import annotations
-
 import json
 from pathlib import Path
 
 import pytest
-from kindlab import NEXT_IMAGE, Place, until
+from kindlab import NEXT_IMAGE, until
 
 NAME = "kw"
 
 
 @pytest.fixture(scope="module")
-def cluster(place: Place) -> None:
+def cluster(place):
     place.good(NAME, replicas="3")
     place.sql(NAME, "CREATE DATABASE shop; CREATE TABLE shop.orders (id INT PRIMARY KEY, note STRING)")
     place.sql(NAME, "INSERT INTO shop.orders SELECT i, 'order ' || i::STRING FROM generate_series(1, 300) AS g(i)")
 
 
-def run_playbook(place: Place, name: str, *, fails: bool = False, of: str = NAME, **variables: object) -> str:
+def run_playbook(place, name, *, fails=False, of=NAME, **variables):
     """Run a playbook for the cluster `of`, and return its output. `fails`: whether it must fail."""
     location = str(place.home / "backups")
     inventory = place.inventory({of: {}}, kaiwudb_namespace=place.namespace, kaiwudb_backup_location=location)
     return place.playbook("-i", inventory, f"kaiwudb.kubernetes.{name}", "-e", json.dumps(variables), fails=fails)
 
 
-def test_backup_is_created_and_verified(cluster: None, place: Place) -> None:
+def test_backup_is_created_and_verified(cluster, place):
     assert "are too old" in run_playbook(place, "backups", fails=True, kaiwudb_backup_max_age="1h")
     assert "300 rows" in run_playbook(place, "backup")
     [manifest] = Path(place.home, "backups").glob("*/*/manifest.json")
@@ -43,7 +41,7 @@ def test_backup_is_created_and_verified(cluster: None, place: Place) -> None:
     run_playbook(place, "backups", kaiwudb_backup_max_age="1h", kaiwudb_backup_max_verified_age="1h")
 
 
-def test_emptied_table_is_recovered_without_a_backup(cluster: None, place: Place) -> None:
+def test_emptied_table_is_recovered_without_a_backup(cluster, place):
     then = place.sql(NAME, "SELECT cluster_logical_timestamp()::STRING").splitlines()[1]
     place.sql(NAME, "DELETE FROM shop.orders WHERE id > 10")
     run_playbook(place, "recover_table", kaiwudb_table="shop.orders", kaiwudb_as_of=then)
@@ -51,14 +49,14 @@ def test_emptied_table_is_recovered_without_a_backup(cluster: None, place: Place
     assert place.sql(NAME, "SELECT count(*) FROM shop.orders").splitlines()[1] == "10"
 
 
-def test_database_is_restored_under_another_name(cluster: None, place: Place) -> None:
+def test_database_is_restored_under_another_name(cluster, place):
     assert "a restore never overwrites anything" in run_playbook(place, "restore", fails=True)
     run_playbook(place, "restore", kaiwudb_restore_databases={"shop": "shop_before"})
     assert place.sql(NAME, "SELECT count(*) FROM shop_before.orders").splitlines()[1] == "300"
 
 
 @pytest.mark.thorough
-def test_backup_is_restored_into_a_secure_cluster_of_another_release(cluster: None, place: Place) -> None:
+def test_backup_is_restored_into_a_secure_cluster_of_another_release(cluster, place):
     """Users migrate like this if the database cannot be upgraded in place, or if not all nodes may stop at once."""
     place.sql(NAME, "CREATE USER reader; GRANT SELECT ON shop.orders TO reader")
     rows = place.sql(NAME, "SELECT count(*) FROM shop.orders").splitlines()[1]

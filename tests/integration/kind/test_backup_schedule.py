@@ -5,14 +5,10 @@
 A CronJob makes them in a plain Python image, and the status reports them.
 """
 
-from __future__ import annotations
-
-from pathlib import Path
-from typing import Any
 
 import pytest
 from controller_image import build_python_image
-from kindlab import Place, default_class, until, workers
+from kindlab import default_class, until, workers
 
 NAME, IMAGE = "orders", "python:3.13"
 CLAIM = {
@@ -22,7 +18,7 @@ CLAIM = {
     "spec": {"accessModes": ["ReadWriteOnce"], "resources": {"requests": {"storage": "1Gi"}}},
 }
 # The storage normally sets the owner of the directory. Here each Kubernetes node has its own directory, so a pod sets it.
-OWNER: dict[str, Any] = {
+OWNER = {
     "apiVersion": "v1",
     "kind": "Pod",
     "spec": {
@@ -42,17 +38,15 @@ OWNER: dict[str, Any] = {
 pytestmark = pytest.mark.thorough
 
 
-def count_succeeded_pods(place: Place) -> int:
+def count_succeeded_pods(place):
     return sum(pod["status"]["phase"] == "Succeeded" for pod in place.get("pod"))
 
 
-def read_backup_status(place: Place) -> dict[str, Any]:
+def read_backup_status(place):
     return dict(place.good(NAME, module="kaiwudb.kubernetes.kaiwudb_cluster_info").data["backup"])
 
 
-def test_scheduled_backups_never_overlap_and_are_suspended_while_the_cluster_is_stopped(
-    place: Place, tmp_path: Path
-) -> None:
+def test_scheduled_backups_never_overlap_and_are_suspended_while_the_cluster_is_stopped(place, tmp_path):
     if default_class() is None:
         pytest.skip("this Kubernetes cluster has no default storage class")
     build_python_image(IMAGE, tmp_path / "root")
@@ -76,7 +70,7 @@ def test_scheduled_backups_never_overlap_and_are_suspended_while_the_cluster_is_
         place.kubectl("create", "job", name, "--from=cronjob/orders-backups")
     together, made = set(), set()
 
-    def have_both_jobs_succeeded() -> bool:
+    def have_both_jobs_succeeded():
         pods = place.get("pod", selector="app.kubernetes.io/component=backup")
         together.add(sum(pod["status"]["phase"] == "Running" for pod in pods))
         made.update(pod["metadata"]["labels"]["job-name"] for pod in pods if pod["status"]["phase"] == "Succeeded")

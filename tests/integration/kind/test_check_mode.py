@@ -5,13 +5,10 @@
 Each test continues where the last one ended. "Killed" means SIGKILL to ansible and all its descendants.
 """
 
-from __future__ import annotations
-
 import json
-from typing import Any
 
 import pytest
-from kindlab import STANDIN, UPGRADE_IMAGE, Place, Result, until
+from kindlab import STANDIN, UPGRADE_IMAGE, until
 
 VOLUMES = "kaiwudb.kubernetes.kaiwudb_local_volume"
 A, B = "ka", "kb"  # two clusters, because this is the fastest way to reach all states
@@ -19,7 +16,7 @@ A, B = "ka", "kb"  # two clusters, because this is the fastest way to reach all 
 SPREAD = {"anti_affinity": "preferred"}
 
 
-def check_then_run(place: Place, name: str, **how: Any) -> Result:
+def check_then_run(place, name, **how):
     """Run check mode and then the real run. Check that the first writes nothing and that both have the same steps."""
     foreseen = place.good(name, check=True, **how)
     assert foreseen.writes == [], "check mode wrote"
@@ -30,11 +27,11 @@ def check_then_run(place: Place, name: str, **how: Any) -> Result:
     return done
 
 
-def read_replicas(place: Place, name: str) -> int:
+def read_replicas(place, name):
     return int(place.get("statefulset", name)["spec"]["replicas"])
 
 
-def test_1_check_mode_predicts_the_steps_for_a_missing_cluster(place: Place) -> None:
+def test_1_check_mode_predicts_the_steps_for_a_missing_cluster(place):
     done = check_then_run(place, A, operations=["create"], **SPREAD)
     assert f"create/StatefulSet/{A}" in done.steps and f"volume/{A}-2" in done.steps
     assert done.data["remaining"] == ["initialize"]
@@ -42,7 +39,7 @@ def test_1_check_mode_predicts_the_steps_for_a_missing_cluster(place: Place) -> 
 
 
 @pytest.mark.thorough
-def test_2_check_mode_predicts_the_steps_if_only_volumes_exist(place: Place) -> None:
+def test_2_check_mode_predicts_the_steps_if_only_volumes_exist(place):
     made = check_then_run(place, B, module=VOLUMES)
     assert made.steps == [f"volume/{B}-{ordinal}" for ordinal in range(3)]
     gone = check_then_run(place, B, module=VOLUMES, state="absent", volumes="wipe", confirm=B)
@@ -53,7 +50,7 @@ def test_2_check_mode_predicts_the_steps_if_only_volumes_exist(place: Place) -> 
     assert not [step for step in done.steps if step.startswith("volume/")]
 
 
-def test_3_check_mode_predicts_the_initialization(place: Place) -> None:
+def test_3_check_mode_predicts_the_initialization(place):
     done = check_then_run(place, A, **SPREAD)
     assert done.steps == ["initialize"]
     assert place.ready(A, 3)
@@ -61,7 +58,7 @@ def test_3_check_mode_predicts_the_initialization(place: Place) -> None:
 
 @pytest.mark.skipif(not STANDIN, reason="holds the run with a fault of the stand-in")
 @pytest.mark.thorough
-def test_4_check_mode_predicts_the_steps_after_a_killed_initialization(place: Place) -> None:
+def test_4_check_mode_predicts_the_steps_after_a_killed_initialization(place):
     """The run was killed after `init` and before the journal was updated."""
     # Queries of this pod hang, so that the run can be killed after `init` and before the journal is updated.
     place.exec(f"{B}-1", "sh", "-c", "mkdir -p /kaiwudb/lab && touch /kaiwudb/lab/cli-hang")
@@ -73,11 +70,11 @@ def test_4_check_mode_predicts_the_steps_after_a_killed_initialization(place: Pl
     assert place.journal(B)["initialized"] and not place.journal(B)["operation"]
 
 
-def test_5_check_mode_predicts_no_step_if_nothing_needs_to_change(place: Place) -> None:
+def test_5_check_mode_predicts_no_step_if_nothing_needs_to_change(place):
     assert check_then_run(place, A, **SPREAD).steps == []
 
 
-def test_6_check_mode_predicts_the_steps_after_a_killed_scale_out(place: Place) -> None:
+def test_6_check_mode_predicts_the_steps_after_a_killed_scale_out(place):
     """The run was killed after it had requested the first of two new pods."""
     assert place.kill_when(
         A, "four replicas are asked for", lambda: read_replicas(place, A) == 4, replicas="5", **SPREAD
@@ -90,7 +87,7 @@ def test_6_check_mode_predicts_the_steps_after_a_killed_scale_out(place: Place) 
 
 @pytest.mark.skipif(not STANDIN, reason="slows the decommission down with a setting of the stand-in")
 @pytest.mark.thorough
-def test_7_check_mode_predicts_the_steps_after_a_killed_decommission(place: Place) -> None:
+def test_7_check_mode_predicts_the_steps_after_a_killed_decommission(place):
     """The run was killed while the first of two nodes was moving its replicas."""
     place.await_gates(A, replicas="3", **SPREAD)
     place.sql(A, "SET CLUSTER SETTING lab.replica_move_interval = '20s'")
@@ -108,7 +105,7 @@ def test_7_check_mode_predicts_the_steps_after_a_killed_decommission(place: Plac
 
 
 @pytest.mark.thorough
-def test_8_check_mode_predicts_the_steps_after_a_killed_upgrade(place: Place) -> None:
+def test_8_check_mode_predicts_the_steps_after_a_killed_upgrade(place):
     """The run was killed after it had upgraded the first pod."""
     place.await_gates(A, image=UPGRADE_IMAGE, **SPREAD)
     assert place.kill_when(
@@ -123,13 +120,13 @@ def test_8_check_mode_predicts_the_steps_after_a_killed_upgrade(place: Place) ->
     assert place.good(A, image=None, **SPREAD).writes == []
 
 
-def read_partition(place: Place, name: str) -> int | None:
-    rolling: dict[str, int] = place.get("statefulset", name)["spec"]["updateStrategy"].get("rollingUpdate") or {}
+def read_partition(place, name):
+    rolling = place.get("statefulset", name)["spec"]["updateStrategy"].get("rollingUpdate") or {}
     return rolling.get("partition")
 
 
 @pytest.mark.thorough
-def test_check_mode_predicts_the_steps_of_a_removal(place: Place) -> None:
+def test_check_mode_predicts_the_steps_of_a_removal(place):
     for name in (A, B):
         done = check_then_run(place, name, state="absent", confirm=name, volumes="wipe", deletion_protection="false")
         assert "remove/statefulset" in done.steps and "remove/volumes" in done.steps
@@ -137,7 +134,7 @@ def test_check_mode_predicts_the_steps_of_a_removal(place: Place) -> None:
         assert place.good(name, state="absent", confirm=name).writes == []
 
 
-def test_rights_in_the_rbac_example_are_sufficient(place: Place) -> None:
+def test_rights_in_the_rbac_example_are_sufficient(place):
     """All tests above ran with the rights of examples/rbac, and the API server refused no request."""
     asked = list(place.audit.since(place.born, user=place.user))
     assert len([request for request in asked if request.kind == "write"]) > 30

@@ -2,8 +2,6 @@
 # Copyright (c) 2026, kaiwudb.kubernetes contributors
 """A single node, and connections of applications: by the commands that the status prints, and by the Secret, with the programs in examples/apps."""
 
-from __future__ import annotations
-
 import json
 import os
 import pty
@@ -14,14 +12,12 @@ import subprocess
 import sys
 import threading
 import urllib.request
-from collections.abc import Iterator
 from contextlib import closing, suppress
 from itertools import pairwise
-from typing import Any
 
 import pytest
 import yaml
-from kindlab import KWBASE, LAB, REPO, UPGRADE_IMAGE, Place, Result, until
+from kindlab import KWBASE, LAB, REPO, UPGRADE_IMAGE, until
 
 from local.cluster import reserve_port
 
@@ -37,7 +33,7 @@ class Commands:
     They run unchanged in a shell that has only a kubeconfig.
     """
 
-    def __init__(self, place: Place, name: str) -> None:
+    def __init__(self, place, name):
         lines = place.good(name, module=INFO).data["status"]
         self.printed = {line.split()[0]: line.strip().partition(" ")[2].strip() for line in lines}
         self.printed |= {
@@ -46,12 +42,12 @@ class Commands:
             if line.startswith("    ") and not above.startswith("    ")
         }
         path = f"{LAB / 'bin'}:{os.environ['PATH']}"
-        self.how: Any = {"env": {**os.environ, "KUBECONFIG": str(place.kubeconfig), "PATH": path}, "text": True}
+        self.how = {"env": {**os.environ, "KUBECONFIG": str(place.kubeconfig), "PATH": path}, "text": True}
 
-    def start(self, word: str, **how: Any) -> subprocess.Popen[str]:
+    def start(self, word, **how):
         return subprocess.Popen(["bash", "-c", f"exec {self.printed[word]}"], **self.how, **how)
 
-    def run(self, word: str, stdin: str = "") -> str:
+    def run(self, word, stdin=""):
         done = subprocess.run(
             ["bash", "-c", self.printed[word]], input=stdin, capture_output=True, timeout=60, check=False, **self.how
         )
@@ -62,13 +58,13 @@ class Commands:
 class Losing:
     """A proxy for a local port that cuts one connection: after it has passed the first UPSERT to the server, before the answer."""
 
-    def __init__(self, port: str) -> None:
+    def __init__(self, port):
         self.lost, self._to = False, ("127.0.0.1", int(port))
         self._listener = socket.create_server(("127.0.0.1", 0))
         self.port = str(self._listener.getsockname()[1])
         threading.Thread(target=self._accept, daemon=True).start()
 
-    def _accept(self) -> None:
+    def _accept(self):
         with suppress(OSError):  # the listener was closed at the end of the test
             while True:
                 ours, _address = self._listener.accept()
@@ -76,7 +72,7 @@ class Losing:
                 for ends in ((ours, theirs), (theirs, ours)):
                     threading.Thread(target=self._pass_on, args=ends, daemon=True).start()
 
-    def _pass_on(self, source: socket.socket, target: socket.socket) -> None:
+    def _pass_on(self, source, target):
         with suppress(OSError):
             while data := source.recv(65536):
                 target.sendall(data)
@@ -87,11 +83,11 @@ class Losing:
             with suppress(OSError):
                 end.shutdown(socket.SHUT_RDWR)
 
-    def close(self) -> None:
+    def close(self):
         self._listener.close()
 
 
-def place_two_orders(program: list[Any], uri: str, port: str) -> set[str]:
+def place_two_orders(program, uri, port):
     """Run a program until it has placed two orders, and return them. The connection is cut once meanwhile."""
     with closing(Losing(port)) as way:
         here = {**os.environ, "DATABASE_URI": uri.replace(port, way.port)}
@@ -106,7 +102,7 @@ def place_two_orders(program: list[Any], uri: str, port: str) -> set[str]:
         return {line[1] for line in lines}
 
 
-def run_sql(place: Place, statement: str) -> set[str]:
+def run_sql(place, statement):
     """Run a statement on the single node, and return the words of its output."""
     host = f"--host=localhost:{place.secret(f'{ALONE}-app')['port']}"
     words = ("sql", "--insecure", host, "--format=csv", f"--execute={statement}")
@@ -114,7 +110,7 @@ def run_sql(place: Place, statement: str) -> set[str]:
 
 
 @pytest.fixture(scope="module")
-def alone(place: Place) -> Iterator[Result]:
+def alone(place):
     """Create a single node, and yield the result.
 
     Its ports are free on this machine, because the printed port-forward opens the same ones here.
@@ -124,12 +120,12 @@ def alone(place: Place) -> Iterator[Result]:
 
 
 @pytest.fixture(scope="module")
-def commands(alone: Result, place: Place) -> Commands:
+def commands(alone, place):
     return Commands(place, ALONE)
 
 
 @pytest.fixture(scope="module")
-def running_port_forward(commands: Commands) -> Iterator[None]:
+def running_port_forward(commands):
     """Keep the printed port-forward command running."""
     forward = commands.start("forward", stdout=subprocess.PIPE, stderr=subprocess.STDOUT)
     assert forward.stdout is not None
@@ -145,7 +141,7 @@ def running_port_forward(commands: Commands) -> Iterator[None]:
         forward.wait(20)
 
 
-def test_single_node_needs_no_initialization_and_cannot_scale_out(alone: Result, place: Place) -> None:
+def test_single_node_needs_no_initialization_and_cannot_scale_out(alone, place):
     assert alone.steps[-1] == "remember" and "initialize" not in alone.steps
     cluster = alone.data["cluster"]
     assert (cluster["nodes_live"], cluster["ready"]) == (1, 1)
@@ -155,7 +151,7 @@ def test_single_node_needs_no_initialization_and_cannot_scale_out(alone: Result,
     assert place.refused(ALONE, "invalid_option", replicas="3").msg.startswith("replicas: 3 ")
 
 
-def test_sql_shell_command_printed_by_status_works(commands: Commands) -> None:
+def test_sql_shell_command_printed_by_status_works(commands):
     ours, theirs = pty.openpty()
     shell = commands.start("SQL", stdin=theirs, stdout=theirs, stderr=theirs)
     os.close(theirs)
@@ -174,9 +170,7 @@ def test_sql_shell_command_printed_by_status_works(commands: Commands) -> None:
         os.close(ours)
 
 
-def test_client_commands_printed_by_status_work_through_the_port_forward(
-    commands: Commands, running_port_forward: None
-) -> None:
+def test_client_commands_printed_by_status_work_through_the_port_forward(commands, running_port_forward):
     if not shutil.which("psql"):
         install = (
             "apt-get install -qy postgresql-client || { apt-get update -q && apt-get install -qy postgresql-client; }"
@@ -189,9 +183,7 @@ def test_client_commands_printed_by_status_work_through_the_port_forward(
         assert answer.status == 200
 
 
-def test_python_example_connects_with_the_values_of_the_secret(
-    commands: Commands, running_port_forward: None, place: Place
-) -> None:
+def test_python_example_connects_with_the_values_of_the_secret(commands, running_port_forward, place):
     data = place.secret(f"{ALONE}-app")
     assert commands.run("address") == data["uri"]
     here = data["uri"].replace(data["host"], "localhost")
@@ -200,7 +192,7 @@ def test_python_example_connects_with_the_values_of_the_secret(
 
 
 @pytest.fixture(scope="module")
-def images() -> dict[str, str]:
+def images():
     """Build images of the programs in all languages, and return them by language."""
     built = subprocess.run([REPO / "tests" / "lab" / "apps" / "build"], stdout=subprocess.PIPE, text=True, check=True)
     return {image.partition("orders-")[2].partition(":")[0]: image for image in built.stdout.split()}
@@ -209,8 +201,8 @@ def images() -> dict[str, str]:
 @pytest.mark.thorough
 @pytest.mark.parametrize(("language", "driver"), [("java", "postgresql"), ("java", "kaiwudb"), ("go", "")])
 def test_go_and_java_examples_connect_with_the_printed_addresses(
-    commands: Commands, running_port_forward: None, images: dict[str, str], language: str, driver: str
-) -> None:
+    commands, running_port_forward, images, language, driver
+):
     """The Java program uses the JDBC address that the status prints."""
     port = commands.printed["forward"].split()[-2]
     uri = commands.printed["JDBC"].replace("postgresql", driver)
@@ -221,7 +213,7 @@ def test_go_and_java_examples_connect_with_the_printed_addresses(
     )
 
 
-def test_single_node_keeps_its_data_after_a_restart(alone: Result, place: Place) -> None:
+def test_single_node_keeps_its_data_after_a_restart(alone, place):
     """This test must follow the others, because the port-forward ends when the pod restarts."""
     run_sql(place, "CREATE DATABASE kept")
     assert place.good(ALONE, **SINGLE, restart_id="1").steps == [f"reconfigure/{ALONE}-0"]
@@ -231,7 +223,7 @@ def test_single_node_keeps_its_data_after_a_restart(alone: Result, place: Place)
 # ---- in pods, while the cluster is upgraded
 
 
-def deploy_example_program(place: Place, name: str, image: str, key: str) -> None:
+def deploy_example_program(place, name, image, key):
     """Create the Deployment of examples/apps with another name, another image, and the URI from this key of the Secret."""
     made = yaml.safe_load((APPS / "deployment.yml").read_text())
     text = json.dumps(made | {"spec": made["spec"] | {"replicas": 1}}).replace("shop", name)
@@ -239,14 +231,14 @@ def deploy_example_program(place: Place, name: str, image: str, key: str) -> Non
     place.kubectl("apply", "--filename=-", stdin=made)
 
 
-def read_placed_orders(place: Place, name: str) -> list[str]:
+def read_placed_orders(place, name):
     """Return the orders that a program has placed, according to its log."""
     logs = place.kubectl("logs", f"deployment/{name}", check=False)
     return re.findall(r"^placed (\S+)$", logs, re.MULTILINE)
 
 
 @pytest.mark.thorough
-def test_example_programs_continue_to_write_during_an_upgrade(place: Place, images: dict[str, str]) -> None:
+def test_example_programs_continue_to_write_during_an_upgrade(place, images):
     subprocess.run([REPO / "tests" / "lab" / "kind" / "load", *images.values()], check=True)
     place.good(NAME, pre_stop_seconds=None)
     apps = {"python": "uri", "go": "uri", "java": "jdbc-uri", "java-kaiwudb": "kaiwudb-jdbc-uri"}

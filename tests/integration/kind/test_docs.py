@@ -2,15 +2,12 @@
 # Copyright (c) 2026, kaiwudb.kubernetes contributors
 """Runs the commands of the documentation as they are written, page by page in the order of the site. tests/unit/test_docs.py checks the rest."""
 
-from __future__ import annotations
-
 import re
 import subprocess
 import time
-from pathlib import Path
 
 import pytest
-from kindlab import IMAGE, REPO, UPGRADE_IMAGE, Place, workers
+from kindlab import IMAGE, REPO, UPGRADE_IMAGE, workers
 
 pytestmark = pytest.mark.thorough
 PAGES = re.findall(r"docs/en/(\S+\.md)", (REPO / "docs" / "mkdocs.yml").read_text(encoding="utf-8"))
@@ -33,7 +30,7 @@ ELSEWHERE = {
 }
 
 
-def adapt_to_lab(text: str, place: Place) -> str:
+def adapt_to_lab(text, place):
     """Replace the names in a text of the documentation with those of this cluster."""
     for pattern, ours in {
         r"kwdb/kwdb:3\.2\.1": IMAGE,
@@ -51,13 +48,13 @@ def adapt_to_lab(text: str, place: Place) -> str:
 
 
 @pytest.fixture(scope="module")
-def desk(tmp_path_factory: pytest.TempPathFactory) -> Path:
+def desk(tmp_path_factory):
     """Return the directory of the reader's files."""
     return tmp_path_factory.mktemp("desk")
 
 
 @pytest.mark.parametrize("page", [page for page in PAGES if page not in ELSEWHERE])
-def test_every_command_of_a_documentation_page_succeeds(page: str, place: Place, desk: Path) -> None:
+def test_every_command_of_a_documentation_page_succeeds(page, place, desk):
     for language, title, block in BLOCK.findall((REPO / "docs" / "en" / page).read_text(encoding="utf-8")):
         if language != "bash":
             if title:

@@ -7,23 +7,19 @@ own uses hostPath). The tests add this, as provisioners of local disks do; other
 with an empty directory.
 """
 
-from __future__ import annotations
-
 import json
 import shutil
-from collections.abc import Iterable, Iterator
 from contextlib import contextmanager
-from typing import Any
 
 import pytest
-from kindlab import Place, default_class, kubectl, node_of, on_node, store_identity_of, until
+from kindlab import default_class, kubectl, node_of, on_node, store_identity_of, until
 
 NAME, LAST = "kw", 3
 REPLACE = "kaiwudb.kubernetes.kaiwudb_node_replace"
 ROWS = 100
 OUT = {"replicas": "4", "operations": ["scale_out"]}
 # Kubernetes node and directory of every volume that a test has read, for the cleanup.
-LEFT: set[tuple[str, str]] = set()
+LEFT = set()
 Volumes = dict[str, tuple[str, str]]  # Kubernetes node and directory, by the volume's name
 
 pytestmark = pytest.mark.skipif(
@@ -32,7 +28,7 @@ pytestmark = pytest.mark.skipif(
 
 
 @pytest.fixture(scope="module")
-def four_nodes(place: Place) -> Iterator[None]:
+def four_nodes(place):
     """Create a cluster of four nodes with rows, on the default storage class."""
     if default_class() is None:
         pytest.skip("this Kubernetes cluster has no default storage class")
@@ -49,11 +45,11 @@ def four_nodes(place: Place) -> Iterator[None]:
             on_node(node, "rm", "-rf", path, check=False)
 
 
-def read_claim(place: Place, ordinal: int = LAST) -> Any:
+def read_claim(place, ordinal=LAST):
     return place.get("persistentvolumeclaim", f"datadir-{NAME}-{ordinal}")
 
 
-def volumes_of(place: Place) -> Volumes:
+def volumes_of(place):
     """Return the volumes of all pods, by ordinal. If a volume is not bound to its Kubernetes node, bind it."""
     found = {}
     for ordinal, (_name, pod) in enumerate(sorted(place.pods(NAME).items())):
@@ -69,12 +65,12 @@ def volumes_of(place: Place) -> Volumes:
     return found
 
 
-def await_deleted_volumes(place: Place, volumes: Iterable[str]) -> None:
+def await_deleted_volumes(place, volumes):
     """Wait until the storage class has deleted the volumes."""
     until("the volumes are gone", lambda: not any(place.get("persistentvolume", name) for name in volumes))
 
 
-def assert_policy_applied(place: Place, volumes: Volumes, policy: str, cluster_id: str) -> None:
+def assert_policy_applied(place, volumes, policy, cluster_id):
     """Check that volumes and data were treated as the policy says."""
     inside = {name: on_node(node, "ls", "-A", path, check=False) for name, (node, path) in volumes.items()}
     if policy != "archive":
@@ -89,7 +85,7 @@ def assert_policy_applied(place: Place, volumes: Volumes, policy: str, cluster_i
 
 
 @contextmanager
-def delete_volumes_afterwards(volumes: Iterable[str]) -> Iterator[None]:
+def delete_volumes_afterwards(volumes):
     """Let the storage class delete the volumes at the end, whatever a policy has changed."""
     try:
         yield
@@ -99,24 +95,24 @@ def delete_volumes_afterwards(volumes: Iterable[str]) -> Iterator[None]:
             kubectl("patch", "persistentvolume", name, delete, check=False)
 
 
-def assert_all_rows_exist(place: Place) -> None:
+def assert_all_rows_exist(place):
     counted = place.sql(NAME, "SELECT count(*), sum(id) FROM bank.accounts").splitlines()[1]
     assert counted == f"{ROWS},{sum(range(ROWS))}"
 
 
-def scale_in(place: Place, policy: str) -> None:
+def scale_in(place, policy):
     how = {"replicas": "3", "operations": ["scale_in"], "volumes": policy}
     place.await_gates(NAME, **how)
     assert place.good(NAME, **how).steps == [f"scale_in/{NAME}-{LAST}"]
 
 
-def remove_cluster(place: Place, policy: str) -> None:
+def remove_cluster(place, policy):
     place.good(NAME, state="absent", confirm=NAME, deletion_protection="false", volumes=policy)
     assert place.get("statefulset", NAME) is None and place.pods(NAME) == {}
 
 
 @contextmanager
-def broken_disk(node: str, path: str) -> Iterator[None]:
+def broken_disk(node, path):
     """Simulate a failed disk: the directory is read-only and empty."""
     on_node(node, "mount", "-t", "tmpfs", "-o", "ro", "tmpfs", path)
     try:
@@ -125,13 +121,11 @@ def broken_disk(node: str, path: str) -> Iterator[None]:
         on_node(node, "umount", "--lazy", path)
 
 
-def test_run_without_changes_writes_nothing(four_nodes: None, place: Place) -> None:
+def test_run_without_changes_writes_nothing(four_nodes, place):
     assert place.good(NAME).writes == []
 
 
-def test_scale_in_with_policy_retain_keeps_the_claim_and_blocks_the_next_scale_out(
-    four_nodes: None, place: Place
-) -> None:
+def test_scale_in_with_policy_retain_keeps_the_claim_and_blocks_the_next_scale_out(four_nodes, place):
     scale_in(place, "retain")
     assert read_claim(place)["metadata"]["annotations"]["kaiwudb.kubernetes/retired"]
     assert store_identity_of(read_claim(place))["node_id"] == place.node_id(NAME, LAST)
@@ -139,7 +133,7 @@ def test_scale_in_with_policy_retain_keeps_the_claim_and_blocks_the_next_scale_o
 
 
 @pytest.mark.thorough
-def test_scale_out_with_policy_wipe_replaces_a_retained_claim(four_nodes: None, place: Place) -> None:
+def test_scale_out_with_policy_wipe_replaces_a_retained_claim(four_nodes, place):
     old, before = place.node_id(NAME, LAST), read_claim(place)["metadata"]["uid"]
     assert place.good(NAME, **OUT, volumes="wipe").steps == [f"drop/{NAME}-{LAST}", f"scale_out/{NAME}-{LAST}"]
     assert read_claim(place)["metadata"]["uid"] != before and place.node_id(NAME, LAST) > old
@@ -147,9 +141,7 @@ def test_scale_out_with_policy_wipe_replaces_a_retained_claim(four_nodes: None, 
 
 @pytest.mark.thorough
 @pytest.mark.parametrize("policy", ["archive", "wipe", "delete"])
-def test_scale_in_applies_the_volume_policy_and_scale_out_uses_a_new_volume(
-    four_nodes: None, place: Place, policy: str
-) -> None:
+def test_scale_in_applies_the_volume_policy_and_scale_out_uses_a_new_volume(four_nodes, place, policy):
     old, (name, where) = place.node_id(NAME, LAST), list(volumes_of(place).items())[LAST]
     with delete_volumes_afterwards([name]):
         scale_in(place, policy)
@@ -161,7 +153,7 @@ def test_scale_in_applies_the_volume_policy_and_scale_out_uses_a_new_volume(
 
 
 @pytest.mark.thorough
-def test_node_with_a_lost_disk_gets_a_new_volume(four_nodes: None, place: Place) -> None:
+def test_node_with_a_lost_disk_gets_a_new_volume(four_nodes, place):
     before, (name, (node, path)) = place.node_id(NAME, 2), list(volumes_of(place).items())[2]
     with broken_disk(node, path):
         place.kubectl("delete", "pod", f"{NAME}-2", "--grace-period=1", "--wait=false")
@@ -177,9 +169,7 @@ def test_node_with_a_lost_disk_gets_a_new_volume(four_nodes: None, place: Place)
 
 
 @pytest.mark.thorough
-def test_larger_storage_size_replaces_the_volumes_if_the_storage_class_cannot_expand_them(
-    four_nodes: None, place: Place
-) -> None:
+def test_larger_storage_size_replaces_the_volumes_if_the_storage_class_cannot_expand_them(four_nodes, place):
     """Each node moves its data away and comes back on a larger, empty volume. This needs four nodes."""
     name = read_claim(place)["spec"]["storageClassName"]
     if json.loads(kubectl("get", "storageclass", name, "--output=json")).get("allowVolumeExpansion"):
@@ -197,7 +187,7 @@ def test_larger_storage_size_replaces_the_volumes_if_the_storage_class_cannot_ex
 
 
 @pytest.mark.thorough
-def test_cluster_is_created_again_from_retained_volumes_with_all_rows(four_nodes: None, place: Place) -> None:
+def test_cluster_is_created_again_from_retained_volumes_with_all_rows(four_nodes, place):
     volumes, cluster_id = volumes_of(place), place.journal(NAME)["cluster_id"]
     ids = [place.node_id(NAME, ordinal) for ordinal in range(len(volumes))]
     remove_cluster(place, "retain")
@@ -215,9 +205,7 @@ def test_cluster_is_created_again_from_retained_volumes_with_all_rows(four_nodes
 
 @pytest.mark.thorough
 @pytest.mark.parametrize("policy", ["archive", "wipe", "delete"])
-def test_cluster_removal_keeps_or_deletes_volumes_as_the_policy_says(
-    four_nodes: None, place: Place, policy: str
-) -> None:
+def test_cluster_removal_keeps_or_deletes_volumes_as_the_policy_says(four_nodes, place, policy):
     place.good(NAME)
     cluster_id, volumes = place.journal(NAME)["cluster_id"], volumes_of(place)
     with delete_volumes_afterwards(volumes):

@@ -8,15 +8,11 @@ of the volume; conditions, allocatedResourceStatuses and capacity of the claim. 
 collection are real, but no disk really grows.
 """
 
-from __future__ import annotations
-
 import threading
 import time
-from collections.abc import Iterator
-from typing import Any
 
 import pytest
-from kindlab import Place, default_class, kubectl
+from kindlab import default_class, kubectl
 
 NAME = "kw"
 CLAIMS = [f"datadir-{NAME}-{ordinal}" for ordinal in range(3)]
@@ -25,7 +21,7 @@ NO_ROOM = "rpc error: code = OutOfRange desc = no disk is that large"
 
 
 @pytest.fixture(scope="module")
-def three_nodes(place: Place) -> Iterator[None]:
+def three_nodes(place):
     """Create a cluster of three nodes on a new storage class."""
     found = default_class()
     if found is None:
@@ -48,22 +44,22 @@ class Resizer:
     whose file system grows only after a restart of their pod. `infeasible`: whether the driver refuses every size.
     """
 
-    def __init__(self, place: Place, *, pending: tuple[str, ...] = (), infeasible: bool = False) -> None:
+    def __init__(self, place, *, pending=(), infeasible=False):
         self.place, self.pending, self.infeasible = place, pending, infeasible
         self._over = threading.Event()
         self._thread = threading.Thread(target=self._resize_until_closed, daemon=True)
-        self.failed: list[BaseException] = []
+        self.failed = []
 
-    def __enter__(self) -> Resizer:
+    def __enter__(self):
         self._thread.start()
         return self
 
-    def __exit__(self, *_how: object) -> None:
+    def __exit__(self, *_how):
         self._over.set()
         self._thread.join(60)
         assert not self.failed, self.failed
 
-    def _resize_until_closed(self) -> None:
+    def _resize_until_closed(self):
         try:
             while not self._over.wait(0.5):
                 for name in CLAIMS:
@@ -71,7 +67,7 @@ class Resizer:
         except BaseException as error:  # raised again in the thread that waits
             self.failed.append(error)
 
-    def _resize_claim(self, name: str) -> None:
+    def _resize_claim(self, name):
         claim = self.place.get("persistentvolumeclaim", name)
         wanted = claim["spec"]["resources"]["requests"]["storage"]
         waits = claim["status"].get("allocatedResourceStatuses") == {"storage": "NodeResizePending"}
@@ -93,15 +89,15 @@ class Resizer:
                 name, {"conditions": [], "allocatedResourceStatuses": None, "capacity": {"storage": wanted}}
             )
 
-    def _set_condition(self, name: str, condition: str, phase: str, message: str = "") -> None:
+    def _set_condition(self, name, condition, phase, message=""):
         told = [{"type": condition, "status": "True", "message": message}]
         self._patch_status(name, {"conditions": told, "allocatedResourceStatuses": {"storage": phase}})
 
-    def _patch_status(self, name: str, status: dict[str, Any]) -> None:
+    def _patch_status(self, name, status):
         self.place.patch("persistentvolumeclaim", name, {"status": status}, "--subresource=status")
 
 
-def read_claim_sizes(place: Place) -> list[tuple[str, str]]:
+def read_claim_sizes(place):
     """Return the requested and the present size of each claim."""
     found = [place.get("persistentvolumeclaim", name) for name in CLAIMS]
     return [
@@ -109,13 +105,13 @@ def read_claim_sizes(place: Place) -> list[tuple[str, str]]:
     ]
 
 
-def read_template_size(place: Place) -> Any:
+def read_template_size(place):
     template = place.get("statefulset", NAME)["spec"]["volumeClaimTemplates"][0]
     return template["spec"]["resources"]["requests"]["storage"]
 
 
 @pytest.mark.thorough
-def test_all_claims_expand_together_without_a_pod_restart(three_nodes: None, place: Place) -> None:
+def test_all_claims_expand_together_without_a_pod_restart(three_nodes, place):
     uids, how = place.uids(NAME), {"storage_size": "2Gi", "operations": ["reconfigure"]}
     foreseen = place.good(NAME, check=True, **how)
     assert foreseen.steps == [f"template/{NAME}", EXPAND] and foreseen.writes == []
@@ -128,7 +124,7 @@ def test_all_claims_expand_together_without_a_pod_restart(three_nodes: None, pla
 
 
 @pytest.mark.thorough
-def test_expansion_that_exceeds_max_runtime_is_continued_by_the_next_run(three_nodes: None, place: Place) -> None:
+def test_expansion_that_exceeds_max_runtime_is_continued_by_the_next_run(three_nodes, place):
     """The first run ends after max_runtime. The next one continues without being given the size again."""
     place.defaults["storage_size"] = None
     uids = place.uids(NAME)
@@ -145,7 +141,7 @@ def test_expansion_that_exceeds_max_runtime_is_continued_by_the_next_run(three_n
 
 
 @pytest.mark.thorough
-def test_run_does_not_wait_for_a_file_system_that_grows_at_the_pod_restart(three_nodes: None, place: Place) -> None:
+def test_run_does_not_wait_for_a_file_system_that_grows_at_the_pod_restart(three_nodes, place):
     uids = place.uids(NAME)
     with Resizer(place, pending=(CLAIMS[1],)):
         done = place.good(NAME, storage_size="4Gi", operations=["reconfigure"])
@@ -156,7 +152,7 @@ def test_run_does_not_wait_for_a_file_system_that_grows_at_the_pod_restart(three
 
 
 @pytest.mark.thorough
-def test_size_that_the_storage_driver_refuses_fails_at_once(three_nodes: None, place: Place) -> None:
+def test_size_that_the_storage_driver_refuses_fails_at_once(three_nodes, place):
     """No pod restarts. If the storage has room later, the same run continues."""
     uids = place.uids(NAME)
     with Resizer(place, infeasible=True):

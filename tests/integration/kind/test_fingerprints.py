@@ -6,12 +6,10 @@ Each test continues where the last one ended: a cluster is removed, keeps its vo
 changed directories.
 """
 
-from __future__ import annotations
-
 import shutil
 
 import pytest
-from kindlab import FINGERPRINT, Place, kubectl, on_node, store_identity_of, until
+from kindlab import FINGERPRINT, kubectl, on_node, store_identity_of, until
 
 NAME = "kw"
 FILE = "kaiwudb.kubernetes.json"
@@ -22,17 +20,17 @@ pytestmark = pytest.mark.skipif(
 )
 
 
-def remove_cluster(place: Place, **how: str) -> None:
+def remove_cluster(place, **how):
     place.good(NAME, state="absent", confirm=NAME, deletion_protection="false", **how)
 
 
-def locate_volume(place: Place, ordinal: int) -> tuple[str, str]:
+def locate_volume(place, ordinal):
     """Return the Kubernetes node and the directory of a volume."""
     return place.kube_node_of_volume(NAME, ordinal), place.directory(NAME, ordinal)
 
 
 @pytest.fixture(scope="module")
-def removed_cluster_id(place: Place) -> str:
+def removed_cluster_id(place):
     """Create a cluster with a row, remove it with its volumes kept, and return its cluster ID."""
     place.good(NAME, replicas="3")
     place.sql(
@@ -46,7 +44,7 @@ def removed_cluster_id(place: Place) -> str:
     return cluster_id
 
 
-def test_kept_volume_is_not_bound_to_another_claim(removed_cluster_id: str, place: Place) -> None:
+def test_kept_volume_is_not_bound_to_another_claim(removed_cluster_id, place):
     """The volume is free, but other claims get it neither by its name nor by chance. They get an unreserved volume."""
     kept = f"{place.namespace}.{NAME}-0"
     asks = {"accessModes": ["ReadWriteOnce"], "storageClassName": "kaiwudb-local"}
@@ -67,7 +65,7 @@ def test_kept_volume_is_not_bound_to_another_claim(removed_cluster_id: str, plac
 
 
 @pytest.mark.thorough
-def test_volume_of_another_cluster_is_refused_with_its_cluster_id(removed_cluster_id: str, place: Place) -> None:
+def test_volume_of_another_cluster_is_refused_with_its_cluster_id(removed_cluster_id, place):
     name = f"{place.namespace}.{NAME}-1"
     mine = place.volume(NAME, 1)["metadata"]["annotations"][FINGERPRINT]
     kubectl(
@@ -78,7 +76,7 @@ def test_volume_of_another_cluster_is_refused_with_its_cluster_id(removed_cluste
     kubectl("annotate", "--overwrite", "persistentvolume", name, f"{FINGERPRINT}={mine}")
 
 
-def test_volume_directory_with_data_of_another_cluster_is_refused(removed_cluster_id: str, place: Place) -> None:
+def test_volume_directory_with_data_of_another_cluster_is_refused(removed_cluster_id, place):
     node, path = locate_volume(place, 2)
     mine = on_node(node, "cat", f"{path}/{FILE}")
     inside = on_node(node, "ls", "-A", path)
@@ -90,7 +88,7 @@ def test_volume_directory_with_data_of_another_cluster_is_refused(removed_cluste
     assert on_node(node, "cat", f"{path}/{FILE}") == mine
 
 
-def test_empty_or_missing_directory_of_a_kept_volume_is_refused(removed_cluster_id: str, place: Place) -> None:
+def test_empty_or_missing_directory_of_a_kept_volume_is_refused(removed_cluster_id, place):
     node, path = locate_volume(place, 2)
     on_node(node, "mv", path, f"{path}-aside")
     on_node(node, "mkdir", path)
@@ -101,7 +99,7 @@ def test_empty_or_missing_directory_of_a_kept_volume_is_refused(removed_cluster_
     on_node(node, "mv", f"{path}-aside", path)
 
 
-def test_cluster_is_created_again_from_kept_volumes_with_its_rows(removed_cluster_id: str, place: Place) -> None:
+def test_cluster_is_created_again_from_kept_volumes_with_its_rows(removed_cluster_id, place):
     place.good(NAME, replicas="3")
     assert place.journal(NAME)["cluster_id"] == removed_cluster_id
     assert place.sql(NAME, "SELECT id FROM bank.accounts").split() == ["id", "7"]

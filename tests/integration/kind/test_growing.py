@@ -5,19 +5,15 @@
 A plain run continues a killed one.
 """
 
-from __future__ import annotations
-
 import json
-from typing import Any
 
 import pytest
-from kindlab import Place
 
 NAME = "kw"
 pytestmark = pytest.mark.thorough  # each test continues where the last one ended
 
 
-def read_sizes(place: Place) -> list[tuple[str, str]]:
+def read_sizes(place):
     """Return for each pod the size that its claim requests and the size of its volume."""
     found = []
     for ordinal in range(3):
@@ -28,20 +24,20 @@ def read_sizes(place: Place) -> list[tuple[str, str]]:
     return found
 
 
-def read_template_size(place: Place) -> Any:
+def read_template_size(place):
     template = place.get("statefulset", NAME)["spec"]["volumeClaimTemplates"][0]
     return template["spec"]["resources"]["requests"]["storage"]
 
 
-def read_row_ids(place: Place) -> list[str]:
+def read_row_ids(place):
     return place.sql(NAME, "SELECT id FROM bank.accounts ORDER BY id").split()[1:]
 
 
-def read_volume_directories(place: Place) -> list[str]:
+def read_volume_directories(place):
     return [place.volume(NAME, ordinal)["spec"]["local"]["path"] for ordinal in range(3)]
 
 
-def test_enlarging_local_volumes_keeps_their_data_and_directories(place: Place) -> None:
+def test_enlarging_local_volumes_keeps_their_data_and_directories(place):
     place.good(NAME, replicas="3")
     place.sql(
         NAME,
@@ -68,12 +64,12 @@ def test_enlarging_local_volumes_keeps_their_data_and_directories(place: Place) 
     )
 
 
-def test_smaller_storage_size_is_refused(place: Place) -> None:
+def test_smaller_storage_size_is_refused(place):
     refused = place.run(NAME, storage_size="1Gi")
     assert refused.failed and "would shrink" in refused.msg and refused.writes == []
 
 
-def test_statefulset_missing_after_a_killed_resize_is_recreated_by_the_next_run(place: Place) -> None:
+def test_statefulset_missing_after_a_killed_resize_is_recreated_by_the_next_run(place):
     """This is the worst moment for a failure: the old StatefulSet is deleted, and the new one does not exist yet.
 
     The pods keep running.

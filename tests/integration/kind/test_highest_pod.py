@@ -5,13 +5,10 @@
 Each test continues where the last one ended.
 """
 
-from __future__ import annotations
-
 import shutil
-from collections.abc import Iterator
 
 import pytest
-from kindlab import IMAGE, UPGRADE_IMAGE, Place, kubectl, until
+from kindlab import IMAGE, UPGRADE_IMAGE, kubectl, until
 
 NAME = "kd"
 PODS = [f"{NAME}-{ordinal}" for ordinal in range(4)]
@@ -27,7 +24,7 @@ pytestmark = pytest.mark.skipif(
 
 
 @pytest.fixture(scope="module")
-def lost_node_id(place: Place) -> Iterator[int]:
+def lost_node_id(place):
     """Create a cluster of four nodes whose highest one has lost its disk, and yield the ID of that node."""
     place.good(NAME, replicas="4")
     place.await_full_replication(NAME)
@@ -35,7 +32,7 @@ def lost_node_id(place: Place) -> Iterator[int]:
 
 
 @pytest.mark.thorough
-def test_upgrade_restarts_no_live_pod_while_a_node_is_dead(lost_node_id: int, place: Place) -> None:
+def test_upgrade_restarts_no_live_pod_while_a_node_is_dead(lost_node_id, place):
     """The dead pod itself can be upgraded.
 
     The next one cannot, because a restart could stop the last replicas of some ranges.
@@ -52,7 +49,7 @@ def test_upgrade_restarts_no_live_pod_while_a_node_is_dead(lost_node_id: int, pl
 
 
 @pytest.mark.thorough
-def test_upgrade_continues_after_the_dead_node_is_decommissioned(lost_node_id: int, place: Place) -> None:
+def test_upgrade_continues_after_the_dead_node_is_decommissioned(lost_node_id, place):
     """The dead node was decommissioned, so the others can restart.
 
     This run and the next one still report that its pod is down.
@@ -70,14 +67,14 @@ def test_upgrade_continues_after_the_dead_node_is_decommissioned(lost_node_id: i
 
 
 @pytest.mark.thorough
-def test_upgrade_is_complete_after_the_dead_node_is_replaced(lost_node_id: int, place: Place) -> None:
+def test_upgrade_is_complete_after_the_dead_node_is_replaced(lost_node_id, place):
     """The pod gets a new disk on the same worker, because there is no other one."""
     place.good(NAME, module=REPLACE, node="3", kubernetes_node=place.kube_node_of_volume(NAME, 3))
     place.good(NAME, **UPGRADE)
     assert assert_highest_node_is_live(place) > lost_node_id and place.images(NAME) == [UPGRADE_IMAGE] * 4
 
 
-def assert_highest_node_is_live(place: Place) -> int:
+def assert_highest_node_is_live(place):
     """Check that the highest node is live and that nothing is left to do. Return its ID."""
     row = place.row_of(NAME, 3)
     assert (row["is_live"], row["is_decommissioning"]) == ("true", "false") and place.ready(NAME, 4)
@@ -86,7 +83,7 @@ def assert_highest_node_is_live(place: Place) -> int:
 
 
 @pytest.mark.thorough
-def test_pod_whose_volume_and_claim_are_being_deleted_is_not_restarted(lost_node_id: int, place: Place) -> None:
+def test_pod_whose_volume_and_claim_are_being_deleted_is_not_restarted(lost_node_id, place):
     """Volume and claim were deleted, but remain as long as the pod runs.
 
     A deletion cannot be undone, so the data must be moved.
@@ -103,7 +100,7 @@ def test_pod_whose_volume_and_claim_are_being_deleted_is_not_restarted(lost_node
 
 
 @pytest.mark.thorough
-def test_data_of_a_manually_decommissioned_node_is_not_reused(lost_node_id: int, place: Place) -> None:
+def test_data_of_a_manually_decommissioned_node_is_not_reused(lost_node_id, place):
     """The volume has no mark from the collection, so this relies only on the database's own status."""
     before = assert_highest_node_is_live(place)
     place.good(NAME, module=DECOMMISSION, node="3")

@@ -8,7 +8,7 @@ The message names the pod and the reason, with events and logs.
 from __future__ import annotations
 
 import time
-from collections.abc import Callable, Iterator
+from collections.abc import Callable
 from dataclasses import dataclass
 from datetime import datetime
 from typing import Any
@@ -32,14 +32,14 @@ OVERRIDES = {"spec": {
 }}  # fmt: skip
 
 
-def parse_timestamp(stamp: str) -> float:
+def parse_timestamp(stamp):
     return datetime.fromisoformat(stamp.replace("Z", "+00:00")).timestamp()
 
 
-def first_event_finder(*reasons: str) -> Callable[[Place, str], float]:
+def first_event_finder(*reasons):
     """Return a function that finds the time of the first event with one of these reasons, for the pods of a cluster."""
 
-    def find_first_event(place: Place, name: str) -> float:
+    def find_first_event(place, name):
         found = [
             item
             for item in place.get("events")
@@ -51,7 +51,7 @@ def first_event_finder(*reasons: str) -> Callable[[Place, str], float]:
     return find_first_event
 
 
-def read_first_exit_time(place: Place, name: str) -> float:
+def read_first_exit_time(place, name):
     ends = []
     for pod in place.pods(name).values():
         for status in pod["status"].get("containerStatuses", ()):
@@ -63,7 +63,7 @@ def read_first_exit_time(place: Place, name: str) -> float:
     return min(map(parse_timestamp, ends))
 
 
-def read_last_start_time(place: Place, name: str) -> float:
+def read_last_start_time(place, name):
     return max(
         parse_timestamp(pod["status"]["containerStatuses"][0]["state"]["running"]["startedAt"])
         for pod in place.pods(name).values()
@@ -98,14 +98,14 @@ CASES = {
 
 
 @pytest.fixture(scope="module")
-def refusing(place: Place) -> None:
+def refusing(place):
     place.create(
         {"apiVersion": "v1", "kind": "ConfigMap", "metadata": {"name": "refusing"}, "data": {"kwbase": SCRIPT}}
     )
 
 
 @pytest.fixture(scope="module")
-def idle() -> Iterator[None]:
+def idle():
     body = {"apiVersion": "storage.k8s.io/v1", "kind": "StorageClass", "metadata": {"name": IDLE}}
     kubectl("create", "--filename=-", stdin=body | {"provisioner": "example.com/idle"})
     yield
@@ -119,9 +119,7 @@ TWINS = ("image-of-volume", "crash", "directory")
 @pytest.mark.parametrize(
     "name", [pytest.param(name, marks=[pytest.mark.thorough] if name in TWINS else []) for name in CASES]
 )
-def test_wait_that_cannot_succeed_fails_within_20_seconds_and_names_the_cause(
-    place: Place, refusing: None, idle: None, name: str
-) -> None:
+def test_wait_that_cannot_succeed_fails_within_20_seconds_and_names_the_cause(place, refusing, idle, name):
     case = CASES[name]
     if case.volumes_first:
         place.good(name, module=VOLUMES)
@@ -142,7 +140,7 @@ def test_wait_that_cannot_succeed_fails_within_20_seconds_and_names_the_cause(
         assert evidence["log"], "the container ran, so it has last words"
 
 
-def test_deploy_that_failed_on_a_wrong_image_succeeds_with_the_corrected_one(place: Place) -> None:
+def test_deploy_that_failed_on_a_wrong_image_succeeds_with_the_corrected_one(place):
     """The cluster whose image could not be pulled above is now created with a valid image."""
     result = place.good("image", operations=["create", "initialize"])
     assert result.data["cluster"]["nodes_live"] == 3

@@ -2,20 +2,17 @@
 # Copyright (c) 2026, kaiwudb.kubernetes contributors
 """The pages in a real browser: the page of the playbook ui, while a cluster is upgraded under load and a pod is killed, and then the saved report."""
 
-from __future__ import annotations
-
 import json
 import os
 import re
 import subprocess
 import time
-from collections.abc import Callable, Iterator
 from contextlib import contextmanager
 from pathlib import Path
 
 import pytest
-from browser import Browser, Tab
-from kindlab import UPGRADE_IMAGE, Place, is_ready, until
+from browser import Browser
+from kindlab import UPGRADE_IMAGE, is_ready, until
 
 from workload import Options, Workload
 
@@ -28,7 +25,7 @@ PICTURES = (
 
 
 @contextmanager
-def serve_live_page(place: Place) -> Iterator[str]:
+def serve_live_page(place):
     """Run the playbook ui, and yield the address that it prints."""
     inventory = place.inventory({NAME: {}}, kaiwudb_namespace=place.namespace)
     playbook = Path(place.python()).with_name("ansible-playbook")
@@ -47,7 +44,7 @@ def serve_live_page(place: Place) -> Iterator[str]:
             process.terminate()
 
 
-def read_shown_health(tab: Tab) -> dict[str, bool]:
+def read_shown_health(tab):
     """Return for each pod whether the page's table of nodes shows it as healthy."""
     rows = tab.value(
         "Object.fromEntries([...document.querySelectorAll('main tr')].filter(row => row.querySelector('.sign'))"
@@ -56,7 +53,7 @@ def read_shown_health(tab: Tab) -> dict[str, bool]:
     return {pod: state for pod, state in (rows or {}).items() if pod in PODS}
 
 
-def read_chart_value(tab: Tab, name: str) -> float:
+def read_chart_value(tab, name):
     """Return the newest value of one of the page's charts."""
     text = tab.value(
         f"[...document.querySelectorAll('figure')].find(one => one.innerText.startsWith({name!r}))?.querySelector('strong').innerText"
@@ -64,7 +61,7 @@ def read_chart_value(tab: Tab, name: str) -> float:
     return float(re.sub(r"[^\d.]", "", str(text)) or "nan")
 
 
-def measure_page_lag(happens: Callable[[], bool], seen: Callable[[], bool]) -> float:
+def measure_page_lag(happens, seen):
     """Return the seconds between an event and its appearance on the page."""
     while not happens():
         time.sleep(0.05)
@@ -73,22 +70,22 @@ def measure_page_lag(happens: Callable[[], bool], seen: Callable[[], bool]) -> f
     return time.monotonic() - began
 
 
-def is_pod_ready(place: Place, pod: str) -> bool:
+def is_pod_ready(place, pod):
     return is_ready(place.pods(NAME).get(pod, {}))
 
 
-def is_node_live(place: Place, pod: str) -> bool:
+def is_node_live(place, pod):
     """Return whether both Kubernetes and the database consider the pod live."""
     return is_pod_ready(place, pod) and place.row_of(NAME, int(pod[-1])).get("is_live") == "true"
 
 
-def read_statement_count(place: Place) -> tuple[float, float]:
+def read_statement_count(place):
     """Return the number of statements that all nodes have executed, from their metrics, and the time."""
     texts = (place.exec(pod, "wget", "-qO-", "http://127.0.0.1:8080/_status/vars") for pod in PODS)
     return sum(float(re.search(r"^sql_query_count (\S+)", text, re.M)[1]) for text in texts), time.monotonic()  # type: ignore[index]
 
 
-def read_database_state(place: Place) -> dict[str, object]:
+def read_database_state(place):
     """Return what the database says: ID, version and replicas of each pod's node, and the number of ranges."""
     rows = {row["address"].split(".")[0]: row for row in place.node_rows(NAME)}
     nodes = {
@@ -97,7 +94,7 @@ def read_database_state(place: Place) -> dict[str, object]:
     return {**nodes, "ranges": place.sql(NAME, "SELECT count(*) FROM kwdb_internal.ranges_no_leases").split()[-1]}
 
 
-def read_page_state(tab: Tab) -> dict[str, object]:
+def read_page_state(tab):
     """Return the same values as read_database_state(), from the page."""
     text = tab.text()
     found = {pod: re.search(rf"{pod}\s+(\d+)\s+\S+\s+(?:\S+\s+)?V?([\d.]+)\s+(\d+)\s", text) for pod in PODS}
@@ -105,7 +102,7 @@ def read_page_state(tab: Tab) -> dict[str, object]:
     return {**{pod: match and match.groups() for pod, match in found.items()}, "ranges": ranges and ranges[1]}
 
 
-def assert_page_matches_database(place: Place, tab: Tab) -> None:
+def assert_page_matches_database(place, tab):
     """Check that the page shows the same nodes, replicas, versions, ranges and statement rate as the database."""
     wanted, told = read_database_state(place), read_page_state(tab)
     end = time.monotonic() + 60
@@ -121,7 +118,7 @@ def assert_page_matches_database(place: Place, tab: Tab) -> None:
 
 
 @pytest.mark.thorough
-def test_live_page_shows_an_upgrade_and_a_killed_pod(place: Place) -> None:
+def test_live_page_shows_an_upgrade_and_a_killed_pod(place):
     place.good(NAME, replicas="3", service_type="NodePort")
     load = Workload(Options(place.addresses(f"{NAME}-public"), connections=2, tables=4, rate=RATE))
     load.start()
@@ -166,7 +163,7 @@ def test_live_page_shows_an_upgrade_and_a_killed_pod(place: Place) -> None:
 
 
 @pytest.mark.thorough
-def test_saved_report_shows_the_journal_and_fits_desktop_and_phone_screens(place: Place) -> None:
+def test_saved_report_shows_the_journal_and_fits_desktop_and_phone_screens(place):
     for end in ("html", "json"):
         wanted = {"content": "report", "dest": str(place.home / f"report.{end}")}
         place.good(NAME, module="kaiwudb.kubernetes.kaiwudb_support_bundle", **wanted)

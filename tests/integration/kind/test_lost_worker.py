@@ -5,16 +5,13 @@
 A Kubernetes node is lost by stopping its container.
 """
 
-from __future__ import annotations
-
 import os
 import shutil
 import subprocess
-from collections.abc import Iterator
 from contextlib import contextmanager
 
 import pytest
-from kindlab import Place, is_ready, kubectl, on_node, read, start_worker, until
+from kindlab import is_ready, kubectl, on_node, read, start_worker, until
 from lostnodes import NAME, assert_all_rows_exist, assert_node_was_replaced, expect_refused_replacement, replace_node
 
 pytestmark = [
@@ -26,12 +23,12 @@ pytestmark = [
 
 
 @pytest.fixture
-def place(bank: Place) -> Place:
+def place(bank):
     return bank
 
 
 @contextmanager
-def stopped_worker(worker: str) -> Iterator[None]:
+def stopped_worker(worker):
     """Stop the worker, and wait until Kubernetes has noticed. Start it again afterwards."""
     subprocess.run(["docker", "stop", "-t", "1", worker], check=True, capture_output=True, timeout=60)
     try:
@@ -42,7 +39,7 @@ def stopped_worker(worker: str) -> Iterator[None]:
 
 
 @contextmanager
-def renamed_worker(worker: str) -> Iterator[None]:
+def renamed_worker(worker):
     """Change the worker's hostname label, as after a new installation.
 
     It still runs pods, but not those whose volume is bound to the old name.
@@ -56,7 +53,7 @@ def renamed_worker(worker: str) -> Iterator[None]:
 
 
 @pytest.mark.thorough
-def test_node_on_a_stopped_machine_is_replaced_only_if_confirmed_as_lost(place: Place) -> None:
+def test_node_on_a_stopped_machine_is_replaced_only_if_confirmed_as_lost(place):
     before, where = place.node_id(NAME, 2), place.kube_node_of_volume(NAME, 2)
     with stopped_worker(where):
         word = expect_refused_replacement(place, "process_ended", 2)
@@ -69,7 +66,7 @@ def test_node_on_a_stopped_machine_is_replaced_only_if_confirmed_as_lost(place: 
 
 
 @pytest.mark.thorough
-def test_node_on_a_deleted_kubernetes_node_is_replaced_without_confirmation(place: Place) -> None:
+def test_node_on_a_deleted_kubernetes_node_is_replaced_without_confirmation(place):
     before, where = place.node_id(NAME, 2), place.kube_node_of_volume(NAME, 2)
     with stopped_worker(where):
         kubectl("delete", "node", where)
@@ -82,7 +79,7 @@ def test_node_on_a_deleted_kubernetes_node_is_replaced_without_confirmation(plac
     assert_node_was_replaced(place, 2, before)
 
 
-def test_pod_whose_kubernetes_node_was_renamed_is_replaced(place: Place) -> None:
+def test_pod_whose_kubernetes_node_was_renamed_is_replaced(place):
     before, where, pod = place.node_id(NAME, 2), place.kube_node_of_volume(NAME, 2), f"{NAME}-2"
     with renamed_worker(where):
         place.kubectl("delete", "pod", pod, "--grace-period=1")

@@ -6,12 +6,10 @@ From Kubernetes 1.37 on, the StatefulSet controller restarts no pod as long as a
 higher ordinal mattered.
 """
 
-from __future__ import annotations
-
 import shutil
 
 import pytest
-from kindlab import UPGRADE_IMAGE, Place
+from kindlab import UPGRADE_IMAGE
 
 NAME = "kl"
 DOWN = f"{NAME}-1"
@@ -23,7 +21,7 @@ pytestmark = [
 ]
 
 
-def test_upgrade_restarts_the_other_pods_and_then_fails_if_one_is_down(place: Place) -> None:
+def test_upgrade_restarts_the_other_pods_and_then_fails_if_one_is_down(place):
     place.good(NAME, replicas="4")
     place.await_full_replication(NAME)
     lost = place.lose_disk(NAME, 1)

@@ -7,14 +7,10 @@ Each test continues where the last one ended, on a cluster of three nodes. At th
 whatever has failed.
 """
 
-from __future__ import annotations
-
 import os
-from collections.abc import Iterator
-from typing import Any
 
 import pytest
-from kindlab import Place, Result, kubectl, read, until, workers
+from kindlab import kubectl, read, until, workers
 from lostnodes import NAME, REPLACE
 
 from workload import Options, Workload
@@ -29,33 +25,33 @@ pytestmark = pytest.mark.skipif(
 
 
 @pytest.fixture(scope="module")
-def place(bank: Place) -> Iterator[Place]:
+def place(bank):
     yield bank
     for worker in workers():
         kubectl("uncordon", worker, check=False)
 
 
-def drain(place: Place, worker: str, **how: Any) -> Result:
+def drain(place, worker, **how):
     return place.good(NAME, module=MAINTENANCE, kubernetes_node=worker, state="drained", **{**QUICK, **how})
 
 
-def end_maintenance(place: Place, worker: str) -> Result:
+def end_maintenance(place, worker):
     return place.good(NAME, module=MAINTENANCE, kubernetes_node=worker, state="ready")
 
 
-def is_cordoned(worker: str) -> bool:
+def is_cordoned(worker):
     return bool(read(f"/api/v1/nodes/{worker}")["spec"].get("unschedulable"))
 
 
-def read_store_dead_setting(place: Place, ordinal: int = 0) -> str:
+def read_store_dead_setting(place, ordinal=0):
     return place.sql(NAME, f"SHOW CLUSTER SETTING {SETTING}", ordinal).split()[-1]
 
 
-def pods_on(place: Place, worker: str) -> list[str]:
+def pods_on(place, worker):
     return [name for name, pod in place.pods(NAME).items() if pod["spec"].get("nodeName") == worker]
 
 
-def assert_maintenance_is_over(place: Place) -> None:
+def assert_maintenance_is_over(place):
     """Check that all pods are ready, no setting is raised, no worker is cordoned, and a plain run has nothing to do."""
     assert place.ready(NAME, 3) and read_store_dead_setting(place) == "00:30:00"
     assert not [worker for worker in workers() if is_cordoned(worker)]
@@ -63,7 +59,7 @@ def assert_maintenance_is_over(place: Place) -> None:
     assert place.good(NAME).writes == []
 
 
-def test_kubernetes_node_is_drained_and_made_ready_again(place: Place) -> None:
+def test_kubernetes_node_is_drained_and_made_ready_again(place):
     worker = place.kube_node_of_volume(NAME, 2)
     planned = place.run(NAME, module=MAINTENANCE, kubernetes_node=worker, state="drained", check=True, **QUICK)
     assert planned.writes == [] and planned.steps == [f"extend/{worker}", f"cordon/{worker}", f"evict/{NAME}-2"]
@@ -87,7 +83,7 @@ def test_kubernetes_node_is_drained_and_made_ready_again(place: Place) -> None:
 
 
 @pytest.mark.thorough
-def test_all_kubernetes_nodes_are_drained_in_turn_without_lost_rows(place: Place) -> None:
+def test_all_kubernetes_nodes_are_drained_in_turn_without_lost_rows(place):
     """A workload runs meanwhile. No statement may fail twice, and no row may be lost."""
     before = [node_id["id"] for node_id in place.node_rows(NAME)]
     load = Workload(Options(place.addresses(f"{NAME}-public")))
@@ -104,7 +100,7 @@ def test_all_kubernetes_nodes_are_drained_in_turn_without_lost_rows(place: Place
     assert_maintenance_is_over(place)
 
 
-def test_second_kubernetes_node_cannot_be_drained_at_the_same_time(place: Place) -> None:
+def test_second_kubernetes_node_cannot_be_drained_at_the_same_time(place):
     first, second = place.kube_node_of_volume(NAME, 2), place.kube_node_of_volume(NAME, 1)
     drain(place, first)
     until("the engine sees that it is away", lambda: place.row_of(NAME, 2)["is_live"] == "false")
@@ -115,14 +111,14 @@ def test_second_kubernetes_node_cannot_be_drained_at_the_same_time(place: Place)
 
 
 @pytest.mark.thorough
-def test_drain_waits_for_the_pod_disruption_budget(place: Place) -> None:
+def test_drain_waits_for_the_pod_disruption_budget(place):
     """A second budget for the same pods would be an error, so the cluster's own budget is set to 0 for a while."""
     worker, budget = place.kube_node_of_volume(NAME, 2), f"{NAME}-budget"
 
-    def set_max_unavailable(count: int) -> None:
+    def set_max_unavailable(count):
         place.patch("poddisruptionbudget", budget, {"spec": {"maxUnavailable": count}})
 
-    def count_allowed_disruptions() -> int:
+    def count_allowed_disruptions():
         return int(place.get("poddisruptionbudget", budget)["status"]["disruptionsAllowed"])
 
     set_max_unavailable(0)
@@ -141,7 +137,7 @@ def test_drain_waits_for_the_pod_disruption_budget(place: Place) -> None:
     assert_maintenance_is_over(place)
 
 
-def test_kubernetes_node_cordoned_by_somebody_else_is_not_uncordoned(place: Place) -> None:
+def test_kubernetes_node_cordoned_by_somebody_else_is_not_uncordoned(place):
     worker = place.kube_node_of_volume(NAME, 2)
     kubectl("cordon", worker)
     assert drain(place, worker).steps == [f"extend/{worker}", f"evict/{NAME}-2"]
@@ -152,7 +148,7 @@ def test_kubernetes_node_cordoned_by_somebody_else_is_not_uncordoned(place: Plac
     assert_maintenance_is_over(place)
 
 
-def test_time_until_store_dead_is_restored_after_a_killed_drain(place: Place) -> None:
+def test_time_until_store_dead_is_restored_after_a_killed_drain(place):
     worker = place.kube_node_of_volume(NAME, 2)
     how = {"module": MAINTENANCE, "kubernetes_node": worker, "state": "drained", **QUICK}
     place.kill_when(NAME, "the window is open", lambda: place.journal(NAME).get("window"), **how)
@@ -160,7 +156,7 @@ def test_time_until_store_dead_is_restored_after_a_killed_drain(place: Place) ->
     assert_maintenance_is_over(place)
 
 
-def test_deploy_restores_time_until_store_dead_after_a_manual_uncordon(place: Place) -> None:
+def test_deploy_restores_time_until_store_dead_after_a_manual_uncordon(place):
     """Simulates a run that was killed before it restored the setting: the worker is uncordoned by hand."""
     worker = place.kube_node_of_volume(NAME, 2)
     drain(place, worker)

@@ -7,19 +7,16 @@ Helm chart, and the one that the Prometheus Operator generates from a PodMonitor
 Debian's Prometheus has no discovery of pods, so the test lists them, with the labels from Prometheus' documentation.
 """
 
-from __future__ import annotations
-
 import base64
 import re
 import shutil
-from collections.abc import Iterator
 from pathlib import Path
 from typing import Any
 
 import pytest
 import yaml
 from custom_kinds import PROMETHEUS_OPERATOR, custom_kinds
-from kindlab import Place, kubectl, until
+from kindlab import kubectl, until
 
 from monitoring.prometheus import Prometheus, monitoring
 
@@ -28,15 +25,15 @@ NAME = "kw"
 Rule = dict[str, Any]
 
 
-def meta_label_name(name: str) -> str:
+def meta_label_name(name):
     return "__meta_kubernetes_" + re.sub(r"[^a-zA-Z0-9]", "_", name)
 
 
-def build_meta_labels(prefix: str, values: dict[str, str] | None) -> dict[str, str]:
+def build_meta_labels(prefix, values):
     return {meta_label_name(f"{prefix}_{name}"): value for name, value in (values or {}).items()}
 
 
-def discover_targets(place: Place, way: str) -> list[dict[str, Any]]:
+def discover_targets(place, way):
     """Return the targets that Prometheus would discover: each port of each pod (role pod), or these for each Service (role endpoints)."""
     services = [{}] if way == "pod_monitor" else [item["metadata"] for item in place.get("service")]
     return [
@@ -57,7 +54,7 @@ def discover_targets(place: Place, way: str) -> list[dict[str, Any]]:
     ]
 
 
-def build_annotation_rules() -> list[Rule]:
+def build_annotation_rules():
     """Return the rules of the Helm chart's job kubernetes-service-endpoints that use our annotations."""
     scrape, port, path = (meta_label_name(f"service_annotation_{name}") for name in monitoring.ANNOTATIONS)
     return [
@@ -74,7 +71,7 @@ def build_annotation_rules() -> list[Rule]:
     ]
 
 
-def build_pod_monitor_rules(monitor: dict[str, Any]) -> list[Rule]:
+def build_pod_monitor_rules(monitor):
     """Return the rules that the Prometheus Operator generates from the PodMonitor."""
     spec = monitor["spec"]
     (endpoint,) = spec["podMetricsEndpoints"]
@@ -103,7 +100,7 @@ def build_pod_monitor_rules(monitor: dict[str, Any]) -> list[Rule]:
     ]
 
 
-def build_scrape_job(directory: Path, targets: list[dict[str, Any]], rules: list[Rule]) -> dict[str, Any]:
+def build_scrape_job(directory, targets, rules):
     """Return the scrape job. Its last rules send the requests through the API server."""
     admin = yaml.safe_load(kubectl("config", "view", "--raw", "--minify", "--flatten", "--output=yaml"))
     cluster, user = admin["clusters"][0]["cluster"], admin["users"][0]["user"]
@@ -137,7 +134,7 @@ def build_scrape_job(directory: Path, targets: list[dict[str, Any]], rules: list
 
 
 @pytest.fixture(scope="module")
-def operator(kind_cluster: None) -> Iterator[None]:
+def operator(kind_cluster):
     """Install the kinds of the Prometheus Operator for this module."""
     if not shutil.which("prometheus"):
         pytest.skip("needs the program prometheus")
@@ -148,9 +145,7 @@ def operator(kind_cluster: None) -> Iterator[None]:
 
 
 @pytest.mark.parametrize("way", ["annotations", "pod_monitor"])
-def test_prometheus_scrapes_every_database_node_once_monitoring_is_enabled(
-    operator: None, place: Place, tmp_path: Path, way: str
-) -> None:
+def test_prometheus_scrapes_every_database_node_once_monitoring_is_enabled(operator, place, tmp_path, way):
     place.good(NAME)
     before = place.uids(NAME)
     place.good(NAME, monitoring=way)

@@ -6,8 +6,6 @@ Each secret contains a unique word. Successful and failing runs use them with An
 searches everything that others could read for these words and their base64 forms.
 """
 
-from __future__ import annotations
-
 import base64
 import json
 import re
@@ -15,11 +13,9 @@ import secrets
 import subprocess
 import threading
 from pathlib import Path
-from typing import Any
 
 import pytest
 import yaml
-from kindlab import Place
 
 NAME = "quiet"
 HIDDEN = ("PRIVATE KEY-----",)  # no private key may appear, not even a generated one
@@ -54,7 +50,7 @@ TASKS = """
 """
 
 
-def create_ca(home: Path) -> tuple[str, str]:
+def create_ca(home):
     """Return the certificate and the key of a new CA."""
     files = [home / "ca.crt", home / "ca.key"]
     subprocess.run(
@@ -68,7 +64,7 @@ def create_ca(home: Path) -> tuple[str, str]:
     return texts
 
 
-def searchable_forms(word: str) -> set[str]:
+def searchable_forms(word):
     """Return the word, and the parts of its base64 form that do not depend on the text around it."""
     found = {word}
     for before in range(3):
@@ -80,12 +76,12 @@ def searchable_forms(word: str) -> set[str]:
 class Processes(threading.Thread):
     """The command lines of all processes on this machine: those of Ansible and, with kind, those of the pods."""
 
-    def __init__(self) -> None:
+    def __init__(self):
         super().__init__(daemon=True)
-        self.seen: set[str] = set()
+        self.seen = set()
         self.over = threading.Event()
 
-    def run(self) -> None:
+    def run(self):
         while not self.over.wait(0.1):
             for file in Path("/proc").glob("[0-9]*/cmdline"):
                 try:
@@ -101,9 +97,9 @@ class Walk:
     their origin.
     """
 
-    def __init__(self, place: Place, home: Path, way: str, **options: Any) -> None:
+    def __init__(self, place, home, way, **options):
         self.place, self.home = place, home
-        self.found: dict[str, str] = {}
+        self.found = {}
         self.name = f"{NAME}-{way}"
         kinds = ("user", "kept", "module", "argument", "setting", "wrong", "token", "client_key", "ca_key", "typo")
         self.words = {kind: f"canary-{kind}-{secrets.token_hex(6)}" for kind in kinds}
@@ -132,7 +128,7 @@ class Walk:
             good["kaiwudb_python"] = str(home / "python")
         user = {"name": "report", "password": self.words["wrong"]}
         # Each of these fails in a different place.
-        wrong: dict[str, dict[str, Any]] = {
+        wrong = {
             "replicas": {"replicas": "two"},
             "key-of-user": {"users": [{"name": "report", "pasword": self.words["typo"]}]},
             "text-for-users": {"users": f"report:{self.words['typo']}"},
@@ -165,7 +161,7 @@ class Walk:
         self.inventory.chmod(0o600)
         self.mistakes = sorted(mistakes)
 
-    def play(self, playbook: str | Path, limit: str, *more: str, fails: bool = False) -> str:
+    def play(self, playbook, limit, *more, fails=False):
         """Run a playbook with the highest verbosity, and return its output."""
         argv = [
             Path(self.place.python()).with_name("ansible-playbook"), "-i", self.inventory, playbook, f"--limit={limit}", "-vvvv", "--diff", *more
@@ -187,7 +183,7 @@ class Walk:
         assert bool(done.returncode) is fails, re.sub(r"(?m)^<.*\n", "", text)[-6000:]
         return text
 
-    def objects(self) -> None:
+    def objects(self):
         """Collect all objects of the namespace except Secrets, and the logs of the pods."""
         kinds = "statefulsets,controllerrevisions,pods,configmaps,services,events,leases,persistentvolumeclaims,networkpolicies,serviceaccounts"
         self.found["objects"] = self.place.kubectl("get", kinds, "--output=json", "--show-managed-fields")
@@ -197,14 +193,14 @@ class Walk:
             # The database itself logs every changed setting with its value (docs/en/users-and-databases.md).
             self.found[f"log of {pod}"] = re.sub(r".*set_cluster_setting.*", "", said)
 
-    def files(self) -> None:
+    def files(self):
         """Collect the files that Ansible and the modules have left in temporary directories."""
         for top in (self.home / "tmp", self.home / "ansible", self.place.home / "ansible"):
             for file in top.rglob("*"):
                 if file.is_file():
                     self.found[str(file)] = file.read_text(errors="replace")
 
-    def leaks(self) -> list[str]:
+    def leaks(self):
         """Return each secret that was found, with its place and the text around it."""
         said = []
         for secret in (*self.secrets, *HIDDEN):
@@ -223,9 +219,7 @@ class Walk:
         pytest.param("modules", {}, marks=pytest.mark.thorough),
     ],
 )
-def test_secrets_appear_only_in_kubernetes_secrets_and_the_database(
-    place: Place, tmp_path: Path, way: str, options: dict[str, str]
-) -> None:
+def test_secrets_appear_only_in_kubernetes_secrets_and_the_database(place, tmp_path, way, options):
     walk = Walk(place, tmp_path, way, **options)
     kept = {"metadata": {"name": "kept"}, "stringData": {"password": walk.words["kept"]}}
     place.kubectl("apply", "--filename=-", stdin={"apiVersion": "v1", "kind": "Secret", **kept})

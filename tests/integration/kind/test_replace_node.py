@@ -6,12 +6,10 @@ Each test continues where the last one ended, on a cluster of three nodes and fo
 directory away while the pod uses it.
 """
 
-from __future__ import annotations
-
 import shutil
 
 import pytest
-from kindlab import Place, on_node, until
+from kindlab import on_node, until
 from lostnodes import NAME, REPLACE, assert_node_was_replaced, expect_refused_replacement, replace_node
 
 pytestmark = [
@@ -21,11 +19,11 @@ pytestmark = [
 
 
 @pytest.fixture
-def place(bank: Place) -> Place:
+def place(bank):
     return bank
 
 
-def test_replace_node_changes_nothing_if_the_node_is_healthy(place: Place) -> None:
+def test_replace_node_changes_nothing_if_the_node_is_healthy(place):
     result = replace_node(place, 2)
     assert result.steps == [] and result.writes == [] and "it serves as node" in result.msg
     other = expect_refused_replacement(
@@ -34,7 +32,7 @@ def test_replace_node_changes_nothing_if_the_node_is_healthy(place: Place) -> No
     assert other.writes == [] and "decommission it first" in other.msg
 
 
-def test_pod_with_a_lost_disk_moves_to_another_kubernetes_node(place: Place) -> None:
+def test_pod_with_a_lost_disk_moves_to_another_kubernetes_node(place):
     where, before = place.kube_node_of_volume(NAME, 2), place.lose_disk(NAME, 2)
     planned = place.run(NAME, module=REPLACE, node="2", check=True)
     told = "repair/ConfigMap/kw-topology"  # only if the remaining worker is in another zone
@@ -51,20 +49,20 @@ def test_pod_with_a_lost_disk_moves_to_another_kubernetes_node(place: Place) -> 
     assert_node_was_replaced(place, 2, before)
 
 
-def test_pod_with_a_lost_disk_gets_a_new_disk_on_the_same_kubernetes_node(place: Place) -> None:
+def test_pod_with_a_lost_disk_gets_a_new_disk_on_the_same_kubernetes_node(place):
     where, before = place.kube_node_of_volume(NAME, 1), place.lose_disk(NAME, 1)
     replace_node(place, 1, kubernetes_node=where)
     assert place.kube_node_of_volume(NAME, 1) == where
     assert_node_was_replaced(place, 1, before)
 
 
-def test_replace_node_only_decommissions_the_old_node_if_the_emptied_pod_has_rejoined(place: Place) -> None:
+def test_replace_node_only_decommissions_the_old_node_if_the_emptied_pod_has_rejoined(place):
     """Two database nodes have the same address. Only the old one must be decommissioned."""
     before = place.node_id(NAME, 1)
     on_node(place.kube_node_of_volume(NAME, 1), "sh", "-c", f"rm -rf {place.directory(NAME, 1)}/*")
     place.kubectl("delete", "pod", f"{NAME}-1", "--grace-period=1", "--wait=false")
 
-    def has_new_node_joined() -> bool:
+    def has_new_node_joined():
         row = place.row_of(NAME, 1)
         return int(row["id"]) > before and row["is_live"] == "true"
 
@@ -74,7 +72,7 @@ def test_replace_node_only_decommissions_the_old_node_if_the_emptied_pod_has_rej
     assert_node_was_replaced(place, 1, before)
 
 
-def test_killed_replace_node_run_is_continued_by_the_next_run(place: Place) -> None:
+def test_killed_replace_node_run_is_continued_by_the_next_run(place):
     before = place.lose_disk(NAME, 2)
     assert place.kill_when(NAME, "its volume is given up", lambda: is_volume_retired(place), module=REPLACE, node="2")
     plain = place.run(NAME)
@@ -83,12 +81,12 @@ def test_killed_replace_node_run_is_continued_by_the_next_run(place: Place) -> N
     assert_node_was_replaced(place, 2, before)
 
 
-def is_volume_retired(place: Place) -> bool:
+def is_volume_retired(place):
     volume = place.volume(NAME, 2)
     return not volume or "kaiwudb.kubernetes/retired" in (volume["metadata"].get("annotations") or {})
 
 
-def test_replace_node_deletes_nothing_if_the_majority_is_down(place: Place) -> None:
+def test_replace_node_deletes_nothing_if_the_majority_is_down(place):
     """Two of three nodes are down.
 
     No claim and no volume may be deleted, even if somebody has begun to delete the claim.

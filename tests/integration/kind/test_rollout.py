@@ -5,14 +5,10 @@
 The other clusters keep working, and the next run completes the rollout.
 """
 
-from __future__ import annotations
-
 import re
-from collections.abc import Iterator
-from typing import Any
 
 import pytest
-from kindlab import CRASH_IMAGE, IMAGE, STANDIN, UPGRADE_IMAGE, Place
+from kindlab import CRASH_IMAGE, IMAGE, STANDIN, UPGRADE_IMAGE
 
 from workload import Options, Workload
 
@@ -24,10 +20,10 @@ pytestmark = [pytest.mark.thorough, pytest.mark.skipif(not STANDIN, reason="need
 class Fleet:
     """Four clusters of one inventory in one namespace."""
 
-    def __init__(self, place: Place) -> None:
+    def __init__(self, place):
         self.place = place
 
-    def rollout(self, waves: list[Any], image: str, fails: bool = False, **images: str) -> dict[str, str]:
+    def rollout(self, waves, image, fails=False, **images):
         """Run the playbook, and return the line about each cluster in its final table.
 
         `fails`: whether the playbook must fail. `images` are exceptions from `image`, by cluster.
@@ -42,29 +38,27 @@ class Fleet:
         print("\n".join(f"{name:8}{told[name]}" for name in NAMES))
         return told
 
-    def workload(self, name: str) -> Workload:
+    def workload(self, name):
         addresses = self.place.addresses(f"{name}-public")
         load = Workload(Options(addresses, connections=2, tables=2, rate=10, verify_seconds=60))
         load.start()
         return load
 
-    def images(self) -> dict[str, str]:
+    def images(self):
         sets = {name: self.place.get("statefulset", name) for name in NAMES}
         return {name: item["spec"]["template"]["spec"]["containers"][0]["image"] for name, item in sets.items()}
 
 
 @pytest.fixture
-def loads() -> Iterator[dict[str, Workload]]:
+def loads():
     """Yield a dictionary for workloads by cluster, and stop them at the end."""
-    found: dict[str, Workload] = {}
+    found = {}
     yield found
     for load in found.values():
         load.stopped.set()
 
 
-def test_rollout_stops_at_a_failed_cluster_and_the_next_run_continues_there(
-    place: Place, loads: dict[str, Workload]
-) -> None:
+def test_rollout_stops_at_a_failed_cluster_and_the_next_run_continues_there(place, loads):
     fleet = Fleet(place)
     fleet.rollout(["100%"], IMAGE)
     loads.update({name: fleet.workload(name) for name in NAMES})

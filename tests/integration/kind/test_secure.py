@@ -2,21 +2,16 @@
 # Copyright (c) 2026, kaiwudb.kubernetes contributors
 """A secure cluster under load, from its first run to a new CA. Each test continues where the last one ended."""
 
-from __future__ import annotations
-
 import base64
 import threading
 import time
-from collections.abc import Callable, Iterator
 from contextlib import suppress
 from datetime import UTC, datetime, timedelta
-from pathlib import Path
-from typing import Any
 
 import psycopg
 import pytest
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._tls import certificates
-from kindlab import IMAGE, STANDIN, Place, until
+from kindlab import IMAGE, STANDIN, until
 
 NAME = "safe"
 SECURE = {"security": "generated", "service_type": "NodePort"}
@@ -24,17 +19,17 @@ SQL = "kaiwudb.kubernetes.kaiwudb_sql"
 
 
 @pytest.fixture(scope="module")
-def login(place: Place, tmp_path_factory: pytest.TempPathFactory) -> Callable[..., dict[str, Any]]:
+def login(place, tmp_path_factory):
     """Return a function that reads the connection settings from the Secret for applications.
 
     Named arguments override them.
     """
     place.good(NAME, **SECURE)
-    ca: Path = tmp_path_factory.mktemp("app") / "ca.crt"
+    ca = tmp_path_factory.mktemp("app") / "ca.crt"
     # The certificate is valid for the Service's name. The node port is only used to reach it.
     address, _colon, port = place.addresses(f"{NAME}-public")[0].partition(":")
 
-    def read_connection_settings(**more: Any) -> dict[str, Any]:
+    def read_connection_settings(**more):
         app = place.secret(f"{NAME}-app")
         ca.write_text(app["ca.crt"])
         known = {name: app[name] for name in ("host", "user", "password", "dbname")}
@@ -44,9 +39,7 @@ def login(place: Place, tmp_path_factory: pytest.TempPathFactory) -> Callable[..
     return read_connection_settings
 
 
-def test_secure_cluster_accepts_a_verified_tls_login_and_a_second_run_changes_nothing(
-    place: Place, login: Callable[..., dict[str, Any]]
-) -> None:
+def test_secure_cluster_accepts_a_verified_tls_login_and_a_second_run_changes_nothing(place, login):
     again = place.good(NAME, **SECURE)
     assert again.steps == [] and again.writes == []
     with psycopg.connect(**login()) as application:
@@ -66,16 +59,12 @@ def test_secure_cluster_accepts_a_verified_tls_login_and_a_second_run_changes_no
         ({"host": "elsewhere"}, 'does not match host name "elsewhere"'),
     ],
 )
-def test_login_without_valid_credentials_is_refused(
-    login: Callable[..., dict[str, Any]], how: dict[str, str], says: str
-) -> None:
+def test_login_without_valid_credentials_is_refused(login, how, says):
     with pytest.raises(psycopg.OperationalError, match=says):
         psycopg.connect(**login(**how))
 
 
-def test_pods_run_unprivileged_and_only_their_user_can_read_the_keys(
-    place: Place, login: Callable[..., dict[str, Any]]
-) -> None:
+def test_pods_run_unprivileged_and_only_their_user_can_read_the_keys(place, login):
     pod = f"{NAME}-0"
     assert place.exec(pod, "id", "-u").strip() == "1000"
     modes = place.exec(pod, "ls", "-ln", "/kaiwudb/certs").splitlines()[1:]
@@ -87,20 +76,20 @@ def test_pods_run_unprivileged_and_only_their_user_can_read_the_keys(
 class Application:
     """Runs statements over one permanent connection and over new ones, until it is stopped."""
 
-    def __init__(self, login: Callable[..., dict[str, Any]]) -> None:
+    def __init__(self, login):
         self.done, self.errors, self._over, self._login = 0, list[str](), threading.Event(), login
         self._thread = threading.Thread(target=self._run_statements, daemon=True)
 
-    def __enter__(self) -> Application:
+    def __enter__(self):
         self._thread.start()
         until("the application works", lambda: self.done > 5)
         return self
 
-    def __exit__(self, *_exc: object) -> None:
+    def __exit__(self, *_exc):
         self._over.set()
         self._thread.join(20)
 
-    def _run_statements(self) -> None:
+    def _run_statements(self):
         with psycopg.connect(**self._login()) as kept:
             while not self._over.is_set():
                 try:
@@ -116,13 +105,13 @@ class Application:
 
 
 @pytest.fixture
-def application(login: Callable[..., dict[str, Any]]) -> Iterator[Application]:
+def application(login):
     with Application(login) as found:
         yield found
     assert found.errors == [] and found.done > 10
 
 
-def test_certificates_and_ca_are_replaced_without_failed_statements(place: Place, application: Application) -> None:
+def test_certificates_and_ca_are_replaced_without_failed_statements(place, application):
     """No pod restarts and no statement fails.
 
     The new CA issues no server certificates before the change is finalised.
@@ -146,9 +135,7 @@ def test_certificates_and_ca_are_replaced_without_failed_statements(place: Place
     assert place.good(NAME, **SECURE, ca_since=now).writes == []
 
 
-def test_cluster_starts_with_new_certificates_after_they_expired_while_it_was_stopped(
-    place: Place, login: Callable[..., dict[str, Any]]
-) -> None:
+def test_cluster_starts_with_new_certificates_after_they_expired_while_it_was_stopped(place, login):
     place.good(NAME, state="stopped")
     secret, ca = place.secret(f"{NAME}-certificates"), place.secret(f"{NAME}-ca")
     authority = certificates.CertificateAndKey(ca["ca.crt"], ca["ca.key"])
@@ -165,9 +152,7 @@ def test_cluster_starts_with_new_certificates_after_they_expired_while_it_was_st
         assert application.execute("SELECT id FROM orders").fetchall() == [(1,)]
 
 
-def test_invalid_provided_certificates_are_refused_before_pods_get_them(
-    place: Place, login: Callable[..., dict[str, Any]]
-) -> None:
+def test_invalid_provided_certificates_are_refused_before_pods_get_them(place, login):
     """First the key does not belong to the certificate, so it is refused.
 
     Then valid certificates are used without a restart.
@@ -175,7 +160,7 @@ def test_invalid_provided_certificates_are_refused_before_pods_get_them(
     known, pods = place.secret(f"{NAME}-certificates"), place.uids(NAME)
     own = {"security": "provided", "certificates_secret": "own", "service_type": "NodePort"}
 
-    def store_certificates(texts: dict[str, str]) -> None:
+    def store_certificates(texts):
         data = {key: base64.b64encode(text.encode()).decode() for key, text in texts.items()}
         made = {"apiVersion": "v1", "kind": "Secret", "metadata": {"name": "own"}, "data": data}
         place.kubectl("apply", "--filename=-", stdin=made)
@@ -190,7 +175,7 @@ def test_invalid_provided_certificates_are_refused_before_pods_get_them(
 
 
 @pytest.mark.skipif(not STANDIN, reason="asks by a program that only the stand-in's image has")
-def test_network_policy_protects_the_unencrypted_port(place: Place, login: Callable[..., dict[str, Any]]) -> None:
+def test_network_policy_protects_the_unencrypted_port(place, login):
     """Another pod of the namespace tries to connect.
 
     The test is skipped if the cluster's network does not enforce policies.
@@ -199,7 +184,7 @@ def test_network_policy_protects_the_unencrypted_port(place: Place, login: Calla
     place.kubectl("wait", "pod/other", "--for=condition=Ready", "--timeout=60s", seconds=70)
     host = f"{NAME}-0.{NAME}.{place.namespace}.svc.cluster.local"
 
-    def can_connect(port: int) -> bool:
+    def can_connect(port):
         script = f"nc -w 2 {host} {port} </dev/null >/dev/null 2>&1 && echo yes || echo no"
         return place.kubectl("exec", "other", "--", "sh", "-c", script, check=False).strip() == "yes"
 
@@ -215,7 +200,7 @@ def test_network_policy_protects_the_unencrypted_port(place: Place, login: Calla
         pytest.skip("this cluster's network enforces no policies")
 
 
-def test_removal_deletes_the_secrets_of_a_secure_cluster(place: Place, login: Callable[..., dict[str, Any]]) -> None:
+def test_removal_deletes_the_secrets_of_a_secure_cluster(place, login):
     """Scaling of a secure cluster is tested in test_awx.py."""
     place.good(NAME, security=None, state="absent", confirm=NAME, deletion_protection="false", volumes="wipe")
     left = [item["metadata"]["name"] for item in place.get("secrets")]

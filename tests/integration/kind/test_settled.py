@@ -5,14 +5,10 @@
 A third run repairs only what somebody has changed.
 """
 
-from __future__ import annotations
-
 import shutil
-from pathlib import Path
-from typing import Any
 
 import pytest
-from kindlab import UPGRADE_IMAGE, Place, Result
+from kindlab import UPGRADE_IMAGE
 
 NAME = "kw"
 DECOMMISSION = "kaiwudb.kubernetes.kaiwudb_node_decommission"
@@ -20,21 +16,21 @@ GOING = {"state": "absent", "confirm": NAME}
 
 
 @pytest.fixture(scope="module")
-def first_result(place: Place) -> Result:
+def first_result(place):
     """Create the cluster with a table, and return the result of the run."""
     made = place.good(NAME)
     place.sql(NAME, "CREATE DATABASE bank; CREATE TABLE bank.accounts (id INT PRIMARY KEY, balance DECIMAL)")
     return made
 
 
-def test_first_run_creates_the_cluster(first_result: Result, place: Place) -> None:
+def test_first_run_creates_the_cluster(first_result, place):
     assert len(first_result.writes) > 0
     assert first_result.data["changed"] is True
     assert first_result.data["cluster"]["nodes_live"] == 3
     assert place.ready(NAME, 3)
 
 
-def test_second_run_writes_nothing(first_result: Result, place: Place) -> None:
+def test_second_run_writes_nothing(first_result, place):
     again = place.good(NAME)
     assert again.writes == []
     assert again.count("dry_run") == 0
@@ -46,7 +42,7 @@ def test_second_run_writes_nothing(first_result: Result, place: Place) -> None:
     assert again.data["requests"] == counted, "the module's own figures are not what the API server saw"
 
 
-def test_omitted_options_keep_their_values(first_result: Result, place: Place) -> None:
+def test_omitted_options_keep_their_values(first_result, place):
     bare = dict.fromkeys(set(place.defaults) - {"namespace"})
     again = place.good(NAME, **bare)
     assert again.steps == [] and again.writes == []
@@ -64,21 +60,19 @@ def test_omitted_options_keep_their_values(first_result: Result, place: Place) -
         ({"image": "kwdb/kwdb:2.2.0"}, "version_path", ["3.2.1", "2.2.0"]),
     ],
 )
-def test_dangerous_change_is_refused_without_a_write(
-    first_result: Result, place: Place, options: dict[str, Any], reason: str, says: list[str]
-) -> None:
+def test_dangerous_change_is_refused_without_a_write(first_result, place, options, reason, says):
     """Refusals that need only an API server are tested in test_cluster_modules.py."""
     refused = place.refused(NAME, reason, **options)
     assert refused.writes == [] and [text for text in says if text not in refused.msg] == [], refused.msg
 
 
-def test_decommission_is_refused_if_too_few_nodes_would_remain(first_result: Result, place: Place) -> None:
+def test_decommission_is_refused_if_too_few_nodes_would_remain(first_result, place):
     result = place.refused(NAME, "nodes_needed", module=DECOMMISSION, node="2")
     assert "not below 3" in result.msg and result.writes == []
     assert place.refused(NAME, "unknown_node", module=DECOMMISSION, node=f"{NAME}-9").writes == []
 
 
-def test_manual_changes_are_repaired_without_touching_other_fields(first_result: Result, place: Place) -> None:
+def test_manual_changes_are_repaired_without_touching_other_fields(first_result, place):
     before = place.uids(NAME)
     place.kubectl("delete", "poddisruptionbudget", f"{NAME}-budget")
     theirs = {"selector": {"somebody": "was-here"}, "ports": [{"name": "sql", "port": 9999, "targetPort": "sql"}]}
@@ -99,7 +93,7 @@ def test_manual_changes_are_repaired_without_touching_other_fields(first_result:
     assert fourth.writes == [] and fourth.steps == []
 
 
-def test_newer_collection_release_restarts_no_pod(first_result: Result, place: Place, tmp_path: Path) -> None:
+def test_newer_collection_release_restarts_no_pod(first_result, place, tmp_path):
     """The new version has another pod template, but the inventory is the same."""
     new = tmp_path / "ansible_collections" / "kaiwudb" / "kubernetes"
     new.mkdir(parents=True)
@@ -124,7 +118,7 @@ def test_newer_collection_release_restarts_no_pod(first_result: Result, place: P
     assert "livenessProbe.periodSeconds" in refused.msg
 
 
-def test_stopped_cluster_starts_again_with_its_data(first_result: Result, place: Place) -> None:
+def test_stopped_cluster_starts_again_with_its_data(first_result, place):
     place.sql(NAME, "UPSERT INTO bank.accounts VALUES (1, 100)")
     claims = {claim["metadata"]["uid"] for claim in place.get("persistentvolumeclaims")}
     place.good(NAME, state="stopped")

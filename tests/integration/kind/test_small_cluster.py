@@ -5,17 +5,14 @@
 The problem is reported before anything is created, and both suggested solutions lead to a cluster.
 """
 
-from __future__ import annotations
-
 import json
 import os
 import re
 import shutil
 import subprocess
 import sys
-from collections.abc import Callable, Iterator
+from collections.abc import Callable
 from pathlib import Path
-from typing import Any
 
 import pytest
 from kindlab import IMAGE, REPO, collections_tree, program
@@ -31,7 +28,7 @@ pytestmark = [
 
 
 @pytest.fixture(scope="module")
-def kubeconfig() -> Iterator[str]:
+def kubeconfig():
     """Yield the kubeconfig of a kind cluster with one node, which is deleted at the end."""
     try:
         made = subprocess.run([KIND / "single-node", "up"], capture_output=True, text=True, timeout=1200, check=False)
@@ -46,7 +43,7 @@ def kubeconfig() -> Iterator[str]:
 
 
 @pytest.fixture(scope="module")
-def play(kubeconfig: str, tmp_path_factory: pytest.TempPathFactory) -> Play:
+def play(kubeconfig, tmp_path_factory):
     """Return `play(PLAYBOOK, *words, NAME=value)`, which runs a playbook with the inventory of the README's quick start.
 
     Only the context and the image are replaced by those of the lab.
@@ -60,7 +57,7 @@ def play(kubeconfig: str, tmp_path_factory: pytest.TempPathFactory) -> Play:
         "K8S_AUTH_KUBECONFIG": kubeconfig,
     }  # fmt: skip
 
-    def run(playbook: str, *words: str, **variables: Any) -> subprocess.CompletedProcess[str]:
+    def run(playbook, *words, **variables):
         known = {"context": f"kind-{NAME}", "image": IMAGE, **variables}
         given = json.dumps({f"kaiwudb_{name}": value for name, value in known.items()})
         ansible = Path(sys.executable).with_name("ansible-playbook")
@@ -70,7 +67,7 @@ def play(kubeconfig: str, tmp_path_factory: pytest.TempPathFactory) -> Play:
     return run
 
 
-def list_leftovers(kubeconfig: str) -> list[str]:
+def list_leftovers(kubeconfig):
     """Return the namespaces and volumes that do not belong to Kubernetes itself."""
     argv = [program("kubectl"), "--kubeconfig", kubeconfig, "get", "namespaces,persistentvolumes", "--output=name"]
     found = subprocess.run(argv, capture_output=True, text=True, timeout=30, check=True).stdout.split()
@@ -81,9 +78,7 @@ def list_leftovers(kubeconfig: str) -> list[str]:
 
 @pytest.mark.parametrize("storage", ["", "local"])
 @pytest.mark.parametrize("words", [["--check"], []])
-def test_too_few_kubernetes_nodes_are_reported_before_any_change(
-    play: Play, kubeconfig: str, words: list[str], storage: str
-) -> None:
+def test_too_few_kubernetes_nodes_are_reported_before_any_change(play, kubeconfig, words, storage):
     done = play("deploy", *words, profile="production", storage=storage)
     assert done.returncode and "and 1 can be used" in done.stdout, done.stdout + done.stderr
     assert re.search(r"profile\W.*trial", done.stdout) and re.search(r"single_node\W.*true", done.stdout)
@@ -91,7 +86,7 @@ def test_too_few_kubernetes_nodes_are_reported_before_any_change(
 
 
 @pytest.mark.parametrize("way", [{"profile": "trial"}, {"profile": "trial", "storage": "local"}, {"single_node": True}])
-def test_quick_start_works_on_one_kubernetes_node(play: Play, kubeconfig: str, way: dict[str, Any]) -> None:
+def test_quick_start_works_on_one_kubernetes_node(play, kubeconfig, way):
     for playbook, more, says in (
         ("deploy", {}, "create"),
         ("deploy", {}, "nothing to do"),

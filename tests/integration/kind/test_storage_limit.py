@@ -2,19 +2,17 @@
 # Copyright (c) 2026, kaiwudb.kubernetes contributors
 """Volumes grow by themselves before they are full. If they cannot, the run says why and changes nothing."""
 
-from __future__ import annotations
-
 import re
 
 from disks import GrowingDisks
-from kindlab import Place, until
+from kindlab import until
 
 NAME = "kw"
 EXPAND = [f"template/{NAME}", f"expand/{NAME}"]
 
 
-def test_nearly_full_volume_grows_while_its_pod_runs(place: Place) -> None:
-    def free_mib() -> int:
+def test_nearly_full_volume_grows_while_its_pod_runs(place):
+    def free_mib():
         return int(place.exec(f"{NAME}-0", "df", "-m", "/kaiwudb/deploy/kaiwudb-container").split()[-3])
 
     with GrowingDisks(place.namespace):
@@ -36,7 +34,7 @@ def test_nearly_full_volume_grows_while_its_pod_runs(place: Place) -> None:
         )
         until("the quota is counted", lambda: place.get("resourcequota", "team").get("status", {}).get("used"))
 
-        def read_cannot_grow_warning() -> str:
+        def read_cannot_grow_warning():
             found = place.good(NAME)
             assert found.writes == [] and found.steps == []
             return " ".join(found.output.split()) if "cannot grow" in found.output else ""

@@ -2,25 +2,21 @@
 # Copyright (c) 2026, kaiwudb.kubernetes contributors
 """A cluster with data becomes secure, by a run that is killed and another one that continues it, and then insecure again."""
 
-from __future__ import annotations
-
 import time
-from typing import Any
 
 import pytest
-from kindlab import Place, until
+from kindlab import until
 
 NAME = "sw"
 SQL = "kaiwudb.kubernetes.kaiwudb_sql"
 
 
-def read_rows(place: Place) -> list[dict[str, Any]]:
-    found: list[dict[str, Any]] = place.good(NAME, module=SQL, query="SELECT id FROM defaultdb.orders").data["rows"]
-    return found
+def read_rows(place):
+    return place.good(NAME, module=SQL, query="SELECT id FROM defaultdb.orders").data["rows"]
 
 
 @pytest.mark.thorough
-def test_turning_tls_on_and_off_keeps_the_data(place: Place) -> None:
+def test_turning_tls_on_and_off_keeps_the_data(place):
     place.good(NAME)
     place.await_full_replication(NAME)
     place.sql(NAME, "CREATE TABLE defaultdb.orders (id INT PRIMARY KEY); INSERT INTO defaultdb.orders VALUES (1), (2)")
@@ -49,7 +45,7 @@ def test_turning_tls_on_and_off_keeps_the_data(place: Place) -> None:
 
 
 @pytest.mark.thorough
-def test_failed_attempt_to_turn_tls_on_is_rolled_back(place: Place) -> None:
+def test_failed_attempt_to_turn_tls_on_is_rolled_back(place):
     place.good(NAME)
     place.await_full_replication(NAME)
     place.sql(

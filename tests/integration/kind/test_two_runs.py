@@ -5,12 +5,10 @@
 A run that was suspended gives up if another one has taken over, and the lock of a dead run expires.
 """
 
-from __future__ import annotations
-
 import time
 
 import pytest
-from kindlab import Place, until
+from kindlab import until
 
 NAME = "kw"
 JOB = {"AWX_JOB_ID": "4711"}
@@ -20,11 +18,11 @@ pytestmark = pytest.mark.thorough  # not in `make test`: test_cluster_modules.py
 
 
 @pytest.fixture(scope="module")
-def cluster(place: Place) -> None:
+def cluster(place):
     place.good(NAME)
 
 
-def test_suspended_run_stops_if_another_one_has_taken_the_lock(cluster: None, place: Place) -> None:
+def test_suspended_run_stops_if_another_one_has_taken_the_lock(cluster, place):
     """Another run has taken over meanwhile with other options, so the changes of the suspended run are cancelled."""
     asleep = {"pod_annotations": {"round": "asleep"}}
     place.await_gates(NAME, **asleep)
@@ -41,7 +39,7 @@ def test_suspended_run_stops_if_another_one_has_taken_the_lock(cluster: None, pl
     assert place.good(NAME, pod_annotations={"round": "1"}).writes == []
 
 
-def test_lock_of_a_killed_run_is_taken_over_and_reported(cluster: None, place: Place) -> None:
+def test_lock_of_a_killed_run_is_taken_over_and_reported(cluster, place):
     before = place.uids(NAME)
     place.await_gates(NAME, pod_annotations={"round": "2"})
     killed = place.start(NAME, environment=JOB, pod_annotations={"round": "2"})

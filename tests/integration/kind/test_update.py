@@ -2,13 +2,8 @@
 # Copyright (c) 2026, kaiwudb.kubernetes contributors
 """A cluster of the last release continues to work with today's collection, with the old account, inventory and plays."""
 
-from __future__ import annotations
-
 import json
 import subprocess
-from collections.abc import Iterator
-from pathlib import Path
-from typing import Any
 
 import pytest
 from kindlab import REPO, UPGRADE_IMAGE, Place
@@ -17,7 +12,7 @@ pytestmark = pytest.mark.thorough
 NAME = "orders"
 ROWS = 100
 # Tasks that also work with the last release, as module and arguments. All but the last four run in check mode.
-TASKS: list[tuple[str, dict[str, Any]]] = [
+TASKS = [
     ("cluster_info", {}),
     ("cluster", {}),
     ("cluster", {"image": UPGRADE_IMAGE, "operations": "upgrade"}),
@@ -40,7 +35,7 @@ TASKS: list[tuple[str, dict[str, Any]]] = [
 ]
 
 
-def last_release() -> str:
+def last_release():
     """Return the tag or commit of the last release, from the name of the newest snapshot: VERSION or VERSION-COMMIT."""
     snapshots = (REPO / "tests/unit/fixtures/released").glob("*.json")
     newest = max(snapshots, key=lambda path: json.loads(path.read_text(encoding="utf-8"))["released"])
@@ -48,7 +43,7 @@ def last_release() -> str:
 
 
 @pytest.fixture(scope="module")
-def released(tmp_path_factory: pytest.TempPathFactory) -> Path:
+def released(tmp_path_factory):
     """Return a collections path with the last release."""
     parent = tmp_path_factory.mktemp("released")
     tree = parent / "ansible_collections" / "kaiwudb" / "kubernetes"
@@ -61,7 +56,7 @@ def released(tmp_path_factory: pytest.TempPathFactory) -> Path:
 
 
 @pytest.fixture(scope="module")
-def then(kind_cluster: None, released: Path, tmp_path_factory: pytest.TempPathFactory) -> Iterator[Place]:
+def then(kind_cluster, released, tmp_path_factory):
     """Yield a cluster with rows that the last release has deployed. Its account has the rights of that release."""
     release = released / "ansible_collections" / "kaiwudb" / "kubernetes"
     mine = Place(tmp_path_factory.mktemp("place"), prefix="released", release=release)
@@ -74,18 +69,18 @@ def then(kind_cluster: None, released: Path, tmp_path_factory: pytest.TempPathFa
         mine.clean()
 
 
-def count_rows(place: Place) -> int:
+def count_rows(place):
     return int(place.sql(NAME, "SELECT count(*) FROM kept").split()[-1])
 
 
-def test_cluster_of_the_last_release_needs_no_change(then: Place) -> None:
+def test_cluster_of_the_last_release_needs_no_change(then):
     before = then.uids(NAME)
     assert then.good(NAME, check=True).steps == []
     again = then.good(NAME)
     assert again.steps == [] and again.writes == [] and then.uids(NAME) == before
 
 
-def list_result_paths(value: Any, path: str = "") -> set[str]:
+def list_result_paths(value, path=""):
     """Return the paths of all values in a result that a play could use."""
     if isinstance(value, dict):
         return {path}.union(*(list_result_paths(inner, f"{path}.{key}") for key, inner in value.items()))
@@ -94,10 +89,10 @@ def list_result_paths(value: Any, path: str = "") -> set[str]:
     return {path}
 
 
-def read_result_fields(place: Place, home: Path, collections: Path | None = None) -> list[set[str]]:
+def read_result_fields(place, home, collections=None):
     """Run the tasks of TASKS in a play, and return for each everything that a play could read from its result."""
     home.mkdir()
-    tasks: list[dict[str, Any]] = [
+    tasks = [
         {f"kaiwudb.kubernetes.kaiwudb_{module}": given, "register": f"r{number}", "check_mode": number < len(TASKS) - 4}
         for number, (module, given) in enumerate(TASKS)
     ]
@@ -108,14 +103,14 @@ def read_result_fields(place: Place, home: Path, collections: Path | None = None
     play = {"hosts": "localhost", "gather_facts": False, "ignore_errors": True, "module_defaults": once, "tasks": tasks}
     (home / "play.yml").write_text(json.dumps([play]))
     place.playbook(home / "play.yml", collections=collections)
-    found: list[dict[str, Any]] = json.loads((home / "results").read_text())
+    found = json.loads((home / "results").read_text())
     return [
         list_result_paths(result) | {f"{key} {result.get(key)}" for key in ("failed", "reason", "step", "steps")}
         for result in found
     ]
 
 
-def test_module_results_keep_all_fields_of_the_last_release(then: Place, released: Path) -> None:
+def test_module_results_keep_all_fields_of_the_last_release(then, released):
     before, now = read_result_fields(then, then.home / "then", released), read_result_fields(then, then.home / "now")
     gone = {
         f"{number} {TASKS[number][0]}": sorted(old - new)
@@ -124,13 +119,13 @@ def test_module_results_keep_all_fields_of_the_last_release(then: Place, release
     assert {task: missing for task, missing in gone.items() if missing} == {}
 
 
-def test_playbook_ui_without_a_terminal_opens_the_http_port_like_the_last_release(then: Place) -> None:
+def test_playbook_ui_without_a_terminal_opens_the_http_port_like_the_last_release(then):
     told = then.playbook("-i", f"{NAME},", "kaiwudb.kubernetes.ui", "-e", f"kaiwudb_namespace={then.namespace}")
     assert then.get("service", f"{NAME}-ui")["spec"]["type"] == "NodePort"
     assert "HTTP     http://" in told
 
 
-def test_cluster_of_the_last_release_can_be_upgraded(then: Place) -> None:
+def test_cluster_of_the_last_release_can_be_upgraded(then):
     result = then.good(NAME, image=UPGRADE_IMAGE)
     assert [step for step in result.steps if step.startswith("upgrade/")] == [
         f"upgrade/{NAME}-{ordinal}" for ordinal in (2, 1, 0)
@@ -138,7 +133,7 @@ def test_cluster_of_the_last_release_can_be_upgraded(then: Place) -> None:
     assert count_rows(then) == ROWS
 
 
-def test_scaling_works_with_the_options_of_the_last_release(then: Place) -> None:
+def test_scaling_works_with_the_options_of_the_last_release(then):
     """The old play does not confirm how many nodes leave, so the run only warns."""
     then.good(NAME, image=UPGRADE_IMAGE, replicas=4)
     then.await_full_replication(NAME)
@@ -147,7 +142,7 @@ def test_scaling_works_with_the_options_of_the_last_release(then: Place) -> None
     assert then.ready(NAME, 3) and count_rows(then) == ROWS
 
 
-def test_cluster_of_the_last_release_can_be_removed(then: Place) -> None:
+def test_cluster_of_the_last_release_can_be_removed(then):
     then.good(NAME, state="absent", confirm=NAME, deletion_protection=False, volumes="wipe")
     assert then.get("statefulset", NAME) is None and then.pods(NAME) == {}
     assert then.get("configmap", f"{NAME}-journal") is None

@@ -2,14 +2,11 @@
 # Copyright (c) 2026, kaiwudb.kubernetes contributors
 """Upgrades that are held after some pods, undone, rolled back or finalized; also restarts and paused clusters. Each test continues where the last one ended."""
 
-from __future__ import annotations
-
 import shutil
 import time
-from collections.abc import Iterator
 
 import pytest
-from kindlab import CRASH_IMAGE, IMAGE, NEXT_IMAGE, STANDIN, UPGRADE_IMAGE, Place, on_node, until, workers
+from kindlab import CRASH_IMAGE, IMAGE, NEXT_IMAGE, STANDIN, UPGRADE_IMAGE, on_node, until, workers
 
 NAME = "ku"
 PODS = [f"{NAME}-{ordinal}" for ordinal in range(3)]
@@ -17,16 +14,16 @@ UPGRADE = {"operations": ["upgrade"]}
 NO_IMAGE = "localhost:1/none:3.2.9"  # no server listens there, so the pull fails at once
 
 
-def read_cluster_version(place: Place) -> str:
+def read_cluster_version(place):
     return place.sql(NAME, "SHOW CLUSTER SETTING version").split()[-1]
 
 
 @pytest.fixture(scope="module")
-def cluster(place: Place) -> None:
+def cluster(place):
     place.good(NAME)
 
 
-def test_image_that_cannot_be_pulled_restarts_no_pod(cluster: None, place: Place) -> None:
+def test_image_that_cannot_be_pulled_restarts_no_pod(cluster, place):
     before = place.uids(NAME)
     result = place.refused(NAME, "image_pull", image=NO_IMAGE, **UPGRADE)
     assert place.uids(NAME) == before and result.data["step"] == "prepull"
@@ -35,7 +32,7 @@ def test_image_that_cannot_be_pulled_restarts_no_pod(cluster: None, place: Place
     assert place.get("statefulset", NAME)["spec"]["template"]["spec"]["containers"][0]["image"] == IMAGE
 
 
-def test_upgrade_held_after_one_pod_can_be_undone(cluster: None, place: Place) -> None:
+def test_upgrade_held_after_one_pod_can_be_undone(cluster, place):
     canary = {"image": UPGRADE_IMAGE, "pause_after": "1", **UPGRADE}
     held = place.good(NAME, **canary)
     assert held.steps == ["prepull", f"upgrade/{NAME}-2"] and held.data["held"] and not held.data["in_progress"]
@@ -48,7 +45,7 @@ def test_upgrade_held_after_one_pod_can_be_undone(cluster: None, place: Place) -
 
 
 @pytest.mark.skipif(not STANDIN, reason="needs the stand-in's release that crashes")
-def test_crashing_release_is_rolled_back_automatically(cluster: None, place: Place) -> None:
+def test_crashing_release_is_rolled_back_automatically(cluster, place):
     before = place.uids(NAME)
     result = place.refused(NAME, "container_crash", image=CRASH_IMAGE, on_failure="rollback", **UPGRADE)
     assert result.data["rolled_back"]
@@ -64,7 +61,7 @@ PARTIAL = "kwdb-standin:3.2.2-partial"  # this image exists on all Kubernetes no
 
 
 @pytest.fixture
-def image_missing_on_one_node(cluster: None, place: Place) -> Iterator[None]:
+def image_missing_on_one_node(cluster, place):
     """Provide an image that no registry has, and that is missing on the Kubernetes node of kw-1."""
     if not shutil.which("docker"):
         pytest.skip("looks into the kind nodes through Docker, which is not here")
@@ -80,7 +77,7 @@ def image_missing_on_one_node(cluster: None, place: Place) -> Iterator[None]:
 
 @pytest.mark.thorough
 @pytest.mark.skipif(not STANDIN, reason="gives a stand-in's image another name")
-def test_upgrade_that_fails_at_the_second_pod_can_be_reverted(image_missing_on_one_node: None, place: Place) -> None:
+def test_upgrade_that_fails_at_the_second_pod_can_be_reverted(image_missing_on_one_node, place):
     """The gates do not allow a restart of the first pod while the second is down, so the second is reverted first."""
     asked = {"image": PARTIAL, "pre_pull": "false", "image_pull_policy": "IfNotPresent", **UPGRADE}
     stopped = place.refused(NAME, "image_pull", **asked)
@@ -95,7 +92,7 @@ def test_upgrade_that_fails_at_the_second_pod_can_be_reverted(image_missing_on_o
     assert place.good(NAME).writes == []
 
 
-def test_restart_waits_until_two_checks_find_all_ranges_fully_replicated(cluster: None, place: Place) -> None:
+def test_restart_waits_until_two_checks_find_all_ranges_fully_replicated(cluster, place):
     """This tests the gate ranges_steady, which all other tests waive."""
     plan = place.good(NAME, check=True, restart_id="one", waive=[])
     (gate,) = [gate for gate in plan.data["plan"]["gates"] if gate["name"] == "ranges_steady"]
@@ -110,7 +107,7 @@ def test_restart_waits_until_two_checks_find_all_ranges_fully_replicated(cluster
 
 
 @pytest.mark.thorough
-def test_paused_cluster_is_not_changed(cluster: None, place: Place) -> None:
+def test_paused_cluster_is_not_changed(cluster, place):
     before = place.uids(NAME)
     paused = place.good(NAME, paused="true", restart_id="one")
     assert paused.steps == ["pause"] and paused.data["remaining"] == [f"reconfigure/{NAME}-1", f"reconfigure/{NAME}-0"]
@@ -126,7 +123,7 @@ def test_paused_cluster_is_not_changed(cluster: None, place: Place) -> None:
 
 @pytest.mark.thorough
 @pytest.mark.skipif(not STANDIN, reason="needs the stand-in's release with another cluster version")
-def test_downgrade_is_possible_before_finalize(cluster: None, place: Place) -> None:
+def test_downgrade_is_possible_before_finalize(cluster, place):
     old = read_cluster_version(place)
     up = place.good(NAME, image=NEXT_IMAGE, **UPGRADE)
     assert up.steps[:2] == ["prepull", "preserve"] and up.data["remaining"] == ["finalize"]
@@ -138,7 +135,7 @@ def test_downgrade_is_possible_before_finalize(cluster: None, place: Place) -> N
 
 @pytest.mark.thorough
 @pytest.mark.skipif(not STANDIN, reason="needs the stand-in's release with another cluster version")
-def test_downgrade_is_refused_after_finalize(cluster: None, place: Place) -> None:
+def test_downgrade_is_refused_after_finalize(cluster, place):
     old = read_cluster_version(place)
     both = place.good(NAME, image=NEXT_IMAGE, operations=["upgrade", "finalize"])
     assert both.steps[-1] == "finalize" and read_cluster_version(place) != old
@@ -147,7 +144,7 @@ def test_downgrade_is_refused_after_finalize(cluster: None, place: Place) -> Non
     assert "finalised" in refused.msg and refused.writes == [] and place.uids(NAME) == before
 
 
-def test_journal_records_time_and_duration_of_every_upgrade_step(cluster: None, place: Place) -> None:
+def test_journal_records_time_and_duration_of_every_upgrade_step(cluster, place):
     info = place.good(NAME, module="kaiwudb.kubernetes.kaiwudb_cluster_info")
     upgrades = [entry for entry in info.data["journal"]["history"] if entry["name"] == "upgrade"]
     assert upgrades and all(

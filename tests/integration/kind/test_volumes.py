@@ -6,14 +6,11 @@ Each test continues where the last one ended, on a cluster that repeatedly shrin
 again. The directories are checked on the Kubernetes node.
 """
 
-from __future__ import annotations
-
 import json
 import shutil
-from typing import Any
 
 import pytest
-from kindlab import Place, Result, on_node, store_identity_of, until
+from kindlab import on_node, store_identity_of, until
 
 NAME = "kw"
 LAST = 3
@@ -30,26 +27,26 @@ pytestmark = [
 
 
 @pytest.fixture(scope="module")
-def four_nodes(place: Place) -> None:
+def four_nodes(place):
     place.good(NAME, replicas="4")
 
 
-def last_directory(place: Place) -> str:
+def last_directory(place):
     return place.directory(NAME, LAST)
 
 
-def list_directory(node: str, path: str) -> list[str]:
+def list_directory(node, path):
     """Return the names in a directory of a Kubernetes node. The list is empty if the directory does not exist."""
     return on_node(node, "ls", "-A", path, check=False).split()
 
 
-def list_last_directories(place: Place, node: str) -> list[str]:
+def list_last_directories(place, node):
     """Return the directories of the last ordinal on that Kubernetes node, including archived ones."""
     stem = last_directory(place).rsplit("/", 1)[1]
     return sorted(name for name in list_directory(node, place.local_path) if name.startswith(stem))
 
 
-def scale_in(place: Place, **how: Any) -> Result:
+def scale_in(place, **how):
     """Remove one of four nodes, and check what all policies have in common."""
     place.await_gates(NAME, replicas="3", operations=["scale_in"], **how)
     result = place.good(NAME, replicas="3", operations=["scale_in"], **how)
@@ -63,7 +60,7 @@ def scale_in(place: Place, **how: Any) -> Result:
     return result
 
 
-def scale_out(place: Place, before: int, **how: Any) -> Result:
+def scale_out(place, before, **how):
     """Add the fourth node, and check that it has an empty store and therefore a new ID."""
     result = place.good(NAME, replicas="4", operations=["scale_out"], **how)
     assert result.steps[-1] == f"scale_out/{NAME}-{LAST}"
@@ -74,9 +71,7 @@ def scale_out(place: Place, before: int, **how: Any) -> Result:
     return result
 
 
-def test_scale_in_with_policy_retain_keeps_the_data_and_blocks_the_next_scale_out(
-    four_nodes: None, place: Place
-) -> None:
+def test_scale_in_with_policy_retain_keeps_the_data_and_blocks_the_next_scale_out(four_nodes, place):
     node, old = place.kube_node_of_volume(NAME, LAST), place.node_id(NAME, LAST)
     scale_in(place, volumes="retain")
     volume = place.volume(NAME, LAST)
@@ -92,7 +87,7 @@ def test_scale_in_with_policy_retain_keeps_the_data_and_blocks_the_next_scale_ou
     assert "archive" in refused.msg and "wipe" in refused.msg and refused.data["node"] == f"{NAME}-{LAST}"
 
 
-def test_scale_out_with_policy_archive_archives_retained_data(four_nodes: None, place: Place) -> None:
+def test_scale_out_with_policy_archive_archives_retained_data(four_nodes, place):
     node, old = place.kube_node_of_volume(NAME, LAST), place.node_id(NAME, LAST)
     inside = list_directory(node, last_directory(place))
     result = scale_out(place, old, volumes="archive")
@@ -103,13 +98,13 @@ def test_scale_out_with_policy_archive_archives_retained_data(four_nodes: None, 
     assert RETIRED not in place.volume(NAME, LAST)["metadata"]["annotations"]
 
 
-def test_scale_out_with_policy_wipe_erases_retained_data(four_nodes: None, place: Place) -> None:
+def test_scale_out_with_policy_wipe_erases_retained_data(four_nodes, place):
     old = place.node_id(NAME, LAST)
     scale_in(place, volumes="retain")
     scale_out(place, old, volumes="wipe")
 
 
-def test_policy_delete_leaves_the_files_and_scale_out_refuses_their_directory(four_nodes: None, place: Place) -> None:
+def test_policy_delete_leaves_the_files_and_scale_out_refuses_their_directory(four_nodes, place):
     node, old = place.kube_node_of_volume(NAME, LAST), place.node_id(NAME, LAST)
     scale_in(place, volumes="delete")
     assert not place.volume(NAME, LAST)
@@ -125,7 +120,7 @@ def test_policy_delete_leaves_the_files_and_scale_out_refuses_their_directory(fo
     scale_out(place, old)
 
 
-def test_scale_in_with_policy_archive_keeps_the_data_under_another_name(four_nodes: None, place: Place) -> None:
+def test_scale_in_with_policy_archive_keeps_the_data_under_another_name(four_nodes, place):
     node, old = place.kube_node_of_volume(NAME, LAST), place.node_id(NAME, LAST)
     before, inside = list_last_directories(place, node), list_directory(node, last_directory(place))
     scale_in(place, volumes="archive")
@@ -136,7 +131,7 @@ def test_scale_in_with_policy_archive_keeps_the_data_under_another_name(four_nod
     scale_out(place, old)
 
 
-def test_scale_in_with_policy_wipe_deletes_volume_and_data(four_nodes: None, place: Place) -> None:
+def test_scale_in_with_policy_wipe_deletes_volume_and_data(four_nodes, place):
     node = place.kube_node_of_volume(NAME, LAST)
     before = list_last_directories(place, node)
     assert list_directory(node, last_directory(place))
@@ -148,9 +143,7 @@ def test_scale_in_with_policy_wipe_deletes_volume_and_data(four_nodes: None, pla
     assert place.good(NAME, replicas="3").writes == []
 
 
-def test_policy_wipe_empties_but_keeps_a_directory_that_an_administrator_created(
-    four_nodes: None, place: Place
-) -> None:
+def test_policy_wipe_empties_but_keeps_a_directory_that_an_administrator_created(four_nodes, place):
     """The directory was created by the administrator and may be a mount point, so only its content is deleted."""
     old = place.node_id(NAME, LAST)
     scale_out(place, old)
@@ -163,22 +156,22 @@ def test_policy_wipe_empties_but_keeps_a_directory_that_an_administrator_created
     )
 
 
-def mount_disk(place: Place, path: str, **how: Any) -> str:
+def mount_disk(place, path, **how):
     """Mount a disk at this path on the Kubernetes node where the last ordinal will start next, and return that node."""
     if f"{NAME}-{LAST}" in place.pods(NAME):
         scale_in(place, volumes="wipe")
     planned = place.good(NAME, check=True, replicas="4", operations=["scale_out"], **how).data["plan"]["new_volumes"]
     assert [volume["directory"] for volume in planned] == [last_directory(place)]
-    node: str = planned[0]["node"]
+    node = planned[0]["node"]
     on_node(node, "mkdir", "-p", path)
     on_node(node, "mount", "-t", "tmpfs", "-o", "mode=0711", "kaiwudb-test", path)
     return node
 
 
-def unmount(node: str, path: str) -> None:
+def unmount(node, path):
     """Unmount the disk even if it is still in use, so that the directory can be deleted."""
 
-    def try_unmount() -> bool:
+    def try_unmount():
         on_node(node, "umount", "--lazy", path, check=False)
         return f" {path} " not in on_node(node, "cat", "/proc/mounts")
 
@@ -186,7 +179,7 @@ def unmount(node: str, path: str) -> None:
 
 
 @pytest.mark.parametrize("prepare", ["pod", "none"])
-def test_data_in_a_mount_point_is_archived_into_a_subdirectory(four_nodes: None, place: Place, prepare: str) -> None:
+def test_data_in_a_mount_point_is_archived_into_a_subdirectory(four_nodes, place, prepare):
     """A volume with a disk of its own cannot be renamed, so its data is moved into a subdirectory.
 
     Neither the next store nor `wipe` deletes that archive.
@@ -220,7 +213,7 @@ def test_data_in_a_mount_point_is_archived_into_a_subdirectory(four_nodes: None,
         unmount(node, last_directory(place))
 
 
-def test_volume_directory_below_a_mount_point_is_archived_by_renaming_it(four_nodes: None, place: Place) -> None:
+def test_volume_directory_below_a_mount_point_is_archived_by_renaming_it(four_nodes, place):
     """`prepare_nodes` mounts the disk at `local_path`. A volume is then a normal directory, which can be renamed."""
     node = mount_disk(place, place.local_path)
     try:

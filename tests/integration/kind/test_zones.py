@@ -6,13 +6,10 @@ All pods of a zone can restart together.
 The test changes the workers' zone labels. Run it alone, because clusters of other tests would use these zones, too.
 """
 
-from __future__ import annotations
-
 import os
-from collections.abc import Iterator
 
 import pytest
-from kindlab import STANDIN, Place, kubectl, node_of, read, until, workers
+from kindlab import STANDIN, kubectl, node_of, read, until, workers
 
 from workload import Options, Workload
 
@@ -25,7 +22,7 @@ pytestmark = pytest.mark.skipif(
 
 
 @pytest.fixture(scope="module")
-def zones(place: Place) -> Iterator[dict[str, str]]:
+def zones(place):
     """Label the workers with three zones, two workers in the first, and yield the zones by worker.
 
     Restore the labels afterwards.
@@ -41,12 +38,12 @@ def zones(place: Place) -> Iterator[dict[str, str]]:
             kubectl("label", "--overwrite", "node", node, f"{ZONE}={zone}" if zone else f"{ZONE}-", check=False)
 
 
-def read_localities(place: Place) -> dict[str, str]:
+def read_localities(place):
     """Return the locality of each pod's node, from the database."""
     return {row["address"].split(".")[0]: row["locality"] for row in place.node_rows(NAME)}
 
 
-def test_each_zone_gets_a_volume_and_the_database_knows_the_zones(zones: dict[str, str], place: Place) -> None:
+def test_each_zone_gets_a_volume_and_the_database_knows_the_zones(zones, place):
     foreseen = place.good(NAME, check=True, replicas="3")
     rows = foreseen.data["plan"]["placement"]
     assert [row["ordinal"] for row in rows] == [0, 1, 2] and sorted(row["zone"] for row in rows) == ["a", "b", "c"]
@@ -61,7 +58,7 @@ def test_each_zone_gets_a_volume_and_the_database_knows_the_zones(zones: dict[st
     assert place.good(NAME, replicas="3").writes == []
 
 
-def test_scale_out_with_zones_restarts_no_pod(zones: dict[str, str], place: Place) -> None:
+def test_scale_out_with_zones_restarts_no_pod(zones, place):
     before = place.uids(NAME)
     done = place.good(NAME, replicas="4", operations=["scale_out"])
     assert done.steps == [f"volume/{NAME}-3", f"repair/ConfigMap/{NAME}-topology", f"scale_out/{NAME}-3"]
@@ -72,7 +69,7 @@ def test_scale_out_with_zones_restarts_no_pod(zones: dict[str, str], place: Plac
     assert [row["zone"] for row in rows].count("a") == 2
 
 
-def test_restarted_pod_reports_its_zone_again(zones: dict[str, str], place: Place) -> None:
+def test_restarted_pod_reports_its_zone_again(zones, place):
     before = read_localities(place)
     place.kubectl("delete", "pod", f"{NAME}-1", "--grace-period=5")
     place.good(NAME, replicas="4")  # waits until the new node serves
@@ -80,7 +77,7 @@ def test_restarted_pod_reports_its_zone_again(zones: dict[str, str], place: Plac
 
 
 @pytest.mark.skipif(not STANDIN, reason="the product needs minutes to spread its replicas")
-def test_pods_of_a_zone_restart_together_and_no_row_is_lost(zones: dict[str, str], place: Place) -> None:
+def test_pods_of_a_zone_restart_together_and_no_row_is_lost(zones, place):
     place.good(NAME, replicas="4", service_type="NodePort")
     load = Workload(Options(place.addresses(f"{NAME}-public"), connections=2, tables=3, rate=10, verify_seconds=60))
     load.start()
@@ -99,7 +96,7 @@ def test_pods_of_a_zone_restart_together_and_no_row_is_lost(zones: dict[str, str
 
 
 @pytest.mark.thorough
-def test_deleted_topology_configmap_is_created_again(zones: dict[str, str], place: Place) -> None:
+def test_deleted_topology_configmap_is_created_again(zones, place):
     """Without this ConfigMap, pods would start without a zone and without an error."""
     before = place.get("configmap", f"{NAME}-topology")["data"]
     place.kubectl("delete", "configmap", f"{NAME}-topology")

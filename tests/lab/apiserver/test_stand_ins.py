@@ -2,39 +2,34 @@
 # Copyright (c) 2026, kaiwudb.kubernetes contributors
 """The stand-ins for the API server in unit tests answer requests as a real API server does."""
 
-from __future__ import annotations
-
-from collections.abc import Callable
-from typing import Any
 
 import pytest
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._kube.client import Client
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._kube.errors import KubeError
 from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster import fakes
 from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.world import World
-from plain_api import PlainApi
 
 MAP = "ConfigMap"
 
 
-def collect_answers(client: Any, namespace: str) -> dict[str, Any]:
+def collect_answers(client, namespace):
     """Return the answer to each of these requests: the data of the object, or the status of the error."""
 
-    def build_config_map(name: str, **data: str) -> dict[str, Any]:
+    def build_config_map(name, **data):
         meta = {"name": name, "namespace": namespace, "labels": {"team": name}}
         return {"apiVersion": "v1", "kind": MAP, "metadata": meta, "data": data}
 
-    def data_or_status(what: Callable[..., Any], *details: Any, **how: Any) -> Any:
+    def data_or_status(what, *details, **how):
         try:
             found = what(*details, **how)
         except KubeError as error:
             return error.status
         return found.get("data") if isinstance(found, dict) else found
 
-    def try_patch(body: Any, name: str = "a", **how: Any) -> Any:
+    def try_patch(body, name="a", **how):
         return data_or_status(client.patch, MAP, name, namespace, body, **how)
 
-    def build_conditional_patch(value: str) -> list[dict[str, str]]:
+    def build_conditional_patch(value):
         return [
             {"op": "test", "path": "/data/x", "value": value},
             {"op": "replace", "path": "/data/x", "value": "3"},
@@ -63,8 +58,6 @@ def collect_answers(client: Any, namespace: str) -> dict[str, Any]:
 
 
 @pytest.mark.parametrize("stand_in", [fakes.Client, World])
-def test_simulated_api_server_answers_like_a_real_one(
-    stand_in: Callable[[fakes.Clock], Any], plain_api: PlainApi, api_namespace: str
-) -> None:
+def test_simulated_api_server_answers_like_a_real_one(stand_in, plain_api, api_namespace):
     real = collect_answers(Client({"kubeconfig": str(plain_api.kubeconfig)}), api_namespace)
     assert collect_answers(stand_in(fakes.Clock()), api_namespace) == real

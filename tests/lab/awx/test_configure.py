@@ -2,8 +2,6 @@
 # Copyright (c) 2026, kaiwudb.kubernetes contributors
 """examples/awx/configure.yml works with the real modules of awx.awx and a simulated AWX."""
 
-from __future__ import annotations
-
 import json
 import os
 import re
@@ -30,7 +28,7 @@ DATA = yaml.safe_load((EXAMPLES / "job-templates.yml").read_text())
 
 
 @pytest.fixture(scope="module")
-def collections() -> Path:
+def collections():
     """Download the package that contains awx.awx, and return a collections path with only that.
 
     It is kept for the next run.
@@ -52,7 +50,7 @@ def collections() -> Path:
     return place
 
 
-def test_awx_accepts_every_job_template() -> None:
+def test_awx_accepts_every_job_template():
     playbooks = awx.find_playbooks({"scm_url": (EXAMPLES / "project").as_uri()})
     assert DATA["kaiwudb_awx_renewal"]["playbook"] in playbooks
     for template in (*DATA["kaiwudb_awx_job_templates"], DATA["kaiwudb_awx_workflow"]):
@@ -66,7 +64,7 @@ def test_awx_accepts_every_job_template() -> None:
 
 
 @pytest.mark.thorough  # takes 90 s, because each module of awx.awx needs 2 s
-def test_configure_playbook_creates_all_awx_objects_for_a_new_organization(collections: Path, tmp_path: Path) -> None:
+def test_configure_playbook_creates_all_awx_objects_for_a_new_organization(collections, tmp_path):
     kubeconfig = tmp_path / "kubeconfig"
     kubeconfig.write_text(f"users: [{{name: ansible, user: {{token: {SECRET}}}}}]\n")
     said = {
@@ -87,7 +85,7 @@ def test_configure_playbook_creates_all_awx_objects_for_a_new_organization(colle
             "AWS_ACCESS_KEY_ID": "lab", "AWS_SECRET_ACCESS_KEY": SECRET,
         }  # fmt: skip
 
-        def configure() -> str:
+        def configure():
             done = subprocess.run(argv, env=environment, capture_output=True, text=True, timeout=600, check=False)
             assert done.returncode == 0, (done.stdout + done.stderr)[-3000:]
             assert SECRET not in done.stdout + done.stderr
@@ -124,7 +122,7 @@ def test_configure_playbook_creates_all_awx_objects_for_a_new_organization(colle
     assert [step.get("identifier") for step in list_workflow_nodes(there)] == ["plan", "approve the plan", "canary"]
 
 
-def list_workflow_nodes(there: awx.Controller) -> list[awx.Object]:
+def list_workflow_nodes(there):
     """Return the nodes of the workflow in their order."""
     steps = [there.named("workflow_job_template_nodes", "plan")]
     while following := there.associated.get((steps[-1]["id"], "success_nodes")):

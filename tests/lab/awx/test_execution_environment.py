@@ -2,8 +2,6 @@
 # Copyright (c) 2026, kaiwudb.kubernetes contributors
 """ansible-builder accepts the example, and finds the Python packages that the modules need."""
 
-from __future__ import annotations
-
 import os
 import re
 import shlex
@@ -18,14 +16,14 @@ REPO = Path(__file__).resolve().parents[3]
 BUILDER = Path(sys.executable).parent / "ansible-builder"
 
 
-def run_ansible_builder(*words: object, cwd: Path) -> None:
+def run_ansible_builder(*words, cwd):
     done = subprocess.run(
         [BUILDER, *map(str, words)], cwd=cwd, capture_output=True, text=True, timeout=120, check=False
     )
     assert done.returncode == 0, done.stdout + done.stderr
 
 
-def test_execution_environment_example_is_a_valid_build_context(tmp_path: Path) -> None:
+def test_execution_environment_example_is_a_valid_build_context(tmp_path):
     run_ansible_builder(
         "create",
         "--context",
@@ -38,7 +36,7 @@ def test_execution_environment_example_is_a_valid_build_context(tmp_path: Path) 
     assert "ansible-runner" in (tmp_path / "Containerfile").read_text()
 
 
-def test_ansible_builder_finds_the_python_requirements_of_the_collection(tmp_path: Path) -> None:
+def test_ansible_builder_finds_the_python_requirements_of_the_collection(tmp_path):
     parent = tmp_path / "ansible_collections" / "kaiwudb"
     parent.mkdir(parents=True)
     (parent / "kubernetes").symlink_to(REPO)
@@ -53,7 +51,7 @@ def test_ansible_builder_finds_the_python_requirements_of_the_collection(tmp_pat
 
 
 @pytest.mark.parametrize("source", ["file", pytest.param("git", marks=pytest.mark.thorough)])
-def test_collection_can_be_installed_from_each_documented_source(source: str, tmp_path: Path) -> None:
+def test_collection_can_be_installed_from_each_documented_source(source, tmp_path):
     """The requirements file has a line for each source. The image's own install command is run with it."""
     awx, galaxy = tmp_path / "awx", Path(sys.executable).parent / "ansible-galaxy"
     shutil.copytree(REPO / "examples" / "awx", awx)

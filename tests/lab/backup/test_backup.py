@@ -1,8 +1,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """A backup has all rows as of one moment, whatever is written, killed or lost meanwhile, and a restore returns them unchanged."""
 
-from __future__ import annotations
-
 import io
 import itertools
 import json
@@ -14,24 +12,18 @@ from contextlib import suppress
 from dataclasses import asdict, replace
 from datetime import datetime, timedelta, timezone
 from pathlib import Path
-from typing import BinaryIO
 
 import pytest
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup import (
-    catalogue,
-    loading,
-    restore_plan,
-)
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup import catalogue, loading, restore_plan
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup.as_of import parse_past_moment
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup.destination import Directory
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._common.errors import TaskError
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._sql.errors import SqlError
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._sql.psycopg_session import WireSession
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._sql.statements import Statement
 from ansible_collections.kaiwudb.kubernetes.tests.unit.failures import refuses_option
 from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.backup.factories import read_all_backups
 
-from backup.conftest import ClusterUnderTest, Killed
+from backup.conftest import Killed
 from local.cluster import until
 
 ACCOUNTS = 120
@@ -45,11 +37,11 @@ class FailingDirectory(Directory):
         before: Whether it fails before the file is written, and not after it.
     """
 
-    def __init__(self, path: str, last: int, error: type[BaseException], before: bool) -> None:
+    def __init__(self, path, last, error, before):
         super().__init__(path)
         self.left, self.error, self.before = last, error, before
 
-    def write_file(self, name: str, content: BinaryIO) -> None:
+    def write_file(self, name, content):
         self.left -= 1
         if self.left < 0 or (self.left == 0 and self.before):
             raise self.error("no space left on device", "destination")
@@ -58,7 +50,7 @@ class FailingDirectory(Directory):
             raise self.error("no space left on device", "destination")
 
 
-def bank(live: ClusterUnderTest, name: str) -> tuple[str, str]:
+def bank(live, name):
     """Create two databases with accounts, and a log of the transfers between them."""
     one, two = f"{name}_a", f"{name}_b"
     for database in (one, two):
@@ -78,7 +70,7 @@ class Traffic:
     so there a transfer consists of four independent statements.
     """
 
-    def __init__(self, live: ClusterUnderTest, databases: tuple[str, str]) -> None:
+    def __init__(self, live, databases):
         self.live, self.databases = live, databases
         self.whole = not live.stand_in
         self.done, self.failures = 0, list[str]()
@@ -88,11 +80,11 @@ class Traffic:
         ]
 
     @property
-    def max_incomplete_transfers(self) -> int:
+    def max_incomplete_transfers(self):
         """How many transfers may be incomplete at any moment: none for the product, one for each worker and lost session of the stand-in."""
         return 0 if self.whole else len(self._threads) + len(self.failures)
 
-    def __enter__(self) -> Traffic:
+    def __enter__(self):
         for thread in self._threads:
             thread.start()
         end = time.monotonic() + 30
@@ -101,12 +93,12 @@ class Traffic:
             time.sleep(0.05)
         return self
 
-    def __exit__(self, *_exc: object) -> None:
+    def __exit__(self, *_exc):
         self._over.set()
         for thread in self._threads:
             thread.join(60)
 
-    def _transfer_until_stopped(self, worker: int) -> None:
+    def _transfer_until_stopped(self, worker):
         chance, numbers = random.Random(worker), itertools.count(worker * 10_000_000)
         while not self._over.is_set():
             try:
@@ -117,7 +109,7 @@ class Traffic:
             except SqlError as error:  # a node was killed, or two transactions conflict
                 self.failures.append(str(error))
 
-    def _transfer(self, session: WireSession, chance: random.Random, number: int) -> None:
+    def _transfer(self, session, chance, number):
         source, target = chance.sample(self.databases, 2)
         giver, taker, amount = chance.randint(1, ACCOUNTS), chance.randint(1, ACCOUNTS), chance.randint(1, 9)
         texts = [
@@ -130,7 +122,7 @@ class Traffic:
             session.run(Statement(0, text), None)
 
 
-def check_accounts_match_transfers(side: ClusterUnderTest, traffic: Traffic) -> None:
+def check_accounts_match_transfers(side, traffic):
     """Check that each account matches its log, that each transfer has both entries, and that the total amount is unchanged."""
     wrong, ends = 0, Counter[int]()
     money = 0
@@ -152,9 +144,7 @@ def check_accounts_match_transfers(side: ClusterUnderTest, traffic: Traffic) -> 
     assert abs(money - 2 * ACCOUNTS * 1000) <= 9 * traffic.max_incomplete_transfers
 
 
-def test_backup_during_transfers_is_consistent_after_a_restore(
-    live: ClusterUnderTest, other: ClusterUnderTest, place: Directory, name: str
-) -> None:
+def test_backup_during_transfers_is_consistent_after_a_restore(live, other, place, name):
     databases = bank(live, name)
     with Traffic(live, databases) as traffic:
         before = traffic.done
@@ -168,9 +158,7 @@ def test_backup_during_transfers_is_consistent_after_a_restore(
 
 
 @pytest.mark.parametrize("error", [Killed, TaskError])
-def test_interrupted_backup_is_completed_with_the_same_moment(
-    live: ClusterUnderTest, other: ClusterUnderTest, tmp_path: Path, name: str, error: type[BaseException]
-) -> None:
+def test_interrupted_backup_is_completed_with_the_same_moment(live, other, tmp_path, name, error):
     """Interrupt each run after up to six writes, until the backup is complete. All runs must use the same moment."""
     databases = bank(live, name)
     root, runs, moments = str(tmp_path / "backups"), 0, set[str]()
@@ -187,15 +175,13 @@ def test_interrupted_backup_is_completed_with_the_same_moment(
     check_accounts_match_transfers(other, traffic)
 
 
-def test_backup_is_complete_although_a_node_is_killed(
-    live: ClusterUnderTest, other: ClusterUnderTest, place: Directory, name: str
-) -> None:
+def test_backup_is_complete_although_a_node_is_killed(live, other, place, name):
     databases = bank(live, name)
     until("every range has three replicas", live.cluster.whole, 120)
     killed = threading.Event()
 
     class Slow(Directory):
-        def write_file(self, name: str, content: BinaryIO) -> None:
+        def write_file(self, name, content):
             super().write_file(name, content)
             if name.endswith(".csv.gz") and not killed.is_set():
                 killed.set()
@@ -212,9 +198,7 @@ def test_backup_is_complete_although_a_node_is_killed(
     check_accounts_match_transfers(other, traffic)
 
 
-def test_damaged_backup_file_is_found_before_the_restore_begins(
-    live: ClusterUnderTest, other: ClusterUnderTest, place: Directory, name: str
-) -> None:
+def test_damaged_backup_file_is_found_before_the_restore_begins(live, other, place, name):
     databases = bank(live, name)
     backup = live.back_up(place, databases=databases)
     part = next(iter(backup.parts.values()))[0]
@@ -265,9 +249,7 @@ OF_THE_PRODUCT = {  # types that the stand-in does not support
 }
 
 
-def test_values_of_every_type_are_restored_unchanged(
-    live: ClusterUnderTest, other: ClusterUnderTest, place: Directory, name: str
-) -> None:
+def test_values_of_every_type_are_restored_unchanged(live, other, place, name):
     types = TYPES if live.stand_in else TYPES | OF_THE_PRODUCT
     columns = ", ".join(f"{column} {kind}" for column, (kind, _values) in types.items())
     live.run(f"CREATE DATABASE {name}", f'CREATE TABLE {name}."odd ""name" ({columns})')
@@ -287,9 +269,7 @@ def test_values_of_every_type_are_restored_unchanged(
     assert live.run(asked) == other.run(asked)
 
 
-def test_time_series_are_restored_and_only_changes_are_read_again(
-    alone: ClusterUnderTest, place: Directory, name: str
-) -> None:
+def test_time_series_are_restored_and_only_changes_are_read_again(alone, place, name):
     if alone.stand_in:
         pytest.skip("the stand-in has no time series: run it on the product, --kwbase=PATH")
     table = f"{name}.meters"
@@ -331,9 +311,7 @@ def test_time_series_are_restored_and_only_changes_are_read_again(
         alone.back_up(place, databases=(name,), as_of="-1s")
 
 
-def test_table_schema_is_restored_completely(
-    live: ClusterUnderTest, other: ClusterUnderTest, place: Directory, name: str
-) -> None:
+def test_table_schema_is_restored_completely(live, other, place, name):
     live.run(
         f"CREATE DATABASE {name}",
         f"CREATE TABLE {name}.things (id INT8 PRIMARY KEY, name STRING NOT NULL UNIQUE, note STRING DEFAULT 'none')",
@@ -351,9 +329,7 @@ def test_table_schema_is_restored_completely(
         other.restore(place, backup, databases={name: copy})
 
 
-def test_sequences_views_and_foreign_keys_are_restored(
-    live: ClusterUnderTest, other: ClusterUnderTest, place: Directory, name: str
-) -> None:
+def test_sequences_views_and_foreign_keys_are_restored(live, other, place, name):
     if live.stand_in:
         pytest.skip("the stand-in has none of them: run it on the product, --kwbase=PATH")
     live.run(
@@ -376,9 +352,7 @@ def test_sequences_views_and_foreign_keys_are_restored(
 
 
 @pytest.mark.parametrize("accident", ["DELETE FROM", "DROP TABLE"])
-def test_emptied_or_dropped_table_is_recovered(
-    live: ClusterUnderTest, place: Directory, name: str, accident: str
-) -> None:
+def test_emptied_or_dropped_table_is_recovered(live, place, name, accident):
     live.run(
         f"CREATE DATABASE {name}",
         f"CREATE TABLE {name}.lost (id INT8 PRIMARY KEY, text STRING)",
@@ -393,7 +367,7 @@ def test_emptied_or_dropped_table_is_recovered(
     ]
 
 
-def test_table_is_recovered_as_of_a_time_in_any_time_zone(live: ClusterUnderTest, place: Directory, name: str) -> None:
+def test_table_is_recovered_as_of_a_time_in_any_time_zone(live, place, name):
     live.run(
         f"CREATE DATABASE {name}",
         f"CREATE TABLE {name}.lost (id INT8 PRIMARY KEY)",
@@ -411,9 +385,7 @@ def test_table_is_recovered_as_of_a_time_in_any_time_zone(live: ClusterUnderTest
         assert backup.row_count == 2, typed
 
 
-def test_users_and_grants_are_restored(
-    live: ClusterUnderTest, other: ClusterUnderTest, place: Directory, name: str
-) -> None:
+def test_users_and_grants_are_restored(live, other, place, name):
     live.run(
         f"CREATE DATABASE {name}",
         f"CREATE TABLE {name}.things (id INT8 PRIMARY KEY)",
@@ -426,7 +398,7 @@ def test_users_and_grants_are_restored(
     assert row["privilege_type"] == "SELECT"
 
 
-def test_backup_can_be_read_without_the_collection(live: ClusterUnderTest, place: Directory, name: str) -> None:
+def test_backup_can_be_read_without_the_collection(live, place, name):
     """Any program that supports gzip and CSV can read it."""
     import csv
     import gzip

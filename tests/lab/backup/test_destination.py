@@ -4,27 +4,19 @@
 The bucket is in a real S3 server, versitygw, which must be on the PATH (C(make thorough) builds it).
 """
 
-from __future__ import annotations
-
 import io
 import os
 import socket
-from collections.abc import Iterator
-from pathlib import Path
 
 import pytest
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup.destination import (
-    Destination,
-    open_destination,
-)
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup.destination import open_destination
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._common.errors import TaskError
 
-from backup.conftest import ClusterUnderTest
 from local.bucket import served
 
 
 @pytest.fixture(scope="session", autouse=True)
-def disable_aws_metadata_service() -> Iterator[None]:
+def disable_aws_metadata_service():
     """Prevent boto3 from looking for access keys in the metadata service."""
     with pytest.MonkeyPatch.context() as patch:
         patch.setenv("AWS_EC2_METADATA_DISABLED", "true")
@@ -32,13 +24,13 @@ def disable_aws_metadata_service() -> Iterator[None]:
 
 
 @pytest.fixture(scope="session")
-def store(tmp_path_factory: pytest.TempPathFactory) -> Iterator[dict[str, str]]:
+def store(tmp_path_factory):
     with served(tmp_path_factory.mktemp("s3")) as options:
         yield options
 
 
 @pytest.fixture
-def strict(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Iterator[dict[str, str]]:
+def strict(tmp_path, monkeypatch):
     """Start a store that requires its own region and the bucket's name in the host name, and locks new files for a day."""
     old, buckets = tmp_path / "old", tmp_path / "buckets"
     for folder in (old, buckets):
@@ -69,14 +61,14 @@ def strict(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Iterator[dict[str
 
 
 @pytest.fixture(params=["directory", "bucket"])
-def anywhere(request: pytest.FixtureRequest, tmp_path: Path) -> Destination:
+def anywhere(request, tmp_path):
     if request.param == "directory":
         return open_destination({"location": str(tmp_path)})
     options = request.getfixturevalue("store")
     return open_destination(options | {"location": f"{options['location']}/{tmp_path.name}"})
 
 
-def test_files_are_written_read_listed_and_deleted(anywhere: Destination) -> None:
+def test_files_are_written_read_listed_and_deleted(anywhere):
     content = os.urandom(3 << 20)
     anywhere.write_file("a/b/one", io.BytesIO(content))
     anywhere.write_file("a/two", io.BytesIO(b"first"))
@@ -92,7 +84,7 @@ def test_files_are_written_read_listed_and_deleted(anywhere: Destination) -> Non
     assert anywhere.list_files() == []
 
 
-def test_strict_s3_store_accepts_small_and_large_files(strict: dict[str, str]) -> None:
+def test_strict_s3_store_accepts_small_and_large_files(strict):
     place, large = open_destination(strict), os.urandom(20 << 20)  # uploaded in several parts
     place.write_file("a/large", io.BytesIO(large))
     place.write_file("a/small", io.BytesIO(b"small"))
@@ -104,15 +96,13 @@ def test_strict_s3_store_accepts_small_and_large_files(strict: dict[str, str]) -
     assert place.list_files() == ["a/large", "a/small"]
 
 
-def test_s3_region_is_read_from_the_store_if_it_is_not_given(strict: dict[str, str]) -> None:
+def test_s3_region_is_read_from_the_store_if_it_is_not_given(strict):
     place = open_destination(strict | {"s3_region": ""})
     place.write_file("a", io.BytesIO(b"a"))
     assert place.list_files() == ["a"]
 
 
-def test_backup_is_written_to_and_restored_from_each_destination(
-    live: ClusterUnderTest, other: ClusterUnderTest, anywhere: Destination, name: str
-) -> None:
+def test_backup_is_written_to_and_restored_from_each_destination(live, other, anywhere, name):
     live.run(
         f"CREATE DATABASE {name}",
         f"CREATE TABLE {name}.things (id INT8 PRIMARY KEY, text STRING)",
@@ -123,7 +113,7 @@ def test_backup_is_written_to_and_restored_from_each_destination(
     assert (compared.rows, compared.same) == (130, True)
 
 
-def test_wrong_s3_key_is_reported_without_showing_it(store: dict[str, str]) -> None:
+def test_wrong_s3_key_is_reported_without_showing_it(store):
     with pytest.raises(
         TaskError, match=r"s3://lab/backups cannot be read: .*(SignatureDoesNotMatch|signature)"
     ) as refused:

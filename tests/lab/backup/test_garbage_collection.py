@@ -1,23 +1,19 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Backups are complete even if the database deletes old row versions between them."""
 
-from __future__ import annotations
-
 import json
 import urllib.request
 
 import pytest
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup import changed_rows, unchanged_slices
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup.destination import Directory
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._common.errors import TaskError
 
-from backup.conftest import ClusterUnderTest
 from local.cluster import until
 
 KEPT = 20  # seconds for which the database keeps old rows; a backup must not take longer
 
 
-def run_garbage_collection(side: ClusterUnderTest, name: str) -> None:
+def run_garbage_collection(side, name):
     """Run the garbage collection for all ranges of a database, and wait for its end."""
     node = next(iter(side.cluster.nodes.values()))
     for row in side.run(f"SELECT range_id FROM kwdb_internal.ranges_no_leases WHERE database_name = '{name}'"):
@@ -29,7 +25,7 @@ def run_garbage_collection(side: ClusterUnderTest, name: str) -> None:
         urllib.request.urlopen(request, timeout=60).close()
 
 
-def is_garbage_collected(side: ClusterUnderTest, table: str, moment: str) -> bool:
+def is_garbage_collected(side, table, moment):
     """Return whether the table can no longer be read as of the moment."""
     try:
         side.run(f"SELECT count(*) FROM {table} AS OF SYSTEM TIME '{moment}'")
@@ -40,9 +36,7 @@ def is_garbage_collected(side: ClusterUnderTest, table: str, moment: str) -> boo
 
 
 @pytest.mark.thorough
-def test_backup_after_a_garbage_collection_has_exactly_the_current_rows(
-    alone: ClusterUnderTest, other: ClusterUnderTest, place: Directory, name: str, monkeypatch: pytest.MonkeyPatch
-) -> None:
+def test_backup_after_a_garbage_collection_has_exactly_the_current_rows(alone, other, place, name, monkeypatch):
     if alone.stand_in:
         pytest.skip("the stand-in keeps old rows: run it on the product, --kwbase=PATH")
     monkeypatch.setattr(changed_rows, "ROWS_PER_GROUP", 2)

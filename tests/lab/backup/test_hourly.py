@@ -1,17 +1,13 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """A new backup only reads and saves what has changed since the previous one, and can still restore everything."""
 
-from __future__ import annotations
-
 import itertools
 import json
 import random
 import threading
 import zlib
-from collections.abc import Callable
 from contextlib import suppress
 from pathlib import Path
-from typing import Any
 
 import pytest
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup import (
@@ -29,7 +25,7 @@ from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._sql.errors imp
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._sql.statements import Statement
 from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.backup.factories import read_all_backups
 
-from backup.conftest import ClusterUnderTest, Killed
+from backup.conftest import Killed
 from backup.test_backup import FailingDirectory
 
 ROWS = 1000  # twenty slices
@@ -37,12 +33,12 @@ _COPIES = itertools.count()
 
 
 @pytest.fixture(autouse=True)
-def use_small_row_groups(monkeypatch: pytest.MonkeyPatch) -> None:
+def use_small_row_groups(monkeypatch):
     monkeypatch.setattr(changed_rows, "ROWS_PER_GROUP", 2)
     monkeypatch.setattr(unchanged_slices, "_TOLERANCE", 0)  # otherwise all rows of the first minute count as changed
 
 
-def create_filled_table(live: ClusterUnderTest, name: str, key: str = "id INT8 PRIMARY KEY", value: str = "i") -> str:
+def create_filled_table(live, name, key="id INT8 PRIMARY KEY", value="i"):
     """Create a database with one table, and return the name of the table."""
     table = f"{name}.things"
     live.run(
@@ -53,24 +49,22 @@ def create_filled_table(live: ClusterUnderTest, name: str, key: str = "id INT8 P
     return table
 
 
-def read_rows(side: ClusterUnderTest, table: str) -> list[dict[str, Any]]:
+def read_rows(side, table):
     return side.run(f"SELECT * FROM {table} ORDER BY id")
 
 
-def restore_and_read_rows(other: ClusterUnderTest, place: Directory, backup: Backup, name: str) -> list[dict[str, Any]]:
+def restore_and_read_rows(other, place, backup, name):
     """Restore a backup with a single table, and return its rows."""
     copy = f"{name}_{next(_COPIES)}"
     assert [item.same for item in other.restore(place, backup, databases={name: copy})] == [True]
     return read_rows(other, f"{copy}.things")
 
 
-def test_every_hourly_backup_can_be_restored_and_saves_only_changes(
-    live: ClusterUnderTest, other: ClusterUnderTest, place: Directory, name: str
-) -> None:
+def test_every_hourly_backup_can_be_restored_and_saves_only_changes(live, other, place, name):
     table, chance = create_filled_table(live, name), random.Random(11)
     first = live.back_up(place, databases=(name,))
     held = {first.name: read_rows(live, table)}
-    hours: dict[str, Callable[[], str]] = {
+    hours = {
         "nothing": lambda: "SELECT 1",
         "one row": lambda: f"UPDATE {table} SET name = 'other' WHERE id = {chance.randint(1, ROWS)}",
         "scattered": lambda: f"UPDATE {table} SET amount = amount + 1 WHERE id % 97 = {chance.randint(0, 96)}",
@@ -109,15 +103,7 @@ def test_every_hourly_backup_can_be_restored_and_saves_only_changes(
         ),
     ],
 )
-def test_scattered_changes_are_saved_for_each_kind_of_primary_key(
-    live: ClusterUnderTest,
-    other: ClusterUnderTest,
-    place: Directory,
-    name: str,
-    key: str,
-    value: str,
-    monkeypatch: pytest.MonkeyPatch,
-) -> None:
+def test_scattered_changes_are_saved_for_each_kind_of_primary_key(live, other, place, name, key, value, monkeypatch):
     """After changes to a few scattered rows, a backup saves only these rows and their neighbours."""
     monkeypatch.setattr(table_csv, "ROWS_PER_SLICE", ROWS // 2)
     table = create_filled_table(live, name, key, value)
@@ -137,9 +123,7 @@ def test_scattered_changes_are_saved_for_each_kind_of_primary_key(
 @pytest.mark.parametrize(
     ("key", "value"), [("id INT8 PRIMARY KEY", "i"), ("id STRING PRIMARY KEY", "'k' || i::STRING")]
 )
-def test_table_with_changes_everywhere_is_read_without_a_comparison(
-    live: ClusterUnderTest, place: Directory, name: str, key: str, value: str, monkeypatch: pytest.MonkeyPatch
-) -> None:
+def test_table_with_changes_everywhere_is_read_without_a_comparison(live, place, name, key, value, monkeypatch):
     """A comparison would cost the database more than reading all rows, in vain. When fewer rows change, they are compared again."""
     asked, real = [], table_csv.build_group_checksums_query
     monkeypatch.setattr(table_csv, "build_group_checksums_query", lambda *wanted: asked.append(wanted) or real(*wanted))  # type: ignore[func-returns-value]
@@ -157,9 +141,7 @@ def test_table_with_changes_everywhere_is_read_without_a_comparison(
 
 
 @pytest.mark.parametrize("families", ["", ", FAMILY one (id, name), FAMILY two (amount)"])
-def test_changed_row_is_found_in_a_table_that_only_had_new_rows_before(
-    live: ClusterUnderTest, other: ClusterUnderTest, place: Directory, name: str, families: str
-) -> None:
+def test_changed_row_is_found_in_a_table_that_only_had_new_rows_before(live, other, place, name, families):
     """Setting a NULL value replaces nothing in the engine if the column has a family of its own."""
     table = f"{name}.things"
     live.run(
@@ -180,9 +162,7 @@ def test_changed_row_is_found_in_a_table_that_only_had_new_rows_before(
         assert restore_and_read_rows(other, place, backup, name) == read_rows(live, table)
 
 
-def test_swapped_values_with_the_same_sum_of_checksums_are_saved(
-    live: ClusterUnderTest, other: ClusterUnderTest, place: Directory, name: str
-) -> None:
+def test_swapped_values_with_the_same_sum_of_checksums_are_saved(live, other, place, name):
     """Here the sum of the lines' CRC-32 is the same before and after the change."""
     before, after = ({7006: "f8c5d", 3798: "a80d8"}, {7006: "a80d8", 3798: "f8c5d"})
     sums = {
@@ -196,9 +176,7 @@ def test_swapped_values_with_the_same_sum_of_checksums_are_saved(
     assert restore_and_read_rows(other, place, backup, name) == read_rows(live, table)
 
 
-def test_rows_whose_joined_columns_look_alike_are_distinguished(
-    live: ClusterUnderTest, place: Directory, name: str
-) -> None:
+def test_rows_whose_joined_columns_look_alike_are_distinguished(live, place, name):
     table = f"{name}.things"
     live.run(f"CREATE DATABASE {name}", f"CREATE TABLE {table} (id INT8 PRIMARY KEY, one STRING, two STRING)")
     pairs = ["'ab', 'c'", "'a', 'bc'", "e'a\\x1fb', 'c'", "'a', e'b\\x1fc'", "NULL, ''", "'', NULL", "e'\\x01', NULL"]
@@ -216,16 +194,14 @@ def test_rows_whose_joined_columns_look_alike_are_distinguished(
         " INSERT INTO {table} VALUES (1, 'name 1', 7)",
     ],
 )
-def test_altered_or_recreated_table_is_saved_correctly(
-    live: ClusterUnderTest, other: ClusterUnderTest, place: Directory, name: str, change: str
-) -> None:
+def test_altered_or_recreated_table_is_saved_correctly(live, other, place, name, change):
     table = create_filled_table(live, name)
     live.back_up(place, databases=(name,))
     live.run(*change.format(table=table).split("; "))
     assert restore_and_read_rows(other, place, live.back_up(place, databases=(name,)), name) == read_rows(live, table)
 
 
-def test_next_backup_contains_every_schema_change(live: ClusterUnderTest, place: Directory, name: str) -> None:
+def test_next_backup_contains_every_schema_change(live, place, name):
     table = create_filled_table(live, name)
     live.back_up(place, databases=(name,))
     changes = [f"ALTER TABLE {table} ADD COLUMN more INT8", f"CREATE TABLE {name}.other (id INT8 PRIMARY KEY)"]
@@ -243,9 +219,7 @@ def test_next_backup_contains_every_schema_change(live: ClusterUnderTest, place:
             assert found.items == catalogue.read_catalogue(retrying_session.run_sql, [name], None, False).items, change
 
 
-def test_incremental_backup_killed_at_any_write_is_completed_by_the_next_run(
-    live: ClusterUnderTest, other: ClusterUnderTest, place: Directory, name: str
-) -> None:
+def test_incremental_backup_killed_at_any_write_is_completed_by_the_next_run(live, other, place, name):
     table = create_filled_table(live, name)
     live.back_up(place, databases=(name,))
     live.run(f"UPDATE {table} SET amount = -1 WHERE id % 300 = 7")
@@ -259,9 +233,7 @@ def test_incremental_backup_killed_at_any_write_is_completed_by_the_next_run(
     assert restore_and_read_rows(other, place, read_all_backups(place)[0], name) == read_rows(live, table)
 
 
-def test_missing_file_of_an_older_backup_is_reported_and_its_rows_are_read_again(
-    live: ClusterUnderTest, other: ClusterUnderTest, place: Directory, name: str
-) -> None:
+def test_missing_file_of_an_older_backup_is_reported_and_its_rows_are_read_again(live, other, place, name):
     table, told = create_filled_table(live, name), list[str]()
     first = live.back_up(place, databases=(name,))
     lost, cut = first.parts[next(iter(first.parts))][:2]
@@ -278,9 +250,7 @@ def test_missing_file_of_an_older_backup_is_reported_and_its_rows_are_read_again
         other.restore(place, backup, databases={name: f"{name}_second"})
 
 
-def test_backup_fails_if_an_older_file_disappears_meanwhile_and_the_next_is_complete(
-    live: ClusterUnderTest, other: ClusterUnderTest, place: Directory, name: str
-) -> None:
+def test_backup_fails_if_an_older_file_disappears_meanwhile_and_the_next_is_complete(live, other, place, name):
     """One file belongs to a changed slice, and one to an unchanged slice."""
     table = create_filled_table(live, name)
     first = live.back_up(place, databases=(name,))
@@ -288,7 +258,7 @@ def test_backup_fails_if_an_older_file_disappears_meanwhile_and_the_next_is_comp
     files = [Path(place.url, first.path_of_data_file(part)) for part in first.parts[next(iter(first.parts))][:2]]
 
     class Shared(Directory):
-        def write_file(self, name: str, content: Any) -> None:
+        def write_file(self, name, content):
             super().write_file(name, content)
             if name.endswith(".csv.gz"):
                 for file in files:
@@ -300,9 +270,7 @@ def test_backup_fails_if_an_older_file_disappears_meanwhile_and_the_next_is_comp
     assert restore_and_read_rows(other, place, backup, name) == read_rows(live, table)
 
 
-def test_backups_in_the_first_and_the_current_format_share_a_location(
-    live: ClusterUnderTest, other: ClusterUnderTest, place: Directory, name: str
-) -> None:
+def test_backups_in_the_first_and_the_current_format_share_a_location(live, other, place, name):
     table = create_filled_table(live, name)
     first = live.back_up(place, databases=(name,))
     path = Path(place.url, first.folder, "manifest.json")
@@ -321,15 +289,13 @@ def test_backups_in_the_first_and_the_current_format_share_a_location(
         assert restore_and_read_rows(other, place, known, name) == read_rows(live, table)
 
 
-def test_rows_written_during_a_backup_are_saved_by_the_next_one(
-    live: ClusterUnderTest, place: Directory, name: str
-) -> None:
+def test_rows_written_during_a_backup_are_saved_by_the_next_one(live, place, name):
     """The table has many ranges. Slow transactions write to a few of them at a time."""
     table, over, failures = create_filled_table(live, name), threading.Event(), list[str]()
     if not live.stand_in:
         live.run(f"ALTER TABLE {table} SPLIT AT SELECT i * 100 FROM generate_series(1, 9) AS g(i)")
 
-    def write(worker: int) -> None:
+    def write(worker):
         chance = random.Random(worker)
         while not over.is_set():
             try:

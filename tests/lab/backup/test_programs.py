@@ -4,18 +4,12 @@
 The examples are from the documentation of KWDB.
 """
 
-from __future__ import annotations
-
-from typing import Any
 
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup import (
     catalogue,
     restore_plan,
     users_and_settings,
 )
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup.destination import Directory
-
-from backup.conftest import ClusterUnderTest
 
 TABLES = """
 CREATE TABLE {0}.orders (id INT, name STRING, price FLOAT, time TIMESTAMP)
@@ -65,11 +59,11 @@ CREATE TABLE texts (a INT PRIMARY KEY, b STRING DEFAULT 'It''s Überall', c STRI
 """
 
 
-def format_statements(text: str, name: str) -> list[str]:
+def format_statements(text, name):
     return [line.format(name) for line in text.strip().splitlines()]
 
 
-def read_definitions(side: ClusterUnderTest, name: str) -> dict[str, Any]:
+def read_definitions(side, name):
     """Return the definitions in a database as a backup has them, without properties that differ between equal databases, such as ids."""
     with side.open_retrying_session() as retrying_session:
         found = catalogue.read_catalogue(retrying_session.run_sql, [name], None, False)
@@ -85,9 +79,7 @@ def read_definitions(side: ClusterUnderTest, name: str) -> dict[str, Any]:
     }
 
 
-def test_functions_triggers_audits_and_schedules_are_restored(
-    live: ClusterUnderTest, other: ClusterUnderTest, place: Directory, name: str
-) -> None:
+def test_functions_triggers_audits_and_schedules_are_restored(live, other, place, name):
     live.run(f"CREATE DATABASE {name}", *format_statements(TABLES, name))
     live.run(f"SET database = {name}", *format_statements(PROGRAMS + ("" if live.stand_in else OF_THE_PRODUCT), name))
     backup = live.back_up(place, databases=(name,))
@@ -105,9 +97,7 @@ def test_functions_triggers_audits_and_schedules_are_restored(
     assert read_definitions(other, name) == read_definitions(live, name)
 
 
-def test_database_with_functions_is_restored_under_another_name(
-    live: ClusterUnderTest, place: Directory, name: str
-) -> None:
+def test_database_with_functions_is_restored_under_another_name(live, place, name):
     """The names of schedules and audits are unique in a cluster. The restore keeps existing ones, and reports that."""
     live.run(f"CREATE DATABASE {name}", *format_statements(TABLES, name))
     live.run(f"SET database = {name}", *format_statements(PROGRAMS + ("" if live.stand_in else OF_THE_PRODUCT), name))

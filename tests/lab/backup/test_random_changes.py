@@ -1,8 +1,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """After random changes to tables, each backup has exactly the rows as of its moment."""
 
-from __future__ import annotations
-
 import os
 import random
 from collections import Counter
@@ -14,14 +12,9 @@ from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup import 
     saved_rows,
     unchanged_slices,
 )
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup.backup_files import Backup
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup.destination import Directory
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup.slices import Slice
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup.unchanged_slices import WrittenKeyRanges
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._common.errors import TaskError
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._sql.objects.change import quote_identifier
-
-from backup.conftest import ClusterUnderTest
 
 HOURS = int(os.environ.get("BACKUP_HOURS", "12"))
 SEED = int(os.environ.get("BACKUP_SEED", "1"))
@@ -43,7 +36,7 @@ _FAR = [-(1 << 63), (1 << 63) - 1, -1, 0, 1 << 62, -(1 << 62)]
 
 
 @pytest.fixture(autouse=True)
-def use_small_row_groups(monkeypatch: pytest.MonkeyPatch) -> None:
+def use_small_row_groups(monkeypatch):
     monkeypatch.setattr(changed_rows, "ROWS_PER_GROUP", 2)
     monkeypatch.setattr(unchanged_slices, "_TOLERANCE", 0)  # otherwise all rows of the first minute count as changed
 
@@ -51,11 +44,11 @@ def use_small_row_groups(monkeypatch: pytest.MonkeyPatch) -> None:
 class Changes:
     """A generator of random changes to tables."""
 
-    def __init__(self, live: ClusterUnderTest, name: str, chance: random.Random) -> None:
+    def __init__(self, live, name, chance):
         self.live, self.name, self.chance = live, name, chance
         self.done = Counter[str]()
 
-    def make(self, kind: str) -> None:
+    def make(self, kind):
         """Create and fill a table with one kind of key."""
         columns, key = _KEYS[kind]
         among = f" INTERLEAVE IN PARENT {self.name}.parents (id)" if kind == "children" else ""
@@ -65,7 +58,7 @@ class Changes:
             " FROM generate_series(1, 300) AS g(i)",
         )
 
-    def one(self, kind: str) -> None:
+    def one(self, kind):
         """Try one random change. The database may refuse it."""
         key, table, chance = _KEYS[kind][1], f"{self.name}.{kind}", self.chance
         number = chance.randint(1, 620)
@@ -74,7 +67,7 @@ class Changes:
         far = key.format(chance.choice(_FAR))
         text, step = chance.choice(_TEXTS), chance.randint(1, 50)
         several = chance.choice([near, f"id = {some}", f"id = {far}"])
-        rows: dict[str, str] = {
+        rows = {
             "insert": f"INSERT INTO {table} (id, n, a) VALUES ({some}, 0, {text})",
             "insert far": f"INSERT INTO {table} (id, n, a) VALUES ({far}, 0, {text})",
             "insert many": f"INSERT INTO {table} (id, n, b) SELECT {key.format('i')}, 0, i"
@@ -90,7 +83,7 @@ class Changes:
             "key": f"UPDATE {table} SET id = {key.format(number + 1)} WHERE id = {some}",
             "rolled back": f"BEGIN; DELETE FROM {table} WHERE {several}; ROLLBACK",
         }
-        tables: dict[str, str] = {
+        tables = {
             "column again": f"ALTER TABLE {table} DROP COLUMN c; ALTER TABLE {table} ADD COLUMN c DECIMAL",
             "column with default": f"ALTER TABLE {table} DROP COLUMN c; ALTER TABLE {table} ADD COLUMN c DECIMAL DEFAULT {step}",
             "column": f"ALTER TABLE {table} ADD COLUMN d{step} INT8 DEFAULT 7",
@@ -119,7 +112,7 @@ class Changes:
                 self.live.run(*{**rows, **tables}[what].split("; "))
             self.done[what] += 1
 
-    def _import(self, table: str, kind: str, number: int) -> None:
+    def _import(self, table, kind, number):
         """Import a CSV file into a table."""
         folder = self.live.cluster.nodes[1].store / "extern"
         folder.mkdir(exist_ok=True)
@@ -129,7 +122,7 @@ class Changes:
         self.live.run(f"IMPORT INTO {table} (id, n, a) CSV DATA ('nodelocal://1/rows.csv')")
 
 
-def read_rows_of_backup(place: Directory, backup: Backup) -> dict[str, Counter[tuple[str | None, ...]]]:
+def read_rows_of_backup(place, backup):
     """Return the rows of each table in a backup."""
     return {
         item.name: Counter(
@@ -141,7 +134,7 @@ def read_rows_of_backup(place: Directory, backup: Backup) -> dict[str, Counter[t
     }
 
 
-def read_rows_of_cluster(live: ClusterUnderTest, backup: Backup) -> dict[str, Counter[tuple[str | None, ...]]]:
+def read_rows_of_cluster(live, backup):
     """Return the rows of each table in the cluster, as of the backup's moment."""
     found = {}
     for item in backup.catalogue.items:
@@ -151,14 +144,12 @@ def read_rows_of_cluster(live: ClusterUnderTest, backup: Backup) -> dict[str, Co
     return found
 
 
-def test_backup_after_random_changes_has_exactly_the_current_rows(
-    live: ClusterUnderTest, other: ClusterUnderTest, place: Directory, name: str, monkeypatch: pytest.MonkeyPatch
-) -> None:
+def test_backup_after_random_changes_has_exactly_the_current_rows(live, other, place, name, monkeypatch):
     if live.stand_in:
         pytest.skip("only the product tells where nobody has written")
     untouched, real = Counter[bool](), WrittenKeyRanges.is_unchanged
 
-    def counted(written: WrittenKeyRanges, slice: Slice) -> bool:
+    def counted(written, slice):
         is_untouched = real(written, slice)
         untouched[is_untouched] += 1
         return is_untouched
@@ -185,9 +176,7 @@ def test_backup_after_random_changes_has_exactly_the_current_rows(
     assert all(item.same for item in other.restore(place, backup, databases={name: copy}))
 
 
-def test_backup_is_complete_after_a_primary_key_was_changed_and_changed_back(
-    live: ClusterUnderTest, place: Directory, name: str
-) -> None:
+def test_backup_is_complete_after_a_primary_key_was_changed_and_changed_back(live, place, name):
     """The engine writes all rows again to other ranges, and reports that no value was ever replaced there."""
     if live.stand_in:
         pytest.skip("only the product changes primary keys")

@@ -10,8 +10,6 @@ The folder C(released) has these archives:
   quotes. Its expected.json has the rows that the database returned for the newest one.
 """
 
-from __future__ import annotations
-
 import json
 import zipfile
 from pathlib import Path
@@ -20,10 +18,8 @@ import pytest
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup.destination import Directory
 from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.backup.factories import read_all_backups
 
-from backup.conftest import ClusterUnderTest
 
-
-def unpack_backups(made_by: str, folder: Path) -> Directory:
+def unpack_backups(made_by, folder):
     """Unpack an archive, and return the destination with its backups."""
     with zipfile.ZipFile(Path(__file__).parent / "released" / f"{made_by}.zip") as kept:
         kept.extractall(folder)
@@ -31,7 +27,7 @@ def unpack_backups(made_by: str, folder: Path) -> Directory:
 
 
 @pytest.mark.parametrize("made_by", ["d5d7d12"])
-def test_backup_of_an_earlier_release_is_restored(other: ClusterUnderTest, tmp_path: Path, made_by: str) -> None:
+def test_backup_of_an_earlier_release_is_restored(other, tmp_path, made_by):
     place = unpack_backups(made_by, tmp_path)
     [backup] = read_all_backups(place, "orders")
     # The stand-in does not support sequences, foreign keys and views.
@@ -53,9 +49,7 @@ def test_backup_of_an_earlier_release_is_restored(other: ClusterUnderTest, tmp_p
         ]
 
 
-def test_time_series_of_an_earlier_release_is_restored_with_its_newest_tags(
-    other: ClusterUnderTest, tmp_path: Path
-) -> None:
+def test_time_series_of_an_earlier_release_is_restored_with_its_newest_tags(other, tmp_path):
     place = unpack_backups("911faa0", tmp_path)
     newest, first = read_all_backups(place, "orders")
     for backup, rows, hall in ((newest, 482, "hall-9"), (first, 480, "hall-1")):
@@ -69,7 +63,7 @@ def test_time_series_of_an_earlier_release_is_restored_with_its_newest_tags(
         assert [device["place"] for device in devices][:2] == [hall, "hall-2"]
 
 
-def test_time_series_of_kwdb_3_1_are_restored(other: ClusterUnderTest, tmp_path: Path) -> None:
+def test_time_series_of_kwdb_3_1_are_restored(other, tmp_path):
     if other.stand_in:
         pytest.skip("it does not have all types of time series")
     place = unpack_backups("kwdb-3.1.0", tmp_path)

@@ -1,16 +1,12 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """After an interrupted restore, the next one continues it, and neither of them loses a row that an application has written."""
 
-from __future__ import annotations
-
 import random
 import re
 import threading
 import time
-from collections.abc import Iterator
 from contextlib import contextmanager
 from dataclasses import replace
-from typing import Any
 
 import pytest
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup import (
@@ -19,18 +15,15 @@ from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup import 
     restore_plan,
     table_csv,
 )
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup.backup_files import Backup
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup.destination import Directory
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._common.errors import TaskError
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._sql.errors import SqlError
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._sql.objects.change import (
     quote_identifier,
     quote_literal,
 )
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._sql.psycopg_session import WireSession
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._sql.statements import Statement
 
-from backup.conftest import ClusterUnderTest, Killed
+from backup.conftest import Killed
 
 ROWS = 120
 TABLES = ("items", "log")
@@ -43,16 +36,16 @@ class KilledSessions:
         last: The number of the write at which to kill the restore. None: never.
     """
 
-    def __init__(self, side: ClusterUnderTest, last: int | None = None) -> None:
+    def __init__(self, side, last=None):
         self.side, self.last, self.writes = side, last, 0
         self._lock = threading.Lock()
 
     @contextmanager
-    def session(self, number: int, address: str | None = None) -> Iterator[WireSession]:
+    def session(self, number, address=None):
         with self.side.session(number, address) as session:
             run = session.run
 
-            def mortal(statement: Statement, arguments: Any) -> Any:
+            def mortal(statement, arguments):
                 if statement.keyword in ("SELECT", "SHOW", "SET"):
                     return run(statement, arguments)
                 with self._lock:
@@ -72,27 +65,27 @@ class KilledSessions:
 class Application:
     """An application that writes to every table of some databases, and remembers all acknowledged rows."""
 
-    def __init__(self, side: ClusterUnderTest, databases: tuple[str, ...], seed: int) -> None:
+    def __init__(self, side, databases, seed):
         self.side, self.databases, self.chance = side, databases, random.Random(seed)
-        self.rows: dict[tuple[str, str, int], str] = {}  # texts by database, table and key
+        self.rows = {}  # texts by database, table and key
         self._over = threading.Event()
         self._thread = threading.Thread(target=self._work, daemon=True)
 
-    def __enter__(self) -> Application:
+    def __enter__(self):
         self._thread.start()
         return self
 
-    def __exit__(self, *_exc: object) -> None:
+    def __exit__(self, *_exc):
         self._over.set()
         self._thread.join(60)
 
-    def write(self, times: int) -> None:
+    def write(self, times):
         """Wait until that many more rows are written, but at most a second."""
         before, end = len(self.rows), time.monotonic() + 1
         while len(self.rows) < before + times and time.monotonic() < end:
             time.sleep(0.01)
 
-    def _work(self) -> None:
+    def _work(self):
         number = 1_000_000
         with self.side.session(0) as session:
             while not self._over.is_set():
@@ -116,7 +109,7 @@ class Application:
                     assert error.reason in ("not_found", "serialization"), error
 
 
-def create_shop_database(side: ClusterUnderTest, name: str, rows: int = ROWS) -> None:
+def create_shop_database(side, name, rows=ROWS):
     """Create a database with two tables."""
     side.run(
         f"CREATE DATABASE {name}",
@@ -128,9 +121,7 @@ def create_shop_database(side: ClusterUnderTest, name: str, rows: int = ROWS) ->
     )
 
 
-def start_and_kill_restore(
-    side: ClusterUnderTest, place: Directory, backup: Backup, last: int | None, **wanted: Any
-) -> int:
+def start_and_kill_restore(side, place, backup, last, **wanted):
     """Start a restore that is killed at a write. Return the number of its writes.
 
     Args:
@@ -146,9 +137,7 @@ def start_and_kill_restore(
     return mortal.writes
 
 
-def check_killed_restore_loses_no_rows(
-    side: ClusterUnderTest, place: Directory, backup: Backup, name: str, turn: int, write: int
-) -> None:
+def check_killed_restore_loses_no_rows(side, place, backup, name, turn, write):
     """Kill a restore, and repeat it, while an application writes to the new database and to another one. No row may be lost."""
     copy, used = f"{name}_{turn}", f"{name}_used_{turn}"
     create_shop_database(side, used, 10)
@@ -175,9 +164,7 @@ def check_killed_restore_loses_no_rows(
 
 
 @pytest.mark.parametrize("share", [5, pytest.param(1, marks=pytest.mark.thorough)])
-def test_restore_killed_at_any_write_is_completed_without_lost_rows(
-    other: ClusterUnderTest, place: Directory, name: str, share: int, monkeypatch: pytest.MonkeyPatch
-) -> None:
+def test_restore_killed_at_any_write_is_completed_without_lost_rows(other, place, name, share, monkeypatch):
     """Run twenty restores, each killed at another write. The quick variant runs every fifth one."""
     monkeypatch.setattr(table_csv, "ROWS_PER_SLICE", 15 if share == 1 else 50)
     create_shop_database(other, name)
@@ -188,9 +175,7 @@ def test_restore_killed_at_any_write_is_completed_without_lost_rows(
         check_killed_restore_loses_no_rows(other, place, backup, name, turn, 1 + (turn - 1) * (writes - 1) // 19)
 
 
-def test_restore_keeps_tables_that_a_user_created_in_the_unfinished_database(
-    other: ClusterUnderTest, place: Directory, name: str
-) -> None:
+def test_restore_keeps_tables_that_a_user_created_in_the_unfinished_database(other, place, name):
     create_shop_database(other, name)
     backup = other.back_up(place, databases=(name,))
     copy = f"{name}_copy"
@@ -201,9 +186,7 @@ def test_restore_keeps_tables_that_a_user_created_in_the_unfinished_database(
     assert other.run(f"SELECT count(*) AS rows FROM {copy}.items") == [{"rows": ROWS}]
 
 
-def test_continued_restore_refuses_an_existing_table_before_any_change(
-    other: ClusterUnderTest, place: Directory, name: str
-) -> None:
+def test_continued_restore_refuses_an_existing_table_before_any_change(other, place, name):
     create_shop_database(other, name)
     backup = other.back_up(place, databases=(name,))
     copy = f"{name}_copy"
@@ -217,9 +200,7 @@ def test_continued_restore_refuses_an_existing_table_before_any_change(
     assert other.run(f"SELECT id FROM {copy}.items") == [{"id": 7}]
 
 
-def test_unfinished_restore_of_an_earlier_release_is_not_changed(
-    other: ClusterUnderTest, place: Directory, name: str
-) -> None:
+def test_unfinished_restore_of_an_earlier_release_is_not_changed(other, place, name):
     """Earlier releases loaded tables under their final names. Only the database's comment marked the unfinished restore."""
     create_shop_database(other, name)
     backup = other.back_up(place, databases=(name,))
@@ -232,9 +213,7 @@ def test_unfinished_restore_of_an_earlier_release_is_not_changed(
     assert other.run(f"SELECT count(*) AS rows FROM {copy}.items") == [{"rows": 5}]
 
 
-def test_unfinished_restore_cannot_continue_with_another_backup(
-    other: ClusterUnderTest, place: Directory, name: str
-) -> None:
+def test_unfinished_restore_cannot_continue_with_another_backup(other, place, name):
     create_shop_database(other, name)
     first, second = (other.back_up(place, databases=(name,)) for _turn in range(2))
     copy = f"{name}_copy"
@@ -245,7 +224,7 @@ def test_unfinished_restore_cannot_continue_with_another_backup(
         other.restore(place, second, databases={name: copy})
 
 
-def interrupt_restore_and_change_rows(side: ClusterUnderTest, name: str, copy: str, place: Directory) -> Backup:
+def interrupt_restore_and_change_rows(side, name, copy, place):
     """Return the backup of an interrupted restore, after somebody has changed one row and added another in a table that was being loaded."""
     create_shop_database(side, name)
     backup = side.back_up(place, databases=(name,))
@@ -255,9 +234,7 @@ def interrupt_restore_and_change_rows(side: ClusterUnderTest, name: str, copy: s
     return backup
 
 
-def test_table_with_differences_needs_confirmation_and_the_others_are_restored(
-    other: ClusterUnderTest, place: Directory, name: str
-) -> None:
+def test_table_with_differences_needs_confirmation_and_the_others_are_restored(other, place, name):
     copy = f"{name}_copy"
     backup = interrupt_restore_and_change_rows(other, name, copy, place)
     with pytest.raises(TaskError) as told:
@@ -278,9 +255,7 @@ def test_table_with_differences_needs_confirmation_and_the_others_are_restored(
 
 
 @pytest.mark.parametrize("write", [6, 9])  # while rows are loaded, and between the renaming of the two tables
-def test_interrupted_restore_of_single_tables_is_continued(
-    other: ClusterUnderTest, place: Directory, name: str, write: int
-) -> None:
+def test_interrupted_restore_of_single_tables_is_continued(other, place, name, write):
     create_shop_database(other, name)
     backup = other.back_up(place, databases=(name,))
     wanted = {f"{name}.{table}": f"{table}_before" for table in TABLES}
@@ -298,9 +273,7 @@ def test_interrupted_restore_of_single_tables_is_continued(
         )
 
 
-def test_rows_that_violate_a_not_valid_constraint_are_restored(
-    other: ClusterUnderTest, place: Directory, name: str
-) -> None:
+def test_rows_that_violate_a_not_valid_constraint_are_restored(other, place, name):
     """A constraint that was added as NOT VALID applies only to new rows. Such a table must not stop the restore."""
     if other.stand_in:
         pytest.skip("the stand-in has no such constraints: run it on the product, --kwbase=PATH")
@@ -320,9 +293,7 @@ def test_rows_that_violate_a_not_valid_constraint_are_restored(
         other.run(f"INSERT INTO {copy}.prices VALUES (3, -3)")
 
 
-def test_table_that_the_database_refuses_does_not_stop_the_restore_of_others(
-    other: ClusterUnderTest, place: Directory, name: str
-) -> None:
+def test_table_that_the_database_refuses_does_not_stop_the_restore_of_others(other, place, name):
     """For example, another release has no such type, or the engine writes a wrong CREATE TABLE."""
     create_shop_database(other, name)
     backup, copy = other.back_up(place, databases=(name,)), f"{name}_copy"

@@ -2,13 +2,9 @@
 # Copyright (c) 2026, kaiwudb.kubernetes contributors
 """Tests of the program in the pods of scheduled backups, with a real database."""
 
-from __future__ import annotations
-
 import json
 import signal
 import socket
-from pathlib import Path
-from typing import Any
 
 import pytest
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup import scheduled
@@ -16,15 +12,13 @@ from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._sql import psy
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._sql.errors import SqlError
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._sql.statements import Statement
 
-from backup.conftest import ClusterUnderTest
-
 
 @pytest.fixture
-def cluster(alone: ClusterUnderTest, monkeypatch: pytest.MonkeyPatch) -> dict[str, Any]:
+def cluster(alone, monkeypatch):
     """Return the cluster's settings in the pod. The name of its Service resolves to this machine."""
     resolve = socket.getaddrinfo
 
-    def here(host: str, *where: Any, **how: Any) -> Any:
+    def here(host, *where, **how):
         return resolve("127.0.0.1" if str(host).endswith(".svc.lab") else host, *where, **how)
 
     monkeypatch.setattr(scheduled.socket, "getaddrinfo", here)
@@ -39,9 +33,7 @@ def cluster(alone: ClusterUnderTest, monkeypatch: pytest.MonkeyPatch) -> dict[st
     }
 
 
-def test_scheduled_backup_reports_its_result_when_it_ends(
-    cluster: dict[str, Any], alone: ClusterUnderTest, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
-) -> None:
+def test_scheduled_backup_reports_its_result_when_it_ends(cluster, alone, tmp_path, monkeypatch):
     alone.run("CREATE DATABASE shop", "CREATE TABLE shop.t (id INT PRIMARY KEY)", "INSERT INTO shop.t VALUES (1), (2)")
     for name in ("SETTINGS", "CLAIM", "TERMINATION_LOG"):
         monkeypatch.setattr(scheduled, name, tmp_path / name)
@@ -54,9 +46,7 @@ def test_scheduled_backup_reports_its_result_when_it_ends(
     assert "nosuch" in json.loads(scheduled.TERMINATION_LOG.read_text())["failed"]
 
 
-def test_scheduled_backup_ends_if_the_server_stops_answering(
-    cluster: dict[str, Any], alone: ClusterUnderTest, monkeypatch: pytest.MonkeyPatch
-) -> None:
+def test_scheduled_backup_ends_if_the_server_stops_answering(cluster, alone, monkeypatch):
     """Otherwise the pod would never end, and no later backup would begin."""
     monkeypatch.setattr(scheduled, "_STATEMENT_TIMEOUT", 1)
     monkeypatch.setattr(psycopg_session, "_WATCHDOG_MARGIN", 1)

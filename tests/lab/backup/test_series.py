@@ -10,13 +10,10 @@ import itertools
 import random
 import threading
 import time
-from collections.abc import Iterator
 from dataclasses import dataclass, field
 
 import pytest
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup import saved_rows, series, table_csv, tags
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup.backup_files import Backup
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup.destination import Directory
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._common.times import format_utc, parse_time
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._sql.errors import SqlError
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._sql.statements import Statement
@@ -30,12 +27,12 @@ Key = tuple[int, int]  # a Unix time in milliseconds, and a device
 
 
 @pytest.fixture(autouse=True)
-def use_small_time_windows(monkeypatch: pytest.MonkeyPatch, alone: ClusterUnderTest) -> None:
+def use_small_time_windows(monkeypatch, alone):
     monkeypatch.setattr(table_csv, "ROWS_PER_SLICE", 1000)
     monkeypatch.setattr(series, "LATE_ROWS_SECONDS", 2)
 
 
-def create_time_series(side: ClusterUnderTest, name: str) -> str:
+def create_time_series(side, name):
     """Create a time series database with one table, and return the name of the table."""
     side.run(
         f"CREATE TS DATABASE {name}",
@@ -45,7 +42,7 @@ def create_time_series(side: ClusterUnderTest, name: str) -> str:
     return f"{name}.meters"
 
 
-def format_timestamp(milliseconds: int) -> str:
+def format_timestamp(milliseconds):
     """Format milliseconds of a Unix time as a timestamp."""
     return f"{format_utc(milliseconds // 1000)[:-1]}.{milliseconds % 1000:03}Z"
 
@@ -64,25 +61,25 @@ class Devices:
     failures: list[str] = field(default_factory=list)
     lock: threading.Lock = field(default_factory=threading.Lock)
 
-    def __post_init__(self) -> None:
+    def __post_init__(self):
         self._over = threading.Event()
         self._threads = [threading.Thread(target=self._write, args=(number,), daemon=True) for number in range(4)]
 
-    def __enter__(self) -> Devices:
+    def __enter__(self):
         for thread in self._threads:
             thread.start()
         return self
 
-    def __exit__(self, *_exc: object) -> None:
+    def __exit__(self, *_exc):
         self._over.set()
         for thread in self._threads:
             thread.join(60)
 
-    def now(self) -> tuple[dict[Key, int | None], dict[int, str]]:
+    def now(self):
         with self.lock:
             return dict(self.acknowledged), dict(self.places)
 
-    def _write(self, writer: int) -> None:
+    def _write(self, writer):
         """Write for some devices. Each device has only one writer, so its last acknowledged value is the one in the database."""
         chance, mine = random.Random(writer), range(writer, DEVICES, 4)
         while not self._over.is_set():
@@ -93,7 +90,7 @@ class Devices:
             except SqlError as error:
                 self.failures.append(str(error))
 
-    def _turn(self, chance: random.Random, devices: list[int], run: object) -> None:
+    def _turn(self, chance, devices, run):
         now, device = int(time.time() * 1000), chance.choice(devices)
         what, hot = (
             chance.random(),
@@ -103,7 +100,7 @@ class Devices:
         if what < 0.03 and known:
             key = known[int(len(known) * hot)]
             run(f"DELETE FROM {self.table} WHERE ts = '{format_timestamp(key[0])}' AND device = {device}")  # type: ignore[operator]
-            written: dict[Key, int | None] = {key: None}
+            written = {key: None}
         elif what < 0.05:
             place = f"hall {chance.randrange(1000)}"
             run(f"UPDATE {self.table} SET place = '{place}' WHERE device = {device}")  # type: ignore[operator]
@@ -128,7 +125,7 @@ class Devices:
             self.places.setdefault(device, f"hall {device}")
 
 
-def read_values_and_places(side: ClusterUnderTest, table: str) -> tuple[dict[Key, int], dict[int, str]]:
+def read_values_and_places(side, table):
     """Return all values of a table by key, and the place of each device."""
     rows = side.run(f"SELECT ts, number, device, place FROM {table}")
     values = {(round(parse_time(row["ts"]).timestamp() * 1000), row["device"]): row["number"] for row in rows}
@@ -136,15 +133,13 @@ def read_values_and_places(side: ClusterUnderTest, table: str) -> tuple[dict[Key
     return values, {row["device"]: row["place"] for row in rows}
 
 
-def list_wrong_values(before: dict[Key, int | None], after: dict[Key, int | None], found: dict[Key, int]) -> list[Key]:
+def list_wrong_values(before, after, found):
     """Return the keys of restored values that are wrong, although they were acknowledged before the backup and not changed during it."""
     return [key for key, value in before.items() if after[key] == value and found.get(key) != value]
 
 
 @pytest.mark.thorough
-def test_backup_of_time_series_has_every_acknowledged_value(
-    alone: ClusterUnderTest, place: Directory, name: str
-) -> None:
+def test_backup_of_time_series_has_every_acknowledged_value(alone, place, name):
     table = create_time_series(alone, name)
     chance = random.Random(5)
     with Devices(alone, table) as devices:
@@ -166,7 +161,7 @@ def test_backup_of_time_series_has_every_acknowledged_value(
     assert not devices.failures
 
 
-def read_saved_rows(place: Directory, backup: Backup) -> Iterator[list[str | None]]:
+def read_saved_rows(place, backup):
     [item] = backup.catalogue.items
     for part in backup.parts[item.id]:
         if part.devices is None:
@@ -176,9 +171,7 @@ def read_saved_rows(place: Directory, backup: Backup) -> Iterator[list[str | Non
 @pytest.mark.parametrize(
     "setting", ["sql.auto_limit.quantity = 10", "sql.txn.cluster_transaction_isolation = 'read committed'"]
 )
-def test_cluster_settings_do_not_reduce_the_rows_of_a_backup(
-    alone: ClusterUnderTest, place: Directory, name: str, setting: str
-) -> None:
+def test_cluster_settings_do_not_reduce_the_rows_of_a_backup(alone, place, name, setting):
     table = create_time_series(alone, name)
     values = ", ".join(
         f"('2026-12-{1 + number % 20} 01:00:00', 1.5, {number}, NULL, {number}, 'hall', 1)" for number in range(500)
@@ -190,9 +183,7 @@ def test_cluster_settings_do_not_reduce_the_rows_of_a_backup(
     assert [compared.rows for compared in alone.restore(place, backup, databases={name: f"{name}_copy"})] == [500]
 
 
-def test_devices_are_restored_with_their_tags_even_without_rows(
-    alone: ClusterUnderTest, place: Directory, name: str
-) -> None:
+def test_devices_are_restored_with_their_tags_even_without_rows(alone, place, name):
     table = create_time_series(alone, name)
     alone.run(f"INSERT INTO {table} VALUES ('2026-12-01 01:00:00', 1.5, 1, NULL, 1, 'hall-1', 0.1)")
     alone.run(f"INSERT INTO {table} (device, place) VALUES (2, 'hall-2')")
@@ -209,9 +200,7 @@ def test_devices_are_restored_with_their_tags_even_without_rows(
         ]
 
 
-def test_values_swapped_between_two_devices_are_saved_by_the_next_backup(
-    alone: ClusterUnderTest, place: Directory, name: str
-) -> None:
+def test_values_swapped_between_two_devices_are_saved_by_the_next_backup(alone, place, name):
     """This happens if two sensors were connected the wrong way round. Number, sum, minimum and maximum of all rows stay the same."""
     table = create_time_series(alone, name)
     rows = "('2026-12-01 {0:02}:00:00', {1}.5, {1}, NULL, {2}, 'hall', 1)"

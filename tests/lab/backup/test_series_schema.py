@@ -2,15 +2,9 @@
 # Copyright (c) 2026, kaiwudb.kubernetes contributors
 """A restored time series table has the same tag indexes, hash points, partitions, encodings, zones and comments as before."""
 
-from __future__ import annotations
-
 import json
-from typing import Any
 
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup import backup_files, restore, restore_plan
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup.destination import Directory
-
-from backup.conftest import ClusterUnderTest
 
 TABLES = (
     'CREATE TABLE {0}.meters (ts TIMESTAMPTZ NOT NULL, v FLOAT8, "fill" INT4) TAGS (id INT4 NOT NULL, kw FLOAT8, hall INT2) PRIMARY TAGS (id) WITH HASH(30)',
@@ -29,7 +23,7 @@ MORE = (
 )
 
 
-def read_table_descriptors(side: ClusterUnderTest, database: str) -> dict[str, Any]:
+def read_table_descriptors(side, database):
     """Return the engine's descriptions of a database's tables, without properties that always differ, such as ids."""
     found = {}
     for row in side.run(
@@ -46,9 +40,7 @@ def read_table_descriptors(side: ClusterUnderTest, database: str) -> dict[str, A
     return found
 
 
-def test_time_series_table_is_restored_with_all_its_properties(
-    live: ClusterUnderTest, other: ClusterUnderTest, place: Directory, name: str
-) -> None:
+def test_time_series_table_is_restored_with_all_its_properties(live, other, place, name):
     live.run(f"CREATE TS DATABASE {name} RETENTIONS 365d")
     for statement in TABLES if live.stand_in else TABLES + MORE:
         live.run(statement.format(name))

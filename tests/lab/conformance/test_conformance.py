@@ -4,12 +4,9 @@
 engine/internal/sql/recordings_test.go compares its answers to SQL.
 """
 
-from __future__ import annotations
-
 import re
 import shlex
 import subprocess
-from collections.abc import Iterator
 from pathlib import Path
 
 import pytest
@@ -21,12 +18,12 @@ NOBODY = 9  # number of a node that is never started
 
 
 @pytest.fixture(scope="module")
-def cluster(kwbase: Path, tmp_path_factory: pytest.TempPathFactory) -> Iterator[Cluster]:
+def cluster(kwbase, tmp_path_factory):
     with Cluster(kwbase, tmp_path_factory.mktemp("cluster"), env={"KWDB_LAB_MOVE_INTERVAL": "300ms"}) as cluster:
         yield cluster
 
 
-def run_recorded_command(cluster: Cluster, command: str) -> tuple[int, str, str]:
+def run_recorded_command(cluster, command):
     """Run a recorded command at this cluster. Return its exit code, 124 if it hangs, and its output."""
     words, _, statement = command.removeprefix("$ kwbase ").partition(" -e ")
     port = re.search(r"127\.0\.0\.1:263(\d\d)", words)
@@ -47,7 +44,7 @@ def run_recorded_command(cluster: Cluster, command: str) -> tuple[int, str, str]
     return done.returncode, done.stdout, done.stderr
 
 
-def normalize_output(text: str, command: str) -> list[str]:
+def normalize_output(text, command):
     """Return the different lines of an output, without progress, times, builds and addresses.
 
     All numbers except 0 are replaced by 1.
@@ -64,17 +61,15 @@ def normalize_output(text: str, command: str) -> list[str]:
     return list(dict.fromkeys(line.strip() for line in text.splitlines() if line.strip(". ")))
 
 
-def assert_recorded_outputs(cluster: Cluster, *names: str) -> None:
+def assert_recorded_outputs(cluster, *names):
     """Repeat recorded commands until their output equals the recorded one, for at most 25 seconds each."""
     for name in names:
         command, _, rest = (FIXTURES / f"{name}.txt").read_text(encoding="utf-8").partition("\n# exit code ")
         code, stdout, stderr = re.split(r"\n# stdout\n|# stderr\n", rest)
         expected = (int(code), normalize_output(stdout, command), normalize_output(stderr, command))
-        answers: list[object] = []
+        answers = []
 
-        def matches_recording(
-            command: str = command, expected: object = expected, answers: list[object] = answers
-        ) -> bool:
+        def matches_recording(command=command, expected=expected, answers=answers):
             code, stdout, stderr = run_recorded_command(cluster, command)
             answers.append((code, normalize_output(stdout, command), normalize_output(stderr, command)))
             return answers[-1] == expected
@@ -85,7 +80,7 @@ def assert_recorded_outputs(cluster: Cluster, *names: str) -> None:
             assert answers[-1] == expected, name
 
 
-def test_simulated_database_prints_the_same_as_the_real_one_before_init(cluster: Cluster) -> None:
+def test_simulated_database_prints_the_same_as_the_real_one_before_init(cluster):
     cluster.start(1, 2, 3)
     cluster.await_http(1, "/health")
     assert_recorded_outputs(
@@ -93,7 +88,7 @@ def test_simulated_database_prints_the_same_as_the_real_one_before_init(cluster:
     )
 
 
-def test_simulated_database_prints_the_same_as_the_real_one_with_three_nodes(cluster: Cluster) -> None:
+def test_simulated_database_prints_the_same_as_the_real_one_with_three_nodes(cluster):
     assert_recorded_outputs(cluster, "init_done")
     cluster.await_ready(1, 2, 3)
     cluster.renumber()
@@ -105,11 +100,11 @@ def test_simulated_database_prints_the_same_as_the_real_one_with_three_nodes(clu
     assert_recorded_outputs(cluster, "sql_certs", "sql_in_transaction", "sql_read_only", "sql_syntax", "sql_types")
 
 
-def test_simulated_database_prints_the_same_as_the_real_one_during_a_decommission(cluster: Cluster) -> None:
+def test_simulated_database_prints_the_same_as_the_real_one_during_a_decommission(cluster):
     cluster.start(4)
     cluster.await_ready(4)
 
-    def has_node_4_replicas() -> bool:
+    def has_node_4_replicas():
         return cluster.sql("select ranges from kwdb_internal.gossip_nodes where node_id = 4") != [["0"]]
 
     until("node 4 has replicas", has_node_4_replicas)

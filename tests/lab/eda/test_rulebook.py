@@ -5,8 +5,6 @@
 KAIWUDB_RULEBOOK is the path of ansible-rulebook. The Ansible beside it runs the playbooks.
 """
 
-from __future__ import annotations
-
 import json
 import os
 import re
@@ -18,12 +16,10 @@ import subprocess
 import sys
 import urllib.request
 from collections import Counter
-from collections.abc import Iterator
 from contextlib import suppress
 from datetime import datetime, timedelta, timezone
 from pathlib import Path
 from types import SimpleNamespace
-from typing import Any
 
 import pytest
 import yaml
@@ -47,13 +43,13 @@ NAME, GROWING, TOKEN = "orders", "meters", secrets.token_hex(8)
 class Lab:
     """A secure cluster, a running rulebook, and an Alertmanager that repeats its alerts every few seconds."""
 
-    def __init__(self, place: kindlab.Place, home: Path) -> None:
+    def __init__(self, place, home):
         self.place, self.home, self.log = place, home, home / "rulebook.log"
         self.held = [reserve_port(), reserve_port()]
         self.alerts, self.hook = (port.getsockname()[1] for port in self.held)
-        self.running: list[subprocess.Popen[bytes]] = []
+        self.running = []
 
-    def begin(self) -> None:
+    def begin(self):
         assert not (made := self.place.run(NAME, security="generated")).failed, made.output[-3000:]
         here = self.home / "eda"
         shutil.copytree(EXAMPLE, here)
@@ -101,7 +97,7 @@ class Lab:
                 f"port {port} answers", lambda port=port: socket.socket().connect_ex(("127.0.0.1", port)) == 0, 120
             )
 
-    def _start(self, argv: list[str], log: Path, **options: Any) -> None:
+    def _start(self, argv, log, **options):
         with log.open("wb") as file:
             self.running.append(
                 subprocess.Popen(
@@ -113,7 +109,7 @@ class Lab:
                 )
             )
 
-    def end(self) -> None:
+    def end(self):
         """Kill the processes, including playbooks that still run."""
         for process in self.running:
             for pid in list_process_tree(process.pid):
@@ -123,7 +119,7 @@ class Lab:
         for port in self.held:
             port.close()
 
-    def fire(self, alert: str, *pods: str, cluster: str = NAME) -> None:
+    def fire(self, alert, *pods, cluster=NAME):
         """Send an alert to Alertmanager like Prometheus, once for each of the pods."""
         rule = next(rule for rule in RULES if rule["alert"] == alert)
         labels = {
@@ -139,14 +135,14 @@ class Lab:
         address, kind = f"http://127.0.0.1:{self.alerts}/api/v2/alerts", {"Content-Type": "application/json"}
         urllib.request.urlopen(urllib.request.Request(address, json.dumps(fired).encode(), kind), timeout=10).close()
 
-    def sent(self) -> int:
+    def sent(self):
         """Return how many messages the rulebook has accepted from Alertmanager."""
         counted = r'^alertmanager_notifications(_failed)?_total{integration="webhook"} (\d+)'
         with urllib.request.urlopen(f"http://127.0.0.1:{self.alerts}/metrics", timeout=10) as answer:
             told = dict(re.findall(counted, answer.read().decode(), re.MULTILINE))
         return int(told[""]) - int(told["_failed"])
 
-    def said(self, pattern: str, seconds: float) -> str:
+    def said(self, pattern, seconds):
         """Wait until the rulebook's output matches a pattern, and return the output."""
         try:
             kindlab.until(pattern, lambda: re.search(pattern, self.log.read_text(errors="replace")), seconds, 1)
@@ -156,7 +152,7 @@ class Lab:
 
 
 @pytest.fixture(scope="module")
-def lab(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Lab]:
+def lab(tmp_path_factory):
     why = (
         "ansible-rulebook and prometheus-alertmanager are needed"
         if not (RULEBOOK and ALERTMANAGER)
@@ -174,7 +170,7 @@ def lab(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Lab]:
         place.clean()
 
 
-def test_alert_about_an_expiring_certificate_renews_it(lab: Lab) -> None:
+def test_alert_about_an_expiring_certificate_renews_it(lab):
     ca = lab.place.secret(f"{NAME}-ca")
     asked = {"name": NAME, "namespace": lab.place.namespace, "cluster_domain": "cluster.local", "certificate_days": 365}
     made = datetime.now(timezone.utc) - timedelta(days=350)
@@ -187,17 +183,16 @@ def test_alert_about_an_expiring_certificate_renews_it(lab: Lab) -> None:
     assert lab.place.secret(f"{NAME}-certificates")["node.crt"] != old["node.crt"]
 
 
-def test_node_down_alert_replaces_no_node_whose_machine_works(lab: Lab) -> None:
+def test_node_down_alert_replaces_no_node_whose_machine_works(lab):
     """The pod's image does not exist, but its Kubernetes node works."""
     pod, uid = f"{NAME}-1", lab.place.uids(NAME)[f"{NAME}-1"]
 
-    def set_pod_image(image: str, ready: int) -> None:
+    def set_pod_image(image, ready):
         lab.place.kubectl("set", "image", f"pod/{pod}", f"kaiwudb={image}")
         kindlab.until(f"{ready} pods are ready", lambda: lab.place.ready(NAME, ready), 180)
 
-    def read_cluster_info() -> dict[str, Any]:
-        found: dict[str, Any] = lab.place.run(NAME, module="kaiwudb.kubernetes.kaiwudb_cluster_info").data["cluster"]
-        return found
+    def read_cluster_info():
+        return lab.place.run(NAME, module="kaiwudb.kubernetes.kaiwudb_cluster_info").data["cluster"]
 
     kindlab.until("no range lies on one node alone", lambda: read_cluster_info()["ranges_whole"], 120, 1)
     set_pod_image("kwdb-standin:none", 2)
@@ -211,12 +206,12 @@ def test_node_down_alert_replaces_no_node_whose_machine_works(lab: Lab) -> None:
     set_pod_image(kindlab.IMAGE, 3)
 
 
-def test_several_alerts_about_filling_disks_add_only_one_node(lab: Lab) -> None:
+def test_several_alerts_about_filling_disks_add_only_one_node(lab):
     lab.fire("KaiwuDBDiskFillsUp", "orders-0", "orders-1", "orders-2")
     lab.said(rf"{NAME} +scale 4 .* 4/4 ", 400)
 
 
-def test_alert_about_a_nearly_full_disk_enlarges_the_volume(lab: Lab) -> None:
+def test_alert_about_a_nearly_full_disk_enlarges_the_volume(lab):
     place, pod = lab.place, f"{GROWING}-0"
     with GrowingDisks(place.namespace):
         storage = {
@@ -233,7 +228,7 @@ def test_alert_about_a_nearly_full_disk_enlarges_the_volume(lab: Lab) -> None:
         assert place.get("persistentvolumeclaim", f"datadir-{pod}")["status"]["capacity"]["storage"] == "1Gi"
 
 
-def test_repeated_alert_starts_its_playbook_only_once_a_day(lab: Lab) -> None:
+def test_repeated_alert_starts_its_playbook_only_once_a_day(lab):
     """The alerts still fire, and Alertmanager sends them every few seconds."""
     sent = lab.sent()
     kindlab.until("Alertmanager sends them again", lambda: lab.sent() >= sent + 6, 120)
@@ -242,7 +237,7 @@ def test_repeated_alert_starts_its_playbook_only_once_a_day(lab: Lab) -> None:
     assert begun == {"Renew": 1, "Find the node": 2, "Find how many": 1}  # ansible-rulebook prints failed plays twice
 
 
-def test_restarted_rulebook_does_not_add_another_node_on_the_same_day(lab: Lab) -> None:
+def test_restarted_rulebook_does_not_add_another_node_on_the_same_day(lab):
     program = str(Path(RULEBOOK).with_name("ansible-playbook"))
     words = [program, "-i", "inventory.yml", "grow.yml", "-e", f"kaiwudb_hosts={NAME}"]
     done = subprocess.run(words, cwd=lab.home / "eda", env=lab.env, capture_output=True, text=True, check=False)

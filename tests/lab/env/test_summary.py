@@ -2,8 +2,6 @@
 # Copyright (c) 2026, kaiwudb.kubernetes contributors
 """The totals at the end of ``make test`` match the results of the stages."""
 
-from __future__ import annotations
-
 import re
 import time
 from pathlib import Path
@@ -13,7 +11,7 @@ import workspace
 from summary import FAILED, PASSED, SKIPPED, Check, Result, duration, from_go, from_junit, load, render, totals
 
 
-def test_last_line_has_the_totals_of_all_stages() -> None:
+def test_last_line_has_the_totals_of_all_stages():
     results = [
         Result(
             "a", 75, [Check("1", PASSED), Check("2", FAILED, "because\nof this"), Check("3", SKIPPED, "no such thing")]
@@ -28,7 +26,7 @@ def test_last_line_has_the_totals_of_all_stages() -> None:
     assert totals(results) == (2, 1, 1)
 
 
-def test_junit_results_distinguish_failures_errors_and_skips(tmp_path: Path) -> None:
+def test_junit_results_distinguish_failures_errors_and_skips(tmp_path):
     file = tmp_path / "result.xml"
     file.write_text(
         '<testsuites><testsuite><testcase classname="m" name="ok"/><testcase name="bad"><failure message="no"/></testcase>'
@@ -41,7 +39,7 @@ def test_junit_results_distinguish_failures_errors_and_skips(tmp_path: Path) -> 
     ]  # fmt: skip
 
 
-def test_go_package_that_does_not_build_counts_as_a_failure() -> None:
+def test_go_package_that_does_not_build_counts_as_a_failure():
     lines = [
         '{"Action":"pass","Package":"p","Test":"One"}',
         '{"Action":"fail","Package":"p","Test":"Two"}',
@@ -56,7 +54,7 @@ def test_go_package_that_does_not_build_counts_as_a_failure() -> None:
     ]  # fmt: skip
 
 
-def test_saved_result_is_read_back_unchanged(tmp_path: Path) -> None:
+def test_saved_result_is_read_back_unchanged(tmp_path):
     result = Result("stage", 1.25, [Check("x", FAILED, "y")])
     result.save(tmp_path)
     assert load(tmp_path / "stage.json") == result
@@ -65,11 +63,11 @@ def test_saved_result_is_read_back_unchanged(tmp_path: Path) -> None:
 @pytest.mark.parametrize(
     ("seconds", "text"), [(0.04, "0.0 s"), (59.9, "59.9 s"), (60, "1 min 00 s"), (3725, "62 min 05 s")]
 )
-def test_duration_is_shown_in_seconds_or_minutes(seconds: float, text: str) -> None:
+def test_duration_is_shown_in_seconds_or_minutes(seconds, text):
     assert duration(seconds) == text
 
 
-def test_timed_out_command_is_killed_with_its_children(tmp_path: Path) -> None:
+def test_timed_out_command_is_killed_with_its_children(tmp_path):
     log = tmp_path / "log"
     assert workspace.run(["sh", "-c", "sleep 300 & echo child $!; wait"], log, seconds=0.5) == 124
     found = re.search(r"child (\d+)", log.read_text(encoding="utf-8"))
@@ -81,7 +79,7 @@ def test_timed_out_command_is_killed_with_its_children(tmp_path: Path) -> None:
     assert "it took too long" in log.read_text(encoding="utf-8")
 
 
-def _runs(pid: int) -> bool:
+def _runs(pid):
     try:
         return "Z" not in Path(f"/proc/{pid}/stat").read_text(encoding="utf-8").rpartition(")")[2].split()[0]
     except FileNotFoundError:

@@ -2,37 +2,33 @@
 # Copyright (c) 2026, kaiwudb.kubernetes contributors
 """Without its guards the collection loses rows or gets stuck. So the misoperation tests do find such errors."""
 
-from __future__ import annotations
-
 import os
 from pathlib import Path
 
 import pytest
 
 from faults.control.patches import PATCHES, copy_without_guards
-from faults.control.rows import ROWS, Control, assess_damage
+from faults.control.rows import ROWS, assess_damage
 from faults.figures import REPO, Row, record
 from faults.misoperations import Stage, explain_unusable_cluster
 
-BAD: dict[str, str] = {}  # rows that lost data or got stuck without their guards
+BAD = {}  # rows that lost data or got stuck without their guards
 pytestmark = pytest.mark.xdist_group("control")
 
 
-def find_collections_path() -> Path:
+def find_collections_path():
     """Return the directory in which the tested collection is installed."""
     return Path(os.environ.get("KAIWUDB_COLLECTIONS") or REPO / ".lab" / "collections").resolve()
 
 
 @pytest.mark.quick
 @pytest.mark.parametrize("name", PATCHES)
-def test_every_patch_that_disables_a_safety_check_still_applies(name: str, tmp_path: Path) -> None:
+def test_every_patch_that_disables_a_safety_check_still_applies(name, tmp_path):
     copy_without_guards([name], find_collections_path(), tmp_path)
 
 
 @pytest.mark.parametrize("row", ROWS, ids=lambda row: row.row)
-def test_operator_mistake_loses_nothing_with_safety_checks_and_is_recorded_without_them(
-    row: Control, tmp_path: Path
-) -> None:
+def test_operator_mistake_loses_nothing_with_safety_checks_and_is_recorded_without_them(row, tmp_path):
     """With its guards the collection loses nothing. What happens without them is only recorded."""
     why = explain_unusable_cluster()
     if why:
@@ -71,7 +67,7 @@ def test_operator_mistake_loses_nothing_with_safety_checks_and_is_recorded_witho
     ))  # fmt: skip
 
 
-def test_at_least_five_operator_mistakes_cause_damage_without_safety_checks() -> None:
+def test_at_least_five_operator_mistakes_cause_damage_without_safety_checks():
     if explain_unusable_cluster():
         pytest.skip("no cluster")
     assert len(BAD) >= 5, BAD

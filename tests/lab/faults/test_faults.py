@@ -6,9 +6,6 @@ The ids of faults that disturb the whole Kubernetes cluster begin with ``whole``
 time.
 """
 
-from __future__ import annotations
-
-from collections.abc import Iterator
 from contextlib import ExitStack
 
 import pytest
@@ -43,7 +40,7 @@ QUICK = {("reset", "deploy"), ("pod-0-deleted", "scale_out"), ("far", "scale_in"
 
 
 @pytest.fixture(scope="session")
-def beds(kind_cluster: None, tmp_path_factory: pytest.TempPathFactory) -> Iterator[Beds]:
+def beds(kind_cluster, tmp_path_factory):
     """Reuse the cluster of the previous test if it is healthy."""
     with ExitStack() as stack:
         yield Beds(stack, tmp_path_factory)
@@ -52,11 +49,11 @@ def beds(kind_cluster: None, tmp_path_factory: pytest.TempPathFactory) -> Iterat
 class Beds:
     """Creates one cluster at a time."""
 
-    def __init__(self, stack: ExitStack, homes: pytest.TempPathFactory) -> None:
+    def __init__(self, stack, homes):
         self._stack, self._homes = stack, homes
-        self._bed: Bed | None = None
+        self._bed = None
 
-    def bed(self, fresh: bool) -> Bed:
+    def bed(self, fresh):
         """Return a healthy cluster, or with ``fresh`` a namespace without a cluster."""
         if self._bed is None or self._bed.broken or fresh:
             self._stack.close()
@@ -65,7 +62,7 @@ class Beds:
         return self._bed
 
 
-def list_cases() -> Iterator[object]:
+def list_cases():
     """Yield every operation for each kind of fault. The state after one operation is the state before the next."""
     for kind in KINDS:
         for operation in OPERATIONS:
@@ -75,7 +72,7 @@ def list_cases() -> Iterator[object]:
 
 
 @pytest.mark.parametrize(("kind", "operation"), list(list_cases()))
-def test_requested_state_is_reached_despite_a_fault(beds: Beds, kind: Kind, operation: str) -> None:
+def test_requested_state_is_reached_despite_a_fault(beds, kind, operation):
     bed = beds.bed(fresh=operation == "deploy")
     complaints = bed.cell(kind, OPERATIONS[operation])
     assert not complaints, "\n".join(complaints)

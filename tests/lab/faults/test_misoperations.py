@@ -5,19 +5,15 @@
 Rows of the same stage share a cluster. ``-n 2 --dist loadgroup`` runs two stages at a time.
 """
 
-from __future__ import annotations
-
-from collections.abc import Iterator
 
 import pytest
-from _pytest.mark import ParameterSet
 
 from faults.figures import record
-from faults.misoperations import ROWS, SHAPES, Misoperation, Stage, explain_unusable_cluster
+from faults.misoperations import ROWS, SHAPES, Stage, explain_unusable_cluster
 
 
 @pytest.fixture(scope="module")
-def stage(request: pytest.FixtureRequest, tmp_path_factory: pytest.TempPathFactory) -> Iterator[Stage]:
+def stage(request, tmp_path_factory):
     """Create the cluster for a group of rows."""
     why = explain_unusable_cluster()
     if why:
@@ -29,7 +25,7 @@ def stage(request: pytest.FixtureRequest, tmp_path_factory: pytest.TempPathFacto
         mine.close()
 
 
-def _list_cases() -> list[ParameterSet]:
+def _list_cases():
     stages, cases = list(SHAPES), []
     for row in sorted(ROWS.values(), key=lambda row: stages.index(row.stage)):
         marks = [pytest.mark.xdist_group(row.stage)]
@@ -40,7 +36,7 @@ def _list_cases() -> list[ParameterSet]:
 
 
 @pytest.mark.parametrize(("stage", "row"), _list_cases(), indirect=["stage"], scope="module")
-def test_operator_mistake_has_the_documented_outcome(stage: Stage, row: Misoperation) -> None:
+def test_operator_mistake_has_the_documented_outcome(stage, row):
     """Make one mistake and record the result."""
     found = stage.play(row)
     record(found)
@@ -49,5 +45,5 @@ def test_operator_mistake_has_the_documented_outcome(stage: Stage, row: Misopera
     assert found.held, f"{row.does}\nexpected  {found.expected}\nfound     {found.outcome}\nmessages:\n{said}"
 
 
-def test_at_least_45_operator_mistakes_are_tested() -> None:
+def test_at_least_45_operator_mistakes_are_tested():
     assert len(ROWS) >= 45

@@ -2,18 +2,14 @@
 # Copyright (c) 2026, kaiwudb.kubernetes contributors
 """The proxy for the fault tests disturbs requests as it promises. The server behind it has fixed answers."""
 
-from __future__ import annotations
-
 import socket
 import threading
 import time
-from collections.abc import Iterator
-from pathlib import Path
 
 import pytest
 import yaml
 
-from faults.proxy import Action, CutStream, Delay, Proxy, Reply, Request, Reset, parse_request
+from faults.proxy import CutStream, Delay, Proxy, Reply, Reset, parse_request
 
 FRAMES = b"\x82\x06\x01hello\x82\x7e\x00\x80" + b"\x01" + b"x" * 127  # a short frame and one with a 16-bit length
 GOODBYE = b"\x88\x02\x03\xe8"
@@ -25,16 +21,16 @@ pytestmark = pytest.mark.quick
 class Server:
     """A server that keeps connections open and records what it receives."""
 
-    def __init__(self) -> None:
+    def __init__(self):
         self.listener = socket.create_server(("127.0.0.1", 0))
         self.url = f"http://127.0.0.1:{self.listener.getsockname()[1]}"
-        self.heads: list[str] = []
+        self.heads = []
         self.from_client = b""
         self.connections = 0
         self.go_on = threading.Event()  # streams stop in the middle until this is set
         threading.Thread(target=self._accept, daemon=True).start()
 
-    def _accept(self) -> None:
+    def _accept(self):
         while True:
             try:
                 sock = self.listener.accept()[0]
@@ -43,7 +39,7 @@ class Server:
             self.connections += 1
             threading.Thread(target=self._serve, args=(sock,), daemon=True).start()
 
-    def _serve(self, sock: socket.socket) -> None:
+    def _serve(self, sock):
         with sock, sock.makefile("rb") as lines:
             while True:
                 head = b"".join(iter(lines.readline, b"\r\n")) if (first := lines.readline()) else b""
@@ -76,14 +72,14 @@ class Server:
 class Client:
     """A connection to the proxy that sends heads and reads bytes."""
 
-    def __init__(self, proxy: Proxy) -> None:
+    def __init__(self, proxy):
         self.sock = socket.create_connection(("127.0.0.1", int(proxy.url.rpartition(":")[2])), timeout=10)
 
-    def send(self, line: str, body: bytes = b"", *fields: str) -> None:
+    def send(self, line, body=b"", *fields):
         head = [f"{line} HTTP/1.1", "Host: me", "Authorization: Bearer mine", f"Content-Length: {len(body)}", *fields]
         self.sock.sendall("\r\n".join([*head, "", ""]).encode() + body)
 
-    def read(self, until: bytes) -> bytes:
+    def read(self, until):
         """Read until the data contains ``until``. Raise ConnectionError if the stream ends before."""
         got = b""
         while until not in got:
@@ -95,7 +91,7 @@ class Client:
 
 
 @pytest.fixture
-def server() -> Iterator[Server]:
+def server():
     mine = Server()
     yield mine
     mine.go_on.set()
@@ -103,7 +99,7 @@ def server() -> Iterator[Server]:
 
 
 @pytest.fixture
-def config(server: Server, tmp_path: Path) -> Path:
+def config(server, tmp_path):
     path = tmp_path / "kubeconfig"
     path.write_text(yaml.safe_dump({
         "contexts": [{"name": "c", "context": {"cluster": "k"}}], "current-context": "c",
@@ -113,12 +109,12 @@ def config(server: Server, tmp_path: Path) -> Path:
 
 
 @pytest.fixture
-def proxy(config: Path) -> Iterator[Proxy]:
+def proxy(config):
     with Proxy(config) as mine:
         yield mine
 
 
-def apply_to_all_requests(proxy: Proxy, action: Action) -> None:
+def apply_to_all_requests(proxy, action):
     proxy.on_request = lambda _request: action
 
 
@@ -139,15 +135,15 @@ def apply_to_all_requests(proxy: Proxy, action: Action) -> None:
         ("GET /version", "version", "", "read"),
     ],
 )
-def test_proxy_recognizes_the_object_and_kind_of_each_request(line: str, resource: str, name: str, sort: str) -> None:
+def test_proxy_recognizes_the_object_and_kind_of_each_request(line, resource, name, sort):
     method, target = line.split(" ")
     request = parse_request(1, method, target)
     assert (request.resource, request.name, request.sort) == (resource, name, sort)
     assert request.namespace == ("n" if "/namespaces/n/" in target else "")
 
 
-def test_proxy_forwards_requests_and_answers_unchanged(proxy: Proxy, server: Server) -> None:
-    told: list[tuple[str, int]] = []
+def test_proxy_forwards_requests_and_answers_unchanged(proxy, server):
+    told = []
     proxy.on_answer = lambda request: told.append(("answer", request.status))
     proxy.on_relayed = lambda request: told.append(("relayed", request.status))
     client = Client(proxy)
@@ -161,7 +157,7 @@ def test_proxy_forwards_requests_and_answers_unchanged(proxy: Proxy, server: Ser
     assert told[:3] == [("answer", 200), ("relayed", 200), ("answer", 200)]
 
 
-def test_proxy_relays_an_answer_only_after_its_on_answer_hook_returns(proxy: Proxy) -> None:
+def test_proxy_relays_an_answer_only_after_its_on_answer_hook_returns(proxy):
     held = threading.Event()
     proxy.on_answer = lambda _request: (held.wait(10), None)[1]
     client = Client(proxy)
@@ -174,7 +170,7 @@ def test_proxy_relays_an_answer_only_after_its_on_answer_hook_returns(proxy: Pro
     assert client.read(b"<>")
 
 
-def test_proxy_can_reply_instead_of_the_server(proxy: Proxy, server: Server) -> None:
+def test_proxy_can_reply_instead_of_the_server(proxy, server):
     apply_to_all_requests(proxy, Reply(429, "TooManyRequests", "later", (("Retry-After", "1"),)))
     client = Client(proxy)
     for _twice in range(2):  # the connection stays open
@@ -185,9 +181,7 @@ def test_proxy_can_reply_instead_of_the_server(proxy: Proxy, server: Server) -> 
 
 
 @pytest.mark.parametrize(("when", "seen"), [("before", 0), ("after", 1)])
-def test_proxy_resets_the_connection_before_or_after_the_request_is_sent(
-    proxy: Proxy, server: Server, when: str, seen: int
-) -> None:
+def test_proxy_resets_the_connection_before_or_after_the_request_is_sent(proxy, server, when, seen):
     apply_to_all_requests(proxy, Reset(when))  # type: ignore[arg-type]
     client = Client(proxy)
     client.send("GET /version")
@@ -197,7 +191,7 @@ def test_proxy_resets_the_connection_before_or_after_the_request_is_sent(
 
 
 @pytest.mark.parametrize("when", ["before", "after"])
-def test_proxy_delays_an_answer_by_the_chosen_time(proxy: Proxy, server: Server, when: str) -> None:
+def test_proxy_delays_an_answer_by_the_chosen_time(proxy, server, when):
     apply_to_all_requests(proxy, Delay(0.4, when))  # type: ignore[arg-type]
     client = Client(proxy)
     began = time.monotonic()
@@ -206,7 +200,7 @@ def test_proxy_delays_an_answer_by_the_chosen_time(proxy: Proxy, server: Server,
     assert time.monotonic() - began >= 0.4
 
 
-def test_watch_events_are_relayed_immediately(proxy: Proxy, server: Server) -> None:
+def test_watch_events_are_relayed_immediately(proxy, server):
     client = Client(proxy)
     client.send(f"GET {PODS}?watch=1")
     assert b"one\n" in client.read(b"one\n\r\n")
@@ -216,7 +210,7 @@ def test_watch_events_are_relayed_immediately(proxy: Proxy, server: Server) -> N
 
 @pytest.mark.parametrize("cut", [CutStream(after_bytes=3), CutStream(after_seconds=0.3)])
 @pytest.mark.parametrize(("target", "end"), [("?watch=1", b"two"), ("/p/exec?command=x", GOODBYE)])
-def test_proxy_cuts_off_a_stream(proxy: Proxy, cut: CutStream, target: str, end: bytes) -> None:
+def test_proxy_cuts_off_a_stream(proxy, cut, target, end):
     apply_to_all_requests(proxy, cut)
     client = Client(proxy)
     client.send(f"GET {PODS}{target}")
@@ -225,8 +219,8 @@ def test_proxy_cuts_off_a_stream(proxy: Proxy, cut: CutStream, target: str, end:
         client.read(end)
 
 
-def test_proxy_holds_back_exec_output_until_the_command_ends_but_relays_input(proxy: Proxy, server: Server) -> None:
-    answered: list[Request] = []
+def test_proxy_holds_back_exec_output_until_the_command_ends_but_relays_input(proxy, server):
+    answered = []
     proxy.on_answer = answered.append
     client = Client(proxy)
     client.send(f"GET {PODS}/p/exec?command=x", b"", "Upgrade: websocket")
@@ -242,14 +236,14 @@ def test_proxy_holds_back_exec_output_until_the_command_ends_but_relays_input(pr
     assert server.from_client == b"input" and [request.status for request in answered] == [101]
 
 
-def test_port_forward_data_is_relayed_immediately(proxy: Proxy) -> None:
+def test_port_forward_data_is_relayed_immediately(proxy):
     client = Client(proxy)
     client.send(f"GET {PODS}/p/portforward?ports=1", b"", "Upgrade: websocket")
     assert client.read(b"hello").endswith(FRAMES[:8])
 
 
-def test_proxy_can_drop_the_output_of_an_exec(proxy: Proxy, server: Server) -> None:
-    answered: list[Request] = []
+def test_proxy_can_drop_the_output_of_an_exec(proxy, server):
+    answered = []
     proxy.on_answer = answered.append
     apply_to_all_requests(proxy, Reset("after"))
     server.go_on.set()
@@ -262,8 +256,8 @@ def test_proxy_can_drop_the_output_of_an_exec(proxy: Proxy, server: Server) -> N
     assert len(answered) == 1, "the stream had ended at the server"
 
 
-def test_exception_in_a_proxy_hook_is_raised_when_the_proxy_closes(config: Path) -> None:
-    def failing_hook(_request: Request) -> None:
+def test_exception_in_a_proxy_hook_is_raised_when_the_proxy_closes(config):
+    def failing_hook(_request):
         raise ValueError("a defect of the test")
 
     with pytest.raises(ValueError, match="a defect of the test"), Proxy(config) as proxy:

@@ -1,13 +1,9 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """The stand-in database keeps acknowledged rows if a majority of nodes survives, and reports an error if not."""
 
-from __future__ import annotations
-
 import shutil
 import signal
-from collections.abc import Iterator
 from concurrent.futures import ThreadPoolExecutor
-from pathlib import Path
 
 import pytest
 
@@ -17,7 +13,7 @@ CREATE = "create table if not exists {0} (id int primary key, text varchar(64))"
 
 
 @pytest.fixture(scope="module")
-def formed(kwbase: Path, tmp_path_factory: pytest.TempPathFactory) -> Iterator[Cluster]:
+def formed(kwbase, tmp_path_factory):
     """Create a cluster of three nodes, kill it, and keep copies of the stores in `saved`.
 
     A new cluster needs 20 s until all ranges have three replicas, so the tests begin with these copies.
@@ -34,7 +30,7 @@ def formed(kwbase: Path, tmp_path_factory: pytest.TempPathFactory) -> Iterator[C
 
 
 @pytest.fixture
-def cluster(formed: Cluster) -> Iterator[Cluster]:
+def cluster(formed):
     """Start the three nodes with new copies of the stores."""
     for node in formed.nodes.values():
         shutil.rmtree(node.store, ignore_errors=True)
@@ -48,12 +44,12 @@ def cluster(formed: Cluster) -> Iterator[Cluster]:
         formed.kill(1, 2, 3)
 
 
-def read_keys(cluster: Cluster, at: int = 1, seconds: float = 30) -> list[int]:
+def read_keys(cluster, at=1, seconds=30):
     """Return the table's keys in their order."""
     return [int(row[0]) for row in cluster.sql("select id from t order by id", at=at, seconds=seconds)]
 
 
-def can_query(cluster: Cluster, at: int = 1) -> bool:
+def can_query(cluster, at=1):
     """Return whether a node answers a query on the table."""
     try:
         read_keys(cluster, at, 5)
@@ -62,7 +58,7 @@ def can_query(cluster: Cluster, at: int = 1) -> bool:
     return True
 
 
-def test_database_without_a_majority_acknowledges_no_write(cluster: Cluster) -> None:
+def test_database_without_a_majority_acknowledges_no_write(cluster):
     """If two of three nodes are killed, reads and writes fail. When they are back, all acknowledged rows are there."""
     cluster.sql("insert into t values (1, 'before')")
     cluster.kill(2, 3)
@@ -77,7 +73,7 @@ def test_database_without_a_majority_acknowledges_no_write(cluster: Cluster) -> 
     assert {1, 3} <= set(read_keys(cluster, at=2))
 
 
-def test_queries_fail_if_the_majority_of_stores_is_empty(cluster: Cluster) -> None:
+def test_queries_fail_if_the_majority_of_stores_is_empty(cluster):
     """If two of three stores are emptied, the rows are lost.
 
     Queries fail instead of returning no rows, and `init` refuses.
@@ -95,7 +91,7 @@ def test_queries_fail_if_the_majority_of_stores_is_empty(cluster: Cluster) -> No
     assert "already been initialized" in done.stderr
 
 
-def test_node_that_missed_a_write_answers_no_query_without_a_majority(cluster: Cluster) -> None:
+def test_node_that_missed_a_write_answers_no_query_without_a_majority(cluster):
     cluster.sql("insert into t values (1, 'old')")
     cluster.kill(3)
     until("nodes 1 and 2 serve", lambda: can_query(cluster), 30, 0.5)
@@ -110,7 +106,7 @@ def test_node_that_missed_a_write_answers_no_query_without_a_majority(cluster: C
     assert cluster.sql("select text from t", at=3) == [["new"]]
 
 
-def test_leader_returns_no_stale_values_after_it_was_suspended(cluster: Cluster) -> None:
+def test_leader_returns_no_stale_values_after_it_was_suspended(cluster):
     """A node that was paused (SIGSTOP) while the others wrote does not return old values afterwards."""
     cluster.sql("insert into t values (1, 'old')")
     paused = cluster.nodes[1].process
@@ -125,7 +121,7 @@ def test_leader_returns_no_stale_values_after_it_was_suspended(cluster: Cluster)
     assert cluster.sql("select text from t", at=1) == [["new"]]
 
 
-def test_concurrent_updates_on_two_nodes_are_not_lost(cluster: Cluster) -> None:
+def test_concurrent_updates_on_two_nodes_are_not_lost(cluster):
     """Two clients increase the same value fifty times each, on different nodes."""
     cluster.sql("create table n (id int primary key, v int)")
     cluster.sql("insert into n values (1, 0)")
@@ -135,7 +131,7 @@ def test_concurrent_updates_on_two_nodes_are_not_lost(cluster: Cluster) -> None:
     assert cluster.sql("select v from n", at=3) == [["100"]]
 
 
-def test_node_that_was_down_for_long_receives_all_rows(cluster: Cluster) -> None:
+def test_node_that_was_down_for_long_receives_all_rows(cluster):
     """The other nodes no longer have the log entries that it missed, so it gets a snapshot.
 
     Then it becomes the leader.

@@ -1,10 +1,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """The workload notices lost rows: emptying two stores carelessly loses some, doing it carefully loses none."""
 
-from __future__ import annotations
-
-from collections.abc import Callable
-from pathlib import Path
 
 import pytest
 
@@ -12,11 +8,11 @@ from local.cluster import Cluster, until
 from workload import Options, Workload
 
 
-def await_full_replication(cluster: Cluster) -> None:
+def await_full_replication(cluster):
     until("every range is whole", cluster.whole, 60, 0.5)
 
 
-def empty_two_stores_at_once(cluster: Cluster) -> None:
+def empty_two_stores_at_once(cluster):
     """Kill two nodes and empty their stores without decommissioning them. Start one of them again."""
     for number in (4, 3):
         cluster.kill(number)
@@ -24,7 +20,7 @@ def empty_two_stores_at_once(cluster: Cluster) -> None:
     cluster.start(3)
 
 
-def empty_two_stores_after_decommission(cluster: Cluster) -> None:
+def empty_two_stores_after_decommission(cluster):
     """Decommission and empty two nodes, one after the other."""
     for number in (4, 3):
         done = cluster.cli("node", "decommission", str(number), "--wait=all", seconds=120)
@@ -41,8 +37,8 @@ def empty_two_stores_after_decommission(cluster: Cluster) -> None:
     ("empty_two_stores", "loses"), [(empty_two_stores_at_once, True), (empty_two_stores_after_decommission, False)]
 )
 def test_workload_detects_lost_rows_if_two_stores_are_emptied_without_a_decommission(
-    kwbase: Path, tmp_path: Path, empty_two_stores: Callable[[Cluster], None], loses: bool
-) -> None:
+    kwbase, tmp_path, empty_two_stores, loses
+):
     with Cluster(kwbase, tmp_path / "data", env={"KWDB_LAB_MOVE_INTERVAL": "300ms"}) as cluster:
         cluster.form(1, 2, 3)
         cluster.start(4)

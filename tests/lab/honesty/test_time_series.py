@@ -3,9 +3,6 @@
 copied.
 """
 
-from __future__ import annotations
-
-from pathlib import Path
 
 from local.cluster import Cluster, until
 
@@ -13,7 +10,7 @@ SERIES = "create table plant.{} (ts timestamptz not null, v int) tags (device in
 RANGES = "select table_name, start_pretty, end_pretty, replicas from kwdb_internal.ranges where table_name in ('few', 'later', 'many')"
 
 
-def test_tables_created_after_a_small_time_series_share_its_unreplicated_range(kwbase: Path, tmp_path: Path) -> None:
+def test_tables_created_after_a_small_time_series_share_its_unreplicated_range(kwbase, tmp_path):
     """On a new cluster that range has only one replica, until kv.kvserver.ts_split_interval lets it be split."""
     with Cluster(kwbase, tmp_path) as cluster:
         cluster.form(1, 2, 3)
@@ -23,7 +20,7 @@ def test_tables_created_after_a_small_time_series_share_its_unreplicated_range(k
         cluster.sql("insert into plant.few values (now(), 1, 1), (now(), 2, 2)")
         cluster.sql("insert into later values (1)")
 
-        def others_are_whole() -> bool:
+        def others_are_whole():
             rows = cluster.sql("select table_name, replicas from kwdb_internal.ranges")
             return all(table == "few" or replicas.count(",") >= 2 for table, replicas in rows)
 

@@ -1,8 +1,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """A port that a cluster has reserved is not given to another one."""
 
-from __future__ import annotations
-
 import random
 import socket
 from pathlib import Path
@@ -13,7 +11,7 @@ from local import cluster as local
 from local.cluster import Cluster, ClusterError
 
 
-def test_reserved_port_is_not_given_to_another_cluster(monkeypatch: pytest.MonkeyPatch, tmp_path: Path) -> None:
+def test_reserved_port_is_not_given_to_another_cluster(monkeypatch, tmp_path):
     """Two clusters that try the same ports in the same order get different ones.
 
     If no port is left, there is an error.
@@ -33,7 +31,7 @@ def test_reserved_port_is_not_given_to_another_cluster(monkeypatch: pytest.Monke
         assert three.port() in one.held
 
 
-def test_only_one_server_can_listen_on_a_reserved_port(tmp_path: Path) -> None:
+def test_only_one_server_can_listen_on_a_reserved_port(tmp_path):
     """A server that uses SO_REUSEADDR, as in Go and C++, can listen on a reserved port. A second one cannot."""
     with Cluster(Path("kwbase"), tmp_path) as cluster:
         address = ("127.0.0.1", cluster.port())

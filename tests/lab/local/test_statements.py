@@ -5,8 +5,6 @@
 The scripts are random.
 """
 
-from __future__ import annotations
-
 import json
 import random
 import re
@@ -62,13 +60,13 @@ PARTS = (
 )
 
 
-def generate_scripts(seed: int, count: int) -> list[str]:
+def generate_scripts(seed, count):
     draw = random.Random(seed)
     return [draw.choice(("", " ", "\n")).join(draw.choices(PARTS, k=draw.randrange(1, 30))) for _ in range(count)]
 
 
 @pytest.mark.parametrize(("seed", "count"), [(1, 5_000), pytest.param(2, 200_000, marks=pytest.mark.thorough)])
-def test_sql_scripts_are_split_into_the_same_statements_as_by_the_database(seed: int, count: int) -> None:
+def test_sql_scripts_are_split_into_the_same_statements_as_by_the_database(seed, count):
     sys.path.insert(0, str(ROOT / "plugins/module_utils/_sql"))
     import statements as reader  # this works because the file does not import others of the collection
 
@@ -85,7 +83,7 @@ def test_sql_scripts_are_split_into_the_same_statements_as_by_the_database(seed:
         assert [item.text for item in found] == wanted, repr(script)
         for item in found:
             # Skip the same text in an earlier comment.
-            ends: dict[int, int] = {}
+            ends = {}
             for each in re.compile(f"(?={re.escape(item.text)})").finditer(script, place):
                 ends.setdefault(script.count("\n", 0, each.start()) + 1, each.start() + len(item.text))
             assert item.line in ends, repr(script)

@@ -2,12 +2,7 @@
 # Copyright (c) 2026, kaiwudb.kubernetes contributors
 """A real Prometheus gets data for every query of the dashboard, and for every series that an alert uses."""
 
-from __future__ import annotations
-
 import re
-from collections.abc import Iterator
-from pathlib import Path
-from typing import Any
 
 import pytest
 
@@ -19,7 +14,7 @@ OTHERS = ("kube_statefulset_replicas", "kube_lease_renew_time", "kube_cronjob_")
 
 
 @pytest.fixture(scope="module")
-def prometheus(kwbase: Path, tmp_path_factory: pytest.TempPathFactory) -> Iterator[Prometheus]:
+def prometheus(kwbase, tmp_path_factory):
     """Run Prometheus and three database nodes, until there is enough data to calculate rates."""
     root = tmp_path_factory.mktemp("monitoring")
     with Cluster(kwbase, root / "cluster") as cluster:
@@ -38,13 +33,13 @@ QUERIES = [(panel.title, text) for panel in monitoring.PANELS for text in panel.
 
 
 @pytest.mark.parametrize(("title", "text"), QUERIES)
-def test_every_dashboard_panel_has_data(prometheus: Prometheus, title: str, text: str) -> None:
+def test_every_dashboard_panel_has_data(prometheus, title, text):
     found = prometheus.query(monitoring.fill_query_placeholders(text, NAMESPACE, NAME))
     assert found and all(item["value"][1] not in ("NaN", "+Inf", "-Inf") for item in found), found
 
 
 @pytest.mark.parametrize("alert", monitoring.ALERTS, ids=lambda alert: alert.name)
-def test_database_exports_every_metric_that_an_alert_uses(prometheus: Prometheus, alert: Any) -> None:
+def test_database_exports_every_metric_that_an_alert_uses(prometheus, alert):
     rules = {item["name"]: item for item in prometheus.ask("rules")["groups"][0]["rules"]}
     rule = rules[alert.name]
     assert rule["health"] != "err" and rule["state"] != "firing", rule

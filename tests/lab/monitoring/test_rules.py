@@ -10,7 +10,6 @@ from __future__ import annotations
 import json
 import subprocess
 from dataclasses import dataclass, field, replace
-from pathlib import Path
 from typing import Any
 
 import pytest
@@ -19,7 +18,7 @@ from monitoring.prometheus import NAME, NAMESPACE, monitoring, target_labels
 
 GB, DAY = 10**9, 86400
 PODS = [f"{NAME}-{ordinal}" for ordinal in range(3)]
-HEALTHY: dict[str, Any] = {
+HEALTHY = {
     "up": 1,
     "liveness_livenodes": 3,
     "ranges_unavailable": 0,
@@ -36,7 +35,7 @@ HEALTHY: dict[str, Any] = {
 CLUSTER = {"namespace": NAMESPACE, "app_kubernetes_io_instance": NAME}
 
 
-def pod_labels(pod: str, **more: str) -> dict[str, str]:
+def pod_labels(pod, **more):
     return {**target_labels(pod), **more}
 
 
@@ -224,11 +223,11 @@ SCENARIOS = {
 }
 
 
-def format_labels(labels: dict[str, str]) -> str:
+def format_labels(labels):
     return "{" + ",".join(f'{name}="{value}"' for name, value in labels.items()) + "}"
 
 
-def build_series(scenario: Scenario) -> list[dict[str, str]]:
+def build_series(scenario):
     """Return the series for promtool: those of the cluster, and of another cluster of the same name in a different
     namespace.
     """
@@ -260,7 +259,7 @@ def build_series(scenario: Scenario) -> list[dict[str, str]]:
     ]
 
 
-def build_alert_tests(scenario: Scenario) -> list[dict[str, Any]]:
+def build_alert_tests(scenario):
     tests = []
     for alert in monitoring.ALERTS:
         fired = []
@@ -274,9 +273,7 @@ def build_alert_tests(scenario: Scenario) -> list[dict[str, Any]]:
     return tests
 
 
-def run_promtool(
-    directory: Path, rules: dict[str, Any], played: list[dict[str, str]], tests: list[dict[str, Any]]
-) -> None:
+def run_promtool(directory, rules, played, tests):
     """Test the rules with promtool."""
     test = {"interval": "1m", "input_series": played, "alert_rule_test": tests}
     whole = {"rule_files": ["rules.yml"], "evaluation_interval": "1m", "tests": [test]}
@@ -289,7 +286,7 @@ def run_promtool(
 
 
 @pytest.mark.parametrize("name", SCENARIOS)
-def test_each_scenario_fires_exactly_the_expected_alerts(name: str, tmp_path: Path) -> None:
+def test_each_scenario_fires_exactly_the_expected_alerts(name, tmp_path):
     run_promtool(
         tmp_path,
         monitoring.build_alert_rules(NAMESPACE, NAME),
@@ -298,12 +295,12 @@ def test_each_scenario_fires_exactly_the_expected_alerts(name: str, tmp_path: Pa
     )
 
 
-def test_every_alert_is_covered_by_a_test_scenario() -> None:
+def test_every_alert_is_covered_by_a_test_scenario():
     fired = {name for scenario in SCENARIOS.values() for name in scenario.fires}
     assert fired == {alert.name for alert in monitoring.ALERTS}
 
 
-def test_alert_from_the_shared_rule_file_names_the_affected_cluster(tmp_path: Path) -> None:
+def test_alert_from_the_shared_rule_file_names_the_affected_cluster(tmp_path):
     """Without the Prometheus Operator there is one rule file for all clusters.
 
     An alert says which cluster it is about.
@@ -318,7 +315,7 @@ def test_alert_from_the_shared_rule_file_names_the_affected_cluster(tmp_path: Pa
     run_promtool(tmp_path, monitoring.build_alert_rules(), build_series(healthy), fired)
 
 
-def test_alerts_distinguish_kubernetes_clusters_in_one_prometheus(tmp_path: Path) -> None:
+def test_alerts_distinguish_kubernetes_clusters_in_one_prometheus(tmp_path):
     """Two Kubernetes clusters have a database with the same name and namespace.
 
     If one lacks a node, the other does not hide that.

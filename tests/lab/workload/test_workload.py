@@ -4,41 +4,37 @@
 A dictionary stands in for the database and can lose, damage and refuse rows.
 """
 
-from __future__ import annotations
-
 import json
 import re
 import socket
 import threading
 import time
-from collections.abc import Callable, Sequence
-from pathlib import Path
 
 import psycopg
 import pytest
 
 from workload.client import Session, Watchdog
 from workload.control import Control, ask
-from workload.run import Options, Summary, Workload
+from workload.run import Options, Workload
 from workload.stats import Recorder
 
 
 class Database:
     """A database of dictionaries. `fail` decides whether the next statement fails."""
 
-    def __init__(self) -> None:
-        self.tables: dict[str, dict[str, tuple[str, str, str]]] = {}
-        self.fail: Callable[[], bool] = lambda: False
-        self.unreadable: set[str] = set()
+    def __init__(self):
+        self.tables = {}
+        self.fail = lambda: False
+        self.unreadable = set()
 
-    def session(self, *_: object) -> Database:
+    def session(self, *_):
         """Replace the class Session."""
         return self
 
-    def drop(self) -> None:
+    def drop(self):
         """Do nothing."""
 
-    def execute(self, statement: str, arguments: Sequence[str] | None = None) -> list[tuple[str, str, str]]:
+    def execute(self, statement, arguments=None):
         """Run the kinds of statements that the workload sends."""
         if statement.startswith("create"):
             return []
@@ -55,7 +51,7 @@ class Database:
         return [kept[arguments[0]]] if arguments and arguments[0] in kept else [] if arguments else list(kept.values())
 
 
-def run_two_phases(database: Database, between: Callable[[], None] = lambda: None, **options: object) -> Summary:
+def run_two_phases(database, between=lambda: None, **options):
     """Run the workload for two short phases. `between` is called after the last write and before the search."""
     settings = {"rate": 2000.0, "read_share": 0.0, "verify_seconds": 0.5} | options
     workload = Workload(Options(["nowhere"], **settings), database.session)  # type: ignore[arg-type]
@@ -69,7 +65,7 @@ def run_two_phases(database: Database, between: Callable[[], None] = lambda: Non
     return workload.finish()
 
 
-def test_workload_finds_no_lost_rows_in_a_healthy_database() -> None:
+def test_workload_finds_no_lost_rows_in_a_healthy_database():
     """Every acknowledged row is found; both phases are reported; the rows are spread over all tables."""
     database = Database()
     summary = run_two_phases(database, read_share=0.3)
@@ -80,11 +76,11 @@ def test_workload_finds_no_lost_rows_in_a_healthy_database() -> None:
     assert sum(phase.reads for phase in summary.phases) > 0
 
 
-def test_missing_and_damaged_rows_count_as_lost() -> None:
+def test_missing_and_damaged_rows_count_as_lost():
     """One row is deleted, one has a wrong payload, and one has the content of another key. All three count as lost."""
     database = Database()
 
-    def damage_three_rows() -> None:
+    def damage_three_rows():
         first, second, third = (next(iter(table.items())) for table in list(database.tables.values())[:3])
         database.tables[list(database.tables)[0]].pop(first[0])
         database.tables[list(database.tables)[1]][second[0]] = (second[0], "other", second[1][2])
@@ -95,14 +91,14 @@ def test_missing_and_damaged_rows_count_as_lost() -> None:
     assert summary.exit_code == 1
 
 
-def test_rows_of_an_unreadable_table_count_as_lost() -> None:
+def test_rows_of_an_unreadable_table_count_as_lost():
     database = Database()
     summary = run_two_phases(database, lambda: database.unreadable.add("workload.t03"))
     assert summary.rows.unreadable_rows == len(database.tables["workload.t03"]) > 0
     assert (list(summary.rows.unreadable), summary.exit_code) == (["workload.t03"], 1)
 
 
-def test_failed_attempts_and_retries_are_counted_separately() -> None:
+def test_failed_attempts_and_retries_are_counted_separately():
     """Every tenth attempt fails, but not its retry."""
     database = Database()
     numbers = iter(range(10**9))
@@ -112,7 +108,7 @@ def test_failed_attempts_and_retries_are_counted_separately() -> None:
     assert sum(phase.retries_failed for phase in summary.phases) == 0
 
 
-def test_write_that_failed_twice_does_not_count_as_acknowledged() -> None:
+def test_write_that_failed_twice_does_not_count_as_acknowledged():
     """Such a row may exist or not, so it does not count as lost."""
     database = Database()
     numbers = iter(range(10**9))
@@ -123,7 +119,7 @@ def test_write_that_failed_twice_does_not_count_as_acknowledged() -> None:
     assert summary.rows.acknowledged == sum(phase.acknowledged for phase in summary.phases)
 
 
-def test_write_outage_that_spans_two_phases_is_counted_in_both() -> None:
+def test_write_outage_that_spans_two_phases_is_counted_in_both():
     """A gap counts in the phase in which it begins, and with its whole length in the phase in which it ends."""
     recorder = Recorder("first", 0.0)
     recorder.acknowledged(1.0)
@@ -136,7 +132,7 @@ def test_write_outage_that_spans_two_phases_is_counted_in_both() -> None:
     ]  # fmt: skip
 
 
-def test_phase_command_starts_a_new_workload_phase(tmp_path: Path) -> None:
+def test_phase_command_starts_a_new_workload_phase(tmp_path):
     """`phase` returns the figures of the previous phase. An unknown command is an error."""
     workload = Workload(Options(["nowhere"], rate=2000.0, ledger=tmp_path / "ledger"), Database().session)  # type: ignore[arg-type]
     control = Control(workload, tmp_path / "socket")
@@ -153,7 +149,7 @@ def test_phase_command_starts_a_new_workload_phase(tmp_path: Path) -> None:
     assert len(ledger) == summary.rows.acknowledged
 
 
-def test_statement_on_a_server_that_does_not_answer_ends_after_its_timeout() -> None:
+def test_statement_on_a_server_that_does_not_answer_ends_after_its_timeout():
     watchdog = Watchdog()
     with socket.create_server(("127.0.0.1", 0)) as server:
         threading.Thread(target=lambda: accept_and_hang(server), daemon=True).start()
@@ -165,7 +161,7 @@ def test_statement_on_a_server_that_does_not_answer_ends_after_its_timeout() -> 
     watchdog.close()
 
 
-def accept_and_hang(server: socket.socket) -> None:
+def accept_and_hang(server):
     """Complete the login like a PostgreSQL server, but answer no statement."""
     client, _ = server.accept()
     client.recv(4096)

@@ -2,10 +2,7 @@
 # Copyright (c) 2026, kaiwudb.kubernetes contributors
 """The lookup of the hosts on which playbooks run, and how a playbook prints the failure of a host."""
 
-from __future__ import annotations
-
 import json
-from pathlib import Path
 
 import pytest
 from ansible_collections.kaiwudb.kubernetes.tests.unit.ansible_playbook import run_playbook
@@ -31,7 +28,7 @@ SITE = """
 """
 
 
-def run(folder: Path, inventory: object, playbook: str, *more: str, fails: bool = False) -> tuple[list[str], str]:
+def run(folder, inventory, playbook, *more, fails=False):
     """Return the hosts of each play, and the output."""
     for name, text in {"play.yml": PLAY, "site.yml": SITE, "hosts.json": json.dumps(inventory)}.items():
         (folder / name).write_text(text, encoding="utf-8")
@@ -41,14 +38,14 @@ def run(folder: Path, inventory: object, playbook: str, *more: str, fails: bool 
     return found, done.stderr
 
 
-def test_playbooks_include_hosts_from_add_host_and_all_hosts_if_the_play_sets_a_namespace(tmp_path: Path) -> None:
+def test_playbooks_include_hosts_from_add_host_and_all_hosts_if_the_play_sets_a_namespace(tmp_path):
     nodes = {"kaiwudb_kubernetes_nodes": {"hosts": {"node": {"kaiwudb_namespace": "db"}}}}
     inventory = {"all": {"hosts": {"named": {"kaiwudb_namespace": "db"}, "plain": {}}, "children": nodes}}
     hosts, _said = run(tmp_path, inventory, "site.yml")
     assert hosts == ["named", "named,added", "named,plain,added"]
 
 
-def test_clusters_outside_of_the_group_are_left_out_with_a_warning(tmp_path: Path) -> None:
+def test_clusters_outside_of_the_group_are_left_out_with_a_warning(tmp_path):
     others = {"b": {"kaiwudb_namespace": "db"}, "plain": {}}
     hosts, message = run(tmp_path, {"kaiwudb": {"hosts": {"a": {}}}, "more": {"hosts": others}}, "play.yml")
     assert hosts == ["a"]
@@ -67,17 +64,13 @@ def test_clusters_outside_of_the_group_are_left_out_with_a_warning(tmp_path: Pat
         ("empty", "", "empty matches no host"),
     ],
 )
-def test_mistyped_pattern_of_hosts_for_a_playbook_is_refused(
-    tmp_path: Path, pattern: str, hosts: str, message: str
-) -> None:
+def test_mistyped_pattern_of_hosts_for_a_playbook_is_refused(tmp_path, pattern, hosts, message):
     inventory = {"kaiwudb": {"hosts": {"orders": {}, "billing": {}}}, "eu": {"hosts": {"orders": {}}}, "empty": {}}
     found, printed = run(tmp_path, inventory, "play.yml", "-e", f"kaiwudb_hosts={pattern}", fails=bool(message))
     assert found == ([hosts] if hosts else []) and message in " ".join(printed.split())
 
 
-def test_playbook_prints_the_failure_of_a_host_without_the_json_of_its_result(
-    tmp_path: Path, monkeypatch: pytest.MonkeyPatch
-) -> None:
+def test_playbook_prints_the_failure_of_a_host_without_the_json_of_its_result(tmp_path, monkeypatch):
     monkeypatch.setenv("ANSIBLE_DISPLAY_FAILED_STDERR", "yes")
     inventory = {"kaiwudb": {"hosts": {"orders": {"kaiwudb_namespace": "db"}}}}
     _hosts, message = run(tmp_path, inventory, "kaiwudb.kubernetes.remove", "-e", "kaiwudb_confirm=billing", fails=True)
@@ -86,9 +79,7 @@ def test_playbook_prints_the_failure_of_a_host_without_the_json_of_its_result(
 
 
 @pytest.mark.parametrize(("encoding", "message"), [("utf-16", "must be saved as UTF-8"), ("", "does not exist")])
-def test_lookup_of_hosts_fails_with_the_name_of_an_unreadable_inventory(
-    tmp_path: Path, encoding: str, message: str
-) -> None:
+def test_lookup_of_hosts_fails_with_the_name_of_an_unreadable_inventory(tmp_path, encoding, message):
     """Windows saves files like this. Ansible's own warnings do not name the cause."""
     if encoding:
         (tmp_path / "mine.yml").write_text("kaiwudb: {hosts: {orders: }}\n", encoding)

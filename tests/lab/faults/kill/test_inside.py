@@ -5,18 +5,13 @@
 Closing an exec stream does not end the command in the container. Only its own timeout does.
 """
 
-from __future__ import annotations
-
 import time
-from pathlib import Path
-from typing import Any
 
 import pytest
 from kindlab import IMAGE, until
 
 from faults.kill.chain import NAME, Chain
 from faults.kill.state import Wanted
-from faults.proxy import Request
 from faults.runner import KillInside
 
 # Replace the engine's program by one that hangs. The server continues, because it is already running.
@@ -30,7 +25,7 @@ SLACK = (
 )
 
 
-def list_extra_processes(chain: Chain, pod: str) -> list[str]:
+def list_extra_processes(chain, pod):
     """Return the commands of all processes in the database container that somebody has started there.
 
     These are all except the server, its loop that deletes old log files, zombies and this ps.
@@ -46,23 +41,23 @@ def list_extra_processes(chain: Chain, pod: str) -> list[str]:
 class Hanging:
     """Lets an engine command hang when the run starts it."""
 
-    def __init__(self, chain: Chain, *words: str) -> None:
+    def __init__(self, chain, *words):
         self.chain = chain
         self.asked = self.bound = 0.0
         self.pod = ""
         self.kill = KillInside(words, self._hang, self._is_hanging)
 
-    def _hang(self, request: Request) -> None:
+    def _hang(self, request):
         self.pod, self.asked = request.name, time.monotonic()
         command = request.query["command"]
         assert command[:3] == ["timeout", "-s", "KILL"], command
         self.bound = float(command[3])
         self.chain.place.exec(self.pod, "sh", "-c", HANG)
 
-    def _is_hanging(self, request: Request) -> bool:
+    def _is_hanging(self, request):
         return "sleep 999" in list_extra_processes(self.chain, request.name)
 
-    def ends(self) -> None:
+    def ends(self):
         """Wait until the command has ended by its timeout, and repair the engine's program."""
         assert self.kill.victim, "the run ended before the call"
         left = self.asked + self.bound + SLACK - time.monotonic()
@@ -70,11 +65,11 @@ class Hanging:
         self.chain.place.exec(self.pod, "sh", "-c", ANSWER)
 
 
-def kill_during_command(chain: Chain, operation: str, words: str, wanted: Wanted, **options: Any) -> None:
+def kill_during_command(chain, operation, words, wanted, **options):
     """Kill a run inside a command, and check that the next run succeeds."""
     hanging = Hanging(chain, *words.split())
 
-    def await_command_end() -> None:
+    def await_command_end():
         hanging.ends()
         if words == "init":  # an old command must not initialise the cluster while the next run does it
             assert chain.place.ready_count(NAME) == 0, "initialised by a call that nobody waits for"
@@ -88,7 +83,7 @@ def kill_during_command(chain: Chain, operation: str, words: str, wanted: Wanted
 @pytest.mark.parametrize(
     "calls", [pytest.param("init", marks=[pytest.mark.quick, pytest.mark.xdist_group("two")]), "all"]
 )
-def test_engine_command_of_a_killed_run_ends_after_its_timeout(kind_cluster: None, tmp_path: Path, calls: str) -> None:
+def test_engine_command_of_a_killed_run_ends_after_its_timeout(kind_cluster, tmp_path, calls):
     """Each kind of command is tested once on the same cluster. Each time the test waits for the command's timeout."""
     chain = Chain("inside", "before", 1, tmp_path)
     out, back = {"replicas": "4"}, {"replicas": "3", "volumes": "wipe"}

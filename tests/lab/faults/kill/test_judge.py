@@ -2,19 +2,15 @@
 # Copyright (c) 2026, kaiwudb.kubernetes contributors
 """The checks of the kill matrix find every defect, and no point is skipped. This needs no cluster."""
 
-from __future__ import annotations
-
 import copy
 import json
-from collections.abc import Callable
-from typing import Any
 
 import pytest
 
 from faults.kill.chain import Walk
 from faults.kill.state import ID, RETIRED, Found, Wanted, list_differences
-from faults.proxy import Request, Reset, parse_request
-from faults.runner import MODES, Kill, Mode
+from faults.proxy import Reset, parse_request
+from faults.runner import MODES, Kill
 
 pytestmark = pytest.mark.quick
 
@@ -22,12 +18,12 @@ IMAGE = "kwdb-standin:3.2.2"
 NOTES = {"annotations": {ID: "the-id"}}
 
 
-def build_healthy_state() -> Found:
+def build_healthy_state():
     """Return the state of a healthy cluster with three nodes."""
     names = [f"kw-{ordinal}" for ordinal in range(3)]
     containers = {"containers": [{"image": IMAGE}]}
     journal = {"operation": {}, "initialized": {"at": "then"}, "initializing": {}, "cluster_id": "the-id"}
-    objects: dict[str, dict[str, dict[str, Any]]] = {
+    objects = {
         "StatefulSet": {"kw": {"spec": {"replicas": 3, "template": {"spec": containers}}, "status": {"updateRevision": "r2"}}},
         "Pod": {
             name: {
@@ -61,12 +57,12 @@ def build_healthy_state() -> Found:
     return copy.deepcopy(Found("kw", "ns", objects, volumes, [*rows, gone], ids, sorted(volumes)))
 
 
-def _change_journal(found: Found, **change: Any) -> None:
+def _change_journal(found, **change):
     kept = found.objects["ConfigMap"]["kw-journal"]["data"]
     kept["journal"] = json.dumps({**json.loads(kept["journal"]), **change})
 
 
-DEFECTS: dict[str, tuple[Callable[[Found], Any], str]] = {
+DEFECTS = {
     "no StatefulSet": (lambda f: f.objects.pop("StatefulSet"), "no StatefulSet"),
     "replicas": (lambda f: f.objects["StatefulSet"]["kw"]["spec"].update(replicas=4), "4 replicas"),
     "pod missing": (lambda f: f.objects["Pod"].pop("kw-1"), "pods are"),
@@ -113,12 +109,12 @@ DEFECTS: dict[str, tuple[Callable[[Found], Any], str]] = {
 }
 
 
-def test_state_comparison_finds_no_difference_in_a_healthy_cluster() -> None:
+def test_state_comparison_finds_no_difference_in_a_healthy_cluster():
     assert list_differences(build_healthy_state(), Wanted(3, IMAGE), "the-id") == []
 
 
 @pytest.mark.parametrize("defect", DEFECTS)
-def test_state_comparison_reports_each_kind_of_defect(defect: str) -> None:
+def test_state_comparison_reports_each_kind_of_defect(defect):
     found = build_healthy_state()
     spoil, word = DEFECTS[defect]
     spoil(found)
@@ -127,11 +123,11 @@ def test_state_comparison_reports_each_kind_of_defect(defect: str) -> None:
     )
 
 
-def test_state_comparison_reports_a_changed_cluster_id() -> None:
+def test_state_comparison_reports_a_changed_cluster_id():
     assert "it was the-first" in " ".join(list_differences(build_healthy_state(), Wanted(3, IMAGE), "the-first"))
 
 
-def test_state_comparison_reports_objects_left_after_a_removal() -> None:
+def test_state_comparison_reports_objects_left_after_a_removal():
     found = Found("kw", "ns", {}, directories=[])
     assert list_differences(found, Wanted(0)) == []
     for kind, name in (("Lease", "kw-lock"), ("Pod", "kw.volume-0"), ("PersistentVolumeClaim", "datadir-kw-0")):
@@ -149,18 +145,18 @@ class Traffic:
     was killed.
     """
 
-    def __init__(self, number: int, mode: Mode) -> None:
-        self.on_request: Callable[[Request], Any] = lambda _request: None
+    def __init__(self, number, mode):
+        self.on_request = lambda _request: None
         self.on_answer = self.on_relayed = self.on_request
-        self.relayed: list[str] = []
-        self.dead_with: list[str] | None = None
+        self.relayed = []
+        self.dead_with = None
         self.kill = Kill(number, mode)
         self.kill.arm(self, self._die)  # type: ignore[arg-type]  # all that arm() asks of a proxy
 
-    def _die(self) -> None:
+    def _die(self):
         self.dead_with = list(self.relayed)
 
-    def send(self, method: str, target: str) -> bool:
+    def send(self, method, target):
         """Send a request and return whether it has reached the server."""
         request = parse_request(1, method, target)
         if self.on_request(request) == Reset("before"):
@@ -172,7 +168,7 @@ class Traffic:
 
 
 @pytest.mark.parametrize("mode", MODES)
-def test_no_request_reaches_the_server_after_the_kill_point(mode: Mode) -> None:
+def test_no_request_reaches_the_server_after_the_kill_point(mode):
     traffic = Traffic(2, mode)
     one, two = "/api/v1/namespaces/ns/configmaps/one", "/api/v1/namespaces/ns/pods/kw-0/exec?command=timeout"
     traffic.send("GET", one)
@@ -185,7 +181,7 @@ def test_no_request_reaches_the_server_after_the_kill_point(mode: Mode) -> None:
     assert not traffic.send("PATCH", one)
 
 
-def test_each_kill_point_is_tried_once_although_request_counts_vary() -> None:
+def test_each_kill_point_is_tried_once_although_request_counts_vary():
     walk = Walk(1, 1)
     walk.counted = 3
     taken = []

@@ -5,26 +5,22 @@
 The next run must reach the desired state, the one after it must write nothing, and no acknowledged row may be lost.
 """
 
-from __future__ import annotations
-
 import itertools
 import subprocess
-from collections.abc import Callable
-from pathlib import Path
 
 import pytest
 from kindlab import IMAGE, UPGRADE_IMAGE
 
 from faults.kill.chain import NAME, Broken, Chain
 from faults.kill.state import Wanted
-from faults.runner import MODES, Mode
+from faults.runner import MODES
 
 CLUSTERS = 8  # maximum number of clusters for one chain
 NOTHING = Wanted(0)
 REMOVE = {"state": "absent", "confirm": NAME, "deletion_protection": "false", "volumes": "wipe"}
 
 
-def lifecycle(chain: Chain) -> None:
+def lifecycle(chain):
     """Deploy and remove a cluster. As long as init has points, create and initialise it in separate runs."""
     apart = False
     while chain.pending("deploy", "init", "remove"):
@@ -37,7 +33,7 @@ def lifecycle(chain: Chain) -> None:
         apart = chain.pending("init")
 
 
-def membership(chain: Chain) -> None:
+def membership(chain):
     """Add a fourth node and remove it with its data."""
     chain.deploy(IMAGE)
     while chain.pending("scale_out", "scale_in"):
@@ -45,7 +41,7 @@ def membership(chain: Chain) -> None:
         chain.kill_at_next_point("scale_in", Wanted(3, IMAGE), replicas="3", volumes="wipe")
 
 
-def upgrade(chain: Chain) -> None:
+def upgrade(chain):
     """Upgrade the cluster and go back, again and again."""
     chain.deploy(IMAGE)
     for image in itertools.cycle((UPGRADE_IMAGE, IMAGE)):
@@ -54,7 +50,7 @@ def upgrade(chain: Chain) -> None:
         chain.kill_at_next_point("upgrade", Wanted(3, image), image=image)
 
 
-def sleep(chain: Chain) -> None:
+def sleep(chain):
     """Stop the cluster and start it again, while applications write."""
     chain.disturbs_nodes = True
     chain.deploy(IMAGE)
@@ -78,9 +74,7 @@ POINTS = [
 
 
 @pytest.mark.parametrize(("operations", "mode"), POINTS)
-def test_run_killed_at_any_request_is_completed_by_the_next_run(
-    operations: Callable[[Chain], None], mode: Mode, every: int, start: int, kind_cluster: None, tmp_path: Path
-) -> None:
+def test_run_killed_at_any_request_is_completed_by_the_next_run(operations, mode, every, start, kind_cluster, tmp_path):
     """After a failure the remaining points are tested on a new cluster."""
     # Send clients to other nodes before a pod stops. Otherwise normal restarts would make statements fail, too.
     defaults = {} if operations is lifecycle else {"pre_stop_seconds": "2"}

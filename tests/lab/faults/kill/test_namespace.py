@@ -2,15 +2,12 @@
 # Copyright (c) 2026, kaiwudb.kubernetes contributors
 """Kills runs at the requests that create or delete the cluster's namespace."""
 
-from __future__ import annotations
-
 import copy
 import itertools
 from contextlib import suppress
-from pathlib import Path
 
 import yaml
-from kindlab import ACCOUNT, IMAGE, REPO, Place, kubectl
+from kindlab import ACCOUNT, IMAGE, REPO, kubectl
 
 from faults.kill.chain import Broken, Chain
 from faults.kill.state import Wanted
@@ -21,7 +18,7 @@ FIRST = 4  # number of first requests to test: namespace, journal, lock, and the
 LAST = 5  # number of last requests to test: the end of the journal, namespace, lock, and two before
 
 
-def prepare_missing_namespace(home: Place) -> Place:
+def prepare_missing_namespace(home):
     """Return a namespace that does not exist yet, and allow the account to create it."""
     rules = [
         rule
@@ -37,9 +34,7 @@ def prepare_missing_namespace(home: Place) -> Place:
     return there
 
 
-def test_namespace_created_with_the_cluster_is_removed_with_it_despite_killed_runs(
-    kind_cluster: None, every: int, tmp_path: Path
-) -> None:
+def test_namespace_created_with_the_cluster_is_removed_with_it_despite_killed_runs(kind_cluster, every, tmp_path):
     chain = Chain("namespace", "before", every, tmp_path)
     with chain.living():
         home = chain.place

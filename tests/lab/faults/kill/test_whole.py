@@ -2,9 +2,6 @@
 # Copyright (c) 2026, kaiwudb.kubernetes contributors
 """Kills whole plays instead of only the module. The next play must reach the desired state."""
 
-from __future__ import annotations
-
-from pathlib import Path
 
 import pytest
 from kindlab import IMAGE, UPGRADE_IMAGE
@@ -17,7 +14,7 @@ from faults.runner import AnsibleRun, Kill
 
 @pytest.mark.quick
 @pytest.mark.xdist_group("two")
-def test_killed_play_is_continued_by_the_next_one(kind_cluster: None, tmp_path: Path) -> None:
+def test_killed_play_is_continued_by_the_next_one(kind_cluster, tmp_path):
     """Deploy, upgrade and remove are each killed once, in the middle.
 
     The upgrade's next play must take over the lock.

@@ -2,8 +2,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """The inventory plugin: its entries for clusters, their names, and queries of several contexts at the same time."""
 
-from __future__ import annotations
-
 import copy
 import json
 import threading
@@ -56,16 +54,16 @@ JOURNAL = {
 }
 
 
-def build_statefulset(ready: int | None = 3) -> dict:
+def build_statefulset(ready=3):
     return copy.deepcopy(STATEFULSET) | {"status": {} if ready is None else {"readyReplicas": ready}}
 
 
-def journal_configmap(**journal: object) -> dict:
+def journal_configmap(**journal):
     meta = {"name": "orders-journal", "namespace": "db", "uid": "a-map", "labels": LABELS}
     return {"kind": "ConfigMap", "metadata": meta, "data": {"journal": json.dumps({**JOURNAL, **journal})}}
 
 
-def live_state(statefulset: dict, *maps: dict) -> dict:
+def live_state(statefulset, *maps):
     (cluster,) = cluster_list.build_cluster_entries([statefulset], maps, NOW)
     return cluster["live"]
 
@@ -124,7 +122,7 @@ def test_jinja_syntax_in_kubernetes_objects_is_removed_from_the_inventory():
     assert not {"{{", "{%", "{#"} & {text[:2] for text in texts}
 
 
-def test_ansible_does_not_mark_texts_of_the_inventory_as_unsafe() -> None:
+def test_ansible_does_not_mark_texts_of_the_inventory_as_unsafe():
     assert InventoryModule.trusted_by_default
 
 
@@ -134,7 +132,7 @@ def test_ansible_does_not_mark_texts_of_the_inventory_as_unsafe() -> None:
 class FakeClient:
     """A stand-in for the client. With `forbidden`, only the account's own namespace can be read."""
 
-    def __init__(self, forbidden: bool = False) -> None:
+    def __init__(self, forbidden=False):
         self.forbidden, self.asked = forbidden, []
 
     def list(self, kind, namespace=None, labels=None):
@@ -163,7 +161,7 @@ def test_account_with_rights_in_one_namespace_sees_its_clusters():
 def test_silent_contexts_time_out_without_blocking_the_others():
     silent, over = [KubeContext("", f"dead-{number}") for number in range(20)], threading.Event()
 
-    def query(context: KubeContext) -> str:
+    def query(context):
         if context.name == "wrong":
             raise KubeError(401, "Unauthorized", "no")
         assert threading.current_thread().daemon  # otherwise Ansible could not exit while a query hangs
@@ -179,7 +177,7 @@ def test_silent_contexts_time_out_without_blocking_the_others():
     assert {str(answers[context]) for context in silent} == {"no answer within 1 s"}
 
 
-def kubeconfig(*names: str) -> str:
+def kubeconfig(*names):
     entry = {"cluster": "c", "user": "u"}
     named = [{"name": name, "context": {**entry, "namespace": f"ns-{name}"}} for name in names]
     return json.dumps({"contexts": named, "clusters": [], "users": []})
@@ -200,7 +198,7 @@ def test_contexts_are_selected_by_kubeconfig_and_pattern(tmp_path, monkeypatch):
         contexts.select_contexts([a, b], ["prod-eu", "test"])
 
 
-def host_names(*found: tuple[str, str, str, str], full: bool = False) -> list[str]:
+def host_names(*found, full=False):
     """Return the host names of clusters, each given as name, namespace, context and kubeconfig."""
     clusters = [
         (KubeContext(file, context), {"name": name, "namespace": namespace, "uid": f"{number}0000000-1"})

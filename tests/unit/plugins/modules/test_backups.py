@@ -4,10 +4,7 @@
 record of a verification.
 """
 
-from __future__ import annotations
-
 from dataclasses import replace
-from pathlib import Path
 from unittest.mock import Mock
 
 import pytest
@@ -30,9 +27,7 @@ NAMES = ["20261221T220000Z-5a2b", "20261221T020000Z-77c1", "20261219T020000Z-000
 SUMMARIES = [replace(build_backup().summary, folder=f"orders-1/{name}") for name in NAMES]
 
 
-def test_session_for_backups_does_not_suggest_deploy_if_the_cluster_was_removed_meanwhile(
-    monkeypatch: pytest.MonkeyPatch
-) -> None:
+def test_session_for_backups_does_not_suggest_deploy_if_the_cluster_was_removed_meanwhile(monkeypatch):
     """The message for a missing cluster suggests to deploy it, which is wrong in this case."""
     gone = TaskError("there is no KaiwuDB cluster orders. Run playbook deploy.", "no_cluster")
     monkeypatch.setattr(backups, "list_running_pods_or_fail", Mock(side_effect=[[], gone]))
@@ -46,19 +41,19 @@ def test_session_for_backups_does_not_suggest_deploy_if_the_cluster_was_removed_
     ("parallel", "reason"), [(0, "invalid_option"), (33, "invalid_option"), (32, "library_missing")]
 )
 def test_backup_modules_report_an_invalid_session_count_or_missing_driver_before_any_request(
-    monkeypatch: pytest.MonkeyPatch, parallel: int, reason: str
-) -> None:
+    monkeypatch, parallel, reason
+):
     monkeypatch.setattr(backups, "import_psycopg", Mock(side_effect=TaskError("no psycopg", "library_missing")))
     with fails_with(reason):
         backups.build_session_opener(Mock(spec=[]), OPTIONS | {"parallel": parallel})
 
 
 @pytest.mark.parametrize("typed", [NAMES[1], "20261221T02", f"orders-1/{NAMES[1]}", f"s3://b/orders-1/{NAMES[1]}/"])
-def test_backup_is_found_by_a_unique_beginning_of_its_name(typed: str) -> None:
+def test_backup_is_found_by_a_unique_beginning_of_its_name(typed):
     assert backups.find_backup_by_name_prefix(SUMMARIES, typed) is SUMMARIES[1]
 
 
-def test_ambiguous_name_of_a_backup_is_refused_with_its_matches() -> None:
+def test_ambiguous_name_of_a_backup_is_refused_with_its_matches():
     with refuses_option("backup", f"{NAMES[0]}, {NAMES[1]}"):
         backups.find_backup_by_name_prefix(SUMMARIES, "20261221")
     assert [backups.find_backup_by_name_prefix(SUMMARIES, typed) for typed in ("2025", "/")] == [None, None]
@@ -68,14 +63,12 @@ def test_ambiguous_name_of_a_backup_is_refused_with_its_matches() -> None:
     ("options", "option", "problem"),
     [({"location": "ftp://host"}, "location", "ftp://host"), ({}, "backup_location", "need a location")],
 )
-def test_options_of_backup_pods_are_refused_without_a_valid_bucket(
-    options: dict[str, str], option: str, problem: str
-) -> None:
+def test_options_of_backup_pods_are_refused_without_a_valid_bucket(options, option, problem):
     with refuses_option(option, problem):
         backups.prepare_options_for_backup_pods({"backup_schedule": "daily", "backup_options": options})
 
 
-def test_private_ca_file_is_read_into_the_backup_options(tmp_path: Path) -> None:
+def test_private_ca_file_is_read_into_the_backup_options(tmp_path):
     (tmp_path / "ca.crt").write_text("-----BEGIN CERTIFICATE-----")
     options = {"location": "s3://backups/kaiwudb", "s3_ca_cert": str(tmp_path / "ca.crt")}
     found = prepare_options_for_backup_pods({"backup_schedule": "daily 02:30", "backup_options": options})
@@ -83,7 +76,7 @@ def test_private_ca_file_is_read_into_the_backup_options(tmp_path: Path) -> None
 
 
 @pytest.mark.parametrize(("tables", "proved"), [(None, True), (["shop.orders"], False)])
-def test_recovery_of_one_table_does_not_mark_backups_as_verified(tables: list[str] | None, proved: bool) -> None:
+def test_recovery_of_one_table_does_not_mark_backups_as_verified(tables, proved):
     """The recovery restores a backup of this table only, which proves nothing about the other backups."""
     names = Names("kw", "db")
     about = {"name": names.name, "namespace": names.namespace, "id": "1c2d"}

@@ -7,7 +7,6 @@ from __future__ import annotations
 import base64
 import json
 import time
-from pathlib import Path
 from types import SimpleNamespace
 from typing import Any
 
@@ -27,7 +26,7 @@ class Server(Client):
 
     context: Any = None
 
-    def apply(self, obj: dict[str, Any], *, dry_run: bool = False) -> dict[str, Any]:
+    def apply(self, obj, *, dry_run=False):
         meta = {**obj["metadata"], "uid": "u", "creationTimestamp": format_utc(time.time())}
         claims = {
             "namespace": "orders",
@@ -39,20 +38,20 @@ class Server(Client):
         token = base64.b64encode(b"header." + base64.urlsafe_b64encode(payload.encode())).decode()
         return super().apply({**obj, "metadata": meta, "data": {"token": token}})
 
-    def create_token(self, account: str, namespace: str, seconds: int) -> str:
+    def create_token(self, account, namespace, seconds):
         return f"{namespace}/{account} for {seconds} s"
 
-    def build_kubeconfig_cluster_entry(self) -> dict[str, str]:
+    def build_kubeconfig_cluster_entry(self):
         return {"server": self.server}
 
-    def run_module(self, *, check: bool = False, **options: Any) -> Any:
+    def run_module(self, *, check=False, **options):
         defaults = {name: entry.get("default") for name, entry in kaiwudb_account.ARGUMENTS.items()}
         params = {**defaults, "context": self.context, "account": "ann", "namespace": "orders", **options}
         return kaiwudb_account.run_module(SimpleNamespace(params=params, check_mode=check), None)  # type: ignore[arg-type]
 
 
 @pytest.fixture
-def server(monkeypatch: pytest.MonkeyPatch) -> Server:
+def server(monkeypatch):
     server = Server(Clock(), {"kind": "Namespace", "metadata": {"name": "orders"}})
     monkeypatch.setattr(kaiwudb_account, "read_connection_options", lambda _module: None)
     monkeypatch.setattr(kaiwudb_account, "Client", lambda _options: server)
@@ -63,13 +62,13 @@ def server(monkeypatch: pytest.MonkeyPatch) -> Server:
     ("option", "value"),
     [("account", "Ann"), ("namespace", "a.b"), ("hours", 0), ("renew_after", "59m"), ("renew_after", "never"), ("dest", None)],
 )  # fmt: skip
-def test_invalid_option_of_an_account_is_refused_before_any_request(server: Server, option: str, value: Any) -> None:
+def test_invalid_option_of_an_account_is_refused_before_any_request(server, option, value):
     with refuses_option(option):
         server.run_module(**{option: value}, state="renewed" if option == "dest" else "present")
     assert server.sent == []
 
 
-def test_account_is_created_once_and_removed_with_all_its_rights(server: Server) -> None:
+def test_account_is_created_once_and_removed_with_all_its_rights(server):
     planned = server.run_module(namespace="new", check=True)
     assert planned["objects"] == ["Namespace/new", *OBJECTS] and "would change" in planned["msg"]
     assert len(server.objects) == 1
@@ -82,7 +81,7 @@ def test_account_is_created_once_and_removed_with_all_its_rights(server: Server)
     assert list(server.objects) == [("Namespace", "orders")]
 
 
-def test_account_module_repairs_an_edited_role_binding_and_keeps_its_other_subjects(server: Server) -> None:
+def test_account_module_repairs_an_edited_role_binding_and_keeps_its_other_subjects(server):
     server.run_module()
     own = {"kind": "ServiceAccount", "name": "ann", "namespace": "orders"}
     server.objects["RoleBinding", "ann"]["subjects"] = [other := {**own, "namespace": "shop"}]
@@ -90,7 +89,7 @@ def test_account_module_repairs_an_edited_role_binding_and_keeps_its_other_subje
     assert server.objects["RoleBinding", "ann"]["subjects"] == [other, own] and not server.run_module()["changed"]
 
 
-def test_removal_of_an_account_warns_of_its_rights_in_other_namespaces_if_it_may_list_them(server: Server) -> None:
+def test_removal_of_an_account_warns_of_its_rights_in_other_namespaces_if_it_may_list_them(server):
     server.run_module()
     binding = server.objects["RoleBinding", "ann"]
     server.objects["RoleBinding", "other"] = {**binding, "metadata": {"name": "ann", "namespace": "billing"}}
@@ -100,9 +99,7 @@ def test_removal_of_an_account_warns_of_its_rights_in_other_namespaces_if_it_may
     assert server.run_module(state="absent")["warnings"] == []
 
 
-def test_account_module_with_an_expiring_token_replaces_all_contexts_of_its_kubeconfig(
-    server: Server, tmp_path: Path
-) -> None:
+def test_account_module_with_an_expiring_token_replaces_all_contexts_of_its_kubeconfig(server, tmp_path):
     dest = tmp_path / "config"
     assert "would be in" in server.run_module(dest=str(dest), check=True)["msg"] and not dest.exists()
     assert server.run_module(dest=str(dest))["warnings"] == server.run_module(dest=str(dest))["warnings"] == []
@@ -112,7 +109,7 @@ def test_account_module_with_an_expiring_token_replaces_all_contexts_of_its_kube
     assert config["users"] == [{"name": "ann", "user": {"token": "orders/ann for 7200 s"}}]
 
 
-def test_permanent_token_is_written_once_into_a_private_file(server: Server, tmp_path: Path) -> None:
+def test_permanent_token_is_written_once_into_a_private_file(server, tmp_path):
     dest = tmp_path / "config"
     options, server.context = {"dest": str(dest), "lasting": True, "context": None}, "us"
     first = server.run_module(**options, check=True)
@@ -131,7 +128,7 @@ def test_permanent_token_is_written_once_into_a_private_file(server: Server, tmp
         server.run_module(**options)
 
 
-def test_permanent_token_is_renewed_when_it_is_old_and_the_old_one_stays_valid(server: Server, tmp_path: Path) -> None:
+def test_permanent_token_is_renewed_when_it_is_old_and_the_old_one_stays_valid(server, tmp_path):
     dest = tmp_path / "config"
     renewal = {"dest": str(dest), "state": "renewed", "renew_after": "1h"}
     with refuses_option("dest", "lasting=true"):

@@ -4,8 +4,6 @@
 the cluster.
 """
 
-from __future__ import annotations
-
 from dataclasses import replace
 from unittest.mock import Mock
 
@@ -20,9 +18,7 @@ from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.clus
 
 
 @pytest.mark.parametrize("option", ["as_of", "keep_for", "max_age"])
-def test_backup_module_refuses_an_invalid_option_before_it_opens_the_location(
-    monkeypatch: pytest.MonkeyPatch, option: str
-) -> None:
+def test_backup_module_refuses_an_invalid_option_before_it_opens_the_location(monkeypatch, option):
     monkeypatch.setattr(kaiwudb_backup, "open_destination", lambda _params: pytest.fail("opened"))
     params = {**run.DEFAULTS, "name": "orders", "namespace": "db", "max_age": None, option: "soon"}
     with refuses_option(option, "soon"):
@@ -30,13 +26,13 @@ def test_backup_module_refuses_an_invalid_option_before_it_opens_the_location(
 
 
 @pytest.mark.parametrize(("max_age", "due"), [(3600, "1970-01-01T01:00:01"), (None, "")])
-def test_backup_module_records_in_the_lease_when_the_next_backup_is_due(max_age: int | None, due: str) -> None:
+def test_backup_module_records_in_the_lease_when_the_next_backup_is_due(max_age, due):
     client, backup = Mock(), replace(build_backup(), cluster={"name": "orders", "namespace": "db"})
     kaiwudb_backup._record_backup_in_lease(client, backup, "/backups", max_age)
     assert client.apply.call_args.args[0]["spec"].get("renewTime", "")[:19] == due
 
 
-def test_manual_backup_is_refused_while_a_scheduled_one_runs() -> None:
+def test_manual_backup_is_refused_while_a_scheduled_one_runs():
     pods = [
         {"metadata": {"creationTimestamp": "2026-12-21T02:30:00Z"}, "status": {"phase": phase}}
         for phase in ("Succeeded", "Running")

@@ -2,12 +2,8 @@
 # Copyright (c) 2026, kaiwudb.kubernetes contributors
 """The list of backups in a location, and the check of their age."""
 
-from __future__ import annotations
-
 import json
 import time
-from pathlib import Path
-from typing import Any
 from unittest.mock import Mock
 
 import pytest
@@ -25,19 +21,19 @@ from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.back
 
 
 @pytest.fixture(autouse=True)
-def create_client(monkeypatch: pytest.MonkeyPatch) -> Mock:
+def create_client(monkeypatch):
     """Replace the Kubernetes client by one that finds no objects."""
     monkeypatch.setattr(kaiwudb_backup_info, "read_connection_options", Mock())
     monkeypatch.setattr(kaiwudb_backup_info, "Client", create := Mock(return_value=Mock(get=Mock(return_value=None))))
     return create
 
 
-def run_module(directory: Path, **options: str) -> dict[str, Any]:
+def run_module(directory, **options):
     params = dict.fromkeys(kaiwudb_backup_info.ARGUMENTS) | {"location": str(directory), **options}
     return kaiwudb_backup_info.run_module(Mock(params=params), ModuleCall())
 
 
-def create_backups(path: Path) -> list[str]:
+def create_backups(path):
     """Create an unfinished backup, one of yesterday, and a verified one of ten days ago. Return their names."""
     directory, now = Directory(str(path)), int(time.time() / HOUR)
     backup_files.mark_as_begun(directory, unfinished := build_unfinished_backup(directory, now, TABLE))
@@ -45,9 +41,7 @@ def create_backups(path: Path) -> list[str]:
     return [unfinished.name, newest.name, verified.name]
 
 
-def test_all_backups_are_listed_with_the_newest_finished_and_the_newest_verified(
-    tmp_path: Path, create_client: Mock
-) -> None:
+def test_all_backups_are_listed_with_the_newest_finished_and_the_newest_verified(tmp_path, create_client):
     names = create_backups(tmp_path)
     result = run_module(tmp_path, cluster="orders", max_age="26h", max_verified_age="11d")
     assert [backup["name"] for backup in result["backups"]] == names
@@ -65,23 +59,21 @@ def test_all_backups_are_listed_with_the_newest_finished_and_the_newest_verified
         ({"max_age": "9d", "cluster": "orders", "namespace": "test"}, "orders-0a1b2c3d"),
     ],
 )
-def test_module_fails_if_the_newest_backup_is_too_old_or_missing(
-    tmp_path: Path, options: dict[str, str], named: str
-) -> None:
+def test_module_fails_if_the_newest_backup_is_too_old_or_missing(tmp_path, options, named):
     create_backups(tmp_path)
     with fails_with("backup_too_old", named):
         run_module(tmp_path, **options)
 
 
-def test_list_of_backups_names_the_other_clusters_if_the_location_has_none_of_this_one(tmp_path: Path) -> None:
+def test_list_of_backups_names_the_other_clusters_if_the_location_has_none_of_this_one(tmp_path):
     create_backups(tmp_path)
     assert "no backups of crm, only of orders" in run_module(tmp_path, cluster="crm")["msg"]
 
 
 @pytest.mark.parametrize(("cluster_id", "others"), [("bbbbbbbb", "ac"), (None, "c")])
 def test_list_of_backups_leaves_out_those_of_other_clusters_with_the_same_name(
-    tmp_path: Path, create_client: Mock, cluster_id: str | None, others: str
-) -> None:
+    tmp_path, create_client, cluster_id, others
+):
     """Without a journal, the namespace distinguishes the clusters."""
     for hour, (letter, namespace) in enumerate([("a", "db"), ("b", "db"), ("c", "test")]):
         cluster = {"name": "orders", "namespace": namespace, "id": letter * 8}
@@ -96,8 +88,8 @@ def test_list_of_backups_leaves_out_those_of_other_clusters_with_the_same_name(
 
 @pytest.mark.parametrize(("is_own_cronjob", "said"), [(True, ["failed"]), (False, [])])
 def test_list_of_backups_returns_the_problems_of_the_schedule_only_for_the_clusters_own_cronjob(
-    tmp_path: Path, monkeypatch: pytest.MonkeyPatch, create_client: Mock, is_own_cronjob: bool, said: list[str]
-) -> None:
+    tmp_path, monkeypatch, create_client, is_own_cronjob, said
+):
     create_client.return_value.get = lambda kind, *_name: {"kind": kind} if kind == "CronJob" else None
     monkeypatch.setattr(kaiwudb_backup_info, "has_cluster_labels", lambda _job, _names: is_own_cronjob)
     monkeypatch.setattr(kaiwudb_backup_info, "backups", Mock(format_backup_state=lambda *_state: ["newest", "failed"]))

@@ -2,10 +2,7 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Which task the module kaiwudb_cluster runs for its options."""
 
-from __future__ import annotations
-
 from types import SimpleNamespace
-from typing import Any
 
 import pytest
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._modules.kaiwudb_cluster import (
@@ -26,7 +23,7 @@ from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.clus
 from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.runs import KW, refused, run_once
 
 
-def module_with(**params: Any) -> Any:
+def module_with(**params):
     return SimpleNamespace(params={**KW, "state": "present", **params}, no_log_values={"app", "s3cret"})
 
 
@@ -34,7 +31,7 @@ def module_with(**params: Any) -> Any:
     ("state", "task"),
     [("present", ClusterTask), ("absent", RemovalTask), ("stopped", SleepTask), ("started", SleepTask)],
 )
-def test_option_state_decides_the_task(state: str, task: type) -> None:
+def test_option_state_decides_the_task(state, task):
     assert type(create_task(module_with(state=state, confirm="kw"))) is task  # pylint: disable=unidiomatic-typecheck
 
 
@@ -45,24 +42,22 @@ def test_option_state_decides_the_task(state: str, task: type) -> None:
     (AdoptTask, "writes_journal may_create grows_volumes"),
     *((task, "writes_journal") for task in (DecommissionTask, MaintenanceTask, ReplaceTask)),
 ])  # fmt: skip
-def test_each_task_of_the_cluster_modules_may_do_only_what_its_module_is_for(task: object, flags: str) -> None:
+def test_each_task_of_the_cluster_modules_may_do_only_what_its_module_is_for(task, flags):
     """For example, the maintenance of a node must not enlarge volumes or continue a rollback."""
     assert {name for name in dir(task) if getattr(task, name) is True} == set(flags.split())
 
 
-def test_cluster_module_hides_the_password_of_a_declared_user_but_not_its_name() -> None:
+def test_cluster_module_hides_the_password_of_a_declared_user_but_not_its_name():
     module = module_with(users=[{"name": "app", "password": "s3cret"}])
     create_task(module)
     assert module.no_log_values == {"s3cret"}
 
 
 @pytest.mark.parametrize(("prepare", "required"), [("pod", ("image",)), ("ssh", ())])
-def test_cluster_module_with_volumes_only_requires_an_image_only_if_pods_prepare_the_volumes(
-    prepare: str, required: tuple[str, ...]
-) -> None:
+def test_cluster_module_with_volumes_only_requires_an_image_only_if_pods_prepare_the_volumes(prepare, required):
     assert create_task(module_with(local_pv_prepare=prepare), volumes_only=True).required_options == required
 
 
-def test_cluster_module_with_state_stopped_is_refused_if_the_cluster_does_not_exist() -> None:
+def test_cluster_module_with_state_stopped_is_refused_if_the_cluster_does_not_exist():
     with refused("no_cluster", "https://fake"):
         run_once(Client(Clock(), {"kind": "Namespace", "metadata": {"name": "db"}}), SleepTask, state="stopped")

@@ -2,10 +2,7 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Module kaiwudb_cluster_info: it either lists a cluster's problems, or checks that it stays healthy."""
 
-from __future__ import annotations
-
 from types import SimpleNamespace
-from typing import Any
 
 import pytest
 from ansible.module_utils.common.arg_spec import ArgumentSpecValidator
@@ -22,7 +19,7 @@ def test_module_returns_problems_only_without_healthy_for_and_hides_only_secret_
     monkeypatch.setattr(kaiwudb_cluster_info, "Client", lambda _connection: world)
     options = {"name": "kw", "namespace": "db", "env": env, "healthy_for": healthy_for}
     checked = ArgumentSpecValidator(kaiwudb_cluster_info.MODULE.arguments).validate(options)
-    module: Any = SimpleNamespace(params=checked.validated_parameters, no_log_values=checked._no_log_values)
+    module = SimpleNamespace(params=checked.validated_parameters, no_log_values=checked._no_log_values)
     result = kaiwudb_cluster_info.run_module(module, ModuleCall())
     assert (result["changed"], result.get("problems"), result["requests"]["writes"]) == (False, problems, 0)
     assert module.no_log_values == {"s3cret-enough"}

@@ -2,10 +2,7 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Options of module kaiwudb_live_page: which clusters are on the page, and whether it is served or written."""
 
-from __future__ import annotations
-
 from types import SimpleNamespace
-from typing import Any
 
 import pytest
 from ansible.module_utils.common.arg_spec import ArgumentSpecValidator
@@ -17,18 +14,18 @@ ORDERS = {"name": "orders", "namespace": "db"}
 
 
 @pytest.fixture(autouse=True)
-def only_bini_has_an_admin_ui(monkeypatch: pytest.MonkeyPatch) -> None:
+def only_bini_has_an_admin_ui(monkeypatch):
     monkeypatch.setattr(kaiwudb_live_page, "detect_admin_ui", lambda cluster: cluster.names.name == "bini")
 
 
-def module_in_check_mode(*clusters: dict[str, Any], **options: Any) -> Any:
+def module_in_check_mode(*clusters, **options):
     checked = ArgumentSpecValidator(kaiwudb_live_page.MODULE.arguments).validate(
         {"clusters": list(clusters), **options}
     )
     return SimpleNamespace(params=checked.validated_parameters, no_log_values=checked._no_log_values, check_mode=True)
 
 
-def run(*clusters: dict[str, Any], **options: Any) -> dict[str, Any]:
+def run(*clusters, **options):
     return kaiwudb_live_page.run_module(module_in_check_mode(*clusters, **options), ModuleCall())
 
 
@@ -43,14 +40,12 @@ def test_clusters_with_an_admin_ui_or_with_page_false_are_left_out():
     ("options", "action"),
     [({"port": 0}, "write"), ({"seconds": 1}, "serve"), ({"serve": True, "port": 65535}, "serve"), ({"serve": False, "seconds": 9}, "write")],
 )  # fmt: skip
-def test_page_is_served_with_option_serve_or_seconds_and_otherwise_written_to_a_file(
-    options: dict[str, Any], action: str
-):
+def test_page_is_served_with_option_serve_or_seconds_and_otherwise_written_to_a_file(options, action):
     assert run(ORDERS, **options)["msg"].startswith(f"would {action} ")
 
 
 @pytest.mark.parametrize(("option", "value"), [("port", -1), ("port", 65536), ("seconds", 0)])
-def test_live_page_refuses_options_port_and_seconds_out_of_range(option: str, value: int):
+def test_live_page_refuses_options_port_and_seconds_out_of_range(option, value):
     with refuses_option(option, str(value)):
         run(ORDERS, **{option: value})
 

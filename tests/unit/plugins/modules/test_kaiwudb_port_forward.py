@@ -2,8 +2,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Choice of the pod and the local port for a port-forward."""
 
-from __future__ import annotations
-
 import socket
 
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._modules.kaiwudb_port_forward import (

@@ -2,20 +2,15 @@
 # Copyright (c) 2026, kaiwudb.kubernetes contributors
 """Choice of the backup to restore, new names of databases and tables, and the lock against other runs."""
 
-from __future__ import annotations
-
 from dataclasses import replace
 from pathlib import Path
 from types import SimpleNamespace
-from typing import Any
 
 import pytest
 import yaml
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup import backup_files
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup.backup_files import Backup
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup.catalogue import Catalogue
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup.destination import Directory
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup.summary import Summary
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._modules import kaiwudb_restore
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._modules.kaiwudb_restore import (
     choose_cluster_and_backup,
@@ -35,26 +30,24 @@ ONE = "orders-1c2d3e4f/20261219T080000Z-5a2b"
 
 
 @pytest.fixture
-def directory(tmp_path: Path) -> Directory:
+def directory(tmp_path):
     return Directory(str(tmp_path))
 
 
-def load_backup(directory: Directory, name: str = "latest", cluster: str = "orders") -> tuple[Backup, list[str]]:
+def load_backup(directory, name="latest", cluster="orders"):
     """Return the backup that a restore chooses, and the warnings."""
     warnings = list[str]()
     return kaiwudb_restore.read_chosen_backup(directory, cluster, name, warnings.append, ""), warnings
 
 
-def test_restore_chooses_a_backup_of_single_tables_as_the_latest_only_if_there_is_no_other(
-    directory: Directory
-) -> None:
+def test_restore_chooses_a_backup_of_single_tables_as_the_latest_only_if_there_is_no_other(directory):
     partial = create_backup(directory, 2, asked={"tables": ["shop.orders"]})
     assert load_backup(directory) == (partial, [])
     full = create_backup(directory, 1)
     assert load_backup(directory) == (full, []) and load_backup(directory, partial.name) == (partial, [])
 
 
-def test_restore_of_a_partial_backup_names_an_older_one_that_has_the_missing_databases(directory: Directory) -> None:
+def test_restore_of_a_partial_backup_names_an_older_one_that_has_the_missing_databases(directory):
     full = create_backup(directory, 1)
     partial = create_backup(directory, 2, asked={"databases": ["crm"]}, catalogue=Catalogue())
     backup, [warning] = load_backup(directory)
@@ -65,9 +58,7 @@ def test_restore_of_a_partial_backup_names_an_older_one_that_has_the_missing_dat
     assert str(error.value).count("backup=") == 1
 
 
-def test_restore_refuses_a_damaged_or_unfinished_backup_by_name_and_skips_it_as_the_latest(
-    directory: Directory
-) -> None:
+def test_restore_refuses_a_damaged_or_unfinished_backup_by_name_and_skips_it_as_the_latest(directory):
     older_damaged, intact, damaged = (create_backup(directory, hour) for hour in (1, 2, 3))
     for backup in (older_damaged, damaged):
         Path(directory.url, backup.folder, "manifest.json").write_text("{")
@@ -85,8 +76,8 @@ def test_restore_refuses_a_damaged_or_unfinished_backup_by_name_and_skips_it_as_
 
 @pytest.mark.parametrize(("cluster", "existing"), [("crm", "only of orders."), ("orders-2", "of orders-0a1b2c3d.")])
 def test_restore_from_a_cluster_without_backups_is_refused_and_names_the_clusters_that_have_some(
-    directory: Directory, cluster: str, existing: str
-) -> None:
+    directory, cluster, existing
+):
     create_backup(directory, 1)
     with fails_with("not_found", existing, resumable=False):
         load_backup(directory, cluster=cluster)
@@ -94,7 +85,7 @@ def test_restore_from_a_cluster_without_backups_is_refused_and_names_the_cluster
         load_backup(Directory("/nowhere"))
 
 
-def build_summary(id: str, day: int, tables: int = 3) -> Summary:
+def build_summary(id, day, tables=3):
     cluster, folder = {"name": "orders", "id": id * 8}, f"orders-{id * 8}/2026122{day}T000000Z-0001"
     return replace(build_backup().summary, folder=folder, cluster=cluster, tables=tables)
 
@@ -115,21 +106,19 @@ NEW, LOST, OTHER = build_summary("a", 3), build_summary("b", 2), build_summary("
         ([], "a" * 8, [], None),
     ],
 )
-def test_restore_uses_the_backups_of_one_cluster_and_mentions_others(
-    backups: list[Summary], own: str, chosen: list[Summary], mentioned: str | None
-) -> None:
+def test_restore_uses_the_backups_of_one_cluster_and_mentions_others(backups, own, chosen, mentioned):
     warnings = list[str]()
     assert select_backups_of_cluster(backups, "orders", own, warnings.append) == chosen
     assert len(warnings) == bool(mentioned) and all(str(mentioned) in warning for warning in warnings)
 
 
-def test_restore_is_refused_if_several_other_clusters_have_the_same_name() -> None:
+def test_restore_is_refused_if_several_other_clusters_have_the_same_name():
     with refuses_option("cluster", "orders-bbbbbbbb") as error:
         select_backups_of_cluster([LOST, OTHER], "orders", "a" * 8, print)
     assert "orders-cccccccc" in str(error.value)
 
 
-def test_backup_to_restore_is_chosen_by_a_location_that_ends_with_its_folder() -> None:
+def test_backup_to_restore_is_chosen_by_a_location_that_ends_with_its_folder():
     asked = {"location": f"/backup/{ONE}", "name": "orders-new", "cluster": None, "backup": "latest"}
     assert choose_cluster_and_backup(asked) == ("orders-1c2d3e4f", "20261219T080000Z-5a2b")
     assert choose_cluster_and_backup(asked | {"backup": "another", "cluster": "orders"}) == ("orders", "another")
@@ -147,7 +136,7 @@ def test_backup_to_restore_is_chosen_by_a_location_that_ends_with_its_folder() -
         ("", None),
     ],
 )
-def test_new_names_can_be_a_dictionary_json_or_plain_text(typed: Any, names: dict[str, str] | None) -> None:
+def test_new_names_can_be_a_dictionary_json_or_plain_text(typed, names):
     assert parse_old_and_new_names("databases", typed) == names
 
 
@@ -162,14 +151,14 @@ def test_new_names_can_be_a_dictionary_json_or_plain_text(typed: Any, names: dic
         ("2024", "databases"),
     ],
 )
-def test_new_names_that_are_equal_or_that_yaml_has_converted_are_refused(typed: str, option: str) -> None:
+def test_new_names_that_are_equal_or_that_yaml_has_converted_are_refused(typed, option):
     with refuses_option(option):
         parse_old_and_new_names("databases", yaml.safe_load(typed))
 
 
-def test_restore_stops_if_another_run_has_taken_the_lock() -> None:
+def test_restore_stops_if_another_run_has_taken_the_lock():
     takers, reported = ["", "ben/2"], list[str]()
-    lock: Any = SimpleNamespace(read_who_took_lock_away=lambda: takers.pop(0))
+    lock = SimpleNamespace(read_who_took_lock_away=lambda: takers.pop(0))
     say = wrap_show_with_lock_check(lock, "orders", reported.append)
     say("half loaded")
     with fails_with("lock_lost", "ben/2"):

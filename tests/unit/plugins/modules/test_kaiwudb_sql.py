@@ -2,12 +2,8 @@
 # Copyright (c) 2026, kaiwudb.kubernetes contributors
 """Module kaiwudb_sql: its options and its result."""
 
-from __future__ import annotations
-
 import sys
-from pathlib import Path
 from types import SimpleNamespace
-from typing import Any
 from unittest.mock import Mock
 
 import pytest
@@ -31,9 +27,7 @@ SELECT = Statement(1, "SELECT 1")
     ({"unless": "SELECT 2;"}, StatementRequest([SELECT], unless=Statement(0, "SELECT 2"))),
     ({"query": ["SELECT 1;", "BEGIN"], "transport": "exec"}, StatementRequest([SELECT, Statement(2, "BEGIN")])),
 ])  # fmt: skip
-def test_options_of_the_sql_module_are_converted_to_a_statement_request(
-    options: dict[str, Any], expected: StatementRequest
-) -> None:
+def test_options_of_the_sql_module_are_converted_to_a_statement_request(options, expected):
     assert kaiwudb_sql.build_statement_request(DEFAULTS | options, check_mode=False) == expected
 
 
@@ -44,9 +38,7 @@ def test_options_of_the_sql_module_are_converted_to_a_statement_request(
     ({"statement_timeout": -1}, "statement_timeout"), ({"connect_timeout": 0}, "connect_timeout"),
     ({"query": "COMMIT", "single_transaction": True}, "COMMIT"), ({"max_rows": -1}, "max_rows"),
 ])  # fmt: skip
-def test_invalid_option_of_the_sql_module_is_refused(
-    options: dict[str, Any], named: str, monkeypatch: pytest.MonkeyPatch
-) -> None:
+def test_invalid_option_of_the_sql_module_is_refused(options, named, monkeypatch):
     monkeypatch.setenv("KAIWUDB_OPTION_VARIABLES", '{"src": "kaiwudb_sql_file"}')
     with fails_with("input", named):
         kaiwudb_sql.build_statement_request(DEFAULTS | options, check_mode=False)
@@ -55,17 +47,17 @@ def test_invalid_option_of_the_sql_module_is_refused(
 @pytest.mark.parametrize(
     ("tls", "mode"), [(None, "require"), ({"ca_cert": "ca"}, "verify-ca"), ({"mode": "verify-full"}, "verify-full")]
 )
-def test_sql_module_passes_on_the_password_and_verifies_the_server_if_a_ca_is_given(tls: Any, mode: str) -> None:
+def test_sql_module_passes_on_the_password_and_verifies_the_server_if_a_ca_is_given(tls, mode):
     login = kaiwudb_sql.build_login(DEFAULTS | {"password": "pw", "tls": tls})
     assert (login.password, login.tls_mode) == ("pw", mode)
 
 
 @pytest.fixture
-def commands(monkeypatch: pytest.MonkeyPatch) -> list[tuple[str, list[str]]]:
+def commands(monkeypatch):
     """Give the module a cluster with two pods and no psycopg, and return the commands that it runs in them."""
-    seen: list[tuple[str, list[str]]] = []
+    seen = []
 
-    def run_in_pod(_namespace: str, name: str, container: str, argv: list[str], **_how: float) -> ExecResult:
+    def run_in_pod(_namespace, name, container, argv, **_how):
         seen.append((f"{name}/{container}", argv))
         if argv[-1].endswith("SELECT"):
             return ExecResult(1, "", "ERROR: syntax error\nSQLSTATE: 42601\n")
@@ -79,13 +71,13 @@ def commands(monkeypatch: pytest.MonkeyPatch) -> list[tuple[str, list[str]]]:
     return seen
 
 
-def run_module(query: str, **options: Any) -> dict[str, Any]:
+def run_module(query, **options):
     given = {"name": "kw", "namespace": "db", "transport": "exec", "query": query, **options}
     result = in_process.run_in_process(kaiwudb_sql.MODULE, given, print)
     return {key: value for key, value in result.items() if key != "invocation"}
 
 
-def test_result_has_the_last_rows_and_the_outcome_of_each_statement(commands: list[tuple[str, list[str]]]) -> None:
+def test_result_has_the_last_rows_and_the_outcome_of_each_statement(commands):
     columns = [{"name": "a", "type": "text"}]
     assert run_module("SELECT a; INSERT", pod="1", database="shop", user="ann", max_rows=2) == {
         "changed": True, "msg": "kw-1: 2 rows, INSERT 3", "pod": "kw-1", "server": "https://fake", "rowcount": 2,
@@ -100,7 +92,7 @@ def test_result_has_the_last_rows_and_the_outcome_of_each_statement(commands: li
 
 
 @pytest.mark.usefixtures("commands")
-def test_rows_beyond_max_rows_go_only_to_the_result_file(tmp_path: Path) -> None:
+def test_rows_beyond_max_rows_go_only_to_the_result_file(tmp_path):
     file = tmp_path / "rows"
     result = run_module("SELECT a; SELECT a", max_rows=1, result_file=str(file))
     assert (result["truncated"], result["rows"], result["results"][0]["rows"]) == (True, [{"a": "1"}], [{"a": "1"}])
@@ -109,27 +101,25 @@ def test_rows_beyond_max_rows_go_only_to_the_result_file(tmp_path: Path) -> None
 
 @pytest.mark.usefixtures("commands")
 @pytest.mark.parametrize(("max_rows", "warning_count"), [(1, 1), (2, 0)])
-def test_sql_module_warns_if_its_result_omits_rows_beyond_max_rows(
-    monkeypatch: pytest.MonkeyPatch, max_rows: int, warning_count: int
-) -> None:
+def test_sql_module_warns_if_its_result_omits_rows_beyond_max_rows(monkeypatch, max_rows, warning_count):
     monkeypatch.setattr("ansible.module_utils.basic.AnsibleModule.warn", warn := Mock())
     run_module("SELECT a", max_rows=max_rows)
     assert warn.call_count == warning_count
 
 
 @pytest.mark.usefixtures("commands")
-def test_sql_module_names_the_requested_pod_in_the_error_if_it_does_not_run() -> None:
+def test_sql_module_names_the_requested_pod_in_the_error_if_it_does_not_run():
     result = run_module("INSERT", pod="7")
     assert result["reason"] == "no_pod" and "pod 7 of cluster kw" in result["msg"]
 
 
-def test_sql_module_refuses_a_password_if_any_pod_is_insecure() -> None:
+def test_sql_module_refuses_a_password_if_any_pod_is_insecure():
     pods = [pod("kw-0", command=["kwbase", "start", "--certs-dir=/certs"]), pod("kw-1")]
     with fails_with("security"):
         kaiwudb_sql.list_running_pods_or_fail(Mock(list=Mock(return_value=(pods, "1"))), Mock(), password="pw")
 
 
-def test_no_statement_runs_if_the_result_file_cannot_be_written(commands: list[Any], tmp_path: Path) -> None:
+def test_no_statement_runs_if_the_result_file_cannot_be_written(commands, tmp_path):
     assert run_module("INSERT", result_file=str(tmp_path / "missing" / "rows"))["option"] == "result_file"
     assert commands == []
 
@@ -146,28 +136,26 @@ def test_no_statement_runs_if_the_result_file_cannot_be_written(commands: list[A
     ("INSERT", {"transport": "wire", "pod": "7"}, {"reason": "library_missing"}),
 ])  # fmt: skip
 @pytest.mark.usefixtures("commands")
-def test_result_of_the_sql_module_says_what_ran_or_why_not(
-    query: str, options: dict[str, Any], expected: dict[str, Any]
-) -> None:
+def test_result_of_the_sql_module_says_what_ran_or_why_not(query, options, expected):
     result = run_module(query, **options)
     assert {key: result[key] for key in expected} == expected
 
 
 @pytest.mark.usefixtures("commands")
 @pytest.mark.parametrize(("query", "has_hint"), [("SELECT", True), ("SELECT SELECT", False)])
-def test_sql_module_suggests_quotes_after_a_syntax_error_in_a_query_of_one_word(query: str, has_hint: bool) -> None:
+def test_sql_module_suggests_quotes_after_a_syntax_error_in_a_query_of_one_word(query, has_hint):
     assert ("quotes" in run_module(query)["msg"]) is has_hint
 
 
 @pytest.mark.parametrize(("option", "value"), [("positional_args", ["a", "pw"]), ("named_args", {"x": "a", "y": "pw"})])
-def test_statement_arguments_are_hidden_in_the_parameters_but_not_masked_in_rows(option: str, value: Any) -> None:
+def test_statement_arguments_are_hidden_in_the_parameters_but_not_masked_in_rows(option, value):
     params = {"positional_args": None, "named_args": None, "password": "pw", "api_key": None}
     module = SimpleNamespace(params=params | {option: value}, no_log_values={"a", "pw"})
     assert kaiwudb_sql._hide_statement_arguments(module) == {"a", "pw"}
     assert (module.params, module.no_log_values) == (params | {option: "VALUE_SPECIFIED_IN_NO_LOG_PARAMETER"}, {"pw"})
 
 
-def test_sql_module_masks_arguments_of_more_than_five_characters_in_errors(monkeypatch: pytest.MonkeyPatch) -> None:
+def test_sql_module_masks_arguments_of_more_than_five_characters_in_errors(monkeypatch):
     error = SqlError("sql", "duplicate key (s3cret, short)")
     monkeypatch.setattr(kaiwudb_sql, "read_connection_options", Mock(side_effect=error))
     result = run_module("INSERT", transport="wire", positional_args=["s3cret", "short"])

@@ -2,16 +2,11 @@
 # Copyright (c) 2026, kaiwudb.kubernetes contributors
 """What the modules for users, databases and settings share: login, result, check mode and secrets."""
 
-from __future__ import annotations
-
 import sys
 from contextlib import nullcontext
 from types import SimpleNamespace
-from typing import Any
 
 import pytest
-from ansible.module_utils.basic import AnsibleModule
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._common.call import ModuleCall
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._modules import (
     kaiwudb_db,
     kaiwudb_setting,
@@ -29,12 +24,12 @@ PLANT = {"db": "plant", "engine": "time_series"}
 
 
 @pytest.fixture
-def session(monkeypatch: pytest.MonkeyPatch) -> SimpleNamespace:
+def session(monkeypatch):
     """Give the modules an insecure cluster, and return its session with the `applied` changes and the `login`."""
     made = SimpleNamespace(pod="kw-0", applied=[], read_text_rows=LIVE.__getitem__)
     made.apply_change = made.applied.append
 
-    def open_session(_client: object, _names: object, _pods: object, login: Login) -> Any:
+    def open_session(_client, _names, _pods, login):
         made.login = login
         return nullcontext(made)
 
@@ -45,22 +40,22 @@ def session(monkeypatch: pytest.MonkeyPatch) -> SimpleNamespace:
     return made
 
 
-def run_module(file: Any, **options: Any) -> dict[str, Any]:
+def run_module(file, **options):
     return in_process.run_in_process(file.MODULE, {"name": "kw", "namespace": "db", **options}, print)
 
 
-def test_module_logs_in_as_root_and_reports_that_nothing_differs(session: SimpleNamespace) -> None:
+def test_module_logs_in_as_root_and_reports_that_nothing_differs(session):
     result = run_module(kaiwudb_db, db="shop")
     assert (result["changed"], result["msg"], session.login) == (False, "kw-0: nothing to do", Login("system", "root"))
 
 
-def test_database_module_in_check_mode_lists_its_changes_without_applying_them(session: SimpleNamespace) -> None:
+def test_database_module_in_check_mode_lists_its_changes_without_applying_them(session):
     result = run_module(kaiwudb_db, **PLANT, retentions="1y", comment="new", _ansible_check_mode=True)
     assert (result["changed"], len(result["queries"]), session.applied) == (True, 4, [])
     assert result["msg"] == f"kw-0: would: {'; '.join(result['changes'][:3])}, and 1 more change"
 
 
-def test_module_for_databases_applies_a_shorter_retention_only_with_confirmation(session: SimpleNamespace) -> None:
+def test_module_for_databases_applies_a_shorter_retention_only_with_confirmation(session):
     refused = run_module(kaiwudb_db, **PLANT, retentions="12m")
     assert (refused["reason"], refused["option"], session.applied) == ("invalid_option", "confirm", [])
     result = run_module(kaiwudb_db, **PLANT, retentions="12m", confirm="plant")
@@ -68,33 +63,31 @@ def test_module_for_databases_applies_a_shorter_retention_only_with_confirmation
 
 
 @pytest.mark.parametrize("option", ["password", "login_password"])
-def test_user_module_refuses_a_password_for_an_insecure_cluster(session: SimpleNamespace, option: str) -> None:
+def test_user_module_refuses_a_password_for_an_insecure_cluster(session, option):
     assert run_module(kaiwudb_user, user="ann", **{option: "s3cret"})["reason"] == "security"
 
 
-def test_setting_module_needs_a_value_or_reset(session: SimpleNamespace) -> None:
+def test_setting_module_needs_a_value_or_reset(session):
     assert run_module(kaiwudb_setting, setting="audit.enabled")["option"] == "value"
     result = run_module(kaiwudb_setting, setting="audit.enabled", reset=True)
     assert result["queries"] == ["RESET CLUSTER SETTING audit.enabled"]
 
 
 @pytest.mark.parametrize(("setting", "is_shown"), [("cluster.secret", False), ("new.one", True)])
-def test_module_for_settings_masks_the_value_in_its_result_only_if_the_setting_is_secret(
-    session: SimpleNamespace, setting: str, is_shown: bool
-) -> None:
+def test_module_for_settings_masks_the_value_in_its_result_only_if_the_setting_is_secret(session, setting, is_shown):
     result = run_module(kaiwudb_setting, setting=setting, value="kw-0")
     assert (result["pod"] == "kw-0") is is_shown
 
 
-def test_module_fails_without_psycopg(session: SimpleNamespace, monkeypatch: pytest.MonkeyPatch) -> None:
+def test_module_fails_without_psycopg(session, monkeypatch):
     monkeypatch.setitem(sys.modules, "psycopg", None)
     assert run_module(kaiwudb_db, db="shop")["reason"] == "library_missing"
 
 
-def test_module_result_masks_passwords_but_not_user_names_or_plain_settings() -> None:
+def test_module_result_masks_passwords_but_not_user_names_or_plain_settings():
     """Ansible would otherwise hide every text in an option that has no_log."""
 
-    def return_message_with_secrets(module: AnsibleModule, _call: ModuleCall) -> dict[str, Any]:
+    def return_message_with_secrets(module, _call):
         sql_objects.limit_no_log_to_secrets(module)
         return {"msg": "report and app join readers; s3cret geheim 4f1c pr0xy true UTC {password: in a text}"}
 

@@ -2,12 +2,9 @@
 # Copyright (c) 2026, kaiwudb.kubernetes contributors
 """Random values for every option of every module are accepted, or refused with the option's name. No request is sent, because there is no kubeconfig."""
 
-from __future__ import annotations
-
 import random
 from importlib import import_module
 from pathlib import Path
-from typing import Any
 
 import pytest
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils import _modules
@@ -25,7 +22,7 @@ MODULES = {
     for path in sorted(Path(str(_modules.__file__)).parent.glob("kaiwudb_*.py"))
 }
 # Required options of each module, so that only the option under test can be invalid.
-REQUIRED_OPTIONS: dict[str, dict[str, Any]] = {
+REQUIRED_OPTIONS = {
     "kaiwudb_cluster": {"image": "kwdb/kwdb:3.2.1", "security": "insecure"},
     "kaiwudb_db": {"db": "shop"},
     "kaiwudb_live_page": {"clusters": [{"name": "kw", "namespace": "db"}]},
@@ -54,7 +51,7 @@ ALL = [
 
 
 @pytest.fixture(autouse=True)
-def without_kubernetes(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+def without_kubernetes(tmp_path, monkeypatch):
     monkeypatch.chdir(tmp_path)
     monkeypatch.setenv("KUBECONFIG", str(tmp_path / "none"))
     for name in ("K8S_AUTH_KUBECONFIG", "K8S_AUTH_HOST", "KUBERNETES_SERVICE_HOST"):
@@ -62,7 +59,7 @@ def without_kubernetes(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(kaiwudb_host_storage, "prepare_disk", lambda *_asked: {"warnings": []})
 
 
-def run_module_with(name: str, option: str, value: Any) -> dict[str, Any]:
+def run_module_with(name, option, value):
     module = MODULES[name]
     base = {"name": "kw", "namespace": "db", "location": "backups", "dest": "file"} | REQUIRED_OPTIONS.get(name, {})
     given = {key: each for key, each in base.items() if key in module.arguments} | {option: value}
@@ -75,7 +72,7 @@ def run_module_with(name: str, option: str, value: Any) -> dict[str, Any]:
 @pytest.mark.parametrize(
     "given", [random.Random(1).sample(ALL, 300), pytest.param(ALL, marks=pytest.mark.thorough)], ids=["some", "all"]
 )
-def test_every_module_names_the_option_when_it_refuses_a_random_value(given: list[tuple[str, str, Any]]) -> None:
+def test_every_module_names_the_option_when_it_refuses_a_random_value(given):
     for name, option, value in given:
         found = run_module_with(name, option, value)
         hidden = MODULES[name].arguments[option].get("no_log")  # also in the message
@@ -84,7 +81,7 @@ def test_every_module_names_the_option_when_it_refuses_a_random_value(given: lis
             assert named or hidden, (name, option, value, found["msg"][:500])
 
 
-def test_unwritable_result_file_is_refused_before_any_statement_runs() -> None:
+def test_unwritable_result_file_is_refused_before_any_statement_runs():
     asked = {"name": "kw", "namespace": "db", "query": "DELETE FROM t RETURNING id", "result_file": "/missing/rows"}
     found = in_process.run_in_process(MODULES["kaiwudb_sql"], asked, print)
     assert (found["reason"], found["option"]) == ("invalid_option", "result_file") and "/missing" in found["msg"]

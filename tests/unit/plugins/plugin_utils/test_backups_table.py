@@ -2,24 +2,19 @@
 # Copyright (c) 2026, kaiwudb.kubernetes contributors
 """The table of backups."""
 
-from __future__ import annotations
-
 from dataclasses import replace
 from datetime import datetime, timezone
-from typing import Any
 
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup.backup_files import Backup
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup.catalogue import Catalogue
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup.parts import Part
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._modules.backups import (
-    backup_to_dict,
-)
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._modules.backups import backup_to_dict
 from ansible_collections.kaiwudb.kubernetes.plugins.plugin_utils.backups_table import format_backups_table
 
 NOW = datetime(2026, 12, 21, 23, 0, tzinfo=timezone.utc)
 
 
-def build_backup(name: str, at: datetime, **more: Any) -> Backup:
+def build_backup(name, at, **more):
     parts = {7: (Part("data/7/1.csv.gz", 1234567, 0, 50331648, ""),)}
     cluster = {"name": "orders", "id": "1"}
     empty = Catalogue((), (), {})
@@ -42,7 +37,7 @@ BACKUPS = [
 ]
 
 
-def test_table_of_backups_shows_time_size_and_verification() -> None:
+def test_table_of_backups_shows_time_size_and_verification():
     assert format_backups_table([backup_to_dict(each.summary) for each in BACKUPS], NOW) == [
         "backup                 moment (UTC)      age      rows       size      verified",
         "20261221T220000Z-5a2b  2026-12-21 22:00  60 min   1,234,567  48.0 MiB  -",
@@ -54,7 +49,7 @@ def test_table_of_backups_shows_time_size_and_verification() -> None:
     assert format_backups_table([], NOW) == []
 
 
-def test_table_of_backups_names_clusters_if_there_are_several() -> None:
+def test_table_of_backups_names_clusters_if_there_are_several():
     other = replace(BACKUPS[0], cluster={"name": "billing", "id": "2"})
     table = format_backups_table([backup_to_dict(BACKUPS[1].summary), backup_to_dict(other.summary)], NOW)
     assert [line.split()[0] for line in table] == ["cluster", "orders", "billing"]

@@ -4,10 +4,7 @@
 it.
 """
 
-from __future__ import annotations
-
 import re
-from typing import Any
 
 import pytest
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.plan.step_kinds import STEP_KINDS
@@ -27,23 +24,23 @@ OURS = {"manager": "kaiwudb.kubernetes", "operation": "Update", "time": "2026-12
 
 
 @pytest.fixture
-def world(monkeypatch: pytest.MonkeyPatch) -> World:
+def world(monkeypatch):
     return World(use_fake_clock(monkeypatch))
 
 
-def compare(world: World, **asked: Any) -> dict[str, Any]:
+def compare(world, **asked):
     """Return how the cluster differs from the inventory with these options."""
     result = run_once(world, options=ASKED | asked, check=True)
     return dict(build_drift_report({"kw": result})["clusters"]["kw"])
 
 
-def test_cluster_that_matches_the_inventory_has_no_drift(world: World) -> None:
+def test_cluster_that_matches_the_inventory_has_no_drift(world):
     found = build_drift_report({"kw": run_once(world, options=ASKED, check=True)})
     assert found["lines"] == ["1 of 1 clusters are as the inventory says"]
     assert found["differ"] == found["unknown"] == []
 
 
-def test_drift_shows_whole_differences_if_diff_is_enabled(world: World) -> None:
+def test_drift_shows_whole_differences_if_diff_is_enabled(world):
     result = run_once(world, options=ASKED | {"image": "kwdb/kwdb:3.2.2"}, check=True)
     lines = build_drift_report({"kw": result})["lines"]
     assert lines[:5] == [
@@ -66,11 +63,11 @@ def test_drift_shows_whole_differences_if_diff_is_enabled(world: World) -> None:
         ({"service_type": "NodePort"}, "service"),
     ],
 )
-def test_changed_option_is_drift_of_its_kind(world: World, asked: dict[str, Any], kind: str) -> None:
+def test_changed_option_is_drift_of_its_kind(world, asked, kind):
     assert kind in compare(world, **asked)["kinds"]
 
 
-def test_drift_names_who_changed_the_cluster_by_hand(world: World) -> None:
+def test_drift_names_who_changed_the_cluster_by_hand(world):
     edit = {"manager": "kubectl-edit", "operation": "Update", "time": "2026-12-01T10:00:00Z"}
     status = {"manager": "kube-controller-manager", "subresource": "status", "time": "2026-12-02T10:00:00Z"}
     for name, entries in (("Service/kw-public", [OURS, edit, status]), ("Service/kw", [edit | {"time": "2026"}, OURS])):
@@ -94,7 +91,7 @@ def test_drift_names_who_changed_the_cluster_by_hand(world: World) -> None:
     assert any(line.endswith("kubectl-edit 2026-12-01T10:00:00Z") for line in found["lines"])
 
 
-def test_drift_is_not_blamed_on_somebody_who_edited_another_field(world: World) -> None:
+def test_drift_is_not_blamed_on_somebody_who_edited_another_field(world):
     ours = OURS | {"fieldsV1": {"f:spec": {"f:type": {}}}}
     edit = {"manager": "kubectl-edit", "fieldsV1": {"f:spec": {"f:sessionAffinity": {}}}}
     status = {"manager": "cloud-controller-manager", "subresource": "status", "fieldsV1": {"f:status": {"f:type": {}}}}
@@ -103,7 +100,7 @@ def test_drift_is_not_blamed_on_somebody_who_edited_another_field(world: World) 
     assert [(row["field"], row.get("by")) for row in rows] == [("spec.type", None)]
 
 
-def test_pod_template_that_was_edited_by_hand_is_drift(world: World) -> None:
+def test_pod_template_that_was_edited_by_hand_is_drift(world):
     """The plan does not contain it. It is found by the owner of the field in the API server."""
     live = world["StatefulSet/kw"]
     live["spec"]["template"]["spec"]["terminationGracePeriodSeconds"] = 7
@@ -118,7 +115,7 @@ def test_pod_template_that_was_edited_by_hand_is_drift(world: World) -> None:
     assert row["field"] == "template.spec.containers.kaiwudb.livenessProbe.periodSeconds"
 
 
-def test_fields_that_were_added_by_hand_are_drift(world: World) -> None:
+def test_fields_that_were_added_by_hand_are_drift(world):
     live = world["StatefulSet/kw"]["spec"]["template"]["spec"]
     added = [{"name": "DEBUG", "value": "1"}, {"name": "DB_PASSWORD", "value": "hunter2x"}]
     live["containers"][0].setdefault("env", []).extend(added)
@@ -144,7 +141,7 @@ def test_fields_that_were_added_by_hand_are_drift(world: World) -> None:
     }
 
 
-def test_changed_password_is_reported_as_drift_without_showing_it(world: World) -> None:
+def test_changed_password_is_reported_as_drift_without_showing_it(world):
     asked = ASKED | {"env": {"DB_PASSWORD": "hunter1x"}}
     run_once(world, options=asked)
     (container,) = world["StatefulSet/kw"]["spec"]["template"]["spec"]["containers"]
@@ -159,13 +156,13 @@ def test_changed_password_is_reported_as_drift_without_showing_it(world: World) 
     assert not re.search(r"hunter\dx", str([by_hand, other]))
 
 
-def test_cluster_that_cannot_be_compared_is_unknown() -> None:
+def test_cluster_that_cannot_be_compared_is_unknown():
     found = build_drift_report({"a": {"failed": True, "msg": "no way there", "reason": "unreachable"}, "b": {}})
     assert found["unknown"] == ["a", "b"] and "a: could not be compared: no way there" in found["lines"]
     assert found["lines"][-1].startswith("0 of 2 clusters")
 
 
-def test_stopped_cluster_is_neither_different_nor_unknown() -> None:
+def test_stopped_cluster_is_neither_different_nor_unknown():
     msg = "a was stopped at 2026-12-22T20:00:00Z by ann. Nothing was changed. To start it, run playbook start."
     found = build_drift_report({"a": {"failed": True, "msg": msg, "reason": "stopped"}})
     assert found["unknown"] == found["differ"] == []
@@ -185,15 +182,13 @@ NEW = {"what": "StatefulSet/a", "field": "spec.replicas", "live": None, "wanted"
     ],
     ids=["change of a paused cluster", "option that the inventory lacks", "missing cluster"],
 )  # fmt: skip
-def test_paused_change_remembered_option_and_missing_cluster_each_give_one_row(
-    result: dict[str, Any], kind: str, word: str
-) -> None:
+def test_paused_change_remembered_option_and_missing_cluster_each_give_one_row(result, kind, word):
     found = build_drift_report({"a": result})
     assert found["clusters"]["a"]["kinds"] == [kind] and len(found["clusters"]["a"]["differences"]) == 1
     assert found["differ"] == ["a"] and word in found["lines"][1]
 
 
-def test_every_kind_of_step_is_classified_as_drift_or_not() -> None:
+def test_every_kind_of_step_is_classified_as_drift_or_not():
     """For each new kind of step, decide here whether it means a difference from the inventory."""
     by_thing = {"create", "repair", "delete", "sql"}
     none = {
@@ -207,7 +202,7 @@ def test_every_kind_of_step_is_classified_as_drift_or_not() -> None:
 
 
 @pytest.mark.parametrize("verb", ["create", "repair"])
-def test_missing_or_edited_object_is_drift_of_the_feature_that_it_belongs_to(verb: str) -> None:
+def test_missing_or_edited_object_is_drift_of_the_feature_that_it_belongs_to(verb):
     kinds = {
         "Secret/kw-ca": "certificates", "Secret/kw-backups": "backups", "Secret/kw-app": "account",
         "ServiceAccount/kw-backups": "backups", "ServiceAccount/kw": "service",

@@ -2,8 +2,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Modules in Ansible's own process, compared with modules in a process of their own."""
 
-from __future__ import annotations
-
 import datetime
 import json
 import os
@@ -13,16 +11,14 @@ from pathlib import Path
 from types import SimpleNamespace
 
 import pytest
-from ansible.module_utils.basic import AnsibleModule
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._common.call import ModuleCall
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._modules.module import Module, Result
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._modules.module import Module
 from ansible_collections.kaiwudb.kubernetes.plugins.plugin_utils import in_process
 from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.plugin_utils import trial
 
 BASE = {"count": "7", "password": "hunter2-hunter2"}
 
 
-def run_in_own_process(arguments: Result) -> Result:
+def run_in_own_process(arguments):
     done = subprocess.run(  # pylint: disable=subprocess-run-check
         [sys.executable, trial.__file__],
         input=json.dumps({"ANSIBLE_MODULE_ARGS": arguments}),
@@ -37,16 +33,16 @@ def run_in_own_process(arguments: Result) -> Result:
 
 
 @pytest.fixture
-def warned(monkeypatch: pytest.MonkeyPatch) -> list[str]:
+def warned(monkeypatch):
     """Return the warnings that were printed. Since ansible-core 2.19 they are printed at once and missing in the result."""
     from ansible.utils.display import Display
 
-    messages: list[str] = []
+    messages = []
     monkeypatch.setattr(Display, "warning", lambda _self, msg, *_args, **_more: messages.append(msg))
     return messages
 
 
-def run_in_this_process(arguments: Result) -> Result:
+def run_in_this_process(arguments):
     return in_process.run_in_process(trial.MODULE, arguments, lambda _line: None)
 
 
@@ -54,7 +50,7 @@ def run_in_this_process(arguments: Result) -> Result:
     {}, {"_ansible_check_mode": True, "_ansible_diff": True}, {"warns": "Mind the gap."}, {"warns": "Mind the gap.", "fails": True},
     {"count": "many"}, {"count": None}, {"nonsense": 1}, {"warns": "x", "other": "y"},
 ])  # fmt: skip
-def test_in_process_result_equals_that_of_a_separate_process(arguments: Result, warned: list[str]) -> None:
+def test_in_process_result_equals_that_of_a_separate_process(arguments, warned):
     given = {**BASE, "_ansible_module_name": "trial", **arguments}
     there, found = run_in_own_process(given), run_in_this_process(given)
     warned += found.pop("warnings", [])
@@ -64,23 +60,21 @@ def test_in_process_result_equals_that_of_a_separate_process(arguments: Result, 
     assert "hunter2" not in json.dumps(found)
 
 
-def test_result_does_not_contain_the_warnings_of_the_previous_loop_item(warned: list[str]) -> None:
+def test_result_does_not_contain_the_warnings_of_the_previous_loop_item(warned):
     warnings = [run_in_this_process({**BASE, **more}).get("warnings", []) for more in ({"warns": "Mind the gap."}, {})]
     assert [*warned, *warnings[0]] == ["Mind the gap."] and warnings[1] == []
 
 
-def test_warnings_that_older_ansible_keeps_in_the_process_are_cleared(monkeypatch: pytest.MonkeyPatch) -> None:
+def test_warnings_that_older_ansible_keeps_in_the_process_are_cleared(monkeypatch):
     monkeypatch.setattr(in_process, "warnings", SimpleNamespace(_global_warnings=["Mind the gap."]))
     run_in_this_process(BASE)
     assert in_process.warnings._global_warnings == []
 
 
-def test_module_in_ansibles_process_shows_progress_at_once_and_hides_other_output(
-    capsys: pytest.CaptureFixture[str]
-) -> None:
-    lines: list[str] = []
+def test_module_in_ansibles_process_shows_progress_at_once_and_hides_other_output(capsys):
+    lines = []
 
-    def print_and_show(module: AnsibleModule, call: ModuleCall) -> Result:
+    def print_and_show(module, call):
         print("noise")
         call.show("at work")
         return {"seen": list(lines)}
@@ -89,10 +83,10 @@ def test_module_in_ansibles_process_shows_progress_at_once_and_hides_other_outpu
     assert capsys.readouterr().out == ""
 
 
-def test_temporary_files_of_a_module_in_ansibles_process_are_deleted() -> None:
+def test_temporary_files_of_a_module_in_ansibles_process_are_deleted():
     """Ansible's workers skip Python's exit handlers."""
 
-    def leave_a_temporary_file(module: AnsibleModule, _call: ModuleCall) -> Result:
+    def leave_a_temporary_file(module, _call):
         Path(module.tmpdir, "x").write_text("")
         return {"where": module.tmpdir}
 
@@ -102,7 +96,7 @@ def test_temporary_files_of_a_module_in_ansibles_process_are_deleted() -> None:
 # ---- what the process has in common with other tasks
 
 
-def test_environment_and_directory_are_restored_after_the_task(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+def test_environment_and_directory_are_restored_after_the_task(tmp_path, monkeypatch):
     monkeypatch.setenv("KEPT", "before")
     monkeypatch.delenv("NEW", raising=False)
     directory = os.getcwd()
@@ -128,7 +122,7 @@ class Number(int):
     """A subclass of int, like tagged values."""
 
 
-def test_module_arguments_are_converted_to_plain_types() -> None:
+def test_module_arguments_are_converted_to_plain_types():
     given = {Text("a"): [Text("b"), (Number(3), 1.5, True, None)], 1: datetime.date(2026, 11, 23), "c": {"d"}}
     found = in_process.to_json_types(given)
     assert found == {"a": ["b", [3, 1.5, True, None]], "1": "2026-11-23", "c": ["d"]}

@@ -2,10 +2,7 @@
 # Copyright (c) 2026, kaiwudb.kubernetes contributors
 """Inventory files that Ansible ignores or cannot read."""
 
-from __future__ import annotations
-
 import re
-from pathlib import Path
 
 import pytest
 from ansible_collections.kaiwudb.kubernetes.plugins.plugin_utils.inventory_files import (
@@ -30,9 +27,7 @@ from ansible_collections.kaiwudb.kubernetes.plugins.plugin_utils.inventory_files
         ("group_vars/web.yml", ""),
     ],
 )
-def test_misplaced_or_misnamed_file_of_variables_is_reported(
-    tmp_path: Path, monkeypatch: pytest.MonkeyPatch, file: str, hint: str
-) -> None:
+def test_misplaced_or_misnamed_file_of_variables_is_reported(tmp_path, monkeypatch, file, hint):
     monkeypatch.chdir(tmp_path)
     (tmp_path / file).parent.mkdir(parents=True)
     (tmp_path / file).write_text("kaiwudb_cache: .1\n")
@@ -41,7 +36,7 @@ def test_misplaced_or_misnamed_file_of_variables_is_reported(
     (tmp_path / "inventories/prod.yml").touch()
     (tmp_path / "inventories/test.yml").write_text("kaiwudb: {hosts: {orders2: }}")
 
-    def explain() -> list[str]:
+    def explain():
         return explain_ignored_variable_files(
             [str(tmp_path / "inventories/prod.yml")], "/collection/playbooks", ["all", "kaiwudb"], ["orders"]
         )
@@ -51,7 +46,7 @@ def test_misplaced_or_misnamed_file_of_variables_is_reported(
     assert not explain()
 
 
-def test_unreadable_inventory_files_do_not_fail_the_run(tmp_path: Path) -> None:
+def test_unreadable_inventory_files_do_not_fail_the_run(tmp_path):
     """The lock file of an editor is a broken link, and a list of hosts may be longer than a path can be."""
     (tmp_path / "group_vars").mkdir()
     (tmp_path / "prod.yml").touch()
@@ -63,12 +58,12 @@ def test_unreadable_inventory_files_do_not_fail_the_run(tmp_path: Path) -> None:
     assert not explain_unreadable_inventories([hosts])
 
 
-def test_host_vars_files_are_not_reported_as_typos_if_many_match_no_host(tmp_path: Path) -> None:
+def test_host_vars_files_are_not_reported_as_typos_if_many_match_no_host(tmp_path):
     """They belong to another inventory. Comparing a thousand files with a thousand hosts would take minutes."""
     (tmp_path / "host_vars").mkdir()
     (tmp_path / "prod.yml").touch()
 
-    def count_hints(files: int) -> int:
+    def count_hints(files):
         for number in range(files):
             (tmp_path / f"host_vars/orders-{number}-test.yml").write_text("kaiwudb_cache: .1\n")
         hosts = [f"orders-{number}-prod" for number in range(files)] + ["orders-0-tests"]
@@ -95,9 +90,7 @@ def test_host_vars_files_are_not_reported_as_typos_if_many_match_no_host(tmp_pat
         ("a.yml", "all:\n  vars:\n    word: !vault |\n      $ANSIBLE_VAULT;1.1;AES256\n", ""),
     ],
 )
-def test_unreadable_inventory_is_reported_with_line_and_character(
-    tmp_path: Path, monkeypatch: pytest.MonkeyPatch, name: str, text: str, hint: str
-) -> None:
+def test_unreadable_inventory_is_reported_with_line_and_character(tmp_path, monkeypatch, name, text, hint):
     monkeypatch.chdir(tmp_path)
     (tmp_path / name).write_text(text)
     found = explain_unreadable_inventories([str(tmp_path / name)])

@@ -2,8 +2,6 @@
 # Copyright (c) 2026, kaiwudb.kubernetes contributors
 """Hints for mistyped names of variables, and for values that Ansible has cut at a space."""
 
-from __future__ import annotations
-
 import pytest
 from ansible_collections.kaiwudb.kubernetes.plugins.plugin_utils.mistyped_variables import (
     explain_misspelt_prefixes,
@@ -13,7 +11,7 @@ from ansible_collections.kaiwudb.kubernetes.plugins.plugin_utils.mistyped_variab
 )
 
 
-def test_unknown_variable_is_reported_with_the_nearest_known_one() -> None:
+def test_unknown_variable_is_reported_with_the_nearest_known_one():
     [message] = explain_unknown_variables(["kaiwudb_replica", "kaiwudb_replicas", "other", "kaiwudb_result"])
     assert "kaiwudb_replica;" in message and message.endswith(" kaiwudb_replicas?")
     [message] = explain_unknown_variables(["kaiwudb_xyzzy"])
@@ -23,7 +21,7 @@ def test_unknown_variable_is_reported_with_the_nearest_known_one() -> None:
 @pytest.mark.parametrize(
     "name", ["kaiwdb_replicas", "kwdb_replicas", "kaiwudb-replicas", "KaiwuDB_replicas", "kaiwu_replicas"]
 )
-def test_misspelt_prefix_of_a_variable_is_reported(name: str) -> None:
+def test_misspelt_prefix_of_a_variable_is_reported(name):
     others = ["kube_context", "kafka_replicas", "k8s_namespace", "kubeconfig", "kaiwudb_imag", "_kaiwudb_cpu"]
     [message] = explain_misspelt_prefixes([name, *others])
     assert message.startswith(f"{name} ") and message.endswith(" kaiwudb_replicas?")
@@ -40,17 +38,17 @@ def test_misspelt_prefix_of_a_variable_is_reported(name: str) -> None:
         ("kaiwudb_backup_databases=shop, crm, 订单", '-e \'{"kaiwudb_backup_databases": "shop, crm, 订单"}\''),
     ],
 )
-def test_hint_is_given_for_a_variable_whose_value_ansible_cuts_off_at_a_space(typed: str, right: str) -> None:
+def test_hint_is_given_for_a_variable_whose_value_ansible_cuts_off_at_a_space(typed, right):
     [message] = explain_values_cut_at_a_space([typed])
     assert message.endswith(f" {right}")
 
 
-def test_quoted_json_and_foreign_extra_vars_get_no_hint_about_a_value_cut_at_a_space() -> None:
+def test_quoted_json_and_foreign_extra_vars_get_no_hint_about_a_value_cut_at_a_space():
     whole = ["kaiwudb_as_of='2026-12-21 14:30' kaiwudb_name=kw", '{"kaiwudb_name": "a b"}', "@my kaiwudb_x=a b"]
     assert explain_values_cut_at_a_space([*whole, "mine=1 2", ""]) == []
 
 
-def test_mix_up_of_kaiwudb_pause_and_kaiwudb_paused_is_reported() -> None:
+def test_mix_up_of_kaiwudb_pause_and_kaiwudb_paused_is_reported():
     for typed, read in (("kaiwudb_paused", "kaiwudb_pause"), ("kaiwudb_pause", "kaiwudb_paused")):
         [message] = explain_wrong_pause_variable({typed: "true"}, read)
         assert message.startswith(f"{typed}: ") and message.endswith(f"-e {read}=…")

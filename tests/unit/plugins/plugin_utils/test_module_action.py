@@ -4,8 +4,6 @@
 progress and failure are shown, and warnings about variables and extra vars.
 """
 
-from __future__ import annotations
-
 import importlib
 import os
 import signal
@@ -13,15 +11,12 @@ import sys
 from collections.abc import Callable
 from pathlib import Path
 from types import SimpleNamespace
-from typing import Any
 
 import pytest
 from ansible import errors
-from ansible.module_utils.basic import AnsibleModule
 from ansible.plugins.action import ActionBase
 from ansible_collections.kaiwudb.kubernetes.plugins.action import kaiwudb_cluster, kaiwudb_show
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._common import interruption
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._common.call import ModuleCall
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._common.errors import TaskError
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._common.wording import (
     OPTION_VARIABLES,
@@ -32,7 +27,6 @@ from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._modules.module
 from ansible_collections.kaiwudb.kubernetes.plugins.plugin_utils import module_action
 from ansible_collections.kaiwudb.kubernetes.plugins.plugin_utils.module_action import (
     ModuleAction,
-    Result,
     is_current_interpreter,
 )
 
@@ -42,7 +36,7 @@ KW = {"name": "kw", "namespace": "db"}
 ARGUMENTS = {name: {"type": "str"} for name in KW}
 
 
-def work(_module: AnsibleModule, call: ModuleCall) -> Result:
+def work(_module, call):
     call.show("kw-2 waits")
     return {"changed": True, "told": os.environ.get("TOLD"), "plan_lines": [f"kw: check mode is {call.check}"]}
 
@@ -52,7 +46,7 @@ class Action(ModuleAction):
 
     MODULE = Module(ARGUMENTS, work, long=True)
 
-    def __init__(self, answers: list[Result], args: Result | None = None, **task: Any) -> None:
+    def __init__(self, answers, args=None, **task):
         usual = {"check_mode": False, "no_log": False, "async_val": 0, "delegate_to": None, "action": "kaiwudb_cluster",
                  "get_ds": lambda: None, "get_path": lambda: None, "vars": {}, "environment": []}  # fmt: skip
         self._task = SimpleNamespace(args={**KW, **(args or {})}, **{**usual, **task})
@@ -61,25 +55,25 @@ class Action(ModuleAction):
         self._loader, self.warnings = None, []
         self._display = SimpleNamespace(vvv=lambda *_args, **_more: None, warning=self.warnings.append)
         self.answers, self.now = answers, 100.0
-        self.calls: list[Result] = []
+        self.calls = []
 
-    def _update_module_args(self, _name: str, arguments: Result, _variables: Result) -> None:
+    def _update_module_args(self, _name, arguments, _variables):
         arguments["_ansible_check_mode"] = self._task.check_mode
 
-    def _compute_environment_string(self, wanted: Result) -> None:  # pylint: disable=arguments-renamed
+    def _compute_environment_string(self, wanted):  # pylint: disable=arguments-renamed
         wanted["TOLD"] = "by the task"
 
-    def _execute_module(self, module_args: Result | None = None, **how: Any) -> Result:
+    def _execute_module(self, module_args=None, **how):
         self.calls.append({**(module_args or {}), **how})
         self.now += (module_args or {}).get("remote_call", {}).get("seconds", 0)
         return self.answers.pop(0)
 
-    def run_with_this_python(self, **variables: Any) -> Result:
+    def run_with_this_python(self, **variables):
         """Run the task with the Python of this process."""
         return dict(self.run(task_vars={**THIS, **variables}))
 
     @property
-    def remote_calls(self) -> list[Result]:
+    def remote_calls(self):
         return [call["remote_call"] for call in self.calls]
 
 
@@ -87,11 +81,11 @@ CreateAction = Callable[..., Action]
 
 
 @pytest.fixture
-def remote(monkeypatch: pytest.MonkeyPatch) -> CreateAction:
+def remote(monkeypatch):
     """Return a function that creates an action with a connection to another machine."""
     monkeypatch.setattr(ActionBase, "run", lambda _self, tmp=None, task_vars=None: {"base": True})
 
-    def make(answers: list[Result], args: Result | None = None, **task: Any) -> Action:
+    def make(answers, args=None, **task):
         made = Action(answers, args, **task)
         monkeypatch.setattr(module_action, "time", SimpleNamespace(monotonic=lambda: made.now))
         return made
@@ -100,10 +94,10 @@ def remote(monkeypatch: pytest.MonkeyPatch) -> CreateAction:
 
 
 @pytest.fixture
-def local(remote: CreateAction) -> CreateAction:
+def local(remote):
     """Return a function that creates an action on the machine of the play."""
 
-    def make(**task: Any) -> Action:
+    def make(**task):
         made = remote([{"as": "module"}], **task)
         made._connection.transport = "local"
         return made
@@ -112,8 +106,8 @@ def local(remote: CreateAction) -> CreateAction:
 
 
 @pytest.fixture
-def lines(monkeypatch: pytest.MonkeyPatch) -> list[str]:
-    printed: list[str] = []
+def lines(monkeypatch):
+    printed = []
     monkeypatch.setattr(module_action.screen, "print_immediately", printed.append)
     return printed
 
@@ -121,7 +115,7 @@ def lines(monkeypatch: pytest.MonkeyPatch) -> list[str]:
 # ---- here, or as a module
 
 
-def test_module_runs_in_process_on_the_same_machine_with_the_same_python(local: CreateAction, lines: list[str]) -> None:
+def test_module_runs_in_process_on_the_same_machine_with_the_same_python(local, lines):
     action = local()
     result = action.run_with_this_python()
     assert not action.calls and (result["base"], result["changed"], result["told"]) == (True, True, "by the task")
@@ -129,20 +123,18 @@ def test_module_runs_in_process_on_the_same_machine_with_the_same_python(local: 
 
 
 @pytest.mark.parametrize("python", ["", "auto", "/nonexistent/python3"])
-def test_module_does_not_run_in_process_with_another_python(local: CreateAction, python: str) -> None:
+def test_module_does_not_run_in_process_with_another_python(local, python):
     assert local().run(task_vars={"ansible_python_interpreter": python} if python else {})["as"] == "module"
 
 
-def test_module_does_not_run_in_process_over_a_remote_connection(remote: CreateAction) -> None:
+def test_module_does_not_run_in_process_over_a_remote_connection(remote):
     assert remote([{"as": "module"}]).run_with_this_python()["as"] == "module"
 
 
 @pytest.mark.parametrize(
     ("user", "here"), [("me", True), ("another", False), ("nobody of that name", False), (None, False)]
 )
-def test_module_does_not_run_in_process_as_another_user(
-    local: CreateAction, monkeypatch: pytest.MonkeyPatch, lines: list[str], user: str | None, here: bool
-) -> None:
+def test_module_does_not_run_in_process_as_another_user(local, monkeypatch, lines, user, here):
     """Without a name, C(become) means root."""
     known = {name: SimpleNamespace(pw_uid=uid) for name, uid in (("me", 1000), ("another", 1001), ("root", 0))}
     monkeypatch.setattr(module_action.os, "geteuid", lambda: 1000)
@@ -152,7 +144,7 @@ def test_module_does_not_run_in_process_as_another_user(
     assert ("as" not in action.run_with_this_python()) is here
 
 
-def test_delegated_task_uses_the_python_of_its_target(local: CreateAction, lines: list[str]) -> None:
+def test_delegated_task_uses_the_python_of_its_target(local, lines):
     other = {"ansible_python_interpreter": "/nonexistent/python3"}
     for own, theirs, here in ((other, THIS, True), (THIS, other, False), (THIS, {}, False)):
         variables = {**own, "ansible_delegated_vars": {"there": theirs}}
@@ -164,12 +156,10 @@ WRITTEN = {
 }
 
 
-def test_module_action_passes_the_names_of_variables_to_the_module_for_its_messages(
-    local: CreateAction, remote: CreateAction, monkeypatch: pytest.MonkeyPatch
-) -> None:
+def test_module_action_passes_the_names_of_variables_to_the_module_for_its_messages(local, remote, monkeypatch):
     """The names are passed in the task's environment. Messages of the database do not change."""
 
-    def fails(_module: AnsibleModule, _call: ModuleCall) -> Result:
+    def fails(_module, _call):
         engine_error = EngineError("sql", 'column "replicas" does not exist: set replicas to 3', "kw-0", "sql")
         raise TaskError(
             f"{engine_error}; set {user_option_name('paused')} to false", "x", f"Or {user_option_name('cpu')} to 2."
@@ -189,7 +179,7 @@ def test_module_action_passes_the_names_of_variables_to_the_module_for_its_messa
     assert there._task.environment[0] == {"A": "b"} and "kaiwudb_pause" in there._task.environment[1][OPTION_VARIABLES]
 
 
-def test_action_gives_the_task_of_a_role_its_variables_instead_of_module_defaults(remote: CreateAction) -> None:
+def test_action_gives_the_task_of_a_role_its_variables_instead_of_module_defaults(remote):
     known = {"kaiwudb_name": "mine", "kaiwudb_namespace": "shop", "kaiwudb_image": "i"}
     for reads, wanted in (
         (None, KW),
@@ -201,15 +191,13 @@ def test_action_gives_the_task_of_a_role_its_variables_instead_of_module_default
         assert action._task.args == wanted
 
 
-def test_async_task_does_not_run_in_process(local: CreateAction) -> None:
+def test_async_task_does_not_run_in_process(local):
     action = local(async_val=60)
     action.run_with_this_python()
     assert [call["wrap_async"] for call in action.calls] == [60] and "remote_call" not in action.calls[0]
 
 
-def test_interpreter_counts_as_that_of_ansibles_own_process_only_by_its_path(
-    tmp_path: Path, monkeypatch: pytest.MonkeyPatch
-) -> None:
+def test_interpreter_counts_as_that_of_ansibles_own_process_only_by_its_path(tmp_path, monkeypatch):
     """Two virtual environments may share a binary, but have different libraries."""
     for name in ("here/python3.11", "there/python3"):
         (tmp_path / name).parent.mkdir()
@@ -222,10 +210,8 @@ def test_interpreter_counts_as_that_of_ansibles_own_process_only_by_its_path(
     assert is_current_interpreter("python3")
 
 
-def test_action_passes_a_signal_to_the_worker_after_it_has_ended_the_module(
-    local: CreateAction, monkeypatch: pytest.MonkeyPatch
-) -> None:
-    heard: list[int] = []
+def test_action_passes_a_signal_to_the_worker_after_it_has_ended_the_module(local, monkeypatch):
+    heard = []
     before = signal.signal(signal.SIGTERM, lambda number, _frame: heard.append(number))
     try:
         action = local()
@@ -240,7 +226,7 @@ def test_action_passes_a_signal_to_the_worker_after_it_has_ended_the_module(
 
 
 @pytest.mark.parametrize("name", sorted(path.stem for path in (PLUGINS / "module_utils/_modules").glob("kaiwudb_*.py")))
-def test_every_module_has_an_action_plugin(name: str) -> None:
+def test_every_module_has_an_action_plugin(name):
     package = "ansible_collections.kaiwudb.kubernetes.plugins"
     action, module = (
         importlib.import_module(f"{package}.{kind}.{name}") for kind in ("action", "module_utils._modules")
@@ -248,7 +234,7 @@ def test_every_module_has_an_action_plugin(name: str) -> None:
     assert issubclass(action.ActionModule, ModuleAction) and action.ActionModule.MODULE is module.MODULE
 
 
-def test_actions_support_check_mode_and_modules_also_async() -> None:
+def test_actions_support_check_mode_and_modules_also_async():
     """Otherwise Ansible skips or refuses the task. A text is shown without a connection to the host."""
     module, show = kaiwudb_cluster.ActionModule, kaiwudb_show.ActionModule
     assert module._supports_check_mode and module._supports_async and show._supports_check_mode
@@ -258,14 +244,14 @@ def test_actions_support_check_mode_and_modules_also_async() -> None:
 # ---- one run in several calls
 
 
-def unfinished_answer(*lines: str, **handover: Any) -> Result:
+def unfinished_answer(*lines, **handover):
     return {"in_progress": True, "progress": list(lines), "handover": {"locked": True, **handover}}
 
 
 DONE = {"in_progress": False, "changed": True, "steps": ["upgrade/kw-2"]}
 
 
-def test_remote_module_is_called_until_the_run_is_complete(remote: CreateAction, lines: list[str]) -> None:
+def test_remote_module_is_called_until_the_run_is_complete(remote, lines):
     progress = ["kw-2 waits", "kw-2 runs", "kw-1 waits", "kw-1 runs"]
     answers = [unfinished_answer(*progress[:count]) for count in (1, 3, 3, 3, 3)]
     action = remote([*answers, {**DONE, "progress": progress}])
@@ -277,7 +263,7 @@ def test_remote_module_is_called_until_the_run_is_complete(remote: CreateAction,
     assert lines == [f"kw    {line}" for line in progress]
 
 
-def test_state_of_a_remote_call_is_passed_to_the_next_one_and_left_out_of_the_result(remote: CreateAction) -> None:
+def test_state_of_a_remote_call_is_passed_to_the_next_one_and_left_out_of_the_result(remote):
     action = remote([unfinished_answer(waiting={"for": "x"}), unfinished_answer(), dict(DONE)])
     result = action.run()
     handovers = [None, {"locked": True, "waiting": {"for": "x"}}, {"locked": True}]
@@ -285,7 +271,7 @@ def test_state_of_a_remote_call_is_passed_to_the_next_one_and_left_out_of_the_re
     assert "handover" not in result and not result["in_progress"]
 
 
-def test_remote_module_is_not_called_again_after_a_failure(remote: CreateAction, lines: list[str]) -> None:
+def test_remote_module_is_not_called_again_after_a_failure(remote, lines):
     failed = {"failed": True, "msg": "no", "progress": ["a", "b"]}
     action = remote([unfinished_answer("a"), failed, dict(DONE)])
     assert action.run()["failed"] and len(action.calls) == 2 and lines == ["kw    a", "kw    b"]
@@ -295,9 +281,7 @@ def test_remote_module_is_not_called_again_after_a_failure(remote: CreateAction,
     ("limit", "calls"),
     [("18", [(5.0, True), (10.0, True), (3.0, False)]), (5, [(5.0, False)]), (6, [(5.0, True), (1.0, False)])],
 )
-def test_remote_calls_end_at_max_runtime_and_the_last_one_is_marked(
-    remote: CreateAction, limit: Any, calls: list[tuple[float, bool]]
-) -> None:
+def test_remote_calls_end_at_max_runtime_and_the_last_one_is_marked(remote, limit, calls):
     """The module releases the lock in the last call."""
     unfinished = {"in_progress": True, "at": "x"}
     action = remote([*(unfinished_answer() for _number in calls[1:]), unfinished], {"max_runtime": limit})
@@ -307,13 +291,13 @@ def test_remote_calls_end_at_max_runtime_and_the_last_one_is_marked(
 
 
 @pytest.mark.parametrize("nonsense", ["soon", None, "", [1]])
-def test_action_passes_an_invalid_max_runtime_on_to_the_module(remote: CreateAction, nonsense: Any) -> None:
+def test_action_passes_an_invalid_max_runtime_on_to_the_module(remote, nonsense):
     action = remote([dict(DONE)], {"max_runtime": nonsense})
     action.run()
     assert action.calls[0]["max_runtime"] == nonsense and action.remote_calls[0]["seconds"] == 5.0
 
 
-def test_short_module_is_called_once_without_remote_call(remote: CreateAction, monkeypatch: pytest.MonkeyPatch) -> None:
+def test_short_module_is_called_once_without_remote_call(remote, monkeypatch):
     action = remote([dict(DONE)])
     monkeypatch.setattr(action, "MODULE", Module(ARGUMENTS, work))
     action.run(task_vars={"a": 1})
@@ -323,9 +307,7 @@ def test_short_module_is_called_once_without_remote_call(remote: CreateAction, m
 # ---- output
 
 
-def test_action_shows_the_plan_lines_of_the_module_as_one_text_in_check_mode(
-    remote: CreateAction, local: CreateAction, lines: list[str]
-) -> None:
+def test_action_shows_the_plan_lines_of_the_module_as_one_text_in_check_mode(remote, local, lines):
     answer = {**DONE, "plan_lines": ["kw: upgrade", "  1 upgrade/kw-2"]}
     remote([dict(answer)], check_mode=True).run()
     assert lines == ["kw: upgrade\n  1 upgrade/kw-2"]
@@ -334,13 +316,13 @@ def test_action_shows_the_plan_lines_of_the_module_as_one_text_in_check_mode(
     assert lines[1:] == ["kw    kw-2 waits", "kw: check mode is True"]
 
 
-def test_shown_plan_contains_the_name_of_the_cluster_once(remote: CreateAction, lines: list[str]) -> None:
+def test_shown_plan_contains_the_name_of_the_cluster_once(remote, lines):
     answer = {**DONE, "cluster": {"name": "kw"}, "plan_lines": ["kw: nothing to do"]}
     remote([answer], {"name": None}, check_mode=True).run(task_vars={"inventory_hostname": "orders"})
     assert lines == ["orders: nothing to do"]
 
 
-def test_task_with_no_log_shows_nothing(remote: CreateAction, local: CreateAction, lines: list[str]) -> None:
+def test_task_with_no_log_shows_nothing(remote, local, lines):
     answer = {**DONE, "plan_lines": ["kw: upgrade"], "progress": ["a"]}
     remote([answer], check_mode=True, no_log=True).run()
     local(no_log=True).run_with_this_python()
@@ -350,8 +332,8 @@ def test_task_with_no_log_shows_nothing(remote: CreateAction, local: CreateActio
 @pytest.mark.parametrize(("path", "is_hidden"), [(f"{PLUGINS.parent}/roles/x.yml:3", True), ("/mine.yml:3", False)])
 @pytest.mark.parametrize("failed", [True, False])
 def test_action_hides_the_yaml_of_a_task_only_if_it_belongs_to_the_collection_and_fails(
-    remote: CreateAction, path: str, is_hidden: bool, failed: bool
-) -> None:
+    remote, path, is_hidden, failed
+):
     action = remote([{"failed": failed}], get_path=lambda: path, _ds="yaml")
     action.run()
     assert (action._task._ds is None) is (is_hidden and failed)
@@ -361,9 +343,7 @@ def test_action_hides_the_yaml_of_a_task_only_if_it_belongs_to_the_collection_an
     ("host", "label"),
     [("orders-eu", "orders-eu"), ("localhost", "kw"), ("127.0.0.1", "kw"), ("::1", "kw"), ("", "kw"), (None, "kw")],
 )
-def test_progress_lines_begin_with_the_inventory_host(
-    remote: CreateAction, local: CreateAction, lines: list[str], host: str | None, label: str
-) -> None:
+def test_progress_lines_begin_with_the_inventory_host(remote, local, lines, host, label):
     """Two clusters may have the same name."""
     variables = {} if host is None else {"inventory_hostname": host}
     remote([{**DONE, "progress": ["kw-2 waits"]}]).run(task_vars=variables)
@@ -373,9 +353,7 @@ def test_progress_lines_begin_with_the_inventory_host(
     assert lines[2:] == [f"{label}: upgrade\n  1 kw: x"]
 
 
-def test_action_passes_inventory_path_and_host_to_modules_that_have_these_options(
-    remote: CreateAction, monkeypatch: pytest.MonkeyPatch, tmp_path: Path
-) -> None:
+def test_action_passes_inventory_path_and_host_to_modules_that_have_these_options(remote, monkeypatch, tmp_path):
     monkeypatch.chdir(tmp_path)
     monkeypatch.setattr(module_action.context, "CLIARGS", {"inventory": [f"{tmp_path}/my fleet.yml", "/etc/more.yml"]})
     for name in module_action.AWX:
@@ -414,8 +392,8 @@ OPTIONS = {"replicas": {"type": "int"}, "image": {}, "cpu": {}, "paused": {}, "o
     ],
 )
 def test_bad_variable_is_refused_before_the_module_runs_or_causes_a_warning(
-    remote: CreateAction, monkeypatch: pytest.MonkeyPatch, variables: Result, reason: str | None, problem: str
-) -> None:
+    remote, monkeypatch, variables, reason, problem
+):
     monkeypatch.setattr(module_action, "load_extra_vars", lambda _loader: variables)
     monkeypatch.setattr(Action, "MODULE", Module(OPTIONS, work))
     action = remote([{}], **ROLE_TASK)
@@ -427,9 +405,7 @@ def test_bad_variable_is_refused_before_the_module_runs_or_causes_a_warning(
         assert [problem in warning for warning in action.warnings] == [True] and len(action.calls) == 1
 
 
-def test_action_of_a_users_own_task_runs_the_module_without_warnings_about_mistyped_variables(
-    remote: CreateAction
-) -> None:
+def test_action_of_a_users_own_task_runs_the_module_without_warnings_about_mistyped_variables(remote):
     action = remote([{}])
     assert "failed" not in action.run(task_vars={"kaiwudb_replica": 3, "kaiwudb_strict": True}) and not action.warnings
 
@@ -443,9 +419,9 @@ def test_action_of_a_users_own_task_runs_the_module_without_warnings_about_misty
     ],
 )
 def test_action_reports_extra_vars_that_differ_from_the_inventory_after_a_run_that_changes_the_cluster(
-    remote: CreateAction, monkeypatch: pytest.MonkeyPatch, saved: str, check_mode: bool, expected: Any
-) -> None:
-    def render(value: Any) -> Any:
+    remote, monkeypatch, saved, check_mode, expected
+):
+    def render(value):
         if value == "{{ nowhere }}":
             raise errors.AnsibleUndefinedVariable("'nowhere' is undefined")
         return value
@@ -461,8 +437,6 @@ def test_action_reports_extra_vars_that_differ_from_the_inventory_after_a_run_th
     assert result.get("inventory") == expected and manager._extra_vars is extra_vars
 
 
-def test_action_accepts_a_users_own_task_without_the_option_paused(
-    remote: CreateAction, monkeypatch: pytest.MonkeyPatch
-) -> None:
+def test_action_accepts_a_users_own_task_without_the_option_paused(remote, monkeypatch):
     monkeypatch.setattr(Action, "MODULE", Module(OPTIONS, work))
     assert not remote([{}]).run().get("failed")

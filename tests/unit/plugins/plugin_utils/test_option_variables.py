@@ -2,9 +2,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Which variables set the options of a task, and how their values are read."""
 
-from __future__ import annotations
-
-from typing import Any
 
 import pytest
 from ansible import errors
@@ -48,14 +45,14 @@ TASK = {
 VARIABLES = {"storage_size": "kaiwudb_storage_size", "paused": "kaiwudb_pause", "operations": "kaiwudb_operations"}
 
 
-def trusted(value: Any) -> Any:
+def trusted(value):
     """Mark all texts as templates, as those of an inventory are."""
     if isinstance(value, dict):
         return {key: trusted(item) for key, item in value.items()}
     return trust_as_template(value) if isinstance(value, str) else value
 
 
-def read(variables: dict[str, Any], reads: tuple[str, ...] = ("*",), written: tuple[str, ...] = ()) -> dict[str, Any]:
+def read(variables, reads=("*",), written=()):
     """Return the options of kaiwudb_cluster that a task reads from these variables."""
     known = trusted(variables) | OMIT
     return read_options_from_variables(
@@ -63,7 +60,7 @@ def read(variables: dict[str, Any], reads: tuple[str, ...] = ("*",), written: tu
     )
 
 
-def test_variable_in_the_template_of_an_argument_is_found() -> None:
+def test_variable_in_the_template_of_an_argument_is_found():
     written = find_written_arguments(TASK, "kaiwudb.kubernetes.kaiwudb_cluster")
     found = map_options_to_variables(written, {})
     assert VARIABLES.items() <= found.items() and not {"image", "namespace"} & found.keys()
@@ -71,23 +68,23 @@ def test_variable_in_the_template_of_an_argument_is_found() -> None:
     assert find_written_arguments(TASK, "kaiwudb.kubernetes.kaiwudb_sql") == find_written_arguments(None, "x") == {}
 
 
-def test_task_without_kaiwudb_reads_takes_no_option_from_variables() -> None:
+def test_task_without_kaiwudb_reads_takes_no_option_from_variables():
     assert find_variables_to_read(CLUSTER, (), {}) == map_options_to_variables({"image": "i"}, {}) == {}
 
 
-def test_task_reads_only_the_options_that_it_names() -> None:
+def test_task_reads_only_the_options_that_it_names():
     found = find_variables_to_read(CLUSTER, ["connection", "volumes", "backup_r*"], {"context": "c"})
     assert found.keys() == {*AUTH_ARGS, "volumes", "backup_resources"} - {"context"}
     assert found["volumes"] == "kaiwudb_volumes"
     assert find_variables_to_read(kaiwudb_backup.MODULE.arguments, ["s3_*"], {}).keys() == S3_ARGS.keys()
 
 
-def test_task_that_reads_all_options_reads_every_documented_variable_and_no_other() -> None:
+def test_task_that_reads_all_options_reads_every_documented_variable_and_no_other():
     assert find_variables_to_read(CLUSTER, ["*"], {}).keys() == {*BY_NAME, *AUTH_ARGS, "state"}
     assert "healthy_for" not in find_variables_to_read(kaiwudb_cluster_info.MODULE.arguments, ["*"], {})
 
 
-def test_former_name_of_an_option_is_read(monkeypatch: pytest.MonkeyPatch) -> None:
+def test_former_name_of_an_option_is_read(monkeypatch):
     """Ansible then warns that it is deprecated."""
     monkeypatch.setattr(f"{find_variables_to_read.__module__}.KNOWN", KNOWN | {"kaiwudb_rest"})
     assert find_variables_to_read({"soak": {"aliases": ["rest"]}}, ["*"], {}) == {
@@ -96,13 +93,13 @@ def test_former_name_of_an_option_is_read(monkeypatch: pytest.MonkeyPatch) -> No
     }
 
 
-def test_values_keep_their_type_and_templates_are_evaluated() -> None:
+def test_values_keep_their_type_and_templates_are_evaluated():
     known = {"kaiwudb_replicas": 3, "kaiwudb_image": "kwdb/{{ mine }}", "mine": "x", "kaiwudb_env": {"A": "{{ mine }}"}}
     assert read(known) == {"replicas": 3, "image": "kwdb/x", "env": {"A": "x"}}
     assert read(known, written=("image", "env")) == {"replicas": 3}
 
 
-def test_omitted_and_undefined_variables_set_no_option() -> None:
+def test_omitted_and_undefined_variables_set_no_option():
     assert read({"kaiwudb_image": "{{ omit }}", "kaiwudb_cpu": "{{ nowhere }}", "kaiwudb_memory": "1Gi"}) == {
         "memory": "1Gi"
     }
@@ -112,26 +109,26 @@ def test_omitted_and_undefined_variables_set_no_option() -> None:
 @pytest.mark.parametrize(
     ("value", "problem"), [("{{ 1 / 0 }}", "division by zero"), ({"A": "{{ nowhere }}"}, "nowhere")]
 )
-def test_failure_of_a_template_names_its_variable(value: Any, problem: str) -> None:
+def test_failure_of_a_template_names_its_variable(value, problem):
     with pytest.raises(errors.AnsibleError, match=rf"^kaiwudb_env: .*{problem}"):
         read({"kaiwudb_env": value})
 
 
 @pytest.mark.parametrize("empty", ["", None])
-def test_empty_answer_of_a_survey_gives_no_connection_option(empty: Any) -> None:
+def test_empty_answer_of_a_survey_gives_no_connection_option(empty):
     """An empty text for an option of the cluster can switch it off."""
     assert read({f"kaiwudb_{name}": empty for name in AUTH_ARGS}) == {}
     assert read({"kaiwudb_backup_schedule": empty, "kaiwudb_proxy": False})["backup_schedule"] == empty
 
 
-def test_false_is_passed_on_only_for_boolean_connection_options() -> None:
+def test_false_is_passed_on_only_for_boolean_connection_options():
     assert read({f"kaiwudb_{name}": False for name in ("validate_certs", "in_cluster", "proxy", "expect_server")}) == {
         "validate_certs": False,
         "in_cluster": False,
     }
 
 
-def test_backup_variables_become_backup_options_only_with_a_schedule() -> None:
+def test_backup_variables_become_backup_options_only_with_a_schedule():
     backup = {"kaiwudb_backup_location": "s3://b", "kaiwudb_s3_region": "r", "kaiwudb_backup_passwords": False}
     assert read(backup) == {}
     found = read({**backup, "kaiwudb_backup_schedule": "daily", "kaiwudb_databases": [{"name": "shop"}]})

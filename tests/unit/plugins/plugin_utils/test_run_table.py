@@ -4,11 +4,8 @@
 inventory.
 """
 
-from __future__ import annotations
-
 import re
 from pathlib import Path
-from typing import Any
 
 import pytest
 from ansible_collections.kaiwudb.kubernetes.plugins.plugin_utils.run_table import (
@@ -22,16 +19,16 @@ from ansible_collections.kaiwudb.kubernetes.plugins.plugin_utils.unsaved_extra_v
 from ansible_collections.kaiwudb.kubernetes.tests.unit.ansible_playbook import run_playbook
 
 CLUSTER = {"nodes_live": 3, "ready": 3, "replicas": 3, "ranges": "whole"}
-DONE: dict[str, Any] = {"did": "upgrade ×3", "took": "41 s", "cluster": CLUSTER}
+DONE = {"did": "upgrade ×3", "took": "41 s", "cluster": CLUSTER}
 IMAGE = {"kaiwudb_image": {"wanted": "kwdb/kwdb:3.2.2", "inventory": "kwdb/kwdb:3.2.1"}}
 
 
-def test_run_table_takes_the_number_of_ready_pods_as_total_of_nodes_if_the_statefulset_is_missing() -> None:
+def test_run_table_takes_the_number_of_ready_pods_as_total_of_nodes_if_the_statefulset_is_missing():
     orphans = {"did": "would: create", "cluster": {"nodes_live": 3, "replicas": 0, "ready": 4}}
     assert "3/4" in format_run_summary({"orders": orphans}, "deploy")[1]
 
 
-def test_table_of_a_run_has_a_line_for_each_reached_cluster() -> None:
+def test_table_of_a_run_has_a_line_for_each_reached_cluster():
     results = {"orders": DONE, "billing": {"failed": True, "reason": "image_pull"}, "later": {}}
     assert format_run_summary(results, "upgrade") == [
         "cluster  asked    did         nodes  ranges  took  note",
@@ -40,7 +37,7 @@ def test_table_of_a_run_has_a_line_for_each_reached_cluster() -> None:
     ]
 
 
-def test_messages_of_failures_are_repeated_below_a_table_of_several_clusters() -> None:
+def test_messages_of_failures_are_repeated_below_a_table_of_several_clusters():
     broken = {"failed": True, "reason": "image_pull", "msg": "pod billing-2 cannot start"}
     several = format_run_summary({"orders": DONE, "billing": broken}, "upgrade")
     assert several[-1] == "billing: pod billing-2 cannot start"
@@ -49,19 +46,19 @@ def test_messages_of_failures_are_repeated_below_a_table_of_several_clusters() -
     assert last_lines == ["e: pod billing-2 cannot start", "and 1 more"]
 
 
-def test_hint_below_the_run_table_says_how_to_continue_a_paused_change() -> None:
+def test_hint_below_the_run_table_says_how_to_continue_a_paused_change():
     (line,) = format_run_summary({"orders": DONE | {"held": True, "inventory": IMAGE}, "other": DONE}, "upgrade")[4:]
     assert "run the same command without kaiwudb_pause_after" in line
 
 
-def test_new_cluster_is_shown_with_a_command_to_connect() -> None:
+def test_new_cluster_is_shown_with_a_command_to_connect():
     new = DONE | {"steps": ["create/Service/orders", "initialize"], "sql_shell": "kubectl exec -it orders-0 -- sql"}
     assert "    kubectl exec -it orders-0 -- sql" in format_run_summary({"orders": new}, "deploy")
     several = format_run_summary({"orders": new, "billing": new}, "deploy")
     assert several[-1].startswith("New: orders, billing.") and not [line for line in several if "exec" in line]
 
 
-def test_advice_for_the_inventory_is_given_once_for_all_clusters() -> None:
+def test_advice_for_the_inventory_is_given_once_for_all_clusters():
     unsaved = DONE | {"inventory": IMAGE}
     summary = format_run_summary({"orders": unsaved, "billing": unsaved}, "upgrade")
     assert summary[-1] == "    kaiwudb_image: kwdb/kwdb:3.2.2  # instead of kwdb/kwdb:3.2.1"
@@ -69,7 +66,7 @@ def test_advice_for_the_inventory_is_given_once_for_all_clusters() -> None:
     assert "of orders" in format_run_summary({"orders": unsaved, "billing": DONE}, "upgrade")[-2]
 
 
-def test_hint_after_a_run_suggests_only_extra_vars_of_the_cluster_that_differ_from_the_inventory() -> None:
+def test_hint_after_a_run_suggests_only_extra_vars_of_the_cluster_that_differ_from_the_inventory():
     typed = {name: f"kaiwudb_{name}" for name in ("image", "replicas", "confirm", "memory", "namespace")}
     given = {"kaiwudb_image": "a:2", "kaiwudb_replicas": "4", "kaiwudb_confirm": "orders"}
     given |= {"kaiwudb_memory": "8Gi", "kaiwudb_namespace": "x"}
@@ -82,11 +79,11 @@ def test_hint_after_a_run_suggests_only_extra_vars_of_the_cluster_that_differ_fr
     }
 
 
-def test_inventory_hint_after_a_run_shows_each_value_as_plain_yaml_on_one_line() -> None:
+def test_inventory_hint_after_a_run_shows_each_value_as_plain_yaml_on_one_line():
     class Unsafe(str):
         """The type of variables in ansible-core before 2.19."""
 
-    in_inventory: dict[str, Any] = {"kaiwudb_ui": {"wanted": Unsafe("nodeport"), "inventory": Unsafe("none")}}
+    in_inventory = {"kaiwudb_ui": {"wanted": Unsafe("nodeport"), "inventory": Unsafe("none")}}
     in_inventory["kaiwudb_labels"] = {"wanted": {"team": "订单 " * 50 + "x"}, "inventory": {"team": "账单"}}
     assert format_inventory_lines(in_inventory) == [
         "    kaiwudb_ui: nodeport  # instead of none",
@@ -112,9 +109,7 @@ PLAY = """
 
 
 @pytest.mark.parametrize(("may_fail", "begun"), [("0", "ab"), ("49%", "ab"), ("50", "abcdef"), ("", "abcdef")])
-def test_run_shows_its_table_and_stops_before_the_next_cluster_above_max_fail_percentage(
-    tmp_path: Path, may_fail: str, begun: str
-) -> None:
+def test_run_shows_its_table_and_stops_before_the_next_cluster_above_max_fail_percentage(tmp_path, may_fail, begun):
     summary = Path(__file__).resolve().parents[4] / "playbooks/tasks/summary.yml"
     (tmp_path / "play.yml").write_text(PLAY.replace("SUMMARY", str(summary)))
     hosts, limit = "a,b,c,d,e,f,", f"kaiwudb_max_fail_percentage={may_fail}"
@@ -124,7 +119,7 @@ def test_run_shows_its_table_and_stops_before_the_next_cluster_above_max_fail_pe
     assert done.returncode == 2 and stopped is (begun == "ab")
 
 
-def test_run_table_leaves_out_the_live_nodes_after_a_drain_or_a_removal() -> None:
+def test_run_table_leaves_out_the_live_nodes_after_a_drain_or_a_removal():
     """The database still reports it as live for some seconds."""
     drained = {"did": "evict", "cluster": {**CLUSTER, "ready": 2}}
     removed = {"did": "remove", "cluster": {**CLUSTER, "replicas": 0, "ready": 0}}

@@ -2,11 +2,7 @@
 # Copyright (c) 2026, kaiwudb.kubernetes contributors
 """Text that the collection prints in Ansible's output."""
 
-from __future__ import annotations
-
 import json
-import subprocess
-from pathlib import Path
 from types import SimpleNamespace
 
 import pytest
@@ -35,18 +31,18 @@ class CallbackModule(CallbackBase):
 """
 
 
-def play(tmp_path: Path, pipe: str = "", **environment: str) -> subprocess.CompletedProcess[str]:
+def play(tmp_path, pipe="", **environment):
     (tmp_path / "play.yml").write_text(PLAY, encoding="utf-8")
     return run_playbook(tmp_path, "-i", "a,b,", "play.yml", pipe=pipe, **environment)
 
 
-def test_kaiwudb_show_prints_lines_unchanged_and_failures_once(tmp_path: Path) -> None:
+def test_kaiwudb_show_prints_lines_unchanged_and_failures_once(tmp_path):
     done = play(tmp_path)
     assert "\n  a 'quoted', \"word\"\n订单\n" in done.stdout, done.stdout + done.stderr
     assert done.returncode == 2 and (done.stdout + done.stderr).count("so it is") == 1
 
 
-def test_progress_lines_do_not_break_json_output(tmp_path: Path) -> None:
+def test_progress_lines_do_not_break_json_output(tmp_path):
     (tmp_path / "json.py").write_text(CALLBACK)
     done = play(tmp_path, ANSIBLE_STDOUT_CALLBACK="json", ANSIBLE_CALLBACK_PLUGINS=str(tmp_path))
     assert json.loads(done.stdout) == {"failures": {"b": 1}}, done.stdout
@@ -54,11 +50,11 @@ def test_progress_lines_do_not_break_json_output(tmp_path: Path) -> None:
 
 
 @pytest.mark.parametrize("pipe", ["| head -1", "| true"])
-def test_closed_output_does_not_block_ansible(tmp_path: Path, pipe: str) -> None:
+def test_closed_output_does_not_block_ansible(tmp_path, pipe):
     play(tmp_path, pipe)  # TimeoutExpired, if it waited
 
 
-def test_plain_callback_prints_a_failure_once(tmp_path: Path) -> None:
+def test_plain_callback_prints_a_failure_once(tmp_path):
     done = play(tmp_path, ANSIBLE_STDOUT_CALLBACK="kaiwudb.kubernetes.plain")
     said = [line for line in (done.stdout + done.stderr).splitlines() if "so it is" in line]
     assert said == ["fatal: [b]: so it is"] and done.returncode == 2, done.stdout + done.stderr
@@ -75,9 +71,9 @@ def test_plain_callback_prints_a_failure_once(tmp_path: Path) -> None:
     ],
 )
 def test_failure_of_the_collection_is_printed_as_one_line_and_any_other_in_full(
-    monkeypatch: pytest.MonkeyPatch, action: str, prefix: str, verbosity: int, expected: list[str]
-) -> None:
-    shown: list[str] = []
+    monkeypatch, action, prefix, verbosity, expected
+):
+    shown = []
     monkeypatch.setattr(short_failures, "_PRINT_WHOLE_RESULT", lambda *_failure: shown.append("whole result"))
     callback = SimpleNamespace(
         _display=SimpleNamespace(verbosity=verbosity, display=lambda line, **_how: shown.append(line)),

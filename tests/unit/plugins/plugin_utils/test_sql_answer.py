@@ -2,9 +2,6 @@
 # Copyright (c) 2026, kaiwudb.kubernetes contributors
 """Tables of SQL results."""
 
-from __future__ import annotations
-
-from typing import Any
 
 from ansible_collections.kaiwudb.kubernetes.plugins.plugin_utils.sql_answer import (
     MAX_ROWS,
@@ -13,7 +10,7 @@ from ansible_collections.kaiwudb.kubernetes.plugins.plugin_utils.sql_answer impo
 )
 
 
-def result(columns: dict[str, str], rows: list[dict[str, Any]], count: int | None = None) -> dict[str, Any]:
+def result(columns, rows, count=None):
     """Return a result of the module with one statement."""
     described = [{"name": name, "type": kind} for name, kind in columns.items()]
     number = len(rows) if count is None else count
@@ -21,7 +18,7 @@ def result(columns: dict[str, str], rows: list[dict[str, Any]], count: int | Non
     return {"rows": rows, "rowcount": number, "columns": described, "results": [each], "msg": "kw-0: rows"}
 
 
-def test_table_of_rows_aligns_numbers_and_quotes_empty_texts() -> None:
+def test_table_of_rows_aligns_numbers_and_quotes_empty_texts():
     rows = [{"id": 1, "name": None}, {"id": 20, "name": ""}, {"id": 300, "name": "NULL"}, {"id": None, "name": "订单"}]
     assert format_sql_result(result({"id": "int8", "name": "text"}, rows)) == [
         "  id  name",
@@ -33,7 +30,7 @@ def test_table_of_rows_aligns_numbers_and_quotes_empty_texts() -> None:
     ]
 
 
-def test_wide_rows_are_shown_with_each_value_on_its_own_line() -> None:
+def test_wide_rows_are_shown_with_each_value_on_its_own_line():
     assert format_sql_result(result({"a": "text"}, [{"a": "x" * 120}])) == ["a", "x" * 120, "(1 row)"]
     wide = format_sql_result(result({"a": "jsonb"}, [{"a": "x" * 121}, {"a": ["订单"]}]))
     assert wide == ["row 1", f"a  {'x' * 121}", "row 2", 'a  ["订单"]', "(2 rows)"]
@@ -48,7 +45,7 @@ def test_wide_rows_are_shown_with_each_value_on_its_own_line() -> None:
     ]
 
 
-def test_long_sql_result_is_cut_off_with_its_number_of_rows() -> None:
+def test_long_sql_result_is_cut_off_with_its_number_of_rows():
     rows = [{"a": number} for number in range(1000)]
     lines = format_sql_result(result({"a": "int8"}, rows, 5000))
     assert len(lines) == MAX_ROWS + 2 and lines[-1] == "(100 of 5,000 rows; use LIMIT and OFFSET to see the others)"
@@ -56,7 +53,7 @@ def test_long_sql_result_is_cut_off_with_its_number_of_rows() -> None:
     assert len(wide) == 2 * MAX_ROWS_BY_VALUE + 1 and wide[-1].startswith("(20 of 1,000 rows")
 
 
-def test_sql_output_shows_what_each_statement_did() -> None:
+def test_sql_output_shows_what_each_statement_did():
     several = result({"a": "int8"}, [{"a": 7}])
     several["results"].insert(0, {"statement": 1, "tag": "CREATE TABLE", "rowcount": 0, "columns": []})
     assert format_sql_result(several) == ["CREATE TABLE", "", "a", "7", "(1 row)"]

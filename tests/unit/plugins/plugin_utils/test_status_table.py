@@ -2,11 +2,8 @@
 # Copyright (c) 2026, kaiwudb.kubernetes contributors
 """The state of one or many clusters, with problems first."""
 
-from __future__ import annotations
-
 import re
 from datetime import datetime, timezone
-from typing import Any
 
 import pytest
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.page import document
@@ -18,9 +15,7 @@ NOW = datetime(2026, 12, 22, 4, tzinfo=timezone.utc)
 UPGRADE = {"name": "upgrade", "step": "upgrade/kw-2"}
 
 
-def cluster_info(
-    name: str = "kw", *, ready: int = 3, operation: Any = None, interrupted: bool = False, **cluster: Any
-) -> dict[str, Any]:
+def cluster_info(name="kw", *, ready=3, operation=None, interrupted=False, **cluster):
     """Return a result of kaiwudb_cluster_info for a cluster of three nodes."""
     nodes = [
         {"pod": f"{name}-{pod}", "id": pod + 1, "ready": pod < ready, "live": pod < ready, "build": "V3.2.1"}
@@ -42,8 +37,8 @@ def cluster_info(
     }
 
 
-def test_table_of_clusters_shows_those_with_problems_first() -> None:
-    fleet: dict[str, Any] = {f"shop-{number:02}": cluster_info() for number in range(16)}
+def test_table_of_clusters_shows_those_with_problems_first():
+    fleet = {f"shop-{number:02}": cluster_info() for number in range(16)}
     fleet["eu"] = cluster_info(ready=2)
     fleet["us"] = cluster_info(operation=UPGRADE, ready=2)
     fleet["north"] = {"failed": False, "msg": "https://north:6443\ncannot be reached", "reason": "api_connectionfailed"}
@@ -78,7 +73,7 @@ def test_table_of_clusters_shows_those_with_problems_first() -> None:
         (cluster_info(initialized=False, nodes_live=None), "needs attention", "Not initialised yet"),
     ],
 )  # fmt: skip
-def test_status_table_has_the_same_state_and_note_as_the_web_page(found: dict[str, Any], state: str, note: str) -> None:
+def test_status_table_has_the_same_state_and_note_as_the_web_page(found, state, note):
     line = next(line for line in format_status({"a": found, "b": cluster_info()}, False, NOW) if line.startswith("a  "))
     assert re.split("  +", line)[1] == state and note in line
     web_page_cluster = pages.cluster("a", report=pages.build_report(found, "kw"), insight=None)
@@ -100,12 +95,12 @@ STOPPED = cluster_info(nodes_live=None, ranges=None, ready=0, stopped="2026-12-2
         (cluster_info(operation=UPGRADE) | {"drift": ["x"]}, ["3/3", "whole", "upgrade kw-2", "5 h ago", "300 days"]),
     ],
 )
-def test_row_shows_nodes_data_operation_backup_certificates_and_drift(info: dict[str, Any], cells: list[str]) -> None:
+def test_row_shows_nodes_data_operation_backup_certificates_and_drift(info, cells):
     row = re.split("  +", format_status({"a": info, "b": info}, False, NOW)[1])
     assert row[3 : 3 + len(cells)] == cells and ("1 step" in row) is ("1 step" in cells)
 
 
-def test_status_table_and_page_mark_a_backup_of_some_tables_as_partial() -> None:
+def test_status_table_and_page_mark_a_backup_of_some_tables_as_partial():
     """This holds in the table and on the web page, for one cluster and for all."""
     last = {"at": "2026-12-21T23:00:00Z", "where": "", "rows": None, "size": None, "databases": 0, "tables": 2}
     some = cluster_info() | {"backup": pages.info()["backup"] | {"last": last}}
@@ -118,21 +113,21 @@ def test_status_table_and_page_mark_a_backup_of_some_tables_as_partial() -> None
         )
 
 
-def test_status_shows_several_clusters_in_full_only_with_details() -> None:
+def test_status_shows_several_clusters_in_full_only_with_details():
     assert format_status({"kw": cluster_info()}, "", NOW) == ["kw   KaiwuDB V3.2.1", "  SQL"]
     several = ["kw   KaiwuDB V3.2.1", "  SQL", "", "shop   KaiwuDB V3.2.1", "  SQL"]
     assert format_status({"kw": cluster_info(), "shop": cluster_info("shop")}, "true", NOW) == several
     assert format_status({"north": {"msg": "no way"}}, "", NOW) == ["north   no way"]
 
 
-def test_missing_cluster_is_shown_with_the_names_of_existing_ones() -> None:
+def test_missing_cluster_is_shown_with_the_names_of_existing_ones():
     message = "there is no such cluster; there are: shop"
     missing = {"exists": False, "cluster": {"name": "kw", "namespace": "shop"}, "status": [f"kw   {message}"]}
     missing |= {"nodes": [], "ranges": None, "journal": None}
     assert format_status({"a": missing, "b": cluster_info()}, "", NOW)[1].endswith(f"  {message}")
 
 
-def test_table_of_clusters_omits_hosts_that_were_not_reached() -> None:
+def test_table_of_clusters_omits_hosts_that_were_not_reached():
     lines = format_status({"north": {"msg": "no way"}, "later": {}}, "", NOW)
     assert lines[1] == "north    unknown  cannot be read: no way"
     assert lines[2].startswith("0 of 2 clusters have no problems.") and len(lines) == 3

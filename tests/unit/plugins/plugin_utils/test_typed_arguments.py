@@ -2,9 +2,6 @@
 # Copyright (c) 2026, kaiwudb.kubernetes contributors
 """Conversion of a task's arguments as users type them, and messages about invalid and unquoted values."""
 
-from __future__ import annotations
-
-from typing import Any
 
 import pytest
 from ansible_collections.kaiwudb.kubernetes.plugins.plugin_utils.typed_arguments import (
@@ -14,7 +11,7 @@ from ansible_collections.kaiwudb.kubernetes.plugins.plugin_utils.typed_arguments
 )
 
 
-def test_arguments_are_converted_from_texts_with_blanks_and_units() -> None:
+def test_arguments_are_converted_from_texts_with_blanks_and_units():
     """Ansible's own checks accept neither. Comments and passwords must not change."""
     names, text, number = {"type": "list", "elements": "str"}, {"type": "str"}, {"type": "int"}
     secret, state = {"type": "str", "no_log": True}, {"type": "str", "choices": ["present"]}
@@ -66,14 +63,12 @@ def test_arguments_are_converted_from_texts_with_blanks_and_units() -> None:
         ({"type": "list"}, ["a", "\0"], "NUL"),
     ],
 )
-def test_task_argument_with_an_invalid_value_is_reported_with_its_variable(
-    kind: dict[str, Any], value: Any, named: str
-) -> None:
+def test_task_argument_with_an_invalid_value_is_reported_with_its_variable(kind, value, named):
     [message] = explain_invalid_values({"a": kind}, {"a": value}, {"a": "kaiwudb_a"})
     assert message.startswith("kaiwudb_a: ") and named in message
 
 
-def test_task_arguments_with_valid_values_are_not_reported() -> None:
+def test_task_arguments_with_valid_values_are_not_reported():
     kinds = {
         "n": {"type": "int"},
         "b": {"type": "bool"},
@@ -90,7 +85,7 @@ def test_task_arguments_with_valid_values_are_not_reported() -> None:
         assert explain_invalid_values(kinds, given, {}) == []
 
 
-def test_task_argument_with_an_unquoted_password_is_reported_without_its_value() -> None:
+def test_task_argument_with_an_unquoted_password_is_reported_without_its_value():
     arguments = {"password": {"type": "str", "no_log": True}, "database": {"type": "str"}, "replicas": {"type": "str"}}
     messages = explain_unquoted_values(
         arguments, {"password": 42798, "database": True, "replicas": 30}, {"password": "kaiwudb_password"}

@@ -2,11 +2,7 @@
 # Copyright (c) 2026, kaiwudb.kubernetes contributors
 """A rollout in waves: variables, freeze windows, waves and its table."""
 
-from __future__ import annotations
-
 from datetime import date, datetime, timezone
-from pathlib import Path
-from typing import Any
 
 import pytest
 from ansible_collections.kaiwudb.kubernetes.plugins.plugin_utils.freeze import find_freeze_end
@@ -21,7 +17,7 @@ from ansible_collections.kaiwudb.kubernetes.plugins.plugin_utils.waves import (
 )
 
 
-def utc(text: str) -> datetime:
+def utc(text):
     return datetime.fromisoformat(text).replace(tzinfo=timezone.utc)
 
 
@@ -50,7 +46,7 @@ CHRISTMAS = {"from": "2026-12-24", "to": "2026-12-25"}
         ([{"days": "Thursday, fri"}], "2026-12-24T05:00", "2026-12-26T00:00"),
     ],
 )
-def test_freeze_lasts_until_the_end_of_all_adjoining_windows(windows: Any, now: str, until: str | None) -> None:
+def test_freeze_lasts_until_the_end_of_all_adjoining_windows(windows, now, until):
     assert find_freeze_end(windows, utc(now)) == (utc(until) if until else None)
 
 
@@ -59,7 +55,7 @@ def test_freeze_lasts_until_the_end_of_all_adjoining_windows(windows: Any, now: 
     [{"from": "2026-12-24", "to": "2026-12-23"}], [{"from": "christmas", "to": "2026-12-23"}], [{"days": "sat", "until": "sun"}],
     [{"from": "2026-12-24"}], [{"hours": "00:00-24:00"}],
 ])  # fmt: skip
-def test_invalid_freeze_window_is_refused_with_advice(windows: Any) -> None:
+def test_invalid_freeze_window_is_refused_with_advice(windows):
     with pytest.raises(ValueError, match=r"; (write|leave) "):
         find_freeze_end(windows, utc("2026-12-24T12:00"))
 
@@ -71,7 +67,7 @@ def test_invalid_freeze_window_is_refused_with_advice(windows: Any) -> None:
     (None, list(WAVES)), ("", list(WAVES)), ([1, "10%"], [1, "10%"]), ('[1, "10%"]', [1, "10%"]), ("1, 10%, 100%", [1, "10%", "100%"]), (5, [5]),
     ("50%", ["50%"]),
 ])  # fmt: skip
-def test_sizes_of_waves_are_parsed(value: Any, found: list[int | str]) -> None:
+def test_sizes_of_waves_are_parsed(value, found):
     assert parse_wave_sizes(value) == found
 
 
@@ -86,17 +82,17 @@ def test_sizes_of_waves_are_parsed(value: Any, found: list[int | str]) -> None:
         ("kaiwudb_wave_tasks", "nowhere.yml"),
     ],
 )
-def test_invalid_variable_of_a_rollout_is_refused_with_its_name(name: str, value: Any, tmp_path: Path) -> None:
+def test_invalid_variable_of_a_rollout_is_refused_with_its_name(name, value, tmp_path):
     with pytest.raises(ValueError, match=f"^{name}: "):
         refuse_invalid_variables({name: value}, str(tmp_path))
 
 
 @pytest.mark.parametrize("soak", [300, "300", " 5m ", "1h30m", "", None])
-def test_soak_time_of_a_rollout_in_waves_may_be_a_duration(soak: Any, tmp_path: Path) -> None:
+def test_soak_time_of_a_rollout_in_waves_may_be_a_duration(soak, tmp_path):
     refuse_invalid_variables({"kaiwudb_soak": soak, "kaiwudb_wave_soak": soak}, str(tmp_path))
 
 
-def test_query_between_waves_requires_the_url_of_prometheus(tmp_path: Path) -> None:
+def test_query_between_waves_requires_the_url_of_prometheus(tmp_path):
     with pytest.raises(ValueError, match=r"^kaiwudb_prometheus_url: "):
         refuse_invalid_variables({"kaiwudb_wave_query": "up == 0"}, str(tmp_path))
     (tmp_path / "after.yml").touch()
@@ -107,7 +103,7 @@ def test_query_between_waves_requires_the_url_of_prometheus(tmp_path: Path) -> N
 
 @pytest.mark.parametrize("count", [1, 2, 3, 7, 10, 25, 101])
 @pytest.mark.parametrize("serial", [[1, "10%", "50%", "100%"], [1], ["30%"], [2, 3]])
-def test_hosts_are_assigned_to_the_same_waves_as_by_ansibles_serial(count: int, serial: list[int | str]) -> None:
+def test_hosts_are_assigned_to_the_same_waves_as_by_ansibles_serial(count, serial):
     from ansible.utils.helpers import pct_to_int
 
     hosts, made, turn = [f"h{number}" for number in range(count)], {}, 0
@@ -123,8 +119,8 @@ def test_hosts_are_assigned_to_the_same_waves_as_by_ansibles_serial(count: int, 
 # ---- gates and table
 
 
-def test_answer_of_prometheus_with_rows_or_zero_stops_the_rollout() -> None:
-    def objection(kind: str, result: Any) -> str:
+def test_answer_of_prometheus_with_rows_or_zero_stops_the_rollout():
+    def objection(kind, result):
         return explain_why_query_stops_rollout({"status": "success", "data": {"resultType": kind, "result": result}})
 
     assert objection("vector", []) == objection("scalar", [1, "1"]) == ""
@@ -133,7 +129,7 @@ def test_answer_of_prometheus_with_rows_or_zero_stops_the_rollout() -> None:
     assert explain_why_query_stops_rollout({}) and explain_why_query_stops_rollout({"error": "parse error"})
 
 
-def test_table_of_a_stopped_rollout_shows_each_wave() -> None:
+def test_table_of_a_stopped_rollout_shows_each_wave():
     done = {"did": "upgrade ×3", "took": "2 min 1 s", "cluster": {"nodes_live": 3, "replicas": 3, "ranges": "whole"}}
     results = {"a": done, "b": {"failed": True, "msg": "no"}, "c": {"did": "nothing to do"}, "d": {}}
     found = build_rollout_summary(results, ["", "no image", "", ""], [1, 2, "100%"])
@@ -150,12 +146,12 @@ def test_table_of_a_stopped_rollout_shows_each_wave() -> None:
 # ---- before the first wave
 
 
-def cluster_status(**cluster: Any) -> dict[str, Any]:
+def cluster_status(**cluster):
     known = {"initialized": True, "nodes_live": 3, "replicas": 3, "ranges": "whole"}
     return {"exists": True, "cluster": known | cluster, "journal": {"operation": None}}
 
 
-def test_broken_cluster_is_reported_before_the_first_wave() -> None:
+def test_broken_cluster_is_reported_before_the_first_wave():
     half_done = cluster_status(nodes_live=2) | {"journal": {"operation": {"name": "upgrade"}}}
     found = find_clusters_to_leave_out(
         {
@@ -176,7 +172,7 @@ def test_broken_cluster_is_reported_before_the_first_wave() -> None:
     assert not any(find_clusters_to_leave_out({"well": cluster_status()}).values())
 
 
-def test_stopped_cluster_is_left_out_of_a_rollout_without_a_failure() -> None:
+def test_stopped_cluster_is_left_out_of_a_rollout_without_a_failure():
     asleep = cluster_status(nodes_live=None, ranges=None, stopped="2026-12-22T20:00:00Z by ann")
     found = find_clusters_to_leave_out({"well": cluster_status(), "asleep": asleep})
     assert (found["hosts"], found["lines"], found["stopped"]) == ([], [], ["asleep"])
@@ -185,9 +181,7 @@ def test_stopped_cluster_is_left_out_of_a_rollout_without_a_failure() -> None:
 
 
 @pytest.mark.parametrize(("limit", "wanted"), [("", "!dead"), ("eu", "eu:!dead"), ("eu,us", "eu,us,!dead")])
-def test_limit_suggested_for_a_rollout_in_waves_excludes_broken_clusters_and_keeps_the_current_limit(
-    limit: str, wanted: str
-) -> None:
+def test_limit_suggested_for_a_rollout_in_waves_excludes_broken_clusters_and_keeps_the_current_limit(limit, wanted):
     looks = {"well": cluster_status(), "dead": {"msg": "cannot be reached"}}
     assert f"--limit '{wanted}'," in find_clusters_to_leave_out(looks, limit)["lines"][-1]
     assert find_clusters_to_leave_out({"dead": looks["dead"]}, limit)["lines"] == ["dead  cannot be reached"]

@@ -1,8 +1,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Conversion of past moments from the forms in which users type them to the form that the database accepts."""
 
-from __future__ import annotations
-
 from datetime import datetime, timedelta, timezone
 
 import pytest
@@ -34,7 +32,7 @@ CHINA = timezone(timedelta(hours=8))
         ("1766300000000000000.0000000001", "1766300000000000000.0000000001"),
     ],
 )
-def test_as_of_is_converted_to_the_form_that_the_database_accepts(typed: str | None, converted: str | None) -> None:
+def test_as_of_is_converted_to_the_form_that_the_database_accepts(typed, converted):
     assert parse_past_moment("as_of", typed, NOW) == converted
 
 
@@ -48,12 +46,12 @@ def test_as_of_is_converted_to_the_form_that_the_database_accepts(typed: str | N
         ("2026-12-21 14:30Z", "2026-12-21T12:00:00Z"),
     ],
 )
-def test_as_of_that_is_not_a_past_moment_is_refused(typed: str, advice: str) -> None:
+def test_as_of_that_is_not_a_past_moment_is_refused(typed, advice):
     with refuses_option("as_of", advice):
         parse_past_moment("as_of", typed, NOW)
 
 
-def test_as_of_without_a_time_zone_gives_a_hint_if_the_machine_does_not_use_utc() -> None:
+def test_as_of_without_a_time_zone_gives_a_hint_if_the_machine_does_not_use_utc():
     hint = explain_assumed_time_zone("2026-12-21 14:30", CHINA)
     assert hint and "2026-12-21 22:30" in hint and hint.endswith("2026-12-21T14:30+08:00")
     for typed, zone in (
@@ -65,5 +63,5 @@ def test_as_of_without_a_time_zone_gives_a_hint_if_the_machine_does_not_use_utc(
         assert explain_assumed_time_zone(typed, zone) is None
 
 
-def test_time_is_shown_in_local_time_if_as_of_is_relative() -> None:
+def test_time_is_shown_in_local_time_if_as_of_is_relative():
     assert datetime.fromisoformat(format_in_typed_time_zone("-2h", NOW).replace("Z", "+00:00")).timestamp() == NOW

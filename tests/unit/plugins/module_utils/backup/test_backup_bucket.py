@@ -13,20 +13,14 @@ import ssl
 import tempfile
 import threading
 import xml.sax.saxutils
-from collections.abc import Iterator
 from datetime import datetime, timezone
 from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
-from pathlib import Path
-from typing import Any
 from unittest.mock import Mock
 from urllib.parse import parse_qs, unquote, urlsplit
 
 import pytest
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup import bucket
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup.bucket import (
-    Bucket,
-    parse_endpoint_options,
-)
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup.bucket import Bucket, parse_endpoint_options
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._tls import certificates
 from ansible_collections.kaiwudb.kubernetes.tests.unit.failures import fails_with, refuses_option
 
@@ -48,9 +42,7 @@ KEYS = {"s3_access_key": "LTAI-lab", "s3_secret_key": "lab-secret"}
         ("s3.cn-north-1.amazonaws.com.cn", "cn-north-1", "path"),
     ],
 )
-def test_s3_endpoint_determines_region_and_addressing_style_unless_they_are_given(
-    host: str, region: str, style: str
-) -> None:
+def test_s3_endpoint_determines_region_and_addressing_style_unless_they_are_given(host, region, style):
     url = f"https://{host}"
     assert parse_endpoint_options("lab", {"s3_endpoint": f" {url} "}) == (url, region, style)
     for given_style in ("path", "virtual"):
@@ -59,7 +51,7 @@ def test_s3_endpoint_determines_region_and_addressing_style_unless_they_are_give
 
 
 @pytest.mark.parametrize("host", ["oss-cn-beijing-internal.aliyuncs.com", "s3.cn-beijing-1.amazonaws.com"])
-def test_bucket_name_is_removed_from_the_endpoint_of_a_known_store(host: str) -> None:
+def test_bucket_name_is_removed_from_the_endpoint_of_a_known_store(host):
     endpoint, region, _style = parse_endpoint_options("lab", {"s3_endpoint": f"https://lab.{host}"})
     assert endpoint == f"https://{host}" and region in ("cn-beijing", "cn-beijing-1")
 
@@ -77,7 +69,7 @@ def test_bucket_name_is_removed_from_the_endpoint_of_a_known_store(host: str) ->
         ({"s3_ca_cert": "/nowhere/ca.crt"}, "s3_ca_cert"),
     ],
 )
-def test_invalid_s3_option_is_refused_before_any_request(options: dict[str, str], refused: str) -> None:
+def test_invalid_s3_option_is_refused_before_any_request(options, refused):
     with refuses_option(refused) as error:
         Bucket("lab", "", KEYS | options)
     assert "hid" not in str(error.value)
@@ -96,24 +88,24 @@ class Oss(BaseHTTPRequestHandler):
     cuts: list[int]
     supports_ranges = True
 
-    def log_message(self, *_more: Any) -> None: ...
+    def log_message(self, *_more): ...
 
-    def answer(self, status: int, content: bytes = b"", **headers: str) -> None:
+    def answer(self, status, content=b"", **headers):
         self.send_response(status)
         for name, value in {"Content-Length": str(len(content)), "ETag": '"0"', **headers}.items():
             self.send_header(name.replace("_", "-"), value)
         self.end_headers()
         self.wfile.write(content)
 
-    def refuse(self, status: int, code: str, message: str) -> None:
+    def refuse(self, status, code, message):
         self.answer(status, f"<Error><Code>{code}</Code><Message>{message}</Message></Error>".encode())
 
-    def handle_expect_100(self) -> bool:
+    def handle_expect_100(self):
         """Refuse the request. If this answer is cut off, botocore waits forever for its end."""
         self.refuse(417, "ExpectationFailed", "Send the file at once.")
         return False
 
-    def requested_file(self) -> str | None:
+    def requested_file(self):
         """Return the requested file as bucket and name. Return None if the request was refused."""
         bucket, _dot, host = self.headers["Host"].partition(":")[0].partition(".")
         if host != HOST:
@@ -124,7 +116,7 @@ class Oss(BaseHTTPRequestHandler):
             return self.refuse(403, "InvalidArgument", "wrong region")
         return f"{bucket}{unquote(urlsplit(self.path).path)}"
 
-    def do_PUT(self) -> None:
+    def do_PUT(self):
         content, headers = self.rfile.read(int(self.headers["Content-Length"] or 0)), self.headers
         if "aws-chunked" in headers.get("Content-Encoding", "") or "STREAMING" in headers["x-amz-content-sha256"]:
             self.refuse(400, "InvalidArgument", "aws-chunked encoding is not supported")
@@ -135,7 +127,7 @@ class Oss(BaseHTTPRequestHandler):
             Oss.upload_headers = {key.lower(): value for key, value in headers.items()}
             self.answer(200)
 
-    def do_POST(self) -> None:
+    def do_POST(self):
         """Give keys of a role for the token of a ServiceAccount, as AWS does."""
         requested = parse_qs(self.rfile.read(int(self.headers["Content-Length"])).decode())
         assert requested["WebIdentityToken"] == ["of-the-pod"] and requested["RoleArn"] == [
@@ -146,7 +138,7 @@ class Oss(BaseHTTPRequestHandler):
         result = f"<AssumeRoleWithWebIdentityResult>{credentials}</AssumeRoleWithWebIdentityResult>"
         self.answer(200, f"<AssumeRoleWithWebIdentityResponse>{result}</AssumeRoleWithWebIdentityResponse>".encode())
 
-    def do_GET(self) -> None:
+    def do_GET(self):
         name = self.requested_file()
         if name and "list-type" in self.path:
             prefix = parse_qs(urlsplit(self.path).query).get("prefix", [""])[0]
@@ -171,13 +163,13 @@ class Oss(BaseHTTPRequestHandler):
             else:
                 self.answer(206 if requested else 200, content)
 
-    def do_DELETE(self) -> None:
+    def do_DELETE(self):
         if name := self.requested_file():
             self.files.pop(name, None)
             self.answer(204)
 
 
-def create_certificate_files(folder: Path) -> tuple[Path, Path]:
+def create_certificate_files(folder):
     """Create two files: one with a key and a certificate for HOST and its buckets, and one with the certificate of its CA."""
     now = datetime.now(timezone.utc)
     ca = certificates.create_ca("lab", days=1, now=now)
@@ -189,7 +181,7 @@ def create_certificate_files(folder: Path) -> tuple[Path, Path]:
 
 
 @pytest.fixture
-def oss(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Iterator[dict[str, str]]:
+def oss(tmp_path, monkeypatch):
     """Start the store, and return its options. All host names resolve to this machine, so no test contacts another one."""
     for name in [name for name in os.environ if name.startswith("AWS_") or name.lower().endswith("_proxy")]:
         monkeypatch.delenv(name)
@@ -215,7 +207,7 @@ def oss(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Iterator[dict[str, s
             thread.join()
 
 
-def test_bucket_in_aliyun_oss_can_be_written_read_listed_and_emptied(oss: dict[str, str]) -> None:
+def test_bucket_in_aliyun_oss_can_be_written_read_listed_and_emptied(oss):
     bucket = Bucket("lab", "kaiwudb", oss | {"s3_secret_key": "lab-secret\n"})
     content = os.urandom(100_000)
     bucket.write_file("a/one", io.BytesIO(content))
@@ -228,12 +220,12 @@ def test_bucket_in_aliyun_oss_can_be_written_read_listed_and_emptied(oss: dict[s
     assert bucket.list_files() == []
 
 
-def test_html_file_is_uploaded_with_its_content_type(oss: dict[str, str]) -> None:
+def test_html_file_is_uploaded_with_its_content_type(oss):
     Bucket("lab", "", oss).write_file("report.html", io.BytesIO(b"1"))
     assert Oss.upload_headers["content-type"] == "text/html; charset=utf-8"
 
 
-def test_upload_has_headers_for_token_encryption_and_storage_class(oss: dict[str, str]) -> None:
+def test_upload_has_headers_for_token_encryption_and_storage_class(oss):
     options = {"s3_session_token": "short", "s3_kms_key": "alias/backups", "s3_storage_class": "standard_ia"}
     Bucket("lab", "", oss | options).write_file("one", io.BytesIO(b"1"))
     assert {name: value for name, value in Oss.upload_headers.items() if name.startswith("x-amz-s")} == {
@@ -244,9 +236,7 @@ def test_upload_has_headers_for_token_encryption_and_storage_class(oss: dict[str
     }
 
 
-def test_session_token_of_the_environment_is_used_only_with_its_access_key(
-    oss: dict[str, str], monkeypatch: pytest.MonkeyPatch
-) -> None:
+def test_session_token_of_the_environment_is_used_only_with_its_access_key(oss, monkeypatch):
     monkeypatch.setenv("AWS_SESSION_TOKEN", "of-now")
     for key, token in (("LTAI-lab", "of-now"), ("another", None)):
         monkeypatch.setenv("AWS_ACCESS_KEY_ID", key)
@@ -254,9 +244,7 @@ def test_session_token_of_the_environment_is_used_only_with_its_access_key(
         assert Oss.upload_headers.get("x-amz-security-token") == token
 
 
-def test_bucket_without_keys_uses_the_role_of_the_service_account(
-    oss: dict[str, str], tmp_path: Path, monkeypatch: pytest.MonkeyPatch
-) -> None:
+def test_bucket_without_keys_uses_the_role_of_the_service_account(oss, tmp_path, monkeypatch):
     """Amazon EKS sets these variables in a pod whose ServiceAccount has the annotation."""
     token = tmp_path / "token"
     token.write_text("of-the-pod")
@@ -280,23 +268,19 @@ def test_bucket_without_keys_uses_the_role_of_the_service_account(
         ("lab", {"s3_access_key": "", "s3_secret_key": ""}, "s3_access_key and s3_secret_key"),
     ],
 )
-def test_request_that_the_s3_store_refuses_is_reported_with_the_option_to_change(
-    oss: dict[str, str], bucket: str, options: dict[str, str], remedy: str
-) -> None:
+def test_request_that_the_s3_store_refuses_is_reported_with_the_option_to_change(oss, bucket, options, remedy):
     with fails_with("destination", remedy):
         Bucket(bucket, "", oss | options).delete_files(["one"])
 
 
-def test_denied_read_from_a_bucket_is_not_blamed_on_encryption(oss: dict[str, str]) -> None:
+def test_denied_read_from_a_bucket_is_not_blamed_on_encryption(oss):
     with fails_with("destination", "AccessDenied") as error:
         Bucket("denied", "", oss).open_file("one")
     assert "s3_encryption" not in str(error.value)
 
 
 @pytest.mark.parametrize(("host", "attempts"), [(HOST, 0), ("s3.eu-central-1.amazonaws.com", 1)])
-def test_metadata_service_is_asked_for_keys_only_if_the_store_is_aws(
-    monkeypatch: pytest.MonkeyPatch, host: str, attempts: int
-) -> None:
+def test_metadata_service_is_asked_for_keys_only_if_the_store_is_aws(monkeypatch, host, attempts):
     monkeypatch.delenv("AWS_METADATA_SERVICE_NUM_ATTEMPTS", raising=False)
     monkeypatch.setattr("boto3.Session", create_session := Mock())
     Bucket("lab", "", KEYS | {"s3_endpoint": f"https://{host}"})
@@ -308,9 +292,7 @@ def test_metadata_service_is_asked_for_keys_only_if_the_store_is_aws(
     ("supports_ranges", "cuts"),
     [(True, [*[0] * 4, 200_000, *[0] * 4, 70_000]), (True, [70_000] * 6), (False, [200_000, 70_000])],
 )
-def test_interrupted_download_from_a_bucket_is_continued(
-    oss: dict[str, str], monkeypatch: pytest.MonkeyPatch, supports_ranges: bool, cuts: list[int]
-) -> None:
+def test_interrupted_download_from_a_bucket_is_continued(oss, monkeypatch, supports_ranges, cuts):
     monkeypatch.setattr(Oss, "supports_ranges", supports_ranges)
     content = Oss.files["lab/one"] = os.urandom(500_000)
     Oss.cuts = list(cuts)
@@ -318,7 +300,7 @@ def test_interrupted_download_from_a_bucket_is_continued(
     assert file is not None and file.read() == content and not Oss.cuts
 
 
-def test_download_from_a_bucket_fails_after_several_interruptions_without_progress(oss: dict[str, str]) -> None:
+def test_download_from_a_bucket_fails_after_several_interruptions_without_progress(oss):
     Oss.files["lab/one"] = os.urandom(300_000)
     Oss.cuts = [200_000, *[0] * 5]
     with fails_with("destination", "several times"):
@@ -333,9 +315,7 @@ def test_download_from_a_bucket_fails_after_several_interruptions_without_progre
         (OSError(errno.EIO, "I/O error"), "I/O error"),
     ],
 )
-def test_error_of_the_s3_library_is_reported_without_the_secret_key(
-    oss: dict[str, str], monkeypatch: pytest.MonkeyPatch, failure: Exception, shown: str
-) -> None:
+def test_error_of_the_s3_library_is_reported_without_the_secret_key(oss, monkeypatch, failure, shown):
     bucket = Bucket("lab", "", oss)
     monkeypatch.setattr(bucket._client, "get_object", Mock(side_effect=failure))
     with fails_with("destination", shown) as error:
@@ -350,9 +330,7 @@ def test_error_of_the_s3_library_is_reported_without_the_secret_key(
         ({"s3_region": "eu-central-1"}, "https://s3.eu-central-1.amazonaws.com"),
     ],
 )
-def test_aws_endpoint_is_chosen_by_region_if_none_is_given(
-    oss: dict[str, str], options: dict[str, str], url: str, monkeypatch: pytest.MonkeyPatch
-) -> None:
+def test_aws_endpoint_is_chosen_by_region_if_none_is_given(oss, options, url, monkeypatch):
     monkeypatch.setenv("AWS_DEFAULT_REGION", "cn-north-1")
     assert Bucket("lab", "", oss | {"s3_endpoint": ""} | options)._client.meta.endpoint_url == url
 
@@ -361,6 +339,6 @@ def test_aws_endpoint_is_chosen_by_region_if_none_is_given(
     ("s3.eu-west-1.amazonaws.com", "eu-west-1", "path"), ("oss-cn-beijing.aliyuncs.com", "cn-beijing", "virtual"),
     ("obs.cn-north-4.myhuaweicloud.com", "cn-north-4", "virtual"), ("tos-s3-cn-beijing.volces.com", "cn-beijing", "virtual"),
 ])  # fmt: skip
-def test_endpoint_of_a_known_provider_decides_region_and_addressing_style(host: str, region: str, style: str) -> None:
+def test_endpoint_of_a_known_provider_decides_region_and_addressing_style(host, region, style):
     store = bucket.parse_endpoint_options("backups", {"s3_endpoint": f"https://{host}"})
     assert (store.region, store.style) == (region, style)

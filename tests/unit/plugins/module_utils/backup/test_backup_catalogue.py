@@ -2,18 +2,17 @@
 # Copyright (c) 2026, kaiwudb.kubernetes contributors
 """Statements that create tables and views, read from the database."""
 
-from __future__ import annotations
-
 from dataclasses import asdict, replace
 
 import pytest
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup import catalogue
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup.catalogue import Catalogue
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup.items import Column
-from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.backup.factories import TABLE
+
+from .factories import TABLE
 
 
-def test_misprinted_column_defaults_are_corrected_in_the_create_statement_read_from_the_database() -> None:
+def test_misprinted_column_defaults_are_corrected_in_the_create_statement_read_from_the_database():
     """KWDB 3.2.1 prints them with lost capitals, a wrong letter for an umlaut, and unbalanced quotes."""
     printed = r"""CREATE TABLE d (
     id INT8 NOT NULL,
@@ -39,7 +38,7 @@ def test_misprinted_column_defaults_are_corrected_in_the_create_statement_read_f
     ]
 
 
-def test_materialized_view_is_created_without_its_hidden_columns() -> None:
+def test_materialized_view_is_created_without_its_hidden_columns():
     columns = (Column("id", "INT8"), Column("a, b) AS ", "INT8"), Column("rowid", "INT8", hidden=True))
     row = {
         "create_nofks": 'CREATE MATERIALIZED VIEW small (id, "a, b) AS ", rowid) AS SELECT id, (b) AS b FROM d.public.t'
@@ -50,7 +49,7 @@ def test_materialized_view_is_created_without_its_hidden_columns() -> None:
     )
 
 
-def test_catalogue_of_an_earlier_release_lists_functions_and_triggers_as_left_out() -> None:
+def test_catalogue_of_an_earlier_release_lists_functions_and_triggers_as_left_out():
     data = asdict(Catalogue(left_out={"meters": "time series"}))
     del data["programs"]
     found = catalogue.parse_catalogue(data)
@@ -61,8 +60,6 @@ def test_catalogue_of_an_earlier_release_lists_functions_and_triggers_as_left_ou
 @pytest.mark.parametrize(
     ("clause", "left_out"), [("", ["tag indexes, hash points and partitions of time series"]), (" WITH HASH(30)", [])]
 )
-def test_catalogue_of_an_earlier_release_lists_tag_indexes_and_partitions_as_left_out(
-    clause: str, left_out: list[str]
-) -> None:
+def test_catalogue_of_an_earlier_release_lists_tag_indexes_and_partitions_as_left_out(clause, left_out):
     meters = replace(TABLE, create=f"CREATE TABLE meters (v INT8){clause}", series=True)
     assert list(catalogue.parse_catalogue(asdict(Catalogue(items=(TABLE, meters)))).left_out) == left_out

@@ -5,22 +5,18 @@
 Tests with a database: tests/lab/backup/test_hourly.py.
 """
 
-from __future__ import annotations
-
 import random
-from collections.abc import Sequence
 from dataclasses import replace
 from zlib import crc32
 
 import pytest
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup import (
-    changed_rows,
-)
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup import changed_rows
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup.items import Column
-from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.backup.factories import TABLE
+
+from .factories import TABLE
 
 
-def test_checksums_of_row_groups_are_read_back_unchanged() -> None:
+def test_checksums_of_row_groups_are_read_back_unchanged():
     generator = random.Random(5)
     for _turn in range(50):
         numbers = sorted(
@@ -35,14 +31,14 @@ def test_checksums_of_row_groups_are_read_back_unchanged() -> None:
         changed_rows.decode_group_checksums(b"half")
 
 
-def test_only_row_groups_with_changed_checksums_are_read_again() -> None:
+def test_only_row_groups_with_changed_checksums_are_read_again():
     now = changed_rows.SliceChecksums(0, {1: 5, 2: 6, 3: 7, 9: 1})
     assert now.find_changed_groups({1: 5, 2: 0, 4: 1, 9: 1}) == [2, 3, 4]
     assert changed_rows.list_key_ranges_of_groups([2, 3, 4, 9], 4) == [(32, 79), (144, 159)]
     assert changed_rows.list_key_ranges_of_groups([-1, 0], 4) == [(-16, 15)]
 
 
-def test_groups_of_rows_that_are_compared_for_changes_span_more_bits_of_sparse_keys_but_at_most_63() -> None:
+def test_groups_of_rows_that_are_compared_for_changes_span_more_bits_of_sparse_keys_but_at_most_63():
     """KWDB 3.2.1 refuses to shift a number by more than 63 bits."""
     low, high = -(1 << 63), (1 << 63) - 1
     keys = ((1, 100, 100_000), (1, 7, 16), (1, 8, 16), (1, 100_000, 100_000), (0, 10**12, 100_000), (low, high, 3))
@@ -60,17 +56,13 @@ def test_groups_of_rows_that_are_compared_for_changes_span_more_bits_of_sparse_k
         ((), False, []),
     ],
 )
-def test_rows_are_grouped_by_an_integer_key_or_else_by_a_hash_of_the_key(
-    key: tuple[str, ...], is_series: bool, numbers: list[int]
-) -> None:
+def test_rows_are_grouped_by_an_integer_key_or_else_by_a_hash_of_the_key(key, is_series, numbers):
     table = replace(TABLE, columns=(Column("number", "INT8"), Column("text", "STRING")), key=key, series=is_series)
     assert list(changed_rows.convert_keys_to_numbers(table, [["7", "-2"], ["a", "b"]])) == numbers
 
 
 @pytest.mark.parametrize(("keys", "groups", "shift_bits"), [(range(32), [0, 1], 4), ((), [0], None)])
-def test_collected_checksums_equal_those_that_the_database_returns(
-    keys: Sequence[int], groups: list[int], shift_bits: int | None
-) -> None:
+def test_collected_checksums_equal_those_that_the_database_returns(keys, groups, shift_bits):
     """A table without a usable key is one group. The database returns all 32 digits, of which the first 16 count."""
     collector = changed_rows.ChecksumCollector()
     collector.add_rows(keys, ["1" * 32, *["0" * 32] * 30, "1" * 32] if keys else ["1" * 32, "0" * 32])
@@ -79,5 +71,5 @@ def test_collected_checksums_equal_those_that_the_database_returns(
     assert collector.compute_group_checksums() == (changed_rows.parse_group_checksums(answer), shift_bits)
 
 
-def test_row_group_checksums_of_an_empty_table_are_zero() -> None:
+def test_row_group_checksums_of_an_empty_table_are_zero():
     assert changed_rows.parse_group_checksums([("0", "0", None)]) == changed_rows.SliceChecksums(0, {0: 0})

@@ -2,10 +2,7 @@
 # Copyright (c) 2026, kaiwudb.kubernetes contributors
 """CHECK constraints that are dropped while rows are loaded, and added again."""
 
-from __future__ import annotations
-
 import re
-from typing import Any
 
 import pytest
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup import check_constraints
@@ -24,10 +21,10 @@ class DatabaseWithConstraint:
         killed_at: The keyword of the statement at which the run is killed.
     """
 
-    def __init__(self, killed_at: str = "") -> None:
+    def __init__(self, killed_at=""):
         self.constraints, self.killed_at = {"positive": True}, killed_at
 
-    def run_sql(self, statement: str) -> list[dict[str, Any]]:
+    def run_sql(self, statement):
         match = re.fullmatch(
             r'ALTER TABLE "shop"."public"."prices x" (ADD|DROP|VALIDATE) CONSTRAINT (?:IF EXISTS )?(\w+).*', statement
         )
@@ -45,9 +42,9 @@ class DatabaseWithConstraint:
 
 
 @pytest.mark.parametrize("killed_at", ["ADD", "VALIDATE"])
-def test_check_constraint_is_restored_and_validated_after_a_killed_run(killed_at: str) -> None:
+def test_check_constraint_is_restored_and_validated_after_a_killed_run(killed_at):
     database = DatabaseWithConstraint(killed_at)
-    session: Any = database
+    session = database
     check_constraints.drop_check_constraints(session, TABLE)
     assert database.constraints == {}
     with pytest.raises(KeyboardInterrupt):

@@ -2,8 +2,6 @@
 # Copyright (c) 2026, kaiwudb.kubernetes contributors
 """Differences between a table and its backup, and their description for users."""
 
-from __future__ import annotations
-
 from dataclasses import replace
 
 import pytest
@@ -18,19 +16,19 @@ KINDS = Item(
 SAVED = [["1", "1.1", "1.1", "ARRAY[0.1,NULL]"], ["2", None, None, None], ["3", "NaN", "Infinity", None]]
 
 
-def test_comparison_with_a_backup_finds_no_difference_between_float4_formats_of_releases() -> None:
+def test_comparison_with_a_backup_finds_no_difference_between_float4_formats_of_releases():
     """Backups of 3.1.0 have the short form. 3.2.1 returns more digits for the same value."""
     now = [["1", "1.100000023841858", "1.1", "ARRAY[0.10000000149011612,NULL]"], *SAVED[1:]]
     assert compare_rows(KINDS, SAVED, now) == Differences() and not Differences().description
 
 
 @pytest.mark.parametrize("now", ["1.1000001", "1.100000023841859"])
-def test_changed_float8_value_is_a_difference(now: str) -> None:
+def test_changed_float8_value_is_a_difference(now):
     different = [["1", "1.1", now, "ARRAY[0.1,NULL]"], *SAVED[1:]]
     assert compare_rows(KINDS, SAVED, different).changed == 1
 
 
-def test_differences_from_a_backup_are_described_with_examples_of_rows() -> None:
+def test_differences_from_a_backup_are_described_with_examples_of_rows():
     differences = compare_rows(
         KINDS, SAVED, [["1", "1.2", "1.1", "ARRAY[0.1,NULL]"], SAVED[1], ["4", None, None, None]]
     )
@@ -39,7 +37,7 @@ def test_differences_from_a_backup_are_described_with_examples_of_rows() -> None
     assert compare_rows(KINDS, SAVED, [*SAVED, ["5", None, None, None]]).has_all_saved_rows
 
 
-def test_changed_row_of_a_time_series_counts_as_missing_and_added() -> None:
+def test_changed_row_of_a_time_series_counts_as_missing_and_added():
     """Its key is only the timestamp, which several devices share. The tags of a device do have a key."""
     series, changed = replace(KINDS, series=True), [["1", "1.2", None, None], *SAVED[1:]]
     assert compare_rows(series, SAVED, changed) == Differences(missing=1, added=1)

@@ -1,17 +1,13 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Locations of backups as users type them, and writing and listing files in a local directory."""
 
-from __future__ import annotations
-
 import io
 import os
 import stat
-from pathlib import Path
 
 import pytest
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup import destination
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup.destination import (
-    Directory,
     open_destination,
     split_off_backup_folder,
 )
@@ -32,14 +28,12 @@ ONE = "orders-1c2d3e4f/20261219T080000Z-5a2b"
         ("/backup/orders-1c2d3e4f", "/backup/orders-1c2d3e4f", None),
     ],
 )
-def test_location_is_split_into_destination_and_backup_folder(typed: str, url: str, folder: str | None) -> None:
+def test_location_is_split_into_destination_and_backup_folder(typed, url, folder):
     assert split_off_backup_folder(typed) == (url, folder)
 
 
 @pytest.mark.parametrize(("location", "prefix"), [("s3://lab", ""), (f"s3://lab/kaiwudb/a/{ONE}", "kaiwudb/a")])
-def test_s3_location_is_opened_as_bucket_and_prefix(
-    monkeypatch: pytest.MonkeyPatch, location: str, prefix: str
-) -> None:
+def test_s3_location_is_opened_as_bucket_and_prefix(monkeypatch, location, prefix):
     monkeypatch.setattr(destination, "Bucket", lambda *arguments: arguments[:2])
     assert open_destination({"location": location}) == ("lab", prefix)
 
@@ -47,22 +41,18 @@ def test_s3_location_is_opened_as_bucket_and_prefix(
 @pytest.mark.parametrize(
     "typed", ["", "s3:/lab/x", "S3://", "s3://B", "ftp://host/path", r"\\server\share", "$NOSUCH/x"]
 )
-def test_invalid_location_is_refused_and_creates_no_directory(
-    typed: str, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
-) -> None:
+def test_invalid_location_is_refused_and_creates_no_directory(typed, tmp_path, monkeypatch):
     monkeypatch.chdir(tmp_path)
     with refuses_option("location"):
         open_destination({"location": typed})
     assert not list(tmp_path.iterdir())
 
 
-def test_file_written_to_a_local_backup_location_is_closed_and_listed_only_when_it_is_complete(
-    directory: Directory
-) -> None:
+def test_file_written_to_a_local_backup_location_is_closed_and_listed_only_when_it_is_complete(directory):
     seen_while_writing = []
 
     class Content(io.BytesIO):
-        def read(self, size: int | None = -1) -> bytes:
+        def read(self, size=-1):
             seen_while_writing.append((directory.list_files(), len(os.listdir(f"{directory.url}/a"))))
             return super().read(size)
 
@@ -73,9 +63,7 @@ def test_file_written_to_a_local_backup_location_is_closed_and_listed_only_when_
     assert len(os.listdir("/proc/self/fd")) == len(open_files)
 
 
-def test_file_written_to_a_backup_location_is_private_and_is_synced_to_disk_with_its_folder(
-    directory: Directory, monkeypatch: pytest.MonkeyPatch
-) -> None:
+def test_file_written_to_a_backup_location_is_private_and_is_synced_to_disk_with_its_folder(directory, monkeypatch):
     synced = list[os.stat_result]()
     monkeypatch.setattr(os, "fsync", lambda handle: synced.append(os.fstat(handle)))
     directory.write_file("a/b", io.BytesIO(b"abc"))

@@ -4,8 +4,6 @@
 earlier releases.
 """
 
-from __future__ import annotations
-
 import io
 import json
 import re
@@ -16,11 +14,11 @@ from pathlib import Path
 
 import pytest
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup import backup_files, older_formats, retention
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup.destination import Directory
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup.parts import Part
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup.slices import Slice
 from ansible_collections.kaiwudb.kubernetes.tests.unit.failures import fails_with
-from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.backup.factories import (
+
+from .factories import (
     HOUR,
     TABLE,
     Killed,
@@ -35,7 +33,7 @@ from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.back
 )
 
 
-def test_summary_that_does_not_match_its_manifest_is_ignored(directory: Directory) -> None:
+def test_summary_that_does_not_match_its_manifest_is_ignored(directory):
     *_older, four = create_backup_chain(directory)
     killed = KilledDirectory(directory.url)
     killed.writes_left = 1
@@ -46,12 +44,12 @@ def test_summary_that_does_not_match_its_manifest_is_ignored(directory: Director
     assert backup_files.list_backups(directory).backups[0].verified == {"good": True}
 
 
-def test_manifest_of_another_program_is_not_listed_as_a_backup(directory: Directory) -> None:
+def test_manifest_of_another_program_is_not_listed_as_a_backup(directory):
     directory.write_file("orders-web/dist/manifest.json", io.BytesIO(b'{"name": "app"}'))
     assert backup_files.list_backups(directory) == ([], {})
 
 
-def test_backup_in_a_newer_format_is_refused_and_an_older_one_is_converted(directory: Directory) -> None:
+def test_backup_in_a_newer_format_is_refused_and_an_older_one_is_converted(directory):
     one = create_backup(directory, 1, build_part(None))
     path = Path(directory.url, one.folder, "manifest.json")
     data = json.loads(path.read_text())
@@ -71,10 +69,10 @@ def test_backup_in_a_newer_format_is_refused_and_an_older_one_is_converted(direc
     assert backup_files.list_backups(directory).backups == [replace(converted, verified={"good": True}).summary]
 
 
-def test_backups_of_the_same_moment_have_different_folders(directory: Directory) -> None:
+def test_backups_of_the_same_moment_have_different_folders(directory):
     """For example, two databases are saved as of the same time."""
     cluster = {"name": "orders", "id": "0a1b2c3d-1"}
-    asked: list[dict[str, object]] = [{"databases": ["shop"]}, {"databases": ["crm"]}]
+    asked = [{"databases": ["shop"]}, {"databases": ["crm"]}]
     begun_at_once = {backup_files.choose_new_folder(directory, cluster, HOUR, one) for one in asked}
     assert len(begun_at_once) == 2
     folders = set[str]()
@@ -87,7 +85,7 @@ def test_backups_of_the_same_moment_have_different_folders(directory: Directory)
     )
 
 
-def test_finished_backup_is_read_as_it_was_written_until_it_is_removed(directory: Directory) -> None:
+def test_finished_backup_is_read_as_it_was_written_until_it_is_removed(directory):
     backup = build_backup(build_table(), parts_of={54: (Part("data/54/000001.csv.gz", 2, 3, 4, "ab", ("9",)),)})
     backup_files.mark_as_begun(directory, backup)
     assert backup_files.finish_backup(directory, backup, backup.parts) == read_all_backups(directory, "orders")[0]
@@ -98,13 +96,13 @@ def test_finished_backup_is_read_as_it_was_written_until_it_is_removed(directory
     assert directory.list_files() == []
 
 
-def test_summary_of_a_backup_counts_tables_rows_and_own_and_reused_bytes(directory: Directory) -> None:
+def test_summary_of_a_backup_counts_tables_rows_and_own_and_reused_bytes(directory):
     one, two, three, _four = create_backup_chain(directory)
     assert [(each.size, each.added) for each in (one.summary, two.summary, three.summary)] == [(2, 2), (2, 1), (2, 0)]
     assert (three.summary.tables, three.summary.rows, three.summary.lies_with) == (1, 10, [one.name, two.name])
 
 
-def test_backup_folder_marked_as_abandoned_is_listed_as_not_continuable(directory: Directory) -> None:
+def test_backup_folder_marked_as_abandoned_is_listed_as_not_continuable(directory):
     backup = build_unfinished_backup(directory, time.time() / HOUR, build_table("订单"))
     backup_files.mark_as_begun(directory, backup)
     assert "订单" in Path(directory.url, backup.folder, "begun.json").read_text(encoding="utf-8")
@@ -113,13 +111,13 @@ def test_backup_folder_marked_as_abandoned_is_listed_as_not_continuable(director
     assert backup_files.list_backups(directory).backups == [replace(backup.summary, window=0)]
 
 
-def test_manifest_without_the_cluster_id_is_damaged(directory: Directory) -> None:
+def test_manifest_without_the_cluster_id_is_damaged(directory):
     backup = create_backup(directory, 1, cluster={"name": "orders"})
     with fails_with("damaged", "manifest.json", resumable=False):
         backup_files.read_backup(directory, backup.folder)
 
 
-def test_damaged_file_of_an_older_backup_is_named_with_that_backup(directory: Directory) -> None:
+def test_damaged_file_of_an_older_backup_is_named_with_that_backup(directory):
     one, two, *_newer = create_backup_chain(directory)
     reused, own = (backup_files.describe_damaged_files(directory, two, part) for part in two.parts[54])
     assert f"000001.csv.gz of backup {one.name} has" in reused and "000002.csv.gz has" in own
@@ -129,8 +127,8 @@ def test_damaged_file_of_an_older_backup_is_named_with_that_backup(directory: Di
     ("is_series", "checksum", "is_used"), [(False, "", True), (True, "1", True), (True, "", False)]
 )
 def test_metadata_file_of_an_interrupted_backup_is_read_unless_it_has_time_series_in_an_old_format(
-    directory: Directory, is_series: bool, checksum: str, is_used: bool
-) -> None:
+    directory, is_series, checksum, is_used
+):
     backup, part = build_unfinished_backup(directory, 1, TABLE), replace(build_part(None), mark=checksum)
     slice = Slice(replace(TABLE, series=is_series), after=("5",))
     backup_files.write_part_metadata(directory, backup, slice, part, {})
@@ -141,9 +139,7 @@ def test_metadata_file_of_an_interrupted_backup_is_read_unless_it_has_time_serie
 
 
 @pytest.mark.parametrize(("format_number", "reusable"), [(2, ["54"]), (3, ["80", "54"])])
-def test_conversion_of_an_earlier_backup_format_drops_the_reusable_files_of_time_series(
-    format_number: int, reusable: list[str]
-) -> None:
+def test_conversion_of_an_earlier_backup_format_drops_the_reusable_files_of_time_series(format_number, reusable):
     items = [{"id": 80, "series": True}, {"id": 54}]
     data = {"format": format_number, "catalogue": {"items": items}, "before": {"80": [], "54": []}}
     assert list(older_formats.convert_to_current_format(data)["before"]) == reusable

@@ -5,16 +5,12 @@
 tests/lab/backup/test_programs.py checks that the database accepts the statements.
 """
 
-from __future__ import annotations
-
 import json
 from dataclasses import asdict
-from typing import Any
 
 import pytest
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup import functions_and_triggers
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup.functions_and_triggers import StoredProgram
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup.items import Item, Rows
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup.items import Item
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._sql.errors import SqlError
 
 AUDIT_COLUMNS = ("audit_name", "target_type", "target_id", "operations", "operators", "enable")
@@ -27,7 +23,7 @@ FUNCTION = {
 STREAM = {"name": "cpu", "target": 7, "query": "SELECT 1 FROM raw.public.cpu, loads"}
 TRIGGER = "CREATE TRIGGER first BEFORE INSERT ON shop.public.orders FOR EACH ROW {}\nBEGIN\nDELETE FROM seen;\nEND;"
 ORDERS = Item("shop", "public", "orders", "table", 7, "CREATE TABLE orders (id INT8)")
-ANSWERS: dict[str, Rows] = {
+ANSWERS = {
     "information_schema.tables": [{"table_name": "kwdb_procedures"}],
     "system.user_defined_routine": [{"name": "shout", "about": json.dumps(FUNCTION)}],
     "system.comments": [{"object_id": 9, "comment": "pays"}],
@@ -68,18 +64,18 @@ ANSWERS: dict[str, Rows] = {
 }
 
 
-def read_programs(answers: dict[str, Rows]) -> tuple[dict[str, StoredProgram], list[str]]:
+def read_programs(answers):
     """Return the programs by name, and the names of those that are left out. C(answers) are by system table."""
 
-    def run_query(statement: str) -> Rows:
+    def run_query(statement):
         return next((rows for table, rows in answers.items() if table in statement), [])
 
-    left_out: dict[str, str] = {}
+    left_out = {}
     programs = functions_and_triggers.read_stored_programs(run_query, ["shop"], [ORDERS], left_out)
     return {program.display_name: program for program in programs}, list(left_out)
 
 
-def test_create_statements_of_functions_procedures_triggers_and_streams_are_built_from_system_tables() -> None:
+def test_create_statements_of_functions_procedures_triggers_and_streams_are_built_from_system_tables():
     programs, left_out = read_programs(ANSWERS)
     assert {name: (program.create, *program.then) for name, program in programs.items()} == {
         "function shout": (
@@ -105,7 +101,7 @@ def test_create_statements_of_functions_procedures_triggers_and_streams_are_buil
     assert functions_and_triggers.parse_stored_programs(map(asdict, programs.values())) == tuple(programs.values())
 
 
-def test_backup_of_a_running_stream_creates_it_stopped_and_starts_it_afterwards() -> None:
+def test_backup_of_a_running_stream_creates_it_stopped_and_starts_it_afterwards():
     """KWDB 3.2.1 refuses the option process_history if the target table has rows, and a restored table has rows."""
     running = STREAM | {"options": '{"enable":"on","process_history":"on","sync_time":"1m"}'}
     stream = read_programs(ANSWERS | {"kwdb_internal.kwdb_streams": [running]})[0]["stream shop.cpu"]
@@ -116,8 +112,8 @@ def test_backup_of_a_running_stream_creates_it_stopped_and_starts_it_afterwards(
 
 
 @pytest.mark.parametrize("view", ["kwdb_functions", "kwdb_procedures"])
-def test_function_of_an_old_database_release_or_with_an_unknown_type_is_listed_as_left_out(view: str) -> None:
-    answers: dict[str, Rows] = {
+def test_function_of_an_old_database_release_or_with_an_unknown_type_is_listed_as_left_out(view):
+    answers = {
         "information_schema.tables": [{"table_name": view}],
         "kwdb_internal.kwdb_functions": [{"function_name": "shout"}],
         "system.user_defined_routine": [{"name": "shout", "about": json.dumps(FUNCTION | {"returnType": [12]})}],
@@ -125,10 +121,10 @@ def test_function_of_an_old_database_release_or_with_an_unknown_type_is_listed_a
     assert read_programs(answers) == ({}, ["function shout"])
 
 
-def test_pipes_are_listed_even_if_the_database_does_not_know_publications() -> None:
+def test_pipes_are_listed_even_if_the_database_does_not_know_publications():
     """Only commercial releases know these statements."""
 
-    def run_query(statement: str) -> list[dict[str, Any]]:
+    def run_query(statement):
         if statement == "SHOW PIPES":
             return [{"name": "ts_table_a_pipe_a"}]
         raise SqlError("syntax", 'at or near "publications": syntax error')

@@ -2,18 +2,16 @@
 # Copyright (c) 2026, kaiwudb.kubernetes contributors
 """Inserting the rows of a backup into a database that refuses some of them."""
 
-from __future__ import annotations
-
 import re
 from dataclasses import replace
-from typing import Any
 
 import pytest
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup import loading, table_csv
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup.restore_plan import RestoredItem
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._common.errors import TaskError
 from ansible_collections.kaiwudb.kubernetes.tests.unit.failures import fails_with
-from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.backup.factories import TABLE
+
+from .factories import TABLE
 
 CHECK = "CREATE TABLE orders (\n\tid INT8,\n\tCONSTRAINT small CHECK (id < 5)\n)"
 ORDERS = RestoredItem(replace(TABLE, create=CHECK), "shop", "orders", "orders 2026")
@@ -22,11 +20,11 @@ ORDERS = RestoredItem(replace(TABLE, create=CHECK), "shop", "orders", "orders 20
 class StrictDatabase:
     """A table that refuses rows with the keys in C(refusals), each for a reason."""
 
-    def __init__(self, refusals: dict[int, str]) -> None:
+    def __init__(self, refusals):
         self.refusals, self.keys, self.statement_count = refusals, list[int](), 0
         self.has_check = True
 
-    def run_sql(self, statement: str) -> None:
+    def run_sql(self, statement):
         self.statement_count += 1
         self.has_check &= "DROP CONSTRAINT" not in statement
         keys = [int(key) for key in re.findall(r"\('(\d+)'\)", statement)]
@@ -37,23 +35,23 @@ class StrictDatabase:
                 raise TaskError("duplicate key", "constraint")
         self.keys += set(keys).difference(self.keys)
 
-    def insert(self, row_count: int) -> list[str]:
+    def insert(self, row_count):
         """Insert rows with the keys from 0 on, and return the errors of refused rows."""
-        unused: Any = None
-        session: Any = self
+        unused = None
+        session = self
         loader = loading.TableLoader(unused, unused, unused, [], 1, print)
         for statement, rows in table_csv.build_insert_statements(TABLE, "t", ([str(key)] for key in range(row_count))):
             loader._insert_rows_skipping_refused(session, ORDERS, statement, rows)
         return loader.refused.get(TABLE.id, [])
 
 
-def test_refused_rows_do_not_prevent_the_restore_of_other_rows() -> None:
+def test_refused_rows_do_not_prevent_the_restore_of_other_rows():
     database = StrictDatabase({3: "value", 25: "value"})
     assert database.insert(40) == ["refused 3", "refused 25"]
     assert sorted(database.keys) == sorted(set(range(40)) - {3, 25}) and database.has_check
 
 
-def test_rows_are_not_tried_one_by_one_after_many_were_refused(monkeypatch: pytest.MonkeyPatch) -> None:
+def test_rows_are_not_tried_one_by_one_after_many_were_refused(monkeypatch):
     monkeypatch.setattr(loading, "_MOST_REFUSED_ROWS", 1)
     database = StrictDatabase(dict.fromkeys(range(500), "value"))
     assert len(database.insert(510)) == 9, "the first row, and the other half of each of 8 divisions"
@@ -61,14 +59,12 @@ def test_rows_are_not_tried_one_by_one_after_many_were_refused(monkeypatch: pyte
 
 
 @pytest.mark.parametrize(("refusals", "has_check"), [({}, True), ({7: "constraint"}, False)])
-def test_existing_rows_are_skipped_and_check_constraints_are_dropped_only_if_a_row_violates_them(
-    refusals: dict[int, str], has_check: bool
-) -> None:
+def test_existing_rows_are_skipped_and_check_constraints_are_dropped_only_if_a_row_violates_them(refusals, has_check):
     database = StrictDatabase(refusals)
     assert database.insert(3) == database.insert(10) == []
     assert sorted(database.keys) == list(range(10)) and database.has_check == has_check
 
 
-def test_failure_that_is_no_refusal_of_a_row_ends_the_restore() -> None:
+def test_failure_that_is_no_refusal_of_a_row_ends_the_restore():
     with fails_with("connection"):
         StrictDatabase({1: "connection"}).insert(3)

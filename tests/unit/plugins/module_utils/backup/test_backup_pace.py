@@ -2,15 +2,12 @@
 # Copyright (c) 2026, kaiwudb.kubernetes contributors
 """Progress messages of backups and restores."""
 
-from __future__ import annotations
-
 from types import SimpleNamespace
 
-import pytest
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup import pace
 
 
-def test_progress_is_reported_every_ten_seconds_with_the_time_left(monkeypatch: pytest.MonkeyPatch) -> None:
+def test_progress_is_reported_every_ten_seconds_with_the_time_left(monkeypatch):
     seconds, lines = iter([100, 109, 110, 119, 120, 130, 140]), list[str]()
     monkeypatch.setattr(pace, "time", SimpleNamespace(monotonic=lambda: next(seconds)))
     progress = pace.Progress(lines.append, 3, "row", "loaded")

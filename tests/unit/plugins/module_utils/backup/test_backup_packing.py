@@ -2,40 +2,34 @@
 # Copyright (c) 2026, kaiwudb.kubernetes contributors
 """The archives from which backup pods get their program and its libraries: content, size and hash."""
 
-from __future__ import annotations
-
 import io
 import subprocess
 import sys
 import tarfile
-from pathlib import Path
 
-import pytest
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup import packing
 from ansible_collections.kaiwudb.kubernetes.tests.unit.failures import fails_with
 
 
-def test_archive_has_the_libraries_as_files_that_any_user_can_read(monkeypatch: pytest.MonkeyPatch) -> None:
+def test_archive_has_the_libraries_as_files_that_any_user_can_read(monkeypatch):
     monkeypatch.setattr(packing, "_LIBRARIES", {"s3": ("keyword", "json")})
     with tarfile.open(fileobj=io.BytesIO(packing.build_archive("s3"))) as archive:
         assert {"keyword.py", "json/decoder.py"} <= set(archive.getnames())
         assert {entry.mode for entry in archive} == {0o644}
 
 
-def test_archive_for_backup_pods_is_refused_with_the_package_to_install_if_a_library_is_missing(
-    monkeypatch: pytest.MonkeyPatch
-) -> None:
+def test_archive_for_backup_pods_is_refused_with_the_package_to_install_if_a_library_is_missing(monkeypatch):
     monkeypatch.setattr(packing, "find_spec", lambda _library: None)
     with fails_with("library_missing", "pip install 'boto3'", resumable=False):
         packing.build_archive("s3")
 
 
-def test_program_has_all_packages_except_the_one_that_needs_ansible() -> None:
+def test_program_has_all_packages_except_the_one_that_needs_ansible():
     packages = {name.split("/")[1] for name, _path in packing._list_module_utils_to_pack()}
     assert "_backup" in packages and "_modules" not in packages
 
 
-def test_hash_of_the_program_changes_with_its_code(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+def test_hash_of_the_program_changes_with_its_code(tmp_path, monkeypatch):
     file, hashes = tmp_path / "a.py", set[str]()
     monkeypatch.setattr(packing, "_list_module_utils_to_pack", lambda: [("a.py", file)])
     for code in ("old", "new", "new"):
@@ -44,7 +38,7 @@ def test_hash_of_the_program_changes_with_its_code(tmp_path: Path, monkeypatch: 
     assert list(map(len, hashes)) == [16, 16]
 
 
-def test_backup_program_fits_into_a_configmap_and_needs_no_installed_library(tmp_path: Path) -> None:
+def test_backup_program_fits_into_a_configmap_and_needs_no_installed_library(tmp_path):
     """A Kubernetes object holds at most 1 MiB."""
     packed = packing.build_archive("program")
     assert len(packed) < 700_000 and len(packing.hash_collection_code()) == 16

@@ -2,34 +2,28 @@
 # Copyright (c) 2026, kaiwudb.kubernetes contributors
 """The period in which a table can be read, and its description for users."""
 
-from __future__ import annotations
-
 import re
 from datetime import datetime, timezone
-from typing import Any
 
 import pytest
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup.as_of import (
-    parse_past_moment,
-)
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup.as_of import parse_past_moment
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup.readable_period import (
     add_readable_period_to_error,
     find_readable_period,
 )
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._common.errors import TaskError
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._sql.errors import SqlError
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._sql.statements import Statement
 
 NOW = datetime(2026, 12, 22, 10, 0, tzinfo=timezone.utc).timestamp()
 DAY = 90000.0
 
 
 @pytest.mark.parametrize(("created", "dropped"), [(840, 60), (840, 0), (80000, 3600), (95000, 7200), (10, 3)])
-def test_latest_readable_period_of_a_table_is_found_to_the_second(created: float, dropped: float) -> None:
+def test_latest_readable_period_of_a_table_is_found_to_the_second(created, dropped):
     """The numbers are seconds before now. Long before, there was another table with the same name."""
     ages = list[float]()
 
-    def is_readable(moment: float) -> bool:
+    def is_readable(moment):
         ages.append(NOW - moment)
         return dropped <= ages[-1] <= created or ages[-1] > 2.1 * created
 
@@ -42,10 +36,10 @@ def test_latest_readable_period_of_a_table_is_found_to_the_second(created: float
 class Cluster:
     """A cluster that is fourteen minutes old. Its table shop.items was dropped a minute ago."""
 
-    def run_with_retries(self, work: Any) -> Any:
+    def run_with_retries(self, work):
         return work(self)
 
-    def run(self, statement: Statement, _arguments: None) -> None:
+    def run(self, statement, _arguments):
         query = re.search(r'FROM "(\w+)"\."(\w+)" AS OF SYSTEM TIME \'(?:(\d+)\.0|-(\d+)s)\'', statement.text)
         assert query
         ago = int(query[4]) if query[4] else NOW - int(query[3]) / 1e9
@@ -53,12 +47,12 @@ class Cluster:
             raise SqlError("sql", "batch timestamp must be after replica GC threshold")
 
 
-def add_period_to_error(error: TaskError, moment: str, typed: str, *tables: str) -> TaskError:
-    cluster: Any = Cluster()
+def add_period_to_error(error, moment, typed, *tables):
+    cluster = Cluster()
     return add_readable_period_to_error(error, cluster, tables, moment, typed, NOW, DAY)
 
 
-def parse_utc(text: str) -> float:
+def parse_utc(text):
     return datetime.fromisoformat(text.replace("Z", "+00:00")).timestamp()
 
 
@@ -70,7 +64,7 @@ def parse_utc(text: str) -> float:
         ("2026-12-22 08:00", "2026-12-22T09:59:00Z"),
     ],
 )
-def test_last_readable_moment_is_offered_in_the_time_zone_that_was_typed(typed: str, last: str) -> None:
+def test_last_readable_moment_is_offered_in_the_time_zone_that_was_typed(typed, last):
     error = add_period_to_error(TaskError("GC threshold", "too_old"), "-7200s", typed, "shop.items")
     offered = error.facts["last"]
     assert abs(parse_utc(offered) - parse_utc(last)) <= 1 and offered[19:] == last[19:]
@@ -78,7 +72,7 @@ def test_last_readable_moment_is_offered_in_the_time_zone_that_was_typed(typed: 
     assert parse_past_moment("as_of", offered, NOW)
 
 
-def test_table_without_any_readable_period_is_reported_as_not_found() -> None:
+def test_table_without_any_readable_period_is_reported_as_not_found():
     error = add_period_to_error(TaskError("x", "not_found"), "-7200s", "-2h", "shop.nosuch")
     assert (error.reason, error.facts) == ("not_found", {"resumable": False})
     assert "shop.nosuch" in error.msg and "25 h" in error.msg
@@ -86,7 +80,7 @@ def test_table_without_any_readable_period_is_reported_as_not_found() -> None:
     assert add_period_to_error(other, "-7200s", "-2h", "shop.items") is other
 
 
-def test_as_of_before_the_cluster_existed_is_refused_with_the_first_possible_time() -> None:
+def test_as_of_before_the_cluster_existed_is_refused_with_the_first_possible_time():
     """The database itself only says that "" is not a table."""
     refused = TaskError('show-audits: "" is not a table', "sql")
     error = add_period_to_error(refused, "-3600s", "-1h")
@@ -94,7 +88,7 @@ def test_as_of_before_the_cluster_existed_is_refused_with_the_first_possible_tim
     assert add_period_to_error(refused, "-120s", "-2m") is refused
 
 
-def test_error_for_several_tables_names_the_one_that_is_unreadable() -> None:
+def test_error_for_several_tables_names_the_one_that_is_unreadable():
     assert (
         "shop.items"
         in add_period_to_error(TaskError("x", "not_found"), "-30s", "-30s", "shop.orders", "shop.items").msg

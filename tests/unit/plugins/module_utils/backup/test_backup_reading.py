@@ -10,10 +10,8 @@ import random
 import re
 import zlib
 from collections import Counter
-from collections.abc import Iterator
 from dataclasses import replace
 from pathlib import Path
-from typing import Any
 
 import pytest
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup import (
@@ -24,8 +22,7 @@ from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup import 
     slices,
     table_csv,
 )
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup.destination import Directory
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup.items import Column, Item
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup.items import Column
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup.parts import Part
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup.reconnecting_session import (
     RetryingSession,
@@ -33,11 +30,8 @@ from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup.reconne
 )
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._common.parallel import TaskQueue
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._sql.errors import SqlError
-from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.backup.factories import (
-    TABLE,
-    FakeDatabase,
-    build_unfinished_backup,
-)
+
+from .factories import TABLE, FakeDatabase, build_unfinished_backup
 
 ORDERS = replace(TABLE, columns=(Column("id", "INT8"), Column("code", "STRING"), Column("value", "STRING")))
 
@@ -48,14 +42,14 @@ class Shop(FakeDatabase):
     backup: backup_files.Backup  # the last one
     older: list[Part]  # the parts that it may reuse
 
-    def __init__(self, directory: Directory) -> None:
+    def __init__(self, directory):
         super().__init__()
         self.directory, self.hour = directory, 0
-        self.table: Item = ORDERS
+        self.table = ORDERS
         self.values = dict.fromkeys(range(16), "new")  # by id
-        self.parts: list[Part] = []  # of the last backup
+        self.parts = []  # of the last backup
 
-    def answer(self, sql: str) -> list[Any]:
+    def answer(self, sql):
         if sql.startswith("EXPLAIN"):
             plan = {"nodeNames": ["1"], "processors": [{"nodeIdx": 0, "core": {"title": "TableReader/0"}}]}
             return [{"json": json.dumps(plan)}]
@@ -79,10 +73,10 @@ class Shop(FakeDatabase):
         ranges = [range(int(low), int(high) + 1) for low, high in re.findall(r'>= (\d+) AND "id" <= (\d+)', sql)]
         return [row for row in rows if not ranges or any(int(row[0]) in keys for keys in ranges)]
 
-    def list_rows(self) -> list[tuple[str, str, str]]:
+    def list_rows(self):
         return [(str(key), f"c{key}", value) for key, value in sorted(self.values.items())]
 
-    def back_up(self, is_continued: bool = False) -> reading.SliceReader:
+    def back_up(self, is_continued=False):
         """Make the next backup, or repeat the last one, and check that it has exactly the current rows."""
         if not is_continued:
             self.hour += 1
@@ -102,17 +96,17 @@ class Shop(FakeDatabase):
         return reader
 
     @property
-    def has_compared_checksums(self) -> bool:
+    def has_compared_checksums(self):
         return any("xor_agg" in sql for sql in self.statements)
 
 
 @pytest.fixture
-def shop(directory: Directory, monkeypatch: pytest.MonkeyPatch) -> Shop:
+def shop(directory, monkeypatch):
     monkeypatch.setattr(changed_rows, "ROWS_PER_GROUP", 1)
     return Shop(directory)
 
 
-def test_first_backup_saves_all_rows_as_csv_with_their_checksum(shop: Shop) -> None:
+def test_first_backup_saves_all_rows_as_csv_with_their_checksum(shop):
     shop.values = {1: "a", 2: "b"}
     reader = shop.back_up()
     [part], lines = shop.parts, [b'1,"c1","a"', b'2,"c2","b"']
@@ -123,14 +117,14 @@ def test_first_backup_saves_all_rows_as_csv_with_their_checksum(shop: Shop) -> N
     assert (reader.rows, reader.size) == (2, 22)
 
 
-def test_saved_rows_can_be_read_after_a_column_was_renamed(shop: Shop) -> None:
+def test_saved_rows_can_be_read_after_a_column_was_renamed(shop):
     shop.back_up()
     renamed = replace(ORDERS, columns=(*ORDERS.columns[:2], Column("state", "STRING")))
     assert next(saved_rows.read_rows_of_part(shop.directory, shop.backup, renamed, shop.parts[0])) == ["0", "c0", "new"]
 
 
 @pytest.mark.parametrize("key", [("id",), ("code",), ("id", "code")])
-def test_incremental_backup_reads_only_changed_rows_and_has_all_current_ones(shop: Shop, key: tuple[str, ...]) -> None:
+def test_incremental_backup_reads_only_changed_rows_and_has_all_current_ones(shop, key):
     shop.table, shop.values, generator = replace(ORDERS, key=key), dict.fromkeys(range(200), "new"), random.Random(7)
     shop.back_up()
     for hour in range(4):
@@ -145,18 +139,14 @@ def test_incremental_backup_reads_only_changed_rows_and_has_all_current_ones(sho
 
 
 @pytest.mark.parametrize(("changed", "read"), [(4, 4), (5, 16)])
-def test_backup_reads_all_rows_of_a_slice_if_more_than_a_quarter_has_changed(
-    shop: Shop, changed: int, read: int
-) -> None:
+def test_backup_reads_all_rows_of_a_slice_if_more_than_a_quarter_has_changed(shop, changed, read):
     shop.back_up()
     shop.values |= dict.fromkeys(range(changed), "changed")
     assert shop.back_up().rows == read
 
 
 @pytest.mark.parametrize("key", [("id",), ()])
-def test_slice_with_many_changes_is_read_without_comparing_until_it_stays_the_same(
-    shop: Shop, key: tuple[str, ...]
-) -> None:
+def test_slice_with_many_changes_is_read_without_comparing_until_it_stays_the_same(shop, key):
     shop.table = replace(ORDERS, key=key)
     shop.back_up()
     shop.values = dict.fromkeys(shop.values, "changed")
@@ -164,15 +154,13 @@ def test_slice_with_many_changes_is_read_without_comparing_until_it_stays_the_sa
     assert work == [(16, True, False), (16, False, True), (0, True, True)]
 
 
-def test_slice_whose_row_groups_have_another_size_is_still_compared_next_time(shop: Shop) -> None:
+def test_slice_whose_row_groups_have_another_size_is_still_compared_next_time(shop):
     shop.back_up()
     shop.values = dict.fromkeys(range(0, 64, 4), "changed")
     assert [shop.back_up().rows for _hour in range(2)] == [16, 0]
 
 
-def test_slice_is_read_completely_after_too_many_files_with_changes(
-    shop: Shop, monkeypatch: pytest.MonkeyPatch
-) -> None:
+def test_slice_is_read_completely_after_too_many_files_with_changes(shop, monkeypatch):
     monkeypatch.setattr(reading, "_MOST_CHANGE_FILES", 2)  # the limit of this slice is one more
     rows_read = []
     for hour in range(5):
@@ -182,7 +170,7 @@ def test_slice_is_read_completely_after_too_many_files_with_changes(
 
 
 @pytest.mark.parametrize("content", [None, b"damaged"])
-def test_slice_is_read_completely_if_its_checksum_file_is_unusable(shop: Shop, content: bytes | None) -> None:
+def test_slice_is_read_completely_if_its_checksum_file_is_unusable(shop, content):
     shop.back_up()
     [file] = Path(shop.directory.url).rglob("*.marks")
     file.unlink()
@@ -202,8 +190,8 @@ def test_slice_is_read_completely_if_its_checksum_file_is_unusable(shop: Shop, c
     ],
 )
 def test_backup_reads_a_slice_into_several_files_if_it_has_more_than_twice_the_usual_rows(
-    shop: Shop, monkeypatch: pytest.MonkeyPatch, is_busy: bool, added: range, sizes: list[int]
-) -> None:
+    shop, monkeypatch, is_busy, added, sizes
+):
     monkeypatch.setattr(table_csv, "ROWS_PER_SLICE", 5)
     shop.values = dict.fromkeys(range(0, 120, 10), "new")
     shop.back_up()
@@ -213,9 +201,7 @@ def test_backup_reads_a_slice_into_several_files_if_it_has_more_than_twice_the_u
     assert [part.rows for part in shop.parts] == sizes
 
 
-def test_last_slice_is_divided_without_comparing_it_if_it_has_grown_too_long(
-    shop: Shop, monkeypatch: pytest.MonkeyPatch
-) -> None:
+def test_last_slice_is_divided_without_comparing_it_if_it_has_grown_too_long(shop, monkeypatch):
     monkeypatch.setattr(table_csv, "ROWS_PER_SLICE", 17)
     shop.back_up()
     shop.values |= {16: "added", 17: "added"}
@@ -223,7 +209,7 @@ def test_last_slice_is_divided_without_comparing_it_if_it_has_grown_too_long(
     assert [part.rows for part in shop.parts] == [17, 1] and not shop.has_compared_checksums
 
 
-def test_slice_whose_rows_were_all_deleted_gets_no_file(shop: Shop, monkeypatch: pytest.MonkeyPatch) -> None:
+def test_slice_whose_rows_were_all_deleted_gets_no_file(shop, monkeypatch):
     monkeypatch.setattr(table_csv, "ROWS_PER_SLICE", 6)
     shop.back_up()
     shop.values = dict.fromkeys(range(6, 12), "new")
@@ -231,26 +217,22 @@ def test_slice_whose_rows_were_all_deleted_gets_no_file(shop: Shop, monkeypatch:
     assert [(part.rows, part.last) for part in shop.parts] == [(6, ("11",)), (0, None)]
 
 
-def test_backup_reads_its_rows_over_a_second_session_to_the_node_that_stores_them(
-    shop: Shop, monkeypatch: pytest.MonkeyPatch
-) -> None:
+def test_backup_reads_its_rows_over_a_second_session_to_the_node_that_stores_them(shop, monkeypatch):
     monkeypatch.setattr(table_csv, "ROWS_PER_SLICE", 10)
     shop.back_up()
     first_words = [sql.split()[1] for sql in shop.statements if "application_name" in sql or '"value" FROM' in sql]
     assert shop.addresses == [None, "db-0"] and first_words == ["application_name"] * 2 + ['"id",'] * 2
 
 
-def test_reader_saves_the_rest_of_a_slice_over_a_session_to_the_address_that_the_slice_names(shop: Shop) -> None:
+def test_reader_saves_the_rest_of_a_slice_over_a_session_to_the_address_that_the_slice_names(shop):
     reader = reading.SliceReader(shop.directory, build_unfinished_backup(shop.directory, 1, ORDERS), TaskQueue([]), {})
     with RetryingSession(shop.open_session) as session:
         reader.save_slice(session, slices.Slice(ORDERS).build_slice_after_key(("5",), "db-2"))
     assert shop.addresses == ["db-2"]
 
 
-def test_slice_reader_does_not_count_the_rows_of_an_interrupted_query(
-    shop: Shop, monkeypatch: pytest.MonkeyPatch
-) -> None:
-    def return_one_row_and_fail() -> Iterator[tuple[str, str, str]]:
+def test_slice_reader_does_not_count_the_rows_of_an_interrupted_query(shop, monkeypatch):
+    def return_one_row_and_fail():
         yield "1", "c1", "a"
         raise SqlError("connection", "lost")
 
@@ -262,7 +244,7 @@ def test_slice_reader_does_not_count_the_rows_of_an_interrupted_query(
     assert (reader.rows, reader.size) == progress
 
 
-def test_continued_backup_does_not_read_saved_slices_again(shop: Shop, monkeypatch: pytest.MonkeyPatch) -> None:
+def test_continued_backup_does_not_read_saved_slices_again(shop, monkeypatch):
     monkeypatch.setattr(table_csv, "ROWS_PER_SLICE", 10)
     assert [shop.back_up().rows, shop.back_up(is_continued=True).rows] == [16, 0]
     shop.values[0] = "changed"

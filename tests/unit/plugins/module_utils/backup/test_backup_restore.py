@@ -2,23 +2,19 @@
 # Copyright (c) 2026, kaiwudb.kubernetes contributors
 """The last steps of a restore, if a table is missing or the database refuses a statement."""
 
-from __future__ import annotations
-
 from dataclasses import replace
 from types import SimpleNamespace
-from typing import Any
 
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup import (
-    restore,
-)
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup import restore
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup.catalogue import Catalogue
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup.items import Item
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup.restore_plan import RestoredItem, RestorePlan
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._common.errors import TaskError
-from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.backup.factories import build_backup
+
+from .factories import build_backup
 
 
-def test_restore_omits_grants_and_zones_only_of_the_missing_one_of_two_tables_with_the_same_name() -> None:
+def test_restore_omits_grants_and_zones_only_of_the_missing_one_of_two_tables_with_the_same_name():
     missing, restored = (
         RestoredItem(Item("shop", schema, "items", "table", 5, ""), "shop", "items", "") for schema in ("crm", "public")
     )
@@ -34,11 +30,11 @@ def test_restore_omits_grants_and_zones_only_of_the_missing_one_of_two_tables_wi
     assert (remaining.grants, remaining.zones) == (grants[:1], [])
 
 
-def test_refused_index_is_listed_as_left_out_and_the_restore_continues() -> None:
+def test_refused_index_is_listed_as_left_out_and_the_restore_continues():
     """The rows are already restored. An index that an interrupted run has created is no error."""
     done = list[str]()
 
-    def run_in_database(_database: str, _schemas: tuple[str, ...], *statements: str) -> None:
+    def run_in_database(_database, _schemas, *statements):
         for statement in statements:
             if "by_text" in statement:
                 raise TaskError("tag place has type varchar", "unsupported")
@@ -48,7 +44,7 @@ def test_refused_index_is_listed_as_left_out_and_the_restore_continues() -> None
 
     create = "CREATE TABLE meters (v INT8);\nCREATE INDEX {} ON meters (kw);\nCREATE INDEX by_text ON meters (place);\nCOMMENT ON TABLE meters IS 'x'"
     item = Item("plant", "public", "meters", "table", 54, create.format("by_kw"), series=True)
-    session: Any = SimpleNamespace(run_in_database=run_in_database)
+    session = SimpleNamespace(run_in_database=run_in_database)
     for _run in range(2):
         left_out = restore._add_indexes_partitions_and_comments(session, RestoredItem(item, "copy", "old", "old 2026"))
         assert left_out == {'copy.old: CREATE INDEX by_text ON "old" (place)': "tag place has type varchar"}

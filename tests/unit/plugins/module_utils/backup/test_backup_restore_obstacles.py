@@ -2,12 +2,9 @@
 # Copyright (c) 2026, kaiwudb.kubernetes contributors
 """Existing databases and tables that prevent a restore, and those that an interrupted restore has left."""
 
-from __future__ import annotations
-
 from contextlib import nullcontext
 from dataclasses import replace
 from types import SimpleNamespace
-from typing import Any
 
 import pytest
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup import restore_obstacles
@@ -18,7 +15,8 @@ from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup.restore
     plan_restore,
 )
 from ansible_collections.kaiwudb.kubernetes.tests.unit.failures import fails_with
-from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.backup.factories import TABLE, build_backup
+
+from .factories import TABLE, build_backup
 
 NAME, OTHER_NAME = "20261219T080000Z-5a2b", "20261218T080000Z-0001"
 ITEMS, VIEW = replace(TABLE, name="items", id=55), replace(TABLE, name="recent", id=56, kind="view")
@@ -26,13 +24,13 @@ BACKUP = replace(build_backup(TABLE, ITEMS, VIEW, parts_of={54: (), 55: ()}), fo
 LOADING, RENAMING = (prefix + BACKUP.folder for prefix in (LOADING_COMMENT, RENAMING_COMMENT))
 
 
-def check_database_copy(comment: str | None, existing: list[str], tables: dict[str, str] | None = None) -> Leftovers:
+def check_database_copy(comment, existing, tables=None):
     """Check a restore of the whole database shop, or of some tables, into a database C(copy) with these tables."""
     answers = {
         "SHOW": [{"database_name": "copy", "comment": comment}],
         "SELECT": [{"table_schema": "public", "table_name": name} for name in existing],
     }
-    session: Any = SimpleNamespace(run_sql=lambda statement: answers[statement.split()[0]])
+    session = SimpleNamespace(run_sql=lambda statement: answers[statement.split()[0]])
     return restore_obstacles.check_target_and_find_leftovers(
         session, plan_restore(BACKUP, {"shop": "copy"}, tables, ())
     )
@@ -47,8 +45,8 @@ def check_database_copy(comment: str | None, existing: list[str], tables: dict[s
     ],
 )
 def test_restore_continues_in_a_database_that_is_empty_or_from_its_interrupted_run(
-    comment: str | None, existing: list[str], partly_loaded: set[int], completed: set[int]
-) -> None:
+    comment, existing, partly_loaded, completed
+):
     assert check_database_copy(comment, existing) == Leftovers(frozenset(partly_loaded), frozenset(completed))
 
 
@@ -61,14 +59,12 @@ def test_restore_continues_in_a_database_that_is_empty_or_from_its_interrupted_r
         (RENAMING, ["orders", f"orders {NAME}"], "copy.orders"),
     ],
 )
-def test_restore_is_refused_in_a_database_with_tables_that_it_has_not_created(
-    comment: str | None, existing: list[str], named: str
-) -> None:
+def test_restore_is_refused_in_a_database_with_tables_that_it_has_not_created(comment, existing, named):
     with fails_with("exists", named, resumable=False):
         check_database_copy(comment, existing)
 
 
-def test_restore_of_single_tables_continues_and_lists_temporary_tables_of_other_backups() -> None:
+def test_restore_of_single_tables_continues_and_lists_temporary_tables_of_other_backups():
     existing = ["orders", f"items {NAME}", f"items {OTHER_NAME}", f"people {OTHER_NAME}"]
     leftovers = check_database_copy(None, existing, {"shop.orders": "copy.orders", "shop.items": "copy.items"})
     assert leftovers == Leftovers(frozenset({55}), frozenset({54}), (f'"copy"."public"."items {OTHER_NAME}"',))
@@ -83,18 +79,14 @@ def test_restore_of_single_tables_continues_and_lists_temporary_tables_of_other_
         ({"shop.orders": "nosuch.orders"}, "not_found", "nosuch"),
     ],
 )
-def test_single_table_is_refused_if_its_name_is_taken_or_its_database_is_missing(
-    tables: dict[str, str], reason: str, named: str
-) -> None:
+def test_single_table_is_refused_if_its_name_is_taken_or_its_database_is_missing(tables, reason, named):
     with fails_with(reason, named, resumable=False):
         check_database_copy(None, ["orders"], tables)
     assert check_database_copy(None, ["orders"], {"shop.orders": "copy.old.before"}) == Leftovers()
 
 
 @pytest.mark.parametrize(("are_same", "completed"), [([True, True], {54}), ([True, False], None)])
-def test_existing_single_table_counts_as_restored_only_with_all_rows_of_the_backup(
-    monkeypatch: pytest.MonkeyPatch, are_same: list[bool], completed: set[int] | None
-) -> None:
+def test_existing_single_table_counts_as_restored_only_with_all_rows_of_the_backup(monkeypatch, are_same, completed):
     monkeypatch.setattr(restore_obstacles, "list_table_parts", lambda _backup, _tables: are_same)
     monkeypatch.setattr(restore_obstacles, "has_same_rows_as_backup", lambda _session, is_same: is_same)
     tables = {"shop.orders": "copy.orders", "shop.items": "copy.items"}

@@ -2,19 +2,14 @@
 # Copyright (c) 2026, kaiwudb.kubernetes contributors
 """Names of restored databases and tables, also in the statements that create them."""
 
-from __future__ import annotations
-
 from dataclasses import replace
-from typing import Any
 
 import pytest
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup import restore_plan
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup.functions_and_triggers import StoredProgram
 from ansible_collections.kaiwudb.kubernetes.tests.unit.failures import fails_with
-from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.backup.factories import (
-    build_backup,
-    build_table,
-)
+
+from .factories import build_backup, build_table
 
 
 @pytest.mark.parametrize(
@@ -29,7 +24,7 @@ from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.back
         ("DEFAULT nextval('shop.numbers':::STRING)", """DEFAULT nextval('"new shop".numbers':::STRING)"""),
     ],
 )
-def test_views_and_defaults_refer_to_the_new_name_of_a_restored_database(saved: str, restored: str) -> None:
+def test_views_and_defaults_refer_to_the_new_name_of_a_restored_database(saved, restored):
     assert restore_plan.replace_database_names(saved, {"shop": "new shop"}) == restored
 
 
@@ -43,7 +38,7 @@ def test_views_and_defaults_refer_to_the_new_name_of_a_restored_database(saved: 
         ("shop.crm.orders", "shop.crm.orders"),
     ],
 )
-def test_foreign_key_to_a_table_that_is_not_restored_is_listed_as_left_out(referenced: str, left_out: str) -> None:
+def test_foreign_key_to_a_table_that_is_not_restored_is_listed_as_left_out(referenced, left_out):
     alter = (f'ALTER TABLE orders ADD CONSTRAINT "fk" FOREIGN KEY (id) REFERENCES {referenced} (id)',)
     table = build_table(alter=alter, validate=("ALTER TABLE orders VALIDATE CONSTRAINT fk",))
     plan = restore_plan.plan_restore(build_backup(table), {"shop": "shop"}, None, ())
@@ -52,9 +47,7 @@ def test_foreign_key_to_a_table_that_is_not_restored_is_listed_as_left_out(refer
 
 
 @pytest.mark.parametrize(("name", "left_out"), [("orders", ["foreign keys", "triggers"]), ("items", [])])
-def test_restore_plan_for_a_single_table_lists_its_foreign_keys_and_triggers_as_left_out(
-    name: str, left_out: list[str]
-) -> None:
+def test_restore_plan_for_a_single_table_lists_its_foreign_keys_and_triggers_as_left_out(name, left_out):
     backup = build_backup(build_table(alter=("ALTER TABLE orders …",)), build_table("items"))
     programs = (
         StoredProgram("trigger", "orders.first", ("shop",), ""),
@@ -68,7 +61,7 @@ def test_restore_plan_for_a_single_table_lists_its_foreign_keys_and_triggers_as_
 
 
 @pytest.mark.parametrize(("databases", "new_name"), [(None, "shop"), ({"shop": "copy"}, "copy")])
-def test_sequences_are_restored_first_and_only_tables_get_temporary_names(databases: Any, new_name: str) -> None:
+def test_sequences_are_restored_first_and_only_tables_get_temporary_names(databases, new_name):
     view, sequence = (replace(build_table(kind), kind=kind) for kind in ("view", "sequence"))
     backup = build_backup(view, build_table("x" * 98), build_table("y" * 99), sequence)
     targets = restore_plan.plan_restore(backup, databases, None, ()).targets
@@ -88,7 +81,7 @@ def test_sequences_are_restored_first_and_only_tables_get_temporary_names(databa
         ("crm", "shop.crm.orders", "before", "shop.crm.before"),
     ],
 )
-def test_new_table_name_may_include_a_schema(schema: str, old: str, new: str, title: str) -> None:
+def test_new_table_name_may_include_a_schema(schema, old, new, title):
     """The schema must not become a part of the table's own name, as in C(shop.crm."crm.orders")."""
     [restored] = restore_plan.plan_restore(
         build_backup(replace(build_table(), schema=schema)), None, {old: new}, ()
@@ -96,7 +89,7 @@ def test_new_table_name_may_include_a_schema(schema: str, old: str, new: str, ti
     assert restored.display_name == title
 
 
-def test_restore_plan_accepts_a_dot_in_the_new_name_of_a_table_that_has_one() -> None:
+def test_restore_plan_accepts_a_dot_in_the_new_name_of_a_table_that_has_one():
     plan = restore_plan.plan_restore(build_backup(build_table("v1.0")), None, {"shop.v1.0": "bank.v1.1"}, ())
     assert plan.targets[0].final_sql_name == '"bank"."public"."v1.1"'
 
@@ -109,9 +102,7 @@ def test_restore_plan_accepts_a_dot_in_the_new_name_of_a_table_that_has_one() ->
         (1, "bank.public.items", 'ALTER TABLE "b 2026" ADD FOREIGN KEY (id) REFERENCES bank.public.items (id)'),
     ],
 )
-def test_restored_statements_do_not_confuse_tables_with_the_same_name_in_two_schemas(
-    owner: int, referenced: str, restored: str
-) -> None:
+def test_restored_statements_do_not_confuse_tables_with_the_same_name_in_two_schemas(owner, referenced, restored):
     """Only the first one has its final name already."""
     tables = tuple(
         restore_plan.RestoredItem(replace(build_table("items"), schema=schema, id=id), "copy", name, f"{name} 2026")
@@ -122,7 +113,7 @@ def test_restored_statements_do_not_confuse_tables_with_the_same_name_in_two_sch
     assert plan.replace_database_and_table_names(saved, tables[owner], {54}) == restored
 
 
-def test_tables_of_the_same_name_that_are_restored_into_one_schema_get_different_temporary_names() -> None:
+def test_tables_of_the_same_name_that_are_restored_into_one_schema_get_different_temporary_names():
     """They need different temporary names. Otherwise, one of them would have no table for its rows."""
     both = build_backup(build_table(), replace(build_table(), schema="crm", id=55))
     plan = restore_plan.plan_restore(both, None, {"shop.orders": "before", "shop.crm.orders": "shop.public.old"}, ())
@@ -134,9 +125,7 @@ def test_tables_of_the_same_name_that_are_restored_into_one_schema_get_different
 
 
 @pytest.mark.parametrize(("databases", "tables"), [({"nosuch": "x"}, None), (None, {"shop.nosuch": "x"})])
-def test_restore_of_a_database_or_table_name_that_the_backup_lacks_is_refused_with_its_content(
-    databases: Any, tables: Any
-) -> None:
+def test_restore_of_a_database_or_table_name_that_the_backup_lacks_is_refused_with_its_content(databases, tables):
     with fails_with("not_found", "nosuch", resumable=False) as error:
         restore_plan.plan_restore(build_backup(build_table()), databases, tables, ())
     assert "shop" in str(error.value)

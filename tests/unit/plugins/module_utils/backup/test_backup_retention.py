@@ -5,19 +5,17 @@
 Tests with a database: tests/lab/backup/test_hourly.py.
 """
 
-from __future__ import annotations
-
 import threading
 import time
 from contextlib import suppress
 from dataclasses import replace
 from pathlib import Path
-from typing import Any
 
 import pytest
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup import backup_files, retention
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup.destination import Directory
-from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.backup.factories import (
+
+from .factories import (
     HOUR,
     TABLE,
     Killed,
@@ -32,7 +30,7 @@ from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.back
 
 
 @pytest.mark.parametrize("writes", range(12))
-def test_killed_cleanup_keeps_files_that_other_backups_need(directory: Directory, writes: int) -> None:
+def test_killed_cleanup_keeps_files_that_other_backups_need(directory, writes):
     *_old, three, four = create_backup_chain(directory)
     killed = KilledDirectory(directory.url)
     killed.writes_left = writes
@@ -48,7 +46,7 @@ def test_killed_cleanup_keeps_files_that_other_backups_need(directory: Directory
     assert files == needed
 
 
-def test_shared_files_are_deleted_with_the_last_backup_that_needs_them(directory: Directory) -> None:
+def test_shared_files_are_deleted_with_the_last_backup_that_needs_them(directory):
     _one, _two, _three, four = create_backup_chain(directory)
     five = create_backup(directory, 5, build_part(None))
     retention.remove_old_backups(directory, five, 1, None)
@@ -56,14 +54,14 @@ def test_shared_files_are_deleted_with_the_last_backup_that_needs_them(directory
     assert not Path(directory.url, four.folder).exists()
 
 
-def test_cleanup_keeps_the_newest_verified_backup(directory: Directory) -> None:
+def test_cleanup_keeps_the_newest_verified_backup(directory):
     one, two, three, four = (create_backup(directory, hour, build_part(None)) for hour in range(1, 5))
     for backup, is_good in ((one, True), (two, True), (three, False)):
         backup_files.save_verification_result(directory, backup, {"good": is_good})
     assert retention.remove_old_backups(directory, four, 1, None) == [three.name, one.name]
 
 
-def test_unfinished_backup_is_removed_after_a_week(directory: Directory) -> None:
+def test_unfinished_backup_is_removed_after_a_week(directory):
     now = time.time() / HOUR
     too_old, recent = (build_unfinished_backup(directory, now - hours, TABLE) for hours in (7 * 24 + 1, 7 * 24 - 1))
     for backup in (too_old, recent):
@@ -71,7 +69,7 @@ def test_unfinished_backup_is_removed_after_a_week(directory: Directory) -> None
     assert retention.remove_old_backups(directory, create_backup(directory, int(now)), None, None) == [too_old.name]
 
 
-def test_cleanup_keeps_a_backup_that_is_being_restored(directory: Directory) -> None:
+def test_cleanup_keeps_a_backup_that_is_being_restored(directory):
     one, *_more, four = create_backup_chain(directory)
     with retention.protect_from_removal(directory, one, "shop-copy"):
         assert one.name not in retention.remove_old_backups(directory, four, 1, None)
@@ -85,7 +83,7 @@ def test_cleanup_keeps_a_backup_that_is_being_restored(directory: Directory) -> 
     assert retention.remove_old_backups(directory, five, 1, None) == [four.name]
 
 
-def test_concurrent_cleanups_keep_all_files_that_are_needed(directory: Directory) -> None:
+def test_concurrent_cleanups_keep_all_files_that_are_needed(directory):
     *_old, three, four = create_backup_chain(directory)
     both = [
         threading.Thread(target=retention.remove_old_backups, args=(directory, four, keep, None)) for keep in (3, 2)
@@ -97,7 +95,7 @@ def test_concurrent_cleanups_keep_all_files_that_are_needed(directory: Directory
     assert has_all_needed_files(directory, three) and has_all_needed_files(directory, four)
 
 
-def test_cleanup_keeps_files_that_an_unfinished_backup_may_reuse(directory: Directory) -> None:
+def test_cleanup_keeps_files_that_an_unfinished_backup_may_reuse(directory):
     one, two, *_rest = create_backup_chain(directory)
     reusable = tuple(backup.copy_for_reuse(two.name) for backup in two.parts[54])
     begun = replace(two, folder=f"{two.folder}9", finished=None, parts={}, follows=two.name, before={54: reusable})
@@ -110,14 +108,14 @@ def test_cleanup_keeps_files_that_an_unfinished_backup_may_reuse(directory: Dire
 
 
 @pytest.mark.parametrize("content", [b"", b"\0" * 300, b'{"format": 1, "at"', b'{"format": 1}', b"[1"])
-def test_damaged_manifest_is_reported_and_the_cleanup_continues(directory: Directory, content: bytes) -> None:
+def test_damaged_manifest_is_reported_and_the_cleanup_continues(directory, content):
     one, two, three, four = create_backup_chain(directory)
     Path(directory.url, two.folder, "manifest.json").write_bytes(content)
     listing = backup_files.list_backups(directory, "orders")
     assert [backup.name for backup in listing.backups] == [four.name, three.name, one.name]
     [(folder, explanation)] = listing.unreadable.items()
     assert folder == two.folder and f"{folder}/manifest.json" in explanation
-    warnings: list[str] = []
+    warnings = []
     assert retention.remove_old_backups(directory, four, 2, None, warnings.append) == [one.name]
     assert warnings == [explanation]
     assert has_all_needed_files(directory, two)
@@ -126,17 +124,17 @@ def test_damaged_manifest_is_reported_and_the_cleanup_continues(directory: Direc
 class RecordingDirectory(Directory):
     """A directory that records which manifests were read."""
 
-    def __init__(self, path: str) -> None:
+    def __init__(self, path):
         super().__init__(path)
-        self.read: list[str] = []
+        self.read = []
 
-    def open_file(self, name: str) -> Any:
+    def open_file(self, name):
         if name.endswith("manifest.json"):
             self.read.append(name.split("/")[1])
         return super().open_file(name)
 
 
-def test_cleanup_of_one_backup_reads_only_one_manifest(directory: Directory) -> None:
+def test_cleanup_of_one_backup_reads_only_one_manifest(directory):
     one, two, *_between, four = create_backup_chain(directory)
     counting = RecordingDirectory(directory.url)
     assert backup_files.list_backups(counting).backups == [backup.summary for backup in read_all_backups(directory)]
@@ -145,13 +143,13 @@ def test_cleanup_of_one_backup_reads_only_one_manifest(directory: Directory) -> 
     assert counting.read == [two.name]
 
 
-def test_partial_backup_does_not_replace_a_full_one(directory: Directory) -> None:
+def test_partial_backup_does_not_replace_a_full_one(directory):
     create_backup(directory, 1)
     partial = create_backup(directory, 2, asked={"tables": ["shop.orders"]})
     assert retention.remove_old_backups(directory, partial, 1, 1.0) == []
 
 
-def test_deletion_of_old_backups_spares_the_backup_that_the_run_has_created(directory: Directory) -> None:
+def test_deletion_of_old_backups_spares_the_backup_that_the_run_has_created(directory):
     """Another backup that began at the same time may be of a later moment and end first."""
     oldest, mine, _theirs = (create_backup(directory, hour, build_part(None)) for hour in (1, 2, 3))
     assert retention.remove_old_backups(directory, mine, 1, None) == [oldest.name]

@@ -2,21 +2,14 @@
 # Copyright (c) 2026, kaiwudb.kubernetes contributors
 """Whole runs that make a backup: their options, and old backups that are removed."""
 
-from __future__ import annotations
-
 import time
-from typing import Any
 from unittest.mock import Mock
 
 import pytest
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup import run, take
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup.destination import Directory
 from ansible_collections.kaiwudb.kubernetes.tests.unit.failures import refuses_option
-from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.backup.factories import (
-    HOUR,
-    create_backup,
-    read_all_backups,
-)
+
+from .factories import HOUR, create_backup, read_all_backups
 
 OPTIONS = {**run.DEFAULTS, "name": "orders", "namespace": "shop"}
 
@@ -32,8 +25,8 @@ OPTIONS = {**run.DEFAULTS, "name": "orders", "namespace": "shop"}
     ],
 )
 def test_backups_beyond_keep_or_keep_for_are_deleted_after_the_new_one(
-    directory: Directory, monkeypatch: pytest.MonkeyPatch, options: dict[str, Any], is_begun: bool, removed: int
-) -> None:
+    directory, monkeypatch, options, is_begun, removed
+):
     *older, new = (create_backup(directory, int(time.time() / HOUR) - 24 * days) for days in (30, 1, 0))
     monkeypatch.setattr(take, "plan_backup", Mock(return_value=(new, is_begun)))
     monkeypatch.setattr(take, "save_planned_backup", Mock(return_value=new))
@@ -43,14 +36,14 @@ def test_backups_beyond_keep_or_keep_for_are_deleted_after_the_new_one(
     assert len(read_all_backups(directory)) == 3 - removed and len(lines) == is_begun
 
 
-def test_backup_option_tables_refuses_a_name_without_its_database() -> None:
+def test_backup_option_tables_refuses_a_name_without_its_database():
     request = run.parse_backup_request(OPTIONS | {"tables": ["shop.public.orders", "shop.crm.people"]})
     assert request.tables == ("shop.orders", "shop.crm.people")
     with refuses_option("tables", "'orders'"):
         run.parse_backup_request(OPTIONS | {"tables": ["orders"]})
 
 
-def test_backup_option_keep_for_with_an_unknown_unit_is_refused() -> None:
+def test_backup_option_keep_for_with_an_unknown_unit_is_refused():
     assert run.parse_duration_option("keep_for", "4w") == 2419200
     with refuses_option("keep_for", "7 moons"):
         run.parse_duration_option("keep_for", "7 moons")

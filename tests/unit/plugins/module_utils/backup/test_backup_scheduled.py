@@ -4,27 +4,22 @@
 service mesh.
 """
 
-from __future__ import annotations
-
 import json
 import time
 from http.server import BaseHTTPRequestHandler, HTTPServer
 from pathlib import Path
 from threading import Thread
-from typing import Any
 from unittest.mock import Mock
 
 import pytest
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup import run, scheduled
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup.destination import Directory
 from ansible_collections.kaiwudb.kubernetes.tests.unit.failures import fails_with
-from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.backup.factories import HOUR, create_backup
+
+from .factories import HOUR, create_backup
 
 
 @pytest.mark.parametrize(("hours", "backup_count"), [(24, 2), (0, 1)])
-def test_scheduled_run_that_completes_an_old_backup_also_makes_a_new_one(
-    directory: Directory, monkeypatch: pytest.MonkeyPatch, hours: int, backup_count: int
-) -> None:
+def test_scheduled_run_that_completes_an_old_backup_also_makes_a_new_one(directory, monkeypatch, hours, backup_count):
     continued, new = (create_backup(directory, int(time.time() / HOUR) + 1 - age) for age in (hours, 0))
     results = [run.BackupResult(continued, True, ["a"], ["damaged"]), run.BackupResult(new, False, ["b"], [])]
     monkeypatch.setattr(run, "make_backup", make_backup := Mock(side_effect=results))
@@ -38,9 +33,7 @@ def test_scheduled_run_that_completes_an_old_backup_also_makes_a_new_one(
     assert make_backup.call_args.args[2]["s3_ca_cert"] == __file__
 
 
-def test_program_of_a_scheduled_backup_names_the_claim_if_it_cannot_write_to_its_volume(
-    tmp_path: Path, monkeypatch: pytest.MonkeyPatch
-) -> None:
+def test_program_of_a_scheduled_backup_names_the_claim_if_it_cannot_write_to_its_volume(tmp_path, monkeypatch):
     """The pod does not know the variable in which the user named the claim."""
     monkeypatch.setattr(scheduled, "CLAIM", tmp_path)
     monkeypatch.setattr(scheduled.os, "access", lambda *_what: False)
@@ -54,30 +47,28 @@ def test_program_of_a_scheduled_backup_names_the_claim_if_it_cannot_write_to_its
     [("x" * 3969, 3969), ("x" * 3970, 1000), ("订" * 1300, 1300), ("订" * 2000, 1000)],
     ids=["fits", "long", "Chinese fits", "Chinese long"],
 )
-def test_long_error_is_shortened_to_fit_into_the_termination_message(error: str, length: int) -> None:
+def test_long_error_is_shortened_to_fit_into_the_termination_message(error, length):
     message = scheduled.format_termination_message({"failed": error, "reason": "sql"})
     assert json.loads(message) == {"failed": error[:length], "reason": "sql"} and len(message.encode()) <= 4000
 
 
-def test_connection_of_a_scheduled_backup_pod_to_its_mesh_proxy_has_a_timeout_and_is_closed(
-    monkeypatch: pytest.MonkeyPatch
-) -> None:
+def test_connection_of_a_scheduled_backup_pod_to_its_mesh_proxy_has_a_timeout_and_is_closed(monkeypatch):
     monkeypatch.setattr(scheduled, "HTTPConnection", connect := Mock())
     scheduled.end_meshes([(1, "/quit")])
     assert connect.call_args.kwargs["timeout"] and connect.return_value.close.called
 
 
 @pytest.mark.parametrize("status", [200, 500])
-def test_service_mesh_proxy_is_stopped_after_the_backup(status: int) -> None:
+def test_service_mesh_proxy_is_stopped_after_the_backup(status):
     requested = []
 
     class Proxy(BaseHTTPRequestHandler):
-        def do_POST(self) -> None:  # pylint: disable=invalid-name
+        def do_POST(self):  # pylint: disable=invalid-name
             requested.append(self.path)
             self.send_response(status)
             self.end_headers()
 
-        def log_message(self, *_args: Any) -> None: ...
+        def log_message(self, *_args): ...
 
     with HTTPServer(("127.0.0.1", 0), Proxy) as proxy:
         Thread(target=proxy.handle_request, daemon=True).start()

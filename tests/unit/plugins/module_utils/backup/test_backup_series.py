@@ -6,16 +6,12 @@ size.
 Tests with a database: tests/lab/backup/test_series.py.
 """
 
-from __future__ import annotations
-
 import functools
 import gzip
 import io
 import re
-from collections.abc import Sequence
 from dataclasses import replace
 from pathlib import Path
-from typing import Any
 
 import pytest
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup import (
@@ -30,7 +26,6 @@ from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup import 
 )
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup.backup_files import Backup
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup.catalogue import Catalogue
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup.destination import Directory
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup.items import Column, Item
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup.parts import Part
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup.reading import SliceReader
@@ -41,11 +36,8 @@ from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup.reconne
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._common import times
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._common.parallel import TaskQueue
 from ansible_collections.kaiwudb.kubernetes.tests.unit.failures import fails_with
-from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.backup.factories import (
-    FakeDatabase,
-    build_part,
-    build_unfinished_backup,
-)
+
+from .factories import FakeDatabase, build_part, build_unfinished_backup
 
 HOUR = 3600
 format_utc = functools.cache(times.format_utc)  # called for each row of each query
@@ -71,18 +63,18 @@ METERS = Item("plant", "public", "meters", "table", 80, CREATE, columns=COLUMNS,
 class Database(FakeDatabase):
     """A session with the time series METERS, which cannot be read as of the past."""
 
-    def __init__(self) -> None:
+    def __init__(self):
         super().__init__()
-        self.rows: dict[tuple[int, int], int] = {}  # values by second and device
+        self.rows = {}  # values by second and device
         self.places = {1: "hall-1", 2: "hall-2", 3: "hall-3"}  # tags of the devices
         self.held_back = 0  # number of rows that are counted but not returned
-        self.meanwhile: list[tuple[int, int]] = []  # rows that are inserted while the next ones are read
+        self.meanwhile = []  # rows that are inserted while the next ones are read
 
-    def _select_rows(self, text: str) -> list[tuple[int, int]]:
+    def _select_rows(self, text):
         bounds = dict(re.findall(r"(>=|<) '([^']+)'", text))
         return [key for key in sorted(self.rows) if bounds.get(">=", "") <= format_utc(key[0]) < bounds.get("<", "9")]
 
-    def answer(self, sql: str) -> list[Any]:
+    def answer(self, sql):
         if "SHOW TAG VALUES" in sql:
             return [(str(device), place, None) for device, place in self.places.items()]
         if "meters" not in sql:
@@ -95,24 +87,24 @@ class Database(FakeDatabase):
         self.meanwhile = []
         return rows[self.held_back :]
 
-    def _aggregate(self, sql: str, keys: list[tuple[int, int]]) -> dict[int, Any]:
-        columns: dict[str, list[Any]] = {
+    def _aggregate(self, sql, keys):
+        columns = {
             "ts": [format_utc(second) for second, _device in keys],
             "v": [self.rows[key] * key[1] for key in keys],  # each device has another factor
             "device": [device**2 for _second, device in keys],
         }
-        functions: dict[str, Any] = {"count": len, "sum": lambda values: str(sum(values)), "min": min, "max": max}
+        functions = {"count": len, "sum": lambda values: str(sum(values)), "min": min, "max": max}
         values = [
             functions[name](columns[column]) if keys else None for name, column in re.findall(r'(\w+)\("(\w+)"\)', sql)
         ]
         return dict(enumerate([len(keys), *values[1:]]))
 
-    def count_statements(self, text: str) -> int:
+    def count_statements(self, text):
         return sum(text in statement for statement in self.statements)
 
 
 @pytest.fixture
-def database(monkeypatch: pytest.MonkeyPatch) -> Database:
+def database(monkeypatch):
     """Create a database in which two devices have sent a value every ten minutes, for two days."""
     monkeypatch.setattr(table_csv, "ROWS_PER_SLICE", 100)
     database = Database()
@@ -120,15 +112,13 @@ def database(monkeypatch: pytest.MonkeyPatch) -> Database:
     return database
 
 
-def back_up(
-    directory: Directory, database: Database, hour: float, older: Backup | None = None, warn: Any = pytest.fail
-) -> Backup:
+def back_up(directory, database, hour, older=None, warn=pytest.fail):
     backup = take._add_reusable_parts(build_unfinished_backup(directory, hour + 0.0001, METERS), older)
     database.statements = []
     return take.save_planned_backup(database.open_session, directory, backup, False, 1, print, warn)
 
 
-def read_saved_rows(directory: Directory, backup: Backup) -> dict[tuple[int, int], int]:
+def read_saved_rows(directory, backup):
     """Return the rows of a backup in the same form as C(Database.rows)."""
     by_text = {format_utc(second): second for second in range(0, 60 * HOUR, 60)}
     rows = [
@@ -142,9 +132,7 @@ def read_saved_rows(directory: Directory, backup: Backup) -> dict[tuple[int, int
 
 
 @pytest.mark.parametrize(("key", "value"), [((7200, 1), 7200), ((36000, 3), 5), ((7200, 1), -5), ((7200, 2), None)])
-def test_hourly_backup_reads_only_new_and_changed_time_windows(
-    directory: Directory, database: Database, key: tuple[int, int], value: int | None
-) -> None:
+def test_hourly_backup_reads_only_new_and_changed_time_windows(directory, database, key, value):
     """Late, replaced and deleted rows are found in their time window. All other files are reused."""
     first = back_up(directory, database, 48)
     assert read_saved_rows(directory, first) == database.rows and len(first.data_files) == 8
@@ -159,9 +147,7 @@ def test_hourly_backup_reads_only_new_and_changed_time_windows(
 
 
 @pytest.mark.parametrize(("other", "hours"), [((1200, 2), 1), ((1200, 1), 14 * 24)])
-def test_time_series_values_swapped_between_rows_are_saved_within_two_weeks(
-    directory: Directory, database: Database, other: tuple[int, int], hours: int
-) -> None:
+def test_time_series_values_swapped_between_rows_are_saved_within_two_weeks(directory, database, other, hours):
     database.rows = dict(sorted(database.rows.items())[:100])
     first, one = back_up(directory, database, 48), (600, 1)
     database.rows[one], database.rows[other] = database.rows[other], database.rows[one]
@@ -170,7 +156,7 @@ def test_time_series_values_swapped_between_rows_are_saved_within_two_weeks(
     assert read_saved_rows(directory, back_up(directory, database, 48 + hours, first)) == database.rows
 
 
-def test_backup_has_the_current_tags_of_each_device_even_without_rows(directory: Directory, database: Database) -> None:
+def test_backup_has_the_current_tags_of_each_device_even_without_rows(directory, database):
     first = back_up(directory, database, 48)
     database.places[1] = "hall-9"
     second = back_up(directory, database, 49, first)
@@ -181,18 +167,14 @@ def test_backup_has_the_current_tags_of_each_device_even_without_rows(directory:
     assert [part.backup for part in third.parts[80] if part.devices == 3] == [second.name]
 
 
-def test_time_series_rows_inserted_during_a_backup_are_saved_by_the_next_one(
-    directory: Directory, database: Database
-) -> None:
+def test_time_series_rows_inserted_during_a_backup_are_saved_by_the_next_one(directory, database):
     database.meanwhile = [(60, 3), (120, 3)]
     first = back_up(directory, database, 48)
     assert len(read_saved_rows(directory, first)) == len(database.rows) - 2 and not first.catalogue.left_out
     assert read_saved_rows(directory, back_up(directory, database, 49, first)) == database.rows
 
 
-def test_backup_reports_time_series_rows_that_the_database_counts_but_does_not_return(
-    directory: Directory, database: Database
-) -> None:
+def test_backup_reports_time_series_rows_that_the_database_counts_but_does_not_return(directory, database):
     database.rows = {(second, device): 0 for second in (60, 6000) for device in range(9)}  # two time windows
     database.held_back = 2
     backup = back_up(directory, database, 48)
@@ -201,14 +183,14 @@ def test_backup_reports_time_series_rows_that_the_database_counts_but_does_not_r
     assert read_saved_rows(directory, back_up(directory, database, 49, backup)) == database.rows
 
 
-def test_time_series_backup_resumed_after_a_killed_run_has_all_rows(directory: Directory, database: Database) -> None:
+def test_time_series_backup_resumed_after_a_killed_run_has_all_rows(directory, database):
     """Parallel sessions finish in any order.
 
     More rows were inserted meanwhile, so the first time window would now end elsewhere.
     """
     backup = build_unfinished_backup(directory, 48, METERS)
 
-    def save_parts() -> list[Part]:
+    def save_parts():
         reader = SliceReader(directory, backup, TaskQueue([slices.Slice(tags.remove_secondary_tags(METERS))]), {})
         run_in_parallel_sessions(database.open_session, reader.queue, 1, reader.save_slice, lambda: None)
         return [part for _number, part in sorted(reader.parts[80].items())]
@@ -222,7 +204,7 @@ def test_time_series_backup_resumed_after_a_killed_run_has_all_rows(directory: D
     assert not any(backup_files.describe_damaged_files(directory, backup, part) for part in interrupted)
 
 
-def list_window_sizes(database: Database, until: int | None = None, now: int = 10**6) -> list[int]:
+def list_window_sizes(database, until=None, now=10**6):
     """Return the number of rows in each time window into which a backup divides the rows before a second."""
     table, last = tags.remove_secondary_tags(METERS), (format_utc(until),) if until else None
     after, estimate, sizes = None, None, list[int]()
@@ -256,20 +238,18 @@ def list_window_sizes(database: Database, until: int | None = None, now: int = 1
         pytest.param([1000] * 30 + [1001] * 30 + [1002] * 30, None, [30, 30, 30, 0], id="a second is not divided"),
     ],
 )
-def test_time_windows_have_a_similar_number_of_rows(
-    database: Database, monkeypatch: pytest.MonkeyPatch, seconds: Sequence[int], until: int | None, sizes: list[int]
-) -> None:
+def test_time_windows_have_a_similar_number_of_rows(database, monkeypatch, seconds, until, sizes):
     monkeypatch.setattr(table_csv, "ROWS_PER_SLICE", 10)
     database.rows = {(second, device): 0 for device, second in enumerate(seconds)}
     assert list_window_sizes(database, until) == sizes
 
 
-def test_rows_with_timestamps_in_the_future_are_in_the_last_time_window(database: Database) -> None:
+def test_rows_with_timestamps_in_the_future_are_in_the_last_time_window(database):
     database.rows = {(second, 1): 0 for second in (1000, 1699, 1700, 5000, 9000)}
     assert list_window_sizes(database, now=2000) == [2, 3]
 
 
-def test_rows_are_not_counted_again_for_each_time_window(monkeypatch: pytest.MonkeyPatch, database: Database) -> None:
+def test_rows_are_not_counted_again_for_each_time_window(monkeypatch, database):
     """This also holds if the clock of one device is wrong by years."""
     monkeypatch.setattr(table_csv, "ROWS_PER_SLICE", 10)
     database.rows = {(second, 1): 0 for second in range(1000, 1500)} | {(10**9, 2): 0}
@@ -278,7 +258,7 @@ def test_rows_are_not_counted_again_for_each_time_window(monkeypatch: pytest.Mon
     assert sum("GROUP BY" in sql and " < " not in sql for sql in database.statements) < 10
 
 
-def test_unchanged_time_windows_are_read_again_on_different_days_of_the_second_week() -> None:
+def test_unchanged_time_windows_are_read_again_on_different_days_of_the_second_week():
     parts = [replace(build_part(str(end)), seen=(1,), read="20261201T000000Z") for end in range(40)]
     given = [slices.Slice(METERS, until=part.last, older=part) for part in parts]
     read_at = backup_files.parse_backup_time(parts[0].read)
@@ -286,7 +266,7 @@ def test_unchanged_time_windows_are_read_again_on_different_days_of_the_second_w
     assert 40 == reusable[0] > reusable[1] > reusable[2] == 0
 
 
-def test_only_adjacent_slices_of_one_time_series_are_compared_together(monkeypatch: pytest.MonkeyPatch) -> None:
+def test_only_adjacent_slices_of_one_time_series_are_compared_together(monkeypatch):
     monkeypatch.setattr(series, "_MOST_COMPARED_SLICES", 2)
     older = replace(build_part(None), seen=(1,), read="19700101T000000Z")
     bounds = [(METERS, "0", "1"), (METERS, "1", "2"), (METERS, "2", "3"), (METERS, "4", "5")]
@@ -295,7 +275,7 @@ def test_only_adjacent_slices_of_one_time_series_are_compared_together(monkeypat
     assert series.group_adjacent_series_slices(given, 0) == [given[:2], given[2:3], given[3:4], given[4:]]
 
 
-def test_backup_of_an_earlier_release_returns_the_newest_tags_of_each_device(directory: Directory) -> None:
+def test_backup_of_an_earlier_release_returns_the_newest_tags_of_each_device(directory):
     """Earlier releases created such backups. A device that was moved has rows with different tags there."""
     lines = {
         "b": '"ts","v","device","place","max, kw"\n2,1,1,"new",\n3,1,1,"new",\n',
@@ -314,7 +294,7 @@ def test_backup_of_an_earlier_release_returns_the_newest_tags_of_each_device(dir
     assert rows == [["2", "1", "1"], ["3", "1", "1"], ["1", "1", "1"]]
 
 
-def test_tags_are_read_from_the_create_statement_of_the_table() -> None:
+def test_tags_are_read_from_the_create_statement_of_the_table():
     primary, others, required = tags.parse_tag_columns(METERS)
     assert [[column.name for column in columns] for columns in (primary, others, required)] == [
         ["device"],
@@ -337,19 +317,19 @@ def test_tags_are_read_from_the_create_statement_of_the_table() -> None:
     ],
 )
 def test_saved_aggregates_of_time_series_slices_are_combined_and_compared_with_the_current_one(
-    function: str, current: Any, saved: list[Any], matches: bool
-) -> None:
+    function, current, saved, matches
+):
     assert series._matches_saved_aggregates(function, current, saved) is matches
 
 
-def test_aggregates_query_of_time_series_weights_sums_by_device_but_not_minimum_and_maximum() -> None:
+def test_aggregates_query_of_time_series_weights_sums_by_device_but_not_minimum_and_maximum():
     query = table_csv.build_aggregates_query(tags.remove_secondary_tags(METERS), None, None)
     assert query.startswith(
         "SELECT COALESCE(sum(a0), 0)::INT8 AS a0, min(a1) AS a1, max(a2) AS a2, sum(a3 * factor) AS a3, min(a4) AS a4,"
     )
 
 
-def test_size_of_a_time_series_is_estimated_from_the_rows_read_so_far(directory: Directory, database: Database) -> None:
+def test_size_of_a_time_series_is_estimated_from_the_rows_read_so_far(directory, database):
     database.rows = {(second, 1): 0 for second in range(1000, 1300)}
     reader = SliceReader(directory, build_unfinished_backup(directory, 48, METERS), TaskQueue([]), {})
     assert reader.estimate_series_size(300) == 0
@@ -361,11 +341,11 @@ def test_size_of_a_time_series_is_estimated_from_the_rows_read_so_far(directory:
 
 @pytest.mark.parametrize("reason", ["differs", "damaged"])
 def test_time_series_backup_fails_if_row_counts_differ_or_a_reused_file_disappears(
-    directory: Directory, database: Database, monkeypatch: pytest.MonkeyPatch, reason: str
-) -> None:
+    directory, database, monkeypatch, reason
+):
     first = back_up(directory, database, 48)
 
-    def count_rows(*_how: Any) -> unchanged_slices.WrittenKeyRanges:
+    def count_rows(*_how):
         if reason == "damaged":  # somebody deletes it after the run has checked the files that it reuses
             Path(directory.url, first.folder, first.parts[80][0].file).unlink()
             return unchanged_slices.WrittenKeyRanges()
@@ -378,9 +358,7 @@ def test_time_series_backup_fails_if_row_counts_differ_or_a_reused_file_disappea
     assert not newest.finished and Path(directory.url, newest.folder, "dead.json").exists() == (reason == "differs")
 
 
-def test_time_series_are_read_again_if_their_file_in_an_older_backup_is_damaged_or_removed(
-    directory: Directory, database: Database
-) -> None:
+def test_time_series_are_read_again_if_their_file_in_an_older_backup_is_damaged_or_removed(directory, database):
     first = back_up(directory, database, 48)
     Path(directory.url, first.folder, first.parts[80][1].file).write_bytes(b"")
     warnings = list[str]()
@@ -394,6 +372,6 @@ def test_time_series_are_read_again_if_their_file_in_an_older_backup_is_damaged_
     assert not any(part.backup for part in third.parts[80]) and read_saved_rows(directory, third) == database.rows
 
 
-def test_relational_table_keeps_all_columns_even_if_its_definition_looks_like_tags() -> None:
+def test_relational_table_keeps_all_columns_even_if_its_definition_looks_like_tags():
     relational = replace(METERS, series=False)
     assert tags.remove_secondary_tags(relational) == relational

@@ -2,27 +2,25 @@
 # Copyright (c) 2026, kaiwudb.kubernetes contributors
 """Conversion of rows to CSV and back, and the SQL that reads rows, inserts them and calculates their checksums."""
 
-from __future__ import annotations
-
 import csv
 import io
 from dataclasses import replace
-from typing import Any
 
 import pytest
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup import table_csv
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup.items import Column, Item
-from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.backup.factories import TABLE, build_table
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup.items import Column
+
+from .factories import TABLE, build_table
 
 SPECIAL_TEXTS = ["a,b", 'say "hi"', "line\nbreak\r\nand more", "", "密码", '"', '""', ",", "\n"]
 AS_OF = "AS OF SYSTEM TIME '1.0'"
 
 
-def format_rows(item: Item, values: list[Any]) -> list[str]:
+def format_rows(item, values):
     return table_csv.format_csv_lines(item, table_csv.convert_rows_to_text(item, values))
 
 
-def test_csv_keeps_special_characters_and_distinguishes_empty_text_from_null() -> None:
+def test_csv_keeps_special_characters_and_distinguishes_empty_text_from_null():
     values = [*((str(number), value) for number, value in enumerate(SPECIAL_TEXTS)), ("9", None)]
     text = "".join(f"{line}\n" for line in format_rows(build_table(), values))
     result = list(table_csv.parse_csv_rows(io.StringIO(text, newline="\n")))
@@ -32,7 +30,7 @@ def test_csv_keeps_special_characters_and_distinguishes_empty_text_from_null() -
     ] + [None]
 
 
-def test_values_are_written_in_the_text_form_of_the_database() -> None:
+def test_values_are_written_in_the_text_form_of_the_database():
     kinds = ("BOOL", "TIMESTAMP", "TIMESTAMPTZ(3)", "TIMESTAMP[]", "INTERVAL")
     table = replace(build_table(), columns=tuple(Column(f"c{number}", kind) for number, kind in enumerate(kinds)))
     values = [
@@ -48,13 +46,13 @@ def test_values_are_written_in_the_text_form_of_the_database() -> None:
     ]
 
 
-def test_csv_row_of_a_backup_with_a_value_of_many_lines_is_parsed_in_linear_time() -> None:
+def test_csv_row_of_a_backup_with_a_value_of_many_lines_is_parsed_in_linear_time():
     class Counted(str):
         """A line that tells how often its characters are looked at."""
 
         looks = 0
 
-        def count(self, *what: Any) -> int:
+        def count(self, *what):
             Counted.looks += 1
             return super().count(*what)
 
@@ -64,7 +62,7 @@ def test_csv_row_of_a_backup_with_a_value_of_many_lines_is_parsed_in_linear_time
     assert Counted.looks == len(lines)
 
 
-def test_csv_that_ends_within_a_quoted_value_is_refused() -> None:
+def test_csv_that_ends_within_a_quoted_value_is_refused():
     with pytest.raises(ValueError, match="within a value"):
         list(table_csv.parse_csv_rows(['1,"open\n']))
     assert list(table_csv.parse_csv_rows(["1,a"])) == [["1", "a"]]  # a file may end without a line break
@@ -84,30 +82,26 @@ def test_csv_that_ends_within_a_quoted_value_is_refused() -> None:
         ),
     ],
 )
-def test_query_that_reads_rows_selects_a_key_range_without_gap_or_overlap(
-    changes: dict[str, Any], bounds: Any, rest: str
-) -> None:
+def test_query_that_reads_rows_selects_a_key_range_without_gap_or_overlap(changes, bounds, rest):
     table = replace(TABLE, columns=(Column("id", "INT8"), Column("x", "FLOAT4")), **changes)
     query = table_csv.build_slice_query(table, "1.0", bounds[0], bounds[1], "true")
     assert query == f'SELECT "id", "x"::STRING FROM "shop"."public"."orders" {rest}'
 
 
 @pytest.mark.parametrize("rows", [[("1",)], [("1", "a"), ("2", "b", "c")]])
-def test_conversion_of_rows_to_text_refuses_a_wrong_number_of_values(rows: list[Any]) -> None:
+def test_conversion_of_rows_to_text_refuses_a_wrong_number_of_values(rows):
     with pytest.raises(ValueError):
         table_csv.convert_rows_to_text(build_table(), rows)
 
 
 @pytest.mark.parametrize("convert", [table_csv.format_csv_lines, table_csv.compute_row_checksums])
 @pytest.mark.parametrize("columns", [[["1"]], [["1", "2"], ["a"]]])
-def test_csv_conversion_refuses_missing_columns_or_values_instead_of_cutting_them_off(
-    convert: Any, columns: list[list[str]]
-) -> None:
+def test_csv_conversion_refuses_missing_columns_or_values_instead_of_cutting_them_off(convert, columns):
     with pytest.raises(ValueError):
         convert(build_table(), columns)
 
 
-def test_row_checksum_distinguishes_empty_text_from_null() -> None:
+def test_row_checksum_distinguishes_empty_text_from_null():
     assert len(set(table_csv.compute_row_checksums(build_table(), [["1", "1"], ["", None]]))) == 2
 
 
@@ -116,9 +110,7 @@ def test_row_checksum_distinguishes_empty_text_from_null() -> None:
     [(None, 1200, [500, 500, 200]), ("x" * (2**19 - 9), 5, [2, 2, 1]), ("x" * (2**19 - 10), 6, [3, 3])],
     ids=["short", "half a MiB", "less"],
 )
-def test_query_that_inserts_csv_rows_ends_after_500_rows_or_one_mebibyte(
-    text: str | None, row_count: int, sizes: list[int]
-) -> None:
+def test_query_that_inserts_csv_rows_ends_after_500_rows_or_one_mebibyte(text, row_count, sizes):
     statements = list(table_csv.build_insert_statements(build_table(), "orders", [["0", text]] * row_count))
     assert [len(rows) for _statement, rows in statements] == sizes
     assert statements[0][0].startswith(
@@ -126,7 +118,7 @@ def test_query_that_inserts_csv_rows_ends_after_500_rows_or_one_mebibyte(
     )
 
 
-def test_query_that_reads_rows_selects_few_groups_by_key_range_and_many_by_group_number() -> None:
+def test_query_that_reads_rows_selects_few_groups_by_key_range_and_many_by_group_number():
     """The database takes longer to plan a query with thousands of ranges than to read the slice."""
     assert (
         table_csv.build_condition_for_row_groups(TABLE, [2, 3, 9], 4)
@@ -138,7 +130,7 @@ def test_query_that_reads_rows_selects_few_groups_by_key_range_and_many_by_group
 
 
 @pytest.mark.parametrize(("key", "group"), [("id", '"id"'), ("text", 'crc32ieee(concat("text"::STRING))')])
-def test_query_for_group_checksums_reads_as_of_the_backup_and_marks_null_in_texts(key: str, group: str) -> None:
+def test_query_for_group_checksums_reads_as_of_the_backup_and_marks_null_in_texts(key, group):
     query = table_csv.build_group_checksums_query(replace(build_table(), key=(key,)), "t", None, None, 4, "1.0")
     assert query == (
         f"""SELECT {group} >> 4, count(*), xor_agg(md5("id"::STRING, '|Qm5vX2kd|', """
@@ -146,6 +138,6 @@ def test_query_for_group_checksums_reads_as_of_the_backup_and_marks_null_in_text
     )
 
 
-def test_database_quotes_only_texts_in_the_csv_lines_of_its_checksum() -> None:
+def test_database_quotes_only_texts_in_the_csv_lines_of_its_checksum():
     query = table_csv.build_checksum_query(build_table(), "t", None, None)
     assert """concat(COALESCE("id"::STRING, ''), ',', COALESCE('"' || replace("text"::STRING,""" in query

@@ -2,9 +2,6 @@
 # Copyright (c) 2026, kaiwudb.kubernetes contributors
 """CREATE TABLE statements of several releases of the database, and their conversion for other releases."""
 
-from __future__ import annotations
-
-from typing import Any
 
 import pytest
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup.table_statements import (
@@ -21,7 +18,7 @@ OF_3_1 = METERS.format("") + "\n\tactivetime 2h\n\t"
 OF_3_2 = METERS.format(" ENCODE CHIMP COMPRESS ZSTD LEVEL LOW") + " WITH HASH(30)"
 
 
-def build_descriptor(**more: Any) -> dict[str, Any]:
+def build_descriptor(**more):
     """Return the engine's description of a table."""
     table = {"name": "meters", "tsTable": {"hashNum": "30"}, "indexes": [], "primaryIndex": {"partitioning": {}}}
     return table | more
@@ -33,14 +30,12 @@ def build_descriptor(**more: Any) -> dict[str, Any]:
     (OF_3_1, None, METERS.format("") + "\n\n\t"), (OF_3_2, (3, 2, 0), OF_3_2), (OF_3_2, (3, 1, 0), METERS.format("") + " WITH HASH(30)"),
     (OF_3_2, (2, 2, 2), METERS.format("")), (OF_3_2, (3, 2), OF_3_2),
 ])  # fmt: skip
-def test_create_statement_has_only_clauses_that_the_target_release_accepts(
-    written: str, release: Any, accepted: str
-) -> None:
+def test_create_statement_has_only_clauses_that_the_target_release_accepts(written, release, accepted):
     assert remove_unsupported_clauses(written, release) == accepted
 
 
 @pytest.mark.parametrize("written", [OF_3_0, OF_3_1.rstrip()])
-def test_time_series_of_an_earlier_release_keeps_its_number_of_hash_points(written: str) -> None:
+def test_time_series_of_an_earlier_release_keeps_its_number_of_hash_points(written):
     comment = ";\nCOMMENT ON COLUMN meters.v IS 'power'"
     whole = complete_series_create_statement(written + comment, build_descriptor())
     for release in ((3, 2, 1), None):
@@ -49,7 +44,7 @@ def test_time_series_of_an_earlier_release_keeps_its_number_of_hash_points(writt
     assert "HASH(" not in remove_unsupported_clauses(whole, (2, 2, 2))
 
 
-def test_time_series_keeps_its_hash_points_tag_indexes_and_partitions() -> None:
+def test_time_series_keeps_its_hash_points_tag_indexes_and_partitions():
     """Their statements come before the comments, because a comment may be on an index."""
     comment = "COMMENT ON INDEX meters@by_place IS 'for the map; and more'"
     partitions = [{"name": "p_low", "hashPoints": [0, 3]}, {"name": '"p-high"', "fromPoint": 4, "toPoint": 30}]
@@ -71,7 +66,7 @@ def test_time_series_keeps_its_hash_points_tag_indexes_and_partitions() -> None:
     ), "before 3.0"
 
 
-def test_column_names_that_became_reserved_words_are_quoted() -> None:
+def test_column_names_that_became_reserved_words_are_quoted():
     """BIT-PACKING is quoted too, because the database prints it without quotes and then refuses it."""
     written = "CREATE TABLE tanks (\n\tfill FLOAT8 NULL DEFAULT 1,\n\tcomment STRING NULL DEFAULT 'no fill',\n\ton_off BOOL NULL{}\n)"
     expected = written.replace("\tfill", '\t"fill"').replace("\tcomment", '\t"comment"')
@@ -83,7 +78,7 @@ def test_column_names_that_became_reserved_words_are_quoted() -> None:
     assert add_missing_quotes(query) == query
 
 
-def test_names_of_partitions_and_their_columns_are_quoted() -> None:
+def test_names_of_partitions_and_their_columns_are_quoted():
     """Without quotes, the database looks for a column `region` instead of `Region`, and restores no row of the table."""
     written = ") PARTITION BY {} ({}) (\n\tPARTITION {} VALUES {}\n)"
     for kind, values in (("LIST", "IN (('n'))"), ("HASH", "IN ((0))")):

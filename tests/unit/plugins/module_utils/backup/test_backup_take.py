@@ -2,19 +2,16 @@
 # Copyright (c) 2026, kaiwudb.kubernetes contributors
 """What a new backup reuses of older ones, and the size of what it reads."""
 
-from __future__ import annotations
-
 from dataclasses import replace
 from types import SimpleNamespace
-from typing import Any
 from unittest.mock import Mock
 
 import pytest
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup import pace, series, take, unchanged_slices
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup.destination import Directory
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup.items import Column, Item
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup.items import Column
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup.unchanged_slices import WrittenKeyRanges
-from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.backup.factories import (
+
+from .factories import (
     HOUR,
     TABLE,
     FakeDatabase,
@@ -26,7 +23,7 @@ from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.back
 )
 
 
-def test_backup_as_of_a_past_moment_reuses_only_files_of_older_backups(directory: Directory) -> None:
+def test_backup_as_of_a_past_moment_reuses_only_files_of_older_backups(directory):
     """The cleanup relies on this if a manifest is damaged."""
     _one, two, _three, four = create_backup_chain(directory)
     past = replace(four, seconds=2.5 * HOUR, finished=None, parts={})
@@ -34,7 +31,7 @@ def test_backup_as_of_a_past_moment_reuses_only_files_of_older_backups(directory
     assert take._find_backup_to_reuse(directory, two, read_all_backups(directory)) == two
 
 
-def test_backup_reuses_the_last_one_with_the_same_databases(directory: Directory) -> None:
+def test_backup_reuses_the_last_one_with_the_same_databases(directory):
     full, partial = (create_backup(directory, hour, build_part(None)) for hour in (1, 2))
     selection = {"databases": ["shop"], "tables": None}
     finished = [replace(partial, asked=selection), full]
@@ -52,26 +49,24 @@ def test_backup_reuses_the_last_one_with_the_same_databases(directory: Directory
         (replace(TABLE, series=True), False),  # an earlier release saved its tags with each row
     ],
 )
-def test_new_backup_reuses_nothing_of_a_table_that_was_created_again_or_changed(
-    directory: Directory, item: Item, reused: bool
-) -> None:
+def test_new_backup_reuses_nothing_of_a_table_that_was_created_again_or_changed(directory, item, reused):
     last = create_backup(directory, 1, build_part("1"), build_part(None))
     new = replace(last, catalogue=replace(last.catalogue, items=(item,)))
     assert list(take._add_reusable_parts(new, last).before) == [item.id] * reused
     assert not take._add_reusable_parts(new, replace(last, parts={54: ()})).before
 
 
-def test_expected_size_of_a_backup_is_that_of_its_tables() -> None:
+def test_expected_size_of_a_backup_is_that_of_its_tables():
     sizes = {"/Table/54/1": 10, "/Table/54/1/7": 5, "/Table/55": 100, "/Min": 1000, "/Table/54/2": None}
     rows = [{"start_pretty": key, "range_size": size} for key, size in sizes.items()]
-    session: Any = SimpleNamespace(run_sql=lambda _statement: rows)
+    session = SimpleNamespace(run_sql=lambda _statement: rows)
     assert take._estimate_size_of_tables(session, {54}) == 15
 
 
 @pytest.mark.parametrize(("has_older", "progress"), [(False, "0 rows, 0 B of about 4.0 KiB"), (True, "0 rows, 0 B")])
 def test_expected_size_is_reported_in_a_first_backup_and_written_ranges_are_queried_in_later_ones(
-    directory: Directory, monkeypatch: pytest.MonkeyPatch, has_older: bool, progress: str
-) -> None:
+    directory, monkeypatch, has_older, progress
+):
     """Only a relational table that the older backup has can be checked by its ranges."""
     meters, new_table = replace(TABLE, id=55, series=True), replace(TABLE, id=56)
     backup = build_unfinished_backup(directory, 2, TABLE, meters, new_table)

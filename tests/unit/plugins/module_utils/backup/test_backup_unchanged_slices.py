@@ -2,34 +2,26 @@
 # Copyright (c) 2026, kaiwudb.kubernetes contributors
 """Slices of tables that were not written since the last backup, and are not read again."""
 
-from __future__ import annotations
-
 import math
 from dataclasses import replace
 from itertools import pairwise
-from typing import Any
 
 import pytest
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup import slices, unchanged_slices
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup.items import Item
-from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.backup.factories import (
-    HOUR,
-    TABLE,
-    FakeDatabase,
-    build_backup,
-)
+
+from .factories import HOUR, TABLE, FakeDatabase, build_backup
 
 IDLE, BUSY = ({"last_update_nanos": int(seconds) * 10**9, "intent_count": 0} for seconds in (0, HOUR))
 
 
-def find_spans(*ranges: tuple[str, str], table_id: int = 54) -> list[unchanged_slices.KeySpan]:
+def find_spans(*ranges, table_id=54):
     """Return which keys of a table are in ranges with these first and last keys."""
     parse = unchanged_slices._parse_range_key
     parsed = [(parse(first, -math.inf), parse(last, math.inf)) for first, last in ranges]
     return unchanged_slices._clip_ranges_to_table(parsed, table_id, 1)
 
 
-def test_slice_without_writes_since_the_last_backup_is_not_read() -> None:
+def test_slice_without_writes_since_the_last_backup_is_not_read():
     """The keys are in the format of KWDB 3.2.1."""
     ranges = (
         ("/Table/54/1/100", "/Table/54/1/200/7"),
@@ -54,7 +46,7 @@ def test_slice_without_writes_since_the_last_backup_is_not_read() -> None:
         assert not unchanged_slices._is_whole_table_covered(gaps)
 
 
-def test_slice_that_ends_with_the_first_row_of_a_written_range_is_read() -> None:
+def test_slice_that_ends_with_the_first_row_of_a_written_range_is_read():
     """The database has generated this key. A float would lose its last digits."""
     first = 932_145_678_901_234_624
     written = unchanged_slices.WrittenKeyRanges({54: 5}, {54: find_spans((f"/Table/54/1/{first}", "/Table/55"))})
@@ -65,11 +57,11 @@ def test_slice_that_ends_with_the_first_row_of_a_written_range_is_read() -> None
 class DatabaseWithRangeStats(FakeDatabase):
     """A database whose table 54 has one range, with these statistics at each query. The last ones stay."""
 
-    def __init__(self, *stats: dict[str, int]) -> None:
+    def __init__(self, *stats):
         super().__init__()
         self.stats = list(stats)
 
-    def answer(self, sql: str) -> list[Any]:
+    def answer(self, sql):
         if "count(*)" in sql:
             return [{"rows": 5}]
         if "range_stats" in sql:
@@ -79,7 +71,7 @@ class DatabaseWithRangeStats(FakeDatabase):
         return indexes if "table_indexes" in sql else []
 
 
-def find_written_ranges(database: FakeDatabase, *tables: Item) -> unchanged_slices.WrittenKeyRanges:
+def find_written_ranges(database, *tables):
     """Find out where tables were written to between two backups of hour 1."""
     backup = replace(build_backup(), seconds=HOUR, follows="19700101T010000Z-0000")
     return unchanged_slices.query_written_key_ranges(database.open_session, 1, backup, tables)
@@ -88,9 +80,7 @@ def find_written_ranges(database: FakeDatabase, *tables: Item) -> unchanged_slic
 @pytest.mark.parametrize(
     ("before", "open", "untouched"), [(61, 0, True), (3600, 1, False), (60, 0, False), (-5, 0, False)]
 )
-def test_range_written_within_a_minute_before_the_last_backup_is_read_again(
-    before: int, open: int, untouched: bool
-) -> None:
+def test_range_written_within_a_minute_before_the_last_backup_is_read_again(before, open, untouched):
     """After a split, a range can report an older time than that of its newest row.
 
     C(before) is the number of seconds from the last reported write to the older backup.
@@ -100,18 +90,18 @@ def test_range_written_within_a_minute_before_the_last_backup_is_read_again(
     assert written.is_unchanged(slices.Slice(TABLE)) is untouched
 
 
-def test_search_for_unchanged_slices_counts_no_rows_if_the_whole_table_was_written_to() -> None:
+def test_search_for_unchanged_slices_counts_no_rows_if_the_whole_table_was_written_to():
     """The rows are compared anyway, and the state of all ranges of a large cluster takes long to read."""
     busy = DatabaseWithRangeStats(BUSY)
     assert not find_written_ranges(busy, TABLE).rows
     assert sum("range_stats" in sql or "count(*)" in sql for sql in busy.statements) == 1
 
 
-def test_write_that_ends_while_the_rows_are_counted_is_noticed() -> None:
+def test_write_that_ends_while_the_rows_are_counted_is_noticed():
     assert not find_written_ranges(DatabaseWithRangeStats(IDLE, BUSY), TABLE).is_unchanged(slices.Slice(TABLE))
 
 
-def test_interleaved_table_is_always_read_again() -> None:
+def test_interleaved_table_is_always_read_again():
     """Its rows are in the ranges of the parent table. Its own ranges are empty."""
     interleaved = replace(TABLE, id=55, create="CREATE TABLE items (id INT8 NOT NULL) INTERLEAVE IN PARENT orders (id)")
     written = find_written_ranges(DatabaseWithRangeStats(IDLE), TABLE, interleaved)

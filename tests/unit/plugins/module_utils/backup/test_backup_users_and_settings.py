@@ -2,13 +2,9 @@
 # Copyright (c) 2026, kaiwudb.kubernetes contributors
 """How a restore creates users, privileges, settings, zones, functions, triggers and audits."""
 
-from __future__ import annotations
-
 import re
-from collections.abc import Callable
 from dataclasses import replace
 from types import SimpleNamespace
-from typing import Any
 from unittest.mock import Mock
 
 import pytest
@@ -19,7 +15,8 @@ from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup import 
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup.catalogue import Catalogue
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup.functions_and_triggers import StoredProgram
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._common.errors import TaskError
-from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.backup.factories import Killed
+
+from .factories import Killed
 
 GROUP = {"name": "a", "role": True, "options": {}, "member_of": ["z"], "admin_of": ["z"], "hash": "\\x"}
 PEOPLE = [
@@ -40,16 +37,16 @@ PEOPLE = [
 class Database:
     """A session that keeps only committed statements, and kills the run before one of them."""
 
-    def __init__(self) -> None:
+    def __init__(self):
         self.committed, self.pending, self.statements_left = list[str](), list[str](), 10**6
 
-    def run_with_retries(self, work: Callable[[Any], Any]) -> Any:
+    def run_with_retries(self, work):
         return work(SimpleNamespace(begin=self.pending.clear, run=self._execute, commit=self._commit))
 
-    def _commit(self) -> None:
+    def _commit(self):
         self.committed += self.pending
 
-    def _execute(self, statement: Any, arguments: Any) -> None:
+    def _execute(self, statement, arguments):
         self.statements_left -= 1
         if self.statements_left < 0:
             raise Killed
@@ -58,7 +55,7 @@ class Database:
             assert any(f'CREATE ROLE "{role}"' in known for known in self.committed)
         self.pending.append(text)
 
-    def run_sql(self, statement: str) -> list[dict[str, Any]]:
+    def run_sql(self, statement):
         if not statement.startswith(("GRANT", "UPDATE")):
             made = [re.findall(r'^CREATE \w+ "(\w+)"', text) for text in self.committed]
             known = [{"username": name, "hashedPassword": "$2a$10$x"} for names in made for name in names]
@@ -68,23 +65,23 @@ class Database:
 
     query_as_text = run_sql
 
-    def run_in_database(self, database: str, _schemas: Any, statement: str) -> None:
+    def run_in_database(self, database, _schemas, statement):
         self.committed.append(f"in {database}: {statement}")
 
-    def apply_change(self, change: Any) -> None:
+    def apply_change(self, change):
         self.pending.clear()
         self._execute(SimpleNamespace(text=change.statement), change.arguments)
         self._commit()
 
 
-def build_plan(*include: str, databases: dict[str, str] | None = None, **catalogue: Any) -> Any:
+def build_plan(*include, databases=None, **catalogue):
     """Return a restore plan with only this content of a backup."""
     backup = SimpleNamespace(catalogue=Catalogue(**catalogue))
     return SimpleNamespace(backup=backup, include=include, databases=databases or {})
 
 
 @pytest.mark.parametrize("statements", range(10))
-def test_restore_after_a_killed_run_creates_all_users_with_password_and_roles(statements: int) -> None:
+def test_restore_after_a_killed_run_creates_all_users_with_password_and_roles(statements):
     """The next run does not change existing users, and creates the others."""
     plan = build_plan("users", users=PEOPLE)
     uninterrupted, killed = Database(), Database()
@@ -98,11 +95,11 @@ def test_restore_after_a_killed_run_creates_all_users_with_password_and_roles(st
     assert sorted(killed.committed) == sorted(uninterrupted.committed)
 
 
-def test_existing_user_without_the_saved_password_is_reported() -> None:
+def test_existing_user_without_the_saved_password_is_reported():
     """A run may have been killed between creating the user and setting the password. Existing users are not changed."""
     stored = {"root": None, "ann": "$2a$10$x", "ben": None, "reader": None}
 
-    def run_query(statement: str) -> list[dict[str, Any]]:
+    def run_query(statement):
         return (
             [{"username": name, "hashedPassword": kept} for name, kept in stored.items()]
             if "system.users" in statement
@@ -113,17 +110,17 @@ def test_existing_user_without_the_saved_password_is_reported() -> None:
         {"name": name, "role": name == "reader", "options": {}, "member_of": [], "admin_of": [], "hash": kept}
         for name, kept in (("ann", "$2a$10$x"), ("ben", "$2a$10$y"), ("reader", "\\x"))
     ]
-    session: Any = SimpleNamespace(query_as_text=run_query, run_sql=run_query, apply_change=None)
+    session = SimpleNamespace(query_as_text=run_query, run_sql=run_query, apply_change=None)
     plan = build_plan("users", users=people)
     assert list(users_and_settings.restore_users_and_settings(session, plan)) == ["password of ben"]
 
 
 @pytest.mark.parametrize("unknown", [[], ["ts.count_recalc.cycle"]])
-def test_refused_settings_and_zones_are_reported_and_the_restore_continues(unknown: list[str]) -> None:
+def test_refused_settings_and_zones_are_reported_and_the_restore_continues(unknown):
     """Two limits that depend on each other are restored in any order. Durations in a zone get quotes."""
     live, zones = {"ts.rows_per_block.min_limit": 512, "ts.rows_per_block.max_limit": 4096}, list[str]()
 
-    def apply_change(change: Any) -> None:
+    def apply_change(change):
         name, value = re.findall(r"SETTING (\S+) = '(.*)'", change.statement)[0]
         if name not in live:
             raise TaskError(f"unknown cluster setting '{name}'", "sql")
@@ -132,7 +129,7 @@ def test_refused_settings_and_zones_are_reported_and_the_restore_continues(unkno
             raise TaskError("invalid value", "sql")
         live.update(wanted)
 
-    def run_sql(statement: str) -> list[dict[str, Any]]:
+    def run_sql(statement):
         if "region" in statement:
             raise TaskError("matches no existing nodes", "constraint")
         zones.append(statement)
@@ -153,7 +150,7 @@ def test_refused_settings_and_zones_are_reported_and_the_restore_continues(unkno
             )
         ],
     )
-    session: Any = SimpleNamespace(query_as_text=lambda _statement: [], run_sql=run_sql, apply_change=apply_change)
+    session = SimpleNamespace(query_as_text=lambda _statement: [], run_sql=run_sql, apply_change=apply_change)
     assert users_and_settings.restore_users_and_settings(session, plan) == {
         **{f"cluster setting {name}": f"unknown cluster setting '{name}'" for name in unknown},
         "zone of TABLE plant.public.meters": "matches no existing nodes",
@@ -175,14 +172,14 @@ def test_refused_settings_and_zones_are_reported_and_the_restore_continues(unkno
         ),
     ],
 )
-def test_zone_statement_is_converted_to_a_form_that_the_database_accepts(written: str, taken: str) -> None:
+def test_zone_statement_is_converted_to_a_form_that_the_database_accepts(written, taken):
     assert users_and_settings.correct_zone_statement(written) == taken
 
 
-def test_restore_grants_privileges_and_creates_programs_only_in_restored_databases() -> None:
+def test_restore_grants_privileges_and_creates_programs_only_in_restored_databases():
     """New users get their privileges, too. Users that the cluster does not have are left out."""
 
-    def grant(database: str, grantee: str, schema: str = "", table: str = "") -> dict[str, Any]:
+    def grant(database, grantee, schema="", table=""):
         return {"database": database, "schema": schema, "table": table, "grantee": grantee, "privileges": ["SELECT"]}
 
     grants = [
@@ -201,7 +198,7 @@ def test_restore_grants_privileges_and_creates_programs_only_in_restored_databas
             "schedule", "s1", ("shop",), "DELETE FROM t", rest="RECURRING '@hourly'", then=("PAUSE SCHEDULE s1",)
         ),
     )
-    catalogue: dict[str, Any] = {"users": PEOPLE[1:2], "grants": grants, "programs": programs}
+    catalogue = {"users": PEOPLE[1:2], "grants": grants, "programs": programs}
     database, plan = Database(), build_plan("users", "grants", databases={"shop": "copy"}, **catalogue)
     left_out = users_and_settings.restore_users_and_settings(database, plan)  # type: ignore[arg-type]
     assert list(left_out) == ["stream shop.cpu"]
@@ -235,12 +232,12 @@ STREAM = StoredProgram("stream", "s", ("shop",), "CREATE STREAM s", then=("ENABL
     ],
 )
 def test_existing_program_is_completed_if_the_restore_created_it_and_reported_if_it_differs(
-    monkeypatch: pytest.MonkeyPatch,
-    saved: StoredProgram,
-    existing: StoredProgram | None,
-    follow_up: list[str],
-    is_left_out: bool,
-) -> None:
+    monkeypatch,
+    saved,
+    existing,
+    follow_up,
+    is_left_out,
+):
     exists = TaskError("it already exists", "sql") if existing else None
     session = Mock(run_sql=Mock(return_value=[]), run_in_database=Mock(side_effect=[exists, None]))
     in_cluster = [replace(AUDIT, name="another"), existing]

@@ -8,8 +8,9 @@ from collections.abc import Callable
 
 import pytest
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._kube.errors import KubeError
-from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.fakes import Clock
-from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.world import World, use_fake_clock
+
+from .fakes import Clock
+from .world import World, use_fake_clock
 
 
 @pytest.fixture

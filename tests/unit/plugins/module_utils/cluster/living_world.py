@@ -11,13 +11,10 @@ from collections.abc import Callable, Mapping, Sequence
 from typing import Any
 
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._kube.errors import ExecResult, KubeError
-from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.factories import claim, pod, volume
-from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.fakes import (
-    Clock,
-    copied,
-    finished_status,
-)
-from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.world import NAMES, World
+
+from .factories import claim, pod, volume
+from .fakes import Clock, copied, finished_status
+from .world import NAMES, World
 
 Object = dict[str, Any]
 BROKEN = "kwdb/kwdb:3.2.9"  # an image that reports its version, but whose database crashes

@@ -24,8 +24,9 @@ from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._common.errors 
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._engine.profiles import PROFILES
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._modules.kaiwudb_cluster import ClusterTask
 from ansible_collections.kaiwudb.kubernetes.tests.unit.failures import check_resumable
-from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.factories import live, spec
-from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.world import Killed, World
+
+from .factories import live, spec
+from .world import Killed, World
 
 KW = {"name": "kw", "namespace": "db"}
 _numbers = itertools.count(1)

@@ -22,21 +22,11 @@ from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._common.call im
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._engine import parse
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._engine.errors import EngineError
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._engine.profiles import PROFILES
-from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.factories import (
-    ID,
-    JOURNAL,
-    NAMES,
-    engine_health,
-    journal_during,
-    live,
-    pod,
-    row,
-    spec,
-    spec_for,
-)
-from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.fakes import Client, Clock
-from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.runs import context as run_context
-from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.world import Killed
+
+from .factories import ID, JOURNAL, NAMES, engine_health, journal_during, live, pod, row, spec, spec_for
+from .fakes import Client, Clock
+from .runs import context as run_context
+from .world import Killed
 
 
 class Server(Client):

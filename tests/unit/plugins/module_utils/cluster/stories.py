@@ -11,7 +11,7 @@ from collections.abc import Callable
 from dataclasses import dataclass, field
 from typing import Any
 
-from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.living_world import BROKEN
+from .living_world import BROKEN
 
 IMAGE, NEWER = "kwdb/kwdb:3.2.1", "kwdb/kwdb:3.2.2"
 

@@ -21,9 +21,10 @@ from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._modules.kaiwud
     MaintenanceTask,
 )
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._modules.kaiwudb_node_replace import ReplaceTask
-from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.runs import run_once
-from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.stories import STORIES, Command
-from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.world import World
+
+from .runs import run_once
+from .stories import STORIES, Command
+from .world import World
 
 TASK_CLASSES: dict[str, type[Task]] = {
     "cluster": ClusterTask,

@@ -2,14 +2,13 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """The kubeconfig of an account: the account of a token, and contexts for several Kubernetes clusters."""
 
-from __future__ import annotations
-
 import base64
 import json
 
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.run import account_file
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._kube import kubeconfig
-from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.runs import refused
+
+from .runs import refused
 
 EU, US = {"server": "https://eu:6443"}, {"server": "https://us:6443"}
 

@@ -5,8 +5,6 @@
 This is also true if a run is killed.
 """
 
-from __future__ import annotations
-
 import copy
 import json
 from contextlib import suppress
@@ -16,7 +14,6 @@ from typing import Any
 import pytest
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.spec import pod_template
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.spec.adopted_options import (
-    Adoption,
     build_inventory_variables,
     derive_options_from_cluster,
 )
@@ -25,30 +22,17 @@ from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.spec.a
 )
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.spec.certificates import FILES
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.spec.names import FORMER
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.spec.spec import Spec, resolve_spec
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.spec.spec import resolve_spec
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.state import adopt as state_adopt
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.state import revisions
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._engine.profiles import PROFILES
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._kube.errors import ExecResult, KubeError
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._kube.secrets import encode_secret
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._modules.kaiwudb_cluster_adopt import AdoptTask
-from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.factories import (
-    JOURNAL,
-    LABELS,
-    NAMES,
-    POD_LABELS,
-    live,
-    spec,
-    statefulset,
-)
-from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.fakes import Clock
-from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.runs import (
-    failure,
-    killed,
-    refused,
-    run_once,
-)
-from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.world import Killed, World
+
+from .factories import JOURNAL, LABELS, NAMES, POD_LABELS, live, spec, statefulset
+from .runs import failure, killed, refused, run_once
+from .world import Killed, World
 
 Object = dict[str, Any]
 COMMAND = (
@@ -56,7 +40,7 @@ COMMAND = (
     "--cache 25% --max-sql-memory 25% --store /data --max-offset=250ms --attrs=$(cat /attrs)"
 )
 # The pod template as the API server returns it.
-TEMPLATE: Object = {
+TEMPLATE = {
     "metadata": {"creationTimestamp": None, "labels": {"app": "kw"}},
     "spec": {
         "containers": [
@@ -79,7 +63,7 @@ TEMPLATE: Object = {
 
 
 @pytest.fixture
-def world(clock: Clock) -> World:
+def world(clock):
     """Create a cluster that somebody has made by hand, without the collection's labels and names."""
     made = World(clock)
     del made.objects["ConfigMap", "kw-journal"], made.objects["ServiceAccount", "kw"], made.objects["Secret", "kw-app"]
@@ -103,30 +87,30 @@ def world(clock: Clock) -> World:
     return made
 
 
-def derive_adoption(world: World, **requested: Any) -> Adoption:
+def derive_adoption(world, **requested):
     return derive_options_from_cluster(state_adopt.read_foreign_cluster(world, NAMES), requested)  # type: ignore[arg-type]
 
 
-def find_database_container(world: World) -> Any:
+def find_database_container(world):
     return world["StatefulSet/kw"]["spec"]["template"]["spec"]["containers"][0]
 
 
-def adopted_spec(world: World) -> Spec:
+def adopted_spec(world):
     return resolve_spec({"name": "kw", "namespace": "db"}, derive_adoption(world).options)
 
 
-def adopt(world: World, **how: Any) -> Object:
+def adopt(world, **how):
     return run_once(world, lambda requested: AdoptTask(requested, world), **how)  # type: ignore[arg-type,return-value]
 
 
-def pod_uids(world: World) -> dict[str, str]:
+def pod_uids(world):
     return {name: item["metadata"]["uid"] for (kind, name), item in world.objects.items() if kind == "Pod"}
 
 
 # ---- reading
 
 
-def test_adoption_derives_options_from_the_existing_objects(world: World) -> None:
+def test_adoption_derives_options_from_the_existing_objects(world):
     adoption = derive_adoption(world)
     own_container = {
         "name": "kaiwudb", "env": [{"name": "HOST_IP", "valueFrom": {"fieldRef": {"fieldPath": "status.hostIP"}}}],
@@ -156,15 +140,13 @@ def test_adoption_derives_options_from_the_existing_objects(world: World) -> Non
         ("0.0.0.0", ":81 --port 5432 --brpc-addr=:7", {"http_port": 81, "sql_port": 5432, "brpc_port": 7}),
     ],
 )
-def test_adoption_derives_start_mode_binary_and_ports_from_the_command(
-    world: World, old: str, new: str, expected: Object
-) -> None:
+def test_adoption_derives_start_mode_binary_and_ports_from_the_command(world, old, new, expected):
     find_database_container(world)["command"][2] = COMMAND.replace(old, new)
     options = derive_adoption(world).options
     assert {name: options.get(name) for name in expected} == expected
 
 
-def test_adoption_keeps_the_users_metadata_and_pod_fields_but_not_those_of_helm(world: World) -> None:
+def test_adoption_keeps_the_users_metadata_and_pod_fields_but_not_those_of_helm(world):
     template = world["StatefulSet/kw"]["spec"]["template"]
     template["metadata"]["labels"] |= {"helm.sh/chart": "kw-1", "app.kubernetes.io/name": "kaiwudb"}
     template["metadata"]["annotations"] = {"team": "orders", "meta.helm.sh/release-name": "kw"}
@@ -176,9 +158,7 @@ def test_adoption_keeps_the_users_metadata_and_pod_fields_but_not_those_of_helm(
 
 
 @pytest.mark.parametrize(("kind", "node_port"), [("NodePort", 30257), ("LoadBalancer", None)])
-def test_adoption_derives_type_and_sql_node_port_from_the_public_service(
-    world: World, kind: str, node_port: int | None
-) -> None:
+def test_adoption_derives_type_and_sql_node_port_from_the_public_service(world, kind, node_port):
     ports = [{"port": 8080, "nodePort": 30080}, {"port": 26257, "nodePort": 30257}, {"port": 27257}]
     world["Service/kw-public"]["spec"] |= {"type": kind, "ports": ports}
     options, _unsupported, obstacles = derive_adoption(world)
@@ -188,9 +168,7 @@ def test_adoption_derives_type_and_sql_node_port_from_the_public_service(
 @pytest.mark.parametrize(
     ("store", "inside"), [("/data/store", "store"), ("path=/data/a/b,size=80%", "a/b"), ("/data", None), ("data", None)]
 )
-def test_adopted_store_in_a_subdirectory_of_the_volume_is_mounted_by_subpath(
-    world: World, store: str, inside: str | None
-) -> None:
+def test_adopted_store_in_a_subdirectory_of_the_volume_is_mounted_by_subpath(world, store, inside):
     find_database_container(world)["command"][2] = COMMAND.replace("/data", store)
     spec = adopted_spec(world)
     pod = pod_template.build_pod_template(spec, PROFILES["kwdb"], supports_sleep_action=True)["spec"]
@@ -198,7 +176,7 @@ def test_adopted_store_in_a_subdirectory_of_the_volume_is_mounted_by_subpath(
     assert mounts["datadir"] == inside
 
 
-def test_inventory_variables_from_an_adoption_result_in_the_same_options(world: World) -> None:
+def test_inventory_variables_from_an_adoption_result_in_the_same_options(world):
     spec = adopted_spec(world)
     variables = json.loads(json.dumps(build_inventory_variables(spec)))  # through a file
     requested = {name.removeprefix("kaiwudb_"): value for name, value in variables.items()}
@@ -206,7 +184,7 @@ def test_inventory_variables_from_an_adoption_result_in_the_same_options(world: 
     assert again.options_to_record() == spec.options_to_record() and variables["kaiwudb_image"] == "kwdb/kwdb:3.2.1"
 
 
-def test_adoption_never_shows_a_password_in_the_pods_environment(world: World) -> None:
+def test_adoption_never_shows_a_password_in_the_pods_environment(world):
     find_database_container(world)["env"].append({"name": "DB_PASSWORD", "value": "hunter2x"})
     result = adopt(world)
     assert "hunter2x" not in str(result) and "kaiwudb_env" not in result["variables"]
@@ -215,7 +193,7 @@ def test_adoption_never_shows_a_password_in_the_pods_environment(world: World) -
     assert "DB_PASSWORD" in str(later["plan"]["kept"]) and "hunter2x" not in str(later) and later["steps"] == []
 
 
-def test_cluster_with_a_volume_of_a_provisioner_is_adopted_as_dynamic_storage(world: World) -> None:
+def test_cluster_with_a_volume_of_a_provisioner_is_adopted_as_dynamic_storage(world):
     world["PersistentVolume/db.kw-1"]["metadata"]["annotations"] = {"pv.kubernetes.io/provisioned-by": "x"}
     options = derive_adoption(world).options
     assert options["storage"] == "dynamic" and "local_path" not in options
@@ -242,9 +220,7 @@ def test_cluster_with_a_volume_of_a_provisioner_is_adopted_as_dynamic_storage(wo
         ("Pod kw-1 metadata labels controller-revision-hash", "r0", "kw-1 does not have the newest"),
     ],
 )
-def test_cluster_with_an_obstacle_to_adoption_is_refused_without_changes(
-    world: World, path: str, value: Any, obstacle: str
-) -> None:
+def test_cluster_with_an_obstacle_to_adoption_is_refused_without_changes(world, path, value, obstacle):
     world.settle = lambda: None  # type: ignore[method-assign]
     kind, name, *keys, last = path.split(" ")
     item = world[f"{kind}/{name}"]
@@ -256,20 +232,20 @@ def test_cluster_with_an_obstacle_to_adoption_is_refused_without_changes(
     assert obstacle in " ".join(error.facts["obstacles"])
 
 
-def test_adoption_with_a_wrong_cluster_domain_is_refused(world: World) -> None:
+def test_adoption_with_a_wrong_cluster_domain_is_refused(world):
     wanted_and_actual = r"\(1\) [^(]*kw-0.kw.db.svc.other.local:26257.*kw-0.kw.db.svc.cluster.local:26257"
     with refused("not_adoptable", wanted_and_actual, untouched=world):
         adopt(world, options={"cluster_domain": "other.local"})
 
 
-def test_adoption_is_refused_when_the_database_does_not_answer(world: World) -> None:
+def test_adoption_is_refused_when_the_database_does_not_answer(world):
     world.exec = lambda *_what, **_how: ExecResult(1, "", "ERROR: cannot dial server.")  # type: ignore[method-assign]
     with refused("engine_unreachable", untouched=world):
         adopt(world)
 
 
-def test_adoption_keeps_old_statefulset_if_the_new_one_is_denied(world: World) -> None:
-    def deny(obj: Object) -> None:
+def test_adoption_keeps_old_statefulset_if_the_new_one_is_denied(world):
+    def deny(obj):
         if obj["kind"] == "StatefulSet":
             raise KubeError(403, "Forbidden", 'admission webhook "policy" denied the request: no such labels')
 
@@ -278,20 +254,20 @@ def test_adoption_keeps_old_statefulset_if_the_new_one_is_denied(world: World) -
         adopt(world)
 
 
-def test_adoption_without_the_right_to_delete_the_statefulset_is_refused(world: World) -> None:
+def test_adoption_without_the_right_to_delete_the_statefulset_is_refused(world):
     world.can_i = lambda *right: right[:2] != ("delete", "statefulsets")  # type: ignore[method-assign]
     with refused("forbidden", untouched=world, missing=["delete statefulsets"]):
         adopt(world)
 
 
-def test_adoption_refuses_secure_cluster_without_a_secret_with_all_certificates(world: World) -> None:
+def test_adoption_refuses_secure_cluster_without_a_secret_with_all_certificates(world):
     find_database_container(world)["command"][2] = COMMAND.replace("--insecure", "--certs-dir=/certs")
     error = failure(adopt, world)
     assert error.reason == "certificates_missing" and world.writes == [] and error.facts["resumable"] is False
     assert all(name in error.msg for name in FILES)
 
 
-def test_adoption_finds_the_mounted_secret_with_all_certificates(world: World) -> None:
+def test_adoption_finds_the_mounted_secret_with_all_certificates(world):
     find_database_container(world)["command"][2] = COMMAND.replace("--insecure", "--certs-dir=/certs")
     mounted = world["StatefulSet/kw"]["spec"]["template"]["spec"]["volumes"]
     for name, files in (("passwords", ["password"]), ("own", FILES), ("unused", FILES)):
@@ -306,20 +282,20 @@ def test_adoption_finds_the_mounted_secret_with_all_certificates(world: World) -
         assert found == ["provided", False, secret]
 
 
-def test_adoption_checks_the_certificates_in_the_secret_of_a_secure_cluster(world: World) -> None:
+def test_adoption_checks_the_certificates_in_the_secret_of_a_secure_cluster(world):
     find_database_container(world)["command"][2] = COMMAND.replace("--insecure", "--certs-dir=/certs")
     world.put({"kind": "Secret", "metadata": {"name": "own"}, "data": encode_secret(dict.fromkeys(FILES, "text"))})
     with refused("certificates_invalid", "Secret own", untouched=world):
         adopt(world, options={"certificates_secret": "own"})
 
 
-def test_single_pod_that_joins_no_other_node_can_be_adopted(world: World) -> None:
+def test_single_pod_that_joins_no_other_node_can_be_adopted(world):
     world["StatefulSet/kw"]["spec"]["replicas"] = 1
     find_database_container(world)["command"][2] = COMMAND.replace("--join kw-0.kw,kw-1.kw,kw-2.kw", "")
     assert derive_adoption(world).obstacles == []
 
 
-def test_adoption_is_refused_when_the_cluster_is_missing_or_ambiguous(world: World) -> None:
+def test_adoption_is_refused_when_the_cluster_is_missing_or_ambiguous(world):
     assert state_adopt.read_name_of_only_cluster(world, "db") == "kw"  # type: ignore[arg-type]
     web = copy.deepcopy(world["StatefulSet/kw"])
     web["metadata"]["name"] = "web"
@@ -340,7 +316,7 @@ def test_adoption_is_refused_when_the_cluster_is_missing_or_ambiguous(world: Wor
 MAX_WRITES = 45
 
 
-def assert_adopted(world: World, before: dict[str, str]) -> None:
+def assert_adopted(world, before):
     """Check that the cluster was adopted completely, and still has the same pods."""
     assert pod_uids(world) == before
     assert not [item for item in world.writes if "Pod/" in item and not item.startswith("patch")]
@@ -357,7 +333,7 @@ def assert_adopted(world: World, before: dict[str, str]) -> None:
     assert run_once(world)["steps"] == [] and adopt(world)["steps"] == [] and world.writes == []
 
 
-def test_check_mode_of_an_adoption_describes_the_cluster_and_writes_nothing(world: World) -> None:
+def test_check_mode_of_an_adoption_describes_the_cluster_and_writes_nothing(world):
     world["PersistentVolume/db.kw-0"]["metadata"]["name"] = "disk-0"
     result = adopt(world, check=True)
     assert "maxUnavailable" not in result["diff"]["after"], "the budget already has the value that the collection sets"
@@ -370,7 +346,7 @@ def test_check_mode_of_an_adoption_describes_the_cluster_and_writes_nothing(worl
     assert not_kept.startswith("not kept: --attrs")
 
 
-def test_running_cluster_is_adopted_without_pod_restarts(world: World) -> None:
+def test_running_cluster_is_adopted_without_pod_restarts(world):
     before, old = pod_uids(world), world["StatefulSet/kw"]
     old["spec"]["persistentVolumeClaimRetentionPolicy"] = {"whenDeleted": "Delete"}
     old["spec"]["volumeClaimTemplates"][0]["metadata"]["labels"] = {"app": "kw"}
@@ -387,7 +363,7 @@ def test_running_cluster_is_adopted_without_pod_restarts(world: World) -> None:
     assert_adopted(world, before)
 
 
-def test_adoption_deletes_only_the_orphaned_revisions_of_the_old_statefulset(world: World) -> None:
+def test_adoption_deletes_only_the_orphaned_revisions_of_the_old_statefulset(world):
     world["StatefulSet/kw"]["status"]["updateRevision"] = "kw-old"
     for name in pod_uids(world):
         world[f"Pod/{name}"]["metadata"]["labels"]["controller-revision-hash"] = "kw-old"
@@ -397,7 +373,7 @@ def test_adoption_deletes_only_the_orphaned_revisions_of_the_old_statefulset(wor
     assert [name for kind, name in world.objects if kind == "ControllerRevision"] == ["kw-new", "web-old"]
 
 
-def test_interrupted_adoption_does_not_label_pods_twice(world: World) -> None:
+def test_interrupted_adoption_does_not_label_pods_twice(world):
     with killed(world, after="apply StatefulSet/kw"):
         adopt(world)
     world.clock.now += 90.0
@@ -409,7 +385,7 @@ def test_interrupted_adoption_does_not_label_pods_twice(world: World) -> None:
 @pytest.mark.parametrize(
     ("at", "after"), [*((at, "adopt") for at in range(1, MAX_WRITES + 1)), *((at, "deploy") for at in range(14, 26))]
 )
-def test_adoption_killed_at_any_write_is_completed_by_the_next_run(world: World, at: int, after: str) -> None:
+def test_adoption_killed_at_any_write_is_completed_by_the_next_run(world, at, after):
     """Deploy can continue the adoption too, once the old StatefulSet is being deleted."""
     before, world.kill_at = pod_uids(world), at
     with suppress(Killed):
@@ -423,7 +399,7 @@ def test_adoption_killed_at_any_write_is_completed_by_the_next_run(world: World,
     assert_adopted(world, before)
 
 
-def test_services_never_lose_their_pods_while_adoption_changes_labels(world: World) -> None:
+def test_services_never_lose_their_pods_while_adoption_changes_labels(world):
     chart = {"app.kubernetes.io/name": "kwdb", "app.kubernetes.io/instance": "orders"}
     for (kind, _name), item in world.objects.items():
         if kind == "Pod":
@@ -434,9 +410,9 @@ def test_services_never_lose_their_pods_while_adoption_changes_labels(world: Wor
     world["StatefulSet/kw"]["spec"]["selector"] = {"matchLabels": dict(chart)}
     world.objects["Service", "sql"] = copy.deepcopy(world["Service/kw-public"])
     world["Service/sql"]["metadata"]["name"] = "sql"
-    missing: list[str] = []
+    missing = []
 
-    def record_services_that_lack_pods() -> None:
+    def record_services_that_lack_pods():
         pods = [item["metadata"]["labels"] for (kind, _name), item in world.objects.items() if kind == "Pod"]
         for name in ("sql", "kw", "kw-public"):
             selector = world[f"Service/{name}"]["spec"]["selector"]
@@ -457,12 +433,12 @@ def test_services_never_lose_their_pods_while_adoption_changes_labels(world: Wor
         (["nginx", "start"], False),
     ],
 )
-def test_adoption_recognizes_kaiwudb_by_program_or_flags(command: list[str], found: bool) -> None:
+def test_adoption_recognizes_kaiwudb_by_program_or_flags(command, found):
     template = {"spec": {"containers": [{"name": "main", "command": command}]}}
     assert state_adopt.runs_kaiwudb({"spec": {"template": template}}) is found
 
 
-def test_adopted_pods_count_as_created_from_the_newest_template() -> None:
+def test_adopted_pods_count_as_created_from_the_newest_template():
     newer = statefulset(spec())
     newer["status"]["updateRevision"] = "r2"
     former = {"metadata": {"annotations": {FORMER: "r1"}}}

@@ -2,9 +2,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """What needs attention in a cluster, and the playbook that the page suggests for it."""
 
-from __future__ import annotations
-
-from typing import Any
 
 import pytest
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.page.attention import (
@@ -12,7 +9,8 @@ from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.page.a
     suggest_playbook_to_continue,
 )
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.state.journal import Operation
-from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster import pages
+
+from . import pages
 
 SILENT = {"database": "plant", "table": "meters", "silent": True, "newest": pages.NOW}
 SCALE_OUT = "scale -e kaiwudb_replicas=1 --check"
@@ -41,7 +39,7 @@ END_MAINTENANCE = "maintain_node -e kaiwudb_kubernetes_node=w1 -e kaiwudb_mainte
         ({"backup": pages.BACKUP}, [("hint", "no_backup", "backup")]),
     ],
 )  # fmt: skip
-def test_each_concern_has_a_severity_and_a_playbook(cluster_info: Any, concerns: Any) -> None:
+def test_each_concern_has_a_severity_and_a_playbook(cluster_info, concerns):
     assert [
         (item["state"], item["code"], item["remedy"]) for item in find_problems_and_hints(cluster_info, [])
     ] == concerns
@@ -57,20 +55,20 @@ def test_each_concern_has_a_severity_and_a_playbook(cluster_info: Any, concerns:
         ({"pod": None, "address": "orders-0.orders:27257"}, "store_lost", "replace_node -e kaiwudb_node=orders-0"),
     ],
 )
-def test_node_with_a_problem_gets_a_playbook_only_if_it_may_be_lost(changes: Any, code: str, remedy: str) -> None:
+def test_node_with_a_problem_gets_a_playbook_only_if_it_may_be_lost(changes, code, remedy):
     info = pages.info(nodes=3)
     info["nodes"][2] |= changes
     assert [(item["code"], item["remedy"]) for item in pages.build_report(info)["attention"]] == [(code, remedy)]
 
 
-def test_attention_items_have_the_number_of_further_silent_tables_and_the_day_when_disks_are_full() -> None:
+def test_attention_items_have_the_number_of_further_silent_tables_and_the_day_when_disks_are_full():
     info = {"time_series": [SILENT] * 7, "disks": {"days_left": 9, "full_at": "2026-12-30T10:00:00Z"}}
     figures = {item["code"]: item["figures"] for item in find_problems_and_hints(info, [])}
     assert (figures["tables_silent"], figures["disks_fill"]) == ({"tables": 2}, {"days": 9, "day": "2026-12-30"})
 
 
 @pytest.mark.parametrize(("tables", "listed"), [("abcde", "a, b, c, d, e"), ("abcdef", "a, b, c, d, e …")])
-def test_attention_item_for_stuck_ranges_lists_at_most_five_tables(tables: str, listed: str) -> None:
+def test_attention_item_for_stuck_ranges_lists_at_most_five_tables(tables, listed):
     stuck = {"tables": list(tables), "cause": "disks_full", "setting": "", "value": "", "remedy": ""}
     assert find_problems_and_hints({"ranges": {"stuck": [stuck]}}, [])[0]["figures"]["tables"] == listed
 
@@ -87,8 +85,6 @@ def test_attention_item_for_stuck_ranges_lists_at_most_five_tables(tables: str, 
         (Operation("decommission"), ""),
     ],
 )
-def test_suggested_playbook_for_an_interrupted_operation_has_the_options_of_its_journal_entry(
-    operation, playbook
-) -> None:
+def test_suggested_playbook_for_an_interrupted_operation_has_the_options_of_its_journal_entry(operation, playbook):
     """The cluster has five pods at present."""
     assert suggest_playbook_to_continue(operation, 5) == playbook

@@ -4,8 +4,6 @@
 rights, and removal.
 """
 
-from __future__ import annotations
-
 import io
 import json
 import re
@@ -13,8 +11,6 @@ import subprocess
 import sys
 import tarfile
 from datetime import datetime, timezone
-from pathlib import Path
-from typing import Any
 
 import pytest
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup import packing, scheduled
@@ -47,58 +43,47 @@ from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._modules.kaiwud
     RemovalTask,
     SleepTask,
 )
-from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.factories import (
-    NAMES,
-    live,
-    spec,
-    spec_for,
-)
-from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.fakes import Clock
-from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.runs import (
-    context,
-    failure,
-    refused,
-    run_once,
-)
-from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.single_steps import Server
-from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.world import World
 from ansible_collections.kaiwudb.kubernetes.tests.unit.typed import NONSENSE
 
-BUCKET: dict[str, Any] = {
+from .factories import NAMES, live, spec, spec_for
+from .runs import context, failure, refused, run_once
+from .single_steps import Server
+
+BUCKET = {
     "location": "s3://backups/kaiwudb",
     "s3_access_key": "who",
     "s3_secret_key": "s3cret",
     "keep_for": "14d",
 }
-SCHEDULE: dict[str, Any] = {"backup_schedule": "daily 02:30 Asia/Shanghai", "backup_options": BUCKET}
+SCHEDULE = {"backup_schedule": "daily 02:30 Asia/Shanghai", "backup_options": BUCKET}
 
 
 @pytest.fixture
-def world(world: World, monkeypatch: pytest.MonkeyPatch) -> World:
+def world(world, monkeypatch):
     monkeypatch.setattr(backup_schedule.packing, "build_archive", lambda name: name.encode())
     monkeypatch.setattr(packing, "hash_collection_code", lambda: "v1")
     return world
 
 
-def deploy_with_schedule(world: World, options: dict[str, Any] | None = None, **how: Any) -> dict[str, Any]:
+def deploy_with_schedule(world, options=None, **how):
     """Run playbook deploy with a backup schedule. C(options) has its other options."""
     return run_once(world, options=prepare_options_for_backup_pods({**SCHEDULE, **(options or {})}), **how)
 
 
 @pytest.fixture
-def scheduled_world(world: World) -> World:
+def scheduled_world(world):
     """Return a cluster that has a backup schedule."""
     deploy_with_schedule(world)
     return world
 
 
-def read_status(world: World, schedule: str = SCHEDULE["backup_schedule"]) -> dict[str, Any]:
+def read_status(world, schedule=SCHEDULE["backup_schedule"]):
     """Return the status of the cluster for an inventory with this backup schedule."""
     requested = {"name": "kw", "namespace": "db", "backup_schedule": schedule}
     return read_cluster_info(world, requested, ModuleCall("ann"))  # type: ignore[arg-type]
 
 
-def test_backup_schedule_creates_cronjob_secret_and_account(world: World) -> None:
+def test_backup_schedule_creates_cronjob_secret_and_account(world):
     result = deploy_with_schedule(world)
     names = ["create/ServiceAccount/kw-backups", "create/Secret/kw-backups", "create/CronJob/kw-backups"]
     assert result["steps"] == [*names, "repair/StatefulSet/kw", "schedule/kw-backups"]
@@ -113,7 +98,7 @@ def test_backup_schedule_creates_cronjob_secret_and_account(world: World) -> Non
     assert deploy_with_schedule(world)["steps"] == run_once(world)["steps"] == []
 
 
-def test_backup_secret_has_sorted_settings_and_the_ca_as_a_file() -> None:
+def test_backup_secret_has_sorted_settings_and_the_ca_as_a_file():
     """The settings are sorted, so that another order in the inventory does not count as a change."""
     _account, secret, _cronjob = build_backup_objects(
         spec(**{**SCHEDULE, "backup_options": {**BUCKET, "s3_ca": "PEM"}})
@@ -130,7 +115,7 @@ def test_backup_secret_has_sorted_settings_and_the_ca_as_a_file() -> None:
     assert secrets.decode_secret(secret) == {"settings.json": settings, "s3-ca.crt": "PEM"}
 
 
-def test_new_schedule_installs_the_program_and_starts_a_first_backup(world: World) -> None:
+def test_new_schedule_installs_the_program_and_starts_a_first_backup(world):
     progress = deploy_with_schedule(world)["progress"]
     cronjob, job = world["CronJob/kw-backups"], world["Job/kw-backups-now"]
     owner = {"apiVersion": "batch/v1", "kind": "CronJob", "name": "kw-backups", "uid": cronjob["metadata"]["uid"]}
@@ -140,14 +125,14 @@ def test_new_schedule_installs_the_program_and_starts_a_first_backup(world: Worl
     assert job["spec"] == cronjob["spec"]["jobTemplate"]["spec"] and any("has begun" in line for line in progress)
 
 
-def test_first_backup_waits_until_the_job_of_an_earlier_one_is_deleted(scheduled_world: World, clock: Clock) -> None:
+def test_first_backup_waits_until_the_job_of_an_earlier_one_is_deleted(scheduled_world, clock):
     server = Server(clock, scheduled_world["CronJob/kw-backups"], scheduled_world["Job/kw-backups-now"])
     server.deletes_slowly = True
     backup_schedule.install_backup_program(context(server), ScheduleStep("schedule/kw-backups", "", starts_backup=True))
     assert server.writes[-2:] == ["delete Job/kw-backups-now", "create Job/kw-backups-now"]
 
 
-def test_backup_program_is_not_installed_after_the_lock_is_lost(scheduled_world: World, clock: Clock) -> None:
+def test_backup_program_is_not_installed_after_the_lock_is_lost(scheduled_world, clock):
     server = Server(clock, scheduled_world["CronJob/kw-backups"])
     ctx = context(server)
     ctx.find_lock_taker = lambda: "ben"  # type: ignore[method-assign]
@@ -156,14 +141,14 @@ def test_backup_program_is_not_installed_after_the_lock_is_lost(scheduled_world:
     assert server.writes == []
 
 
-def test_backup_pods_get_a_cloud_role_from_account_annotations(world: World) -> None:
+def test_backup_pods_get_a_cloud_role_from_account_annotations(world):
     role = {"eks.amazonaws.com/role-arn": "arn:aws:iam::1:role/backups"}
     deploy_with_schedule(world, {"backup_account_annotations": role})
     assert world["ServiceAccount/kw-backups"]["metadata"]["annotations"].items() >= role.items()
     assert deploy_with_schedule(world)["steps"] == []
 
 
-def test_change_of_the_backup_location_does_not_show_the_key_of_the_bucket(scheduled_world: World) -> None:
+def test_change_of_the_backup_location_does_not_show_the_key_of_the_bucket(scheduled_world):
     result = deploy_with_schedule(scheduled_world, {"backup_options": {**BUCKET, "location": "s3://other"}}, check=True)
     assert result["steps"][0] == "repair/Secret/kw-backups" and "s3cret" not in json.dumps(result)
 
@@ -177,9 +162,7 @@ def test_change_of_the_backup_location_does_not_show_the_key_of_the_bucket(sched
         ({"backup_options": {**BUCKET, "keep": 3}}, ["repair/Secret", "schedule"]),
     ],
 )
-def test_only_changes_of_backup_pods_or_settings_are_tested_by_a_backup(
-    requested: dict[str, Any], steps: list[str]
-) -> None:
+def test_only_changes_of_backup_pods_or_settings_are_tested_by_a_backup(requested, steps):
     cluster = live(options=spec(backup_schedule="hourly", backup_options=BUCKET))
     cluster.objects["CronJob"]["kw-backups"]["metadata"]["annotations"][PROGRAM] = "v1"
     options = spec_for(cluster, **requested)
@@ -188,11 +171,11 @@ def test_only_changes_of_backup_pods_or_settings_are_tested_by_a_backup(
     assert [step.id.removesuffix("/kw-backups") for step in planned if step.id.endswith("/kw-backups")] == steps
 
 
-def test_backup_schedule_annotates_its_cronjob_only_if_the_backup_is_partial(scheduled_world: World) -> None:
+def test_backup_schedule_annotates_its_cronjob_only_if_the_backup_is_partial(scheduled_world):
     """The annotation is on the CronJob because the CronJob outlives its pods."""
     partial = {"backup_options": {**BUCKET, "tables": "shop.orders, shop.items"}}
 
-    def annotations() -> Any:
+    def annotations():
         return scheduled_world["CronJob/kw-backups"]["metadata"]["annotations"]
 
     assert EXCERPT not in annotations()
@@ -208,14 +191,14 @@ def test_backup_schedule_annotates_its_cronjob_only_if_the_backup_is_partial(sch
     assert EXCERPT not in annotations()
 
 
-def test_backup_schedule_whose_cronjob_is_missing_counts_as_drift_until_it_is_deployed(world: World) -> None:
+def test_backup_schedule_whose_cronjob_is_missing_counts_as_drift_until_it_is_deployed(world):
     assert "create/CronJob/kw-backups" in read_status(world, "hourly")["drift"]
     deploy_with_schedule(world, {"backup_schedule": "hourly"})
     found = read_status(world, "hourly")
     assert found["drift"] == [] and found["backup"]["schedule"].endswith("* * * * UTC")
 
 
-def test_status_does_not_report_an_unreadable_backup_secret_as_drift(world: World, deny: Any) -> None:
+def test_status_does_not_report_an_unreadable_backup_secret_as_drift(world, deny):
     deploy_with_schedule(world, {"backup_options": {**BUCKET, "tables": "shop.orders"}})
     deny("Secret")
     assert read_status(world)["drift"] == []
@@ -223,9 +206,7 @@ def test_status_does_not_report_an_unreadable_backup_secret_as_drift(world: Worl
     assert "create/CronJob/kw-backups" in read_status(world)["drift"]
 
 
-def test_status_without_the_right_to_read_cronjobs_shows_schedule_and_last_backup(
-    scheduled_world: World, deny: Any
-) -> None:
+def test_status_without_the_right_to_read_cronjobs_shows_schedule_and_last_backup(scheduled_world, deny):
     long_ago = {"acquireTime": "2020-01-01T00:00:00.000000Z", "renewTime": "2020-01-02T00:00:00.000000Z"}
     scheduled_world.objects["Lease", NAMES.backup] = {
         "kind": "Lease",
@@ -247,7 +228,7 @@ def test_status_without_the_right_to_read_cronjobs_shows_schedule_and_last_backu
     assert read_status(scheduled_world, "hourly")["drift"]
 
 
-def test_new_schedule_is_refused_without_a_location_or_with_a_missing_claim(world: World) -> None:
+def test_new_schedule_is_refused_without_a_location_or_with_a_missing_claim(world):
     with refused("invalid_option", option="backup_options"):
         run_once(world, options={"backup_schedule": "hourly"})
     requested = prepare_options_for_backup_pods(
@@ -270,8 +251,8 @@ def test_new_schedule_is_refused_without_a_location_or_with_a_missing_claim(worl
     ],
 )
 def test_update_of_the_backup_program_starts_a_backup_only_if_its_settings_are_untested(
-    scheduled_world: World, monkeypatch: pytest.MonkeyPatch, status: Any, requested: Any, starts_backup: bool
-) -> None:
+    scheduled_world, monkeypatch, status, requested, starts_backup
+):
     monkeypatch.setattr(packing, "hash_collection_code", lambda: "v2")
     scheduled_world["CronJob/kw-backups"]["status"] = status
     del scheduled_world.objects["Job", "kw-backups-now"]
@@ -281,7 +262,7 @@ def test_update_of_the_backup_program_starts_a_backup_only_if_its_settings_are_u
 
 
 @pytest.mark.parametrize("nothing", ["", "none", "Off"])
-def test_empty_backup_schedule_deletes_its_objects(scheduled_world: World, nothing: str) -> None:
+def test_empty_backup_schedule_deletes_its_objects(scheduled_world, nothing):
     requested = prepare_options_for_backup_pods(
         allowed_values.parse_requested_options(
             {"name": "kw", "namespace": "db", "backup_schedule": nothing, "backup_options": BUCKET}
@@ -294,7 +275,7 @@ def test_empty_backup_schedule_deletes_its_objects(scheduled_world: World, nothi
     assert run_once(scheduled_world, options=requested)["steps"] == []
 
 
-def test_cronjob_of_the_backup_schedule_is_deleted_first_when_the_cluster_is_removed(scheduled_world: World) -> None:
+def test_cronjob_of_the_backup_schedule_is_deleted_first_when_the_cluster_is_removed(scheduled_world):
     gone = run_once(scheduled_world, RemovalTask, {"deletion_protection": False}, check=True)["plan"]["steps"]
     assert gone[0]["id"] == "delete/CronJob/kw-backups", "a CronJob creates further pods"
     assert len({step["id"] for step in gone}) == len(gone)
@@ -302,8 +283,8 @@ def test_cronjob_of_the_backup_schedule_is_deleted_first_when_the_cluster_is_rem
 
 @pytest.mark.parametrize(("kind", "resources"), [("CronJob", ("cronjobs", "jobs")), ("Secret", ("secrets",))])
 def test_account_without_backup_rights_can_deploy_but_not_change_the_schedule_or_remove(
-    scheduled_world: World, deny: Any, kind: str, resources: tuple[str, ...]
-) -> None:
+    scheduled_world, deny, kind, resources
+):
     """Otherwise a CronJob, or a Secret with the keys of a bucket, would remain."""
     deny(kind, *resources)
     assert run_once(scheduled_world)["steps"] == []
@@ -320,7 +301,7 @@ def test_account_without_backup_rights_can_deploy_but_not_change_the_schedule_or
     assert {*scheduled_world.objects} == before
 
 
-def test_backup_schedule_without_the_right_to_write_secrets_is_refused(world: World, deny: Any) -> None:
+def test_backup_schedule_without_the_right_to_write_secrets_is_refused(world, deny):
     deny("Secret", "secrets")
     error = failure(deploy_with_schedule, world)
     assert error.reason == "forbidden" and "patch secrets" in error.facts["missing"] and world.writes == []
@@ -337,14 +318,12 @@ def test_backup_schedule_without_the_right_to_write_secrets_is_refused(world: Wo
         ({**BUCKET, "s3_ca_cert": "/nowhere/ca.crt"}, {}, "s3_ca_cert", "/nowhere/ca.crt"),
     ],
 )
-def test_options_that_scheduled_backups_cannot_use_are_refused(
-    options: dict[str, Any], more: dict[str, Any], option: str, value: str
-) -> None:
+def test_options_that_scheduled_backups_cannot_use_are_refused(options, more, option, value):
     with refused("invalid_option", value, option=option):
         prepare_options_for_backup_pods({"backup_schedule": "hourly", "backup_options": options, **more})
 
 
-def test_options_of_a_backup_schedule_are_parsed_as_for_a_manual_backup() -> None:
+def test_options_of_a_backup_schedule_are_parsed_as_for_a_manual_backup():
     """The values are texts, as a survey sends them."""
     typed = {"databases": "shop, crm ", "tables": "", "keep": " 3", "passwords": "yes ", "s3_region": "cn-north-1\n"}
     meant = {"databases": ("shop", "crm"), "keep": 3, "passwords": True, "s3_region": "cn-north-1"}
@@ -352,7 +331,7 @@ def test_options_of_a_backup_schedule_are_parsed_as_for_a_manual_backup() -> Non
 
 
 @pytest.mark.parametrize("option", [*OPTIONS, *S3_ARGS])
-def test_invalid_backup_option_of_a_schedule_is_refused_by_name(option: str) -> None:
+def test_invalid_backup_option_of_a_schedule_is_refused_by_name(option):
     for value in NONSENSE:
         try:
             json.dumps(parse_backup_options({option: value}, S3_ARGS))
@@ -374,7 +353,7 @@ MANY_POD_OPTIONS = {
 }
 
 
-def backup_pod(**requested: Any) -> dict[str, Any]:
+def backup_pod(**requested):
     """Return the pod template of the CronJob."""
     made = build_backup_objects(spec(backup_schedule="hourly", **requested))
     return dict(made[-1]["spec"]["jobTemplate"]["spec"]["template"])
@@ -388,9 +367,7 @@ def backup_pod(**requested: Any) -> dict[str, Any]:
         ({"security": "generated"}, "python:3.13", ["/program/s3", "/certificates"]),
     ],
 )
-def test_backup_pods_mount_only_what_their_options_need(
-    requested: dict[str, Any], image: str, paths: list[str]
-) -> None:
+def test_backup_pods_mount_only_what_their_options_need(requested, image, paths):
     pod = backup_pod(**requested)["spec"]
     (container,) = pod["containers"]
     mounts = {mount["name"]: mount["mountPath"] for mount in container["volumeMounts"]}
@@ -399,7 +376,7 @@ def test_backup_pods_mount_only_what_their_options_need(
     assert pod["volumes"][-1].get("persistentVolumeClaim", {}).get("claimName") == requested.get("backup_claim")
 
 
-def test_backup_pods_inherit_metadata_and_scheduling_of_database_pods() -> None:
+def test_backup_pods_inherit_metadata_and_scheduling_of_database_pods():
     made = backup_pod(**MANY_POD_OPTIONS)
     pod, work = made["spec"], made["spec"]["containers"][0]
     assert made["metadata"]["annotations"] == MANY_POD_OPTIONS["pod_annotations"]
@@ -417,7 +394,7 @@ def test_backup_pods_inherit_metadata_and_scheduling_of_database_pods() -> None:
     "requested",
     [{"security": "insecure"}, {"engine": "kwdb2"}, {"container_security_context": {"runAsUser": 0}}, MANY_POD_OPTIONS],
 )
-def test_backup_pods_never_run_as_root(requested: dict[str, Any]) -> None:
+def test_backup_pods_never_run_as_root(requested):
     pod = backup_pod(**requested)["spec"]
     context = pod["securityContext"] | pod["containers"][0]["securityContext"]
     assert context["runAsNonRoot"] and context["runAsUser"] == context["fsGroup"] == 1000
@@ -427,7 +404,7 @@ def test_backup_pods_never_run_as_root(requested: dict[str, Any]) -> None:
     assert backup_pod(container_security_context=company)["spec"]["containers"][0]["securityContext"] == company
 
 
-def test_two_backup_pods_never_run_at_the_same_time() -> None:
+def test_two_backup_pods_never_run_at_the_same_time():
     """The anti-affinity covers the pods of all Jobs. All Kubernetes nodes have the same value for its topology key."""
     [rule] = backup_pod()["spec"]["affinity"]["podAntiAffinity"]["requiredDuringSchedulingIgnoredDuringExecution"]
     assert rule["labelSelector"]["matchLabels"].items() <= backup_pod()["metadata"]["labels"].items()
@@ -435,13 +412,13 @@ def test_two_backup_pods_never_run_at_the_same_time() -> None:
 
 
 @pytest.mark.parametrize(("schedule", "hours"), [("hourly", 6), ("daily 02:30", 24)])
-def test_backup_job_has_a_deadline(schedule: str, hours: int) -> None:
+def test_backup_job_has_a_deadline(schedule, hours):
     """Without it, a container that never ends would block all later backups."""
     job = build_backup_objects(spec(backup_schedule=schedule))[-1]["spec"]["jobTemplate"]["spec"]
     assert job["activeDeadlineSeconds"] == hours * 3600
 
 
-def test_old_node_selector_priority_and_tolerations_are_removed_from_the_cronjob() -> None:
+def test_old_node_selector_priority_and_tolerations_are_removed_from_the_cronjob():
     """No Kubernetes node would match the old and the new node selector together."""
     live = backup_pod(node_selector={"disk": "fast"}, priority_class="important", tolerations=[{"operator": "Exists"}])
     wanted = backup_pod(node_selector={"pool": "db"})
@@ -452,10 +429,10 @@ def test_old_node_selector_priority_and_tolerations_are_removed_from_the_cronjob
     assert diff.find_differences(plain, {**plain, "spec": stored}) == {}, "the API server does not store empty fields"
 
 
-def let_server_reject_backup_pods(world: World, message: str) -> None:
+def let_server_reject_backup_pods(world, message):
     """Let the API server refuse the pods of scheduled backups."""
 
-    def reject_backup_pod(obj: dict[str, Any]) -> None:
+    def reject_backup_pod(obj):
         if obj["kind"] == "Pod" and "backups" in obj["metadata"]["name"]:
             raise KubeError(403, "Forbidden", message)
 
@@ -469,20 +446,20 @@ def let_server_reject_backup_pods(world: World, message: str) -> None:
         'spec.containers[0].resources.requests: Invalid value: "256Mi": must be less than or equal to memory limit of 128Mi',
     ],
 )
-def test_backup_schedule_whose_pod_is_outside_a_limit_range_is_refused_before_changes(world: World, why: str) -> None:
+def test_backup_schedule_whose_pod_is_outside_a_limit_range_is_refused_before_changes(world, why):
     let_server_reject_backup_pods(world, f'pods "kw-backups" is forbidden: {why}')
     with refused("api_refused", "Pod kw-backups: .* backup_resources ", untouched=world):
         deploy_with_schedule(world)
 
 
-def test_deploy_reports_that_the_first_backup_waits_for_quota(world: World) -> None:
-    progress: list[str] = []
+def test_deploy_reports_that_the_first_backup_waits_for_quota(world):
+    progress = []
     let_server_reject_backup_pods(world, "exceeded quota: team, requested: pods=1")
     deploy_with_schedule(world, show=progress.append)
     assert any("first backup waits" in line and "exceeded quota: team" in line for line in progress)
 
 
-def test_start_script_of_the_backup_cronjob_calls_only_functions_that_exist() -> None:
+def test_start_script_of_the_backup_cronjob_calls_only_functions_that_exist():
     called = re.findall(r"scheduled\.(\w+)\(", START_SCRIPT)
     assert called == ["main", "end_meshes"] and all(callable(getattr(scheduled, name)) for name in called)
 
@@ -491,8 +468,8 @@ def test_start_script_of_the_backup_cronjob_calls_only_functions_that_exist() ->
     ("variables", "called"), [("{}", "keep"), ('{"backup_keep": "kaiwudb_backup_keep"}', "kaiwudb_backup_keep")]
 )
 def test_archive_of_the_backup_program_names_an_invalid_option_as_the_user_typed_it(
-    tmp_path: Path, monkeypatch: pytest.MonkeyPatch, variables: str, called: str
-) -> None:
+    tmp_path, monkeypatch, variables, called
+):
     monkeypatch.setenv(OPTION_VARIABLES, variables)
     monkeypatch.setattr(packing, "_LIBRARIES", {"program": ("typing_extensions",)})
     with tarfile.open(fileobj=io.BytesIO(packing.build_archive("program"))) as content:
@@ -509,9 +486,7 @@ scheduled.main()"""
 
 
 @pytest.mark.parametrize("suspended_by_user", [False, True])
-def test_stop_suspends_the_backup_schedule_and_start_resumes_it(
-    scheduled_world: World, suspended_by_user: bool
-) -> None:
+def test_stop_suspends_the_backup_schedule_and_start_resumes_it(scheduled_world, suspended_by_user):
     """A schedule that the user has suspended stays as it is."""
     job, step = scheduled_world["CronJob/kw-backups"], ["repair/CronJob/kw-backups"] * (not suspended_by_user)
     job["spec"]["suspend"] = suspended_by_user

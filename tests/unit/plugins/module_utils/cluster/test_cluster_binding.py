@@ -2,9 +2,6 @@
 # Copyright (c) 2026, kaiwudb.kubernetes contributors
 """Claims are created before their pods, so that the scheduler finds them bound."""
 
-from __future__ import annotations
-
-from typing import Any
 
 import pytest
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.spec import manifests
@@ -12,14 +9,15 @@ from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.steps.
     create_and_bind_claims,
 )
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._kube.errors import KubeError
-from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.factories import claim, live, spec
-from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.fakes import Client, Clock
-from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.runs import context
+
+from .factories import claim, live, spec
+from .fakes import Client
+from .runs import context
 
 PVC = "PersistentVolumeClaim"
 
 
-def create_claims(clock: Clock, *, binds: bool = True, fails: int = 0, **requested: Any) -> tuple[Client, float]:
+def create_claims(clock, *, binds=True, fails=0, **requested):
     """Create two claims, one of which exists already. Return the server, and how many seconds that took.
 
     Args:
@@ -29,7 +27,7 @@ def create_claims(clock: Clock, *, binds: bool = True, fails: int = 0, **request
     if fails:
         client.fail["create", PVC] = KubeError(fails, "Failed", "no")
 
-    def sleep_and_bind(seconds: float) -> None:
+    def sleep_and_bind(seconds):
         clock.now += seconds
         for (kind, _name), item in client.objects.items():
             if kind == PVC and binds:
@@ -41,7 +39,7 @@ def create_claims(clock: Clock, *, binds: bool = True, fails: int = 0, **request
     return client, clock.now - began
 
 
-def test_claim_is_created_before_its_pod_from_the_claim_template_of_the_statefulset(clock: Clock) -> None:
+def test_claim_is_created_before_its_pod_from_the_claim_template_of_the_statefulset(clock):
     client, seconds = create_claims(clock)
     assert [item for item in client.sent if item[0] == "create"] == [("create", PVC, "datadir-kw-3")]
     made = client.objects[PVC, "datadir-kw-3"]
@@ -49,16 +47,16 @@ def test_claim_is_created_before_its_pod_from_the_claim_template_of_the_stateful
     assert made["spec"]["storageClassName"] == "kaiwudb-local" and 0 < seconds < 0.1
 
 
-def test_wait_for_claims_to_bind_ends_after_half_a_second(clock: Clock) -> None:
+def test_wait_for_claims_to_bind_ends_after_half_a_second(clock):
     assert 0.4 < create_claims(clock, binds=False)[1] < 0.6
 
 
 @pytest.mark.parametrize("status", [403, 409])
-def test_claim_is_left_to_the_statefulset_controller_if_create_is_refused(clock: Clock, status: int) -> None:
+def test_claim_is_left_to_the_statefulset_controller_if_create_is_refused(clock, status):
     assert (PVC, "datadir-kw-3") not in create_claims(clock, fails=status)[0].objects
     with pytest.raises(KubeError):
         create_claims(clock, fails=422)
 
 
-def test_no_claim_is_created_for_dynamic_storage(clock: Clock) -> None:
+def test_no_claim_is_created_for_dynamic_storage(clock):
     assert create_claims(clock, storage="dynamic")[0].sent == []

@@ -5,13 +5,10 @@
 Tests with a real API server: tests/integration/test_cert_manager.py.
 """
 
-from __future__ import annotations
-
 import copy
 import re
 from datetime import datetime, timedelta, timezone
 from functools import partial
-from typing import Any
 
 import pytest
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.plan.cert_manager import (
@@ -33,25 +30,12 @@ from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._engine.profile
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._kube.errors import KubeError
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._kube.secrets import decode_secret
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._tls.certificates import create_ca, parse_certificates
-from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.factories import (
-    NAMES,
-    ids,
-    live,
-    spec,
-    spec_for,
-    statefulset,
-)
-from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.fakes import Client, Clock
-from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.runs import (
-    context,
-    kill_at_each_write,
-    refused,
-    run_once,
-)
-from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.single_steps import existing_objects
-from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.world import (
-    World,
-)
+
+from .factories import NAMES, ids, live, spec, spec_for, statefulset
+from .fakes import Client
+from .runs import context, kill_at_each_write, refused, run_once
+from .single_steps import existing_objects
+from .world import World
 
 GENERATED, ISSUED = {"security": "generated"}, {"security": "cert_manager"}
 FINALIZE = {"operations": ["finalize"]}  # every application trusts the new CA
@@ -65,11 +49,11 @@ class WorldWithCertManager(World):
 
     installed, issuer_error = True, ""
 
-    def __init__(self, *how: Any) -> None:
+    def __init__(self, *how):
         super().__init__(*how)
         self.now = datetime.now(timezone.utc)
-        self.authorities: dict[str, Any] = {}
-        self.issued: dict[str, Any] = {}
+        self.authorities = {}
+        self.issued = {}
         secure = spec(**GENERATED)
         ca = create_ca("db/kw", days=3650, now=self.now)
         own = {CA: ca.certificate, **issue_leaf_certificates(secure, ca, self.now)}
@@ -83,7 +67,7 @@ class WorldWithCertManager(World):
         ):
             self.put(item)
 
-    def settle(self) -> None:
+    def settle(self):
         super().settle()
         for kind, name in [key for key in self.objects if key[0] == "Certificate"]:
             item = self.objects[kind, name]
@@ -102,7 +86,7 @@ class WorldWithCertManager(World):
             self._issue(name, wanted)
             item["status"] = {"conditions": [{"type": "Ready", "status": "True"}]}
 
-    def _issue(self, name: str, wanted: Any) -> None:
+    def _issue(self, name, wanted):
         self.issued[name] = copy.deepcopy(wanted)
         ca = self.authorities.setdefault(str(wanted["issuerRef"]), create_ca("issuer", days=3650, now=self.now))
         leaves = issue_leaf_certificates(spec(**GENERATED), ca, self.now)
@@ -110,20 +94,20 @@ class WorldWithCertManager(World):
         pair = {"tls.crt": leaves[f"{entry}.crt"], "tls.key": leaves[f"{entry}.key"], CA: ca.certificate}
         self.put(manifests.build_secret(spec(), wanted["secretName"], pair))
 
-    def list(self, kind: str, *args: Any, **how: Any) -> tuple[Any, str]:
+    def list(self, kind, *args, **how):
         if kind in cert_manager.KINDS and not self.installed:
             raise KubeError(404, "NotFound", "404 page not found")
         return super().list(kind, *args, **how)
 
-    def cert_manager_objects(self) -> set[str]:
+    def cert_manager_objects(self):
         return {f"{kind}/{name}" for kind, name in self.objects if kind in cert_manager.KINDS or name.endswith("-tls")}
 
-    def files_in_use(self) -> dict[str, str]:
+    def files_in_use(self):
         return decode_secret(self[f"Secret/{NAMES.certificates}"])
 
 
 @pytest.fixture
-def world(clock: Clock, monkeypatch: pytest.MonkeyPatch) -> WorldWithCertManager:
+def world(clock, monkeypatch):
     """Create a cluster with generated certificates, whose pods load new certificates at once."""
     monkeypatch.setattr(certificates, "_reload_and_check_certificates", lambda *_what: verdict.DONE)
     world = WorldWithCertManager(clock)
@@ -132,23 +116,23 @@ def world(clock: Clock, monkeypatch: pytest.MonkeyPatch) -> WorldWithCertManager
 
 
 @pytest.fixture
-def issued_world(world: WorldWithCertManager) -> WorldWithCertManager:
+def issued_world(world):
     """Return a cluster that uses the certificates of cert-manager only."""
     run_once(world, options=ISSUED)
     run_once(world, options=FINALIZE)
     return world
 
 
-def certificate_steps(result: dict[str, Any]) -> list[str]:
+def certificate_steps(result):
     return [step for step in result["steps"] if step.startswith("certificates/")]
 
 
-def assert_next_run_writes_nothing(world: WorldWithCertManager) -> None:
+def assert_next_run_writes_nothing(world):
     before = list(world.writes)
     assert run_once(world)["steps"] == [] and world.writes == before
 
 
-def test_cert_manager_is_asked_for_an_own_ca_and_for_certificates_of_nodes_and_root() -> None:
+def test_cert_manager_is_asked_for_an_own_ca_and_for_certificates_of_nodes_and_root():
     requested = cert_manager.build_cert_manager_objects(spec(**ISSUED, namespace="n" * 63, certificate_days=2))
     _self_signed, ca, _issuer, node, root = (body for _kind, _name, body in requested)
     assert ca["isCA"] is True and len(ca["commonName"]) == 64, "the limit of X.509"
@@ -160,23 +144,19 @@ def test_cert_manager_is_asked_for_an_own_ca_and_for_certificates_of_nodes_and_r
     }  # fmt: skip
 
 
-def test_plan_shows_that_the_certificates_change_after_cert_manager_has_issued_them(
-    world: WorldWithCertManager,
-) -> None:
+def test_plan_shows_that_the_certificates_change_after_cert_manager_has_issued_them(world):
     result = run_once(world, options=ISSUED, check=True)
     assert {step["operation"] for step in result["plan"]["steps"] if step["id"] == "issuance/kw"} == {"reconfigure"}
     assert "Secret/kw-certificates: (not shown)" in result["diff"]["before"]
 
 
-def test_certificate_of_cert_manager_with_a_wrong_key_is_refused(issued_world: WorldWithCertManager) -> None:
+def test_certificate_of_cert_manager_with_a_wrong_key_is_refused(issued_world):
     issued_world["Secret/kw-node-tls"]["data"]["tls.key"] = issued_world["Secret/kw-root-tls"]["data"]["tls.key"]
     with refused("certificates_invalid", "Secrets of cert-manager"):
         run_once(issued_world, check=True)
 
 
-def test_deploy_waits_for_a_certificate_of_cert_manager_that_is_not_valid_yet(
-    issued_world: WorldWithCertManager
-) -> None:
+def test_deploy_waits_for_a_certificate_of_cert_manager_that_is_not_valid_yet(issued_world):
     """The clock of cert-manager may be ahead."""
     issued_world.now += timedelta(days=2)
     issued_world.issued.pop(NAMES.node)
@@ -184,7 +164,7 @@ def test_deploy_waits_for_a_certificate_of_cert_manager_that_is_not_valid_yet(
     assert run_once(issued_world, check=True)["steps"][0] == "issuance/kw"
 
 
-def certificate_request(created: str, owner: str = "kw-node", **ready: str) -> dict[str, Any]:
+def certificate_request(created, owner="kw-node", **ready):
     metadata = {"name": created, "creationTimestamp": created, "ownerReferences": [{"name": owner}]}
     condition = {"type": "Ready", "status": "False", "message": f"request of {created}", **ready}
     return {"kind": "CertificateRequest", "metadata": metadata, "status": {"conditions": [condition]}}
@@ -200,9 +180,7 @@ def certificate_request(created: str, owner: str = "kw-node", **ready: str) -> d
         (certificate_request("10:00", status="True"), {}, "timeout", "09:00"),
     ],
 )
-def test_wait_for_certificates_ends_early_only_if_the_newest_request_has_failed(
-    clock: Clock, newest: Any, status: Any, reason: str, quoted: str
-) -> None:
+def test_wait_for_certificates_ends_early_only_if_the_newest_request_has_failed(clock, newest, status, reason, quoted):
     options = spec(**ISSUED, wait_timeout=30)
     cluster = live(options=options)
     cluster.objects["Certificate"]["kw-node"]["status"] = status
@@ -211,7 +189,7 @@ def test_wait_for_certificates_ends_early_only_if_the_newest_request_has_failed(
         wait_for_certificates(context(client, cluster, options), Step("issuance/kw", ""))
 
 
-def test_cluster_switches_to_cert_manager_and_back(world: WorldWithCertManager) -> None:
+def test_cluster_switches_to_cert_manager_and_back(world):
     done = run_once(world, options=ISSUED)
     assert certificate_steps(done) == ["certificates/trust"], "applications trust the new CA before the pods use it"
     assert_next_run_writes_nothing(world)
@@ -238,8 +216,8 @@ def test_cluster_switches_to_cert_manager_and_back(world: WorldWithCertManager) 
     assert_next_run_writes_nothing(world)
 
 
-def test_switch_to_cert_manager_killed_at_any_write_is_completed_by_the_next_run(world: WorldWithCertManager) -> None:
-    def copy_world() -> WorldWithCertManager:
+def test_switch_to_cert_manager_killed_at_any_write_is_completed_by_the_next_run(world):
+    def copy_world():
         return copy.deepcopy(world, {id(world.clock): world.clock})
 
     for _at, killed_world in kill_at_each_write(copy_world, partial(run_once, options=ISSUED)):
@@ -249,7 +227,7 @@ def test_switch_to_cert_manager_killed_at_any_write_is_completed_by_the_next_run
         assert_next_run_writes_nothing(killed_world)
 
 
-def test_switch_to_cert_manager_is_refused_if_it_is_not_installed(world: WorldWithCertManager) -> None:
+def test_switch_to_cert_manager_is_refused_if_it_is_not_installed(world):
     world.installed, before = False, list(world.writes)
     with refused("cert_manager_missing"):
         run_once(world, options=ISSUED)
@@ -262,7 +240,7 @@ def test_switch_to_cert_manager_is_refused_if_it_is_not_installed(world: WorldWi
         run_once(world, options=ISSUED)
 
 
-def test_error_quotes_cert_manager_if_the_issuer_is_not_found(world: WorldWithCertManager) -> None:
+def test_error_quotes_cert_manager_if_the_issuer_is_not_found(world):
     given, before = {**ISSUED, "issuer": "Issuer/company"}, world.files_in_use()
     world.issuer_error = 'Referenced "Issuer" not found: issuer.cert-manager.io "company" not found'
     with refused("not_issued", '"company" not found'):
@@ -279,18 +257,14 @@ def test_error_quotes_cert_manager_if_the_issuer_is_not_found(world: WorldWithCe
         ("Renewing", []),  # months before the certificate expires; its issuer may be down
     ],
 )
-def test_deploy_waits_only_for_a_manually_triggered_renewal(
-    issued_world: WorldWithCertManager, reason: str, steps: list[str]
-) -> None:
+def test_deploy_waits_only_for_a_manually_triggered_renewal(issued_world, reason, steps):
     condition = {"type": "Issuing", "status": "True", "reason": reason}
     issued_world["Certificate/kw-node"]["status"]["conditions"].append(condition)
     assert certificate_steps(run_once(issued_world)) == steps
     assert decode_secret(issued_world["Secret/kw-node-tls"])["tls.key"] == issued_world.files_in_use()["node.key"]
 
 
-def test_deploy_continues_with_a_warning_after_cert_manager_failed_to_renew_a_certificate(
-    issued_world: WorldWithCertManager
-) -> None:
+def test_deploy_continues_with_a_warning_after_cert_manager_failed_to_renew_a_certificate(issued_world):
     assert run_once(issued_world)["warnings"] == []
     status = issued_world["Certificate/kw-node"]["status"]
     status["conditions"].append({"type": "Issuing", "status": "False", "reason": "Failed", "message": "no such key"})
@@ -309,14 +283,12 @@ def test_deploy_continues_with_a_warning_after_cert_manager_failed_to_renew_a_ce
         ([{"type": "Ready", "status": "False"}], "cert-manager gives no reason"),
     ],
 )
-def test_unready_certificate_is_explained_in_the_words_of_cert_manager(
-    conditions: list[dict[str, str]], explanation: str
-) -> None:
+def test_unready_certificate_is_explained_in_the_words_of_cert_manager(conditions, explanation):
     certificate = {"metadata": {}, "status": {"conditions": conditions}}
     assert _explain_unready_certificate(certificate) == explanation
 
 
-def test_failed_certificate_is_deleted_and_requested_again(world: WorldWithCertManager) -> None:
+def test_failed_certificate_is_deleted_and_requested_again(world):
     run_once(world, options=ISSUED)
     old = world["Certificate/kw-node"]["metadata"]["uid"]
     condition = {"type": "Ready", "status": "False", "message": "expired"}
@@ -328,7 +300,7 @@ def test_failed_certificate_is_deleted_and_requested_again(world: WorldWithCertM
     assert_next_run_writes_nothing(world)
 
 
-def test_certificate_objects_of_cert_manager_are_deleted_before_their_issuer_and_secrets() -> None:
+def test_certificate_objects_of_cert_manager_are_deleted_before_their_issuer_and_secrets():
     """While a Certificate exists, cert-manager recreates its Secret."""
     state = live(options=spec(**ISSUED))
     steps = ids(plan_removal(spec_for(state, operations=["remove"]), state))

@@ -4,20 +4,17 @@
 deleted too.
 """
 
-from __future__ import annotations
-
-from typing import Any
 
 import pytest
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.plan.step import Step
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.state.journal import Journal
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.state.observed import Observed
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.steps.volumes.claims import (
     give_volume_to_new_claim,
     release_volume_from_old_claim,
     wait_until_claims_bind_and_pods_serve,
 )
-from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.factories import (
+
+from .factories import (
     NEW,
     RETIRED,
     claim,
@@ -33,37 +30,33 @@ from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.clus
     volume,
     without_engine,
 )
-from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.fakes import Clock
-from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.runs import refused, run_once
-from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.single_steps import (
-    context_and_server,
-)
-from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.world import World
+from .runs import refused, run_once
+from .single_steps import context_and_server
 
 SET = "create/StatefulSet/kw"
 FRESH = Journal()
 DYNAMIC = {"storage": "dynamic"}
 
 
-def uninitialized(*, ready: bool = False, **more: Any) -> Observed:
+def uninitialized(*, ready=False, **more):
     """Return a cluster that was created and not initialized yet."""
     state = live(**{"pods": [pod(number, ready=ready) for number in range(3)], "nodes": [], "journal": FRESH, **more})
     return state if ready else without_engine(state, "no pod is ready")
 
 
-def without_claim(ordinal: int = 1, **more: Any) -> Observed:
+def without_claim(ordinal=1, **more):
     """Return a cluster in which the claim of one volume was deleted."""
     return live(without=[f"PersistentVolumeClaim/datadir-kw-{ordinal}"], **more)
 
 
-def being_deleted(item: Any) -> Any:
+def being_deleted(item):
     return {**item, "metadata": {**item["metadata"], "deletionTimestamp": "2026-11-24T10:00:00Z"}}
 
 
 @pytest.mark.parametrize(
     ("state", "what"), [(without_claim(), "was deleted"), (live(extra=[being_deleted(claim(1))]), "is being deleted")]
 )
-def test_volume_of_a_deleted_claim_gets_a_new_claim(state: Observed, what: str) -> None:
+def test_volume_of_a_deleted_claim_gets_a_new_claim(state, what):
     title = f"claim datadir-kw-1 {what}: its volume gets a new one"
     assert plan(state).steps == (Step("reclaim/kw-1", title, "reconfigure", pod="kw-1"),)
 
@@ -71,7 +64,7 @@ def test_volume_of_a_deleted_claim_gets_a_new_claim(state: Observed, what: str) 
 DELETING_PV = being_deleted(volume(1, uid="claim-1", **store_annotation(1)))
 
 
-def test_deleted_claim_refuses_a_restart_if_its_volume_is_being_deleted_too() -> None:
+def test_deleted_claim_refuses_a_restart_if_its_volume_is_being_deleted_too():
     """After `kubectl delete pv,pvc`, both only wait for the pod to end."""
     state = live(extra=[being_deleted(claim(1)), DELETING_PV])
     for given in ({}, {"image": NEW}, {"image": NEW, "operations": ["upgrade"]}, {"replicas": 4}):
@@ -86,14 +79,14 @@ def test_deleted_claim_refuses_a_restart_if_its_volume_is_being_deleted_too() ->
     assert ids(plan(grown, replicas=3)) == ["scale_in/kw-3"], "its data moves first"
 
 
-def test_restart_is_allowed_if_only_the_volume_is_being_deleted() -> None:
+def test_restart_is_allowed_if_only_the_volume_is_being_deleted():
     asks = {**claim(1, **store_annotation(1)), "spec": {"resources": {"requests": {"storage": "10Gi"}}}}
     state = live(extra=[asks, DELETING_PV])
     assert ids(plan(state)) == [] and "upgrade/kw-1" in ids(plan(state, image=NEW))
     assert refusal(state, storage_size="20Gi").reason == "volume_going", "a new claim would take it along"
 
 
-def test_deleted_claim_whose_kept_volume_is_also_being_deleted_prevents_a_scale_out() -> None:
+def test_deleted_claim_whose_kept_volume_is_also_being_deleted_prevents_a_scale_out():
     """Otherwise, a new volume would be created, and the data of a member would be lost."""
     kept = being_deleted(volume(3, "w4", uid="claim-3", **store_annotation(3)))
     error = refusal(live(extra=[being_deleted(claim(3)), kept]), replicas=4)
@@ -102,7 +95,7 @@ def test_deleted_claim_whose_kept_volume_is_also_being_deleted_prevents_a_scale_
     assert ids(plan(live(extra=[is_confirmed_lost]), replicas=4, volumes="wipe"))[0] == "reuse/kw-3"
 
 
-def claim_with_uid(uid: str) -> Any:
+def claim_with_uid(uid):
     made = claim(1)
     made["metadata"]["uid"] = uid
     return made
@@ -125,14 +118,12 @@ UNCLAIMED = ["PersistentVolumeClaim/datadir-kw-1"]
         (without_claim(journal=journal_during("reconfigure", "reclaim/kw-1")), ["reclaim/kw-1"]),
     ],
 )
-def test_only_a_volume_whose_claim_was_deleted_gets_a_new_claim(state: Observed, steps: list[str]) -> None:
+def test_only_a_volume_whose_claim_was_deleted_gets_a_new_claim(state, steps):
     assert ids(plan(state)) == steps
 
 
 @pytest.mark.parametrize(("requested", "capacity"), [("5Gi", "10Gi"), ("10Gi", "10Gi"), ("20Gi", "20Gi")])
-def test_volume_of_a_deleted_claim_loses_the_old_claim_uid_and_grows_to_the_requested_size(
-    clock: Clock, requested: str, capacity: str
-) -> None:
+def test_volume_of_a_deleted_claim_loses_the_old_claim_uid_and_grows_to_the_requested_size(clock, requested, capacity):
     """Kubernetes binds no volume that names the uid of another claim, or that is smaller than the claim requests."""
     state = without_claim()
     ctx, client = context_and_server(state, clock, storage_size=requested)
@@ -142,7 +133,7 @@ def test_volume_of_a_deleted_claim_loses_the_old_claim_uid_and_grows_to_the_requ
     assert found["claimRef"]["name"] == "datadir-kw-1" and client.writes == ["patch PersistentVolume/db.kw-1"]
 
 
-def test_deleted_claim_is_replaced_first_unless_the_operations_do_not_allow_it() -> None:
+def test_deleted_claim_is_replaced_first_unless_the_operations_do_not_allow_it():
     assert ids(plan(without_claim(), replicas=4)) == ["reclaim/kw-1", "volume/kw-3", "scale_out/kw-3"]
     found = plan(without_claim(), replicas=4, operations=["scale_out"])
     assert "reclaim/kw-1" not in ids(found) and remaining_ids(found) == ["reclaim/kw-1"]
@@ -150,7 +141,7 @@ def test_deleted_claim_is_replaced_first_unless_the_operations_do_not_allow_it()
     assert "reclaim/kw-3" not in ids(plan(shrinking, replicas=3)), "its node leaves"
 
 
-def test_deleted_claim_is_replaced_before_the_cluster_is_initialised() -> None:
+def test_deleted_claim_is_replaced_before_the_cluster_is_initialised():
     """If claims were deleted during the first deploy, no pod runs until their volumes have new claims."""
     assert ids(plan(uninitialized(without=UNCLAIMED))) == ["reclaim/kw-1", "initialize"]
     assert ids(plan(uninitialized(without=UNCLAIMED), image=NEW)) == ["reclaim/kw-1", SET, "initialize"]
@@ -160,8 +151,8 @@ def test_deleted_claim_is_replaced_before_the_cluster_is_initialised() -> None:
 
 @pytest.mark.parametrize(("new_uid", "is_released"), [("new", True), ("claim-1", False)])
 def test_pod_of_a_deleted_claim_is_restarted_and_its_volume_released_once_the_new_claim_exists(
-    clock: Clock, new_uid: str, is_released: bool
-) -> None:
+    clock, new_uid, is_released
+):
     ctx, client = context_and_server(uninitialized(extra=[being_deleted(claim_with_uid("claim-1"))]), clock)
     client.on_watch = lambda: client.put(claim_with_uid(new_uid))  # type: ignore[assignment]
     ctx.handover.timers.ranges_whole.count_seconds_true(is_true_now=True)
@@ -178,18 +169,18 @@ def test_pod_of_a_deleted_claim_is_restarted_and_its_volume_released_once_the_ne
     [("unbound immediate PersistentVolumeClaims", "timeout"), ("Insufficient cpu", "unschedulable")],
 )
 def test_wait_after_replacing_a_deleted_claim_tolerates_an_unschedulable_pod_only_if_its_claim_is_unbound(
-    clock: Clock, cause: str, reason: str
-) -> None:
+    clock, cause, reason
+):
     ctx, _client = context_and_server(live(pods=[pod(0), pod(1, phase="Pending", unschedulable=cause), pod(2)]), clock)
     with refused(reason):
         wait_until_claims_bind_and_pods_serve(ctx, "reclaim/kw-1")
 
 
-def test_deploy_does_not_end_a_pod_whose_volume_is_being_deleted(world: World) -> None:
+def test_deploy_does_not_end_a_pod_whose_volume_is_being_deleted(world):
     world.delete("PersistentVolumeClaim", "datadir-kw-2")
     world.writes.clear()
 
-    def delete_volume_too() -> None:  # right after the step has begun
+    def delete_volume_too():  # right after the step has begun
         if world.journal.operation:
             world["PersistentVolume/db.kw-2"]["metadata"]["deletionTimestamp"] = "2026-11-23T10:00:00Z"
 

@@ -2,46 +2,24 @@
 # Copyright (c) 2026, kaiwudb.kubernetes contributors
 """The step that ends an operation which an earlier run left open in the journal."""
 
-from __future__ import annotations
-
 from dataclasses import replace
 
 import pytest
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.plan.step import CloseOperationStep, Step
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.state.journal import (
-    Journal,
-    Operation,
-)
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.state.observed import Observed
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.state.journal import Operation
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.steps.close import (
     close_operation_left_open_in_journal,
 )
-from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.factories import (
-    NEW,
-    OLD,
-    ids,
-    journal_during,
-    live,
-    plan,
-    row,
-    spec,
-    without_engine,
-)
-from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.fakes import Client, Clock
-from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.runs import (
-    context,
-    run_once,
-)
-from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.single_steps import (
-    FIVE_TO_THREE,
-    THREE_ROWS,
-)
-from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.world import World
+
+from .factories import NEW, OLD, ids, journal_during, live, plan, row, spec, without_engine
+from .fakes import Client, Clock
+from .runs import context, run_once
+from .single_steps import FIVE_TO_THREE, THREE_ROWS
 
 FOUR_TO_THREE = replace(journal_during("scale_in", "scale_in/kw-3"), leaving={"pods": ["kw-3"], "replicas": 3})
 
 
-def journal_after_close(state: Observed, replicas: int) -> Journal:
+def journal_after_close(state, replicas):
     """Return the journal after the closing step of a run that asks for this number of nodes."""
     ctx = context(Client(Clock()), state, spec(replicas=replicas))
     close_operation_left_open_in_journal(ctx, Step("close", ""))
@@ -52,9 +30,7 @@ def journal_after_close(state: Observed, replicas: int) -> Journal:
     ("replicas", "requested", "still"),
     [(5, 3, ["kw-3", "kw-4"]), (5, 4, ["kw-4"]), (5, 5, []), (4, 3, ["kw-3"]), (4, 4, []), (3, 3, [])],
 )
-def test_close_step_forgets_leaving_nodes_that_are_gone_or_stay(
-    replicas: int, requested: int, still: list[str]
-) -> None:
+def test_close_step_forgets_leaving_nodes_that_are_gone_or_stay(replicas, requested, still):
     """Otherwise, the next run would remove a node that this one was told to keep."""
     leaving = {"pods": ["kw-3", "kw-4"], "replicas": 3}
     state = live(
@@ -65,7 +41,7 @@ def test_close_step_forgets_leaving_nodes_that_are_gone_or_stay(
     assert journal.operation == Operation() and journal.history[-1].outcome == "done"
 
 
-def test_step_close_ends_an_upgrade_as_undone_if_its_image_was_never_applied(world: World) -> None:
+def test_step_close_ends_an_upgrade_as_undone_if_its_image_was_never_applied(world):
     """The image could not be pulled, and the next run asks for the old one again."""
     begun = world.journal.begin_operation("upgrade", "ann", "2026-11-24T10:00:00Z", image="kwdb:9", was={"image": OLD})
     world["ConfigMap/kw-journal"]["data"] = begun.to_configmap_data()
@@ -81,9 +57,7 @@ def test_step_close_ends_an_upgrade_as_undone_if_its_image_was_never_applied(wor
         live(4, journal=FOUR_TO_THREE, nodes=THREE_ROWS),
     ],
 )
-def test_close_step_keeps_a_cancelled_scale_in_in_the_journal_until_the_node_can_be_recommissioned(
-    state: Observed
-) -> None:
+def test_close_step_keeps_a_cancelled_scale_in_in_the_journal_until_the_node_can_be_recommissioned(state):
     """The journal keeps the node until then, otherwise it would stay decommissioning.
 
     The next run without options uses the replicas that were requested last.
@@ -98,7 +72,7 @@ def test_close_step_keeps_a_cancelled_scale_in_in_the_journal_until_the_node_can
     ("operation", "outcome"),
     [(journal_during("upgrade", image=NEW), "undone"), (journal_during("upgrade", image=OLD), "done"), (journal_during("scale_out", image=NEW), "done")],
 )  # fmt: skip
-def test_closed_upgrade_counts_as_undone_if_its_image_is_not_in_use(operation: Journal, outcome: str) -> None:
+def test_closed_upgrade_counts_as_undone_if_its_image_is_not_in_use(operation, outcome):
     assert journal_after_close(live(journal=operation), 3).history[-1].outcome == outcome
 
 
@@ -112,8 +86,8 @@ def test_closed_upgrade_counts_as_undone_if_its_image_is_not_in_use(operation: J
     ],
 )
 def test_closing_a_recommission_ends_the_scale_in_only_if_no_pod_leaves_any_more(
-    operation: str, pod_name: str, stays: bool, leaving: list[str], current: str
-) -> None:
+    operation, pod_name, stays, leaving, current
+):
     ctx = context(Client(Clock()), live(5, journal=replace(FIVE_TO_THREE, operation=Operation(operation))))
     close_operation_left_open_in_journal(ctx, CloseOperationStep("close", "", pod=pod_name, pod_stays=stays))
     assert (ctx.observed.journal.leaving_pods, ctx.observed.journal.operation.name) == (leaving, current)

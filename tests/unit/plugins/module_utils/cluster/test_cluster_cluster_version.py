@@ -4,18 +4,14 @@
 version_path, required settings, and column types that are too new.
 """
 
-from __future__ import annotations
-
 import contextlib
 from dataclasses import replace
-from typing import Any
 
 import pytest
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.gates.cluster_version import (
     check_before_finalizing_upgrade,
 )
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.gates.gate import (
-    Gate,
     mark_waived_gates,
     select_failed_gates,
 )
@@ -23,7 +19,6 @@ from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.plan i
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.plan.step import ReleaseVersionStep
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.run import planning
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.state.engine_health import Job
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.state.observed import Observed
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.steps.rollout import (
     cluster_version,
     restart_gates,
@@ -33,7 +28,8 @@ from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._engine.profile
     PROFILES,
     list_unreadable_column_types,
 )
-from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.factories import (
+
+from .factories import (
     JOURNAL,
     NEW,
     NEXT_MINOR,
@@ -52,22 +48,17 @@ from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.clus
     step_of,
     without_engine,
 )
-from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.fakes import Clock
-from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.runs import refused
-from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.single_steps import (
-    THREE_ROWS,
-    context_with_settings,
-    gate_summaries,
-)
+from .runs import refused
+from .single_steps import THREE_ROWS, context_with_settings, gate_summaries
 
 
-def cluster_with_builds(*builds: str | None, **more: Any) -> Observed:
+def cluster_with_builds(*builds, **more):
     """Return a cluster whose nodes report these builds."""
     rows = [row(number + 1, number, build=build) for number, build in enumerate(builds)]
     return live(len(builds), nodes=rows, **more)
 
 
-def version_change_gates(state: Observed, image: str = NEW, **how: Any) -> list[Gate]:
+def version_change_gates(state, image=NEW, **how):
     """Return the gates that check whether this cluster can change to the image."""
     return restart_gates.check_version_change_allowed(context_with_settings(state, image=image, **how))
 
@@ -80,7 +71,7 @@ HELD = {"version": "20.1-3", "image": NEW, "since": "09:00", "who": "bob", "set"
 NOT_SET = {**HELD, "set": False}
 
 
-def upgraded_cluster(held: Any = None) -> Observed:
+def upgraded_cluster(held=None):
     return cluster_with_builds(
         *("V3.3.0",) * 3, options=spec(image=NEXT_MINOR), journal=replace(JOURNAL, unfinalized=held or {})
     )
@@ -98,9 +89,7 @@ def upgraded_cluster(held: Any = None) -> Observed:
         (HELD, "20.2", {"version": "20.2", "set": True}),
     ],
 )
-def test_journal_is_corrected_if_the_database_holds_back_another_cluster_version(
-    noted: Any, says: str, known: Any
-) -> None:
+def test_journal_is_corrected_if_the_database_holds_back_another_cluster_version(noted, says, known):
     assert rollout.update_held_version_in_journal(replace(JOURNAL, unfinalized=noted), says).unfinalized == known
 
 
@@ -119,25 +108,23 @@ def test_journal_is_corrected_if_the_database_holds_back_another_cluster_version
         ("engine does not answer", without_engine(upgraded_cluster(HELD)), {"operations": ["finalize"]}, False),
     ],
 )
-def test_database_is_asked_for_a_held_back_cluster_version_only_if_the_plan_depends_on_it(
-    case: str, state: Observed, requested: dict[str, Any], asks: bool
-) -> None:
+def test_database_is_asked_for_a_held_back_cluster_version_only_if_the_plan_depends_on_it(case, state, requested, asks):
     ctx = context_with_settings(state, **requested)
     planning.plan_deployment(ctx)
     assert (OPTION in ctx.engine.asked) is asks, case  # type: ignore[attr-defined]
 
 
-def planned_step_ids(state: Observed, held: str, **requested: Any) -> list[str]:
+def planned_step_ids(state, held, **requested):
     ctx = context_with_settings(state, settings={OPTION: held, "version": "20.1-3"}, **requested)
     return ids(planning.plan_deployment(ctx))
 
 
-def test_upgrade_holds_back_the_cluster_version_again_if_somebody_reset_the_setting() -> None:
+def test_upgrade_holds_back_the_cluster_version_again_if_somebody_reset_the_setting():
     assert "preserve" in planned_step_ids(upgraded_cluster(HELD), "", image="kwdb/kwdb:3.4.0")
     assert "preserve" not in planned_step_ids(upgraded_cluster(HELD), "20.1-3", image="kwdb/kwdb:3.4.0")
 
 
-def test_finalize_raises_a_held_back_cluster_version_that_is_not_in_the_journal() -> None:
+def test_finalize_raises_a_held_back_cluster_version_that_is_not_in_the_journal():
     assert planned_step_ids(upgraded_cluster(), "20.1-3", operations=["upgrade", "finalize"]) == ["finalize"]
     assert planned_step_ids(upgraded_cluster(), "", operations=["upgrade", "finalize"]) == []
 
@@ -150,9 +137,7 @@ def test_finalize_raises_a_held_back_cluster_version_that_is_not_in_the_journal(
         (NOT_SET, "20.2", "20.2", NEXT_MINOR),  # it has risen
     ],
 )
-def test_upgrade_keeps_the_cluster_version_from_rising_and_records_it(
-    noted: Any, active: str, version: str, image: str
-) -> None:
+def test_upgrade_keeps_the_cluster_version_from_rising_and_records_it(noted, active, version, image):
     ctx = context_with_settings(upgraded_cluster(noted), image="kwdb/kwdb:3.4.0", settings={"version": active})
     cluster_version.hold_back_cluster_version(ctx, ReleaseVersionStep("preserve", "x", "upgrade"))
     assert ctx.engine.asked == ["version", f"SET CLUSTER SETTING {OPTION} = '{active}'"]  # type: ignore[attr-defined]
@@ -161,7 +146,7 @@ def test_upgrade_keeps_the_cluster_version_from_rising_and_records_it(
     assert [version in line for line in ctx.handover.lines] == [True]
 
 
-def test_journal_notes_a_hold_of_the_cluster_version_whose_statement_was_interrupted() -> None:
+def test_journal_notes_a_hold_of_the_cluster_version_whose_statement_was_interrupted():
     ctx = context_with_settings(live(), image=NEXT_MINOR, settings={"version": "20.1-3"}, setting_age="broken")
     with pytest.raises(EngineError):
         cluster_version.hold_back_cluster_version(ctx, ReleaseVersionStep("preserve", "x", "upgrade"))
@@ -178,13 +163,11 @@ def test_journal_notes_a_hold_of_the_cluster_version_whose_statement_was_interru
         pytest.param([removed_row(4)], False, 999, 425, "timeout", id="too-late-even-for-a-former-node"),
     ],
 )
-def test_finalize_waits_until_the_cluster_version_has_risen(
-    clock: Clock, departed: list[Any], is_undone: bool, rises_after: int, waited: int, result: str
-) -> None:
+def test_finalize_waits_until_the_cluster_version_has_risen(clock, departed, is_undone, rises_after, waited, result):
     """A node that has left delays that until the database counts its store as dead, here five minutes."""
     state = live(nodes=[*THREE_ROWS, *departed], journal=replace(JOURNAL, unfinalized=HELD))
     settings = {"version": "20.1-3", "server.time_until_store_dead": "5m0s"}
-    ctx: Any = context_with_settings(state, settings=settings, wait_timeout=60)
+    ctx = context_with_settings(state, settings=settings, wait_timeout=60)
     ctx.client.clock, ctx.engine.run_query = clock, lambda _statement: [{"v": "20.2"}]
     ctx.client.on_watch = lambda: settings.update(version="20.2") if clock.now - 1000 >= rises_after else None
     with refused("timeout") if result == "timeout" else contextlib.nullcontext():
@@ -193,7 +176,7 @@ def test_finalize_waits_until_the_cluster_version_has_risen(
     assert clock.now - 1000 == waited
 
 
-def test_interrupted_finalize_is_completed_by_the_next_run() -> None:
+def test_interrupted_finalize_is_completed_by_the_next_run():
     ctx = context_with_settings(upgraded_cluster(HELD), image=NEXT_MINOR, setting_age="broken")
     with pytest.raises(EngineError):
         cluster_version.let_cluster_version_rise(
@@ -218,19 +201,17 @@ def test_interrupted_finalize_is_completed_by_the_next_run() -> None:
         (SAME, "kwdb/kwdb:latest", "3.2.1→unknown", True),
     ],
 )
-def test_gate_version_path_refuses_an_upgrade_from_2_x_to_3_x(
-    builds: tuple[str | None, ...], image: str, value: str, holds: bool
-) -> None:
+def test_gate_version_path_refuses_an_upgrade_from_2_x_to_3_x(builds, image, value, holds):
     found = version_change_gates(cluster_with_builds(*builds), image)
     assert [(gate.name, gate.value, gate.holds) for gate in found] == [("version_path", value, holds)]
     assert holds or "Export the data" in found[0].sentence
 
 
-def test_version_gate_takes_the_running_release_from_the_image_tag_if_no_node_answers() -> None:
+def test_version_gate_takes_the_running_release_from_the_image_tag_if_no_node_answers():
     assert version_change_gates(without_engine(live()))[0].value == "3.2.1→3.2.2"
 
 
-def test_version_gate_takes_the_release_of_an_image_without_version_tag_from_the_pre_pull() -> None:
+def test_version_gate_takes_the_release_of_an_image_without_version_tag_from_the_pre_pull():
     latest = "kwdb/kwdb:latest"
     for pulled, value in (
         ({"image": latest, "build": "V2.2.2"}, "3.2.1→2.2.2"),
@@ -242,7 +223,7 @@ def test_version_gate_takes_the_release_of_an_image_without_version_tag_from_the
 
 
 @pytest.mark.parametrize(("value", "holds"), [("0s", True), ("00:00:00", True), ("10s", False), ("", False)])
-def test_upgrade_is_refused_until_a_required_setting_is_changed(value: str, holds: bool) -> None:
+def test_upgrade_is_refused_until_a_required_setting_is_changed(value, holds):
     path, need = version_change_gates(cluster_with_builds(*OLDER), settings={PERIOD: value})
     assert path.holds and need.name == "setting_lasts" and need.may_pass_later and need.holds is holds
     if not holds:  # check mode shows it, and the first step of the run corrects it
@@ -256,7 +237,7 @@ def test_upgrade_is_refused_until_a_required_setting_is_changed(value: str, hold
     ("past", "left"),
     [("0.4", 300), ("31", 270), ("299", 30), ("300.1", 0), ("86400", 0), ("-28800", 300), ("default", 300), (None, 300), ("broken", 300)],
 )  # fmt: skip
-def test_upgrade_waits_until_a_required_setting_has_lasted_five_minutes(past: str | None, left: int) -> None:
+def test_upgrade_waits_until_a_required_setting_has_lasted_five_minutes(past, left):
     """If the engine does not report since when the setting has its value, the run waits for the whole time."""
     found = version_change_gates(cluster_with_builds(*OLDER), settings={PERIOD: "0s"}, setting_age=past)[-1]
     assert gate_summaries([found]) == [
@@ -267,7 +248,7 @@ def test_upgrade_waits_until_a_required_setting_has_lasted_five_minutes(past: st
         assert PERIOD in found.sentence and f"{left} s " in found.sentence
 
 
-def test_age_of_a_required_setting_counts_from_the_first_check_if_the_database_does_not_know_it(clock: Clock) -> None:
+def test_age_of_a_required_setting_counts_from_the_first_check_if_the_database_does_not_know_it(clock):
     ctx = context_with_settings(cluster_with_builds(*OLDER), image=NEW, settings={PERIOD: "0s"}, setting_age="default")
     values = []
     for _turn in range(3):
@@ -280,7 +261,7 @@ def test_age_of_a_required_setting_counts_from_the_first_check_if_the_database_d
     ("active", "holds"),
     [("20.1-3", True), ("20.1-1", True), ("20.1", True), ("20.1-4", False), ("20.2", False), ("20.1-10", False)],
 )
-def test_downgrade_is_refused_after_the_cluster_version_has_risen(active: str, holds: bool) -> None:
+def test_downgrade_is_refused_after_the_cluster_version_has_risen(active, holds):
     path, back = version_change_gates(upgraded_cluster(), settings={"version": active})
     assert path.holds and gate_summaries([back]) == [("version_path", f"cluster version {active}", "≤ 20.1-3", holds)]
     assert active in back.sentence and NEW in back.sentence
@@ -296,12 +277,10 @@ def test_downgrade_is_refused_after_the_cluster_version_has_risen(active: str, h
         ([], ""),
     ],
 )
-def test_version_gate_refuses_a_downgrade_if_a_table_uses_a_type_that_is_too_new(
-    found: list[dict[str, str]] | EngineError, sentence: str
-) -> None:
+def test_version_gate_refuses_a_downgrade_if_a_table_uses_a_type_that_is_too_new(found, sentence):
     ctx = context_with_settings(cluster_with_builds(*SAME), image="kwdb/kwdb:3.1.0", settings={"version": "20.1-3"})
 
-    def rows(statement: str) -> list[dict[str, str]]:
+    def rows(statement):
         if "system.descriptor" not in statement:
             return []
         if isinstance(found, EngineError):
@@ -320,7 +299,7 @@ _COLUMN = "0a016d10021a23080f100018002a11656e5f75735f755f6b735f6c6576656c3230135
 _ARRAY = "0a016d10021a4a080f100018002a11656e5f75735f755f6b735f6c6576656c323013380a5087c7055a23"
 
 
-def test_column_type_that_a_downgrade_cannot_read_is_found_in_stored_table_descriptors() -> None:
+def test_column_type_that_a_downgrade_cannot_read_is_found_in_stored_table_descriptors():
     (citext,) = list_unreadable_column_types(PROFILES["kwdb"], (3, 2, 1), (3, 1, 0))
     check = b"(s::CITEXT = 'a'::CITEXT)".hex()
     used = [any(mark.hex() in text for mark in citext.traces) for text in (_PLAIN, _COLUMN, _ARRAY, check)]
@@ -328,26 +307,24 @@ def test_column_type_that_a_downgrade_cannot_read_is_found_in_stored_table_descr
     assert not list_unreadable_column_types(PROFILES["kwdb"], (3, 2, 2), (3, 2, 1))
 
 
-def test_upgrade_changes_a_required_setting_in_its_first_step() -> None:
+def test_upgrade_changes_a_required_setting_in_its_first_step():
     old = cluster_with_builds(*OLDER)
     assert ids(plan(old, image=NEW))[0] == "setting/ts.raft_log.sync_period"
     assert ids(plan(cluster_with_builds(*SAME), image=NEW))[0] == "prepull"
-    ctx: Any = context_with_settings(old, image=NEW, settings={PERIOD: "10s"})
+    ctx = context_with_settings(old, image=NEW, settings={PERIOD: "10s"})
     cluster_version.set_required_setting(ctx, step_of(plan(old, image=NEW), f"setting/{PERIOD}"))
     assert ctx.engine.asked == [PERIOD, f"SET CLUSTER SETTING {PERIOD} = '0s'"]
     assert [f"{PERIOD} is 0s, was 10s" in line for line in ctx.handover.lines] == [True]
 
 
-def test_upgrade_without_required_settings_reads_no_setting() -> None:
+def test_upgrade_without_required_settings_reads_no_setting():
     ctx = context_with_settings(cluster_with_builds(*SAME), image=NEXT_MINOR)
     assert len(restart_gates.check_version_change_allowed(ctx)) == 1 and ctx.engine.asked == []  # type: ignore[attr-defined]
 
 
 @pytest.mark.parametrize("place", range(3))
 @pytest.mark.parametrize(("build", "settings"), [("V3.3.0", {"version": "20.2"}), ("V3.1.0", {PERIOD: "10s"})])
-def test_version_gates_are_checked_even_if_only_one_node_runs_another_release(
-    place: int, build: str, settings: dict[str, str]
-) -> None:
+def test_version_gates_are_checked_even_if_only_one_node_runs_another_release(place, build, settings):
     """Two nodes already run the requested release. The third one needs a downgrade, or an upgrade that requires a setting."""
     builds = ["V3.2.2"] * 3
     builds[place] = build
@@ -355,7 +332,7 @@ def test_version_gates_are_checked_even_if_only_one_node_runs_another_release(
     assert [gate.holds for gate in found] == [True, False]
 
 
-def test_version_gate_allows_a_downgrade_between_releases_that_it_does_not_know() -> None:
+def test_version_gate_allows_a_downgrade_between_releases_that_it_does_not_know():
     state = cluster_with_builds("release2.1", options=spec(engine="bini", image="bini/bini:release2.1"))
     found = version_change_gates(state, "bini/bini:release2.0", settings={"version": "20.1"})
     assert [gate.holds for gate in found] == [True]
@@ -379,9 +356,7 @@ RIGHT = ("V3.3.0",) * 3
         ((None,) * 3, (3, 3, 0), "unknown", False),
     ],
 )
-def test_finalize_needs_the_requested_build_on_every_node(
-    builds: tuple[str | None, ...], version: tuple[int, ...] | None, value: str, holds: bool
-) -> None:
+def test_finalize_needs_the_requested_build_on_every_node(builds, version, value, holds):
     found = check_before_finalizing_upgrade(
         cluster_with_builds(*builds, options=spec(image=NEXT_MINOR)), engine_health(), version
     )
@@ -389,7 +364,7 @@ def test_finalize_needs_the_requested_build_on_every_node(
     assert gate_names(found) == ["engine_answers", "nodes_live", "nodes_settled", "ranges_unavailable", "one_build"]
 
 
-def test_finalize_is_refused_while_any_pod_runs_the_old_image() -> None:
+def test_finalize_is_refused_while_any_pod_runs_the_old_image():
     """The new image has no version in its name, so the images of the pods are compared."""
     image = f"kwdb/kwdb@sha256:{'a' * 64}"
     pods = [pod(0), pod(1), pod(2, image=image)]
@@ -399,7 +374,7 @@ def test_finalize_is_refused_while_any_pod_runs_the_old_image() -> None:
     assert gate(found, "one_build") == ("V3.2.1", "one", False)
 
 
-def test_finalize_needs_live_nodes_but_ignores_jobs_and_missing_replicas() -> None:
+def test_finalize_needs_live_nodes_but_ignores_jobs_and_missing_replicas():
     state = cluster_with_builds(*RIGHT)
     busy = engine_health(ranges((1, 2)), jobs=[Job("7", "IMPORT")], apart=15.0)
     assert select_failed_gates(check_before_finalizing_upgrade(state, busy, (3, 3, 0))) == []
@@ -408,7 +383,7 @@ def test_finalize_needs_live_nodes_but_ignores_jobs_and_missing_replicas() -> No
     assert gate_names(select_failed_gates(dead)) == ["nodes_live"]
 
 
-def test_finalize_is_refused_if_no_database_node_answers() -> None:
+def test_finalize_is_refused_if_no_database_node_answers():
     found = check_before_finalizing_upgrade(without_engine(live()), None, (3, 3, 0))
     assert [(item.name, item.value) for item in select_failed_gates(found)] == [
         ("engine_answers", "unknown"),

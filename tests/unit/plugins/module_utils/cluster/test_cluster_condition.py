@@ -2,9 +2,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """The condition of a cluster in one word, and why."""
 
-from __future__ import annotations
-
-from typing import Any
 
 import pytest
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.run.condition import judge_cluster_health
@@ -25,9 +22,7 @@ from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.run.co
         ({"stopped": "09:00 by ann", "nodes_live": None}, True, "stopped", "stopped", ""),
     ],
 )
-def test_cluster_condition_follows_from_its_nodes_and_ranges(
-    changes: dict[str, Any], down: bool, code: str, state: str, why: str
-) -> None:
+def test_cluster_condition_follows_from_its_nodes_and_ranges(changes, down, code, state, why):
     cluster = {"initialized": True, "nodes_live": 3, "replicas": 3, "ranges": "whole"} | changes
     nodes = [{"pod": "kw-1", "ready": True, "live": True}, {"pod": "kw-2", "ready": not down, "live": True}]
     condition = judge_cluster_health({"exists": True, "cluster": cluster, "nodes": nodes})

@@ -2,11 +2,8 @@
 # Copyright (c) 2026, kaiwudb.kubernetes contributors
 """The Secret with which applications connect: its content, and runs without the right to read it."""
 
-from __future__ import annotations
-
 import copy
 import json
-from typing import Any
 from urllib.parse import parse_qs, unquote, urlsplit
 
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.run.status import read_cluster_info
@@ -14,19 +11,14 @@ from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.spec i
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.spec.connection_secret import AppConnection
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._common.call import ModuleCall
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._modules.kaiwudb_cluster import RemovalTask
-from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.factories import (
-    ids,
-    live,
-    plan,
-    spec,
-)
-from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.runs import KW, refused, run_once
-from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.world import World
+
+from .factories import ids, live, plan, spec
+from .runs import KW, refused, run_once
 
 HOST = "kw-public.db.svc.cluster.local"
 
 
-def test_connection_secret_of_an_insecure_cluster_has_no_password() -> None:
+def test_connection_secret_of_an_insecure_cluster_has_no_password():
     assert manifests.build_app_connection(spec()).secret_entries() == {
         "host": HOST,
         "port": "26257",
@@ -41,7 +33,7 @@ def test_connection_secret_of_an_insecure_cluster_has_no_password() -> None:
     assert (elsewhere["host"], elsewhere["port"]) == ("kw-public.db.svc.example", "26000")
 
 
-def test_connection_secret_escapes_special_characters_of_the_password_in_every_connection_string() -> None:
+def test_connection_secret_escapes_special_characters_of_the_password_in_every_connection_string():
     password = r"a/b:c@d?e&f=g\h %+"
     entries = AppConnection("h", 1, user="o'neil@x", password=password, sslmode="verify-full").secret_entries()
     assert entries["password"] == password
@@ -53,7 +45,7 @@ def test_connection_secret_escapes_special_characters_of_the_password_in_every_c
     assert entries["pgpass"] == r"h:1:defaultdb:o'neil@x:a/b\:c@d?e&f=g\\h %+" + "\n"
 
 
-def test_edited_connection_secret_is_repaired_and_its_values_stay_hidden() -> None:
+def test_edited_connection_secret_is_repaired_and_its_values_stay_hidden():
     edited = copy.deepcopy(manifests.build_connection_secret(spec()))
     edited["data"].update(uri="c2VjcmV0", more="c2VjcmV0")
     del edited["data"]["port"]
@@ -74,7 +66,7 @@ def test_edited_connection_secret_is_repaired_and_its_values_stay_hidden() -> No
 # ---- whole runs
 
 
-def test_connection_secret_is_recreated_and_removed_with_the_cluster(world: World) -> None:
+def test_connection_secret_is_recreated_and_removed_with_the_cluster(world):
     assert run_once(world)["steps"] == [] and world.writes == []
     del world.objects["Secret", "kw-app"]
     assert run_once(world)["steps"] == ["create/Secret/kw-app"]
@@ -82,13 +74,13 @@ def test_connection_secret_is_recreated_and_removed_with_the_cluster(world: Worl
     assert "Secret/kw-app" in next(step["title"] for step in gone["plan"]["steps"] if step["id"] == "remove/objects")
 
 
-def test_foreign_secret_with_the_name_of_the_connection_secret_is_refused(world: World) -> None:
+def test_foreign_secret_with_the_name_of_the_connection_secret_is_refused(world):
     world["Secret/kw-app"]["metadata"]["labels"] = {"app": "theirs"}
     with refused("foreign_object", "Secret kw-app", untouched=world):
         run_once(world)
 
 
-def test_deploy_without_the_right_to_read_secrets_warns_and_continues(world: World, deny: Any) -> None:
+def test_deploy_without_the_right_to_read_secrets_warns_and_continues(world, deny):
     deny("Secret", "secrets")
     result = run_once(world)
     assert (result["did"], world.writes, result["remaining"]) == ("nothing to do", [], [])
@@ -96,14 +88,12 @@ def test_deploy_without_the_right_to_read_secrets_warns_and_continues(world: Wor
     assert "may not read Secrets in namespace db" in warning
 
 
-def test_connection_secret_is_not_reported_as_drift_without_the_right_to_read_secrets(world: World, deny: Any) -> None:
+def test_connection_secret_is_not_reported_as_drift_without_the_right_to_read_secrets(world, deny):
     deny("Secret", "secrets")
     assert read_cluster_info(world, KW, ModuleCall("ann"))["drift"] == []  # type: ignore[arg-type]
 
 
-def test_removal_without_the_right_to_delete_the_connection_secret_warns_and_deletes_the_rest(
-    world: World, deny: Any
-) -> None:
+def test_removal_without_the_right_to_delete_the_connection_secret_warns_and_deletes_the_rest(world, deny):
     deny("Secret", "secrets")
     result = run_once(world, RemovalTask, {"deletion_protection": False})
     (warning,) = result["warnings"]

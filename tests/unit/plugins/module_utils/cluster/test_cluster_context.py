@@ -7,9 +7,7 @@ change, and its stop once the lock is lost.
 from __future__ import annotations
 
 import json
-from collections.abc import Callable
 from dataclasses import replace
-from typing import Any
 
 import pytest
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.context.context import CallTimeOver, Context
@@ -22,21 +20,12 @@ from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._engine.profile
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._engine.start_command import CERTS_DIR
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._kube.errors import KubeError
 from ansible_collections.kaiwudb.kubernetes.tests.unit.failures import fails_with
-from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.factories import (
-    JOURNAL,
-    live,
-    range_row,
-    spec,
-)
-from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.fakes import Clock
-from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.single_steps import (
-    NOT_YET,
-    context,
-    in_turn,
-)
+
+from .factories import JOURNAL, live, range_row, spec
+from .single_steps import NOT_YET, context, in_turn
 
 
-def test_context_ends_its_wait_for_a_pod_change_without_an_error_if_the_watch_has_expired(clock: Clock) -> None:
+def test_context_ends_its_wait_for_a_pod_change_without_an_error_if_the_watch_has_expired(clock):
     ctx, client = context(clock)
     client.fail["watch", "Pod"] = KubeError(410, "Expired", "too old")
     ctx.wait_for_pod_change()
@@ -45,16 +34,16 @@ def test_context_ends_its_wait_for_a_pod_change_without_an_error_if_the_watch_ha
         ctx.wait_for_pod_change()
 
 
-def test_context_reports_a_repeated_progress_line_once(clock: Clock) -> None:
+def test_context_reports_a_repeated_progress_line_once(clock):
     ctx, _client = context(clock)
-    shown: list[str] = []
+    shown = []
     ctx.call.show = shown.append
     for text in ("a", "a", "b", "a"):
         ctx.report_progress(text)
     assert ctx.handover.lines == shown == ["a", "b", "a"]
 
 
-def test_journal_is_written_only_if_it_differs_from_the_stored_one(clock: Clock) -> None:
+def test_journal_is_written_only_if_it_differs_from_the_stored_one(clock):
     ctx, client = context(clock)
     ctx.observed = replace(ctx.observed, journal=replace(JOURNAL, options=ctx.observed.stored_options))
     ctx.write_journal(ctx.observed.journal)
@@ -66,7 +55,7 @@ def test_journal_is_written_only_if_it_differs_from_the_stored_one(clock: Clock)
     assert Journal.from_configmap(client.objects["ConfigMap", "kw-journal"]) == ctx.observed.journal
 
 
-def test_context_writes_the_options_into_the_journal_and_keeps_them_if_the_statefulset_is_deleted(clock: Clock) -> None:
+def test_context_writes_the_options_into_the_journal_and_keeps_them_if_the_statefulset_is_deleted(clock):
     """If somebody deletes the StatefulSet or its annotation, the next run still knows the options."""
     ctx, _client = context(clock)
     ctx.observed = live(options=spec(cache="1GiB"))
@@ -83,27 +72,27 @@ class HealthSession:
     profile = PROFILES["kwdb"]
     replicas: str | None = "{1,2,3}"
 
-    def run_queries(self, *statements: str) -> Any:
+    def run_queries(self, *statements):
         if self.replicas is None:
             raise EngineError("hung", "sql did not answer", "kw-0", "sql")
         row = range_row(self.replicas)
         return [[row] if "ranges_no_leases" in statement else [] for statement in statements]
 
 
-def healthy_context(clock: Clock, **how: Any) -> tuple[Context, HealthSession]:
+def healthy_context(clock, **how):
     ctx, _client = context(clock, **how)
     sql = HealthSession()
     ctx.engine = sql  # type: ignore[assignment]
     return ctx, sql
 
 
-def seconds_replicated(ctx: Context) -> float:
+def seconds_replicated(ctx):
     found = ctx.read_health()
     assert found is not None and found.apart == 15.0
     return found.whole_for
 
 
-def test_full_replication_timer_restarts_when_a_range_lacks_a_replica(clock: Clock) -> None:
+def test_full_replication_timer_restarts_when_a_range_lacks_a_replica(clock):
     ctx, sql = healthy_context(clock)
     assert seconds_replicated(ctx) == 0.0
     clock.now += 9
@@ -118,7 +107,7 @@ def test_full_replication_timer_restarts_when_a_range_lacks_a_replica(clock: Clo
     assert seconds_replicated(ctx) == 20.0
 
 
-def test_full_replication_timer_restarts_after_a_failed_health_query(clock: Clock) -> None:
+def test_full_replication_timer_restarts_after_a_failed_health_query(clock):
     ctx, sql = healthy_context(clock)
     seconds_replicated(ctx)
     sql.replicas = None
@@ -131,7 +120,7 @@ def test_full_replication_timer_restarts_after_a_failed_health_query(clock: Cloc
     assert seconds_replicated(ctx) == 0.0, "without rows nobody knows who lives"
 
 
-def test_full_replication_timer_continues_in_the_next_module_call_until_it_is_reset(clock: Clock) -> None:
+def test_full_replication_timer_continues_in_the_next_module_call_until_it_is_reset(clock):
     """The first call ends while a step waits for its gates, 12 s after the first healthy state."""
     first, _sql = healthy_context(clock, seconds=12)
     with pytest.raises(CallTimeOver):
@@ -145,7 +134,7 @@ def test_full_replication_timer_continues_in_the_next_module_call_until_it_is_re
     assert ctx.handover.timers == Timers() and seconds_replicated(ctx) == 0.0
 
 
-def test_timer_keeps_counting_across_module_calls(clock: Clock) -> None:
+def test_timer_keeps_counting_across_module_calls(clock):
     handover = Handover()
     assert handover.timers.ending.count_seconds_true("kw-2") == 0.0
     clock.now += 20
@@ -162,7 +151,7 @@ def test_timer_keeps_counting_across_module_calls(clock: Clock) -> None:
     assert handover.timers.ending.count_seconds_true("kw-1") == 0.0, "a clock that was set back is no negative time"
 
 
-def test_reset_of_the_range_timers_leaves_the_timer_of_a_terminating_pod(clock: Clock) -> None:
+def test_reset_of_the_range_timers_leaves_the_timer_of_a_terminating_pod(clock):
     ctx, _sql = healthy_context(clock)
     ctx.read_health()
     ctx.handover.timers.ending.count_seconds_true("uid")
@@ -172,7 +161,7 @@ def test_reset_of_the_range_timers_leaves_the_timer_of_a_terminating_pod(clock: 
 
 
 @pytest.mark.parametrize("action", [Context.raise_if_time_over_or_lock_lost, Context.wait_for_pod_change])
-def test_context_sends_no_request_after_the_lock_is_lost(clock: Clock, action: Callable[[Context], None]) -> None:
+def test_context_sends_no_request_after_the_lock_is_lost(clock, action):
     ctx, client = context(clock)
     ctx.find_lock_taker = lambda: "bob"
     with fails_with("lock_lost", "bob", resumable=True):
@@ -180,23 +169,21 @@ def test_context_sends_no_request_after_the_lock_is_lost(clock: Clock, action: C
     assert client.sent == []
 
 
-def test_context_stops_the_run_if_the_lock_is_lost_during_its_wait_for_a_pod_change(clock: Clock) -> None:
+def test_context_stops_the_run_if_the_lock_is_lost_during_its_wait_for_a_pod_change(clock):
     ctx, client = context(clock)
     ctx.find_lock_taker = lambda: "bob" if client.sent else ""
     with fails_with("lock_lost"):
         ctx.wait_for_pod_change()
 
 
-def test_context_keeps_the_cause_of_a_wait_in_its_progress(clock: Clock) -> None:
+def test_context_keeps_the_cause_of_a_wait_in_its_progress(clock):
     ctx, _client = context(clock)
     ctx.record_wait_cause("pod kw-2 is Pending")
     assert ctx.run_progress.waits == "pod kw-2 is Pending"
 
 
 @pytest.mark.parametrize(("security", "directory"), [("insecure", None), ("generated", CERTS_DIR)])
-def test_context_takes_the_certificate_directory_from_the_options_if_no_pod_is_ready(
-    clock: Clock, security: str, directory: str | None
-) -> None:
+def test_context_takes_the_certificate_directory_from_the_options_if_no_pod_is_ready(clock, security, directory):
     ctx, _client = context(clock, security=security)
     ctx.observed = live(pods=[])
     assert ctx._find_certificate_directory() == directory

@@ -2,10 +2,7 @@
 # Copyright (c) 2026, kaiwudb.kubernetes contributors
 """The countdown of a falling number: rate, time left and stalls, also across calls and runs."""
 
-from __future__ import annotations
-
 import json
-from typing import Any
 
 import pytest
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.context.countdown import (
@@ -16,15 +13,13 @@ from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.contex
 THEN = 1.7e9
 
 
-def countdown_after(
-    readings: list[tuple[int, float]], run: str = "r1", known: Any = None
-) -> tuple[Countdown, list[str]]:
+def countdown_after(readings, run="r1", known=None):
     """Return the countdown after these readings (count, seconds since THEN), and its message for each one."""
     progress = Countdown("replicas", run, known)
     return progress, [progress.record_count_and_format_progress(left, THEN + seconds) for left, seconds in readings]
 
 
-def test_countdown_reports_rate_and_time_left_from_its_second_reading_on() -> None:
+def test_countdown_reports_rate_and_time_left_from_its_second_reading_on():
     progress, messages = countdown_after([(341, 0), (241, 50), (120, 100)])
     assert messages == [
         "341 of 341 replicas left",
@@ -34,13 +29,13 @@ def test_countdown_reports_rate_and_time_left_from_its_second_reading_on() -> No
     assert progress.items_per_second == pytest.approx(2.21) and progress.to_module_result()["per_second"] == 2.21
 
 
-def test_countdown_does_not_report_an_unchanged_count() -> None:
+def test_countdown_does_not_report_an_unchanged_count():
     progress, messages = countdown_after([(15, 0), (15, 2), (14, 8), (14, 10), (13, 20)])
     assert messages[:4] == ["15 of 15 replicas left", "", "14 of 15 replicas left   0.1/s   about 2 min left", ""]
     assert progress.seconds_without_progress(THEN + 27) == 7.0
 
 
-def test_countdown_reports_fast_progress_at_intervals_and_at_its_end() -> None:
+def test_countdown_reports_fast_progress_at_intervals_and_at_its_end():
     seconds = (0, 1, 2, REPORT_INTERVAL - 0.1, REPORT_INTERVAL, REPORT_INTERVAL + 1, REPORT_INTERVAL + 2)
     progress, messages = countdown_after(list(zip((20, 19, 18, 17, 16, 1, 0), seconds, strict=True)))
     assert [bool(line) for line in messages] == [True, False, False, False, True, False, True]
@@ -48,7 +43,7 @@ def test_countdown_reports_fast_progress_at_intervals_and_at_its_end() -> None:
     assert messages[-1] == "0 of 20 replicas left" and progress.items_per_second == 20 / seconds[-1]
 
 
-def test_rising_count_resets_the_stall_time_and_gives_a_rate_of_zero() -> None:
+def test_rising_count_resets_the_stall_time_and_gives_a_rate_of_zero():
     """The count rises when ranges split while a node leaves."""
     progress, messages = countdown_after([(10, 0), (14, 20)])
     assert messages[1] == "14 of 14 replicas left" and progress.items_per_second == 0.0
@@ -57,7 +52,7 @@ def test_rising_count_resets_the_stall_time_and_gives_a_rate_of_zero() -> None:
     assert progress.progress_text == "7 of 14 replicas left   0.1/s   about 2 min left"
 
 
-def test_rate_of_a_countdown_is_calculated_over_at_least_one_second() -> None:
+def test_rate_of_a_countdown_is_calculated_over_at_least_one_second():
     progress, _messages = countdown_after([(100, 0), (90, 0.001)])
     assert progress.items_per_second == 10.0
 
@@ -65,7 +60,7 @@ def test_rate_of_a_countdown_is_calculated_over_at_least_one_second() -> None:
 # ---- several calls of one run
 
 
-def test_countdown_of_the_next_call_continues_from_that_of_the_previous_one() -> None:
+def test_countdown_of_the_next_call_continues_from_that_of_the_previous_one():
     first, _messages = countdown_after([(341, 0), (241, 50)])
     second = Countdown("replicas", "r1", first.state_for_journal())
     assert second.record_count_and_format_progress(241, THEN + 80) == ""
@@ -76,7 +71,7 @@ def test_countdown_of_the_next_call_continues_from_that_of_the_previous_one() ->
     assert second.to_module_result()["replicas_at_start"] == 341
 
 
-def test_later_readings_do_not_change_a_saved_countdown() -> None:
+def test_later_readings_do_not_change_a_saved_countdown():
     progress, _messages = countdown_after([(5, 0)])
     kept = progress.state_for_journal()
     progress.record_count_and_format_progress(4, THEN + 1)
@@ -87,7 +82,7 @@ def test_later_readings_do_not_change_a_saved_countdown() -> None:
 
 
 @pytest.mark.parametrize("ahead", [-100000.0, -400.0, 400.0, 100000.0])
-def test_clock_difference_between_two_runs_causes_no_stall(ahead: float) -> None:
+def test_clock_difference_between_two_runs_causes_no_stall(ahead):
     """A run is killed, and the next one starts on a machine whose clock is ahead or behind."""
     first, _messages = countdown_after([(341, 0), (241, 50)], run="r1")
     second = Countdown("replicas", "r2", first.state_for_journal())
@@ -99,19 +94,19 @@ def test_clock_difference_between_two_runs_causes_no_stall(ahead: float) -> None
     assert second.to_module_result() == {"replicas_left": 231, "replicas_at_start": 341, "per_second": 0.03}
 
 
-def test_rate_does_not_include_progress_between_two_runs() -> None:
+def test_rate_does_not_include_progress_between_two_runs():
     first, _messages = countdown_after([(341, 0), (41, 10)], run="r1")
     second = Countdown("replicas", "r2", first.state_for_journal())
     second.record_count_and_format_progress(31, THEN + 1000)
     assert second.items_per_second == 0.0 and second.progress_text == "31 of 341 replicas left"
 
 
-def test_countdown_finds_a_stall_across_several_short_runs() -> None:
+def test_countdown_finds_a_stall_across_several_short_runs():
     """Each run watches for a minute, on a machine with a different clock and hours after the last one.
 
     The count never changes.
     """
-    known: dict[str, Any] = {}
+    known = {}
     for run, began in (("r1", 0.0), ("r2", -5e6), ("r3", 4e4), ("r4", 9e4), ("r5", 10.0)):
         progress, _messages = countdown_after([(7, began), (7, began + 60)], run=run, known=known)
         assert progress.items_per_second == 0.0
@@ -123,7 +118,7 @@ def test_countdown_finds_a_stall_across_several_short_runs() -> None:
     assert moved.seconds_without_progress(THEN) == 0.0
 
 
-def test_time_without_progress_restarts_from_zero_after_a_reported_stall() -> None:
+def test_time_without_progress_restarts_from_zero_after_a_reported_stall():
     first, _messages = countdown_after([(7, 0), (7, 300)])
     first.reset_stall_time_for_next_run()
     second, _messages = countdown_after([(7, 0)], run="r2", known=first.state_for_journal())
@@ -131,12 +126,12 @@ def test_time_without_progress_restarts_from_zero_after_a_reported_stall() -> No
 
 
 @pytest.mark.parametrize("nonsense", ["x", None, [], -5.0, float("nan")])
-def test_countdown_takes_an_invalid_saved_time_without_progress_as_zero(nonsense: Any) -> None:
+def test_countdown_takes_an_invalid_saved_time_without_progress_as_zero(nonsense):
     progress, _messages = countdown_after([(7, 0)], known={"run": "r0", "left": 7, "first": 7, "still": nonsense})
     assert progress.seconds_without_progress(THEN) == 0.0
 
 
-def test_countdown_starts_from_zero_without_valid_saved_state() -> None:
+def test_countdown_starts_from_zero_without_valid_saved_state():
     for known in (None, {}, {"node": 4}, {"run": "r1"}, {"run": "r0", "moved": 5.0, "since": 1.0, "from": 99}):
         progress, messages = countdown_after([(7, 0)], known=known)
         assert messages == ["7 of 7 replicas left"] and progress.seconds_without_progress(THEN + 3) == 3.0, known

@@ -2,8 +2,6 @@
 # Copyright (c) 2026, kaiwudb.kubernetes contributors
 """Cron expressions: schedules as users type them, their time zones, and the longest interval between two runs."""
 
-from __future__ import annotations
-
 import re
 from datetime import datetime, timedelta, timezone
 
@@ -44,15 +42,15 @@ MINUTE = 34  # of the cluster called db/kw
         ("weekly", f"{MINUTE} 2 * * 0", "UTC"),
     ],
 )
-def test_schedule_is_converted_to_cron_fields_and_time_zone(typed: str, fields: str, zone: str) -> None:
+def test_schedule_is_converted_to_cron_fields_and_time_zone(typed, fields, zone):
     assert parse_schedule(typed, "db/kw")[:2] == (fields, zone)
 
 
-def test_parsed_schedule_records_whether_the_user_gave_a_time_zone() -> None:
+def test_parsed_schedule_records_whether_the_user_gave_a_time_zone():
     assert parse_schedule("02:30 UTC", "db/kw").has_zone and not parse_schedule("02:30", "db/kw").has_zone
 
 
-def test_schedule_without_a_time_zone_is_explained_unless_local_time_is_utc() -> None:
+def test_schedule_without_a_time_zone_is_explained_unless_local_time_is_utc():
     here = datetime(2026, 12, 21, 18, 0, tzinfo=timezone(timedelta(hours=8)))
     text = explain_assumed_time_zone("daily 02:30", here) or ""
     assert re.search("18:00 at 10:00 UTC.*daily 02:30 [+]08:00.*daily 02:30 UTC", text)
@@ -67,7 +65,7 @@ def test_schedule_without_a_time_zone_is_explained_unless_local_time_is_utc() ->
      "daily 02:30 or so", "02:30 +05:30", "UTC", "* * * *", "1440", "every 40 min", "02:30 +15:00",
      "0 0 0 * *", "0 0 32 * *", "0 0 * 0 *", "0 0 * 13 *", "0 0 * * 8"],
 )  # fmt: skip
-def test_invalid_schedule_is_refused(typed: str) -> None:
+def test_invalid_schedule_is_refused(typed):
     with pytest.raises(ValueError, match="is not allowed"):
         parse_schedule(typed, "db/kw")
 
@@ -79,7 +77,7 @@ def test_invalid_schedule_is_refused(typed: str) -> None:
         ("0 5,23 * * 1,2,3,4,5,0", 30), ("@daily", 24), ("0 0 1 * *", 744), ("0 25 * * *", 744),
     ],
 )  # fmt: skip
-def test_longest_interval_of_a_schedule_is_its_largest_gap_in_a_week(schedule: str, hours: float) -> None:
+def test_longest_interval_of_a_schedule_is_its_largest_gap_in_a_week(schedule, hours):
     assert longest_interval_seconds(schedule) == hours * 3600
 
 
@@ -88,5 +86,5 @@ def test_longest_interval_of_a_schedule_is_its_largest_gap_in_a_week(schedule: s
     [("0 * * * *", 1), ("*/15 * * * *", 0.25), ("30 2 * * *", 24), ("30 2 * * 1-5", 72), ("0 3 * * 7", 168), ("0 3 * * sun", 168), ("0 8,20 * * *", 12),
      ("0 0 1 * *", 744), ("0 3 * jan *", 744), ("@daily", 24), ("@every 2h", 2), ("@yearly", 744)],
 )  # fmt: skip
-def test_longest_interval_between_runs_is_calculated_from_cron_fields(fields: str, hours: float) -> None:
+def test_longest_interval_between_runs_is_calculated_from_cron_fields(fields, hours):
     assert cron.longest_interval_seconds(fields) == hours * 3600

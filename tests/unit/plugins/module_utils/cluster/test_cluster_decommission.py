@@ -2,25 +2,22 @@
 # Copyright (c) 2026, kaiwudb.kubernetes contributors
 """Decommission and recommission of nodes, also over several calls and after a stall."""
 
-from __future__ import annotations
-
 import re
 from dataclasses import replace
-from typing import Any
 
 import pytest
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.context.context import CallTimeOver, Context
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.context.context import CallTimeOver
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.plan.step import NodeStep, Step
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.run import run
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.state.journal import Operation
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.state.observed import Observed
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.steps import decommission
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._common.call import Handover
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._common.errors import TaskError
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._modules.kaiwudb_node_decommission import (
     DecommissionTask,
 )
-from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.factories import (
+
+from .factories import (
     JOURNAL,
     RETIRED,
     claim,
@@ -34,27 +31,14 @@ from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.clus
     row,
     volume,
 )
-from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.fakes import Client, Clock
-from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.runs import (
-    KW,
-    context,
-    failure,
-    refused,
-    run_in_calls,
-    run_once,
-)
-from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.single_steps import (
-    FIVE_TO_THREE,
-    THREE_ROWS,
-    Engine,
-    context_and_server,
-    context_with_settings,
-)
-from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.world import World
+from .fakes import Client
+from .runs import KW, context, failure, refused, run_in_calls, run_once
+from .single_steps import FIVE_TO_THREE, THREE_ROWS, Engine, context_and_server, context_with_settings
+from .world import World
 
 
 @pytest.mark.parametrize(("marked", "step"), [(True, "recommission/5"), (False, "close")])
-def test_recommissioned_node_is_not_removed_by_the_next_run(clock: Clock, marked: bool, step: str) -> None:
+def test_recommissioned_node_is_not_removed_by_the_next_run(clock, marked, step):
     """This also holds if the run that recommissioned it was killed before it updated the journal."""
     world = World(clock, 5, workers=5)
     world["ConfigMap/kw-journal"]["data"], world.engine[5]["leaving"] = FIVE_TO_THREE.to_configmap_data(), marked
@@ -64,7 +48,7 @@ def test_recommissioned_node_is_not_removed_by_the_next_run(clock: Clock, marked
 
 
 @pytest.mark.parametrize("replaced", [False, True])
-def test_recommission_removes_the_retired_annotation_from_claim_and_volume(clock: Clock, replaced: bool) -> None:
+def test_recommission_removes_the_retired_annotation_from_claim_and_volume(clock, replaced):
     """A marked store of an active node could be given up when its pod restarts.
 
     A replacement that is under way removes the mark itself.
@@ -91,21 +75,21 @@ LAST = Step("scale_in/kw-4", "", "scale_in", pod="kw-4")
 class DrainingEngine(Engine):
     """An engine whose leaving node has this number of replicas from each second on. C(reads) has the time of each read."""
 
-    def __init__(self, clock: Clock, replicas_by_second: dict[float, int]) -> None:
+    def __init__(self, clock, replicas_by_second):
         super().__init__()
         self.clock, self.replicas_by_second, self.reads = clock, replicas_by_second, list[float]()
 
-    def read_decommission_state(self, node_id: int) -> tuple[bool, int]:
+    def read_decommission_state(self, node_id):
         self.reads.append(self.clock.now - 1000)
         self.left = [count for second, count in self.replicas_by_second.items() if second <= self.reads[-1]][-1]
         return super().read_decommission_state(node_id)
 
-    def decommission(self, ids: list[int], **how: Any) -> Any:
+    def decommission(self, ids, **how):
         assert how["pods"] == ["kw-0", "kw-1", "kw-2", "kw-3"], "the leaving node may stop answering"
         return super().decommission(ids)
 
 
-def draining_context(clock: Clock, replicas_by_second: dict[float, int], **requested: Any) -> Any:
+def draining_context(clock, replicas_by_second, **requested):
     ctx, _client = context_and_server(FIVE, clock, **requested)
     ctx.engine, ctx.fixed_health = DrainingEngine(clock, replicas_by_second), engine_health()  # type: ignore[assignment]
     return ctx
@@ -119,15 +103,13 @@ def draining_context(clock: Clock, replicas_by_second: dict[float, int], **reque
         pytest.param({0: 0, 0.5: 1, 1: 0}, [0, 0.5, 1, 1.5], id="a-replica-appears-again"),
     ],
 )
-def test_decommission_polls_until_two_readings_in_a_row_find_no_replica(
-    clock: Clock, replicas_by_second: dict[float, int], reads: list[float]
-) -> None:
+def test_decommission_polls_until_two_readings_in_a_row_find_no_replica(clock, replicas_by_second, reads):
     ctx = draining_context(clock, replicas_by_second)
     decommission.decommission_node(ctx, LAST, 5)
     assert ctx.engine.reads == reads and ctx.handover.confirmed == 0
 
 
-def test_decommission_reports_its_progress_and_pauses_at_growing_intervals(clock: Clock) -> None:
+def test_decommission_reports_its_progress_and_pauses_at_growing_intervals(clock):
     ctx, shown_to_others = draining_context(clock, {0: 9, 50: 8, 220: 0}), set()
     ctx.client.on_watch = lambda: shown_to_others.add(ctx.run_progress.waits[:6])
     decommission.decommission_node(ctx, LAST, 5)
@@ -144,8 +126,8 @@ def test_decommission_reports_its_progress_and_pauses_at_growing_intervals(clock
 
 @pytest.mark.parametrize(("requested", "seconds"), [({}, 384), ({"stall_timeout": 20}, 20)])
 def test_decommission_stalls_after_option_stall_timeout_or_a_time_from_range_size_and_snapshot_rate(
-    clock: Clock, requested: dict[str, int], seconds: int
-) -> None:
+    clock, requested, seconds
+):
     ctx = draining_context(clock, {0: 7}, **requested)
     ctx.fixed_health, ctx.engine.run_query = (
         engine_health(max_range_size=128 * 2**20),
@@ -156,7 +138,7 @@ def test_decommission_stalls_after_option_stall_timeout_or_a_time_from_range_siz
     assert ctx.engine.reads[-1] == seconds + 2
 
 
-def test_decommission_sends_no_command_after_it_has_lost_the_lock(clock: Clock) -> None:
+def test_decommission_sends_no_command_after_it_has_lost_the_lock(clock):
     ctx = draining_context(clock, {0: 7})
     ctx.find_lock_taker = lambda: "bob/2"
     with refused("lock_lost"):
@@ -164,13 +146,13 @@ def test_decommission_sends_no_command_after_it_has_lost_the_lock(clock: Clock) 
     assert ctx.engine.decommissioned == []
 
 
-def test_manual_decommission_is_not_undone_by_a_deploy_with_the_same_replicas(clock: Clock) -> None:
+def test_manual_decommission_is_not_undone_by_a_deploy_with_the_same_replicas(clock):
     world = World(clock, 4)
     run_once(world, DecommissionTask, node="kw-1", state="decommissioned")
     assert run_once(world, options={"replicas": 4})["steps"] == [] and world.engine[2]["leaving"]
 
 
-def test_stalled_scale_in_with_rollback_recommissions_the_node_and_ends(clock: Clock) -> None:
+def test_stalled_scale_in_with_rollback_recommissions_the_node_and_ends(clock):
     ctx = draining_context(clock, {0: 7}, on_failure="rollback")
     with refused("stalled", undone=True):
         decommission.decommission_node(ctx, LAST, 5)
@@ -179,21 +161,21 @@ def test_stalled_scale_in_with_rollback_recommissions_the_node_and_ends(clock: C
 
 
 @pytest.mark.parametrize(("operation", "offered"), [("scale_in", True), ("decommission", False)])
-def test_only_a_stalled_scale_in_advises_to_set_replicas_back(clock: Clock, operation: str, offered: bool) -> None:
+def test_only_a_stalled_scale_in_advises_to_set_replicas_back(clock, operation, offered):
     step = Step(f"{operation}/kw-4", "", operation, pod="kw-4")
     error = failure(decommission.decommission_node, draining_context(clock, {0: 7}), step, 5)
     assert ("replicas" in error.remedy) is offered and error.reason == "stalled"
 
 
 @pytest.mark.parametrize("cut", [None, 5.0])
-def test_decommission_completes_over_a_slow_connection(clock: Clock, cut: float | None) -> None:
+def test_decommission_completes_over_a_slow_connection(clock, cut):
     """A read takes longer than the interval between two reads, and a call may end after each.
 
     The node is still found to be empty.
     """
     world = World(clock, 4)
     world.latency = 0.4
-    how: dict[str, Any] = {"node": "kw-3", "state": "decommissioned"}
+    how = {"node": "kw-3", "state": "decommissioned"}
     done = (
         run_in_calls(world, DecommissionTask, seconds=cut, **how)[0]
         if cut
@@ -203,11 +185,11 @@ def test_decommission_completes_over_a_slow_connection(clock: Clock, cut: float 
     assert not [item for item in world.ranges.values() if 4 in item]
 
 
-def test_decommission_over_several_calls_has_one_duration_in_the_history(clock: Clock) -> None:
+def test_decommission_over_several_calls_has_one_duration_in_the_history(clock):
     """Each call reads the cluster again. The last one finds the step complete, and only closes the operation."""
     world = World(clock, 4)
     world.ranges[1] = {1, 2, 3, 4}  # so one replica has no other node to move to
-    how: dict[str, Any] = {"node": "kw-3", "state": "decommissioned", "run_id": "r1", "again": True}
+    how = {"node": "kw-3", "state": "decommissioned", "run_id": "r1", "again": True}
     first = run_once(world, DecommissionTask, seconds=20, **how)
     assert first["in_progress"]
     world.ranges[1].remove(4)
@@ -220,12 +202,10 @@ def test_decommission_over_several_calls_has_one_duration_in_the_history(clock: 
     assert ended.outcome == "done" and ended.took is not None and 30 <= ended.took <= 32
 
 
-def test_completed_decommission_succeeds_if_the_database_does_not_answer_afterwards(
-    clock: Clock, monkeypatch: pytest.MonkeyPatch
-) -> None:
+def test_completed_decommission_succeeds_if_the_database_does_not_answer_afterwards(clock, monkeypatch):
     finish = run._end_operation_and_build_result
 
-    def silent(task: Any, ctx: Context, *more: Any) -> Any:
+    def silent(task, ctx, *more):
         found = finish(task, ctx, *more)
         ctx.observed = replace(ctx.observed, nodes=None, engine_silence="no pod serves")
         return found
@@ -234,11 +214,11 @@ def test_completed_decommission_succeeds_if_the_database_does_not_answer_afterwa
     assert run_once(World(clock, 4), DecommissionTask, node="kw-3", state="decommissioned")["node"]["id"] == 4
 
 
-def test_decommission_reports_a_stall_even_if_each_run_is_shorter_than_the_limit(clock: Clock) -> None:
+def test_decommission_reports_a_stall_even_if_each_run_is_shorter_than_the_limit(clock):
     """The journal keeps the time without progress. After the report, a new run has the whole limit again."""
     snapshot = FIVE
 
-    def run_for_90_seconds(number: int, snapshot: Observed) -> tuple[str, Observed]:
+    def run_for_90_seconds(number, snapshot):
         ctx, _client = context_and_server(snapshot, clock)
         ctx.call.run_id, ctx.deadline = f"r{number}", clock.now + 90
         ctx.engine, ctx.fixed_health = Engine(), engine_health()  # type: ignore[assignment]
@@ -259,12 +239,12 @@ def test_decommission_reports_a_stall_even_if_each_run_is_shorter_than_the_limit
 
 
 @pytest.mark.parametrize("node", ["kw-9-3", "id=x", "-1", "other-1"])
-def test_decommission_refuses_an_invalid_option_node(node: str) -> None:
+def test_decommission_refuses_an_invalid_option_node(node):
     with refused("invalid_option", node, option="node"):
         DecommissionTask(KW, node=node, state="active")
 
 
-def test_decommission_in_a_missing_cluster_is_refused(clock: Clock) -> None:
+def test_decommission_in_a_missing_cluster_is_refused(clock):
     with refused("no_cluster"):
         DecommissionTask(KW, node="1", state="active").plan(context(Client(clock), observed()), is_first=True)
 
@@ -285,8 +265,8 @@ EMPTY = {"is_decommissioning": True, "gossiped_replicas": 0}
     ],
 )
 def test_decommission_and_recommission_plan_only_what_is_left_to_do_for_their_node(
-    state: str, fields: dict[str, Any], holders: tuple[int, ...], last_step: str, steps: list[str]
-) -> None:
+    state, fields, holders, last_step, steps
+):
     journal = journal_during("decommission", last_step) if last_step else JOURNAL
     ctx = context_with_settings(
         live(4, nodes=[*THREE_ROWS, row(4, 3, **fields)], journal=journal), health=engine_health(ranges(holders))
@@ -299,9 +279,7 @@ def test_decommission_and_recommission_plan_only_what_is_left_to_do_for_their_no
     ("node", "state", "advice"),
     [("3", "decommissioned", "scale in by one"), ("2", "decommissioned", "replace_node"), ("id=5", "decommissioned", "no pod"), ("3", "active", "^$")],
 )  # fmt: skip
-def test_result_of_a_decommission_says_what_to_do_with_the_pod_of_the_node(
-    clock: Clock, node: str, state: str, advice: str
-) -> None:
+def test_result_of_a_decommission_says_what_to_do_with_the_pod_of_the_node(clock, node, state, advice):
     world = World(clock, 4)
     world.engine[5] = {"ordinal": 4, "leaving": True, "live": False}
     assert re.search(advice, run_once(world, DecommissionTask, node=node, state=state, check=True)["follows"])

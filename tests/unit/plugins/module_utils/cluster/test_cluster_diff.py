@@ -2,10 +2,7 @@
 # Copyright (c) 2026, kaiwudb.kubernetes contributors
 """Comparison of live objects with manifests, the smallest patch for a difference, and merging of overrides."""
 
-from __future__ import annotations
-
 import copy
-from typing import Any
 
 import pytest
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.spec import manifests
@@ -16,8 +13,9 @@ from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.spec.d
     merge_overrides,
 )
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._engine.profiles import PROFILES
-from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.factories import spec
-from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.fakes import merge
+
+from .factories import spec
+from .fakes import merge
 
 
 @pytest.mark.parametrize(
@@ -42,25 +40,25 @@ from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.clus
         ({"a": False}, {}, {"a": (None, False)}),
     ],
 )
-def test_only_fields_that_the_manifest_sets_are_compared(desired: Any, live: Any, expected: dict[str, Any]) -> None:
+def test_only_fields_that_the_manifest_sets_are_compared(desired, live, expected):
     assert find_differences(desired, live) == expected
 
 
 @pytest.mark.parametrize("name", ["selector", "matchLabels", "data"])
-def test_additional_key_in_a_selector_is_a_difference(name: str) -> None:
+def test_additional_key_in_a_selector_is_a_difference(name):
     differences = find_differences({"spec": {name: {"a": "1"}}}, {"spec": {name: {"a": "1", "b": "2"}}})
     assert differences == {f"spec.{name}.b": ("2", None)}
 
 
 @pytest.mark.parametrize("name", ["requests", "limits", "capacity"])
-def test_quantities_are_compared_by_value(name: str) -> None:
+def test_quantities_are_compared_by_value(name):
     live = {"cpu": "500m", "memory": "1Gi", "more": "1"}
     assert find_differences({name: {"cpu": "0.5", "memory": "1024Mi"}}, {name: live}) == {}
     assert find_differences({name: {"cpu": "0.5"}}, {name: {"cpu": "0.6"}}) == {f"{name}.cpu": ("0.6", "0.5")}
     assert find_differences({name: {"cpu": "0.5"}}, {name: {}}) == {f"{name}.cpu": (None, "0.5")}
 
 
-def test_quantities_outside_resource_fields_are_compared_as_text() -> None:
+def test_quantities_outside_resource_fields_are_compared_as_text():
     assert find_differences({"data": {"size": "1Gi"}}, {"data": {"size": "1024Mi"}}) == {"data.size": ("1024Mi", "1Gi")}
 
 
@@ -77,7 +75,7 @@ def test_quantities_outside_resource_fields_are_compared_as_text() -> None:
         ({"apiVersion": "v1", "kind": "X", "a": 1}, {"a": 1}, {}),
     ],
 )  # fmt: skip
-def test_patch_contains_only_differences(desired: Any, live: Any, patch: dict[str, Any]) -> None:
+def test_patch_contains_only_differences(desired, live, patch):
     assert build_merge_patch(desired, live) == patch
 
 
@@ -95,12 +93,12 @@ def test_patch_contains_only_differences(desired: Any, live: Any, patch: dict[st
         ({"limits": {"cpu": "0.5"}}, {"limits": {"cpu": "500m"}}, set()),
     ],
 )
-def test_differing_paths_are_the_same_in_both_directions(one: Any, other: Any, expected: set[str]) -> None:
+def test_differing_paths_are_the_same_in_both_directions(one, other, expected):
     assert [find_differing_paths(*pair) for pair in ((one, other), (other, one))] == [expected, expected]
 
 
 @pytest.mark.parametrize("index", range(5))
-def test_patch_undoes_manual_edits_and_keeps_fields_that_others_added(index: int) -> None:
+def test_patch_undoes_manual_edits_and_keeps_fields_that_others_added(index):
     wanted = manifests.build_cluster_objects(spec(ui="nodeport"), PROFILES["kwdb"])[index]
     live = copy.deepcopy(wanted)
     live["metadata"]["annotations"] = {"added": "by others"}
@@ -127,14 +125,12 @@ def test_patch_undoes_manual_edits_and_keeps_fields_that_others_added(index: int
         ({"a": {"b": 1}}, {"a": 5}, {"a": 5}), (1, 2, 2),
     ],
 )  # fmt: skip
-def test_overrides_are_merged_into_dictionaries_and_into_lists_of_named_items(
-    base: Any, overrides: Any, result: Any
-) -> None:
+def test_overrides_are_merged_into_dictionaries_and_into_lists_of_named_items(base, overrides, result):
     assert merge_overrides(base, overrides) == result
 
 
-def test_merging_overrides_changes_neither_of_its_inputs() -> None:
-    base: dict[str, Any] = {"a": [{"name": "x", "d": {}}]}
-    overrides: dict[str, Any] = {"a": [{"name": "x", "d": {"e": 1}}]}
+def test_merging_overrides_changes_neither_of_its_inputs():
+    base = {"a": [{"name": "x", "d": {}}]}
+    overrides = {"a": [{"name": "x", "d": {"e": 1}}]}
     merge_overrides(base, overrides)["a"][0]["d"]["f"] = 2
     assert base == {"a": [{"name": "x", "d": {}}]} and overrides == {"a": [{"name": "x", "d": {"e": 1}}]}

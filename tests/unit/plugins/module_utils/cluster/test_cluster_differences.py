@@ -2,27 +2,21 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Which editor is read from the managed fields of an object that differs from its manifest."""
 
-from __future__ import annotations
-
-from typing import Any
 
 import pytest
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.plan.plan import Plan
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.run.differences import (
     list_planned_changes_and_manual_edits,
 )
-from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.factories import (
-    observed,
-    spec,
-    statefulset,
-)
+
+from .factories import observed, spec, statefulset
 
 AT = "2026-12-01T10:00:00Z"
 CONTROLLER = {"manager": "kube-controller-manager", "time": AT, "fieldsV1": {"f:spec": {"f:replicas": {}}}}
 
 
 @pytest.mark.parametrize(("subresource", "editor"), [("scale", "kube-controller-manager"), (None, None)])
-def test_controller_of_kubernetes_is_named_only_if_it_has_scaled_the_cluster(subresource: Any, editor: Any) -> None:
+def test_controller_of_kubernetes_is_named_only_if_it_has_scaled_the_cluster(subresource, editor):
     live = statefulset(spec())
     live["metadata"]["managedFields"] = [CONTROLLER | {"subresource": subresource}]
     plan = Plan("kw", (), changes={"StatefulSet/kw spec.replicas": (5, 3)})
@@ -30,7 +24,7 @@ def test_controller_of_kubernetes_is_named_only_if_it_has_scaled_the_cluster(sub
     assert (row["live"], row["wanted"], row.get("by")) == (5, 3, editor)
 
 
-def test_manual_edit_of_the_pod_template_is_listed_with_editor_and_time() -> None:
+def test_manual_edit_of_the_pod_template_is_listed_with_editor_and_time():
     live = statefulset(spec())
     live["spec"]["template"]["spec"] |= {"imagePullSecrets": [{"name": "own"}], "hostname": "ours"}
     fields = {

@@ -2,13 +2,9 @@
 # Copyright (c) 2026, kaiwudb.kubernetes contributors
 """The helper pods for the directory of a local volume: what they mount, and what their scripts do to it."""
 
-from __future__ import annotations
-
 import shutil
 import subprocess
 from dataclasses import replace
-from pathlib import Path
-from typing import Any
 
 import pytest
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.state import store_identity
@@ -23,24 +19,19 @@ from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._common.store_f
     IDENTITY_FILE,
 )
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._engine.errors import find_crash_cause
-from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.factories import (
-    OLD,
-    journal_during,
-    live,
-    spec,
-)
-from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.runs import context, refused
-from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.single_steps import run_script
-from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.world import World
+
+from .factories import OLD, journal_during, live, spec
+from .runs import context, refused
+from .single_steps import run_script
 
 IDENTITY = store_identity.StoreIdentity("7c1f", 4)
 
 
-def script_exit_code(*what: Any, **how: Any) -> int:
+def script_exit_code(*what, **how):
     return run_script(*what, **how)[0]
 
 
-def test_scripts_create_archive_and_remove_directories_without_losing_data(tmp_path: Path) -> None:
+def test_scripts_create_archive_and_remove_directories_without_losing_data(tmp_path):
     directory = tmp_path / "-odd name; touch x"
     assert script_exit_code("archive", directory) == 0 and script_exit_code("gone", directory) == 0
     assert script_exit_code("make", directory) not in (0, 3) and not directory.exists()
@@ -63,7 +54,7 @@ def test_scripts_create_archive_and_remove_directories_without_losing_data(tmp_p
     assert script_exit_code("gone", directory) == 0 and list(tmp_path.iterdir()) == []
 
 
-def test_make_script_prints_the_store_identity_even_after_many_file_names(tmp_path: Path) -> None:
+def test_make_script_prints_the_store_identity_even_after_many_file_names(tmp_path):
     for number in range(40):
         (tmp_path / f"{number:06}.sst").write_text("data")
     _reason, lines = find_crash_cause(run_script("make", tmp_path)[1])
@@ -73,7 +64,7 @@ def test_make_script_prints_the_store_identity_even_after_many_file_names(tmp_pa
     assert store_identity.find_identity_in_output(lines) == IDENTITY
 
 
-def test_wipe_script_erases_all_files_and_fails_if_one_is_left(tmp_path: Path) -> None:
+def test_wipe_script_erases_all_files_and_fails_if_one_is_left(tmp_path):
     """It also removes the directory on the Kubernetes node, if one is given and empty."""
     mount, host = tmp_path / "claim", tmp_path / "host dir"
     mount.mkdir()
@@ -93,7 +84,7 @@ def test_wipe_script_erases_all_files_and_fails_if_one_is_left(tmp_path: Path) -
     assert run_script("wipe", mount, "", "rm() { :; }; ") == (4, "not erased: stays")
 
 
-def test_erase_script_erases_only_its_directory_and_fails_if_a_file_is_left(tmp_path: Path) -> None:
+def test_erase_script_erases_only_its_directory_and_fails_if_a_file_is_left(tmp_path):
     """It erases a directory that no claim uses any more.
 
     The directory itself is removed only if a helper pod created it.
@@ -118,7 +109,7 @@ def test_erase_script_erases_only_its_directory_and_fails_if_a_file_is_left(tmp_
         assert (left.returncode, left.stdout) == (4, "not erased: .store\n")
 
 
-def test_wipe_pod_mounts_a_host_path_only_if_the_collection_created_the_directory() -> None:
+def test_wipe_pod_mounts_a_host_path_only_if_the_collection_created_the_directory():
     directory = directories.DataDirectory(2, "w3", "/data/db.kw-2")
     made = directories.build_wipe_pod(spec(local_pv_prepare="ssh"), 2, directory)["spec"]
     claim = {"name": "claim", "persistentVolumeClaim": {"claimName": "datadir-kw-2"}}
@@ -131,7 +122,7 @@ def test_wipe_pod_mounts_a_host_path_only_if_the_collection_created_the_director
     assert "nodeName" not in directories.build_wipe_pod(spec(storage="dynamic"), 2, None)["spec"]
 
 
-def test_wipe_empties_a_mount_point_but_keeps_it(tmp_path: Path) -> None:
+def test_wipe_empties_a_mount_point_but_keeps_it(tmp_path):
     (tmp_path / "lost+found").mkdir()
     (tmp_path / ".store").write_text("data")
     busy = "rmdir() { return 1; }; "  # as for a directory on which something is mounted
@@ -139,7 +130,7 @@ def test_wipe_empties_a_mount_point_but_keeps_it(tmp_path: Path) -> None:
 
 
 @pytest.mark.parametrize("prepare", ["ssh", "none"])
-def test_directory_created_by_an_administrator_is_emptied_but_never_removed(tmp_path: Path, prepare: str) -> None:
+def test_directory_created_by_an_administrator_is_emptied_but_never_removed(tmp_path, prepare):
     for action, script in (("archive", "archive_content"), ("make", "make"), ("look", "look")):
         made = directories.build_directory_pod(spec(local_pv_prepare=prepare), 0, "w1", "/data/x", action)
         assert made["spec"]["containers"][0]["command"][2] == directories.SCRIPTS[script]
@@ -165,7 +156,7 @@ def test_directory_created_by_an_administrator_is_emptied_but_never_removed(tmp_
 
 
 @pytest.mark.parametrize("action", ["archive", "archive_content"])
-def test_archive_script_refuses_an_existing_archive(tmp_path: Path, action: str) -> None:
+def test_archive_script_refuses_an_existing_archive(tmp_path, action):
     directory, aside = tmp_path / "x", tmp_path / "x.s"
     for place in (directory, aside):
         place.mkdir()
@@ -176,7 +167,7 @@ def test_archive_script_refuses_an_existing_archive(tmp_path: Path, action: str)
 
 
 @pytest.mark.parametrize("action", ["archive", "archive_content"])
-def test_archive_script_fails_and_keeps_the_data_if_it_cannot_be_moved(tmp_path: Path, action: str) -> None:
+def test_archive_script_fails_and_keeps_the_data_if_it_cannot_be_moved(tmp_path, action):
     """For example, a mount point cannot be moved."""
     directory = tmp_path / "x"
     directory.mkdir()
@@ -186,7 +177,7 @@ def test_archive_script_fails_and_keeps_the_data_if_it_cannot_be_moved(tmp_path:
 
 
 @pytest.mark.parametrize("action", ["archive", "archive_content"])
-def test_data_in_a_mount_point_is_archived_into_a_subdirectory(tmp_path: Path, action: str) -> None:
+def test_data_in_a_mount_point_is_archived_into_a_subdirectory(tmp_path, action):
     """A mount point cannot be renamed (EBUSY). Later stores do not use the archive, and it is not erased with them."""
     directory = tmp_path / "db.kw-1"
     for name in ("lost+found", ".store", "..odd", "-x", "a b"):
@@ -214,7 +205,7 @@ def test_data_in_a_mount_point_is_archived_into_a_subdirectory(tmp_path: Path, a
     assert sorted(item.name for item in tmp_path.iterdir()) == ["db.kw-1", "mountinfo"]
 
 
-def test_incomplete_archive_in_a_mount_point_is_completed_by_the_next_run(tmp_path: Path) -> None:
+def test_incomplete_archive_in_a_mount_point_is_completed_by_the_next_run(tmp_path):
     """The archive gets its final name only when all files have been moved."""
     directory = tmp_path / "x"
     for name in ("a", "b", "c"):
@@ -231,7 +222,7 @@ def test_incomplete_archive_in_a_mount_point_is_completed_by_the_next_run(tmp_pa
 
 
 @pytest.mark.parametrize("action", ["make", "look", "archive", "gone"])
-def test_directory_pod_mounts_only_what_its_action_needs(action: str) -> None:
+def test_directory_pod_mounts_only_what_its_action_needs(action):
     made = directories.build_directory_pod(spec(), 2, "w3", "/data/db.kw-2", action, "20261123-100000")
     container = made["spec"]["containers"][0]
     mounted = "/data/db.kw-2" if action == "make" else "/data"
@@ -243,7 +234,7 @@ def test_directory_pod_mounts_only_what_its_action_needs(action: str) -> None:
     assert made["spec"]["volumes"] == [{"name": "host", "hostPath": {"path": mounted, "type": "DirectoryOrCreate"}}]
 
 
-def test_look_script_reports_the_content_of_a_directory_and_changes_nothing(tmp_path: Path) -> None:
+def test_look_script_reports_the_content_of_a_directory_and_changes_nothing(tmp_path):
     place = tmp_path / "a store"
     assert run_script("look", place) == (0, MISSING) and not place.exists()
     place.mkdir()
@@ -258,7 +249,7 @@ def test_look_script_reports_the_content_of_a_directory_and_changes_nothing(tmp_
     assert run_script("look", place) == (0, EMPTY), "as mkfs leaves it"
 
 
-def test_unreadable_directory_is_an_error_instead_of_counting_as_empty(tmp_path: Path) -> None:
+def test_unreadable_directory_is_an_error_instead_of_counting_as_empty(tmp_path):
     """The listing fails, or the directory is a link to a place outside the pod's mount."""
     place = tmp_path / "db.kw-0"
     place.symlink_to(tmp_path / "elsewhere")
@@ -274,15 +265,15 @@ def test_unreadable_directory_is_an_error_instead_of_counting_as_empty(tmp_path:
     ("retired_at", "suffix"), [("2026-11-23T09:30:00Z", "20261123-093000"), ("", "20261124-100000")]
 )
 def test_directory_script_names_an_archive_after_the_time_when_its_node_left_or_the_operation_began(
-    world: World, retired_at: str, suffix: str
-) -> None:
+    world, retired_at, suffix
+):
     ctx = context(world, live(journal=journal_during("scale_in", since="2026-11-24T10:00:00Z")))
     directory = directories.DataDirectory(0, "w1", "/var/lib/kaiwudb/db.kw-0", retired_at)
     directories.run_script_in_directories(ctx, [directory], "archive", "x")
     assert world.archived == {("w1:/var/lib/kaiwudb/db.kw-0", suffix)}
 
 
-def test_script_in_the_directory_of_a_volume_is_refused_without_an_image_before_any_write(world: World) -> None:
+def test_script_in_the_directory_of_a_volume_is_refused_without_an_image_before_any_write(world):
     ctx = context(world)
     ctx.spec = replace(ctx.spec, values={**ctx.spec.values, "image": None})
     with refused("invalid_option", "image", untouched=world):

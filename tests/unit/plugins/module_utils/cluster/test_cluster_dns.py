@@ -2,17 +2,14 @@
 # Copyright (c) 2026, kaiwudb.kubernetes contributors
 """Detection of the Kubernetes cluster's DNS domain before a new cluster depends on it."""
 
-from __future__ import annotations
-
-from typing import Any
 
 import pytest
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.state import dns
 from ansible_collections.kaiwudb.kubernetes.tests.unit.failures import refuses_option
-from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.factories import OLD
-from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.fakes import Clock
-from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.living_world import LivingWorld
-from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.runs import run_once
+
+from .factories import OLD
+from .living_world import LivingWorld
+from .runs import run_once
 
 NEW_CLUSTER = {"image": OLD, "security": "insecure", "storage": "local"}
 COREFILE = """.:53 {
@@ -25,11 +22,11 @@ COREFILE = """.:53 {
 
 
 @pytest.fixture
-def world(clock: Clock) -> LivingWorld:
+def world(clock):
     return LivingWorld(clock, empty=True)
 
 
-def planned_domain(world: LivingWorld, corefile: str, **requested: Any) -> str | None:
+def planned_domain(world, corefile, **requested):
     """Return the domain that a plan decides on with this configuration of CoreDNS; None if it keeps the default."""
     world.put({"kind": "ConfigMap", "metadata": {"name": "coredns"}, "data": {"Corefile": corefile}})
     decided = run_once(world, options={**NEW_CLUSTER, **requested}, check=True)["plan"]["decided"]
@@ -46,11 +43,11 @@ def planned_domain(world: LivingWorld, corefile: str, **requested: Any) -> str |
         ("", ""),
     ],
 )
-def test_domain_is_read_from_the_corefile(text: str, domain: str) -> None:
+def test_domain_is_read_from_the_corefile(text, domain):
     assert dns.parse_corefile_domains(text) == ([domain] if domain else [])
 
 
-def test_default_domain_is_kept_if_coredns_serves_several_domains(world: LivingWorld) -> None:
+def test_default_domain_is_kept_if_coredns_serves_several_domains(world):
     another = COREFILE.replace(".:53", "corp.internal:53")
     text = f"{another}.:53 {{\n    kubernetes cluster.local in-addr.arpa\n}}\n"
     assert dns.parse_corefile_domains(text) == ["corp.internal", "cluster.local"]
@@ -69,16 +66,16 @@ def test_default_domain_is_kept_if_coredns_serves_several_domains(world: LivingW
         ("", ""),
     ],
 )
-def test_domain_is_read_from_the_resolv_conf_of_a_pod(text: str, domain: str) -> None:
+def test_domain_is_read_from_the_resolv_conf_of_a_pod(text, domain):
     assert dns.parse_domain_from_resolv_conf(text, "db") == domain
 
 
-def test_new_cluster_uses_the_domain_in_the_corefile(world: LivingWorld) -> None:
+def test_new_cluster_uses_the_domain_in_the_corefile(world):
     assert planned_domain(world, COREFILE) == "corp.internal"
     assert planned_domain(world, COREFILE, cluster_domain="cluster.local") is None
 
 
-def test_deploy_stops_before_initialization_if_pods_have_another_dns_domain(world: LivingWorld) -> None:
+def test_deploy_stops_before_initialization_if_pods_have_another_dns_domain(world):
     world.domain = "corp.internal"
     with refuses_option("cluster_domain", "Run again with cluster_domain=corp.internal"):
         run_once(world, options=NEW_CLUSTER)

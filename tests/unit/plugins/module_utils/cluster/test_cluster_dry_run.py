@@ -2,56 +2,42 @@
 # Copyright (c) 2026, kaiwudb.kubernetes contributors
 """The dry run before the first write: objects that the API server, a policy, a LimitRange or a quota would refuse."""
 
-from __future__ import annotations
-
 import json
-from typing import Any
 
 import pytest
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.run import dry_run
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.steps import pod_dry_run
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._common.errors import TaskError
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._kube.errors import KubeError
-from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.factories import (
-    OLD,
-    live,
-    plan,
-    spec,
-    spec_for,
-    statefulset,
-)
-from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.fakes import Client, Clock
-from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.runs import (
-    context,
-    refused,
-    run_once,
-)
-from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.world import World
+
+from .factories import OLD, live, plan, spec, spec_for, statefulset
+from .fakes import Client
+from .runs import context, refused, run_once
 
 
 @pytest.fixture
-def no_cluster(world: World) -> World:
+def no_cluster(world):
     """Remove everything except the Kubernetes nodes and the namespace."""
     world.objects = {key: item for key, item in world.objects.items() if key[0] in ("Node", "Namespace")}
     return world
 
 
-def create(world: World, *, check: bool = False, **requested: Any) -> dict[str, Any]:
+def create(world, *, check=False, **requested):
     """Return the result of a run that creates a cluster with these options, or checks whether it could."""
     new_cluster = {"image": OLD, "security": "insecure", "storage": "local"}
     return run_once(world, options={**new_cluster, **requested}, check=check)
 
 
-def let_server_reject(world: World, what: str, message: str, bad: str = "", status: int = 422) -> list[dict[str, Any]]:
+def let_server_reject(world, what, message, bad="", status=422):
     """Let the API server refuse objects that contain a text. Return the list that records all tried objects.
 
     Args:
         what: The kind of the objects, or C(KIND/NAME) of one.
         bad: The text.
     """
-    tried: list[dict[str, Any]] = []
+    tried = []
 
-    def reject(obj: dict[str, Any]) -> None:
+    def reject(obj):
         tried.append(obj)
         kind, name = obj["kind"], obj["metadata"]["name"]
         if what in (kind, f"{kind}/{name}") and bad in json.dumps(obj):
@@ -64,12 +50,10 @@ def let_server_reject(world: World, what: str, message: str, bad: str = "", stat
 @pytest.mark.parametrize(
     ("families", "works"), [(["IPv6"], False), (["IPv6", "IPv4"], False), (["IPv4", "IPv6"], True)]
 )
-def test_dry_run_refuses_a_new_cluster_if_its_services_would_prefer_ipv6(
-    no_cluster: World, families: list[str], works: bool
-) -> None:
+def test_dry_run_refuses_a_new_cluster_if_its_services_would_prefer_ipv6(no_cluster, families, works):
     tried = no_cluster._dry_run
 
-    def with_families(obj: dict[str, Any]) -> dict[str, Any]:
+    def with_families(obj):
         made = tried(obj)
         return {**made, "spec": {**made["spec"], "ipFamilies": families}} if obj["kind"] == "Service" else made
 
@@ -93,9 +77,7 @@ def test_dry_run_refuses_a_new_cluster_if_its_services_would_prefer_ipv6(
         ({"ui_node_port": 80, "ui": "nodeport", "sql_port": 5432}, "Service/kw-ui", '"nodePort": 80'),
     ],
 )
-def test_error_for_a_refused_object_names_the_option_and_nothing_is_changed(
-    no_cluster: World, requested: dict[str, Any], what: str, bad: str, check: bool
-) -> None:
+def test_error_for_a_refused_object_names_the_option_and_nothing_is_changed(no_cluster, requested, what, bad, check):
     """The option is found even if the server's message names no field: without it, the server accepts the object."""
     let_server_reject(no_cluster, what, 'It "{name}" is invalid: Invalid value', bad)
     message = f"{what.replace('/', ' ')}.*: Invalid value"
@@ -105,19 +87,19 @@ def test_error_for_a_refused_object_names_the_option_and_nothing_is_changed(
 
 
 @pytest.mark.parametrize("status", [400, 403, 422, 500])
-def test_option_that_the_api_server_rejects_changes_nothing_in_an_existing_cluster(world: World, status: int) -> None:
+def test_option_that_the_api_server_rejects_changes_nothing_in_an_existing_cluster(world, status):
     let_server_reject(world, "StatefulSet", "webhook denied the label", "a b", status)
     with refused("invalid_option", "denied the label", untouched=world, option="pod_labels"):
         run_once(world, options={"pod_labels": {"team": "a b"}})
 
 
-def test_api_server_timeout_in_a_dry_run_is_not_reported_as_an_invalid_object(no_cluster: World) -> None:
+def test_api_server_timeout_in_a_dry_run_is_not_reported_as_an_invalid_object(no_cluster):
     let_server_reject(no_cluster, "StatefulSet", "etcdserver: request timed out", status=500)
     with pytest.raises(TaskError, match=r"^patch StatefulSet: etcdserver: request timed out"):
         create(no_cluster)
 
 
-def test_error_for_a_pod_refused_by_a_policy_names_no_option(no_cluster: World) -> None:
+def test_error_for_a_pod_refused_by_a_policy_names_no_option(no_cluster):
     """Policies check the pods of a StatefulSet only when its controller creates them.
 
     Therefore the dry run also creates a pod.
@@ -129,7 +111,7 @@ def test_error_for_a_pod_refused_by_a_policy_names_no_option(no_cluster: World) 
     assert mounts <= {volume["name"] for volume in tried[-1]["spec"]["volumes"]}
 
 
-def test_new_cluster_is_refused_if_hostpath_volumes_are_forbidden(no_cluster: World) -> None:
+def test_new_cluster_is_refused_if_hostpath_volumes_are_forbidden(no_cluster):
     let_server_reject(no_cluster, "Pod", "hostPath volumes", '"hostPath"', 403)
     with refused("api_refused", "Pod kw.volume-0: hostPath", untouched=no_cluster):
         create(no_cluster)
@@ -145,16 +127,14 @@ def test_new_cluster_is_refused_if_hostpath_volumes_are_forbidden(no_cluster: Wo
         ("Pod", 403, 'User "ansible" cannot create resource "pods"'),
     ],
 )
-def test_dry_run_ignores_errors_that_are_not_about_the_object(
-    no_cluster: World, kind: str, status: int, message: str
-) -> None:
+def test_dry_run_ignores_errors_that_are_not_about_the_object(no_cluster, kind, status, message):
     let_server_reject(no_cluster, kind, message, status=status)
     found = create(no_cluster, check=True)
     assert "create/StatefulSet/kw" in found["steps"] and no_cluster.writes == []
     assert any(message in line for line in found["progress"]) is (status == 400)
 
 
-def test_dry_run_allows_pod_restarts_although_the_quota_is_full(world: World) -> None:
+def test_dry_run_allows_pod_restarts_although_the_quota_is_full(world):
     let_server_reject(world, "Pod", "exceeded quota: pods=3", status=403)
     assert run_once(world, options={"cache": ".1"}, check=True)["steps"][-1] == "reconfigure/kw-0"
 
@@ -162,9 +142,7 @@ def test_dry_run_allows_pod_restarts_although_the_quota_is_full(world: World) ->
 @pytest.mark.parametrize(
     ("used", "limited", "fits"), [("12Gi", "24Gi", True), ("14Gi", "24Gi", False), ("12Gi", "23Gi", False)]
 )
-def test_dry_run_refuses_a_restart_with_more_memory_if_it_exceeds_the_quota(
-    world: World, used: str, limited: str, fits: bool
-) -> None:
+def test_dry_run_refuses_a_restart_with_more_memory_if_it_exceeds_the_quota(world, used, limited, fits):
     """Three pods grow from 4Gi to 8Gi each. The rest of the used quota belongs to others."""
     for name in ("kw-0", "kw-1", "kw-2"):
         world.objects["Pod", name]["spec"]["containers"][0]["resources"] = {"limits": {"memory": "4Gi"}}
@@ -178,15 +156,13 @@ def test_dry_run_refuses_a_restart_with_more_memory_if_it_exceeds_the_quota(
 
 
 @pytest.mark.parametrize(("replicas", "given"), [(3, {"resources": {"limits": {"cpu": "2"}}}), (3, {}), (4, {})])
-def test_dry_run_refuses_new_pods_if_the_quota_has_no_room_for_all(
-    world: World, replicas: int, given: dict[str, Any]
-) -> None:
+def test_dry_run_refuses_new_pods_if_the_quota_has_no_room_for_all(world, replicas, given):
     """This applies to new and to growing clusters, also if a LimitRange sets default and maximum limits."""
     used = 4 if replicas == 4 else 0
     if replicas == 3:
         world.objects = {key: item for key, item in world.objects.items() if key[0] in ("Node", "Namespace")}
 
-    def reject(obj: dict[str, Any]) -> None:
+    def reject(obj):
         if obj["kind"] != "Pod" or obj["metadata"]["name"] != "kw-dry-run":
             return
         containers = obj["spec"]["containers"]
@@ -213,9 +189,7 @@ def test_dry_run_refuses_new_pods_if_the_quota_has_no_room_for_all(
         ({"pods": "3", "requests.storage": "30Gi", "count/persistentvolumeclaims": "3", "services": "0"}, {}, ""),
     ],
 )
-def test_new_cluster_is_refused_if_a_quota_has_no_room_for_pods_or_claims(
-    no_cluster: World, hard: dict[str, str], used: dict[str, str], figures: str
-) -> None:
+def test_new_cluster_is_refused_if_a_quota_has_no_room_for_pods_or_claims(no_cluster, hard, used, figures):
     team = {"metadata": {"name": "team"}, "spec": {"hard": hard}, "status": {"hard": hard, "used": used}}
     jobs = {**team, "spec": {"hard": {"pods": "0"}, "scopes": ["Terminating"]}, "status": {"hard": {"pods": "0"}}}
     no_cluster.objects["ResourceQuota", "team"], no_cluster.objects["ResourceQuota", "jobs"] = team, jobs
@@ -226,10 +200,10 @@ def test_new_cluster_is_refused_if_a_quota_has_no_room_for_pods_or_claims(
         create(no_cluster, storage_size="10Gi")
 
 
-def test_error_names_only_the_option_that_exceeds_the_limit_range(no_cluster: World) -> None:
+def test_error_names_only_the_option_that_exceeds_the_limit_range(no_cluster):
     """The LimitRange requires both limits. Only the memory is too large."""
 
-    def reject(obj: dict[str, Any]) -> None:
+    def reject(obj):
         if obj["kind"] == "Pod" and obj["metadata"]["name"] == "kw-dry-run":
             limits = obj["spec"]["containers"][0].get("resources", {}).get("limits", {})
             wrong = [] if "cpu" in limits else ["maximum cpu usage per Pod is 2.  No limit is specified"]
@@ -243,14 +217,14 @@ def test_error_names_only_the_option_that_exceeds_the_limit_range(no_cluster: Wo
         create(no_cluster, cpu="500m", memory="2Gi")
 
 
-def test_storage_size_above_the_limit_range_is_refused(no_cluster: World) -> None:
+def test_storage_size_above_the_limit_range_is_refused(no_cluster):
     why = "maximum storage usage per PersistentVolumeClaim is 5Gi, but request is 7Gi"
     let_server_reject(no_cluster, "PersistentVolumeClaim", why, '"7Gi"', status=403)
     with refused("invalid_option", "PersistentVolumeClaim .*5Gi", untouched=no_cluster, option="storage_size"):
         create(no_cluster, storage_size="7Gi")
 
 
-def test_limit_range_refuses_database_pods_while_helper_pods_adapt_to_it(no_cluster: World) -> None:
+def test_limit_range_refuses_database_pods_while_helper_pods_adapt_to_it(no_cluster):
     why = "minimum cpu usage per Container is 100m, but request is 10m"
     let_server_reject(no_cluster, "Pod", why, '"cpu": "10m"', status=403)
     assert create(no_cluster, check=True, cpu="2")["plan"]["steps"]
@@ -271,29 +245,29 @@ def test_limit_range_refuses_database_pods_while_helper_pods_adapt_to_it(no_clus
         ({"backup_schedule": "hourly", "backup_options": {}}, ["ServiceAccount", "Secret", "CronJob", "Pod"]),
     ],
 )
-def test_dry_run_sends_only_objects_that_will_change(world: World, asked: Any, kinds: list[str]) -> None:
+def test_dry_run_sends_only_objects_that_will_change(world, asked, kinds):
     tried = let_server_reject(world, "", "")
     without_a_pod = live(without=["Pod/kw-1"])  # no step creates it, so the quota does not matter
     dry_run.refuse_plan_if_dry_run_fails(context(world, without_a_pod, spec_for(live(), **asked)), plan(**asked))
     assert [obj["kind"] for obj in tried] == kinds
 
 
-def test_new_cluster_is_refused_before_any_write_if_the_api_server_rejects_its_volumes(no_cluster: World) -> None:
+def test_new_cluster_is_refused_before_any_write_if_the_api_server_rejects_its_volumes(no_cluster):
     let_server_reject(no_cluster, "PersistentVolume", "no local volumes", status=403)
     with refused("api_refused", "PersistentVolume db.kw-0", untouched=no_cluster):
         create(no_cluster)
 
 
-def test_new_namespace_is_checked_without_the_right_to_patch_namespaces(no_cluster: World, monkeypatch: Any) -> None:
+def test_new_namespace_is_checked_without_the_right_to_patch_namespaces(no_cluster, monkeypatch):
     del no_cluster.objects["Namespace", "db"]
-    requests: list[tuple[str, str]] = []
+    requests = []
     monkeypatch.setattr(no_cluster, "_authorize", lambda *request: requests.append(request))
     create(no_cluster, check=True, create_namespace=True)
     assert [verb for verb, kind in requests if kind == "Namespace"] == ["get", "create"]
 
 
-def test_quota_is_checked_with_one_pod_if_a_limit_range_rejects_the_sum_of_all(world: World) -> None:
-    def reject(pod: dict[str, Any]) -> None:
+def test_quota_is_checked_with_one_pod_if_a_limit_range_rejects_the_sum_of_all(world):
+    def reject(pod):
         full = "exceeded quota: team, requested: limits.cpu=2, used: limits.cpu=0, limited: limits.cpu=1"
         raise KubeError(403, "Forbidden", "maximum cpu usage per Pod is 2" if pod["spec"]["containers"][1:] else full)
 
@@ -303,14 +277,14 @@ def test_quota_is_checked_with_one_pod_if_a_limit_range_rejects_the_sum_of_all(w
     )
 
 
-def test_quota_check_fails_if_the_api_server_cannot_be_reached(clock: Clock) -> None:
+def test_quota_check_fails_if_the_api_server_cannot_be_reached(clock):
     client = Client(clock)
     client.fail["dry run", "Pod"] = KubeError(0, "ConnectionFailed", "connection refused", unsent=True)
     with pytest.raises(KubeError):
         pod_dry_run.find_quota_error_by_dry_run(context(client), ["kw-3"], statefulset(spec())["spec"]["template"])
 
 
-def test_objects_are_checked_in_namespace_default_before_their_namespace_exists(no_cluster: World) -> None:
+def test_objects_are_checked_in_namespace_default_before_their_namespace_exists(no_cluster):
     del no_cluster.objects["Namespace", "db"]
     tried = let_server_reject(no_cluster, "StatefulSet", "{name} is odd", "a b")
     with refused("invalid_option", r"StatefulSet kw: kw is odd\.", untouched=no_cluster, option="pod_labels"):
@@ -319,10 +293,10 @@ def test_objects_are_checked_in_namespace_default_before_their_namespace_exists(
     assert places == {(None, False), ("default", True)}
 
 
-def test_namespace_is_created_first_if_objects_cannot_be_checked_in_default(no_cluster: World) -> None:
+def test_namespace_is_created_first_if_objects_cannot_be_checked_in_default(no_cluster):
     del no_cluster.objects["Namespace", "db"]
 
-    def reject(obj: dict[str, Any]) -> None:
+    def reject(obj):
         if obj["metadata"].get("namespace") == "default":
             why = 'User "ansible" cannot patch resource "services" in the namespace "default"'
             raise KubeError(403, "Forbidden", why)
@@ -330,7 +304,7 @@ def test_namespace_is_created_first_if_objects_cannot_be_checked_in_default(no_c
             raise KubeError(422, "Invalid", "wrong")
 
     no_cluster.validate = reject
-    requested: Any = {"create_namespace": True, "pod_labels": {"team": "a b"}}
+    requested = {"create_namespace": True, "pod_labels": {"team": "a b"}}
     (line,) = create(no_cluster, check=True, **requested)["progress"]
     assert "db" in line and "default" in line
     with refused("invalid_option", "wrong", option="pod_labels", changed=True, steps=["create/Namespace/db"]):

@@ -2,31 +2,25 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Queries that go to each database node separately."""
 
-from __future__ import annotations
-
 from typing import Any
 
-import pytest
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.state.each_node import NodeSessions
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._engine.errors import EngineError, NoSession
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._sql.engine_queries import QueryRunner
-from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.fakes import Clock
 
 
-def test_query_to_each_node_asks_one_that_does_not_answer_again_after_a_minute(
-    monkeypatch: pytest.MonkeyPatch, clock: Clock
-):
+def test_query_to_each_node_asks_one_that_does_not_answer_again_after_a_minute(monkeypatch, clock):
     requested, closed = [], []
     errors = {"kw-1": NoSession("no pod serves"), "kw-2": EngineError("sql", "no such table", "kw-2", "sql")}
 
-    def answer(session: Any, _statement: str) -> list[str]:
+    def answer(session, _statement):
         requested.append(session._pods()[0]["metadata"]["name"])
         clock.now += 1.0
         if error := errors.get(requested[-1]):
             raise error
         return [requested[-1]]
 
-    def query(*names: str, **limit: float) -> tuple[list[str], Any, str]:
+    def query(*names, **limit):
         requested.clear()
         rows = sessions.query_each_node("SELECT 1", {name: {"metadata": {"name": name}} for name in names}, **limit)
         return list(requested), rows, sessions.last_error

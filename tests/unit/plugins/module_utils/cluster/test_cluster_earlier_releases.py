@@ -5,40 +5,27 @@
 tests/tools/record_states.py has recorded the states. Those in *.clusters.json.gz are from real clusters.
 """
 
-from __future__ import annotations
-
 import gzip
 import json
-from collections.abc import Iterator
 from pathlib import Path
-from typing import Any
 
 import pytest
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._sql.engine_queries import QueryRunner
 from ansible_collections.kaiwudb.kubernetes.tests.tools import interface
 from ansible_collections.kaiwudb.kubernetes.tests.tools.record_states import record_story, result_keys
-from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.living_world import (
-    LivingWorld,
-    as_if_connected,
-)
-from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.runs import failure
-from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.stories import (
-    IMAGE,
-    Command,
-    Story,
-)
-from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.story_runs import (
-    STORY_BY_NAME,
-    run_story_command,
-)
-from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.world import use_fake_clock
+
+from .living_world import LivingWorld, as_if_connected
+from .runs import failure
+from .stories import IMAGE, Command
+from .story_runs import STORY_BY_NAME, run_story_command
+from .world import use_fake_clock
 
 RELEASED = Path(__file__).resolve().parents[3] / "fixtures/released"
 # Stories that restart or delete pods.
 RESTARTING_STORIES = ("upgrade", "canary", "upgrade_that_fails", "options", "lost_node", "lost_disk", "drain", "remove")
 
 
-def read_recorded_states() -> Iterator[Any]:
+def read_recorded_states():
     """Yield all recorded states with their releases."""
     for path in sorted(RELEASED.glob("*.json.gz")):
         release = path.name.removesuffix(".json.gz").rpartition(".")[0]
@@ -48,16 +35,14 @@ def read_recorded_states() -> Iterator[Any]:
             yield pytest.param(release, known["objects"], state, id=name)
 
 
-def read_rights_of_release(release: str) -> set[str]:
+def read_rights_of_release(release):
     """Return the rights that the example role of that release grants."""
     promised = interface.read_snapshot(RELEASED / f"{release}.json")["interface"]
     granted = ((entry.split(" ")[2], facts["verbs"]) for entry, facts in promised.items() if entry.startswith("right "))
     return {f"{what} {verb}" for what, verbs in granted for verb in verbs}
 
 
-def restore_world(
-    release: str, objects: list[Any], state: dict[str, Any], monkeypatch: pytest.MonkeyPatch
-) -> LivingWorld:
+def restore_world(release, objects, state, monkeypatch):
     """Return the world as that release has left it, with the rights of an account from that release."""
     saved_objects = {name: objects[number] for name, number in state["world"]["objects"].items()}
     world = LivingWorld.from_state(use_fake_clock(monkeypatch), {**state["world"], "objects": saved_objects})
@@ -66,7 +51,7 @@ def restore_world(
     return world
 
 
-def read_settled_states() -> Iterator[Any]:
+def read_settled_states():
     """Yield the states of clusters that need no further change."""
     for item in read_recorded_states():
         _release, _objects, state = item.values
@@ -78,9 +63,7 @@ def read_settled_states() -> Iterator[Any]:
 
 
 @pytest.mark.parametrize(("release", "objects", "state"), list(read_settled_states()))
-def test_settled_cluster_of_an_earlier_release_needs_no_restart(
-    release: str, objects: list[Any], state: dict[str, Any], monkeypatch: pytest.MonkeyPatch
-) -> None:
+def test_settled_cluster_of_an_earlier_release_needs_no_restart(release, objects, state, monkeypatch):
     """The first run only adds what the earlier release did not have.
 
     These are a field of the PodDisruptionBudget, a database setting for the ranges of time series, and the connection
@@ -96,7 +79,7 @@ def test_settled_cluster_of_an_earlier_release_needs_no_restart(
     assert world.uids() == before and run_story_command(world, Command())["steps"] == []
 
 
-def assert_rolled_back(world: LivingWorld, story: Story) -> None:
+def assert_rolled_back(world, story):
     """Check that a failing upgrade is rolled back to the image from before the earlier release began it."""
     error = failure(run_story_command, world, Command(options={**story.command.options, "on_failure": "rollback"}))
     assert (error.reason, error.facts["rolled_back"]) == (story.fails, True)
@@ -104,9 +87,7 @@ def assert_rolled_back(world: LivingWorld, story: Story) -> None:
 
 
 @pytest.mark.parametrize(("release", "objects", "state"), list(read_recorded_states()))
-def test_run_of_an_earlier_release_is_completed(
-    release: str, objects: list[Any], state: dict[str, Any], monkeypatch: pytest.MonkeyPatch
-) -> None:
+def test_run_of_an_earlier_release_is_completed(release, objects, state, monkeypatch):
     """A second run of the same command writes nothing.
 
     Pods restart only if the earlier release had not restarted them.
@@ -127,7 +108,7 @@ def test_run_of_an_earlier_release_is_completed(
     assert world.ranges_whole() if story.command.kind != "remove" else not (has_statefulset or world.uids())
 
 
-def test_tool_that_records_states_for_later_releases_still_works(monkeypatch: pytest.MonkeyPatch) -> None:
+def test_tool_that_records_states_for_later_releases_still_works(monkeypatch):
     """The tests of later releases need these states, but the tool runs only before a release."""
     states = list(record_story(STORY_BY_NAME["pause"], monkeypatch))
     assert {state["ended"] for state in states[:-1]} == {"killed"} and states[-1]["ended"] == "done"

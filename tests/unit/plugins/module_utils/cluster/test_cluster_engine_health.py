@@ -4,22 +4,14 @@
 nodes), free space, and bytes to move.
 """
 
-from __future__ import annotations
-
 import pytest
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.state.engine_health import may_hold_replicas
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.state.ranges import Range
-from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.factories import (
-    engine_health,
-    live,
-    ranges,
-    removed_row,
-    row,
-    store,
-)
+
+from .factories import engine_health, live, ranges, removed_row, row, store
 
 
-def test_engine_health_reports_full_replication_if_the_remaining_nodes_have_all_replicas() -> None:
+def test_engine_health_reports_full_replication_if_the_remaining_nodes_have_all_replicas():
     rows = [row(1, 0), row(2, 1), row(3, 2), row(4, 3, is_decommissioning=True)]
     with_leaving_node = [Range(1, "a.b", frozenset({1, 2, 4}), 3)]
     assert engine_health(with_leaving_node).assess_replication(live(4, nodes=rows)).is_complete
@@ -29,7 +21,7 @@ def test_engine_health_reports_full_replication_if_the_remaining_nodes_have_all_
     assert not engine_health(five).assess_replication(live(5)).is_complete
 
 
-def test_engine_health_can_assess_replication_as_if_one_dead_node_were_live() -> None:
+def test_engine_health_can_assess_replication_as_if_one_dead_node_were_live():
     state = live(4, nodes=[row(1, 0), row(2, 1), row(3, 2), row(4, 3, is_available=False)])
     lacking = engine_health(ranges((1, 2, 4)))
     assert (
@@ -44,7 +36,7 @@ FOUR = [store(number) for number in range(1, 5)]
 DEAD_FOUR = live(4, nodes=[row(1, 0), row(2, 1), row(3, 2), row(4, 3, is_live=False, is_available=False)])
 
 
-def test_free_bytes_of_stores_count_only_live_nodes_that_remain() -> None:
+def test_free_bytes_of_stores_count_only_live_nodes_that_remain():
     """The database lists the stores of dead and former nodes for a long time, and shows them as empty or full."""
     rows = [
         row(1, 0),
@@ -64,10 +56,10 @@ def test_free_bytes_of_stores_count_only_live_nodes_that_remain() -> None:
 
 
 @pytest.mark.parametrize(("used", "available", "is_full"), [(96, 4, True), (95, 5, False), (0, 0, False)])
-def test_store_is_full_above_95_percent(used: int, available: int, is_full: bool) -> None:
+def test_store_is_full_above_95_percent(used, available, is_full):
     assert store(1, used, available).is_full is is_full
 
 
-def test_node_may_hold_replicas_unless_no_range_lists_it() -> None:
+def test_node_may_hold_replicas_unless_no_range_lists_it():
     health = engine_health([*ranges((1, 2, 3)), *ranges((1, 2, 4))])
     assert may_hold_replicas(health, 4) and may_hold_replicas(None, 5) and not may_hold_replicas(health, 5)

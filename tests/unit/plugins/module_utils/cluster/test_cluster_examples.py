@@ -2,21 +2,14 @@
 # Copyright (c) 2026, kaiwudb.kubernetes contributors
 """The examples in the module's documentation result in a plan."""
 
-from __future__ import annotations
-
-from typing import Any
 
 import pytest
 import yaml
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.plan.remove import plan_removal
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.plan.sleep import plan_cluster_stop
 from ansible_collections.kaiwudb.kubernetes.plugins.modules import kaiwudb_cluster
-from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.factories import (
-    live,
-    observed,
-    plan_of,
-    spec_for,
-)
+
+from .factories import live, observed, plan_of, spec_for
 
 EXAMPLES = {
     task["name"]: task["kaiwudb.kubernetes.kaiwudb_cluster"] for task in yaml.safe_load(kaiwudb_cluster.EXAMPLES)
@@ -24,7 +17,7 @@ EXAMPLES = {
 
 
 @pytest.mark.parametrize("example", EXAMPLES.values(), ids=EXAMPLES)
-def test_documented_example_can_be_planned(example: dict[str, Any]) -> None:
+def test_documented_example_can_be_planned(example):
     """The name and namespace are replaced by those of the cluster in C(factories.py)."""
     requested = {**example, "name": "kw", "namespace": "db"}
     state = requested.pop("state", "present")

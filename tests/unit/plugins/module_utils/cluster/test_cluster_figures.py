@@ -2,8 +2,6 @@
 # Copyright (c) 2026, kaiwudb.kubernetes contributors
 """The forecast for the disks, failed statements, and the lines about them and about time series in the status."""
 
-from __future__ import annotations
-
 from dataclasses import replace
 
 import pytest
@@ -14,15 +12,11 @@ from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.state.
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.state.engine_health import Store
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.state.series import DAY, HOUR, SeriesTable
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._common.times import to_unix_time
-from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster import pages
-from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.factories import (
-    engine_health,
-    live,
-    ranges,
-    without_engine,
-)
-from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.fakes import Client, Clock
-from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.runs import context
+
+from . import pages
+from .factories import engine_health, live, ranges, without_engine
+from .fakes import Client
+from .runs import context
 
 NOW = to_unix_time("2026-12-23T00:20:00Z") or 0.0
 GIB = 1024**3
@@ -32,11 +26,11 @@ METERS = SeriesTable("plant", "meters", 0, NOW - 1, rate=3000.0, rows=30_000_000
 # ---- disks
 
 
-def stores(*free: int) -> list[Store]:
+def stores(*free):
     return [Store(number, 500 * GIB, left * GIB, 10 * GIB) for number, left in enumerate(free, 1)]
 
 
-def test_fullest_disk_determines_when_space_runs_out() -> None:
+def test_fullest_disk_determines_when_space_runs_out():
     """3,000 rows a second of 45 bytes on three disks: 3.6 GiB a day on each."""
     forecast = growth.forecast_disk_usage(stores(400, 300, 400), {1, 2, 3}, [METERS])
     assert forecast is not None and forecast.used_percent == 40 and forecast.growth_per_day == 3000 * 45 * DAY
@@ -46,7 +40,7 @@ def test_fullest_disk_determines_when_space_runs_out() -> None:
     )
 
 
-def test_disks_stop_growing_when_retention_deletes_as_much_as_arrives() -> None:
+def test_disks_stop_growing_when_retention_deletes_as_much_as_arrives():
     month = replace(METERS, kept=30 * DAY)
     forecast = growth.forecast_disk_usage(stores(400, 400, 400), {1, 2, 3}, [month])
     assert forecast is not None and forecast.seconds_until_full is None
@@ -59,7 +53,7 @@ def test_disks_stop_growing_when_retention_deletes_as_much_as_arrives() -> None:
 @pytest.mark.parametrize(
     ("free", "until_full", "until_stable", "percent"), [(250, 150, None, None), (300, 200, None, None), (400, None, 200, 90)]
 )  # fmt: skip
-def test_disk_fills_more_slowly_after_one_table_has_stopped_growing(free, until_full, until_stable, percent) -> None:
+def test_disk_fills_more_slowly_after_one_table_has_stopped_growing(free, until_full, until_stable, percent):
     """Each table adds a byte per second to a disk of 1,000 bytes, one for 100 seconds and the other for 200."""
     tables = [SeriesTable("plant", "t", kept, rate=1.0, rows=10, size=10) for kept in (110, 210)]
     forecast = growth.forecast_disk_usage([Store(1, 1000, free, 0)], {1}, tables)
@@ -80,21 +74,19 @@ def test_disk_fills_more_slowly_after_one_table_has_stopped_growing(free, until_
         ([SeriesTable("plant", "idle", rate=0.0), SeriesTable("plant", "unmeasured")], None),
     ],
 )
-def test_disk_forecast_knows_the_growth_only_if_a_table_was_measured(
-    tables: list[SeriesTable], per_day: int | None
-) -> None:
+def test_disk_forecast_knows_the_growth_only_if_a_table_was_measured(tables, per_day):
     forecast = growth.forecast_disk_usage(stores(400, 400, 400), {1, 2, 3}, tables)
     assert forecast is not None and forecast.growth_per_day == per_day
 
 
-def test_disks_of_nodes_that_left_or_have_not_reported_are_ignored() -> None:
+def test_disks_of_nodes_that_left_or_have_not_reported_are_ignored():
     assert growth.forecast_disk_usage([Store(1, 0, 0, 0), *stores(400, 300)[1:]], {1}, []) is None
 
 
 # ---- statements that fail
 
 
-def test_failed_statements_are_counted_by_error_code_over_all_nodes() -> None:
+def test_failed_statements_are_counted_by_error_code_over_all_nodes():
     """The metric sql_failure_count does not include the 441 writes with a wrong column."""
     rows = [
         {"feature_name": "errorcodes.42703", "usage_count": "441"},
@@ -113,9 +105,7 @@ def test_failed_statements_are_counted_by_error_code_over_all_nodes() -> None:
 
 
 @pytest.mark.parametrize(("query_seconds", "rate"), [(0.25, 10.0), (2.0, 5.0)])
-def test_rate_of_failed_statements_is_measured_over_at_least_a_second(
-    monkeypatch, clock: Clock, query_seconds, rate
-) -> None:
+def test_rate_of_failed_statements_is_measured_over_at_least_a_second(monkeypatch, clock, query_seconds, rate):
     counts = iter(("5", "15"))
     row = {"feature_name": "errorcodes.42703"}
     monkeypatch.setattr(
@@ -130,14 +120,14 @@ def test_rate_of_failed_statements_is_measured_over_at_least_a_second(
     ("cluster", "health"),
     [(live(), None), (without_engine(live()), engine_health()), (live(), engine_health(ranges((1, 8, 9))))],
 )
-def test_statistics_are_not_queried_unless_all_ranges_are_known_to_have_a_majority(cluster, health) -> None:
+def test_statistics_are_not_queried_unless_all_ranges_are_known_to_have_a_majority(cluster, health):
     assert figures.read_series_and_error_statistics(context(None, cluster), health, {}) == figures.Figures()
 
 
 # ---- status output
 
 
-def test_status_shows_disks_time_series_and_errors() -> None:
+def test_status_shows_disks_time_series_and_errors():
     states = SeriesTable("plant", "states", 30 * DAY, NOW - 2 * HOUR, rate=0.0, rows=450, size=42086, steady=True)
     statistics = figures.Figures(series.SeriesReport(NOW, (METERS, states)), (("42703", 441), ("XX000", 2)), 17.6)
     disks = growth.forecast_disk_usage(stores(400, 300, 400), {1, 2, 3}, [METERS, states])
@@ -160,14 +150,14 @@ def test_status_shows_disks_time_series_and_errors() -> None:
     assert "plant.states" in problem
 
 
-def test_status_lists_time_series_by_rate_and_then_by_their_newest_value() -> None:
+def test_status_lists_time_series_by_rate_and_then_by_their_newest_value():
     facts = (("unknown", None, None), ("old", 0.0, 0.5), ("recent", None, NOW), ("slow", 0.5, NOW - 9))
     tables = tuple(SeriesTable("plant", name, rate=rate, newest=newest) for name, rate, newest in facts)
     lines = figures.format_statistics_lines(figures.Figures(series.SeriesReport(NOW, tables)), None, NOW)
     assert [line.split()[0] for line in lines[1:]] == ["plant.slow", "plant.recent", "plant.old", "plant.unknown"]
 
 
-def test_status_of_a_cluster_without_time_series_omits_them() -> None:
+def test_status_of_a_cluster_without_time_series_omits_them():
     assert figures.format_statistics_lines(
         figures.Figures(), growth.forecast_disk_usage(stores(400), {1}, []), NOW
     ) == ["  disks    20 % used"]

@@ -2,8 +2,6 @@
 # Copyright (c) 2026, kaiwudb.kubernetes contributors
 """What all gates have in common (catalog, text, which are waived), and gate protected before a removal."""
 
-from __future__ import annotations
-
 from dataclasses import replace
 
 import pytest
@@ -26,17 +24,11 @@ from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.state.
     PodDiagnosis,
     Replacement,
 )
-from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.factories import (
-    engine_health,
-    gate,
-    gate_names,
-    live,
-    observed,
-    store,
-)
+
+from .factories import engine_health, gate, gate_names, live, observed, store
 
 
-def test_only_failed_and_waivable_gates_are_waived() -> None:
+def test_only_failed_and_waivable_gates_are_waived():
     names = [rule.name for rule in gate_catalog.GATE_RULES]
     found = [Gate(name, "0", "1", False, "no") for name in names]
     judged = mark_waived_gates(found, names)
@@ -47,7 +39,7 @@ def test_only_failed_and_waivable_gates_are_waived() -> None:
     assert mark_waived_gates([passed], ["space"]) == [passed]
 
 
-def test_gate_is_formatted_for_the_plan_and_for_the_module_result() -> None:
+def test_gate_is_formatted_for_the_plan_and_for_the_module_result():
     found, recovers = Gate("space", "3", "≤ 2", False, "too little"), Gate("jobs_running", "1", "≤ 0", False)
     assert found.format_gate_line() == "space 3 (≤ 2) REFUSES"
     assert recovers.format_gate_line() == "jobs_running 1 (≤ 0) waited for"
@@ -59,7 +51,7 @@ def test_gate_is_formatted_for_the_plan_and_for_the_module_result() -> None:
     assert replace(found, waived=True).to_progress_entry() == {"name": "space", "holds": True, "text": "3 (≤ 2)"}
 
 
-def test_gate_catalog_contains_every_gate() -> None:
+def test_gate_catalog_contains_every_gate():
     found = [
         *scale.check_before_scale_in(live(4), engine_health(stores=[store(1), store(4)]), 4, "kw-3"),
         *scale.check_node_is_empty(engine_health(), 4),
@@ -78,7 +70,7 @@ def test_gate_catalog_contains_every_gate() -> None:
     assert len(gate_catalog.BY_NAME) == len(gate_catalog.GATE_RULES)
 
 
-def test_every_gate_rule_has_steps_and_a_description() -> None:
+def test_every_gate_rule_has_steps_and_a_description():
     for rule in gate_catalog.GATE_RULES:
         assert rule.before and rule.text and not rule.text.endswith("."), rule.name
         assert rule.name.replace("_", "").isalpha(), rule.name
@@ -87,9 +79,7 @@ def test_every_gate_rule_has_steps_and_a_description() -> None:
 @pytest.mark.parametrize(
     ("confirm", "value", "holds"), [("kw", "kw", True), (None, "nothing", False), ("", "nothing", False), ("kw-1", "kw-1", False), ("KW", "KW", False)]
 )  # fmt: skip
-def test_gate_before_a_removal_holds_only_if_the_cluster_name_is_confirmed(
-    confirm: str | None, value: str, holds: bool
-) -> None:
+def test_gate_before_a_removal_holds_only_if_the_cluster_name_is_confirmed(confirm, value, holds):
     found = removal.check_removal_confirmed("kw", confirm)
     assert gate([found], "confirmed") == (value, "kw", holds) and "'kw'" in found.sentence
 
@@ -104,9 +94,7 @@ def test_gate_before_a_removal_holds_only_if_the_cluster_name_is_confirmed(
         (None, "unknown", ""),
     ],
 )
-def test_gate_protected_fails_before_the_removal_of_a_cluster_with_tables(
-    tables: list[str] | None, value: str, listed: str
-) -> None:
+def test_gate_protected_fails_before_the_removal_of_a_cluster_with_tables(tables, value, listed):
     found = removal.check_deletion_protection(tables, is_enabled=True)
     assert gate([found], "protected") == (value, "no tables, or off", tables == [])
     assert listed in found.sentence and "deletion_protection" in found.sentence

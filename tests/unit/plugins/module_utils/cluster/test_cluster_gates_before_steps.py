@@ -5,17 +5,12 @@
 C(GATES) is written out. So a test fails when a gate disappears from a step, or when nobody checks it.
 """
 
-from __future__ import annotations
-
 import contextlib
-from collections.abc import Iterator
 from dataclasses import replace
-from typing import Any
 
 import pytest
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.context import gate_checks
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.context.context import Context
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.gates.gate import Gate, mark_waived_gates
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.gates.gate import mark_waived_gates
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.plan.step import (
     MaintenanceStep,
     NodeStep,
@@ -31,18 +26,11 @@ from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.state.
 )
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.steps.actions import PARTS
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._common.errors import TaskError
-from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.factories import NAMES, spec_for
-from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.fakes import Clock
-from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.living_world import LivingWorld
-from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.runs import (
-    context,
-    do_step,
-    failure,
-    killed,
-    refused,
-    run_once,
-)
-from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.stories import NEW, NEWER
+
+from .factories import NAMES, spec_for
+from .living_world import LivingWorld
+from .runs import context, do_step, failure, killed, refused, run_once
+from .stories import NEW, NEWER
 
 HEALTH_GATES = (
     "engine_answers", "nodes_live", "nodes_settled", "ranges_unavailable", "ranges_underreplicated", "ranges_steady", "jobs_running",
@@ -51,7 +39,7 @@ LEAVING = (*HEALTH_GATES, "nodes_needed", "zone_constraints", "ranges_can_move",
 RESTART_GATES = (*HEALTH_GATES, "claims_kept", "place_kept", "version_path")
 LOST = ("engine_answers", "ranges_unavailable", "node_dead", "process_ended", "ranges_can_move", "majority_steady")
 # By the kind of step: the gates before its first write, and those that are checked again in its middle.
-GATES: dict[str, tuple[tuple[str, ...], tuple[str, ...]]] = {
+GATES = {
     "initialize": (("never_initialised",), ()),
     "upgrade": ((*RESTART_GATES, "image_pullable"), ()),
     "reconfigure": ((*RESTART_GATES, "template_expected"), ()),
@@ -77,7 +65,7 @@ GATES: dict[str, tuple[tuple[str, ...], tuple[str, ...]]] = {
     "extend": ((*HEALTH_GATES, "claims_kept", "majority_kept"), ()),
     "evict": ((*HEALTH_GATES, "claims_kept", "majority_kept"), ()),
 }
-ASKED: dict[str, dict[str, Any]] = {
+ASKED = {
     "stop": {},
     "upgrade": {"image": NEWER},
     "revert": {"image": NEWER},
@@ -90,7 +78,7 @@ ASKED: dict[str, dict[str, Any]] = {
 }
 
 
-def prepare_step(kind: str, world: LivingWorld) -> Step:
+def prepare_step(kind, world):
     """Return a step of this kind for kw-3, the last of four pods, and change the cluster so that the step is needed."""
     name, pod, node = f"{kind}/kw-3", "kw-3", "w4"
     claim, volume = (
@@ -123,7 +111,7 @@ def prepare_step(kind: str, world: LivingWorld) -> Step:
     return Step(name, "", pod=pod)
 
 
-def prepare_run_before_step(kind: str, clock: Clock) -> tuple[LivingWorld, Context, Step]:
+def prepare_run_before_step(kind, clock):
     """Return a cluster, and the context and the step of a run that is about to do a step of this kind."""
     if kind == "initialize":
         world = LivingWorld(clock, empty=True)
@@ -150,12 +138,12 @@ class GateRecorder:
     It records the gates before and after the first write, and can let one gate fail.
     """
 
-    def __init__(self, world: LivingWorld, fails: str = "", *, later: bool = False) -> None:
+    def __init__(self, world, fails="", *, later=False):
         self.world, self.fails, self.later = world, fails, later
-        self.names: tuple[list[str], list[str]] = ([], [])
-        self.writes: list[str] = []  # those before the gate failed
+        self.names = ([], [])
+        self.writes = []  # those before the gate failed
 
-    def __call__(self, gates: Iterator[Gate], waive: Any) -> list[Gate]:
+    def __call__(self, gates, waive):
         now = bool(self.world.writes)
         judged = mark_waived_gates(gates, waive)
         self.names[now].extend(gate.name for gate in judged if gate.name not in self.names[now])
@@ -174,9 +162,7 @@ CASES = [
 
 
 @pytest.mark.parametrize(("kind", "gate", "later"), CASES)
-def test_failed_gate_stops_the_step_before_the_next_write(
-    kind: str, gate: str, later: bool, clock: Clock, monkeypatch: pytest.MonkeyPatch
-) -> None:
+def test_failed_gate_stops_the_step_before_the_next_write(kind, gate, later, clock, monkeypatch):
     world, ctx, step = prepare_run_before_step(kind, clock)
     recorder = GateRecorder(world, gate, later=later)
     monkeypatch.setattr(gate_checks, "mark_waived_gates", recorder)
@@ -186,9 +172,7 @@ def test_failed_gate_stops_the_step_before_the_next_write(
 
 
 @pytest.mark.parametrize("kind", PARTS)
-def test_step_checks_exactly_the_gates_listed_for_its_kind(
-    kind: str, clock: Clock, monkeypatch: pytest.MonkeyPatch
-) -> None:
+def test_step_checks_exactly_the_gates_listed_for_its_kind(kind, clock, monkeypatch):
     assert (kind in GATES) is any(part.gates for part in PARTS[kind])
     if kind in GATES:
         world, ctx, step = prepare_run_before_step(kind, clock)
@@ -200,14 +184,12 @@ def test_step_checks_exactly_the_gates_listed_for_its_kind(
 
 
 @pytest.mark.parametrize("requested", [{"image": NEWER}, {"cache": "1GiB"}], ids=["upgrade", "reconfigure"])
-def test_failed_gate_before_the_next_step_stops_a_rollout_if_a_range_loses_replicas(
-    requested: dict[str, str], clock: Clock
-) -> None:
+def test_failed_gate_before_the_next_step_stops_a_rollout_if_a_range_loses_replicas(requested, clock):
     world = LivingWorld(clock, 4)
     run_once(world)
     before = world.uids()
 
-    def lose() -> None:
+    def lose():
         if world.uids() != before:
             world.ranges[2] = {1}
 

@@ -4,11 +4,8 @@
 ranges_underreplicated, ranges_steady, jobs_running, majority_kept, claims_kept and place_kept.
 """
 
-from __future__ import annotations
-
 import re
 from dataclasses import replace
-from typing import Any
 
 import pytest
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.gates import disruption
@@ -16,9 +13,9 @@ from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.gates.
     check_before_disruption,
 )
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.spec import gate_catalog
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.state.engine_health import EngineHealth, Job
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.state.observed import Observed
-from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.factories import (
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.state.engine_health import Job
+
+from .factories import (
     claim,
     engine_health,
     gate,
@@ -35,12 +32,12 @@ from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.clus
 )
 
 
-def cluster_whose_third_node_has(**fields: Any) -> Observed:
+def cluster_whose_third_node_has(**fields):
     """Return a cluster of four nodes, in which the third has these fields."""
     return live(4, nodes=[row(1, 0), row(2, 1), row(3, 2, **fields), row(4, 3)])
 
 
-def test_healthy_cluster_passes_all_gates_before_a_disruption() -> None:
+def test_healthy_cluster_passes_all_gates_before_a_disruption():
     found = check_before_disruption(live(), engine_health())
     assert gate_names(found) == [
         "engine_answers",
@@ -79,9 +76,7 @@ CRASHED = pod(0, ready=False, waiting=("CrashLoopBackOff", "back-off 5m0s"))
         pytest.param(without_engine(live(pods=[CRASHED]), "no pod"), None, "no", "CrashLoopBackOff", id="pods-crash"),
     ],
 )
-def test_only_gate_engine_answers_is_checked_before_a_disruption_if_no_database_node_answers(
-    state: Observed, known: EngineHealth | None, value: str, why: str
-) -> None:
+def test_only_gate_engine_answers_is_checked_before_a_disruption_if_no_database_node_answers(state, known, value, why):
     found = check_before_disruption(state, known)
     assert gate_names(found) == ["engine_answers"] and why in found[0].sentence
     assert gate(found, "engine_answers") == (value, "yes", False)
@@ -89,7 +84,7 @@ def test_only_gate_engine_answers_is_checked_before_a_disruption_if_no_database_
 
 
 @pytest.mark.parametrize("fields", [{"is_live": False}, {"is_available": False}, {"is_live": None}], ids=str)
-def test_gate_nodes_live_fails_if_a_node_is_not_live(fields: dict[str, Any]) -> None:
+def test_gate_nodes_live_fails_if_a_node_is_not_live(fields):
     found = check_before_disruption(cluster_whose_third_node_has(**fields), engine_health())
     assert gate(found, "nodes_live") == ("3 of 4", "all", False)
     text = gate_sentence(found, "nodes_live")
@@ -109,7 +104,7 @@ def test_gate_nodes_live_fails_if_a_node_is_not_live(fields: dict[str, Any]) -> 
         ),
     ],
 )
-def test_remedy_of_gate_nodes_live_for_a_dead_node_depends_on_its_kubernetes_node(node: Any, remedy: str) -> None:
+def test_remedy_of_gate_nodes_live_for_a_dead_node_depends_on_its_kubernetes_node(node, remedy):
     waiting = pod(2, phase="Pending", unschedulable="0/4 nodes are available")
     del waiting["spec"]["nodeName"]
     rows = [row(1, 0), row(2, 1), row(3, 2, is_live=False)]
@@ -117,14 +112,14 @@ def test_remedy_of_gate_nodes_live_for_a_dead_node_depends_on_its_kubernetes_nod
     assert remedy in gate_sentence(check_before_disruption(state, engine_health()), "nodes_live")
 
 
-def test_gate_nodes_live_advises_to_replace_a_pod_that_lost_its_data() -> None:
+def test_gate_nodes_live_advises_to_replace_a_pod_that_lost_its_data():
     """Its claim was deleted, so no pod can bring the dead node back."""
     state = live(nodes=[row(1, 0), row(2, 1, is_live=False), row(3, 2), row(4, 1)])
     text = gate_sentence(check_before_disruption(state, engine_health()), "nodes_live")
     assert "kw-1 has lost its data" in text and "kaiwudb_node=kw-1" in text
 
 
-def test_gate_nodes_live_ignores_decommissioned_nodes() -> None:
+def test_gate_nodes_live_ignores_decommissioned_nodes():
     state = live(nodes=[row(1, 0), row(2, 1), row(3, 2), removed_row(4, 3), removed_row(5)])
     assert gate(check_before_disruption(state, engine_health()), "nodes_live") == ("3 of 3", "all", True)
 
@@ -137,7 +132,7 @@ def test_gate_nodes_live_ignores_decommissioned_nodes() -> None:
         pytest.param(live(4, pods=[pod(0), pod(1), pod(3)]), "kw-2", id="pod-missing"),
     ],
 )
-def test_gate_nodes_settled_fails_while_a_node_leaves_or_starts(state: Observed, subject: str) -> None:
+def test_gate_nodes_settled_fails_while_a_node_leaves_or_starts(state, subject):
     found = check_before_disruption(state, engine_health())
     assert gate(found, "nodes_settled") == ("1", "≤ 0", False)
     assert f": {subject}." in gate_sentence(found, "nodes_settled")
@@ -145,7 +140,7 @@ def test_gate_nodes_settled_fails_while_a_node_leaves_or_starts(state: Observed,
     assert gate(itself, "nodes_settled") == ("0", "≤ 0", True)
 
 
-def test_gate_ranges_unavailable_fails_if_a_range_has_no_live_majority() -> None:
+def test_gate_ranges_unavailable_fails_if_a_range_has_no_live_majority():
     state = live(nodes=[row(1, 0), row(2, 1, is_live=False), row(3, 2, is_live=False)])
     found = check_before_disruption(state, engine_health(ranges(count=6)))
     assert gate(found, "ranges_unavailable") == ("6", "≤ 0", False)
@@ -153,7 +148,7 @@ def test_gate_ranges_unavailable_fails_if_a_range_has_no_live_majority() -> None
     assert f"{shown} and 1 more" in gate_sentence(found, "ranges_unavailable")
 
 
-def test_gate_ranges_underreplicated_fails_if_a_range_lacks_a_replica() -> None:
+def test_gate_ranges_underreplicated_fails_if_a_range_lacks_a_replica():
     found = check_before_disruption(live(), engine_health([*ranges(count=2)[1:], *ranges((1, 2), count=1, name="")]))
     assert gate(found, "ranges_unavailable") == ("0", "≤ 0", True)
     assert gate(found, "ranges_underreplicated") == ("1", "≤ 0", False)
@@ -164,9 +159,7 @@ def test_gate_ranges_underreplicated_fails_if_a_range_lacks_a_replica() -> None:
     ("whole_for", "value", "holds"),
     [(0.0, "0 s", False), (14.4, "14 s", False), (15.0, "15 s", True), (40.2, "40 s", True)],
 )
-def test_gate_ranges_steady_passes_once_ranges_were_fully_replicated_for_long_enough(
-    whole_for: float, value: str, holds: bool
-) -> None:
+def test_gate_ranges_steady_passes_once_ranges_were_fully_replicated_for_long_enough(whole_for, value, holds):
     """One reading is not enough: a node that has just died may still count as live."""
     found = check_before_disruption(live(), engine_health(whole_for=whole_for, apart=15.0))
     assert gate(found, "ranges_steady") == (value, "≥ 15 s", holds)
@@ -182,7 +175,7 @@ def test_gate_ranges_steady_passes_once_ranges_were_fully_replicated_for_long_en
      ("SYNC META CACHE", "app", True), ("SYNC META CACHE", "node", False),  # ALTER TABLE of a time series table; cleanup by the engine itself
      ("TS TXN", "root", False), ("RESTART HISTORY", "root", False), ("SCHEMA CHANGE GC", "root", False), ("AUTO CREATE STATS", "root", False)],
 )  # fmt: skip
-def test_gate_jobs_running_counts_jobs_of_users_but_no_background_jobs(kind: str, user: str, blocks: bool) -> None:
+def test_gate_jobs_running_counts_jobs_of_users_but_no_background_jobs(kind, user, blocks):
     found = check_before_disruption(live(), engine_health(jobs=[Job("77", kind, user), Job("1", "TS TXN")]))
     assert gate(found, "jobs_running") == ("1" if blocks else "0", "≤ 0", not blocks)
     assert (f"{kind} 77" in gate_sentence(found, "jobs_running")) is blocks
@@ -198,9 +191,7 @@ def test_gate_jobs_running_counts_jobs_of_users_but_no_background_jobs(kind: str
         ((2,), (), "4"), ((2,), ("ranges_underreplicated",), "4"),
     ],
 )  # fmt: skip
-def test_gate_majority_kept_still_fails_if_other_gates_are_waived(
-    replicas: tuple[int, ...], waive: tuple[str, ...], short: str
-) -> None:
+def test_gate_majority_kept_still_fails_if_other_gates_are_waived(replicas, waive, short):
     """One of four nodes is dead, and node 2 is about to stop too."""
     rows = [row(1, 0), row(2, 1), row(3, 2, is_live=False, is_available=False), row(4, 3)]
     found = disruption.check_majority_without_node(
@@ -213,7 +204,7 @@ def test_gate_majority_kept_still_fails_if_other_gates_are_waived(
 LOST = {**claim(1), "status": {"phase": "Lost"}}
 
 
-def test_gate_claims_kept_fails_if_a_claim_is_missing_deleted_or_lost() -> None:
+def test_gate_claims_kept_fails_if_a_claim_is_missing_deleted_or_lost():
     found = disruption.check_pods_have_volumes(live(extra=[claim(3)]))  # claim 3 belongs to no pod of the cluster
     assert (found.name, found.value, found.limit, found.holds) == ("claims_kept", "0", "≤ 0", True)
     going = claim(2)
@@ -224,15 +215,13 @@ def test_gate_claims_kept_fails_if_a_claim_is_missing_deleted_or_lost() -> None:
     assert found.value == "1" and "playbook deploy" in found.sentence
 
 
-def test_disruption_gate_claims_kept_advises_decommission_and_replacement_for_a_lost_dynamic_volume() -> None:
+def test_disruption_gate_claims_kept_advises_decommission_and_replacement_for_a_lost_dynamic_volume():
     text = disruption.check_pods_have_volumes(live(options=spec(storage="dynamic"), extra=[LOST])).sentence
     assert "datadir-kw-1" in text and re.search("playbook decommission.* replace_node", text)
     assert "playbook deploy" not in text
 
 
 @pytest.mark.parametrize(("obstacle", "waits"), [("is not ready", True), ("is cordoned", False)])
-def test_disruption_gate_place_kept_is_waited_for_only_if_all_obstacles_are_unready_nodes(
-    obstacle: str, waits: bool
-) -> None:
+def test_disruption_gate_place_kept_is_waited_for_only_if_all_obstacles_are_unready_nodes(obstacle, waits):
     found = disruption.build_gate_from_restart_obstacles({"kw-0": ("w1", "is not ready"), "kw-1": ("w2", obstacle)})
     assert (found.holds, found.makes_run_wait) == (False, waits)

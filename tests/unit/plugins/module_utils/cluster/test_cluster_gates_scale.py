@@ -4,24 +4,17 @@
 rollout_idle and emptied.
 """
 
-from __future__ import annotations
-
 import re
-from collections.abc import Collection
 from dataclasses import replace
-from typing import Any
 
 import pytest
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.gates import scale
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.gates.gate import Gate, select_failed_gates
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.gates.gate import select_failed_gates
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.spec import gate_catalog
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.state.engine_health import (
-    MAX_FILL_PERCENT,
-    EngineHealth,
-)
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.state.observed import Observed
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.state.engine_health import MAX_FILL_PERCENT
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.state.ranges import parse_constraints
-from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.factories import (
+
+from .factories import (
     engine_health,
     gate,
     gate_names,
@@ -41,9 +34,7 @@ FOUR = [store(number) for number in range(1, 5)]
 DEAD_FOUR = live(4, nodes=[row(1, 0), row(2, 1), row(3, 2), row(4, 3, is_live=False, is_available=False)])
 
 
-def scale_in_gates(
-    state: Observed, known: EngineHealth | None, ordinal: int, later: Collection[int] = ()
-) -> list[Gate]:
+def scale_in_gates(state, known, ordinal, later=()):
     """Return the gates before the node with this ordinal leaves.
 
     Args:
@@ -52,19 +43,19 @@ def scale_in_gates(
     return scale.check_before_scale_in(state, known, ordinal + 1, f"kw-{ordinal}", later)
 
 
-def cluster_with_localities(*localities: str) -> Observed:
+def cluster_with_localities(*localities):
     """Return a cluster with one node in each locality."""
     count = len(localities)
     return live(count, nodes=[row(number + 1, number, locality=text) for number, text in enumerate(localities)])
 
 
-def health_with_constraints(config: str, wanted: int = 3, **more: Any) -> EngineHealth:
+def health_with_constraints(config, wanted=3, **more):
     """Return the engine's health with a zone that has these constraints."""
     known = parse_constraints("TABLE bank.accounts", f"ALTER …\n\tconstraints = {config},\n\tx = 1", wanted)
     return engine_health(ranges(wanted=wanted), constraints=tuple(known), **more)
 
 
-def test_node_of_a_healthy_cluster_can_leave() -> None:
+def test_node_of_a_healthy_cluster_can_leave():
     found = scale_in_gates(live(4), engine_health(stores=FOUR), 3)
     own = ["nodes_needed", "zone_constraints", "ranges_can_move", "one_node", "rollout_idle", "space"]
     assert gate_names(found)[-6:] == own and all(item.holds for item in found)
@@ -76,7 +67,7 @@ def test_node_of_a_healthy_cluster_can_leave() -> None:
     [(without_engine(live()), engine_health()), (live(), None)],
     ids=["node-status-unknown", "health-unknown"],
 )
-def test_scale_in_checks_no_other_gate_if_no_database_node_answers(state: Observed, known: EngineHealth | None) -> None:
+def test_scale_in_checks_no_other_gate_if_no_database_node_answers(state, known):
     assert gate_names(scale_in_gates(state, known, 3)) == ["engine_answers"]
 
 
@@ -88,9 +79,7 @@ def test_scale_in_checks_no_other_gate_if_no_database_node_answers(state: Observ
         (6, [*ranges(), *ranges(wanted=5)], 5, 5),
     ],
 )  # fmt: skip
-def test_gate_nodes_needed_fails_if_too_few_nodes_remain_for_the_replicas(
-    replicas: int, known: Any, needed: int, present: int
-) -> None:
+def test_gate_nodes_needed_fails_if_too_few_nodes_remain_for_the_replicas(replicas, known, needed, present):
     found, left = scale_in_gates(live(replicas), engine_health(known), replicas - 1), replicas - 1
     assert gate(found, "nodes_needed") == (str(left), f"≥ {needed}", left >= needed)
     text = gate_sentence(found, "nodes_needed")
@@ -98,7 +87,7 @@ def test_gate_nodes_needed_fails_if_too_few_nodes_remain_for_the_replicas(
 
 
 @pytest.mark.parametrize(("replicas", "value", "holds"), [(5, "3", True), (4, "2", False)])
-def test_scale_in_does_not_count_a_leaving_node_as_remaining(replicas: int, value: str, holds: bool) -> None:
+def test_scale_in_does_not_count_a_leaving_node_as_remaining(replicas, value, holds):
     leaving = replicas - 1
     rows = [row(number, number - 1, is_decommissioning=number == leaving) for number in range(1, replicas + 1)]
     assert gate(scale_in_gates(live(replicas, nodes=rows), engine_health(), leaving), "nodes_needed") == (
@@ -108,7 +97,7 @@ def test_scale_in_does_not_count_a_leaving_node_as_remaining(replicas: int, valu
     )
 
 
-def test_gate_one_node_fails_if_two_live_nodes_have_the_same_address() -> None:
+def test_gate_one_node_fails_if_two_live_nodes_have_the_same_address():
     rows = [row(number, number - 1) for number in range(1, 4)]
     found = scale_in_gates(live(4, nodes=[*rows, row(4, 3), row(9, 3)]), engine_health(), 3)
     assert gate(found, "one_node") == ("2", "≤ 1", False) and "Nodes 4, 9" in gate_sentence(found, "one_node")
@@ -129,7 +118,7 @@ def test_gate_one_node_fails_if_two_live_nodes_have_the_same_address() -> None:
         ((0, 0, 100), 85),
     ],
 )
-def test_scale_in_fills_disks_to_at_most_85_percent(available: tuple[int, ...], room: int) -> None:
+def test_scale_in_fills_disks_to_at_most_85_percent(available, room):
     """All data on the disks counts. The database itself uses only ten bytes of each."""
     assert f" {MAX_FILL_PERCENT} % " in gate_catalog.BY_NAME["space"].text
     stores = [store(number, available=free) for number, free in enumerate(available, 1)]
@@ -153,7 +142,7 @@ def test_scale_in_fills_disks_to_at_most_85_percent(available: tuple[int, ...], 
         pytest.param([1, 2, 3, store(4, used=0)], id="new-node"),  # KWDB 3.2.1 reports 0 for 60 to 100 s
     ],
 )
-def test_scale_in_waits_until_the_free_space_is_known(stores: list[Any]) -> None:
+def test_scale_in_waits_until_the_free_space_is_known(stores):
     known = engine_health(stores=[store(item) if isinstance(item, int) else item for item in stores])
     assert known.bytes_to_move_and_free_bytes(live(4), {4}) is None
     found = scale_in_gates(live(4), known, 3)
@@ -161,7 +150,7 @@ def test_scale_in_waits_until_the_free_space_is_known(stores: list[Any]) -> None
     assert next(item for item in found if item.name == "space").makes_run_wait
 
 
-def test_scale_in_gates_consider_all_nodes_that_the_run_will_remove() -> None:
+def test_scale_in_gates_consider_all_nodes_that_the_run_will_remove():
     """Node 5 alone could leave, but the run would then have to stop at node 4."""
     stores = [*(store(number, available=30) for number in range(1, 4)), store(4, 40, 60), store(5, 20, 80)]
     known = health_with_constraints("'{+region=d: 1}'", stores=stores)
@@ -178,7 +167,7 @@ def test_scale_in_gates_consider_all_nodes_that_the_run_will_remove() -> None:
     assert "the ranges need 3 (they have 5 replicas now)" in gate_sentence(wide, "nodes_needed")
 
 
-def test_gates_before_scale_in_of_a_pod_that_never_joined_check_the_nodes_that_leave_next() -> None:
+def test_gates_before_scale_in_of_a_pod_that_never_joined_check_the_nodes_that_leave_next():
     rows = [row(number, number - 1) for number in range(1, 5)]
     known = engine_health(stores=[*FOUR[:3], store(4, used=226)])
     found = scale.check_before_scale_in(live(5, nodes=rows), known, None, "kw-4", {4})
@@ -218,9 +207,7 @@ EU4 = ("region=eu",) * 4
         (EU4, "'[]'", 3, 4, ""),
     ],
 )  # fmt: skip
-def test_node_that_a_zone_constraint_needs_cannot_leave(
-    localities: tuple[str, ...], config: str, wanted: int, leaves: int, figures: str
-) -> None:
+def test_node_that_a_zone_constraint_needs_cannot_leave(localities, config, wanted, leaves, figures):
     known = health_with_constraints(config, wanted)
     found = scale.check_before_scale_in(cluster_with_localities(*localities), known, leaves, f"kw-{leaves - 1}")
     assert gate(found, "zone_constraints") == ("1" if figures else "0", "≤ 0", not figures)
@@ -228,7 +215,7 @@ def test_node_that_a_zone_constraint_needs_cannot_leave(
     assert not figures or (text.startswith("TABLE bank.accounts ") and figures in text)
 
 
-def test_gate_zone_constraints_names_every_constraint_that_needs_the_node() -> None:
+def test_gate_zone_constraints_names_every_constraint_that_needs_the_node():
     known = (
         *parse_constraints("TABLE a", "constraints = '[+region=d]'", 3),
         *parse_constraints("TABLE b", "constraints = '{+region=d: 1}'", 3),
@@ -239,7 +226,7 @@ def test_gate_zone_constraints_names_every_constraint_that_needs_the_node() -> N
     assert re.search("TABLE a .*3 on .*; TABLE b .*1 on ", gate_sentence(found, "zone_constraints"))
 
 
-def test_leaving_nodes_do_not_count_towards_a_zone_constraint() -> None:
+def test_leaving_nodes_do_not_count_towards_a_zone_constraint():
     rows = [row(1, 0, locality="region=a"), row(2, 1, locality="region=b"), row(3, 2, locality=None)]
     leaving = row(4, 3, locality="region=a", is_decommissioning=True)
     known = health_with_constraints("'{+region=a: 1}'")
@@ -253,7 +240,7 @@ def test_leaving_nodes_do_not_count_towards_a_zone_constraint() -> None:
     assert not gate(scale_in_gates(going, health_with_constraints("'{+region=d: 1}'"), 3), "zone_constraints")[2]
 
 
-def test_dead_node_can_leave_although_its_own_replicas_are_missing() -> None:
+def test_dead_node_can_leave_although_its_own_replicas_are_missing():
     """The gates count its replicas as live. Otherwise the run would wait for them for ever."""
     known = engine_health([*ranges((1, 2, 4), 2), *ranges((1, 2, 3), 3)[2:]], apart=15.0, stores=FOUR[:3])
     found = scale_in_gates(DEAD_FOUR, known, 3)
@@ -261,7 +248,7 @@ def test_dead_node_can_leave_although_its_own_replicas_are_missing() -> None:
     assert "ranges_steady" not in gate_names(found) and select_failed_gates(found) == []
 
 
-def test_dead_node_cannot_leave_while_other_replicas_are_missing() -> None:
+def test_dead_node_cannot_leave_while_other_replicas_are_missing():
     known = engine_health([*ranges((1, 2, 4), 2), *ranges((2, 3), 3)[2:]])
     found = scale_in_gates(DEAD_FOUR, known, 3)
     assert gate(found, "ranges_underreplicated") == ("1", "≤ 0", False)
@@ -270,7 +257,7 @@ def test_dead_node_cannot_leave_while_other_replicas_are_missing() -> None:
     assert gate(unavailable, "ranges_unavailable") == ("1", "≤ 0", False)
 
 
-def test_live_node_cannot_leave_while_another_node_is_dead() -> None:
+def test_live_node_cannot_leave_while_another_node_is_dead():
     found = scale_in_gates(DEAD_FOUR, engine_health(ranges((1, 2, 4)), apart=15.0), 2)
     assert gate(found, "ranges_underreplicated") == ("4", "≤ 0", False)
     assert not gate(found, "ranges_steady")[2] and not gate(found, "nodes_live")[2]
@@ -280,7 +267,7 @@ HALFWAY = statefulset(spec(replicas=4), partition=2)
 HALFWAY["status"]["updateRevision"] = "r2"
 
 
-def test_scale_in_gate_rollout_idle_is_left_out_if_only_a_dead_node_leaves() -> None:
+def test_scale_in_gate_rollout_idle_is_left_out_if_only_a_dead_node_leaves():
     state = replace(DEAD_FOUR, objects=live(4, sts=HALFWAY).objects)
     assert "rollout_idle" not in gate_names(scale_in_gates(state, engine_health(), 3))
     assert not gate(scale_in_gates(state, engine_health(), 2), "rollout_idle")[2]
@@ -290,20 +277,20 @@ def test_scale_in_gate_rollout_idle_is_left_out_if_only_a_dead_node_leaves() -> 
     ("revisions", "old"),
     [("1111", "kw-0, kw-1, kw-2, kw-3"), ("1122", "kw-0, kw-1"), ("2221", "kw-3"), ("2222", ""), ("222", "")],
 )
-def test_gate_rollout_idle_fails_before_a_scale_in_while_pods_have_the_old_template(revisions: str, old: str) -> None:
+def test_gate_rollout_idle_fails_before_a_scale_in_while_pods_have_the_old_template(revisions, old):
     pods = [pod(ordinal, revision=f"r{number}") for ordinal, number in enumerate(revisions)]
     found = scale_in_gates(live(4, pods=pods, sts=HALFWAY), engine_health(), 3)
     assert gate(found, "rollout_idle") == ("no" if old else "yes", "yes", not old)
     assert gate_sentence(found, "rollout_idle").startswith(f"{old} ")
 
 
-def test_scale_in_gate_rollout_idle_holds_for_a_statefulset_without_status() -> None:
+def test_scale_in_gate_rollout_idle_holds_for_a_statefulset_without_status():
     unreported = statefulset(spec(replicas=4))
     unreported.pop("status")
     assert gate(scale_in_gates(live(4, sts=unreported), engine_health(), 3), "rollout_idle") == ("yes", "yes", True)
 
 
-def test_gate_emptied_fails_while_the_node_holds_replicas() -> None:
+def test_gate_emptied_fails_while_the_node_holds_replicas():
     assert select_failed_gates(scale.check_node_is_empty(engine_health(), 4)) == []
     kept = [*ranges((1, 2, 4), 2), *ranges((1, 2, 14), 1), *ranges((4,), 1, name="")]  # 14 is another node
     found = scale.check_node_is_empty(engine_health(kept), 4)

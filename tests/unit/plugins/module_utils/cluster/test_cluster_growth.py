@@ -4,8 +4,6 @@
 advice for a full volume.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from types import SimpleNamespace
 from typing import Any
@@ -24,38 +22,22 @@ from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.state 
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.state.engine_health import Store
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._common.times import format_utc
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._engine.errors import EngineError
-from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.factories import (
-    claim,
-    ids,
-    live,
-    plan_of,
-    pod,
-    row,
-    spec,
-    spec_for,
-    store_annotation,
-    without_engine,
-)
-from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.fakes import Client, Clock
-from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.living_world import LivingWorld
-from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.runs import (
-    context,
-    failure,
-    killed,
-    refused,
-    run_once,
-)
-from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.world import NAMES, use_fake_clock
+
+from .factories import claim, ids, live, plan_of, pod, row, spec, spec_for, store_annotation, without_engine
+from .fakes import Client, Clock
+from .living_world import LivingWorld
+from .runs import context, failure, killed, refused, run_once
+from .world import NAMES, use_fake_clock
 
 GIB = 1024**3
 GROWS = {"storage": "dynamic", "storage_limit": "50Gi"}
-FAST: dict[str, Any] = {"kind": "StorageClass", "metadata": {"name": "fast"}, "allowVolumeExpansion": True}
+FAST = {"kind": "StorageClass", "metadata": {"name": "fast"}, "allowVolumeExpansion": True}
 
 
 # ---- the decision
 
 
-def usage(percent: int, disk: int = 0) -> VolumeUsage:
+def usage(percent, disk=0):
     """Return the use of a volume of 100 GiB."""
     return VolumeUsage("kw-0", 100 * GIB, percent * GIB, disk)
 
@@ -72,27 +54,27 @@ def usage(percent: int, disk: int = 0) -> VolumeUsage:
         (80, 2 * GIB, "182000Mi", "182000Mi"),  # not even by rounding up
     ],
 )
-def test_new_volume_size_has_room_for_four_weeks_of_data(percent: int, a_day: Any, limit: str, size: str) -> None:
+def test_new_volume_size_has_room_for_four_weeks_of_data(percent, a_day, limit, size):
     assert calculate_volume_growth(usage(percent), limit, a_day) == VolumeGrowth(size)
 
 
-def test_full_volume_that_has_reached_storage_limit_is_reported_with_remedies() -> None:
+def test_full_volume_that_has_reached_storage_limit_is_reported_with_remedies():
     for limit in ("100Gi", "50Gi"):
         found = calculate_volume_growth(usage(90), limit, None)
         assert not found.size and f"reached the limit of {limit}. Raise storage_limit, or add" in found.obstacle
 
 
-def test_volume_that_is_a_directory_on_a_larger_disk_cannot_grow() -> None:
+def test_volume_that_is_a_directory_on_a_larger_disk_cannot_grow():
     found = calculate_volume_growth(usage(90, disk=120 * GIB), "1Ti", None)
     assert not found.size and "120.0 GiB" in found.obstacle
 
 
-def test_volumes_grow_if_the_fullest_one_is_more_than_75_percent_full() -> None:
+def test_volumes_grow_if_the_fullest_one_is_more_than_75_percent_full():
     assert find_nearly_full_volume([usage(75), usage(10)]) is None and find_nearly_full_volume([]) is None
     assert find_nearly_full_volume([usage(76), usage(90), usage(10)]) == usage(90)
 
 
-def test_volume_counts_as_full_enough_to_grow_if_its_file_system_is_full() -> None:
+def test_volume_counts_as_full_enough_to_grow_if_its_file_system_is_full():
     """`df` shows the same share. A much smaller file system is that of the volume before it grew."""
     assert find_nearly_full_volume([usage(95, disk=95 * GIB)]).used_percent == 100  # type: ignore[union-attr]
     assert find_nearly_full_volume([usage(60, disk=66 * GIB)]) is None
@@ -113,10 +95,10 @@ class Database:
 
     profile = SimpleNamespace(virtual_schema="kwdb_internal")
 
-    def __init__(self, disks: Disks | None) -> None:
+    def __init__(self, disks):
         self.disks = disks
 
-    def run_queries(self, question: str) -> list[Any]:
+    def run_queries(self, question):
         assert "kv_store_status" in question
         if self.disks is None:
             raise EngineError("timeout", "no answer")
@@ -124,7 +106,7 @@ class Database:
         return [[dict(zip(keys, map(str, (node, node, *disk, 1)), strict=True)) for node, disk in self.disks.items()]]
 
 
-def sized_claim(ordinal: int, size: str = "10Gi") -> Any:
+def sized_claim(ordinal, size="10Gi"):
     made = claim(ordinal, **store_annotation(ordinal))
     made["spec"] = {
         "resources": {"requests": {"storage": size}},
@@ -139,23 +121,14 @@ Grow = Callable[..., Any]
 
 
 @pytest.fixture
-def grow(monkeypatch: pytest.MonkeyPatch) -> Grow:
+def grow(monkeypatch):
     """Return a function that lets a run decide. It returns the new size of all volumes, the warnings, and the run's context."""
     meters = series.SeriesTable(
         "plant", "meters", 0, 1.0, rate=1000.0, rows=1000, size=10_000
     )  # 0.8 GiB a day on three nodes
     monkeypatch.setattr(series, "query_series_tables", lambda *_how: series.SeriesReport(1.0, (meters,)))
 
-    def decide(
-        *objects: Any,
-        disks: Disks | None = None,
-        size: str = "10Gi",
-        log: str = "",
-        answers: bool = True,
-        options: dict[str, Any] | None = None,
-        changed: str = "",
-        **snapshot: Any,
-    ) -> Any:
+    def decide(*objects, disks=None, size="10Gi", log="", answers=True, options=None, changed="", **snapshot):
         of = spec(**{**GROWS, "storage_size": size, **(options or {})})
         claims = [sized_claim(number, size) for number in range(3)]
         for item in claims:
@@ -177,7 +150,7 @@ def grow(monkeypatch: pytest.MonkeyPatch) -> Grow:
 FULL = {1: (10 * GIB, 2 * GIB), 2: (10 * GIB, 5 * GIB), 3: (10 * GIB, 5 * GIB)}
 
 
-def test_all_volumes_grow_when_one_is_nearly_full(grow: Grow) -> None:
+def test_all_volumes_grow_when_one_is_nearly_full(grow):
     size, warnings, ctx = grow(disks=FULL)
     assert size == "21Gi" and not warnings
     assert ctx.handover.lines == ["kw-0: its volume is 80 % full. All volumes grow from 10Gi to 21Gi"]
@@ -186,18 +159,18 @@ def test_all_volumes_grow_when_one_is_nearly_full(grow: Grow) -> None:
     assert not any(step.requested or step.is_disruptive for step in planned.steps), "other playbooks leave it to deploy"
 
 
-def test_volumes_with_enough_room_do_not_grow(grow: Grow) -> None:
+def test_volumes_with_enough_room_do_not_grow(grow):
     size, warnings, ctx = grow(disks={1: (10 * GIB, 3 * GIB)})
     assert size == "10Gi" and not warnings
     assert [call for call in ctx.client.sent if call[0] != "list"] == [], "nothing more is asked"
 
 
-def test_volume_that_has_just_grown_does_not_grow_again(grow: Grow) -> None:
+def test_volume_that_has_just_grown_does_not_grow_again(grow):
     """The database reports the size of its disk up to a minute late."""
     assert grow(disks=FULL, size="15Gi")[0] == "15Gi"
 
 
-def crashed_pod() -> Any:
+def crashed_pod():
     made = pod(0, ready=False, waiting=("CrashLoopBackOff", "back-off"), restarts=3)
     made["status"]["containerStatuses"][0]["lastState"] = {
         "terminated": {"exitCode": 2, "finishedAt": "2026-12-23T02:00:00Z"}
@@ -209,7 +182,7 @@ NO_SPACE = "log: exiting because of error: write /kaiwudb/deploy/kwbase.log: no 
 
 
 @pytest.mark.parametrize("answers", [True, False])
-def test_node_that_stopped_because_its_volume_was_full_gets_a_larger_one(answers: bool, grow: Grow) -> None:
+def test_node_that_stopped_because_its_volume_was_full_gets_a_larger_one(answers, grow):
     pods = [crashed_pod(), pod(1), pod(2)]
     rows = [row(1, 0, is_live=False), row(2, 1), row(3, 2)]
     size, warnings, ctx = grow(pods=pods, nodes=rows, log=NO_SPACE, answers=answers)
@@ -218,12 +191,12 @@ def test_node_that_stopped_because_its_volume_was_full_gets_a_larger_one(answers
     assert grow(pods=pods, nodes=rows, log="panic: another reason", answers=answers)[:2] == ("10Gi", ())
 
 
-def test_volume_does_not_grow_again_for_a_no_space_message_from_before_its_last_growth(grow: Grow) -> None:
+def test_volume_does_not_grow_again_for_a_no_space_message_from_before_its_last_growth(grow):
     for changed, size in (("2026-12-23T01:00:00Z", "15Gi"), ("2026-12-23T02:00:00Z", "10Gi")):
         assert grow(pods=[crashed_pod(), pod(1), pod(2)], log=NO_SPACE, changed=changed)[0] == size
 
 
-def quota(hard: str) -> Any:
+def quota(hard):
     amounts = {"hard": {"requests.storage": hard}, "used": {"requests.storage": "30Gi"}}
     return {"kind": "ResourceQuota", "metadata": {"name": "team"}, "spec": {}, "status": amounts}
 
@@ -236,30 +209,28 @@ def quota(hard: str) -> Any:
         ([FAST, quota("63Gi")], ""),
     ],
 )
-def test_warning_says_why_a_full_volume_cannot_grow(objects: Any, why: str, grow: Grow) -> None:
+def test_warning_says_why_a_full_volume_cannot_grow(objects, why, grow):
     warning = f"kw-0: its volume is 80 % full and cannot grow: {why}"
     assert grow(*objects, disks=FULL)[:2] == (("10Gi", (warning,)) if why else ("21Gi", ()))
 
 
-def test_warning_says_that_local_volumes_do_not_grow(grow: Grow) -> None:
+def test_warning_says_that_local_volumes_do_not_grow(grow):
     assert grow(options={"storage": "local"}, disks=FULL)[:2] == ("10Gi", (f"kw: {LOCAL_VOLUME_ADVICE}",))
 
 
-def test_advice_to_grow_a_full_volume_names_its_actual_size() -> None:
+def test_advice_to_grow_a_full_volume_names_its_actual_size():
     snapshot = live(options=spec(storage="dynamic", storage_size="20Gi"))
     assert "more than 20Gi" in explain_full_volume(spec(storage="dynamic"), snapshot)
 
 
 @pytest.mark.parametrize("options", [{"storage_limit": None}, {"operations": ["upgrade"]}])
-def test_growth_sends_no_request_and_keeps_the_size_if_volumes_may_not_grow(
-    options: dict[str, Any], grow: Grow
-) -> None:
+def test_growth_sends_no_request_and_keeps_the_size_if_volumes_may_not_grow(options, grow):
     """An upgrade could not write the larger size: the claim template of a StatefulSet cannot change."""
     size, warnings, ctx = grow(options=options, disks=FULL)
     assert size == "10Gi" and not warnings and not ctx.client.sent
 
 
-def test_measured_volume_use_takes_the_larger_one_of_requested_and_actual_size(clock: Clock) -> None:
+def test_measured_volume_use_takes_the_larger_one_of_requested_and_actual_size(clock):
     """A storage class may round the size up. While a volume is expanded, it is smaller than requested."""
     claims = [{**claim(0), "status": {"capacity": {"storage": "16Gi"}}}]
     claims += [{**claim(1), "status": {"capacity": {"storage": "5Gi"}}}]
@@ -273,7 +244,7 @@ def test_measured_volume_use_takes_the_larger_one_of_requested_and_actual_size(c
 # ---- the inventory keeps the first size
 
 
-def test_grown_volumes_keep_their_size_if_storage_size_is_still_the_smaller_one() -> None:
+def test_grown_volumes_keep_their_size_if_storage_size_is_still_the_smaller_one():
     snapshot = live(
         options=spec(**GROWS, storage_size="20Gi"), extra=[sized_claim(number, "20Gi") for number in range(3)]
     )
@@ -283,12 +254,12 @@ def test_grown_volumes_keep_their_size_if_storage_size_is_still_the_smaller_one(
     assert wanted.storage_size == "20Gi" and ids(planned) == [] and planned.kept == ()
 
 
-def test_storage_size_above_storage_limit_is_refused() -> None:
+def test_storage_size_above_storage_limit_is_refused():
     with refused("invalid_option", r"storage_size: 60Gi is more than storage_limit \(50Gi\)"):
         spec(**GROWS, storage_size="60Gi")
 
 
-def test_new_storage_limit_restarts_no_pod() -> None:
+def test_new_storage_limit_restarts_no_pod():
     snapshot = live(options=spec(storage="dynamic"), extra=[sized_claim(number) for number in range(3)])
     assert ids(plan_of(spec_for(snapshot, storage_limit="50Gi"), snapshot, None)) == ["repair/StatefulSet/kw"]
 
@@ -296,7 +267,7 @@ def test_new_storage_limit_restarts_no_pod() -> None:
 # ---- whole runs
 
 
-def with_expanded_capacity(item: Any) -> Any:
+def with_expanded_capacity(item):
     """Return the object. If it is a bound claim, its volume has the size that it requests."""
     if item and item["kind"] == "PersistentVolumeClaim" and item.get("status"):
         item["status"]["capacity"] = dict(item["spec"]["resources"]["requests"])
@@ -306,8 +277,8 @@ def with_expanded_capacity(item: Any) -> Any:
 class FullDisks(LivingWorld):
     """A cluster with a storage class that expands volumes. C(data) is how much each pod stores, in GiB by ordinal."""
 
-    def __init__(self, clock: Clock) -> None:
-        self.data: dict[int, int] = {}
+    def __init__(self, clock):
+        self.data = {}
         super().__init__(clock, empty=True)
         self.provisions = True
         self.put(FAST)
@@ -316,24 +287,24 @@ class FullDisks(LivingWorld):
             made["spec"] = {**sized_claim(ordinal)["spec"], "volumeName": NAMES.volume_name(ordinal)}
             self.blueprints["PersistentVolumeClaim"][NAMES.claim_name(ordinal)] = made  # type: ignore[index]
 
-    def _size(self, ordinal: int) -> int:
+    def _size(self, ordinal):
         claim = self["PersistentVolumeClaim/" + NAMES.claim_name(ordinal)]
         return int(claim["spec"]["resources"]["requests"]["storage"].removesuffix("Gi"))
 
-    def get(self, kind: str, name: str, namespace: str | None = None) -> Any:
+    def get(self, kind, name, namespace=None):
         return with_expanded_capacity(super().get(kind, name, namespace))
 
-    def list(self, kind: str, *where: Any, **how: Any) -> tuple[Any, str]:
+    def list(self, kind, *where, **how):
         found, version = super().list(kind, *where, **how)
         return list(map(with_expanded_capacity, found)), version
 
-    def patch(self, kind: str, name: str, *what: Any, **how: Any) -> Any:
+    def patch(self, kind, name, *what, **how):
         found = super().patch(kind, name, *what, **how)
         if kind == "PersistentVolumeClaim":
             self[f"{kind}/{name}"]["metadata"]["managedFields"] = [{"time": format_utc(self.clock.time())}]
         return found
 
-    def _cannot_serve(self, pod: Any, directory: str) -> bool:
+    def _cannot_serve(self, pod, directory):
         ordinal = int(pod["metadata"]["name"][-1])
         if self.data.get(ordinal, 0) < self._size(ordinal):
             return super()._cannot_serve(pod, directory)
@@ -350,7 +321,7 @@ STORAGE = {"storage": "dynamic", "storage_class": "fast", "storage_size": "10Gi"
 ASKED = {"image": "kwdb/kwdb:3.2.1", "security": "insecure", **STORAGE}
 
 
-def deploy_and_fill_volumes(clock: Clock, full: list[int], **requested: Any) -> FullDisks:
+def deploy_and_fill_volumes(clock, full, **requested):
     """Create a cluster, and fill the volumes of these pods."""
     made = FullDisks(clock)
     run_once(made, options={**ASKED, **requested})
@@ -361,7 +332,7 @@ def deploy_and_fill_volumes(clock: Clock, full: list[int], **requested: Any) -> 
     return made
 
 
-def test_crash_on_a_full_volume_without_storage_limit_names_the_option_to_set(clock: Clock) -> None:
+def test_crash_on_a_full_volume_without_storage_limit_names_the_option_to_set(clock):
     world = deploy_and_fill_volumes(clock, [1])
     error = failure(run_once, world, options=ASKED)
     assert error.reason == "container_crash"
@@ -370,7 +341,7 @@ def test_crash_on_a_full_volume_without_storage_limit_names_the_option_to_set(cl
     assert all(world.node_id_on(ordinal) for ordinal in range(3))
 
 
-def test_failed_run_says_why_a_full_volume_cannot_grow(clock: Clock) -> None:
+def test_failed_run_says_why_a_full_volume_cannot_grow(clock):
     requested = {**ASKED, "storage_limit": "50Gi"}
     world = deploy_and_fill_volumes(clock, [1], **requested)
     world.put(quota("31Gi"))
@@ -380,9 +351,7 @@ def test_failed_run_says_why_a_full_volume_cannot_grow(clock: Clock) -> None:
 
 
 @pytest.mark.parametrize("full", [[1], [0, 1, 2]])
-def test_full_volumes_grow_by_themselves_and_the_cluster_serves_again_after_one_run(
-    full: list[int], monkeypatch: pytest.MonkeyPatch
-) -> None:
+def test_full_volumes_grow_by_themselves_and_the_cluster_serves_again_after_one_run(full, monkeypatch):
     """The inventory stays as it is, and the run may be killed after any write."""
     requested = {**ASKED, "storage_limit": "50Gi"}
     world = deploy_and_fill_volumes(use_fake_clock(monkeypatch), full, **requested)

@@ -2,32 +2,19 @@
 # Copyright (c) 2026, kaiwudb.kubernetes contributors
 """Helper pods: what they inherit from the database's pods, and how they are created and deleted."""
 
-from __future__ import annotations
-
-from collections.abc import Callable, Sequence
-from typing import Any
 
 import pytest
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.context.context import Context
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.state import store_identity, verdict
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.steps import helper_pods
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.steps.rollout import pre_pull
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.steps.volumes import directories
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._engine.profiles import PROFILES
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._kube.errors import KubeError
-from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.factories import (
-    LABELS,
-    POD_LABELS,
-    live,
-    spec,
-)
-from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.fakes import Clock
-from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.runs import context, refused
-from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.single_steps import (
-    context_and_server,
-    helper_pod,
-)
-from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.world import World
+
+from .factories import LABELS, POD_LABELS, live, spec
+from .runs import context, refused
+from .single_steps import context_and_server, helper_pod
+from .world import World
 
 
 @pytest.mark.parametrize(
@@ -39,9 +26,7 @@ from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.clus
         ({"engine": "kwdb", "binary": "/opt/kw"}, "/opt/kw"),
     ],
 )
-def test_helper_pod_that_pre_pulls_an_image_runs_it_once_and_mounts_nothing(
-    requested: dict[str, str], binary: str
-) -> None:
+def test_helper_pod_that_pre_pulls_an_image_runs_it_once_and_mounts_nothing(requested, binary):
     of = spec(image="x:2", image_pull_policy="Always", image_pull_secrets=["s"], **requested)
     made = pre_pull.build_pre_pull_pod(of, PROFILES[requested["engine"]], 2, "w7")
     body, labels = made["spec"], {**LABELS, "app.kubernetes.io/component": "pull"}
@@ -70,7 +55,7 @@ MANY_POD_OPTIONS = {
 }
 
 
-def test_helper_pods_inherit_metadata_and_security_context_of_database_pods() -> None:
+def test_helper_pods_inherit_metadata_and_security_context_of_database_pods():
     of = spec(**MANY_POD_OPTIONS)
     for made in (pre_pull.build_pre_pull_pod(of, PROFILES["kwdb"], 2, "w7"), directories.build_wipe_pod(of, 2, None)):
         work = made["spec"]["containers"][0]
@@ -84,7 +69,7 @@ def test_helper_pods_inherit_metadata_and_security_context_of_database_pods() ->
         assert made["spec"]["readinessGates"]
 
 
-def test_helper_pod_for_a_directory_runs_as_root_without_privilege_escalation() -> None:
+def test_helper_pod_for_a_directory_runs_as_root_without_privilege_escalation():
     made = directories.build_directory_pod(spec(**MANY_POD_OPTIONS), 2, "w7", "/data/db.kw-2", "erase")
     own = made["spec"]["containers"][0]["securityContext"]
     assert own == {"runAsUser": 0, "allowPrivilegeEscalation": False, "seccompProfile": {"type": "RuntimeDefault"}}
@@ -92,7 +77,7 @@ def test_helper_pod_for_a_directory_runs_as_root_without_privilege_escalation() 
 
 
 @pytest.mark.parametrize("quota", [1, 2, 3])
-def test_helper_pods_run_one_after_another_if_a_quota_has_no_room_for_all(clock: Clock, quota: int) -> None:
+def test_helper_pods_run_one_after_another_if_a_quota_has_no_room_for_all(clock, quota):
     world = World(clock)
     world.quota, world.helper_seconds, world.mesh = quota, 7.0, True
     ctx = context(world, live())
@@ -108,14 +93,14 @@ def test_helper_pods_run_one_after_another_if_a_quota_has_no_room_for_all(clock:
 
 
 @pytest.mark.parametrize("kind", ["Container", "Pod"])
-def test_helper_pod_gets_other_resources_if_a_limit_range_refuses_its_own(clock: Clock, kind: str) -> None:
+def test_helper_pod_gets_other_resources_if_a_limit_range_refuses_its_own(clock, kind):
     """A LimitRange has defaults for containers. For pods it has none, so the pod requests as much as a database pod."""
     world = World(clock)
     ctx = context(world, live(), spec(cpu="2"))
     create, made = world.create, []
-    allowed: dict[str, Any] = {"Container": {}, "Pod": {"requests": {"cpu": "2"}, "limits": {"cpu": "2"}}}[kind]
+    allowed = {"Container": {}, "Pod": {"requests": {"cpu": "2"}, "limits": {"cpu": "2"}}}[kind]
 
-    def create_within_limits(pod: Any, **how: Any) -> Any:
+    def create_within_limits(pod, **how):
         if pod["spec"]["containers"][0]["resources"] != allowed:
             why = f'pods "x" is forbidden: minimum cpu usage per {kind} is 100m, but request is 10m'
             raise KubeError(403, "Forbidden", why)
@@ -129,12 +114,12 @@ def test_helper_pod_gets_other_resources_if_a_limit_range_refuses_its_own(clock:
     assert [pod["metadata"]["name"] for pod in made] == ["kw.volume-0"]
 
 
-def run_one_helper_pod(ctx: Context, read_result: Callable[[str], object] = lambda _name: None) -> None:
+def run_one_helper_pod(ctx, read_result=lambda _name: None):
     wanted = {"kw.volume-0": directories.build_directory_pod(ctx.spec, 0, "w1", "/var/lib/kaiwudb/db.kw-0", "make")}
     helper_pods.run_helper_pods(ctx, wanted, lambda *_pod: verdict.DONE, "volume/kw-0", read_result)
 
 
-FOREIGN_LABELS: Sequence[dict[str, str]] = [
+FOREIGN_LABELS = [
     {"app.kubernetes.io/instance": "kw-volume", "app.kubernetes.io/component": "database"},
     {"app.kubernetes.io/instance": "kw-volume"},
     {"app.kubernetes.io/component": "database"},
@@ -143,7 +128,7 @@ FOREIGN_LABELS: Sequence[dict[str, str]] = [
 
 
 @pytest.mark.parametrize("labels", FOREIGN_LABELS)
-def test_foreign_pod_with_the_name_of_a_helper_pod_is_not_deleted(clock: Clock, labels: dict[str, str]) -> None:
+def test_foreign_pod_with_the_name_of_a_helper_pod_is_not_deleted(clock, labels):
     """This also holds if the foreign pod appears while the helper pod runs."""
     ctx, client = context_and_server(live(), clock, helper_pod("kw.volume-0", **labels))
     with refused("foreign_object"):
@@ -153,7 +138,7 @@ def test_foreign_pod_with_the_name_of_a_helper_pod_is_not_deleted(clock: Clock, 
     assert client.writes == ["create Pod/kw.volume-0"]
 
 
-def test_helper_pod_of_another_active_run_is_not_deleted(clock: Clock) -> None:
+def test_helper_pod_of_another_active_run_is_not_deleted(clock):
     """It has the same name as the helper pod of the run that lost the lock, and may be erasing a volume."""
     ctx, client = context_and_server(live(), clock)
     theirs = helper_pod("kw.volume-0")
@@ -162,7 +147,7 @@ def test_helper_pod_of_another_active_run_is_not_deleted(clock: Clock) -> None:
     assert client.writes == ["create Pod/kw.volume-0"]
 
 
-def test_helper_pod_of_a_killed_run_is_deleted_and_created_again(clock: Clock) -> None:
+def test_helper_pod_of_a_killed_run_is_deleted_and_created_again(clock):
     ctx, client = context_and_server(live(), clock, helper_pod("kw.volume-0"))
     run_one_helper_pod(ctx)
     assert client.writes == [f"{verb} Pod/kw.volume-0" for verb in ("delete", "create", "delete")]
@@ -172,9 +157,7 @@ def test_helper_pod_of_a_killed_run_is_deleted_and_created_again(clock: Clock) -
 @pytest.mark.parametrize(
     ("node", "action", "is_reused"), [("w1", "make", True), ("w2", "make", False), ("w1", "look", False)]
 )
-def test_helper_pod_of_an_earlier_call_is_reused_only_with_the_same_node_and_command(
-    clock: Clock, node: str, action: str, is_reused: bool
-) -> None:
+def test_helper_pod_of_an_earlier_call_is_reused_only_with_the_same_node_and_command(clock, node, action, is_reused):
     earlier = directories.build_directory_pod(spec(), 0, node, "/var/lib/kaiwudb/db.kw-0", action)
     earlier["metadata"]["annotations"] = {"kaiwudb.kubernetes/run": "r1"}
     ctx, client = context_and_server(live(), clock, earlier)
@@ -182,14 +165,14 @@ def test_helper_pod_of_an_earlier_call_is_reused_only_with_the_same_node_and_com
     assert ("create Pod/kw.volume-0" not in client.writes) is is_reused
 
 
-def test_helper_pod_is_deleted_after_an_error(clock: Clock) -> None:
+def test_helper_pod_is_deleted_after_an_error(clock):
     ctx, client = context_and_server(live(), clock)
     with pytest.raises(ZeroDivisionError):
         run_one_helper_pod(ctx, lambda _name: 1 / 0)
     assert client.writes == ["create Pod/kw.volume-0", "delete Pod/kw.volume-0"]
 
 
-def test_helper_pod_is_not_sent_again_if_it_was_refused_for_another_reason_than_its_resources(clock: Clock) -> None:
+def test_helper_pod_is_not_sent_again_if_it_was_refused_for_another_reason_than_its_resources(clock):
     ctx, client = context_and_server(live(options=spec(cpu="2")), clock)
     client.fail["create", "Pod"] = KubeError(403, "Forbidden", "violates PodSecurity")
     with pytest.raises(KubeError):
@@ -197,7 +180,7 @@ def test_helper_pod_is_not_sent_again_if_it_was_refused_for_another_reason_than_
     assert client.sent.count(("create", "Pod", "kw.volume-0")) == 1
 
 
-def test_helper_pods_fail_if_the_quota_has_no_room_left_after_the_first_one(clock: Clock) -> None:
+def test_helper_pods_fail_if_the_quota_has_no_room_left_after_the_first_one(clock):
     world = World(clock)
     world.quota = 1
     world.after_request = lambda: setattr(world, "quota", 0 if world.writes else 1)

@@ -4,11 +4,8 @@
 refused.
 """
 
-from __future__ import annotations
-
 import contextlib
 from types import SimpleNamespace
-from typing import Any
 
 import pytest
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.gates.initialize import (
@@ -16,39 +13,16 @@ from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.gates.
 )
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.plan.step import Step
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.state.journal import Journal
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.state.observed import Observed
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.steps import initialize
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._kube.errors import ExecResult, KubeError
-from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.factories import (
-    ID,
-    JOURNAL,
-    claim,
-    gate,
-    gate_sentence,
-    live,
-    observed,
-    pod,
-    row,
-    volume,
-    without_engine,
-)
-from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.fakes import Clock
-from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.runs import (
-    do_step,
-    failure,
-    refused,
-)
-from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.single_steps import (
-    STORE,
-    THREE_ROWS,
-    Engine,
-    context,
-    context_and_server,
-)
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._kube.errors import KubeError
+
+from .factories import ID, JOURNAL, claim, gate, gate_sentence, live, observed, pod, row, volume, without_engine
+from .runs import do_step, failure, refused
+from .single_steps import STORE, THREE_ROWS, Engine, context, context_and_server
 
 
 @pytest.mark.parametrize("ordered", [False, True])
-def test_initialization_refuses_a_pod_with_the_store_of_a_decommissioned_node(clock: Clock, ordered: bool) -> None:
+def test_initialization_refuses_a_pod_with_the_store_of_a_decommissioned_node(clock, ordered):
     """Its pod is ready and its node is live. Only a node that the journal lists as leaving is accepted."""
     known = Journal(leaving={"pods": ["kw-3"], "replicas": 3} if ordered else {})
     ctx, client = context_and_server(
@@ -68,9 +42,7 @@ def test_initialization_refuses_a_pod_with_the_store_of_a_decommissioned_node(cl
         (("other", "other", "other"), "cluster_id", f"other.*{ID}"),
     ],
 )
-def test_initialization_refuses_pods_with_stores_of_another_cluster(
-    clock: Clock, monkeypatch: pytest.MonkeyPatch, ids: tuple[str, ...], reason: str, says: str
-) -> None:
+def test_initialization_refuses_pods_with_stores_of_another_cluster(clock, monkeypatch, ids, reason, says):
     ctx, client = context_and_server(live(extra=[volume(0, **STORE)]), clock)
     ctx.engine = Engine()  # type: ignore[assignment]
     monkeypatch.setattr(ctx.engine, "read_cluster_id", lambda pod: ids[int(pod[-1])])
@@ -90,14 +62,14 @@ def test_initialization_refuses_pods_with_stores_of_another_cluster(
 )
 @pytest.mark.parametrize("begun", [{}, {"who": "bob"}])
 def test_init_is_noted_in_the_journal_and_then_tried_until_the_first_pod_accepts_or_refuses_it(
-    clock: Clock, answers: list[str], reason: str, line: str, begun: dict[str, str]
-) -> None:
+    clock, answers, reason, line, begun
+):
     """If the run is killed meanwhile, later runs know that the volumes may have data."""
     requested, left = list[str](), list(answers)
     pods = [pod(ordinal, ready=False) for ordinal in range(3)]
     ctx, client = context_and_server(live(pods=pods, nodes=[], journal=Journal(initializing=begun)), clock)
 
-    def init(first: str) -> tuple[str, str]:
+    def init(first):
         assert Journal.from_configmap(client.objects["ConfigMap", "kw-journal"]).initializing["who"] == begun.get(
             "who", "ann"
         )
@@ -112,7 +84,7 @@ def test_init_is_noted_in_the_journal_and_then_tried_until_the_first_pod_accepts
     assert requested == ["kw-0"] * len(answers) and ctx.handover.lines == ([line] if line else [])
 
 
-def test_initialized_cluster_is_never_initialized_again(clock: Clock) -> None:
+def test_initialized_cluster_is_never_initialized_again(clock):
     """The first pod may have lost its store since. Then C(init) would make a second cluster."""
     ctx, client = context_and_server(live(pods=[pod(0, ready=False)]), clock)
     ctx.engine = SimpleNamespace()  # type: ignore[assignment]
@@ -122,7 +94,7 @@ def test_initialized_cluster_is_never_initialized_again(clock: Clock) -> None:
     assert initialize.gates_before_init(ctx, Step("initialize", "")) != []
 
 
-def test_pod_that_crashes_before_initialization_is_reported_as_a_crash(clock: Clock) -> None:
+def test_pod_that_crashes_before_initialization_is_reported_as_a_crash(clock):
     """Its container is running at first, but is gone when the init command starts in it."""
     ctx, client = context(clock)
     three = [pod(number, ready=False) for number in range(3)]
@@ -130,7 +102,7 @@ def test_pod_that_crashes_before_initialization_is_reported_as_a_crash(clock: Cl
     for each in three:
         client.put(each)
 
-    def crash(_pod: str, _argv: list[str]) -> ExecResult:
+    def crash(_pod, _argv):
         client.put(pod(0, ready=False, waiting=("CrashLoopBackOff", "back-off 10s"), restarts=1))
         raise KubeError(0, "ExecFailed", 'unable to upgrade connection: container not found ("kaiwudb")')
 
@@ -154,16 +126,16 @@ def test_pod_that_crashes_before_initialization_is_reported_as_a_crash(clock: Cl
         (observed(nodes=[row(1, 0)]), "a pod that serves"),
     ],
 )
-def test_initialisation_is_refused_by_its_gate_on_any_evidence_of_an_earlier_one(state: Observed, trace: str) -> None:
+def test_initialisation_is_refused_by_its_gate_on_any_evidence_of_an_earlier_one(state, trace):
     found = check_before_initialization(state)
     assert gate(found, "never_initialised") == (trace or "no trace", "no trace", not trace)
     assert not trace or f"({trace})" in gate_sentence(found, "never_initialised")
 
 
-def test_initialization_waits_for_running_pods_before_init_and_for_serving_pods_after_it(clock: Clock) -> None:
+def test_initialization_waits_for_running_pods_before_init_and_for_serving_pods_after_it(clock):
     """Pod 0 is ready before the others."""
     pending = [pod(number, ready=False, phase="Pending") for number in range(3)]
-    ctx: Any = context_and_server(without_engine(live(pods=pending, nodes=[], journal=Journal())), clock)[0]
+    ctx = context_and_server(without_engine(live(pods=pending, nodes=[], journal=Journal())), clock)[0]
     changes = [[pod(number, ready=False) for number in range(3)], [pod(0)], [pod(1), pod(2)]]
     changes_left_at_init = []
     ctx.client.on_watch = lambda: [ctx.client.put(item) for item in changes.pop(0)]

@@ -2,43 +2,22 @@
 # Copyright (c) 2026, kaiwudb.kubernetes contributors
 """What a run writes into the journal before a step, after its last one, and after a refusal."""
 
-from __future__ import annotations
-
-from collections.abc import Iterable
 from dataclasses import replace
-from typing import Any
 
 import pytest
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.context.context import Context
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.plan.plan import Plan
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.plan.step import RestartStep, Step
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.run import journal_entries
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.run.task import Task
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.state.journal import (
-    Operation,
-)
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.state.observed import Observed
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.state.journal import Operation
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._modules.kaiwudb_cluster import (
     ClusterTask,
     RemovalTask,
 )
-from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.factories import (
-    JOURNAL,
-    NEW,
-    OLD,
-    journal_during,
-    live,
-    row,
-    spec,
-)
-from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.fakes import Client, Clock
-from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.runs import (
-    KW,
-    context,
-)
-from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.single_steps import (
-    context_and_server,
-)
+
+from .factories import JOURNAL, NEW, OLD, journal_during, live, row, spec
+from .fakes import Client, Clock
+from .runs import KW, context
+from .single_steps import context_and_server
 
 LEAVING, REPLACING = {"pods": ["kw-1", "kw-2"], "replicas": 1}, {"kw-1": {"who": "ann"}, "kw-2": {"who": "ben"}}
 
@@ -54,8 +33,8 @@ LEAVING, REPLACING = {"pods": ["kw-1", "kw-2"], "replicas": 1}, {"kw-1": {"who":
     ],
 )
 def test_refused_operation_is_removed_from_the_journal_with_its_leaving_and_replaced_pods(
-    name: str, rows: list[Any], leaving: dict[str, Any], replacing: dict[str, Any]
-) -> None:
+    name, rows, leaving, replacing
+):
     outer = Operation("maintain_node", "ann", "09:00")
     begun = journal_during(name, pod="kw-2", within=outer)
     journal = replace(begun, leaving=LEAVING, replacing=REPLACING)
@@ -75,25 +54,25 @@ def test_refused_operation_is_removed_from_the_journal_with_its_leaving_and_repl
 STEP = RestartStep("upgrade/kw-2", "x", "upgrade", True, "kw-2")
 
 
-def upgrade_context(state: Observed, **requested: Any) -> Context:
+def upgrade_context(state, **requested):
     return context(Client(Clock()), state, spec(image=NEW, **requested))
 
 
 CLUSTER = ClusterTask(KW)
 
 
-def record_step(ctx: Context, steps: Iterable[Step], step: Step, task: Task = CLUSTER) -> None:
+def record_step(ctx, steps, step, task=CLUSTER):
     """Write the journal as a run does before one of these steps."""
     journal_entries.record_step_start_in_journal(task, ctx, Plan("kw", tuple(steps)), step)
 
 
-def operation_recorded_for(ctx: Context, step: Step = STEP) -> Operation:
+def operation_recorded_for(ctx, step=STEP):
     """Return the operation in the journal before the step."""
     record_step(ctx, [step], step)
     return ctx.observed.journal.operation
 
 
-def test_journal_keeps_image_and_replicas_from_before_an_operation() -> None:
+def test_journal_keeps_image_and_replicas_from_before_an_operation():
     ctx = upgrade_context(live(5, options=spec(replicas=5)), replicas=3)
     first = Step("scale_in/kw-4", "x", "scale_in", pod="kw-4")
     assert operation_recorded_for(ctx, first).was == {"image": OLD, "replicas": 5}
@@ -104,11 +83,11 @@ def test_journal_keeps_image_and_replicas_from_before_an_operation() -> None:
 
 
 @pytest.mark.parametrize(("name", "pod"), [("decommission", "kw-2"), ("recommission", "kw-2"), ("scale_out", "")])
-def test_only_an_operation_on_one_node_is_recorded_with_its_pod(name: str, pod: str) -> None:
+def test_only_an_operation_on_one_node_is_recorded_with_its_pod(name, pod):
     assert operation_recorded_for(upgrade_context(live()), Step(f"{name}/3", "", name, pod="kw-2")).pod == pod
 
 
-def test_times_of_steps_are_written_to_the_journal_with_the_next_step() -> None:
+def test_times_of_steps_are_written_to_the_journal_with_the_next_step():
     ctx = upgrade_context(live())
     operation_recorded_for(ctx)
     done = {"step": "upgrade/kw-2", "at": "10:00", "seconds": 4.0}
@@ -117,7 +96,7 @@ def test_times_of_steps_are_written_to_the_journal_with_the_next_step() -> None:
     assert ctx.handover.times == []
 
 
-def test_nodes_that_will_leave_are_recorded_before_a_scale_in() -> None:
+def test_nodes_that_will_leave_are_recorded_before_a_scale_in():
     ctx = upgrade_context(live(5, options=spec(replicas=5)), replicas=3)
     steps = tuple(Step(f"scale_in/kw-{number}", "x", "scale_in", pod=f"kw-{number}") for number in (4, 3))
     record_step(ctx, steps, steps[0])
@@ -136,13 +115,13 @@ def test_nodes_that_will_leave_are_recorded_before_a_scale_in() -> None:
         (Step("volume/kw-3", "x", "create"), ClusterTask(KW, volumes_only=True)),
     ],
 )
-def test_step_without_an_operation_is_not_recorded(step: Step, task: Task) -> None:
+def test_step_without_an_operation_is_not_recorded(step, task):
     ctx = upgrade_context(live())
     record_step(ctx, [step], step, task)
     assert ctx.client.sent == [] and ctx.observed.journal == JOURNAL
 
 
-def test_plan_that_only_waits_writes_no_journal_entry() -> None:
+def test_plan_that_only_waits_writes_no_journal_entry():
     ctx = upgrade_context(live())
     record_step(ctx, [Step("settle", "x")], STEP)
     assert ctx.client.sent == []
@@ -156,16 +135,14 @@ def test_plan_that_only_waits_writes_no_journal_entry() -> None:
         ("decommission", ["decommission/2"], "done", ["kw-3"]),  # it does not know how many nodes are wanted
     ],
 )
-def test_end_of_an_operation_records_its_outcome_and_forgets_pods_that_stay(
-    operation: str, steps: list[str], outcome: str, leaving: list[str]
-) -> None:
+def test_end_of_an_operation_records_its_outcome_and_forgets_pods_that_stay(operation, steps, outcome, leaving):
     journal = replace(journal_during(operation), leaving={"pods": ["kw-3"], "replicas": 3})
     ctx = upgrade_context(live(4, journal=journal), replicas=4)
     journal_entries.write_operation_end(ctx, Plan("kw", tuple(Step(name, "") for name in steps)), operation, {})
     assert (ctx.observed.journal.history[-1].outcome, ctx.observed.journal.leaving_pods) == (outcome, leaving)
 
 
-def test_upgrade_resumed_after_a_killed_decommission_keeps_the_image_for_its_rollback(clock: Clock) -> None:
+def test_upgrade_resumed_after_a_killed_decommission_keeps_the_image_for_its_rollback(clock):
     """The decommission was killed, and the node returned by itself."""
     half = journal_during("upgrade", "upgrade/kw-1", since="09:00", origin={"image": "kwdb/kwdb:3.2.0"})
     ctx, _client = context_and_server(

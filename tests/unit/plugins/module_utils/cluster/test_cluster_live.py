@@ -4,11 +4,8 @@
 of the admin UI, and lines at the terminal.
 """
 
-from __future__ import annotations
-
 import http.client
 import socket
-from collections.abc import Iterator
 from dataclasses import replace
 from functools import partial
 from itertools import pairwise
@@ -23,10 +20,7 @@ from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.live i
     metrics,
     server,
 )
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.live.fleet import (
-    StateChanges,
-    WatchedCluster,
-)
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.live.fleet import StateChanges, WatchedCluster
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.live.node_answers import NodeStatistics
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.live.polling import QuerySchedule
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.run.figures import Figures
@@ -38,18 +32,10 @@ from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._engine.errors 
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._kube.errors import KubeError
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._kube.masking import Masker
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._sql.engine_queries import QueryRunner
-from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster import pages
-from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.factories import (
-    NAMES,
-    index_by_name,
-    live,
-    observed,
-    pod,
-    row,
-    spec,
-    statefulset,
-)
-from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.fakes import Client, Clock
+
+from . import pages
+from .factories import NAMES, index_by_name, live, observed, pod, row, spec, statefulset
+from .fakes import Client, Clock
 
 AT = 1797985200.0
 
@@ -82,11 +68,11 @@ def test_prometheus_text_of_a_node_is_parsed_and_other_text_is_ignored():
     assert metrics.parse_metrics("sql_query_count nonsense", 5.0) is None
 
 
-def sample(at: float, statements: float, uptime: float = 0.0, **more: float) -> metrics.Sample:
+def sample(at, statements, uptime=0.0, **more):
     return metrics.Sample(at, uptime or at, statements, **more)
 
 
-def metric_lines(rounds: list[metrics.MetricsRound]) -> Any:
+def metric_lines(rounds):
     return metrics.group_points_by_chart([metrics.compute_chart_point(before, now) for before, now in pairwise(rounds)])
 
 
@@ -111,10 +97,10 @@ def test_rate_restarts_from_zero_after_a_node_restart_and_has_a_gap_without_answ
     assert metric_lines([])["at"] == metric_lines(rounds[:1])["at"] == []
 
 
-def latency_between(before: dict[float, int], now: dict[float, int], uptime: int = 6, statements: int = 6) -> Any:
+def latency_between(before, now, uptime=6, statements=6):
     """Return the latency between two histograms of a node, which first reports 5 seconds and 5 statements."""
 
-    def node(at: float, uptime: int, statements: int, histogram: dict[float, int]) -> metrics.Sample:
+    def node(at, uptime, statements, histogram):
         return metrics.Sample(at, uptime, statements, latency={ms * 1e6: count for ms, count in histogram.items()})
 
     rounds = (1.0, {"kw-0": node(1, 5, 5, before)}), (2.0, {"kw-0": node(2, uptime, statements, now)})
@@ -215,7 +201,7 @@ def test_tables_omit_dropped_ones_and_have_the_compressed_size_of_time_series():
 def test_error_rate_counts_the_errors_that_clients_received():
     """The metric of the database includes none of 441 failed writes to time series."""
 
-    def node(at: float, client_errors: float | None) -> metrics.Sample:
+    def node(at, client_errors):
         return replace(sample(at, at, errors=1), client_errors=client_errors)
 
     before, now = (
@@ -230,11 +216,11 @@ def test_error_rate_counts_the_errors_that_clients_received():
 
 
 @pytest.fixture
-def queried_pods(monkeypatch: pytest.MonkeyPatch) -> list[str]:
+def queried_pods(monkeypatch):
     """Let each node report five errors and a slow statement, except kw-2. Return the pods that have been queried."""
     pods = []
 
-    def answer(session: Any, statement: str) -> list[dict[str, str]]:
+    def answer(session, statement):
         pods.append(session._pods()[0]["metadata"]["name"])
         if pods[-1] == "kw-2":
             raise NoSession("no pod serves")
@@ -245,7 +231,7 @@ def queried_pods(monkeypatch: pytest.MonkeyPatch) -> list[str]:
     return pods
 
 
-def test_live_metrics_add_the_errors_of_all_nodes_and_keep_them_until_their_pod_is_gone(queried_pods: list[str]):
+def test_live_metrics_add_the_errors_of_all_nodes_and_keep_them_until_their_pod_is_gone(queried_pods):
     statistics, pods = NodeStatistics(Any, "db", "kwdb_internal", dict), index_by_name(pod(0), pod(1), pod(2))
     at, samples = statistics.query_and_add_error_counts((10.0, dict.fromkeys(pods, sample(10, 1))), pods)
     assert (at, [item.client_errors for item in samples.values()]) == (10.0, [5, 5, None])
@@ -254,7 +240,7 @@ def test_live_metrics_add_the_errors_of_all_nodes_and_keep_them_until_their_pod_
     assert statistics.error_counts_by_sqlstate == (("42703", 5),)
 
 
-def test_node_statistics_read_slow_statements_from_all_nodes_twice_a_minute(queried_pods: list[str], clock: Clock):
+def test_node_statistics_read_slow_statements_from_all_nodes_twice_a_minute(queried_pods, clock):
     statistics = NodeStatistics(Any, "db", "kwdb_internal", dict)
     statistics.refresh_slow_statements_if_due(index_by_name(pod(2)))
     assert (statistics.statements, statistics.last_error) == (None, "no pod serves")
@@ -286,7 +272,7 @@ def test_live_list_of_slowest_statements_merges_equal_ones_and_hides_passwords()
 
 
 @pytest.mark.parametrize(("image", "has_ui"), [("kwdb/kwdb:3.2.1", False), ("registry/bini:release2.0", True)])
-def test_live_page_recognizes_by_the_image_whether_a_foreign_cluster_has_an_admin_ui(image: str, has_ui: bool):
+def test_live_page_recognizes_by_the_image_whether_a_foreign_cluster_has_an_admin_ui(image, has_ui):
     template = {"spec": {"containers": [{"name": "db", "image": image}]}}
     assert admin_ui.supports_admin_ui({"metadata": {}, "spec": {"template": template}}) is has_ui
 
@@ -338,8 +324,8 @@ def test_terminal_shows_a_line_only_when_the_cluster_state_changes():
 
 
 @pytest.fixture
-def page() -> Iterator[server.PageServer]:
-    def render(request: server.PageRequest) -> str | None:
+def page():
+    def render(request):
         if request.cluster == "nobody":
             return None
         return f"{request.language} {request.cluster or 'all'} {'part' if request.is_refresh else 'whole'}"
@@ -352,7 +338,7 @@ def page() -> Iterator[server.PageServer]:
     page_server.server_close()
 
 
-def request(page: server.PageServer, path: str, method: str = "GET", **headers: str) -> tuple[int, str, dict[str, str]]:
+def request(page, path, method="GET", **headers):
     connection = http.client.HTTPConnection(server.ADDRESS, page.server_port, timeout=10)
     try:
         connection.request(method, path, headers={name.replace("_", "-"): value for name, value in headers.items()})
@@ -362,7 +348,7 @@ def request(page: server.PageServer, path: str, method: str = "GET", **headers: 
         connection.close()
 
 
-def test_page_is_served_at_its_secret_address(page: server.PageServer):
+def test_page_is_served_at_its_secret_address(page):
     status, text, headers = request(page, f"/{page.secret}/")
     assert (status, text) == (200, "en all whole")
     assert headers["Cache-Control"] == "no-store" and "frame-ancestors 'none'" in headers["Content-Security-Policy"]
@@ -375,7 +361,7 @@ def test_page_is_served_at_its_secret_address(page: server.PageServer):
     assert headers["Content-Type"] == "text/html; charset=utf-8" and "Allow" not in headers
 
 
-def test_answers_to_head_and_to_unchanged_pages_have_no_body(page: server.PageServer):
+def test_answers_to_head_and_to_unchanged_pages_have_no_body(page):
     """A browser would take a body for the beginning of the next answer. A refused method ends the connection."""
     etag, host = request(page, f"/{page.secret}/")[2]["ETag"], f"{server.ADDRESS}:{page.server_port}"
     requests = (("HEAD", "other"), ("GET", etag), ("POST", etag), ("GET", "other"))
@@ -390,7 +376,7 @@ def test_answers_to_head_and_to_unchanged_pages_have_no_body(page: server.PageSe
     assert "Allow: GET, HEAD" in answers[2] and "Content-Length" not in answers[1]
 
 
-def test_page_refuses_wrong_addresses_hosts_and_methods(page: server.PageServer):
+def test_page_refuses_wrong_addresses_hosts_and_methods(page):
     for path in ("/", "/favicon.ico", f"/{page.secret[:-1]}/", f"/x{page.secret}/", f"/{page.secret}", "/%00/", "//[/"):
         status, text, _headers = request(page, path)
         assert status in (400, 404) and page.secret not in text
@@ -401,7 +387,7 @@ def test_page_refuses_wrong_addresses_hosts_and_methods(page: server.PageServer)
         assert request(page, f"/{page.secret}/", method)[0] == 405
 
 
-def test_server_listens_only_on_loopback_and_avoids_a_port_in_use(page: server.PageServer):
+def test_server_listens_only_on_loopback_and_avoids_a_port_in_use(page):
     assert page.socket.getsockname()[0] == "127.0.0.1"
     with pytest.raises(OSError, match="in use"):
         server.create_page_server(lambda _asked: "", page.server_port)

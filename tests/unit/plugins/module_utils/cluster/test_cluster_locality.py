@@ -6,13 +6,9 @@ placements in a plan.
 No node restarts because others are added or removed.
 """
 
-from __future__ import annotations
-
 import os
 import signal
 import subprocess
-from pathlib import Path
-from typing import Any
 
 import pytest
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.plan.new_cluster import (
@@ -26,7 +22,8 @@ from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.state.
 )
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._engine.profiles import PROFILES
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._kube.errors import KubeError
-from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.factories import (
+
+from .factories import (
     REQUIRED,
     RETIRED,
     WORKERS,
@@ -43,8 +40,8 @@ from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.clus
     store_annotation,
     volume,
 )
-from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.fakes import Client, Clock
-from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.runs import run_once
+from .fakes import Client, Clock
+from .runs import run_once
 
 REGION = {"topology.kubernetes.io/region": "eu-1"}
 
@@ -52,7 +49,7 @@ REGION = {"topology.kubernetes.io/region": "eu-1"}
 # ---- placement of volumes
 
 
-def test_plan_with_new_volumes_shows_their_placement() -> None:
+def test_plan_with_new_volumes_shows_their_placement():
     there = observed(volume(1, "b1"))
     found = plan_of(spec(local_path="/data"), there, ZONED)
     rows = found.to_module_result()["placement"]
@@ -70,12 +67,12 @@ def test_plan_with_new_volumes_shows_their_placement() -> None:
     ]
 
 
-def test_plan_without_new_volumes_shows_no_placement_table() -> None:
+def test_plan_without_new_volumes_shows_no_placement_table():
     found = plan(live())
     assert found.placement == () and found.to_module_result()["placement"] == [] and format_volume_table(()) == []
 
 
-def test_scale_out_shows_the_placement_of_new_and_kept_volumes() -> None:
+def test_scale_out_shows_the_placement_of_new_and_kept_volumes():
     found = plan(live(extra=[volume(4, "w5", **RETIRED)]), replicas=4)
     assert [row["kubernetes_node"] for row in found.placement] == ["w1", "w2", "w3", "w4", "w5"]
     reasons = [row["why"] for row in found.placement]
@@ -86,7 +83,7 @@ def test_scale_out_shows_the_placement_of_new_and_kept_volumes() -> None:
 # ---- locality of database nodes
 
 
-def test_localities_are_read_from_labels_of_kubernetes_nodes() -> None:
+def test_localities_are_read_from_labels_of_kubernetes_nodes():
     nodes = [kube_node("w1", zone="a", **REGION), kube_node("w2", zone="b"), kube_node("w3", **REGION)]
     assert localities_by_kube_node([*nodes, {"metadata": {"name": "w4"}}]) == {
         "w1": "region=eu-1,zone=a",
@@ -95,7 +92,7 @@ def test_localities_are_read_from_labels_of_kubernetes_nodes() -> None:
     assert localities_by_kube_node(None) == {}
 
 
-def test_new_cluster_gets_its_topology_configmap_before_its_pods() -> None:
+def test_new_cluster_gets_its_topology_configmap_before_its_pods():
     wanted = choose_default_locality(spec(), ZONED)
     found = plan_of(wanted, observed(), ZONED)
     at = ids(found).index("create/ConfigMap/kw-topology")
@@ -107,7 +104,7 @@ def test_new_cluster_gets_its_topology_configmap_before_its_pods() -> None:
     assert "create/ConfigMap/kw-topology" not in ids(plan_of(spec(), observed(), ZONED))
 
 
-def cluster_in_three_zones(**more: Any) -> Any:
+def cluster_in_three_zones(**more):
     made, places = choose_default_locality(spec(), ZONED), ["a1", "b1", "c1"]
     localities = {f"kw-{number}": f"zone={place[0]}" for number, place in enumerate(places)}
     volumes = [
@@ -116,7 +113,7 @@ def cluster_in_three_zones(**more: Any) -> Any:
     return live(options=made, extra=[manifests.build_topology_configmap(made, localities), *volumes], **more)
 
 
-def test_locality_of_a_new_node_is_added_to_the_topology_configmap_without_restarts() -> None:
+def test_locality_of_a_new_node_is_added_to_the_topology_configmap_without_restarts():
     assert ids(plan(cluster_in_three_zones())) == []
     found = plan(cluster_in_three_zones(), nodes=ZONED, replicas=4)
     assert ids(found) == ["volume/kw-3", "repair/ConfigMap/kw-topology", "scale_out/kw-3"]
@@ -127,13 +124,13 @@ def test_locality_of_a_new_node_is_added_to_the_topology_configmap_without_resta
     assert three["spec"]["template"] == four["spec"]["template"]
 
 
-def test_topology_configmap_keeps_the_zone_of_a_missing_kubernetes_node() -> None:
+def test_topology_configmap_keeps_the_zone_of_a_missing_kubernetes_node():
     others = [node for node in ZONED if node["metadata"]["name"] != "b1"]
     found = plan(cluster_in_three_zones(), nodes=[*others, kube_node("d1", zone="d")], replicas=4)
     assert found.steps[1].patch == {"data": {"kw-3": "zone=d\n"}}
 
 
-def test_scale_out_removes_pods_that_no_longer_exist_from_the_topology_configmap() -> None:
+def test_scale_out_removes_pods_that_no_longer_exist_from_the_topology_configmap():
     made = choose_default_locality(spec(), ZONED)
     old = manifests.build_topology_configmap(made, {f"kw-{number}": "zone=z" for number in (0, 1, 2, 4)})
     volumes = [volume(number, node) for number, node in enumerate(("a1", "b1", "c1"))]
@@ -143,14 +140,14 @@ def test_scale_out_removes_pods_that_no_longer_exist_from_the_topology_configmap
     assert repair.patch == {"data": data}
 
 
-def test_cluster_without_locality_gets_no_topology_configmap_when_it_grows() -> None:
+def test_cluster_without_locality_gets_no_topology_configmap_when_it_grows():
     state = live()
     wanted = spec_for(state, replicas=4)
     assert wanted.locality is None
     assert [name for name in ids(plan_of(wanted, state, [*WORKERS, *ZONED])) if "topology" in name] == []
 
 
-def test_locality_that_is_enabled_later_restarts_the_pods() -> None:
+def test_locality_that_is_enabled_later_restarts_the_pods():
     state = live(
         extra=[volume(number, node, **store_annotation(number)) for number, node in enumerate(("a1", "b1", "c1"))]
     )
@@ -162,12 +159,12 @@ def test_locality_that_is_enabled_later_restarts_the_pods() -> None:
 # ---- start of a pod
 
 
-def start_command(**requested: Any) -> list[str]:
+def start_command(**requested):
     pod = pod_template.build_pod_template(spec(**requested), PROFILES["kwdb"], supports_sleep_action=True)
     return pod["spec"]["containers"][0]["command"]
 
 
-def start_arguments(tmp_path: Path, text: str | None, locality: str = "zone") -> list[str]:
+def start_arguments(tmp_path, text, locality="zone"):
     """Return the arguments with which the engine would start."""
     command = start_command(locality=locality)
     assert command[0] == "/bin/sh" and command[4] == "/kaiwudb/bin/kwbase"
@@ -183,24 +180,24 @@ def start_arguments(tmp_path: Path, text: str | None, locality: str = "zone") ->
     return stdout.splitlines()
 
 
-def test_pod_starts_the_database_with_its_locality(tmp_path: Path) -> None:
+def test_pod_starts_the_database_with_its_locality(tmp_path):
     plain = start_command()
     assert start_arguments(tmp_path, "region=eu-1,zone=a\n") == [*plain[1:], "--locality=region=eu-1,zone=a"]
     assert start_arguments(tmp_path, "zone=a") == [*plain[1:], "--locality=zone=a"]
 
 
-def test_option_locality_node_gives_each_pod_its_own_region(tmp_path: Path) -> None:
+def test_option_locality_node_gives_each_pod_its_own_region(tmp_path):
     """REBALANCE of KWDB 3.2.1 uses the last region, and needs a different one for each node."""
     assert start_arguments(tmp_path, "region=eu-1,zone=a\n", "node")[-1] == "--locality=region=eu-1,zone=a,region=kw-1"
     assert start_command(locality="zone") != start_command(locality="node")
 
 
 @pytest.mark.parametrize("text", [None, ""])
-def test_pod_without_known_locality_starts_the_database_without_one(tmp_path: Path, text: str | None) -> None:
+def test_pod_without_known_locality_starts_the_database_without_one(tmp_path, text):
     assert not [word for word in start_arguments(tmp_path, text) if word.startswith("--locality")]
 
 
-def test_locality_in_extra_args_takes_precedence() -> None:
+def test_locality_in_extra_args_takes_precedence():
     command = start_command(locality="zone", extra_args=["--locality=rack=7"])
     assert command[0] == "/kaiwudb/bin/kwbase" and command[-1] == "--locality=rack=7"
 
@@ -211,13 +208,13 @@ def test_locality_in_extra_args_takes_precedence() -> None:
 FORBIDDEN = KubeError(403, "Forbidden", "no")
 
 
-def zoned_server(*objects: Any) -> Client:
+def zoned_server(*objects):
     """Return an API server with Kubernetes nodes in three zones."""
     nodes = [{"kind": "Node", **node} for node in ZONED]
     return Client(Clock(), {"kind": "Namespace", "metadata": {"name": "db"}}, *nodes, *objects)
 
 
-def test_check_mode_shows_placement_and_topology_configmap_and_writes_nothing() -> None:
+def test_check_mode_shows_placement_and_topology_configmap_and_writes_nothing():
     client = zoned_server()
     found = run_once(client, options=REQUIRED, check=True)
     assert [row["kubernetes_node"] for row in found["plan"]["placement"]] == ["a1", "b1", "c1"]
@@ -230,7 +227,7 @@ def test_check_mode_shows_placement_and_topology_configmap_and_writes_nothing() 
     [[], ["create/ConfigMap/kw-topology"], ["repair/ConfigMap/kw-topology"]],
     ids=["complete", "deleted", "emptied"],
 )
-def test_lost_configmap_of_localities_is_recreated_by_a_run_without_options(steps: list[str]) -> None:
+def test_lost_configmap_of_localities_is_recreated_by_a_run_without_options(steps):
     """Otherwise new pods would start without their zone. Kubernetes nodes are listed only if the topology is lost."""
     client = zoned_server(*(item for kind in cluster_in_three_zones().objects.values() for item in kind.values()))
     if steps == ["create/ConfigMap/kw-topology"]:
@@ -238,7 +235,7 @@ def test_lost_configmap_of_localities_is_recreated_by_a_run_without_options(step
     elif steps:
         client.objects["ConfigMap", "kw-topology"]["data"] = {}
 
-    def topology_steps() -> list[str]:
+    def topology_steps():
         return [step for step in run_once(client, check=True)["steps"] if "topology" in step]
 
     assert topology_steps() == steps
@@ -247,7 +244,7 @@ def test_lost_configmap_of_localities_is_recreated_by_a_run_without_options(step
     assert topology_steps() == []
 
 
-def test_upgrade_recreates_the_lost_configmap_with_the_locality_of_nodes_before_pods_restart() -> None:
+def test_upgrade_recreates_the_lost_configmap_with_the_locality_of_nodes_before_pods_restart():
     found = plan(
         cluster_in_three_zones(without=["ConfigMap/kw-topology"]),
         nodes=ZONED,
@@ -258,7 +255,7 @@ def test_upgrade_recreates_the_lost_configmap_with_the_locality_of_nodes_before_
     assert names.index("create/ConfigMap/kw-topology") < names.index("upgrade/kw-2"), names
 
 
-def test_kubernetes_nodes_for_the_locality_are_an_empty_list_if_listing_is_forbidden() -> None:
+def test_kubernetes_nodes_for_the_locality_are_an_empty_list_if_listing_is_forbidden():
     client = zoned_server()
     assert len(status.list_kube_nodes_if_allowed(client)) == 4  # type: ignore[arg-type]
     client.fail["list", "Node"] = FORBIDDEN

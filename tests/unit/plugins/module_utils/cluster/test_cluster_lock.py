@@ -6,18 +6,11 @@ active.
 The clock is a stand-in.
 """
 
-from __future__ import annotations
-
 import contextlib
 import threading
-from collections.abc import Callable, Iterator
-from typing import Any
 
 import pytest
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.context.context import (
-    POLL_SECONDS,
-    Context,
-)
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.context.context import POLL_SECONDS
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.plan.plan import Plan
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.plan.step import Step
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.plan.step_kinds import Part
@@ -37,57 +30,52 @@ from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._common.interru
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._common.times import format_lease_time
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._engine.errors import EngineError
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._kube.errors import KubeError
-from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.factories import NAMES, REQUIRED
-from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.fakes import Client, Clock
-from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.runs import (
-    FixedPlanTask,
-    context,
-    failure,
-    refused,
-    run_once,
-)
+
+from .factories import NAMES, REQUIRED
+from .fakes import Client
+from .runs import FixedPlanTask, context, failure, refused, run_once
 
 THEN = "2026-11-23T09:41:00.000000Z"
 RENEW_REPEATEDLY = Lock._renew_repeatedly
 
 
 @pytest.fixture(autouse=True)
-def without_renewal_thread(monkeypatch: pytest.MonkeyPatch) -> None:
+def without_renewal_thread(monkeypatch):
     monkeypatch.setattr(Lock, "_renew_repeatedly", lambda self: None)  # it has its own tests below
 
 
 @pytest.fixture
-def client(clock: Clock) -> Client:
+def client(clock):
     return Client(clock)
 
 
 @pytest.fixture
-def own_lock(client: Client) -> Lock:
+def own_lock(client):
     """Return the lock of this run, which does not have it yet."""
     return Lock(client, NAMES, "ann/1")
 
 
-def take_lock(held: Lock, progress: list[str] | None = None) -> None:
+def take_lock(held, progress=None):
     held.take(lambda: "scale_in kw-3", (progress if progress is not None else []).append)
 
 
-def lease_spec(client: Client) -> dict[str, Any]:
+def lease_spec(client):
     return client.objects["Lease", "kw-lock"]["spec"]
 
 
-def holder_of(client: Client) -> Any:
+def holder_of(client):
     return lease_spec(client)["holderIdentity"]
 
 
-def verbs_sent_to(client: Client) -> list[str]:
+def verbs_sent_to(client):
     return [verb for verb, _kind, _name in client.sent]
 
 
-def give_lock_to(client: Client, holder: str) -> None:
+def give_lock_to(client, holder):
     client.put(manifests.build_lock_lease(NAMES, holder, THEN, LEASE_SECONDS))
 
 
-def test_missing_lock_is_created_and_taken(client: Client, own_lock: Lock) -> None:
+def test_missing_lock_is_created_and_taken(client, own_lock):
     take_lock(own_lock)
     assert holder_of(client) == "ann/1" and lease_spec(client)["leaseDurationSeconds"] == LEASE_SECONDS
     assert verbs_sent_to(client) == ["get", "create", "patch"]
@@ -96,7 +84,7 @@ def test_missing_lock_is_created_and_taken(client: Client, own_lock: Lock) -> No
     )
 
 
-def test_released_lock_is_taken_without_waiting(client: Client, own_lock: Lock) -> None:
+def test_released_lock_is_taken_without_waiting(client, own_lock):
     give_lock_to(client, "")
     take_lock(own_lock)
     assert holder_of(client) == "ann/1" and lease_spec(client)["renewTime"] != THEN
@@ -104,7 +92,7 @@ def test_released_lock_is_taken_without_waiting(client: Client, own_lock: Lock) 
     assert "watch" not in verbs_sent_to(client)
 
 
-def test_next_call_of_the_same_run_keeps_the_lock(client: Client, own_lock: Lock) -> None:
+def test_next_call_of_the_same_run_keeps_the_lock(client, own_lock):
     take_lock(own_lock)
     own_lock.stop_renewing()
     assert holder_of(client) == "ann/1"
@@ -123,9 +111,7 @@ def test_next_call_of_the_same_run_keeps_the_lock(client: Client, own_lock: Lock
     ],
 )
 @pytest.mark.parametrize("renews", [True, False])
-def test_run_does_not_take_back_a_lock_that_it_has_lost(
-    client: Client, holder: str | None, lost: str, renews: bool
-) -> None:
+def test_run_does_not_take_back_a_lock_that_it_has_lost(client, holder, lost, renews):
     """Neither the thread that renews the lock nor the next call takes it.
 
     The machine may have slept for hours before that call.
@@ -143,9 +129,7 @@ def test_run_does_not_take_back_a_lock_that_it_has_lost(
 
 @pytest.mark.parametrize("refused", [True, False])
 @pytest.mark.parametrize("kept", [True, False])
-def test_call_that_is_refused_or_has_nothing_to_do_releases_the_lock_kept_for_it(
-    client: Client, refused: bool, kept: bool
-) -> None:
+def test_call_that_is_refused_or_has_nothing_to_do_releases_the_lock_kept_for_it(client, refused, kept):
     """Otherwise the next run would wait for a run that has ended."""
     give_lock_to(client, "ann/1")
     ends = TaskError("gate nodes_live", "nodes_live") if refused else Plan("kw: nothing to do", ())
@@ -158,7 +142,7 @@ def test_call_that_is_refused_or_has_nothing_to_do_releases_the_lock_kept_for_it
     assert ("Lease" in [kind for _verb, kind, _name in client.sent]) is kept
 
 
-def api_error(reason: str = "api_conflict", **facts: Any) -> TaskError:
+def api_error(reason="api_conflict", **facts):
     return TaskError("x", reason, **facts)
 
 
@@ -176,19 +160,17 @@ def api_error(reason: str = "api_conflict", **facts: Any) -> TaskError:
         pytest.param([api_error(), api_error(), None, api_error(), api_error(), None], True, id="success-in-between"),
     ],
 )
-def test_lock_stays_held_during_retries_after_a_transient_error(
-    client: Client, clock: Clock, monkeypatch: pytest.MonkeyPatch, turns: list[Exception | None], passes: bool
-) -> None:
+def test_lock_stays_held_during_retries_after_a_transient_error(client, clock, monkeypatch, turns, passes):
     """Without the lock, another run could change the cluster in between."""
     left = list(turns)
 
-    def act(_ctx: Context, _step: Step) -> None:
+    def act(_ctx, _step):
         trouble = left.pop(0)
         assert holder_of(client) == "ann/1"
         if trouble:
             raise trouble
 
-    def made() -> Plan:
+    def made():
         return Plan("kw", tuple(Step("close", "x") for turn in left if turn is None))
 
     monkeypatch.setitem(PARTS, "close", [Part(act)])
@@ -215,9 +197,7 @@ def test_lock_stays_held_during_retries_after_a_transient_error(
         (False, Interrupted(15), False),
     ],
 )
-def test_lock_is_kept_only_if_another_call_follows(
-    client: Client, monkeypatch: pytest.MonkeyPatch, goes_on: bool, error: BaseException | None, kept: bool
-) -> None:
+def test_lock_is_kept_only_if_another_call_follows(client, monkeypatch, goes_on, error, kept):
     ctx, ended = context(client, run_id="1"), list[bool]()
     monkeypatch.setattr(Lock, "_renew_repeatedly", lambda held: ended.append(held._stop.wait(30)))
     try:
@@ -232,14 +212,14 @@ def test_lock_is_kept_only_if_another_call_follows(
     assert ended == [True], "nothing renews the lock between two calls"
 
 
-def test_next_call_is_refused_if_another_run_had_the_lock_in_between(client: Client) -> None:
+def test_next_call_is_refused_if_another_run_had_the_lock_in_between(client):
     give_lock_to(client, "")
     with refused("lock_lost"), lock.hold_lock(context(client, run_id="1", handover=Handover(locked=True))):
         pass
     assert verbs_sent_to(client) == ["get"]
 
 
-def test_run_notices_that_another_run_has_taken_its_lock(client: Client, clock: Clock) -> None:
+def test_run_notices_that_another_run_has_taken_its_lock(client, clock):
     ctx = context(client, run_id="1")
     with refused("lock_lost"), lock.hold_lock(ctx):
         give_lock_to(client, "eve/9")
@@ -248,13 +228,11 @@ def test_run_notices_that_another_run_has_taken_its_lock(client: Client, clock: 
     assert holder_of(client) == "eve/9"
 
 
-def test_renewal_ends_before_the_lock_is_released(
-    client: Client, own_lock: Lock, monkeypatch: pytest.MonkeyPatch
-) -> None:
+def test_renewal_ends_before_the_lock_is_released(client, own_lock, monkeypatch):
     """Otherwise a late renewal could take the lock again."""
     holders = []
 
-    def renew(held: Lock) -> None:
+    def renew(held):
         held._stop.wait(30)
         threading.Event().wait(0.01)
         holders.append(holder_of(client))
@@ -265,13 +243,13 @@ def test_renewal_ends_before_the_lock_is_released(
     assert holders == ["ann/1"] and holder_of(client) == ""
 
 
-def test_call_that_only_releases_the_lock_does_nothing_else(client: Client) -> None:
+def test_call_that_only_releases_the_lock_does_nothing_else(client):
     give_lock_to(client, "ann/1")
     assert run_once(client, FixedPlanTask, REQUIRED, run_id="1", only_releases_lock=True, make_plan=pytest.fail) == {}
     assert holder_of(client) == "" and verbs_sent_to(client) == ["get", "patch"]
 
 
-def test_run_is_refused_while_another_run_renews_the_lock(client: Client, clock: Clock, own_lock: Lock) -> None:
+def test_run_is_refused_while_another_run_renews_the_lock(client, clock, own_lock):
     give_lock_to(client, "bob on awx/7")
     client.on_watch = lambda: client.objects["Lease", "kw-lock"]["spec"].update(renewTime="2026-11-23T09:45:00.000000Z")
     since, renewed = "2026-11-23T09:41:00", "2026-11-23T09:45:00"
@@ -280,7 +258,7 @@ def test_run_is_refused_while_another_run_renews_the_lock(client: Client, clock:
     assert clock.now == 1002.0 and ("patch", "Lease", "kw-lock") not in client.sent
 
 
-def test_run_is_refused_if_a_third_run_takes_the_lock_first(client: Client, own_lock: Lock) -> None:
+def test_run_is_refused_if_a_third_run_takes_the_lock_first(client, own_lock):
     give_lock_to(client, "bob/7")
     client.on_watch = lambda: give_lock_to(client, "eve/9")
     with refused("locked", holder="eve"):
@@ -288,17 +266,17 @@ def test_run_is_refused_if_a_third_run_takes_the_lock_first(client: Client, own_
 
 
 @pytest.mark.parametrize("deleted", [True, False])
-def test_lock_that_is_released_during_the_wait_is_taken(client: Client, own_lock: Lock, deleted: bool) -> None:
+def test_lock_that_is_released_during_the_wait_is_taken(client, own_lock, deleted):
     give_lock_to(client, "bob/7")
     client.on_watch = client.objects.clear if deleted else lambda: give_lock_to(client, "")
     take_lock(own_lock)
     assert holder_of(client) == "ann/1"
 
 
-def test_lock_of_a_dead_run_is_taken_over_after_its_duration(client: Client, clock: Clock, own_lock: Lock) -> None:
+def test_lock_of_a_dead_run_is_taken_over_after_its_duration(client, clock, own_lock):
     """Its renew time is ignored, because the clocks of two machines may differ by minutes."""
     client.put(manifests.build_lock_lease(NAMES, "bob/7", "2036-01-01T00:00:00.000000Z", LEASE_SECONDS))
-    progress: list[str] = []
+    progress = []
     take_lock(own_lock, progress)
     (line,) = progress
     assert "bob/7" in line and f"{LEASE_SECONDS} s" in line
@@ -309,9 +287,7 @@ def test_lock_of_a_dead_run_is_taken_over_after_its_duration(client: Client, clo
     assert own_lock.read_who_took_lock_away() == "" and client.sent == [], "it was renewed after the wait"
 
 
-def test_wait_for_the_lock_watches_an_old_lease_from_the_current_resource_version(
-    client: Client, own_lock: Lock, monkeypatch: pytest.MonkeyPatch
-) -> None:
+def test_wait_for_the_lock_watches_an_old_lease_from_the_current_resource_version(client, own_lock, monkeypatch):
     """The API server may no longer know the Lease's own version."""
     give_lock_to(client, "bob/7")
     client.version, watch, since = 100, client.watch, set[str]()
@@ -320,13 +296,11 @@ def test_wait_for_the_lock_watches_an_old_lease_from_the_current_resource_versio
     assert since == {"100"}
 
 
-def test_wait_for_another_run_lasts_until_its_lock_changes(
-    client: Client, clock: Clock, own_lock: Lock, monkeypatch: pytest.MonkeyPatch
-) -> None:
+def test_wait_for_another_run_lasts_until_its_lock_changes(client, clock, own_lock, monkeypatch):
     """A watch sends its request only when its first event is read."""
     watch = client.watch
 
-    def watch_lazily(*what: Any, **how: Any) -> Iterator[Any]:
+    def watch_lazily(*what, **how):
         yield from watch(*what, **how)
 
     monkeypatch.setattr(client, "watch", watch_lazily)
@@ -334,20 +308,18 @@ def test_wait_for_another_run_lasts_until_its_lock_changes(
     assert clock.now == 1002.0
 
 
-def let_another_run_win(client: Client, monkeypatch: pytest.MonkeyPatch) -> None:
+def let_another_run_win(client, monkeypatch):
     """Let another run take the lock from now on, at the moment when this run writes it."""
     patch = client.patch
 
-    def patch_after_other_run(*args: Any, **how: Any) -> Any:
+    def patch_after_other_run(*args, **how):
         give_lock_to(client, "eve/9")
         return patch(*args, **how)
 
     monkeypatch.setattr(client, "patch", patch_after_other_run)
 
 
-def test_only_one_of_two_simultaneous_runs_takes_the_lock(
-    client: Client, own_lock: Lock, monkeypatch: pytest.MonkeyPatch
-) -> None:
+def test_only_one_of_two_simultaneous_runs_takes_the_lock(client, own_lock, monkeypatch):
     give_lock_to(client, "")
     let_another_run_win(client, monkeypatch)
     with refused("locked", "scale_in kw-3", holder="eve"):
@@ -355,10 +327,8 @@ def test_only_one_of_two_simultaneous_runs_takes_the_lock(
     assert holder_of(client) == "eve/9"
 
 
-def test_run_is_refused_if_another_run_creates_the_lock_first(
-    client: Client, own_lock: Lock, monkeypatch: pytest.MonkeyPatch
-) -> None:
-    def create_after_other_run(obj: Any) -> Any:
+def test_run_is_refused_if_another_run_creates_the_lock_first(client, own_lock, monkeypatch):
+    def create_after_other_run(obj):
         give_lock_to(client, "eve/9")
         raise KubeError(409, "AlreadyExists", "it is there")
 
@@ -368,7 +338,7 @@ def test_run_is_refused_if_another_run_creates_the_lock_first(
         take_lock(own_lock)
 
 
-def test_missing_right_to_write_the_lock_is_an_error(client: Client, own_lock: Lock) -> None:
+def test_missing_right_to_write_the_lock_is_an_error(client, own_lock):
     for verb in ("create", "patch"):
         client.fail = {(verb, "Lease"): KubeError(403, "Forbidden", "no")}
         with pytest.raises(KubeError) as error:
@@ -376,7 +346,7 @@ def test_missing_right_to_write_the_lock_is_an_error(client: Client, own_lock: L
         assert error.value.status == 403
 
 
-def test_release_leaves_the_lock_of_another_run_and_ignores_errors(client: Client, own_lock: Lock) -> None:
+def test_release_leaves_the_lock_of_another_run_and_ignores_errors(client, own_lock):
     take_lock(own_lock)
     own_lock.release()
     assert holder_of(client) == ""
@@ -398,30 +368,30 @@ def test_release_leaves_the_lock_of_another_run_and_ignores_errors(client: Clien
 class RenewalTimer:
     """A stand-in for the event on which the renewal of the lock waits. It ends after that many renewals."""
 
-    def __init__(self, count: int) -> None:
+    def __init__(self, count):
         self.count = count * 2
 
-    def wait(self, seconds: float) -> bool:
+    def wait(self, seconds):
         assert seconds == lock.RENEWAL_INTERVAL / 2
         self.count -= 1
         return self.count < 0
 
 
-def run_renewals(client: Client, turns: int, at_work: Callable[[], str] = str) -> Lock:
+def run_renewals(client, turns, at_work=str):
     held = Lock(client, NAMES, "ann/1", describe_progress=at_work)
     held._stop = RenewalTimer(turns)  # type: ignore[assignment]
     RENEW_REPEATEDLY(held)
     return held
 
 
-def test_held_lock_is_renewed(client: Client) -> None:
+def test_held_lock_is_renewed(client):
     give_lock_to(client, "ann/1")
     assert run_renewals(client, 3).lost == ""
     assert verbs_sent_to(client) == ["get", "patch"] * 3
     assert lease_spec(client)["renewTime"] != THEN and lease_spec(client)["acquireTime"] == THEN
 
 
-def test_lock_is_renewed_early_when_the_progress_text_changes(client: Client) -> None:
+def test_lock_is_renewed_early_when_the_progress_text_changes(client):
     give_lock_to(client, "ann/1")
     texts = iter(["3 left", "3 left", "3 left", "2 left", "2 left", "2 left", "2 left", "2 left"])
     run_renewals(client, 3, lambda: next(texts, "2 left"))
@@ -431,14 +401,12 @@ def test_lock_is_renewed_early_when_the_progress_text_changes(client: Client) ->
 
 
 @pytest.mark.parametrize(("status", "is_renewed"), [(400, True), (403, True), (500, False)])
-def test_lock_is_renewed_without_the_progress_annotation_if_that_is_refused(
-    client: Client, monkeypatch: pytest.MonkeyPatch, status: int, is_renewed: bool
-) -> None:
+def test_lock_is_renewed_without_the_progress_annotation_if_that_is_refused(client, monkeypatch, status, is_renewed):
     """A policy of the Kubernetes cluster may forbid the annotation. A server error is no such refusal."""
     give_lock_to(client, "ann/1")
     patch = client.patch
 
-    def refuse_annotation(kind: str, name: str, namespace: str, body: Any) -> Any:
+    def refuse_annotation(kind, name, namespace, body):
         if body["metadata"]["annotations"][AT_WORK]:
             raise KubeError(status, "Forbidden", "admission webhook denied the request")
         return patch(kind, name, namespace, body)
@@ -448,11 +416,11 @@ def test_lock_is_renewed_without_the_progress_annotation_if_that_is_refused(
     assert (lease_spec(client)["renewTime"] != THEN) is is_renewed
 
 
-def test_lock_is_renewed_after_an_error_in_the_progress_report(client: Client) -> None:
+def test_lock_is_renewed_after_an_error_in_the_progress_report(client):
     give_lock_to(client, "ann/1")
     looks = iter(range(2))
 
-    def at_work() -> str:
+    def at_work():
         if next(looks, None) is not None:
             raise TypeError("no JSON")
         return ""
@@ -462,14 +430,12 @@ def test_lock_is_renewed_after_an_error_in_the_progress_report(client: Client) -
 
 
 @pytest.mark.parametrize(("conflicts", "taken"), [(1, True), (2, True), (3, False)])
-def test_conflict_with_a_late_renewal_of_the_same_run_is_retried(
-    client: Client, monkeypatch: pytest.MonkeyPatch, conflicts: int, taken: bool
-) -> None:
+def test_conflict_with_a_late_renewal_of_the_same_run_is_retried(client, monkeypatch, conflicts, taken):
     """The previous call kept the lock, and the API server processed its last renewals late."""
     give_lock_to(client, "ann/1")
     patch, late = client.patch, iter(range(conflicts))
 
-    def patch_with_conflicts(*args: Any, **how: Any) -> Any:
+    def patch_with_conflicts(*args, **how):
         if next(late, None) is not None:
             give_lock_to(client, "ann/1")
             raise KubeError(409, "Conflict", "late")
@@ -484,7 +450,7 @@ def test_conflict_with_a_late_renewal_of_the_same_run_is_retried(
     )
 
 
-def test_lock_is_kept_during_a_short_outage_of_the_api_server(client: Client) -> None:
+def test_lock_is_kept_during_a_short_outage_of_the_api_server(client):
     give_lock_to(client, "ann/1")
     client.fail["get", "Lease"] = KubeError(0, "ConnectionFailed", "refused")
     assert run_renewals(client, 3).lost == ""
@@ -492,9 +458,7 @@ def test_lock_is_kept_during_a_short_outage_of_the_api_server(client: Client) ->
 
 @pytest.mark.parametrize(("holder", "lost"), [("eve/9", "eve/9"), ("", "another run"), ("ann/1", "")])
 @pytest.mark.parametrize("sleeps", [True, False])
-def test_lease_is_checked_after_the_machine_slept(
-    client: Client, clock: Clock, own_lock: Lock, monkeypatch: pytest.MonkeyPatch, holder: str, lost: str, sleeps: bool
-) -> None:
+def test_lease_is_checked_after_the_machine_slept(client, clock, own_lock, monkeypatch, holder, lost, sleeps):
     """The monotonic clock may stop during sleep, and the system clock may be set back. Therefore both are compared."""
     take_lock(own_lock)
     give_lock_to(client, holder)
@@ -508,7 +472,7 @@ def test_lease_is_checked_after_the_machine_slept(
     assert own_lock.read_who_took_lock_away() == found and client.sent == []
 
 
-def test_overdue_renewal_fails_if_the_lease_cannot_be_read(client: Client, clock: Clock, own_lock: Lock) -> None:
+def test_overdue_renewal_fails_if_the_lease_cannot_be_read(client, clock, own_lock):
     take_lock(own_lock)
     clock.now += LEASE_SECONDS + 1
     client.fail["get", "Lease"] = KubeError(0, "ConnectionFailed", "refused")
@@ -516,16 +480,14 @@ def test_overdue_renewal_fails_if_the_lease_cannot_be_read(client: Client, clock
         own_lock.read_who_took_lock_away()
 
 
-def test_lock_is_lost_if_another_run_takes_it_during_the_renewal(
-    client: Client, clock: Clock, own_lock: Lock, monkeypatch: pytest.MonkeyPatch
-) -> None:
+def test_lock_is_lost_if_another_run_takes_it_during_the_renewal(client, clock, own_lock, monkeypatch):
     take_lock(own_lock)
     clock.now += LEASE_SECONDS + 1
     let_another_run_win(client, monkeypatch)
     assert own_lock.read_who_took_lock_away() == "eve/9" and holder_of(client) == "eve/9"
 
 
-def test_lock_counts_as_held_by_an_active_run_while_its_lease_is_renewed(client: Client, own_lock: Lock) -> None:
+def test_lock_counts_as_held_by_an_active_run_while_its_lease_is_renewed(client, own_lock):
     operation = Operation("upgrade", "ann", "2026-11-23T09:41:00Z")
     client.put(manifests.build_journal_configmap(NAMES, Journal(operation=operation).to_configmap_data()))
     assert not lock.may_have_active_run(client, NAMES)

@@ -2,11 +2,8 @@
 # Copyright (c) 2026, kaiwudb.kubernetes contributors
 """Reading of the objects in Kubernetes, and of nodes, ranges and zones in the database."""
 
-from __future__ import annotations
-
 from contextlib import nullcontext
 from dataclasses import replace
-from typing import Any
 
 import pytest
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.spec.manifests import build_journal_configmap
@@ -20,7 +17,8 @@ from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.state.
 )
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.state.ranges import Range
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._kube.errors import KubeError
-from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.factories import (
+
+from .factories import (
     JOURNAL,
     LABELS,
     NAMES,
@@ -36,18 +34,17 @@ from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.clus
     statefulset,
     volume,
 )
-from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.fakes import Client, Clock
-from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.world import World
+from .fakes import Client, Clock
 
 FORBIDDEN, BROKEN = KubeError(403, "Forbidden", "no"), KubeError(500, "InternalError", "no")
 
 
-def client_with(*objects: Any) -> Any:
+def client_with(*objects):
     """Return a client of an API server with the cluster's namespace and these objects."""
     return Client(Clock(), {"kind": "Namespace", "metadata": {"name": "db"}}, *objects)
 
 
-def test_only_objects_with_the_labels_of_the_cluster_are_read() -> None:
+def test_only_objects_with_the_labels_of_the_cluster_are_read():
     services = {"kw": LABELS, "foreign": {"app": "x"}}.items()
     client = client_with(
         *({"kind": "Service", "metadata": {"name": name, "labels": labels}} for name, labels in services)
@@ -74,26 +71,24 @@ def test_only_objects_with_the_labels_of_the_cluster_are_read() -> None:
         ([], {"security": "provided", "certificates_secret": "own"}, {}, [NAMES.certificates, NAMES.ca, NAMES.users, "own"]),
     ],
 )  # fmt: skip
-def test_only_the_secrets_that_the_options_need_are_read(
-    objects: list[Any], requested: dict[str, str], how: dict[str, Any], secrets: list[str]
-) -> None:
+def test_only_the_secrets_that_the_options_need_are_read(objects, requested, how, secrets):
     client = client_with(*objects)
     read_cluster_objects(client, NAMES, requested, **how)
     assert [name for _verb, kind, name in client.sent if kind == "Secret"] == [NAMES.app, *secrets]
 
 
 @pytest.mark.parametrize(("requested", "port"), [({}, 26257), ({"sql_port": 26258}, 26258)])
-def test_reading_the_objects_of_a_cluster_uses_the_requested_sql_port(requested: dict[str, int], port: int) -> None:
+def test_reading_the_objects_of_a_cluster_uses_the_requested_sql_port(requested, port):
     assert read_cluster_objects(client_with(), NAMES, requested).sql_port == port
 
 
-def test_volume_created_by_hand_is_found_by_the_claim_of_its_pod() -> None:
+def test_volume_created_by_hand_is_found_by_the_claim_of_its_pod():
     claims = {"disk-7": {"name": "datadir-kw-0"}, "disk-8": {"name": "backups-2"}, "disk-9": None}
     volumes = [{"metadata": {"name": name}, "spec": {"claimRef": reference}} for name, reference in claims.items()]
     assert list(index_volumes_by_generated_name(volumes, NAMES)) == ["db.kw-0", "disk-8", "disk-9"]
 
 
-def test_pod_that_is_created_between_two_requests_is_not_taken_for_a_relabelled_one() -> None:
+def test_pod_that_is_created_between_two_requests_is_not_taken_for_a_relabelled_one():
     client, late = client_with(statefulset(spec())), pod(1)
     del late["metadata"]["labels"]["controller-revision-hash"]
     get = client.get
@@ -102,7 +97,7 @@ def test_pod_that_is_created_between_two_requests_is_not_taken_for_a_relabelled_
 
 
 @pytest.mark.parametrize("lost", ["name", "instance", "component", "managed-by"])
-def test_pod_whose_labels_were_edited_is_found_by_its_name(world: World, lost: str) -> None:
+def test_pod_whose_labels_were_edited_is_found_by_its_name(world, lost):
     assert read_cluster_objects(world, NAMES).strays == {}
     reads = world.counts["reads"]
     del world["Pod/kw-1"]["metadata"]["labels"][f"app.kubernetes.io/{lost}"]
@@ -113,8 +108,8 @@ def test_pod_whose_labels_were_edited_is_found_by_its_name(world: World, lost: s
     assert read_cluster_objects(world, NAMES).strays == {}
 
 
-def test_reading_of_objects_distinguishes_a_missing_namespace_from_an_unreadable_one() -> None:
-    client: Any = Client(Clock())
+def test_reading_of_objects_distinguishes_a_missing_namespace_from_an_unreadable_one():
+    client = Client(Clock())
     assert read_cluster_objects(client, NAMES).namespace is None
     assert [kind for verb, kind, _name in client.sent if verb == "list"] == ["PersistentVolume"]
     client.fail["get", "Namespace"] = FORBIDDEN
@@ -135,24 +130,22 @@ def test_reading_of_objects_distinguishes_a_missing_namespace_from_an_unreadable
         pytest.param(None, None, False, id="status-of-a-missing-cluster"),
     ],
 )
-def test_reading_the_objects_fails_on_forbidden_volumes_only_for_local_storage(
-    storage: str | None, volumes: bool | None, raises: bool
-) -> None:
+def test_reading_the_objects_fails_on_forbidden_volumes_only_for_local_storage(storage, volumes, raises):
     client = client_with(*([statefulset(spec(storage=storage))] if storage else []))
     client.fail["list", "PersistentVolume"] = FORBIDDEN
     with pytest.raises(KubeError) if raises else nullcontext():
         assert read_cluster_objects(client, NAMES, needs_volumes=volumes).volumes == {}
 
 
-def test_missing_namespace_does_not_mean_that_secrets_are_unreadable() -> None:
+def test_missing_namespace_does_not_mean_that_secrets_are_unreadable():
     """Otherwise a cluster that is recreated from its volumes would get no connection Secret, without any warning."""
-    without_namespace: Any = Client(Clock(), volume(0))
+    without_namespace = Client(Clock(), volume(0))
     for client, is_denied in ((without_namespace, False), (client_with(volume(0)), True)):
         client.fail["get", "Secret"] = FORBIDDEN
         assert read_cluster_objects(client, NAMES).secret_denied is is_denied
 
 
-def test_objects_are_read_without_the_right_to_list_volumes_during_a_removal_with_dynamic_storage() -> None:
+def test_objects_are_read_without_the_right_to_list_volumes_during_a_removal_with_dynamic_storage():
     removing = replace(JOURNAL, operation=Operation("remove", options={"storage": "dynamic"}))
     client = client_with(build_journal_configmap(NAMES, removing.to_configmap_data()))
     client.fail["list", "PersistentVolume"] = FORBIDDEN
@@ -162,20 +155,20 @@ def test_objects_are_read_without_the_right_to_list_volumes_during_a_removal_wit
         read_cluster_objects(client, NAMES)
 
 
-def test_look_reads_database_nodes_from_ready_pods_in_order_of_their_ordinals() -> None:
+def test_look_reads_database_nodes_from_ready_pods_in_order_of_their_ordinals():
     engine = Engine([row(1, 0)])
     state = observed(pod(10), pod(2), pod(0, ready=False))
     found = read_database_nodes(engine, state)
     assert engine.asked == [["kw-2", "kw-10"]] and found.nodes == (row(1, 0),) and found.engine_silence == ""
 
 
-def test_reading_the_database_nodes_records_why_the_database_does_not_answer() -> None:
+def test_reading_the_database_nodes_records_why_the_database_does_not_answer():
     assert read_database_nodes(Engine(), observed(pod(0, ready=False))).engine_silence == "no pod is ready"
     hung = read_database_nodes(Engine(), live())
     assert hung.nodes is None and "node status did not answer" in hung.engine_silence
 
 
-def test_pods_whose_address_several_nodes_share_are_asked_for_their_node_id() -> None:
+def test_pods_whose_address_several_nodes_share_are_asked_for_their_node_id():
     """If a pod does not answer, the newest live node with its address counts."""
     rows = [row(1, 0), row(2, 1), row(8, 1), row(4, 2, is_live=False), row(9, 2)]
     engine = Engine(rows, ids={"kw-1": 2})
@@ -185,7 +178,7 @@ def test_pods_whose_address_several_nodes_share_are_asked_for_their_node_id() ->
     assert (found.database_node_of("kw-1"), found.database_node_of("kw-2")) == (rows[1], rows[4])
 
 
-def test_look_takes_defaults_for_null_values_in_zones_ranges_jobs_and_stores() -> None:
+def test_look_takes_defaults_for_null_values_in_zones_ranges_jobs_and_stores():
     stores = [{"node_id": "1", "store_id": "1", "capacity": "100", "available": "9e1", "used": None}]
     silent_zone = dict.fromkeys(("target", "range_name", "database_name", "table_name", "raw_config_sql"))
     unheld = range_row(None, "/Table/1", "", "")
@@ -197,7 +190,7 @@ def test_look_takes_defaults_for_null_values_in_zones_ranges_jobs_and_stores() -
     assert health_from_tables().max_range_size == 0
 
 
-def test_reading_of_ranges_converts_their_store_ids_to_node_ids() -> None:
+def test_reading_of_ranges_converts_their_store_ids_to_node_ids():
     """Nodes and stores have separate counters. These differ for ever if a first start was killed between the two."""
     stores = [
         {"node_id": node, "store_id": store, "capacity": "9", "available": "9", "used": "0"}
@@ -209,7 +202,7 @@ def test_reading_of_ranges_converts_their_store_ids_to_node_ids() -> None:
     }
 
 
-def test_reading_of_the_engine_health_returns_nothing_if_sql_does_not_answer() -> None:
+def test_reading_of_the_engine_health_returns_nothing_if_sql_does_not_answer():
     engine = Engine()
     engine.tables.clear()
     assert read_engine_health(engine, live()) is None

@@ -2,13 +2,9 @@
 # Copyright (c) 2026, kaiwudb.kubernetes contributors
 """A cluster in which most nodes are down or have lost their data: how that is found, and what playbooks say."""
 
-from __future__ import annotations
-
 import contextlib
 import threading
-from collections.abc import Iterator
 from http.server import BaseHTTPRequestHandler, HTTPServer
-from typing import Any
 
 import pytest
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.context.empty_stores import (
@@ -20,35 +16,25 @@ from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.state.
     check_majority,
     explain_lost_majority,
 )
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.state.observed import Observed
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._common.call import ModuleCall
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._kube.errors import KubeError
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._modules.kaiwudb_node_replace import ReplaceTask
-from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.factories import (
-    claim,
-    live,
-    pod,
-    without_engine,
-)
-from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.fakes import Client, Clock
-from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.runs import (
-    KW,
-    context,
-    refused,
-    run_once,
-)
-from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.world import World
+
+from .factories import claim, live, pod, without_engine
+from .fakes import Client
+from .runs import KW, context, refused, run_once
+from .world import World
 
 
 class WorldThatNeedsMajority(World):
     """A world in which no pod is ready while the database lacks a majority of its nodes."""
 
-    def _cannot_serve(self, pod: Any, directory: str) -> bool:
+    def _cannot_serve(self, pod, directory):
         up = [number for number in range(1, 4) if self._is_node_ready(f"w{number}")]
         return len(up) < 2 or super()._cannot_serve(pod, directory)
 
 
-def cluster_with_dead_nodes(clock: Clock, *nodes: str, gone: bool) -> WorldThatNeedsMajority:
+def cluster_with_dead_nodes(clock, *nodes, gone):
     """Create a cluster of three nodes, of which these are down."""
     world = WorldThatNeedsMajority(clock)
     for node in nodes:
@@ -57,7 +43,7 @@ def cluster_with_dead_nodes(clock: Clock, *nodes: str, gone: bool) -> WorldThatN
 
 
 @pytest.mark.parametrize("free", [0, 1])
-def test_replacement_is_refused_at_once_if_the_majority_is_lost(clock: Clock, free: int) -> None:
+def test_replacement_is_refused_at_once_if_the_majority_is_lost(clock, free):
     world = cluster_with_dead_nodes(clock, "w2", "w3", *(["w4"] if not free else []), gone=True)
     began = clock.now
     with refused("engine_answers", "restore a backup", untouched=world):
@@ -65,7 +51,7 @@ def test_replacement_is_refused_at_once_if_the_majority_is_lost(clock: Clock, fr
     assert clock.now - began < 5.0
 
 
-def test_deploy_fails_within_a_minute_if_the_majority_is_lost(clock: Clock) -> None:
+def test_deploy_fails_within_a_minute_if_the_majority_is_lost(clock):
     world = cluster_with_dead_nodes(clock, "w2", "w3", gone=True)
     noted = world.journal.begin_pod_replacement({"pod": "kw-2"}, "ann", "2026-11-23T09:00:00Z")
     world["ConfigMap/kw-journal"]["data"] = noted.to_configmap_data()
@@ -75,7 +61,7 @@ def test_deploy_fails_within_a_minute_if_the_majority_is_lost(clock: Clock) -> N
     assert clock.now - began < 60.0
 
 
-def test_replacement_refused_without_a_majority_leaves_no_journal_entry_and_works_later(clock: Clock) -> None:
+def test_replacement_refused_without_a_majority_leaves_no_journal_entry_and_works_later(clock):
     world = cluster_with_dead_nodes(clock, "w2", "w3", gone=False)
     with refused("engine_answers", "1 of them"):
         run_once(world, ReplaceTask, node="2", lost=True)
@@ -93,7 +79,7 @@ def test_replacement_refused_without_a_majority_leaves_no_journal_entry_and_work
         pytest.param(("w3",), True, "", id="one-node-lost"),
     ],
 )
-def test_status_reports_a_lost_majority(clock: Clock, lost: tuple[str, ...], gone: bool, outlook: str) -> None:
+def test_status_reports_a_lost_majority(clock, lost, gone, outlook):
     lines = read_cluster_info(cluster_with_dead_nodes(clock, *lost, gone=gone), KW, ModuleCall())["status"]
     assert [outlook in line for line in lines if line.startswith("  majority")] == ([True] if outlook else [])
 
@@ -101,12 +87,12 @@ def test_status_reports_a_lost_majority(clock: Clock, lost: tuple[str, ...], gon
 class UninitializedHealthEndpoint(BaseHTTPRequestHandler):
     """The health endpoint of a database node without data, in a cluster that was initialized before."""
 
-    def do_GET(self) -> None:
+    def do_GET(self):
         self.send_response(503)
         self.end_headers()
         self.wfile.write(b'{"error": "node is waiting for cluster initialization", "code": 14}')
 
-    def log_message(self, *_what: Any) -> None:
+    def log_message(self, *_what):
         pass
 
 
@@ -115,17 +101,17 @@ class WorldWithEmptyDisks(World):
 
     address = ("", 0)
 
-    def _cannot_serve(self, _pod: Any, _place: str) -> bool:
+    def _cannot_serve(self, _pod, _place):
         return True
 
     @contextlib.contextmanager
-    def port_forward(self, _namespace: str, pod: str, _port: int, **_how: Any) -> Iterator[tuple[str, int]]:
+    def port_forward(self, _namespace, pod, _port, **_how):
         if pod == "kw-0":
             raise KubeError(0, "Unreachable", "timed out")
         yield self.address
 
 
-def test_error_names_pods_that_run_without_their_data(clock: Clock) -> None:
+def test_error_names_pods_that_run_without_their_data(clock):
     with HTTPServer(("127.0.0.1", 0), UninitializedHealthEndpoint) as server:
         threading.Thread(target=server.serve_forever, daemon=True).start()
         world = WorldWithEmptyDisks(clock)
@@ -136,7 +122,7 @@ def test_error_names_pods_that_run_without_their_data(clock: Clock) -> None:
         server.shutdown()
 
 
-def test_majority_is_lost_if_two_of_three_pods_got_new_empty_volumes() -> None:
+def test_majority_is_lost_if_two_of_three_pods_got_new_empty_volumes():
     new = [{**claim(number), "spec": {"volumeName": f"pvc-{number}"}} for number in range(3)]
     pods = [pod(number, ready=False) for number in range(3)]
     local_volumes = [f"PersistentVolume/db.kw-{number}" for number in range(3)]
@@ -150,7 +136,7 @@ def test_majority_is_lost_if_two_of_three_pods_got_new_empty_volumes() -> None:
     )
 
 
-def test_advice_for_two_pods_without_disks_is_to_restore_a_backup() -> None:
+def test_advice_for_two_pods_without_disks_is_to_restore_a_backup():
     """Kubernetes only reports that the pods wait for their volumes.
 
     Status shows the causes separately, so the advice only names the pods.
@@ -169,9 +155,7 @@ def test_advice_for_two_pods_without_disks_is_to_restore_a_backup() -> None:
         pytest.param((1, 2), ("w2", "w3"), False, "majority_lost", True, id="two-nodes-are-gone"),
     ],
 )
-def test_majority_is_lost_for_good_only_if_most_pods_have_lost_their_data(
-    stopped: tuple[int, ...], gone: tuple[str, ...], done: bool, reason: str, advises_restore: bool
-) -> None:
+def test_majority_is_lost_for_good_only_if_most_pods_have_lost_their_data(stopped, gone, done, reason, advises_restore):
     crash = ("CrashLoopBackOff", "back-off")
     pods = [pod(number, ready=False, waiting=crash if number in stopped else None, restarts=3) for number in range(3)]
     state = without_engine(live(pods=pods, kube_nodes=dict.fromkeys(gone)))
@@ -182,7 +166,7 @@ def test_majority_is_lost_for_good_only_if_most_pods_have_lost_their_data(
 @pytest.mark.parametrize(
     "state", [live(), without_engine(live(journal=Journal()))], ids=["answers", "never-initialised"]
 )
-def test_pods_are_not_asked_for_their_data_if_the_database_answers_or_is_new(clock: Clock, state: Observed) -> None:
+def test_pods_are_not_asked_for_their_data_if_the_database_answers_or_is_new(clock, state):
     client = Client(clock)
     client.port_forward = lambda *_where, **_how: pytest.fail("a pod was asked")  # type: ignore[method-assign]
     unready = state.with_replaced_objects(Pod={"kw-0": pod(0, ready=False)})

@@ -6,9 +6,6 @@ what is refused meanwhile.
 Its data is still on the disk, and one run makes it usable again.
 """
 
-from __future__ import annotations
-
-from typing import Any
 
 import pytest
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.plan.step import Step
@@ -18,31 +15,22 @@ from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.steps.
 )
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._kube.errors import KubeError
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._modules.kaiwudb_node_replace import ReplaceTask
-from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.factories import (
-    ID,
-    NEW,
-    claim,
-    live,
-    plan,
-    store_annotation,
-)
-from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.fakes import Clock
-from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.runs import refused, run_once
-from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.single_steps import (
-    context_and_server,
-)
-from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.world import World
+
+from .factories import ID, NEW, claim, live, plan, store_annotation
+from .runs import refused, run_once
+from .single_steps import context_and_server
+from .world import World
 
 STORE = "/var/lib/kaiwudb/db.kw-1"
 
 
 @pytest.fixture
-def world(world: World) -> World:
+def world(world):
     world.delete_volume(1)
     return world
 
 
-def test_upgrade_is_refused_after_a_persistent_volume_was_deleted(world: World) -> None:
+def test_upgrade_is_refused_after_a_persistent_volume_was_deleted(world):
     with refused("claims_kept", "datadir-kw-1", untouched=world):
         run_once(world, options={"image": NEW, "operations": ["upgrade"]}, check=True)
 
@@ -53,12 +41,12 @@ WITHOUT_VOLUME = live(extra=[LOST_CLAIM], without=["PersistentVolume/db.kw-1"])
 RECOVER = Step("recover/kw-1", "", pod="kw-1")
 
 
-def test_plan_says_on_which_kubernetes_node_the_deleted_volume_is_recreated() -> None:
+def test_plan_says_on_which_kubernetes_node_the_deleted_volume_is_recreated():
     (step,) = plan(WITHOUT_VOLUME).steps
     assert (step.id, step.local) == ("recover/kw-1", True) and step.title.endswith(" on w2")
 
 
-def test_lost_volume_is_recreated_once_and_the_step_waits_until_its_claim_is_bound_again(clock: Clock) -> None:
+def test_lost_volume_is_recreated_once_and_the_step_waits_until_its_claim_is_bound_again(clock):
     ctx, client = context_and_server(WITHOUT_VOLUME, clock, local_pv_prepare="none")
     client.on_watch = lambda: client.put({**LOST_CLAIM, "status": {"phase": "Bound"}})  # type: ignore[assignment]
     for _again in range(2):
@@ -66,7 +54,7 @@ def test_lost_volume_is_recreated_once_and_the_step_waits_until_its_claim_is_bou
     assert client.writes == ["apply PersistentVolume/db.kw-1"]
 
 
-def test_deploy_recreates_deleted_volume_without_restart(world: World) -> None:
+def test_deploy_recreates_deleted_volume_without_restart(world):
     uid, before = world["Pod/kw-1"]["metadata"]["uid"], dict(world.stores)
     world["PersistentVolumeClaim/datadir-kw-1"]["spec"]["resources"] = {"requests": {"storage": "17Gi"}}
     result = run_once(world)
@@ -78,13 +66,13 @@ def test_deploy_recreates_deleted_volume_without_restart(world: World) -> None:
     assert world.stores == before and world.ranges_whole() and run_once(world)["steps"] == []
 
 
-def test_deploy_recreates_a_deleted_volume_before_it_restarts_pods(world: World) -> None:
+def test_deploy_recreates_a_deleted_volume_before_it_restarts_pods(world):
     assert [step["id"] for step in run_once(world, options={"restart_id": "7"}, check=True)["plan"]["steps"]][:2] == [
         "recover/kw-1", "reconfigure/kw-2",
     ]  # fmt: skip
 
 
-def test_deploy_finds_the_store_of_a_deleted_pod_on_any_kubernetes_node(world: World) -> None:
+def test_deploy_finds_the_store_of_a_deleted_pod_on_any_kubernetes_node(world):
     world.beside["w2:" + STORE] = StoreIdentity(ID, 2).to_json()
     world.delete("Pod", "kw-1", "db")
     assert world.node_id_on(1) is None
@@ -93,7 +81,7 @@ def test_deploy_finds_the_store_of_a_deleted_pod_on_any_kubernetes_node(world: W
 
 
 @pytest.mark.parametrize("ordinal", [1, 2])
-def test_recreated_volume_uses_existing_data_only_if_it_belongs_to_the_same_pod(world: World, ordinal: int) -> None:
+def test_recreated_volume_uses_existing_data_only_if_it_belongs_to_the_same_pod(world, ordinal):
     """C(ordinal) is the owner according to the identity of the store."""
     world.beside["w2:" + STORE] = StoreIdentity(ID, 2, ordinal=ordinal).to_json()
     for kind, name in (("PersistentVolumeClaim", "datadir-kw-1"), ("Pod", "kw-1")):
@@ -108,7 +96,7 @@ def test_recreated_volume_uses_existing_data_only_if_it_belongs_to_the_same_pod(
             run_once(world)
 
 
-def test_volume_is_not_recreated_if_its_directory_cannot_be_checked(world: World) -> None:
+def test_volume_is_not_recreated_if_its_directory_cannot_be_checked(world):
     """An adopted cluster can have any directories. With a wrong one, the running pod could not start again."""
     world["PersistentVolume/db.kw-0"]["spec"]["local"]["path"] = "/mnt/disk0"
     with refused("store_missing", "kw-0 is in /mnt/disk0.*local_pv_prepare"):
@@ -118,13 +106,11 @@ def test_volume_is_not_recreated_if_its_directory_cannot_be_checked(world: World
     assert "recover/kw-1" in run_once(world, options={"local_pv_prepare": "none"})["steps"]
 
 
-def test_search_for_the_store_of_a_deleted_volume_is_refused_without_the_right_to_list_nodes(
-    world: World, monkeypatch: pytest.MonkeyPatch
-) -> None:
+def test_search_for_the_store_of_a_deleted_volume_is_refused_without_the_right_to_list_nodes(world, monkeypatch):
     world.delete("Pod", "kw-1", "db")
     listed = world.list
 
-    def list_all_but_nodes(kind: str, *args: Any, **how: Any) -> Any:
+    def list_all_but_nodes(kind, *args, **how):
         if kind == "Node":
             raise KubeError(403, "Forbidden", "may not")
         return listed(kind, *args, **how)
@@ -134,21 +120,21 @@ def test_search_for_the_store_of_a_deleted_volume_is_refused_without_the_right_t
         run_once(world)
 
 
-def test_node_replacement_is_refused_if_only_the_persistent_volume_object_was_deleted(world: World) -> None:
+def test_node_replacement_is_refused_if_only_the_persistent_volume_object_was_deleted(world):
     world.delete("Pod", "kw-1", "db")
     with refused("volume_lost", "laybook deploy", node="kw-1"):
         run_once(world, ReplaceTask, node="kw-1")
     assert world.writes == ["delete Pod/kw-1"]
 
 
-def test_deleted_volume_is_not_recreated_over_data_of_another_cluster(world: World) -> None:
+def test_deleted_volume_is_not_recreated_over_data_of_another_cluster(world):
     world.beside["w2:" + STORE] = StoreIdentity("0d8b0000-0000-0000-0000-000000000000", 2).to_json()
     with refused("store_missing", f"{STORE}: .*not found on w2"):
         run_once(world)
     assert not world.has("PersistentVolume/db.kw-1")
 
 
-def test_deleted_volume_is_not_recreated_if_its_store_is_found_on_two_nodes(world: World) -> None:
+def test_deleted_volume_is_not_recreated_if_its_store_is_found_on_two_nodes(world):
     """One may be an old copy, which lacks rows."""
     world.delete("Pod", "kw-1", "db")
     for place in ("w2:" + STORE, "w4:" + STORE):
@@ -163,8 +149,8 @@ def test_deleted_volume_is_not_recreated_if_its_store_is_found_on_two_nodes(worl
 )
 @pytest.mark.parametrize(("lost", "runs"), [(1, False), (0, True)])
 def test_deleted_persistent_volume_of_an_adopted_cluster_is_recovered_by_the_paths_of_other_volumes(
-    name: str, lost: int, runs: bool, clock: Clock
-) -> None:
+    name, lost, runs, clock
+):
     world = World(clock)
     for ordinal in range(3):
         path, spec = name.format(ordinal, ordinal + 1), world[f"PersistentVolume/db.kw-{ordinal}"]["spec"]
@@ -180,11 +166,11 @@ def test_deleted_persistent_volume_of_an_adopted_cluster_is_recovered_by_the_pat
     assert world.node_id_on(lost) == lost + 1 and world.ranges_whole()
 
 
-def created_helper_pods(world: World) -> set[str]:
+def created_helper_pods(world):
     return {write for write in world.writes if write.startswith("create Pod/kw.volume-")}
 
 
-def test_search_for_a_lost_store_tries_at_most_three_guessed_directories(clock: Clock) -> None:
+def test_search_for_a_lost_store_tries_at_most_three_guessed_directories(clock):
     """Provisioners of local disks use such paths. Each one would have to be searched on every Kubernetes node."""
     world = World(clock, replicas=7, workers=7)
     for ordinal in range(7):
@@ -199,9 +185,7 @@ def test_search_for_a_lost_store_tries_at_most_three_guessed_directories(clock: 
 
 
 @pytest.mark.parametrize("other_system", ["windows/amd64", "linux/s390x"])
-def test_search_for_the_store_of_a_deleted_volume_skips_kubernetes_nodes_that_cannot_run_the_image(
-    world: World, other_system: str
-) -> None:
+def test_search_for_the_store_of_a_deleted_volume_skips_kubernetes_nodes_that_cannot_run_the_image(world, other_system):
     for number, system in enumerate(("linux/amd64", "linux/amd64", "linux/arm64", other_system), 1):
         name, _slash, cpu = system.partition("/")
         world[f"Node/w{number}"]["status"]["nodeInfo"] = {"operatingSystem": name, "architecture": cpu}

@@ -2,21 +2,15 @@
 # Copyright (c) 2026, kaiwudb.kubernetes contributors
 """Maintenance of a Kubernetes node: the plan, the maintenance window, other runs meanwhile, and runs that are killed at any write."""
 
-from __future__ import annotations
-
 import contextlib
 import re
-from collections.abc import Sequence
 from dataclasses import replace
-from typing import Any
 
 import pytest
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.plan import maintenance
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.plan.plan import Plan
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.plan.step import MaintenanceStep, Step
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.spec.names import CORDONED
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.state.journal import Journal, Operation
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.state.observed import Observed
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.state.journal import Operation
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.steps import maintenance as steps
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._common.errors import InputError, TaskError
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._engine.errors import EngineError
@@ -26,7 +20,8 @@ from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._modules.kaiwud
     parse_maintenance_window,
 )
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._modules.kaiwudb_node_replace import ReplaceTask
-from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.factories import (
+
+from .factories import (
     JOURNAL,
     claim,
     engine_health,
@@ -42,22 +37,9 @@ from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.clus
     spec_for,
     volume,
 )
-from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.fakes import Clock
-from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.runs import (
-    KW,
-    failure,
-    kill_at_each_write,
-    killed,
-    refused,
-    run_in_calls,
-    run_once,
-)
-from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.single_steps import (
-    THREE_ROWS,
-    Settings,
-    context_and_server,
-)
-from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.world import STORE_DEAD, World
+from .runs import KW, failure, kill_at_each_write, killed, refused, run_in_calls, run_once
+from .single_steps import THREE_ROWS, Settings, context_and_server
+from .world import STORE_DEAD, World
 
 DRAIN_STEPS = ["extend/w3", "cordon/w3", "evict/kw-2"]
 READY_STEPS = ["uncordon/w3", "return/w3", "restore/w3", "whole/w3"]
@@ -67,13 +49,13 @@ PENDING = pod(2, phase="Pending", unschedulable="somebody else cordoned w3")
 del PENDING["spec"]["nodeName"]
 
 
-def state_with_evicted_pod(journal: Journal = IN_MAINTENANCE, **more: Any) -> Observed:
+def state_with_evicted_pod(journal=IN_MAINTENANCE, **more):
     """Return a state in which the third pod waits for the Kubernetes node w3."""
     rows = [row(1, 0), row(2, 1), row(3, 2, is_live=False, is_available=False)]
     return live(pods=[pod(0), pod(1), PENDING], nodes=rows, journal=journal, **more)
 
 
-def plan_drain(snapshot: Observed, *, cordoned: bool = False, name: str = "w3", seconds: int = 10800) -> Plan:
+def plan_drain(snapshot, *, cordoned=False, name="w3", seconds=10800):
     return maintenance.plan_kube_node_drain(
         spec_for(snapshot), snapshot, name, kube_node(name, cordoned=cordoned), seconds
     )
@@ -82,7 +64,7 @@ def plan_drain(snapshot: Observed, *, cordoned: bool = False, name: str = "w3", 
 CORDON_ANNOTATION = {CORDONED: "2026-11-23T09:00:00Z by ann"}
 
 
-def plan_end(snapshot: Observed, *, cordoned: bool = True, name: str = "w3", ours: bool = True) -> Plan:
+def plan_end(snapshot, *, cordoned=True, name="w3", ours=True):
     node = kube_node(name, cordoned=cordoned)
     if cordoned and ours:
         node["metadata"]["annotations"] = CORDON_ANNOTATION
@@ -92,7 +74,7 @@ def plan_end(snapshot: Observed, *, cordoned: bool = True, name: str = "w3", our
 # ---- the plan
 
 
-def test_drain_raises_dead_node_timeout_cordons_and_evicts() -> None:
+def test_drain_raises_dead_node_timeout_cordons_and_evicts():
     found = plan_drain(live())
     assert ids(found) == DRAIN_STEPS and found.headline == "kw: drain w3 of kw-2"
     extend, _cordon, evict = found.steps
@@ -129,11 +111,11 @@ def test_drain_raises_dead_node_timeout_cordons_and_evicts() -> None:
         (live(1, options=spec(single_node=True)), {"name": "w1"}, ["cordon/w1", "evict/kw-0"]),
     ],
 )
-def test_drain_plans_only_missing_steps(snapshot: Observed, how: dict[str, Any], steps: list[str]) -> None:
+def test_drain_plans_only_missing_steps(snapshot, how, steps):
     assert ids(plan_drain(snapshot, **how)) == steps
 
 
-def test_drain_refuses_pod_whose_volume_and_claim_are_being_deleted() -> None:
+def test_drain_refuses_pod_whose_volume_and_claim_are_being_deleted():
     items = [claim(2), volume(2, uid="claim-2")]
     for item in items:
         item["metadata"]["deletionTimestamp"] = "2026-11-24T10:00:00Z"
@@ -142,7 +124,7 @@ def test_drain_refuses_pod_whose_volume_and_claim_are_being_deleted() -> None:
     assert ids(plan_drain(live(extra=items[1:]))) == DRAIN_STEPS
 
 
-def test_node_with_two_pods_is_drained_only_if_their_volumes_are_not_local() -> None:
+def test_node_with_two_pods_is_drained_only_if_their_volumes_are_not_local():
     both = pod(1)
     both["spec"]["nodeName"] = "w3"
     with refused("several_pods", "kw-1 and kw-2 .*w3", node="kw-1"):
@@ -166,7 +148,7 @@ def test_node_with_two_pods_is_drained_only_if_their_volumes_are_not_local() -> 
         ({"key": "node.kubernetes.io/not-ready", "operator": "Exists"}, False),
     ],
 )
-def test_drain_refuses_pod_that_tolerates_cordon(toleration: dict[str, str], stays: bool) -> None:
+def test_drain_refuses_pod_that_tolerates_cordon(toleration, stays):
     third = pod(2)
     third["spec"]["tolerations"] = [toleration]
     snapshot = live(pods=[pod(0), pod(1), third])
@@ -177,7 +159,7 @@ def test_drain_refuses_pod_that_tolerates_cordon(toleration: dict[str, str], sta
         plan_drain(snapshot)
 
 
-def test_missing_node_cannot_be_drained_but_its_dead_node_timeout_is_restored() -> None:
+def test_missing_node_cannot_be_drained_but_its_dead_node_timeout_is_restored():
     snapshot = live()
     with refused("unknown_node", "w9"):
         maintenance.plan_kube_node_drain(spec_for(snapshot), snapshot, "w9", None, 10800)
@@ -187,7 +169,7 @@ def test_missing_node_cannot_be_drained_but_its_dead_node_timeout_is_restored() 
     assert ids(gone) == READY_STEPS[1:]
 
 
-def test_end_of_maintenance_uncordons_node_and_restores_dead_node_timeout() -> None:
+def test_end_of_maintenance_uncordons_node_and_restores_dead_node_timeout():
     found = plan_end(state_with_evicted_pod())
     assert ids(found) == READY_STEPS and found.changes == {"Node/w3 spec.unschedulable": (True, None)}
     assert found.steps[2].title == f"{STORE_DEAD} back to 00:30:00"
@@ -209,11 +191,11 @@ def test_end_of_maintenance_uncordons_node_and_restores_dead_node_timeout() -> N
         ),
     ],
 )
-def test_end_of_maintenance_plans_only_missing_steps(snapshot: Observed, how: dict[str, Any], steps: list[str]) -> None:
+def test_end_of_maintenance_plans_only_missing_steps(snapshot, how, steps):
     assert ids(plan_end(snapshot, **how)) == steps
 
 
-def test_end_of_maintenance_refuses_node_cordoned_by_others() -> None:
+def test_end_of_maintenance_refuses_node_cordoned_by_others():
     with refused("cordoned_by_others", "kubectl uncordon w3"):
         plan_end(state_with_evicted_pod(), ours=False)
     emptied = live(
@@ -222,7 +204,7 @@ def test_end_of_maintenance_refuses_node_cordoned_by_others() -> None:
     assert "uncordon/w3" not in ids(plan_end(emptied, ours=False))
 
 
-def test_end_of_maintenance_removes_annotation_left_by_manual_uncordon() -> None:
+def test_end_of_maintenance_removes_annotation_left_by_manual_uncordon():
     snapshot, node = live(), kube_node("w3")
     node["metadata"]["annotations"] = CORDON_ANNOTATION
     found = maintenance.plan_end_of_maintenance(spec_for(snapshot), snapshot, "w3", node)
@@ -232,12 +214,12 @@ def test_end_of_maintenance_removes_annotation_left_by_manual_uncordon() -> None
 # ---- deploy during and after a maintenance
 
 
-def test_deploy_refuses_during_maintenance_and_names_who_began_it() -> None:
+def test_deploy_refuses_during_maintenance_and_names_who_began_it():
     with refused("maintenance", r"w3 .*09:00 \(ann\)"):
         plan(state_with_evicted_pod())
 
 
-def test_deploy_restores_dead_node_timeout_left_raised_by_maintenance() -> None:
+def test_deploy_restores_dead_node_timeout_left_raised_by_maintenance():
     assert ids(plan(live(journal=IN_MAINTENANCE))) == ["restore/window"]
     killed = replace(IN_MAINTENANCE, operation=journal_during("maintain_node", "evict/kw-2").operation)
     assert ids(plan(live(journal=killed))) == ["restore/window", "close"]
@@ -246,7 +228,7 @@ def test_deploy_restores_dead_node_timeout_left_raised_by_maintenance() -> None:
 # ---- options
 
 
-def test_maintenance_window_accepts_durations_and_refuses_invalid_ones() -> None:
+def test_maintenance_window_accepts_durations_and_refuses_invalid_ones():
     assert {parse_maintenance_window(value) for value in (None, "", "3h")} == {10800}
     assert {parse_maintenance_window(value) for value in ("90m", "5400", 5400)} == {5400}
     assert parse_maintenance_window("75") == 75
@@ -258,19 +240,19 @@ def test_maintenance_window_accepts_durations_and_refuses_invalid_ones() -> None
 # ---- whole runs
 
 
-def maintain(world: World, state: str, waive: Sequence[str] = (), **how: Any) -> dict[str, Any]:
+def maintain(world, state, waive=(), **how):
     requested = {"waive": list(waive)} if waive else {}
     return run_once(world, MaintenanceTask, requested, state=state, **{"kubernetes_node": "w3", "window": 10800, **how})
 
 
-def drained_world(clock: Clock) -> World:
+def drained_world(clock):
     """Return a world in which the Kubernetes node of kw-2 is in maintenance."""
     world = World(clock)
     maintain(world, "drained")
     return world
 
 
-def check_restored(world: World) -> None:
+def check_restored(world):
     """Check that the cluster is as before the maintenance: all nodes serve, and no run has any steps."""
     assert world.ranges_whole() and [world.node_id_on(ordinal) for ordinal in range(3)] == [1, 2, 3]
     assert (world.settings[STORE_DEAD], world.journal.window, world.journal.operation) == ("00:30:00", {}, Operation())
@@ -278,7 +260,7 @@ def check_restored(world: World) -> None:
     assert maintain(world, "ready")["steps"] == [] and run_once(world)["steps"] == [] and world.writes == []
 
 
-def test_drain_and_end_of_maintenance_leave_the_cluster_as_it_was(world: World) -> None:
+def test_drain_and_end_of_maintenance_leave_the_cluster_as_it_was(world):
     result = maintain(world, "drained")
     assert result["steps"] == DRAIN_STEPS and result["kubernetes_node"] == "w3"
     assert world.settings[STORE_DEAD] == "03:00:00" and world["Node/w3"]["spec"]["unschedulable"]
@@ -292,7 +274,7 @@ def test_drain_and_end_of_maintenance_leave_the_cluster_as_it_was(world: World) 
     check_restored(world)
 
 
-def test_maintenance_completes_if_the_run_is_split_into_short_module_calls(world: World) -> None:
+def test_maintenance_completes_if_the_run_is_split_into_short_module_calls(world):
     how = {"seconds": 1.0, "kubernetes_node": "w3", "window": 10800}
     result, calls = run_in_calls(world, MaintenanceTask, state="drained", **how)
     assert result["steps"] == DRAIN_STEPS and calls > 1
@@ -300,7 +282,7 @@ def test_maintenance_completes_if_the_run_is_split_into_short_module_calls(world
     check_restored(world)
 
 
-def test_deploy_restores_dead_node_timeout_after_drained_node_is_replaced(world: World) -> None:
+def test_deploy_restores_dead_node_timeout_after_drained_node_is_replaced(world):
     maintain(world, "drained")
     world.node_dies("w3", gone=True)
     run_once(world, ReplaceTask, node="2")
@@ -309,17 +291,15 @@ def test_deploy_restores_dead_node_timeout_after_drained_node_is_replaced(world:
     assert run_once(world)["steps"] == []
 
 
-def test_check_mode_of_a_drain_writes_nothing(world: World) -> None:
+def test_check_mode_of_a_drain_writes_nothing(world):
     assert maintain(world, "drained", check=True)["steps"] == DRAIN_STEPS and world.writes == []
 
 
-def test_drain_does_not_evict_an_unready_but_live_pod_while_another_pod_is_down(
-    world: World, monkeypatch: pytest.MonkeyPatch
-) -> None:
+def test_drain_does_not_evict_an_unready_but_live_pod_while_another_pod_is_down(world, monkeypatch):
     """kw-0 is down. kw-2 is not Ready, but its database serves, so its eviction would stop a second node."""
     world.disk_dies(0)
 
-    def silent_kubelet(_verb: str, _kind: str) -> None:
+    def silent_kubelet(_verb, _kind):
         world["Pod/kw-2"]["status"]["conditions"] = [{"type": "Ready", "status": "False"}]
 
     monkeypatch.setattr(world, "_authorize", silent_kubelet)
@@ -328,20 +308,20 @@ def test_drain_does_not_evict_an_unready_but_live_pod_while_another_pod_is_down(
     assert world.node_id_on(2) == 3 and "evict" not in str(world.writes)
 
 
-def test_drain_refuses_underreplicated_range_before_any_change(world: World) -> None:
+def test_drain_refuses_underreplicated_range_before_any_change(world):
     world.ranges[2] = {1, 2}
     with refused("ranges_underreplicated", "Nothing was changed"):
         maintain(world, "drained")
     assert not world["Node/w3"]["spec"].get("unschedulable") and world.settings[STORE_DEAD] == "00:30:00"
 
 
-def test_drain_waits_for_disruption_budget(world: World) -> None:
+def test_drain_waits_for_disruption_budget(world):
     world.after_request = lambda: setattr(world, "budget", int(world.clock.now > 1060))
     result = maintain(world, "drained")
     assert result["steps"] == DRAIN_STEPS and "disruption budget kw-budget" in str(result["progress"])
 
 
-def test_drain_restores_dead_node_timeout_when_disruption_budget_allows_no_eviction(world: World) -> None:
+def test_drain_restores_dead_node_timeout_when_disruption_budget_allows_no_eviction(world):
     world.budget = 0
     with refused("timeout", "kw-budget.*would violate.*w3 stays cordoned"):
         maintain(world, "drained")
@@ -350,7 +330,7 @@ def test_drain_restores_dead_node_timeout_when_disruption_budget_allows_no_evict
     check_restored(world)
 
 
-def test_end_of_maintenance_restores_dead_node_timeout_when_node_does_not_return(world: World) -> None:
+def test_end_of_maintenance_restores_dead_node_timeout_when_node_does_not_return(world):
     """With the old timeout, the engine declares the node dead and moves its replicas to the others."""
     maintain(world, "drained")
     world.node_dies("w3")
@@ -361,7 +341,7 @@ def test_end_of_maintenance_restores_dead_node_timeout_when_node_does_not_return
     assert run_once(world)["steps"] == []
 
 
-def test_deploy_reports_cordon_left_by_killed_drain(world: World) -> None:
+def test_deploy_reports_cordon_left_by_killed_drain(world):
     with killed(world, after="patch Node/"):
         maintain(world, "drained")
     result = run_once(world)
@@ -371,7 +351,7 @@ def test_deploy_reports_cordon_left_by_killed_drain(world: World) -> None:
     check_restored(world)
 
 
-def test_end_of_maintenance_refuses_node_that_was_cordoned_before_drain(world: World) -> None:
+def test_end_of_maintenance_refuses_node_that_was_cordoned_before_drain(world):
     world["Node/w3"]["spec"]["unschedulable"] = True
     assert maintain(world, "drained")["steps"] == ["extend/w3", "evict/kw-2"]
     world.writes.clear()
@@ -384,7 +364,7 @@ def test_end_of_maintenance_refuses_node_that_was_cordoned_before_drain(world: W
     check_restored(world)
 
 
-def test_end_of_maintenance_uncordons_a_node_that_the_drain_of_another_cluster_cordoned(world: World) -> None:
+def test_end_of_maintenance_uncordons_a_node_that_the_drain_of_another_cluster_cordoned(world):
     world["Node/w3"]["spec"]["unschedulable"] = True
     world["Node/w3"]["metadata"]["annotations"] = {CORDONED: "2026-11-23T09:00:00Z by eve"}
     assert maintain(world, "drained")["steps"] == ["extend/w3", "evict/kw-2"]
@@ -393,7 +373,7 @@ def test_end_of_maintenance_uncordons_a_node_that_the_drain_of_another_cluster_c
     check_restored(world)
 
 
-def test_dead_node_timeout_is_restored_after_a_second_drain_has_extended_it(world: World) -> None:
+def test_dead_node_timeout_is_restored_after_a_second_drain_has_extended_it(world):
     maintain(world, "drained")
     assert maintain(world, "drained", window=21600)["steps"] == ["extend/w3"]
     assert world.settings[STORE_DEAD] == "06:00:00"
@@ -401,7 +381,7 @@ def test_dead_node_timeout_is_restored_after_a_second_drain_has_extended_it(worl
     check_restored(world)
 
 
-def test_drain_is_refused_if_the_current_dead_node_timeout_is_not_a_duration(world: World) -> None:
+def test_drain_is_refused_if_the_current_dead_node_timeout_is_not_a_duration(world):
     world.settings[STORE_DEAD] = "for ever"
     with refused("setting_unknown", "'for ever'(?!.*cordoned)"):
         maintain(world, "drained")
@@ -409,7 +389,7 @@ def test_drain_is_refused_if_the_current_dead_node_timeout_is_not_a_duration(wor
     assert world.journal.window == {} and not world["Node/w3"]["spec"].get("unschedulable")
 
 
-def test_drain_refuses_node_with_only_replica_of_a_range(world: World) -> None:
+def test_drain_refuses_node_with_only_replica_of_a_range(world):
     """The table has one replica, so it would be unavailable for the whole maintenance."""
     world.zone, world.ranges = 1, {2: {3}}
     with refused("majority_kept", r"range 2 \(bank.accounts\)", untouched=world):
@@ -417,7 +397,7 @@ def test_drain_refuses_node_with_only_replica_of_a_range(world: World) -> None:
     assert maintain(world, "drained", kubernetes_node="w1")["steps"]
 
 
-def test_drain_that_would_lose_the_majority_is_refused_even_with_waived_gates(world: World) -> None:
+def test_drain_that_would_lose_the_majority_is_refused_even_with_waived_gates(world):
     """One of three nodes is dead. Without a second one, nothing could be read or written for the whole window."""
     world.node_dies("w1")
     waive = ["nodes_live", "ranges_steady", "ranges_underreplicated"]
@@ -428,8 +408,8 @@ def test_drain_that_would_lose_the_majority_is_refused_even_with_waived_gates(wo
     assert "evict" not in str(world.writes)
 
 
-def test_dead_node_timeout_stays_raised_if_uncordon_fails(world: World, monkeypatch: pytest.MonkeyPatch) -> None:
-    def denied(verb: str, kind: str) -> None:
+def test_dead_node_timeout_stays_raised_if_uncordon_fails(world, monkeypatch):
+    def denied(verb, kind):
         if (verb, kind) == ("patch", "Node"):
             raise KubeError(403, "Forbidden", "may not patch nodes")
 
@@ -443,8 +423,8 @@ def test_dead_node_timeout_stays_raised_if_uncordon_fails(world: World, monkeypa
     ("state", "name", "restores"), [("ready", "w3", True), ("ready", "w4", False), ("drained", "w3", False)]
 )
 def test_failed_run_keeps_the_longer_dead_node_timeout_while_an_evicted_pod_must_stay_away(
-    clock: Clock, state: str, name: str, restores: bool
-) -> None:
+    clock, state, name, restores
+):
     ctx, _client = context_and_server(state_with_evicted_pod(), clock)
     ctx.engine = Settings({STORE_DEAD: "03:00:00"})  # type: ignore[assignment]
     error = TaskError("the wait takes too long", "timeout")
@@ -452,13 +432,13 @@ def test_failed_run_keeps_the_longer_dead_node_timeout_while_an_evicted_pod_must
     assert (ctx.observed.journal.window == {}) is restores and ("stays raised" not in error.msg) is restores
 
 
-def test_maintenance_of_a_missing_cluster_is_refused(clock: Clock) -> None:
+def test_maintenance_of_a_missing_cluster_is_refused(clock):
     ctx, _client = context_and_server(observed(), clock)
     with refused("no_cluster"):
         MaintenanceTask(KW, state="drained", kubernetes_node="w3", window=10800).plan(ctx, is_first=True)
 
 
-def test_journal_says_that_the_timeout_is_not_set_yet_if_the_statement_fails(clock: Clock) -> None:
+def test_journal_says_that_the_timeout_is_not_set_yet_if_the_statement_fails(clock):
     ctx, _client = context_and_server(live(), clock)
     ctx.engine = engine = Settings({STORE_DEAD: "00:30:00"})  # type: ignore[assignment]
     engine.past = "broken"
@@ -468,7 +448,7 @@ def test_journal_says_that_the_timeout_is_not_set_yet_if_the_statement_fails(clo
     assert expected.items() <= ctx.observed.journal.window.items()
 
 
-def test_end_of_maintenance_keeps_dead_node_timeout_that_somebody_changed(world: World) -> None:
+def test_end_of_maintenance_keeps_dead_node_timeout_that_somebody_changed(world):
     maintain(world, "drained")
     world.settings[STORE_DEAD] = "00:45:00"
     result = maintain(world, "ready")
@@ -476,7 +456,7 @@ def test_end_of_maintenance_keeps_dead_node_timeout_that_somebody_changed(world:
     assert any(STORE_DEAD in line and "00:45:00" in line for line in result["progress"])
 
 
-def test_drain_never_shortens_dead_node_timeout(world: World) -> None:
+def test_drain_never_shortens_dead_node_timeout(world):
     world.settings[STORE_DEAD] = "05:00:00"
     for state in ("drained", "ready"):
         maintain(world, state)
@@ -484,7 +464,7 @@ def test_drain_never_shortens_dead_node_timeout(world: World) -> None:
 
 
 @pytest.mark.parametrize("before", [True, False], ids=["before", "after"])
-def test_dead_node_timeout_is_restored_after_killed_drain_and_shorter_window(clock: Clock, before: bool) -> None:
+def test_dead_node_timeout_is_restored_after_killed_drain_and_shorter_window(clock, before):
     for at, world in kill_at_each_write(lambda: World(clock), lambda world: maintain(world, "drained"), before=before):
         was_raised = any(item.startswith("SET") for item in world.writes)
         maintain(world, "drained", window=3600)
@@ -495,9 +475,7 @@ def test_dead_node_timeout_is_restored_after_killed_drain_and_shorter_window(clo
 
 @pytest.mark.parametrize("before", [True, False], ids=["before", "after"])
 @pytest.mark.parametrize("window", [None, 3600, 32400])
-def test_dead_node_timeout_is_restored_after_killed_extension_of_window(
-    clock: Clock, before: bool, window: int | None
-) -> None:
+def test_dead_node_timeout_is_restored_after_killed_extension_of_window(clock, before, window):
     for _at, world in kill_at_each_write(
         lambda: drained_world(clock), lambda world: maintain(world, "drained", window=21600), before=before
     ):
@@ -510,10 +488,10 @@ def test_dead_node_timeout_is_restored_after_killed_extension_of_window(
 @pytest.mark.parametrize("between", [True, False], ids=["plain run between", "at once"])
 @pytest.mark.parametrize("before", [True, False], ids=["before", "after"])
 @pytest.mark.parametrize("state", ["drained", "ready"])
-def test_maintenance_killed_at_any_write_can_be_finished(clock: Clock, state: str, before: bool, between: bool) -> None:
+def test_maintenance_killed_at_any_write_can_be_finished(clock, state, before, between):
     """The same run continues. A deploy in between restores the timeout if nobody needs it, or refuses because of the maintenance."""
 
-    def make() -> World:
+    def make():
         return drained_world(clock) if state == "ready" else World(clock)
 
     for at, world in kill_at_each_write(make, lambda world: maintain(world, state), before=before):
@@ -541,13 +519,11 @@ def test_maintenance_killed_at_any_write_can_be_finished(clock: Clock, state: st
         ({"deleting": True}, 403, False, "kw-2 is draining"),
     ],
 )
-def test_unfinished_eviction_reports_why_the_pod_is_still_there(
-    clock: Clock, third: dict[str, Any], status: int, sent: bool, why: str | None
-) -> None:
+def test_unfinished_eviction_reports_why_the_pod_is_still_there(clock, third, status, sent, why):
     ctx, client = context_and_server(live(pods=[pod(0, ready=False), pod(1), pod(2, **third)]), clock)
     requested = []
 
-    def evict(name: str, _namespace: str, *, uid: str) -> None:
+    def evict(name, _namespace, *, uid):
         requested.append((name, uid))
         if status:
             raise KubeError(status, "Refused", "no")
@@ -573,9 +549,7 @@ EVICT = MaintenanceStep("evict/kw-2", "", pod="kw-2", uid="evicted already")
         pytest.param(pod(2), THREE_ROWS, None, True, id="ranges-are-unknown"),
     ],
 )
-def test_eviction_has_gates_unless_the_pod_is_down_or_being_deleted(
-    clock: Clock, third_pod: Any, nodes: Any, health: Any, gates: bool
-) -> None:
+def test_eviction_has_gates_unless_the_pod_is_down_or_being_deleted(clock, third_pod, nodes, health, gates):
     ctx, _client = context_and_server(live(pods=[pod(0), pod(1), third_pod], nodes=nodes), clock)
     ctx.fixed_health = health
     assert bool(steps.gates_before_eviction(ctx, EVICT)) is gates
@@ -584,9 +558,7 @@ def test_eviction_has_gates_unless_the_pod_is_down_or_being_deleted(
 @pytest.mark.parametrize(
     ("nodes", "health"), [(THREE_ROWS[:1], engine_health()), (None, engine_health()), (THREE_ROWS, None)]
 )
-def test_eviction_ends_only_when_the_database_shows_a_live_majority_for_every_range(
-    clock: Clock, nodes: Any, health: Any
-) -> None:
+def test_eviction_ends_only_when_the_database_shows_a_live_majority_for_every_range(clock, nodes, health):
     ctx, client = context_and_server(live(), clock)
     ctx.rows, ctx.fixed_health = nodes, health
     client.on_watch = lambda: vars(ctx).update(rows=THREE_ROWS[:2], fixed_health=engine_health())
@@ -598,7 +570,7 @@ def test_eviction_ends_only_when_the_database_shows_a_live_majority_for_every_ra
     )
 
 
-def test_end_of_maintenance_gives_up_waiting_for_an_unschedulable_pod_after_a_minute(clock: Clock) -> None:
+def test_end_of_maintenance_gives_up_waiting_for_an_unschedulable_pod_after_a_minute(clock):
     stuck = pod(2, phase="Pending", unschedulable="Insufficient cpu")
     ctx, _client = context_and_server(live(pods=[pod(0), pod(1), stuck]), clock)
     began = clock.now

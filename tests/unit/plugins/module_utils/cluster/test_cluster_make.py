@@ -2,13 +2,9 @@
 # Copyright (c) 2026, kaiwudb.kubernetes contributors
 """Volumes for new pods: new ones are created, and kept ones are checked and bound to new claims."""
 
-from __future__ import annotations
-
 from dataclasses import replace
-from typing import Any
 
 import pytest
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.context.context import Context
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.plan.step import ReuseVolumeStep
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.plan.volumes.make import (
     refuse_switch_to_local_storage,
@@ -24,7 +20,8 @@ from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.state.
 )
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.steps.volumes import make
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._common.errors import InputError, Refusal
-from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.factories import (
+
+from .factories import (
     ID,
     claim,
     ids,
@@ -40,34 +37,31 @@ from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.clus
     store_annotation,
     volume,
 )
-from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.fakes import Clock, finished_status
-from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.runs import context, refused
-from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.single_steps import (
-    Server,
-    context_and_server,
-)
+from .fakes import Clock, finished_status
+from .runs import context, refused
+from .single_steps import Server, context_and_server
 
 MINE = StoreIdentity(ID, 4, 4, 3, "db/kw", "2026-11-23T09:00:00Z")
 
 
-def kept_volume() -> Any:
+def kept_volume():
     """Return the volume that node 4 had before a scale in with kubectl."""
     return volume(3, "w4", uid="old", **{STORE_IDENTITY: MINE.to_json()})
 
 
-def test_scale_out_reuses_a_kept_volume_of_the_same_cluster() -> None:
+def test_scale_out_reuses_a_kept_volume_of_the_same_cluster():
     found = plan(live(extra=[kept_volume()]), replicas=4)
     assert ids(found) == ["free/kw-3", "scale_out/kw-3"]
     assert str(MINE) in found.steps[0].title and found.steps[0].operation == "scale_out"
 
 
-def deleted_claim_in_use(ordinal: int) -> dict[str, Any]:
+def deleted_claim_in_use(ordinal):
     """Return a claim that was deleted, but is still in use by its pod."""
     made = claim(ordinal, **store_annotation(ordinal))
     return {**made, "metadata": {**made["metadata"], "uid": "old", "deletionTimestamp": "2026-11-23T10:00:00Z"}}
 
 
-def test_scale_out_reuses_the_volume_of_a_claim_that_is_being_deleted() -> None:
+def test_scale_out_reuses_the_volume_of_a_claim_that_is_being_deleted():
     """After `kubectl scale` and `kubectl delete pvc`, the old claim exists until its pod has ended.
 
     The new pod gets a new claim.
@@ -78,7 +72,7 @@ def test_scale_out_reuses_the_volume_of_a_claim_that_is_being_deleted() -> None:
     assert plan(dynamic, replicas=4).steps[0].title == "replicas 3 → 4"
 
 
-def test_kept_volume_is_not_bound_to_a_new_claim_while_an_orphaned_pod_uses_the_old_one() -> None:
+def test_kept_volume_is_not_bound_to_a_new_claim_while_an_orphaned_pod_uses_the_old_one():
     kept = volume(1, uid="old", **store_annotation(1))
     state = live(extra=[deleted_claim_in_use(1), kept], without=["StatefulSet/kw"])
     podless = live(extra=[deleted_claim_in_use(1), kept], without=["StatefulSet/kw", "Pod/kw-1"])
@@ -89,7 +83,7 @@ def test_kept_volume_is_not_bound_to_a_new_claim_while_an_orphaned_pod_uses_the_
     )
 
 
-def test_directory_of_a_kept_volume_is_checked_unless_its_kubernetes_node_is_not_ready() -> None:
+def test_directory_of_a_kept_volume_is_checked_unless_its_kubernetes_node_is_not_ready():
     kept = [volume(number, uid=f"old-{number}", **store_annotation(number)) for number in range(3)]
     nodes = [kube_node("w1"), kube_node("w2", ready=False)]
     steps = [step for step in plan_of(spec(), observed(*kept), nodes).steps if step.id.startswith("free/")]
@@ -98,7 +92,7 @@ def test_directory_of_a_kept_volume_is_checked_unless_its_kubernetes_node_is_not
     assert all(step.can_check_directory for step in blind), "unless nobody can say"
 
 
-def context_with_kept_volume(pod_output: str, *others: Any, **more: Any) -> tuple[Context, Server]:
+def context_with_kept_volume(pod_output, *others, **more):
     """Return a context and a server on which helper pods succeed with this output."""
     objects = [kept_volume(), *others]
     client = Server(Clock(), *objects)
@@ -109,14 +103,14 @@ def context_with_kept_volume(pod_output: str, *others: Any, **more: Any) -> tupl
 FREE = ReuseVolumeStep("free/kw-3", "", "scale_out", can_check_directory=True)
 
 
-def test_directory_of_a_kept_volume_is_inspected_before_the_volume_is_reused() -> None:
+def test_directory_of_a_kept_volume_is_inspected_before_the_volume_is_reused():
     ctx, client = context_with_kept_volume(MINE.to_json())
     make.reuse_kept_volumes(ctx, [FREE])
     assert "uid" not in client.objects["PersistentVolume", "db.kw-3"]["spec"]["claimRef"]
     assert client.writes == ["create Pod/kw.volume-3", "delete Pod/kw.volume-3", "patch PersistentVolume/db.kw-3"]
 
 
-def test_kept_volume_gets_a_new_claim_only_after_the_old_one_is_gone() -> None:
+def test_kept_volume_gets_a_new_claim_only_after_the_old_one_is_gone():
     ctx, client = context_with_kept_volume(MINE.to_json(), deleted_claim_in_use(3))
     client.on_watch = lambda: client.objects.pop(("PersistentVolumeClaim", "datadir-kw-3"), None)
     make.reuse_kept_volumes(ctx, [FREE])
@@ -132,9 +126,7 @@ def test_kept_volume_gets_a_new_claim_only_after_the_old_one_is_gone() -> None:
         (MISSING, "store_missing", "PersistentVolume"),
     ],
 )
-def test_kept_volume_is_not_reused_if_its_store_is_missing_or_foreign(
-    pod_output: str, reason: str, remedy: str
-) -> None:
+def test_kept_volume_is_not_reused_if_its_store_is_missing_or_foreign(pod_output, reason, remedy):
     ctx, client = context_with_kept_volume(pod_output)
     with refused(reason, f"kaiwudb/db.kw-3 on w4.*{remedy}", node="kw-3"):
         make.reuse_kept_volumes(ctx, [FREE])
@@ -142,14 +134,14 @@ def test_kept_volume_is_not_reused_if_its_store_is_missing_or_foreign(
     assert ("Pod", "kw.volume-3") not in client.objects
 
 
-def test_kept_volume_of_a_decommissioned_node_is_not_bound_to_a_new_claim() -> None:
+def test_kept_volume_of_a_decommissioned_node_is_not_bound_to_a_new_claim():
     ctx, _client = context_with_kept_volume(MINE.to_json(), nodes=[row(1, 0), row(2, 1), row(3, 2), removed_row(4, 3)])
     with refused("store_retired", "archive .* wipe"):
         make.reuse_kept_volumes(ctx, [FREE])
 
 
 @pytest.mark.parametrize(("prepare", "ready"), [("none", True), ("pod", False)])
-def test_kept_volume_is_reused_without_inspection_if_no_pod_can_look_into_it(prepare: str, ready: bool) -> None:
+def test_kept_volume_is_reused_without_inspection_if_no_pod_can_look_into_it(prepare, ready):
     ctx, client = context_with_kept_volume(EMPTY, options=spec(local_pv_prepare=prepare))
     make.reuse_kept_volumes(ctx, [replace(FREE, can_check_directory=ready)])
     assert client.writes == ["patch PersistentVolume/db.kw-3"]
@@ -164,9 +156,7 @@ def test_kept_volume_is_reused_without_inspection_if_no_pod_can_look_into_it(pre
         ("", ". "),  # without the right to read logs
     ],
 )
-def test_new_volume_is_refused_if_its_directory_has_data_and_the_error_describes_the_data(
-    pod_output: str, expected: str
-) -> None:
+def test_new_volume_is_refused_if_its_directory_has_data_and_the_error_describes_the_data(pod_output, expected):
     client = Server(Clock())
     ctx, client.on_create = context(client), lambda made: {**made, "status": finished_status(3, "not empty")}
     client.log_text = {True: "", False: pod_output}
@@ -176,14 +166,14 @@ def test_new_volume_is_refused_if_its_directory_has_data_and_the_error_describes
     assert error.value.reason == "volume_not_empty" and ("PersistentVolume", "db.kw-3") not in client.objects
 
 
-def test_kept_volume_that_is_too_small_is_enlarged_for_its_new_claim() -> None:
+def test_kept_volume_that_is_too_small_is_enlarged_for_its_new_claim():
     """This includes volumes that were created in advance."""
     for kept in ([volume(number, uid=f"old-{number}") for number in range(3)], [volume(number) for number in range(3)]):
         free = [step.title for step in plan(observed(*kept), storage_size="20Gi").steps if step.kind == "free"]
         assert len(free) == 3 and free[0].endswith(", now with 20Gi")
 
 
-def test_new_local_volumes_are_refused_if_kept_claims_of_a_storage_class_exist() -> None:
+def test_new_local_volumes_are_refused_if_kept_claims_of_a_storage_class_exist():
     """Otherwise, the next removal would delete these claims."""
     claims = [{**claim(0), "spec": {"volumeName": "pvc-0"}}]
     with pytest.raises(InputError, match=r"^storage: .*datadir-kw-0.*'dynamic'"):
@@ -194,9 +184,7 @@ def test_new_local_volumes_are_refused_if_kept_claims_of_a_storage_class_exist()
 
 
 @pytest.mark.parametrize(("operation", "waits"), [("reconfigure", True), ("scale_out", False)])
-def test_creation_of_volumes_waits_for_pods_only_if_a_new_volume_belongs_to_an_existing_pod(
-    clock: Clock, operation: str, waits: bool
-) -> None:
+def test_creation_of_volumes_waits_for_pods_only_if_a_new_volume_belongs_to_an_existing_pod(clock, operation, waits):
     ctx, client = context_and_server(live(pods=[pod(0), pod(1), pod(2, ready=False)]), clock, local_pv_prepare="none")
     client.on_watch = lambda: client.put(pod(2))  # type: ignore[assignment]
     step = plan(replicas=4).steps[0]

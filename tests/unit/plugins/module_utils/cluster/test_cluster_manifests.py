@@ -4,10 +4,7 @@
 earlier release.
 """
 
-from __future__ import annotations
-
 import json
-from typing import Any
 
 import pytest
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.spec import manifests, volume_manifests
@@ -18,36 +15,29 @@ from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.spec.p
     ROOT_SECURITY,
     find_differences_due_to_earlier_release,
 )
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.spec.spec import Spec
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._engine.profiles import PROFILES
-from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.factories import (
-    LABELS,
-    NAMES,
-    OLD,
-    POD_LABELS,
-    Object,
-    spec,
-)
+
+from .factories import LABELS, NAMES, OLD, POD_LABELS, spec
 
 
-def statefulset(of: Spec | None = None, sleep_action: bool = True) -> Object:
+def statefulset(of=None, sleep_action=True):
     of = of or spec()
     return manifests.build_statefulset(of, PROFILES[of.engine], supports_sleep_action=sleep_action)
 
 
-def template(**requested: Any) -> Object:
+def template(**requested):
     return statefulset(spec(**requested))["spec"]["template"]
 
 
-def pod_spec(**requested: Any) -> Object:
+def pod_spec(**requested):
     return template(**requested)["spec"]
 
 
-def find_database_container(**requested: Any) -> Object:
+def find_database_container(**requested):
     return pod_spec(**requested)["containers"][0]
 
 
-def cluster_objects(**requested: Any) -> dict[str, Object]:
+def cluster_objects(**requested):
     of = spec(**requested)
     return {
         f"{item['kind']}/{item['metadata']['name']}": item
@@ -58,7 +48,7 @@ def cluster_objects(**requested: Any) -> dict[str, Object]:
 # ---- objects beside the StatefulSet
 
 
-def test_default_options_give_two_services_a_disruption_budget_and_a_service_account() -> None:
+def test_default_options_give_two_services_a_disruption_budget_and_a_service_account():
     found = cluster_objects()
     sql = {"name": "sql", "port": 26257, "targetPort": 26257, "protocol": "TCP"}
     http = {"name": "http", "port": 8080, "targetPort": 8080, "protocol": "TCP"}
@@ -75,7 +65,7 @@ def test_default_options_give_two_services_a_disruption_budget_and_a_service_acc
     assert found["Service/kw-public"]["metadata"]["annotations"] == KEPT_BY_ARGO
 
 
-def test_service_options_set_types_ports_and_annotations() -> None:
+def test_service_options_set_types_ports_and_annotations():
     found = cluster_objects(service_type="NodePort", sql_node_port=30257, service_annotations={"a": "b"}, sql_port=1, http_port=2, brpc_port=3,
                             ui="nodeport", ui_node_port=30080)  # fmt: skip
     public = found["Service/kw-public"]
@@ -88,7 +78,7 @@ def test_service_options_set_types_ports_and_annotations() -> None:
 
 
 @pytest.mark.parametrize("engine", ["kwdb2", "bini"])
-def test_engine_without_brpc_gets_no_brpc_port(engine: str) -> None:
+def test_engine_without_brpc_gets_no_brpc_port(engine):
     found = cluster_objects(engine=engine)["Service/kw"]["spec"]["ports"]
     assert [port["name"] for port in found] == ["sql", "http"]
     container = find_database_container(engine=engine)
@@ -97,7 +87,7 @@ def test_engine_without_brpc_gets_no_brpc_port(engine: str) -> None:
 
 
 @pytest.mark.parametrize("has_backups", [False, True])
-def test_network_policy_opens_sql_to_the_given_clients_and_to_backup_pods(has_backups: bool) -> None:
+def test_network_policy_opens_sql_to_the_given_clients_and_to_backup_pods(has_backups):
     clients = [{"ipBlock": {"cidr": "192.0.2.0/24"}}]
     policy = cluster_objects(security="generated", sql_clients=clients, backup_schedule="hourly" * has_backups)
     nodes, sql = policy["NetworkPolicy/kw"]["spec"]["ingress"]
@@ -109,7 +99,7 @@ def test_network_policy_opens_sql_to_the_given_clients_and_to_backup_pods(has_ba
 # ---- StatefulSet
 
 
-def test_statefulset_has_given_replicas_and_storage() -> None:
+def test_statefulset_has_given_replicas_and_storage():
     made = statefulset(spec(replicas=5, storage_size="7Gi", storage_class="mine"))
     template = made["spec"].pop("template")
     assert template["metadata"] == {"labels": {**LABELS, "app.kubernetes.io/component": "database"}}
@@ -124,7 +114,7 @@ def test_statefulset_has_given_replicas_and_storage() -> None:
     assert "storageClassName" not in statefulset(spec(storage="dynamic"))["spec"]["volumeClaimTemplates"][0]["spec"]
 
 
-def test_default_options_give_the_expected_pod_spec() -> None:
+def test_default_options_give_the_expected_pod_spec():
     made = pod_spec()
     container = made.pop("containers")[0]
     assert made == {
@@ -154,8 +144,8 @@ def test_default_options_give_the_expected_pod_spec() -> None:
     }  # fmt: skip
 
 
-def test_read_only_root_file_system_gets_writable_tmp() -> None:
-    def volumes_at_tmp(**requested: Any) -> list[str]:
+def test_read_only_root_file_system_gets_writable_tmp():
+    def volumes_at_tmp(**requested):
         made = pod_spec(**requested)
         names = [item["name"] for item in made["containers"][0]["volumeMounts"] if item["mountPath"] == "/tmp"]
         assert names == [item["name"] for item in made.get("volumes", ()) if item["name"] in names]
@@ -170,7 +160,7 @@ def test_read_only_root_file_system_gets_writable_tmp() -> None:
     assert volumes_at_tmp(run_as="restricted", pod_overrides={"spec": own}) == ["tmp"]
 
 
-def test_certificates_and_zones_are_mounted_read_only() -> None:
+def test_certificates_and_zones_are_mounted_read_only():
     pod = pod_spec(security="generated", locality="zone")
     mounts = pod["containers"][0]["volumeMounts"]
     assert [mount["name"] for mount in mounts if mount.get("readOnly")] == ["topology", "certificates"]
@@ -182,22 +172,22 @@ def test_certificates_and_zones_are_mounted_read_only() -> None:
     [(None, ROOT_SECURITY, True), (None, {"fsGroup": 7}, False), ({"fsGroup": 7}, ROOT_SECURITY, False)],
 )
 def test_only_a_missing_default_security_context_in_the_pod_manifest_is_due_to_an_earlier_release(
-    live: Any, desired: Any, is_from_earlier_release: bool
-) -> None:
+    live, desired, is_from_earlier_release
+):
     assert (
         bool(find_differences_due_to_earlier_release({"spec.securityContext": (live, desired)}))
         is is_from_earlier_release
     )
 
 
-def test_restricted_container_meets_the_pod_security_standard_and_has_a_read_only_image() -> None:
+def test_restricted_container_meets_the_pod_security_standard_and_has_a_read_only_image():
     assert pod_spec(run_as="restricted")["containers"][0]["securityContext"] == {
         "runAsNonRoot": True, "runAsUser": 1000, "runAsGroup": 1000, "allowPrivilegeEscalation": False,
         "capabilities": {"drop": ["ALL"]}, "seccompProfile": {"type": "RuntimeDefault"}, "readOnlyRootFilesystem": True,
     }  # fmt: skip
 
 
-def test_restricted_user_has_another_file_system_group_than_root() -> None:
+def test_restricted_user_has_another_file_system_group_than_root():
     """With the same group, the kubelet would not change the owner of files that root created, and the restricted user could not write them."""
     as_root, restricted = (pod_spec(run_as=name)["securityContext"] for name in ("image", "restricted"))
     assert as_root["fsGroupChangePolicy"] == restricted["fsGroupChangePolicy"] == "OnRootMismatch"
@@ -205,23 +195,23 @@ def test_restricted_user_has_another_file_system_group_than_root() -> None:
 
 
 @pytest.mark.parametrize("replicas", [3, 4, 9])
-def test_join_list_does_not_depend_on_number_of_replicas(replicas: int) -> None:
+def test_join_list_does_not_depend_on_number_of_replicas(replicas):
     """Otherwise, a scale out would change the pod template and restart every pod."""
     assert template(replicas=replicas) == template()
 
 
-def test_container_in_the_manifest_of_a_single_node_has_no_join_list() -> None:
+def test_container_in_the_manifest_of_a_single_node_has_no_join_list():
     command = find_database_container(single_node=True)["command"]
     assert command[1] == "start-single-node" and not any(word.startswith(("--join", "--brpc-addr")) for word in command)
 
 
-def test_pre_stop_runs_sleep_command_if_server_has_no_sleep_action() -> None:
+def test_pre_stop_runs_sleep_command_if_server_has_no_sleep_action():
     container = statefulset(spec(pre_stop_seconds=7), sleep_action=False)["spec"]["template"]["spec"]["containers"][0]
     assert container["lifecycle"] == {"preStop": {"exec": {"command": ["sleep", "7"]}}}
     assert "lifecycle" not in find_database_container(pre_stop_seconds=0)
 
 
-def test_cpu_and_memory_become_requests_and_limits() -> None:
+def test_cpu_and_memory_become_requests_and_limits():
     amounts = {"cpu": "2", "memory": "1Gi"}
     assert find_database_container(**amounts)["resources"] == {"requests": amounts, "limits": amounts}
     assert find_database_container(memory="1Gi")["resources"] == {
@@ -234,7 +224,7 @@ def test_cpu_and_memory_become_requests_and_limits() -> None:
     assert "resources" not in find_database_container()
 
 
-def test_option_engine_decides_binary_data_path_and_privileges() -> None:
+def test_option_engine_decides_binary_data_path_and_privileges():
     old = find_database_container(engine="kwdb2")
     assert old["securityContext"] == {"privileged": True} and old["command"][0] == "/kaiwudb/bin/kwbase"
     assert find_database_container(engine="kwdb2", container_security_context={"runAsUser": 0})["securityContext"] == {
@@ -245,19 +235,19 @@ def test_option_engine_decides_binary_data_path_and_privileges() -> None:
     assert [entry["name"] for entry in bini["env"]] == ["POD_NAME"] and "securityContext" not in bini
 
 
-def with_container(**fields: Any) -> Object:
+def with_container(**fields):
     """Return the part of a pod template that has these fields of the database container."""
     return {"spec": {"containers": [{"name": "kaiwudb", **fields}]}}
 
 
-def with_annotations(**annotations: str) -> Object:
+def with_annotations(**annotations):
     return {"metadata": {"annotations": annotations}}
 
 
 HOST = "kw.db.svc.cluster.local"
 PREFERRED = {"labelSelector": {"matchLabels": POD_LABELS}, "topologyKey": "kubernetes.io/hostname"}
 # For each option a value, and what the pod template then has: words of the start command, or fields.
-CHANGES: dict[str, tuple[Any, list[str] | Object]] = {
+CHANGES = {
     "engine": ("kwdb2", with_container(securityContext={"privileged": True})),
     "image": ("x:9", with_container(image="x:9")),
     "image_pull_policy": ("Always", with_container(imagePullPolicy="Always")),
@@ -296,7 +286,7 @@ CHANGES: dict[str, tuple[Any, list[str] | Object]] = {
 
 
 @pytest.mark.parametrize("option", CHANGES)
-def test_each_pod_option_shows_up_in_the_pod_template(option: str) -> None:
+def test_each_pod_option_shows_up_in_the_pod_template(option):
     value, expected = CHANGES[option]
     if isinstance(expected, list):
         assert {*find_database_container(**{option: value})["command"]} >= {*expected} and not {
@@ -307,16 +297,16 @@ def test_each_pod_option_shows_up_in_the_pod_template(option: str) -> None:
         assert merge_overrides(changed, expected) == changed and merge_overrides(usual, expected) != usual
 
 
-def test_port_options_change_the_ports_of_the_container() -> None:
+def test_port_options_change_the_ports_of_the_container():
     ports = find_database_container(sql_port=5, http_port=6, brpc_port=7)["ports"]
     assert [port["containerPort"] for port in ports] == [5, 6, 7]
 
 
-def test_every_option_that_changes_the_pod_template_is_tested() -> None:
+def test_every_option_that_changes_the_pod_template_is_tested():
     assert set(CHANGES) == {option.name for option in OPTIONS if option.scope == "template"}
 
 
-def test_restart_id_changes_only_an_annotation_of_the_template() -> None:
+def test_restart_id_changes_only_an_annotation_of_the_template():
     one, other = (template(restart_id=text, pod_annotations={"a": "b"}) for text in ("1", "2"))
     assert one["metadata"]["annotations"] == {"a": "b", "kaiwudb.kubernetes/restart-id": "1"}
     assert one["spec"] == other["spec"] and one["metadata"] != other["metadata"]
@@ -325,7 +315,7 @@ def test_restart_id_changes_only_an_annotation_of_the_template() -> None:
     assert made == {"kaiwudb.kubernetes/restart-id": "1"}
 
 
-def test_option_pod_labels_does_not_replace_the_collections_labels_in_the_pod_template() -> None:
+def test_option_pod_labels_does_not_replace_the_collections_labels_in_the_pod_template():
     labels = template(pod_labels={"app.kubernetes.io/name": "mine"})["metadata"]["labels"]
     assert labels["app.kubernetes.io/name"] == "kaiwudb"
 
@@ -333,7 +323,7 @@ def test_option_pod_labels_does_not_replace_the_collections_labels_in_the_pod_te
 # ---- overrides
 
 
-def test_pod_overrides_change_container_and_add_sidecar() -> None:
+def test_pod_overrides_change_container_and_add_sidecar():
     over = {"spec": {"containers": [{"name": "kaiwudb", "env": [{"name": "A", "value": "1"}], "livenessProbe": None}, {"name": "side", "image": "s:1"}],
                      "volumes": [{"name": "extra", "emptyDir": {}}]}}  # fmt: skip
     made = pod_spec(pod_overrides=over)
@@ -346,7 +336,7 @@ def test_pod_overrides_change_container_and_add_sidecar() -> None:
 # ---- volumes
 
 
-def test_local_volume_is_bound_to_its_node_and_claim() -> None:
+def test_local_volume_is_bound_to_its_node_and_claim():
     of = spec(storage_size="7Gi", local_path="/data")
     assert volume_manifests.build_local_volume(of, 2, "w3", "the-id") == {
         "apiVersion": "v1", "kind": "PersistentVolume",
@@ -365,14 +355,14 @@ def test_local_volume_is_bound_to_its_node_and_claim() -> None:
     assert (claim["resources"]["requests"]["storage"], claim["storageClassName"]) == ("7Gi", "kaiwudb-local")
 
 
-def test_volume_manifests_of_same_named_clusters_in_two_namespaces_share_no_name_or_directory() -> None:
+def test_volume_manifests_of_same_named_clusters_in_two_namespaces_share_no_name_or_directory():
     specs = (spec(namespace=namespace) for namespace in ("db", "other"))
     one, other = (volume_manifests.build_local_volume(made, 0, "w1") for made in specs)
     assert one["metadata"]["name"] != other["metadata"]["name"] and one["spec"]["local"] != other["spec"]["local"]
     assert one["metadata"]["labels"] != other["metadata"]["labels"]
 
 
-def test_manifest_of_the_claim_for_wiping_a_volume_names_that_volume() -> None:
+def test_manifest_of_the_claim_for_wiping_a_volume_names_that_volume():
     made = volume_manifests.build_claim_for_wiping_volume(
         NAMES, 2, volume_manifests.build_local_volume(spec(storage_size="7Gi"), 2, "w3"), "now"
     )
@@ -383,7 +373,7 @@ def test_manifest_of_the_claim_for_wiping_a_volume_names_that_volume() -> None:
     }  # fmt: skip
 
 
-def test_journal_configmap_lock_lease_and_namespace_have_the_expected_manifests() -> None:
+def test_journal_configmap_lock_lease_and_namespace_have_the_expected_manifests():
     assert manifests.build_journal_configmap(NAMES, {"journal": "{}"}) == {
         "apiVersion": "v1", "kind": "ConfigMap", "data": {"journal": "{}"},
         "metadata": {"name": "kw-journal", "namespace": "db", "labels": LABELS, "annotations": KEPT_BY_ARGO},

@@ -2,22 +2,20 @@
 # Copyright (c) 2026, kaiwudb.kubernetes contributors
 """Playbook status warns before a node of the database reaches the limit of memory maps, which a pod cannot change."""
 
-from __future__ import annotations
-
 import re
 
 import pytest
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.run.memory_maps import read_memory_map_warning
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.run.status import read_cluster_info
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._common.call import ModuleCall
-from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.factories import spec
-from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.fakes import Client, Clock
-from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.runs import context
-from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.world import World
+
+from .factories import spec
+from .fakes import Client, Clock
+from .runs import context
 
 
 @pytest.mark.parametrize(("maps", "warns"), [(611, False), (32764, False), (32765, True)])
-def test_status_warns_when_half_of_the_memory_maps_are_used(world: World, maps: int, warns: bool) -> None:
+def test_status_warns_when_half_of_the_memory_maps_are_used(world, maps, warns):
     world.maps = maps
     lines = read_cluster_info(world, {"name": "kw", "namespace": "db"}, ModuleCall("ann"))["status"]  # type: ignore[arg-type]
     [line] = [line for line in lines if "memory maps" in line] or [""]
@@ -27,6 +25,6 @@ def test_status_warns_when_half_of_the_memory_maps_are_used(world: World, maps: 
         assert line.endswith("sysctl -w vm.max_map_count=10000000")
 
 
-def test_memory_maps_are_not_read_on_an_engine_without_mapped_files() -> None:
+def test_memory_maps_are_not_read_on_an_engine_without_mapped_files():
     client = Client(Clock())
     assert read_memory_map_warning(context(client, options=spec(engine="bini"))) == client.sent == []

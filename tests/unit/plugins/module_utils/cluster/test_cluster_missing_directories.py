@@ -2,33 +2,18 @@
 # Copyright (c) 2026, kaiwudb.kubernetes contributors
 """Directories of local volumes that the user must create."""
 
-from __future__ import annotations
-
 from dataclasses import replace
-from typing import Any
 
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.plan.volumes import missing_directories
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.spec.names import CLUSTER_ID
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.state.observed import Observed
-from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.factories import (
-    ID,
-    RETIRED,
-    live,
-    observed,
-    plan,
-    pod,
-    row,
-    spec,
-    store_annotation,
-    volume,
-    without_engine,
-)
+
+from .factories import ID, RETIRED, live, observed, plan, pod, row, spec, store_annotation, volume, without_engine
 
 DYNAMIC = {"storage": "dynamic"}
 STAMP = {CLUSTER_ID: ID}
 
 
-def test_plan_lists_new_directories_that_the_user_must_create() -> None:
+def test_plan_lists_new_directories_that_the_user_must_create():
     found = plan(replicas="5", local_pv_prepare="ssh", local_path="/data/db").to_module_result()["new_volumes"]
     assert found == [{"node": f"w{number + 1}", "directory": f"/data/db/db.kw-{number}"} for number in (3, 4)]
     retired = live(extra=[volume(3, "w4", uid="old", **RETIRED)])
@@ -38,7 +23,7 @@ def test_plan_lists_new_directories_that_the_user_must_create() -> None:
     assert moved.directories_of_new_volumes() == [{"node": "w4", "directory": "/data/db/db.kw-3"}]
 
 
-def state_with_missing_directory(**how: Any) -> Observed:
+def state_with_missing_directory(**how):
     """Return a cluster with a volume whose directory does not exist, so that its pod cannot mount it."""
     pods, rows = (
         [pod(number, ready=number != 3) for number in range(4)],
@@ -47,7 +32,7 @@ def state_with_missing_directory(**how: Any) -> Observed:
     return live(4, **{"pods": pods, "nodes": rows, "extra": [volume(3, "w4", uid="claim-3")], **how})
 
 
-def test_plan_lists_missing_directories_of_existing_volumes() -> None:
+def test_plan_lists_missing_directories_of_existing_volumes():
     wanted = [{"node": "w4", "directory": "/var/lib/kaiwudb/db.kw-3"}]
     found = plan(state_with_missing_directory(), local_pv_prepare="ssh").to_module_result()
     assert (found["new_volumes"], found["waiting_volumes"]) == ([], wanted)
@@ -79,7 +64,7 @@ def test_plan_lists_missing_directories_of_existing_volumes() -> None:
     )
 
 
-def test_remedy_for_a_missing_directory_depends_on_whether_it_had_data() -> None:
+def test_remedy_for_a_missing_directory_depends_on_whether_it_had_data():
     where = "/var/lib/kaiwudb/db.kw-3 on w4"
     for prepare in ("ssh", "pod"):
         wanted = spec(replicas=4, local_pv_prepare=prepare)

@@ -2,10 +2,7 @@
 # Copyright (c) 2026, kaiwudb.kubernetes contributors
 """Kubernetes rights that each step and a removal need, where they are checked, and the refusal if one is missing."""
 
-from __future__ import annotations
-
 from dataclasses import replace
-from typing import Any
 
 import pytest
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.plan.plan import Plan
@@ -13,22 +10,17 @@ from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.plan.r
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.plan.step import Step
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.plan.step_kinds import STEP_KINDS
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.run import missing_rights
-from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.factories import (
-    live,
-    observed,
-    plan,
-    plan_of,
-    spec,
-)
-from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.fakes import Client, Clock
-from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.runs import failure
+
+from .factories import live, observed, plan, plan_of, spec
+from .fakes import Client
+from .runs import failure
 
 
-def plan_of_steps(*ids: str) -> Plan:
+def plan_of_steps(*ids):
     return Plan("", tuple(Step(step_id, "") for step_id in ids))
 
 
-def needed_rights(plan: Plan) -> list[str]:
+def needed_rights(plan):
     return [f"{verb} {resource}" for verb, resource, _group, _namespaced in missing_rights.list_rights_for_plan(plan)]
 
 
@@ -55,19 +47,19 @@ RIGHTS_OF_EVERY_RUN = ["create leases", "patch leases", "patch configmaps"]
         ("return/w3", "create pods/exec"), ("restore/window", "create pods/exec"), ("whole/w3", "create pods/exec"),
     ],
 )  # fmt: skip
-def test_each_kind_of_step_requires_its_kubernetes_rights(step: str, needed: str) -> None:
+def test_each_kind_of_step_requires_its_kubernetes_rights(step, needed):
     found = needed_rights(plan_of_steps(step))
     assert found[:3] == RIGHTS_OF_EVERY_RUN and {*needed.split(", ")} <= {*found[3:]}
 
 
-def test_local_volume_needs_the_right_to_create_pods_only_if_a_pod_prepares_it() -> None:
+def test_local_volume_needs_the_right_to_create_pods_only_if_a_pod_prepares_it():
     for prepare, wanted in (("pod", True), ("ssh", False), ("none", False)):
         grown = plan(replicas=4, local_pv_prepare=prepare)
         alone = replace(grown, steps=tuple(step for step in grown.steps if step.id == "volume/kw-3"))
         assert ("create pods" in needed_rights(alone)) is wanted and "patch persistentvolumes" in needed_rights(alone)
 
 
-def test_scale_in_needs_rights_to_volumes_and_pods_only_for_local_volumes() -> None:
+def test_scale_in_needs_rights_to_volumes_and_pods_only_for_local_volumes():
     """A local volume is marked, and then archived or erased by a pod. Volumes of a storage class need neither."""
     local, dynamic = (
         needed_rights(plan(live(4, options=spec(replicas=4, storage=kind)), replicas=3))
@@ -78,12 +70,12 @@ def test_scale_in_needs_rights_to_volumes_and_pods_only_for_local_volumes() -> N
     assert "delete persistentvolumeclaims" in local and "delete persistentvolumeclaims" in dynamic
 
 
-def test_claim_that_is_retained_needs_the_right_to_patch_it() -> None:
+def test_claim_that_is_retained_needs_the_right_to_patch_it():
     retained = Plan("", (Step("close", "", policy="retain"),))
     assert needed_rights(retained) == [*RIGHTS_OF_EVERY_RUN, "patch persistentvolumeclaims"]
 
 
-def test_rights_to_cluster_wide_resources_are_checked_without_a_namespace() -> None:
+def test_rights_to_cluster_wide_resources_are_checked_without_a_namespace():
     """No Role can grant these rights, so a check in the namespace would report them as missing."""
     made = ["create/Namespace/db", "create/Service/kw", "repair/PodDisruptionBudget/b", "repair/Pod/kw-1"]
     deleted = "delete/Service/x"
@@ -96,7 +88,7 @@ def test_rights_to_cluster_wide_resources_are_checked_without_a_namespace() -> N
     assert needed_rights(plan_of_steps("close")) == RIGHTS_OF_EVERY_RUN, "this step only writes the journal"
 
 
-def test_each_right_is_checked_once_either_in_the_namespace_or_cluster_wide(clock: Clock) -> None:
+def test_each_right_is_checked_once_either_in_the_namespace_or_cluster_wide(clock):
     client = Client(clock)
     missing_rights.refuse_missing_rights(client, plan_of(spec(), observed()), "db")  # type: ignore[arg-type]
     assert len(client.checked_rights) == len(set(client.checked_rights))
@@ -105,22 +97,20 @@ def test_each_right_is_checked_once_either_in_the_namespace_or_cluster_wide(cloc
     )
 
 
-def test_step_that_writes_a_secret_also_needs_the_right_to_read_it() -> None:
+def test_step_that_writes_a_secret_also_needs_the_right_to_read_it():
     rights = missing_rights.list_rights_for_plan(plan_of_steps("create/Secret/kw-app"))
     assert {("patch", "secrets", "", True), ("get", "secrets", "", True)} <= set(rights)
 
 
 @pytest.mark.parametrize(("minor", "wanted"), [("34+", {"get"}), ("35", {"get", "create"})])
-def test_exec_needs_the_verb_create_from_kubernetes_1_35_on(
-    clock: Clock, monkeypatch: pytest.MonkeyPatch, minor: str, wanted: set[str]
-) -> None:
+def test_exec_needs_the_verb_create_from_kubernetes_1_35_on(clock, monkeypatch, minor, wanted):
     client = Client(clock)
     monkeypatch.setattr(client, "server_version", lambda: {"major": "1", "minor": minor})
     missing_rights.refuse_missing_rights(client, plan_of_steps("settle", "initialize"), "db")  # type: ignore[arg-type]
     assert {verb for verb, resource, *_where in client.checked_rights if resource == "pods/exec"} == wanted
 
 
-def test_missing_rights_are_named_in_the_refusal(clock: Clock) -> None:
+def test_missing_rights_are_named_in_the_refusal(clock):
     client = Client(clock)
     missing = ["patch persistentvolumes", "patch statefulsets"]
     client.allowed = lambda verb, resource, *_rest: f"{verb} {resource}" not in missing
@@ -136,7 +126,7 @@ def test_missing_rights_are_named_in_the_refusal(clock: Clock) -> None:
         ({"volumes": "archive", "storage": "dynamic"}, "patch persistentvolumes"), ({"volumes": "archive"}, "delete persistentvolumes"),
     ],
 )  # fmt: skip
-def test_rights_needed_for_a_removal_depend_on_option_volumes(requested: dict[str, Any], right: str) -> None:
+def test_rights_needed_for_a_removal_depend_on_option_volumes(requested, right):
     made = spec(**requested, operations=["remove"])
     needed = missing_rights.list_rights_for_plan(plan_removal(made, live(options=made)))
     assert right in [f"{verb} {resource}" for verb, resource, _group, _namespaced in needed]
@@ -144,7 +134,7 @@ def test_rights_needed_for_a_removal_depend_on_option_volumes(requested: dict[st
     assert not [resource for _verb, resource, _group, _namespaced in plain if resource == "persistentvolumes"]
 
 
-def test_rights_are_checked_in_the_namespace_except_for_nodes_and_volumes() -> None:
+def test_rights_are_checked_in_the_namespace_except_for_nodes_and_volumes():
     rights = {*missing_rights.list_rights_of_all_steps(), *missing_rights.SECRET_REMOVAL_RIGHTS}
     for _verb, resource, _group, is_namespaced in rights:
         assert is_namespaced is (resource not in ("nodes", "persistentvolumes")), resource

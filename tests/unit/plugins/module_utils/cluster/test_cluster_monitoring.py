@@ -5,31 +5,17 @@
 tests/lab/monitoring checks the queries and alerts themselves.
 """
 
-from __future__ import annotations
-
 import json
-from typing import Any
 
 import pytest
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.plan.remove import plan_removal
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.spec import monitoring
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.spec.names import KEPT_BY_ARGO
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._kube.errors import KubeError
-from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.factories import (
-    ids,
-    live,
-    spec,
-    spec_for,
-)
-from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.fakes import Clock
-from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.runs import (
-    kill_at_each_write,
-    refused,
-    run_once,
-)
-from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.world import (
-    World,
-)
+
+from .factories import ids, live, spec, spec_for
+from .runs import kill_at_each_write, refused, run_once
+from .world import World
 
 ON, OFF = {"monitoring": "pod_monitor"}, {"monitoring": "none"}
 OBJECTS = ["ConfigMap/kw-dashboard", "PodMonitor/kw", "PrometheusRule/kw"]
@@ -43,19 +29,19 @@ class WorldWithPrometheus(World):
 
     operator = True
 
-    def list(self, kind: str, *args: Any, **how: Any) -> tuple[Any, str]:
+    def list(self, kind, *args, **how):
         self.listed = [*getattr(self, "listed", []), kind]
         if kind in monitoring.MONITORS and not self.operator:
             raise KubeError(404, "NotFound", "404 page not found")
         return super().list(kind, *args, **how)
 
     @property
-    def monitoring_objects(self) -> list[str]:
+    def monitoring_objects(self):
         return sorted(name for name in map("/".join, self.objects) if name in OBJECTS)
 
 
 @pytest.fixture
-def world(clock: Clock) -> WorldWithPrometheus:
+def world(clock):
     """Create a settled cluster that remembers its options."""
     world = WorldWithPrometheus(clock)
     run_once(world)
@@ -63,7 +49,7 @@ def world(clock: Clock) -> WorldWithPrometheus:
     return world
 
 
-def test_monitoring_is_switched_on_and_off_without_pod_restart(world: WorldWithPrometheus) -> None:
+def test_monitoring_is_switched_on_and_off_without_pod_restart(world):
     pods = [world[f"Pod/kw-{ordinal}"]["metadata"]["uid"] for ordinal in range(3)]
     assert run_once(world, options=ON)["changed"]
     assert world.monitoring_objects == OBJECTS
@@ -76,13 +62,13 @@ def test_monitoring_is_switched_on_and_off_without_pod_restart(world: WorldWithP
     assert pods == [world[f"Pod/kw-{ordinal}"]["metadata"]["uid"] for ordinal in range(3)]
 
 
-def test_deploy_sends_no_request_for_pod_monitors_if_monitoring_is_off(world: WorldWithPrometheus) -> None:
+def test_deploy_sends_no_request_for_pod_monitors_if_monitoring_is_off(world):
     world.listed = []
     run_once(world, options=OFF)
     assert not set(monitoring.MONITORS) & set(world.listed)
 
 
-def test_deploy_repairs_edited_monitoring_objects_and_shows_the_difference(world: WorldWithPrometheus) -> None:
+def test_deploy_repairs_edited_monitoring_objects_and_shows_the_difference(world):
     run_once(world, options=ON)
     world["PrometheusRule/kw"]["spec"]["groups"][0]["rules"][0]["for"] = "9h"
     del world.objects["PodMonitor", "kw"]
@@ -96,10 +82,8 @@ def test_deploy_repairs_edited_monitoring_objects_and_shows_the_difference(world
 
 
 @pytest.mark.parametrize(("before", "requested"), [({}, ON), (ON, OFF)])
-def test_monitoring_is_removed_completely_after_a_run_killed_at_any_write(
-    clock: Clock, before: Any, requested: Any
-) -> None:
-    def create_world() -> World:
+def test_monitoring_is_removed_completely_after_a_run_killed_at_any_write(clock, before, requested):
+    def create_world():
         world = WorldWithPrometheus(clock)
         run_once(world, options=before)
         return world
@@ -110,22 +94,20 @@ def test_monitoring_is_removed_completely_after_a_run_killed_at_any_write(
         assert not any(map(world.has, OBJECTS)), f"killed at {at}"
 
 
-def test_pod_monitor_is_refused_without_prometheus_operator(world: WorldWithPrometheus) -> None:
+def test_pod_monitor_is_refused_without_prometheus_operator(world):
     world.operator = False
     with refused("monitoring_missing", untouched=world):
         run_once(world, options=ON)
 
 
-def test_deploy_succeeds_after_prometheus_operator_was_removed(world: WorldWithPrometheus) -> None:
+def test_deploy_succeeds_after_prometheus_operator_was_removed(world):
     run_once(world, options=ON)
     world.operator = False
     assert not run_once(world)["changed"]
     assert run_once(world, options={"monitoring": "annotations"})["changed"]
 
 
-def test_run_adds_monitoring_annotations_to_the_headless_service_and_removes_only_its_own(
-    world: WorldWithPrometheus
-) -> None:
+def test_run_adds_monitoring_annotations_to_the_headless_service_and_removes_only_its_own(world):
     run_once(world, options={"monitoring": "annotations"})
     assert world["Service/kw"]["metadata"]["annotations"] == {
         **KEPT_BY_ARGO,
@@ -140,28 +122,28 @@ def test_run_adds_monitoring_annotations_to_the_headless_service_and_removes_onl
 
 
 @pytest.mark.parametrize(("security", "scheme"), [("insecure", None), ("generated", "https")])
-def test_prometheus_uses_https_only_for_a_secure_cluster(security: str, scheme: str | None) -> None:
+def test_prometheus_uses_https_only_for_a_secure_cluster(security, scheme):
     monitor = live(options=spec(security=security, **ON)).objects["PodMonitor"]["kw"]
     service = live(options=spec(security=security, monitoring="annotations")).objects["Service"]["kw"]
     assert monitor["spec"]["podMetricsEndpoints"][0].get("scheme") == scheme
     assert service["metadata"]["annotations"].get("prometheus.io/scheme") == scheme
 
 
-def test_cluster_without_replicas_gets_no_alerts_about_missing_replicas() -> None:
-    def alerts(**requested: Any) -> set[str]:
+def test_cluster_without_replicas_gets_no_alerts_about_missing_replicas():
+    def alerts(**requested):
         rules = live(options=spec(**ON, **requested)).objects["PrometheusRule"]["kw"]["spec"]["groups"][0]["rules"]
         return {rule["alert"] for rule in rules}
 
     assert alerts() - alerts(single_replica=True) == {"KaiwuDBRangesUnderReplicated", "KaiwuDBRangesDoNotMove"}
 
 
-def test_cluster_removal_deletes_monitoring_objects() -> None:
+def test_cluster_removal_deletes_monitoring_objects():
     state = live(options=spec(**ON))
     steps = ids(plan_removal(spec_for(state, operations=["remove"]), state))
     assert steps[3:] == ["remove/objects", "delete/PodMonitor/kw", "delete/PrometheusRule/kw", "remove/journal"]
 
 
-def test_run_with_monitoring_adds_monitoring_labels_to_each_object_that_it_creates(world: WorldWithPrometheus) -> None:
+def test_run_with_monitoring_adds_monitoring_labels_to_each_object_that_it_creates(world):
     run_once(world, options={**ON, "monitoring_labels": {"release": "stack", "app.kubernetes.io/instance": "not mine"}})
     for name in OBJECTS:
         labels = world[name]["metadata"]["labels"]
@@ -169,14 +151,14 @@ def test_run_with_monitoring_adds_monitoring_labels_to_each_object_that_it_creat
     assert world["ConfigMap/kw-dashboard"]["metadata"]["labels"]["grafana_dashboard"] == "1"
 
 
-def test_each_cluster_has_a_dashboard_with_a_unique_uid() -> None:
+def test_each_cluster_has_a_dashboard_with_a_unique_uid():
     made = [monitoring.build_dashboard(*which) for which in (("db", "kw"), ("db", "kw2"), ("db2", "kw"), ())]
     assert len({item["uid"] for item in made}) == 4
     assert max(len(item["uid"]) for item in made) <= 40
     assert json.loads(monitoring.format_dashboard_json("db", "kw")) == made[0]
 
 
-def test_dashboard_panels_fill_their_rows_without_overlap() -> None:
+def test_dashboard_panels_fill_their_rows_without_overlap():
     places = [monitoring.calculate_panel_position(index) for index in range(len(monitoring.PANELS))]
     rows = {place["y"]: [other for other in places if other["y"] == place["y"]] for place in places}
     for row in rows.values():

@@ -2,20 +2,19 @@
 # Copyright (c) 2026, kaiwudb.kubernetes contributors
 """Names and labels of a cluster's objects."""
 
-from __future__ import annotations
-
 import pytest
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.spec.names import (
     Names,
     has_cluster_labels,
     ordinal_in_name,
 )
-from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.factories import LABELS
+
+from .factories import LABELS
 
 KW = Names("kw", "db")
 
 
-def test_names_of_objects_are_derived_from_the_cluster() -> None:
+def test_names_of_objects_are_derived_from_the_cluster():
     assert (KW.public, KW.backup, KW.scheduled_backups) == ("kw-public", "kw-kaiwudb-backup", "kw-backups")
     assert (KW.pod_name(3), KW.claim_name(3), KW.volume_name(3), KW.volume_preparer_pod_name(3)) == (
         "kw-3",
@@ -28,14 +27,14 @@ def test_names_of_objects_are_derived_from_the_cluster() -> None:
     assert Names("kw", "db", "corp.example").pod_address(1, 26258) == "kw-1.kw.db.svc.corp.example:26258"
 
 
-def test_selectors_contain_labels_of_the_cluster() -> None:
+def test_selectors_contain_labels_of_the_cluster():
     assert KW.labels == LABELS
     assert KW.selector == {key: LABELS[key] for key in ("app.kubernetes.io/name", "app.kubernetes.io/instance")}
     assert KW.pod_selector == {**KW.selector, "app.kubernetes.io/component": "database"}
     assert KW.volume_selector == {**KW.selector, "kaiwudb.kubernetes/namespace": "db"}
 
 
-def test_clusters_of_same_name_in_two_namespaces_have_different_volumes() -> None:
+def test_clusters_of_same_name_in_two_namespaces_have_different_volumes():
     # a-b/c and a/b-c joined by dashes would be the same
     pairs = [("db", "kw"), ("other", "kw"), ("a-b", "c"), ("a", "b-c")]
     assert len({Names(name, namespace).volume_name(0) for namespace, name in pairs}) == len(pairs)
@@ -45,7 +44,7 @@ ORDINALS = {"kw-0": 0, "kw-12": 12, "datadir-a-b-3": 3, "db.kw-4": 4, "kw": None
 
 
 @pytest.mark.parametrize(("name", "ordinal"), ORDINALS.items())
-def test_ordinal_is_read_from_the_end_of_a_name(name: str, ordinal: int | None) -> None:
+def test_ordinal_is_read_from_the_end_of_a_name(name, ordinal):
     assert ordinal_in_name(name) == ordinal
 
 
@@ -55,7 +54,7 @@ def test_ordinal_is_read_from_the_end_of_a_name(name: str, ordinal: int | None) 
     + [({key: value for key, value in LABELS.items() if key != left_out}, False) for left_out in LABELS]
     + [({**LABELS, "app.kubernetes.io/instance": "other"}, False)],
 )
-def test_object_belongs_to_the_cluster_only_with_all_three_labels(labels: dict[str, str] | None, ours: bool) -> None:
+def test_object_belongs_to_the_cluster_only_with_all_three_labels(labels, ours):
     assert (
         has_cluster_labels({"metadata": {"name": "x", **({"labels": labels} if labels is not None else {})}}, KW)
         is ours

@@ -4,9 +4,6 @@
 the same name in another namespace, and options restored from running pods.
 """
 
-from __future__ import annotations
-
-from typing import Any
 
 import pytest
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.plan.new_cluster import (
@@ -19,12 +16,12 @@ from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.plan.n
     warn_of_low_memory_limit,
     warn_of_small_nodes,
 )
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.spec.spec import Spec
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.state.no_cluster import (
     warn_of_same_name_in_other_namespace,
 )
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._kube.errors import KubeError
-from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.factories import (
+
+from .factories import (
     LABELS,
     NAMES,
     REQUIRED,
@@ -38,33 +35,29 @@ from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.clus
     statefulset,
     volume,
 )
-from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.fakes import Client, Clock
-from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.runs import (
-    failure,
-    refused,
-    run_once,
-)
+from .fakes import Client, Clock
+from .runs import failure, refused, run_once
 
 NAMESPACE = {"kind": "Namespace", "metadata": {"name": "db"}}
 DENIED = KubeError(403, "Forbidden", "no", "list", "PersistentVolume")
 
 
-def storage_class(name: str, provisioner: str = "example.com/disk", *, default: bool = False) -> dict[str, Any]:
+def storage_class(name, provisioner="example.com/disk", *, default=False):
     notes = {"storageclass.kubernetes.io/is-default-class": "true"} if default else {}
     return {"kind": "StorageClass", "metadata": {"name": name, "annotations": notes}, "provisioner": provisioner}
 
 
-def sized_node(name: str, cpu: str, memory: str) -> dict[str, Any]:
+def sized_node(name, cpu, memory):
     node = kube_node(name)
     amounts = {"cpu": cpu, "memory": memory}
     return {**node, "kind": "Node", "status": {**node["status"], "allocatable": amounts, "capacity": amounts}}
 
 
-def server(*objects: Any, nodes: Any = WORKERS) -> Client:
+def server(*objects, nodes=WORKERS):
     return Client(Clock(), NAMESPACE, *objects, *({"kind": "Node", **node} for node in nodes))
 
 
-def plan_new_cluster(client: Client, **requested: Any) -> dict[str, Any]:
+def plan_new_cluster(client, **requested):
     """Return the result of playbook deploy in check mode, for a new cluster."""
     return run_once(client, options={**REQUIRED, **requested}, check=True)
 
@@ -88,9 +81,7 @@ WITHOUT_PROVISIONER = storage_class("by-hand", "kubernetes.io/no-provisioner", d
         ({"locality": "zone"}, [STANDARD], "local", "kaiwudb-local", "locality is given"),
     ],
 )  # fmt: skip
-def test_storage_default_depends_on_storage_class_and_local_options(
-    requested: Any, classes: Any, storage: str, own_class: str | None, why: str
-) -> None:
+def test_storage_default_depends_on_storage_class_and_local_options(requested, classes, storage, own_class, why):
     made = choose_local_or_dynamic_storage(spec(**requested), observed(), lambda: classes, lambda: pytest.fail("asked"))
     assert (made.storage, made.storage_class) == (storage, own_class)
     assert why in made.decided["storage"] and "storage" not in made.requested
@@ -106,17 +97,17 @@ def test_storage_default_depends_on_storage_class_and_local_options(
         ("kubernetes.io/host-path", WORKERS[:1], "local"),
     ],
 )
-def test_minikube_storage_class_is_used_only_with_one_node(provisioner: str, nodes: Any, storage: str) -> None:
+def test_minikube_storage_class_is_used_only_with_one_node(provisioner, nodes, storage):
     classes = [storage_class("standard", provisioner, default=True)]
     made = choose_local_or_dynamic_storage(spec(), observed(), lambda: classes, lambda: nodes)
     assert made.storage == storage
     assert storage == "dynamic" or "do not stay" in made.decided["storage"]
 
 
-def test_new_cluster_with_dynamic_storage_warns_if_volumes_do_not_stay_with_their_node() -> None:
+def test_new_cluster_with_dynamic_storage_warns_if_volumes_do_not_stay_with_their_node():
     client = server(storage_class("standard", "kubernetes.io/host-path", default=True))
 
-    def storage_warnings(client: Client, **requested: Any) -> list[str]:
+    def storage_warnings(client, **requested):
         return [item for item in plan_new_cluster(client, **requested)["warnings"] if "storage class" in item]
 
     (warning,) = storage_warnings(client, storage="dynamic")
@@ -126,19 +117,19 @@ def test_new_cluster_with_dynamic_storage_warns_if_volumes_do_not_stay_with_thei
 
 
 @pytest.mark.parametrize("storage", ["local", "dynamic"])
-def test_explicit_storage_option_is_kept_without_reading_storage_classes(storage: str) -> None:
+def test_explicit_storage_option_is_kept_without_reading_storage_classes(storage):
     requested = spec(storage=storage)
     assert choose_local_or_dynamic_storage(requested, observed(), lambda: pytest.fail("asked"), list) is requested
 
 
-def test_default_of_local_or_dynamic_storage_for_a_new_cluster_follows_the_kind_of_existing_volumes() -> None:
+def test_default_of_local_or_dynamic_storage_for_a_new_cluster_follows_the_kind_of_existing_volumes():
     found = choose_local_or_dynamic_storage(spec(), observed(volume(0)), lambda: [STANDARD], list)
     assert found.storage == "local"
     claim_ = {**claim(0), "spec": {"volumeName": "pvc-1"}}
     assert choose_local_or_dynamic_storage(spec(), observed(claim_), lambda: None, list).storage == "dynamic"
 
 
-def test_plan_shows_the_chosen_storage_and_the_reason() -> None:
+def test_plan_shows_the_chosen_storage_and_the_reason():
     client = server(STANDARD)
     found = plan_new_cluster(client)
     (decision,) = found["plan"]["decided"]
@@ -152,7 +143,7 @@ def test_plan_shows_the_chosen_storage_and_the_reason() -> None:
     assert {line.partition("/")[0] for line in only["diff"]["after"].splitlines()} == {"PersistentVolume"}
 
 
-def test_new_cluster_chooses_dynamic_storage_without_the_right_to_list_volumes() -> None:
+def test_new_cluster_chooses_dynamic_storage_without_the_right_to_list_volumes():
     client = server(STANDARD)
     client.fail["list", "PersistentVolume"] = DENIED
     assert plan_new_cluster(client)["plan"]["decided"][0]["value"] == "dynamic"
@@ -168,9 +159,7 @@ def test_new_cluster_chooses_dynamic_storage_without_the_right_to_list_volumes()
         ({"single_node": True}, ZONED, None), ({"single_replica": True}, ZONED, None), ({"locality": "zone"}, WORKERS, "zone"),
     ],
 )  # fmt: skip
-def test_new_cluster_gets_a_locality_if_its_nodes_have_zones(
-    requested: dict[str, Any], nodes: Any, value: str | None
-) -> None:
+def test_new_cluster_gets_a_locality_if_its_nodes_have_zones(requested, nodes, value):
     assert choose_default_locality(spec(**requested), nodes).locality == value
 
 
@@ -179,7 +168,7 @@ def test_new_cluster_gets_a_locality_if_its_nodes_have_zones(
 
 @pytest.mark.parametrize("check", [True, False])
 @pytest.mark.parametrize("storage", ["local", "dynamic"])
-def test_one_kubernetes_node_is_refused_for_three_database_nodes(storage: str, check: bool) -> None:
+def test_one_kubernetes_node_is_refused_for_three_database_nodes(storage, check):
     client = server(nodes=[kube_node("minikube")])
     error = failure(run_once, client, options={**REQUIRED, "storage": storage}, check=check)
     assert error.reason == "no_node" and "only 1 can be used (minikube)" in error.msg
@@ -189,18 +178,18 @@ def test_one_kubernetes_node_is_refused_for_three_database_nodes(storage: str, c
 
 @pytest.mark.parametrize("way", [{"profile": "trial"}, {"single_node": True}])
 @pytest.mark.parametrize("storage", ["local", "dynamic"])
-def test_trial_profile_or_single_node_fits_one_kubernetes_node(way: Any, storage: str) -> None:
+def test_trial_profile_or_single_node_fits_one_kubernetes_node(way, storage):
     found = plan_new_cluster(server(nodes=[kube_node("minikube")]), storage=storage, **way)
     assert "create/StatefulSet/kw" in found["steps"]
 
 
-def test_size_check_of_a_new_cluster_counts_only_local_nodes_without_the_right_to_list_nodes() -> None:
+def test_size_check_of_a_new_cluster_counts_only_local_nodes_without_the_right_to_list_nodes():
     refuse_too_few_kube_nodes(spec(storage="dynamic"), None)
     with refused("no_node", r"2 can be used \(a, b\).*profile to trial"):
         refuse_too_few_kube_nodes(spec(local_nodes="a,b"), None)
 
 
-def test_new_cluster_with_more_replicas_than_kubernetes_nodes_is_refused_with_advice_on_anti_affinity() -> None:
+def test_new_cluster_with_more_replicas_than_kubernetes_nodes_is_refused_with_advice_on_anti_affinity():
     error = failure(refuse_too_few_kube_nodes, spec(replicas=6), WORKERS)
     assert error.reason == "no_node" and "anti_affinity to preferred" in error.msg and "trial" not in error.msg
     with refused("no_node", "w1 is cordoned"):
@@ -213,7 +202,7 @@ def test_new_cluster_with_more_replicas_than_kubernetes_nodes_is_refused_with_ad
 LARGE = [sized_node(f"w{number}", "8", "32Gi") for number in range(3)]
 
 
-def list_no_pods(_names: Any) -> list[Any]:
+def list_no_pods(_names):
     return []
 
 
@@ -221,7 +210,7 @@ def list_no_pods(_names: Any) -> list[Any]:
     "requested",
     [{}, {"locality": "zone"}, {"locality": "node"}, {"single_replica": True}, {"resources": {"requests": {"cpu": "1"}}}],
 )  # fmt: skip
-def test_lost_locality_start_mode_and_resources_are_restored_from_a_running_pod(requested: dict[str, Any]) -> None:
+def test_lost_locality_start_mode_and_resources_are_restored_from_a_running_pod(requested):
     """Otherwise the new StatefulSet would restart them without zones or replicas."""
     wanted = spec(**requested)
     made = statefulset(wanted)["spec"]["template"]
@@ -232,11 +221,11 @@ def test_lost_locality_start_mode_and_resources_are_restored_from_a_running_pod(
     assert (kept.locality, kept.resources) == (given.locality, given.resources)
 
 
-def test_plan_of_a_new_cluster_lists_pods_per_kubernetes_node_only_if_there_are_few_nodes() -> None:
-    requested: list[Any] = []
+def test_plan_of_a_new_cluster_lists_pods_per_kubernetes_node_only_if_there_are_few_nodes():
+    requested = []
 
     class RecordingClient(Client):
-        def list(self, kind: str, namespace: str | None = None, **how: Any) -> tuple[Any, str]:
+        def list(self, kind, namespace=None, **how):
             requested.extend([how.get("fields")] if kind == "Pod" and namespace is None else [])
             return super().list(kind, namespace, **how)
 
@@ -247,7 +236,7 @@ def test_plan_of_a_new_cluster_lists_pods_per_kubernetes_node_only_if_there_are_
         assert requested == lists
 
 
-def test_recommended_resources_are_requested_if_nodes_have_room() -> None:
+def test_recommended_resources_are_requested_if_nodes_have_room():
     made = choose_default_resource_requests(spec(), LARGE, list_no_pods)
     assert made.resources == {"requests": {"cpu": "4", "memory": "8Gi"}} and made.decided["resources"]
     assert warn_of_small_nodes(made, LARGE) == ()
@@ -255,12 +244,12 @@ def test_recommended_resources_are_requested_if_nodes_have_room() -> None:
     assert found["plan"]["decided"][0]["option"] == "resources"
 
 
-def pod_on(node: str, phase: str = "Running", **requests: str) -> Any:
+def pod_on(node, phase="Running", **requests):
     containers = [{"resources": {"requests": requests}}, {"resources": {}}, {}]
     return {"spec": {"nodeName": node, "containers": containers}, "status": {"phase": phase}}
 
 
-def test_recommended_resources_are_not_requested_on_busy_nodes() -> None:
+def test_recommended_resources_are_not_requested_on_busy_nodes():
     busy, over = pod_on("w1", cpu="4500m"), pod_on("w1", "Succeeded", cpu="4", memory="16Gi")
     made = choose_default_resource_requests(spec(), LARGE, lambda _names: [busy, pod_on("w2", memory="1Gi")])
     assert made.resources == {} and made.decided["resources"].startswith("w1 does not have 4 cores and 8Gi free")
@@ -270,7 +259,7 @@ def test_recommended_resources_are_not_requested_on_busy_nodes() -> None:
 
 
 @pytest.mark.parametrize("requested", [{"cpu": "1"}, {"memory": "1Gi"}, {"resources": {}}, {"profile": "trial"}])
-def test_explicit_resources_are_neither_changed_nor_warned_about(requested: Any) -> None:
+def test_explicit_resources_are_neither_changed_nor_warned_about(requested):
     wanted, small = spec(**requested), [*LARGE, sized_node("w9", "2", "4Gi")]
     assert (
         choose_default_resource_requests(wanted, LARGE, list_no_pods) is wanted
@@ -278,7 +267,7 @@ def test_explicit_resources_are_neither_changed_nor_warned_about(requested: Any)
     )
 
 
-def test_small_kubernetes_nodes_give_a_warning_and_pods_request_nothing() -> None:
+def test_small_kubernetes_nodes_give_a_warning_and_pods_request_nothing():
     nodes = [*LARGE, sized_node("small", "2", "4Gi")]
     assert choose_default_resource_requests(spec(), nodes, list_no_pods).resources is None
     (warning,) = warn_of_small_nodes(spec(), nodes)
@@ -288,12 +277,12 @@ def test_small_kubernetes_nodes_give_a_warning_and_pods_request_nothing() -> Non
     assert plan_new_cluster(server(nodes=nodes), storage="dynamic")["warnings"] == [warning]
 
 
-def test_nodes_of_unknown_size_give_no_warning_and_pods_request_nothing() -> None:
+def test_nodes_of_unknown_size_give_no_warning_and_pods_request_nothing():
     assert choose_default_resource_requests(spec(), None, list_no_pods).resources is None
     assert warn_of_small_nodes(spec(), None) == ()
 
 
-def test_plan_says_why_pods_request_nothing_on_nodes_of_exactly_the_advised_size() -> None:
+def test_plan_says_why_pods_request_nothing_on_nodes_of_exactly_the_advised_size():
     nodes = [*LARGE, sized_node("exact", "4", "7900Mi")]
     found = plan_new_cluster(server(nodes=nodes), storage="dynamic")
     (row,) = found["plan"]["decided"]
@@ -302,7 +291,7 @@ def test_plan_says_why_pods_request_nothing_on_nodes_of_exactly_the_advised_size
     assert statefulset(choose_default_resource_requests(spec(), nodes, list_no_pods)) == statefulset(spec())
 
 
-def test_unusable_nodes_do_not_influence_default_requests() -> None:
+def test_unusable_nodes_do_not_influence_default_requests():
     small = sized_node("small", "1", "1Gi")
     away = {**small, "spec": {"unschedulable": True}}
     for wanted, node in ((spec(), away), (spec(local_nodes="w0,w1,w2"), small)):
@@ -313,7 +302,7 @@ def test_unusable_nodes_do_not_influence_default_requests() -> None:
 # ---- warnings
 
 
-def test_new_cluster_warns_if_its_name_exists_in_another_namespace() -> None:
+def test_new_cluster_warns_if_its_name_exists_in_another_namespace():
     other = {"kind": "StatefulSet", "metadata": {"name": "kw", "namespace": "orders", "labels": LABELS}}
     (warning,) = warn_of_same_name_in_other_namespace(Client(Clock(), other), NAMES)
     assert "kw in namespace orders" in warning and "namespace db" in warning
@@ -321,8 +310,8 @@ def test_new_cluster_warns_if_its_name_exists_in_another_namespace() -> None:
     assert warn_of_same_name_in_other_namespace(Client(Clock(), other), NAMES) == ()
 
 
-def test_new_cluster_refuses_a_misspelt_storage_class_and_warns_of_an_unknown_one() -> None:
-    def decide_for_class(name: str) -> Spec:
+def test_new_cluster_refuses_a_misspelt_storage_class_and_warns_of_an_unknown_one():
+    def decide_for_class(name):
         return choose_local_or_dynamic_storage(
             spec(storage_class=name), observed(), lambda: [STANDARD, FAST], lambda: WORKERS
         )
@@ -347,7 +336,5 @@ def test_new_cluster_refuses_a_misspelt_storage_class_and_warns_of_an_unknown_on
         ({"memory": "4Gi", "engine": "kwdb2"}, False), ({"memory": "4Gi", "settings": {"ts.mem_segment_size.max_limit": "64MiB"}}, False),
     ],
 )  # fmt: skip
-def test_memory_limit_of_a_new_cluster_that_is_too_low_for_time_series_caches_gives_a_warning(
-    requested: dict[str, Any], warns: bool
-) -> None:
+def test_memory_limit_of_a_new_cluster_that_is_too_low_for_time_series_caches_gives_a_warning(requested, warns):
     assert bool(warn_of_low_memory_limit(spec(**requested))) is warns

@@ -2,30 +2,27 @@
 # Copyright (c) 2026, kaiwudb.kubernetes contributors
 """The error for a cluster that does not exist, with the other clusters and contexts that it names."""
 
-from __future__ import annotations
-
-from typing import Any
 
 import pytest
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.state.no_cluster import (
     build_missing_cluster_error,
 )
-from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.factories import NAMES
-from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.fakes import Client, Clock
-from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.runs import failure, run_once
-from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.world import World
+
+from .factories import NAMES
+from .fakes import Client, Clock
+from .runs import failure, run_once
 
 
 @pytest.mark.parametrize(("count", "ending"), [(10, "c8, c9."), (12, "c8, c9 and 2 more.")])
-def test_error_for_a_missing_cluster_lists_at_most_ten_other_contexts(count: int, ending: str) -> None:
-    client: Any = Client(Clock())
+def test_error_for_a_missing_cluster_lists_at_most_ten_other_contexts(count, ending):
+    client = Client(Clock())
     client.contexts = [f"c{number}" for number in range(count)]
     error = build_missing_cluster_error(client, NAMES)
     assert (error.reason, error.facts) == ("no_cluster", {"resumable": False}) and ending in error.msg
 
 
 @pytest.mark.parametrize("operations", [["scale_in", "scale_out"], ["upgrade"], ["finalize"], ["reconfigure"]])
-def test_missing_cluster_error_names_other_clusters_and_contexts(operations: list[str], world: World) -> None:
+def test_missing_cluster_error_names_other_clusters_and_contexts(operations, world):
     world.context, world.contexts = "eu-2", ("eu-1", "eu-2")
     error = failure(run_once, world, options={"name": "orders", "operations": operations, "paused": True})
     assert error.reason == "no_cluster" and error.facts["resumable"] is False

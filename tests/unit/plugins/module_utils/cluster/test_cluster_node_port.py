@@ -2,27 +2,25 @@
 # Copyright (c) 2026, kaiwudb.kubernetes contributors
 """A run waits until a new NodePort answers."""
 
-from __future__ import annotations
-
 import socket
-from collections.abc import Callable
 
 import pytest
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.plan.step import Step
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.steps import node_port
-from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.factories import spec
-from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.fakes import Client, Clock
-from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.runs import context
+
+from .factories import spec
+from .fakes import Client
+from .runs import context
 
 
 @pytest.fixture
-def wait_for_port(clock: Clock) -> Callable[..., list[str]]:
+def wait_for_port(clock):
     """Return a function that waits for the port of pods on this machine, and returns the messages.
 
     Its argument C(meanwhile) is called after each look.
     """
 
-    def run(port: int, meanwhile: Callable[[], object] = lambda: None) -> list[str]:
+    def run(port, meanwhile=lambda: None):
         client = Client(clock)
         open_ = spec(ui="nodeport", ui_node_port=port)
         ctx = context(client, options=open_)
@@ -36,12 +34,12 @@ def wait_for_port(clock: Clock) -> Callable[..., list[str]]:
     return run
 
 
-def test_run_waits_until_new_node_port_answers(wait_for_port: Callable[..., list[str]]) -> None:
+def test_run_waits_until_new_node_port_answers(wait_for_port):
     with socket.socket() as server:
         server.bind(("127.0.0.1", 0))  # does not listen yet: connections are refused
-        looks: list[int] = []
+        looks = []
 
-        def start_listening() -> None:
+        def start_listening():
             looks.append(1)
             if len(looks) == 3:
                 server.listen()
@@ -50,7 +48,7 @@ def test_run_waits_until_new_node_port_answers(wait_for_port: Callable[..., list
         assert len(looks) >= 3
 
 
-def test_refused_node_port_is_reported_and_does_not_fail_the_run(wait_for_port: Callable[..., list[str]]) -> None:
+def test_refused_node_port_is_reported_and_does_not_fail_the_run(wait_for_port):
     with socket.socket() as server:
         server.bind(("127.0.0.1", 0))
         messages = wait_for_port(port := server.getsockname()[1])

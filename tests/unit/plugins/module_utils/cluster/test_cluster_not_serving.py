@@ -4,10 +4,7 @@
 and lost data.
 """
 
-from __future__ import annotations
-
 import re
-from typing import Any
 
 import pytest
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.run import status
@@ -19,24 +16,16 @@ from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.state.
 )
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._common.call import ModuleCall
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._common.errors import TaskError
-from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.factories import (
-    NEW,
-    kube_node,
-    live,
-    pod,
-    removed_row,
-    row,
-    spec,
-)
-from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.runs import KW, failure, run_once
-from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.world import World
+
+from .factories import NEW, kube_node, live, pod, removed_row, row, spec
+from .runs import KW, failure, run_once
 
 NO_ROOM = "0/5 nodes are available: 1 Insufficient memory"
 TAINT = {"key": "disk", "value": "", "effect": "NoSchedule"}
 CORDONED, TAINTED = kube_node("w2", cordoned=True), kube_node("w2", taints=[TAINT])
 
 
-def unscheduled_pod(message: str = NO_ROOM, **spec: Any) -> dict[str, Any]:
+def unscheduled_pod(message=NO_ROOM, **spec):
     """Return pod kw-1, which cannot be scheduled. Its volume is on w2."""
     made = pod(1, unschedulable=message)
     del made["spec"]["nodeName"]
@@ -44,12 +33,12 @@ def unscheduled_pod(message: str = NO_ROOM, **spec: Any) -> dict[str, Any]:
     return made
 
 
-def cluster_with(found: Any, kube_node: Any, **more: Any) -> Any:
+def cluster_with(found, kube_node, **more):
     """Return a cluster with this pod kw-1, or without it if it is None. C(kube_node) is w2."""
     return live(pods=[pod(0), *([found] if found else []), pod(2)], kube_nodes={"w2": kube_node}, **more)
 
 
-def note_in_status(state: Any, log_error: str = "") -> str:
+def note_in_status(state, log_error=""):
     """Return the note about the pod kw-1 in the status. C(log_error) is the last error in its log."""
     return _format_node_note(status.build_node_entries(state, {}, None, {"kw-1": log_error})[1])
 
@@ -66,7 +55,7 @@ def note_in_status(state: Any, log_error: str = "") -> str:
         pytest.param(pod(1, ready=False, deleting=True), TAINTED, "has the taint disk:NoSchedule", id="evicted"),
     ],
 )
-def test_problem_of_the_kubernetes_node_explains_why_a_pod_does_not_serve(found: Any, node: Any, problem: str) -> None:
+def test_problem_of_the_kubernetes_node_explains_why_a_pod_does_not_serve(found, node, problem):
     state = cluster_with(found, node)
     assert explain_pod_outage(state, "kw-1") == f"kw-1 belongs on Kubernetes node w2, which {problem}"
     assert note_in_status(state) == f"waits: w2 {problem}"
@@ -83,14 +72,12 @@ def test_problem_of_the_kubernetes_node_explains_why_a_pod_does_not_serve(found:
         (pod(1, restarts=26), kube_node("w2"), "is ready on Kubernetes node w2, but no other node reaches it", "restarted 26 times"),
     ],
 )  # fmt: skip
-def test_pod_that_does_not_serve_has_its_cause_in_the_outage_message_and_in_its_status_note(
-    found: Any, node: Any, outage: str, note: str
-) -> None:
+def test_pod_that_does_not_serve_has_its_cause_in_the_outage_message_and_in_its_status_note(found, node, outage, note):
     state = cluster_with(found, node)
     assert (explain_pod_outage(state, "kw-1"), note_in_status(state)) == (f"kw-1 {outage}", note)
 
 
-def test_message_about_a_crashing_pod_says_how_often_and_why_it_was_restarted() -> None:
+def test_message_about_a_crashing_pod_says_how_often_and_why_it_was_restarted():
     back_off = "back-off 5m0s restarting failed container=kaiwudb pod=kw-1_db(2ed3d72c-c792)"
     crashing = pod(1, ready=False, waiting=("CrashLoopBackOff", back_off), restarts=7)
     last = {"terminated": {"reason": "OOMKilled", "exitCode": 137}}
@@ -100,7 +87,7 @@ def test_message_about_a_crashing_pod_says_how_often_and_why_it_was_restarted() 
     )
 
 
-def test_message_about_a_pod_that_does_not_serve_names_its_claim_without_a_volume() -> None:
+def test_message_about_a_pod_that_does_not_serve_names_its_claim_without_a_volume():
     unbound = cluster_with(unscheduled_pod("pod has unbound immediate PersistentVolumeClaims"), kube_node("w2"))
     unbound.claims["datadir-kw-1"]["status"] = {"phase": "Pending"}
     assert describe_start_failure_and_restarts(unbound, "kw-0") == ""
@@ -108,12 +95,12 @@ def test_message_about_a_pod_that_does_not_serve_names_its_claim_without_a_volum
     assert explain_pod_outage(unbound, "kw-1") == "kw-1 has no volume, because claim datadir-kw-1 is Pending"
 
 
-def test_message_about_a_missing_pod_names_no_taint_that_its_template_tolerates() -> None:
+def test_message_about_a_missing_pod_names_no_taint_that_its_template_tolerates():
     tolerant = spec(tolerations=[{"key": "disk", "operator": "Exists"}])
     assert note_in_status(cluster_with(None, TAINTED, options=tolerant)) == "does not exist"
 
 
-def test_message_about_an_unscheduled_pod_names_the_cordon_and_not_the_draining() -> None:
+def test_message_about_an_unscheduled_pod_names_the_cordon_and_not_the_draining():
     """The engine reports a drained node as draining until it is back."""
     rows = [row(1, 0), row(2, 1, is_draining=True, is_live=False), row(3, 2)]
     assert note_in_status(cluster_with(unscheduled_pod(), CORDONED, nodes=rows)) == "waits: w2 is cordoned"
@@ -121,7 +108,7 @@ def test_message_about_an_unscheduled_pod_names_the_cordon_and_not_the_draining(
     assert note_in_status(live(nodes=[row(2, 1, is_draining=True)])) == "draining"
 
 
-def test_upgrade_error_names_the_pod_that_does_not_serve_and_its_cordoned_node(world: World) -> None:
+def test_upgrade_error_names_the_pod_that_does_not_serve_and_its_cordoned_node(world):
     world["Node/w2"]["spec"]["unschedulable"] = True
     world.delete("Pod", "kw-1")
     error = failure(run_once, world, options={"image": NEW, "pre_pull": False})
@@ -131,24 +118,22 @@ def test_upgrade_error_names_the_pod_that_does_not_serve_and_its_cordoned_node(w
 # ---- causes that only logs and events contain
 
 
-def waiting_database(reason: str, restarts: int = 0) -> dict[str, Any]:
+def waiting_database(reason, restarts=0):
     """Return the status of a database container that waits for this reason."""
     return {"name": "kaiwudb", "restartCount": restarts, "state": {"waiting": {"reason": reason}}}
 
 
-def test_message_about_a_crashing_pod_has_the_last_error_of_its_log(
-    world: World, monkeypatch: pytest.MonkeyPatch
-) -> None:
+def test_message_about_a_crashing_pod_has_the_last_error_of_its_log(world, monkeypatch):
     """If the plan cannot be created, the status says so instead of reporting no drift."""
     world.disk_dies(2)
     world["Pod/kw-2"]["status"]["containerStatuses"] = [waiting_database("CrashLoopBackOff", 7)]
     read = set()
 
-    def logs(_namespace: str, name: str, *_what: Any, **_how: Any) -> str:
+    def logs(_namespace, name, *_what, **_how):
         read.add(name)
         return 'E1 x\nERROR: address already in use\nFailed running "start"\n'
 
-    def refuse(*_args: Any, **_how: Any) -> Any:
+    def refuse(*_args, **_how):
         raise TaskError("another run holds a canary", "held")
 
     monkeypatch.setattr(world, "logs", logs)
@@ -158,7 +143,7 @@ def test_message_about_a_crashing_pod_has_the_last_error_of_its_log(
     assert any("drift  could not be compared: another run holds a canary" in line for line in found["status"])
 
 
-def test_message_about_a_pod_that_does_not_serve_names_the_volume_that_cannot_be_mounted(world: World) -> None:
+def test_message_about_a_pod_that_does_not_serve_names_the_volume_that_cannot_be_mounted(world):
     world["Pod/kw-2"]["status"] = {"phase": "Pending", "containerStatuses": [waiting_database("ContainerCreating")]}
     failed = 'MountVolume.NewMounter initialization failed for volume "db.kw-2" : path "/data/db.kw-2" does not exist'
     world.events = lambda *_of: [{"reason": "FailedMount", "message": failed}]
@@ -169,7 +154,5 @@ def test_message_about_a_pod_that_does_not_serve_names_the_volume_that_cannot_be
 @pytest.mark.parametrize(
     ("old_node", "pods"), [(row(2, 1, is_live=False), ["kw-1"]), (row(2, 1), []), (removed_row(2, 1), [])], ids=["dead", "live", "decommissioned"]
 )  # fmt: skip
-def test_message_says_that_a_pod_lost_its_data_if_it_serves_at_the_address_of_a_dead_node(
-    old_node: Any, pods: list[str]
-) -> None:
+def test_message_says_that_a_pod_lost_its_data_if_it_serves_at_the_address_of_a_dead_node(old_node, pods):
     assert list(describe_pods_that_lost_their_data(live(nodes=[row(1, 0), old_node, row(3, 2), row(4, 1)]))) == pods

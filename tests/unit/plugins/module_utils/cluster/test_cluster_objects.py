@@ -4,45 +4,26 @@
 option paused; the warning about an open HTTP port.
 """
 
-from __future__ import annotations
-
-from typing import Any
 
 import pytest
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.plan.step import Step
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.spec.names import KEPT_BY_ARGO
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.state.journal import Journal
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.state.observed import Observed
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.steps import objects
-from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.factories import (
-    LABELS,
-    NEW,
-    ids,
-    live,
-    observed,
-    plan,
-    plan_of,
-    pod,
-    refusal,
-    spec,
-    step_of,
-)
-from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.fakes import Client, Clock
-from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.runs import context, run_once
-from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.single_steps import (
-    Server,
-    existing_objects,
-)
-from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.world import World
+
+from .factories import LABELS, NEW, ids, live, observed, plan, plan_of, pod, refusal, spec, step_of
+from .fakes import Client, Clock
+from .runs import context, run_once
+from .single_steps import Server, existing_objects
 
 
-def test_deleted_service_is_created_again() -> None:
+def test_deleted_service_is_created_again():
     found = plan(live(without=["Service/kw-public"]))
     assert ids(found) == ["create/Service/kw-public"] and found.steps[0].operation == "reconfigure"
     assert step_of(found, "create/Service/kw-public").desired["metadata"]["name"] == "kw-public"
 
 
-def test_edited_service_is_repaired_with_a_minimal_patch() -> None:
+def test_edited_service_is_repaired_with_a_minimal_patch():
     state = live()
     state.objects["Service"]["kw-public"]["spec"]["selector"]["app.kubernetes.io/instance"] = "other"
     found, path = plan(state), "spec.selector.app.kubernetes.io/instance"
@@ -56,31 +37,27 @@ def test_edited_service_is_repaired_with_a_minimal_patch() -> None:
 
 
 @pytest.mark.parametrize(("target", "steps"), [("sql", []), ("http", ["repair/Service/kw-public"])])
-def test_repair_of_a_service_leaves_a_renamed_port_and_a_correct_target_name_alone(
-    target: str, steps: list[str]
-) -> None:
+def test_repair_of_a_service_leaves_a_renamed_port_and_a_correct_target_name_alone(target, steps):
     cluster = live()
     cluster.objects["Service"]["kw-public"]["spec"]["ports"][0] |= {"name": "grpc", "targetPort": target}
     assert ids(plan(cluster)) == steps
 
 
-def test_namespace_that_somebody_created_meanwhile_is_no_error(clock: Clock) -> None:
+def test_namespace_that_somebody_created_meanwhile_is_no_error(clock):
     server = Server(clock, *existing_objects(observed()))
     objects.create_object(context(server), Step("create/Namespace/db", ""))
     assert server.writes == ["create Namespace/db"]
 
 
 @pytest.mark.parametrize(("minor", "action"), [("29", "exec"), ("30", "sleep")])
-def test_statefulset_is_created_with_the_sleep_action_if_the_server_has_kubernetes_1_30_or_later(
-    clock: Clock, minor: str, action: str
-) -> None:
+def test_statefulset_is_created_with_the_sleep_action_if_the_server_has_kubernetes_1_30_or_later(clock, minor, action):
     client = Client(clock)
     client.server_version = lambda: {"major": "1", "minor": minor}  # type: ignore[method-assign]
     (container,) = objects.build_statefulset(context(client), spec())["spec"]["template"]["spec"]["containers"]
     assert list(container["lifecycle"]["preStop"]) == [action]
 
 
-def test_creation_of_the_statefulset_object_includes_its_claims_and_waits_until_its_pods_run(clock: Clock) -> None:
+def test_creation_of_the_statefulset_object_includes_its_claims_and_waits_until_its_pods_run(clock):
     server = Server(clock, *existing_objects(observed()))
     server.on_watch = lambda: [server.put(pod(ordinal)) for ordinal in range(3)]  # type: ignore[assignment]
     ctx = context(server, observed())
@@ -92,7 +69,7 @@ def test_creation_of_the_statefulset_object_includes_its_claims_and_waits_until_
     assert len(ctx.observed.pods) == 3 and ctx.handover.lines[-1].endswith("3 pods running")
 
 
-def replaced_pod(ordinal: int) -> Any:
+def replaced_pod(ordinal):
     new_pod = pod(ordinal, image=NEW)
     return {**new_pod, "metadata": {**new_pod["metadata"], "uid": "new"}}
 
@@ -107,8 +84,8 @@ def replaced_pod(ordinal: int) -> Any:
     ids=["statefulset-lost", "never-initialised", "no-pods-yet"],
 )
 def test_creation_of_the_statefulset_replaces_pods_of_an_old_image_at_once_only_before_initialization(
-    clock: Clock, cluster: Observed, partition: int
-) -> None:
+    clock, cluster, partition
+):
     server = Server(clock, *existing_objects(cluster))
     server.deletes_slowly = True
     server.on_watch = lambda: [server.put(replaced_pod(ordinal)) for ordinal in range(3)]  # type: ignore[assignment]
@@ -120,12 +97,12 @@ def test_creation_of_the_statefulset_replaces_pods_of_an_old_image_at_once_only_
     assert ctx.observed.pods["kw-0"]["metadata"]["uid"] == ("pod-0" if partition else "new")
 
 
-def test_run_that_sets_or_ends_option_paused_says_so_in_its_progress(world: World) -> None:
+def test_run_that_sets_or_ends_option_paused_says_so_in_its_progress(world):
     for is_paused, words in ((True, "later runs change nothing"), (False, "no longer paused")):
         assert any(words in line for line in run_once(world, options={"paused": is_paused})["progress"])
 
 
-def test_planned_repair_of_an_edited_secret_shows_its_labels_but_not_its_data() -> None:
+def test_planned_repair_of_an_edited_secret_shows_its_labels_but_not_its_data():
     state = live()
     secret = state.objects["Secret"]["kw-app"]
     secret["metadata"]["labels"]["app.kubernetes.io/name"] = "other"
@@ -136,7 +113,7 @@ def test_planned_repair_of_an_edited_secret_shows_its_labels_but_not_its_data() 
     }
 
 
-def test_ui_service_is_created_and_deleted() -> None:
+def test_ui_service_is_created_and_deleted():
     assert ids(plan(ui="nodeport")) == ["create/Service/kw-ui", "repair/StatefulSet/kw", "answer/kw-ui"]
     assert ids(plan_of(spec(ui="nodeport"), observed()))[-1] == "answer/kw-ui"
     with_ui = live(options=spec(ui="nodeport"))
@@ -146,7 +123,7 @@ def test_ui_service_is_created_and_deleted() -> None:
     assert closing.changes["Service/kw-ui"] == ("present", None) and closing.steps[-1].requested
 
 
-def cluster_with_edited_pod(claim_name: str = "datadir-kw-1") -> Observed:
+def cluster_with_edited_pod(claim_name="datadir-kw-1"):
     edited = pod(1)
     edited["metadata"]["labels"] = {"app": "edited"}
     edited["spec"]["volumes"] = [
@@ -156,7 +133,7 @@ def cluster_with_edited_pod(claim_name: str = "datadir-kw-1") -> Observed:
     return live(pods=[pod(0), pod(2)], strays={"kw-1": edited})
 
 
-def test_repair_step_gives_a_pod_its_labels_back_if_it_mounts_a_claim_of_the_cluster() -> None:
+def test_repair_step_gives_a_pod_its_labels_back_if_it_mounts_a_claim_of_the_cluster():
     found = plan(cluster_with_edited_pod())
     assert ids(found) == ["repair/Pod/kw-1", "settle"]
     step, labels = step_of(found, "repair/Pod/kw-1"), {**LABELS, "app.kubernetes.io/component": "database"}
@@ -164,9 +141,7 @@ def test_repair_step_gives_a_pod_its_labels_back_if_it_mounts_a_claim_of_the_clu
 
 
 @pytest.mark.parametrize("claim_name", ["datadir-kw-10", "datadir-kw-2", "other", ""])
-def test_pod_with_a_name_of_the_cluster_is_refused_as_a_foreign_object_instead_of_being_repaired(
-    claim_name: str
-) -> None:
+def test_pod_with_a_name_of_the_cluster_is_refused_as_a_foreign_object_instead_of_being_repaired(claim_name):
     error = refusal(cluster_with_edited_pod(claim_name))
     assert error.reason == "foreign_object" and "Pod kw-1" in error.msg
 
@@ -182,12 +157,12 @@ def test_pod_with_a_name_of_the_cluster_is_refused_as_a_foreign_object_instead_o
         ({"ui": "nodeport", "engine": "bini", "image": "bini:release2.0"}, None),
     ],
 )
-def test_plan_warns_of_options_that_open_the_http_port(requested: dict[str, Any], options: str | None) -> None:
+def test_plan_warns_of_options_that_open_the_http_port(requested, options):
     found = [line for line in plan_of(spec(**requested), observed()).warnings if "HTTP port" in line]
     assert [f"({options})" in line for line in found] == ([] if options is None else [True])
 
 
-def test_argo_cd_annotations_are_added_only_to_new_objects(world: World) -> None:
+def test_argo_cd_annotations_are_added_only_to_new_objects(world):
     """Otherwise, an update of the collection would cause a step for each object of each cluster."""
     for item in world.objects.values():
         for mark in KEPT_BY_ARGO:
@@ -201,7 +176,7 @@ def test_argo_cd_annotations_are_added_only_to_new_objects(world: World) -> None
 class ServerThatReplacesPods(Client):
     """A server that replaces each deleted pod at once. While kw-0 has the old template, no other pod can be scheduled."""
 
-    def delete(self, kind: str, name: str, namespace: str | None = None, **_how: Any) -> bool:
+    def delete(self, kind, name, namespace=None, **_how):
         crowded = self.objects["Pod", "kw-0"]["metadata"]["uid"] == "pod-0" and name != "kw-0"
         super().delete(kind, name)
         made = pod(int(name[-1]), unschedulable="anti-affinity" if crowded else "", ready=False)
@@ -210,7 +185,7 @@ class ServerThatReplacesPods(Client):
         return True
 
 
-def test_statefulset_is_created_again_with_its_unschedulable_pods_if_a_new_cluster_relaxes_anti_affinity() -> None:
+def test_statefulset_is_created_again_with_its_unschedulable_pods_if_a_new_cluster_relaxes_anti_affinity():
     """The scheduler would not retry them for minutes."""
     old = spec(storage="dynamic")
     pods = [pod(0, ready=False), *(pod(number, unschedulable="anti-affinity") for number in (1, 2))]

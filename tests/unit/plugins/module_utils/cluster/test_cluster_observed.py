@@ -4,16 +4,14 @@
 in annotations, pods and claims.
 """
 
-from __future__ import annotations
-
 import json
 from dataclasses import replace
-from typing import Any
 
 import pytest
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.spec.names import STOPPED
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.state.journal import Journal, Operation
-from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.factories import (
+
+from .factories import (
     ID,
     JOURNAL,
     NEW,
@@ -31,7 +29,7 @@ from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.clus
 )
 
 
-def test_node_belongs_to_the_pod_with_exactly_its_address_and_port() -> None:
+def test_node_belongs_to_the_pod_with_exactly_its_address_and_port():
     state = live(11)
     assert [item.id for pod in ("kw-1", "kw-10") for item in state.all_database_nodes_of(pod)] == [2, 11]
     assert state.database_node_of("kw-11") is None and state.database_node_of("nonsense") is None
@@ -46,9 +44,7 @@ def test_node_belongs_to_the_pod_with_exactly_its_address_and_port() -> None:
         ([row(4, 3), removed_row(5, 3)], {"kw-3": 5}, 5), ([row(4, 3), row(5, 3)], {"kw-3": 99}, 5),
     ],
 )  # fmt: skip
-def test_pod_with_two_nodes_at_its_address_gets_the_one_it_reports_else_the_newest_live_one(
-    rows: list[Any], reported: dict[str, int], chosen: int
-) -> None:
+def test_pod_with_two_nodes_at_its_address_gets_the_one_it_reports_else_the_newest_live_one(rows, reported, chosen):
     found = live(4, nodes=[row(1, 0), *rows], ids=reported).database_node_of("kw-3")
     assert found is not None and found.id == chosen
 
@@ -65,9 +61,7 @@ UNSCHEDULED = {**pod(2, ready=False, unschedulable="no room"), "spec": {"contain
         (None, row(3, 2), True), (pod(2, deleting=True), row(3, 2), False), (pod(2, deleting=True), row(3, 2, is_live=False), True),
     ],
 )  # fmt: skip
-def test_observed_pod_is_certainly_down_only_if_kubernetes_and_the_database_agree(
-    last: Any, node: Any, down: bool
-) -> None:
+def test_observed_pod_is_certainly_down_only_if_kubernetes_and_the_database_agree(last, node, down):
     pods, nodes = filter(None, (pod(0), pod(1), last)), filter(None, (row(1, 0), row(2, 1), node))
     assert live(pods=[*pods], nodes=[*nodes]).is_certainly_down("kw-2") is down
 
@@ -81,14 +75,12 @@ def test_observed_pod_is_certainly_down_only_if_kubernetes_and_the_database_agre
         pytest.param({**pod(2, ready=False), "status": {"phase": "Pending"}}, False, id="kubelet-has-not-reported"),
     ],
 )  # fmt: skip
-def test_observed_state_tells_from_its_container_whether_a_pod_is_down_if_no_node_answers(
-    last: Any, down: bool
-) -> None:
+def test_observed_state_tells_from_its_container_whether_a_pod_is_down_if_no_node_answers(last, down):
     pods = filter(None, (pod(0), pod(1), last))
     assert without_engine(live(pods=[*pods])).is_certainly_down("kw-2") is down
 
 
-def test_observed_state_counts_an_unready_pod_as_certainly_down_before_the_initialization() -> None:
+def test_observed_state_counts_an_unready_pod_as_certainly_down_before_the_initialization():
     never = without_engine(live(pods=[pod(number, ready=False) for number in range(3)], journal=Journal()))
     assert not never.initialized and never.is_certainly_down("kw-2")
 
@@ -105,9 +97,7 @@ def test_observed_state_counts_an_unready_pod_as_certainly_down_before_the_initi
         pytest.param([row(9, 7)], [1, 9], [1, 9], id="outside-the-statefulset"),
     ],
 )
-def test_dead_and_leaving_nodes_are_members_but_decommissioned_ones_are_not(
-    rows: list[Any], members: list[int], in_service: list[int]
-) -> None:
+def test_dead_and_leaving_nodes_are_members_but_decommissioned_ones_are_not(rows, members, in_service):
     state = live(nodes=[row(1, 0), *rows])
     assert [item.id for item in state.member_nodes()] == members
     assert [item.id for item in state.live_nodes()] == in_service
@@ -122,9 +112,7 @@ def test_dead_and_leaving_nodes_are_members_but_decommissioned_ones_are_not(
         pytest.param(pod(3, ready=False, deleting=True), True, True, id="still-leaving"),
     ],
 )
-def test_dead_decommissioned_node_is_no_member_although_its_pod_exists(
-    last: Any, live_still: bool, member: bool
-) -> None:
+def test_dead_decommissioned_node_is_no_member_although_its_pod_exists(last, live_still, member):
     rows = [row(1, 0), row(2, 1), row(3, 2), row(4, 3, is_decommissioning=True, is_live=live_still)]
     state = live(4, pods=[pod(0), pod(1), pod(2), last], nodes=rows)
     assert (4 in [item.id for item in state.member_nodes()]) is member
@@ -145,7 +133,7 @@ def test_dead_decommissioned_node_is_no_member_although_its_pod_exists(
         ({}, 5),
     ],
 )
-def test_observed_replicas_are_the_target_of_an_interrupted_scale_in(leaving: dict[str, Any], replicas: int) -> None:
+def test_observed_replicas_are_the_target_of_an_interrupted_scale_in(leaving, replicas):
     """The target also stays if another operation ran in between."""
     for operation in (Operation(), Operation("scale_in", replicas=3), Operation("upgrade", replicas=7)):
         known = live(5, journal=replace(JOURNAL, leaving=leaving, operation=operation)).options_in_force
@@ -154,14 +142,14 @@ def test_observed_replicas_are_the_target_of_an_interrupted_scale_in(leaving: di
 
 @pytest.mark.parametrize("note", [None, "", "{not json", "[]", "null", "7", "{}", '"text"'])
 @pytest.mark.parametrize("options", [{}, {"cache": "1GiB", "security": "insecure"}])
-def test_options_come_from_the_journal_if_the_annotation_is_lost(note: str | None, options: dict[str, str]) -> None:
+def test_options_come_from_the_journal_if_the_annotation_is_lost(note, options):
     edited = statefulset(spec())
     edited["metadata"]["annotations"] = None if note is None else {"kaiwudb.kubernetes/options": note}
     state = live(sts=edited, journal=replace(JOURNAL, options=options))
     assert state.stored_options == options and state.options_in_force == {**options, "image": OLD, "replicas": 3}
 
 
-def test_options_in_the_annotation_override_those_in_the_journal() -> None:
+def test_options_in_the_annotation_override_those_in_the_journal():
     journal = replace(JOURNAL, options={"cache": "1GiB"})
     known = live(5, options=spec(replicas=5, cache="2GiB"), journal=journal).options_in_force
     assert known is not None and (known["cache"], known["image"], known["replicas"]) == ("2GiB", OLD, 5)
@@ -170,7 +158,7 @@ def test_options_in_the_annotation_override_those_in_the_journal() -> None:
 JOURNAL_WITH_OPTIONS = replace(JOURNAL, options=spec(cache="1GiB").options_to_record())
 
 
-def test_options_of_a_lost_statefulset_come_from_its_pods_and_the_journal() -> None:
+def test_options_of_a_lost_statefulset_come_from_its_pods_and_the_journal():
     state = observed(pod(0, image=NEW), pod(1), pod(10), journal=JOURNAL_WITH_OPTIONS)
     known = state.options_in_force
     assert known is not None
@@ -183,9 +171,7 @@ def test_options_of_a_lost_statefulset_come_from_its_pods_and_the_journal() -> N
     ("ordinals", "single", "replicas"),
     [([0], True, 1), ([0], False, 3), ([0, 1], False, 3), ([2], False, 3), ([0, 1, 2, 3], False, 4), ([3], False, 4)],
 )
-def test_cluster_that_lost_its_statefulset_has_at_least_three_replicas(
-    ordinals: list[int], single: bool, replicas: int
-) -> None:
+def test_cluster_that_lost_its_statefulset_has_at_least_three_replicas(ordinals, single, replicas):
     """Some of its pods may be deleted too, and a cluster never has two nodes."""
     kept = replace(JOURNAL, options=spec(single_node=single).options_to_record())
     known = observed(*map(pod, ordinals), journal=kept).options_in_force
@@ -196,9 +182,7 @@ def test_cluster_that_lost_its_statefulset_has_at_least_three_replicas(
     ("notes", "made"),
     [({"kaiwudb.kubernetes/made-for": "kw"}, True), ({"kaiwudb.kubernetes/made-for": "kw-2"}, False), (None, False)],
 )
-def test_observed_state_tells_from_an_annotation_whether_the_namespace_was_created_for_the_cluster(
-    notes: Any, made: bool
-) -> None:
+def test_observed_state_tells_from_an_annotation_whether_the_namespace_was_created_for_the_cluster(notes, made):
     assert observed(namespace={"metadata": {"name": "db", "annotations": notes}}).owns_namespace is made
     assert not observed(has_namespace=False).owns_namespace and not observed(namespace={}).owns_namespace
 
@@ -211,9 +195,7 @@ def test_observed_state_tells_from_an_annotation_whether_the_namespace_was_creat
         pytest.param([pod(0)], replace(JOURNAL, options={"cache": "1GiB"}), id="journal-with-some-options"),
     ],
 )
-def test_options_are_unknown_without_statefulset_if_pods_or_journal_options_are_missing(
-    pods: list[Any], journal: Journal
-) -> None:
+def test_options_are_unknown_without_statefulset_if_pods_or_journal_options_are_missing(pods, journal):
     assert observed(*pods, journal=journal).options_in_force is None
 
 
@@ -224,7 +206,7 @@ def test_options_are_unknown_without_statefulset_if_pods_or_journal_options_are_
         ({"kaiwudb.kubernetes/paused": ""}, "somebody"),
     ],
 )  # fmt: skip
-def test_pause_annotation_tells_who_paused_the_cluster(notes: dict[str, str] | None, paused: str) -> None:
+def test_pause_annotation_tells_who_paused_the_cluster(notes, paused):
     marked = statefulset(spec())
     marked["metadata"]["annotations"] = notes
     assert live(sts=marked).paused_by == paused
@@ -236,9 +218,7 @@ def test_pause_annotation_tells_who_paused_the_cluster(notes: dict[str, str] | N
     [({}, "20:00 by ann"), ({"settings": {"a": "1"}}, "")],
     ids=["stopped-by-a-user", "stopped-for-a-moment-by-another-operation"],
 )
-def test_observed_state_of_a_stopped_cluster_has_its_replicas_and_the_time_of_the_stop(
-    switching: dict[str, Any], stopped_since: str
-) -> None:
+def test_observed_state_of_a_stopped_cluster_has_its_replicas_and_the_time_of_the_stop(switching, stopped_since):
     stopped = statefulset(spec(), replicas=0)
     stopped["metadata"]["annotations"][STOPPED] = json.dumps({"replicas": 3, "since": "20:00", "who": "ann"})
     state = live(sts=stopped, pods=[], journal=replace(JOURNAL, switching=switching))
@@ -246,8 +226,8 @@ def test_observed_state_of_a_stopped_cluster_has_its_replicas_and_the_time_of_th
     assert live().stopped_since == ""
 
 
-def test_observed_state_has_the_options_of_an_unfinished_removal() -> None:
-    def removal_options_during(operation: Operation) -> dict[str, Any]:
+def test_observed_state_has_the_options_of_an_unfinished_removal():
+    def removal_options_during(operation):
         return observed(journal=Journal(operation=operation)).options_of_unfinished_removal
 
     assert removal_options_during(Operation("remove", options={"image": OLD})) == {"image": OLD}
@@ -258,7 +238,7 @@ def test_observed_state_has_the_options_of_an_unfinished_removal() -> None:
     )
 
 
-def test_observed_cluster_id_comes_from_volumes_if_the_journal_is_lost() -> None:
+def test_observed_cluster_id_comes_from_volumes_if_the_journal_is_lost():
     stamp = {"kaiwudb.kubernetes/cluster-id": "stamped"}
     assert observed().cluster_id is None
     assert observed(claim(0), claim(1, **stamp)).cluster_id == "stamped"
@@ -274,11 +254,11 @@ def test_observed_cluster_id_comes_from_volumes_if_the_journal_is_lost() -> None
         (observed(journal=Journal(initializing={"since": "t"})), False), (observed(pod(0, deleting=True)), False),
     ],
 )  # fmt: skip
-def test_cluster_is_initialized_if_a_pod_serves_or_the_journal_says_so(state: Any, initialized: bool) -> None:
+def test_cluster_is_initialized_if_a_pod_serves_or_the_journal_says_so(state, initialized):
     assert state.initialized is initialized
 
 
-def test_observed_state_lists_ready_pods_sorted_by_ordinal() -> None:
+def test_observed_state_lists_ready_pods_sorted_by_ordinal():
     assert observed(pod(10), pod(2), pod(1), pod(0), pod(3, ready=False)).ready_pods == [
         "kw-0",
         "kw-1",
@@ -287,6 +267,6 @@ def test_observed_state_lists_ready_pods_sorted_by_ordinal() -> None:
     ]
 
 
-def test_claims_of_local_volumes_are_not_mistaken_for_dynamic_storage() -> None:
+def test_claims_of_local_volumes_are_not_mistaken_for_dynamic_storage():
     local = live(extra=[{**claim(ordinal), "spec": {"volumeName": f"db.kw-{ordinal}"}} for ordinal in range(3)])
     assert local.options_from_claims == {} and live().options_from_claims == {}

@@ -4,15 +4,10 @@
 option volumes keeps, archives or wipes it.
 """
 
-from __future__ import annotations
-
 import re
-from collections.abc import Callable
-from typing import Any
 from unittest.mock import Mock
 
 import pytest
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.context.context import Context
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.plan.step import OldStoreStep, Step
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.spec.names import STORE_IDENTITY
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.state.journal import Journal
@@ -28,8 +23,9 @@ from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.steps.
 )
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._common.errors import InputError, TaskError
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._kube.errors import KubeError
-from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster import single_steps
-from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.factories import (
+
+from . import single_steps
+from .factories import (
     ID,
     RETIRED,
     claim,
@@ -46,14 +42,10 @@ from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.clus
     store_annotation,
     volume,
 )
-from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.fakes import Clock, finished_status
-from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.runs import (
-    context,
-    do_step,
-    refused,
-)
-from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.single_steps import THREE_ROWS
-from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.world import Killed
+from .fakes import Clock, finished_status
+from .runs import context, do_step, refused
+from .single_steps import THREE_ROWS
+from .world import Killed
 
 PVC, PV = "PersistentVolumeClaim", "PersistentVolume"
 WIPING = {"kaiwudb.kubernetes/wiping": "2026-11-24T09:00:00Z"}
@@ -67,14 +59,14 @@ class Server(single_steps.Server):
     C(wiped) and C(did) record what these pods have done, and C(helper_pods) their specifications.
     """
 
-    def __init__(self, *objects: Any, after: int | None = None) -> None:
+    def __init__(self, *objects, after=None):
         super().__init__(Clock(), *objects, after=after)
-        self.wiped: list[str] = []
-        self.helper_pods: list[Any] = []
-        self.did: list[tuple[str, str]] = []
+        self.wiped = []
+        self.helper_pods = []
+        self.did = []
         self.on_create = self._controllers
 
-    def _controllers(self, obj: Any) -> Any:
+    def _controllers(self, obj):
         if obj["kind"] == PVC:
             obj["metadata"]["uid"] = f"made-{self.version}"
             return {**obj, "status": {"phase": "Pending"}}
@@ -91,7 +83,7 @@ class Server(single_steps.Server):
             self.did.append(("gone" if "mv" not in words[2] else "archive", words[4]))
         return {**obj, "status": finished_status()}
 
-    def get(self, kind: str, name: str, namespace: str | None = None) -> Any:
+    def get(self, kind, name, namespace=None):
         found = super().get(kind, name, namespace)
         if kind == PVC and found is not None and found.get("status", {}).get("phase") == "Pending":
             owner = self.objects.get((PV, found["spec"].get("volumeName", "")), {}).get("spec", {}).get("claimRef", {})
@@ -101,7 +93,7 @@ class Server(single_steps.Server):
         return found
 
 
-def bound_claim(ordinal: int, to: str = "", **notes: str) -> Any:
+def bound_claim(ordinal, to="", **notes):
     """Return a bound claim.
 
     Args:
@@ -112,23 +104,23 @@ def bound_claim(ordinal: int, to: str = "", **notes: str) -> Any:
     return {**made, "spec": {"volumeName": to or f"db.kw-{ordinal}"}, "status": {"phase": "Bound"}}
 
 
-PENDING: Any = {**bound_claim(3), "spec": {}, "status": {"phase": "Pending"}}
+PENDING = {**bound_claim(3), "spec": {}, "status": {"phase": "Pending"}}
 CLAIMED = [bound_claim(3), volume(3, uid="claim-3")]
 
 
-def context_for(server: Server, **requested: Any) -> Context:
+def context_for(server, **requested):
     volumes = [item for (kind, _name), item in server.objects.items() if kind in (PVC, PV)]
     return context(server, live(options=spec(**requested), extra=volumes), spec(**requested))
 
 
-def remaining_volumes(server: Server) -> list[str]:
+def remaining_volumes(server):
     return sorted(name for kind, name in server.objects if kind in (PVC, PV))
 
 
 # ---- a node leaves: local volumes
 
 
-def test_volumes_retain_annotates_the_volume_as_retired_and_deletes_its_claim() -> None:
+def test_volumes_retain_annotates_the_volume_as_retired_and_deletes_its_claim():
     server = Server(bound_claim(3), volume(3, uid="claim-3", **IDENTITY_OF_NODE_4))
     server.deletes_slowly = True
     assert "db.kw-3 kept" in keep_archive_or_erase_volume(context_for(server, volumes="retain"), 3, STEP)
@@ -137,7 +129,7 @@ def test_volumes_retain_annotates_the_volume_as_retired_and_deletes_its_claim() 
 
 
 @pytest.mark.parametrize(("policy", "did"), [("archive", [("archive", "/var/lib/kaiwudb/db.kw-3")]), ("delete", [])])
-def test_volumes_archive_and_delete_remove_claim_and_volume_without_erasing_data(policy: str, did: Any) -> None:
+def test_volumes_archive_and_delete_remove_claim_and_volume_without_erasing_data(policy, did):
     server = Server(*CLAIMED)
     server.deletes_slowly = True
     keep_archive_or_erase_volume(context_for(server, volumes=policy), 3, STEP)
@@ -148,10 +140,8 @@ def test_volumes_archive_and_delete_remove_claim_and_volume_without_erasing_data
 
 
 @pytest.mark.parametrize(("kind", "role"), [(PV, "a ClusterRole with"), (PVC, "a Role in namespace db")])
-def test_forbidden_read_of_a_deleted_object_says_whether_a_role_or_cluster_role_is_needed(
-    monkeypatch: pytest.MonkeyPatch, kind: str, role: str
-) -> None:
-    def forbid(kind: str, name: str, namespace: str | None = None) -> Any:
+def test_forbidden_read_of_a_deleted_object_says_whether_a_role_or_cluster_role_is_needed(monkeypatch, kind, role):
+    def forbid(kind, name, namespace=None):
         raise KubeError(403, "Forbidden", 'User "ann" cannot get it', "get", kind, name, namespace)
 
     server = Server()
@@ -161,7 +151,7 @@ def test_forbidden_read_of_a_deleted_object_says_whether_a_role_or_cluster_role_
 
 
 @pytest.mark.parametrize(("prepare", "own"), [("pod", True), ("ssh", False), ("none", False)])
-def test_volumes_wipe_removes_the_directory_only_if_the_collection_created_it(prepare: str, own: bool) -> None:
+def test_volumes_wipe_removes_the_directory_only_if_the_collection_created_it(prepare, own):
     """If an administrator created the directory, the pod that erases it gets neither its path nor its parent. It mounts the existing claim."""
     server = Server(*CLAIMED)
     keep_archive_or_erase_volume(context_for(server, volumes="wipe", local_pv_prepare=prepare), 3, STEP)
@@ -173,7 +163,7 @@ def test_volumes_wipe_removes_the_directory_only_if_the_collection_created_it(pr
 
 
 @pytest.mark.parametrize("claims", [[], [PENDING]])
-def test_wipe_creates_a_claim_if_the_volume_has_none_that_is_bound(claims: list[Any]) -> None:
+def test_wipe_creates_a_claim_if_the_volume_has_none_that_is_bound(claims):
     server = Server(*claims, volume(3, uid="old", **RETIRED))
     delete_old_volume(context_for(server), OldStoreStep("reuse/kw-3", "", policy="wipe"))
     assert remaining_volumes(server) == [] and server.wiped == ["datadir-kw-3"]
@@ -181,7 +171,7 @@ def test_wipe_creates_a_claim_if_the_volume_has_none_that_is_bound(claims: list[
 
 @pytest.mark.parametrize("policy", ["wipe", "archive", "delete", "retain"])
 @pytest.mark.parametrize("claimed", [True, False])
-def test_removal_of_a_volume_killed_at_any_write_is_completed_by_the_next_run(policy: str, claimed: bool) -> None:
+def test_removal_of_a_volume_killed_at_any_write_is_completed_by_the_next_run(policy, claimed):
     """After each kill, no new pod can mount the old volume, and the next run reaches the same end."""
     objects = CLAIMED if claimed else CLAIMED[1:]
     whole = Server(*objects)
@@ -199,14 +189,14 @@ def test_removal_of_a_volume_killed_at_any_write_is_completed_by_the_next_run(po
         assert bool(server.wiped) or wiped or policy != "wipe" or kept is None
 
 
-def test_wipe_refuses_volume_that_a_pod_uses() -> None:
+def test_wipe_refuses_volume_that_a_pod_uses():
     server = Server(bound_claim(2), volume(2, uid="claim-2"), pod(2))
     with refused("volume_in_use", "kw-2"):
         wipe.erase_data_of_claims(context_for(server), [2], "x")
     assert server.writes == []
 
 
-def volume_of_another_claim() -> Any:
+def volume_of_another_claim():
     made = volume(3)
     made["spec"]["claimRef"]["name"] = "somebody-elses"
     return made
@@ -216,14 +206,14 @@ def volume_of_another_claim() -> Any:
     "objects",
     [(bound_claim(3, "another"), volume(3)), (bound_claim(3), volume_of_another_claim()), (volume_of_another_claim(),)],
 )
-def test_wipe_refuses_claim_and_volume_that_do_not_belong_together(objects: Any) -> None:
+def test_wipe_refuses_claim_and_volume_that_do_not_belong_together(objects):
     server = Server(*objects)
     with refused("claim_mismatch"):
         wipe.erase_data_of_claims(context_for(server), [3], "x")
     assert server.writes == []
 
 
-def test_archive_keeps_the_pending_claim_of_a_waiting_pod() -> None:
+def test_archive_keeps_the_pending_claim_of_a_waiting_pod():
     """Somebody scaled out onto a retained store. The claim binds to the new volume, which is created next."""
     server = Server(PENDING, volume(3, uid="old", **RETIRED), pod(3, ready=False))
     delete_old_volume(context_for(server), OldStoreStep("reuse/kw-3", "", policy="archive"))
@@ -232,8 +222,8 @@ def test_archive_keeps_the_pending_claim_of_a_waiting_pod() -> None:
 
 @pytest.mark.parametrize(("kind", "storage"), [("reuse", "local"), ("drop", "dynamic")])
 def test_old_store_of_a_manually_decommissioned_node_is_archived_or_dropped_only_without_replicas(
-    monkeypatch: pytest.MonkeyPatch, kind: str, storage: str
-) -> None:
+    monkeypatch, kind, storage
+):
     """The node was decommissioned by hand. Only the replicas of the ranges show whether that was completed."""
     server = Server(bound_claim(3), volume(3, "w4", uid="claim-3"))
     ctx = context_for(server, storage=storage)
@@ -248,16 +238,14 @@ def test_old_store_of_a_manually_decommissioned_node_is_archived_or_dropped_only
     assert (PVC, "datadir-kw-3") not in server.objects
 
 
-def test_wipe_of_old_stores_continues_if_a_killed_run_has_already_removed_a_directory(
-    monkeypatch: pytest.MonkeyPatch,
-) -> None:
+def test_wipe_of_old_stores_continues_if_a_killed_run_has_already_removed_a_directory(monkeypatch):
     """If a run was killed after it removed the directory, the claim can no longer be mounted."""
     server = Server(bound_claim(2), volume(2, uid="claim-2"), bound_claim(3), volume(3, uid="claim-3"))
     ctx, real = context_for(server), helper_pods.run_helper_pods
     ctx.observed = observed(*server.objects.values())
-    tried: list[list[str]] = []
+    tried = []
 
-    def run(ctx: Any, wanted: Any, judge: Any, step: str, then: Callable[[], Any]) -> Any:
+    def run(ctx, wanted, judge, step, then):
         tried.append(sorted(wanted))
         if len(tried) == 1:
             raise TaskError("cannot mount", "volume_mount", node="kw.volume-3")
@@ -271,8 +259,8 @@ def test_wipe_of_old_stores_continues_if_a_killed_run_has_already_removed_a_dire
 
 @pytest.mark.parametrize(("prepare", "reason"), [("none", "volume_mount"), ("pod", "timeout")])
 def test_wipe_of_old_stores_fails_on_any_error_except_a_missing_directory_that_the_collection_created(
-    monkeypatch: pytest.MonkeyPatch, prepare: str, reason: str
-) -> None:
+    monkeypatch, prepare, reason
+):
     """Only the administrator removes a directory of the administrator, so its disk may just be unavailable."""
     server = Server(*CLAIMED)
     failing_run = Mock(side_effect=[TaskError("the pod failed", reason, node="kw.volume-3"), {}])
@@ -283,21 +271,21 @@ def test_wipe_of_old_stores_fails_on_any_error_except_a_missing_directory_that_t
     assert (PVC, "datadir-kw-3") in server.objects
 
 
-def test_wipe_waits_until_the_claim_is_bound_before_it_starts_its_pod(clock: Clock) -> None:
+def test_wipe_waits_until_the_claim_is_bound_before_it_starts_its_pod(clock):
     server = Server({**bound_claim(3), "status": {}}, volume(3, uid="claim-3"))
     server.on_watch = lambda: server.objects[PVC, "datadir-kw-3"].update(status={"phase": "Bound"})
     wipe.erase_data_of_claims(context_for(server), [3], "x")
     assert server.wiped == ["datadir-kw-3"]
 
 
-def test_mark_of_a_retired_store_is_removed_only_from_claims_and_volumes_that_have_it() -> None:
+def test_mark_of_a_retired_store_is_removed_only_from_claims_and_volumes_that_have_it():
     server = Server(bound_claim(3), volume(3, **RETIRED))
     remove_retired_annotation(context_for(server), 3)
     assert server.writes == ["patch PersistentVolume/db.kw-3"]
     assert not server.objects[PV, "db.kw-3"]["metadata"]["annotations"]
 
 
-def test_wipe_of_old_stores_without_an_image_is_refused_before_any_request() -> None:
+def test_wipe_of_old_stores_without_an_image_is_refused_before_any_request():
     server = Server(*CLAIMED)
     ctx = context_for(server)
     ctx.spec = type(ctx.spec)(ctx.spec.requested, {**ctx.spec.values, "image": None})
@@ -309,7 +297,7 @@ def test_wipe_of_old_stores_without_an_image_is_refused_before_any_request() -> 
 # ---- a node leaves: provisioned volumes
 
 
-def provisioned_volume(ordinal: int) -> Any:
+def provisioned_volume(ordinal):
     made = volume(ordinal, uid=f"claim-{ordinal}")
     made["metadata"] = {"name": f"pvc-{ordinal}"}
     made["spec"]["persistentVolumeReclaimPolicy"] = "Delete"
@@ -325,9 +313,7 @@ def provisioned_volume(ordinal: int) -> Any:
         ("wipe", ["pvc-3"], "erased"),
     ],
 )
-def test_option_volumes_decides_whether_a_claim_of_a_storage_class_is_kept_deleted_or_erased(
-    policy: str, stays: list[str], outcome: str
-) -> None:
+def test_option_volumes_decides_whether_a_claim_of_a_storage_class_is_kept_deleted_or_erased(policy, stays, outcome):
     """Only a provisioner would delete the volume itself, and this server has none."""
     server = Server(bound_claim(3, "pvc-3", **IDENTITY_OF_NODE_4), provisioned_volume(3))
     assert outcome in keep_archive_or_erase_volume(context_for(server, storage="dynamic", volumes=policy), 3, STEP)
@@ -342,13 +328,13 @@ def test_option_volumes_decides_whether_a_claim_of_a_storage_class_is_kept_delet
 
 
 @pytest.mark.parametrize("policy", ["retain", "delete", "archive", "wipe"])
-def test_keeping_or_wiping_the_data_of_a_removed_node_succeeds_if_its_claim_is_already_deleted(policy: str) -> None:
+def test_keeping_or_wiping_the_data_of_a_removed_node_succeeds_if_its_claim_is_already_deleted(policy):
     """A killed run or a user has deleted it, and the next run may have another policy."""
     line = keep_archive_or_erase_volume(context_for(Server(), storage="dynamic", volumes=policy), 3, STEP)
     assert ("already" in line) is (policy == "retain")
 
 
-def test_wipe_of_claim_without_volume_erases_nothing() -> None:
+def test_wipe_of_claim_without_volume_erases_nothing():
     server = Server(PENDING)
     assert keep_archive_or_erase_volume(context_for(server, storage="dynamic", volumes="wipe"), 3, STEP)
     assert remaining_volumes(server) == [] and server.wiped == []
@@ -357,7 +343,7 @@ def test_wipe_of_claim_without_volume_erases_nothing() -> None:
 # ---- the plan after a killed wipe
 
 
-def test_interrupted_wipe_is_completed_whatever_option_volumes_says() -> None:
+def test_interrupted_wipe_is_completed_whatever_option_volumes_says():
     for policy in ("retain", "archive", "wipe"):
         found = plan(live(extra=[bound_claim(3, **WIPING), volume(3, "w4", uid="claim-3")]), replicas=4, volumes=policy)
         assert ids(found) == ["reuse/kw-3", "volume/kw-3", "scale_out/kw-3"]
@@ -370,7 +356,7 @@ def test_interrupted_wipe_is_completed_whatever_option_volumes_says() -> None:
 # ---- removal of the cluster
 
 
-def run_removal_steps(server: Server, *parts: str, **requested: Any) -> list[str]:
+def run_removal_steps(server, *parts, **requested):
     """Do these steps of a removal. Return their progress messages."""
     ctx = context(server, observed(*server.objects.values()), spec(**requested))
     for part in parts:
@@ -378,7 +364,7 @@ def run_removal_steps(server: Server, *parts: str, **requested: Any) -> list[str
     return ctx.handover.lines
 
 
-def test_option_volumes_wipe_keeps_claims_in_a_removal_until_their_stores_are_erased() -> None:
+def test_option_volumes_wipe_keeps_claims_in_a_removal_until_their_stores_are_erased():
     three = [*map(bound_claim, range(3)), *(volume(number, uid=f"claim-{number}") for number in range(3))]
     server = Server(*three)
     run_removal_steps(server, "pods", volumes="wipe")
@@ -391,7 +377,7 @@ def test_option_volumes_wipe_keeps_claims_in_a_removal_until_their_stores_are_er
     assert remaining_volumes(early) == ["db.kw-0", "db.kw-1", "db.kw-2"]
 
 
-def test_option_volumes_wipe_also_erases_old_stores_without_claims_in_a_removal() -> None:
+def test_option_volumes_wipe_also_erases_old_stores_without_claims_in_a_removal():
     server = Server(volume(0, uid="old-0"), volume(3, uid="old-3", **RETIRED))
     run_removal_steps(server, "volumes", volumes="wipe")
     assert remaining_volumes(server) == [] and sorted(server.wiped) == ["datadir-kw-0", "datadir-kw-3"]
@@ -401,9 +387,7 @@ def test_option_volumes_wipe_also_erases_old_stores_without_claims_in_a_removal(
     ("policy", "stays"),
     [("archive", ["pvc-0"]), ("delete", ["pvc-0"]), ("wipe", ["pvc-0"]), ("retain", ["datadir-kw-0", "pvc-0"])],
 )
-def test_option_volumes_decides_whether_provisioned_volumes_of_a_removed_cluster_are_kept_or_wiped(
-    policy: str, stays: list[str]
-) -> None:
+def test_option_volumes_decides_whether_provisioned_volumes_of_a_removed_cluster_are_kept_or_wiped(policy, stays):
     server = Server(bound_claim(0, "pvc-0"), provisioned_volume(0))
     run_removal_steps(server, "pods", "claims", storage="dynamic", volumes=policy)
     assert remaining_volumes(server) == stays and bool(server.wiped) is (policy == "wipe")
@@ -417,7 +401,7 @@ OTHER = "a2f83b2b-0cd3-403f-b4cf-eee9dd8ca59a"
 OF_OTHER_CLUSTER = {STORE_IDENTITY: StoreIdentity(OTHER, 4).to_json()}
 
 
-def test_scale_out_refuses_a_kept_volume_of_another_cluster() -> None:
+def test_scale_out_refuses_a_kept_volume_of_another_cluster():
     state = live(extra=[volume(3, "w4", uid="old", **OF_OTHER_CLUSTER)])
     for policy in ("retain", "delete"):
         with refused(
@@ -430,20 +414,20 @@ def test_scale_out_refuses_a_kept_volume_of_another_cluster() -> None:
         assert OTHER in found.steps[0].title and found.steps[0].policy == policy
 
 
-def test_volume_of_another_cluster_is_recognised_by_the_own_claims_if_the_journal_is_missing() -> None:
+def test_volume_of_another_cluster_is_recognised_by_the_own_claims_if_the_journal_is_missing():
     objects = [claim(1, **store_annotation(1)), volume(3, "w4", uid="old", **OF_OTHER_CLUSTER)]
     with refused("store_foreign"):
         plan(live(extra=objects, journal=Journal()), replicas=4)
 
 
-def test_new_cluster_is_refused_on_old_stores_of_different_clusters() -> None:
+def test_new_cluster_is_refused_on_old_stores_of_different_clusters():
     kept = [volume(0, **store_annotation(0)), volume(1, **OF_OTHER_CLUSTER), volume(2, **store_annotation(2))]
     for policy in ("retain", "wipe"):
         with refused("store_foreign", f"kw-0: .*{ID}.*; kw-1: .*{OTHER}.*; kw-2: ", resumable=False):
             plan_of(spec(volumes=policy), observed(*kept))
 
 
-def test_scale_out_refuses_an_existing_claim_of_another_cluster() -> None:
+def test_scale_out_refuses_an_existing_claim_of_another_cluster():
     state = live(options=spec(storage="dynamic"), extra=[claim(3, **OF_OTHER_CLUSTER)])
     with refused("store_foreign", "datadir-kw-3.* delete or wipe"):
         plan(state, replicas=4)
@@ -464,16 +448,14 @@ def test_scale_out_refuses_an_existing_claim_of_another_cluster() -> None:
         (IDENTITY_OF_NODE_4, f"the data of node 4 of cluster {ID}, which was decommissioned"),
     ],
 )
-def test_refusal_of_the_old_store_of_a_removed_node_says_whose_data_it_is(
-    annotations: dict[str, str], owner: str
-) -> None:
+def test_refusal_of_the_old_store_of_a_removed_node_says_whose_data_it_is(annotations, owner):
     state = live(extra=[volume(3, "w4", uid="old", **annotations)], nodes=[*THREE_ROWS, removed_row(4, 3)])
     with refused("store_retired", re.escape(owner), node="kw-3"):
         plan(state, replicas=4)
 
 
 @pytest.mark.parametrize("replicas", [4, 5])
-def test_lowest_pod_that_came_back_with_a_retired_volume_is_refused(replicas: int) -> None:
+def test_lowest_pod_that_came_back_with_a_retired_volume_is_refused(replicas):
     """Somebody has scaled out from three to five pods with kubectl."""
     retired = [volume(number, uid=f"claim-{number}", **RETIRED, **store_annotation(number)) for number in (3, 4)]
     with refused("store_retired", "replicas=3", node="kw-3"):

@@ -2,10 +2,7 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """The operation under way with its steps, from the journal and from the progress that its run reports."""
 
-from __future__ import annotations
-
 from dataclasses import replace
-from typing import Any
 
 import pytest
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.page.operation_data import (
@@ -22,7 +19,7 @@ GATE = {"name": "ranges_whole", "holds": False, "text": "3 ranges lack replicas"
 PROGRESS = RunProgress("upgrade/kw-1", "2026-12-21T10:00:21Z", "3 ranges", (GATE,), ("upgrade/kw-0",))
 
 
-def build(operation: Operation, progress: RunProgress, *, interrupted: bool = False) -> Any:
+def build(operation, progress, *, interrupted=False):
     nodes = [{"pod": f"kw-{ordinal}", "id": ordinal + 1} for ordinal in range(3)]
     return build_current_operation(
         {"operation": operation.to_dict(), "interrupted": interrupted}, nodes, progress, now=NOW
@@ -53,5 +50,5 @@ def test_step_that_began_in_the_future_has_taken_no_time():
 
 
 @pytest.mark.parametrize("seconds", [None, "long", -3])
-def test_operation_under_way_shows_zero_seconds_for_a_step_with_an_invalid_duration(seconds: Any):
+def test_operation_under_way_shows_zero_seconds_for_a_step_with_an_invalid_duration(seconds):
     assert duration_of_step({"seconds": seconds}) == 0

@@ -2,46 +2,32 @@
 # Copyright (c) 2026, kaiwudb.kubernetes contributors
 """Options that are kept from earlier runs or forgotten, and option confirm for a scale-in."""
 
-from __future__ import annotations
-
 from dataclasses import replace
-from typing import Any
 
 import pytest
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.plan import kept_options
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._common.errors import TaskError
-from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.factories import (
-    JOURNAL,
-    ids,
-    live,
-    plan,
-    refusal,
-    spec,
-    spec_for,
-)
-from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.runs import (
-    refused,
-)
+
+from .factories import JOURNAL, ids, live, plan, refusal, spec, spec_for
+from .runs import refused
 
 # ---- confirmation of a scale in
 
 
 @pytest.mark.parametrize("confirm", ["2", "kw"])
-def test_scale_in_runs_if_confirmed_by_number_or_cluster_name(confirm: str) -> None:
+def test_scale_in_runs_if_confirmed_by_number_or_cluster_name(confirm):
     assert ids(plan(live(5), replicas=3, confirm=confirm)) == ["scale_in/kw-4", "scale_in/kw-3"]
 
 
 @pytest.mark.parametrize(
     "requested", [{"confirm": "1"}, {"confirm": "3"}, {"confirm": "kx"}, {"confirm": None, "strict": True}]
 )
-def test_option_confirm_with_a_wrong_value_is_refused_and_names_the_pods_that_would_leave(
-    requested: dict[str, Any]
-) -> None:
+def test_option_confirm_with_a_wrong_value_is_refused_and_names_the_pods_that_would_leave(requested):
     error = refusal(live(5), replicas=3, **requested)
     assert error.facts["option"] == "confirm" and "(kw-3, kw-4)" in error.msg
 
 
-def test_missing_option_confirm_gives_a_deprecation_warning_if_replicas_are_lowered() -> None:
+def test_missing_option_confirm_gives_a_deprecation_warning_if_replicas_are_lowered():
     found = plan(live(5), replicas=3, confirm=None)
     assert ids(found) == ["scale_in/kw-4", "scale_in/kw-3"]
     (warning,) = found.warnings
@@ -49,7 +35,7 @@ def test_missing_option_confirm_gives_a_deprecation_warning_if_replicas_are_lowe
     assert plan(live(5), replicas=3, confirm="2").warnings == ()
 
 
-def test_scale_in_under_way_continues_without_confirmation() -> None:
+def test_scale_in_under_way_continues_without_confirmation():
     journal = replace(JOURNAL, leaving={"pods": ["kw-3", "kw-4"], "replicas": 3})
     assert ids(plan(live(5, journal=journal), replicas=3, confirm=None))[:1] == ["scale_in/kw-4"]
 
@@ -57,7 +43,7 @@ def test_scale_in_under_way_continues_without_confirmation() -> None:
 # ---- options that apply without being given
 
 
-def test_plan_shows_options_kept_from_earlier_runs_and_how_to_forget_them() -> None:
+def test_plan_shows_options_kept_from_earlier_runs_and_how_to_forget_them():
     state = live(options=spec(extra_args=["--bogus=1"]))
     rows = kept_options.find_options_kept_from_earlier_runs(spec_for(state), state)
     assert [(row["option"], row["value"]) for row in rows] == [("extra_args", ["--bogus=1"])]
@@ -84,23 +70,21 @@ def test_plan_shows_options_kept_from_earlier_runs_and_how_to_forget_them() -> N
         ({"storage_size": "20Gi", "storage_limit": "30Gi"}, [], ["storage_limit"]),
     ],
 )
-def test_values_that_the_collection_chose_itself_do_not_count_as_kept_options(
-    options: dict[str, Any], given_later: list[str], kept: list[str]
-) -> None:
+def test_values_that_the_collection_chose_itself_do_not_count_as_kept_options(options, given_later, kept):
     journal = replace(JOURNAL, given={name: {"since": "friday", "who": "ben"} for name in given_later})
     state = live(options=spec(**options), journal=journal)
     assert [row["option"] for row in kept_options.find_options_kept_from_earlier_runs(spec_for(state), state)] == kept
 
 
 @pytest.mark.parametrize(("value", "shown"), [(["订单"], '["订单"]'), ("x" * 80, "x" * 80), ("x" * 81, "x" * 79 + "…")])
-def test_value_of_a_kept_option_is_shown_as_typed_unless_it_is_long(value: Any, shown: str) -> None:
+def test_value_of_a_kept_option_is_shown_as_typed_unless_it_is_long(value, shown):
     assert (
         kept_options.format_options_kept_from_earlier_runs([{"option": "cache", "value": value}])[1]
         == f"  cache={shown}"
     )
 
 
-def test_forgotten_option_returns_to_its_default() -> None:
+def test_forgotten_option_returns_to_its_default():
     state = live(options=spec(extra_args=["--bogus=1"]))
     wanted = spec_for(state, forget=["extra_args"])
     assert wanted.extra_args == () and "extra_args" in wanted.requested

@@ -2,9 +2,6 @@
 # Copyright (c) 2026, kaiwudb.kubernetes contributors
 """SQL for clients outside of Kubernetes: a separate Service, and its address in playbook status."""
 
-from __future__ import annotations
-
-from typing import Any
 
 import pytest
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.run.connection_commands import (
@@ -13,19 +10,15 @@ from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.run.co
 )
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.spec import manifests
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._engine.profiles import PROFILES
-from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.factories import (
-    ids,
-    live,
-    plan,
-    spec,
-)
-from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.fakes import Client, Clock
-from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.runs import context
+
+from .factories import ids, live, plan, spec
+from .fakes import Client, Clock
+from .runs import context
 
 HOSTS = ["db.example.com", "203.0.113.7", "2001:db8::7"]
 
 
-def outside_service(**requested: Any) -> dict[str, Any]:
+def outside_service(**requested):
     made = manifests.build_cluster_objects(spec(**requested), PROFILES["kwdb"])
     return next(item for item in made if item["metadata"]["name"] == "kw-outside")
 
@@ -39,26 +32,26 @@ def outside_service(**requested: Any) -> dict[str, Any]:
         ({"outside": "loadbalancer", "outside_port": 5432}, "LoadBalancer", {"port": 5432}),
     ],
 )
-def test_outside_service_opens_only_the_sql_port(requested: dict[str, Any], kind: str, port: dict[str, int]) -> None:
+def test_outside_service_opens_only_the_sql_port(requested, kind, port):
     body = outside_service(**requested)["spec"]
     assert body["type"] == kind
     assert body["ports"] == [{"name": "sql", "targetPort": 26257, "protocol": "TCP", **port}]
 
 
-def test_outside_service_has_the_given_annotations() -> None:
+def test_outside_service_has_the_given_annotations():
     wanted = {"example.com/internal": "true"}
     found = outside_service(outside="loadbalancer", outside_annotations=wanted)["metadata"]["annotations"]
     assert found.items() >= wanted.items()
 
 
-def test_outside_service_is_created_and_deleted_without_a_restart() -> None:
+def test_outside_service_is_created_and_deleted_without_a_restart():
     assert ids(plan(outside="nodeport")) == ["create/Service/kw-outside", "repair/StatefulSet/kw"]
     opened = live(options=spec(outside="nodeport"))
     assert ids(plan(opened)) == []
     assert ids(plan(opened, outside="none")) == ["repair/StatefulSet/kw", "delete/Service/kw-outside"]
 
 
-def test_outside_address_is_the_given_name_or_the_load_balancer_or_a_node() -> None:
+def test_outside_address_is_the_given_name_or_the_load_balancer_or_a_node():
     balanced = live(options=spec(outside="loadbalancer"))
     assert find_outside_address(spec(), balanced) is None
     balanced.objects["Service"]["kw-outside"]["status"] = {"loadBalancer": {"ingress": [{"ip": "203.0.113.9"}]}}
@@ -82,9 +75,7 @@ def test_outside_address_is_the_given_name_or_the_load_balancer_or_a_node() -> N
         ),
     ],
 )
-def test_status_advises_sslmode_verify_full_only_if_the_certificate_has_the_outside_host(
-    requested: dict[str, Any], address: str
-) -> None:
+def test_status_advises_sslmode_verify_full_only_if_the_certificate_has_the_outside_host(requested, address):
     options = spec(outside="nodeport", outside_port=30257, **requested)
     state = live(options=options)
     for pod in state.pods.values():

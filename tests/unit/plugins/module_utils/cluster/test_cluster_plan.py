@@ -2,10 +2,7 @@
 # Copyright (c) 2026, kaiwudb.kubernetes contributors
 """The class Plan: its headline, text and data, and the refusal of operations that a run may not do."""
 
-from __future__ import annotations
-
 from dataclasses import replace
-from typing import Any
 
 import pytest
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.gates.gate import Gate
@@ -15,8 +12,8 @@ from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.plan.p
 )
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.plan.step import Step
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.state.journal import Journal
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.state.observed import Observed
-from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.factories import (
+
+from .factories import (
     JOURNAL,
     NEW,
     NEXT_MINOR,
@@ -36,15 +33,15 @@ from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.clus
     spec,
     without_engine,
 )
-from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.runs import failure
+from .runs import failure
 
 
-def cluster_without_statefulset(*ordinals: int) -> Observed:
+def cluster_without_statefulset(*ordinals):
     """Return a state with pods whose StatefulSet was deleted."""
     return live(pods=[pod(number) for number in ordinals], without=["StatefulSet/kw"])
 
 
-def cluster_with_leaving_node() -> Observed:
+def cluster_with_leaving_node():
     """Return a state in which kw-3 is leaving the cluster."""
     journal = replace(journal_during("scale_in", "scale_in/kw-3"), leaving={"pods": ["kw-3"], "replicas": 3})
     return live(4, nodes=[row(1, 0), row(2, 1), row(3, 2), row(4, 3, is_decommissioning=True)], journal=journal)
@@ -75,9 +72,7 @@ def cluster_with_leaving_node() -> Observed:
         (live(), {"image": NEW, "pause_after": 2}, f"upgrade {OLD} → {NEW}, 3 steps, then stops with 1 pod left"),
     ],
 )
-def test_headline_of_a_plan_names_the_operation_and_counts_its_steps(
-    state: Observed, asked: dict[str, Any], headline: str
-) -> None:
+def test_headline_of_a_plan_names_the_operation_and_counts_its_steps(state, asked, headline):
     found = plan_of(spec(**asked), state) if state.statefulset is None else plan(state, **asked)
     assert found.headline == f"kw: {headline}"
 
@@ -90,28 +85,28 @@ def test_headline_of_a_plan_names_the_operation_and_counts_its_steps(
         ({"cache": "1GiB"}, "reconfigure/kw-2"),
     ],
 )
-def test_requested_change_is_refused_if_it_is_not_allowed(asked: dict[str, Any], step: str) -> None:
+def test_requested_change_is_refused_if_it_is_not_allowed(asked, step):
     """The refusal names no step that only prepares the change, such as prepull."""
     error = refusal(operations=["create", "scale_in"], **asked)
     assert error.reason == "operation_not_allowed" and error.facts == {"step": step, "resumable": False}
     assert "Nothing was changed" in error.msg and "create, scale_in" in error.msg
 
 
-def test_run_that_may_only_scale_out_leaves_an_interrupted_upgrade_for_later() -> None:
+def test_run_that_may_only_scale_out_leaves_an_interrupted_upgrade_for_later():
     found = plan(mid_upgrade(), replicas=4, operations=["scale_out"])
     assert remaining_ids(found) == ["prepull", "upgrade/kw-1", "upgrade/kw-0"]
     assert found.headline == "kw: scale out 3→4, 2 steps", "what may not run is not announced"
     assert ids(found) == ["volume/kw-3", "scale_out/kw-3"]
 
 
-def test_plan_limited_to_operation_create_or_initialize_does_not_do_the_other_one() -> None:
+def test_plan_limited_to_operation_create_or_initialize_does_not_do_the_other_one():
     assert refusal(observed(), operations=["initialize"]).facts["step"] == "create/StatefulSet/kw"
     assert remaining_ids(plan(observed(), operations=["create"])) == ["initialize"]
     waiting = live(pods=[pod(number, ready=False) for number in range(3)], nodes=[], journal=Journal())
     assert ids(plan(without_engine(waiting), operations=["initialize"])) == ["initialize"]
 
 
-def plan_with_operations(*operations: str, asked: str = "", remaining: str = "") -> Plan:
+def plan_with_operations(*operations, asked="", remaining=""):
     """Return a plan with one step for each operation, which has the same name. An empty name needs no permission."""
     steps = tuple(Step(name or "settle", "x", name, requested=name == asked != "") for name in operations)
     return Plan("kw", steps, tuple(Step(name, "x") for name in remaining.split()), held=bool(remaining))
@@ -132,23 +127,21 @@ def plan_with_operations(*operations: str, asked: str = "", remaining: str = "")
         (plan_with_operations("upgrade", "finalize"), "upgrade", ["upgrade"], ["finalize"]),
     ],
 )  # fmt: skip
-def test_plan_is_split_into_allowed_and_remaining_steps(
-    found: Plan, allowed: str, steps: list[str], remaining: list[str]
-) -> None:
+def test_plan_is_split_into_allowed_and_remaining_steps(found, allowed, steps, remaining):
     result = exclude_disallowed_steps(found, spec(operations=allowed))
     assert (ids(result), remaining_ids(result)) == (steps, remaining)
     assert result.held is found.held
 
 
 @pytest.mark.parametrize(("operation", "playbook"), [("scale_out", "deploy"), ("scale_in", "scale")])
-def test_refusal_names_the_requested_step_and_its_playbook(operation: str, playbook: str) -> None:
+def test_refusal_names_the_requested_step_and_its_playbook(operation, playbook):
     found = plan_with_operations("create", "upgrade", operation, asked=operation)
     error = failure(exclude_disallowed_steps, found, spec(operations="create"))
     assert f"playbook {playbook}." in error.msg and found.steps[-1].title in error.msg
     assert error.facts == {"step": operation, "resumable": False}
 
 
-def test_plan_is_available_as_text_diff_and_data() -> None:
+def test_plan_is_available_as_text_diff_and_data():
     gate = Gate("space", "1 B", "≤ 2 B", True)
     step = Step("upgrade/kw-2", "node 3", "upgrade", True, "kw-2")
     rest = Step("initialize", "once", "initialize")
@@ -169,7 +162,7 @@ def test_plan_is_available_as_text_diff_and_data() -> None:
     assert Plan("kw: nothing to do", ()).format_plan_lines() == ["kw: nothing to do"]
 
 
-def test_columns_of_a_long_plan_are_aligned() -> None:
+def test_columns_of_a_long_plan_are_aligned():
     steps = tuple(Step(f"create/{'x' * number}", "it does not exist", "create") for number in range(1, 41, 4))
     lines = Plan("kw: create", steps).format_plan_lines()[1:]
     assert {line.index("it does not exist") for line in lines} == {len("  10  create/") + 37 + 2}
@@ -185,7 +178,7 @@ def test_columns_of_a_long_plan_are_aligned() -> None:
         (Step("create/StatefulSet/kw", "x"), "create", None),
     ],
 )
-def test_step_id_contains_its_kind_and_ordinal(step: Step, kind: str, ordinal: int | None) -> None:
+def test_step_id_contains_its_kind_and_ordinal(step, kind, ordinal):
     assert step.kind == kind
     if ordinal is None:
         with pytest.raises(ValueError, match=f"step {step.id} has no pod"):
@@ -199,7 +192,7 @@ def test_step_id_contains_its_kind_and_ordinal(step: Step, kind: str, ordinal: i
     [({"held": True}, "left for a later run"), ({"paused": True}, "left for a later run"), ({}, "not allowed in this run")],
     ids=["canary", "pause", "other operation"],
 )  # fmt: skip
-def test_plan_text_says_why_steps_are_left_out(more: dict[str, bool], why: str) -> None:
+def test_plan_text_says_why_steps_are_left_out(more, why):
     remaining = (Step("upgrade/kw-1", "node 2", "upgrade"), Step("upgrade/kw-0", "node 1", "upgrade"))
     found = Plan("kw", (), remaining, **more)  # type: ignore[arg-type]
     assert found.format_plan_lines()[-1] == f"  {why}: upgrade/kw-1, upgrade/kw-0"
@@ -207,6 +200,6 @@ def test_plan_text_says_why_steps_are_left_out(more: dict[str, bool], why: str) 
 
 
 @pytest.mark.parametrize(("step", "writes"), [("settle", False), ("close", True), ("pause", True), ("resume", True)])
-def test_plan_counts_as_changing_the_cluster_unless_its_steps_only_wait(step: str, writes: bool) -> None:
+def test_plan_counts_as_changing_the_cluster_unless_its_steps_only_wait(step, writes):
     steps = (Step(step, "x"),)
     assert Plan("", steps).has_writing_steps is writes and not Plan("", (), steps).has_writing_steps

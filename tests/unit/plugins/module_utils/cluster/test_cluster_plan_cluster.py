@@ -4,11 +4,8 @@
 run with limited operations.
 """
 
-from __future__ import annotations
-
 import re
 from dataclasses import replace
-from typing import Any
 
 import pytest
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.plan.cluster import plan_cluster
@@ -16,10 +13,10 @@ from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.plan.s
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.plan.volumes.placement import KubeNodeChoice
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.spec.names import CLUSTER_ID
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.state.journal import Journal, Operation
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.state.observed import Observed
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._engine.profiles import PROFILES
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._sql.objects.change import Change
-from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.factories import (
+
+from .factories import (
     ID,
     JOURNAL,
     NEW,
@@ -44,7 +41,7 @@ from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.clus
     volume,
     without_engine,
 )
-from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.runs import refused
+from .runs import refused
 
 OBJECTS = [
     "create/ServiceAccount/kw",
@@ -65,7 +62,7 @@ STAMP = {CLUSTER_ID: ID}
 UNINITIALIZED = without_engine(live(pods=[pod(number, ready=False) for number in range(3)], nodes=[], journal=FRESH))
 
 
-def cluster_with_leaving_node(**more: Any) -> Observed:
+def cluster_with_leaving_node(**more):
     """Return a cluster from which kw-3 is being removed. C(more) has other fields of its journal."""
     rows = [row(1, 0), row(2, 1), row(3, 2), row(4, 3, is_decommissioning=True)]
     return live(4, nodes=rows, journal=replace(SCALING_IN, **{"leaving": {"pods": ["kw-3"], "replicas": 3}, **more}))
@@ -78,7 +75,7 @@ REPAIRING, SCALING_IN = (
 INIT = [SET, "initialize"]
 
 
-PLANS: dict[str, tuple[Observed, dict[str, Any], list[str]]] = {
+PLANS = {
     # ---- nothing there, or only volumes
     "new cluster with a storage class": (observed(), DYNAMIC, [*OBJECTS, *INIT]),
     "new single node": (observed(), {"single_node": True}, [*OBJECTS, "volume/kw-0", SET, "remember"]),
@@ -191,14 +188,14 @@ PLANS: dict[str, tuple[Observed, dict[str, Any], list[str]]] = {
 
 
 @pytest.mark.parametrize("case", PLANS)
-def test_plan_for_an_observed_state_has_only_the_needed_steps(case: str) -> None:
+def test_plan_for_an_observed_state_has_only_the_needed_steps(case):
     state, given, steps = PLANS[case]
     found = plan(state, **given)
     assert ids(found) == steps
     assert found.has_writing_steps is bool(set(steps) - {"settle"})
 
 
-def test_new_cluster_gets_objects_volumes_statefulset_and_initialize() -> None:
+def test_new_cluster_gets_objects_volumes_statefulset_and_initialize():
     found = plan(observed())
     assert ids(found) == [*OBJECTS, "volume/kw-0", "volume/kw-1", "volume/kw-2", SET, "initialize"]
     assert found.headline == f"kw: create 3 nodes of {OLD} in db" and found.steps[-1].title == "once, at kw-0"
@@ -215,7 +212,7 @@ def test_new_cluster_gets_objects_volumes_statefulset_and_initialize() -> None:
     }  # fmt: skip
 
 
-def test_first_step_creates_a_missing_namespace_if_allowed_and_else_the_plan_is_refused() -> None:
+def test_first_step_creates_a_missing_namespace_if_allowed_and_else_the_plan_is_refused():
     nowhere = observed(has_namespace=False)
     error = refusal(nowhere)
     assert (error.reason, error.facts) == ("namespace_missing", {"resumable": False})
@@ -225,7 +222,7 @@ def test_first_step_creates_a_missing_namespace_if_allowed_and_else_the_plan_is_
     assert made.changes["Namespace/db"] == (None, "created")
 
 
-def test_plan_has_no_steps_if_only_the_template_of_an_older_collection_release_differs() -> None:
+def test_plan_has_no_steps_if_only_the_template_of_an_older_collection_release_differs():
     """Only changed options count. Other differences from the template that it renders, such as another probe, do not."""
     changed = statefulset(spec())
     changed["spec"]["template"]["spec"]["containers"][0]["command"].append("--of-an-older-collection")
@@ -233,13 +230,13 @@ def test_plan_has_no_steps_if_only_the_template_of_an_older_collection_release_d
     assert ids(plan(live(sts=changed), security="insecure", image=OLD)) == []
 
 
-def test_deploy_refuses_smaller_volumes_and_more_replicas_of_a_single_node() -> None:
+def test_deploy_refuses_smaller_volumes_and_more_replicas_of_a_single_node():
     shrunk = refusal(storage_size="5Gi")
     assert shrunk.facts["option"] == "storage_size" and "10Gi" in shrunk.msg
     assert refusal(live(1, options=spec(single_node=True)), replicas=3).facts["option"] == "replicas"
 
 
-def test_plan_of_a_cluster_that_adds_pods_is_refused_if_too_few_kubernetes_nodes_can_be_used() -> None:
+def test_plan_of_a_cluster_that_adds_pods_is_refused_if_too_few_kubernetes_nodes_can_be_used():
     error = refusal(observed(), [*WORKERS[:2], kube_node("w3", cordoned=True)])
     assert error.reason == "no_node" and "kw-2" in error.msg and "w3 is cordoned" in error.msg
     dynamic = live(options=spec(**DYNAMIC))
@@ -261,9 +258,7 @@ def test_plan_of_a_cluster_that_adds_pods_is_refused_if_too_few_kubernetes_nodes
      {"step": "scale_out/kw-3"}, {"step": "reclaim/kw-3"}, {"step": "create/Service/kw"},
      {"step": "initialize/kw-0"}, {"step": "prepull"}, {"step": "preserve"}, {"step": "finalize"}],
 )  # fmt: skip
-def test_plan_has_only_the_step_close_if_an_interrupted_operation_has_nothing_left_to_do(
-    operation: dict[str, Any]
-) -> None:
+def test_plan_has_only_the_step_close_if_an_interrupted_operation_has_nothing_left_to_do(operation):
     """Otherwise, the journal would keep its operation under way for ever."""
     found = plan(live(journal=replace(JOURNAL, operation=Operation("x", **operation))))
     title = "x of an earlier run is over"
@@ -274,14 +269,12 @@ def test_plan_has_only_the_step_close_if_an_interrupted_operation_has_nothing_le
     "operation",
     [Operation("decommission", step="decommission/4"), Operation("recommission"), Operation(step="upgrade/kw-0")],
 )
-def test_plan_of_deploy_has_no_steps_for_an_unfinished_operation_of_the_decommission_module(
-    operation: Operation
-) -> None:
+def test_plan_of_deploy_has_no_steps_for_an_unfinished_operation_of_the_decommission_module(operation):
     """Only kaiwudb_node_decommission ends its own operations."""
     assert ids(plan(live(journal=replace(JOURNAL, operation=operation)))) == []
 
 
-def test_plan_of_a_run_that_may_not_upgrade_still_has_the_step_that_waits_for_a_pod_that_is_down() -> None:
+def test_plan_of_a_run_that_may_not_upgrade_still_has_the_step_that_waits_for_a_pod_that_is_down():
     half = statefulset(spec(image=NEW), partition=2)
     half["status"]["updateRevision"] = "r2"
     pods = [pod(0), pod(1, ready=False), pod(2, image=NEW, revision="r2")]
@@ -290,7 +283,7 @@ def test_plan_of_a_run_that_may_not_upgrade_still_has_the_step_that_waits_for_a_
     assert ids(plan(UNINITIALIZED, operations=["create"])) == [], "no pod serves before init"
 
 
-def test_plan_initializes_before_a_scale_out_and_is_refused_if_the_run_may_only_scale_out() -> None:
+def test_plan_initializes_before_a_scale_out_and_is_refused_if_the_run_may_only_scale_out():
     begun = live(journal=replace(FRESH, operation=journal_during("initialize", "initialize").operation))
     assert ids(plan(begun, replicas=4)) == ["volume/kw-3", "initialize", "scale_out/kw-3"]
     error = refusal(begun, replicas=4, operations=["scale_out"])
@@ -298,12 +291,12 @@ def test_plan_initializes_before_a_scale_out_and_is_refused_if_the_run_may_only_
     assert remaining_ids(plan(begun, operations=["scale_out"])) == ["initialize"], "nothing was asked for"
 
 
-def cluster_without_statefulset(**options: Any) -> Observed:
+def cluster_without_statefulset(**options):
     made = spec(replicas=4, **options)
     return live(4, options=made, without=["StatefulSet/kw"], journal=replace(JOURNAL, options=made.options_to_record()))
 
 
-def test_plan_for_running_pods_without_a_statefulset_creates_one_with_their_options() -> None:
+def test_plan_for_running_pods_without_a_statefulset_creates_one_with_their_options():
     found = plan(cluster_without_statefulset(cache="1GiB"))
     assert ids(found) == [SET, "settle"]
     assert found.steps[0].title == f"4 pods of {OLD}, with the pods that run already"
@@ -317,7 +310,7 @@ def test_plan_for_running_pods_without_a_statefulset_creates_one_with_their_opti
     ("make", "storage"),
     [(lambda number, **notes: volume(number, uid=f"c{number}", **notes), "local"), (claim, "dynamic")],
 )
-def test_new_statefulset_with_fewer_replicas_than_kept_volumes_is_refused(make: Any, storage: str) -> None:
+def test_new_statefulset_with_fewer_replicas_than_kept_volumes_is_refused(make, storage):
     kept = [make(number, **STAMP) for number in range(5)]
     error = refusal(observed(*kept), storage=storage, replicas=4)
     assert "-4 " in error.msg and "replicas to 5" in error.msg
@@ -327,7 +320,7 @@ def test_new_statefulset_with_fewer_replicas_than_kept_volumes_is_refused(make: 
     assert SET in ids(plan(observed(*kept[:3], *others), storage=storage))
 
 
-def test_plan_for_pods_without_a_statefulset_is_refused_if_it_would_leave_orphaned_pods() -> None:
+def test_plan_for_pods_without_a_statefulset_is_refused_if_it_would_leave_orphaned_pods():
     error = refusal(cluster_without_statefulset(), replicas=3)
     assert (error.reason, error.facts) == ("orphaned_pods", {"resumable": False})
     assert "kw-3" in error.msg and "replicas to 4" in error.msg
@@ -341,7 +334,7 @@ SINCE = "2026-11-24T09:00:00Z by ann"
 UPGRADE = ["prepull", "upgrade/kw-2", "upgrade/kw-1", "upgrade/kw-0"]
 
 
-def paused_cluster(note: str = SINCE, **more: Any) -> Observed:
+def paused_cluster(note=SINCE, **more):
     marked = statefulset(spec())
     marked["metadata"]["annotations"]["kaiwudb.kubernetes/paused"] = note
     return live(sts=marked, **more)
@@ -365,45 +358,41 @@ def paused_cluster(note: str = SINCE, **more: Any) -> Observed:
         (live(), {"paused": False}, [], []),
     ],
 )
-def test_plan_of_a_paused_cluster_leaves_all_other_steps_for_later(
-    state: Observed, given: dict[str, Any], steps: list[str], rest: list[str]
-) -> None:
+def test_plan_of_a_paused_cluster_leaves_all_other_steps_for_later(state, given, steps, rest):
     found = plan(state, **given)
     assert (ids(found), remaining_ids(found), found.held) == (steps, rest, False)
 
 
-def test_plan_for_a_paused_cluster_lists_only_the_changes_of_this_run() -> None:
+def test_plan_for_a_paused_cluster_lists_only_the_changes_of_this_run():
     assert plan(paused=True, image=NEW).changes == {"StatefulSet/kw paused": (None, "paused")}
     assert plan(paused_cluster(without=["Service/kw"])).changes == {}
     going_on = {"StatefulSet/kw paused": ("paused", None), "StatefulSet/kw image": (OLD, NEW)}
     assert plan(paused_cluster(), paused=False, image=NEW).changes == going_on
 
 
-def test_deploy_plan_for_a_paused_cluster_is_refused_with_its_first_pending_step() -> None:
+def test_deploy_plan_for_a_paused_cluster_is_refused_with_its_first_pending_step():
     error = refusal(paused_cluster(), image=NEW)
     assert all(part in error.msg for part in (SINCE, "prepull and 3 more", "kaiwudb_pause=false"))
     assert (error.reason, error.facts) == ("paused", {"step": "prepull", "resumable": False})
     assert re.search("somebody.* volume/kw-3 and 1 more", refusal(paused_cluster(""), replicas=4).msg)
 
 
-def test_plan_for_a_missing_cluster_refuses_option_paused() -> None:
+def test_plan_for_a_missing_cluster_refuses_option_paused():
     assert refusal(observed(), paused=True).facts["option"] == "paused"
     assert ids(plan(observed(), paused=False))[-1] == "initialize"
 
 
 @pytest.mark.parametrize(("state", "operation"), [(live(), "reconfigure"), (UNINITIALIZED, "initialize")])
-def test_cluster_plan_ends_with_the_sql_steps_and_needs_a_confirmation_if_they_delete_data(
-    state: Observed, operation: str
-) -> None:
+def test_cluster_plan_ends_with_the_sql_steps_and_needs_a_confirmation_if_they_delete_data(state, operation):
     change = Change("database/plant", "shorter retention", "ALTER …", deletes_in="plant")
-    how: Any = {"kube_nodes": WORKERS, "sql_changes": [change]}
+    how = {"kube_nodes": WORKERS, "sql_changes": [change]}
     found = plan_cluster(spec_for(state, confirm="plant"), state, PROFILES["kwdb"], **how)
     assert found.steps[-1] == Step("sql/database/plant", "shorter retention", operation)
     with refused("invalid_option", option="confirm"):
         plan_cluster(spec_for(state), state, PROFILES["kwdb"], **how)
 
 
-def test_plan_for_volumes_only_neither_waits_for_pods_nor_warns() -> None:
+def test_plan_for_volumes_only_neither_waits_for_pods_nor_warns():
     state = live(options=spec(single_replica=True), without=["Pod/kw-2"])
     found = plan_cluster(spec_for(state), state, PROFILES["kwdb"], kube_nodes=WORKERS, volumes_only=True)
     assert (found.steps, found.warnings) == ((), ())
@@ -413,9 +402,7 @@ def test_plan_for_volumes_only_neither_waits_for_pods_nor_warns() -> None:
     ("journal", "reason"),
     [({"replacing": {"kw-2": {"who": "ann"}}}, "replace_interrupted"), ({"window": {"node": "w3"}}, "maintenance")],
 )
-def test_deploy_and_scale_out_are_refused_while_a_pod_is_down_for_a_replacement_or_maintenance(
-    journal: dict[str, Any], reason: str
-) -> None:
+def test_deploy_and_scale_out_are_refused_while_a_pod_is_down_for_a_replacement_or_maintenance(journal, reason):
     state = live(without=["Pod/kw-2"], journal=replace(JOURNAL, **journal))
     assert refusal(state).reason == refusal(state, replicas=4).reason == reason
     assert "upgrade/kw-2" in ids(plan(state, image=NEW)), "its gates decide"

@@ -2,19 +2,14 @@
 # Copyright (c) 2026, kaiwudb.kubernetes contributors
 """Plans that change the number of nodes, also after C(kubectl scale) and with stores of nodes that left."""
 
-from __future__ import annotations
-
-from collections.abc import Sequence
 from dataclasses import replace
-from typing import Any
 
 import pytest
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.plan.scale import plan_recommissioning
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.plan.step import NodeStep, ScaleOutStep, Step
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.state.journal import Operation
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.state.observed import Observed
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._engine.parse import NodeRow
-from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.factories import (
+
+from .factories import (
     JOURNAL,
     NEW,
     RETIRED,
@@ -40,14 +35,14 @@ SET = "create/StatefulSet/kw"
 DYNAMIC = {"storage": "dynamic"}
 
 
-def test_scale_out_adds_nodes_one_by_one() -> None:
+def test_scale_out_adds_nodes_one_by_one():
     found = plan(replicas="5")
     assert ids(found) == ["volume/kw-3", "volume/kw-4", "scale_out/kw-3", "scale_out/kw-4"]
     assert found.changes["StatefulSet/kw spec.replicas"] == (3, 5)
     assert [step.title for step in found.steps[2:]] == ["replicas 3 → 4", "replicas 4 → 5"]
 
 
-def test_interrupted_scale_out_is_completed_and_continued() -> None:
+def test_interrupted_scale_out_is_completed_and_continued():
     half = live(4, pods=[pod(0), pod(1), pod(2), pod(3, ready=False)], nodes=[row(1, 0), row(2, 1), row(3, 2)], extra=[volume(4, "w5")],
                 journal=journal_during("scale_out", "scale_out/kw-3", replicas=5))  # fmt: skip
     found = plan(half, replicas=5)
@@ -60,9 +55,7 @@ def test_interrupted_scale_out_is_completed_and_continued() -> None:
     ("storage", "what", "goes"),
     [("local", "volume db.kw-3", ["reuse/kw-3", "volume/kw-3"]), ("dynamic", "claim datadir-kw-3", ["drop/kw-3"])],
 )
-def test_scale_out_plan_refuses_the_store_of_a_node_that_left_unless_option_volumes_clears_it(
-    storage: str, what: str, goes: list[str]
-) -> None:
+def test_scale_out_plan_refuses_the_store_of_a_node_that_left_unless_option_volumes_clears_it(storage, what, goes):
     kept = claim(3, **RETIRED) if storage == "dynamic" else volume(3, "w4", uid="old", **RETIRED)
     state = live(options=spec(storage=storage), extra=[kept])
     error = refusal(state, replicas=4)
@@ -78,7 +71,7 @@ def test_scale_out_plan_refuses_the_store_of_a_node_that_left_unless_option_volu
         assert ids(plan(state, replicas=4, volumes="delete")) == ["drop/kw-3", "scale_out/kw-3"]
 
 
-def cluster_scaled_in_by_hand(storage: str = "local", *, noted: bool = True, **more: Any) -> Observed:
+def cluster_scaled_in_by_hand(storage="local", *, noted=True, **more):
     """Return a cluster that somebody has made smaller by hand.
 
     Node 4 was decommissioned with playbook decommission, and its pod removed with C(kubectl scale). Its claim and
@@ -92,7 +85,7 @@ def cluster_scaled_in_by_hand(storage: str = "local", *, noted: bool = True, **m
 
 @pytest.mark.parametrize("noted", [False, True])
 @pytest.mark.parametrize(("storage", "what"), [("local", "volume db.kw-3"), ("dynamic", "claim datadir-kw-3")])
-def test_scale_out_plan_refuses_an_unmarked_store_of_a_node_that_left(storage: str, what: str, noted: bool) -> None:
+def test_scale_out_plan_refuses_an_unmarked_store_of_a_node_that_left(storage, what, noted):
     state = cluster_scaled_in_by_hand(storage, noted=noted)
     error = refusal(state, replicas=4)
     assert what in error.msg and "node 4" in error.msg
@@ -102,7 +95,7 @@ def test_scale_out_plan_refuses_an_unmarked_store_of_a_node_that_left(storage: s
     assert step_of(found, ids(found)[0]).decommissioned_id == 4 and found.steps[-1].title == "replicas 3 → 4"
 
 
-def test_plan_after_kubectl_scale_refuses_the_store_of_a_node_that_left_even_if_its_address_is_forgotten() -> None:
+def test_plan_after_kubectl_scale_refuses_the_store_of_a_node_that_left_even_if_its_address_is_forgotten():
     nameless = cluster_scaled_in_by_hand(nodes=[row(1, 0), row(2, 1), row(3, 2), removed_row(4)])
     error = refusal(nameless, replicas=4)
     assert error.reason == "store_retired" and "node 4" in error.msg
@@ -117,16 +110,14 @@ def test_plan_after_kubectl_scale_refuses_the_store_of_a_node_that_left_even_if_
     ],
     ids=["decommission not complete", "earlier node at the same address decommissioned", "no store identity recorded"],
 )
-def test_scale_out_uses_a_store_whose_node_was_not_decommissioned(more: dict[str, Any]) -> None:
+def test_scale_out_uses_a_store_whose_node_was_not_decommissioned(more):
     assert ids(plan(cluster_scaled_in_by_hand(**more), replicas=4)) == ["scale_out/kw-3"]
 
 
 LEAVING_FOUR = (row(1, 0), row(2, 1), row(3, 2), row(4, 3, is_decommissioning=True))
 
 
-def cluster_scaled_out_by_hand(
-    rows: Sequence[NodeRow] = LEAVING_FOUR, storage: str = "dynamic", **more: Any
-) -> Observed:
+def cluster_scaled_out_by_hand(rows=LEAVING_FOUR, storage="dynamic", **more):
     """Return a cluster that somebody has enlarged by hand.
 
     It was scaled in with the claim kept. After C(kubectl scale), the new pod has mounted the old claim.
@@ -137,9 +128,7 @@ def cluster_scaled_out_by_hand(
 
 
 @pytest.mark.parametrize(("storage", "what"), [("dynamic", "claim datadir-kw-3"), ("local", "volume db.kw-3")])
-def test_plan_refuses_a_pod_that_a_manual_scale_out_brought_back_with_the_store_of_a_removed_node(
-    storage: str, what: str
-) -> None:
+def test_plan_refuses_a_pod_that_a_manual_scale_out_brought_back_with_the_store_of_a_removed_node(storage, what):
     state = cluster_scaled_out_by_hand(storage=storage)
     for requested in ({}, {"replicas": 4}, {"replicas": 5}, {"image": NEW}, {"volumes": "wipe"}):
         error = refusal(state, **requested)
@@ -152,26 +141,24 @@ def test_plan_refuses_a_pod_that_a_manual_scale_out_brought_back_with_the_store_
 @pytest.mark.parametrize(
     "journal", [{"leaving": {"pods": ["kw-3"], "replicas": 3}}, {"replacing": {"kw-3": {"who": "ann"}}}]
 )
-def test_plan_after_kubectl_scale_accepts_the_store_of_a_node_that_left_during_its_scale_in_or_replacement(
-    journal: dict[str, Any],
-) -> None:
+def test_plan_after_kubectl_scale_accepts_the_store_of_a_node_that_left_during_its_scale_in_or_replacement(journal):
     assert "scale_in/kw-3" not in ids(plan(cluster_scaled_out_by_hand(journal=replace(JOURNAL, **journal)), replicas=4))
 
 
-def test_refusal_of_a_removed_node_below_the_highest_ordinal_advises_only_to_recommission_it() -> None:
+def test_refusal_of_a_removed_node_below_the_highest_ordinal_advises_only_to_recommission_it():
     more = live(5, options=spec(storage="dynamic", replicas=5), nodes=[*LEAVING_FOUR, row(5, 4)],
                 extra=[claim(3, **store_annotation(3), **RETIRED)])  # fmt: skip
     assert "kaiwudb_node_state=active" in refusal(more).msg and "replicas=" not in refusal(more).msg
 
 
-def test_plan_for_more_nodes_deletes_the_claim_of_a_removed_node_before_it_creates_the_statefulset() -> None:
+def test_plan_for_more_nodes_deletes_the_claim_of_a_removed_node_before_it_creates_the_statefulset():
     """Otherwise, its pod would start with the data of a decommissioned node. The operations of the role statefulset allow this."""
     state = observed(*[claim(ordinal) for ordinal in range(3)], claim(3, **RETIRED))
     made = ids(plan(state, **DYNAMIC, replicas=4, operations=["create", "reconfigure"], volumes="delete"))
     assert made.index("drop/kw-3") < made.index(SET)
 
 
-def test_scale_in_removes_the_highest_ordinals_one_by_one() -> None:
+def test_scale_in_removes_the_highest_ordinals_one_by_one():
     found = plan(live(5), replicas=3)
     assert ids(found) == ["scale_in/kw-4", "scale_in/kw-3"]
     title = "node 5 leaves, volume db.kw-4: retain"
@@ -181,14 +168,14 @@ def test_scale_in_removes_the_highest_ordinals_one_by_one() -> None:
     assert claims.steps[0].title == "node 4 leaves, claim: delete"
 
 
-def test_plan_recommissions_the_leaving_node_if_the_old_replicas_are_requested() -> None:
+def test_plan_recommissions_the_leaving_node_if_the_old_replicas_are_requested():
     leaving = live(4, nodes=LEAVING_FOUR, journal=replace(JOURNAL, leaving={"pods": ["kw-3"], "replicas": 3}))
     found = plan(leaving, replicas=4, image=NEW)
     title = "node 4 was leaving and now stays"
     assert found.steps[0] == NodeStep("recommission/kw-3", title, "scale_in", True, "kw-3", node_id=4)
 
 
-def test_plan_back_to_the_old_number_of_nodes_only_closes_a_scale_in_that_had_not_begun() -> None:
+def test_plan_back_to_the_old_number_of_nodes_only_closes_a_scale_in_that_had_not_begun():
     """The node had not begun to leave, so there is nothing to recommission. But the next run must not remove it."""
     state = live(4, journal=replace(JOURNAL, leaving={"pods": ["kw-3"], "replicas": 3}))
     found = plan(state, replicas=4)
@@ -197,7 +184,7 @@ def test_plan_back_to_the_old_number_of_nodes_only_closes_a_scale_in_that_had_no
     assert ids(plan(state)) == ["scale_in/kw-3"], "who only runs again goes on"
 
 
-def test_scale_out_is_refused_until_an_interrupted_scale_in_is_complete() -> None:
+def test_scale_out_is_refused_until_an_interrupted_scale_in_is_complete():
     """Playbook deploy may scale out, but not in. Without this check, kw-3 would start with a store that is to be retired."""
     under_way = replace(
         journal_during("scale_in", "scale_in/kw-3", replicas=3), leaving={"pods": ["kw-3"], "replicas": 3}
@@ -215,11 +202,11 @@ def test_scale_out_is_refused_until_an_interrupted_scale_in_is_complete() -> Non
 
 
 @pytest.mark.parametrize("old", [[], [volume(3, "w4", **RETIRED)]])
-def test_pod_added_by_kubectl_scale_gets_a_volume(old: list[Any]) -> None:
+def test_pod_added_by_kubectl_scale_gets_a_volume(old):
     """Its claim stays Pending until the collection creates a volume for it."""
     pods = [*(pod(number) for number in range(3)), pod(3, ready=False, unschedulable="unbound claims")]
 
-    def state(phase: str, **more: Any) -> Observed:
+    def state(phase, **more):
         waiting = {**claim(3), "status": {"phase": phase}}
         return live(4, extra=[waiting, *old], without=[] if old else ["PersistentVolume/db.kw-3"], **more)
 
@@ -230,14 +217,14 @@ def test_pod_added_by_kubectl_scale_gets_a_volume(old: list[Any]) -> None:
 
 
 @pytest.mark.parametrize("size", [0, 1, 2])
-def test_deploy_requires_replicas_if_kubectl_scale_set_an_invalid_number(size: int) -> None:
+def test_deploy_requires_replicas_if_kubectl_scale_set_an_invalid_number(size):
     """`kubectl scale` accepts any size."""
     shrunk = live(size, options=spec(), sts=statefulset(spec(), replicas=size))
     assert ids(plan(shrunk, replicas=3))[-1] == "scale_out/kw-2"
     assert refusal(shrunk).facts["option"] == "replicas"
 
 
-def test_nodes_removed_by_kubectl_scale_start_again_together() -> None:
+def test_nodes_removed_by_kubectl_scale_start_again_together():
     """`kubectl scale` to 0 leaves five stores, and no node can serve alone. A sixth node is new and joins after them."""
     kept = [claim(number) for number in range(5)] + [volume(number, uid=f"claim-{number}") for number in range(5)]
     none = live(0, options=spec(replicas=5), sts=statefulset(spec(replicas=5), replicas=0), extra=kept)
@@ -249,7 +236,7 @@ def test_nodes_removed_by_kubectl_scale_start_again_together() -> None:
     assert [step.replicas for step in left_over.steps if isinstance(step, ScaleOutStep)] == [4, 5]
 
 
-def node_history(*operations: tuple[str, str]) -> dict[str, Any]:
+def node_history(*operations):
     return {"history": tuple(Operation(name, pod=name_of_pod) for name, name_of_pod in operations)}
 
 
@@ -264,22 +251,22 @@ def node_history(*operations: tuple[str, str]) -> dict[str, Any]:
     ],
 )
 def test_node_that_leaves_for_an_unknown_reason_is_recommissioned_if_replicas_include_it(
-    journal: dict[str, Any], requested: dict[str, Any], is_recommissioned: bool
-) -> None:
+    journal, requested, is_recommissioned
+):
     state = live(4, nodes=LEAVING_FOUR, journal=replace(JOURNAL, **journal))
     steps = plan_recommissioning(spec_for(state, **requested), state)
     expected = [("recommission/kw-3", "scale_in", False)] if is_recommissioned else []
     assert [(step.id, step.operation, step.requested) for step in steps] == expected
 
 
-def test_leaving_node_is_recommissioned_before_a_lost_statefulset_is_created_again() -> None:
+def test_leaving_node_is_recommissioned_before_a_lost_statefulset_is_created_again():
     state = live(4, nodes=LEAVING_FOUR, without=["StatefulSet/kw"])
     assert [(step.pod, step.operation) for step in plan_recommissioning(spec(replicas=4), state)] == [
         ("kw-3", "create")
     ]
 
 
-def test_scale_in_needs_no_confirmation_for_nodes_that_are_leaving_already() -> None:
+def test_scale_in_needs_no_confirmation_for_nodes_that_are_leaving_already():
     state = live(5, journal=replace(JOURNAL, leaving={"pods": ["kw-4"], "replicas": 4}))
     (warning,) = plan(state, replicas=3, confirm=None).warnings
     assert "(kw-3)" in warning and "kaiwudb_confirm=1" in warning

@@ -4,34 +4,22 @@
 in the quota.
 """
 
-from __future__ import annotations
-
 import re
-from typing import Any
 
 import pytest
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.gates.gate import Gate
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.plan.step import RestartStep
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.state import scheduling
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.state.observed import Observed
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.steps.rollout import pod_places, restart_gates
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._kube.errors import KubeError
-from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.factories import (
-    NEW,
-    claim,
-    kube_node,
-    live,
-    pod,
-    spec,
-    spec_for,
-)
-from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.fakes import Client, Clock, copied
-from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.runs import context
+
+from .factories import NEW, claim, kube_node, live, pod, spec, spec_for
+from .fakes import Client, Clock, copied
+from .runs import context
 
 LATER_PODS = ("kw-1", "kw-0")
 
 
-def node_with_memory(name: str, memory: str = "25Gi", **more: Any) -> dict[str, Any]:
+def node_with_memory(name, memory="25Gi", **more):
     made = kube_node(name, **more)
     made["status"]["allocatable"] = {"cpu": "8", "memory": memory, "pods": "110"}
     return {"apiVersion": "v1", "kind": "Node", **made}
@@ -42,7 +30,7 @@ CLAIM = claim(2)
 CLAIM["spec"]["volumeName"] = "pv-2"
 
 
-def rescheduling_gate(*nodes: Any, seen: Observed | None = None, refuse: str = "", **requested: Any) -> Gate:
+def rescheduling_gate(*nodes, seen=None, refuse="", **requested):
     """Return the gate before the restart of kw-2 and then of the others, for a run with these options.
 
     Args:
@@ -59,27 +47,27 @@ def rescheduling_gate(*nodes: Any, seen: Observed | None = None, refuse: str = "
     )
 
 
-def test_restart_is_refused_if_the_node_of_a_later_pod_is_cordoned() -> None:
+def test_restart_is_refused_if_the_node_of_a_later_pod_is_cordoned():
     found = rescheduling_gate(node_with_memory("w1", cordoned=True), image=NEW)
     assert (found.value, found.holds, found.makes_run_wait) == ("1", False, False)
     assert found.sentence.startswith("kw-0 ") and "kubectl uncordon w1" in found.sentence
     assert rescheduling_gate(image=NEW).holds
 
 
-def test_restart_is_refused_after_a_new_taint_or_a_removed_label() -> None:
+def test_restart_is_refused_after_a_new_taint_or_a_removed_label():
     new = node_with_memory("w3", taints=[{"key": "dedicated", "value": "web", "effect": "NoSchedule"}])
     assert "dedicated:NoSchedule" in rescheduling_gate(new, image=NEW).sentence
     nodes = node_with_memory("w3", disk="hdd"), node_with_memory("w2", disk="ssd"), node_with_memory("w1", disk="ssd")
     assert "node_selector={'disk': 'ssd'}" in rescheduling_gate(*nodes, node_selector={"disk": "ssd"}).sentence
 
 
-def test_gate_that_a_pod_can_be_scheduled_again_waits_for_a_kubernetes_node_that_is_not_ready() -> None:
+def test_gate_that_a_pod_can_be_scheduled_again_waits_for_a_kubernetes_node_that_is_not_ready():
     found = rescheduling_gate(node_with_memory("w3", ready=False), image=NEW)
     assert not found.holds and found.makes_run_wait
 
 
 @pytest.mark.parametrize("memory", ["64Gi", "26Gi"])
-def test_restart_is_refused_if_no_node_has_the_requested_memory(memory: str) -> None:
+def test_restart_is_refused_if_no_node_has_the_requested_memory(memory):
     found = rescheduling_gate(*WORKERS, memory=memory, cache="1GiB")
     assert found.value == "3" and not found.makes_run_wait
     assert "25.0 GiB" in found.sentence and f"{memory[:2]}.0 GiB" in found.sentence
@@ -87,12 +75,12 @@ def test_restart_is_refused_if_no_node_has_the_requested_memory(memory: str) -> 
     assert rescheduling_gate(*WORKERS, memory="24Gi").holds
 
 
-def other_pod_requesting(memory: str, **status: str) -> dict[str, Any]:
+def other_pod_requesting(memory, **status):
     body = {"nodeName": "w3", "containers": [{"name": "web", "resources": {"requests": {"memory": memory}}}]}
     return {"kind": "Pod", "metadata": {"name": "web", "namespace": "shop"}, "spec": body, "status": status}
 
 
-def test_restart_is_refused_if_larger_requests_do_not_fit_beside_other_pods() -> None:
+def test_restart_is_refused_if_larger_requests_do_not_fit_beside_other_pods():
     nodes = [node_with_memory("w3"), other_pod_requesting("20Gi")]
     found = rescheduling_gate(*nodes, memory="8Gi")
     assert re.findall(r"[\d.]+ GiB", found.sentence)[:3] == ["25.0 GiB", "20.0 GiB", "8.0 GiB"]
@@ -106,7 +94,7 @@ def test_restart_is_refused_if_larger_requests_do_not_fit_beside_other_pods() ->
     assert rescheduling_gate(*nodes, image=NEW).holds, "what it has already is free once it has ended"
 
 
-def test_restart_is_allowed_if_only_pods_of_lower_priority_take_the_room() -> None:
+def test_restart_is_allowed_if_only_pods_of_lower_priority_take_the_room():
     seen = live()
     seen.pods["kw-2"]["spec"]["priority"] = 1000
     assert rescheduling_gate(node_with_memory("w3"), other_pod_requesting("20Gi"), seen=seen, memory="8Gi").holds
@@ -115,7 +103,7 @@ def test_restart_is_allowed_if_only_pods_of_lower_priority_take_the_room() -> No
     assert not rescheduling_gate(node_with_memory("w3"), equal, seen=seen, memory="8Gi").holds
 
 
-def test_restart_is_allowed_by_a_toleration_that_an_admission_policy_added() -> None:
+def test_restart_is_allowed_by_a_toleration_that_an_admission_policy_added():
     """Only the pods have it, not their template."""
     kept = node_with_memory("w3", taints=[{"key": "dedicated", "value": "db", "effect": "NoSchedule"}])
     given = {"key": "dedicated", "operator": "Exists"}
@@ -127,24 +115,24 @@ def test_restart_is_allowed_by_a_toleration_that_an_admission_policy_added() -> 
     assert not rescheduling_gate(kept, seen=seen, tolerations=[]).holds, "what the template itself lets go of is gone"
 
 
-def test_pod_that_tolerates_everything_may_restart_on_a_cordoned_node() -> None:
+def test_pod_that_tolerates_everything_may_restart_on_a_cordoned_node():
     seen = live(options=spec(tolerations=[{"operator": "Exists"}]))
     assert rescheduling_gate(node_with_memory("w3", cordoned=True), seen=seen, image=NEW).holds
 
 
-def test_refusal_of_a_pod_that_cannot_be_scheduled_again_masks_secrets_in_pod_overrides() -> None:
+def test_refusal_of_a_pod_that_cannot_be_scheduled_again_masks_secrets_in_pod_overrides():
     container = {"name": "beside", "image": "x", "env": [{"name": "DB_PASSWORD", "value": "correct horse"}]}
     overrides = {"spec": {"nodeSelector": {"disk": "ssd"}, "containers": [container]}}
     sentence = rescheduling_gate(node_with_memory("w3"), pod_overrides=overrides).sentence
     assert "Correct pod_overrides={" in sentence and "DB_PASSWORD" in sentence and "horse" not in sentence
 
 
-def test_placement_of_a_pod_without_a_statefulset_is_checked_with_its_own_spec() -> None:
+def test_placement_of_a_pod_without_a_statefulset_is_checked_with_its_own_spec():
     ctx = context(Client(Clock(), node_with_memory("w3", cordoned=True)), live(without=["StatefulSet/kw"]))
     assert not pod_places.check_pods_could_be_rescheduled(ctx, ["kw-2"], ctx.observed.pods["kw-2"], {}).holds
 
 
-def test_check_that_a_pod_can_be_rescheduled_lists_no_pods_if_all_kubernetes_nodes_are_too_small() -> None:
+def test_check_that_a_pod_can_be_rescheduled_lists_no_pods_if_all_kubernetes_nodes_are_too_small():
     """A volume that can follow its pod may have hundreds of nodes to choose from."""
     volume = {"kind": "PersistentVolume", "metadata": {"name": "pv-2"}, "spec": {}}
     client = Client(Clock(), volume, *(node_with_memory(f"w{number}") for number in range(3, 30)))
@@ -154,7 +142,7 @@ def test_check_that_a_pod_can_be_rescheduled_lists_no_pods_if_all_kubernetes_nod
     assert ("list", "Node", "") in client.sent and ("list", "Pod", "") not in client.sent
 
 
-def test_restart_is_refused_if_a_shared_node_has_no_room_for_all_pods() -> None:
+def test_restart_is_refused_if_a_shared_node_has_no_room_for_all_pods():
     """Each pod alone would fit beside the others as they are now, but the last one would not find room."""
     shared = [pod(0), pod(1), pod(2)]
     for made in shared:
@@ -166,17 +154,17 @@ def test_restart_is_refused_if_a_shared_node_has_no_room_for_all_pods() -> None:
     assert re.findall(r"[\d.]+ GiB", found.sentence)[:3] == ["25.0 GiB", "20.0 GiB", "10.0 GiB"]
 
 
-def test_restart_is_allowed_if_nodes_cannot_be_read() -> None:
+def test_restart_is_allowed_if_nodes_cannot_be_read():
     found = rescheduling_gate(node_with_memory("w1", cordoned=True), image=NEW, refuse="Node")
     assert found.holds and found.format_gate_line() == "place_kept nodes may not be read (≤ 0)"
 
 
-def test_cordoned_node_of_a_missing_pod_does_not_prevent_a_restart() -> None:
+def test_cordoned_node_of_a_missing_pod_does_not_prevent_a_restart():
     down = live(pods=[pod(0), pod(1)])
     assert rescheduling_gate(node_with_memory("w3", cordoned=True), seen=down, image=NEW).holds
 
 
-def test_restart_is_allowed_if_the_volume_can_move_to_another_node() -> None:
+def test_restart_is_allowed_if_the_volume_can_move_to_another_node():
     zoned = {"key": "zone", "operator": "In", "values": ["a"]}
     disk = {"required": {"nodeSelectorTerms": [{"matchExpressions": [zoned]}]}}
     volume = {"kind": "PersistentVolume", "metadata": {"name": "pv-2"}, "spec": {"nodeAffinity": disk}}
@@ -193,7 +181,7 @@ def test_restart_is_allowed_if_the_volume_can_move_to_another_node() -> None:
 
 
 @pytest.mark.parametrize(("used", "holds"), [("13", True), ("14", False)])
-def test_restart_is_refused_if_the_quota_is_full(used: str, holds: bool) -> None:
+def test_restart_is_refused_if_the_quota_is_full(used, holds):
     """This is checked before each restart, because the dry run of all changes only precedes the first write."""
     pods = [pod(0), pod(1), pod(2)]
     for item in pods:
@@ -209,12 +197,12 @@ def test_restart_is_refused_if_the_quota_is_full(used: str, holds: bool) -> None
     assert holds or f"team, {amounts}" in found.sentence
 
 
-def test_pod_is_not_ended_if_the_quota_has_no_room_to_schedule_all_pods_again() -> None:
+def test_pod_is_not_ended_if_the_quota_has_no_room_to_schedule_all_pods_again():
     """One larger pod would fit, but three would not, so the last one could not start."""
     client = Client(Clock(), *WORKERS)
     tried = []
 
-    def create(made: dict[str, Any], **_how: Any) -> dict[str, Any]:
+    def create(made, **_how):
         requested = scheduling.resource_limits(made)["memory"]
         tried.append(requested / 2**20)
         if requested > 2**30:
@@ -238,7 +226,7 @@ def test_pod_is_not_ended_if_the_quota_has_no_room_to_schedule_all_pods_again() 
 @pytest.mark.parametrize(
     ("requested", "holds"), [({"cpu": "1", "memory": "4Gi"}, True), ({"cpu": "1", "memory": "8Gi"}, False)]
 )
-def test_other_pods_on_the_node_only_count_if_a_request_grows(requested: dict[str, str], holds: bool) -> None:
+def test_other_pods_on_the_node_only_count_if_a_request_grows(requested, holds):
     seen = live()
     seen.pods["kw-2"]["spec"]["containers"][0]["resources"] = {"requests": {"cpu": "1", "memory": "4Gi"}}
     assert (

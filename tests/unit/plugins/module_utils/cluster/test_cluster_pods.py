@@ -4,11 +4,8 @@
 start), and which container is the database.
 """
 
-from __future__ import annotations
-
 from dataclasses import replace
 from datetime import datetime, timezone
-from typing import Any
 
 import pytest
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.state.pods import (
@@ -23,11 +20,9 @@ from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.state.
     find_start_failure,
     was_database_ever_started,
 )
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.state.verdict import (
-    DONE,
-    Verdict,
-)
-from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.factories import OLD, pod
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.state.verdict import DONE, Verdict
+
+from .factories import OLD, pod
 
 
 @pytest.mark.parametrize(
@@ -39,9 +34,7 @@ from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.clus
         ("CrashLoopBackOff", "container_crash", 0.0),
     ],
 )  # fmt: skip
-def test_each_waiting_reason_of_a_container_gives_a_reason_code_and_a_time_limit(
-    reason: str, code: str, patience: float
-) -> None:
+def test_each_waiting_reason_of_a_container_gives_a_reason_code_and_a_time_limit(reason, code, patience):
     image = f"image {OLD}: " if code == "image_pull" else ""
     expected = Verdict(False, f"pod kw-1 cannot start: {image}{reason}: said so", code, patience, "kw-1", "kaiwudb")
     stuck = pod(1, phase="Pending", waiting=(reason, "said so"), restarts=2)
@@ -54,9 +47,7 @@ def test_each_waiting_reason_of_a_container_gives_a_reason_code_and_a_time_limit
 @pytest.mark.parametrize(
     ("message", "seconds"), [("0/5 nodes are available", 8.0), ("unbound PersistentVolumeClaims", 14.0)]
 )
-def test_pod_status_unschedulable_is_a_start_failure_with_a_few_seconds_of_patience(
-    message: str, seconds: float
-) -> None:
+def test_pod_status_unschedulable_is_a_start_failure_with_a_few_seconds_of_patience(message, seconds):
     found = find_start_failure(pod(2, phase="Pending", unschedulable=message))
     assert found == Verdict(False, f"pod kw-2 cannot be scheduled: {message}", "unschedulable", seconds, "kw-2")
 
@@ -64,7 +55,7 @@ def test_pod_status_unschedulable_is_a_start_failure_with_a_few_seconds_of_patie
 @pytest.mark.parametrize(
     ("ended", "restarts", "crashes"), [(7, 1, True), (7, 0, False), (0, 3, False), (None, 3, False)]
 )
-def test_container_counts_as_crashing_after_its_second_failure(ended: int | None, restarts: int, crashes: bool) -> None:
+def test_container_counts_as_crashing_after_its_second_failure(ended, restarts, crashes):
     crash = Verdict(False, "pod kw-0 crashes: exit code 7", "container_crash", 3.0, "kw-0", "kaiwudb")
     assert find_start_failure(pod(0, exit_code=ended, restarts=restarts)) == (crash if crashes else None)
 
@@ -91,18 +82,18 @@ def test_container_counts_as_crashing_after_its_second_failure(ended: int | None
         ('OCI runtime create failed: exec: "nope": not found', 'OCI runtime create failed: exec: "nope": not found'),
     ],
 )
-def test_kubelet_message_in_the_status_of_a_pod_is_reduced_to_its_cause(message: str, says: str) -> None:
+def test_kubelet_message_in_the_status_of_a_pod_is_reduced_to_its_cause(message, says):
     assert extract_cause_from_kubelet_message(message) == says
 
 
-def test_pod_that_cannot_pull_its_image_is_reported_with_the_image_of_its_spec_not_of_its_status() -> None:
+def test_pod_that_cannot_pull_its_image_is_reported_with_the_image_of_its_spec_not_of_its_status():
     """The container status still has the image that the pod ran before."""
     changed = pod(1, ready=False, image="kwdb/kwdb:9", waiting=("ErrImagePull", "not found"))
     changed["status"]["containerStatuses"][0]["image"] = "docker.io/kwdb/kwdb:3.2.1"
     assert find_start_failure(changed).why == "pod kw-1 cannot start: image kwdb/kwdb:9: ErrImagePull: not found"
 
 
-def test_init_container_that_cannot_start_is_reported() -> None:
+def test_init_container_that_cannot_start_is_reported():
     stuck = pod(0, phase="Pending")
     stuck["status"]["initContainerStatuses"] = [container_status("first", waiting={"reason": "InvalidImageName"})]
     why = "pod kw-0 cannot start: image mesh:1: InvalidImageName"
@@ -120,7 +111,7 @@ def test_init_container_that_cannot_start_is_reported() -> None:
         ({"metadata": {"name": "kw-0"}, "spec": pod(0)["spec"]}, "pod kw-0 is Pending"),
     ],
 )
-def test_missing_stopping_or_pending_pod_is_not_running(found: Any, why: str) -> None:
+def test_missing_stopping_or_pending_pod_is_not_running(found, why):
     assert (
         check_database_container_running(found, "kw-0")
         == check_pod_ready(found, "kw-0")
@@ -128,20 +119,20 @@ def test_missing_stopping_or_pending_pod_is_not_running(found: Any, why: str) ->
     )
 
 
-def test_running_pod_is_not_necessarily_ready() -> None:
+def test_running_pod_is_not_necessarily_ready():
     waiting = pod(0, ready=False)
     assert check_database_container_running(waiting, "kw-0") is DONE
     assert check_pod_ready(waiting, "kw-0") == Verdict(False, "pod kw-0 runs but is not ready", pod="kw-0")
 
 
-def test_pod_with_an_old_template_is_not_ready() -> None:
+def test_pod_with_an_old_template_is_not_ready():
     assert check_pod_ready(pod(0, revision="r2"), "kw-0", "r2") is DONE
     old = check_pod_ready(pod(0, revision="r1"), "kw-0", "r2")
     assert old == Verdict(False, "pod kw-0 still runs the old template", pod="kw-0")
     assert check_pod_ready(pod(0, revision="r1"), "kw-0") is DONE
 
 
-def helper_pod(phase: str, code: int | None = None, message: str = "", *, what: str = "volume") -> dict[str, Any]:
+def helper_pod(phase, code=None, message="", *, what="volume"):
     found = pod(0, phase=phase)
     state = {"terminated": {"exitCode": code, "message": message}} if code is not None else {}
     found["status"]["containerStatuses"] = [{"name": what, "image": "x:1", "restartCount": 0, "state": state}]
@@ -154,7 +145,7 @@ EVICTED = {"metadata": {"name": "x"}, "status": {"phase": "Failed", "message": "
 @pytest.mark.parametrize(
     ("what", "judge"), [("volume", check_volume_pod_succeeded), ("pull", check_pre_pull_pod_succeeded)]
 )
-def test_status_of_a_pod_counts_as_done_once_its_container_has_succeeded(what: str, judge: Any) -> None:
+def test_status_of_a_pod_counts_as_done_once_its_container_has_succeeded(what, judge):
     assert judge(helper_pod("Succeeded", 0, what=what), "x") is DONE
     assert judge(helper_pod("Running", 0, what=what), "x") is DONE, "the phase comes later"
     assert judge(helper_pod("Running", what=what), "x") == Verdict(False, "pod x is Running", pod="x")
@@ -171,9 +162,7 @@ def test_status_of_a_pod_counts_as_done_once_its_container_has_succeeded(what: s
         (None, "volume_prepare", "Evicted", "Evicted"),
     ],
 )
-def test_status_of_a_failed_volume_or_pull_pod_gives_a_verdict_with_its_message(
-    ended: Any, never: str, of_volume: str, of_image: str
-) -> None:
+def test_status_of_a_failed_volume_or_pull_pod_gives_a_verdict_with_its_message(ended, never, of_volume, of_image):
     """C(never) is the reason for a pod that prepares a volume."""
     volume, image = (helper_pod(*ended, what=what) if ended else EVICTED for what in ("volume", "pull"))
     assert check_volume_pod_succeeded(volume, "x") == Verdict(False, of_volume, never, 0.0, "x", "volume")
@@ -181,7 +170,7 @@ def test_status_of_a_failed_volume_or_pull_pod_gives_a_verdict_with_its_message(
     assert check_pre_pull_pod_succeeded(image, "x") == Verdict(False, why, "container_crash", 0.0, "x", "pull")
 
 
-def container_status(name: str, restarts: int = 0, **state: Any) -> dict[str, Any]:
+def container_status(name, restarts=0, **state):
     return {"name": name, "image": "mesh:1", "restartCount": restarts, "state": state}
 
 
@@ -190,9 +179,7 @@ RUNS = container_status("mesh-proxy", running={})  # a native sidecar's status s
 CRASHES = container_status("mesh-proxy", 3, waiting={"reason": "CrashLoopBackOff", "message": "back-off"})
 
 
-def with_mesh_containers(
-    found: dict[str, Any], *, before: Any = (DONE_INIT, RUNS), beside: Any = (RUNS,)
-) -> dict[str, Any]:
+def with_mesh_containers(found, *, before=(DONE_INIT, RUNS), beside=(RUNS,)):
     """Return the pod with the containers that a service mesh adds. Its proxy comes first in the list of containers."""
     own = found["status"].get("containerStatuses", ())
     status = {**found["status"], "initContainerStatuses": [*before], "containerStatuses": [*beside, *own]}
@@ -200,7 +187,7 @@ def with_mesh_containers(
     return {**found, "spec": spec, "status": status}
 
 
-def test_status_of_a_pod_in_a_mesh_means_done_when_its_own_container_has_succeeded() -> None:
+def test_status_of_a_pod_in_a_mesh_means_done_when_its_own_container_has_succeeded():
     for judge, what in ((check_volume_pod_succeeded, "volume"), (check_pre_pull_pod_succeeded, "pull")):
         busy = with_mesh_containers(helper_pod("Running", what=what))
         assert judge(busy, "x") == Verdict(False, "pod x is Running", pod="x")
@@ -212,7 +199,7 @@ def test_status_of_a_pod_in_a_mesh_means_done_when_its_own_container_has_succeed
         ).done
 
 
-def test_verdict_on_the_status_of_a_failed_pod_names_its_failed_init_container() -> None:
+def test_verdict_on_the_status_of_a_failed_pod_names_its_failed_init_container():
     failed = container_status("mesh-init", terminated={"exitCode": 2, "message": "no iptables\n"})
     found = check_volume_pod_succeeded(
         with_mesh_containers(helper_pod("Failed"), before=[failed], beside=[]), "kw.volume-0"
@@ -221,13 +208,13 @@ def test_verdict_on_the_status_of_a_failed_pod_names_its_failed_init_container()
     assert found.never == "volume_prepare"
 
 
-def test_database_pod_in_a_mesh_is_running_and_ready() -> None:
+def test_database_pod_in_a_mesh_is_running_and_ready():
     assert check_pod_ready(with_mesh_containers(pod(0)), "kw-0") is DONE
     starting = with_mesh_containers(pod(0, phase="Pending", waiting=("PodInitializing", "")))
     assert check_database_container_running(starting, "kw-0").why == "pod kw-0 is Pending (PodInitializing)"
 
 
-def test_crashing_sidecar_makes_a_database_pod_unready_but_still_running() -> None:
+def test_crashing_sidecar_makes_a_database_pod_unready_but_still_running():
     for broken in (
         with_mesh_containers(pod(0, ready=False), beside=[CRASHES]),
         with_mesh_containers(pod(0, ready=False), before=[CRASHES]),
@@ -238,7 +225,7 @@ def test_crashing_sidecar_makes_a_database_pod_unready_but_still_running() -> No
     assert check_pod_ready(with_mesh_containers(pod(0), beside=[CRASHES]), "kw-0") is DONE
 
 
-def test_database_container_of_a_pod_with_sidecars_is_found_by_its_name_or_volume() -> None:
+def test_database_container_of_a_pod_with_sidecars_is_found_by_its_name_or_volume():
     named = with_mesh_containers(pod(0))
     assert find_database_container(named)["name"] == "kaiwudb"
     named["spec"]["containers"][1] = {"name": "db", "volumeMounts": [{"name": "datadir", "mountPath": "/data"}]}
@@ -251,7 +238,7 @@ DUE = datetime(2026, 11, 23, 10, 0, tzinfo=timezone.utc).timestamp()
 
 
 @pytest.mark.parametrize(("after", "late"), [(-60, False), (0, False), (30, False), (31, True), (86400, True)])
-def test_pod_stuck_terminating_is_described_with_its_kubernetes_node_and_a_remedy(after: float, late: bool) -> None:
+def test_pod_stuck_terminating_is_described_with_its_kubernetes_node_and_a_remedy(after, late):
     text = describe_pod_stuck_terminating([pod(0), pod(3, deleting=True)], DUE + after)
     for value in ("Kubernetes node w4 ", "kubectl -n db delete pod --force kw-3"):
         assert (value in text) is bool(text) is late
@@ -266,5 +253,5 @@ def test_pod_stuck_terminating_is_described_with_its_kubernetes_node_and_a_remed
         (pod(0, waiting=("ImagePullBackOff", "")), False),
     ],
 )
-def test_database_was_started_if_its_container_runs_has_ended_or_was_restarted(found: Any, was_started: bool) -> None:
+def test_database_was_started_if_its_container_runs_has_ended_or_was_restarted(found, was_started):
     assert was_database_ever_started(found) is was_started

@@ -2,24 +2,21 @@
 # Copyright (c) 2026, kaiwudb.kubernetes contributors
 """The step that tries a new image on every Kubernetes node before an upgrade."""
 
-from __future__ import annotations
-
 import pytest
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.plan.step import PullImageStep
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.steps.rollout.pre_pull import pre_pull_image
-from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.factories import NEW, live, spec
-from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.fakes import Clock, finished_status
-from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.living_world import LivingWorld
-from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.runs import context, refused
-from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.single_steps import (
-    context_and_server,
-)
+
+from .factories import NEW, live, spec
+from .fakes import finished_status
+from .living_world import LivingWorld
+from .runs import context, refused
+from .single_steps import context_and_server
 
 STEP = PullImageStep("prepull", "", "upgrade", kube_node_by_pod={"kw-0": "w1", "kw-2": "w3"})
 
 
 @pytest.mark.parametrize("build", ["V3.2.2", ""])
-def test_image_runs_once_on_each_node_and_is_recorded_with_its_build(clock: Clock, build: str) -> None:
+def test_image_runs_once_on_each_node_and_is_recorded_with_its_build(clock, build):
     world = LivingWorld(clock)
     world.pod_logs = dict.fromkeys(("kw.pull-0", "kw.pull-2"), f"KaiwuDB Version:  {build}\n" if build else "")
     ctx = context(world, options=spec(image=NEW))
@@ -29,7 +26,7 @@ def test_image_runs_once_on_each_node_and_is_recorded_with_its_build(clock: Cloc
     assert ctx.handover.lines == [f"{NEW} runs on w1, w3" + (f" as {build}" if build else "")]
 
 
-def test_image_that_does_not_run_fails_with_its_kubernetes_node_and_database_pod(clock: Clock) -> None:
+def test_image_that_does_not_run_fails_with_its_kubernetes_node_and_database_pod(clock):
     ctx, client = context_and_server(live(), clock, image=NEW)
     client.on_create = lambda helper: {
         **helper,

@@ -4,8 +4,6 @@
 and the time limit of a stall.
 """
 
-from __future__ import annotations
-
 import pytest
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.state.ranges import (
     MIN_STALL_SECONDS,
@@ -32,17 +30,15 @@ from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.state.
         (7, 3, 3), (7, 4, 3), (7, 5, 5), (7, 6, 5), (7, 7, 7), (7, 8, 7),
     ],
 )  # fmt: skip
-def test_range_needs_as_many_replicas_as_are_wanted_and_the_number_of_nodes_allows(
-    wanted: int, nodes: int, kept: int
-) -> None:
+def test_range_needs_as_many_replicas_as_are_wanted_and_the_number_of_nodes_allows(wanted, nodes, kept):
     assert needed_replicas(wanted, nodes) == kept
 
 
-def range_on(number: int, *replicas: int, wanted: int = 3) -> Range:
+def range_on(number, *replicas, wanted=3):
     return Range(number, "bank.accounts", frozenset(replicas), wanted)
 
 
-def test_one_dead_node_leaves_ranges_underreplicated_and_two_make_them_unavailable() -> None:
+def test_one_dead_node_leaves_ranges_underreplicated_and_two_make_them_unavailable():
     one, other = range_on(1, 1, 2, 3), range_on(2, 2, 3, 4)
     found = find_ranges_lacking_replicas([one, other], {1, 2, 3, 4}, 4)
     assert (found.total, found.unavailable, found.underreplicated, found.is_complete) == (2, (), (), True)
@@ -52,26 +48,26 @@ def test_one_dead_node_leaves_ranges_underreplicated_and_two_make_them_unavailab
     assert (without_two.unavailable, without_two.underreplicated) == ((one,), (one, other))
 
 
-def test_range_without_majority_is_unavailable_even_if_its_zone_wants_one_replica() -> None:
+def test_range_without_majority_is_unavailable_even_if_its_zone_wants_one_replica():
     """The zone was reduced to one replica while its ranges still had two."""
     found = find_ranges_lacking_replicas([range_on(1, 1, 2, wanted=1)], {1}, 3)
     assert (len(found.unavailable), found.underreplicated, found.is_complete) == (1, (), False)
 
 
-def test_half_of_an_even_number_of_replicas_is_no_majority() -> None:
+def test_half_of_an_even_number_of_replicas_is_no_majority():
     even, lost = range_on(1, 1, 2, 3, 4), range_on(2)
     assert find_ranges_lacking_replicas([even, lost], {1, 2}, 4).unavailable == (even, lost)
     assert find_ranges_lacking_replicas([even, lost], {1, 2, 3}, 4).unavailable == (lost,)
 
 
-def test_range_that_wants_five_replicas_has_enough_with_three_until_there_are_five_nodes() -> None:
+def test_range_that_wants_five_replicas_has_enough_with_three_until_there_are_five_nodes():
     item = range_on(1, 1, 2, 3, wanted=5)
     assert find_ranges_lacking_replicas([item], {1, 2, 3}, 3).is_complete
     assert find_ranges_lacking_replicas([item], {1, 2, 3, 4}, 4).is_complete
     assert find_ranges_lacking_replicas([item], {1, 2, 3, 4, 5}, 5).underreplicated == (item,)
 
 
-def test_long_list_of_ranges_is_shortened() -> None:
+def test_long_list_of_ranges_is_shortened():
     assert format_ranges([]) == ""
     assert format_ranges([range_on(12), Range(14, "", frozenset(), 3)]) == "12 (bank.accounts), 14 (system)"
     many = [range_on(number) for number in range(7)]
@@ -80,7 +76,7 @@ def test_long_list_of_ranges_is_shortened() -> None:
     assert format_ranges(many[:1], limit=1) == "0 (bank.accounts)"
 
 
-def test_ranges_are_grouped_by_table() -> None:
+def test_ranges_are_grouped_by_table():
     assert format_ranges_by_table([]) == ""
     mixed = [range_on(15), Range(4, "", frozenset(), 3), range_on(12), Range(9, "app.t", frozenset(), 3)]
     assert format_ranges_by_table(mixed) == "app.t: 9; bank.accounts: 12, 15; system: 4"
@@ -90,17 +86,17 @@ def test_ranges_are_grouped_by_table() -> None:
     assert format_ranges_by_table(map(range_on, range(7))).count(",") == 6, "ranges of one table are all named"
 
 
-def parse_zone_with_constraints(text: str, replicas: int = 3) -> list[Constraint]:
+def parse_zone_with_constraints(text, replicas=3):
     """Return the constraints of a zone for which the engine prints this text."""
     config = f"ALTER … USING\n\tnum_replicas = 3,\n\tconstraints = {text},\n\tlease_preferences = '[[+region=z]]'"
     return parse_constraints("t", config, replicas)
 
 
-def for_all(*tiers: str, without: tuple[str, ...] = (), count: int = 3) -> Constraint:
+def for_all(*tiers, without=(), count=3):
     return Constraint("t", tiers, count, without, True)
 
 
-def for_some(count: int, *tiers: str, without: tuple[str, ...] = ()) -> Constraint:
+def for_some(count, *tiers, without=()):
     return Constraint("t", tiers, count, without, False)
 
 
@@ -123,11 +119,11 @@ def for_some(count: int, *tiers: str, without: tuple[str, ...] = ()) -> Constrai
         ("'{+region=NODE1: 12}'", [for_some(12, "region=NODE1")]),
     ],
 )  # fmt: skip
-def test_constraints_are_parsed_in_both_forms(text: str, found: list[Constraint]) -> None:
+def test_constraints_are_parsed_in_both_forms(text, found):
     assert parse_zone_with_constraints(text) == found
 
 
-def test_constraint_without_a_number_applies_to_all_replicas() -> None:
+def test_constraint_without_a_number_applies_to_all_replicas():
     assert parse_zone_with_constraints("'[+region=NODE1]'", 5) == [for_all("region=NODE1", count=5)]
     assert parse_zone_with_constraints("'{+region=NODE1: 1}'", 5) == [for_some(1, "region=NODE1")], (
         "that form says it itself"
@@ -135,7 +131,7 @@ def test_constraint_without_a_number_applies_to_all_replicas() -> None:
 
 
 @pytest.mark.parametrize("text", ["NULL", "'[region=NODE1]'", "'{region: x}'", "'[\""])
-def test_invalid_constraints_and_lease_preferences_are_ignored(text: str) -> None:
+def test_invalid_constraints_and_lease_preferences_are_ignored(text):
     assert parse_zone_with_constraints(text) == parse_constraints("t", "", 3) == []
 
 
@@ -149,11 +145,11 @@ def test_invalid_constraints_and_lease_preferences_are_ignored(text: str) -> Non
         (for_all("rack=1", without=("region=a",)), "region=a,rack=1", False), (for_all("rack=1", without=("region=a",)), "region=b,rack=1", True),
     ],
 )  # fmt: skip
-def test_constraint_matches_the_locality_of_a_node(one: Constraint, locality: str | None, fits: bool) -> None:
+def test_constraint_matches_the_locality_of_a_node(one, locality, fits):
     assert one.is_met_by(locality) is fits
 
 
-def test_constraint_is_printed_in_the_syntax_of_the_engine() -> None:
+def test_constraint_is_printed_in_the_syntax_of_the_engine():
     assert for_all("region=a", "rack=1", without=("disk=hdd",)).zone_config_text == "+region=a,+rack=1,-disk=hdd"
     assert for_some(1, without=("region=a",)).zone_config_text == "-region=a"
 
@@ -179,5 +175,5 @@ HALF_GIB = 512 * MIB  # range_max_bytes of the default zone
         (0, ["1 MiB"], MIN_STALL_SECONDS),  # the zones could not be read
     ],
 )  # fmt: skip
-def test_stall_limit_grows_with_range_size_and_slow_snapshots(largest: int, rates: list[str], seconds: float) -> None:
+def test_stall_limit_grows_with_range_size_and_slow_snapshots(largest, rates, seconds):
     assert calculate_stall_timeout(largest, rates) == pytest.approx(seconds)

@@ -2,18 +2,14 @@
 # Copyright (c) 2026, kaiwudb.kubernetes contributors
 """The removal of a cluster: its plan, its steps, the deletion protection, and what else refuses it."""
 
-from __future__ import annotations
-
 import contextlib
 import re
 from dataclasses import replace
 from itertools import chain
-from typing import Any
 
 import pytest
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup.table_csv import SESSION_STATEMENTS
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.gates.remove import check_deletion_protection
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.plan.plan import Plan
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.plan.remove import plan_removal
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.plan.step import Step
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.run import planning
@@ -22,12 +18,12 @@ from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.spec.a
 )
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.spec.spec import resolve_spec
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.state.journal import Journal
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.state.observed import Observed
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.steps import remove
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._engine.engine import Engine
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._kube.errors import KubeError
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._modules.kaiwudb_cluster import RemovalTask
-from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.factories import (
+
+from .factories import (
     JOURNAL,
     NAMES,
     OLD,
@@ -45,22 +41,17 @@ from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.clus
     volume,
     without_engine,
 )
-from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.fakes import Clock
-from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.runs import KW, refused, run_once
-from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.single_steps import (
-    context_and_server,
-    helper_pod,
-)
-from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.world import World
+from .runs import KW, refused, run_once
+from .single_steps import context_and_server, helper_pod
 
 JOURNAL_MAP = {"kind": "ConfigMap", "metadata": {"name": "kw-journal"}}
 
 
-def namespace_created_for(cluster: str) -> dict[str, Any]:
+def namespace_created_for(cluster):
     return {"metadata": {"name": "db", "annotations": {"kaiwudb.kubernetes/made-for": cluster}}}
 
 
-def plan_removal_of(state: Any, **requested: Any) -> Plan:
+def plan_removal_of(state, **requested):
     return plan_removal(spec_for(state, operations=["remove"], **requested), state)
 
 
@@ -69,7 +60,7 @@ PROVISIONED = live(options=spec(storage="dynamic"), extra=CLAIMS, namespace=name
 LEFT = observed(*CLAIMS, namespace=namespace_created_for("kw"))  # what a removal with retained claims leaves
 
 
-def test_removal_deletes_the_statefulset_first_and_the_namespace_last() -> None:
+def test_removal_deletes_the_statefulset_first_and_the_namespace_last():
     state = live(extra=[JOURNAL_MAP], namespace=namespace_created_for("kw"))
     found = plan_removal_of(state, volumes="wipe")
     parts = ("statefulset", "pods", "claims", "objects", "volumes", "journal", "namespace")
@@ -83,7 +74,7 @@ def test_removal_deletes_the_statefulset_first_and_the_namespace_last() -> None:
     assert {"StatefulSet/kw", "Service/kw-public", "PersistentVolumeClaim/datadir-kw-1"} <= set(kept.changes)
 
 
-def test_removal_deletes_cron_jobs_and_certificates_before_the_objects_that_they_create() -> None:
+def test_removal_deletes_cron_jobs_and_certificates_before_the_objects_that_they_create():
     parts = (("CronJob", "kw-backups"), ("Certificate", "kw-node"), ("Issuer", "kw-ca"), ("PodMonitor", "kw"))
     found = plan_removal_of(live(extra=[{"kind": kind, "metadata": {"name": name}} for kind, name in parts]))
     assert ids(found) == [
@@ -101,9 +92,7 @@ def test_removal_deletes_cron_jobs_and_certificates_before_the_objects_that_they
         (PROVISIONED, {"wipe": ("wipe", False), "archive": ("archive", False), "delete": ("", False)}),
     ],
 )
-def test_claim_removal_step_has_a_policy_only_if_it_wipes_or_archives(
-    state: Observed, policies: dict[str, tuple[str, bool]]
-) -> None:
+def test_claim_removal_step_has_a_policy_only_if_it_wipes_or_archives(state, policies):
     """The needed rights depend on it."""
     for policy, expected in policies.items():
         [step] = (step for step in plan_removal_of(state, volumes=policy).steps if step.id == "remove/claims")
@@ -111,7 +100,7 @@ def test_claim_removal_step_has_a_policy_only_if_it_wipes_or_archives(
 
 
 @pytest.mark.parametrize(("policy", "keeps"), [("retain", True), ("delete", False), ("wipe", False)])
-def test_removal_keeps_the_secret_with_user_passwords_only_if_it_keeps_the_data(policy: str, keeps: bool) -> None:
+def test_removal_keeps_the_secret_with_user_passwords_only_if_it_keeps_the_data(policy, keeps):
     """The data contains the users. After another deploy, nobody would know their passwords."""
     secrets = [{"kind": "Secret", "metadata": {"name": name}} for name in ("kw-app", "kw-users")]
     state = live(extra=secrets, namespace=namespace_created_for("kw"))
@@ -128,7 +117,7 @@ def test_removal_keeps_the_secret_with_user_passwords_only_if_it_keeps_the_data(
 @pytest.mark.parametrize(
     ("policy", "keeps"), [("retain", True), ("delete", False), ("wipe", False), ("archive", False)]
 )
-def test_removal_keeps_retained_claims_and_their_namespace(policy: str, keeps: bool) -> None:
+def test_removal_keeps_retained_claims_and_their_namespace(policy, keeps):
     """Without the namespace, the claims would be deleted. A second removal finds nothing to do."""
     found = plan_removal_of(PROVISIONED, volumes=policy)
     assert ({"remove/claims", "remove/namespace"} <= set(ids(found))) is not keeps
@@ -151,14 +140,14 @@ UNMARKED = {"metadata": {"name": "db"}}
         namespace_created_for(""),
     ],
 )
-def test_removal_keeps_a_namespace_that_it_did_not_create(where: dict[str, Any]) -> None:
+def test_removal_keeps_a_namespace_that_it_did_not_create(where):
     """This includes a namespace that the account may not read."""
     assert "remove/namespace" not in ids(plan_removal_of(live(namespace=where)))
 
 
-def test_removal_deletes_the_lock_that_a_killed_removal_left() -> None:
+def test_removal_deletes_the_lock_that_a_killed_removal_left():
 
-    def left(*state: Any, **how: Any) -> list[str]:
+    def left(*state, **how):
         return ids(plan_removal(spec(operations=["remove"]), *state, **{"has_lock": True, **how}))
 
     assert left(observed()) == left(observed(volume(0))) == ["remove/lock"]
@@ -168,17 +157,17 @@ def test_removal_deletes_the_lock_that_a_killed_removal_left() -> None:
     assert left(observed(), has_lock=False) == [] == left(observed(), volumes_only=True), "it is not the volumes' lock"
 
 
-def test_removal_of_a_missing_cluster_has_no_steps() -> None:
+def test_removal_of_a_missing_cluster_has_no_steps():
     found = plan_removal(spec(operations=["remove"]), observed(volume(0)))
     assert (found.steps, found.headline, found.has_writing_steps) == ((), "kw: nothing to remove", False)
 
 
-def test_plan_that_removes_a_cluster_is_refused_if_option_operations_lacks_remove() -> None:
+def test_plan_that_removes_a_cluster_is_refused_if_option_operations_lacks_remove():
     with refused("operation_not_allowed", "remove/statefulset"):
         plan_removal(spec_for(live(), operations=["create"]), live())
 
 
-def test_removal_of_volumes_is_refused_while_they_are_in_use() -> None:
+def test_removal_of_volumes_is_refused_while_they_are_in_use():
     wipe = spec(volumes="wipe", operations=["remove"])
     found = plan_removal(wipe, observed(volume(0), volume(1), JOURNAL_MAP), volumes_only=True)
     assert ids(found) == ["remove/volumes"]
@@ -195,7 +184,7 @@ def test_removal_of_volumes_is_refused_while_they_are_in_use() -> None:
             plan_removal(wipe, state, volumes_only=True)
 
 
-def test_removal_of_a_paused_cluster_is_refused() -> None:
+def test_removal_of_a_paused_cluster_is_refused():
     marked = statefulset(spec())
     marked["metadata"]["annotations"]["kaiwudb.kubernetes/paused"] = "09:00 by ann"
     for requested in ({}, {"paused": False}, {"volumes": "wipe"}):
@@ -203,7 +192,7 @@ def test_removal_of_a_paused_cluster_is_refused() -> None:
             plan_removal_of(live(sts=marked), **requested)
 
 
-def test_interrupted_removal_continues_without_the_statefulset() -> None:
+def test_interrupted_removal_continues_without_the_statefulset():
     """Only a StatefulSet can have the mark of a pause."""
     state = live(
         without=["StatefulSet/kw"], journal=replace(JOURNAL, operation={"name": "remove", "options": {"image": OLD}})
@@ -212,14 +201,14 @@ def test_interrupted_removal_continues_without_the_statefulset() -> None:
     assert ids(found)[0] == "remove/pods" and "remove/statefulset" not in ids(found)
 
 
-def test_removal_plan_names_claims_whose_data_the_storage_class_erases() -> None:
+def test_removal_plan_names_claims_whose_data_the_storage_class_erases():
     requested = spec_for(PROVISIONED, operations=["remove"], volumes="delete")
     found = plan_removal(requested, PROVISIONED, erased_claims=["datadir-kw-0"])
     (step,) = (step for step in found.steps if step.id == "remove/claims")
     assert step.title.endswith("datadir-kw-0")
 
 
-def test_removal_is_refused_while_a_scheduled_backup_runs(world: World) -> None:
+def test_removal_is_refused_while_a_scheduled_backup_runs(world):
     """A sidecar that still runs after the backup does not count."""
     meta = {"name": "kw-backups-1", "labels": NAMES.backup_selector}
     pod = {"kind": "Pod", "metadata": meta, "spec": {"containers": []}, "status": {"phase": "Running"}}
@@ -233,13 +222,11 @@ def test_removal_is_refused_while_a_scheduled_backup_runs(world: World) -> None:
     assert not world.has("StatefulSet/kw")
 
 
-def test_removal_is_refused_while_a_manual_backup_or_restore_runs(
-    world: World, monkeypatch: pytest.MonkeyPatch
-) -> None:
+def test_removal_is_refused_while_a_manual_backup_or_restore_runs(world, monkeypatch):
     """Statements that read time series do not show this, so the application name of the session decides."""
     answer = Engine.run_query
 
-    def sessions(engine: Engine, statement: str, pod: str | None = None) -> Any:
+    def sessions(engine, statement, pod=None):
         asks = "cluster_sessions" in statement and "application_name = 'kaiwudb.kubernetes backup'" in statement
         found = [{"user_name": user, "session_start": "2026-12-22 02:30:00"} for user in ("root", "second")]
         return found if asks else answer(engine, statement, pod)
@@ -250,18 +237,18 @@ def test_removal_is_refused_while_a_manual_backup_or_restore_runs(
         run_once(world, RemovalTask, {"deletion_protection": False})
 
 
-def test_removal_does_not_ask_the_database_for_running_backups_if_no_pod_is_ready(clock: Clock) -> None:
+def test_removal_does_not_ask_the_database_for_running_backups_if_no_pod_is_ready(clock):
     ctx, _client = context_and_server(live(pods=[]), clock)
     ctx.engine = None  # type: ignore[assignment]
     assert remove.check_no_backup_runs(ctx).holds
 
 
 @pytest.mark.parametrize(("tables", "listed"), [("abc", "3 tables (a, b, c)"), ("abcd", "4 tables (a, b, c …)")])
-def test_deletion_protection_names_at_most_three_tables(tables: str, listed: str) -> None:
+def test_deletion_protection_names_at_most_three_tables(tables, listed):
     assert listed in check_deletion_protection(list(tables), is_enabled=True).sentence
 
 
-def planned_removal(clock: Clock, state: Observed, **requested: Any) -> Plan:
+def planned_removal(clock, state, **requested):
     ctx, _client = context_and_server(state, clock, operations=["remove"], **requested)
     ctx.fixed_health = engine_health()
     return RemovalTask(KW).plan(ctx, is_first=False)
@@ -272,14 +259,12 @@ def planned_removal(clock: Clock, state: Observed, **requested: Any) -> Plan:
     [({}, "confirmed"), ({"confirm": "kw"}, "protected"), ({"confirm": "kw", "deletion_protection": False}, "")],
 )
 @pytest.mark.parametrize("without", [[], ["StatefulSet/kw"]])
-def test_removal_of_pods_without_a_statefulset_still_needs_confirmation(
-    clock: Clock, requested: dict[str, Any], reason: str, without: list[str]
-) -> None:
+def test_removal_of_pods_without_a_statefulset_still_needs_confirmation(clock, requested, reason, without):
     with refused(reason) if reason else contextlib.nullcontext():
         assert planned_removal(clock, live(without=without), **requested).steps
 
 
-def test_interrupted_removal_continues_without_checking_deletion_protection_again(clock: Clock) -> None:
+def test_interrupted_removal_continues_without_checking_deletion_protection_again(clock):
     """The StatefulSet is gone and the pods are ending, so the content of the cluster can no longer be checked."""
     state = live(without=["StatefulSet/kw"], journal=journal_during("remove", options={"security": "insecure"}))
     assert planned_removal(clock, state, confirm="kw").steps
@@ -296,8 +281,8 @@ def test_interrupted_removal_continues_without_checking_deletion_protection_agai
     ],
 )
 def test_removal_needs_the_right_to_delete_secrets_unless_the_cluster_is_insecure_and_none_is_seen(
-    clock: Clock, security: str, denied: bool, without: list[str], needs_right: bool, warns: bool
-) -> None:
+    clock, security, denied, without, needs_right, warns
+):
     state = live(options=spec(security=security), without=without, secret_denied=denied)
     how = {"operations": ["remove"], "confirm": "kw", "deletion_protection": False}
     ctx, client = context_and_server(state, clock, **how)
@@ -307,7 +292,7 @@ def test_removal_needs_the_right_to_delete_secrets_unless_the_cluster_is_insecur
     assert bool(found.warnings) is warns
 
 
-def test_removal_warns_only_of_claims_whose_data_the_storage_class_erases(clock: Clock) -> None:
+def test_removal_warns_only_of_claims_whose_data_the_storage_class_erases(clock):
     claims = [claim(ordinal) for ordinal in range(3)]
     for item, name in zip(claims, ("pvc-0", "pvc-1", ""), strict=True):
         item["spec"]["volumeName"] = name
@@ -328,7 +313,7 @@ def test_removal_warns_only_of_claims_whose_data_the_storage_class_erases(clock:
         assert re.findall(r"datadir-kw-\d", str(warnings)) == erased
 
 
-def test_removal_plan_has_a_step_for_the_lock_if_nothing_else_of_the_cluster_is_left(clock: Clock) -> None:
+def test_removal_plan_has_a_step_for_the_lock_if_nothing_else_of_the_cluster_is_left(clock):
     lock = {"kind": "Lease", "metadata": {"name": NAMES.lock, "namespace": "db"}, "spec": {}}
     for state, objects, steps in (
         (observed(), [lock], ["remove/lock"]),
@@ -339,7 +324,7 @@ def test_removal_plan_has_a_step_for_the_lock_if_nothing_else_of_the_cluster_is_
         assert ids(planning.plan_cluster_removal(ctx, is_first=False)) == steps
 
 
-def test_wipe_of_volumes_is_refused_if_the_namespace_is_missing(clock: Clock) -> None:
+def test_wipe_of_volumes_is_refused_if_the_namespace_is_missing(clock):
     for policy, there, is_refused in (("wipe", False, True), ("wipe", True, False), ("delete", False, False)):
         state = observed(volume(0), has_namespace=there)
         ctx, _client = context_and_server(state, clock, operations=["remove"], volumes=policy)
@@ -360,9 +345,7 @@ CLAIM_NAMES = [f"PersistentVolumeClaim/datadir-kw-{ordinal}" for ordinal in rang
         (CLAIM_NAMES, "", ["Deployment", "CronJob"], "Deployment or CronJob"),
     ],
 )
-def test_removal_keeps_a_namespace_that_may_contain_other_objects(
-    clock: Clock, without: list[str], other: str, denied: list[str], why: str
-) -> None:
+def test_removal_keeps_a_namespace_that_may_contain_other_objects(clock, without, other, denied, why):
     ctx, client = context_and_server(live(without=without), clock)
     if other:
         client.put({"kind": other, "metadata": {"name": "reports", "namespace": "db"}, "spec": {}})
@@ -371,7 +354,7 @@ def test_removal_keeps_a_namespace_that_may_contain_other_objects(
     assert client.writes == [] and why in ctx.handover.lines[-1]
 
 
-def test_removal_deletes_an_empty_namespace(clock: Clock) -> None:
+def test_removal_deletes_an_empty_namespace(clock):
     ctx, client = context_and_server(live(without=CLAIM_NAMES), clock)
     # The lock is deleted with the namespace, before the namespace itself is gone.
     ctx.find_lock_taker = lambda: "nobody (it was deleted)"
@@ -382,7 +365,7 @@ def test_removal_deletes_an_empty_namespace(clock: Clock) -> None:
 
 
 @pytest.mark.parametrize(("part", "kind"), [("statefulset", "StatefulSet"), ("claims", "PersistentVolumeClaim")])
-def test_removal_step_waits_until_the_deleted_objects_are_gone(clock: Clock, part: str, kind: str) -> None:
+def test_removal_step_waits_until_the_deleted_objects_are_gone(clock, part, kind):
     """The StatefulSet controller would create revisions again, and a later deploy would use the old claims."""
     revision = {"kind": "ControllerRevision", "metadata": {"name": "kw-r1", "labels": NAMES.pod_selector}}
     ctx, client = context_and_server(live(), clock, revision)
@@ -392,7 +375,7 @@ def test_removal_step_waits_until_the_deleted_objects_are_gone(clock: Clock, par
     assert (client.writes[-1] == "delete ControllerRevision/kw-r1") is (part == "statefulset")
 
 
-def test_removal_deletes_only_pods_of_its_cluster(clock: Clock) -> None:
+def test_removal_deletes_only_pods_of_its_cluster(clock):
     """Pods that Helm manages stay, even if they share other labels with the cluster."""
     helm = {"app.kubernetes.io/managed-by": "Helm"}
     database = helper_pod("theirs-1", **helm, **{"app.kubernetes.io/component": "database"})
@@ -404,7 +387,7 @@ def test_removal_deletes_only_pods_of_its_cluster(clock: Clock) -> None:
 
 @pytest.mark.parametrize("policy", ["retain", "delete", "archive", "wipe"])
 @pytest.mark.parametrize("machine", ["serves", "silent", "gone"])
-def test_removal_treats_data_as_the_volumes_option_says(world: World, policy: str, machine: str) -> None:
+def test_removal_treats_data_as_the_volumes_option_says(world, policy, machine):
     """The database may still run on a silent machine, so its data is not erased, and its pod not ended by force for that."""
     if machine != "serves":
         world.node_dies("w3", gone=machine == "gone")
@@ -431,9 +414,7 @@ def test_removal_treats_data_as_the_volumes_option_says(world: World, policy: st
 @pytest.mark.parametrize(
     ("policy", "forced"), [("retain", False), ("wipe", False), ("archive", True), ("delete", True)]
 )
-def test_removal_force_deletes_a_pod_on_an_unreachable_node_only_if_its_volume_is_not_used_again(
-    clock: Clock, policy: str, forced: bool
-) -> None:
+def test_removal_force_deletes_a_pod_on_an_unreachable_node_only_if_its_volume_is_not_used_again(clock, policy, forced):
     nodes = {"w1": kube_node("w1"), "w2": kube_node("w2", ready=False), "w3": None}
     ctx, client = context_and_server(live(options=spec(storage="dynamic"), kube_nodes=nodes), clock, volumes=policy)
     client.put(helper_pod("kw.volume-0"))
@@ -453,9 +434,7 @@ def test_removal_force_deletes_a_pod_on_an_unreachable_node_only_if_its_volume_i
         (["system.jobs"], False, "unknown", False),
     ],
 )
-def test_removal_counts_only_tables_of_users_for_the_deletion_protection(
-    clock: Clock, tables: list[str] | None, answers: bool, value: str, holds: bool
-) -> None:
+def test_removal_counts_only_tables_of_users_for_the_deletion_protection(clock, tables, answers, value, holds):
     ctx, _client = context_and_server(live() if answers else without_engine(live()), clock)
     ctx.fixed_health = tables and engine_health([*chain(*(ranges(name=name, count=2) for name in tables))])  # type: ignore[assignment]
     gate = remove.check_deletion_protection(ctx)
@@ -464,7 +443,7 @@ def test_removal_counts_only_tables_of_users_for_the_deletion_protection(
     assert remove.check_deletion_protection(ctx).holds, "a cluster that was never initialised has no tables"
 
 
-def test_cluster_removal_records_the_options_before_it_deletes_the_statefulset_and_the_pods(clock: Clock) -> None:
+def test_cluster_removal_records_the_options_before_it_deletes_the_statefulset_and_the_pods(clock):
     """Without a StatefulSet, only the journal says what to remove. The pods get a short grace period at once."""
     state = live(journal=replace(JOURNAL, recreate={"metadata": {"name": "kw"}}))
     ctx, client = context_and_server(state, clock, volumes="archive")
@@ -482,8 +461,8 @@ def test_cluster_removal_records_the_options_before_it_deletes_the_statefulset_a
     ],
 )
 def test_removal_of_a_cluster_deletes_claims_with_the_pods_unless_a_later_step_needs_them(
-    clock: Clock, storage: str, policy: str, claims_too: bool
-) -> None:
+    clock, storage, policy, claims_too
+):
     ctx, client = context_and_server(live(options=spec(storage=storage)), clock, volumes=policy)
     remove.delete_cluster_part(ctx, Step("remove/pods", ""))
     pods = [f"delete Pod/kw-{ordinal}" for ordinal in range(3)]
@@ -491,7 +470,7 @@ def test_removal_of_a_cluster_deletes_claims_with_the_pods_unless_a_later_step_n
 
 
 @pytest.mark.parametrize("policy", ["retain", "wipe"])
-def test_removal_deletes_all_other_objects_except_passwords_of_kept_data(clock: Clock, policy: str) -> None:
+def test_removal_deletes_all_other_objects_except_passwords_of_kept_data(clock, policy):
     users = {"kind": "Secret", "metadata": {"name": "kw-users"}}
     more = [
         {"kind": "ConfigMap", "metadata": {"name": "kw-more"}},
@@ -517,13 +496,13 @@ def test_removal_deletes_all_other_objects_except_passwords_of_kept_data(clock: 
     ("storage", "policy", "says"),
     [("dynamic", "retain", True), ("dynamic", "delete", False), ("local", "retain", False)],
 )
-def test_removal_reports_the_number_of_kept_claims(clock: Clock, storage: str, policy: str, says: bool) -> None:
+def test_removal_reports_the_number_of_kept_claims(clock, storage, policy, says):
     ctx, _client = context_and_server(live(options=spec(storage=storage)), clock, volumes=policy)
     remove.delete_cluster_part(ctx, Step("remove/journal", ""))
     assert ("3 claims kept" in str(ctx.handover.lines)) is says
 
 
-def test_removal_that_wipes_volumes_is_refused_if_the_namespace_is_being_deleted(world: World) -> None:
+def test_removal_that_wipes_volumes_is_refused_if_the_namespace_is_being_deleted(world):
     world["Namespace/db"]["metadata"]["deletionTimestamp"] = "2026-11-23T10:00:00Z"
     with refused("namespace_missing", untouched=world):
         run_once(world, RemovalTask, {"deletion_protection": False, "volumes": "wipe"})

@@ -4,30 +4,28 @@
 rollout.
 """
 
-from __future__ import annotations
-
 from dataclasses import replace
-from typing import Any
 
 import pytest
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.state import store_identity
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._common.errors import TaskError
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._kube.errors import KubeError
-from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.factories import JOURNAL, OLD, spec
-from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.living_world import LivingWorld
-from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.runs import killed, run_once
-from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.world import World, use_fake_clock
+
+from .factories import JOURNAL, OLD, spec
+from .living_world import LivingWorld
+from .runs import killed, run_once
+from .world import use_fake_clock
 
 OPERATIONS = ["create", "initialize", "reconfigure", "scale_out"]
 DEPLOY = {"image": OLD, "security": "insecure", "operations": OPERATIONS}
 
 
-def record_options(world: World) -> None:
+def record_options(world):
     """Write the options into the journal, as a run does."""
     world["ConfigMap/kw-journal"]["data"] = replace(JOURNAL, options=spec().options_to_record()).to_configmap_data()
 
 
-def test_deploy_repairs_the_image_of_a_pod_and_the_selector_of_a_service(world: World) -> None:
+def test_deploy_repairs_the_image_of_a_pod_and_the_selector_of_a_service(world):
     """This needs no permission for an upgrade. The Service comes first, because clients cannot connect without it."""
     world["Pod/kw-1"]["spec"]["containers"][0]["image"] = "elsewhere/kwdb:3.2.1"
     world["Service/kw-public"]["spec"]["selector"] = {"wrong": "label"}
@@ -37,7 +35,7 @@ def test_deploy_repairs_the_image_of_a_pod_and_the_selector_of_a_service(world: 
     assert run_once(world, options=DEPLOY)["steps"] == []
 
 
-def test_deploy_restores_a_deleted_statefulset_and_claim_with_the_data(world: World) -> None:
+def test_deploy_restores_a_deleted_statefulset_and_claim_with_the_data(world):
     record_options(world)
     world.delete("PersistentVolumeClaim", "datadir-kw-1")
     del world.objects["StatefulSet", "kw"]
@@ -50,7 +48,7 @@ def test_deploy_restores_a_deleted_statefulset_and_claim_with_the_data(world: Wo
     assert run_once(world, options=DEPLOY)["steps"] == []
 
 
-def test_deploy_reads_options_from_pods_if_statefulset_and_journal_are_gone(world: World) -> None:
+def test_deploy_reads_options_from_pods_if_statefulset_and_journal_are_gone(world):
     """Zones and resources were decided when the cluster was created, and the inventory does not have them."""
     amounts = {"requests": {"cpu": "1"}}
     for name in ("kw-0", "kw-1", "kw-2"):
@@ -65,7 +63,7 @@ def test_deploy_reads_options_from_pods_if_statefulset_and_journal_are_gone(worl
     assert any("journal" in line for line in result["warnings"])
 
 
-def test_deploy_repairs_a_manually_deleted_statefulset_even_if_a_volume_is_being_deleted(world: World) -> None:
+def test_deploy_repairs_a_manually_deleted_statefulset_even_if_a_volume_is_being_deleted(world):
     """The data can only be moved away with a StatefulSet."""
     record_options(world)
     world.delete("PersistentVolume", "db.kw-1")
@@ -75,10 +73,8 @@ def test_deploy_repairs_a_manually_deleted_statefulset_even_if_a_volume_is_being
 
 
 @pytest.mark.parametrize("check", [True, False])
-def test_deploy_of_an_existing_cluster_says_nothing_was_changed_if_the_api_server_is_unreachable(
-    world: World, check: bool
-) -> None:
-    def fail_to_connect(*_what: Any, **_how: Any) -> Any:
+def test_deploy_of_an_existing_cluster_says_nothing_was_changed_if_the_api_server_is_unreachable(world, check):
+    def fail_to_connect(*_what, **_how):
         raise KubeError(0, "ConnectionFailed", "https://world cannot be reached: Connection refused", unsent=True)
 
     world.get = world.list = fail_to_connect  # type: ignore[method-assign]
@@ -86,7 +82,7 @@ def test_deploy_of_an_existing_cluster_says_nothing_was_changed_if_the_api_serve
         run_once(world, options=DEPLOY, check=check)
 
 
-def test_deploy_that_repairs_a_deleted_claim_and_pod_reports_that_the_data_was_lost(world: World) -> None:
+def test_deploy_that_repairs_a_deleted_claim_and_pod_reports_that_the_data_was_lost(world):
     """Somebody deleted the claim, its pod and the content of the directory."""
     record_options(world)
     world.delete("PersistentVolumeClaim", "datadir-kw-1")
@@ -98,7 +94,7 @@ def test_deploy_that_repairs_a_deleted_claim_and_pod_reports_that_the_data_was_l
     assert lost in run_once(world, options=DEPLOY)["warnings"], "as long as it is so"
 
 
-def test_plan_after_an_interrupted_rollout_checks_the_gates_for_the_next_pod(monkeypatch: pytest.MonkeyPatch) -> None:
+def test_plan_after_an_interrupted_rollout_checks_the_gates_for_the_next_pod(monkeypatch):
     """The first pod has already restarted."""
     world = LivingWorld(use_fake_clock(monkeypatch))
     with killed(world, after="patch StatefulSet/kw"):

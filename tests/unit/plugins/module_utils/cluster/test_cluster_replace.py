@@ -2,30 +2,23 @@
 # Copyright (c) 2026, kaiwudb.kubernetes contributors
 """The plan for replacing a lost node: diagnosis of the loss, steps, gates such as node_dead, and deploy meanwhile."""
 
-from __future__ import annotations
-
-from collections.abc import Sequence
 from contextlib import nullcontext
 from dataclasses import replace
 from types import SimpleNamespace
-from typing import Any
 
 import pytest
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.gates.replace import check_before_replacement
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.plan import replace as plan_replace
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.plan.cluster import plan_cluster
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.plan.plan import Plan
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.run import missing_rights
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.spec import gate_catalog, manifests
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.spec.names import CLUSTER_ID, STORE_IDENTITY
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.state import lost_node
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.state.engine_health import EngineHealth
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.state.journal import Journal
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.state.lost_node import (
     PodDiagnosis,
     Replacement,
 )
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.state.observed import Observed
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.state.store_identity import StoreIdentity
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.steps.replace import delete_lost_volume
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._common.call import Handover
@@ -35,7 +28,8 @@ from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._modules.kaiwud
     ReplaceTask,
     parse_pod_name,
 )
-from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.factories import (
+
+from .factories import (
     ID,
     JOURNAL,
     NEW,
@@ -60,12 +54,9 @@ from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.clus
     volume,
     without_engine,
 )
-from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.fakes import Clock
-from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.runs import KW, context, refused
-from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.single_steps import (
-    Server,
-    context_and_server,
-)
+from .fakes import Clock
+from .runs import KW, context, refused
+from .single_steps import Server, context_and_server
 
 ALL_STEPS = ["decommission_lost/kw-2", "release_volume/kw-2", "volume/kw-2", "join/kw-2", "drained/kw-2"]
 DEAD = {"is_live": False, "is_available": False}
@@ -73,20 +64,18 @@ OTHER_NODES, OTHER_PODS = [row(1, 0), row(2, 1)], [pod(0), pod(1)]
 LOST = lost_node.Replacement("kw-2", (3,), (3,), "c1", "v1", ("w3",))
 
 
-def workers_without(*names: str) -> list[Any]:
+def workers_without(*names):
     return [node for node in WORKERS if node["metadata"]["name"] not in names]
 
 
 WITHOUT_W3 = workers_without("w3")
 
 
-def with_uid(obj: Any, uid: str, **more: Any) -> Any:
+def with_uid(obj, uid, **more):
     return {**obj, "metadata": {**obj["metadata"], "uid": uid, **more}}
 
 
-def state_with_dead_node(
-    *, rows: Sequence[Any] = (), pods: Sequence[Any] | None = None, journal: Journal = JOURNAL, **more: Any
-) -> Observed:
+def state_with_dead_node(*, rows=(), pods=None, journal=JOURNAL, **more):
     """Return a cluster of three nodes. By default the third is dead, and its claim and volume have the uids c1 and v1."""
     extra = [with_uid(claim(2), "c1"), with_uid(volume(2, uid="c1"), "v1")]
     return live(
@@ -98,28 +87,20 @@ def state_with_dead_node(
     )
 
 
-def plan_for(
-    state: Observed,
-    nodes: Any = WITHOUT_W3,
-    known: EngineHealth | None = None,
-    *,
-    is_confirmed_lost: bool = False,
-    target: str = "",
-    **requested: Any,
-) -> Plan:
+def plan_for(state, nodes=WITHOUT_W3, known=None, *, is_confirmed_lost=False, target="", **requested):
     loss = replace(lost_node.diagnose_pod(state, 2, nodes), is_confirmed_lost=is_confirmed_lost)
     return plan_replace.plan_replacement(
         spec_for(state, **requested), state, known or engine_health(), 2, nodes, loss=loss, target_kube_node=target
     )
 
 
-def journal_of_replacement(**lost: Any) -> Journal:
+def journal_of_replacement(**lost):
     kept = {**LOST.to_dict(), **lost}
     begun = journal_during("replace_node", f"release_volume/{kept['pod']}", pod=kept["pod"])
     return begun.begin_pod_replacement(kept, "ann", "2026-11-23T10:00:00Z")
 
 
-def workers_with_w3(**how: Any) -> list[Any]:
+def workers_with_w3(**how):
     return [*WITHOUT_W3, kube_node("w3", **how)]
 
 
@@ -165,9 +146,7 @@ del PENDING["spec"]["nodeName"]
         ("store", workers_with_w3(), pod(2), True, False),
     ],
 )
-def test_loss_is_diagnosed_from_the_kubernetes_node_and_the_pod(
-    kind: str, nodes: Any, third: Any, ended: bool, force: bool
-) -> None:
+def test_loss_is_diagnosed_from_the_kubernetes_node_and_the_pod(kind, nodes, third, ended, force):
     found = lost_node.diagnose_pod(state_with_dead_node(pods=[*OTHER_PODS, third]), 2, nodes)
     assert (found.kind, found.kube_node) == (kind, "w3")
     assert (found.is_old_process_ended, found.needs_forced_deletion) == (ended, force)
@@ -185,38 +164,38 @@ def test_loss_is_diagnosed_from_the_kubernetes_node_and_the_pod(
         ([removed_row(3, 2), row(4, 2)], "none", "node 4 "),  # node 3 was decommissioned
     ],
 )
-def test_pod_that_serves_is_not_diagnosed_as_lost(rows: list[Any], kind: str, text: str) -> None:
+def test_pod_that_serves_is_not_diagnosed_as_lost(rows, kind, text):
     found = lost_node.diagnose_pod(live(nodes=[*OTHER_NODES, *rows]), 2, WORKERS)
     assert found.kind == kind and text in found.explanation
 
 
-def test_diagnosis_of_a_lost_node_quotes_the_scheduler_if_its_pod_is_unschedulable() -> None:
+def test_diagnosis_of_a_lost_node_quotes_the_scheduler_if_its_pod_is_unschedulable():
     assert (
         "0/4 nodes" in lost_node.diagnose_pod(state_with_dead_node(pods=[*OTHER_PODS, PENDING]), 2, WORKERS).explanation
     )
 
 
-def test_replacement_is_planned_for_a_node_without_persistent_volume_if_its_disk_is_confirmed_as_lost() -> None:
+def test_replacement_is_planned_for_a_node_without_persistent_volume_if_its_disk_is_confirmed_as_lost():
     lost_claim = {**with_uid(claim(2), "c1"), "status": {"phase": "Lost"}}
     state = state_with_dead_node(extra=[lost_claim], without=["PersistentVolume/db.kw-2"])
     assert ids(plan_for(state, is_confirmed_lost=True)) == ALL_STEPS
 
 
-def test_replacement_of_the_first_pod_does_not_count_its_storage_as_deleted_while_its_claim_exists() -> None:
+def test_replacement_of_the_first_pod_does_not_count_its_storage_as_deleted_while_its_claim_exists():
     lost, journal = replace(LOST, pod="kw-0"), journal_of_replacement(pod="kw-0", detaching=True)
     state = live(extra=[with_uid(claim(0), "c1")], journal=journal)
     assert not lost_node.is_old_storage_deleted(state, lost) and not lost_node.has_begun_storage_deletion(state, lost)
 
 
-def test_lost_kubernetes_node_is_taken_from_the_claim_if_pod_and_volume_are_gone() -> None:
-    nothing: dict[str, Any] = {"pods": OTHER_PODS, "without": ["PersistentVolume/db.kw-2"]}
+def test_lost_kubernetes_node_is_taken_from_the_claim_if_pod_and_volume_are_gone():
+    nothing = {"pods": OTHER_PODS, "without": ["PersistentVolume/db.kw-2"]}
     assert lost_node.diagnose_pod(state_with_dead_node(**nothing), 2, WORKERS).kind == "unplaced"
     chosen = {"volume.kubernetes.io/selected-node": "w3"}
     dynamic = state_with_dead_node(**nothing, extra=[with_uid(claim(2, **chosen), "c1")])
     assert lost_node.diagnose_pod(dynamic, 2, WITHOUT_W3).kind == "node_gone"
 
 
-def test_lost_kubernetes_node_needs_all_steps_of_a_replacement() -> None:
+def test_lost_kubernetes_node_needs_all_steps_of_a_replacement():
     found = plan_for(state_with_dead_node())
     assert ids(found) == ALL_STEPS and found.headline == "kw: replace kw-2: Kubernetes node w3 does not exist any more"
     leave, release, placed = found.steps[:3]
@@ -234,7 +213,7 @@ LEAVING = [row(3, 2, **DEAD, is_decommissioning=True)]
 WAITING, SERVING = [*OTHER_PODS, PENDING], [*OTHER_PODS, pod(2)]
 CLAIM, VOLUME = with_uid(claim(2), "c2"), with_uid(volume(2, "w4"), "v2")
 NOTED = with_uid(volume(2, "w4", **{STORE_IDENTITY: StoreIdentity(ID, 4).to_json()}), "v2")
-BACK: dict[str, Any] = {"rows": [*LEAVING, row(4, 2)], "pods": SERVING}
+BACK = {"rows": [*LEAVING, row(4, 2)], "pods": SERVING}
 MOVED = engine_health(ranges((1, 2, 4)))
 
 
@@ -257,12 +236,12 @@ MOVED = engine_health(ranges((1, 2, 4)))
         ({"rows": [row(3, 2)], "pods": SERVING}, engine_health(), ALL_STEPS),
     ],
 )
-def test_replacement_plans_only_missing_steps(how: dict[str, Any], known: EngineHealth, steps: list[str]) -> None:
+def test_replacement_plans_only_missing_steps(how, known, steps):
     state = state_with_dead_node(**{"rows": LEAVING, "journal": journal_of_replacement(), **how})
     assert ids(plan_for(state, WORKERS if "pods" in how and how["pods"] is SERVING else WITHOUT_W3, known)) == steps
 
 
-def test_pod_that_rejoined_with_an_empty_store_only_needs_its_old_node_decommissioned() -> None:
+def test_pod_that_rejoined_with_an_empty_store_only_needs_its_old_node_decommissioned():
     two = live(nodes=[*OTHER_NODES, row(3, 2, **DEAD), row(4, 2)])
     found = plan_for(two, WORKERS)
     assert ids(found) == ["decommission_lost/kw-2", "drained/kw-2"]
@@ -275,14 +254,14 @@ def test_pod_that_rejoined_with_an_empty_store_only_needs_its_old_node_decommiss
     assert ids(plan_for(marked, WORKERS, MOVED)) == []
 
 
-def test_plan_of_a_replacement_omits_a_node_that_was_decommissioned_before() -> None:
+def test_plan_of_a_replacement_omits_a_node_that_was_decommissioned_before():
     state = state_with_dead_node(rows=[removed_row(3, 2), row(5, 2, **DEAD)])
     found = plan_for(state, known=engine_health(ranges((1, 2, 5))))
     assert found.steps[0].ids == (5,)
     assert found.steps[0].lost_node.before == (3, 5)
 
 
-def test_lost_node_is_found_by_its_id_on_the_volume_after_a_full_restart() -> None:
+def test_lost_node_is_found_by_its_id_on_the_volume_after_a_full_restart():
     for notes in (
         {STORE_IDENTITY: StoreIdentity(ID, 3).to_json()},
         {CLUSTER_ID: ID, "kaiwudb.kubernetes/store": "node 3"},  # as earlier versions wrote it
@@ -299,7 +278,7 @@ def test_lost_node_is_found_by_its_id_on_the_volume_after_a_full_restart() -> No
     assert list(nobody.changes) == ["PersistentVolume/db.kw-2"]
 
 
-def test_new_volume_avoids_the_lost_kubernetes_node_unless_the_user_chooses_it() -> None:
+def test_new_volume_avoids_the_lost_kubernetes_node_unless_the_user_chooses_it():
     state = state_with_dead_node()
     assert plan_for(state, workers_with_w3()).steps[2].node == "w4", "never where it was by itself"
     assert plan_for(state, workers_with_w3(), target="w3").steps[2].node == "w3"
@@ -317,7 +296,7 @@ def test_new_volume_avoids_the_lost_kubernetes_node_unless_the_user_chooses_it()
     assert plan_for(state, None, is_confirmed_lost=True, target="w5").steps[2].node == "w5"
 
 
-def state_with_zones(*, of: str = "zone", told: str = "zone=c") -> Any:
+def state_with_zones(*, of="zone", told="zone=c"):
     """Return a cluster with each of its three nodes in a separate zone, which the engine knows."""
     where = spec(locality=of)
     return state_with_dead_node(
@@ -326,7 +305,7 @@ def state_with_zones(*, of: str = "zone", told: str = "zone=c") -> Any:
     )
 
 
-def test_replacement_plan_for_another_zone_updates_the_topology_config_map_before_the_pod_starts() -> None:
+def test_replacement_plan_for_another_zone_updates_the_topology_config_map_before_the_pod_starts():
     zones = [kube_node(name, zone=zone) for name, zone in (("w1", "a"), ("w2", "b"), ("w4", "d"))]
     found = plan_for(state_with_zones(), zones)
     assert ids(found) == [*ALL_STEPS[:2], "repair/ConfigMap/kw-topology", *ALL_STEPS[2:]]
@@ -342,7 +321,7 @@ def test_replacement_plan_for_another_zone_updates_the_topology_config_map_befor
     )
 
 
-def test_replacement_plan_shows_the_new_kubernetes_node_and_directory() -> None:
+def test_replacement_plan_shows_the_new_kubernetes_node_and_directory():
     found = plan_for(state_with_dead_node()).to_module_result()
     (row_of_it,) = [item for item in found["placement"] if item["ordinal"] == 2]
     assert (row_of_it["kubernetes_node"], row_of_it["why"]) == ("w4", "fewest volumes so far: 0 on w4")
@@ -357,7 +336,7 @@ def test_replacement_plan_shows_the_new_kubernetes_node_and_directory() -> None:
     ]
 
 
-def test_directory_for_the_new_volume_is_cleaned_with_policy_wipe_but_not_with_delete() -> None:
+def test_directory_for_the_new_volume_is_cleaned_with_policy_wipe_but_not_with_delete():
     assert "clean_directory/kw-2" not in ids(plan_for(state_with_dead_node(), volumes="delete"))
     assert ids(plan_for(state_with_dead_node(), volumes="wipe")) == [
         *ALL_STEPS[:2],
@@ -374,21 +353,21 @@ def test_directory_for_the_new_volume_is_cleaned_with_policy_wipe_but_not_with_d
         ("retain", "its directory is left as it is"),
     ],
 )
-def test_plan_says_what_happens_to_the_old_local_volume(policy: str, fate: str) -> None:
+def test_plan_says_what_happens_to_the_old_local_volume(policy, fate):
     release = next(
         step for step in plan_for(state_with_dead_node(), volumes=policy).steps if step.kind == "release_volume"
     )
     assert release.title.endswith(f", delete its volume on w3 ({fate})")
 
 
-def test_replacement_with_a_storage_class_has_no_step_that_creates_a_volume() -> None:
+def test_replacement_with_a_storage_class_has_no_step_that_creates_a_volume():
     dynamic = spec(storage="dynamic", storage_class="fast")
     found = plan_for(state_with_dead_node(options=dynamic, without=["PersistentVolume/db.kw-2"]))
     assert ids(found) == [step for step in ALL_STEPS if not step.startswith("volume/")]
     assert found.steps[1].local is False
 
 
-def test_plan_of_a_replacement_starts_again_if_the_new_kubernetes_node_is_lost() -> None:
+def test_plan_of_a_replacement_starts_again_if_the_new_kubernetes_node_is_lost():
     extra = [CLAIM, with_uid(volume(2, "w4", uid="c2"), "v2")]
     state = state_with_dead_node(rows=LEAVING, journal=journal_of_replacement(), extra=extra, pods=WAITING)
     found = plan_for(state, workers_without("w3", "w4"))
@@ -409,9 +388,7 @@ def test_plan_of_a_replacement_starts_again_if_the_new_kubernetes_node_is_lost()
         ("moved", {}, "w5", True),  # unless another place is named
     ],
 )  # fmt: skip
-def test_option_lost_does_not_apply_to_the_kubernetes_node_that_the_pod_moved_to(
-    state: str, notes: dict[str, Any], target: str, counts: bool
-) -> None:
+def test_option_lost_does_not_apply_to_the_kubernetes_node_that_the_pod_moved_to(state, notes, target, counts):
     """The kubelet of that node may only be unavailable for a minute, and the node has the new store."""
     silent_one = [{**node, **kube_node(node["metadata"]["name"], ready=False)} for node in WORKERS]
     found = state_with_lost_new_node() if state == "moved" else state_with_dead_node()
@@ -424,7 +401,7 @@ def test_option_lost_does_not_apply_to_the_kubernetes_node_that_the_pod_moved_to
     assert task._is_confirmed_lost(ctx, loss) is False
 
 
-def state_with_lost_new_node(*, is_live: bool = False, uid: str = "c2") -> Observed:
+def state_with_lost_new_node(*, is_live=False, uid="c2"):
     """Return a cluster in which the lost node had joined as node 4 on w4, before its replacement was complete."""
     rows = [*LEAVING, row(4, 2, is_live=is_live, is_available=is_live)]
     there = {**pod(2, ready=False), "spec": {**pod(2)["spec"], "nodeName": "w4"}}
@@ -432,7 +409,7 @@ def state_with_lost_new_node(*, is_live: bool = False, uid: str = "c2") -> Obser
     return state_with_dead_node(rows=rows, journal=journal_of_replacement(), extra=extra, pods=[*OTHER_PODS, there])
 
 
-def test_replacement_is_planned_from_the_start_if_the_new_disk_fails_before_it_is_complete() -> None:
+def test_replacement_is_planned_from_the_start_if_the_new_disk_fails_before_it_is_complete():
     """Its Kubernetes node is ready, so a database node that has joined and is dead there is lost."""
     found = plan_for(state_with_lost_new_node(), WORKERS, engine_health(ranges((1, 2, 3))))
     assert ids(found) == ALL_STEPS
@@ -455,7 +432,7 @@ def test_replacement_is_planned_from_the_start_if_the_new_disk_fails_before_it_i
     )
 
 
-def test_replacement_is_refused_while_another_one_is_incomplete() -> None:
+def test_replacement_is_refused_while_another_one_is_incomplete():
     down = state_with_dead_node(
         pods=[pod(0), pod(1, ready=False), pod(2, ready=False)], journal=journal_of_replacement(pod="kw-1")
     )
@@ -467,7 +444,7 @@ def test_replacement_is_refused_while_another_one_is_incomplete() -> None:
     assert ids(serves) == ALL_STEPS and serves.steps[0].lost_node.ids == (3,), "the other one's ids are not this one's"
 
 
-def test_replacement_is_planned_anew_if_its_stored_record_is_invalid() -> None:
+def test_replacement_is_planned_anew_if_its_stored_record_is_invalid():
     complete = replace(LOST, kind="store", why="it crashes", on="w3")
     assert lost_node.Replacement.from_dict(complete.to_dict()) == complete
     for lost in ({"pod": "kw-2"}, {"pod": "kw-2", "ids": ["x"], "before": [], "claim": "", "volume": ""}):
@@ -476,7 +453,7 @@ def test_replacement_is_planned_anew_if_its_stored_record_is_invalid() -> None:
         assert Journal.from_configmap({"data": {"journal": nonsense}}).replacing == {}
 
 
-def test_storage_deletion_counts_as_begun_only_if_it_is_in_the_journal_and_the_claim_is_deleted() -> None:
+def test_storage_deletion_counts_as_begun_only_if_it_is_in_the_journal_and_the_claim_is_deleted():
     """Anybody can delete a claim, and a node whose volume was only marked may have returned."""
     going = with_uid(claim(2), "c1", deletionTimestamp="2026-11-23T10:00:00Z")
     marked = with_uid(volume(2, uid="c1"), "v1", annotations=RETIRED)
@@ -492,9 +469,7 @@ def test_storage_deletion_counts_as_begun_only_if_it_is_in_the_journal_and_the_c
     assert not lost_node.has_begun_storage_deletion(unclaimed, replace(LOST, claim="c9"))
 
 
-def gates_for(
-    state: Observed, known: EngineHealth | None = None, *, kind: str = "node_gone", is_confirmed_lost: bool = False
-) -> dict[str, Any]:
+def gates_for(state, known=None, *, kind="node_gone", is_confirmed_lost=False):
     loss = lost_node.PodDiagnosis(kind, "Kubernetes node w3 does not answer", "w3", is_confirmed_lost)
     return {
         gate.name: gate
@@ -502,7 +477,7 @@ def gates_for(
     }
 
 
-def test_dead_node_passes_all_gates_of_a_replacement() -> None:
+def test_dead_node_passes_all_gates_of_a_replacement():
     found = gates_for(state_with_dead_node())
     names = "engine_answers ranges_unavailable node_dead process_ended ranges_can_move majority_steady"
     assert list(found) == names.split() and all(gate.holds for gate in found.values())
@@ -532,24 +507,24 @@ EMPTY = engine_health(ranges((1, 2, 4)), kept_for=15.0, apart=15.0)
     ],
 )
 def test_replacement_is_refused_if_the_node_is_live_or_may_return_or_ranges_are_unavailable(
-    state: Observed, known: Any, kind: str, refused: str, words: str, waits: bool
-) -> None:
+    state, known, kind, refused, words, waits
+):
     gate = next((gate for gate in gates_for(state, known, kind=kind).values() if not gate.holds), None)
     assert (gate.name if gate else "") == refused
     assert gate is None or (words in gate.sentence and gate.makes_run_wait is waits)
 
 
-def test_node_that_may_return_must_be_confirmed_as_lost() -> None:
+def test_node_that_may_return_must_be_confirmed_as_lost():
     assert gates_for(state_with_dead_node(), kind="unknown", is_confirmed_lost=True)["process_ended"].holds
     assert not {"process_ended", "node_dead"} & set(gate_catalog.WAIVABLE)
 
 
-def test_replacement_is_refused_while_the_engine_does_not_answer() -> None:
+def test_replacement_is_refused_while_the_engine_does_not_answer():
     assert list(gates_for(without_engine(state_with_dead_node()))) == ["engine_answers"]
     assert not gates_for(without_engine(state_with_dead_node()))["engine_answers"].holds
 
 
-def test_plan_of_an_interrupted_replacement_still_names_the_directory_of_its_new_volume() -> None:
+def test_plan_of_an_interrupted_replacement_still_names_the_directory_of_its_new_volume():
     """The volume exists, so no step names its directory any more."""
     half = state_with_dead_node(
         rows=LEAVING, journal=journal_of_replacement(ids=[3]), extra=[volume(2, "w4", uid="claim-2")]
@@ -569,7 +544,7 @@ GIVEN_UP = {
 }
 
 
-WAITS: dict[str, Any] = {
+WAITS = {
     "extra": [{**with_uid(claim(2), "c2"), "status": {"phase": "Pending"}}],
     "pods": WAITING,
     "without": ["PersistentVolume/db.kw-2"],
@@ -586,18 +561,18 @@ WAITS: dict[str, Any] = {
         ({}, {"replicas": 4}),
     ],
 )
-def test_deploy_refuses_while_a_replacement_is_incomplete(more: dict[str, Any], requested: dict[str, Any]) -> None:
+def test_deploy_refuses_while_a_replacement_is_incomplete(more, requested):
     with refused("replace_interrupted", "ann .*kw-2.*Nothing was changed"):
         plan(state_with_dead_node(journal=journal_of_replacement(), **more), **requested)
 
 
-def test_deploy_works_during_a_replacement_if_the_pod_serves() -> None:
+def test_deploy_works_during_a_replacement_if_the_pod_serves():
     assert ids(plan(live(journal=journal_of_replacement()))) == [], "it serves: the rest is that module's"
     assert ids(plan(live(journal=journal_of_replacement()), replicas=4)) == ["volume/kw-3", "scale_out/kw-3"]
     assert "volume/kw-2" in ids(plan(state_with_dead_node(**WAITS))), "where nobody replaces it"
 
 
-def test_node_to_replace_is_given_as_an_ordinal_or_a_pod_name() -> None:
+def test_node_to_replace_is_given_as_an_ordinal_or_a_pod_name():
     assert parse_pod_name("kw", "2") == parse_pod_name("kw", "kw-2") == "kw-2"
     assert parse_pod_name("kw", "0") == "kw-0"
     for wrong in ("-1", "kw-9-3", "id=3", "", "kx-2"):
@@ -605,7 +580,7 @@ def test_node_to_replace_is_given_as_an_ordinal_or_a_pod_name() -> None:
             parse_pod_name("kw", wrong)
 
 
-def test_replacement_with_policy_archive_keeps_a_provisioned_volume_before_its_claim_is_deleted() -> None:
+def test_replacement_with_policy_archive_keeps_a_provisioned_volume_before_its_claim_is_deleted():
     """Otherwise, the provisioner would delete the volume together with its claim."""
     state = state_with_dead_node(pods=OTHER_PODS, without=["PersistentVolume/db.kw-2"], options=spec(storage="dynamic"))
     provisioned = with_uid({**claim(2), "spec": {"volumeName": "pvc-2"}}, "c1")
@@ -621,7 +596,7 @@ def test_replacement_with_policy_archive_keeps_a_provisioned_volume_before_its_c
         assert (("patch", "persistentvolumes", "", False) in needed) is (policy == "archive")
 
 
-def plan_by_module(clock: Clock, state: Observed, *objects: Any, is_first: bool = True, **requested: Any) -> Plan:
+def plan_by_module(clock, state, *objects, is_first=True, **requested):
     """Return the plan of the module for kw-2, whose Kubernetes node is gone. C(denied) is a resource without rights."""
     denied = requested.pop("denied", "")
     ctx, client = context_and_server(
@@ -655,8 +630,8 @@ FOREIGN_VOLUME = {"kind": "PersistentVolume", "metadata": {"name": "db.kw-2"}, "
     ],
 )
 def test_module_refuses_a_replacement_that_could_not_be_completed(
-    clock: Clock, state: Observed, objects: list[Any], denied: str, reason: str, is_checked_again: bool
-) -> None:
+    clock, state, objects, denied, reason, is_checked_again
+):
     with refused(reason):
         plan_by_module(clock, state, *objects, denied=denied)
     with refused(reason) if is_checked_again else nullcontext():
@@ -673,15 +648,13 @@ def test_module_refuses_a_replacement_that_could_not_be_completed(
         ("delete", "", "Retain", True),
     ],
 )
-def test_plan_says_whether_the_storage_class_erases_the_old_volume(
-    clock: Clock, policy: str, denied: str, reclaim_policy: str, is_kept: bool
-) -> None:
+def test_plan_says_whether_the_storage_class_erases_the_old_volume(clock, policy, denied, reclaim_policy, is_kept):
     old = {**FOREIGN_VOLUME, "metadata": {"name": "pvc-2"}, "spec": {"persistentVolumeReclaimPolicy": reclaim_policy}}
     title = plan_by_module(clock, PROVISIONED, old, is_first=False, volumes=policy, denied=denied).steps[1].title
     assert title.endswith("(its volume is kept)" if is_kept else "erases its data)")
 
 
-def test_replacement_is_planned_if_the_claim_of_a_storage_class_is_already_deleted(clock: Clock) -> None:
+def test_replacement_is_planned_if_the_claim_of_a_storage_class_is_already_deleted(clock):
     unclaimed = PROVISIONED.with_replaced_objects(PersistentVolumeClaim={})
     assert "join/kw-2" in ids(plan_by_module(clock, unclaimed, is_first=False, volumes="delete"))
 
@@ -691,7 +664,7 @@ def test_replacement_is_planned_if_the_claim_of_a_storage_class_is_already_delet
     [(True, "none", "live: 3"), (True, "store", "unknown"), (False, "store", "dead")],
     ids=["pod-serves", "pod-has-just-stopped", "dead"],
 )
-def test_gate_node_dead_shows_whether_the_lost_node_is_live(is_live: bool, diagnosis: str, value: str) -> None:
+def test_gate_node_dead_shows_whether_the_lost_node_is_live(is_live, diagnosis, value):
     state = live(nodes=[row(1, 0), row(2, 1), row(3, 2, is_live=is_live)])
     found = check_before_replacement(
         state, engine_health(), Replacement("kw-2", before=(3,)), PodDiagnosis(diagnosis, "x")

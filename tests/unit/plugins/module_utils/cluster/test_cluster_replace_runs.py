@@ -2,10 +2,7 @@
 # Copyright (c) 2026, kaiwudb.kubernetes contributors
 """Whole runs and single steps that replace a lost node, also killed at any write."""
 
-from __future__ import annotations
-
 import re
-from typing import Any
 
 import pytest
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.plan.step import ReplaceStep
@@ -28,66 +25,45 @@ from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._modules.kaiwud
     MaintenanceTask,
 )
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._modules.kaiwudb_node_replace import ReplaceTask
-from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.factories import (
-    ID,
-    JOURNAL,
-    RETIRED,
-    claim,
-    engine_health,
-    kube_node,
-    live,
-    pod,
-    row,
-    spec,
-    volume,
-)
-from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.fakes import Client, Clock
-from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.runs import (
-    context,
-    failure,
-    kill_at_each_write,
-    killed,
-    refused,
-    run_in_calls,
-    run_once,
-)
-from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.single_steps import (
-    context_and_server,
-)
-from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.world import World
+
+from .factories import ID, JOURNAL, RETIRED, claim, engine_health, kube_node, live, pod, row, spec, volume
+from .fakes import Client, Clock
+from .runs import context, failure, kill_at_each_write, killed, refused, run_in_calls, run_once
+from .single_steps import context_and_server
+from .world import World
 
 ALL_STEPS = ["decommission_lost/kw-2", "release_volume/kw-2", "volume/kw-2", "join/kw-2", "drained/kw-2"]
 STORE = "w4:/var/lib/kaiwudb/db.kw-2"  # the directory of the new volume
 
 
-def replace_node(world: World, node: str = "2", **how: Any) -> dict[str, Any]:
+def replace_node(world, node="2", **how):
     return run_once(world, ReplaceTask, node=node, **how)
 
 
-def node_returns(world: World, node: str) -> None:
+def node_returns(world, node):
     world["Node/" + node]["status"]["conditions"][0]["status"] = "True"
     world.settle()
 
 
-def start_and_kill_replacement(world: World, until: str = "patch PersistentVolumeClaim/datadir-kw-2") -> None:
+def start_and_kill_replacement(world, until="patch PersistentVolumeClaim/datadir-kw-2"):
     """Kill a replacement right after the first write that begins like this. By default the new node serves by then."""
     with killed(world, after=until):
         replace_node(world)
 
 
-def check_replaced(world: World, new: int = 4) -> None:
+def check_replaced(world, new=4):
     """Check that the third pod serves as a new node, that the cluster is healthy, and that further runs write nothing."""
     assert world.node_id_on(2) == new and world.ranges_whole() and world.journal.operation == Operation()
     world.writes.clear()
     assert replace_node(world)["steps"] == [] and run_once(world)["steps"] == [] and world.writes == []
 
 
-def build_step(kind: str, lost: Replacement, **fields: Any) -> ReplaceStep:
+def build_step(kind, lost, **fields):
     """Return a step of the replacement of kw-2, which was lost on w3."""
     return ReplaceStep(f"{kind}/kw-2", "", pod="kw-2", lost_node=lost, loss=PodDiagnosis("store", "x", "w3"), **fields)
 
 
-def test_lost_node_is_replaced_on_another_kubernetes_node(world: World) -> None:
+def test_lost_node_is_replaced_on_another_kubernetes_node(world):
     world.node_dies("w3", gone=True)
     result = replace_node(world)
     assert (result["steps"], result["pod"]) == (ALL_STEPS, "kw-2")
@@ -102,12 +78,12 @@ def test_lost_node_is_replaced_on_another_kubernetes_node(world: World) -> None:
     check_replaced(world)
 
 
-def test_check_mode_of_a_replacement_writes_nothing(world: World) -> None:
+def test_check_mode_of_a_replacement_writes_nothing(world):
     world.node_dies("w3", gone=True)
     assert replace_node(world, check=True)["steps"] == ALL_STEPS and world.writes == []
 
 
-def test_two_dead_nodes_are_replaced_one_after_the_other(clock: Clock) -> None:
+def test_two_dead_nodes_are_replaced_one_after_the_other(clock):
     """The first replacement does not wait for ranges that only the second one repairs."""
     world = World(clock, replicas=5, workers=8)
     world.ranges = {1: {1, 2, 3}, 2: {1, 2, 5}, 3: {1, 2, 4}}
@@ -120,16 +96,14 @@ def test_two_dead_nodes_are_replaced_one_after_the_other(clock: Clock) -> None:
     assert replace_node(world, node="2")["steps"] == replace_node(world, node="4")["steps"] == []
 
 
-def replace_in_short_calls(world: World, seconds: float = 5.0, **how: Any) -> tuple[list[str], int]:
+def replace_in_short_calls(world, seconds=5.0, **how):
     """Run the replacement in several short calls. Return its steps and the number of calls."""
     result, calls = run_in_calls(world, ReplaceTask, seconds=seconds, node="2", **how)
     return result["steps"], calls
 
 
 @pytest.mark.parametrize("claim_too", [False, True])
-def test_replacement_run_replaces_a_volume_being_deleted_after_its_data_has_moved(
-    clock: Clock, claim_too: bool
-) -> None:
+def test_replacement_run_replaces_a_volume_being_deleted_after_its_data_has_moved(clock, claim_too):
     """After `kubectl delete pv`, deploy refuses to end the pod. Its message names the steps that follow here."""
     world = World(clock, replicas=4, workers=5)
     world.delete("PersistentVolume", "db.kw-2")
@@ -149,7 +123,7 @@ def test_replacement_run_replaces_a_volume_being_deleted_after_its_data_has_move
     check_replaced(world, new=5)
 
 
-def test_replacement_onto_data_of_a_decommissioned_node_is_refused_before_its_claim_is_deleted(clock: Clock) -> None:
+def test_replacement_onto_data_of_a_decommissioned_node_is_refused_before_its_claim_is_deleted(clock):
     world = World(clock, replicas=4, workers=5)
     run_once(world, DecommissionTask, node="kw-2", state="decommissioned")
     world.disk_dies(2)
@@ -160,9 +134,7 @@ def test_replacement_onto_data_of_a_decommissioned_node_is_refused_before_its_cl
 
 
 @pytest.mark.parametrize("cut", [False, True])
-def test_replacement_run_deletes_a_pod_that_does_not_end_only_if_it_is_confirmed_as_lost(
-    world: World, cut: bool
-) -> None:
+def test_replacement_run_deletes_a_pod_that_does_not_end_only_if_it_is_confirmed_as_lost(world, cut):
     """When a disk hangs, the Kubernetes node is ready, but its pod never ends.
 
     Args:
@@ -178,7 +150,7 @@ def test_replacement_run_deletes_a_pod_that_does_not_end_only_if_it_is_confirmed
     check_replaced(world)
 
 
-def test_replacement_on_the_same_kubernetes_node_succeeds_with_volumes_wipe(world: World) -> None:
+def test_replacement_on_the_same_kubernetes_node_succeeds_with_volumes_wipe(world):
     world.disk_dies(2)
     with refused("volume_not_empty"):
         replace_node(world, kubernetes_node="w3")  # the old store lies there still
@@ -189,7 +161,7 @@ def test_replacement_on_the_same_kubernetes_node_succeeds_with_volumes_wipe(worl
 
 
 @pytest.mark.parametrize(("target", "policy"), [("", "retain"), ("w4", "wipe")])
-def test_new_disk_that_fails_during_a_replacement_is_replaced(clock: Clock, target: str, policy: str) -> None:
+def test_new_disk_that_fails_during_a_replacement_is_replaced(clock, target, policy):
     world = World(clock, workers=5)
     world.node_dies("w3", gone=True)
     start_and_kill_replacement(world)
@@ -201,7 +173,7 @@ def test_new_disk_that_fails_during_a_replacement_is_replaced(clock: Clock, targ
     check_replaced(world, 5)
 
 
-def test_replacement_run_is_refused_if_the_data_is_on_a_cordoned_node(clock: Clock) -> None:
+def test_replacement_run_is_refused_if_the_data_is_on_a_cordoned_node(clock):
     world = World(clock, workers=3)
     world["Node/w3"]["spec"]["unschedulable"] = True
     world.objects.pop(("Pod", "kw-2"))
@@ -211,7 +183,7 @@ def test_replacement_run_is_refused_if_the_data_is_on_a_cordoned_node(clock: Clo
 
 
 @pytest.mark.parametrize("policy", ["retain", "delete"])
-def test_replacement_on_the_same_node_refuses_old_data_before_any_deletion(world: World, policy: str) -> None:
+def test_replacement_on_the_same_node_refuses_old_data_before_any_deletion(world, policy):
     world.disk_dies(2)
     with refused("volume_not_empty", "w3 .* archive"):
         replace_node(world, kubernetes_node="w3", options={"volumes": policy})
@@ -219,7 +191,7 @@ def test_replacement_on_the_same_node_refuses_old_data_before_any_deletion(world
     assert world.journal.replacing == {}, "so deploy asks nobody to complete it"
 
 
-def test_new_store_that_is_emptied_during_a_replacement_is_replaced(world: World) -> None:
+def test_new_store_that_is_emptied_during_a_replacement_is_replaced(world):
     """One run decommissions both earlier nodes."""
     world.node_dies("w3", gone=True)
     start_and_kill_replacement(world)
@@ -229,9 +201,7 @@ def test_new_store_that_is_emptied_during_a_replacement_is_replaced(world: World
 
 
 @pytest.mark.parametrize(("target", "policy"), [("", "retain"), ("w3", "archive")])
-def test_replacement_fails_if_the_pod_comes_back_with_the_store_of_a_decommissioned_node(
-    clock: Clock, target: str, policy: str
-) -> None:
+def test_replacement_fails_if_the_pod_comes_back_with_the_store_of_a_decommissioned_node(clock, target, policy):
     """Node 3 had left w3, but its directory stayed there. With local_pv_prepare=ssh, no pod looks into directories."""
     world = World(clock, workers=5)
     world.node_dies("w3")
@@ -248,11 +218,11 @@ def test_replacement_fails_if_the_pod_comes_back_with_the_store_of_a_decommissio
     check_replaced(world, 5)
 
 
-def test_failed_replacement_can_be_repeated_on_another_kubernetes_node(clock: Clock) -> None:
+def test_failed_replacement_can_be_repeated_on_another_kubernetes_node(clock):
     world = World(clock, workers=5)
     world.node_dies("w3", gone=True)
 
-    def break_new_disk() -> None:  # as soon as the volume exists
+    def break_new_disk():  # as soon as the volume exists
         if any(write.startswith("apply PersistentVolume/db.kw-2") for write in world.writes):
             world.crashing.add(STORE)
 
@@ -265,7 +235,7 @@ def test_failed_replacement_can_be_repeated_on_another_kubernetes_node(clock: Cl
 
 
 @pytest.mark.parametrize("policy", ["archive", "wipe"])
-def test_replacement_run_never_erases_the_store_of_another_cluster(world: World, policy: str) -> None:
+def test_replacement_run_never_erases_the_store_of_another_cluster(world, policy):
     world.stores[STORE], world.beside[STORE] = 99, store_identity.StoreIdentity("another", 7).to_json()
     world.node_dies("w3", gone=True)
     with refused("store_foreign", "node 7 of cluster another"):
@@ -287,9 +257,7 @@ def test_replacement_run_never_erases_the_store_of_another_cluster(world: World,
         ("", "archive", "look_lost"),
     ],
 )
-def test_replacement_run_never_erases_a_directory_of_unknown_origin(
-    world: World, found: str, policy: str, reason: str
-) -> None:
+def test_replacement_run_never_erases_a_directory_of_unknown_origin(world, found, policy, reason):
     """The identity beside the store is damaged, or the pod that read it disappeared before its result was known."""
     world.stores[STORE], world.beside[STORE] = 99, found
     world.node_dies("w3", gone=True)
@@ -298,7 +266,7 @@ def test_replacement_run_never_erases_a_directory_of_unknown_origin(
     assert world.stores[STORE] == 99 and not world.archived
 
 
-def test_replacement_of_a_lost_node_continues_a_wipe_that_outlasts_a_module_call(world: World) -> None:
+def test_replacement_of_a_lost_node_continues_a_wipe_that_outlasts_a_module_call(world):
     """The next call neither starts it again nor judges the remaining files."""
     world.stores[STORE], world.beside[STORE] = 98, store_identity.StoreIdentity(ID, 98).to_json()
     world.node_dies("w3", gone=True)
@@ -312,18 +280,18 @@ def test_replacement_of_a_lost_node_continues_a_wipe_that_outlasts_a_module_call
 
 
 @pytest.mark.parametrize("prepare", ["pod", "none"])
-def test_killed_and_repeated_replacement_archives_the_directory_under_the_same_name(clock: Clock, prepare: str) -> None:
+def test_killed_and_repeated_replacement_archives_the_directory_under_the_same_name(clock, prepare):
     requested = {"volumes": "archive", "local_pv_prepare": prepare}
-    names: list[tuple[str, str]] = []
+    names = []
 
-    def make() -> World:
+    def make():
         world = World(clock)
         world.disk_dies(2)
         world.stores[STORE], world.beside[STORE] = 98, store_identity.StoreIdentity(ID, 98).to_json()
         create = world.create
         names.clear()
 
-        def create_and_record_archive_name(obj: Any) -> Any:
+        def create_and_record_archive_name(obj):
             command = obj["spec"]["containers"][0]["command"] if obj["kind"] == "Pod" else []
             if command and command[2] in (directories.SCRIPTS["archive"], directories.SCRIPTS["archive_content"]):
                 names.append((obj["spec"]["nodeName"], command[5]))
@@ -341,11 +309,11 @@ def test_killed_and_repeated_replacement_archives_the_directory_under_the_same_n
     assert all(len(suffix) == len("20261123-100000") for _node, suffix in names)
 
 
-def recorded_node_id(world: World) -> Any:
+def recorded_node_id(world):
     return store_identity.identity_from_annotations(world["PersistentVolume/db.kw-2"]).node_id
 
 
-def test_replacement_killed_after_the_new_node_joined_records_its_store_identity_in_the_next_run(world: World) -> None:
+def test_replacement_killed_after_the_new_node_joined_records_its_store_identity_in_the_next_run(world):
     world.node_dies("w3", gone=True)
     with killed(world, after=lambda: world.node_id_on(2) == 4):
         replace_node(world)
@@ -355,14 +323,14 @@ def test_replacement_killed_after_the_new_node_joined_records_its_store_identity
     check_replaced(world)
 
 
-def test_whole_replacement_of_an_emptied_store_only_decommissions_its_old_node(world: World) -> None:
+def test_whole_replacement_of_an_emptied_store_only_decommissions_its_old_node(world):
     world.erase_store(2)
     assert replace_node(world)["steps"] == ["decommission_lost/kw-2", "drained/kw-2"]
     assert recorded_node_id(world) == 4
     check_replaced(world)
 
 
-def test_old_store_in_the_new_directory_is_archived_under_the_time_when_the_replacement_began(world: World) -> None:
+def test_old_store_in_the_new_directory_is_archived_under_the_time_when_the_replacement_began(world):
     world.stores[STORE] = 98
     journal = JOURNAL.begin_pod_replacement({"pod": "kw-2"}, "ann", "2026-11-23T10:00:00Z")
     step = build_step("clean_directory", Replacement("kw-2"), kube_node="w4")
@@ -370,14 +338,14 @@ def test_old_store_in_the_new_directory_is_archived_under_the_time_when_the_repl
     assert world.archived == {(STORE, "20261123-100000")}
 
 
-def test_replacement_run_neither_replaces_nor_moves_a_serving_node(world: World) -> None:
+def test_replacement_run_neither_replaces_nor_moves_a_serving_node(world):
     result = replace_node(world)
     assert not result["changed"] and "node 3" in result["msg"] and world.writes == []
     with refused("node_dead", "decommission it first", untouched=world):
         replace_node(world, kubernetes_node="w4")
 
 
-def test_interrupted_replacement_continues_if_another_node_dies_after_the_old_volume_was_deleted(world: World) -> None:
+def test_interrupted_replacement_continues_if_another_node_dies_after_the_old_volume_was_deleted(world):
     """The pod starts again. Only the wait for its ranges fails until the other node is back."""
     world.node_dies("w3", gone=True)
     start_and_kill_replacement(world, "delete PersistentVolume/db.kw-2")
@@ -392,7 +360,7 @@ def test_interrupted_replacement_continues_if_another_node_dies_after_the_old_vo
 
 
 @pytest.mark.parametrize("write", ["patch PersistentVolume/db.kw-2", "delete PersistentVolumeClaim/datadir-kw-2"])
-def test_interrupted_replacement_does_not_wipe_the_old_volume_if_another_node_dies(world: World, write: str) -> None:
+def test_interrupted_replacement_does_not_wipe_the_old_volume_if_another_node_dies(world, write):
     """The old volume may have the only copy of a range."""
     world.disk_dies(2)
     with killed(world, after=write):
@@ -407,7 +375,7 @@ def test_interrupted_replacement_does_not_wipe_the_old_volume_if_another_node_di
     check_replaced(world)
 
 
-def test_replacement_run_is_refused_for_unavailable_ranges_even_if_the_claim_was_deleted(world: World) -> None:
+def test_replacement_run_is_refused_for_unavailable_ranges_even_if_the_claim_was_deleted(world):
     """The second copy of each range is on the disk of a pod that only crashes."""
     world.node_dies("w2")
     world.crashing.add("w3:/var/lib/kaiwudb/db.kw-2")
@@ -418,7 +386,7 @@ def test_replacement_run_is_refused_for_unavailable_ranges_even_if_the_claim_was
         replace_node(world, options={"volumes": "wipe"})
 
 
-def test_whole_replacement_on_an_unreachable_kubernetes_node_runs_only_with_option_lost(world: World) -> None:
+def test_whole_replacement_on_an_unreachable_kubernetes_node_runs_only_with_option_lost(world):
     """A claim that somebody deleted is no confirmation."""
     world.node_dies("w3")
     world.delete("PersistentVolumeClaim", "datadir-kw-2", "db")
@@ -429,7 +397,7 @@ def test_whole_replacement_on_an_unreachable_kubernetes_node_runs_only_with_opti
     check_replaced(world)
 
 
-def test_node_that_returned_during_a_replacement_is_not_replaced(world: World) -> None:
+def test_node_that_returned_during_a_replacement_is_not_replaced(world):
     """Its volume was marked as retired. Then its Kubernetes node returned, and the database node was recommissioned."""
     world.node_dies("w3")
     with killed(world, after="patch PersistentVolume/db.kw-2"):
@@ -443,15 +411,15 @@ def test_node_that_returned_during_a_replacement_is_not_replaced(world: World) -
     assert world.node_id_on(2) == 3
 
 
-def test_lost_disk_is_replaced_after_a_run_killed_at_any_write(clock: Clock) -> None:
+def test_lost_disk_is_replaced_after_a_run_killed_at_any_write(clock):
     """The kubelet ends the old pod, so the next run diagnoses another kind of loss."""
 
-    def make() -> World:
+    def make():
         world = World(clock)
         world.disk_dies(2)
         return world
 
-    def wipe(world: World) -> None:
+    def wipe(world):
         replace_node(world, options={"volumes": "wipe"})
 
     for _at, world in kill_at_each_write(make, wipe):
@@ -459,10 +427,10 @@ def test_lost_disk_is_replaced_after_a_run_killed_at_any_write(clock: Clock) -> 
         check_replaced(world)
 
 
-def test_replacement_run_deletes_the_claim_only_when_the_engine_reports_the_node_as_leaving(world: World) -> None:
+def test_replacement_run_deletes_the_claim_only_when_the_engine_reports_the_node_as_leaving(world):
     world.gossip_lag = 6.0
     world.node_dies("w3", gone=True)
-    moments: dict[str, float] = {}
+    moments = {}
     world.after_request = lambda: [moments.setdefault(write, world.clock.now) for write in world.writes] and None
     assert replace_node(world)["steps"] == ALL_STEPS
     assert moments["delete PersistentVolumeClaim/datadir-kw-2"] - moments["node decommission 3"] >= 6.0
@@ -470,9 +438,7 @@ def test_replacement_run_deletes_the_claim_only_when_the_engine_reports_the_node
     check_replaced(world)
 
 
-def test_interrupted_replacement_of_a_lost_node_is_completed_after_another_operation_ran_in_between(
-    world: World
-) -> None:
+def test_interrupted_replacement_of_a_lost_node_is_completed_after_another_operation_ran_in_between(world):
     """The pod has joined, and somebody scales out before the replacement is complete."""
     world.node_dies("w3", gone=True)
     start_and_kill_replacement(world)
@@ -490,8 +456,8 @@ def test_interrupted_replacement_of_a_lost_node_is_completed_after_another_opera
 
 
 @pytest.mark.parametrize("before", [True, False])
-def test_replacement_killed_at_any_write_is_completed_by_the_next_run(clock: Clock, before: bool) -> None:
-    def make() -> World:
+def test_replacement_killed_at_any_write_is_completed_by_the_next_run(clock, before):
+    def make():
         world = World(clock)
         world.node_dies("w3", gone=True)
         return world
@@ -505,7 +471,7 @@ def test_replacement_killed_at_any_write_is_completed_by_the_next_run(clock: Clo
         check_replaced(world)
 
 
-def test_replacement_run_leaves_no_open_operation_after_a_killed_drain_interrupted_it(clock: Clock) -> None:
+def test_replacement_run_leaves_no_open_operation_after_a_killed_drain_interrupted_it(clock):
     """Otherwise, each of the two operations would keep the other one in the journal."""
     world = World(clock, workers=5)
     world.node_dies("w3", gone=True)
@@ -534,8 +500,8 @@ def test_replacement_run_leaves_no_open_operation_after_a_killed_drain_interrupt
     ],
 )
 def test_old_pod_is_deleted_by_force_only_if_no_kubelet_will_end_it(
-    clock: Clock, monkeypatch: pytest.MonkeyPatch, loss: str, node: str, ending: float | None, grace: Any, reason: str
-) -> None:
+    clock, monkeypatch, loss, node, ending, grace, reason
+):
     old = pod(2, deleting=ending is not None)
     old["metadata"]["deletionGracePeriodSeconds"] = 60
     if node == "none":
@@ -544,7 +510,7 @@ def test_old_pod_is_deleted_by_force_only_if_no_kubelet_will_end_it(
     client.objects["Node", "w3"] = None if node == "gone" else kube_node("w3", ready=node != "silent")
     client.fail = {("get", "Node"): KubeError(403, "Forbidden", "no")} if node in ("hidden", "none") else {}
     ctx.handover.timers.ending["pod-2"] = clock.time() - (ending or 0.0)
-    graces: list[Any] = []
+    graces = []
     monkeypatch.setattr(client, "delete", lambda *_what, grace, uid: graces.append(grace))
     kind, _comma, lost = loss.partition(", ")
     diagnosis = PodDiagnosis(kind, "x", "w3", is_confirmed_lost=bool(lost))
@@ -555,7 +521,7 @@ def test_old_pod_is_deleted_by_force_only_if_no_kubelet_will_end_it(
     assert verdict.patience == (60.0 if node == "silent" and reason else 0.0)
 
 
-def test_replacement_step_deletes_a_pod_that_waits_for_the_deleted_claim(clock: Clock) -> None:
+def test_replacement_step_deletes_a_pod_that_waits_for_the_deleted_claim(clock):
     """Its successor is scheduled at once, with a new claim."""
     waiting = pod(2, phase="Pending", unschedulable="its claim is being deleted")
     del waiting["spec"]["nodeName"]
@@ -564,7 +530,7 @@ def test_replacement_step_deletes_a_pod_that_waits_for_the_deleted_claim(clock: 
     assert client.writes[-1] == "delete Pod/kw-2"
 
 
-def test_deletion_of_the_lost_volume_is_journaled_and_ends_only_when_the_volume_is_gone(clock: Clock) -> None:
+def test_deletion_of_the_lost_volume_is_journaled_and_ends_only_when_the_volume_is_gone(clock):
     old_claim, old_volume = claim(2), volume(2)
     old_claim["metadata"]["uid"], old_claim["spec"]["volumeName"], old_volume["metadata"]["uid"] = "c1", "db.kw-2", "v1"
     ctx, client = context_and_server(
@@ -585,7 +551,7 @@ def test_deletion_of_the_lost_volume_is_journaled_and_ends_only_when_the_volume_
     )
 
 
-def test_timeout_names_the_finalizers_that_keep_the_lost_claim(clock: Clock) -> None:
+def test_timeout_names_the_finalizers_that_keep_the_lost_claim(clock):
     kept = claim(2)
     kept["metadata"].update(uid="c1", finalizers=["example.com/keep"])
     ctx, client = context_and_server(live(pods=[pod(0), pod(1)], extra=[kept]), clock)
@@ -595,16 +561,14 @@ def test_timeout_names_the_finalizers_that_keep_the_lost_claim(clock: Clock) -> 
 
 
 @pytest.mark.parametrize("local", [True, False])
-def test_failed_join_suggests_another_kubernetes_node_only_for_local_volumes(clock: Clock, local: bool) -> None:
+def test_failed_join_suggests_another_kubernetes_node_only_for_local_volumes(clock, local):
     ctx, _client = context_and_server(live(), clock)
     error = failure(replace.wait_until_joined, ctx, build_step("join", Replacement("kw-2", (3,), (3,)), local=local))
     assert error.reason == "store_returned" and ("choose another node" in error.msg) is local
 
 
 @pytest.mark.parametrize(("kind", "holds"), [("decommission_lost", True), ("release_volume", False)])
-def test_replacement_does_not_delete_a_volume_on_which_a_new_node_serves(
-    kind: str, holds: bool, monkeypatch: pytest.MonkeyPatch
-) -> None:
+def test_replacement_does_not_delete_a_volume_on_which_a_new_node_serves(kind, holds, monkeypatch):
     """The lost node 3 can still be decommissioned."""
     ctx = context(Client(Clock()), live(nodes=[row(1, 0), row(2, 1), row(9, 2)]))
     monkeypatch.setattr(ctx, "read_health", engine_health)

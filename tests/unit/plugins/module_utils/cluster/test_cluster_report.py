@@ -2,35 +2,33 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """The report on a cluster as data, for the page and the support bundle: warnings, events, and notes on pods."""
 
-from __future__ import annotations
-
-from typing import Any
 
 import pytest
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.page import report
-from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster import pages
-from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.factories import NAMES, pod
-from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.pages import NOW, info
+
+from . import pages
+from .factories import NAMES, pod
+from .pages import NOW, info
 
 
-def warning_event(about: str, seconds_ago: float, **fields: Any) -> dict[str, Any]:
+def warning_event(about, seconds_ago, **fields):
     event = {"type": "Warning", "reason": "Unhealthy", "lastTimestamp": pages.ago(seconds_ago)}
     return {**event, "involvedObject": {"name": about}, **fields}
 
 
 @pytest.mark.parametrize(("nodes", "code"), [(1, "one_whole"), (2, "all_whole")])
-def test_report_on_a_healthy_single_node_cluster_has_a_headline_in_the_singular(nodes: int, code: str) -> None:
+def test_report_on_a_healthy_single_node_cluster_has_a_headline_in_the_singular(nodes, code):
     assert [sentence["code"] for sentence in pages.build_report(pages.info(nodes=nodes))["verdict"]] == [code]
 
 
-def test_report_warns_of_failed_and_overdue_backups() -> None:
+def test_report_warns_of_failed_and_overdue_backups():
     backup = pages.BACKUP | {"failed": pages.ago(6 * 3600), "why": "Access Denied.", "overdue": 18000}
     report = pages.build_report(pages.info(backup=backup, status=["orders", "  backup   there is none yet"]))
     assert report["backup"] == "there is none yet"
     assert report["warnings"] == ["the last backup failed 6 h ago: Access Denied.", "a new backup is 5 h overdue"]
 
 
-def test_report_has_restarts_of_each_pod_unused_volumes_and_time_series() -> None:
+def test_report_has_restarts_of_each_pod_unused_volumes_and_time_series():
     volumes = [{"name": f"orders.kw-{ordinal}", "kubernetes_node": "worker-1"} for ordinal in (0, 7)]
     info = pages.info("kw", nodes=2, volumes=volumes, time_series=[{"table": "meters", "silent": False}])
     report = pages.build_report(info, Pod=[pod(0, restarts=3), pod(1)])
@@ -40,7 +38,7 @@ def test_report_has_restarts_of_each_pod_unused_volumes_and_time_series() -> Non
     ]
 
 
-def test_report_hides_warning_events_from_a_second_before_until_a_minute_after_a_successful_operation() -> None:
+def test_report_hides_warning_events_from_a_second_before_until_a_minute_after_a_successful_operation():
     upgrade = {**pages.past_upgrade(), "since": pages.ago(900), "until": pages.ago(600)}
     failed = {**upgrade, "since": pages.ago(3000), "until": pages.ago(2900), "outcome": "interrupted"}
     events = [warning_event(str(seconds), seconds) for seconds in (2950, 902, 901, 700, 540, 539)]
@@ -50,19 +48,19 @@ def test_report_hides_warning_events_from_a_second_before_until_a_minute_after_a
     assert [item["about"] for item in report["events"]] == ["539", "902", "2950"]
 
 
-def test_report_counts_warning_events_with_the_same_object_and_reason_together() -> None:
+def test_report_counts_warning_events_with_the_same_object_and_reason_together():
     events = [warning_event("kw-0", 9, message="newest"), warning_event("kw-0", 50, count=4)]
     events.append(warning_event("kw-0", 70, series={"count": 2}))
     [merged] = pages.build_report(pages.info(), Event=[*events, warning_event("kw-1", 5, type="Normal")])["events"]
     assert merged == {"about": "kw-0", "reason": "Unhealthy", "message": "newest", "count": 7, "at": pages.ago(9)}
 
 
-def test_report_without_a_status_takes_its_nodes_from_the_pods() -> None:
+def test_report_without_a_status_takes_its_nodes_from_the_pods():
     nodes = pages.build_report(None, Pod=[pod(0), pod(1, ready=False)])["nodes"]
     assert [(node["pod"], bool(node["condition"])) for node in nodes] == [("kw-0", False), ("kw-1", True)]
 
 
-def test_page_shows_why_a_pod_is_not_ready() -> None:
+def test_page_shows_why_a_pod_is_not_ready():
     down = info(down=1, away=False)
     down["nodes"][1]["trouble"] = "restarted 7 times"
     made = report.build_report(down, {}, {}, created_at=NOW, names=NAMES, server="")

@@ -5,12 +5,9 @@
 Each run is also killed at any write.
 """
 
-from __future__ import annotations
-
 import copy
 import json
 from dataclasses import replace
-from typing import Any
 from unittest.mock import Mock
 
 import pytest
@@ -35,8 +32,9 @@ from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.steps.
 )
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._engine.errors import EngineError
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._engine.profiles import PROFILES
-from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster import single_steps
-from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.factories import (
+
+from . import single_steps
+from .factories import (
     NAMES,
     NEW,
     claim,
@@ -51,17 +49,17 @@ from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.clus
     statefulset,
     store_annotation,
 )
-from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.fakes import Clock, use_clock
-from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.runs import context as run_context
-from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.runs import do_step, refused
-from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.world import Killed
+from .fakes import Clock, use_clock
+from .runs import context as run_context
+from .runs import do_step, refused
+from .world import Killed
 
 PVC, PV, STS = "PersistentVolumeClaim", "PersistentVolume", "StatefulSet"
 DYNAMIC = {"storage": "dynamic"}
 GROW = {"storage_size": "20Gi"}
 
 
-def sized_claim(ordinal: int, size: str = "10Gi", *, going: bool = False, **status: Any) -> Any:
+def sized_claim(ordinal, size="10Gi", *, going=False, **status):
     made = claim(ordinal, **store_annotation(ordinal))
     made["metadata"]["uid"] = f"claim-{ordinal}"
     requested = {"requests": {"storage": size}}
@@ -75,15 +73,15 @@ def sized_claim(ordinal: int, size: str = "10Gi", *, going: bool = False, **stat
 GROWN = [sized_claim(number, "20Gi") for number in range(3)]
 
 
-def cluster_with_small_claims(*extra: Any, of: dict[str, Any] | None = None, **more: Any) -> Any:
+def cluster_with_small_claims(*extra, of=None, **more):
     return live(options=spec(**(of or {})), extra=[*(sized_claim(number) for number in range(3)), *extra], **more)
 
 
-def plan_resize(state: Any, expands: bool = True, **given: Any) -> Any:
+def plan_resize(state, expands=True, **given):
     return plan_cluster(spec_for(state, **given), state, PROFILES["kwdb"], kube_nodes=None, can_expand_volumes=expands)
 
 
-def test_larger_local_volumes_get_new_claims_one_by_one() -> None:
+def test_larger_local_volumes_get_new_claims_one_by_one():
     found = plan(cluster_with_small_claims(), **GROW)
     assert ids(found) == ["template/kw", "rebind/kw-2", "rebind/kw-1", "rebind/kw-0"]
     assert [step.is_disruptive for step in found.steps] == [False, True, True, True]
@@ -95,7 +93,7 @@ def test_larger_local_volumes_get_new_claims_one_by_one() -> None:
         plan(cluster_with_small_claims(), **GROW, operations=["upgrade"])
 
 
-def test_storage_class_expands_claims_without_a_restart() -> None:
+def test_storage_class_expands_claims_without_a_restart():
     found = plan_resize(cluster_with_small_claims(of=DYNAMIC), **GROW)
     assert ids(found) == ["template/kw", "expand/kw"]
     assert found.steps[1].title == "10Gi → 20Gi, 3 claims, expanded by their storage class" and found.steps[1].requested
@@ -103,19 +101,19 @@ def test_storage_class_expands_claims_without_a_restart() -> None:
     assert not any(step.is_disruptive for step in found.steps)
 
 
-def test_next_run_waits_for_an_expansion_under_way() -> None:
-    def found(**status: Any) -> list[str]:
+def test_next_run_waits_for_an_expansion_under_way():
+    def found(**status):
         claims = [sized_claim(0, "20Gi"), sized_claim(1, "20Gi", **status), sized_claim(2, "20Gi")]
         return ids(plan_resize(live(options=spec(**DYNAMIC, **GROW), extra=claims)))
 
-    small: dict[str, Any] = {"capacity": {"storage": "10Gi"}}
+    small = {"capacity": {"storage": "10Gi"}}
     pending = [{"type": "FileSystemResizePending", "status": "True"}]
     assert found(**small) == ["expand/kw"] and found() == []
     assert found(**small, conditions=pending) == [], "only its pod can end that"
     assert found(capacity={}) == [], "not bound yet"
 
 
-def test_interrupted_expansion_is_completed_even_if_all_claims_have_grown() -> None:
+def test_interrupted_expansion_is_completed_even_if_all_claims_have_grown():
     """The interrupted run has not reported yet which file systems wait for a restart of their pods."""
     grown_all = live(options=spec(**DYNAMIC, **GROW), extra=GROWN)
     found = plan_resize(replace(grown_all, journal=journal_during("reconfigure", "expand/kw", image=spec().image)))
@@ -124,13 +122,13 @@ def test_interrupted_expansion_is_completed_even_if_all_claims_have_grown() -> N
     assert ids(found) == ["close"]
 
 
-def test_volumes_are_replaced_one_by_one_if_their_storage_class_cannot_expand_them() -> None:
+def test_volumes_are_replaced_one_by_one_if_their_storage_class_cannot_expand_them():
     found = plan_resize(cluster_with_small_claims(of=DYNAMIC), expands=False, **GROW)
     assert ids(found) == ["template/kw", "renew/kw-2", "renew/kw-1", "renew/kw-0"]
     assert all(step.is_disruptive and step.pod for step in found.steps[1:])
 
 
-def test_interrupted_resize_continues_without_a_given_size() -> None:
+def test_interrupted_resize_continues_without_a_given_size():
     """The StatefulSet has the new size in its annotation, so any later run continues."""
     bigger = spec(**GROW)
     state = live(options=bigger, extra=[sized_claim(0, "20Gi"), sized_claim(1), sized_claim(2, "20Gi")])
@@ -138,7 +136,7 @@ def test_interrupted_resize_continues_without_a_given_size() -> None:
     assert ids(plan(live(options=bigger, extra=GROWN))) == []
 
 
-def test_claim_that_is_being_deleted_is_replaced_during_a_resize() -> None:
+def test_claim_that_is_being_deleted_is_replaced_during_a_resize():
     state = live(
         options=spec(**GROW), extra=[sized_claim(0, "20Gi"), sized_claim(1, going=True), sized_claim(2, "20Gi")]
     )
@@ -148,20 +146,20 @@ def test_claim_that_is_being_deleted_is_replaced_during_a_resize() -> None:
     assert ids(found) == ["reclaim/kw-1", "rebind/kw-1"] and found.steps[1].operation == "reconfigure"
 
 
-def test_interrupted_replacement_of_a_small_volume_is_completed_if_its_pod_is_not_ready() -> None:
+def test_interrupted_replacement_of_a_small_volume_is_completed_if_its_pod_is_not_ready():
     claims, pods = GROWN, [pod(0), pod(1, ready=False), pod(2)]
     state = live(options=spec(**GROW), pods=pods, extra=claims, journal=journal_during("reconfigure", "renew/kw-1"))
     assert ids(plan(state)) == ["renew/kw-1"]
 
 
-def test_volumes_of_leaving_nodes_are_not_resized() -> None:
+def test_volumes_of_leaving_nodes_are_not_resized():
     state = live(4, extra=[sized_claim(number) for number in range(4)])
     assert resize.ordinals_with_too_small_claims(spec(**GROW), state) == [2, 1, 0]
     found = plan(state, **GROW, replicas=3)
     assert ids(found) == ["template/kw", "rebind/kw-2", "rebind/kw-1", "rebind/kw-0", "scale_in/kw-3"]
 
 
-def test_resize_changes_only_storage_size_in_the_stored_options() -> None:
+def test_resize_changes_only_storage_size_in_the_stored_options():
     state = cluster_with_small_claims()
     note = json.loads(resize.build_options_annotation_with_size(state, "20Gi"))
     assert list(note.items()) == sorted({**state.stored_options, "storage_size": "20Gi"}.items())
@@ -171,7 +169,7 @@ def test_resize_changes_only_storage_size_in_the_stored_options() -> None:
     assert "repair/StatefulSet/kw" in ids(plan(state, **GROW, ui="nodeport"))
 
 
-def test_recreated_statefulset_differs_only_in_its_claims() -> None:
+def test_recreated_statefulset_differs_only_in_its_claims():
     alive = statefulset(spec())
     alive["metadata"]["annotations"]["of/others"] = "kept"
     alive["metadata"]["managedFields"] = [{"manager": "x"}]
@@ -195,13 +193,13 @@ def test_recreated_statefulset_differs_only_in_its_claims() -> None:
 class Engine:
     """An engine that only knows the ids of its nodes and stores."""
 
-    def read_node_status(self, **_how: Any) -> Any:
+    def read_node_status(self, **_how):
         return [row(number + 1, number) for number in range(3)]
 
-    def run_query(self, _statement: str) -> list[Any]:
+    def run_query(self, _statement):
         return []
 
-    def read_node_id(self, _pod: str) -> int:
+    def read_node_id(self, _pod):
         raise EngineError("cut", "no answer")
 
 
@@ -212,11 +210,11 @@ class Server(single_steps.Server):
         revision: The revision of the template.
     """
 
-    def __init__(self, *objects: Any, revision: str = "r1", after: int | None = None) -> None:
+    def __init__(self, *objects, revision="r1", after=None):
         super().__init__(Clock(), *objects, after=after)
         self.revision = revision
 
-    def apply(self, obj: Any, *, dry_run: bool = False) -> Any:
+    def apply(self, obj, *, dry_run=False):
         made = copy.deepcopy(obj)
         if made["kind"] == STS:
             made["metadata"].update(uid="sts-2", generation=1)
@@ -224,11 +222,11 @@ class Server(single_steps.Server):
         return super().apply(made, dry_run=dry_run)
 
 
-def server_with_cluster(*more: Any, of: dict[str, Any] | None = None, **how: Any) -> Server:
+def server_with_cluster(*more, of=None, **how):
     return Server(*single_steps.existing_objects(cluster_with_small_claims(of=of)), *more, **how)
 
 
-def context(client: Server, **given: Any) -> Context:
+def context(client, **given):
     ctx = run_context(client, options=spec(**{**GROW, **given}))
     ctx.engine = Engine()  # type: ignore[assignment]
     ctx.refresh_observed_state()
@@ -238,11 +236,11 @@ def context(client: Server, **given: Any) -> Context:
 TEMPLATE = Step("template/kw", "", "reconfigure")
 
 
-def test_recreated_statefulset_has_the_new_size_and_touches_no_pod() -> None:
+def test_recreated_statefulset_has_the_new_size_and_touches_no_pod():
     client = server_with_cluster()
     ctx = context(client)
 
-    def others() -> Any:
+    def others():
         return {key: item for key, item in client.objects.items() if key[0] in ("Pod", PVC, PV)}
 
     before = others()
@@ -257,13 +255,13 @@ def test_recreated_statefulset_has_the_new_size_and_touches_no_pod() -> None:
     assert client.writes[:3] == ["apply ConfigMap/kw-journal", "delete StatefulSet/kw", "apply StatefulSet/kw"]
 
 
-def test_resize_that_recreates_the_statefulset_restarts_no_pod() -> None:
+def test_resize_that_recreates_the_statefulset_restarts_no_pod():
     client = server_with_cluster(revision="r2")
     enlarge_claim_template(context(client), TEMPLATE)
     assert client.objects[STS, "kw"]["spec"]["updateStrategy"]["rollingUpdate"]["partition"] == 3
 
 
-def test_statefulset_recreation_killed_at_any_write_is_completed_by_the_next_run() -> None:
+def test_statefulset_recreation_killed_at_any_write_is_completed_by_the_next_run():
     """After the old StatefulSet is deleted, the next run need not give the size."""
     whole = server_with_cluster()
     enlarge_claim_template(context(whole), TEMPLATE)
@@ -288,7 +286,7 @@ def test_statefulset_recreation_killed_at_any_write_is_completed_by_the_next_run
         assert not ctx.observed.journal.recreate
 
 
-def test_next_run_after_a_killed_resize_can_request_another_size() -> None:
+def test_next_run_after_a_killed_resize_can_request_another_size():
     client = server_with_cluster(after=2)
     with pytest.raises(Killed):
         enlarge_claim_template(context(client), TEMPLATE)
@@ -302,7 +300,7 @@ NOT_BEGUN = "the driver of its storage class has not begun to expand it to 20Gi"
 FAILED = {"type": "ControllerResizeError", "status": "True", "message": "no disk is that large"}
 
 
-def resize_status(phase: str) -> dict[str, Any]:
+def resize_status(phase):
     return {"allocatedResourceStatuses": {"storage": phase}}
 
 
@@ -317,7 +315,7 @@ def resize_status(phase: str) -> dict[str, Any]:
         ({"conditions": [{"type": "FileSystemResizePending", "status": "True"}]}, "its file system grows soon, or when the pod restarts"),
     ],
 )  # fmt: skip
-def test_claim_counts_as_expanded_if_its_capacity_is_large_enough(status: dict[str, Any], why: str) -> None:
+def test_claim_counts_as_expanded_if_its_capacity_is_large_enough(status, why):
     found = resize.check_claim_expanded({**sized_claim(0), "status": status}, "20Gi", lambda _holds: 0.0)
     assert (found.done, found.never, found.why) == (not why, "", why and f"claim datadir-kw-0: {why}")
 
@@ -332,16 +330,14 @@ def test_claim_counts_as_expanded_if_its_capacity_is_large_enough(status: dict[s
          "can never grow to 20Gi (ControllerResizeInfeasible): no disk is that large", 5.0),
     ],
 )  # fmt: skip
-def test_failed_expansion_shows_the_reason_of_the_storage_driver(
-    status: dict[str, Any], why: str, patience: float
-) -> None:
+def test_failed_expansion_shows_the_reason_of_the_storage_driver(status, why, patience):
     """If the driver reports both, a permanent failure ends the wait sooner than one that it retries."""
     found = resize.check_claim_expanded({**sized_claim(0), "status": status}, "20Gi", lambda _holds: 0.0)
     assert found == Verdict(False, f"claim datadir-kw-0 {why}", "resize_failed", patience)
 
 
-def test_expansion_does_not_wait_for_a_file_system_that_grows_when_its_pod_restarts() -> None:
-    told: list[bool] = []
+def test_expansion_does_not_wait_for_a_file_system_that_grows_when_its_pod_restarts():
+    told = []
     made = sized_claim(0, conditions=[{"type": "FileSystemResizePending", "status": "True"}])
     found = resize.check_claim_expanded(made, "20Gi", lambda holds: told.append(holds) or 30.0)  # type: ignore[func-returns-value]
     assert found == DONE and told == [True]
@@ -350,10 +346,10 @@ def test_expansion_does_not_wait_for_a_file_system_that_grows_when_its_pod_resta
 EXPAND = Step("expand/kw", "", "reconfigure")
 
 
-def context_with_expanding_claims(**status: Any) -> tuple[Context, Server]:
+def context_with_expanding_claims(**status):
     client = server_with_cluster(of=DYNAMIC)
 
-    def grows() -> None:
+    def grows():
         for number in range(3):
             item = client.objects[PVC, f"datadir-kw-{number}"]
             item["status"] = status or {"capacity": dict(item["spec"]["resources"]["requests"])}
@@ -362,7 +358,7 @@ def context_with_expanding_claims(**status: Any) -> tuple[Context, Server]:
     return context(client, **DYNAMIC), client
 
 
-def test_claims_are_expanded_together() -> None:
+def test_claims_are_expanded_together():
     ctx, client = context_with_expanding_claims()
     expand_claims(ctx, EXPAND)
     assert [volumes.requested_size(client.objects[PVC, f"datadir-kw-{number}"]) for number in range(3)] == ["20Gi"] * 3
@@ -372,7 +368,7 @@ def test_claims_are_expanded_together() -> None:
     assert client.writes == []
 
 
-def test_claim_that_is_not_bound_is_not_expanded() -> None:
+def test_claim_that_is_not_bound_is_not_expanded():
     """The API server would refuse this. A later run expands the claim."""
     ctx, client = context_with_expanding_claims()
     del client.objects[PVC, "datadir-kw-1"]["spec"]["volumeName"]
@@ -381,7 +377,7 @@ def test_claim_that_is_not_bound_is_not_expanded() -> None:
     assert ctx.handover.lines[-1] == "2 claims expanded to 20Gi"
 
 
-def test_claim_of_a_pod_that_is_not_added_yet_is_not_expanded() -> None:
+def test_claim_of_a_pod_that_is_not_added_yet_is_not_expanded():
     ctx, client = context_with_expanding_claims()
     client.put(sized_claim(3))
     ctx.spec = spec(**DYNAMIC, **GROW, replicas=4)
@@ -389,7 +385,7 @@ def test_claim_of_a_pod_that_is_not_added_yet_is_not_expanded() -> None:
     assert "patch PersistentVolumeClaim/datadir-kw-3" not in client.writes
 
 
-def test_expansion_reports_file_systems_that_grow_only_when_their_pods_restart() -> None:
+def test_expansion_reports_file_systems_that_grow_only_when_their_pods_restart():
     pending = [{"type": "FileSystemResizePending", "status": "True"}]
     ctx, client = context_with_expanding_claims(capacity={"storage": "10Gi"}, conditions=pending)
     # An earlier call has recorded this.
@@ -399,7 +395,7 @@ def test_expansion_reports_file_systems_that_grow_only_when_their_pods_restart()
     assert ctx.handover.lines[-2].startswith("datadir-kw-0, datadir-kw-1, datadir-kw-2: ")
 
 
-def test_impossible_expansion_fails_with_its_reason(monkeypatch: pytest.MonkeyPatch) -> None:
+def test_impossible_expansion_fails_with_its_reason(monkeypatch):
     ctx, client = context_with_expanding_claims(allocatedResourceStatuses={"storage": "ControllerResizeInfeasible"})
     use_clock(monkeypatch, client.clock)
     with refused("resize_failed", "20Gi"):
@@ -407,7 +403,7 @@ def test_impossible_expansion_fails_with_its_reason(monkeypatch: pytest.MonkeyPa
 
 
 @pytest.fixture
-def gates(monkeypatch: pytest.MonkeyPatch) -> Mock:
+def gates(monkeypatch):
     """Let all gates pass, and count how often they are checked."""
     made = Mock(return_value=[])
     monkeypatch.setattr(disruption, "check_before_disruption", made)
@@ -420,7 +416,7 @@ def gates(monkeypatch: pytest.MonkeyPatch) -> Mock:
 REBIND = Step("rebind/kw-1", "", "reconfigure", pod="kw-1")
 
 
-def test_claim_replacement_enlarges_the_volume_before_it_deletes_the_claim() -> None:
+def test_claim_replacement_enlarges_the_volume_before_it_deletes_the_claim():
     client = server_with_cluster(statefulset(spec(**GROW)))
     delete_small_claim(context(client), REBIND)
     # The volume first: the new claim must find it large enough.
@@ -428,7 +424,7 @@ def test_claim_replacement_enlarges_the_volume_before_it_deletes_the_claim() -> 
     assert client.objects[PV, "db.kw-1"]["spec"]["capacity"]["storage"] == "20Gi"
 
 
-def test_claim_replacement_checks_the_gates_again_before_it_ends_the_pod(gates: Mock) -> None:
+def test_claim_replacement_checks_the_gates_again_before_it_ends_the_pod(gates):
     """Another node may have failed meanwhile. The claim is deleted by then, so the message does not say that nothing was changed."""
     gates.side_effect = [[], [Gate("nodes_needed", "2", "≥ 3", False, "Too few nodes.")]]
     client = server_with_cluster(statefulset(spec(**GROW)))
@@ -439,7 +435,7 @@ def test_claim_replacement_checks_the_gates_again_before_it_ends_the_pod(gates: 
     assert client.writes[1:] == ["delete PersistentVolumeClaim/datadir-kw-1"]
 
 
-def test_resize_by_another_claim_is_refused_if_the_volume_is_being_deleted(gates: Mock) -> None:
+def test_resize_by_another_claim_is_refused_if_the_volume_is_being_deleted(gates):
     client = server_with_cluster(statefulset(spec(**GROW)))
     client.objects[PV, "db.kw-1"]["metadata"]["deletionTimestamp"] = "2026-11-24T10:00:00Z"
     with refused("volume_going"):
@@ -447,7 +443,7 @@ def test_resize_by_another_claim_is_refused_if_the_volume_is_being_deleted(gates
     assert client.writes == []
 
 
-def test_claim_replacement_keeps_a_claim_that_is_large_enough(gates: Mock) -> None:
+def test_claim_replacement_keeps_a_claim_that_is_large_enough(gates):
     client = server_with_cluster(sized_claim(1, "20Gi"))
     ctx = context(client)
     assert claims.gates_before_claim_replacement(ctx, REBIND) == [] and gates.call_count == 0
@@ -455,7 +451,7 @@ def test_claim_replacement_keeps_a_claim_that_is_large_enough(gates: Mock) -> No
     assert client.writes == []
 
 
-def test_resize_by_another_claim_checks_the_gates_if_the_old_claim_is_gone_but_its_pod_serves(gates: Mock) -> None:
+def test_resize_by_another_claim_checks_the_gates_if_the_old_claim_is_gone_but_its_pod_serves(gates):
     """The pod still serves, and must end before a new one can use the new claim."""
     client = server_with_cluster()
     del client.objects[PVC, "datadir-kw-1"]
@@ -471,9 +467,7 @@ def test_resize_by_another_claim_checks_the_gates_if_the_old_claim_is_gone_but_i
         (pod(1, ready=False), True, 1),  # the engine still reports the database as live
     ],
 )
-def test_claim_replacement_needs_no_gates_if_the_pod_is_down_or_ends(
-    there: Any, lives: bool, given: int, gates: Mock
-) -> None:
+def test_claim_replacement_needs_no_gates_if_the_pod_is_down_or_ends(there, lives, given, gates):
     ctx = context(server_with_cluster(there))
     ctx.observed = replace(ctx.observed, nodes=(row(1, 0), row(2, 1, is_live=lives), row(3, 2)))
     claims.gates_before_claim_replacement(ctx, REBIND)
@@ -484,13 +478,11 @@ RENEW = Step("renew/kw-1", "", "reconfigure", pod="kw-1")
 
 
 @pytest.mark.parametrize("policy", ["retain", "archive", "delete"])
-def test_replacement_of_a_small_volume_decommissions_the_node_before_it_deletes_the_claim(
-    policy: str, gates: Mock, monkeypatch: pytest.MonkeyPatch
-) -> None:
+def test_replacement_of_a_small_volume_decommissions_the_node_before_it_deletes_the_claim(policy, gates, monkeypatch):
     provisioned = {"kind": PV, "metadata": {"name": "db.kw-1"}, "spec": {"persistentVolumeReclaimPolicy": "Delete"}}
     client = server_with_cluster(provisioned, of=DYNAMIC)
     ctx = context(client, **DYNAMIC, volumes=policy)
-    order: list[Any] = []
+    order = []
     monkeypatch.setattr(decommission, "decommission_node", lambda _ctx, _step, node: order.append(node))
     monkeypatch.setattr(scale, "check_pod_joined", lambda _ctx, _pod: DONE)
     monkeypatch.setattr(identity, "record_store_identities", lambda _ctx: order.append("record"))
@@ -507,9 +499,7 @@ def test_replacement_of_a_small_volume_decommissions_the_node_before_it_deletes_
 
 
 @pytest.mark.parametrize(("nodes", "reason"), [(None, "engine_answers"), ((row(1, 0), row(3, 2)), "node_unknown")])
-def test_replacement_of_a_small_volume_deletes_nothing_if_the_node_id_is_unknown(
-    nodes: Any, reason: str, request: pytest.FixtureRequest, monkeypatch: pytest.MonkeyPatch
-) -> None:
+def test_replacement_of_a_small_volume_deletes_nothing_if_the_node_id_is_unknown(nodes, reason, request, monkeypatch):
     """If the engine stops answering between two steps, a member looks like a pod that never had a node."""
     client = server_with_cluster(of=DYNAMIC)
     ctx = context(client, **DYNAMIC)
@@ -524,7 +514,7 @@ def test_replacement_of_a_small_volume_deletes_nothing_if_the_node_id_is_unknown
     assert client.writes == []
 
 
-def test_replacement_of_a_small_volume_checks_no_gates_once_the_new_claim_exists(gates: Mock) -> None:
+def test_replacement_of_a_small_volume_checks_no_gates_once_the_new_claim_exists(gates):
     ctx = context(server_with_cluster(of=DYNAMIC), **DYNAMIC)
     gates_before_decommission_for_resize(ctx, RENEW)
     assert gates.call_count == 1
@@ -533,9 +523,7 @@ def test_replacement_of_a_small_volume_checks_no_gates_once_the_new_claim_exists
     assert gates.call_count == 1
 
 
-def test_claim_that_has_grown_since_it_was_observed_is_not_deleted(
-    gates: Mock, monkeypatch: pytest.MonkeyPatch
-) -> None:
+def test_claim_that_has_grown_since_it_was_observed_is_not_deleted(gates, monkeypatch):
     client = server_with_cluster(of=DYNAMIC)
     ctx = context(client, **DYNAMIC)
     client.put(sized_claim(1, "20Gi"))
@@ -544,6 +532,6 @@ def test_claim_that_has_grown_since_it_was_observed_is_not_deleted(
     assert client.writes == []
 
 
-def test_resize_and_upgrade_are_planned_together() -> None:
+def test_resize_and_upgrade_are_planned_together():
     found = ids(plan(cluster_with_small_claims(), **GROW, image=NEW))
     assert found[0] == "template/kw" and "upgrade/kw-2" in found

@@ -9,15 +9,12 @@ from __future__ import annotations
 
 import json
 import re
-from collections.abc import Callable, Iterable
 from dataclasses import replace
 from datetime import datetime, timedelta, timezone
-from typing import Any
 
 import pytest
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.context.context import CallTimeOver, Context
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.plan.step import RestartStep, Step
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.state.observed import Observed
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.plan.step import RestartStep
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.state.revisions import (
     rolling_update_partition,
 )
@@ -31,7 +28,8 @@ from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.steps.
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._common.call import Handover, ModuleCall
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._engine.profiles import PROFILES
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._kube.errors import KubeError
-from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.factories import (
+
+from .factories import (
     NEW,
     NEXT_MINOR,
     OLD,
@@ -48,16 +46,10 @@ from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.clus
     statefulset,
     with_managed_fields,
 )
-from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.fakes import Client, Clock
-from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.living_world import LivingWorld
-from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.runs import (
-    context,
-    do_step,
-    refused,
-)
-from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.single_steps import (
-    context_and_server,
-)
+from .fakes import Client
+from .living_world import LivingWorld
+from .runs import context, do_step, refused
+from .single_steps import context_and_server
 
 STEP = RestartStep("upgrade/kw-2", "x", "upgrade", pod="kw-2")
 UNDER_WAY = journal_during("upgrade", "upgrade/kw-2", image=NEW)
@@ -67,25 +59,25 @@ CALLS = (5.0, 10.0, 20.0, 30.0)  # seconds of the first calls; all later calls h
 class FakeCluster:
     """The state of a cluster as a function of the time since the restart began (C(started))."""
 
-    def __init__(self, clock: Clock) -> None:
+    def __init__(self, clock):
         self.clock, self.started = clock, clock.now
-        self.third_pod: Callable[[], Any] = restarted_pod  # the pod that the step restarts
-        self.pods: Callable[[], Iterable[Any]] = lambda: [pod(0), pod(1), self.third_pod()]
-        self.live: Callable[[], set[int]] = lambda: {1, 2, 3}
+        self.third_pod = restarted_pod  # the pod that the step restarts
+        self.pods = lambda: [pod(0), pod(1), self.third_pod()]
+        self.live = lambda: {1, 2, 3}
         self.ranges = ranges()
         self.set = statefulset(spec(image=NEW), partition=2)
         self.set["status"]["updateRevision"] = "r2"
         self.journal = UNDER_WAY
-        self.ended: set[str] = set()  # pods that somebody deleted
-        self.events: list[dict[str, str]] = []
+        self.ended = set()  # pods that somebody deleted
+        self.events = []
         self.log = ""
 
     @property
-    def past(self) -> float:
+    def past(self):
         return self.clock.now - self.started
 
-    def seen(self) -> Observed:
-        def node_row(number: int) -> Any:
+    def seen(self):
+        def node_row(number):
             alive, ended = number in self.live(), f"kw-{number - 1}" in self.ended
             build = "V3.2.2" if number == 3 or ended else "V3.2.1"
             return row(number, number - 1, build=build, is_live=alive, is_available=alive)
@@ -99,20 +91,20 @@ class FakeContext(Context):
 
     world: FakeCluster
 
-    def refresh_pods(self) -> Any:
+    def refresh_pods(self):
         found = {"Pod": index_by_name(*self.world.pods()), "StatefulSet": index_by_name(self.world.set)}
         self.observed = replace(self.observed, objects={**self.observed.objects, **found})
         return self.observed.pods
 
-    def refresh_database_nodes(self) -> Observed:
+    def refresh_database_nodes(self):
         self.refresh_pods()
         self.observed = replace(self.observed, nodes=self.world.seen().nodes)
         return self.observed
 
-    def refresh_observed_state(self) -> Observed:
+    def refresh_observed_state(self):
         return self.refresh_database_nodes()
 
-    def read_health(self) -> Any:
+    def read_health(self):
         found = engine_health(self.world.ranges, apart=15.0)
         lasted = self.handover.timers.ranges_whole.count_seconds_true(
             is_true_now=found.assess_replication(self.observed).is_complete
@@ -120,25 +112,23 @@ class FakeContext(Context):
         restarted = any(statefulset_step.is_pod_up_to_date(self, name) for name in self.observed.pods)
         return replace(found, whole_for=lasted if restarted else 99.0)
 
-    def wait_for_pod_change(self, seconds: float = 2.0) -> None:
+    def wait_for_pod_change(self, seconds=2.0):
         self.raise_if_time_over_or_lock_lost()
         left = seconds if self.deadline is None else min(seconds, max(0.05, self.deadline - self.world.clock.now))
         self.world.clock.now += left
 
 
 @pytest.fixture
-def world(clock: Clock) -> FakeCluster:
+def world(clock):
     return FakeCluster(clock)
 
 
-def run_step(
-    world: FakeCluster, step: Step = STEP, act: Any = do_step, limit: float = 1500.0, **requested: Any
-) -> tuple[FakeContext, float]:
+def run_step(world, step=STEP, act=do_step, limit=1500.0, **requested):
     """Do a step to its end in as many calls as necessary. Return the last context and the seconds that the step took.
 
     Fail if the step takes longer than C(limit).
     """
-    known: Any = {}
+    known = {}
     turns = 0
     while world.past < limit:
         client = Client(world.clock)
@@ -162,7 +152,7 @@ def run_step(
     raise AssertionError(f"still under way after {world.past:.0f} s and {turns} calls")
 
 
-def terminating_pod() -> Any:
+def terminating_pod():
     """Return the old pod, which is being deleted and whose grace period is not over."""
     made = pod(2, ready=False, deleting=True)
     later = datetime.now(timezone.utc) + timedelta(minutes=5)
@@ -170,7 +160,7 @@ def terminating_pod() -> Any:
     return made
 
 
-def restarted_pod(**how: Any) -> Any:
+def restarted_pod(**how):
     """Return the pod after its restart."""
     return pod(2, image=NEW, revision="r2", **how)
 
@@ -179,25 +169,25 @@ SKIPPED = "was down before and is still down"
 
 
 @pytest.mark.parametrize("soak", [0, 20, 40, 200])
-def test_restart_waits_for_the_whole_soak_time_over_many_calls(world: FakeCluster, soak: int) -> None:
+def test_restart_waits_for_the_whole_soak_time_over_many_calls(world, soak):
     ctx, took = run_step(world, soak=soak)
     assert soak <= took < soak + 1 and re.fullmatch(r"kw-2 \(node 3\) runs V3.2.2 .* \d\d? s", ctx.handover.lines[-1])
 
 
-def test_outage_after_a_pod_restart_begins_a_long_soak_time_again_but_causes_no_timeout(world: FakeCluster) -> None:
+def test_outage_after_a_pod_restart_begins_a_long_soak_time_again_but_causes_no_timeout(world):
     """Health that lasts longer than wait_timeout counts as progress, even if an outage follows."""
     world.live = lambda: {2, 3} if any(begin <= world.past < begin + 20 for begin in (650, 1400)) else {1, 2, 3}
     _ctx, took = run_step(world, soak=900, wait_timeout=600, limit=3000.0)
     assert 1420 + 900 <= took <= 1420 + 940
 
 
-def test_restart_times_out_if_the_cluster_never_stays_healthy_for_the_soak_time(world: FakeCluster) -> None:
+def test_restart_times_out_if_the_cluster_never_stays_healthy_for_the_soak_time(world):
     world.live = lambda: {2, 3} if world.past % 100 < 20 else {1, 2, 3}
     with refused("timeout", "unchanged for"):
         run_step(world, soak=300, wait_timeout=600, limit=3000.0)
 
 
-def test_restart_times_out_if_ranges_stay_underreplicated(world: FakeCluster) -> None:
+def test_restart_times_out_if_ranges_stay_underreplicated(world):
     world.ranges = ranges((1, 2))
     with refused("timeout", "under-replicated, unchanged for"):
         run_step(world, wait_timeout=120)
@@ -218,7 +208,7 @@ def test_restart_times_out_if_ranges_stay_underreplicated(world: FakeCluster) ->
         ),
     ],
 )
-def test_restart_waits_for_a_pod_that_is_slow(world: FakeCluster, third_pod: Any, live_before: set[int]) -> None:
+def test_restart_waits_for_a_pod_that_is_slow(world, third_pod, live_before):
     """It is not skipped like a pod that was down before the run.
 
     Args:
@@ -230,7 +220,7 @@ def test_restart_waits_for_a_pod_that_is_slow(world: FakeCluster, third_pod: Any
     assert took >= 100 and SKIPPED not in str(ctx.handover.lines)
 
 
-def test_pod_that_was_down_before_does_not_stop_the_rollout(world: FakeCluster) -> None:
+def test_pod_that_was_down_before_does_not_stop_the_rollout(world):
     """The journal has its name, so that later calls know it, too."""
     old = pod(2, ready=False, waiting=("ContainerCreating", ""))
     world.third_pod = lambda: old if world.past < 8 else restarted_pod(ready=False)
@@ -249,8 +239,8 @@ def test_pod_that_was_down_before_does_not_stop_the_rollout(world: FakeCluster) 
     ],
 )
 def test_pod_that_stays_down_is_skipped_after_a_volume_error_but_not_after_a_crash_or_pull_error(
-    world: FakeCluster, waiting: tuple[str, str], reason: str
-) -> None:
+    world, waiting, reason
+):
     """The new template could be the reason for a crash, and would then stop the other pods, too."""
     if reason == "volume_mount":
         world.events = [{"reason": "FailedMount", "message": 'path "/data/kw-2" does not exist'}]
@@ -266,7 +256,7 @@ def test_pod_that_stays_down_is_skipped_after_a_volume_error_but_not_after_a_cra
     assert took < 60 and "kw-2" in last and "volume" in last
 
 
-def test_restart_of_a_pod_skips_a_higher_one_that_was_down_before_on_the_new_template(world: FakeCluster) -> None:
+def test_restart_of_a_pod_skips_a_higher_one_that_was_down_before_on_the_new_template(world):
     """An earlier run has skipped it, and its operation is closed. The controller waits for it for ever, so the collection ends the next pod itself."""
     stuck = restarted_pod(ready=False, waiting=("ContainerCreating", ""))
     world.pods = lambda: [pod(0), pod(1, image=NEW, revision="r2") if "kw-1" in world.ended else pod(1), stuck]
@@ -277,7 +267,7 @@ def test_restart_of_a_pod_skips_a_higher_one_that_was_down_before_on_the_new_tem
 
 
 @pytest.mark.parametrize("lower", ["kw-0", "kw-1"])
-def test_pod_with_a_lower_ordinal_that_is_down_does_not_stop_the_restart(world: FakeCluster, lower: str) -> None:
+def test_pod_with_a_lower_ordinal_that_is_down_does_not_stop_the_restart(world, lower):
     """Kubernetes 1.37 restarts no pod while another one is unavailable, so the collection ends the old pod itself."""
     number = int(lower[-1])
     stuck = pod(number, ready=False, waiting=("ContainerCreating", ""))
@@ -289,18 +279,16 @@ def test_pod_with_a_lower_ordinal_that_is_down_does_not_stop_the_restart(world: 
 
 
 @pytest.mark.parametrize(("fields", "deletes"), [(True, 0), (False, 1)])
-def test_pod_whose_image_a_webhook_rewrites_is_restarted_at_most_once(
-    world: FakeCluster, fields: bool, deletes: int
-) -> None:
+def test_pod_whose_image_a_webhook_rewrites_is_restarted_at_most_once(world, fields, deletes):
     """It is restarted only if managedFields do not show who changed the image."""
-    gone: list[str] = []
+    gone = []
 
-    def third_pod() -> Any:
+    def third_pod():
         fresh = pod(2, image="mirror/kwdb:3.2.2", revision="r2")
         fresh["metadata"]["uid"] = f"pod-2-{len(gone)}"
         return with_managed_fields(fresh) if fields else fresh
 
-    def act(ctx: FakeContext, step: Step) -> None:
+    def act(ctx, step):
         ctx.client.delete = lambda *_what, uid: gone.append(uid)  # type: ignore[assignment, method-assign, misc]
         do_step(ctx, step)
 
@@ -310,9 +298,7 @@ def test_pod_whose_image_a_webhook_rewrites_is_restarted_at_most_once(
 
 
 @pytest.mark.parametrize("noted", [(), ("kw-2",)])
-def test_pod_that_served_until_its_restart_is_not_skipped_if_it_stays_down(
-    world: FakeCluster, noted: tuple[str, ...]
-) -> None:
+def test_pod_that_served_until_its_restart_is_not_skipped_if_it_stays_down(world, noted):
     """Neither the state in Kubernetes nor the state at the start of the operation matters. While this pod is down, no other one may stop."""
     world.journal = journal_during("upgrade", "upgrade/kw-2", image=NEW, down=noted)
     world.third_pod = lambda: pod(2, ready=False) if world.past < 8 else restarted_pod(ready=False)
@@ -322,7 +308,7 @@ def test_pod_that_served_until_its_restart_is_not_skipped_if_it_stays_down(
     assert world.past > 120
 
 
-def test_restart_waits_until_the_controller_has_seen_the_template(world: FakeCluster) -> None:
+def test_restart_waits_until_the_controller_has_seen_the_template(world):
     """Until then, its status has the revisions of the previous template, and every pod would seem to be new."""
     of = spec(image=NEW)
     unseen, after = statefulset(of, partition=3, is_observed=False), statefulset(of, partition=2)
@@ -330,7 +316,7 @@ def test_restart_waits_until_the_controller_has_seen_the_template(world: FakeClu
     world.set = unseen
     world.third_pod = lambda: restarted_pod() if world.past > 30 else pod(2)
 
-    def live_nodes_and_let_controller_catch_up() -> set[int]:
+    def live_nodes_and_let_controller_catch_up():
         if world.past > 12:
             world.set = after
         return {1, 2, 3}
@@ -340,14 +326,14 @@ def test_restart_waits_until_the_controller_has_seen_the_template(world: FakeClu
     assert took > 30, "the pod's own turn, not only the template's"
 
 
-def test_restart_waits_while_sql_does_not_answer(clock: Clock) -> None:
+def test_restart_waits_while_sql_does_not_answer(clock):
     ctx, _client = context_and_server(mid_upgrade(), clock, wait_timeout=10)
     ctx.rows = [row(1, 0), row(2, 1), row(3, 2, build="V3.2.2")]
     with refused("timeout", "SQL does not answer"):
         restart_pods(ctx, STEP)
 
 
-def test_restart_accepts_that_the_controller_has_replaced_the_old_pod_first(clock: Clock) -> None:
+def test_restart_accepts_that_the_controller_has_replaced_the_old_pod_first(clock):
     written = statefulset(spec(image=NEW), partition=2)
     written["status"]["updateRevision"] = "r2"
     ctx, client = context_and_server(live(sts=written), clock)
@@ -358,7 +344,7 @@ def test_restart_accepts_that_the_controller_has_replaced_the_old_pod_first(cloc
     assert "delete Pod/kw-2" not in client.writes and ("delete", "Pod", "kw-2") in client.sent
 
 
-def test_restart_resets_the_time_of_health(clock: Clock) -> None:
+def test_restart_resets_the_time_of_health(clock):
     """Otherwise the time before the restart would count towards the soak time."""
     world = LivingWorld(clock)
     ctx = context(world, options=spec(image=NEW, soak=30))
@@ -368,7 +354,7 @@ def test_restart_resets_the_time_of_health(clock: Clock) -> None:
     assert clock.now == 1030.0
 
 
-def cluster_with_crashing_second_pod(clock: Clock) -> LivingWorld:
+def cluster_with_crashing_second_pod(clock):
     """Return a cluster in which kw-2 serves with the new image, and kw-1 crashes with it."""
     world = LivingWorld(clock)
     fails = world._cannot_serve
@@ -385,14 +371,12 @@ def cluster_with_crashing_second_pod(clock: Clock) -> LivingWorld:
     return world
 
 
-def image_of(item: Any) -> Any:
+def image_of(item):
     return item["spec"]["containers"][0]["image"]
 
 
 @pytest.mark.parametrize("image", [OLD, NEW], ids=["template-is-not-written-yet", "template-is-written"])
-def test_restart_returns_a_crashing_pod_to_the_previous_template_and_ends_no_other_pod(
-    clock: Clock, image: str
-) -> None:
+def test_restart_returns_a_crashing_pod_to_the_previous_template_and_ends_no_other_pod(clock, image):
     world = cluster_with_crashing_second_pod(clock)
     ctx, before = context(world, options=spec(image=image)), world.uids()
     ctx.refresh_observed_state()
@@ -410,16 +394,14 @@ def test_restart_returns_a_crashing_pod_to_the_previous_template_and_ends_no_oth
         (pod(2), False),
     ],
 )
-def test_restart_deletes_an_old_pod_itself_only_if_its_container_cannot_start(
-    world: FakeCluster, old_pod: Any, is_deleted: bool
-) -> None:
+def test_restart_deletes_an_old_pod_itself_only_if_its_container_cannot_start(world, old_pod, is_deleted):
     """The StatefulSet controller would wait for such a pod for ever. It replaces the others by itself."""
     world.third_pod = lambda: pod(2) if world.past < 1 else old_pod if world.past < 5 else restarted_pod()
     _ctx, took = run_step(world)
     assert world.ended == ({"kw-2"} if is_deleted else set()) and took >= 5
 
 
-def test_restart_fails_if_the_node_reports_another_build_than_the_image(world: FakeCluster) -> None:
+def test_restart_fails_if_the_node_reports_another_build_than_the_image(world):
     world.set["spec"]["template"]["spec"]["containers"][0]["image"] = NEXT_MINOR
     world.third_pod = lambda: pod(2, image=NEXT_MINOR, revision="r2")
     with refused("build", "V3.2.2", node="kw-2"):

@@ -2,13 +2,9 @@
 # Copyright (c) 2026, kaiwudb.kubernetes contributors
 """The option restart_together: which pods restart at the same time, and whole runs that do so."""
 
-from __future__ import annotations
-
 import itertools
 import random
 import re
-from collections.abc import Collection, Sequence
-from typing import Any
 
 import pytest
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.plan.restart_batches import (
@@ -19,57 +15,37 @@ from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.plan.r
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.plan.rollout import plan_rollout
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.plan.step import RestartStep
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.run import run
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.state.observed import Observed
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.state.ranges import Range
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.steps.rollout.restart import restart_pods
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._engine.profiles import PROFILES
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._modules.kaiwudb_node_maintenance import (
     MaintenanceTask,
 )
-from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.factories import (
-    NEW,
-    OLD,
-    engine_health,
-    live,
-    mid_upgrade,
-    pod,
-    row,
-    spec,
-    spec_for,
-)
-from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.fakes import Client, Clock
-from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.living_world import (
-    BROKEN,
-    LivingWorld,
-)
-from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.runs import (
-    context,
-    failure,
-    kill_at_each_write,
-    killed,
-    run_in_calls,
-    run_once,
-)
+
+from .factories import NEW, OLD, engine_health, live, mid_upgrade, pod, row, spec, spec_for
+from .fakes import Client, Clock
+from .living_world import BROKEN, LivingWorld
+from .runs import context, failure, kill_at_each_write, killed, run_in_calls, run_once
 
 TOGETHER = {"image": NEW, "restart_together": "zone"}
 
 
-def ranges_on(*replicas: Sequence[int]) -> list[Range]:
+def ranges_on(*replicas):
     return [Range(number, "bank.accounts", frozenset(ids), 3) for number, ids in enumerate(replicas, 1)]
 
 
 # ---- which nodes
 
 
-def keeps_majorities(found: Collection[Range], live: Collection[int], away: Collection[int]) -> bool:
+def keeps_majorities(found, live, away):
     """Return whether each range on these nodes keeps more than half of its replicas. This is independent of the tested code."""
     concerned = [item.replicas for item in found if item.replicas & set(away)]
     return all(2 * len([node for node in ids if node in live and node not in away]) > len(ids) for ids in concerned)
 
 
-def test_largest_batch_that_keeps_all_majorities_is_chosen_in_random_clusters() -> None:
+def test_largest_batch_that_keeps_all_majorities_is_chosen_in_random_clusters():
     chance = random.Random(44)
-    sizes: dict[int, int] = {}
+    sizes = {}
     for _turn in range(3000):
         count = chance.randint(3, 12)
         nodes = list(range(1, count + 1))
@@ -106,7 +82,7 @@ def test_largest_batch_that_keeps_all_majorities_is_chosen_in_random_clusters() 
     assert min(sizes.get(size, 0) for size in (1, 2, 3)) > 100, "each size was tried"
 
 
-def test_zone_with_two_replicas_of_a_range_does_not_restart_at_once() -> None:
+def test_zone_with_two_replicas_of_a_range_does_not_restart_at_once():
     zones = {1: "a", 2: "b", 3: "c", 4: "a", 5: "b", 6: "c", 7: "a"}
     spread = ranges_on((1, 2, 3), (4, 5, 6), (7, 2, 6))
     assert choose_restart_batch([7, 4, 1], zones, spread, zones).nodes == (7, 4, 1)
@@ -115,7 +91,7 @@ def test_zone_with_two_replicas_of_a_range_does_not_restart_at_once() -> None:
     assert choose_restart_batch([4, 1], zones, ranges_on((1, 4, 5)), zones).nodes == (4,)
 
 
-def test_node_with_a_range_that_has_no_spare_replica_stays_out_of_the_batch() -> None:
+def test_node_with_a_range_that_has_no_spare_replica_stays_out_of_the_batch():
     zones, fragile = dict.fromkeys((1, 4, 7), "a"), ranges_on((7, 2))
     assert choose_restart_batch([7, 4, 1], zones, fragile, range(1, 8)) == RestartBatch((4, 1), 7, tuple(fragile))
     assert choose_restart_batch([7, 4, 1], zones, fragile, range(1, 8), limit=2) == RestartBatch((4, 1))
@@ -130,9 +106,9 @@ def test_node_with_a_range_that_has_no_spare_replica_stays_out_of_the_batch() ->
         ({"restart_together": "zone", "pause_after": 4}, [(5,), (4,), (3,), (2,)]),
     ],
 )
-def test_each_restart_step_has_its_batch_and_the_pods_after_it(requested: dict[str, Any], batches: list[Any]) -> None:
+def test_each_restart_step_has_its_batch_and_the_pods_after_it(requested, batches):
     snapshot = live(6, nodes=[row(number + 1, number, locality=f"zone=z{number % 3}") for number in range(6)])
-    steps: Any = plan_rollout(
+    steps = plan_rollout(
         spec_for(snapshot, cache="1GiB", **requested), snapshot, PROFILES["kwdb"], {}, engine_health()
     )[0]
     expected = [tuple(f"kw-{ordinal}" for ordinal in batch) for batch in batches]
@@ -140,12 +116,12 @@ def test_each_restart_step_has_its_batch_and_the_pods_after_it(requested: dict[s
     assert steps[0].later_pods == tuple(itertools.chain(*expected[1:]))
 
 
-def test_node_without_a_zone_restarts_alone() -> None:
+def test_node_without_a_zone_restarts_alone():
     assert choose_restart_batch([3, 2, 1], {}, [], {1, 2, 3}).nodes == (3,)
     assert choose_restart_batch([], {}, [], ()).nodes == ()
 
 
-def test_restart_batch_of_90_nodes_is_chosen_quickly() -> None:
+def test_restart_batch_of_90_nodes_is_chosen_quickly():
     chance = random.Random(1)
     nodes = list(range(1, 91))
     zones = {node: "abc"[node % 3] for node in nodes}
@@ -164,14 +140,14 @@ def test_restart_batch_of_90_nodes_is_chosen_quickly() -> None:
         (None, ""),
     ],
 )
-def test_locality_is_cut_after_its_zone(locality: str | None, zone: str) -> None:
+def test_locality_is_cut_after_its_zone(locality, zone):
     assert cut_locality_after_zone(locality) == zone
 
 
 # ---- whole runs
 
 
-def cluster_in_three_zones(clock: Clock) -> LivingWorld:
+def cluster_in_three_zones(clock):
     """Create a cluster of six nodes in three zones, whose ranges have a replica in each zone."""
     made = LivingWorld(clock, 6, 8)
     made.zones = 3
@@ -179,28 +155,28 @@ def cluster_in_three_zones(clock: Clock) -> LivingWorld:
 
 
 @pytest.fixture
-def world(clock: Clock) -> LivingWorld:
+def world(clock):
     return cluster_in_three_zones(clock)
 
 
-def restart_step_ids(result: dict[str, Any]) -> list[str]:
+def restart_step_ids(result):
     return [step for step in result["steps"] if step.startswith(("upgrade/", "reconfigure/"))]
 
 
-def deleted_together(world: LivingWorld) -> list[list[str]]:
+def deleted_together(world):
     """Return the database pods that the run has deleted, those without another write between them in one list."""
     found = [re.fullmatch(r"delete Pod/(kw-\d+)", write) for write in world.writes]
     return [[item[1] for item in group if item] for is_pod, group in itertools.groupby(found, bool) if is_pod]
 
 
-def strategy(world: LivingWorld) -> Any:
+def strategy(world):
     return world["StatefulSet/kw"]["spec"]["updateStrategy"]
 
 
 DONE = {"type": "RollingUpdate", "rollingUpdate": {"partition": 0}}  # the update strategy after a rollout
 
 
-def test_all_pods_of_a_zone_restart_together(world: LivingWorld) -> None:
+def test_all_pods_of_a_zone_restart_together(world):
     planned = run_once(world, options=TOGETHER, check=True)["plan"]["steps"]
     assert [step["title"] for step in planned if step["id"].startswith("upgrade")] == [
         f"together with kw-{low} (region=eu,zone=z{low}): {OLD} → {NEW}" for low in (2, 1, 0)
@@ -213,7 +189,7 @@ def test_all_pods_of_a_zone_restart_together(world: LivingWorld) -> None:
     assert run_once(world, options=TOGETHER)["steps"] == []
 
 
-def test_batch_shrinks_if_replicas_have_moved_since_the_plan(world: LivingWorld) -> None:
+def test_batch_shrinks_if_replicas_have_moved_since_the_plan(world):
     world.ranges[7] = {6, 3, 1}  # the nodes of kw-5 and kw-2
     ctx = context(world, options=spec(replicas=6, **TOGETHER))
     ctx.refresh_observed_state()
@@ -221,7 +197,7 @@ def test_batch_shrinks_if_replicas_have_moved_since_the_plan(world: LivingWorld)
     assert deleted_together(world) == [["kw-5"]] and ctx.handover.lines[0].startswith("kw-2 ")
 
 
-def test_plan_says_why_fewer_pods_restart_together(world: LivingWorld) -> None:
+def test_plan_says_why_fewer_pods_restart_together(world):
     world.ranges[7] = {1, 4, 2}  # nodes 1 and 4 are in the same zone
     titles = [step["title"] for step in run_once(world, options=TOGETHER, check=True)["plan"]["steps"]]
     assert titles[-2] == (
@@ -232,7 +208,7 @@ def test_plan_says_why_fewer_pods_restart_together(world: LivingWorld) -> None:
 
 
 @pytest.mark.parametrize("again", [TOGETHER, {"image": NEW}], ids=["together", "one-by-one"])
-def test_killed_restart_of_whole_zones_is_completed_by_the_next_run(clock: Clock, again: dict[str, str]) -> None:
+def test_killed_restart_of_whole_zones_is_completed_by_the_next_run(clock, again):
     for at, world in kill_at_each_write(
         lambda: cluster_in_three_zones(clock), lambda world: run_once(world, options=TOGETHER)
     ):
@@ -242,9 +218,9 @@ def test_killed_restart_of_whole_zones_is_completed_by_the_next_run(clock: Clock
         assert run_once(world, options=again)["steps"] == [], at
 
 
-def test_run_waits_if_another_node_dies_while_a_zone_restarts(world: LivingWorld) -> None:
+def test_run_waits_if_another_node_dies_while_a_zone_restarts(world):
 
-    def kill_node_after_first_deletion() -> None:
+    def kill_node_after_first_deletion():
         if any(write.startswith("delete Pod/kw-") for write in world.writes) and world.node_id_on(0):
             world.node_dies("w1")
 
@@ -259,24 +235,24 @@ def test_run_waits_if_another_node_dies_while_a_zone_restarts(world: LivingWorld
     assert world.images() == {NEW} and world.ranges_whole()
 
 
-def test_restart_of_whole_zones_continues_over_short_calls(world: LivingWorld) -> None:
+def test_restart_of_whole_zones_continues_over_short_calls(world):
     run_in_calls(world, options=TOGETHER, seconds=5.0)
     assert world.images() == {NEW} and strategy(world)["type"] == "RollingUpdate"
 
 
-def test_zone_whose_pods_do_not_start_with_a_new_image_is_rolled_back(world: LivingWorld) -> None:
+def test_zone_whose_pods_do_not_start_with_a_new_image_is_rolled_back(world):
     error = failure(run_once, world, options={**TOGETHER, "image": BROKEN, "on_failure": "rollback"})
     assert error.facts["rolled_back"] and world.images() == {OLD} and world.ranges_whole()
     assert strategy(world) == DONE
 
 
-def test_canary_restarts_alone_and_the_others_together(world: LivingWorld) -> None:
+def test_canary_restarts_alone_and_the_others_together(world):
     assert restart_step_ids(run_once(world, options={**TOGETHER, "pause_after": 1})) == ["upgrade/kw-5"]
     assert restart_step_ids(run_once(world, options=TOGETHER)) == ["upgrade/kw-4", "upgrade/kw-3", "upgrade/kw-2"]
     assert world.images() == {NEW}
 
 
-def test_canary_after_a_killed_run_with_restart_together_stays_the_only_new_pod(world: LivingWorld) -> None:
+def test_canary_after_a_killed_run_with_restart_together_stays_the_only_new_pod(world):
     """With the update strategy OnDelete, each evicted pod would come back with the new image."""
     with killed(world, after=lambda: strategy(world)["type"] == "OnDelete"):
         run_once(world, options=TOGETHER)
@@ -287,19 +263,19 @@ def test_canary_after_a_killed_run_with_restart_together_stays_the_only_new_pod(
     assert [world[f"Pod/kw-{at}"]["spec"]["containers"][0]["image"] for at in (4, 5)] == [OLD, NEW]
 
 
-def test_restart_together_sets_the_strategy_back_to_rolling_update_even_if_a_pod_stays_down(world: LivingWorld) -> None:
+def test_restart_together_sets_the_strategy_back_to_rolling_update_even_if_a_pod_stays_down(world):
     world.disk_dies(5)
     assert failure(run_once, world, options=TOGETHER).reason == "nodes_live"
     assert strategy(world) == {"type": "RollingUpdate", "rollingUpdate": {"partition": 5}}
 
 
-def test_drain_is_refused_until_the_pods_of_a_killed_restart_batch_are_back(world: LivingWorld) -> None:
+def test_drain_is_refused_until_the_pods_of_a_killed_restart_batch_are_back(world):
     """The first run is killed, and one of its pods comes back late. Until then no other pod is evicted."""
     with killed(world, after="delete Pod/kw-2"):
         run_once(world, options=TOGETHER)
     late, other = (world[f"Pod/kw-{at}"]["spec"]["nodeName"] for at in (2, 4))
     world.node_dies(late)
-    how: Any = {"kubernetes_node": other, "window": 10800}
+    how = {"kubernetes_node": other, "window": 10800}
     assert failure(run_once, world, MaintenanceTask, state="drained", **how).reason == "nodes_live"
     assert world.node_id_on(4)
     world[f"Node/{late}"]["status"]["conditions"][0]["status"] = "True"
@@ -321,6 +297,6 @@ ONE_DOWN = {"kw-0": pod(0), "kw-1": pod(1), "kw-2": pod(2, ready=False)}
         pytest.param(live(options=spec(image=NEW)), False, id="all-pods-have-restarted"),
     ],
 )
-def test_next_batch_is_chosen_again_after_all_pods_of_a_batch_serve(snapshot: Observed, is_planned_again: bool) -> None:
+def test_next_batch_is_chosen_again_after_all_pods_of_a_batch_serve(snapshot, is_planned_again):
     step = RestartStep("upgrade/kw-2", "x", "upgrade", pod="kw-2", batch=("kw-2", "kw-1"))
     assert run._needs_new_plan(context(Client(Clock()), snapshot, spec(image=NEW)), step, []) is is_planned_again

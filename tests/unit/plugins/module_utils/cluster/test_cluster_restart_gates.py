@@ -4,26 +4,21 @@
 template_expected.
 """
 
-from __future__ import annotations
-
 import copy
 import re
 from dataclasses import replace
-from typing import Any
 
 import pytest
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.context.context import Context
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.gates import disruption
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.gates.gate import (
-    Gate,
     mark_waived_gates,
     select_failed_gates,
 )
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.plan.step import MaintenanceStep, RestartStep
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.state.observed import Observed
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.steps import maintenance
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.steps.rollout import restart_gates
-from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.factories import (
+
+from .factories import (
     JOURNAL,
     NEW,
     OLD,
@@ -39,22 +34,19 @@ from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.clus
     statefulset,
     without_engine,
 )
-from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.single_steps import (
-    context_with_settings,
-    gate_summaries,
-)
+from .single_steps import context_with_settings, gate_summaries
 
 
-def upgrade_step(*pre_pull: str, pod: str = "kw-2") -> RestartStep:
+def upgrade_step(*pre_pull, pod="kw-2"):
     return RestartStep(f"upgrade/{pod}", "x", "upgrade", pod=pod, pre_pull=pre_pull)
 
 
-def gates_before(state: Observed, step: RestartStep) -> list[Gate]:
+def gates_before(state, step):
     """Return the gates before a restart with a new image."""
     return restart_gates.gates_before_restart(context_with_settings(state, image=NEW), step)
 
 
-def failing_gates(state: Observed, step: RestartStep) -> list[str]:
+def failing_gates(state, step):
     """Return the names of the gates that fail."""
     return gate_names(select_failed_gates(gates_before(state, step)))
 
@@ -70,15 +62,15 @@ def failing_gates(state: Observed, step: RestartStep) -> list[str]:
     ],
 )
 def test_gate_image_pullable_delays_a_restart_until_the_image_was_tested_on_every_node(
-    nodes: list[str], image: str, value: str, holds: bool, missing: str
-) -> None:
+    nodes, image, value, holds, missing
+):
     state = live(journal=replace(JOURNAL, pulled={"image": image, "nodes": nodes}))
     found = gates_before(state, upgrade_step("w1", "w2", "w3"))[-1]
     assert gate_summaries([found]) == [("image_pullable", value, "all", holds)] and found.makes_run_wait is not holds
     assert holds or f" {missing} " in found.sentence
 
 
-def test_restart_of_a_healthy_pod_has_exactly_these_gates() -> None:
+def test_restart_of_a_healthy_pod_has_exactly_these_gates():
     common = gate_names(disruption.check_before_disruption(live(), engine_health()))
     expected = [*common, "claims_kept", "place_kept", "version_path"]
     assert gate_names(gates_before(live(), upgrade_step())) == expected
@@ -86,7 +78,7 @@ def test_restart_of_a_healthy_pod_has_exactly_these_gates() -> None:
 
 
 @pytest.mark.parametrize("down", [pod(2, ready=False), None])
-def test_restart_of_a_pod_that_is_down_needs_no_health_gates(down: Any) -> None:
+def test_restart_of_a_pod_that_is_down_needs_no_health_gates(down):
     """Its own failure is the reason for the incomplete ranges, so its restart makes nothing worse."""
     pods = [pod(0), pod(1), *([down] if down else [])]
     state = live(pods=pods, nodes=[row(1, 0), row(2, 1), row(3, 2, is_live=False)])
@@ -95,19 +87,19 @@ def test_restart_of_a_pod_that_is_down_needs_no_health_gates(down: Any) -> None:
     assert "nodes_live" in failing_gates(state, upgrade_step(pod="kw-1"))
 
 
-def test_restart_of_several_pods_needs_health_gates_if_only_one_of_them_is_down() -> None:
+def test_restart_of_several_pods_needs_health_gates_if_only_one_of_them_is_down():
     state = live(pods=[pod(0), pod(1)], nodes=[row(1, 0), row(2, 1), row(3, 2, is_live=False)])
     assert "nodes_live" in failing_gates(state, replace(upgrade_step(), batch=("kw-2", "kw-1")))
 
 
-def test_restart_of_an_unready_pod_needs_health_gates_while_its_node_is_live() -> None:
+def test_restart_of_an_unready_pod_needs_health_gates_while_its_node_is_live():
     """kw-0 is dead, and the kubelet of kw-2 does not answer. The end of kw-2 would stop the second of three nodes."""
     state = live(pods=[pod(0), pod(1), pod(2, ready=False)], nodes=[row(1, 0, is_live=False), row(2, 1), row(3, 2)])
     assert "nodes_live" in failing_gates(state, upgrade_step())
     assert "nodes_live" in failing_gates(state, replace(upgrade_step(), id="revert/kw-2"))
 
 
-def test_restart_gates_let_only_a_crashing_pod_restart_while_the_engine_does_not_answer() -> None:
+def test_restart_gates_let_only_a_crashing_pod_restart_while_the_engine_does_not_answer():
     """A new template may be the only way to repair pods that crash. For pods that run, it is unknown which ranges need them."""
     slow = [pod(number, ready=False) for number in range(3)]
     assert failing_gates(without_engine(live(pods=slow)), upgrade_step()) == ["engine_answers"]
@@ -117,7 +109,7 @@ def test_restart_gates_let_only_a_crashing_pod_restart_while_the_engine_does_not
     ]
 
 
-def test_terminating_pod_needs_health_gates_until_the_new_template_is_written() -> None:
+def test_terminating_pod_needs_health_gates_until_the_new_template_is_written():
     stopping = [pod(0), pod(1), pod(2, ready=False, deleting=True)]
     nodes = [row(1, 0, is_live=False), row(2, 1), row(3, 2, is_draining=True)]
     assert "nodes_live" in failing_gates(live(pods=stopping, nodes=nodes), upgrade_step())
@@ -128,11 +120,9 @@ def test_terminating_pod_needs_health_gates_until_the_new_template_is_written() 
 
 
 @pytest.mark.parametrize(("is_written", "pods"), [(False, ("kw-2", "kw-1", "kw-0")), (True, ("kw-2",))])
-def test_restart_gates_check_the_later_pods_too_until_the_new_template_is_written(
-    monkeypatch: pytest.MonkeyPatch, is_written: bool, pods: tuple[str, ...]
-) -> None:
+def test_restart_gates_check_the_later_pods_too_until_the_new_template_is_written(monkeypatch, is_written, pods):
     """From then on, any pod that ends starts with the new template."""
-    checked: list[tuple[str, ...]] = []
+    checked = []
     real = restart_gates.check_pods_could_start_again
     monkeypatch.setattr(
         restart_gates, "check_pods_could_start_again", lambda *what: checked.append(tuple(what[2])) or real(*what)
@@ -143,30 +133,30 @@ def test_restart_gates_check_the_later_pods_too_until_the_new_template_is_writte
     assert checked == [pods]
 
 
-def test_restart_has_no_gates_if_the_pod_already_has_the_new_template() -> None:
+def test_restart_has_no_gates_if_the_pod_already_has_the_new_template():
     state = replace(mid_upgrade(), nodes=(row(1, 0), row(2, 1), row(3, 2, is_live=False)))
     assert gates_before(state, upgrade_step()) == [], "kw-2 has the new template already"
     assert "nodes_live" in failing_gates(state, upgrade_step(pod="kw-1"))
 
 
-def test_restart_gates_are_only_engine_answers_and_claims_kept_if_the_database_does_not_answer() -> None:
+def test_restart_gates_are_only_engine_answers_and_claims_kept_if_the_database_does_not_answer():
     assert gate_names(gates_before(without_engine(live()), upgrade_step())) == ["engine_answers", "claims_kept"]
 
 
-def context_and_reconfigure_step(state: Observed, **requested: Any) -> tuple[Context, RestartStep]:
+def context_and_reconfigure_step(state, **requested):
     ctx = context_with_settings(state, **requested)
     options = tuple(name for name in requested if name != "image")
     return ctx, RestartStep("reconfigure/kw-2", "x", "reconfigure", pod="kw-2", options=options)
 
 
-def cluster_with_edited_template(change: Any, **options: Any) -> Observed:
+def cluster_with_edited_template(change, **options):
     """Return a cluster whose pod template was changed by hand, or written by an older version of the collection."""
     made = statefulset(spec(**options))
     change(made["spec"]["template"])
     return live(options=spec(**options), sts=made)
 
 
-def template_gate(change: Any, **options: Any) -> Gate:
+def template_gate(change, **options):
     """Return the gate template_expected before another C(cache) for a cluster with a changed template."""
     (found,) = restart_gates.check_no_unrequested_template_changes(
         *context_and_reconfigure_step(cluster_with_edited_template(change, **options), cache="1GiB")
@@ -183,7 +173,7 @@ def template_gate(change: Any, **options: Any) -> Gate:
         {"node_selector": {"a": "b"}}, {"pod_overrides": {"spec": {"hostNetwork": True}}}, {"cache": "1GiB", "image": NEW},
     ],
 )  # fmt: skip
-def test_gate_template_expected_accepts_changes_that_the_options_cause(requested: dict[str, Any]) -> None:
+def test_gate_template_expected_accepts_changes_that_the_options_cause(requested):
     ctx, step = context_and_reconfigure_step(live(), **requested)
     (found,) = restart_gates.check_no_unrequested_template_changes(ctx, step)
     assert (found.name, found.holds, found.limit) == ("template_expected", True, "0 others")
@@ -191,13 +181,13 @@ def test_gate_template_expected_accepts_changes_that_the_options_cause(requested
     assert ctx.client.sent == [("dry run", "StatefulSet", "kw")]  # type: ignore[attr-defined]
 
 
-def test_changed_value_of_an_option_is_no_unexpected_template_change() -> None:
+def test_changed_value_of_an_option_is_no_unexpected_template_change():
     ctx, step = context_and_reconfigure_step(live(options=spec(memory="2Gi", cache="1GiB")), memory="4Gi")
     assert restart_gates.check_no_unrequested_template_changes(ctx, step)[0].holds
 
 
-def test_restart_is_refused_if_it_would_revert_manual_changes() -> None:
-    def edit_by_hand(template: dict[str, Any]) -> None:
+def test_restart_is_refused_if_it_would_revert_manual_changes():
+    def edit_by_hand(template):
         template["spec"]["containers"][0]["livenessProbe"]["periodSeconds"] = 99
         template["spec"]["hostNetwork"] = True
 
@@ -209,12 +199,10 @@ def test_restart_is_refused_if_it_would_revert_manual_changes() -> None:
 
 @pytest.mark.parametrize("options", [{}, {"run_as": "restricted"}, {"security": "generated"}])
 @pytest.mark.parametrize("nothing", [{}, None])
-def test_gate_template_expected_accepts_a_template_of_an_earlier_collection_release(
-    options: dict[str, str], nothing: Any
-) -> None:
+def test_gate_template_expected_accepts_a_template_of_an_earlier_collection_release(options, nothing):
     """They had other probes, no group for root, no /tmp, no policy for the owner of files, and a start script that deleted no log files."""
 
-    def render_like_earlier_release(template: dict[str, Any]) -> None:
+    def render_like_earlier_release(template):
         pod = template["spec"]
         container = pod["containers"][0]
         container["readinessProbe"] |= {"periodSeconds": 2, "failureThreshold": 2}
@@ -228,22 +216,22 @@ def test_gate_template_expected_accepts_a_template_of_an_earlier_collection_rele
 
 
 @pytest.mark.parametrize(("count", "says"), [(5, "added4. Somebody edited it"), (7, "added4 …. Somebody edited it")])
-def test_gate_template_expected_shortens_a_long_list_of_unexpected_changes(count: int, says: str) -> None:
-    def add_fields(template: dict[str, Any]) -> None:
+def test_gate_template_expected_shortens_a_long_list_of_unexpected_changes(count, says):
+    def add_fields(template):
         template["spec"].update({f"added{number}": 1 for number in range(count)})
 
     found = template_gate(add_fields)
     assert found.value == f"{count} of {count + 1}" and says in found.sentence and "added5" not in found.sentence
 
 
-def test_gate_template_expected_accepts_defaults_that_the_api_server_adds() -> None:
-    def add_defaults(template: dict[str, Any]) -> None:
+def test_gate_template_expected_accepts_defaults_that_the_api_server_adds():
+    def add_defaults(template):
         template["spec"]["dnsPolicy"] = "ClusterFirst"
         template["spec"]["containers"][0]["terminationMessagePath"] = "/dev/termination-log"
 
     ctx, step = context_and_reconfigure_step(cluster_with_edited_template(add_defaults), cache="1GiB")
 
-    def dry_run_with_defaults(obj: dict[str, Any]) -> dict[str, Any]:
+    def dry_run_with_defaults(obj):
         add_defaults(obj["spec"]["template"])
         return obj
 
@@ -251,15 +239,15 @@ def test_gate_template_expected_accepts_defaults_that_the_api_server_adds() -> N
     assert restart_gates.check_no_unrequested_template_changes(ctx, step)[0].holds
 
 
-def test_gate_for_unexpected_template_changes_keeps_replicas_and_partition_in_its_dry_run() -> None:
+def test_gate_for_unexpected_template_changes_keeps_replicas_and_partition_in_its_dry_run():
     ctx, step = context_and_reconfigure_step(live(5, options=spec(replicas=5)), cache="1GiB", replicas=3)
-    state: list[dict[str, Any]] = []
+    state = []
     ctx.client.on_dry_run = lambda obj: (state.append(copy.deepcopy(obj)), obj)[1]  # type: ignore[attr-defined]
     restart_gates.check_no_unrequested_template_changes(ctx, step)
     assert state[0]["spec"]["replicas"] == 5 and state[0]["spec"]["updateStrategy"]["rollingUpdate"] == {"partition": 5}
 
 
-def test_template_is_not_checked_without_options_or_after_it_was_written() -> None:
+def test_template_is_not_checked_without_options_or_after_it_was_written():
     ctx, step = context_and_reconfigure_step(live(), cache="1GiB")
     assert restart_gates.check_no_unrequested_template_changes(ctx, replace(step, options=())) == []
     written = live(options=spec(cache="1GiB"))
@@ -276,9 +264,7 @@ def test_template_is_not_checked_without_options_or_after_it_was_written() -> No
         ("spec.a.b", "spec.a.c", False),
     ],
 )  # fmt: skip
-def test_gate_for_unexpected_template_changes_matches_field_paths_that_are_equal_or_nested(
-    expected: str, path: str, covers: bool
-) -> None:
+def test_gate_for_unexpected_template_changes_matches_field_paths_that_are_equal_or_nested(expected, path, covers):
     assert restart_gates._paths_overlap(expected, path) is covers
 
 
@@ -292,8 +278,8 @@ def test_gate_for_unexpected_template_changes_matches_field_paths_that_are_equal
 )
 @pytest.mark.parametrize("gates_of", [restart_gates.gates_before_restart, maintenance.gates_before_eviction])
 def test_restart_gate_claims_kept_fails_for_a_single_node_whose_pod_could_move_without_its_volume(
-    volume: dict[str, Any], kube_nodes: int, refused: bool, gates_of: Any
-) -> None:
+    volume, kube_nodes, refused, gates_of
+):
     """The volumes of some storage classes are a directory on whichever Kubernetes node the pod starts."""
     only = spec(single_node=True, storage="dynamic", replicas=1)
     ctx = context_with_settings(live(1, options=only, extra=[{**claim(0), "spec": {"volumeName": "pv"}}]), image=NEW)

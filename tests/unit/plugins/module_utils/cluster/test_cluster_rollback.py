@@ -4,16 +4,12 @@
 progress and finished steps across the calls of an upgrade.
 """
 
-from __future__ import annotations
-
 import time
-from collections.abc import Iterable
 from dataclasses import replace
 from types import SimpleNamespace
-from typing import Any
 
 import pytest
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.context.context import CallTimeOver, Context
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.context.context import CallTimeOver
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.plan.plan import Plan
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.plan.step import RestartStep, Step
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.plan.step_kinds import Part
@@ -22,14 +18,11 @@ from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.run.re
     build_plan_result,
     build_run_result,
 )
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.run.task import Task
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.spec import manifests
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.spec.allowed_values import (
     parse_requested_options,
 )
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.spec.spec import Spec
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.state.journal import Journal, Operation
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.state.observed import Observed
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.state.journal import Operation
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.steps.actions import PARTS
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.steps.rollout import rollback
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.steps.rollout.rollback import (
@@ -51,7 +44,8 @@ from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._modules.kaiwud
     MaintenanceTask,
 )
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._modules.kaiwudb_node_replace import ReplaceTask
-from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.factories import (
+
+from .factories import (
     JOURNAL,
     NAMES,
     NEW,
@@ -67,24 +61,19 @@ from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.clus
     spec,
     spec_for,
 )
-from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.fakes import Client, Clock
-from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.runs import (
-    KW,
-    context,
-    failure,
-    run_once,
-)
-from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.world import World
+from .fakes import Client, Clock
+from .runs import KW, context, failure, run_once
+from .world import World
 
 WAS = spec(cache="1GiB", image_pull_secrets=["a"], pod_labels={"a": "b"})
 ORIGIN = {"image": OLD, "options": WAS.options_to_record()}
 
 
-def journal_during_upgrade(origin: Any = None) -> Journal:
+def journal_during_upgrade(origin=None):
     return journal_during("upgrade", "upgrade/kw-2", origin=ORIGIN if origin is None else origin)
 
 
-def test_rollback_restores_image_and_options_together() -> None:
+def test_rollback_restores_image_and_options_together():
     requested = {"cache": "2GiB", "memory": "4Gi", "pod_labels": {"a": "c"}, "restart_id": "1"}
     back = build_spec_for_rollback(spec(image=NEW, image_pull_secrets=["a"], **requested), journal_during_upgrade())
     assert (back.image, back.cache, back.pod_labels) == (OLD, "1GiB", {"a": "b"})
@@ -96,7 +85,7 @@ def test_rollback_restores_image_and_options_together() -> None:
 
 
 @pytest.mark.parametrize("ended", ["", "held", "interrupted"])
-def test_rollback_restores_a_secret_that_a_later_run_changed(ended: str) -> None:
+def test_rollback_restores_a_secret_that_a_later_run_changed(ended):
     """The first run only changed the image, so it did not keep the secret."""
     before, later = spec(env={"TOKEN": "first"}), spec(image=NEW, env={"TOKEN": "second"})
     snapshot = live(options=before)
@@ -114,20 +103,20 @@ def test_rollback_restores_a_secret_that_a_later_run_changed(ended: str) -> None
 
 
 @pytest.mark.parametrize("token", ["first", "second"])
-def test_rollback_ends_with_the_old_secret_whether_or_not_the_upgrade_changed_it(token: str) -> None:
+def test_rollback_ends_with_the_old_secret_whether_or_not_the_upgrade_changed_it(token):
     snapshot, wanted = live(options=spec(env={"TOKEN": "first"})), spec(image=NEW, env={"TOKEN": token})
     origin = rollback.find_image_and_options_for_rollback(snapshot, snapshot.journal, "upgrade", wanted)
     earlier = build_spec_for_rollback(wanted, journal_during_upgrade(origin))
     assert (origin["image"], earlier.env) == (OLD, {"TOKEN": "first"})
 
 
-def test_rollback_marks_only_the_options_that_it_changes_as_requested() -> None:
+def test_rollback_marks_only_the_options_that_it_changes_as_requested():
     wanted = spec_for(live(options=WAS), image=NEW)
     back = build_spec_for_rollback(wanted, journal_during_upgrade())
     assert back.requested == {"name", "namespace", "image"} and back.values["cache"] == "1GiB"
 
 
-def test_rollback_keeps_options_that_do_not_affect_pods() -> None:
+def test_rollback_keeps_options_that_do_not_affect_pods():
     requested = {"replicas": 5, "ui": "nodeport", "volumes": "wipe", "storage_size": "20Gi", "soak": 7}
     wanted = spec(image=NEW, pause_after=1, **requested)
     back = build_spec_for_rollback(wanted, journal_during_upgrade())
@@ -136,7 +125,7 @@ def test_rollback_keeps_options_that_do_not_affect_pods() -> None:
 
 
 @pytest.mark.parametrize("origin", [{}, {"image": OLD}, {"image": OLD, "options": {}}, {"image": OLD, "options": None}])
-def test_rollback_without_recorded_options_restores_only_the_image(origin: dict[str, Any]) -> None:
+def test_rollback_without_recorded_options_restores_only_the_image(origin):
     """Defaults could differ from both the old and the new options."""
     wanted = spec(image=NEW, cache="2GiB", sql_port=26258)
     back = build_spec_for_rollback(wanted, journal_during_upgrade(origin))
@@ -145,7 +134,7 @@ def test_rollback_without_recorded_options_restores_only_the_image(origin: dict[
     )
 
 
-def test_rollback_restarts_only_upgraded_pods() -> None:
+def test_rollback_restarts_only_upgraded_pods():
     snapshot = mid_upgrade(origin={"image": OLD, "options": spec().options_to_record()})
     back = build_spec_for_rollback(
         spec_for(snapshot, image=NEW, on_failure="rollback", pause_after=1), snapshot.journal
@@ -157,20 +146,20 @@ def test_rollback_restarts_only_upgraded_pods() -> None:
 STEP = RestartStep("upgrade/kw-2", "x", "upgrade", True, "kw-2")
 
 
-def upgrade_context(snapshot: Any, *, run_id: str = "r1", **requested: Any) -> Context:
+def upgrade_context(snapshot, *, run_id="r1", **requested):
     """Return the context of a running upgrade of this cluster."""
     ctx = context(Client(Clock()), snapshot, spec(**{"image": NEW, **requested}), run_id=run_id)
     ctx.refresh_observed_state = lambda: ctx.observed  # type: ignore[method-assign]
     return ctx
 
 
-def fail_step(ctx: Context, reason: str = "image_pull", step: Step = STEP) -> Spec | None:
+def fail_step(ctx, reason="image_pull", step=STEP):
     """Let the step fail with this reason. Return the options to which the run goes back; None if it does not."""
     return begin_rollback_if_possible(ctx, step, TaskError("pod kw-2 cannot start.", reason, node="kw-2"))
 
 
 @pytest.mark.parametrize("reason", ROLLBACK_REASONS)
-def test_upgrade_is_rolled_back_if_a_pod_cannot_start(reason: str) -> None:
+def test_upgrade_is_rolled_back_if_a_pod_cannot_start(reason):
     ctx = upgrade_context(mid_upgrade(origin=ORIGIN), on_failure="rollback", cache="2GiB")
     earlier = fail_step(ctx, reason)
     assert earlier and (earlier.image, earlier.cache) == (OLD, "1GiB")
@@ -195,16 +184,14 @@ def test_upgrade_is_rolled_back_if_a_pod_cannot_start(reason: str) -> None:
         ("new node failed to join", "rollback", replace(STEP, id="scale_out/kw-3", pod="kw-3"), "timeout", {"origin": ORIGIN}),
     ],
 )  # fmt: skip
-def test_upgrade_is_not_rolled_back_after_other_failures(
-    case: str, on_failure: str, step: Step, reason: str, operation: dict[str, Any]
-) -> None:
+def test_upgrade_is_not_rolled_back_after_other_failures(case, on_failure, step, reason, operation):
     ctx = upgrade_context(mid_upgrade(**operation), on_failure=on_failure)
     assert not fail_step(ctx, reason, step), case
     assert ctx.spec.image == NEW and ctx.client.sent == [] and ctx.handover.lines == []
 
 
 @pytest.mark.parametrize(("tables", "undone"), [(["meters"], False), ([], True)])
-def test_automatic_rollback_does_not_begin_if_time_series_would_be_unreadable(tables: list[str], undone: bool) -> None:
+def test_automatic_rollback_does_not_begin_if_time_series_would_be_unreadable(tables, undone):
     was, now = "kwdb/kwdb:3.2.0", "kwdb/kwdb:3.2.1"
     snapshot = mid_upgrade(now, origin={**ORIGIN, "image": was})
     ctx = upgrade_context(snapshot, image=now, on_failure="rollback")
@@ -220,12 +207,12 @@ def test_automatic_rollback_does_not_begin_if_time_series_would_be_unreadable(ta
 CLUSTER = ClusterTask(KW)
 
 
-def record_step(ctx: Context, steps: Iterable[Step], step: Step, task: Task = CLUSTER) -> None:
+def record_step(ctx, steps, step, task=CLUSTER):
     """Write the journal as a run does before one of these steps."""
     journal_entries.record_step_start_in_journal(task, ctx, Plan("kw", tuple(steps)), step)
 
 
-def operation_recorded_for(ctx: Context, step: Step = STEP) -> Operation:
+def operation_recorded_for(ctx, step=STEP):
     """Return the operation in the journal before the step."""
     record_step(ctx, [step], step)
     return ctx.observed.journal.operation
@@ -259,7 +246,7 @@ OPTIONS = journal_during("reconfigure", "reconfigure/kw-2", origin={"image": "x:
         *(live(options=WAS, journal=replace(JOURNAL, history=(nonsense,))) for nonsense in UNREADABLE),
     ],
 )
-def test_upgrade_records_the_image_for_a_rollback_before_its_first_write(snapshot: Observed) -> None:
+def test_upgrade_records_the_image_for_a_rollback_before_its_first_write(snapshot):
     for run_id in ("r1", "r2"):  # killed in the middle, and run again
         ctx = upgrade_context(snapshot, run_id=run_id, on_failure="rollback")
         operation = operation_recorded_for(ctx, Step("prepull", "x", "upgrade"))
@@ -270,7 +257,7 @@ def test_upgrade_records_the_image_for_a_rollback_before_its_first_write(snapsho
         assert earlier and earlier.image == OLD
 
 
-def test_upgrade_can_be_rolled_back_after_a_repair_in_between() -> None:
+def test_upgrade_can_be_rolled_back_after_a_repair_in_between():
     """The creation of a deleted Service is a separate operation. The upgrade continues after it."""
     ctx = upgrade_context(mid_upgrade(origin=ORIGIN), run_id="r2")
     repair, rest = Step("create/Service/kw-public", "x", "reconfigure"), STEP
@@ -284,24 +271,24 @@ def test_upgrade_can_be_rolled_back_after_a_repair_in_between() -> None:
 
 
 @pytest.mark.parametrize("outcome", ["done", "undone", "rolled back"])
-def test_rollback_target_of_an_upgrade_after_a_completed_one_is_the_current_image(outcome: str) -> None:
+def test_rollback_target_of_an_upgrade_after_a_completed_one_is_the_current_image(outcome):
     snapshot = live(options=spec(image=NEW), journal=journal_during_upgrade().end_operation("10:00", outcome))
     assert operation_recorded_for(upgrade_context(snapshot, image="kwdb/kwdb:3.2.3")).origin["image"] == NEW
 
 
-def test_scale_out_records_no_image_for_a_rollback() -> None:
+def test_scale_out_records_no_image_for_a_rollback():
     assert (
         operation_recorded_for(upgrade_context(live()), Step("scale_out/kw-3", "x", "scale_out", pod="kw-3")).origin
         == {}
     )
 
 
-def test_continued_canary_upgrade_still_records_the_original_image_for_a_rollback() -> None:
+def test_continued_canary_upgrade_still_records_the_original_image_for_a_rollback():
     assert operation_recorded_for(upgrade_context(live(options=spec(image=NEW), journal=HELD))).was["image"] == OLD
 
 
 @pytest.mark.parametrize(("run_id", "still"), [("r1", True), ("r2", False)])
-def test_next_run_does_not_continue_a_killed_rollback(run_id: str, still: bool) -> None:
+def test_next_run_does_not_continue_a_killed_rollback(run_id, still):
     """It follows its own options, and may be rolled back itself."""
     why = {"run": "r1", "reason": "image_pull", "msg": "x", "step": "upgrade/kw-2"}
     ctx = upgrade_context(mid_upgrade(origin=ORIGIN, undoing=why), run_id=run_id, on_failure="rollback")
@@ -314,19 +301,19 @@ WHY = {**FAILED, "run": "r1", "target": {"image": NEW, "cache": "2GiB"}}
 SAME = {"image": NEW, "cache": "2GiB", "on_failure": "rollback"}
 
 
-def cluster_during_rollback(**why: Any) -> Observed:
+def cluster_during_rollback(**why):
     """Return a cluster in the middle of a rollback. Its highest pod is next."""
     return mid_upgrade(origin=ORIGIN, undoing={**WHY, **why})
 
 
-def do_steps(ctx: Context, *steps: Step) -> dict[str, Any]:
+def do_steps(ctx, *steps):
     plan = Plan("kw", steps)
     ctx.handover.first = build_plan_result(plan)
     return run._run_planned_steps(CLUSTER, ctx, plan)
 
 
 @pytest.mark.parametrize(("run_id", "mark"), [("r1", {"paused": True}), ("r2", {})])
-def test_rollback_is_marked_as_paused_if_its_run_reaches_the_time_limit(run_id: str, mark: dict[str, bool]) -> None:
+def test_rollback_is_marked_as_paused_if_its_run_reaches_the_time_limit(run_id, mark):
     ctx = upgrade_context(cluster_during_rollback(), run_id=run_id, **SAME)
     ctx.deadline = 0.0
     assert do_steps(ctx, Step("settle", "x"))["in_progress"]
@@ -334,7 +321,7 @@ def test_rollback_is_marked_as_paused_if_its_run_reaches_the_time_limit(run_id: 
     assert "paused" not in operation_recorded_for(ctx).undoing, "one that is killed afterwards was not cut by its time"
 
 
-def begin_run(task: Task, snapshot: Observed, run_id: str) -> Context:
+def begin_run(task, snapshot, run_id):
     """Return the context of a run that has just read the state of this cluster."""
     journal = manifests.build_journal_configmap(NAMES, snapshot.journal.to_configmap_data())
     objects = [item for kind in snapshot.objects.values() for item in kind.values() if item["kind"] != "ConfigMap"]
@@ -355,9 +342,7 @@ def begin_run(task: Task, snapshot: Observed, run_id: str) -> Context:
         ("other options of the run only", "r2", True, {"soak": 9, "waive": ["space"]}, True),
     ],
 )
-def test_paused_rollback_continues_only_with_the_same_options(
-    case: str, run_id: str, paused: bool, requested: dict[str, Any], goes: bool
-) -> None:
+def test_paused_rollback_continues_only_with_the_same_options(case, run_id, paused, requested, goes):
     ctx = begin_run(
         ClusterTask(parse_requested_options({**KW, **SAME, **requested})),
         cluster_during_rollback(paused=paused),
@@ -370,7 +355,7 @@ def test_paused_rollback_continues_only_with_the_same_options(
     assert operation_recorded_for(ctx).undoing == ({**WHY, "run": run_id} if goes else {})
 
 
-def test_paused_rollback_continues_after_an_interrupted_decommission() -> None:
+def test_paused_rollback_continues_after_an_interrupted_decommission():
     """The decommission began during the rollback. Its end does not end the rollback."""
     snapshot = cluster_during_rollback(paused=True)
     snapshot = replace(
@@ -385,7 +370,7 @@ OTHERS = [DecommissionTask(ROLLBACK, node="id=3", state="decommissioned"), Remov
 
 
 @pytest.mark.parametrize("task", [*OTHERS, ClusterTask(ROLLBACK, volumes_only=True)])
-def test_run_that_restarts_no_pod_does_not_continue_a_rollback(task: Task) -> None:
+def test_run_that_restarts_no_pod_does_not_continue_a_rollback(task):
     """Its on_failure only concerns itself. Without an image of its own, it seems to request the one that failed."""
     ctx = begin_run(task, cluster_during_rollback(paused=True, target={"image": NEW}), "r2")
     assert ctx.spec.image == NEW and not find_rollback_of_this_run(ctx) and ctx.handover.lines == []
@@ -394,9 +379,7 @@ def test_run_that_restarts_no_pod_does_not_continue_a_rollback(task: Task) -> No
 @pytest.mark.parametrize(
     ("ready", "ends"), [(True, "All pods run."), (False, "kw-2 is still down; all other pods run.")]
 )
-def test_continued_rollback_fails_with_the_reason_of_the_first_run(
-    monkeypatch: pytest.MonkeyPatch, ready: bool, ends: str
-) -> None:
+def test_continued_rollback_fails_with_the_reason_of_the_first_run(monkeypatch, ready, ends):
     ctx = upgrade_context(cluster_during_rollback(paused=True), run_id="r2", **SAME)
     ctx.resumed_rollback_id, ctx.spec = "r1", build_spec_for_rollback(ctx.spec, ctx.observed.journal)
     ctx.read_health = lambda: None  # type: ignore[method-assign]
@@ -408,10 +391,10 @@ def test_continued_rollback_fails_with_the_reason_of_the_first_run(
 
 
 @pytest.mark.parametrize("waits", [False, True])
-def test_call_that_ends_during_its_first_step_reports_a_change(monkeypatch: pytest.MonkeyPatch, waits: bool) -> None:
+def test_call_that_ends_during_its_first_step_reports_a_change(monkeypatch, waits):
     """This does not apply while the step only waits for its gates."""
 
-    def ends(*_what: Any) -> Any:
+    def ends(*_what):
         raise CallTimeOver
 
     part = Part(ends, ends if waits else None)
@@ -436,9 +419,7 @@ W3 = {"kubernetes_node": "w3", "window": 10800}
         ("maintain_node", [(MaintenanceTask, {**W3, "state": state}) for state in ("drained", "ready")]),
     ],
 )
-def test_paused_rollback_is_kept_during_maintenance_or_replacement_of_a_node(
-    clock: Clock, name: str, calls: list[tuple[type[Task], dict[str, Any]]]
-) -> None:
+def test_paused_rollback_is_kept_during_maintenance_or_replacement_of_a_node(clock, name, calls):
     world = World(clock, replicas=4, workers=5)
     world["ConfigMap/kw-journal"]["data"] = PAUSED.to_configmap_data()
     if name != "maintain_node":
@@ -458,9 +439,7 @@ def test_paused_rollback_is_kept_during_maintenance_or_replacement_of_a_node(
         ("", (), []),
     ],
 )
-def test_step_of_an_earlier_call_counts_as_done_if_it_is_no_longer_planned(
-    at: str, planned: tuple[str, ...], done: list[str]
-) -> None:
+def test_step_of_an_earlier_call_counts_as_done_if_it_is_no_longer_planned(at, planned, done):
     """Only the next call of the same run counts it."""
     ctx = upgrade_context(live(journal=journal_during("upgrade", "upgrade/kw-2")))
     ctx.handover.at = {"id": at, "since": time.time() - 9} if at else {}
@@ -471,11 +450,11 @@ def test_step_of_an_earlier_call_counts_as_done_if_it_is_no_longer_planned(
     assert all(item["seconds"] >= 9 for item in ctx.handover.times)
 
 
-def restart_steps(*ordinals: int) -> list[Step]:
+def restart_steps(*ordinals):
     return [replace(STEP, id=f"upgrade/kw-{number}", pod=f"kw-{number}") for number in ordinals]
 
 
-def scale_out_step(ordinal: int) -> Step:
+def scale_out_step(ordinal):
     return Step(f"scale_out/kw-{ordinal}", "x", "scale_out", pod=f"kw-{ordinal}")
 
 
@@ -499,9 +478,7 @@ WAITED = {"setting/ts.raft_log.sync_period": 0.2, "upgrade/kw-2": 320.0}
     ],
 )
 @pytest.mark.parametrize("earlier", [False, True])
-def test_progress_after_a_restart_shows_pods_done_and_time_left(
-    step: Step, later: list[Step], done: dict[str, float], said: str, earlier: bool
-) -> None:
+def test_progress_after_a_restart_shows_pods_done_and_time_left(step, later, done, said, earlier):
     """If C(earlier) is true, an earlier call has done the steps, and only the journal has their times."""
     replicas = 5 if later is LATER else 3
     times = tuple(

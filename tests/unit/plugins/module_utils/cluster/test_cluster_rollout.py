@@ -4,10 +4,7 @@
 steps pre-pull, preserve and finalize.
 """
 
-from __future__ import annotations
-
 from dataclasses import replace
-from typing import Any
 
 import pytest
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.gates.cluster_version import (
@@ -22,8 +19,8 @@ from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.plan.r
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.plan.step import RestartStep
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.state import revisions
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.state.journal import Journal, Operation
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.state.observed import Observed
-from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.factories import (
+
+from .factories import (
     JOURNAL,
     NEW,
     NEXT_MINOR,
@@ -47,9 +44,9 @@ from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.clus
     with_managed_fields,
     without_engine,
 )
-from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.living_world import LivingWorld
-from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.runs import killed, run_once
-from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.world import use_fake_clock
+from .living_world import LivingWorld
+from .runs import killed, run_once
+from .world import use_fake_clock
 
 DOWN = ["upgrade/kw-2", "upgrade/kw-1", "upgrade/kw-0"]
 CHANGED = ["reconfigure/kw-2", "reconfigure/kw-1", "reconfigure/kw-0"]
@@ -59,24 +56,24 @@ PULLED = {"image": NEW, "nodes": ["w1", "w2", "w3"]}
 EVERYTHING = ["scale_out", "scale_in", "upgrade", "reconfigure", "finalize"]
 
 
-def cluster_with_build(build: str | None) -> Observed:
+def cluster_with_build(build):
     """Return a cluster whose nodes report this build of the database."""
     return live(nodes=[row(number + 1, number, build=build) for number in range(3)])
 
 
-def upgraded_cluster(image: str = NEXT_MINOR, journal: Journal = HELD) -> Observed:
+def upgraded_cluster(image=NEXT_MINOR, journal=HELD):
     """Return a cluster in which all pods run the new release, and the cluster version is still the old one."""
     nodes = cluster_with_build(f"V{image.rpartition(':')[2]}").nodes
     return replace(live(options=spec(image=image), journal=journal), nodes=nodes)
 
 
-def with_newer_revision(sts: Any, revision: str = "r2") -> Any:
+def with_newer_revision(sts, revision="r2"):
     """Return the StatefulSet with a newer template than that of its pods."""
     sts["status"]["updateRevision"] = revision
     return sts
 
 
-def cluster_of_engine(engine: str, image: str) -> Observed:
+def cluster_of_engine(engine, image):
     return live(options=spec(engine=engine, image=image), nodes=[row(1, 0, build=f"V{image.rpartition(':')[2]}")])
 
 
@@ -135,14 +132,12 @@ UNSEEN = live(
         (live(4), {"image": NEW, "replicas": 3, "pause_after": 1}, ["scale_in/kw-3", "prepull", DOWN[0]], DOWN[1:]),
     ],
 )
-def test_plan_restarts_only_outdated_pods(
-    state: Observed, asked: dict[str, Any], steps: list[str], later: list[str]
-) -> None:
+def test_plan_restarts_only_outdated_pods(state, asked, steps, later):
     found = plan(state, **asked)
     assert (ids(found), remaining_ids(found), found.held) == (steps, later, bool(later))
 
 
-def test_upgrade_restarts_pods_from_the_highest_ordinal_down() -> None:
+def test_upgrade_restarts_pods_from_the_highest_ordinal_down():
     found = plan(image=NEW)
     assert ids(found) == ["prepull", *DOWN] and found.headline == f"kw: upgrade {OLD} → {NEW}, 4 steps"
     assert found.changes == {"StatefulSet/kw image": (OLD, NEW)}
@@ -153,7 +148,7 @@ def test_upgrade_restarts_pods_from_the_highest_ordinal_down() -> None:
     assert not found.steps[0].is_disruptive and found.steps[0].operation == "upgrade"
 
 
-def test_changed_options_restart_pods_one_by_one() -> None:
+def test_changed_options_restart_pods_one_by_one():
     found = plan(cache="1GiB", memory="2Gi")
     assert ids(found) == CHANGED
     assert found.steps[0] == RestartStep(
@@ -165,13 +160,13 @@ def test_changed_options_restart_pods_one_by_one() -> None:
     assert both.changes == {"StatefulSet/kw image": (OLD, NEW), "StatefulSet/kw cache": (".25", "1GiB")}
 
 
-def test_requesting_the_old_image_during_an_upgrade_restarts_only_upgraded_pods() -> None:
+def test_requesting_the_old_image_during_an_upgrade_restarts_only_upgraded_pods():
     found = plan(UNDER_WAY, image=OLD)
     assert ids(found) == ["prepull", "upgrade/kw-2"] and found.changes == {"StatefulSet/kw image": (NEW, OLD)}
     assert step_of(found, "prepull").kube_node_by_pod == {"kw-2": "w3"}, "only where the old image is needed again"
 
 
-def test_image_that_a_policy_rewrites_in_the_statefulset_causes_no_restart() -> None:
+def test_image_that_a_policy_rewrites_in_the_statefulset_causes_no_restart():
     """Kyverno rewrites images in pods and in StatefulSets."""
     mirror = f"mirror.example/{OLD}"
     journal = JOURNAL.record_image_rewritten_by_policy(OLD, mirror)
@@ -185,7 +180,7 @@ def test_image_that_a_policy_rewrites_in_the_statefulset_causes_no_restart() -> 
     assert journal.record_image_rewritten_by_policy(mirror, mirror) == JOURNAL, "somebody asks for the mirror itself"
 
 
-def test_rollout_restarts_the_pods_with_an_outdated_revision() -> None:
+def test_rollout_restarts_the_pods_with_an_outdated_revision():
     unseen = with_newer_revision(statefulset(spec(), is_observed=False), "r0")
     assert list_outdated_pods(spec(), live(sts=unseen)) == [], "what the controller has not seen yet says nothing"
     state = live(sts=with_newer_revision(statefulset(spec())))
@@ -195,11 +190,11 @@ def test_rollout_restarts_the_pods_with_an_outdated_revision() -> None:
     assert [step.title for step in plan(state).steps] == [f"node {number}: new template" for number in (3, 2, 1)]
 
 
-def edited_pod(ordinal: int, **how: Any) -> Any:
+def edited_pod(ordinal, **how):
     return pod(ordinal, image="nowhere/kwdb:3.2.1", **{"ready": False, **how})
 
 
-def test_rollout_plan_deletes_edited_pods_that_are_down_without_gates() -> None:
+def test_rollout_plan_deletes_edited_pods_that_are_down_without_gates():
     """Two of three pods are down, so the engine does not answer, and no gate could pass."""
     found = plan(without_engine(live(pods=[pod(0), edited_pod(1), edited_pod(2)])))
     assert ids(found) == ["delete/Pod/kw-1", "delete/Pod/kw-2", "settle"]
@@ -215,14 +210,12 @@ def test_rollout_plan_deletes_edited_pods_that_are_down_without_gates() -> None:
         ("pod has an older template", edited_pod(1, revision="r0"), "upgrade"),
     ],
 )
-def test_rollout_restarts_a_pod_with_an_edited_image_behind_gates_unless_it_is_certainly_down(
-    case: str, other: Any, by: str
-) -> None:
+def test_rollout_restarts_a_pod_with_an_edited_image_behind_gates_unless_it_is_certainly_down(case, other, by):
     assert ids(plan(live(pods=[pod(0), other, pod(2)])))[-1] == f"{by}/kw-1", case
     assert find_pods_down_after_image_edit(live(pods=[pod(0), other, pod(2)])) == [], case
 
 
-def test_rollout_plan_assumes_no_manual_image_edit_before_the_controller_has_seen_the_new_template() -> None:
+def test_rollout_plan_assumes_no_manual_image_edit_before_the_controller_has_seen_the_new_template():
     unseen = statefulset(spec(image=NEW), is_observed=False)
     assert find_pods_down_after_image_edit(live(sts=unseen, pods=[pod(0), pod(1), pod(2, ready=False)])) == []
     assert find_pods_down_after_image_edit(observed()) == []
@@ -231,7 +224,7 @@ def test_rollout_plan_assumes_no_manual_image_edit_before_the_controller_has_see
 MIRROR = "registry.local/kwdb@sha256:" + "a" * 64
 
 
-def test_image_that_a_webhook_rewrites_in_pods_causes_no_restart() -> None:
+def test_image_that_a_webhook_rewrites_in_pods_causes_no_restart():
     settled = live(pods=[with_managed_fields(pod(number, image=MIRROR)) for number in range(3)])
     assert ids(plan(settled)) == ids(plan(settled, image=OLD)) == []
     pods = [with_managed_fields(pod(number, image=MIRROR, ready=number != 1)) for number in range(3)]
@@ -242,7 +235,7 @@ def test_image_that_a_webhook_rewrites_in_pods_causes_no_restart() -> None:
 
 
 @pytest.mark.parametrize("editor", ["kubectl-set", "kubectl-edit", "Mozilla"])
-def test_image_that_a_user_edits_in_a_pod_causes_a_restart(editor: str) -> None:
+def test_image_that_a_user_edits_in_a_pod_causes_a_restart(editor):
     """This also applies if a webhook had rewritten the image before."""
     pods = [with_managed_fields(pod(0)), with_managed_fields(pod(1, image=MIRROR), editor), with_managed_fields(pod(2))]
     found = plan(live(pods=pods), image=OLD, operations=["reconfigure"])  # no upgrade is asked for, so none is refused
@@ -255,7 +248,7 @@ def test_image_that_a_user_edits_in_a_pod_causes_a_restart(editor: str) -> None:
 
 
 @pytest.mark.parametrize("held", [False, True])
-def test_change_of_options_is_no_upgrade_although_a_webhook_rewrites_images(held: bool) -> None:
+def test_change_of_options_is_no_upgrade_although_a_webhook_rewrites_images(held):
     """Pods of the previous template have the same image, but its name does not show this."""
     made = spec(cpu="2")
     journal = journal_during("reconfigure", CHANGED[0], origin={"image": OLD, "options": spec().options_to_record()})
@@ -271,13 +264,13 @@ def test_change_of_options_is_no_upgrade_although_a_webhook_rewrites_images(held
     assert [step for step in ids(plan(state)) if step != "reconfigure/kw-2"] == CHANGED[1:]
 
 
-def test_missing_pod_restarts_in_its_turn_during_an_upgrade() -> None:
+def test_missing_pod_restarts_in_its_turn_during_an_upgrade():
     pods = index_by_name(pod(0), pod(2, image=NEW, revision="r2"))
     half = plan(replace(UNDER_WAY, objects={**UNDER_WAY.objects, "Pod": pods}))
     assert ids(half) == ["upgrade/kw-1", "upgrade/kw-0"] and half.steps[0].title == f"node 2: no pod → {NEW}"
 
 
-def test_pod_missing_for_too_much_memory_is_restarted_first_with_the_corrected_value() -> None:
+def test_pod_missing_for_too_much_memory_is_restarted_first_with_the_corrected_value():
     """It requests more memory than the quota allows. In its turn, the template is written again with the new value."""
     wrong = spec(memory="64Gi")
     state = live(
@@ -294,7 +287,7 @@ def test_pod_missing_for_too_much_memory_is_restarted_first_with_the_corrected_v
 DOWN_ON_NEW = pod(1, image=NEW, revision="r2", ready=False, waiting=("CrashLoopBackOff", ""), restarts=4)
 
 
-def cluster_with_crashed_pod(middle: Any, sts: Any = None) -> Observed:
+def cluster_with_crashed_pod(middle, sts=None):
     """Return a cluster in the middle of an upgrade: the highest pod serves with the new image, and the next one does not start."""
     nodes = [row(1, 0), row(2, 1, is_live=False, is_available=False), row(3, 2, build="V3.2.2")]
     return live(
@@ -317,9 +310,7 @@ def cluster_with_crashed_pod(middle: Any, sts: Any = None) -> Observed:
         ),  # the template is written already
     ],
 )
-def test_change_of_the_image_plans_to_revert_a_crashing_second_pod_before_other_pods_restart(
-    state: Observed, image: str
-) -> None:
+def test_change_of_the_image_plans_to_revert_a_crashing_second_pod_before_other_pods_restart(state, image):
     """While the second pod is down, the gates prevent a restart of the first one."""
     found = plan(state, image=image)
     assert [step for step in ids(found) if step != "prepull"][:2] == ["revert/kw-1", "upgrade/kw-2"]
@@ -327,12 +318,12 @@ def test_change_of_the_image_plans_to_revert_a_crashing_second_pod_before_other_
     assert (step.pod, step.operation, step.ordinal, step.options) == ("kw-1", "upgrade", 1, ())
 
 
-def test_missing_first_pod_is_not_reverted_while_it_is_below_the_partition() -> None:
+def test_missing_first_pod_is_not_reverted_while_it_is_below_the_partition():
     state = mid_upgrade().with_replaced_objects(Pod=index_by_name(pod(1), pod(2, image=NEW, revision="r2")))
     assert ids(plan(state, image=OLD, pre_pull=False))[:2] == ["upgrade/kw-2", "upgrade/kw-0"]
 
 
-def test_down_pod_is_not_reverted_if_the_upgrade_continues_or_it_has_the_old_revision() -> None:
+def test_down_pod_is_not_reverted_if_the_upgrade_continues_or_it_has_the_old_revision():
     assert ids(plan(cluster_with_crashed_pod(DOWN_ON_NEW))) == ["upgrade/kw-1", "upgrade/kw-0"], (
         "it goes on with the same release"
     )
@@ -340,7 +331,7 @@ def test_down_pod_is_not_reverted_if_the_upgrade_continues_or_it_has_the_old_rev
     assert "revert/kw-1" not in ids(plan(before, image=NEW)), "it is of the revision before already"
 
 
-def test_plan_for_a_new_image_has_a_pre_pull_step_for_each_kubernetes_node_with_pods() -> None:
+def test_plan_for_a_new_image_has_a_pre_pull_step_for_each_kubernetes_node_with_pods():
     step = step_of(plan(image=NEW), "prepull")
     assert step.title == f"run {NEW} once on w1, w2, w3"
     assert step.kube_node_by_pod == {"kw-0": "w1", "kw-1": "w2", "kw-2": "w3"} and not step.pod
@@ -364,7 +355,7 @@ def test_plan_for_a_new_image_has_a_pre_pull_step_for_each_kubernetes_node_with_
         ({"image": NEW, "nodes": ["w1", "w2"]}, False), ({"image": NEW, "nodes": ["w2", "w3"]}, True),
     ],
 )  # fmt: skip
-def test_continued_upgrade_plans_the_pre_pull_again_only_if_a_node_lacks_the_image(pulled: Any, again: bool) -> None:
+def test_continued_upgrade_plans_the_pre_pull_again_only_if_a_node_lacks_the_image(pulled, again):
     """kw-0 and kw-1 have not been restarted yet, and are on w1 and w2."""
     found = plan(mid_upgrade(pulled=pulled), image=NEW)
     assert ("prepull" in ids(found)) is again
@@ -395,8 +386,8 @@ def test_continued_upgrade_plans_the_pre_pull_again_only_if_a_node_lacks_the_ima
     ],
 )
 def test_rollout_of_a_release_that_may_raise_the_cluster_version_has_step_preserve_before_the_restarts(
-    state: Observed, image: str, held: bool
-) -> None:
+    state, image, held
+):
     found = plan(state, image=image)
     assert [name for name in ids(found) if name not in DOWN] == ["prepull", *(["preserve"] if held else [])]
     if held:
@@ -404,15 +395,13 @@ def test_rollout_of_a_release_that_may_raise_the_cluster_version_has_step_preser
         assert step.operation == "upgrade" and not step.is_disruptive and remaining_ids(found) == ["finalize"]
 
 
-def test_change_of_options_does_not_hold_back_the_cluster_version() -> None:
+def test_change_of_options_does_not_hold_back_the_cluster_version():
     """This also applies if the versions of the engine are unknown, because the image stays."""
     assert ids(plan(cluster_of_engine(*BINI), cache="1GiB")) == CHANGED
 
 
 @pytest.mark.parametrize(("done", "steps"), [(False, ["preserve", *DOWN, "finalize"]), (True, [*DOWN, "finalize"])])
-def test_rollout_plans_the_step_that_holds_back_the_cluster_version_if_a_killed_run_only_recorded_it(
-    done: bool, steps: list[str]
-) -> None:
+def test_rollout_plans_the_step_that_holds_back_the_cluster_version_if_a_killed_run_only_recorded_it(done, steps):
     """Otherwise, the cluster version would rise by itself after the last pod."""
     held = {"version": "20.1-3", "image": OLD, "since": "x", "who": "ann", "set": done}
     journal = replace(
@@ -424,7 +413,7 @@ def test_rollout_plans_the_step_that_holds_back_the_cluster_version_if_a_killed_
     assert [*ids(found), *remaining_ids(found)] == steps
 
 
-def test_finalize_runs_last_and_only_if_it_is_allowed() -> None:
+def test_finalize_runs_last_and_only_if_it_is_allowed():
     found = plan(image=NEXT_MINOR)
     assert remaining_ids(found) == ["finalize"]
     assert found.headline == f"kw: upgrade {OLD} → {NEXT_MINOR}, 5 steps", "what may not run is not announced"
@@ -468,9 +457,7 @@ def test_finalize_runs_last_and_only_if_it_is_allowed() -> None:
         (replace(mid_upgrade(NEXT_MINOR), journal=HELD), {"image": OLD}, ["prepull", "upgrade/kw-2", "release"], []),
     ],
 )
-def test_rollout_plan_holds_back_the_cluster_version_until_finalize_or_a_rollback(
-    state: Observed, asked: dict[str, Any], steps: list[str], later: list[str]
-) -> None:
+def test_rollout_plan_holds_back_the_cluster_version_until_finalize_or_a_rollback(state, asked, steps, later):
     found = plan(state, **asked)
     assert (ids(found), remaining_ids(found)) == (steps, later)
     assert steps or (found.headline, found.has_writing_steps) == ("kw: nothing to do", False)
@@ -485,9 +472,7 @@ def test_rollout_plan_holds_back_the_cluster_version_until_finalize_or_a_rollbac
         (LATEST, "20.1-3", "finalize"),
     ],
 )
-def test_rollout_ends_without_finalize_if_the_new_release_has_the_same_cluster_version(
-    image: str, version: str, last: str
-) -> None:
+def test_rollout_ends_without_finalize_if_the_new_release_has_the_same_cluster_version(image, version, last):
     held = replace(JOURNAL, unfinalized={**HELD.unfinalized, "version": version})
     found = plan(upgraded_cluster(image, held), operations=EVERYTHING)
     step = step_of(found, last)
@@ -501,7 +486,7 @@ def test_rollout_ends_without_finalize_if_the_new_release_has_the_same_cluster_v
     ("asked", "refused"),
     [({"replicas": 4}, False), ({"replicas": 4, "cpu": "2"}, False), ({"cpu": "3"}, True), ({"memory": "4Gi"}, True)],
 )
-def test_paused_rollout_of_new_options_does_not_prevent_a_scale_out(asked: dict[str, Any], refused: bool) -> None:
+def test_paused_rollout_of_new_options_does_not_prevent_a_scale_out(asked, refused):
     made = spec(cpu="2")
     held = live(
         options=made,
@@ -517,7 +502,7 @@ def test_paused_rollout_of_new_options_does_not_prevent_a_scale_out(asked: dict[
 
 @pytest.mark.parametrize("pods", [[], [pod(number, ready=False) for number in range(3)]])
 @pytest.mark.parametrize("asked", [{"image": NEXT_MINOR}, {"cache": "1GiB"}, {"image": NEXT_MINOR, "pause_after": 1}])
-def test_uninitialized_cluster_gets_the_new_template_at_once(pods: list[Any], asked: dict[str, Any]) -> None:
+def test_uninitialized_cluster_gets_the_new_template_at_once(pods, asked):
     """This also applies if no pod could be created yet."""
     fresh = without_engine(live(pods=pods, nodes=[], journal=Journal()))
     found = plan(fresh, **asked)
@@ -526,18 +511,18 @@ def test_uninitialized_cluster_gets_the_new_template_at_once(pods: list[Any], as
     assert refusal(fresh, operations=["initialize"], **asked).facts["step"] == "create/StatefulSet/kw"
 
 
-def test_security_is_an_ordinary_template_option_of_a_rollout_before_the_initialization() -> None:
+def test_security_is_an_ordinary_template_option_of_a_rollout_before_the_initialization():
     fresh = without_engine(live(pods=[], nodes=[], journal=Journal()))
     assert changed_template_options(spec_for(fresh, security="generated", ui="nodeport"), fresh) == ["security"]
     assert "security/kw" not in ids(plan(fresh, security="generated"))
 
 
-def test_upgrade_is_complete_though_a_webhook_renames_the_image(monkeypatch: pytest.MonkeyPatch) -> None:
+def test_upgrade_is_complete_though_a_webhook_renames_the_image(monkeypatch):
     """Otherwise, every later run would find another image than the requested one, and restart all pods again."""
     world = LivingWorld(use_fake_clock(monkeypatch))
     patch = world.patch
 
-    def patch_and_rename_image(kind: str, name: str, namespace: str | None, body: Any, **how: Any) -> Any:
+    def patch_and_rename_image(kind, name, namespace, body, **how):
         for change in body if isinstance(body, list) else ():
             if change["path"].endswith("/image"):
                 change["value"] = f"mirror.example/{change['value']}"
@@ -548,14 +533,12 @@ def test_upgrade_is_complete_though_a_webhook_renames_the_image(monkeypatch: pyt
     assert world.images() == {f"mirror.example/{NEW}"} and run_once(world, options={"image": NEW})["steps"] == []
 
 
-def test_interrupted_rolling_restart_is_continued_under_a_new_restart_id_and_restarts_each_pod_once(
-    monkeypatch: pytest.MonkeyPatch
-) -> None:
+def test_interrupted_rolling_restart_is_continued_under_a_new_restart_id_and_restarts_each_pod_once(monkeypatch):
     """Playbook restart names each restart by its time, so a second run asks for another one."""
     first, second, later = ({"restart_id": f"2026-12-22T20:{minute}:00Z"} for minute in ("00", "05", "59"))
     whole = LivingWorld(use_fake_clock(monkeypatch))
     run_once(whole, options=first)
-    told: list[str] = []
+    told = []
     for at in range(1, whole.write_count - 1):  # after the last two writes, the restart is complete
         world = LivingWorld(use_fake_clock(monkeypatch))
         before, had = world.uids(), set[tuple[str, str]]()
@@ -581,9 +564,7 @@ EARLIER, LATER = "2026-12-22T20:00:00Z", "2026-12-22T20:05:00Z"
         pytest.param("upgrade", "10:00", LATER, "", id="other-operation"),
     ],
 )
-def test_restart_keeps_the_id_of_an_interrupted_restart(
-    operation: str, recorded_since: str | None, requested: str, continued: str
-) -> None:
+def test_restart_keeps_the_id_of_an_interrupted_restart(operation, recorded_since, requested, continued):
     journal = journal_during(operation, since="10:00")
     if recorded_since:
         journal = replace(journal, options={"restart_id": EARLIER}, given={"restart_id": {"since": recorded_since}})
@@ -591,6 +572,6 @@ def test_restart_keeps_the_id_of_an_interrupted_restart(
     assert restart_id_to_continue({"restart_id": requested}, state) == continued
 
 
-def test_pod_with_an_edited_image_restarts_with_all_others_if_options_change() -> None:
+def test_pod_with_an_edited_image_restarts_with_all_others_if_options_change():
     state = without_engine(live(pods=[pod(0), pod(1), edited_pod(2)]))
     assert list_outdated_pods(spec_for(state, cache="1GiB"), state) == ["kw-2", "kw-1", "kw-0"]

@@ -4,14 +4,9 @@
 time limits, and history.
 """
 
-from __future__ import annotations
-
-from collections.abc import Callable
 from dataclasses import replace
-from typing import Any
 
 import pytest
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.context.context import Context
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.context.waiting import wait_until_done
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.gates.gate import Gate
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.plan.plan import Plan
@@ -26,43 +21,23 @@ from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._common.call im
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._common.errors import Refusal, TaskError
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._engine.errors import EngineError
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._kube.errors import ExecResult, KubeError
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._modules.kaiwudb_cluster import (
-    RemovalTask,
-)
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._modules.kaiwudb_cluster import RemovalTask
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._modules.kaiwudb_node_decommission import (
     DecommissionTask,
 )
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._sql.engine_queries import QueryRunner
-from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.factories import (
-    JOURNAL,
-    REQUIRED,
-)
-from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.fakes import Client, Clock
-from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.living_world import (
-    BROKEN,
-    LivingWorld,
-)
-from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.runs import (
-    FixedPlanTask,
-    failure,
-    killed,
-    refused,
-    run_in_calls,
-    run_once,
-)
-from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.single_steps import (
-    NOT_YET,
-    in_turn,
-)
-from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.stories import NEW, NEWER
-from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.story_runs import (
-    STORY_BY_NAME,
-    run_story_command,
-)
-from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.world import World
+
+from .factories import JOURNAL, REQUIRED
+from .fakes import Client
+from .living_world import BROKEN, LivingWorld
+from .runs import FixedPlanTask, failure, killed, refused, run_in_calls, run_once
+from .single_steps import NOT_YET, in_turn
+from .stories import NEW, NEWER
+from .story_runs import STORY_BY_NAME, run_story_command
+from .world import World
 
 
-def plan_of_steps(*ids: str) -> Plan:
+def plan_of_steps(*ids):
     return Plan("", tuple(Step(step_id, "") for step_id in ids))
 
 
@@ -71,8 +46,8 @@ def plan_of_steps(*ids: str) -> Plan:
     [("upgrade/kw-2", True, True), ("upgrade/kw-2", False, False), ("settle", True, False)],
 )
 def test_run_that_is_refused_in_a_later_call_says_whether_earlier_calls_changed_something(
-    clock: Clock, monkeypatch: pytest.MonkeyPatch, step: str, gate_holds: bool, changed: bool
-) -> None:
+    clock, monkeypatch, step, gate_holds, changed
+):
     """A call that ended while it waited for the gates has changed nothing."""
     gate = Gate("jobs_running", "1", "0", gate_holds, "It is not so.")
     part = Part(lambda ctx, step: wait_until_done(ctx, in_turn(NOT_YET), step.id), lambda _ctx, _step: [gate])
@@ -98,12 +73,10 @@ def test_run_that_is_refused_in_a_later_call_says_whether_earlier_calls_changed_
     ("before", "says"),
     [(0, "Nothing was changed."), (1, "Earlier changes of this run remain. Run it again to continue.")],
 )
-def test_refusal_of_a_step_says_whether_earlier_steps_changed_something(
-    clock: Clock, monkeypatch: pytest.MonkeyPatch, before: int, says: str
-) -> None:
-    done: list[str] = []
+def test_refusal_of_a_step_says_whether_earlier_steps_changed_something(clock, monkeypatch, before, says):
+    done = []
 
-    def act(_ctx: Context, step: Step) -> None:
+    def act(_ctx, step):
         if len(done) == before:
             raise Refusal("no database node answers", "engine_answers")
         done.append(step.id)
@@ -116,21 +89,19 @@ def test_refusal_of_a_step_says_whether_earlier_steps_changed_something(
 
 
 @pytest.fixture
-def leaving_world(clock: Clock) -> World:
+def leaving_world(clock):
     """Create a cluster of four nodes, of which the last one is being decommissioned."""
     world = World(clock, 4)
     world.engine[4]["leaving"] = True
     return world
 
 
-def change_before_lock(monkeypatch: pytest.MonkeyPatch, change: Callable[[], None]) -> None:
+def change_before_lock(monkeypatch, change):
     """Apply a change after the first read of a run and before it takes the lock."""
     monkeypatch.setattr(lock.Lock, "take", lambda *_what: change())
 
 
-def test_journal_entry_that_another_run_wrote_before_the_lock_was_taken_is_kept(
-    leaving_world: World, monkeypatch: pytest.MonkeyPatch
-) -> None:
+def test_journal_entry_that_another_run_wrote_before_the_lock_was_taken_is_kept(leaving_world, monkeypatch):
     newer = replace(JOURNAL, unfinalized={"version": "20.1-3", "image": "x", "since": "10:00", "who": "bob"})
     configmap = leaving_world["ConfigMap/kw-journal"]
     change_before_lock(monkeypatch, lambda: configmap.update(data=newer.to_configmap_data()))
@@ -138,17 +109,13 @@ def test_journal_entry_that_another_run_wrote_before_the_lock_was_taken_is_kept(
     assert leaving_world.journal.unfinalized == newer.unfinalized
 
 
-def test_step_that_another_run_did_before_the_lock_is_not_repeated(
-    leaving_world: World, monkeypatch: pytest.MonkeyPatch
-) -> None:
+def test_step_that_another_run_did_before_the_lock_is_not_repeated(leaving_world, monkeypatch):
     change_before_lock(monkeypatch, lambda: leaving_world.engine[4].update(leaving=False))
     found = run_once(leaving_world, DecommissionTask, node="kw-3", state="active")
     assert found["steps"] == [] and not found["changed"] and leaving_world.writes == []
 
 
-def test_run_is_refused_if_the_cluster_was_paused_before_the_lock(
-    leaving_world: World, monkeypatch: pytest.MonkeyPatch
-) -> None:
+def test_run_is_refused_if_the_cluster_was_paused_before_the_lock(leaving_world, monkeypatch):
     notes = leaving_world["StatefulSet/kw"]["metadata"]["annotations"]
     change_before_lock(monkeypatch, lambda: notes.update({"kaiwudb.kubernetes/paused": "by bob"}))
     with refused("paused"):
@@ -156,15 +123,13 @@ def test_run_is_refused_if_the_cluster_was_paused_before_the_lock(
     assert leaving_world.writes == []
 
 
-def test_run_retries_the_first_read_of_a_later_call_after_a_transient_error(
-    clock: Clock, monkeypatch: pytest.MonkeyPatch
-) -> None:
+def test_run_retries_the_first_read_of_a_later_call_after_a_transient_error(clock, monkeypatch):
     world, look = World(clock, 4), run.look.read_cluster_objects
-    how: dict[str, Any] = {"node": "kw-3", "state": "decommissioned", "run_id": "r1", "again": True}
+    how = {"node": "kw-3", "state": "decommissioned", "run_id": "r1", "again": True}
     first = run_once(world, DecommissionTask, seconds=1, **how)
     errors = iter([KubeError(503, "ServiceUnavailable", "away")])
 
-    def read_after_errors(*args: Any, **more: Any) -> Any:
+    def read_after_errors(*args, **more):
         for error in errors:
             raise error
         return look(*args, **more)
@@ -173,13 +138,13 @@ def test_run_retries_the_first_read_of_a_later_call_after_a_transient_error(
     assert not run_once(world, DecommissionTask, handover=Handover.from_dict(first["handover"]), **how)["in_progress"]
 
 
-def test_history_of_a_run_records_its_recommission_step_as_done(leaving_world: World) -> None:
+def test_history_of_a_run_records_its_recommission_step_as_done(leaving_world):
     run_once(leaving_world, DecommissionTask, node="kw-3", state="active")
     (ended,) = leaving_world.journal.history
     assert [item["step"] for item in ended.steps] == ["recommission/4"] and ended.outcome == "done"
 
 
-def test_history_of_a_whole_run_contains_the_gate_results_of_each_step(clock: Clock) -> None:
+def test_history_of_a_whole_run_contains_the_gate_results_of_each_step(clock):
     world = World(clock, 4)
     run_once(world, options={"replicas": 3})
     steps = {step["step"]: step.get("gates", {}) for step in world.journal.history[-1].steps}
@@ -187,14 +152,12 @@ def test_history_of_a_whole_run_contains_the_gate_results_of_each_step(clock: Cl
 
 
 @pytest.mark.parametrize(("minutes", "ends"), [(5, True), (30, False)])
-def test_run_waits_for_a_busy_database_until_wait_timeout(
-    clock: Clock, monkeypatch: pytest.MonkeyPatch, minutes: int, ends: bool
-) -> None:
+def test_run_waits_for_a_busy_database_until_wait_timeout(clock, monkeypatch, minutes, ends):
     """The default of wait_timeout is ten minutes."""
     world = World(clock, 4)
     until, answer = clock.now + 60 * minutes, world.exec
 
-    def busy(*what: Any, timeout: float) -> Any:
+    def busy(*what, timeout):
         if world.writes and clock.now < until:
             clock.now += timeout
             return ExecResult(137, "", "")
@@ -231,14 +194,14 @@ STEPS_AND_REQUESTS = {
 
 
 @pytest.fixture
-def no_lock_renewal(monkeypatch: pytest.MonkeyPatch) -> None:
+def no_lock_renewal(monkeypatch):
     """Stop the renewal of the lock. It follows the real time, so a slow machine would count more requests."""
     monkeypatch.setattr(lock.Lock, "_renew_repeatedly", lambda _lock: None)
 
 
 @pytest.mark.usefixtures("no_lock_renewal")
 @pytest.mark.parametrize("name", STEPS_AND_REQUESTS)
-def test_operation_makes_exactly_the_expected_steps_and_number_of_requests(clock: Clock, name: str) -> None:
+def test_operation_makes_exactly_the_expected_steps_and_number_of_requests(clock, name):
     """Fewer requests may mean a lost check or a decision on an old state. If the change is meant, correct the table."""
     story = STORY_BY_NAME[name]
     world = LivingWorld(clock, **story.world)
@@ -262,16 +225,12 @@ FIRST_POD_DONE, SECOND_POD_DONE = "1 of 3 pods done   about 30 s left", "2 of 3 
         ({"replicas": 4}, [FIRST_POD_DONE, SECOND_POD_DONE]),
     ],
 )
-def test_progress_lines_of_a_whole_upgrade_run_say_how_many_pods_are_done(
-    clock: Clock, requested: dict[str, Any], lines: list[str]
-) -> None:
+def test_progress_lines_of_a_whole_upgrade_run_say_how_many_pods_are_done(clock, requested, lines):
     progress = run_once(LivingWorld(clock), options={"image": NEWER, **requested})["progress"]
     assert [line for line in progress if "pods done" in line] == lines
 
 
-def test_run_sets_its_progress_to_the_current_step_its_pods_and_the_later_steps(
-    world: World, monkeypatch: pytest.MonkeyPatch
-) -> None:
+def test_run_sets_its_progress_to_the_current_step_its_pods_and_the_later_steps(world, monkeypatch):
     shown = []
     for kind in ("revert", "settle", "close"):
         monkeypatch.setitem(PARTS, kind, [Part(lambda ctx, _step: shown.append(ctx.run_progress))])
@@ -281,12 +240,12 @@ def test_run_sets_its_progress_to_the_current_step_its_pods_and_the_later_steps(
     assert [(progress.step, progress.pods, progress.later) for progress in shown] == expected
 
 
-def test_run_in_check_mode_returns_differences_for_a_deployment_but_not_for_a_removal(world: World) -> None:
+def test_run_in_check_mode_returns_differences_for_a_deployment_but_not_for_a_removal(world):
     assert "differences" in run_once(world, options={"replicas": 4}, check=True)
     assert "differences" not in run_once(world, RemovalTask, {"deletion_protection": False}, check=True)
 
 
-def test_run_creates_a_missing_namespace_once_and_before_its_lock(clock: Clock) -> None:
+def test_run_creates_a_missing_namespace_once_and_before_its_lock(clock):
     world = LivingWorld(clock, empty=True)
     del world.objects["Namespace", "db"]
     steps = run_once(world, options={**NEW, "create_namespace": True})["steps"]
@@ -294,12 +253,12 @@ def test_run_creates_a_missing_namespace_once_and_before_its_lock(clock: Clock) 
     assert world.writes[1] == "create Lease/kw-lock"
 
 
-def test_run_in_short_calls_lists_the_same_steps_as_a_run_in_one_call(clock: Clock) -> None:
+def test_run_in_short_calls_lists_the_same_steps_as_a_run_in_one_call(clock):
     result, calls = run_in_calls(LivingWorld(clock), options={"image": NEWER}, seconds=1)
     assert calls > 1 and result["steps"] == run_once(LivingWorld(clock), options={"image": NEWER})["steps"]
 
 
-def test_run_that_fails_with_a_crash_returns_its_plan_and_the_options_kept_from_earlier_runs(clock: Clock) -> None:
+def test_run_that_fails_with_a_crash_returns_its_plan_and_the_options_kept_from_earlier_runs(clock):
     world = LivingWorld(clock)
     run_once(world, options={"cache": "1GiB"})
     error = failure(run_once, world, options={"image": BROKEN})
@@ -308,12 +267,10 @@ def test_run_that_fails_with_a_crash_returns_its_plan_and_the_options_kept_from_
 
 
 @pytest.mark.parametrize(("error_count", "completes"), [(2, True), (3, False)])
-def test_each_step_may_fail_twice_with_a_temporary_error(
-    world: World, monkeypatch: pytest.MonkeyPatch, error_count: int, completes: bool
-) -> None:
+def test_each_step_may_fail_twice_with_a_temporary_error(world, monkeypatch, error_count, completes):
     errors_left = dict.fromkeys(("settle/a", "settle/b"), error_count)
 
-    def fail_then_succeed(_ctx: Context, step: Step) -> None:
+    def fail_then_succeed(_ctx, step):
         if errors_left[step.id]:
             errors_left[step.id] -= 1
             raise KubeError(503, "ServiceUnavailable", "away")
@@ -329,12 +286,10 @@ def test_each_step_may_fail_twice_with_a_temporary_error(
             run_once(world, FixedPlanTask, make_plan=lambda: plan)
 
 
-def test_run_retries_a_step_on_a_draining_database_for_exactly_wait_timeout(
-    world: World, monkeypatch: pytest.MonkeyPatch
-) -> None:
+def test_run_retries_a_step_on_a_draining_database_for_exactly_wait_timeout(world, monkeypatch):
     attempt_times = []
 
-    def refuse(_ctx: Context, _step: Step) -> None:
+    def refuse(_ctx, _step):
         attempt_times.append(world.clock.now)
         raise EngineError("draining", "the node is draining")
 
@@ -344,26 +299,22 @@ def test_run_retries_a_step_on_a_draining_database_for_exactly_wait_timeout(
     assert attempt_times[-1] - attempt_times[0] == 20
 
 
-def test_next_step_does_not_begin_after_the_time_limit(world: World, monkeypatch: pytest.MonkeyPatch) -> None:
+def test_next_step_does_not_begin_after_the_time_limit(world, monkeypatch):
     monkeypatch.setitem(PARTS, "close", [Part(lambda _ctx, _step: world.clock.sleep(10))])
     result = run_once(world, FixedPlanTask, seconds=5, make_plan=lambda: plan_of_steps("close/a", "close/b"))
     assert (result["steps"], result["at"]) == (["close/a"], "close/b")
 
 
 @pytest.mark.parametrize("plans", [[()], [("close",), ()]], ids=["before the lock", "under the lock"])
-def test_run_lists_the_step_of_an_earlier_call_as_done_if_it_is_no_longer_needed(
-    world: World, plans: list[Any]
-) -> None:
+def test_run_lists_the_step_of_an_earlier_call_as_done_if_it_is_no_longer_needed(world, plans):
     handover, step_ids = Handover(at={"id": "close"}), iter(plans)
     assert run_once(world, FixedPlanTask, handover=handover, make_plan=lambda: plan_of_steps(*next(step_ids)))[
         "steps"
     ] == ["close"]
 
 
-def test_run_plans_its_remaining_steps_again_after_a_step_of_kind_issuance(
-    world: World, monkeypatch: pytest.MonkeyPatch
-) -> None:
-    done: list[str] = []
+def test_run_plans_its_remaining_steps_again_after_a_step_of_kind_issuance(world, monkeypatch):
+    done = []
     for kind in ("issuance", "close"):
         monkeypatch.setitem(PARTS, kind, [Part(lambda _ctx, step: done.append(step.id))])
     run_once(world, FixedPlanTask, make_plan=lambda: plan_of_steps("close" if done else "issuance"))
@@ -371,14 +322,14 @@ def test_run_plans_its_remaining_steps_again_after_a_step_of_kind_issuance(
 
 
 @pytest.mark.usefixtures("no_lock_renewal")
-def test_whole_run_of_a_failed_upgrade_makes_exactly_the_expected_steps_and_number_of_requests(clock: Clock) -> None:
+def test_whole_run_of_a_failed_upgrade_makes_exactly_the_expected_steps_and_number_of_requests(clock):
     world = LivingWorld(clock)
     error = failure(run_once, world, options={"image": BROKEN, "on_failure": "rollback"})
     assert format_step_summary(error.facts["steps"]) == "prepull, upgrade"
     assert world.counts == {"reads": 144, "writes": 20, "execs": 27, "dry_runs": 10}
 
 
-def test_next_run_can_change_option_cluster_domain_only_until_the_cluster_is_initialised(clock: Clock) -> None:
+def test_next_run_can_change_option_cluster_domain_only_until_the_cluster_is_initialised(clock):
     world = LivingWorld(clock, empty=True)
     with killed(world, after="apply StatefulSet/kw"):
         run_once(world, options={**NEW, "cluster_domain": "wrong.local"})
@@ -387,14 +338,14 @@ def test_next_run_can_change_option_cluster_domain_only_until_the_cluster_is_ini
         run_once(World(clock), options={"cluster_domain": "other.local"})
 
 
-def test_sql_session_is_closed_when_the_run_ends(world: World, monkeypatch: pytest.MonkeyPatch) -> None:
-    closed: list[bool] = []
+def test_sql_session_is_closed_when_the_run_ends(world, monkeypatch):
+    closed = []
     monkeypatch.setattr(QueryRunner, "close", lambda _session: closed.append(True))
     run_once(world, check=True)
     assert closed
 
 
-def test_progress_of_a_run_names_the_interrupted_restart_that_it_continues(clock: Clock) -> None:
+def test_progress_of_a_run_names_the_interrupted_restart_that_it_continues(clock):
     world = LivingWorld(clock)
     run_once(world)
     with killed(world, after="patch StatefulSet/kw"):
@@ -403,9 +354,7 @@ def test_progress_of_a_run_names_the_interrupted_restart_that_it_continues(clock
     assert "2026-11-23T10:00:00Z" in progress[0]
 
 
-def test_run_that_restarts_pods_fails_at_its_end_if_a_pod_is_still_down(
-    world: World, monkeypatch: pytest.MonkeyPatch
-) -> None:
+def test_run_that_restarts_pods_fails_at_its_end_if_a_pod_is_still_down(world, monkeypatch):
     for kind in ("upgrade", "close"):
         monkeypatch.setitem(PARTS, kind, [Part(lambda _ctx, _step: None)])
     world.disk_dies(1)
@@ -415,9 +364,9 @@ def test_run_that_restarts_pods_fails_at_its_end_if_a_pod_is_still_down(
 
 @pytest.mark.parametrize(("error_class", "operation"), [(Refusal, ""), (TaskError, "finalize")])
 def test_run_keeps_its_operation_open_if_its_first_step_fails_but_not_if_it_is_refused(
-    world: World, monkeypatch: pytest.MonkeyPatch, error_class: type[TaskError], operation: str
-) -> None:
-    def fail(_ctx: Context, _step: Step) -> None:
+    world, monkeypatch, error_class, operation
+):
+    def fail(_ctx, _step):
         raise error_class("no", "timeout")
 
     monkeypatch.setitem(PARTS, "finalize", [Part(fail, changes_cluster=False)])
@@ -425,12 +374,12 @@ def test_run_keeps_its_operation_open_if_its_first_step_fails_but_not_if_it_is_r
     assert world.journal.operation.name == operation
 
 
-def test_run_of_a_deployment_queries_the_database_also_without_deletion_protection(world: World) -> None:
+def test_run_of_a_deployment_queries_the_database_also_without_deletion_protection(world):
     run_once(world, options={"deletion_protection": False}, check=True)
     assert world.counts["execs"] > 0
 
 
-def test_connection_error_before_the_first_step_ends_the_run(clock: Clock) -> None:
+def test_connection_error_before_the_first_step_ends_the_run(clock):
     client = Client(clock)
     client.fail["get", "Namespace"] = KubeError(0, "ConnectionFailed", "refused")
     error = failure(run_once, client, FixedPlanTask, REQUIRED, make_plan=lambda: Plan("kw", ()))

@@ -4,51 +4,23 @@
 they were killed.
 """
 
-from __future__ import annotations
-
 import contextlib
-from typing import Any
 
 import pytest
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.context.context import Context
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.gates import scale as gates_of_scale
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.gates.gate import select_failed_gates
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.plan.step import NodeStep, ScaleOutStep, Step
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.state.engine_health import EngineHealth
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.state.observed import Observed
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.state.ranges import Constraint
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.steps import decommission, remove, scale
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._common.errors import Refusal, TaskError
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._kube.errors import KubeError
-from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster import runs
-from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.factories import (
-    ID,
-    NAMES,
-    claim,
-    engine_health,
-    journal_during,
-    live,
-    pod,
-    ranges,
-    row,
-    store,
-    volume,
-)
-from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.fakes import Clock
-from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.runs import (
-    kill_at_each_write,
-    refused,
-    run_once,
-)
-from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.single_steps import (
-    STORE,
-    THREE_ROWS,
-    ContextWithFixedEngine,
-    Engine,
-    Server,
-    context_and_server,
-)
-from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.world import World, csv_of
+
+from . import runs
+from .factories import ID, NAMES, claim, engine_health, journal_during, live, pod, ranges, row, store, volume
+from .runs import kill_at_each_write, refused, run_once
+from .single_steps import STORE, THREE_ROWS, ContextWithFixedEngine, Engine, context_and_server
+from .world import World, csv_of
 
 OLD_STORE = {"kaiwudb.kubernetes/cluster-id": ID, "kaiwudb.kubernetes/store": "node 4"}  # as earlier versions wrote it
 LAST = Step("scale_in/kw-3", "", "scale_in", pod="kw-3")
@@ -57,14 +29,14 @@ LAST = Step("scale_in/kw-3", "", "scale_in", pod="kw-3")
 HEALTHY = engine_health(whole_for=20, apart=15, stores=[store(number) for number in range(1, 8)])
 
 
-def replicas_of(client: Server) -> Any:
+def replicas_of(client):
     return client.objects["StatefulSet", "kw"]["spec"]["replicas"]
 
 
-def remove_last_pod(ctx: ContextWithFixedEngine, client: Server) -> None:
+def remove_last_pod(ctx, client):
     """Run the step that removes the last of four pods, until it ends or is refused."""
 
-    def delete_pod_like_controller() -> None:
+    def delete_pod_like_controller():
         """Delete the removed pod, like the StatefulSet controller."""
         if replicas_of(client) <= 3:
             client.objects.pop(("Pod", "kw-3"), None)
@@ -73,7 +45,7 @@ def remove_last_pod(ctx: ContextWithFixedEngine, client: Server) -> None:
     runs.do_step(ctx, LAST)
 
 
-def scale_in_from_four_pods(clock: Clock, *last_pod: Any, nodes: Any = THREE_ROWS, extra: Any = ()) -> Server:
+def scale_in_from_four_pods(clock, *last_pod, nodes=THREE_ROWS, extra=()):
     """Remove the last of four pods. By default no database node runs in it."""
     state = live(4, pods=[pod(0), pod(1), pod(2), *last_pod], nodes=nodes, extra=extra)
     ctx, client = context_and_server(state, clock, volumes="delete")
@@ -86,7 +58,7 @@ NEVER = pod(3, ready=False, unschedulable="0/4 nodes are available")
 
 
 @pytest.mark.parametrize("pods", [[NEVER], [pod(3, ready=False, waiting=("CrashLoopBackOff", ""))], []])
-def test_scale_in_removes_a_pod_that_never_joined(clock: Clock, pods: list[Any]) -> None:
+def test_scale_in_removes_a_pod_that_never_joined(clock, pods):
     """Otherwise, a scale-out that cannot succeed could not be undone."""
     client = scale_in_from_four_pods(clock, *pods)
     assert replicas_of(client) == 3
@@ -103,20 +75,16 @@ def test_scale_in_removes_a_pod_that_never_joined(clock: Clock, pods: list[Any])
         (NEVER, [], [row(1, 0), row(2, 1, is_live=False), row(3, 2)], "nodes_live"),  # another node is not live
     ],
 )
-def test_scale_in_step_refuses_a_pod_that_may_have_data_if_its_node_is_unknown(
-    clock: Clock, last: Any, extra: list[Any], nodes: list[Any], reason: str
-) -> None:
+def test_scale_in_step_refuses_a_pod_that_may_have_data_if_its_node_is_unknown(clock, last, extra, nodes, reason):
     with refused(reason):
         scale_in_from_four_pods(clock, last, nodes=nodes, extra=extra)
 
 
-def test_pod_that_joins_while_its_gates_are_checked_is_decommissioned(
-    clock: Clock, monkeypatch: pytest.MonkeyPatch
-) -> None:
-    def refuse_decommission(_ctx: Context, _step: Step, node: int) -> None:
+def test_pod_that_joins_while_its_gates_are_checked_is_decommissioned(clock, monkeypatch):
+    def refuse_decommission(_ctx, _step, node):
         raise Refusal(f"node {node} leaves", "leaves")
 
-    def refresh_with_joined_pod(ctx: ContextWithFixedEngine) -> Observed:
+    def refresh_with_joined_pod(ctx):
         ctx.rows = [*THREE_ROWS, row(4, 3)]
         return look(ctx)
 
@@ -128,9 +96,7 @@ def test_pod_that_joins_while_its_gates_are_checked_is_decommissioned(
 
 
 @pytest.mark.parametrize("late", [False, True])
-def test_scale_in_and_removal_name_the_kubernetes_node_of_a_pod_that_does_not_end(
-    clock: Clock, monkeypatch: pytest.MonkeyPatch, late: bool
-) -> None:
+def test_scale_in_and_removal_name_the_kubernetes_node_of_a_pod_that_does_not_end(clock, monkeypatch, late):
     """If that machine is off, the pod stays Terminating until a person deletes it by force."""
     ctx, _client = context_and_server(live(4, pods=[pod(3, ready=False, deleting=True)]), clock)
     clock.now += 2e8 if late else 0  # long after the pod's deletionTimestamp
@@ -142,7 +108,7 @@ def test_scale_in_and_removal_name_the_kubernetes_node_of_a_pod_that_does_not_en
 
 
 @pytest.mark.parametrize("is_leaving", [False, True])
-def test_scale_in_is_refused_if_somebody_has_added_pods_meanwhile(clock: Clock, is_leaving: bool) -> None:
+def test_scale_in_is_refused_if_somebody_has_added_pods_meanwhile(clock, is_leaving):
     """A scale-in from five to three nodes has removed kw-4. Then somebody scales to seven, and kw-3 is next."""
     nodes = [row(number + 1, number, is_decommissioning=is_leaving and number == 3) for number in range(7)]
     ctx, client = context_and_server(live(7, nodes=nodes), clock, replicas=3)
@@ -154,16 +120,14 @@ def test_scale_in_is_refused_if_somebody_has_added_pods_meanwhile(clock: Clock, 
 
 
 @pytest.mark.parametrize(("size", "after"), [(7, 7), (2, 2), (4, 3)])
-def test_scale_in_reads_replicas_again_after_the_decommission(
-    clock: Clock, monkeypatch: pytest.MonkeyPatch, size: int, after: int
-) -> None:
+def test_scale_in_reads_replicas_again_after_the_decommission(clock, monkeypatch, size, after):
     """A decommission takes long enough for somebody to scale the StatefulSet meanwhile."""
     monkeypatch.setattr(decommission, "decommission_node", lambda _ctx, _step, _node: set_replicas(size))
     monkeypatch.setattr(gates_of_scale, "check_before_scale_in", lambda *_args: [])
     monkeypatch.setattr(gates_of_scale, "check_node_is_empty", lambda *_args: [])
     ctx, client = context_and_server(live(4), clock, volumes="delete")
 
-    def set_replicas(count: int) -> None:
+    def set_replicas(count):
         client.objects["StatefulSet", "kw"]["spec"]["replicas"] = count
 
     with refused("scaled_meanwhile") if size == 7 else contextlib.nullcontext():
@@ -171,7 +135,7 @@ def test_scale_in_reads_replicas_again_after_the_decommission(
     assert replicas_of(client) == after
 
 
-def test_scale_in_does_not_overwrite_a_concurrent_change_of_replicas(clock: Clock) -> None:
+def test_scale_in_does_not_overwrite_a_concurrent_change_of_replicas(clock):
     """Otherwise, pods that were added since the last read would be deleted with their data."""
     world = World(clock, 4)
     ctx = runs.context(world)
@@ -183,15 +147,13 @@ def test_scale_in_does_not_overwrite_a_concurrent_change_of_replicas(clock: Cloc
 
 
 @pytest.mark.parametrize(("when", "before"), [("while replicas move", [[4]]), ("while gates are checked", [])])
-def test_scale_in_that_lost_its_lock_sends_no_more_commands_and_writes(
-    clock: Clock, when: str, before: list[list[int]], monkeypatch: pytest.MonkeyPatch
-) -> None:
+def test_scale_in_that_lost_its_lock_sends_no_more_commands_and_writes(clock, when, before, monkeypatch):
     """Its machine was suspended. Meanwhile, another run has recommissioned the node."""
     ctx, client = context_and_server(live(4, journal=journal_during("scale_in", "scale_in/kw-3")), clock)
     ctx.fixed_health = HEALTHY
     judged = decommission.gates_for_leaving_node
 
-    def lose_lock(*args: Any) -> Any:
+    def lose_lock(*args):
         ctx.find_lock_taker = lambda: "bob/2"
         return judged(*args) if args else None
 
@@ -211,9 +173,7 @@ REGIONS = live(5, nodes=[row(number + 1, number, locality=f"region={'abcde'[numb
 
 
 @pytest.mark.parametrize(("replicas", "ordinal", "holds"), [(3, 4, False), (3, 3, False), (4, 4, True)])
-def test_first_step_of_a_scale_in_of_two_nodes_is_refused_if_the_second_cannot_leave(
-    clock: Clock, replicas: int, ordinal: int, holds: bool
-) -> None:
+def test_first_step_of_a_scale_in_of_two_nodes_is_refused_if_the_second_cannot_leave(clock, replicas, ordinal, holds):
     """A zone needs kw-3, so a scale-in from five to three nodes keeps kw-4 too. A scale-in to four nodes is allowed."""
     ctx, client = context_and_server(REGIONS, clock, replicas=replicas)
     ctx.fixed_health, ctx.engine = ON_KW_3, Engine()  # type: ignore[assignment]
@@ -228,10 +188,10 @@ def test_first_step_of_a_scale_in_of_two_nodes_is_refused_if_the_second_cannot_l
     assert select_failed_gates(decommission.gates_before_decommission(ctx, other)) == [], "it asks for one node alone"
 
 
-def test_killed_scale_in_is_completed_once_if_the_next_run_wants_the_pod_again(clock: Clock) -> None:
+def test_killed_scale_in_is_completed_once_if_the_next_run_wants_the_pod_again(clock):
     """Kill it at every write. A new plan after the pod is gone must not contain the interrupted step again."""
 
-    def scale_to(world: World, replicas: int) -> Any:
+    def scale_to(world, replicas):
         return run_once(world, options={"replicas": replicas, "volumes": "wipe"})
 
     for at, world in kill_at_each_write(lambda: World(clock, 4), lambda world: scale_to(world, 3)):
@@ -240,7 +200,7 @@ def test_killed_scale_in_is_completed_once_if_the_next_run_wants_the_pod_again(c
         assert world.ranges_whole()
 
 
-def test_refused_scale_in_is_not_resumed_by_the_next_run(clock: Clock, monkeypatch: pytest.MonkeyPatch) -> None:
+def test_refused_scale_in_is_not_resumed_by_the_next_run(clock, monkeypatch):
     """The run waited for the gate, so the journal already contained the step."""
     world = World(clock, 5, workers=6)
     ask, busy = world._answer_sql, csv_of("job_id job_type", [(7, "BACKUP")])
@@ -252,7 +212,7 @@ def test_refused_scale_in_is_not_resumed_by_the_next_run(clock: Clock, monkeypat
     assert run_once(world)["steps"] == []
 
 
-def test_scale_in_does_not_wipe_a_volume_while_its_pod_is_still_ending(clock: Clock) -> None:
+def test_scale_in_does_not_wipe_a_volume_while_its_pod_is_still_ending(clock):
     """The database process may still write to it."""
     world = World(clock, 4)
     world.stuck.add("kw-3")
@@ -263,7 +223,7 @@ def test_scale_in_does_not_wipe_a_volume_while_its_pod_is_still_ending(clock: Cl
 
 
 @pytest.mark.parametrize("lost", ["journal", "set"])
-def test_killed_scale_in_can_be_reversed_without_journal_or_statefulset(clock: Clock, lost: str) -> None:
+def test_killed_scale_in_can_be_reversed_without_journal_or_statefulset(clock, lost):
     """Kill the scale-in at each write before the pod is deleted.
 
     Then delete the journal or the StatefulSet, and request four replicas again.
@@ -285,7 +245,7 @@ def test_killed_scale_in_can_be_reversed_without_journal_or_statefulset(clock: C
     assert ends > 4, "the node was told to leave"
 
 
-def test_scale_in_with_wipe_in_a_service_mesh_waits_until_the_store_is_erased(clock: Clock) -> None:
+def test_scale_in_with_wipe_in_a_service_mesh_waits_until_the_store_is_erased(clock):
     """A container of the mesh ends first, long before the files of the store are deleted."""
     world = World(clock, 4)
     world.mesh, world.helper_seconds = True, 30.0
@@ -295,9 +255,7 @@ def test_scale_in_with_wipe_in_a_service_mesh_waits_until_the_store_is_erased(cl
 
 
 @pytest.mark.parametrize(("planned", "replicas"), [(0, 4), (5, 5)], ids=["interrupted-step", "pods-return-together"])
-def test_scale_out_step_sets_the_replicas_and_waits_until_the_pods_serve(
-    clock: Clock, planned: int, replicas: int
-) -> None:
+def test_scale_out_step_sets_the_replicas_and_waits_until_the_pods_serve(clock, planned, replicas):
     ctx, client = context_and_server(live(), clock)
     ctx.engine, ctx.rows = Engine(), [*THREE_ROWS, row(4, 3), row(5, 4)]  # type: ignore[assignment]
     client.on_watch = lambda: [client.put(pod(number)) for number in range(3, replicas)]  # type: ignore[assignment, return-value]
@@ -305,7 +263,7 @@ def test_scale_out_step_sets_the_replicas_and_waits_until_the_pods_serve(
     assert replicas_of(client) == replicas and ctx.observed.is_serving("kw-3")
 
 
-def test_step_that_adds_a_pod_fails_if_the_pod_has_the_store_of_a_decommissioned_node(clock: Clock) -> None:
+def test_step_that_adds_a_pod_fails_if_the_pod_has_the_store_of_a_decommissioned_node(clock):
     ctx, _client = context_and_server(live(4, nodes=[*THREE_ROWS, row(4, 3, is_decommissioning=True)]), clock)
     with pytest.raises(TaskError, match="node 4") as error:
         scale.add_pod(ctx, ScaleOutStep("scale_out/kw-3", ""))
@@ -314,7 +272,7 @@ def test_step_that_adds_a_pod_fails_if_the_pod_has_the_store_of_a_decommissioned
 
 
 @pytest.mark.parametrize("replicas", [4, 3])
-def test_removal_of_a_pod_writes_the_replicas_once_and_resets_the_time_of_health(clock: Clock, replicas: int) -> None:
+def test_removal_of_a_pod_writes_the_replicas_once_and_resets_the_time_of_health(clock, replicas):
     ctx, client = context_and_server(live(replicas, pods=[pod(0), pod(1), pod(2)]), clock, volumes="delete")
     ctx.handover.timers.ranges_whole.count_seconds_true()
     scale.remove_last_pod(ctx, LAST)

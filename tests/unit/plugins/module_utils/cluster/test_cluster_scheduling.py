@@ -2,22 +2,16 @@
 # Copyright (c) 2026, kaiwudb.kubernetes contributors
 """Kubernetes' scheduling rules, as they decide where local volumes are created: taints, affinity, spread, resources."""
 
-from __future__ import annotations
-
 from decimal import Decimal
-from typing import Any
 
 import pytest
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.plan.volumes.placement import (
     choose_kube_nodes,
 )
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.state import scheduling
-from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.factories import (
-    LABELS,
-    kube_node,
-    spec,
-)
-from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.runs import failure
+
+from .factories import LABELS, kube_node, spec
+from .runs import failure
 
 TAINT = {"key": "dedicated", "value": "db", "effect": "NoSchedule"}
 NODES = [
@@ -28,19 +22,19 @@ MASTER = {"key": "node-role.kubernetes.io/control-plane", "effect": "NoSchedule"
 TOLERATED = {"tolerations": [{"key": "dedicated", "operator": "Exists"}]}
 
 
-def required_affinity(kind: str, rules: Any) -> dict[str, Any]:
+def required_affinity(kind, rules):
     return {"affinity": {kind: {"requiredDuringSchedulingIgnoredDuringExecution": rules}}}
 
 
-def required_node_affinity(*expressions: Any) -> dict[str, Any]:
+def required_node_affinity(*expressions):
     return required_affinity("nodeAffinity", {"nodeSelectorTerms": [{"matchExpressions": list(expressions)}]})
 
 
-def expression(key: str, operator: str, *values: str) -> dict[str, Any]:
+def expression(key, operator, *values):
     return {"key": key, "operator": operator, **({"values": list(values)} if values else {})}
 
 
-def chosen_nodes(nodes: Any = NODES, replicas: int = 3, **overrides: Any) -> list[str]:  # pylint: disable=dangerous-default-value
+def chosen_nodes(nodes=NODES, replicas=3, **overrides):  # pylint: disable=dangerous-default-value
     found = choose_kube_nodes(
         spec(replicas=max(3, replicas), pod_overrides={"spec": overrides}), range(replicas), {}, nodes
     )
@@ -57,35 +51,35 @@ def chosen_nodes(nodes: Any = NODES, replicas: int = 3, **overrides: Any) -> lis
         required_node_affinity(expression("kubernetes.io/os", "DoesNotExist"), expression("pool", "In", "db")),
     ],
 )
-def test_node_rules_in_pod_overrides_restrict_the_placement_of_volumes(where: dict[str, Any]) -> None:
+def test_node_rules_in_pod_overrides_restrict_the_placement_of_volumes(where):
     assert chosen_nodes(**where, **TOLERATED) == ["w2", "w4", "w5"]
 
 
 @pytest.mark.parametrize("removed", [{"spec": None}, {"metadata": None}, {"spec": {"containers": None}}])
-def test_scheduling_rules_do_not_crash_if_pod_overrides_remove_required_fields(removed: dict[str, Any]) -> None:
+def test_scheduling_rules_do_not_crash_if_pod_overrides_remove_required_fields(removed):
     """Its dry run refuses them with a better message than a plan could."""
     assert choose_kube_nodes(spec(pod_overrides=removed), [0], {}, NODES)[0].node == "w1"
 
 
-def test_scheduling_refusal_names_the_affinity_or_taint_that_excludes_each_node() -> None:
+def test_scheduling_refusal_names_the_affinity_or_taint_that_excludes_each_node():
     error = failure(chosen_nodes, **required_node_affinity(expression("pool", "In", "db")))
     assert "pool In db" in error.msg and "taint dedicated" in error.msg
 
 
 @pytest.mark.parametrize(("operator", "limit", "fits"), [("Gt", "9", "w9"), ("Lt", "10", "w8")])
-def test_affinity_operators_gt_and_lt_compare_labels_as_numbers(operator: str, limit: str, fits: str) -> None:
+def test_affinity_operators_gt_and_lt_compare_labels_as_numbers(operator, limit, fits):
     nodes = [kube_node("w7"), kube_node("w8", disks="9"), kube_node("w9", disks="10")]
     affinity = {"spec": required_node_affinity(expression("disks", operator, limit))}
     fitting = [node["metadata"]["name"] for node in nodes if not scheduling.find_scheduling_obstacle(node, affinity)]
     assert fitting == [fits]
 
 
-def test_match_fields_selects_a_node_by_name_and_an_empty_term_selects_none() -> None:
+def test_match_fields_selects_a_node_by_name_and_an_empty_term_selects_none():
     terms = [{"matchFields": [expression("metadata.name", "In", "w3")]}, {}]
     assert chosen_nodes(replicas=1, **required_affinity("nodeAffinity", {"nodeSelectorTerms": terms})) == ["w3"]
 
 
-def test_hard_topology_spread_places_volumes_in_different_racks() -> None:
+def test_hard_topology_spread_places_volumes_in_different_racks():
     """Without the constraint, the first nodes by name are chosen: w1, w2 and w3, which share a rack."""
     rule = {"topologyKey": "rack", "labelSelector": {"matchLabels": LABELS}}
     assert chosen_nodes(**TOLERATED) == ["w1", "w2", "w3"]
@@ -95,14 +89,14 @@ def test_hard_topology_spread_places_volumes_in_different_racks() -> None:
         assert chosen_nodes(topologySpreadConstraints=[rule | change], **TOLERATED) == ["w1", "w2", "w3"]
 
 
-def test_pod_anti_affinity_by_rack_allows_one_volume_per_rack() -> None:
+def test_pod_anti_affinity_by_rack_allows_one_volume_per_rack():
     ours = {"matchExpressions": [expression("app.kubernetes.io/name", "In", "kaiwudb")]}
     apart = required_affinity("podAntiAffinity", [{"topologyKey": "rack", "labelSelector": ours}])
     assert chosen_nodes(**apart, **TOLERATED) == ["w1", "w4", "w5"]
     assert "same rack" in failure(chosen_nodes, replicas=4, **apart, **TOLERATED).msg
 
 
-def test_scheduling_rules_keep_a_volume_off_a_node_with_too_little_memory() -> None:
+def test_scheduling_rules_keep_a_volume_off_a_node_with_too_little_memory():
     small, large = kube_node("w1"), kube_node("w2")
     small["status"]["allocatable"], large["status"]["allocatable"] = {"memory": "7Gi"}, {"memory": "16Gi"}
     assert choose_kube_nodes(spec(memory="8Gi"), [0], {}, [small, large])[0].node == "w2"
@@ -118,16 +112,14 @@ def test_scheduling_rules_keep_a_volume_off_a_node_with_too_little_memory() -> N
         ({"gpu": "1"}, {}, "has 0 gpu for pods, but this pod requests 1"),
     ],
 )
-def test_resource_shortage_names_what_the_node_has_and_what_is_requested(
-    requests: dict[str, str], used: Any, obstacle: str | None
-) -> None:
+def test_resource_shortage_names_what_the_node_has_and_what_is_requested(requests, used, obstacle):
     node, pod = kube_node("w1"), {"spec": {"containers": [{"resources": {"requests": requests}}]}}
     node["status"]["allocatable"] = {"cpu": "2", "memory": "1Gi"}
     assert scheduling.find_scheduling_obstacle(node, pod, {name: Decimal(used[name]) for name in used}) == obstacle
 
 
-def test_pod_request_is_the_sum_of_its_containers_or_a_larger_init_container() -> None:
-    def container(memory: str, **more: Any) -> dict[str, Any]:
+def test_pod_request_is_the_sum_of_its_containers_or_a_larger_init_container():
+    def container(memory, **more):
         return {"resources": {"requests": {"memory": memory}}, **more}
 
     beside = container("1Gi", restartPolicy="Always")
@@ -138,7 +130,7 @@ def test_pod_request_is_the_sum_of_its_containers_or_a_larger_init_container() -
     assert scheduling.requested_resources(made) == {"memory": 9 * 1024**3}
 
 
-def test_runtime_overhead_counts_towards_the_resources_of_a_pod_to_be_scheduled() -> None:
+def test_runtime_overhead_counts_towards_the_resources_of_a_pod_to_be_scheduled():
     """Resource quotas count the overhead of sandboxed pods too."""
     container = {"resources": {"requests": {"memory": "1Gi", "cpu": "1"}, "limits": {"memory": "2Gi"}}}
     made = {"spec": {"containers": [container], "overhead": {"memory": "1Gi", "cpu": "1"}}}
@@ -146,14 +138,14 @@ def test_runtime_overhead_counts_towards_the_resources_of_a_pod_to_be_scheduled(
     assert scheduling.resource_limits(made) == {"memory": 3 * 1024**3}
 
 
-def test_unquoted_true_in_selector_or_toleration_matches_the_string_true() -> None:
+def test_unquoted_true_in_selector_or_toleration_matches_the_string_true():
     taint = {"key": "database", "value": "true", "effect": "NoSchedule"}
     node = kube_node("w1", database="true", taints=[taint])
     wanted = spec(node_selector={"database": True}, tolerations=[{"key": "database", "value": True}])
     assert choose_kube_nodes(wanted, [0], {}, [node])[0].node == "w1"
 
 
-def test_node_without_the_spread_label_cannot_get_a_pod() -> None:
+def test_node_without_the_spread_label_cannot_get_a_pod():
     nodes = {node["metadata"]["name"]: node for node in [*NODES, kube_node("w6")]}
     rules = scheduling.SpreadRules((), (("rack", 1),))
     found = rules.find_unusable_nodes(["w1"], list(nodes), nodes)
@@ -183,8 +175,6 @@ def test_node_without_the_spread_label_cannot_get_a_pod() -> None:
         ([MASTER, {"key": "k", "effect": "NoSchedule"}], [{"key": MASTER["key"]}], "has the taint k:NoSchedule"),
     ],
 )
-def test_taint_that_a_pod_does_not_tolerate_is_a_scheduling_obstacle(
-    taints: list[dict[str, str]], tolerations: list[dict[str, str]], why: str | None
-) -> None:
+def test_taint_that_a_pod_does_not_tolerate_is_a_scheduling_obstacle(taints, tolerations, why):
     found = scheduling.find_scheduling_obstacle(kube_node("w", taints=taints), {"spec": {"tolerations": tolerations}})
     assert found == why if why is None else found is not None and found.startswith(why)

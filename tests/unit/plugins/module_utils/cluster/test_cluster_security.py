@@ -4,22 +4,18 @@
 the gates before it and before an offline upgrade.
 """
 
-from __future__ import annotations
-
 import hashlib
 import json
 import re
-from collections.abc import Sequence
-from typing import Any
 
 import pytest
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.plan.step import RestartStep
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.spec.names import OPTIONS
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.steps import security
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._engine.errors import NoSession
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._kube.errors import ExecResult
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._sql.engine_queries import QueryRunner
-from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.factories import (
+
+from .factories import (
     ID,
     NAMES,
     NEW,
@@ -34,24 +30,10 @@ from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.clus
     step_of,
     without_engine,
 )
-from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.fakes import Clock
-from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.living_world import (
-    BROKEN,
-    LivingWorld,
-)
-from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.runs import (
-    context,
-    failure,
-    killed,
-    refused,
-    run_once,
-)
-from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.single_steps import (
-    context_with_settings,
-)
-from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.world import (
-    World,
-)
+from .living_world import BROKEN, LivingWorld
+from .runs import context, failure, killed, refused, run_once
+from .single_steps import context_with_settings
+from .world import World
 
 SECURE, INSECURE = {"security": "generated"}, {"security": "insecure"}
 
@@ -64,23 +46,23 @@ class MixedSecurityWorld(World):
 
     broken = ""
 
-    def __init__(self, *how: Any) -> None:
+    def __init__(self, *how):
         super().__init__(*how)
         for pod in self._database_pods():
             self._apply_template(pod)
         self._reconcile_statefulset()
 
-    def _apply_template(self, pod: Any) -> None:
+    def _apply_template(self, pod):
         template = self["StatefulSet/kw"]["spec"]["template"]
         pod["metadata"]["labels"]["controller-revision-hash"] = self._revision()
         wanted = template["spec"]["containers"][0]
         pod["spec"]["containers"][0].update(command=wanted["command"], image=wanted["image"])
 
-    def _revision(self) -> str:
+    def _revision(self):
         template = json.dumps(self["StatefulSet/kw"]["spec"]["template"], sort_keys=True)
         return hashlib.sha256(template.encode()).hexdigest()[:8]
 
-    def _reconcile_statefulset(self) -> None:
+    def _reconcile_statefulset(self):
         there, now = {pod["metadata"]["uid"] for pod in self._database_pods()}, self._revision()
         self["StatefulSet/kw"]["metadata"]["generation"] = 4
         self["StatefulSet/kw"]["status"] = {"observedGeneration": 4, "updateRevision": now, "currentRevision": now}
@@ -93,14 +75,14 @@ class MixedSecurityWorld(World):
             if pod["metadata"]["uid"] not in there:
                 self._apply_template(pod)
 
-    def revisions(self) -> set[str]:
+    def revisions(self):
         return {pod["metadata"]["labels"]["controller-revision-hash"] for pod in self._database_pods()}
 
-    def security_modes(self) -> set[str]:
+    def security_modes(self):
         commands = [" ".join(pod["spec"]["containers"][0]["command"]) for pod in self._database_pods()]
         return {"insecure" if "--insecure" in words else "secure" for words in commands}
 
-    def _update_engine(self) -> None:
+    def _update_engine(self):
         super()._update_engine()
         if len(self.security_modes()) > 1 or self.broken in self.security_modes():
             for row in self.engine.values():
@@ -108,25 +90,25 @@ class MixedSecurityWorld(World):
             for pod in self._database_pods():
                 pod["status"]["conditions"] = [{"type": "Ready", "status": "False"}]
 
-    def exec(self, namespace: str, pod: str, container: str, argv: Sequence[str], *, timeout: float) -> ExecResult:
+    def exec(self, namespace, pod, container, argv, *, timeout):
         if argv[5] != "-c":
             assert ("--insecure" in argv) is (self.security_modes() == {"insecure"}), (
                 "the engine would refuse that client"
             )
         return super().exec(namespace, pod, container, argv, timeout=timeout)
 
-    def _answer_sql(self, statement: str, number: int) -> str:
+    def _answer_sql(self, statement, number):
         return f"value\n{ID}\n" if "'ClusterID'" in statement else super()._answer_sql(statement, number)
 
-    def secrets(self) -> set[str]:
+    def secrets(self):
         return {name for kind, name in self.objects if kind == "Secret"}
 
 
 @pytest.fixture
-def world(clock: Clock, monkeypatch: pytest.MonkeyPatch) -> MixedSecurityWorld:
+def world(clock, monkeypatch):
     """Create such a world. Its SQL session accepts only the statements of the step account."""
 
-    def session(_self: Any, statement: str, _arguments: Any = None) -> list[Any]:
+    def session(_self, statement, _arguments=None):
         if re.match("CREATE USER|ALTER USER|GRANT|SET CLUSTER", statement):
             return []
         raise NoSession("not here")
@@ -135,7 +117,7 @@ def world(clock: Clock, monkeypatch: pytest.MonkeyPatch) -> MixedSecurityWorld:
     return MixedSecurityWorld(clock)
 
 
-def assert_settled(world: MixedSecurityWorld, kind: str) -> None:
+def assert_settled(world, kind):
     """Check that all pods have this mode, and that the next run has nothing to do."""
     assert world.security_modes() == {kind} and world.journal.switching == {} and world.ranges_whole()
     assert world["StatefulSet/kw"]["spec"]["updateStrategy"] == {
@@ -150,7 +132,7 @@ def assert_settled(world: MixedSecurityWorld, kind: str) -> None:
     assert run_once(world)["steps"] == [] and world.writes == before
 
 
-def test_cluster_becomes_secure_and_insecure_again(world: MixedSecurityWorld) -> None:
+def test_cluster_becomes_secure_and_insecure_again(world):
     steps = ["certificates/issue", "security/kw", "account/kw-app", "create/NetworkPolicy/kw"]
     result = run_once(world, options=SECURE)
     assert result["steps"] == steps and "every pod is generated now" in result["progress"]
@@ -159,14 +141,14 @@ def test_cluster_becomes_secure_and_insecure_again(world: MixedSecurityWorld) ->
     assert_settled(world, "insecure")
 
 
-def test_security_change_is_refused_while_a_range_lacks_a_replica(world: MixedSecurityWorld) -> None:
+def test_security_change_is_refused_while_a_range_lacks_a_replica(world):
     run_once(world)
     world.ranges[2] = {1}
     assert failure(run_once, world, options={**SECURE, "confirm": "kw"}).reason == "ranges_underreplicated"
     assert world.security_modes() == {"insecure"}
 
 
-def test_next_run_completes_a_security_change_that_was_killed_at_any_write(world: MixedSecurityWorld) -> None:
+def test_next_run_completes_a_security_change_that_was_killed_at_any_write(world):
     """Switch one cluster back and forth.
 
     Each run is killed one write later, until the journal no longer has the data for a rollback.
@@ -182,7 +164,7 @@ def test_next_run_completes_a_security_change_that_was_killed_at_any_write(world
             assert_settled(world, to)
 
 
-def test_security_change_is_rolled_back_if_nodes_return_with_another_cluster_id(world: MixedSecurityWorld) -> None:
+def test_security_change_is_rolled_back_if_nodes_return_with_another_cluster_id(world):
     own = world._answer_sql
     world._answer_sql = lambda *what: own(*what).replace(ID, "other" if world.security_modes() == {"secure"} else ID)
     error = failure(run_once, world, options=SECURE)
@@ -190,9 +172,7 @@ def test_security_change_is_rolled_back_if_nodes_return_with_another_cluster_id(
 
 
 @pytest.mark.parametrize(("before", "after"), [("insecure", SECURE), ("secure", INSECURE)])
-def test_security_change_is_rolled_back_if_pods_do_not_become_ready(
-    world: MixedSecurityWorld, before: str, after: dict[str, str]
-) -> None:
+def test_security_change_is_rolled_back_if_pods_do_not_become_ready(world, before, after):
     if before == "secure":
         run_once(world, options=SECURE)
     world.broken = "secure" if after is SECURE else "insecure"
@@ -203,7 +183,7 @@ def test_security_change_is_rolled_back_if_pods_do_not_become_ready(
     assert_settled(world, before)
 
 
-def test_security_change_needs_confirmation_and_allows_no_other_change() -> None:
+def test_security_change_needs_confirmation_and_allows_no_other_change():
     assert refusal(confirm=None, **SECURE).facts["option"] == "confirm"
     for others in ({"cache": "30%"}, {"image": NEW}, {"replicas": 4}, {"storage_size": "200Gi"}):
         error = refusal(**SECURE, **others)
@@ -211,38 +191,38 @@ def test_security_change_needs_confirmation_and_allows_no_other_change() -> None
     assert refusal(operations=["upgrade"], **SECURE).reason == "operation_not_allowed"
 
 
-def test_security_change_is_refused_during_an_upgrade_or_a_scale_out() -> None:
+def test_security_change_is_refused_during_an_upgrade_or_a_scale_out():
     assert "such as upgrade/kw-1" in refusal(mid_upgrade(), image=NEW, **SECURE).msg
     assert (
         "such as scale_out/kw-2" in refusal(live(journal=journal_during("scale_out", "scale_out/kw-2")), **SECURE).msg
     )
 
 
-def test_plan_of_a_security_change_announces_the_outage() -> None:
+def test_plan_of_a_security_change_announces_the_outage():
     assert step_of(plan(**SECURE), "security/kw").title.startswith("insecure → generated: THE WHOLE CLUSTER STOPS")
 
 
-def record_options(world: World, **options: Any) -> None:
+def record_options(world, **options):
     """Let the StatefulSet say that the cluster was created with these options."""
     notes = world["StatefulSet/kw"]["metadata"]["annotations"]
     notes[OPTIONS] = json.dumps({**json.loads(notes[OPTIONS]), **options}, sort_keys=True)
 
 
 @pytest.fixture
-def single(world: MixedSecurityWorld) -> MixedSecurityWorld:
+def single(world):
     record_options(world, single_replica=True)
     world.ranges = {1: {1}, 2: {2}, 3: {3}}
     return world
 
 
-def images_of(world: MixedSecurityWorld) -> set[str]:
+def images_of(world):
     return {pod["spec"]["containers"][0]["image"] for pod in world._database_pods()}
 
 
 UPGRADE = {"image": NEW, "pre_pull": False}
 
 
-def test_upgrade_of_a_single_replica_cluster_restarts_all_pods_together(single: MixedSecurityWorld) -> None:
+def test_upgrade_of_a_single_replica_cluster_restarts_all_pods_together(single):
     assert "full_stop/kw" in run_once(single, options=UPGRADE)["steps"] and images_of(single) == {NEW}
     ended = [write for write in single.writes if write.startswith("delete Pod/kw-")]
     assert len(ended) == 3 and single.journal.switching == {}
@@ -250,7 +230,7 @@ def test_upgrade_of_a_single_replica_cluster_restarts_all_pods_together(single: 
     assert run_once(single)["steps"] == [] and single.writes == before
 
 
-def test_next_run_completes_a_killed_full_stop_of_a_single_replica_cluster(single: MixedSecurityWorld) -> None:
+def test_next_run_completes_a_killed_full_stop_of_a_single_replica_cluster(single):
     for turn, image in enumerate([NEW, OLD] * 4):
         with killed(single, 3 + turn):
             run_once(single, options={**UPGRADE, "image": image})
@@ -258,10 +238,10 @@ def test_next_run_completes_a_killed_full_stop_of_a_single_replica_cluster(singl
         assert images_of(single) == {image} and single.journal.switching == {}, turn
 
 
-def test_upgrade_of_a_single_replica_cluster_is_rolled_back_if_pods_do_not_start(single: MixedSecurityWorld) -> None:
+def test_upgrade_of_a_single_replica_cluster_is_rolled_back_if_pods_do_not_start(single):
     starts = single._update_engine
 
-    def engine() -> None:
+    def engine():
         single.broken = "insecure" if images_of(single) == {NEW} else ""
         starts()
 
@@ -271,9 +251,7 @@ def test_upgrade_of_a_single_replica_cluster_is_rolled_back_if_pods_do_not_start
     assert f"rolled back to {OLD}." in error.msg and single.journal.history[-1].outcome == "rolled back"
 
 
-def test_security_change_or_offline_upgrade_is_refused_if_pods_could_start_without_their_data(
-    single: MixedSecurityWorld
-) -> None:
+def test_security_change_or_offline_upgrade_is_refused_if_pods_could_start_without_their_data(single):
     """The storage class of kind (kubernetes.io/host-path) does not bind a volume to its Kubernetes node.
 
     A pod returned on another one, as a new and empty database node.
@@ -289,12 +267,12 @@ def test_security_change_or_offline_upgrade_is_refused_if_pods_could_start_witho
     assert images_of(single) == {OLD}
 
 
-def test_full_restart_ends_its_sql_session_and_waits_for_replicas_with_a_new_time_of_health(clock: Clock) -> None:
+def test_full_restart_ends_its_sql_session_and_waits_for_replicas_with_a_new_time_of_health(clock):
     """An admission policy rewrites the image, which the journal has to note."""
     world, closed = LivingWorld(clock), list[bool]()
     ctx, apply = context(world, options=spec(image=NEW)), world.apply
 
-    def apply_with_mirror(item: Any, **how: Any) -> Any:
+    def apply_with_mirror(item, **how):
         return apply(json.loads(json.dumps(item).replace(f'"image": "{NEW}"', f'"image": "mirror/{NEW}"')), **how)
 
     world.apply, ctx.sql_session.close = apply_with_mirror, lambda: closed.append(True)  # type: ignore[method-assign, assignment]
@@ -310,7 +288,7 @@ def test_full_restart_ends_its_sql_session_and_waits_for_replicas_with_a_new_tim
     assert ctx.handover.lines == ["every range has all its replicas"]
 
 
-def test_rollback_of_a_full_restart_is_continued_by_the_next_call(clock: Clock) -> None:
+def test_rollback_of_a_full_restart_is_continued_by_the_next_call(clock):
     world = LivingWorld(clock)
     ctx, step = context(world, options=spec(image=BROKEN)), RestartStep("full_stop/kw", "", "upgrade")
     ctx.refresh_observed_state()
@@ -323,15 +301,13 @@ def test_rollback_of_a_full_restart_is_continued_by_the_next_call(clock: Clock) 
 
 
 @pytest.mark.parametrize(("is_single_replica", "checks_nodes"), [(False, True), (True, False)])
-def test_offline_upgrade_needs_live_nodes_unless_the_cluster_keeps_a_single_copy(
-    is_single_replica: bool, checks_nodes: bool
-) -> None:
+def test_offline_upgrade_needs_live_nodes_unless_the_cluster_keeps_a_single_copy(is_single_replica, checks_nodes):
     ctx = context_with_settings(live(options=spec(single_replica=is_single_replica)), image=NEW, upgrade_offline=True)
     gates = security.gates_before_full_restart(ctx, RestartStep("full_stop/kw", "", "upgrade"))
     assert ("nodes_live" in gate_names(gates)) is checks_nodes
 
 
-def test_security_change_checks_no_further_gates_if_the_database_does_not_answer() -> None:
+def test_security_change_checks_no_further_gates_if_the_database_does_not_answer():
     gates = security.gates_before_security_change(
         context_with_settings(without_engine(live())), RestartStep("security/kw", "")
     )

@@ -5,11 +5,8 @@
 The answers are those of KWDB 3.2.1.
 """
 
-from __future__ import annotations
-
 import re
 from types import SimpleNamespace
-from typing import Any
 
 import pytest
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.state import series
@@ -17,7 +14,6 @@ from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.state.
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._common.times import to_unix_time
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._engine.errors import EngineError
 from ansible_collections.kaiwudb.kubernetes.tests.unit.failures import refuses_option
-from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.fakes import Clock
 
 NOW = to_unix_time("2026-12-23T00:20:00Z") or 0.0
 
@@ -33,11 +29,11 @@ class Database:
 
     profile = SimpleNamespace(virtual_schema="kwdb_internal")
 
-    def __init__(self, clock: Clock, hours: int = 24, seconds: float = 0.0, **silence: float | None) -> None:
+    def __init__(self, clock, hours=24, seconds=0.0, **silence):
         self.clock, self.silence, self.hours, self.seconds = clock, silence, hours, seconds
-        self.asked: list[str] = []
+        self.asked = []
 
-    def run_queries(self, query: str) -> list[list[dict[str, str | None]]]:
+    def run_queries(self, query):
         self.asked.append(query)
         self.clock.now += self.seconds
         if "kwdb_retention" in query:
@@ -62,18 +58,18 @@ class Database:
 
 
 @pytest.fixture
-def clock(clock: Clock) -> Clock:
+def clock(clock):
     clock.now = NOW - 1.7e9
     return clock
 
 
-def tables_in(database: Database) -> dict[str, SeriesTable]:
+def tables_in(database):
     """Return the tables of time series by name, as they are queried within five seconds."""
     return {item.table: item for item in series.query_series_tables(database, 5.0).series}
 
 
-def test_series_report_has_newest_value_rate_rows_and_size_of_each_table(clock: Clock) -> None:
-    measured: dict[str, Any] = {"rows": 30000, "size": 1350000}
+def test_series_report_has_newest_value_rate_rows_and_size_of_each_table(clock):
+    measured = {"rows": 30000, "size": 1350000}
     assert tables_in(Database(clock, meters=2.0, states=7200.0, new=None, dropped=1.0)) == {
         "meters": SeriesTable("plant", "meters", DAY, NOW - 2, rate=300.02, **measured),
         "states": SeriesTable("plant", "states", DAY, NOW - 7200, rate=0.0, steady=True, **measured),
@@ -83,7 +79,7 @@ def test_series_report_has_newest_value_rate_rows_and_size_of_each_table(clock: 
     assert series.query_series_tables(Database(clock, new=None)).tables == {("shop", "orders"), ("plant", "new")}
 
 
-def test_series_report_of_400_tables_ends_at_the_time_limit(clock: Clock) -> None:
+def test_series_report_of_400_tables_ends_at_the_time_limit(clock):
     tables = tables_in(Database(clock, seconds=1 / 32, **{f"t{number}": 1.0 for number in range(400)}))
     assert clock.time() - NOW <= 5.1 and len(tables) == 400
     # Tables without an answer do not count as silent.
@@ -103,15 +99,13 @@ def test_series_report_of_400_tables_ends_at_the_time_limit(clock: Clock) -> Non
         pytest.param(2 * DAY, 24, False, id="silent-for-days"),
     ],
 )
-def test_table_without_new_rows_counts_as_silent_only_if_it_had_received_rows_all_day(
-    silence: float, hours: int, is_silent: bool, clock: Clock
-) -> None:
+def test_table_without_new_rows_counts_as_silent_only_if_it_had_received_rows_all_day(silence, hours, is_silent, clock):
     tables = tables_in(Database(clock, hours, states=silence))
     assert bool(series.find_silent_tables(tables.values(), {}, NOW)) == is_silent is tables["states"].steady  # pylint: disable=bad-chained-comparison
     assert tables["states"].rate == 0
 
 
-def test_repeated_queries_read_rows_and_size_of_a_time_series_table_only_every_ten_minutes(clock: Clock) -> None:
+def test_repeated_queries_read_rows_and_size_of_a_time_series_table_only_every_ten_minutes(clock):
     """The live page queries the tables continuously, even if the database is slow."""
     database = Database(clock, states=7200.0)
     first = series.query_series_tables(database)
@@ -125,7 +119,7 @@ def test_repeated_queries_read_rows_and_size_of_a_time_series_table_only_every_t
     assert len(database.asked) - requested == 8
 
 
-def test_slow_database_is_first_queried_about_silent_tables(clock: Clock) -> None:
+def test_slow_database_is_first_queried_about_silent_tables(clock):
     tables = tables_in(Database(clock, seconds=0.5, meters=1.0, states=7200.0))
     assert tables["meters"].rate is None and tables["states"].steady
     assert not series.SeriesReport(NOW, tuple(tables.values())).knows_rates_of_all_tables
@@ -133,13 +127,13 @@ def test_slow_database_is_first_queried_about_silent_tables(clock: Clock) -> Non
     assert tables_in(Database(clock, seconds=0.7, states=7200.0))["states"].steady is None, "time is left for sizes"
 
 
-def test_queries_about_time_series_ask_a_slow_database_first_for_the_size_of_growing_tables(clock: Clock) -> None:
+def test_queries_about_time_series_ask_a_slow_database_first_for_the_size_of_growing_tables(clock):
     """The other table is queried first about its rate, because it may have stopped receiving rows."""
     tables = tables_in(Database(clock, hours=0, seconds=0.9, states=7200.0, meters=1.0))
     assert (tables["meters"].size, tables["states"].size) == (1350000, None)
 
 
-def test_time_series_keep_rows_and_sizes_of_the_last_query_if_the_database_is_slow(clock: Clock) -> None:
+def test_time_series_keep_rows_and_sizes_of_the_last_query_if_the_database_is_slow(clock):
     """The newest value is not kept, because an old one would look like silence."""
     database = Database(clock, meters=1.0)
     whole = series.query_series_tables(database)
@@ -149,7 +143,7 @@ def test_time_series_keep_rows_and_sizes_of_the_last_query_if_the_database_is_sl
     assert series.query_series_tables(database, 0.0, whole).series[0].newest is None
 
 
-def test_table_is_silent_beyond_the_limit_of_its_longest_matching_pattern() -> None:
+def test_table_is_silent_beyond_the_limit_of_its_longest_matching_pattern():
     bills = SeriesTable("plant", "bills", newest=NOW - 40 * DAY)
     history = SeriesTable("plant", "history", newest=NOW - 5, steady=True)
     lab = SeriesTable("lab", "probes", empty=True)

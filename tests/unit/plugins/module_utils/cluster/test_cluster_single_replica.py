@@ -4,10 +4,7 @@
 gates that accept single replicas.
 """
 
-from __future__ import annotations
-
 from dataclasses import replace
-from typing import Any
 
 import pytest
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.gates import disruption
@@ -16,13 +13,13 @@ from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.plan.s
     describe_risks_of_single_copy,
 )
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.run.result import classify_replication_state
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.state.observed import Observed
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.state.ranges import Range
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._modules.kaiwudb_node_decommission import (
     DecommissionTask,
 )
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._modules.kaiwudb_node_replace import ReplaceTask
-from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.factories import (
+
+from .factories import (
     JOURNAL,
     NEW,
     OLD,
@@ -42,14 +39,14 @@ from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.clus
     step_of,
     store_annotation,
 )
-from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.runs import context, refused
+from .runs import context, refused
 
 ONE = spec(single_replica=True)
 # As in the database: system ranges on node 1, time series ranges on other nodes, and zones that request 5, 3 and 1 replicas.
 RANGES = [Range(1, "", frozenset({1}), 5), Range(58, "plant.m", frozenset({2}), 1), Range(59, "plant.m", frozenset({3}), 3)]  # fmt: skip
 
 
-def single_replica_cluster(*, down: int = 0, **more: Any) -> Observed:
+def single_replica_cluster(*, down=0, **more):
     """Return a settled cluster with a single replica of all data.
 
     Args:
@@ -60,7 +57,7 @@ def single_replica_cluster(*, down: int = 0, **more: Any) -> Observed:
     return live(options=ONE, **{"nodes": nodes, **more})
 
 
-def test_new_single_replica_cluster_uses_start_single_replica() -> None:
+def test_new_single_replica_cluster_uses_start_single_replica():
     zones = [kube_node(f"w{number}", zone=f"z{number}") for number in (1, 2, 3)]
     made = plan(observed(), zones, name="kw", namespace="db", single_replica=True)
     assert "initialize" in ids(made)
@@ -70,23 +67,23 @@ def test_new_single_replica_cluster_uses_start_single_replica() -> None:
 
 
 @pytest.mark.parametrize("more", [{"single_node": True}, {"engine": "bini"}])
-def test_single_replica_is_refused_with_single_node_or_another_engine(more: dict[str, Any]) -> None:
+def test_single_replica_is_refused_with_single_node_or_another_engine(more):
     with refused("invalid_option", option="single_replica"):
         spec(single_replica=True, **more)
 
 
 @pytest.mark.parametrize(("snapshot", "wanted"), [(live(), True), (single_replica_cluster(), False)])
-def test_change_of_single_replica_is_refused_with_cause_and_alternative(snapshot: Observed, wanted: bool) -> None:
+def test_change_of_single_replica_is_refused_with_cause_and_alternative(snapshot, wanted):
     error = refusal(snapshot, single_replica=wanted)
     assert error.facts["option"] == "single_replica" and "restore a backup" in error.msg
 
 
-def test_single_replica_cluster_refuses_to_scale_in() -> None:
+def test_single_replica_cluster_refuses_to_scale_in():
     error = refusal(single_replica_cluster(sts=statefulset(ONE, replicas=4)), replicas=3)
     assert error.reason == "single_replica" and "4 → 3" in error.msg and "restore a backup" in error.msg
 
 
-def test_scale_out_of_a_single_replica_cluster_says_that_only_new_tables_use_the_added_node() -> None:
+def test_scale_out_of_a_single_replica_cluster_says_that_only_new_tables_use_the_added_node():
     assert "new tables only" in step_of(plan(single_replica_cluster(), replicas=4), "scale_out/kw-3").title
 
 
@@ -94,9 +91,7 @@ def test_scale_out_of_a_single_replica_cluster_says_that_only_new_tables_use_the
     ("requested", "operation", "change"),
     [({"image": NEW}, "upgrade", f"{OLD} → {NEW}"), ({"cache": "1GiB"}, "reconfigure", "cache")],
 )
-def test_single_replica_cluster_restarts_all_pods_together_after_confirmation(
-    requested: dict[str, Any], operation: str, change: str
-) -> None:
+def test_single_replica_cluster_restarts_all_pods_together_after_confirmation(requested, operation, change):
     made = plan(single_replica_cluster(), **requested)
     stop = step_of(made, "full_stop/kw")
     assert stop.title.startswith(f"{change}: THE WHOLE CLUSTER STOPS") and (stop.operation, stop.requested) == (
@@ -108,7 +103,7 @@ def test_single_replica_cluster_restarts_all_pods_together_after_confirmation(
     assert error.facts["option"] == "confirm" and "stop all 3 nodes" in error.msg
 
 
-def test_larger_storage_restarts_single_replica_pods_after_confirmation() -> None:
+def test_larger_storage_restarts_single_replica_pods_after_confirmation():
     size = {"resources": {"requests": {"storage": "10Gi"}}}
     snapshot = single_replica_cluster(
         extra=[{**claim(ordinal, **store_annotation(ordinal)), "spec": size} for ordinal in range(3)]
@@ -119,49 +114,49 @@ def test_larger_storage_restarts_single_replica_pods_after_confirmation() -> Non
     assert "stop all 3 nodes" in refusal(snapshot, storage_size="200Gi", cache="1GiB", confirm="").msg
 
 
-def test_single_replica_cluster_warns_to_stop_applications_before_its_pod_is_evicted() -> None:
+def test_single_replica_cluster_warns_to_stop_applications_before_its_pod_is_evicted():
     made = plan_kube_node_drain(ONE, single_replica_cluster(), "w2", WORKERS[1], 3600)
     assert ids(made) == ["cordon/w2", "evict/kw-1"] and "applications" in made.steps[1].title
 
 
-def test_single_replica_cluster_refuses_pause_after() -> None:
+def test_single_replica_cluster_refuses_pause_after():
     facts = refusal(single_replica_cluster(), image=NEW, pause_after=1).facts
     assert facts == {"option": "pause_after", "resumable": False}
 
 
-def test_single_replica_cluster_restarts_without_confirmation_if_all_pods_are_down() -> None:
+def test_single_replica_cluster_restarts_without_confirmation_if_all_pods_are_down():
     down = [pod(number, ready=False) for number in range(3)]
     dead = [row(number + 1, number, is_live=False, is_available=False) for number in range(3)]
     assert "full_stop/kw" in ids(plan(single_replica_cluster(pods=down, nodes=dead), cache="1GiB", confirm=""))
 
 
-def test_interrupted_restart_of_a_single_replica_cluster_continues_without_confirmation() -> None:
+def test_interrupted_restart_of_a_single_replica_cluster_continues_without_confirmation():
     begun = replace(JOURNAL, switching={"kind": "full_stop", "template": {}, "options": "{}"})
     made = plan(single_replica_cluster(journal=begun), confirm="")
     assert ids(made) == ["full_stop/kw"] and "was interrupted" in made.steps[0].title and not made.steps[0].requested
 
 
-def test_single_replica_cluster_without_a_backup_schedule_gets_a_warning() -> None:
+def test_single_replica_cluster_without_a_backup_schedule_gets_a_warning():
     wanted = {"backup_schedule": "daily 02:30", "backup_options": {"location": "s3://b/c"}}
     settled = plan(single_replica_cluster())
     assert ids(settled) == [] and any("backups" in text for text in settled.warnings)
     assert not plan(single_replica_cluster(), **wanted).warnings and not plan().warnings
 
 
-def test_gates_accept_single_replicas_even_if_zones_request_more() -> None:
+def test_gates_accept_single_replicas_even_if_zones_request_more():
     gates = disruption.check_before_disruption(single_replica_cluster(), engine_health(RANGES), None)
     assert {"ranges_underreplicated", "ranges_unavailable"} <= {gate.name for gate in gates if gate.holds}
     assert classify_replication_state(engine_health(RANGES), single_replica_cluster()) == "whole"
 
 
-def test_dead_node_of_a_single_replica_cluster_makes_its_ranges_unavailable() -> None:
+def test_dead_node_of_a_single_replica_cluster_makes_its_ranges_unavailable():
     """The database's own metric, ranges_unavailable, is 0 in this case."""
     found = engine_health(RANGES).assess_replication(single_replica_cluster(down=2))
     assert [item.id for item in found.unavailable] == [58] and not found.underreplicated
     assert classify_replication_state(engine_health(RANGES), single_replica_cluster(down=2)) == "unavailable"
 
 
-def test_single_replica_cluster_refuses_to_replace_or_decommission_a_node() -> None:
+def test_single_replica_cluster_refuses_to_replace_or_decommission_a_node():
     for task in (
         ReplaceTask({"name": "kw", "namespace": "db"}, node="1", kubernetes_node="", lost=True),
         DecommissionTask({"name": "kw", "namespace": "db"}, node="1", state="decommissioned"),
@@ -170,7 +165,7 @@ def test_single_replica_cluster_refuses_to_replace_or_decommission_a_node() -> N
             task.plan(context(None, single_replica_cluster(), ONE), is_first=True)
 
 
-def test_status_describes_the_risks_only_for_a_single_replica_cluster() -> None:
+def test_status_describes_the_risks_only_for_a_single_replica_cluster():
     assert (
         "3 nodes" in describe_risks_of_single_copy(single_replica_cluster())
         and describe_risks_of_single_copy(live()) == ""

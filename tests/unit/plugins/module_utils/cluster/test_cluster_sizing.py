@@ -2,9 +2,6 @@
 # Copyright (c) 2026, kaiwudb.kubernetes contributors
 """The proposed size of a cluster grows with the load, and consists of valid options."""
 
-from __future__ import annotations
-
-from typing import Any
 
 import pytest
 import yaml
@@ -35,18 +32,18 @@ from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._common.errors 
         ((32_000_000, "1s", 1, "1h"), (1000, 16, 32, 10)),  # the maximum
     ],
 )
-def test_proposed_cluster_size_grows_with_the_load(load: Any, nodes_cores_memory_disk: Any) -> None:
+def test_proposed_cluster_size_grows_with_the_load(load, nodes_cores_memory_disk):
     assert calculate_cluster_size(parse_load(*load)) == Size(*nodes_cores_memory_disk)
 
 
 @pytest.mark.parametrize("requested", [(3000, "1s", 1, "365d"), (3000, "1s", 20, "365d"), (100_000, "1s", 10, "2y")])
-def test_proposed_disks_hold_all_replicas_and_a_third_stays_free(requested: Any) -> None:
+def test_proposed_disks_hold_all_replicas_and_a_third_stays_free(requested):
     load, size = parse_load(*requested), calculate_cluster_size(parse_load(*requested))
     assert size.disk * size.nodes * GIB * DATA_SHARE >= load.disk_bytes_per_data_copy * REPLICAS
     assert size.disk <= 4096 * 1.1 and size.cores <= 16
 
 
-def test_proposed_size_is_printed_as_inventory_variables() -> None:
+def test_proposed_size_is_printed_as_inventory_variables():
     lines = format_size_proposal(parse_load("3000", "1s", "4", "1y"))
     assert lines[0] == "# 3,000 devices, 4 values every 1 second, kept for 1 year:"
     variables = yaml.safe_load("\n".join(lines))
@@ -56,7 +53,7 @@ def test_proposed_size_is_printed_as_inventory_variables() -> None:
 
 
 @pytest.mark.parametrize(("devices", "rate"), [(5, "0.5"), (100, "10"), (1234, "123")])
-def test_proposal_shows_decimals_only_for_low_rates(devices: int, rate: str) -> None:
+def test_proposal_shows_decimals_only_for_low_rates(devices, rate):
     assert format_size_proposal(parse_load(devices, "10s"))[1].startswith(f"# {rate} rows a second")
 
 
@@ -68,11 +65,11 @@ def test_proposal_shows_decimals_only_for_low_rates(devices: int, rate: str) -> 
         ((1, "1s", 1, "365"), "write 365d for days"), ((1, "1s", 1, 365), "write 365d for days"),
     ],
 )  # fmt: skip
-def test_invalid_load_is_refused_with_the_name_of_its_option(requested: Any, option: str) -> None:
+def test_invalid_load_is_refused_with_the_name_of_its_option(requested, option):
     with pytest.raises(InputError, match=option):
         parse_load(*requested)
 
 
-def test_sizing_refuses_a_load_that_needs_too_many_nodes() -> None:
+def test_sizing_refuses_a_load_that_needs_too_many_nodes():
     with pytest.raises(InputError, match="1,613,353 database nodes"):
         calculate_cluster_size(parse_load(10_000_000, "1s", 100, "10y"))

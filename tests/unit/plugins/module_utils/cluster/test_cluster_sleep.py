@@ -2,8 +2,6 @@
 # Copyright (c) 2026, kaiwudb.kubernetes contributors
 """Playbooks stop and start, what a stopped cluster refuses, and whole offline upgrades, also killed at any write."""
 
-from __future__ import annotations
-
 import contextlib
 import json
 from dataclasses import replace
@@ -19,7 +17,6 @@ from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.plan.s
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.plan.step import RestartStep, Step
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.run import status
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.spec.names import STOPPED
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.state.observed import Observed
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.state.sleep import (
     describe_costs_of_stopped_cluster,
 )
@@ -35,7 +32,8 @@ from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._engine.profile
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._kube.errors import KubeError
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._modules.kaiwudb_cluster import RemovalTask, SleepTask
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._modules.kaiwudb_sql import list_running_pods_or_fail
-from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.factories import (
+
+from .factories import (
     ID,
     JOURNAL,
     NAMES,
@@ -53,47 +51,34 @@ from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.clus
     step_of,
     without_engine,
 )
-from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.fakes import Clock
-from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.living_world import (
-    BROKEN,
-    LivingWorld,
-)
-from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.runs import (
-    context,
-    kill_at_each_write,
-    refused,
-    run_once,
-)
-from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.single_steps import (
-    context_and_server,
-    context_with_settings,
-)
-from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.stories import NEWER
-from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.world import World
+from .living_world import BROKEN, LivingWorld
+from .runs import context, kill_at_each_write, refused, run_once
+from .single_steps import context_and_server, context_with_settings
+from .stories import NEWER
 
 DEPLOY = {"image": OLD, "security": "insecure"}
 WHO = {"name": "kw", "namespace": "db"}
 
 
-def set_state(world: World, state: str, **how: Any) -> dict[str, Any]:
+def set_state(world, state, **how):
     return run_once(world, SleepTask, state=state, **how)
 
 
-def pod_names(world: World) -> list[str]:
+def pod_names(world):
     return sorted(name for kind, name in world.objects if kind == "Pod")
 
 
-def read_status(world: World) -> dict[str, Any]:
+def read_status(world):
     return status.read_cluster_info(world, WHO, ModuleCall(who="ann", run_id="r"))  # type: ignore[arg-type]
 
 
-def stopped_world(clock: Clock) -> LivingWorld:
+def stopped_world(clock):
     world = LivingWorld(clock)
     set_state(world, "stopped")
     return world
 
 
-def test_stop_ends_all_pods_and_keeps_everything_else(world: World) -> None:
+def test_stop_ends_all_pods_and_keeps_everything_else(world):
     before = {key for key in world.objects if key[0] not in ("Pod", "Lease")}
     result = set_state(world, "stopped")
     assert result["steps"] == ["stop/kw"] and pod_names(world) == []
@@ -102,16 +87,16 @@ def test_stop_ends_all_pods_and_keeps_everything_else(world: World) -> None:
     assert set_state(world, "stopped")["steps"] == []
 
 
-def test_stop_keeps_claims_and_lets_each_node_drain(world: World, monkeypatch: pytest.MonkeyPatch) -> None:
+def test_stop_keeps_claims_and_lets_each_node_drain(world, monkeypatch):
     """A retention policy would delete the claims. A webhook that forbids the change is asked before any pod ends."""
     live_set, graces, delete = world["StatefulSet/kw"]["spec"], list[Any](), world.delete
     live_set["persistentVolumeClaimRetentionPolicy"] = {"whenScaled": "Delete"}
 
-    def record_grace_period(kind: str, name: str, namespace: str | None = None, **how: Any) -> bool:
+    def record_grace_period(kind, name, namespace=None, **how):
         graces.extend([(name, how.get("grace"), live_set["replicas"])] if kind == "Pod" else [])
         return delete(kind, name, namespace, **how)
 
-    def forbid_stop(obj: Any) -> None:
+    def forbid_stop(obj):
         raise KubeError(403, "Forbidden", "no cluster may stop")
 
     monkeypatch.setattr(world, "delete", record_grace_period)
@@ -129,16 +114,14 @@ def test_stop_keeps_claims_and_lets_each_node_drain(world: World, monkeypatch: p
 @pytest.mark.parametrize(
     ("noted", "ignored", "named"), [(ID, [], "kw-1"), (ID, ["kw-1"], ""), ("another", [], "kw-0, kw-2"), (None, [], "")]
 )
-def test_start_of_a_stopped_cluster_refuses_a_pod_with_data_of_another_cluster(
-    clock: Clock, noted: str | None, ignored: list[str], named: str
-) -> None:
+def test_start_of_a_stopped_cluster_refuses_a_pod_with_data_of_another_cluster(clock, noted, ignored, named):
     ctx, _client = context_and_server(live(journal=replace(JOURNAL, cluster_id=noted)), clock)
     ctx.engine = SimpleNamespace(read_cluster_id=lambda pod: "another" if pod == "kw-1" else ID)  # type: ignore[assignment]
     with refused("cluster_id", f"^{named} came") if named else contextlib.nullcontext():
         raise_if_pod_has_other_cluster_id(ctx, ignored)
 
 
-def test_remaining_costs_of_a_stopped_cluster_are_volumes_load_balancer_backups_and_nodes() -> None:
+def test_remaining_costs_of_a_stopped_cluster_are_volumes_load_balancer_backups_and_nodes():
     sized = {**claim(0), "spec": {}, "status": {"capacity": {"storage": "20Gi"}}}
     requested = {**claim(1), "spec": {"resources": {"requests": {"storage": "10Gi"}}}}
     snapshot = live(options=spec(outside="loadbalancer"), extra=[sized, requested, {**claim(2), "spec": {}}])
@@ -146,7 +129,7 @@ def test_remaining_costs_of_a_stopped_cluster_are_volumes_load_balancer_backups_
     assert f"Still costs money: {costs}. " in describe_costs_of_stopped_cluster(snapshot)
 
 
-def test_start_brings_back_the_same_data(world: World) -> None:
+def test_start_brings_back_the_same_data(world):
     before = dict(world.stores)
     set_state(world, "stopped")
     assert set_state(world, "started")["steps"] == ["start/kw"]
@@ -154,7 +137,7 @@ def test_start_brings_back_the_same_data(world: World) -> None:
     assert set_state(world, "started")["steps"] == [] and run_once(world, options=DEPLOY)["steps"] == []
 
 
-def test_start_repairs_the_headless_service_before_it_starts_pods(world: World) -> None:
+def test_start_repairs_the_headless_service_before_it_starts_pods(world):
     """No pod becomes ready before it has found the others, and DNS usually leaves out pods that are not ready."""
     world["Service/kw"]["spec"]["publishNotReadyAddresses"] = False
     set_state(world, "stopped")
@@ -162,7 +145,7 @@ def test_start_repairs_the_headless_service_before_it_starts_pods(world: World) 
     assert world["Service/kw"]["spec"]["publishNotReadyAddresses"] is True
 
 
-def test_start_of_a_stopped_cluster_first_recreates_the_missing_claim_of_a_local_volume(world: World) -> None:
+def test_start_of_a_stopped_cluster_first_recreates_the_missing_claim_of_a_local_volume(world):
     before = dict(world.stores)
     set_state(world, "stopped")
     del world.objects["PersistentVolumeClaim", NAMES.claim_name(1)]
@@ -174,7 +157,7 @@ def test_start_of_a_stopped_cluster_first_recreates_the_missing_claim_of_a_local
     ("lost", "gate", "advice"),
     [([1], "nodes_live", "kaiwudb_node=kw-1"), ([0, 1], "claims_kept", "restore a backup into a new cluster")],
 )
-def test_start_is_refused_if_a_pod_would_have_no_data(world: World, lost: list[int], gate: str, advice: str) -> None:
+def test_start_is_refused_if_a_pod_would_have_no_data(world, lost, gate, advice):
     set_state(world, "stopped")
     for ordinal in lost:
         del world.objects["PersistentVolumeClaim", NAMES.claim_name(ordinal)]
@@ -186,7 +169,7 @@ def test_start_is_refused_if_a_pod_would_have_no_data(world: World, lost: list[i
 
 @pytest.mark.parametrize("before", [True, False])
 @pytest.mark.parametrize("then", ["stopped", "started"])
-def test_killed_stop_can_be_completed_or_undone(clock: Clock, before: bool, then: str) -> None:
+def test_killed_stop_can_be_completed_or_undone(clock, before, then):
     for _at, world in kill_at_each_write(
         lambda: LivingWorld(clock), lambda world: set_state(world, "stopped"), before=before
     ):
@@ -198,7 +181,7 @@ def test_killed_stop_can_be_completed_or_undone(clock: Clock, before: bool, then
 
 
 @pytest.mark.parametrize("before", [True, False])
-def test_killed_start_is_completed_by_the_next_one(clock: Clock, before: bool) -> None:
+def test_killed_start_is_completed_by_the_next_one(clock, before):
     for _at, world in kill_at_each_write(
         lambda: stopped_world(clock), lambda world: set_state(world, "started"), before=before
     ):
@@ -206,8 +189,8 @@ def test_killed_start_is_completed_by_the_next_one(clock: Clock, before: bool) -
         assert len(pod_names(world)) == 3 and world.ranges_whole() and run_once(world, options=DEPLOY)["steps"] == []
 
 
-def test_stop_fails_if_a_controller_starts_the_pods_again(world: World) -> None:
-    def scale_up_again() -> None:
+def test_stop_fails_if_a_controller_starts_the_pods_again(world):
+    def scale_up_again():
         live = world.objects["StatefulSet", "kw"]
         live["spec"]["replicas"] = live["spec"]["replicas"] or 3
 
@@ -222,14 +205,14 @@ def test_stop_fails_if_a_controller_starts_the_pods_again(world: World) -> None:
     )
 
 
-def test_paused_cluster_is_neither_stopped_nor_started(world: World) -> None:
+def test_paused_cluster_is_neither_stopped_nor_started(world):
     run_once(world, options={"paused": True})
     world.writes.clear()
     with refused("paused", untouched=world):
         set_state(world, "stopped")
 
 
-def test_deploy_removal_and_sql_on_a_stopped_cluster_say_how_to_start_it(world: World) -> None:
+def test_deploy_removal_and_sql_on_a_stopped_cluster_say_how_to_start_it(world):
     set_state(world, "stopped")
     world.writes.clear()
     with refused("stopped", r"kw was stopped at \S+ by ann.*run playbook start", untouched=world):
@@ -240,13 +223,13 @@ def test_deploy_removal_and_sql_on_a_stopped_cluster_say_how_to_start_it(world: 
         list_running_pods_or_fail(world, NAMES)  # type: ignore[arg-type]
 
 
-def test_stopped_cluster_can_be_removed_without_deletion_protection(world: World) -> None:
+def test_stopped_cluster_can_be_removed_without_deletion_protection(world):
     set_state(world, "stopped")
     run_once(world, RemovalTask, {"deletion_protection": False})
     assert not world.has("StatefulSet/kw")
 
 
-def test_status_of_a_stopped_cluster_shows_no_fault(world: World) -> None:
+def test_status_of_a_stopped_cluster_shows_no_fault(world):
     set_state(world, "stopped")
     found = read_status(world)
     assert "stopped since" in found["status"][0] and found["drift"] == []
@@ -258,9 +241,9 @@ def test_status_of_a_stopped_cluster_shows_no_fault(world: World) -> None:
 OFFLINE = {"image": NEWER, "upgrade_offline": True}
 
 
-def test_offline_upgrade_ends_every_old_pod_before_a_new_one_starts(clock: Clock) -> None:
+def test_offline_upgrade_ends_every_old_pod_before_a_new_one_starts(clock):
     world = LivingWorld(clock)
-    together: set[frozenset[str]] = set()
+    together = set()
     world.after_request = lambda: together.add(frozenset(world.images()))
     result = run_once(world, options=OFFLINE)
     assert result["steps"] == ["prepull", "full_stop/kw"] and any("have ended" in line for line in result["progress"])
@@ -269,40 +252,40 @@ def test_offline_upgrade_ends_every_old_pod_before_a_new_one_starts(clock: Clock
     assert run_once(world, options={"image": NEWER})["steps"] == []
 
 
-def test_killed_offline_upgrade_is_completed_by_running_it_again(clock: Clock) -> None:
+def test_killed_offline_upgrade_is_completed_by_running_it_again(clock):
     for _at, world in kill_at_each_write(lambda: LivingWorld(clock), lambda world: run_once(world, options=OFFLINE)):
         run_once(world, options=OFFLINE)
         assert world.images() == {NEWER} and len(pod_names(world)) == 3 and world.ranges_whole()
         assert run_once(world, options={"image": NEWER})["steps"] == []
 
 
-def test_failed_offline_upgrade_returns_to_the_old_image(clock: Clock) -> None:
+def test_failed_offline_upgrade_returns_to_the_old_image(clock):
     world = LivingWorld(clock)
     with refused("container_crash"):
         run_once(world, options={**OFFLINE, "image": BROKEN})
     assert world.images() == {OLD} and world.ranges_whole()
 
 
-def stopped_cluster(**more: Any) -> Observed:
+def stopped_cluster(**more):
     stopped = statefulset(spec(), replicas=0)
     stopped["metadata"]["annotations"][STOPPED] = json.dumps({"replicas": 3, "since": "20:00", "who": "ann"})
     return live(sts=stopped, pods=[], **more)
 
 
-def test_diff_of_stop_and_start_shows_the_replicas() -> None:
+def test_diff_of_stop_and_start_shows_the_replicas():
     assert plan_cluster_stop(spec(), live()).changes == {"StatefulSet/kw spec.replicas": (3, 0)}
     started = plan_cluster_start(spec(), stopped_cluster(), PROFILES["kwdb"])
     assert started.changes == {"StatefulSet/kw spec.replicas": (0, 3)}
 
 
-def test_start_first_repairs_deleted_volumes_and_claims() -> None:
+def test_start_first_repairs_deleted_volumes_and_claims():
     lost = {**claim(0), "status": {"phase": "Lost"}}
     snapshot = stopped_cluster(extra=[lost], without=["PersistentVolume/db.kw-0", "PersistentVolumeClaim/datadir-kw-1"])
     found = plan_cluster_start(spec(), snapshot, PROFILES["kwdb"])
     assert ids(found) == ["recover/kw-0", "free/kw-1", "start/kw"] and step_of(found, "free/kw-1").can_check_directory
 
 
-def test_stop_and_start_are_refused_after_an_interrupted_restart_of_all_nodes() -> None:
+def test_stop_and_start_are_refused_after_an_interrupted_restart_of_all_nodes():
     snapshot = live(journal=replace(JOURNAL, switching={"operation": "upgrade"}))
     with refused("interrupted", "playbook upgrade"):
         plan_cluster_stop(spec(), snapshot)
@@ -324,20 +307,18 @@ STOP, ONE_DEAD = RestartStep("stop/kw", "", "stop"), [row(1, 0), row(2, 1), row(
         ),
     ],
 )
-def test_stop_waits_for_a_dead_node_only_after_an_interrupted_stop(
-    snapshot: Observed, failed: list[str], checks_pods: bool
-) -> None:
+def test_stop_waits_for_a_dead_node_only_after_an_interrupted_stop(snapshot, failed, checks_pods):
     gates = gates_before_stop(context_with_settings(snapshot, health=engine_health([]), setting_age="default"), STOP)
     assert (gate_names(select_failed_gates(gates)), "place_kept" in gate_names(gates)) == (failed, checks_pods)
 
 
-def test_stop_waits_for_a_running_backup() -> None:
-    ctx: Any = context_with_settings(live())
+def test_stop_waits_for_a_running_backup():
+    ctx = context_with_settings(live())
     ctx.engine.run_query = lambda _statement: [{"user_name": "ann", "session_start": "10:00"}]
     assert gate_names(select_failed_gates(gates_before_stop(ctx, STOP))) == ["jobs_running"]
 
 
-def test_stop_closes_its_sql_session_and_waits_until_the_last_pod_has_ended(world: World) -> None:
+def test_stop_closes_its_sql_session_and_waits_until_the_last_pod_has_ended(world):
     world.stuck.add("kw-1")
     ctx, closed = context(world, options=spec(wait_timeout=10)), list[bool]()
     ctx.refresh_observed_state()
@@ -347,7 +328,7 @@ def test_stop_closes_its_sql_session_and_waits_until_the_last_pod_has_ended(worl
     assert closed
 
 
-def test_stop_notices_new_pods_while_an_old_one_is_still_terminating(clock: Clock) -> None:
+def test_stop_notices_new_pods_while_an_old_one_is_still_terminating(clock):
     ctx, client = context_and_server(stopped_cluster(), clock, pod(0, deleting=True), pod(1))
     client.objects["StatefulSet", "kw"]["spec"]["replicas"] = 3
     with refused("scaled_meanwhile"):
@@ -357,16 +338,14 @@ def test_stop_notices_new_pods_while_an_old_one_is_still_terminating(clock: Cloc
 @pytest.mark.parametrize(
     ("lost_pod", "foreign_pod", "reason"), [("", "", "timeout"), ("", "kw-1", "cluster_id"), ("kw-2", "kw-2", "")]
 )
-def test_start_waits_for_pods_then_checks_their_data_and_waits_for_replicas(
-    clock: Clock, lost_pod: str, foreign_pod: str, reason: str
-) -> None:
+def test_start_waits_for_pods_then_checks_their_data_and_waits_for_replicas(clock, lost_pod, foreign_pod, reason):
     """Node 3 is down, so ranges lack a replica. That only ends the wait if its pod was known to have lost its data."""
     missing = [f"PersistentVolumeClaim/datadir-{lost_pod}", f"PersistentVolume/db.{lost_pod}"]
-    ctx: Any = context_and_server(stopped_cluster(without=missing), clock, wait_timeout=10)[0]
+    ctx = context_and_server(stopped_cluster(without=missing), clock, wait_timeout=10)[0]
     ctx.rows, ctx.fixed_health = [*ONE_DEAD, *([] if lost_pod else [row(4, 2)])], engine_health()
     ctx.client.on_watch = lambda: [ctx.client.put(pod(number)) for number in range(3)]
 
-    def cluster_id(name: str) -> str:
+    def cluster_id(name):
         assert ctx.observed.is_serving(name)
         return "other" if name == foreign_pod else ID
 
@@ -376,7 +355,7 @@ def test_start_waits_for_pods_then_checks_their_data_and_waits_for_replicas(
     assert ctx.observed.stopped_since == ""
 
 
-def test_stopped_cluster_refuses_a_deployment_but_can_be_started(clock: Clock) -> None:
+def test_stopped_cluster_refuses_a_deployment_but_can_be_started(clock):
     world = LivingWorld(clock)
     run_once(world, SleepTask, state="stopped")
     with refused("stopped"):

@@ -4,10 +4,7 @@
 remembered, and which gates can be waived.
 """
 
-from __future__ import annotations
-
 import re
-from typing import Any
 
 import pytest
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.spec.allowed_values import (
@@ -22,19 +19,15 @@ from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.spec.o
     VOLUME_OPTIONS,
     argument_spec,
 )
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.spec.spec import Spec, resolve_spec
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.spec.spec import resolve_spec
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._common.errors import InputError
 from ansible_collections.kaiwudb.kubernetes.tests.unit.failures import refuses_option
-from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.factories import (
-    DEFAULT,
-    OLD,
-    REQUIRED,
-    spec,
-)
+
+from .factories import DEFAULT, OLD, REQUIRED, spec
 
 KW = {"name": "kw", "namespace": "db"}
 DIGEST = "sha256:" + "a" * 64
-GOOD: list[tuple[str, Any, Any]] = [
+GOOD = [
     ("name", " kw\n", "kw"), ("name", "k" * 40, "k" * 40), ("name", "k-1", "k-1"), ("namespace", "kwbase", "kwbase"), ("namespace", "7" * 63, "7" * 63),
     ("security", "insecure ", "insecure"), ("confirm", "kw ", "kw"), ("restart_id", "a ", "a "), ("restart_id", 20261124, "20261124"),
     ("binary", "/bin/kw", "/bin/kw"), ("cache", 0.25, "0.25"),
@@ -63,24 +56,24 @@ GOOD: list[tuple[str, Any, Any]] = [
 
 
 @pytest.mark.parametrize(("option", "given", "value"), GOOD)
-def test_valid_option_value_is_accepted_and_converted(option: str, given: Any, value: Any) -> None:
+def test_valid_option_value_is_accepted_and_converted(option, given, value):
     found = parse_requested_options({**KW, option: given})[option]
     assert found == value and type(found) is type(value)
 
 
-def remembered(made: Spec) -> dict[str, Any]:
+def remembered(made):
     """Return the options that a cluster with this spec remembers."""
     return {**made.options_to_record(), "image": OLD, "replicas": made.replicas}
 
 
-def of_kind(*kinds: str) -> list[str]:
+def of_kind(*kinds):
     """Return the names of the options of these kinds."""
     return [option.name for option in OPTIONS if option.kind in kinds]
 
 
 # An option, a value that is refused, and the words of the message that tell this refusal from others.
 # tests/integration/test_cluster_modules.py sends the first value of each option through Ansible.
-BAD: list[tuple[str, Any, str]] = [
+BAD = [
     *[(option.name, "nonsense", ", ".join(option.choices)) for option in OPTIONS if option.kind == "str" and option.choices],
     *[(option, "perhaps", "'perhaps'") for option in of_kind("bool")],
     *[(option, "My Disk", "'My Disk' is not a DNS name") for option in of_kind("dns_name")],
@@ -119,14 +112,14 @@ BAD: list[tuple[str, Any, str]] = [
 
 
 @pytest.mark.parametrize(("option", "given", "words"), BAD)
-def test_invalid_option_value_is_refused_with_an_explanation(option: str, given: Any, words: str) -> None:
+def test_invalid_option_value_is_refused_with_an_explanation(option, given, words):
     with pytest.raises(InputError) as error:
         parse_requested_options({**KW, option: given})
     assert error.value.msg.startswith(f"{option}: ") and words in error.value.msg
     assert (error.value.reason, error.value.facts) == ("invalid_option", {"option": option, "resumable": False})
 
 
-def test_table_of_invalid_values_covers_every_option_that_can_be_invalid() -> None:
+def test_table_of_invalid_values_covers_every_option_that_can_be_invalid():
     anything = {"binary", "cache", "max_sql_memory", "confirm", "restart_id"}
     assert {option for option, _given, _says in BAD} == {option.name for option in OPTIONS} - anything
 
@@ -135,7 +128,7 @@ LEAST = [("storage_size", 10, "640Mi"), ("storage_size", "639Mi", "640Mi"), ("me
 
 
 @pytest.mark.parametrize(("option", "given", "least"), LEAST)
-def test_too_small_quantity_is_refused_unless_the_cluster_already_has_it(option: str, given: Any, least: str) -> None:
+def test_too_small_quantity_is_refused_unless_the_cluster_already_has_it(option, given, least):
     words = f"{str(given)!r} is too small for a database node .* Use {least} or more"
     requested = parse_requested_options({**REQUIRED, option: given})
     for known in (None, {"security": "insecure", option: "700Mi"}):
@@ -146,19 +139,19 @@ def test_too_small_quantity_is_refused_unless_the_cluster_already_has_it(option:
 
 @pytest.mark.parametrize("option", [option.name for option in OPTIONS if option.name not in ("name", "namespace")])
 @pytest.mark.parametrize("empty", [None, "", [""]])
-def test_empty_value_of_a_cluster_option_as_from_an_awx_survey_counts_as_not_given(option: str, empty: Any) -> None:
+def test_empty_value_of_a_cluster_option_as_from_an_awx_survey_counts_as_not_given(option, empty):
     ended = {option: None} if BY_NAME[option].empty_means_off and empty == "" else {}
     assert parse_requested_options({**KW, option: empty}) == {**KW, **ended}
 
 
 @pytest.mark.parametrize("option", ["name", "namespace"])
-def test_empty_option_name_or_namespace_is_refused(option: str) -> None:
+def test_empty_option_name_or_namespace_is_refused(option):
     with pytest.raises(InputError, match=f"^{option}: must be given"):
         parse_requested_options({**KW, option: ""})
 
 
 @pytest.mark.parametrize(("option", "entry"), [("tolerations", "x"), ("users", {"name": "ann", "nonsense": 1})])
-def test_invalid_entry_of_a_cluster_option_that_is_a_list_is_refused_with_its_index(option: str, entry: Any) -> None:
+def test_invalid_entry_of_a_cluster_option_that_is_a_list_is_refused_with_its_index(option, entry):
     with pytest.raises(InputError, match=rf"^{option}\[0\]"):
         parse_requested_options({**KW, option: [entry]})
 
@@ -176,7 +169,7 @@ def test_invalid_entry_of_a_cluster_option_that_is_a_list_is_refused_with_its_in
         ({"storage_size": "11Gi", "storage_limit": "10Gi"}, "storage_size"),
     ],
 )
-def test_conflicting_options_are_refused(requested: dict[str, Any], option: str) -> None:
+def test_conflicting_options_are_refused(requested, option):
     with refuses_option(option):
         spec(**requested)
 
@@ -191,11 +184,11 @@ def test_conflicting_options_are_refused(requested: dict[str, Any], option: str)
         {"storage_size": "640Mi", "memory": "256Mi"},
     ],
 )
-def test_compatible_options_and_values_at_their_limits_are_accepted(requested: dict[str, Any]) -> None:
+def test_compatible_options_and_values_at_their_limits_are_accepted(requested):
     assert spec(**requested).values.items() >= requested.items()
 
 
-def test_spec_has_the_default_of_every_option_that_is_not_given() -> None:
+def test_spec_has_the_default_of_every_option_that_is_not_given():
     made = spec()
     assert made.requested == frozenset(REQUIRED)
     assert dict(made.values) == {**DEFAULT, **REQUIRED, "storage": "local", "storage_class": "kaiwudb-local"}
@@ -203,7 +196,7 @@ def test_spec_has_the_default_of_every_option_that_is_not_given() -> None:
     assert spec(storage_class="mine").storage_class == "mine" and spec(single_node=True).replicas == 1
 
 
-def test_option_profile_trial_changes_only_defaults_and_is_not_remembered() -> None:
+def test_option_profile_trial_changes_only_defaults_and_is_not_remembered():
     small, usual = spec(profile="trial"), spec()
     other = {name: value for name, value in small.values.items() if value != usual.values[name]}
     assert other == {
@@ -215,32 +208,32 @@ def test_option_profile_trial_changes_only_defaults_and_is_not_remembered() -> N
     assert resolve_spec({"profile": "trial"}, remembered(usual)).options_to_record() == usual.options_to_record()
 
 
-def test_spec_drops_remembered_resources_if_option_memory_is_given() -> None:
+def test_spec_drops_remembered_resources_if_option_memory_is_given():
     kept = remembered(spec(resources={"requests": {"cpu": "4"}}))
     assert resolve_spec({"memory": "16Gi"}, kept).resources is None
     assert resolve_spec({}, kept).resources == {"requests": {"cpu": "4"}}
 
 
 @pytest.mark.parametrize("option", ["image", "security"])
-def test_options_image_and_security_have_no_default_and_are_refused_if_missing(option: str) -> None:
+def test_options_image_and_security_have_no_default_and_are_refused_if_missing(option):
     with pytest.raises(InputError) as error:
         resolve_spec({name: value for name, value in REQUIRED.items() if name != option}, None)
     assert error.value.facts["option"] == option and ", ".join(BY_NAME[option].choices) in error.value.msg
 
 
-def test_caller_can_override_which_options_a_spec_requires() -> None:
+def test_caller_can_override_which_options_a_spec_requires():
     assert resolve_spec(KW, None, required=()).image is None
     with pytest.raises(InputError, match=r"^image: "):
         resolve_spec(KW, None, required=("image",))
 
 
-def test_spec_takes_the_remembered_value_of_an_option_that_is_not_given() -> None:
+def test_spec_takes_the_remembered_value_of_an_option_that_is_not_given():
     again = resolve_spec({**KW, "memory": "1Gi"}, remembered(spec(cache="1GiB", replicas=5)))
     assert (again.cache, again.replicas, again.image, again.memory) == ("1GiB", 5, OLD, "1Gi")
     assert again.requested == {"name", "namespace", "memory"}
 
 
-def test_spec_resolved_from_remembered_options_has_the_same_values() -> None:
+def test_spec_resolved_from_remembered_options_has_the_same_values():
     made = spec(tolerations=[{"operator": "Exists"}], env={"A": "1"}, extra_args=["--a=1,2"], image_pull_secrets=["s"], pre_stop_seconds=0,
                 deletion_protection=False)  # fmt: skip
     again = resolve_spec(KW, remembered(made))
@@ -248,7 +241,7 @@ def test_spec_resolved_from_remembered_options_has_the_same_values() -> None:
     assert {name: again.values[name] for name in shown} == {name: made.values[name] for name in shown}
 
 
-def test_spec_omits_the_options_of_a_single_run_from_the_values_to_record() -> None:
+def test_spec_omits_the_options_of_a_single_run_from_the_values_to_record():
     kept = spec(soak=5, confirm="kw", waive=["space"], volumes="wipe", extra_args=["--a"], env={}, pause_after=1, on_failure="rollback", paused=False,
                 pre_pull=False, stall_timeout=20).options_to_record()  # fmt: skip
     assert not {"soak", "confirm", "waive", "volumes", "name", "namespace", "image", "replicas", "env"} & set(kept)
@@ -256,11 +249,11 @@ def test_spec_omits_the_options_of_a_single_run_from_the_values_to_record() -> N
     assert kept["extra_args"] == ["--a"] and kept["storage_size"] == "10Gi" and kept["single_node"] is False
 
 
-def test_spec_ignores_an_unknown_remembered_option_of_a_newer_version() -> None:
+def test_spec_ignores_an_unknown_remembered_option_of_a_newer_version():
     assert resolve_spec(KW, {"of_the_future": 1, "image": OLD}).image == OLD
 
 
-def test_given_value_of_option_image_is_accepted_although_the_remembered_one_is_invalid() -> None:
+def test_given_value_of_option_image_is_accepted_although_the_remembered_one_is_invalid():
     assert resolve_spec({"image": OLD}, {"image": "KWDB/kwdb", "security": "insecure"}).image == OLD
 
 
@@ -269,7 +262,7 @@ FIXED = {"engine": "kwdb2", "single_node": True, "single_replica": True, "storag
 
 
 @pytest.mark.parametrize(("option", "other"), FIXED.items())
-def test_other_value_for_a_fixed_option_is_refused_with_the_old_and_the_new_value(option: str, other: Any) -> None:
+def test_other_value_for_a_fixed_option_is_refused_with_the_old_and_the_new_value(option, other):
     made = spec(storage_class="mine")
     now = made.values[option]
     assert resolve_spec({**KW, option: now}, remembered(made)).values[option] == now
@@ -279,22 +272,22 @@ def test_other_value_for_a_fixed_option_is_refused_with_the_old_and_the_new_valu
     assert ("restore a backup" in error.value.msg) is (option in ("single_node", "single_replica"))
 
 
-def test_value_of_a_fixed_option_is_accepted_if_no_earlier_value_is_known() -> None:
+def test_value_of_a_fixed_option_is_accepted_if_no_earlier_value_is_known():
     """The value is unknown if the annotation was lost, or if a removal is repeated."""
     for known in ({}, {"image": OLD, "replicas": 3}):
         assert resolve_spec({**REQUIRED, "engine": "bini", "sql_port": 5}, known).engine == "bini"
 
 
-def test_table_of_changed_values_covers_every_fixed_option() -> None:
+def test_table_of_changed_values_covers_every_fixed_option():
     assert set(FIXED) | {"name", "namespace"} == {option.name for option in OPTIONS if option.fixed}
 
 
-def test_spec_raises_attribute_error_for_an_unknown_option() -> None:
+def test_spec_raises_attribute_error_for_an_unknown_option():
     with pytest.raises(AttributeError, match="nonsense"):
         assert spec().nonsense
 
 
-def test_argument_spec_takes_scalars_as_strings_and_hides_secrets() -> None:
+def test_argument_spec_takes_scalars_as_strings_and_hides_secrets():
     made = argument_spec()
     assert list(made) == [option.name for option in OPTIONS]
     assert {name for name, entry in made.items() if entry.get("required")} == {"name", "namespace"}
@@ -307,12 +300,12 @@ def test_argument_spec_takes_scalars_as_strings_and_hides_secrets() -> None:
     assert {made[name]["type"] for name in made.keys() - lists} == {"str", "raw"}
 
 
-def test_argument_spec_can_be_limited_to_some_options() -> None:
+def test_argument_spec_can_be_limited_to_some_options():
     assert list(argument_spec("name", "waive")) == ["name", "waive"]
     assert set(VOLUME_OPTIONS) <= set(BY_NAME) and len(set(VOLUME_OPTIONS)) == len(VOLUME_OPTIONS)
 
 
-def test_option_table_has_valid_kinds_scopes_texts_and_defaults() -> None:
+def test_option_table_has_valid_kinds_scopes_texts_and_defaults():
     assert len(BY_NAME) == len(OPTIONS)
     for option in OPTIONS:
         assert option.kind in OPTION_PARSERS and option.scope in ("identity", "template", "object", "volume", "run")
@@ -324,7 +317,7 @@ def test_option_table_has_valid_kinds_scopes_texts_and_defaults() -> None:
     assert set(BY_NAME["operations"].default) == set(OPERATIONS) - {"remove", "finalize"}
 
 
-def test_only_gates_that_guard_no_data_are_accepted_values_for_waiving() -> None:
+def test_only_gates_that_guard_no_data_are_accepted_values_for_waiving():
     assert set(WAIVABLE) == {
         "nodes_settled", "ranges_underreplicated", "ranges_steady", "jobs_running",
         "nodes_live", "place_kept", "ranges_can_move", "series_readable", "space", "template_expected",
@@ -335,7 +328,7 @@ def test_only_gates_that_guard_no_data_are_accepted_values_for_waiving() -> None
     ("typed", "arrives"),
     [("a$$b", "a$$b"), ("$(POD_NAME)", "$(POD_NAME)"), ("a$b $ $$$", "a$b $ $$$"), (None, ""), (" x\n", " x\n")],
 )
-def test_value_of_option_env_is_escaped_so_that_kubernetes_does_not_expand_it(typed: Any, arrives: str) -> None:
+def test_value_of_option_env_is_escaped_so_that_kubernetes_does_not_expand_it(typed, arrives):
     """Kubernetes turns C($$) into one dollar, and replaces C($(NAME)) by the value of that variable."""
     requested = {**REQUIRED, "env": {"X": typed}}
     new = resolve_spec(requested, None)
@@ -346,7 +339,7 @@ def test_value_of_option_env_is_escaped_so_that_kubernetes_does_not_expand_it(ty
 
 
 @pytest.mark.parametrize("value", [True, 23, 1.1])
-def test_option_env_refuses_an_unquoted_value_unless_the_cluster_already_has_it(value: Any) -> None:
+def test_option_env_refuses_an_unquoted_value_unless_the_cluster_already_has_it(value):
     requested = {**REQUIRED, "env": {"UMASK": value}}
     with pytest.raises(InputError, match=r"env\.UMASK: .* in quotes"):
         resolve_spec(requested, None)

@@ -2,41 +2,24 @@
 # Copyright (c) 2026, kaiwudb.kubernetes contributors
 """The cluster setting that lets the database split and replicate the ranges of small time series tables."""
 
-from __future__ import annotations
-
 from dataclasses import replace
-from typing import Any
 
 import pytest
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.state import look
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.state.journal import Journal
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.state.observed import Observed
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.state.stuck_ranges import (
-    SPLIT_INTERVAL,
-)
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.state.stuck_ranges import SPLIT_INTERVAL
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.steps.spread import (
     set_range_split_setting_once,
 )
-from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.factories import (
-    JOURNAL,
-    ids,
-    live,
-    plan,
-    spec,
-)
-from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.runs import (
-    refused,
-    run_once,
-)
-from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.single_steps import (
-    context_with_settings,
-)
-from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.world import World
+
+from .factories import JOURNAL, ids, live, plan, spec
+from .runs import refused, run_once
+from .single_steps import context_with_settings
 
 TABLES = ("plant.states", "shop.events")
 
 
-def test_split_setting_is_corrected_once_per_cluster(world: World) -> None:
+def test_split_setting_is_corrected_once_per_cluster(world):
     """Check mode only shows the change. A value that a user sets later stays."""
     world.settings[SPLIT_INTERVAL] = "10"
     world.forget_settings()
@@ -50,9 +33,7 @@ def test_split_setting_is_corrected_once_per_cluster(world: World) -> None:
     assert run_once(world)["steps"] == [] and world.settings[SPLIT_INTERVAL] == "10"
 
 
-def test_restart_corrects_the_split_setting_before_it_checks_gates(
-    world: World, monkeypatch: pytest.MonkeyPatch
-) -> None:
+def test_restart_corrects_the_split_setting_before_it_checks_gates(world, monkeypatch):
     """Otherwise, the gates would refuse the restart forever."""
     world.settings[SPLIT_INTERVAL] = "10"
     world.forget_settings()
@@ -69,13 +50,13 @@ def test_restart_corrects_the_split_setting_before_it_checks_gates(
         run_once(world, options={"cache": "1GiB"}, check=True)
 
 
-def test_database_without_the_split_setting_is_not_changed(world: World) -> None:
+def test_database_without_the_split_setting_is_not_changed(world):
     world.forget_settings()
     assert run_once(world)["steps"] == ["spread"] and SPLIT_INTERVAL not in world.settings
     assert run_once(world)["steps"] == []
 
 
-def test_split_setting_of_a_single_node_is_not_corrected() -> None:
+def test_split_setting_of_a_single_node_is_not_corrected():
     uncorrected = replace(JOURNAL, settings={})
     assert ids(plan(live(journal=uncorrected))) == ["spread"]
     assert ids(plan(live(1, options=spec(single_node=True, replicas=1), journal=uncorrected))) == []
@@ -89,8 +70,8 @@ def test_split_setting_of_a_single_node_is_not_corrected() -> None:
         pytest.param(live(1, options=spec(single_node=True), journal=Journal()), False, id="single-node"),
     ],
 )
-def test_initialization_sets_the_split_setting_of_a_replicated_cluster_once(state: Observed, is_set: bool) -> None:
-    ctx: Any = context_with_settings(state)
+def test_initialization_sets_the_split_setting_of_a_replicated_cluster_once(state, is_set):
+    ctx = context_with_settings(state)
     ctx.engine.run_query = lambda _statement: [{"value": "10"}]
     set_range_split_setting_once(ctx, state.journal)
     assert ctx.engine.asked == [f"SET CLUSTER SETTING {SPLIT_INTERVAL} = 0"] * is_set

@@ -2,8 +2,6 @@
 # Copyright (c) 2026, kaiwudb.kubernetes contributors
 """Writes of the StatefulSet's template and update strategy, and its deletion without its pods."""
 
-from __future__ import annotations
-
 import pytest
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.plan.step import RestartStep
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.state.revisions import (
@@ -13,24 +11,17 @@ from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.steps.
     statefulset as statefulset_step,
 )
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._kube.errors import KubeError
-from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.factories import (
-    NEW,
-    live,
-    pod,
-    spec,
-    statefulset,
-)
-from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.fakes import Client, Clock
-from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.runs import context
-from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.single_steps import (
-    context_and_server,
-)
-from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.world import World
+
+from .factories import NEW, live, pod, spec, statefulset
+from .fakes import Client, Clock
+from .runs import context
+from .single_steps import context_and_server
+from .world import World
 
 STEP = RestartStep("upgrade/kw-2", "x", "upgrade", pod="kw-2")
 
 
-def test_new_image_in_the_statefulset_restarts_no_pod(clock: Clock, monkeypatch: pytest.MonkeyPatch) -> None:
+def test_new_image_in_the_statefulset_restarts_no_pod(clock, monkeypatch):
     """The StatefulSet controller checks no gates, so the partition of the update stops it."""
     world = World(clock)
     monkeypatch.setattr(statefulset_step, "wait_until_template_processed", lambda *_what: None)
@@ -46,23 +37,21 @@ def test_new_image_in_the_statefulset_restarts_no_pod(clock: Clock, monkeypatch:
 
 
 @pytest.mark.parametrize(("revision", "partition"), [("r1", 0), ("r0", 3)])
-def test_recreated_statefulset_loses_its_partition_only_if_all_pods_match_it(
-    clock: Clock, revision: str, partition: int
-) -> None:
+def test_recreated_statefulset_loses_its_partition_only_if_all_pods_match_it(clock, revision, partition):
     state = live(sts=statefulset(spec(), partition=3), pods=[pod(0), pod(1, revision=revision)])
     ctx, client = context_and_server(state, clock)
     statefulset_step.complete_statefulset_recreation(ctx)
     assert rolling_update_partition(client.objects["StatefulSet", "kw"]) == partition
 
 
-def test_statefulset_step_that_keeps_the_pods_waits_until_the_statefulset_is_gone(clock: Clock) -> None:
+def test_statefulset_step_that_keeps_the_pods_waits_until_the_statefulset_is_gone(clock):
     ctx, client = context_and_server(live(), clock)
     client.deletes_slowly = True
     statefulset_step.delete_statefulset_but_keep_pods(ctx, ctx.observed.statefulset_or_raise, "template")
     assert ("StatefulSet", "kw") not in client.objects and client.writes == ["delete StatefulSet/kw"]
 
 
-def test_new_template_keeps_the_claim_templates_because_they_are_immutable() -> None:
+def test_new_template_keeps_the_claim_templates_because_they_are_immutable():
     state = live()
     updated = statefulset_step.build_updated_statefulset(context(Client(Clock()), state, spec(storage_size="99Gi")))
     assert updated["spec"]["volumeClaimTemplates"] == state.statefulset_or_raise["spec"]["volumeClaimTemplates"]

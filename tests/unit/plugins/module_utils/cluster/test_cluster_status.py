@@ -4,13 +4,10 @@
 options that the inventory lacks.
 """
 
-from __future__ import annotations
-
 import json
 from dataclasses import replace
 from datetime import date
 from types import SimpleNamespace
-from typing import Any
 
 import pytest
 import yaml
@@ -32,7 +29,8 @@ from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._common.call im
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._common.times import format_lease_time
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._kube.errors import KubeError
 from ansible_collections.kaiwudb.kubernetes.plugins.modules import kaiwudb_cluster_info
-from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.factories import (
+
+from .factories import (
     ID,
     JOURNAL,
     NAMES,
@@ -52,29 +50,29 @@ from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.clus
     volume,
     without_engine,
 )
-from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.fakes import Client, Clock
-from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.living_world import LivingWorld
-from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.runs import KW, context, run_once
-from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.world import World, use_fake_clock
+from .fakes import Client, Clock
+from .living_world import LivingWorld
+from .runs import KW, context, run_once
+from .world import use_fake_clock
 
 
-def status_lines(cluster: Any, health: Any = None, drift: Any = (), **requested: Any) -> list[str]:
+def status_lines(cluster, health=None, drift=(), **requested):
     ctx = context(Client(Clock()), cluster, spec(**requested))
     return status.format_status_lines(ctx, status.build_node_entries(cluster, {"w1": "a"}), health, drift)
 
 
-def lines_beginning_with(word: str, cluster: Any, **requested: Any) -> list[str]:
+def lines_beginning_with(word, cluster, **requested):
     return [line for line in status_lines(cluster, **requested) if line.split()[0] == word]
 
 
-def test_commands_in_the_status_contain_nothing_that_json_escapes() -> None:
+def test_commands_in_the_status_contain_nothing_that_json_escapes():
     """The Ansible module C(debug) prints the lines as JSON, so that users would copy the backslashes too."""
     lines = status_lines(live(), security="generated")
     assert any("PGPASSWORD=$(" in line for line in lines)
     assert not [line for line in lines if json.dumps(line, ensure_ascii=False) != f'"{line}"']
 
 
-def test_commands_in_the_status_fit_ports_login_and_context_of_the_cluster() -> None:
+def test_commands_in_the_status_fit_ports_login_and_context_of_the_cluster():
     options = {"security": "generated", "sql_port": 5432, "http_port": 9090, "ui": "nodeport", "ui_node_port": 30080}
     cluster = live(options=spec(**options), pods=[pod(0, ready=False), pod(1), pod(2)])
     for item in cluster.pods.values():
@@ -91,10 +89,8 @@ def test_commands_in_the_status_fit_ports_login_and_context_of_the_cluster() -> 
 
 
 @pytest.mark.parametrize("limits", [None, {}])
-def test_status_reads_statistics_of_time_series_only_if_requested(
-    world: World, monkeypatch: pytest.MonkeyPatch, limits: Any
-) -> None:
-    given: list[Any] = []
+def test_status_reads_statistics_of_time_series_only_if_requested(world, monkeypatch, limits):
+    given = []
     monkeypatch.setattr(
         status.figures,
         "read_series_and_error_statistics",
@@ -104,7 +100,7 @@ def test_status_reads_statistics_of_time_series_only_if_requested(
     assert given == ([] if limits is None else [{}])
 
 
-def test_status_text_has_a_line_for_a_volume_only_if_it_is_being_deleted() -> None:
+def test_status_text_has_a_line_for_a_volume_only_if_it_is_being_deleted():
     going = volume(1, uid="claim-1")
     going["metadata"]["deletionTimestamp"] = "2026-11-24T10:00:00Z"
     (line,) = lines_beginning_with("volume", live(extra=[going]))
@@ -115,7 +111,7 @@ def test_status_text_has_a_line_for_a_volume_only_if_it_is_being_deleted() -> No
     ("replicas", "is_node_3_live", "state"),
     [((1, 2, 3), True, "whole"), ((1,), True, "spreading"), ((1, 2, 3), False, "under-replicated"), ((3,), False, "unavailable")],
 )  # fmt: skip
-def test_status_shows_missing_replicas_as_spreading_only_if_all_nodes_are_live(replicas, is_node_3_live, state) -> None:
+def test_status_shows_missing_replicas_as_spreading_only_if_all_nodes_are_live(replicas, is_node_3_live, state):
     cluster, health = (
         live(nodes=[row(1, 0), row(2, 1), row(3, 2, is_live=is_node_3_live)]),
         engine_health(ranges(replicas)),
@@ -124,7 +120,7 @@ def test_status_shows_missing_replicas_as_spreading_only_if_all_nodes_are_live(r
     assert ("spreading" in status_lines(cluster, health)[0]) is (state == "spreading")
 
 
-def test_status_shows_nodes_operations_and_connection_commands() -> None:
+def test_status_shows_nodes_operations_and_connection_commands():
     history = (Operation("upgrade", outcome="done", until="09:12", who="awx-job-1"),)
     working = replace(journal_during("scale_in", "scale_in/kw-2", since="09:41"), history=history)
     rows = [
@@ -170,42 +166,42 @@ def test_status_shows_nodes_operations_and_connection_commands() -> None:
         ({"name": "upgrade", "was": {"image": None}, "image": NEW}, "upgrade done, "),
     ],
 )  # fmt: skip
-def test_status_shows_change_and_duration_of_the_last_operation(last: dict[str, Any], change: str) -> None:
+def test_status_shows_change_and_duration_of_the_last_operation(last, change):
     ended = Operation.from_dict({**last, "outcome": "done", "until": "2026-11-23T09:12:00Z", "who": "ann"})
     lines = lines_beginning_with("last", live(journal=replace(JOURNAL, history=(ended,))))
     assert lines == [f"  last     {change}2026-11-23T09:12:00Z, ann     running  nothing     drift  none"]
 
 
-def test_sql_command_in_the_status_uses_the_first_pod_if_none_is_ready() -> None:
+def test_sql_command_in_the_status_uses_the_first_pod_if_none_is_ready():
     cluster = live(pods=[pod(ordinal, ready=False) for ordinal in range(3)])
     assert any("exec -it kw-0 --" in line for line in status_lines(cluster))
 
 
 @pytest.mark.parametrize(("days", "validity"), [(0, "for 0 days"), (-1, "expired 1 day ago (!)")])
-def test_status_shows_certificates_as_expired_only_after_their_last_day(days: int, validity: str) -> None:
+def test_status_shows_certificates_as_expired_only_after_their_last_day(days, validity):
     assert _format_security("generated", days) == f"generated certificates {validity}"
 
 
-def test_status_text_has_a_line_majority_that_names_the_pods_that_are_down() -> None:
+def test_status_text_has_a_line_majority_that_names_the_pods_that_are_down():
     (line,) = lines_beginning_with("majority", without_engine(live(pods=[pod(0)])))
     assert "2 of 3 database nodes are down (kw-1, kw-2)." in line
 
 
-def test_status_has_lines_about_a_maintenance_a_replacement_and_missing_copies_only_if_they_apply() -> None:
+def test_status_has_lines_about_a_maintenance_a_replacement_and_missing_copies_only_if_they_apply():
     journal = replace(JOURNAL, window={"node": "w2"}, replacing={"kw-1": {"who": "ann"}})
     cluster = live(journal=journal, nodes=[row(1, 0, start_mode="start-single-replica")])
     for word, value in (("window", "w2"), ("replace", "kw-1"), ("copies", "3 nodes")):
         assert value in lines_beginning_with(word, cluster)[0] and lines_beginning_with(word, live()) == []
 
 
-def test_headline_tells_a_cluster_that_does_not_answer_from_one_that_is_not_initialized() -> None:
+def test_headline_tells_a_cluster_that_does_not_answer_from_one_that_is_not_initialized():
     assert " · no node answers: cannot dial server · " in status_lines(without_engine(live()))[0]
     fresh = without_engine(live(pods=[pod(number, ready=False) for number in range(3)], journal=Journal()))
     assert status_lines(fresh)[0] == f"kw   KaiwuDB {OLD} · not initialised · insecure (!)"
     assert lines_beginning_with("last", live()) == ["  last     nothing     running  nothing     drift  none"]
 
 
-def test_status_shows_a_pause_and_a_version_that_is_not_finalized() -> None:
+def test_status_shows_a_pause_and_a_version_that_is_not_finalized():
     marked = statefulset(spec())
     marked["metadata"]["annotations"]["kaiwudb.kubernetes/paused"] = "09:00 by ann"
     held = replace(JOURNAL, unfinalized={"version": "20.1-3", "image": OLD, "since": "08:00", "who": "ann"})
@@ -220,7 +216,7 @@ def test_status_shows_a_pause_and_a_version_that_is_not_finalized() -> None:
     assert "20.1-3" in rising and OLD not in rising
 
 
-def test_status_of_a_lost_store_names_the_playbook_to_run() -> None:
+def test_status_of_a_lost_store_names_the_playbook_to_run():
     lost = live(nodes=[row(1, 0), row(2, 1, is_live=False), row(3, 2), row(4, 1)])
     (line,) = lines_beginning_with("lost", lost)
     assert (
@@ -229,7 +225,7 @@ def test_status_of_a_lost_store_names_the_playbook_to_run() -> None:
     )
 
 
-def test_status_omits_a_dead_node_without_ranges() -> None:
+def test_status_omits_a_dead_node_without_ranges():
     """The database never updates the replica count that the node reported last."""
     cluster = live(nodes=[row(1, 0), row(3, 2), row(4, 1), removed_row(2, gossiped_replicas=28)])
     assert [node["id"] for node in status.build_node_entries(cluster, {}, engine_health(ranges((1, 3, 4))))] == [
@@ -245,7 +241,7 @@ def test_status_omits_a_dead_node_without_ranges() -> None:
     ]
 
 
-def test_status_shows_dynamically_provisioned_volumes() -> None:
+def test_status_shows_dynamically_provisioned_volumes():
     made = claim(0)
     made["spec"]["volumeName"], made["status"] = "pvc-1", {"capacity": {"storage": "20Gi"}}
     cluster = live(options=spec(storage="dynamic"), extra=[made], without=["PersistentVolume/db.kw-0"])
@@ -255,7 +251,7 @@ def test_status_shows_dynamically_provisioned_volumes() -> None:
 @pytest.mark.parametrize(
     ("step", "holder", "interrupted"), [("", "", False), ("prepull", "ann/1", False), ("prepull", "", True)]
 )
-def test_status_shows_an_operation_as_interrupted_if_no_run_holds_the_lock(world: World, step, holder, interrupted):
+def test_status_shows_an_operation_as_interrupted_if_no_run_holds_the_lock(world, step, holder, interrupted):
     journal = journal_during("upgrade", step, since="09:41") if step else JOURNAL
     world.put(manifests.build_journal_configmap(NAMES, journal.to_configmap_data()))
     world.put(manifests.build_lock_lease(NAMES, holder, format_lease_time(), 20))
@@ -264,16 +260,14 @@ def test_status_shows_an_operation_as_interrupted_if_no_run_holds_the_lock(world
     assert ("interrupted: upgrade at prepull since 09:41, ann" in str(info["status"])) is interrupted
 
 
-def test_status_of_a_paused_cluster_lists_the_steps_that_wait_for_the_end_of_the_pause(world: World) -> None:
+def test_status_of_a_paused_cluster_lists_the_steps_that_wait_for_the_end_of_the_pause(world):
     world["StatefulSet/kw"]["metadata"]["annotations"][names.PAUSED] = "09:00 by ann"
     info = status.read_cluster_info(world, {**KW, "cache": ".1"}, ModuleCall())  # type: ignore[arg-type]
     assert info["cluster"]["paused"] == "09:00 by ann" and "reconfigure/kw-0" in info["drift"]
 
 
 @pytest.mark.parametrize(("replicas", "overdue"), [(3, 60), (0, 0)])
-def test_status_text_of_a_stopped_cluster_says_since_when_and_omits_the_overdue_warning(
-    replicas: int, overdue: int
-) -> None:
+def test_status_text_of_a_stopped_cluster_says_since_when_and_omits_the_overdue_warning(replicas, overdue):
     stateful_set = statefulset(spec(), replicas=replicas)
     stateful_set["metadata"]["annotations"][names.STOPPED] = '{"since": "09:00", "who": "ann"}'
     ctx, backup = context(Client(Clock()), live(sts=stateful_set)), backups.BackupState(overdue=60)
@@ -294,7 +288,7 @@ def test_status_text_of_a_stopped_cluster_says_since_when_and_omits_the_overdue_
         ({}, ""),
     ],
 )
-def test_status_reads_the_log_of_a_crashed_pod_and_the_events_of_one_that_never_started(changes, source) -> None:
+def test_status_reads_the_log_of_a_crashed_pod_and_the_events_of_one_that_never_started(changes, source):
     client, troubled = Client(Clock()), pod(0, **{"ready": False, **changes})
     client.log_text[True], client.event_list = "ERROR: log", [{"reason": "FailedMount", "message": "events"}]
     problem = status._read_pod_start_problem(context(client), "kw-0", troubled)
@@ -302,9 +296,7 @@ def test_status_reads_the_log_of_a_crashed_pod_and_the_events_of_one_that_never_
 
 
 @pytest.mark.parametrize(("phases", "day"), [("replace distrust", "2027-01-01"), ("trust replace", "2027-01-08")])
-def test_status_names_a_later_day_for_the_new_ca_if_pods_do_not_trust_it_yet(
-    monkeypatch: pytest.MonkeyPatch, phases: str, day: str
-) -> None:
+def test_status_names_a_later_day_for_the_new_ca_if_pods_do_not_trust_it_yet(monkeypatch, phases, day):
     steps = [SimpleNamespace(subject=phase, operation="finalize") for phase in phases.split()]
     monkeypatch.setattr(f"{_format_security.__module__}.plan_certificates", lambda *_state: steps)
     monkeypatch.setattr(
@@ -315,7 +307,7 @@ def test_status_names_a_later_day_for_the_new_ca_if_pods_do_not_trust_it_yet(
     assert day in line and not lines_beginning_with("CA", live())
 
 
-def test_status_of_a_removed_cluster_names_its_kept_volumes() -> None:
+def test_status_of_a_removed_cluster_names_its_kept_volumes():
     assert format_data_kept_after_removal(observed()) == []
     (line,) = format_data_kept_after_removal(observed(volume(0), volume(1)))
     assert "db.kw-0, db.kw-1" in line and NAMES.users not in line
@@ -325,7 +317,7 @@ def test_status_of_a_removed_cluster_names_its_kept_volumes() -> None:
     assert len(lines) == 2 and "removed" in lines[0] and "db.kw-0" in lines[1]
 
 
-def test_status_shows_the_http_address() -> None:
+def test_status_shows_the_http_address():
     cluster = live(options=spec(ui="nodeport", ui_node_port=30080))
     assert "http://NODE:30080/health " in lines_beginning_with("HTTP", cluster)[0]
     assert "http://NODE:30080 " in lines_beginning_with("HTTP", cluster, engine="bini")[0]  # it has an Admin UI
@@ -335,13 +327,13 @@ def test_status_shows_the_http_address() -> None:
         assert f"http://{host}:30080/health" in lines_beginning_with("HTTP", cluster)[0]
 
 
-def test_node_without_pod_and_replicas_is_listed_until_it_is_both_dead_and_leaving() -> None:
+def test_node_without_pod_and_replicas_is_listed_until_it_is_both_dead_and_leaving():
     rows = [row(7, is_live=False), row(8, is_decommissioning=True), removed_row(9, gossiped_replicas=3)]
     entries = status.build_node_entries(live(nodes=rows), {}, engine_health())
     assert [entry["id"] for entry in entries if not entry["pod"]] == [7, 8]
 
 
-def test_node_list_includes_nodes_without_pod_and_missing_pods() -> None:
+def test_node_list_includes_nodes_without_pod_and_missing_pods():
     rows = [row(1, 0), row(2, 1), row(3, 2), removed_row(7), removed_row(8, gossiped_replicas=1)]
     first, *_rest, podless = status.build_node_entries(live(nodes=rows), {"w1": "a"})
     assert first == {
@@ -355,7 +347,7 @@ def test_node_list_includes_nodes_without_pod_and_missing_pods() -> None:
     assert pods == [("kw-0", OLD, True, 0), ("kw-1", NEW, True, 0), ("kw-2", None, False, 0)]
 
 
-def test_status_returns_volumes_as_documented() -> None:
+def test_status_returns_volumes_as_documented():
     """The documented sample is compared with a volume that has the annotations of a run."""
     documented = yaml.safe_load(kaiwudb_cluster_info.RETURN)["volumes"]
     (sample,) = documented["sample"]
@@ -369,9 +361,7 @@ def test_status_returns_volumes_as_documented() -> None:
     assert list(returned["fingerprint"]) == list(documented["contains"]["fingerprint"]["contains"])
 
 
-def test_status_lists_options_missing_from_the_inventory_unless_only_the_name_is_given(
-    monkeypatch: pytest.MonkeyPatch,
-) -> None:
+def test_status_lists_options_missing_from_the_inventory_unless_only_the_name_is_given(monkeypatch):
     """A user who gives only the cluster's name does not mean that the inventory lacks all other options."""
     world = LivingWorld(use_fake_clock(monkeypatch))
     run_once(world, options={"cache": "1GiB"})
@@ -383,7 +373,7 @@ def test_status_lists_options_missing_from_the_inventory_unless_only_the_name_is
     assert ["1GiB" in str(result["status"]) for result in results] == [False, True]
 
 
-def test_status_returns_options_and_held_version_of_the_live_cluster_and_not_of_the_inventory(world: World) -> None:
+def test_status_returns_options_and_held_version_of_the_live_cluster_and_not_of_the_inventory(world):
     """The inventory has another option, and somebody has released the version without the journal."""
     journal = replace(world.journal, unfinalized={"version": "20.1-3", "image": OLD})
     world.put(manifests.build_journal_configmap(NAMES, journal.to_configmap_data()))
@@ -392,13 +382,13 @@ def test_status_returns_options_and_held_version_of_the_live_cluster_and_not_of_
     assert found["journal"]["unfinalized"]["set"] is False
 
 
-def test_status_of_a_missing_cluster_needs_no_right_to_list_volumes() -> None:
+def test_status_of_a_missing_cluster_needs_no_right_to_list_volumes():
     client = Client(Clock())
     client.fail["list", "PersistentVolume"] = KubeError(403, "Forbidden", "no")
     assert status.read_cluster_info(client, KW, "ann")["exists"] is False  # type: ignore[arg-type]
 
 
-def test_dead_decommissioning_node_is_counted_in_the_status() -> None:
+def test_dead_decommissioning_node_is_counted_in_the_status():
     rows = [row(1, 0), row(2, 1), row(3, 2), row(4, 3, is_live=False, is_available=False, is_decommissioning=True)]
     ctx = context(Client(Clock()), live(4, nodes=rows))
     assert (

@@ -2,15 +2,12 @@
 # Copyright (c) 2026, kaiwudb.kubernetes contributors
 """The table of step kinds is complete: each kind in a plan has an entry, and there are no others."""
 
-from __future__ import annotations
-
 import ast
 import re
 from pathlib import Path
 
 import ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster as package
 import pytest
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.plan import step_kinds
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.plan.step import (
     RestartStep,
     ScaleOutStep,
@@ -23,12 +20,8 @@ from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.plan.s
 )
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.steps.actions import PARTS
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.steps.remove import DELETE_FUNCTIONS
-from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.factories import (
-    ids,
-    journal_during,
-    live,
-    plan,
-)
+
+from .factories import ids, journal_during, live, plan
 
 CORE = Path(package.__file__ or "").parent
 # Source files that create steps. The page only shows them.
@@ -36,13 +29,13 @@ PLANNING = [*CORE.rglob("plan/**/*.py"), *CORE.rglob("steps/**/*.py"), *(CORE.pa
 SOURCE = "\n".join(path.read_text(encoding="utf-8") for path in PLANNING if path.name != "step_kinds.py")
 
 
-def test_step_kind_table_has_exactly_the_kinds_that_plans_use() -> None:
+def test_step_kind_table_has_exactly_the_kinds_that_plans_use():
     """This search does not find kinds that come from a variable. For these, the plan itself raises an error."""
     assert set(re.findall(r'tep\(\s*f?"([a-z_]+)[/"]', SOURCE)) <= set(STEP_KINDS)
     assert [kind for kind in STEP_KINDS if not re.search(rf'"{kind}["/]', SOURCE)] == []
 
 
-def find_kind_comparisons(path: Path) -> list[str]:
+def find_kind_comparisons(path):
     """Return the comparisons of a step's kind with the name of a kind."""
     return [
         f"{path.name}: {ast.unparse(node)}"
@@ -53,25 +46,25 @@ def find_kind_comparisons(path: Path) -> list[str]:
     ]
 
 
-def test_no_source_file_compares_the_kind_of_a_step_with_a_fixed_name() -> None:
+def test_no_source_file_compares_the_kind_of_a_step_with_a_fixed_name():
     """Otherwise a new kind would need changes in many files. Only the task that drains a Kubernetes node knows its own steps."""
     paths = [*CORE.rglob("*.py"), *(CORE.parent / "_modules").glob("*.py")]
     found = [text for path in paths if path.name != "step.py" for text in find_kind_comparisons(path)]
     assert [text for text in found if not text.startswith("kaiwudb_node_maintenance.py:")] == []
 
 
-def test_table_of_delete_functions_has_an_entry_for_each_kind_of_removal_step() -> None:
+def test_table_of_delete_functions_has_an_entry_for_each_kind_of_removal_step():
     assert {*re.findall(r'"remove/([a-z]+)"', SOURCE), "statefulset", "pods", "claims"} == set(DELETE_FUNCTIONS)
 
 
-def test_every_disruptive_step_kind_and_initialize_have_gates_in_their_first_writing_part() -> None:
+def test_every_disruptive_step_kind_and_initialize_have_gates_in_their_first_writing_part():
     writing = {name: [part for part in parts if part.changes_cluster] for name, parts in PARTS.items()}
     assert [name for name, kind in STEP_KINDS.items() if kind.disruptive and not writing[name][0].gates] == []
     assert writing["initialize"][0].gates
 
 
 @pytest.mark.parametrize("kind", STEP_KINDS.values(), ids=STEP_KINDS)
-def test_properties_of_a_step_kind_are_consistent(kind: step_kinds.StepKind) -> None:
+def test_properties_of_a_step_kind_are_consistent(kind):
     assert not (kind.disruptive and kind.harmless)
     assert kind.resumes in ("", "stays", "gone", "template", "cluster")
     assert kind.without_copies in ("", "loss", "outage")
@@ -98,29 +91,29 @@ KINDS_BY_PROPERTY = {
 
 
 @pytest.mark.parametrize(("name", "kinds"), KINDS_BY_PROPERTY.items(), ids=KINDS_BY_PROPERTY)
-def test_each_flag_is_set_for_exactly_the_expected_step_kinds(name: str, kinds: str) -> None:
+def test_each_flag_is_set_for_exactly_the_expected_step_kinds(name, kinds):
     """A wrong property lets a run skip a gate or act on an old state, which only rare sequences of steps would show."""
     assert {kind.name for kind in STEP_KINDS.values() if getattr(kind, name)} == set(kinds.split())
 
 
-def test_only_waiting_step_kinds_and_parts_count_as_no_change() -> None:
+def test_only_waiting_step_kinds_and_parts_count_as_no_change():
     assert [name for name, kind in STEP_KINDS.items() if not kind.writes] == ["settle", "answer"]
     waiting_parts = [name for name, parts in PARTS.items() for part in parts if not part.changes_cluster]
     assert waiting_parts == ["issuance", "initialize"]
 
 
-def test_unknown_step_kind_of_an_interrupted_operation_is_left_out_of_the_plan() -> None:
+def test_unknown_step_kind_of_an_interrupted_operation_is_left_out_of_the_plan():
     """Another version of the collection may have written it."""
     assert ids(plan(live(journal=journal_during("upgrade", "polish/kw-1")))) == ["close"]
 
 
-def test_interrupted_step_is_rebuilt_with_the_step_class_of_its_kind() -> None:
+def test_interrupted_step_is_rebuilt_with_the_step_class_of_its_kind():
     classes = {"scale_out": ScaleOutStep, **dict.fromkeys(("upgrade", "reconfigure", "revert"), RestartStep)}
     resumed = [name for name, kind in STEP_KINDS.items() if kind.resumes]
     made = {name: type(rebuild_interrupted_step(f"{name}/kw-1", "", "", "kw-1")) for name in resumed}
     assert made == {name: classes.get(name, Step) for name in resumed}
 
 
-def test_summary_of_step_kinds_counts_those_that_are_repeated() -> None:
+def test_summary_of_step_kinds_counts_those_that_are_repeated():
     assert format_step_summary(["create/Service/a", "create/Service/b", "initialize"]) == "create ×2, initialize"
     assert format_step_summary([]) == ""

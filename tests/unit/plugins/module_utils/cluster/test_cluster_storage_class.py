@@ -2,10 +2,7 @@
 # Copyright (c) 2026, kaiwudb.kubernetes contributors
 """Whether the storage class for a new claim exists, and whether it allows expansion."""
 
-from __future__ import annotations
-
 from contextlib import nullcontext
-from typing import Any
 
 import pytest
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.plan.plan import Plan
@@ -13,44 +10,25 @@ from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.plan.s
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.run import storage_class
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._common.errors import TaskError
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._kube.errors import KubeError
-from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.factories import (
-    REQUIRED,
-    claim,
-    kube_node,
-    live,
-    observed,
-    spec,
-)
-from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.fakes import Client, Clock
-from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.runs import (
-    context,
-    failure,
-    refused,
-    run_once,
-)
+
+from .factories import REQUIRED, claim, kube_node, live, observed, spec
+from .fakes import Client, Clock
+from .runs import context, failure, refused, run_once
 
 DEFAULT = {"storageclass.kubernetes.io/is-default-class": "true"}
 OUT, REPLACE, RESTART = "scale_out/kw-3", "release_volume/kw-1", "upgrade/kw-1"
 
 
-def storage_class_named(name: str, **notes: str) -> dict[str, Any]:
+def storage_class_named(name, **notes):
     return {"kind": "StorageClass", "metadata": {"name": name, "annotations": notes}, "provisioner": "csi.test"}
 
 
-def manual_volume(name: str) -> dict[str, Any]:
+def manual_volume(name):
     volume = {"spec": {"storageClassName": name, "capacity": {"storage": "1Gi"}}, "status": {"phase": "Available"}}
     return {"kind": "PersistentVolume", "metadata": {"name": "by-hand"}, **volume}
 
 
-def check_storage_class(
-    step: str,
-    *there: Any,
-    name: str | None = "fast",
-    denied: bool = False,
-    storage: str = "dynamic",
-    kept: Any = None,
-    before: tuple[str, ...] = (),
-) -> None:
+def check_storage_class(step, *there, name="fast", denied=False, storage="dynamic", kept=None, before=()):
     client = Client(Clock(), *there)
     if denied:
         client.fail["list", "StorageClass"] = KubeError(403, "Forbidden", "may not")
@@ -63,13 +41,13 @@ def check_storage_class(
 
 
 @pytest.mark.parametrize("step", [OUT, REPLACE, "renew/kw-1"])
-def test_step_that_needs_a_new_claim_is_refused_if_its_storage_class_is_missing(step: str) -> None:
+def test_step_that_needs_a_new_claim_is_refused_if_its_storage_class_is_missing(step):
     error = failure(check_storage_class, step, storage_class_named("slow", **DEFAULT))
     assert error.reason == "storage_class_missing" and "fast" in error.msg and "slow" in error.msg
     check_storage_class(step, storage_class_named("fast"))
 
 
-def test_default_storage_class_is_required_if_none_is_named() -> None:
+def test_default_storage_class_is_required_if_none_is_named():
     with pytest.raises(TaskError, match=r"default.*none"):
         check_storage_class(OUT, name=None)
     check_storage_class(OUT, storage_class_named("slow", **DEFAULT), name=None)
@@ -78,7 +56,7 @@ def test_default_storage_class_is_required_if_none_is_named() -> None:
     )
 
 
-def test_scale_out_to_a_kept_volume_needs_no_storage_class() -> None:
+def test_scale_out_to_a_kept_volume_needs_no_storage_class():
     kept = claim(3)
     with pytest.raises(TaskError, match="fast"):
         check_storage_class(OUT, kept=kept)  # it was never bound
@@ -88,18 +66,18 @@ def test_scale_out_to_a_kept_volume_needs_no_storage_class() -> None:
         check_storage_class(OUT, kept=kept, before=("drop/kw-3",))
 
 
-def test_check_that_the_storage_class_exists_accepts_an_empty_name_for_manual_volumes() -> None:
+def test_check_that_the_storage_class_exists_accepts_an_empty_name_for_manual_volumes():
     check_storage_class(OUT, name="")
 
 
-def test_missing_storage_class_is_accepted_if_none_is_needed_or_it_cannot_be_checked() -> None:
+def test_missing_storage_class_is_accepted_if_none_is_needed_or_it_cannot_be_checked():
     check_storage_class(RESTART)
     check_storage_class(OUT, storage="local")
     check_storage_class(OUT, denied=True)
     check_storage_class(OUT, manual_volume("fast"))
 
 
-def test_new_cluster_with_a_misspelt_storage_class_is_refused_before_any_write() -> None:
+def test_new_cluster_with_a_misspelt_storage_class_is_refused_before_any_write():
     namespace = {"kind": "Namespace", "metadata": {"name": "db"}, "status": {"phase": "Active"}}
     nodes = [{"kind": "Node", **kube_node(f"w{number}")} for number in (1, 2, 3)]
     client = Client(Clock(), namespace, *nodes, storage_class_named("fast"))
@@ -108,9 +86,9 @@ def test_new_cluster_with_a_misspelt_storage_class_is_refused_before_any_write()
     assert not [verb for verb, _kind, _name in client.sent if verb in ("create", "apply", "patch", "delete")]
 
 
-def test_storage_class_is_an_obstacle_to_expansion_unless_it_exists_and_allows_it() -> None:
+def test_storage_class_is_an_obstacle_to_expansion_unless_it_exists_and_allows_it():
     state = live(extra=[{**claim(0), "spec": {"storageClassName": "fast"}}])
-    client: Any = Client(Clock())
+    client = Client(Clock())
     assert "fast" in storage_class.find_expansion_obstacle(client, state), "the class does not exist"
     assert "no storage class" in storage_class.find_expansion_obstacle(client, live())
     for is_allowed in (True, False):
@@ -127,9 +105,7 @@ def test_storage_class_is_an_obstacle_to_expansion_unless_it_exists_and_allows_i
     ("step", "claims", "is_refused"),
     [("create/StatefulSet/kw", 2, True), ("create/StatefulSet/kw", 3, False), ("create/Service/kw", 2, False)],
 )
-def test_new_statefulset_needs_its_storage_class_only_if_a_claim_is_missing(
-    step: str, claims: int, is_refused: bool
-) -> None:
+def test_new_statefulset_needs_its_storage_class_only_if_a_claim_is_missing(step, claims, is_refused):
     ctx = context(Client(Clock()), observed(*map(claim, range(claims))), spec(storage="dynamic", storage_class="fast"))
     with refused("storage_class_missing") if is_refused else nullcontext():
         storage_class.refuse_missing_storage_class(ctx, Plan("x", (Step(step, "x"),)))

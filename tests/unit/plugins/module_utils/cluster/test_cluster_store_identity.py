@@ -4,22 +4,16 @@
 file beside it.
 """
 
-from __future__ import annotations
-
 import json
 import re
 import subprocess
 from dataclasses import replace
-from pathlib import Path
-from typing import Any
 
 import pytest
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.context.context import Context
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.plan.volumes.identity import (
     plan_store_identity_corrections,
 )
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.state.journal import Journal
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.state.observed import Observed
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.state.store_identity import (
     EMPTY,
     MISSING,
@@ -33,7 +27,8 @@ from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.steps.
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._common.store_files import IDENTITY_FILE
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._engine.errors import EngineError
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._kube.errors import ExecResult, KubeError
-from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.factories import (
+
+from .factories import (
     ID,
     JOURNAL,
     RETIRED,
@@ -49,30 +44,26 @@ from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.clus
     statefulset,
     volume,
 )
-from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.fakes import Client, Clock
-from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.runs import (
-    context,
-    refused,
-    run_once,
-)
-from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.single_steps import Server
-from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.world import World
+from .fakes import Clock
+from .runs import context, refused, run_once
+from .single_steps import Server
+from .world import World
 
 KEY = "kaiwudb.kubernetes/fingerprint"
 OTHER = "a2f83b2b-0cd3-403f-b4cf-eee9dd8ca59a"
 MINE = StoreIdentity(ID, 4, 4, 3, "db/kw", "2026-11-23T09:00:00Z")
 
 
-def identity_annotations(ordinal: int = 3, cluster: str = ID, node: int | None = 4, **more: Any) -> dict[str, str]:
+def identity_annotations(ordinal=3, cluster=ID, node=4, **more):
     return {KEY: StoreIdentity(cluster, node, node, ordinal, "db/kw", "2026-11-23T09:00:00Z").to_json(), **more}
 
 
-def cluster_with_provisioned_claims(*claims: Any) -> Observed:
+def cluster_with_provisioned_claims(*claims):
     """Return a cluster with these claims of a storage class."""
     return live(options=spec(storage="dynamic"), extra=claims)
 
 
-def test_store_identity_is_read_back_unchanged() -> None:
+def test_store_identity_is_read_back_unchanged():
     assert parse_identity(MINE.to_json()) == MINE
     assert StoreIdentity(ID).to_json() == f'{{"cluster_id": "{ID}", "format": 1}}', (
         "another text would be written again"
@@ -80,22 +71,22 @@ def test_store_identity_is_read_back_unchanged() -> None:
     assert identity_from_annotations(volume(3, **identity_annotations())) == MINE
 
 
-def test_store_identity_in_a_newer_format_is_refused() -> None:
+def test_store_identity_in_a_newer_format_is_refused():
     later = json.dumps({**json.loads(MINE.to_json()), "format": 2})
     with refused("format", "format 2"):
         identity_from_annotations(volume(3, **{KEY: later}))
 
 
 @pytest.mark.parametrize("text", [None, "", "nonsense", "[]", "null", "{}", '{"cluster_id": 7}', '"x"'])
-def test_invalid_store_identity_is_ignored(text: str | None) -> None:
+def test_invalid_store_identity_is_ignored(text):
     assert parse_identity(text) is None
 
 
-def test_field_of_the_wrong_type_in_a_store_identity_is_ignored() -> None:
+def test_field_of_the_wrong_type_in_a_store_identity_is_ignored():
     assert parse_identity(json.dumps({"cluster_id": ID, "node_id": "4", "since": 3, "more": 1})) == StoreIdentity(ID)
 
 
-def test_store_identity_of_an_earlier_version_is_read() -> None:
+def test_store_identity_of_an_earlier_version_is_read():
     old = {"kaiwudb.kubernetes/cluster-id": ID, "kaiwudb.kubernetes/store": "node 4"}
     assert identity_from_annotations(volume(3, **old)) == StoreIdentity(ID, 4)
     assert identity_from_annotations(volume(3, **{**old, "kaiwudb.kubernetes/store": "nonsense"})) == StoreIdentity(ID)
@@ -104,14 +95,14 @@ def test_store_identity_of_an_earlier_version_is_read() -> None:
         assert identity_from_annotations(empty) is None
 
 
-def test_message_about_a_store_names_its_cluster_node_and_pod() -> None:
+def test_message_about_a_store_names_its_cluster_node_and_pod():
     assert str(MINE) == f"the data of node 4 of cluster {ID} (db/kw-3, since 2026-11-23T09:00:00Z)"
     assert str(StoreIdentity(ID, 4)) == f"the data of node 4 of cluster {ID}"
     assert str(StoreIdentity(ID, cluster="db/kw")) == f"a volume of cluster {ID} (db/kw)"
     assert str(StoreIdentity(ID)) == f"a volume of cluster {ID}"
 
 
-def test_time_and_store_id_are_kept_only_from_a_record_of_the_same_store() -> None:
+def test_time_and_store_id_are_kept_only_from_a_record_of_the_same_store():
     assert StoreIdentity(ID, 4).merge_with_recorded(MINE, "now") == StoreIdentity(ID, 4, 4, since=MINE.since)
     assert StoreIdentity(ID, 5).merge_with_recorded(MINE, "now") == StoreIdentity(ID, 5, since="now")
 
@@ -128,8 +119,8 @@ def test_time_and_store_id_are_kept_only_from_a_record_of_the_same_store() -> No
     ],
 )  # fmt: skip
 def test_store_identity_prevents_reuse_if_data_is_missing_or_of_another_cluster_or_a_removed_node(
-    found: str, noted: StoreIdentity | None, cluster: str | None, left: tuple[int, ...], reason: str
-) -> None:
+    found, noted, cluster, left, reason
+):
     said = find_reuse_obstacle(found, noted, cluster, left)
     assert said[0] == reason and bool(said[1]) is bool(reason)
     if reason == "store_foreign":
@@ -137,9 +128,7 @@ def test_store_identity_prevents_reuse_if_data_is_missing_or_of_another_cluster_
 
 
 @pytest.mark.parametrize("there", ["", "start-single-replica"])
-def test_store_identity_is_written_to_its_file_and_an_existing_start_mode_file_is_kept(
-    tmp_path: Path, there: str
-) -> None:
+def test_store_identity_is_written_to_its_file_and_an_existing_start_mode_file_is_kept(tmp_path, there):
     """One file has the start mode of the store, the other one its identity."""
     mode, mine = tmp_path / "kwbase.start_mode", tmp_path / IDENTITY_FILE
     if there:
@@ -153,7 +142,7 @@ def test_store_identity_is_written_to_its_file_and_an_existing_start_mode_file_i
     assert {path.name for path in tmp_path.iterdir()} == {mode.name, mine.name}
 
 
-def test_store_identity_is_corrected_if_the_pod_joined_with_a_new_node_id() -> None:
+def test_store_identity_is_corrected_if_the_pod_joined_with_a_new_node_id():
     """The volume was emptied, and its pod joined as another node. The plan only updates the record."""
     noted = volume(2, uid="claim-2", **identity_annotations(2, node=3))
     assert ids(plan(live(extra=[noted]))) == []
@@ -170,7 +159,7 @@ def test_store_identity_is_corrected_if_the_pod_joined_with_a_new_node_id() -> N
 
 
 @pytest.mark.parametrize("notes", [{}, identity_annotations(2, node=None), {"kaiwudb.kubernetes/cluster-id": ID}])
-def test_missing_store_identity_is_recorded(notes: dict[str, str]) -> None:
+def test_missing_store_identity_is_recorded(notes):
     """For example, `kubectl scale` created the pod."""
     local, dynamic = volume(2, uid="claim-2", **notes), claim(2, **notes)
     for state in (live(extra=[local]), cluster_with_provisioned_claims(dynamic)):
@@ -183,7 +172,7 @@ def test_missing_store_identity_is_recorded(notes: dict[str, str]) -> None:
     )
 
 
-def test_resumed_scale_out_needs_no_extra_step_to_record_the_store_identity() -> None:
+def test_resumed_scale_out_needs_no_extra_step_to_record_the_store_identity():
     """The run may not be allowed to do the separate step."""
     state = live(
         extra=[volume(2, uid="claim-2", **identity_annotations(2, node=None))],
@@ -193,7 +182,7 @@ def test_resumed_scale_out_needs_no_extra_step_to_record_the_store_identity() ->
     assert ids(plan(state, replicas=4)) == ["scale_out/kw-2", "volume/kw-3", "scale_out/kw-3"]
 
 
-def test_store_identity_is_recorded_only_after_the_node_has_joined() -> None:
+def test_store_identity_is_recorded_only_after_the_node_has_joined():
     """Until then, the address of the pod may still belong to the previous node."""
     fresh, two = volume(2, uid="claim-2", **identity_annotations(2, node=None)), [pod(0), pod(1)]
     waiting = live(extra=[fresh], pods=[*two, pod(2, ready=False)])
@@ -205,7 +194,7 @@ def test_store_identity_is_recorded_only_after_the_node_has_joined() -> None:
 
 
 @pytest.mark.parametrize("waits", [False, True])
-def test_store_identity_of_a_manually_added_pod_is_recorded_once(clock: Clock, waits: bool) -> None:
+def test_store_identity_of_a_manually_added_pod_is_recorded_once(clock, waits):
     """Its volume is created by this run, or was created by a killed one. The next run writes nothing."""
     world = World(clock, replicas=4, workers=5, ranges=0)
     for kind in ("PersistentVolumeClaim/datadir-kw-3", "PersistentVolume/db.kw-3"):
@@ -228,31 +217,31 @@ def test_store_identity_of_a_manually_added_pod_is_recorded_once(clock: Clock, w
 class EngineWithStoreIds:
     """An engine that only answers the query for the ids of its stores."""
 
-    def __init__(self, answers: bool = True) -> None:
+    def __init__(self, answers=True):
         self.answers = answers
 
-    def run_query(self, _statement: str) -> list[dict[str, str]]:
+    def run_query(self, _statement):
         if not self.answers:
             raise EngineError("cut", "no answer")
         return [{"node_id": str(number), "store_id": str(number + 10)} for number in range(1, 5)]
 
 
-def context_and_client(*objects: Any, of: Any = None, **more: Any) -> tuple[Context, Server]:
+def context_and_client(*objects, of=None, **more):
     client = Server(Clock(), *objects)
     ctx = context(client, live(options=of, **more), of)
     ctx.engine = EngineWithStoreIds()  # type: ignore[assignment]
     return ctx, client
 
 
-def claims_and_volumes(count: int = 3, **notes: str) -> list[Any]:
+def claims_and_volumes(count=3, **notes):
     return [make(number, **notes) for number in range(count) for make in (claim, volume)]
 
 
-def answer_commands(client: Client, answer: ExecResult | KubeError) -> dict[str, list[str]]:
+def answer_commands(client, answer):
     """Let all commands in pods end with this result or error. Return these commands by pod."""
-    ran: dict[str, list[str]] = {}
+    ran = {}
 
-    def run(pod: str, argv: list[str]) -> ExecResult:
+    def run(pod, argv):
         ran[pod] = argv
         if isinstance(answer, KubeError):
             raise answer
@@ -262,14 +251,14 @@ def answer_commands(client: Client, answer: ExecResult | KubeError) -> dict[str,
     return ran
 
 
-def recorded_identities(client: Client, ordinal: int) -> list[StoreIdentity | None]:
+def recorded_identities(client, ordinal):
     return [
         identity_from_annotations(client.objects[key])
         for key in (("PersistentVolumeClaim", f"datadir-kw-{ordinal}"), ("PersistentVolume", f"db.kw-{ordinal}"))
     ]
 
 
-def test_identity_file_is_written_before_claim_and_volume_are_annotated() -> None:
+def test_identity_file_is_written_before_claim_and_volume_are_annotated():
     ctx, client = context_and_client(*claims_and_volumes())
     ran = answer_commands(client, ExecResult(0, "", ""))
     identity.record_store_identities(ctx)
@@ -285,7 +274,7 @@ def test_identity_file_is_written_before_claim_and_volume_are_annotated() -> Non
     assert order == ["exec", "patch", "patch"]
 
 
-def test_recording_of_store_identities_also_writes_a_missing_start_mode_file() -> None:
+def test_recording_of_store_identities_also_writes_a_missing_start_mode_file():
     """Without this file, the database does not start again. Only the running database knows the mode."""
     ctx, client = context_and_client(
         *claims_and_volumes(), nodes=[row(1, 0, start_mode="start"), row(2, 1), row(3, 2, start_mode="start")]
@@ -298,7 +287,7 @@ def test_recording_of_store_identities_also_writes_a_missing_start_mode_file() -
     }  # fmt: skip
 
 
-def test_pod_on_the_wiped_volume_of_a_removed_node_can_restart(clock: Clock) -> None:
+def test_pod_on_the_wiped_volume_of_a_removed_node_can_restart(clock):
     """The database confuses the new node with the removed one, and does not store the start mode."""
     world = World(clock, replicas=4, workers=5)
     for count in (3, 4):
@@ -308,7 +297,7 @@ def test_pod_on_the_wiped_volume_of_a_removed_node_can_restart(clock: Clock) -> 
     assert world.node_id_on(3) == 5
 
 
-def test_no_store_identity_is_recorded_if_the_start_mode_file_cannot_be_written(tmp_path: Path) -> None:
+def test_no_store_identity_is_recorded_if_the_start_mode_file_cannot_be_written(tmp_path):
     """No identity is recorded, so the next run tries again."""
     nowhere = [str(tmp_path / "gone" / name) for name in ("kwbase.start_mode", IDENTITY_FILE)]
     argv = ["/bin/sh", "-c", identity._WRITE_STORE_FILES, "sh", "start", nowhere[0], MINE.to_json(), nowhere[1]]
@@ -321,7 +310,7 @@ def test_no_store_identity_is_recorded_if_the_start_mode_file_cannot_be_written(
 
 
 @pytest.mark.parametrize("broken", [ExecResult(137, "", ""), KubeError(0, "ExecCut", "the stream ended")])
-def test_volume_is_not_annotated_if_writing_the_identity_file_is_interrupted(broken: Any) -> None:
+def test_volume_is_not_annotated_if_writing_the_identity_file_is_interrupted(broken):
     ctx, client = context_and_client(*claims_and_volumes())
     answer_commands(client, broken)
     with pytest.raises(KubeError):
@@ -329,7 +318,7 @@ def test_volume_is_not_annotated_if_writing_the_identity_file_is_interrupted(bro
     assert recorded_identities(client, 0) == [None, None]
 
 
-def test_recording_an_unchanged_store_identity_writes_nothing() -> None:
+def test_recording_an_unchanged_store_identity_writes_nothing():
     ctx, client = context_and_client(*claims_and_volumes())
     identity.record_store_identities(ctx)
     client.writes.clear()
@@ -339,7 +328,7 @@ def test_recording_an_unchanged_store_identity_writes_nothing() -> None:
     assert client.writes == [] and ran == {}
 
 
-def test_store_annotation_of_an_earlier_version_is_replaced() -> None:
+def test_store_annotation_of_an_earlier_version_is_replaced():
     old = {"kaiwudb.kubernetes/cluster-id": ID, "kaiwudb.kubernetes/store": "node 1"}
     ctx, client = context_and_client(*claims_and_volumes(**old))
     identity.record_store_identities(ctx)
@@ -347,7 +336,7 @@ def test_store_annotation_of_an_earlier_version_is_replaced() -> None:
     assert "kaiwudb.kubernetes/store" not in notes and notes["kaiwudb.kubernetes/cluster-id"] == ID
 
 
-def test_store_identity_is_kept_if_the_database_does_not_know_the_pod() -> None:
+def test_store_identity_is_kept_if_the_database_does_not_know_the_pod():
     ctx, client = context_and_client(
         *claims_and_volumes(), volume(2, **identity_annotations(2, node=3)), nodes=[row(1, 0), row(2, 1)]
     )
@@ -359,7 +348,7 @@ def test_store_identity_is_kept_if_the_database_does_not_know_the_pod() -> None:
 @pytest.mark.parametrize(
     "broken", [ExecResult(1, "", "Read-only file system"), KubeError(500, "ExecFailed", "no such file")]
 )
-def test_unwritable_identity_file_is_reported_and_the_run_continues(broken: Any) -> None:
+def test_unwritable_identity_file_is_reported_and_the_run_continues(broken):
     ctx, client = context_and_client(*claims_and_volumes())
     answer_commands(client, broken)
     identity.record_store_identities(ctx)
@@ -367,7 +356,7 @@ def test_unwritable_identity_file_is_reported_and_the_run_continues(broken: Any)
     assert len([line for line in ctx.handover.lines if re.search("Read-only|no such file", line)]) == 3
 
 
-def test_store_identity_is_not_recorded_without_a_cluster_id() -> None:
+def test_store_identity_is_not_recorded_without_a_cluster_id():
     ctx, client = context_and_client(*claims_and_volumes(), journal=Journal())
     identity.record_store_identities(ctx)
     assert client.sent == []
@@ -376,5 +365,5 @@ def test_store_identity_is_not_recorded_without_a_cluster_id() -> None:
     assert found is not None and found.cluster_id == OTHER
 
 
-def test_pod_template_contains_no_store_identity() -> None:
+def test_pod_template_contains_no_store_identity():
     assert "fingerprint" not in json.dumps(statefulset(spec())["spec"])

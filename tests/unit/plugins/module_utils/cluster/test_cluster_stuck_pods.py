@@ -4,20 +4,14 @@
 a stuck pod.
 """
 
-from __future__ import annotations
-
 from dataclasses import replace
-from typing import Any
 
 import pytest
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.context.context import Context
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.context.stuck_pods import (
     make_controller_retry_pod_creation,
     read_container_log_tail,
 )
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.context.waiting import (
-    wait_until_done,
-)
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.context.waiting import wait_until_done
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.spec.names import REMINDER
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.state.pods import (
     check_database_container_running,
@@ -25,39 +19,32 @@ from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.state.
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.state.verdict import DONE, Verdict
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._common.times import format_utc
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._kube.errors import KubeError
-from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.factories import (
-    live,
-    pod,
-)
-from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.fakes import Clock
-from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.runs import failure
-from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.single_steps import (
-    NOT_YET,
-    context,
-    in_turn,
-)
+
+from .factories import live, pod
+from .runs import failure
+from .single_steps import NOT_YET, context, in_turn
 
 PULL = Verdict(False, "pod kw-2 cannot start: ImagePullBackOff", "image_pull", 3.0, "kw-2", "kaiwudb")
 CRASH = replace(PULL, never="container_crash", patience=0.0)
 
 
-def wait(ctx: Context, *verdicts: Verdict, **how: Any) -> None:
+def wait(ctx, *verdicts, **how):
     """Wait with a check that returns these verdicts one after the other. The last one repeats."""
     wait_until_done(ctx, in_turn(*verdicts), "upgrade/kw-2", **how)
 
 
 @pytest.mark.parametrize("made", [1, -30])  # seconds after the run began, by a clock that may be behind
 @pytest.mark.parametrize("mended", [True, False])
-def test_pod_that_failed_before_this_run_is_recreated_once(clock: Clock, mended: bool, made: float) -> None:
+def test_pod_that_failed_before_this_run_is_recreated_once(clock, mended, made):
     """The cause may be corrected, but the kubelet would only retry after minutes."""
     ctx, client = context(clock)
     old, new = pod(2, ready=False), pod(2, ready=False)
     old["metadata"]["creationTimestamp"] = format_utc(clock.time() - 60)
     new["metadata"] |= {"uid": "new", "creationTimestamp": format_utc(clock.time() + made)}
     client.put(old)
-    ended: list[str] = []
+    ended = []
 
-    def delete(_kind: str, _name: str, _namespace: str, uid: str) -> bool:
+    def delete(_kind, _name, _namespace, uid):
         ended.append(uid)
         client.put(new)
         return True
@@ -84,9 +71,7 @@ def test_pod_that_failed_before_this_run_is_recreated_once(clock: Clock, mended:
         pytest.param(replace(PULL, pod="kw-3"), 60, 0, False, id="not-of-the-statefulset"),
     ],
 )
-def test_failed_pod_is_recreated_only_if_that_can_help(
-    clock: Clock, verdict: Verdict, age: int, status: int, is_recreated: bool
-) -> None:
+def test_failed_pod_is_recreated_only_if_that_can_help(clock, verdict, age, status, is_recreated):
     ctx, client = context(clock)
     ctx.handover.began, failed = clock.time(), pod(int(verdict.pod[-1]), ready=False)
     failed["metadata"]["creationTimestamp"] = format_utc(clock.time() - age)
@@ -99,7 +84,7 @@ def test_failed_pod_is_recreated_only_if_that_can_help(
     assert clock.now - 1000 == (7 if is_recreated else 3), "a new pod gets the whole time again"
 
 
-def test_wait_for_a_pod_that_the_statefulset_cannot_create_reports_the_creation_error(clock: Clock) -> None:
+def test_wait_for_a_pod_that_the_statefulset_cannot_create_reports_the_creation_error(clock):
     """Only events of the StatefulSet contain this error. Events about another pod or a removed cluster do not count."""
     ctx, client = context(clock, wait_timeout=60)
     ctx.observed = live(pods=[pod(0), pod(1)])
@@ -132,8 +117,8 @@ UNBOUND = "0/5 nodes are available: pod has unbound immediate PersistentVolumeCl
     ],
 )
 def test_unscheduled_pod_is_recreated_every_ten_seconds_once_all_its_claims_are_bound(
-    clock: Clock, message: str, phase: str, kube_node: str | None, is_recreated: bool
-) -> None:
+    clock, message, phase, kube_node, is_recreated
+):
     """The cause is over, but the scheduler would only retry after five minutes."""
     ctx, client = context(clock, wait_timeout=25, storage="dynamic")
     waiting, phases = pod(2, phase="Pending", unschedulable=message), {"logs": "Bound", "datadir-kw-2": phase}
@@ -142,14 +127,14 @@ def test_unscheduled_pod_is_recreated_every_ten_seconds_once_all_its_claims_are_
     for name in phases:
         client.put({"kind": "PersistentVolumeClaim", "metadata": {"name": name}, "status": {"phase": phases[name]}})
     client.put(waiting)
-    deleted_at: list[float] = []
+    deleted_at = []
     client.delete = lambda *_what, **_how: deleted_at.append(clock.now - 1000)  # type: ignore[method-assign, assignment]
     error = failure(wait, ctx, check_database_container_running(waiting, "kw-2"))
     assert (error.reason, deleted_at) == (("timeout", [10, 21]) if is_recreated else ("unschedulable", []))
 
 
 @pytest.mark.parametrize(("status", "is_retried"), [(0, True), (403, False), (404, False), (409, False)])
-def test_controller_is_made_to_retry_the_creation_of_a_pod_once(clock: Clock, status: int, is_retried: bool) -> None:
+def test_controller_is_made_to_retry_the_creation_of_a_pod_once(clock, status, is_retried):
     ctx, client = context(clock)
     ctx.observed = live(pods=[pod(0), pod(1)])
     client.put({"kind": "StatefulSet", "metadata": {"name": "kw"}})
@@ -159,9 +144,7 @@ def test_controller_is_made_to_retry_the_creation_of_a_pod_once(clock: Clock, st
 
 
 @pytest.mark.parametrize(("container", "expected"), [("", "kaiwudb"), ("mesh-proxy", "mesh-proxy")])
-def test_log_of_a_stuck_pod_is_read_from_the_database_container_by_default(
-    clock: Clock, container: str, expected: str
-) -> None:
+def test_log_of_a_stuck_pod_is_read_from_the_database_container_by_default(clock, container, expected):
     ctx, client = context(clock)
     client.logs = lambda _namespace, _pod, name, **_how: f"log of {name}"  # type: ignore[method-assign, assignment, misc]
     assert read_container_log_tail(ctx, "kw-2", container) == f"log of {expected}"

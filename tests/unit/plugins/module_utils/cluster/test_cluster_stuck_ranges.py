@@ -2,10 +2,7 @@
 # Copyright (c) 2026, kaiwudb.kubernetes contributors
 """Ranges that the database never replicates are found, and each wait for them reports the cause."""
 
-from __future__ import annotations
-
 from dataclasses import replace
-from typing import Any
 
 import pytest
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.context.countdown import Countdown
@@ -31,20 +28,10 @@ from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.steps 
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.steps.wait_for_replicas import (
     check_missing_replicas,
 )
-from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.factories import (
-    Engine,
-    engine_health,
-    gate_sentence,
-    live,
-    range_row,
-    row,
-    store,
-)
-from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.fakes import Client, Clock
-from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.runs import (
-    context,
-    failure,
-)
+
+from .factories import Engine, engine_health, gate_sentence, live, range_row, row, store
+from .fakes import Client, Clock
+from .runs import context, failure
 
 TABLES = ("plant.states", "shop.events")
 UNSPLIT = {SPLIT_INTERVAL: "10", REPLACE_DEAD: "true"}
@@ -65,17 +52,15 @@ FOUR = [row(1, 0), row(2, 1), row(3, 2), row(4, 3, is_live=False, is_available=F
         ("/Min", "/Table/86", ()),
     ],
 )
-def test_tables_that_share_a_stuck_range_are_those_between_its_keys(
-    start: str, end: str, found: tuple[str, ...]
-) -> None:
+def test_tables_that_share_a_stuck_range_are_those_between_its_keys(start, end, found):
     assert list_tables_sharing_range(start, end, {number: f"a.t{number}" for number in (84, 85, 86)}) == found
 
 
-def test_tables_in_ranges_are_queried_only_if_a_setting_can_block_copying() -> None:
+def test_tables_in_ranges_are_queried_only_if_a_setting_can_block_copying():
     series = [{"range_id": "7", "start_pretty": "/Table/84", "end_pretty": "/Table/86"}]
     tables = [{"table_id": str(number), "database_name": "plant", "name": f"t{number}"} for number in (84, 85, 86)]
 
-    def read_range(interval: str, **more: Any) -> tuple[Range, int]:
+    def read_range(interval, **more):
         """Return the range and the number of queries."""
         settings = [{"variable": SPLIT_INTERVAL, "value": interval}]
         engine = Engine(ranges_no_leases=[range_row("{1}", "/Table/84")], cluster_settings=settings, **more)
@@ -107,14 +92,14 @@ def test_tables_in_ranges_are_queried_only_if_a_setting_can_block_copying() -> N
          engine_health([Range(9, "", frozenset({1}), 5)]), "one_copy", "backup"),
     ],
 )  # fmt: skip
-def test_stuck_range_has_a_cause_and_a_remedy(nodes: Any, known: Any, cause: str, remedy: str) -> None:
+def test_stuck_range_has_a_cause_and_a_remedy(nodes, known, cause, remedy):
     snapshot = live(len(nodes or FOUR[:3]), nodes=nodes)
     found = find_stuck_ranges(known, snapshot, known.ranges)
     assert [item.cause for item in found] == ([cause] if cause else [])
     assert not found or (remedy in found[0].remedy and found[0].remedy in found[0].message)
 
 
-def test_cause_of_a_stuck_range_is_shown_by_status_gate_and_page() -> None:
+def test_cause_of_a_stuck_range_is_shown_by_status_gate_and_page():
     snapshot = live()
     says = (
         f"Range 75 (plant.states, shop.events) cannot be copied to another node: the database does not split it while {SPLIT_INTERVAL} is 10. "
@@ -133,7 +118,7 @@ def test_cause_of_a_stuck_range_is_shown_by_status_gate_and_page() -> None:
 @pytest.mark.parametrize(
     ("interval", "may_pass_later", "state"), [("10", False, "under-replicated"), ("0", True, "spreading")]
 )
-def test_restart_waits_for_replicas_unless_a_range_is_stuck(interval: str, may_pass_later: bool, state: str) -> None:
+def test_restart_waits_for_replicas_unless_a_range_is_stuck(interval, may_pass_later, state):
     known = engine_health([ONE_COPY], settings=UNSPLIT | {SPLIT_INTERVAL: interval})
     gates = {item.name: item for item in disruption.check_before_disruption(live(), known, None)}
     gate = gates["ranges_underreplicated"]
@@ -144,7 +129,7 @@ def test_restart_waits_for_replicas_unless_a_range_is_stuck(interval: str, may_p
     )
 
 
-def test_stuck_range_fails_gate_ranges_can_move_only_for_the_nodes_that_hold_it() -> None:
+def test_stuck_range_fails_gate_ranges_can_move_only_for_the_nodes_that_hold_it():
     whole = Range(75, "plant.states", frozenset({1, 2, 4}), 3, True, TABLES)
     known = engine_health([whole], settings=UNSPLIT, stores=[store(number) for number in (1, 2, 3, 4)])
     found = {item.name: item for item in scale.check_before_scale_in(live(4), known, 4, "kw-3")}
@@ -153,7 +138,7 @@ def test_stuck_range_fails_gate_ranges_can_move_only_for_the_nodes_that_hold_it(
     assert other["ranges_can_move"].holds, "it has nothing of that range"
 
 
-def test_wait_for_a_stuck_range_ends_with_the_cause(monkeypatch: pytest.MonkeyPatch) -> None:
+def test_wait_for_a_stuck_range_ends_with_the_cause(monkeypatch):
     verdict = check_missing_replicas(STUCK, live(), Countdown("ranges", "r1"))
     assert verdict.never == "stalled" and "kv.kvserver.ts_split_interval is 10" in verdict.why
     assert not check_missing_replicas(engine_health([ONE_COPY]), live(), Countdown("ranges", "r1")).never
@@ -163,7 +148,7 @@ def test_wait_for_a_stuck_range_ends_with_the_cause(monkeypatch: pytest.MonkeyPa
     assert "5 min" in error.msg and "Range 75 (plant.states, shop.events)" in error.msg
 
 
-def test_message_on_stuck_ranges_names_at_most_five_ranges_and_tables() -> None:
+def test_message_on_stuck_ranges_names_at_most_five_ranges_and_tables():
     stuck = tuple(Range(number, f"a.t{number}" if number else "", frozenset(), 3) for number in range(7))
     message = StuckRanges("disks_full", stuck).message
     assert message.startswith("Range 0, 1, 2, 3, 4 … (a.t1, a.t2, a.t3, a.t4, a.t5 and 2 more) ")

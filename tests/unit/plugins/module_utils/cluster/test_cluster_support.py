@@ -2,14 +2,11 @@
 # Copyright (c) 2026, kaiwudb.kubernetes contributors
 """The support bundle is always created, as complete as possible, and without any secret."""
 
-from __future__ import annotations
-
 import base64
 import io
 import json
 import re
 import tarfile
-from collections.abc import Callable
 from dataclasses import replace
 from types import SimpleNamespace
 from typing import Any
@@ -21,24 +18,16 @@ from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.spec.n
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.state.journal import Journal, Operation
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.state.look import NAMESPACED_KINDS
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.state.run_progress import RunProgress
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.support.collect import (
-    SupportBundle,
-    collect_support_bundle,
-)
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.support.collect import collect_support_bundle
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.support.reading import TolerantClient
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._common.call import ModuleCall
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._kube.errors import KubeError
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._kube.secrets import encode_secret
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._modules import kaiwudb_support_bundle
 from ansible_collections.kaiwudb.kubernetes.tests.unit.failures import fails_with, refuses_option
-from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.factories import (
-    NAMES,
-    index_by_name,
-    kube_node,
-    volume,
-)
-from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.fakes import Clock
-from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.world import World
+
+from .factories import NAMES, index_by_name, kube_node, volume
+from .world import World
 
 Object = dict[str, Any]
 CREATED_AT = "2026-11-23T10:00:00Z"
@@ -51,11 +40,11 @@ FORBIDDEN = KubeError(403, "Forbidden", "ann cannot\nlist it")
 class WorldWithSecrets(World):
     """A cluster with a secret in everything that contains text."""
 
-    def __init__(self, clock: Any) -> None:
+    def __init__(self, clock):
         super().__init__(clock)
         self.count = 0
-        self.refuses: dict[str, KubeError] = {}  # by kind of object
-        self.log_text: Callable[[str], str] = lambda pod: (
+        self.refuses = {}  # by kind of object
+        self.log_text = lambda pod: (
             f"I start\nopen postgres://root:{self.secret()}@{pod}\n{PEM}token={self.secret()}\n"
         )
         for (kind, name), item in list(self.objects.items()):
@@ -79,43 +68,43 @@ class WorldWithSecrets(World):
         self._plant("Event", "e2", involvedObject={"name": "other-0"}, type="Warning", message="not ours")
         self._plant("Lease", "kw-lock", spec={"holderIdentity": f"ann password={self.secret()}"})
 
-    def _plant(self, kind: str, name: str, labels: Object | None = None, **fields: Any) -> None:
+    def _plant(self, kind, name, labels=None, **fields):
         self.put({"kind": kind, "metadata": {"name": name, "labels": labels or {}}, **fields})
 
-    def secret(self) -> str:
+    def secret(self):
         self.count += 1
         return f"{PLANTED}{self.count}"
 
-    def env(self) -> list[Object]:
+    def env(self):
         values = {"DB_PASSWORD": self.secret(), "URL": f"http://a:{self.secret()}@b/"}
         return [{"name": name, "value": value} for name, value in values.items()]
 
-    def _plant_in(self, container: Object) -> None:
+    def _plant_in(self, container):
         container["env"] = self.env()
         container["command"] = ["kwbase", "start", "--token", self.secret(), f"--license-key={self.secret()}"]
         container["args"] = [f"export PGPASSWORD={self.secret()}; run"]
 
-    def _authorize(self, verb: str, kind: str) -> None:
+    def _authorize(self, verb, kind):
         if kind in self.refuses:
             raise self.refuses[kind]
 
-    def logs(self, _namespace: str, pod: str, _container: str, *, tail: int, previous: bool) -> str:
+    def logs(self, _namespace, pod, _container, *, tail, previous):
         self._authorize("get", "log")
         return f"{'before ' if previous else ''}{self.known}\n{self.log_text(pod)}"
 
 
 @pytest.fixture
-def world(clock: Clock) -> WorldWithSecrets:
+def world(clock):
     return WorldWithSecrets(clock)
 
 
-def create_bundle(world: Any, names: Names = NAMES, **more: Any) -> SupportBundle:
+def create_bundle(world, names=NAMES, **more):
     return collect_support_bundle(
         world, names, ModuleCall(), **{"created_at": CREATED_AT, "time_limit": 300, "log_lines": 100, **more}
     )
 
 
-def test_support_archive_contains_no_secret(world: WorldWithSecrets) -> None:
+def test_support_archive_contains_no_secret(world):
     bundle = create_bundle(world)
     packed = kaiwudb_support_bundle.build_archive("kw", bundle.files, 0)
     with tarfile.open(fileobj=io.BytesIO(packed)) as archive:
@@ -135,11 +124,11 @@ def test_support_archive_contains_no_secret(world: WorldWithSecrets) -> None:
     assert bundle.missing == {}
 
 
-def objects_in(bundle: SupportBundle, kind: str) -> dict[str, Object]:
+def objects_in(bundle, kind):
     return index_by_name(*json.loads(bundle.files[f"kubernetes/{kind}.json"]))
 
 
-def test_bundle_has_only_the_events_volumes_and_kubernetes_nodes_of_the_cluster(world: WorldWithSecrets) -> None:
+def test_bundle_has_only_the_events_volumes_and_kubernetes_nodes_of_the_cluster(world):
     """Pod kw-7 no longer exists. Kubernetes node w4 has no pod of the cluster, but a volume."""
     for about in ("kw-public", "kw-7", "datadir-kw-7", "kw-public-7"):
         world._plant("Event", about, involvedObject={"name": about}, message="磁盘")
@@ -156,7 +145,7 @@ def test_bundle_has_only_the_events_volumes_and_kubernetes_nodes_of_the_cluster(
 
 
 @pytest.mark.parametrize(("is_forbidden", "facts"), [(False, {"exists": False}), (True, {"keys": None})])
-def test_bundle_lists_each_secret_that_pods_need_even_if_it_is_missing_or_forbidden(world, is_forbidden, facts) -> None:
+def test_bundle_lists_each_secret_that_pods_need_even_if_it_is_missing_or_forbidden(world, is_forbidden, facts):
     pod_spec = world["StatefulSet/kw"]["spec"]["template"]["spec"]
     pod_spec["imagePullSecrets"] = [{"name": "a"}]
     projected = {"name": "w", "projected": {"sources": [{"secret": {"name": "c"}}]}}
@@ -172,20 +161,18 @@ def test_bundle_lists_each_secret_that_pods_need_even_if_it_is_missing_or_forbid
     ("restarts", "state", "logs"),
     [(0, "running", ["kaiwudb.log"]), (0, "waiting", []), (1, "waiting", ["kaiwudb.log", "kaiwudb.previous.log"])],
 )
-def test_bundle_has_the_logs_of_containers_that_have_run(world: WorldWithSecrets, restarts, state, logs) -> None:
+def test_bundle_has_the_logs_of_containers_that_have_run(world, restarts, state, logs):
     world["Pod/kw-2"]["status"]["containerStatuses"][0] |= {"restartCount": restarts, "state": {state: {"reason": ""}}}
     assert [path.removeprefix("logs/kw-2/") for path in create_bundle(world).files if "/kw-2/" in path] == logs
 
 
 @pytest.mark.parametrize(("status", "requests"), [(403, 6), (504, 3)])
-def test_no_further_log_of_a_pod_is_requested_if_its_kubelet_does_not_answer(world, status, requests) -> None:
+def test_no_further_log_of_a_pod_is_requested_if_its_kubelet_does_not_answer(world, status, requests):
     world.refuses = {"log": KubeError(status, "", "no")}
     assert sum(what.startswith("log of ") for what in create_bundle(world).missing) == requests
 
 
-def test_html_report_in_the_support_bundle_shows_running_and_completed_steps_without_secrets(
-    world: WorldWithSecrets
-) -> None:
+def test_html_report_in_the_support_bundle_shows_running_and_completed_steps_without_secrets(world):
     configmap = world[f"ConfigMap/{NAMES.journal}"]
     operation = Operation("upgrade", "ann", "2026-11-23T09:59:18Z", "upgrade/kw-1")
     configmap["data"] = replace(Journal.from_configmap(configmap), operation=operation).to_configmap_data()
@@ -196,7 +183,7 @@ def test_html_report_in_the_support_bundle_shows_running_and_completed_steps_wit
     assert world.known not in html and ">42 s<" in html
 
 
-def test_support_bundle_lists_objects_that_cannot_be_read(world: WorldWithSecrets) -> None:
+def test_support_bundle_lists_objects_that_cannot_be_read(world):
     kinds = ("Node", "Secret", "Event", "log", "PersistentVolume")
     world.refuses = dict.fromkeys(kinds, FORBIDDEN)
     bundle = create_bundle(world)
@@ -206,13 +193,13 @@ def test_support_bundle_lists_objects_that_cannot_be_read(world: WorldWithSecret
         assert f"  {what}: {why}" in bundle.files["README.txt"]
 
 
-def test_support_bundle_does_not_report_an_unreadable_cluster_as_missing(world: WorldWithSecrets) -> None:
+def test_support_bundle_does_not_report_an_unreadable_cluster_as_missing(world):
     world.refuses = {"StatefulSet": KubeError(500, "InternalError", "etcd is slow")}
     bundle = create_bundle(world)
     assert bundle.headline == "The cluster's state could not be read" and "logs/kw-0/kaiwudb.log" in bundle.files
 
 
-def test_support_bundle_is_created_if_nodes_are_down(world: WorldWithSecrets) -> None:
+def test_support_bundle_is_created_if_nodes_are_down(world):
     world.node_dies("w1")
     world.node_dies("w2", gone=True)
     bundle = create_bundle(world)
@@ -224,7 +211,7 @@ def test_support_bundle_is_created_if_nodes_are_down(world: WorldWithSecrets) ->
     assert bundle.headline == "No database node answers" and "state of the database itself" in bundle.missing
 
 
-def test_support_bundle_stops_reading_at_max_runtime(world: WorldWithSecrets) -> None:
+def test_support_bundle_stops_reading_at_max_runtime(world):
     world.latency = 2.0
     assert "max_runtime" in str(create_bundle(world, time_limit=10).missing)
     assert world.counts["reads"] < 10
@@ -233,24 +220,22 @@ def test_support_bundle_stops_reading_at_max_runtime(world: WorldWithSecrets) ->
 @pytest.mark.parametrize(
     "error", [KubeError(0, "ConnectionFailed", "no", unsent=True), KubeError(401, "Unauthorized", "")]
 )
-def test_support_bundle_fails_at_once_if_the_api_server_is_unreachable_or_rejects_the_login(world, error) -> None:
+def test_support_bundle_fails_at_once_if_the_api_server_is_unreachable_or_rejects_the_login(world, error):
     world.refuses = dict.fromkeys(("Namespace", "StatefulSet"), error)
     with fails_with(error.reason):
         create_bundle(world)
     assert world.counts["reads"] == 0
 
 
-def test_support_bundle_is_created_even_if_every_request_is_forbidden(world: WorldWithSecrets) -> None:
-    def refuse(*_request: str) -> None:
+def test_support_bundle_is_created_even_if_every_request_is_forbidden(world):
+    def refuse(*_request):
         raise FORBIDDEN
 
     world._authorize = refuse
     assert {"Namespace", "StatefulSet", "Lease"} <= set(create_bundle(world).missing)
 
 
-def test_client_of_the_support_bundle_returns_nothing_on_errors_except_for_leases_and_unknown_kinds(
-    world: WorldWithSecrets
-) -> None:
+def test_client_of_the_support_bundle_returns_nothing_on_errors_except_for_leases_and_unknown_kinds(world):
     client = TolerantClient(world, 60)  # type: ignore[arg-type]
     world.refuses = dict.fromkeys(("Namespace", "Service", "Lease"), KubeError(500, "InternalError", "etcd is slow"))
     world.refuses["Certificate"] = KubeError(404, "NotFound", "no such kind")
@@ -263,13 +248,11 @@ def test_client_of_the_support_bundle_returns_nothing_on_errors_except_for_lease
 
 
 @pytest.mark.parametrize("option", ["log_lines", "max_runtime"])
-def test_support_bundle_module_applies_its_limits_and_refuses_negative_ones(
-    world: WorldWithSecrets, monkeypatch, tmp_path, option
-) -> None:
-    def run(value: int) -> dict[str, Any]:
+def test_support_bundle_module_applies_its_limits_and_refuses_negative_ones(world, monkeypatch, tmp_path, option):
+    def run(value):
         options = {"name": "kw", "namespace": "db", "dest": f"{tmp_path}/x.tar.gz", option: value}
         params = ArgumentSpecValidator(kaiwudb_support_bundle.MODULE.arguments).validate(options).validated_parameters
-        module: Any = SimpleNamespace(params=params, check_mode=False, no_log_values=set())
+        module = SimpleNamespace(params=params, check_mode=False, no_log_values=set())
         return kaiwudb_support_bundle.run_module(module, ModuleCall())
 
     monkeypatch.setattr(kaiwudb_support_bundle, "Client", lambda *_connection, **_limits: world)
@@ -284,13 +267,13 @@ def test_support_bundle_module_applies_its_limits_and_refuses_negative_ones(
     assert bool(run(1)["missing"]) is (option == "max_runtime")
 
 
-def test_support_bundle_has_a_report_even_if_the_cluster_is_missing(world: WorldWithSecrets) -> None:
+def test_support_bundle_has_a_report_even_if_the_cluster_is_missing(world):
     bundle = create_bundle(world, Names("other", "db"))
     assert bundle.headline == "There is no such cluster" and "report.html" in bundle.files
 
 
-def test_support_bundle_goes_to_a_file_or_an_existing_directory(tmp_path: Any) -> None:
-    def destination(dest: str) -> str:
+def test_support_bundle_goes_to_a_file_or_an_existing_directory(tmp_path):
+    def destination(dest):
         return kaiwudb_support_bundle.choose_path_and_writer({"dest": dest, "content": "bundle"}, NAMES, CREATED_AT)[0]
 
     assert destination(str(tmp_path)) == f"{tmp_path}/db.kw-support-20261123T100000Z.tar.gz"
@@ -299,14 +282,14 @@ def test_support_bundle_goes_to_a_file_or_an_existing_directory(tmp_path: Any) -
         destination(f"{tmp_path}/gone/")
 
 
-def test_report_of_the_support_bundle_can_be_written_to_an_s3_bucket(monkeypatch: pytest.MonkeyPatch) -> None:
-    stored: dict[str, bytes] = {}
+def test_report_of_the_support_bundle_can_be_written_to_an_s3_bucket(monkeypatch):
+    stored = {}
 
     class Store:
-        def __init__(self, options: dict[str, Any]) -> None:
+        def __init__(self, options):
             self.url = options["dest"].rstrip("/")
 
-        def write_file(self, name: str, content: Any) -> None:
+        def write_file(self, name, content):
             stored[f"{self.url}/{name}"] = content.read()
 
     monkeypatch.setattr(kaiwudb_support_bundle, "open_destination", lambda options, _option: Store(options))

@@ -2,9 +2,6 @@
 # Copyright (c) 2026, kaiwudb.kubernetes contributors
 """Each failure of a run has a reason, and names the step and the pod where it happened."""
 
-from __future__ import annotations
-
-from typing import Any
 
 import pytest
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.run.transient_errors import (
@@ -28,11 +25,11 @@ BUSY = KubeError(503, "ServiceUnavailable", "busy")
         (TaskError("x", "mine", step="before"), "mine", {"step": "before"}),
     ],
 )
-def test_failure_in_a_step_has_a_reason_the_step_and_the_node(error: Any, reason: str, facts: dict[str, Any]) -> None:
+def test_failure_in_a_step_has_a_reason_the_step_and_the_node(error, reason, facts):
     with pytest.raises(TaskError) as caught, convert_client_errors("upgrade/kw-2", "kw-2"):
         raise error
     assert (caught.value.reason, caught.value.facts) == (reason, facts)
 
 
-def test_failure_outside_a_step_names_no_step() -> None:
+def test_failure_outside_a_step_names_no_step():
     assert convert_to_task_error(BUSY).facts == {"step": None, "node": None, "status": 503}

@@ -2,28 +2,22 @@
 # Copyright (c) 2026, kaiwudb.kubernetes contributors
 """Random values for every option: all forms of a value mean the same, and invalid values cause no crash."""
 
-from __future__ import annotations
-
 import json
 import random
-from collections.abc import Iterator
-from typing import Any
 
 import pytest
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.spec.allowed_values import (
     parse_requested_options,
 )
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.spec.options import OPTIONS, Option
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.spec.options import OPTIONS
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.spec.spec import resolve_spec
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._common.errors import InputError
-from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.factories import (
-    REQUIRED,
-    statefulset,
-)
 from ansible_collections.kaiwudb.kubernetes.tests.unit.typed import NONSENSE
 
+from .factories import REQUIRED, statefulset
+
 # A valid value of each kind. Options that need other values are listed by name.
-GOOD: dict[str, Any] = {
+GOOD = {
     "dns_label": "kw", "dns_name": "corp.example", "issuer": "Issuer/own", "pem": "-----BEGIN CERTIFICATE-----", "bool": True, "int": 365,
     "port": 26257, "replicas": 5, "quantity": "64Gi", "image": "kwdb/kwdb:3.2.1", "time": "2026-12-21T06:30:00Z", "path": "/data/kaiwudb",
     "schedule": "0 3 * * *", "str": "x", "arguments": ["--a=1,2", "--b"], "names": ["w1", "w2"], "operations": ["create", "upgrade"],
@@ -33,7 +27,7 @@ GOOD: dict[str, Any] = {
 }  # fmt: skip
 
 
-def equivalent_forms(option: Option, value: Any) -> Iterator[Any]:
+def equivalent_forms(option, value):
     """Yield all forms of a value that mean the same."""
     yield value
     if isinstance(value, bool):
@@ -52,7 +46,7 @@ def equivalent_forms(option: Option, value: Any) -> Iterator[Any]:
 
 
 @pytest.mark.parametrize("option", OPTIONS, ids=lambda option: option.name)
-def test_all_forms_of_an_option_value_have_the_same_meaning(option: Option) -> None:
+def test_all_forms_of_an_option_value_have_the_same_meaning(option):
     good = option.choices[0] if option.choices else GOOD.get(option.name, GOOD[option.kind])
     found = [
         parse_requested_options({**REQUIRED, option.name: form})[option.name] for form in equivalent_forms(option, good)
@@ -61,7 +55,7 @@ def test_all_forms_of_an_option_value_have_the_same_meaning(option: Option) -> N
 
 
 @pytest.mark.parametrize("seeds", [range(2_000), pytest.param(range(2_000, 60_000), marks=pytest.mark.thorough)])
-def test_random_option_value_is_either_refused_or_survives_saving_and_loading(seeds: range) -> None:
+def test_random_option_value_is_either_refused_or_survives_saving_and_loading(seeds):
     for seed in seeds:
         generator = random.Random(seed)
         given = {option.name: generator.choice(NONSENSE) for option in generator.sample(OPTIONS, 2)}

@@ -2,8 +2,6 @@
 # Copyright (c) 2026, kaiwudb.kubernetes contributors
 """How the verdicts of several pods are combined into one."""
 
-from __future__ import annotations
-
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.state.pods import (
     check_database_container_running,
     check_pod_ready,
@@ -14,17 +12,18 @@ from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.state.
     check_each_pod,
     worst_verdict,
 )
-from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.factories import pod
+
+from .factories import pod
 
 
-def test_worst_verdict_is_the_first_for_which_waiting_cannot_help() -> None:
+def test_worst_verdict_is_the_first_for_which_waiting_cannot_help():
     later, never = Verdict(False, "later"), Verdict(False, "never", "because")
     assert worst_verdict([]) is worst_verdict([DONE, DONE]) is DONE
     assert worst_verdict([DONE, later, Verdict(False, "later still")]) is later
     assert worst_verdict([later, DONE, never]) is never
 
 
-def test_verdict_of_several_pods_counts_those_that_are_done() -> None:
+def test_verdict_of_several_pods_counts_those_that_are_done():
     pods = {"kw-0": pod(0), "kw-1": pod(1, ready=False), "kw-2": pod(2, phase="Pending")}
     names = ["kw-0", "kw-1", "kw-2"]
     assert check_each_pod(pods, names[:2], check_database_container_running, "running") is DONE

@@ -2,9 +2,6 @@
 # Copyright (c) 2026, kaiwudb.kubernetes contributors
 """The wait until every range has all its replicas."""
 
-from __future__ import annotations
-
-from typing import Any
 
 import pytest
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.context.countdown import Countdown
@@ -13,27 +10,18 @@ from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.steps.
     check_missing_replicas,
     wait_for_replicas,
 )
-from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.factories import (
-    engine_health,
-    live,
-    ranges,
-    row,
-)
-from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.fakes import Clock
-from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.single_steps import (
-    context_and_server,
-)
+
+from .factories import engine_health, live, ranges, row
+from .single_steps import context_and_server
 
 
-def wait_in_healing_cluster(
-    clock: Clock, first_ranges: Any, *, answers: bool = True, **how: Any
-) -> tuple[bool, list[str]]:
+def wait_in_healing_cluster(clock, first_ranges, *, answers=True, **how):
     """Wait while node 3 is down; it is back after one poll. Return whether the wait took time, and its progress lines."""
     ctx, client = context_and_server(live(4), clock)
     ctx.rows = (row(1, 0), row(2, 1), row(3, 2, is_live=False), row(4, 3)) if answers else None
     ctx.fixed_health, began = first_ranges and engine_health(first_ranges), clock.now
 
-    def heal() -> None:
+    def heal():
         ctx.rows, ctx.fixed_health = live(4).nodes, engine_health()
 
     client.on_watch = heal
@@ -41,7 +29,7 @@ def wait_in_healing_cluster(
     return clock.now > began, ctx.handover.lines
 
 
-def test_wait_ends_at_once_if_all_ranges_have_their_replicas(clock: Clock) -> None:
+def test_wait_ends_at_once_if_all_ranges_have_their_replicas(clock):
     assert wait_in_healing_cluster(clock, ranges((1, 2, 4))) == (False, ["every range has all its replicas"])
 
 
@@ -53,23 +41,23 @@ def test_wait_ends_at_once_if_all_ranges_have_their_replicas(clock: Clock) -> No
         pytest.param(ranges((1, 3, 9)), True, id="no-majority"),
     ],
 )
-def test_wait_ignores_only_replicas_on_down_nodes_and_only_if_asked_to(clock: Clock, found: Any, waits: bool) -> None:
+def test_wait_ignores_only_replicas_on_down_nodes_and_only_if_asked_to(clock, found, waits):
     assert wait_in_healing_cluster(clock, found, include_down_nodes=False)[0] is waits
     assert wait_in_healing_cluster(clock, found)[0]
 
 
 @pytest.mark.parametrize(("found", "answers"), [(None, True), (ranges((1, 2, 4)), False)])
-def test_wait_continues_while_ranges_or_nodes_cannot_be_read(clock: Clock, found: Any, answers: bool) -> None:
+def test_wait_continues_while_ranges_or_nodes_cannot_be_read(clock, found, answers):
     assert wait_in_healing_cluster(clock, found, answers=answers, include_down_nodes=False)[0]
 
 
-def test_wait_for_replicas_counts_a_range_once_if_it_is_both_unavailable_and_underreplicated() -> None:
+def test_wait_for_replicas_counts_a_range_once_if_it_is_both_unavailable_and_underreplicated():
     health = engine_health((*ranges((1, 2), 3), *ranges((1, 8, 9), 5)[3:]))
     verdict = check_missing_replicas(health, live(), Countdown("ranges", "r1"))
     assert (verdict.done, verdict.progress) == (False, "5 of 5 ranges left")
 
 
-def test_wait_for_replicas_gives_up_if_a_setting_keeps_a_range_from_being_copied() -> None:
+def test_wait_for_replicas_gives_up_if_a_setting_keeps_a_range_from_being_copied():
     one_copy = Range(75, "plant.states", frozenset({1}), 3, True, ("plant.states", "shop.events"))
     health = engine_health([one_copy], settings={"kv.kvserver.ts_split_interval": "10"})
     verdict = check_missing_replicas(health, live(), Countdown("ranges", "r1"))

@@ -2,49 +2,35 @@
 # Copyright (c) 2026, kaiwudb.kubernetes contributors
 """Waits until a condition holds, and errors that end them early."""
 
-from __future__ import annotations
-
 import re
 from dataclasses import replace
-from typing import Any
 
 import pytest
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.context.context import CallTimeOver, Context
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.context.context import CallTimeOver
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.context.waiting import (
     SECONDS_BEFORE_REPORT,
     wait_until_done,
 )
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.state.journal import Journal, Operation
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.state.observed import Observed
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.state.verdict import DONE, Verdict
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._common.call import Handover, Timers
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._common.errors import TaskError
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._kube.errors import KubeError
-from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.factories import (
-    ID,
-    kube_node,
-    live,
-    pod,
-    without_engine,
-)
-from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.fakes import Clock
-from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.runs import failure
-from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.single_steps import (
-    NOT_YET,
-    context,
-    in_turn,
-)
+
+from .factories import ID, kube_node, live, pod, without_engine
+from .runs import failure
+from .single_steps import NOT_YET, context, in_turn
 
 PULL = Verdict(False, "pod kw-2 cannot start: ImagePullBackOff", "image_pull", 3.0, "kw-2", "kaiwudb")
 CRASH = replace(PULL, never="container_crash", patience=0.0)
 
 
-def wait(ctx: Context, *verdicts: Verdict, **how: Any) -> None:
+def wait(ctx, *verdicts, **how):
     """Wait with a check that returns these verdicts one after the other. The last one repeats."""
     wait_until_done(ctx, in_turn(*verdicts), "upgrade/kw-2", **how)
 
 
-def test_wait_returns_when_its_condition_holds(clock: Clock) -> None:
+def test_wait_returns_when_its_condition_holds(clock):
     ctx, client = context(clock)
     wait(ctx, DONE)
     assert clock.now == 1000.0 and client.sent == []
@@ -53,24 +39,24 @@ def test_wait_returns_when_its_condition_holds(clock: Clock) -> None:
     assert ctx.handover.lines == [], "quiet while it is short"
 
 
-def test_long_wait_reports_its_cause_once(clock: Clock) -> None:
+def test_long_wait_reports_its_cause_once(clock):
     ctx, _client = context(clock)
     wait(ctx, *[NOT_YET] * 12, Verdict(False, "another"), DONE)
     assert ctx.handover.lines == ["upgrade/kw-2   pod kw-2 is Pending"]
 
 
-def test_wait_notices_within_a_minute_that_the_kubernetes_node_of_its_pod_has_failed(clock: Clock) -> None:
+def test_wait_notices_within_a_minute_that_the_kubernetes_node_of_its_pod_has_failed(clock):
     ctx, client = context(clock, wait_timeout=600)
     ctx.observed = live()
     failed = clock.now + 40.0
 
-    def fail_node_later() -> None:
+    def fail_node_later():
         if clock.now > failed:
             client.put({"kind": "Node", **kube_node("w3", ready=False)})
 
     client.on_watch = fail_node_later
 
-    def judge() -> Verdict:
+    def judge():
         named = any("w3 is not ready" in line for line in ctx.handover.lines)
         return DONE if named else Verdict(False, "pod kw-2 is stopping", pod="kw-2")
 
@@ -78,7 +64,7 @@ def test_wait_notices_within_a_minute_that_the_kubernetes_node_of_its_pod_has_fa
     assert clock.now - failed < 30.0
 
 
-def test_wait_for_a_pod_that_cannot_start_ends_soon_with_its_events_and_log(clock: Clock) -> None:
+def test_wait_for_a_pod_that_cannot_start_ends_soon_with_its_events_and_log(clock):
     ctx, client = context(clock)
     client.event_list = [{"reason": f"Failed{number}", "message": "said"} for number in range(10)]
     client.log_text = {True: "old line\nlast line\n", False: "never read"}
@@ -114,15 +100,15 @@ def test_wait_for_a_pod_that_cannot_start_ends_soon_with_its_events_and_log(cloc
     ],
 )
 def test_wait_that_ends_on_a_permanent_pod_failure_names_the_log_error_or_the_option_to_correct(
-    clock: Clock, verdict: Verdict, log: str, requested: dict[str, Any], advice: str
-) -> None:
+    clock, verdict, log, requested, advice
+):
     ctx, client = context(clock, memory="64Gi", **requested)
     client.log_text[True] = log
     assert re.search(advice, failure(wait, ctx, verdict).remedy)
 
 
 @pytest.mark.parametrize(("storage", "until"), [("local", 46.0), ("dynamic", 14.0)])
-def test_run_waits_longer_for_an_unbound_claim_of_a_local_volume(clock: Clock, storage: str, until: float) -> None:
+def test_run_waits_longer_for_an_unbound_claim_of_a_local_volume(clock, storage, until):
     """If the volume controller has missed the claim, its next resync binds it."""
     ctx, _client = context(clock, storage=storage)
     text = "pod kw-2 cannot be scheduled: 0/5 nodes are available: pod has unbound immediate PersistentVolumeClaims"
@@ -130,14 +116,14 @@ def test_run_waits_longer_for_an_unbound_claim_of_a_local_volume(clock: Clock, s
     assert error.reason == "unschedulable" and until - 1 <= clock.now - 1000.0 <= until
 
 
-def test_wait_starts_its_time_before_giving_up_again_if_the_error_disappears(clock: Clock) -> None:
+def test_wait_starts_its_time_before_giving_up_again_if_the_error_disappears(clock):
     """For example, ErrImagePull disappears for a moment and returns."""
     ctx, _client = context(clock)
     wait(ctx, PULL, PULL, PULL, NOT_YET, PULL, PULL, DONE)
     assert ctx.handover.lines == []
 
 
-def test_permanent_error_ends_the_wait_at_once(clock: Clock) -> None:
+def test_permanent_error_ends_the_wait_at_once(clock):
     ctx, client = context(clock)
     client.fail["events", "Event"] = KubeError(403, "Forbidden", "no")
     with pytest.raises(TaskError, match="Correct the cause") as error:
@@ -145,7 +131,7 @@ def test_permanent_error_ends_the_wait_at_once(clock: Clock) -> None:
     assert clock.now == 1000.0 and error.value.facts["evidence"]["events"][0].startswith("could not be read: ")
 
 
-def test_wait_continues_after_a_crash_on_a_store_that_the_old_process_still_locks(clock: Clock) -> None:
+def test_wait_continues_after_a_crash_on_a_store_that_the_old_process_still_locks(clock):
     """After a pod was deleted by force, the new one crashes until the old process has ended."""
     busy = "could not lock temporary directory /data, may still be in use: IO error: lock: Resource temporarily unavailable"
     ctx, client = context(clock, wait_timeout=60)
@@ -171,9 +157,7 @@ GONE = 'MountVolume.NewMounter initialization failed for volume "db.kw-2": path 
         ({"reason": "Other"}, "timeout"),
     ],
 )
-def test_missing_volume_directory_ends_the_wait_with_its_event(
-    clock: Clock, event: dict[str, Any], reason: str
-) -> None:
+def test_missing_volume_directory_ends_the_wait_with_its_event(clock, event, reason):
     """Other events do not end it."""
     ctx, client = context(clock, wait_timeout=60)
     mount_error = {"reason": "FailedMount", "message": GONE, **event}
@@ -185,7 +169,7 @@ def test_missing_volume_directory_ends_the_wait_with_its_event(
         assert SECONDS_BEFORE_REPORT < clock.now - 1000 <= SECONDS_BEFORE_REPORT + 6
 
 
-def test_wait_ends_early_with_the_mount_error_of_the_awaited_pod(clock: Clock) -> None:
+def test_wait_ends_early_with_the_mount_error_of_the_awaited_pod(clock):
     """Here, a file may have the name of the directory."""
     ctx, client = context(clock, wait_timeout=60)
     client.put({"kind": "Pod", "metadata": {"name": "kw.volume-2", "uid": "helper"}})
@@ -195,13 +179,13 @@ def test_wait_ends_early_with_the_mount_error_of_the_awaited_pod(clock: Clock) -
         assert error.reason == "volume_mount" and message in error.msg
 
 
-def test_wait_that_is_not_about_one_pod_reads_no_events(clock: Clock) -> None:
+def test_wait_that_is_not_about_one_pod_reads_no_events(clock):
     ctx, client = context(clock)
     wait(ctx, *[Verdict(False, "3 pods are ending")] * 12, DONE)
     assert ("events", "Event", "") not in client.sent and ctx.handover.lines == ["upgrade/kw-2   3 pods are ending"]
 
 
-def test_wait_without_progress_ends_after_wait_timeout(clock: Clock) -> None:
+def test_wait_without_progress_ends_after_wait_timeout(clock):
     ctx, _client = context(clock, wait_timeout=60)
     error = failure(wait, ctx, NOT_YET)
     assert error.reason == "timeout" and error.facts["waited"] == 62 and error.facts["node"] == "kw-2"
@@ -220,16 +204,14 @@ UNREADY = [pod(number, ready=False) for number in range(3)]
         pytest.param(without_engine(live()), "", id="pods-are-ready"),
     ],
 )
-def test_timeout_of_a_wait_explains_why_no_pod_of_an_initialized_cluster_serves(
-    clock: Clock, state: Observed, hint: str
-) -> None:
+def test_timeout_of_a_wait_explains_why_no_pod_of_an_initialized_cluster_serves(clock, state, hint):
     ctx, _client = context(clock, wait_timeout=10)
     ctx.observed = state
     more = failure(wait, ctx, Verdict(False, "no answer")).remedy.partition("to continue.")[2]
     assert hint in more and bool(more) is bool(hint)
 
 
-def test_wait_shows_its_cause_or_progress_to_other_users_until_it_ends(clock: Clock) -> None:
+def test_wait_shows_its_cause_or_progress_to_other_users_until_it_ends(clock):
     """It also works for an account that may not read Kubernetes nodes."""
     ctx, client = context(clock)
     shown = []
@@ -239,7 +221,7 @@ def test_wait_shows_its_cause_or_progress_to_other_users_until_it_ends(clock: Cl
     assert [*shown, ctx.run_progress.waits] == [NOT_YET.why, "1 of 3 pods ready", ""]
 
 
-def test_wait_that_times_out_names_the_ports_to_allow_if_the_node_reaches_no_peers(clock: Clock) -> None:
+def test_wait_that_times_out_names_the_ports_to_allow_if_the_node_reaches_no_peers(clock):
     """For example, a NetworkPolicy blocks all outgoing connections. The pod has no other visible problem."""
     ctx, client = context(clock, wait_timeout=60)
     client.log_text[False] = "* WARNING: The server appears to be unable to contact the other nodes in the\n" * 9
@@ -247,14 +229,14 @@ def test_wait_that_times_out_names_the_ports_to_allow_if_the_node_reaches_no_pee
     assert "26257 and 27257" in error.msg
 
 
-def test_progress_resets_the_wait_timeout(clock: Clock) -> None:
+def test_progress_resets_the_wait_timeout(clock):
     ctx, _client = context(clock, wait_timeout=60)
     moving = [Verdict(False, f"{number} left") for number in range(40) for _again in range(20)]
     wait(ctx, *moving, DONE)
     assert clock.now == 1000.0 + 2 * len(moving)
 
 
-def test_alternating_errors_do_not_reset_the_wait_timeout(clock: Clock) -> None:
+def test_alternating_errors_do_not_reset_the_wait_timeout(clock):
     """Neither does an error whose text changes at each read, for example because it contains a port."""
     silent_again = [Verdict(False, "SQL does not answer"), Verdict(False, "a gate refuses", kind="gate 3")]
     ports = [Verdict(False, f"no node answers: read 10.0.0.7:{port}", kind="silence") for port in range(40000, 40500)]
@@ -264,7 +246,7 @@ def test_alternating_errors_do_not_reset_the_wait_timeout(clock: Clock) -> None:
         assert error.reason == "timeout" and error.facts["waited"] <= 64
 
 
-def test_next_call_continues_wait_timeout_of_the_same_step(clock: Clock) -> None:
+def test_next_call_continues_wait_timeout_of_the_same_step(clock):
     working = Journal(cluster_id="id", operation=Operation("upgrade"))
     ctx, client = context(clock, journal=working, seconds=5, wait_timeout=60)
     with pytest.raises(CallTimeOver):
@@ -285,7 +267,7 @@ def test_next_call_continues_wait_timeout_of_the_same_step(clock: Clock) -> None
     assert other.handover.waiting["step"] == "upgrade/kw-1" and other.handover.waiting["since"] == 1.7e9 + 1063.0
 
 
-def test_wait_over_many_calls_is_reported_once_and_times_out(clock: Clock) -> None:
+def test_wait_over_many_calls_is_reported_once_and_times_out(clock):
     """Each call is shorter than the time before the first report."""
     handover = Handover()
     for _call in range(12):
@@ -299,7 +281,7 @@ def test_wait_over_many_calls_is_reported_once_and_times_out(clock: Clock) -> No
     assert error.reason == "timeout" and 60 <= error.facts["waited"] < 70
 
 
-def test_time_before_a_wait_gives_up_is_counted_over_several_calls(clock: Clock) -> None:
+def test_time_before_a_wait_gives_up_is_counted_over_several_calls(clock):
     silent = Verdict(False, "its Kubernetes node does not answer", "pod_stays", 60.0, "kw-2")
     began, handover = clock.now, Handover()
     for _call in range(10):
@@ -314,7 +296,7 @@ def test_time_before_a_wait_gives_up_is_counted_over_several_calls(clock: Clock)
     pytest.fail("it was never believed")
 
 
-def test_time_before_giving_up_starts_again_in_the_next_wait(clock: Clock) -> None:
+def test_time_before_giving_up_starts_again_in_the_next_wait(clock):
     ctx, _client = context(clock)
     silent = Verdict(False, "its Kubernetes node does not answer", "pod_stays", 60.0, "kw-2")
     for _wait in range(2):
@@ -322,7 +304,7 @@ def test_time_before_giving_up_starts_again_in_the_next_wait(clock: Clock) -> No
     assert ctx.handover.timers == Timers()
 
 
-def test_second_wait_of_the_same_step_gets_the_full_timeout(clock: Clock) -> None:
+def test_second_wait_of_the_same_step_gets_the_full_timeout(clock):
     """An upgrade that is rolled back restarts a pod twice in one run: the same step waits for the same cause."""
     ctx, _client = context(clock, seconds=50, wait_timeout=60)
     with pytest.raises(CallTimeOver):
@@ -334,10 +316,10 @@ def test_second_wait_of_the_same_step_gets_the_full_timeout(clock: Clock) -> Non
     assert clock.now - began > 60 and error.facts["waited"] < 65
 
 
-def test_wait_reports_the_progress_of_several_pods_when_it_changes(clock: Clock) -> None:
+def test_wait_reports_the_progress_of_several_pods_when_it_changes(clock):
     ctx, _client = context(clock)
 
-    def progress_verdict(done: int) -> Verdict:
+    def progress_verdict(done):
         return Verdict(False, f"pod kw-{done} is Pending", progress=f"{done} of 5 pods ready")
 
     wait(
@@ -357,7 +339,7 @@ def test_wait_reports_the_progress_of_several_pods_when_it_changes(clock: Clock)
     assert ctx.handover.lines == [f"upgrade/kw-2   {done} of 5 pods ready" for done in (2, 4)]
 
 
-def test_wait_ends_if_another_run_takes_over_the_lock(clock: Clock) -> None:
+def test_wait_ends_if_another_run_takes_over_the_lock(clock):
     ctx, _client = context(clock)
     ctx.find_lock_taker = lambda: "eve/9"
     error = failure(wait, ctx, NOT_YET)

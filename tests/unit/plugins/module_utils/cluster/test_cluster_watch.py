@@ -2,21 +2,17 @@
 # Copyright (c) 2026, kaiwudb.kubernetes contributors
 """A cluster is watched until it has been healthy for long enough after its last operation."""
 
-from __future__ import annotations
-
 import copy
-from collections.abc import Callable
-from typing import Any
 
 import pytest
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.run import status, watch
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._common.call import ModuleCall
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._common.times import format_utc
 from ansible_collections.kaiwudb.kubernetes.tests.unit.failures import fails_with
-from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.fakes import Clock
-from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.world import World
 
-HEALTHY: dict[str, Any] = {
+from .fakes import Clock
+
+HEALTHY = {
     "exists": True,
     "cluster": {"name": "kw", "initialized": True, "nodes_live": 3, "replicas": 3, "ranges": "whole"},
     "nodes": [{"pod": f"kw-{number}", "ready": True, "live": True, "started_at": "09:00"} for number in range(3)],
@@ -24,39 +20,39 @@ HEALTHY: dict[str, Any] = {
 }
 
 
-def results_in_turn(clock: Clock, *results: dict[str, Any]) -> tuple[Callable[[], dict[str, Any]], list[float]]:
+def results_in_turn(clock, *results):
     """Return a function that returns these results, the last one for ever, and a list of the seconds of its calls."""
     began, calls = clock.now, list[float]()
     return lambda: calls.append(clock.now - began) or results[min(len(calls), len(results)) - 1], calls
 
 
-def with_unhealthy_node(**changes: Any) -> dict[str, Any]:
+def with_unhealthy_node(**changes):
     """Return the healthy cluster with these changes of its node 1."""
     result = copy.deepcopy(HEALTHY)
     result["nodes"][1].update(changes)
     return result
 
 
-def test_healthy_cluster_is_checked_every_ten_seconds_until_the_time_is_over(clock: Clock) -> None:
+def test_healthy_cluster_is_checked_every_ten_seconds_until_the_time_is_over(clock):
     (read, calls), messages = results_in_turn(clock, HEALTHY), list[str]()
     watch.ensure_stays_healthy(read, 121, messages.append)
     assert calls == [*range(0, 121, 10), 121] and len(messages) == 3 and messages[0].endswith(" 2 min")
 
 
 @pytest.mark.parametrize("history", [[], [{"until": format_utc(Clock().time() - 600)}]])
-def test_watch_checks_a_cluster_without_a_recent_operation_only_once(clock: Clock, history: list[Any]) -> None:
+def test_watch_checks_a_cluster_without_a_recent_operation_only_once(clock, history):
     read, calls = results_in_turn(clock, HEALTHY | {"journal": {"operation": None, "history": history}})
     watch.ensure_stays_healthy(read, 600, print)
     assert calls == [0]
 
 
-def test_problem_that_is_gone_three_seconds_later_does_not_end_the_watch(clock: Clock) -> None:
+def test_problem_that_is_gone_three_seconds_later_does_not_end_the_watch(clock):
     read, calls = results_in_turn(clock, HEALTHY, with_unhealthy_node(live=False), HEALTHY)
     watch.ensure_stays_healthy(read, 20, print)
     assert calls == [0, 10, 13, 20]
 
 
-def test_watch_of_a_cluster_does_not_count_dead_nodes_without_a_pod_as_restarted(clock: Clock) -> None:
+def test_watch_of_a_cluster_does_not_count_dead_nodes_without_a_pod_as_restarted(clock):
     before, after = (
         [{"pod": None, "started_at": time} for time in times] for times in (("07:00", "08:00"), ("07:00",))
     )
@@ -73,15 +69,15 @@ def test_watch_of_a_cluster_does_not_count_dead_nodes_without_a_pod_as_restarted
         (HEALTHY | {"exists": False}, "the cluster does not exist"),
     ],
 )
-def test_unhealthy_cluster_ends_the_watch_with_the_cause(clock: Clock, result: dict[str, Any], cause: str) -> None:
+def test_unhealthy_cluster_ends_the_watch_with_the_cause(clock, result, cause):
     read, calls = results_in_turn(clock, HEALTHY, result)
     with fails_with("unhealthy", cause):
         watch.ensure_stays_healthy(read, 600, print)
     assert calls == [0, 10, 13]
 
 
-def test_watch_fails_if_the_cluster_status_shows_a_dead_node(world: World) -> None:
-    def read() -> dict[str, Any]:
+def test_watch_fails_if_the_cluster_status_shows_a_dead_node(world):
+    def read():
         return status.read_cluster_info(world, {"name": "kw", "namespace": "db"}, ModuleCall())
 
     assert watch.ensure_stays_healthy(read, 0, print)["cluster"]["nodes_live"] == 3

@@ -4,15 +4,11 @@
 unreachable clusters, and when the page is rendered again.
 """
 
-from __future__ import annotations
-
 import threading
 import time
 from collections import defaultdict
-from collections.abc import Callable
 from dataclasses import replace
 from functools import partial
-from typing import Any
 
 import pytest
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.live import metrics, view, watcher
@@ -32,22 +28,15 @@ from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._engine.engine 
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._engine.errors import EngineError
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._kube.errors import KubeError
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._kube.masking import Masker
-from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.factories import (
-    JOURNAL,
-    NAMES,
-    engine_health,
-    observed,
-    spec,
-)
-from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.fakes import Clock
-from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.world import World
+
+from .factories import JOURNAL, NAMES, engine_health, observed, spec
 
 UPGRADE = Operation("upgrade", "ann", "2026-12-21T10:00:00Z", "upgrade/kw-2")
 OVERVIEW, OWN_PAGE = PageRequest("", "en", True), PageRequest("eu", "en", True)
 
 
 @pytest.fixture
-def fleet(world: World, monkeypatch: pytest.MonkeyPatch) -> Fleet:
+def fleet(world, monkeypatch):
     """Return a fleet with the cluster C(eu). Its threads do not run."""
     monkeypatch.setattr(watcher, "Client", lambda *_connection, **_limits: world)
     fleet = Fleet([WatchedCluster("eu", NAMES, {})], ModuleCall())
@@ -56,27 +45,27 @@ def fleet(world: World, monkeypatch: pytest.MonkeyPatch) -> Fleet:
 
 
 @pytest.fixture
-def eu(fleet: Fleet) -> watcher.Watcher:
+def eu(fleet):
     return fleet.watchers["eu"]
 
 
-def read_everything(eu: watcher.Watcher) -> Any:
+def read_everything(eu):
     """Read Kubernetes and the database once, and return the cluster's data for the page."""
     eu._poll_kubernetes()
     eu._poll_database()
     return eu.build_cluster_data()
 
 
-def put_operation(world: World, operation: Operation) -> None:
+def put_operation(world, operation):
     world.put(manifests.build_journal_configmap(NAMES, replace(JOURNAL, operation=operation).to_configmap_data()))
 
 
-def put_lock(world: World, holder: str, waits: str = "") -> None:
+def put_lock(world, holder, waits=""):
     lease = world.put(manifests.build_lock_lease(NAMES, holder, format_lease_time(), 20))
     lease["metadata"]["annotations"] = {AT_WORK: RunProgress(UPGRADE.step, waits=waits).to_json()}
 
 
-def record_snapshots(eu: watcher.Watcher) -> list[view.ClusterSnapshot]:
+def record_snapshots(eu):
     """Return a list that gets each state that the page could show from now on."""
     snapshots, update = [], eu._update_snapshot
     eu._update_snapshot = lambda **parts: update(**parts) or snapshots.append(eu._snapshot)
@@ -86,7 +75,7 @@ def record_snapshots(eu: watcher.Watcher) -> list[view.ClusterSnapshot]:
 # ---- Kubernetes
 
 
-def test_watcher_shows_a_cluster_only_when_its_database_was_queried_too(eu: watcher.Watcher):
+def test_watcher_shows_a_cluster_only_when_its_database_was_queried_too(eu):
     assert eu._poll_database() == eu._poll_metrics() == 0.5, "they wait for the first read of Kubernetes"
     eu._poll_kubernetes()
     assert eu.build_cluster_data()["report"] is None and not eu.is_ready_to_show and eu._poll_metrics() == 0.5
@@ -97,8 +86,8 @@ def test_watcher_shows_a_cluster_only_when_its_database_was_queried_too(eu: watc
     assert eu.build_cluster_data() is data, "it is built again only after a change"
 
 
-def test_watcher_rereads_all_objects_after_a_pod_changed_or_after_twenty_seconds(world: World, eu: watcher.Watcher):
-    def reads_everything(after: float = 0) -> bool:
+def test_watcher_rereads_all_objects_after_a_pod_changed_or_after_twenty_seconds(world, eu):
+    def reads_everything(after=0):
         world.clock.now += after
         world.counts["reads"] = 0
         eu._has_changed.clear()
@@ -111,7 +100,7 @@ def test_watcher_rereads_all_objects_after_a_pod_changed_or_after_twenty_seconds
     assert [reads_everything(), reads_everything()] == [True, False]
 
 
-def test_watcher_skips_events_at_first_and_then_reads_them_at_most_every_ten_seconds(world: World, eu: watcher.Watcher):
+def test_watcher_skips_events_at_first_and_then_reads_them_at_most_every_ten_seconds(world, eu):
     shown = []
     for number, seconds in enumerate((0, 0, 10, 1)):
         for about in ("kw-0", "other-0"):
@@ -123,7 +112,7 @@ def test_watcher_skips_events_at_first_and_then_reads_them_at_most_every_ten_sec
     assert shown == [(0, 0), (2, 4), (2, 4), (4, 4)]
 
 
-def test_changed_pods_are_shown_at_once_without_those_of_other_tools(world: World, eu: watcher.Watcher):
+def test_changed_pods_are_shown_at_once_without_those_of_other_tools(world, eu):
     """Another tool may give its pods the same instance and component."""
     eu._poll_kubernetes()
     eu._has_changed.clear()
@@ -133,7 +122,7 @@ def test_changed_pods_are_shown_at_once_without_those_of_other_tools(world: Worl
     assert list(eu._snapshot.objects.pods) == ["kw-0"] and eu._has_changed.is_set() and world.counts["reads"] == 0
 
 
-def test_live_page_reads_again_what_the_run_of_an_operation_waits_for(world: World, eu: watcher.Watcher):
+def test_live_page_reads_again_what_the_run_of_an_operation_waits_for(world, eu):
     put_operation(world, UPGRADE)
     for waits in ("9 ranges left", "3 ranges left"):
         put_lock(world, "ann/1", waits)
@@ -141,7 +130,7 @@ def test_live_page_reads_again_what_the_run_of_an_operation_waits_for(world: Wor
         assert (work["stopped"], work["steps"][0]["waits"]) == (False, waits)
 
 
-def test_run_that_starts_or_ends_between_two_reads_is_not_shown_as_interrupted(world: World, eu: watcher.Watcher):
+def test_run_that_starts_or_ends_between_two_reads_is_not_shown_as_interrupted(world, eu):
     """The journal and the Lease are two objects, which are read at different times."""
     eu._poll_kubernetes()
     put_operation(world, UPGRADE)
@@ -156,7 +145,7 @@ def test_run_that_starts_or_ends_between_two_reads_is_not_shown_as_interrupted(w
         assert eu._snapshot.is_run_active is is_active
 
 
-def test_removed_cluster_is_shown_as_missing_and_its_data_is_forgotten(world: World, eu: watcher.Watcher):
+def test_removed_cluster_is_shown_as_missing_and_its_data_is_forgotten(world, eu):
     """A new cluster may get the same name."""
     read_everything(eu)
     eu._update_snapshot(points=(metrics.Point(1.0, 2.0, 0.0, 1.0, 3.0, 0.0),))
@@ -165,7 +154,7 @@ def test_removed_cluster_is_shown_as_missing_and_its_data_is_forgotten(world: Wo
     assert (eu._snapshot.engine, eu._snapshot.points, eu.is_ready_to_show) == (None, (), True)
 
 
-def test_page_shows_the_last_error_until_the_next_successful_read(eu: watcher.Watcher):
+def test_page_shows_the_last_error_until_the_next_successful_read(eu):
     read_everything(eu)
     eu._record_task_failure(eu._poll_kubernetes, OSError("connection refused"))
     failed = eu.build_cluster_data()
@@ -173,7 +162,7 @@ def test_page_shows_the_last_error_until_the_next_successful_read(eu: watcher.Wa
     assert eu._poll_kubernetes() == 1.0 and eu.build_cluster_data()["trouble"] == ""
 
 
-def test_watcher_opens_a_new_client_after_its_token_was_refused(world: World, eu: watcher.Watcher, monkeypatch):
+def test_watcher_opens_a_new_client_after_its_token_was_refused(world, eu, monkeypatch):
     opened, closed = [], []
     monkeypatch.setattr(watcher, "Client", lambda *_connection, **_limits: opened.append(world) or world)
     monkeypatch.setattr(world, "close", lambda: closed.append(world), raising=False)
@@ -188,11 +177,11 @@ def test_watcher_opens_a_new_client_after_its_token_was_refused(world: World, eu
 # ---- the database
 
 
-def record_queries(eu: watcher.Watcher, clock: Clock, seconds: int, each_second: Callable[[int], Any]) -> Any:
+def record_queries(eu, clock, seconds, each_second):
     """Let the watcher query the database for so many seconds, and return the seconds at which each query ran."""
     began, queries, run_query = clock.now, defaultdict(list), eu._run_query
 
-    def wait(pause: float) -> None:
+    def wait(pause):
         clock.now += pause
         return eu.stop() if clock.now - began >= seconds else each_second(int(clock.now - began))
 
@@ -204,7 +193,7 @@ def record_queries(eu: watcher.Watcher, clock: Clock, seconds: int, each_second:
 
 
 @pytest.fixture
-def sql_session(monkeypatch: pytest.MonkeyPatch) -> None:
+def sql_session(monkeypatch):
     monkeypatch.setattr(Engine, "uses_sql_session", True)
 
 
@@ -216,14 +205,14 @@ def sql_session(monkeypatch: pytest.MonkeyPatch) -> None:
         (OWN_PAGE, {"ranges": [0, 30], "plan": [1, 31], "series": [1, 31], "sizes": [1], "jobs": [1, 16, 31]}),
     ],
 )
-def test_database_is_queried_only_for_what_the_open_page_shows(fleet: Fleet, eu, clock: Clock, page, others):
+def test_database_is_queried_only_for_what_the_open_page_shows(fleet, eu, clock, page, others):
     queries = record_queries(eu, clock, 40, lambda _second: fleet.render_page(page))
     assert queries == {"nodes": [*range(31), 33, 36, 39], **others}
 
 
 @pytest.mark.usefixtures("sql_session")
-def test_closed_page_queries_the_database_only_for_30_seconds_after_a_change(world: World, eu):
-    def change_a_pod(second: int) -> None:
+def test_closed_page_queries_the_database_only_for_30_seconds_after_a_change(world, eu):
+    def change_a_pod(second):
         if second == 50:
             world.put(world["Pod/kw-0"])
             eu._poll_kubernetes()
@@ -232,7 +221,7 @@ def test_closed_page_queries_the_database_only_for_30_seconds_after_a_change(wor
 
 
 @pytest.mark.usefixtures("sql_session")
-def test_watcher_queries_ranges_soon_after_a_change(fleet: Fleet, eu: watcher.Watcher, clock: Clock):
+def test_watcher_queries_ranges_soon_after_a_change(fleet, eu, clock):
     queries = record_queries(
         eu, clock, 45, lambda at: fleet.render_page(OVERVIEW) and at == 34 and eu._has_changed.set()
     )
@@ -242,7 +231,7 @@ def test_watcher_queries_ranges_soon_after_a_change(fleet: Fleet, eu: watcher.Wa
 @pytest.mark.usefixtures("sql_session")
 @pytest.mark.parametrize(("rate", "query_count"), [(None, 2), (1.0, 1)])
 def test_live_page_repeats_a_slow_query_of_time_series_sooner_if_rates_are_missing(
-    fleet: Fleet, eu, clock: Clock, monkeypatch, rate, query_count
+    fleet, eu, clock, monkeypatch, rate, query_count
 ):
     report = SeriesReport(1.0, (SeriesTable("plant", "meters", rate=rate),))
     monkeypatch.setattr(watcher.series, "query_series_tables", lambda *_engine, **_previous: clock.sleep(20) or report)
@@ -251,10 +240,10 @@ def test_live_page_repeats_a_slow_query_of_time_series_sooner_if_rates_are_missi
 
 
 @pytest.mark.usefixtures("sql_session")
-def test_live_page_does_not_read_a_view_again_that_the_engine_lacks(fleet: Fleet, eu, clock: Clock, monkeypatch):
+def test_live_page_does_not_read_a_view_again_that_the_engine_lacks(fleet, eu, clock, monkeypatch):
     run_queries = Engine.run_queries
 
-    def refuse_jobs(engine: Engine, *queries: str, **options: Any) -> Any:
+    def refuse_jobs(engine, *queries, **options):
         if queries == (watcher.database.JOBS_QUERY.format("kwdb_internal"),):
             raise EngineError("sql", "no such view")
         return run_queries(engine, *queries, **options)
@@ -265,7 +254,7 @@ def test_live_page_does_not_read_a_view_again_that_the_engine_lacks(fleet: Fleet
 
 
 @pytest.mark.parametrize("dead_nodes", [(), ("w1", "w2")])
-def test_watcher_queries_time_series_only_while_all_ranges_have_a_majority(world: World, fleet: Fleet, eu, dead_nodes):
+def test_watcher_queries_time_series_only_while_all_ranges_have_a_majority(world, fleet, eu, dead_nodes):
     """Otherwise the query might never end."""
     for name in dead_nodes:
         world.node_dies(name)
@@ -276,10 +265,8 @@ def test_watcher_queries_time_series_only_while_all_ranges_have_a_majority(world
     assert ([item["name"] for item in insight["tables"]], insight["jobs"]) == (["accounts"] if dead_nodes else [], [])
 
 
-def test_live_page_reads_the_state_as_unknown_and_not_bad_without_the_right_to_query_the_database(
-    world: World, fleet: Fleet, eu
-):
-    def refuse_exec(_verb: str, kind: str) -> None:
+def test_live_page_reads_the_state_as_unknown_and_not_bad_without_the_right_to_query_the_database(world, fleet, eu):
+    def refuse_exec(_verb, kind):
         if kind == "pods/exec":
             raise KubeError(403, "Forbidden", "ann cannot exec")
 
@@ -293,7 +280,7 @@ def test_live_page_reads_the_state_as_unknown_and_not_bad_without_the_right_to_q
 
 
 @pytest.mark.parametrize(("queried_at", "tables"), [(0.0, None), (1.0, [])])
-def test_live_page_lists_tables_only_after_it_has_read_which_were_dropped(queried_at: float, tables: Any):
+def test_live_page_lists_tables_only_after_it_has_read_which_were_dropped(queried_at, tables):
     snapshot, report = (
         view.ClusterSnapshot(engine=view.EngineAnswers(health=engine_health())),
         SeriesReport(queried_at, (), frozenset()),
@@ -303,7 +290,7 @@ def test_live_page_lists_tables_only_after_it_has_read_which_were_dropped(querie
 
 
 @pytest.mark.parametrize(("connections", "has_charts"), [((None, None), False), ((None, 3), True)])
-def test_watcher_snapshot_gives_charts_without_sql_if_a_node_has_sent_metrics(connections: Any, has_charts: bool):
+def test_watcher_snapshot_gives_charts_without_sql_if_a_node_has_sent_metrics(connections, has_charts):
     snapshot = view.ClusterSnapshot(
         points=tuple(metrics.Point(1, None, None, None, count, None) for count in connections)
     )
@@ -314,19 +301,19 @@ def test_watcher_snapshot_gives_charts_without_sql_if_a_node_has_sent_metrics(co
 
 
 @pytest.fixture
-def poll_metrics(world: World, eu: watcher.Watcher, monkeypatch: pytest.MonkeyPatch) -> Callable[..., list[float]]:
+def poll_metrics(world, eu, monkeypatch):
     """Return a function that reads metrics for so many rounds, and returns the pause after each.
 
     Each node runs two statements a second. The number of under-replicated ranges changes after ten seconds.
     """
     began, pauses = world.clock.now, list[float]()
 
-    def read_metrics(_reader: Any, targets: Any) -> metrics.MetricsRound:
+    def read_metrics(_reader, targets):
         at = world.clock.now - began
         return at, {item.pod: metrics.Sample(at, at, 2 * at, ranges=(9, 0, at > 10)) for item in targets}
 
-    def poll(rounds: int, after_each: Callable[[], Any] = lambda: None) -> list[float]:
-        def wait(pause: float) -> bool:
+    def poll(rounds, after_each=lambda: None):
+        def wait(pause):
             world.clock.now += pause
             pauses.append(pause)
             after_each()
@@ -345,7 +332,7 @@ def poll_metrics(world: World, eu: watcher.Watcher, monkeypatch: pytest.MonkeyPa
 
 
 @pytest.mark.parametrize(("page", "unreadable"), [("", []), ("eu", ["slow statements"])])
-def test_charts_keep_their_newest_values_while_a_page_is_open(fleet: Fleet, eu, clock, poll_metrics, page, unreadable):
+def test_charts_keep_their_newest_values_while_a_page_is_open(fleet, eu, clock, poll_metrics, page, unreadable):
     """Slow statements are read only for the cluster's own page. Here that fails, because there is no SQL session."""
     pauses = poll_metrics(160, lambda: fleet._last_requests.update({page: clock.now}))
     lines = eu.build_cluster_data()["insight"]["lines"]
@@ -359,16 +346,14 @@ def test_change_of_range_counts_in_the_metrics_wakes_the_database_queries(eu, po
     assert eu._has_changed.is_set() is has_changed
 
 
-def test_watcher_reads_metrics_only_from_pods_with_an_http_port(world: World, eu: watcher.Watcher, poll_metrics):
+def test_watcher_reads_metrics_only_from_pods_with_an_http_port(world, eu, poll_metrics):
     for name in ("Pod/kw-1", "Pod/kw-2"):
         world[name]["spec"]["containers"][0]["ports"] = []
     assert poll_metrics(3, eu.build_cluster_data) == [2, 2, 5] and eu._snapshot.points[-1].statements == 2
 
 
-def test_live_page_reads_the_error_counts_of_nodes_and_keeps_why_reading_metrics_failed(
-    eu: watcher.Watcher, poll_metrics, monkeypatch
-):
-    def fail_to_read(reader: MetricsReader, _targets: Any) -> metrics.MetricsRound:
+def test_live_page_reads_the_error_counts_of_nodes_and_keeps_why_reading_metrics_failed(eu, poll_metrics, monkeypatch):
+    def fail_to_read(reader, _targets):
         reader.last_error = "kw-0: timed out"
         return 0.0, {}
 
@@ -378,13 +363,13 @@ def test_live_page_reads_the_error_counts_of_nodes_and_keeps_why_reading_metrics
     assert eu._snapshot.errors == (("42703", 5),) and "timed out" in str(eu._snapshot.missing)
 
 
-def test_live_page_has_the_certificates_for_its_sessions_once_it_has_read_their_secret(eu: watcher.Watcher):
+def test_live_page_has_the_certificates_for_its_sessions_once_it_has_read_their_secret(eu):
     assert eu._get_certificate_files() == {}
     eu._update_snapshot(objects=observed(manifests.build_secret(spec(), NAMES.certificates, {"ca.crt": "ours"})))
     assert eu._get_certificate_files() == {"ca.crt": "ours"}
 
 
-def test_reading_of_metrics_stops_ten_minutes_after_the_page_was_closed(eu: watcher.Watcher, poll_metrics):
+def test_reading_of_metrics_stops_ten_minutes_after_the_page_was_closed(eu, poll_metrics):
     poll_metrics(70)
     assert [point.statements for point in eu._snapshot.points] == [*[6.0] * 58, None]
 
@@ -392,7 +377,7 @@ def test_reading_of_metrics_stops_ten_minutes_after_the_page_was_closed(eu: watc
 # ---- many clusters
 
 
-def test_page_is_rendered_again_only_after_a_change_or_ten_seconds(fleet: Fleet, eu: watcher.Watcher, clock: Clock):
+def test_page_is_rendered_again_only_after_a_change_or_ten_seconds(fleet, eu, clock):
     unread = fleet.render_page(OWN_PAGE)
     read_everything(eu)
     html = fleet.render_page(OWN_PAGE)
@@ -403,7 +388,7 @@ def test_page_is_rendered_again_only_after_a_change_or_ten_seconds(fleet: Fleet,
     assert fleet.render_page(OWN_PAGE._replace(cluster="us")) is None
 
 
-def test_page_counts_as_open_for_15_seconds_after_a_request(fleet: Fleet, clock: Clock):
+def test_page_counts_as_open_for_15_seconds_after_a_request(fleet, clock):
     assert fleet.find_page_open_in_browser("eu") == "none"
     for request, open_page in ((OWN_PAGE, "one"), (OVERVIEW, "all")):
         fleet.render_page(request)
@@ -414,9 +399,7 @@ def test_page_counts_as_open_for_15_seconds_after_a_request(fleet: Fleet, clock:
 
 
 @pytest.mark.parametrize("is_us_read", [True, False])
-def test_no_cluster_is_read_twice_until_all_were_read_once_or_ten_seconds_have_passed(
-    world: World, monkeypatch: pytest.MonkeyPatch, is_us_read: bool
-):
+def test_no_cluster_is_read_twice_until_all_were_read_once_or_ten_seconds_have_passed(world, monkeypatch, is_us_read):
     monkeypatch.setattr(watcher, "Client", lambda *_connection, **_limits: world)
     monkeypatch.setattr(watcher.Watcher, "start", lambda _self: None)
     fleet = Fleet([WatchedCluster(host, NAMES, {}) for host in ("eu", "us")], ModuleCall())
@@ -435,34 +418,32 @@ class EmptyKubernetes:
 
     server, context = "https://kubernetes.example", None
 
-    def __init__(self, timeout: threading.Event, connection: dict[str, str], **_limits: float) -> None:
+    def __init__(self, timeout, connection, **_limits):
         self._timeout, self._is_dead = timeout, connection["host"] == "dead"
 
-    def list(self, *_kind: object, **_selectors: object) -> tuple[list[object], str]:
+    def list(self, *_kind, **_selectors):
         return [], "1"
 
-    def get(self, *_name: object) -> None:
+    def get(self, *_name):
         if self._is_dead:
             self._timeout.wait()
             raise KubeError(0, "Timeout", "did not answer within 5 s")
 
 
-def wait_until(condition: Callable[[], bool]) -> None:
+def wait_until(condition):
     deadline = time.monotonic() + 60
     while not condition():
         assert time.monotonic() < deadline
         time.sleep(0.02)
 
 
-def test_live_page_reads_other_clusters_without_waiting_for_unreachable_ones_and_ends_all_threads(
-    monkeypatch: pytest.MonkeyPatch
-):
+def test_live_page_reads_other_clusters_without_waiting_for_unreachable_ones_and_ends_all_threads(monkeypatch):
     timeout, earlier_threads = threading.Event(), set(threading.enumerate())
     monkeypatch.setattr(watcher, "Client", partial(EmptyKubernetes, timeout))
     hosts = {f"kw-{number}": "dead" if number % 2 else "alive" for number in range(24)}
     fleet = Fleet([WatchedCluster(host, NAMES, {"host": state}) for host, state in hosts.items()], ModuleCall())
 
-    def states_of_shown_hosts() -> list[str]:
+    def states_of_shown_hosts():
         return [hosts[host] for host, each in fleet.watchers.items() if each.is_ready_to_show]
 
     fleet.start()

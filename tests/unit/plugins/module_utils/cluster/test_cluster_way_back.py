@@ -4,39 +4,23 @@
 before an upgrade.
 """
 
-from __future__ import annotations
-
-from typing import Any
 
 import pytest
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.context.context import Context
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.gates.gate import (
-    select_failed_gates,
-)
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.gates.gate import select_failed_gates
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.run import planning
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.state.observed import Observed
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.steps.rollout import (
-    restart_gates,
-)
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.steps.rollout import restart_gates
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.steps.rollout.way_back import (
     explain_impossible_rollback,
 )
-from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.factories import (
-    NEW,
-    live,
-    pod,
-    row,
-    spec,
-)
-from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.living_world import LivingWorld
-from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.runs import run_once
-from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.single_steps import (
-    context_with_settings,
-)
-from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.world import use_fake_clock
+
+from .factories import NEW, live, pod, row, spec
+from .living_world import LivingWorld
+from .runs import run_once
+from .single_steps import context_with_settings
+from .world import use_fake_clock
 
 
-def cluster_with_builds(*builds: str | None, **more: Any) -> Observed:
+def cluster_with_builds(*builds, **more):
     """Return a cluster whose nodes report these builds."""
     rows = [row(number + 1, number, build=build) for number, build in enumerate(builds)]
     return live(len(builds), nodes=rows, **more)
@@ -50,14 +34,14 @@ PERIOD = "ts.raft_log.sync_period"
 WAS, NOW = "kwdb/kwdb:3.1.0", "kwdb/kwdb:3.2.1"
 
 
-def add_time_series_tables(ctx: Context, *tables: str) -> Context:
+def add_time_series_tables(ctx, *tables):
     """Add time series tables to the run's cluster."""
     rows = [{"database_name": "plant", "table_name": name} for name in tables]
     ctx.engine.run_query = lambda statement: rows if "TS_RANGE" in statement else []  # type: ignore[method-assign]
     return ctx
 
 
-def cluster_with_canary(*last_build: str, **last_pod: Any) -> Observed:
+def cluster_with_canary(*last_build, **last_pod):
     """Return a cluster of three nodes with 3.1.0, in which the last one runs 3.2.1, or has tried to start with it."""
     pods = [pod(0, image=WAS), pod(1, image=WAS), pod(2, image=NOW, revision="r2", **last_pod)]
     return cluster_with_builds("V3.1.0", "V3.1.0", *last_build, options=spec(image=NOW), pods=pods)
@@ -85,9 +69,7 @@ UNPULLED = cluster_with_canary(ready=False, waiting=("ImagePullBackOff", "back-o
         ("upgrade continued after a crash", CRASHED, NOW, []),
     ],
 )
-def test_downgrade_is_refused_if_time_series_would_be_unreadable(
-    case: str, state: Observed, image: str, refuses: list[str]
-) -> None:
+def test_downgrade_is_refused_if_time_series_would_be_unreadable(case, state, image, refuses):
     for tables, names in ((["meters"], refuses), ([], [])):  # without time series, nothing prevents a downgrade
         ctx = add_time_series_tables(
             context_with_settings(state, image=image, settings={"version": "20.1-3", PERIOD: "0s"}), *tables
@@ -96,7 +78,7 @@ def test_downgrade_is_refused_if_time_series_would_be_unreadable(
         assert [gate.name for gate in found if gate.name != "setting_lasts"] == names, case
 
 
-def test_refused_downgrade_names_the_time_series_that_the_older_release_cannot_read_and_the_alternatives() -> None:
+def test_refused_downgrade_names_the_time_series_that_the_older_release_cannot_read_and_the_alternatives():
     ctx = context_with_settings(cluster_with_builds(*SAME), image=WAS, settings={"version": "20.1-3"})
     add_time_series_tables(ctx, "meters", "states", "a", "b", "c")
     (found,) = select_failed_gates(restart_gates.check_version_change_allowed(ctx))
@@ -104,7 +86,7 @@ def test_refused_downgrade_names_the_time_series_that_the_older_release_cannot_r
     assert all(part in found.sentence for part in (*causes, "image to kwdb/kwdb:3.2.1", "restore a backup"))
 
 
-def test_downgrade_is_refused_if_it_is_unknown_whether_time_series_exist() -> None:
+def test_downgrade_is_refused_if_it_is_unknown_whether_time_series_exist():
     ctx = context_with_settings(live(), image="kwdb/kwdb:3.2.0", setting_age="broken", settings={"version": "20.1-3"})
     assert "time series" in select_failed_gates(restart_gates.check_version_change_allowed(ctx))[0].sentence
 
@@ -117,8 +99,8 @@ def test_downgrade_is_refused_if_it_is_unknown_whether_time_series_exist() -> No
         ({"on_failure": "rollback"}, ["on_failure=rollback"]),
     ],
 )
-def test_upgrade_warns_if_time_series_will_prevent_a_downgrade(requested: dict[str, Any], words: list[str]) -> None:
-    def warnings(image: str, *tables: str) -> tuple[str, ...]:
+def test_upgrade_warns_if_time_series_will_prevent_a_downgrade(requested, words):
+    def warnings(image, *tables):
         state = cluster_with_builds(
             *OLDER[:2], "V" + image.partition(":")[2], options=spec(image=WAS)
         )  # after a canary
@@ -132,9 +114,7 @@ def test_upgrade_warns_if_time_series_will_prevent_a_downgrade(requested: dict[s
 
 
 @pytest.mark.parametrize(("state", "may_try"), [(RUNNING, False), (CRASHED, True)])
-def test_rollback_after_the_newer_release_has_only_crashed_is_offered_as_a_waiver(
-    state: Observed, may_try: bool
-) -> None:
+def test_rollback_after_the_newer_release_has_only_crashed_is_offered_as_a_waiver(state, may_try):
     """The pods are read again first, because the failed one may have started since the last look."""
     ctx = add_time_series_tables(context_with_settings(UNPULLED), "meters")
     ctx.refresh_observed_state = lambda: setattr(ctx, "observed", state)  # type: ignore[method-assign, assignment, return-value]
@@ -143,7 +123,7 @@ def test_rollback_after_the_newer_release_has_only_crashed_is_offered_as_a_waive
 
 
 @pytest.mark.parametrize(("value", "warned"), [("2", True), ("3", False), (None, False)])
-def test_upgrade_warns_of_a_setting_whose_value_gets_another_meaning(value: str | None, warned: bool) -> None:
+def test_upgrade_warns_of_a_setting_whose_value_gets_another_meaning(value, warned):
     ctx = context_with_settings(cluster_with_builds(*OLDER, options=spec(image=WAS)), image=NOW)
     rows = [{"value": value}] if value else []
     ctx.engine.run_query = lambda statement: rows if "ts.compress.stage" in statement else []  # type: ignore[method-assign]
@@ -151,9 +131,7 @@ def test_upgrade_warns_of_a_setting_whose_value_gets_another_meaning(value: str 
     assert planning.plan_deployment(ctx, is_first=True).warnings == ((text,) if warned else ())
 
 
-def test_warnings_about_an_upgrade_are_collected_once_and_only_before_an_upgrade(
-    monkeypatch: pytest.MonkeyPatch,
-) -> None:
+def test_warnings_about_an_upgrade_are_collected_once_and_only_before_an_upgrade(monkeypatch):
     world, calls = LivingWorld(use_fake_clock(monkeypatch)), []
     monkeypatch.setattr(planning.upgrade_warnings, "list_upgrade_warnings", lambda ctx: calls.append(ctx) or ())
     run_once(world, options={"restart_id": "7"}, check=True)

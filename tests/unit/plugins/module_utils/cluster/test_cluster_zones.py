@@ -4,25 +4,17 @@
 see ranges).
 """
 
-from __future__ import annotations
-
-from typing import Any
 
 import pytest
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.state.ranges import (
-    Constraint,
-    Range,
-)
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.state.ranges import Constraint, Range
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.state.zones import (
     has_partition_replica_counts,
 )
-from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.factories import (
-    health_from_tables,
-    range_row,
-)
+
+from .factories import health_from_tables, range_row
 
 
-def zone_row(name: str, replicas: int | None = None, *settings: str, **place: str) -> dict[str, Any]:
+def zone_row(name, replicas=None, *settings, **place):
     """Return a zone as a row of the engine's view.
 
     It contains only its own settings, not inherited ones (recorded from the engine).
@@ -51,7 +43,7 @@ ZONES = [zone_row(name, count) for name, count in COUNTS.items()]
         ("/Table/61", "bank", "other", 9), ("/Table/63", "bank", "", 9), ("/Table/62", "shop", "orders", 3), (None, None, None, 5),
     ],
 )  # fmt: skip
-def test_wanted_replicas_of_a_range_come_from_its_zone(start: Any, database: Any, table: Any, wanted: int) -> None:
+def test_wanted_replicas_of_a_range_come_from_its_zone(start, database, table, wanted):
     found = health_from_tables(zones=ZONES, ranges_no_leases=[range_row("{1,2,13}", start, database, table)])
     name = ".".join(filter(None, (database, table)))
     assert found.ranges == (Range(7, name, frozenset({1, 2, 13}), wanted),)
@@ -61,9 +53,7 @@ def test_wanted_replicas_of_a_range_come_from_its_zone(start: Any, database: Any
     ("own", "of_database", "of_default", "count"),
     [(3, 5, 7, 3), (None, 5, 7, 5), (None, None, 7, 7), (None, None, None, 3), (1, 5, 7, 1)],
 )
-def test_zone_inherits_the_number_of_replicas(
-    own: int | None, of_database: int | None, of_default: int | None, count: int
-) -> None:
+def test_zone_inherits_the_number_of_replicas(own, of_database, of_default, count):
     zones = [
         zone_row("bank.accounts", own, "constraints = '[+region=a]'"),
         zone_row("bank.", of_database),
@@ -91,7 +81,7 @@ POINTS = [
         ("/Table/79/1600", 3),
     ],
 )
-def test_replica_count_of_a_partition_applies_only_to_its_ranges(start: str, wanted: int) -> None:
+def test_replica_count_of_a_partition_applies_only_to_its_ranges(start, wanted):
     zones = [zone_row("plant.meters", 5, partition_name="p_low"), zone_row("plant.meters", 1, partition_name="p_odd")]
     rows = [range_row("{1}", start, "plant", "meters")]
     assert (
@@ -100,14 +90,14 @@ def test_replica_count_of_a_partition_applies_only_to_its_ranges(start: str, wan
 
 
 @pytest.mark.parametrize(("count", "wanted"), [(1, 1), (5, 3)])
-def test_lowest_possible_count_applies_if_the_partition_of_a_range_is_unknown(count: int, wanted: int) -> None:
+def test_lowest_possible_count_applies_if_the_partition_of_a_range_is_unknown(count, wanted):
     """Keys of a relational table do not tell the partition."""
     rows = [range_row("{1}", '/Table/79/1/"a"', "plant", "meters")]
     found = health_from_tables(zones=[zone_row("plant.meters", count, partition_name="p_low")], ranges_no_leases=rows)
     assert found.ranges[0].desired_replicas == wanted
 
 
-def test_replica_count_of_an_index_applies_only_to_its_ranges() -> None:
+def test_replica_count_of_an_index_applies_only_to_its_ranges():
     zones = [
         zone_row("bank.accounts", 5),
         zone_row("bank.accounts", None, "gc.ttlseconds = 600"),
@@ -117,7 +107,7 @@ def test_replica_count_of_an_index_applies_only_to_its_ranges() -> None:
     assert [item.desired_replicas for item in health_from_tables(zones=zones, ranges_no_leases=rows).ranges] == [7, 5]
 
 
-def test_max_range_size_is_the_largest_limit_of_any_zone() -> None:
+def test_max_range_size_is_the_largest_limit_of_any_zone():
     zones = [
         zone_row("default", None, "range_min_bytes = 134217728", "range_max_bytes = 536870912"),
         zone_row("bank.big", None, "range_max_bytes = 1073741824"),
@@ -127,7 +117,7 @@ def test_max_range_size_is_the_largest_limit_of_any_zone() -> None:
     assert health_from_tables(zones=zones).max_range_size == 1073741824
 
 
-def test_constraints_are_read_from_zones() -> None:
+def test_constraints_are_read_from_zones():
     zones = [
         zone_row("default", 3, "constraints = '[]'"),
         zone_row("bank.", 5, "constraints = '[+region=a]'"),
@@ -142,6 +132,6 @@ def test_constraints_are_read_from_zones() -> None:
     )
 
 
-def test_zones_need_partitions_only_if_one_of_them_sets_a_replica_count() -> None:
+def test_zones_need_partitions_only_if_one_of_them_sets_a_replica_count():
     assert has_partition_replica_counts([zone_row("plant.meters", 5, partition_name="p_low")])
     assert not has_partition_replica_counts([zone_row("plant.meters", 5), zone_row("plant.meters", partition_name="p")])

@@ -29,22 +29,9 @@ from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.state.
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.steps.volumes import directories
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._engine import parse
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._kube.errors import ExecResult, KubeError
-from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.factories import (
-    ID,
-    JOURNAL,
-    NAMES,
-    kube_node,
-    live,
-    store_annotation,
-)
-from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.fakes import (
-    Clock,
-    apply_patch,
-    copied,
-    finished_status,
-    merge,
-    use_clock,
-)
+
+from .factories import ID, JOURNAL, NAMES, kube_node, live, store_annotation
+from .fakes import Clock, apply_patch, copied, finished_status, merge, use_clock
 
 Object = dict[str, Any]
 STORE_DEAD = "server.time_until_store_dead"

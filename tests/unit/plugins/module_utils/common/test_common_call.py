@@ -2,8 +2,6 @@
 # Copyright (c) 2026, kaiwudb.kubernetes contributors
 """The record of completed steps that a run hands from call to call."""
 
-from __future__ import annotations
-
 from types import SimpleNamespace
 
 import pytest
@@ -11,9 +9,7 @@ from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._common import 
 
 
 @pytest.mark.parametrize(("end", "seconds"), [(100.26, 0.3), (90.0, 0.0)], ids=["later", "clock set back"])
-def test_record_of_a_completed_step_in_the_handover_has_its_duration_and_gates(
-    end: float, seconds: float, monkeypatch: pytest.MonkeyPatch
-) -> None:
+def test_record_of_a_completed_step_in_the_handover_has_its_duration_and_gates(end, seconds, monkeypatch):
     handover = call.Handover(at={"id": "a", "since": 100.0}, proven={"quorum": "3 of 3"})
     monkeypatch.setattr(call, "time", SimpleNamespace(time=lambda: end))
     handover.record_completed_steps(["a"], str)

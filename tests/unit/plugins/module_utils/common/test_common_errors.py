@@ -2,14 +2,11 @@
 # Copyright (c) 2026, kaiwudb.kubernetes contributors
 """The message and the result fields of failures."""
 
-from __future__ import annotations
-
-from typing import Any
 
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._common.errors import InputError, Refusal, TaskError
 
 
-def test_error_message_has_cause_resulting_state_and_remedy() -> None:
+def test_error_message_has_cause_resulting_state_and_remedy():
     assert TaskError("the pod is gone.", "x").msg == "the pod is gone."
     assert TaskError("the pod is gone", "x", "Run again.").msg == "the pod is gone. Run again."
     refusal = Refusal("the pod is gone.", "x", "Run again.")
@@ -18,17 +15,17 @@ def test_error_message_has_cause_resulting_state_and_remedy() -> None:
     assert refusal.msg == "it is full. It was not touched."
 
 
-def test_advice_is_appended_to_the_remedy() -> None:
+def test_advice_is_appended_to_the_remedy():
     refusal = Refusal("it is full", "x")
     for sentence in ("Make room.", "Or wait."):
         refusal.add_remedy(sentence)
     assert refusal.msg == "it is full. Nothing was changed. Make room. Or wait."
 
 
-def test_every_error_result_has_the_same_fields() -> None:
+def test_every_error_result_has_the_same_fields():
     usual = {"step": None, "node": None, "resumable": True}
     assert TaskError("no", "because").result() == {"msg": "no", "reason": "because", **usual}
-    facts: dict[str, Any] = {"step": "upgrade/kw-2", "node": "kw-2", "waited": 3, "resumable": False}
+    facts = {"step": "upgrade/kw-2", "node": "kw-2", "waited": 3, "resumable": False}
     assert TaskError("no", "because", **facts).result() == {"msg": "no", "reason": "because", **facts}
     wrong = InputError("replicas", "2 is not allowed")
     assert str(wrong) == "replicas: 2 is not allowed"

@@ -2,8 +2,6 @@
 # Copyright (c) 2026, kaiwudb.kubernetes contributors
 """How a signal, a killed parent or a closed output ends the work."""
 
-from __future__ import annotations
-
 import os
 import signal
 import subprocess
@@ -23,7 +21,7 @@ from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._common.interru
 
 
 @pytest.mark.parametrize("number", SIGNALS)
-def test_signal_interrupts_the_run(number: int) -> None:
+def test_signal_interrupts_the_run(number):
     before = signal.getsignal(number)
     with pytest.raises(Interrupted) as ended, interrupt_on_signal():
         signal.raise_signal(number)
@@ -33,7 +31,7 @@ def test_signal_interrupts_the_run(number: int) -> None:
 
 
 @pytest.mark.parametrize("failure", [None, OSError("connection reset")])
-def test_signal_during_a_write_interrupts_the_run_after_the_write(failure: OSError | None) -> None:
+def test_signal_during_a_write_interrupts_the_run_after_the_write(failure):
     done = []
     with pytest.raises(Interrupted), interrupt_on_signal():
         with delay_signals():
@@ -49,7 +47,7 @@ def test_signal_during_a_write_interrupts_the_run_after_the_write(failure: OSErr
         pass  # nothing is left of it
 
 
-def test_second_signal_interrupts_a_write() -> None:
+def test_second_signal_interrupts_a_write():
     with pytest.raises(Interrupted) as ended, interrupt_on_signal(), delay_signals():
         signal.raise_signal(signal.SIGINT)
         signal.raise_signal(signal.SIGTERM)
@@ -57,10 +55,10 @@ def test_second_signal_interrupts_a_write() -> None:
     assert ended.value.number == signal.SIGTERM
 
 
-def test_signal_is_not_delayed_by_a_write_of_another_thread() -> None:
+def test_signal_is_not_delayed_by_a_write_of_another_thread():
     begun, over = threading.Event(), threading.Event()
 
-    def write_until_released() -> None:
+    def write_until_released():
         with interrupt_on_signal(), delay_signals():
             begun.set()
             over.wait(10)
@@ -77,7 +75,7 @@ def test_signal_is_not_delayed_by_a_write_of_another_thread() -> None:
         thread.join()
 
 
-def test_further_signals_are_ignored_until_the_cleanup_deadline() -> None:
+def test_further_signals_are_ignored_until_the_cleanup_deadline():
     with interrupt_on_signal():
         assert interruption.get_cleanup_deadline() == float("inf")
         with pytest.raises(Interrupted):
@@ -86,7 +84,7 @@ def test_further_signals_are_ignored_until_the_cleanup_deadline() -> None:
         assert 0 < interruption.get_cleanup_deadline() - time.monotonic() <= interruption.CLEANUP_SECONDS
 
 
-def test_caller_is_watched_until_its_output_is_closed_or_the_block_ends(monkeypatch: pytest.MonkeyPatch) -> None:
+def test_caller_is_watched_until_its_output_is_closed_or_the_block_ends(monkeypatch):
     monkeypatch.setattr(interruption, "CALLER_CHECK_SECONDS", 0.001)
     reader, writer = os.pipe()
     earlier_threads = set(threading.enumerate())
@@ -112,7 +110,7 @@ except Interrupted as ended:
 """
 
 
-def test_module_process_ends_when_its_parent_is_killed() -> None:
+def test_module_process_ends_when_its_parent_is_killed():
     """If a job is killed, nobody sends a signal to the processes that it has started."""
     command = ["sh", "-c", '"$0" -c "$1"; :', sys.executable, SCRIPT]
     environment = os.environ | {"PYTHONPATH": os.pathsep.join(path for path in sys.path if path)}
@@ -125,7 +123,7 @@ def test_module_process_ends_when_its_parent_is_killed() -> None:
 
 
 @pytest.mark.parametrize("is_orphaned", [False, True])
-def test_process_is_terminated_only_if_its_parent_has_died(monkeypatch: pytest.MonkeyPatch, is_orphaned: bool) -> None:
+def test_process_is_terminated_only_if_its_parent_has_died(monkeypatch, is_orphaned):
     monkeypatch.setattr(interruption, "os", system := Mock(getppid=lambda: 1 if is_orphaned else 77))
     interruption._terminate_when_caller_is_gone(77, None, Mock(wait=Mock(side_effect=[False, True])))
     assert system.kill.called is is_orphaned

@@ -2,8 +2,6 @@
 # Copyright (c) 2026, kaiwudb.kubernetes contributors
 """Work in several threads."""
 
-from __future__ import annotations
-
 import threading
 from contextlib import nullcontext
 
@@ -11,11 +9,11 @@ import pytest
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._common.parallel import TaskQueue, run_parallel
 
 
-def test_task_queue_runs_added_tasks_and_stops_at_the_first_failure() -> None:
-    done: list[int] = []
+def test_task_queue_runs_added_tasks_and_stops_at_the_first_failure():
+    done = []
     queue = TaskQueue([3])
 
-    def count_down(number: int) -> None:
+    def count_down(number):
         done.append(number)
         if number:
             queue.add_first(number - 1)
@@ -23,17 +21,17 @@ def test_task_queue_runs_added_tasks_and_stops_at_the_first_failure() -> None:
     queue.run(4, lambda _number: nullcontext(count_down), lambda: None)
     assert done == [3, 2, 1, 0] and queue.ended.is_set()
 
-    def fail(number: int) -> None:
+    def fail(number):
         raise ValueError(number)
 
     with pytest.raises(ValueError, match="1"):
         TaskQueue([1, 2, 3]).run(1, lambda _number: nullcontext(fail), lambda: None)
 
 
-def test_run_parallel_starts_all_calls_together_and_keeps_their_order() -> None:
+def test_run_parallel_starts_all_calls_together_and_keeps_their_order():
     both = threading.Barrier(2, timeout=10)
 
-    def wait_for_other_thread(number: int) -> int:
+    def wait_for_other_thread(number):
         both.wait()
         return number * 10
 
@@ -43,10 +41,10 @@ def test_run_parallel_starts_all_calls_together_and_keeps_their_order() -> None:
     )
 
 
-def test_task_queue_reports_progress_while_tasks_run_in_daemon_threads() -> None:
+def test_task_queue_reports_progress_while_tasks_run_in_daemon_threads():
     reported, daemons = threading.Event(), list[bool]()
 
-    def repeat_until_reported(attempts_left: int) -> None:
+    def repeat_until_reported(attempts_left):
         daemons.append(threading.current_thread().daemon)
         if attempts_left and not reported.wait(0.001):
             queue.add_first(attempts_left - 1)
@@ -56,10 +54,10 @@ def test_task_queue_reports_progress_while_tasks_run_in_daemon_threads() -> None
     assert reported.is_set() and all(daemons)
 
 
-def test_failure_of_a_task_tells_running_tasks_to_end() -> None:
-    were_told: list[bool] = []
+def test_failure_of_a_task_tells_running_tasks_to_end():
+    were_told = []
 
-    def wait_or_fail(must_fail: bool) -> None:
+    def wait_or_fail(must_fail):
         if must_fail:
             raise ValueError
         were_told.append(queue.ended.wait(2))
@@ -70,10 +68,10 @@ def test_failure_of_a_task_tells_running_tasks_to_end() -> None:
     assert were_told == [True]
 
 
-def test_added_task_starts_in_an_idle_thread_while_its_parent_runs() -> None:
+def test_added_task_starts_in_an_idle_thread_while_its_parent_runs():
     both = threading.Barrier(2, timeout=2)
 
-    def meet_added_task(is_parent: bool) -> None:
+    def meet_added_task(is_parent):
         if is_parent:
             threading.Event().wait(0.01)  # lets the other thread become idle
             queue.add_first(False)

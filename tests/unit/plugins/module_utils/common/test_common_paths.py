@@ -1,20 +1,14 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Local paths, and texts that only look like paths."""
 
-from __future__ import annotations
-
 import os
-from pathlib import Path
 
 import pytest
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._common.paths import (
-    parse_file_path,
-    parse_local_path,
-)
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._common.paths import parse_file_path, parse_local_path
 from ansible_collections.kaiwudb.kubernetes.tests.unit.failures import refuses_option
 
 
-def test_path_becomes_absolute_with_home_and_variables_expanded(monkeypatch: pytest.MonkeyPatch) -> None:
+def test_path_becomes_absolute_with_home_and_variables_expanded(monkeypatch):
     monkeypatch.setenv("HOME", "/home/dba")
     typed = {
         "/backup ": "/backup",
@@ -28,7 +22,7 @@ def test_path_becomes_absolute_with_home_and_variables_expanded(monkeypatch: pyt
     assert {text: parse_local_path("dest", text) for text in typed} == typed
 
 
-def test_local_path_of_a_directory_gets_the_default_file_name(tmp_path: Path) -> None:
+def test_local_path_of_a_directory_gets_the_default_file_name(tmp_path):
     typed = {str(tmp_path): f"{tmp_path}/page.html", "/new/": "/new/page.html", "/new/a.html": "/new/a.html"}
     assert {text: parse_file_path("dest", text, "page.html") for text in typed} == typed
 
@@ -53,6 +47,6 @@ def test_local_path_of_a_directory_gets_the_default_file_name(tmp_path: Path) ->
         "/home/dba/s3:/x",  # as playbooks join it to the directory that they were started in
     ],
 )
-def test_url_or_empty_text_is_refused_as_a_path(typed: str) -> None:
+def test_url_or_empty_text_is_refused_as_a_path(typed):
     with refuses_option("dest"):
         parse_local_path("dest", typed)

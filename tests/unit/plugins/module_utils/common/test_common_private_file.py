@@ -2,8 +2,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Files that only their owner can read, and that one process at a time can write."""
 
-from __future__ import annotations
-
 from concurrent.futures import ThreadPoolExecutor
 
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._common.private_file import (

@@ -2,8 +2,6 @@
 # Copyright (c) 2026, kaiwudb.kubernetes contributors
 """Quantities of Kubernetes, and sizes in bytes."""
 
-from __future__ import annotations
-
 from decimal import Decimal
 
 import pytest
@@ -19,14 +17,14 @@ from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._common import 
         ("1Pi", "1125899906842624"), ("1Ei", "1152921504606846976"), ("1e3", "1000"), ("1E3", "1000"), ("12e-1", "1.2"),
     ],
 )  # fmt: skip
-def test_quantity_is_parsed_into_a_number(text: object, number: str) -> None:
+def test_quantity_is_parsed_into_a_number(text, number):
     assert quantities.parse_quantity(text) == Decimal(number)
 
 
 @pytest.mark.parametrize(
     "text", ["", " ", "1 Gi", "Gi", "1gi", "1K", "1KI", "1GiB", "0x1", "1e", "1e3Gi", "--1", "1,5", "1\n", None, "1mi"]
 )
-def test_invalid_quantity_is_refused(text: object) -> None:
+def test_invalid_quantity_is_refused(text):
     with pytest.raises(ValueError, match="quantity"):
         quantities.parse_quantity(text)
 
@@ -38,9 +36,7 @@ def test_invalid_quantity_is_refused(text: object) -> None:
         ("1", "1m", False), ("x", "x", False), ("1", "x", False), ("x", "1", False),
     ],
 )  # fmt: skip
-def test_quantities_in_different_notations_are_the_same_if_their_values_are_equal(
-    one: object, other: object, same: bool
-) -> None:
+def test_quantities_in_different_notations_are_the_same_if_their_values_are_equal(one, other, same):
     assert quantities.is_same_quantity(one, other) is same
 
 
@@ -51,5 +47,5 @@ def test_quantities_in_different_notations_are_the_same_if_their_values_are_equa
         (1024**4, "1.0 TiB"), (3000 * 1024**4, "3000.0 TiB"),
     ],
 )  # fmt: skip
-def test_bytes_are_formatted_with_binary_units(count: float, text: str) -> None:
+def test_bytes_are_formatted_with_binary_units(count, text):
     assert quantities.format_bytes(count) == text

@@ -2,15 +2,10 @@
 # Copyright (c) 2026, kaiwudb.kubernetes contributors
 """Every kind of file that the collection reads, in the encodings of editors and systems."""
 
-from __future__ import annotations
-
 import json
 import random
 from base64 import b64encode
-from collections.abc import Callable
 from datetime import datetime, timezone
-from pathlib import Path
-from typing import Any
 
 import pytest
 import yaml
@@ -34,14 +29,14 @@ KUBECONFIG = {
     "clusters": [{"name": "eu", "cluster": {"server": "https://eu.example:6443"}}],
     "users": [{"name": "ann", "user": {"token": "abc.def"}}],
 }
-BACKUP: dict[str, Any] = {
+BACKUP = {
     "format": 2, "cluster": {"name": "kw", "namespace": "db", "id": "0a1b2c3d", "version": "V3.2.1"}, "moment": "1.0", "seconds": 1.0, "window": 0,
     "asked": {}, "finished": "2026-12-22T00:00:00Z", "follows": None, "verified": None, "parts": {}, "before": {},
     "catalogue": {"items": [], "databases": [], "left_out": {}},
 }  # fmt: skip
 
 
-def read_connection(**options: Any) -> Any:
+def read_connection(**options):
     found = connection.build_connection_from_options(options)
     return (
         found.server,
@@ -51,7 +46,7 @@ def read_connection(**options: Any) -> Any:
     )
 
 
-def read_backup_manifest(file: Path) -> Any:
+def read_backup_manifest(file):
     folder = file.parent / "kw-0a1b2c3d" / "20261222T000000Z-1a2b"
     folder.mkdir(parents=True, exist_ok=True)
     (folder / "manifest.json").write_bytes(file.read_bytes())
@@ -61,14 +56,14 @@ def read_backup_manifest(file: Path) -> Any:
     return found.backups
 
 
-def read_as_secret_value(file: Path) -> str:
+def read_as_secret_value(file):
     found = {"data": {"file": b64encode(file.read_bytes()).decode()}}
     if why := secrets.explain_undecodable_values(found):
         raise ValueError(why["file"])
     return secrets.decode_secret(found)["file"]
 
 
-def read_mounted_certificate(file: Path) -> Any:
+def read_mounted_certificate(file):
     """Read the file as the certificate that is mounted in the pod of a scheduled backup."""
     (file.parent / "certificates").mkdir(exist_ok=True)
     (file.parent / "certificates" / "ca.crt").write_bytes(file.read_bytes())
@@ -76,14 +71,14 @@ def read_mounted_certificate(file: Path) -> Any:
     return parse_certificates(secrets.decode_secret(found).get("ca.crt", ""), "ca.crt")
 
 
-def read_bucket_ca(file: Path) -> Any:
+def read_bucket_ca(file):
     options = {"location": "/backups", "s3_ca_cert": str(file)}
     asked = {"backup_schedule": "daily", "backup_claim": "backups", "backup_options": options}
     return parse_certificates(backups.prepare_options_for_backup_pods(asked)["backup_options"]["s3_ca"])
 
 
 # Of each kind a text, and what reads its file.
-KINDS: dict[str, tuple[str, Callable[[Path], Any]]] = {
+KINDS = {
     "SQL": ("SELECT 1;\nSELECT 'é; 书';\n", lambda file: [each.text for each in kaiwudb_sql.read_statements(None, str(file))]),
     "kubeconfig": (yaml.safe_dump(KUBECONFIG), lambda file: read_connection(kubeconfig=str(file))),
     "kubeconfig as JSON": (json.dumps(KUBECONFIG, indent=1) + "\n", lambda file: read_connection(kubeconfig=str(file))),
@@ -98,19 +93,19 @@ KINDS: dict[str, tuple[str, Callable[[Path], Any]]] = {
 REFUSALS = (TaskError, KubeError, SqlError)
 
 
-def write_and_read_as(kind: str, content: bytes, folder: Path) -> Any:
+def write_and_read_as(kind, content, folder):
     file = folder / "file"
     file.write_bytes(content)
     return KINDS[kind][1](file)
 
 
 @pytest.fixture(autouse=True)
-def mount_certificates_in_tmp_path(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+def mount_certificates_in_tmp_path(tmp_path, monkeypatch):
     monkeypatch.setattr(scheduled, "CERTIFICATES", tmp_path / "certificates")
 
 
 @pytest.mark.parametrize("kind", KINDS)
-def test_every_kind_of_file_is_read_the_same_in_utf8_utf16_and_with_any_line_ends(kind: str, tmp_path: Path) -> None:
+def test_every_kind_of_file_is_read_the_same_in_utf8_utf16_and_with_any_line_ends(kind, tmp_path):
     text = KINDS[kind][0]
     wanted = write_and_read_as(kind, text.encode(), tmp_path)
     assert wanted
@@ -122,7 +117,7 @@ def test_every_kind_of_file_is_read_the_same_in_utf8_utf16_and_with_any_line_end
 
 
 @pytest.mark.parametrize("kind", [kind for kind in KINDS if kind != "certificate of a backup's pod"])
-def test_every_kind_of_file_is_refused_without_a_known_encoding(kind: str, tmp_path: Path) -> None:
+def test_every_kind_of_file_is_refused_without_a_known_encoding(kind, tmp_path):
     for form, content in undecodable_forms(KINDS[kind][0]).items():
         if (kind, form) == ("manifest of a backup", "UTF-16 without a byte order mark"):
             continue  # its first characters tell, for it is JSON
@@ -130,7 +125,7 @@ def test_every_kind_of_file_is_refused_without_a_known_encoding(kind: str, tmp_p
             write_and_read_as(kind, content, tmp_path)
 
 
-def check_damaged_files_cause_no_crash(kind: str, seeds: range, folder: Path) -> None:
+def check_damaged_files_cause_no_crash(kind, seeds, folder):
     """Read files with a missing end, a changed byte or a repeated line. They must be accepted, or refused with a message."""
     forms = list(saved_forms(KINDS[kind][0]).values())
     for seed in seeds:
@@ -151,11 +146,11 @@ def check_damaged_files_cause_no_crash(kind: str, seeds: range, folder: Path) ->
 
 
 @pytest.mark.parametrize("kind", KINDS)
-def test_damaged_file_of_every_kind_is_refused_without_a_crash(kind: str, tmp_path: Path) -> None:
+def test_damaged_file_of_every_kind_is_refused_without_a_crash(kind, tmp_path):
     check_damaged_files_cause_no_crash(kind, range(40), tmp_path)
 
 
 @pytest.mark.thorough
 @pytest.mark.parametrize("kind", KINDS)
-def test_saved_files_of_every_kind_cause_no_crash_with_thousands_of_random_damages(kind: str, tmp_path: Path) -> None:
+def test_saved_files_of_every_kind_cause_no_crash_with_thousands_of_random_damages(kind, tmp_path):
     check_damaged_files_cause_no_crash(kind, range(40, 4_000), tmp_path)

@@ -2,9 +2,6 @@
 # Copyright (c) 2026, kaiwudb.kubernetes contributors
 """Decoding of text files."""
 
-from __future__ import annotations
-
-from pathlib import Path
 
 import pytest
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._common.text_files import decode_text, read_text_file
@@ -13,7 +10,7 @@ TEXT = "-- 订单 é\r\nSELECT 'a\n';\n"
 
 
 @pytest.mark.parametrize("encoding", ["utf-8", "utf-8-sig", "utf-16", "utf-32"])
-def test_text_with_a_byte_order_mark_is_decoded(encoding: str) -> None:
+def test_text_with_a_byte_order_mark_is_decoded(encoding):
     assert decode_text(TEXT.encode(encoding)) == TEXT
     assert decode_text("\ufeff".encode("utf-16-be") + TEXT.encode("utf-16-be")) == TEXT
     assert decode_text(b"-- a\rselect 1\r") == "-- a\nselect 1\n"
@@ -34,15 +31,13 @@ def test_text_with_a_byte_order_mark_is_decoded(encoding: str) -> None:
         (b"\xff\xfea\x00\x00\xd8b\x00", "line 1, column 2", "UTF-16-LE"),
     ],
 )
-def test_undecodable_text_is_refused_with_its_position_and_probable_format(
-    data: bytes, position: str, probably: str
-) -> None:
+def test_undecodable_text_is_refused_with_its_position_and_probable_format(data, position, probably):
     with pytest.raises(ValueError, match=probably) as error:
         decode_text(data)
     assert position in str(error.value)
 
 
-def test_too_large_text_file_is_refused_before_it_is_read(tmp_path: Path) -> None:
+def test_too_large_text_file_is_refused_before_it_is_read(tmp_path):
     (tmp_path / "a.sql").write_bytes(b"x" * 2_000_001)
     assert read_text_file(str(tmp_path / "a.sql"), 2_000_001)
     with pytest.raises(ValueError, match=r"has 2 MB.* 1 MB"):

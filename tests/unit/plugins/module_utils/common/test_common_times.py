@@ -1,8 +1,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Parsing and formatting of times, time zones and durations with units."""
 
-from __future__ import annotations
-
 import random
 import re
 from datetime import date, datetime, timedelta, timezone
@@ -25,15 +23,15 @@ MEANT = "2026-12-21T06:30:00+00:00"
     "2026-12-21 14:30:00+08", "2026-12-21 00:31-05:59", "2026/12/21 14:30 Asia/Shanghai", "2026-12-21 01:30 America/New_York",
     datetime(2026, 12, 21, 6, 30), datetime(2026, 12, 21, 14, 30, tzinfo=timezone(timedelta(hours=8))),
 ])  # fmt: skip
-def test_time_is_parsed_in_all_usual_forms(typed: object) -> None:
+def test_time_is_parsed_in_all_usual_forms(typed):
     assert parse_time(typed).isoformat() == MEANT
 
 
-def test_time_with_a_fraction_of_a_second_is_parsed() -> None:
+def test_time_with_a_fraction_of_a_second_is_parsed():
     assert parse_time("2026-12-21 06:30:00.5").microsecond == 500_000
 
 
-def test_date_without_a_time_means_midnight_utc() -> None:
+def test_date_without_a_time_means_midnight_utc():
     assert parse_time("2026-12-21") == parse_time(date(2026, 12, 21)) == datetime(2026, 12, 21, tzinfo=timezone.utc)
 
 
@@ -51,12 +49,12 @@ def test_date_without_a_time_means_midnight_utc() -> None:
         "2026-03-29 02:30 Europe/Berlin",  # does not exist
     ],
 )
-def test_invalid_or_ambiguous_time_is_refused(typed: str) -> None:
+def test_invalid_or_ambiguous_time_is_refused(typed):
     with pytest.raises(ValueError, match=f"^{re.escape(repr(typed))} is not a time"):
         parse_time(typed)
 
 
-def test_random_times_are_parsed_in_all_time_zones() -> None:
+def test_random_times_are_parsed_in_all_time_zones():
     chance = random.Random(28)
     for _turn in range(300):
         meant = datetime.fromtimestamp(chance.randrange(0, 4_000_000_000), timezone.utc)
@@ -65,7 +63,7 @@ def test_random_times_are_parsed_in_all_time_zones() -> None:
             assert parse_time(text) == meant, text
 
 
-def test_time_zone_is_none_if_it_is_not_given() -> None:
+def test_time_zone_is_none_if_it_is_not_given():
     assert (
         find_time_zone("2026-12-21") is find_time_zone(date(2026, 12, 21)) is find_time_zone("2026-12-21 14:30") is None
     )
@@ -86,11 +84,11 @@ def test_time_zone_is_none_if_it_is_not_given() -> None:
         *((text, None) for text in ("", "26", "h", "-2h", "2 moons", "1.h", "２h", "soon", "5m and 3s", "00:30", "NULL")),
     ],
 )  # fmt: skip
-def test_duration_is_parsed_in_the_forms_of_users_and_of_the_engine(text: str, seconds: float | None) -> None:
+def test_duration_is_parsed_in_the_forms_of_users_and_of_the_engine(text, seconds):
     assert parse_duration(text) == (None if seconds is None else pytest.approx(seconds))
 
 
-def test_duration_is_formatted_in_a_suitable_unit() -> None:
+def test_duration_is_formatted_in_a_suitable_unit():
     rounded = {0: "1 s", 89: "89 s", 90: "2 min", 5400: "2 h", 3 * 86400 - 1: "72 h", 3 * 86400: "3 days"}
     assert {seconds: format_rounded_duration(seconds) for seconds in rounded} == rounded
     exact = {0: "0 seconds", 61: "61 seconds", 5400: "90 minutes", 3600: "1 hour", 86400: "1 day"}
@@ -100,7 +98,7 @@ def test_duration_is_formatted_in_a_suitable_unit() -> None:
 @pytest.mark.parametrize(
     ("seconds", "text"), [(0.4, "0 s"), (59.4, "59 s"), (59.6, "1 min 0 s"), (192, "3 min 12 s"), (3725, "62 min 5 s")]
 )
-def test_duration_is_formatted_in_minutes_and_seconds(seconds: float, text: str) -> None:
+def test_duration_is_formatted_in_minutes_and_seconds(seconds, text):
     assert format_duration(seconds) == text
 
 
@@ -111,7 +109,7 @@ def test_duration_is_formatted_in_minutes_and_seconds(seconds: float, text: str)
         (5399, "90 min"), (5400, "2 h"), (7200, "2 h"), (90000, "25 h"),
     ],
 )  # fmt: skip
-def test_duration_is_rounded_to_seconds_minutes_or_hours(seconds: float, text: str) -> None:
+def test_duration_is_rounded_to_seconds_minutes_or_hours(seconds, text):
     assert format_rounded_duration(seconds) == text
 
 
@@ -119,5 +117,5 @@ def test_duration_is_rounded_to_seconds_minutes_or_hours(seconds: float, text: s
     ("1000ns", "1us"), ("1us", "1µs"), ("1000us", "1ms"), ("1000ms", "1s"), ("60s", "1m"), ("60m", "1h"), ("24h", "1d"),
     ("7d", "1w"), ("30d", "1mon"), ("365d", "1y"),
 ])  # fmt: skip
-def test_units_of_durations_agree_with_each_other(text: str, same: str) -> None:
+def test_units_of_durations_agree_with_each_other(text, same):
     assert parse_duration(text) == pytest.approx(parse_duration(same), abs=0, rel=1e-9)

@@ -2,9 +2,6 @@
 # Copyright (c) 2026, kaiwudb.kubernetes contributors
 """Option values that users type as text or JSON and that become lists, dictionaries or seconds."""
 
-from __future__ import annotations
-
-from typing import Any
 
 import pytest
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._common import values
@@ -23,16 +20,16 @@ from ansible_collections.kaiwudb.kubernetes.tests.unit.failures import refuses_o
         ("", []),
     ],
 )
-def test_list_is_parsed_from_text_and_json(typed: Any, entries: list[str]) -> None:
+def test_list_is_parsed_from_text_and_json(typed, entries):
     assert values.parse_list("x", typed) == entries == list(values.parse_text_list("x", typed))
 
 
-def test_duration_value_typed_as_a_number_or_with_units_is_parsed_to_seconds() -> None:
+def test_duration_value_typed_as_a_number_or_with_units_is_parsed_to_seconds():
     assert [values.parse_seconds(text) for text in ("180", 180, " 3m\n", "3 min", "00:03:00")] == [180.0] * 5
     assert [values.parse_seconds(text) for text in ("-1", "x", None, True, "3 x")] == [None] * 5
     assert values.parse_seconds("0") == 0
 
 
-def test_typed_value_that_is_no_list_or_dictionary_is_refused_with_the_accepted_formats() -> None:
+def test_typed_value_that_is_no_list_or_dictionary_is_refused_with_the_accepted_formats():
     with refuses_option("x", "JSON or YAML"):
         values.parse_list_or_dict("x", "{a", dict)

@@ -2,11 +2,7 @@
 # Copyright (c) 2026, kaiwudb.kubernetes contributors
 """Calls of the engine's command line: time limits, retries and the choice of pods."""
 
-from __future__ import annotations
-
-from collections.abc import Callable, Sequence
 from types import SimpleNamespace
-from typing import TypeAlias
 
 import pytest
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._engine import engine as engine_module
@@ -24,19 +20,19 @@ STATUS = "id,address,is_available,is_live\n1,kw-0:26257,true,true\n"
 TABLE = "id,is_live,replicas,is_decommissioning,is_draining\n4,true,7,true,false\n"
 DIAL = "ERROR: cannot dial server.\nIs the server running?\n\ndial tcp: connection refused\nFailed running\n"
 
-Answer: TypeAlias = "ExecResult | KubeError"
+Answer = "ExecResult | KubeError"
 
 
 class FakePods:
     """Pods with one or more answers each; the last one repeats. All calls are recorded."""
 
-    def __init__(self, **answers: Answer | list[Answer]) -> None:
+    def __init__(self, **answers):
         self.answers = {
             name.replace("_", "-"): answer if isinstance(answer, list) else [answer] for name, answer in answers.items()
         }
-        self.calls: list[tuple[str, list[str], float]] = []
+        self.calls = []
 
-    def __call__(self, pod: str, argv: Sequence[str], timeout: float) -> ExecResult:
+    def __call__(self, pod, argv, timeout):
         self.calls.append((pod, list(argv), timeout))
         answers = self.answers[pod]
         answer = answers.pop(0) if len(answers) > 1 else answers[0]
@@ -45,19 +41,19 @@ class FakePods:
         return answer
 
     @property
-    def called_pods(self) -> list[str]:
+    def called_pods(self):
         return [pod for pod, _argv, _timeout in self.calls]
 
 
-def build_engine(pods: FakePods, **options: object) -> Engine:
+def build_engine(pods, **options):
     return Engine(PROFILES["kwdb"], pods, list(pods.answers), **options)  # type: ignore[arg-type]
 
 
-def succeed_with(stdout: str) -> ExecResult:
+def succeed_with(stdout):
     return ExecResult(0, stdout, "")
 
 
-def test_engine_command_has_a_time_limit_inside_the_container() -> None:
+def test_engine_command_has_a_time_limit_inside_the_container():
     pods = FakePods(kw_0=succeed_with(STATUS))
     assert build_engine(pods, timeout=7).read_node_status()[0].id == 1
     _pod, argv, timeout = pods.calls[0]
@@ -68,7 +64,7 @@ def test_engine_command_has_a_time_limit_inside_the_container() -> None:
     assert timeout > 7
 
 
-def test_engine_command_uses_certificates_binary_and_port_of_the_pod() -> None:
+def test_engine_command_uses_certificates_binary_and_port_of_the_pod():
     pods = FakePods(kw_0=succeed_with(STATUS))
     build_engine(pods, certs_dir="/certs", binary="/opt/bini", sql_port=1).read_node_status()
     argv = pods.calls[0][1]
@@ -87,7 +83,7 @@ def test_engine_command_uses_certificates_binary_and_port_of_the_pod() -> None:
         KubeError(0, "ConnectionFailed", "connection reset by peer"),  # the handshake of this call
     ],
 )
-def test_call_of_the_engine_tries_the_next_pod_if_the_first_fails(failure: Answer) -> None:
+def test_call_of_the_engine_tries_the_next_pod_if_the_first_fails(failure):
     pods = FakePods(kw_0=failure, kw_1=succeed_with(STATUS))
     run = build_engine(pods)
     assert run.read_node_status()[0].id == 1
@@ -99,21 +95,21 @@ def test_call_of_the_engine_tries_the_next_pod_if_the_first_fails(failure: Answe
 @pytest.mark.parametrize(
     "failure", [KubeError(403, "Forbidden", "no"), KubeError(0, "ConnectionFailed", "refused", unsent=True)]
 )
-def test_engine_command_is_not_retried_after_an_api_error_that_affects_every_pod(failure: KubeError) -> None:
+def test_engine_command_is_not_retried_after_an_api_error_that_affects_every_pod(failure):
     pods = FakePods(kw_0=failure, kw_1=succeed_with(STATUS))
     with pytest.raises(KubeError):
         build_engine(pods).read_node_status()
     assert pods.called_pods == ["kw-0"]
 
 
-def test_refused_engine_command_is_not_retried() -> None:
+def test_refused_engine_command_is_not_retried():
     pods = FakePods(kw_0=ExecResult(1, "", "ERROR: node 9 doesn't exist\nFailed running\n"), kw_1=succeed_with(STATUS))
     with fails_with("unknown_node", pod="kw-0", command="node decommission"):
         build_engine(pods).decommission([9])
     assert pods.called_pods == ["kw-0"]
 
 
-def test_time_limit_of_engine_commands_doubles_while_the_database_is_slow() -> None:
+def test_time_limit_of_engine_commands_doubles_while_the_database_is_slow():
     pods = FakePods(kw_0=[KILLED, KILLED, KILLED, succeed_with(STATUS)])
     busy = build_engine(pods, timeout=8.0)
     for seconds in (8, 16, 30):
@@ -124,7 +120,7 @@ def test_time_limit_of_engine_commands_doubles_while_the_database_is_slow() -> N
     assert [argv[3] for _pod, argv, _timeout in pods.calls] == ["8", "16", "30", "30", "8"]
 
 
-def test_engine_timeout_does_not_grow_after_other_failures_or_an_explicit_limit() -> None:
+def test_engine_timeout_does_not_grow_after_other_failures_or_an_explicit_limit():
     pods = FakePods(kw_0=[KILLED, ExecResult(1, "", DIAL), succeed_with(STATUS)])
     engine = build_engine(pods, timeout=8.0)
     with fails_with("timeout"):
@@ -136,14 +132,14 @@ def test_engine_timeout_does_not_grow_after_other_failures_or_an_explicit_limit(
 
 
 @pytest.mark.parametrize(("seconds", "timeout"), [(3.9, 8), (4.0, 16)])
-def test_engine_timeout_is_reset_only_by_an_answer_within_half_of_its_first_value(seconds: float, timeout: int) -> None:
+def test_engine_timeout_is_reset_only_by_an_answer_within_half_of_its_first_value(seconds, timeout):
     adaptive = AdaptiveTimeout(8)
     adaptive.double_after_timeout()
     adaptive.reset_if_answer_was_quick(seconds)
     assert adaptive.seconds == timeout
 
 
-def test_no_further_pod_is_tried_after_the_total_timeout(monkeypatch: pytest.MonkeyPatch) -> None:
+def test_no_further_pod_is_tried_after_the_total_timeout(monkeypatch):
     pods = FakePods(kw_0=KILLED, kw_1=KILLED, kw_2=KILLED)
     monkeypatch.setattr(engine_module, "time", SimpleNamespace(monotonic=lambda: 8.0 * len(pods.calls)))
     with fails_with("timeout", pod="kw-1"):
@@ -151,7 +147,7 @@ def test_no_further_pod_is_tried_after_the_total_timeout(monkeypatch: pytest.Mon
 
 
 @pytest.mark.parametrize(("failure", "reason"), [(KILLED, "timeout"), (CUT, "cut")])
-def test_engine_command_with_a_write_that_may_have_run_is_not_repeated(failure: Answer, reason: str) -> None:
+def test_engine_command_with_a_write_that_may_have_run_is_not_repeated(failure, reason):
     pods = FakePods(kw_0=failure, kw_1=succeed_with("INSERT 1\n"))
     with fails_with(reason):
         build_engine(pods).run_sql_in_pod("INSERT INTO t VALUES (1)")
@@ -166,9 +162,7 @@ def test_engine_command_with_a_write_that_may_have_run_is_not_repeated(failure: 
         (FakePods(kw_0=[CUT, succeed_with(STATUS)], kw_1=CUT), ["kw-0", "kw-1", "kw-0"]),
     ],
 )
-def test_engine_command_that_reads_is_repeated_once_if_the_connection_to_every_pod_was_lost(
-    pods: FakePods, called_pods: list[str]
-) -> None:
+def test_engine_command_that_reads_is_repeated_once_if_the_connection_to_every_pod_was_lost(pods, called_pods):
     assert build_engine(pods).read_node_status()[0].id == 1 and pods.called_pods == called_pods
 
 
@@ -176,9 +170,7 @@ def test_engine_command_that_reads_is_repeated_once_if_the_connection_to_every_p
     ("failure", "called_pods"),
     [(CUT, ["kw-0", "kw-1", "kw-0", "kw-1"]), (ExecResult(1, "", DIAL), ["kw-0", "kw-1"]), (KILLED, ["kw-0", "kw-1"])],
 )
-def test_engine_command_that_fails_in_every_pod_ends_with_an_engine_error(
-    failure: Answer, called_pods: list[str]
-) -> None:
+def test_engine_command_that_fails_in_every_pod_ends_with_an_engine_error(failure, called_pods):
     pods = FakePods(kw_0=failure, kw_1=failure)
     with pytest.raises(EngineError):
         build_engine(pods).read_node_status()
@@ -195,7 +187,7 @@ def test_engine_command_that_fails_in_every_pod_ends_with_an_engine_error(
         KubeError(0, "ExecFailed", 'unable to upgrade connection: container not found ("kaiwudb")'),
     ],
 )
-def test_engine_command_init_with_unknown_outcome_is_not_sent_to_another_pod(failure: Answer) -> None:
+def test_engine_command_init_with_unknown_outcome_is_not_sent_to_another_pod(failure):
     pods = FakePods(kw_0=failure, kw_1=succeed_with(""))
     assert build_engine(pods).initialize_cluster("kw-0")[0] == "not_ready" and pods.called_pods == ["kw-0"]
 
@@ -207,30 +199,30 @@ def test_engine_command_init_with_unknown_outcome_is_not_sent_to_another_pod(fai
         (ExecResult(127, "", "timeout: failed to run command '/x': No such file or directory\n"), "binary_missing"),
     ],
 )
-def test_engine_command_init_fails_if_exec_is_forbidden_or_the_binary_is_missing(failure: Answer, reason: str) -> None:
+def test_engine_command_init_fails_if_exec_is_forbidden_or_the_binary_is_missing(failure, reason):
     with fails_with(reason):
         build_engine(FakePods(kw_0=failure)).initialize_cluster("kw-0")
 
 
-def test_engine_command_that_writes_goes_to_the_next_pod_if_the_first_refused_the_connection() -> None:
+def test_engine_command_that_writes_goes_to_the_next_pod_if_the_first_refused_the_connection():
     pods = FakePods(kw_0=ExecResult(1, "", DIAL), kw_1=succeed_with("INSERT 1\n"))
     assert build_engine(pods).run_sql_in_pod("INSERT INTO t VALUES (1)") == "INSERT 1\n"
     assert pods.calls[1][1][-1] == "--execute=INSERT INTO t VALUES (1)"
 
 
-def test_engine_command_without_a_running_pod_fails() -> None:
+def test_engine_command_without_a_running_pod_fails():
     with fails_with("no_pod"):
         Engine(PROFILES["kwdb"], FakePods(), list).read_node_status()
 
 
-def test_decommission_does_not_wait_and_reports_remaining_replicas() -> None:
+def test_decommission_does_not_wait_and_reports_remaining_replicas():
     pods = FakePods(kw_0=succeed_with(TABLE))
     report = build_engine(pods).decommission([4])
     assert report.replicas == 7 and not report.done
     assert pods.calls[0][1][5:9] == ["node", "decommission", "4", "--wait=none"]
 
 
-def test_engine_command_decommission_is_refused_without_a_node_id() -> None:
+def test_engine_command_decommission_is_refused_without_a_node_id():
     with pytest.raises(ValueError, match="no node id"):
         build_engine(FakePods(kw_0=succeed_with(TABLE))).decommission([])
 
@@ -245,21 +237,19 @@ def test_engine_command_decommission_is_refused_without_a_node_id() -> None:
         (lambda e: e.read_setting("version"), "version\n", ""),
     ],
 )
-def test_engine_calls_return_node_id_cluster_id_setting_and_rows(
-    query: Callable[[Engine], object], stdout: str, answer: object
-) -> None:
+def test_engine_calls_return_node_id_cluster_id_setting_and_rows(query, stdout, answer):
     assert query(build_engine(FakePods(kw_0=succeed_with(stdout)))) == answer
 
 
 @pytest.mark.parametrize(
     "query", [lambda e: e.read_node_id("kw-0"), lambda e: e.read_cluster_id("kw-0"), lambda e: e.read_node_status()]
 )
-def test_call_of_the_engine_with_unreadable_output_fails_and_names_the_pod(query: Callable[[Engine], object]) -> None:
+def test_call_of_the_engine_with_unreadable_output_fails_and_names_the_pod(query):
     with fails_with("output", pod="kw-0"):
         query(build_engine(FakePods(kw_0=succeed_with("x\ny\n"))))
 
 
-def test_engine_command_whose_output_was_lost_is_repeated_once() -> None:
+def test_engine_command_whose_output_was_lost_is_repeated_once():
     """A busy machine can lose the output of a command in a pod, although the command succeeds."""
     assert build_engine(FakePods(kw_0=[succeed_with(""), succeed_with("node_id\n3\n")])).read_node_id("kw-0") == 3
     assert build_engine(FakePods(kw_0=[succeed_with(""), succeed_with("a\n1\n")])).run_queries("SELECT a") == [
@@ -272,7 +262,7 @@ def test_engine_command_whose_output_was_lost_is_repeated_once() -> None:
 # ---- several queries at once, and over a SQL session
 
 
-def test_several_queries_are_sent_in_one_call() -> None:
+def test_several_queries_are_sent_in_one_call():
     pods = FakePods(kw_0=succeed_with("a\n1\n2\nkaiwudb_kubernetes_next\n1\nb\n"))
     assert build_engine(pods).run_queries("SELECT a", "SELECT b") == [[{"a": "1"}, {"a": "2"}], []]
     (call,) = pods.calls
@@ -283,17 +273,17 @@ def test_several_queries_are_sent_in_one_call() -> None:
 class FakeSession:
     """SQL queries with one answer for each table. Without answers, no session is possible."""
 
-    def __init__(self, **answers: list[parse.Row]) -> None:
+    def __init__(self, **answers):
         self.answers, self.queries = answers, 0
 
-    def __call__(self, statement: str) -> list[parse.Row]:
+    def __call__(self, statement):
         self.queries += 1
         if not self.answers:
             raise NoSession("no pod serves")
         return next(rows for word, rows in self.answers.items() if word in statement)
 
 
-def test_engine_calls_no_command_line_in_a_pod_if_it_has_an_sql_session() -> None:
+def test_engine_calls_no_command_line_in_a_pod_if_it_has_an_sql_session():
     pods = FakePods(kw_0=succeed_with(""))
     session = FakeSession(
         gossip_liveness=[{"node_id": "4", "expiration": "9.5,0", "now": "9.1", "decommissioning": "true"}],
@@ -308,13 +298,13 @@ def test_engine_calls_no_command_line_in_a_pod_if_it_has_an_sql_session() -> Non
     assert pods.calls == []
 
 
-def test_engine_is_called_by_its_command_line_if_no_sql_session_is_possible() -> None:
+def test_engine_is_called_by_its_command_line_if_no_sql_session_is_possible():
     session = FakeSession()
     run = build_engine(FakePods(kw_0=succeed_with(STATUS)), query_session=session)
     assert [run.read_node_status()[0].id, run.read_node_status()[0].id] == [1, 1] and session.queries == 1
 
 
-def test_engine_reads_the_node_id_of_a_pod_by_its_command_line_and_not_over_the_session() -> None:
+def test_engine_reads_the_node_id_of_a_pod_by_its_command_line_and_not_over_the_session():
     pods, session = FakePods(kw_0=succeed_with("node_id\n3\n")), FakeSession(node_id=[{"node_id": "1"}])
     assert build_engine(pods, query_session=session).read_node_id("kw-0") == 3 and session.queries == 0
 
@@ -327,7 +317,5 @@ def test_engine_reads_the_node_id_of_a_pod_by_its_command_line_and_not_over_the_
         ("decommissioning\nkaiwudb_kubernetes_next\n1\nrange_id\n", (False, 0)),
     ],
 )
-def test_engine_call_for_the_decommission_state_counts_the_replicas_of_the_node(
-    stdout: str, state: tuple[bool, int]
-) -> None:
+def test_engine_call_for_the_decommission_state_counts_the_replicas_of_the_node(stdout, state):
     assert build_engine(FakePods(kw_0=succeed_with(stdout))).read_decommission_state(4) == state

@@ -2,13 +2,10 @@
 # Copyright (c) 2026, kaiwudb.kubernetes contributors
 """Errors in the output of the engine's commands, and in the logs of its containers."""
 
-from __future__ import annotations
-
 import pytest
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._engine import errors
-from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.engine.recordings import (
-    read_recorded_result,
-)
+
+from .recordings import read_recorded_result
 
 
 @pytest.mark.parametrize(
@@ -30,19 +27,19 @@ from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.engi
         ("init_already", "refused", "cluster has already been initialized"),
     ],
 )
-def test_error_output_is_converted_to_a_reason_code(name: str, reason: str, text: str) -> None:
+def test_error_output_is_converted_to_a_reason_code(name, reason, text):
     error = errors.find_command_error(read_recorded_result(name))
     assert error is not None and error.reason == reason and text in error.text
 
 
-def test_sqlstate_detail_and_hint_are_parsed_from_the_error_output_of_an_engine_command() -> None:
+def test_sqlstate_detail_and_hint_are_parsed_from_the_error_output_of_an_engine_command():
     error = errors.find_command_error(read_recorded_result("sql_syntax"))
     assert error is not None and (error.sqlstate, error.detail) == ("42601", "source SQL:")
     error = errors.find_command_error(read_recorded_result("init_already"))
     assert error is not None and error.hint == "Please ensure all your start commands are using --join."
 
 
-def test_output_of_a_successful_engine_command_has_no_error() -> None:
+def test_output_of_a_successful_engine_command_has_no_error():
     assert errors.find_command_error(read_recorded_result("node_status")) is None
     assert errors.find_command_error(read_recorded_result("decommission_again")) is None
 
@@ -80,11 +77,11 @@ goroutine 99 [running]:
         ("", "no output", 0),
     ],
 )  # fmt: skip
-def test_crash_cause_is_found_in_the_log_of_a_container(log: str, why: str, lines: int) -> None:
+def test_crash_cause_is_found_in_the_log_of_a_container(log, why, lines):
     cause, kept = errors.find_crash_cause(log)
     assert (cause, len(kept)) == (why, lines)
 
 
-def test_engine_error_message_has_pod_and_sqlstate_if_they_are_known() -> None:
+def test_engine_error_message_has_pod_and_sqlstate_if_they_are_known():
     assert str(errors.EngineError("sql", "no", "kw-0", "sql", "42601")) == "sql at kw-0: no (SQLSTATE 42601) [sql]"
     assert str(errors.EngineError("no_pod", "no")) == "engine: no [no_pod]"

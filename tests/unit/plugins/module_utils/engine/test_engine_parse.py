@@ -2,21 +2,18 @@
 # Copyright (c) 2026, kaiwudb.kubernetes contributors
 """Parsing of the output of the engine's commands."""
 
-from __future__ import annotations
-
 import pytest
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._engine import parse
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._kube.errors import ExecResult
-from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.engine.recordings import (
-    read_recorded_result,
-)
+
+from .recordings import read_recorded_result
 
 
-def parse_recorded_status(name: str) -> list[parse.NodeRow]:
+def parse_recorded_status(name):
     return parse.parse_node_status(read_recorded_result(name).stdout)
 
 
-def test_node_status_is_parsed_by_column_name() -> None:
+def test_node_status_is_parsed_by_column_name():
     _first, second, _third = parse_recorded_status("node_status")
     assert (second.id, second.address, second.locality) == (2, "127.0.0.1:26302", "region=NODE2")
     assert (second.build, second.start_mode, str(second.started_at)[:4]) == ("V3.2.1-28-ga5c90efc1", "start", "2026")
@@ -26,7 +23,7 @@ def test_node_status_is_parsed_by_column_name() -> None:
     assert (leaving.id, leaving.gossiped_replicas, leaving.is_decommissioning) == (4, 0, True)
 
 
-def test_node_status_with_null_and_missing_columns_is_parsed() -> None:
+def test_node_status_with_null_and_missing_columns_is_parsed():
     left = parse.parse_node_status("id,address,is_available,is_live\n4,NULL,false,NULL\n")[0]
     assert left == parse.NodeRow(id=4, is_available=False)
 
@@ -41,14 +38,14 @@ NODES = """node_id,address,sql_address,locality,start_mode,build_tag,started_at,
 """
 
 
-def build_rows_from_gossip(**liveness: str | None) -> list[parse.NodeRow]:
+def build_rows_from_gossip(**liveness):
     """Return the nodes from the gossip tables, with changed values in the liveness of all nodes."""
     return parse.build_node_rows(
         [{**row, **liveness} for row in parse.parse_csv_rows(LIVENESS)], parse.parse_csv_rows(NODES)
     )
 
 
-def test_node_status_parsed_from_gossip_rows_equals_that_from_the_output_of_the_command() -> None:
+def test_node_status_parsed_from_gossip_rows_equals_that_from_the_output_of_the_command():
     rows = parse_recorded_status("node_status_decommission")
     assert build_rows_from_gossip() == [rows[0], rows[-1]]
 
@@ -63,13 +60,11 @@ def test_node_status_parsed_from_gossip_rows_equals_that_from_the_output_of_the_
         ({"upgrading": None}, [1, 4]),  # releases without that column
     ],
 )
-def test_availability_of_a_node_follows_from_its_liveness(
-    liveness: dict[str, str | None], available: list[int]
-) -> None:
+def test_availability_of_a_node_follows_from_its_liveness(liveness, available):
     assert [row.id for row in build_rows_from_gossip(**liveness) if row.is_available] == available
 
 
-def test_node_missing_in_gossip_nodes_is_listed_without_address_and_replicas() -> None:
+def test_node_missing_in_gossip_nodes_is_listed_without_address_and_replicas():
     (gone,) = parse.build_node_rows(parse.parse_csv_rows(LIVENESS)[:1], [])
     assert (gone.id, gone.address, gone.is_live, gone.gossiped_replicas) == (4, None, False, None)
     assert gone.is_decommissioning and gone.is_available
@@ -78,14 +73,14 @@ def test_node_missing_in_gossip_nodes_is_listed_without_address_and_replicas() -
 # ---- several results
 
 
-def test_csv_output_of_the_engine_with_several_results_is_split() -> None:
+def test_csv_output_of_the_engine_with_several_results_is_split():
     """One has no rows, one has a value with two lines, and one has a row that looks empty."""
     text = 'a,b\n1,"two\nlines"\n{0}\n1\nc\n{0}\n1\nd\n""\n'.format(parse.NEXT.split()[-1])
     assert parse.parse_csv_results(text, 3) == [[{"a": "1", "b": "two\nlines"}], [], [{"d": ""}]]
 
 
 @pytest.mark.parametrize(("text", "count"), [("a\n1\n", 2), ("", 1), ("a\nkaiwudb_kubernetes_next\n1\n", 2)])
-def test_output_with_too_few_results_is_an_error(text: str, count: int) -> None:
+def test_output_with_too_few_results_is_an_error(text, count):
     with pytest.raises(parse.OutputError, match=f"of {count} statements"):
         parse.parse_csv_results(text, count)
 
@@ -93,18 +88,18 @@ def test_output_with_too_few_results_is_an_error(text: str, count: int) -> None:
 @pytest.mark.parametrize(
     "text", ["id,is_live\n1\n", "id,gossiped_replicas\n1,x\n", "id,is_live\n1,perhaps\n", "address\nkw-0:26257\n"]
 )
-def test_parsing_of_an_unexpected_node_status_is_an_error(text: str) -> None:
+def test_parsing_of_an_unexpected_node_status_is_an_error(text):
     with pytest.raises(parse.OutputError):
         parse.parse_node_status(text)
 
 
-def test_csv_output_of_the_engine_is_parsed_with_nulls_commas_quotes_and_line_breaks() -> None:
+def test_csv_output_of_the_engine_is_parsed_with_nulls_commas_quotes_and_line_breaks():
     row = parse.parse_csv_rows(read_recorded_result("sql_types").stdout)[0]
     assert row["a"] is None and row["b"] is None  # the text 'NULL' cannot be told from NULL here
     assert row["c"] == "x,y" and row["d"] == "line1\nline2" and row["l"] == 'a"b' and row["f"] == "1.50"
 
 
-def test_header_is_parsed_from_csv_without_rows() -> None:
+def test_header_is_parsed_from_csv_without_rows():
     assert parse.parse_csv_rows("a,b\n") == [] and parse.parse_csv_header("a,b\n") == ["a", "b"]
     assert parse.parse_csv_rows("") == [] and parse.parse_csv_header("") == []
 
@@ -113,12 +108,12 @@ def test_header_is_parsed_from_csv_without_rows() -> None:
     ("name", "replicas", "done"),
     [("decommission_wait", 0, True), ("decommission_none", 58, False), ("decommission_again", 0, True)],
 )
-def test_remaining_replicas_are_read_from_the_output_of_decommission(name: str, replicas: int, done: bool) -> None:
+def test_remaining_replicas_are_read_from_the_output_of_decommission(name, replicas, done):
     """With --wait=all there are several tables, of which the last one counts."""
     assert parse.parse_decommission_report(read_recorded_result(name).stdout) == (replicas, done)
 
 
-def test_decommission_output_without_a_table_is_an_error() -> None:
+def test_decommission_output_without_a_table_is_an_error():
     with pytest.raises(parse.OutputError):
         parse.parse_decommission_report("")
 
@@ -134,12 +129,12 @@ def test_decommission_output_without_a_table_is_an_error() -> None:
         ("sql_certs", "refused"),
     ],
 )
-def test_outcome_of_init_is_read_from_its_output(name: str, outcome: str) -> None:
+def test_outcome_of_init_is_read_from_its_output(name, outcome):
     assert parse.parse_init_outcome(read_recorded_result(name)) == outcome
     assert [parse.parse_init_outcome(ExecResult(rc, "", "")) for rc in (137, 0)] == ["not_ready", "refused"]
 
 
-def test_version_and_command_tag_are_parsed() -> None:
+def test_version_and_command_tag_are_parsed():
     assert parse.parse_version_output(read_recorded_result("version").stdout) == "V3.2.1-28-ga5c90efc1"
     assert parse.parse_version_output("Build Tag:    v19.1.2\n") == "v19.1.2"
     assert parse.parse_version_output("") is None

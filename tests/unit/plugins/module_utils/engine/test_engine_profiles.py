@@ -4,8 +4,6 @@
 each release.
 """
 
-from __future__ import annotations
-
 import itertools
 
 import pytest
@@ -18,12 +16,12 @@ from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._engine.profile
     ("registry:5000/kwdb/kwdb", None, "kwdb"), ("kwdb/kwdb:2.2.2", (2, 2, 2), "kwdb2"), ("kwdb/kwdb:latest", None, "kwdb"),
     ("kwdb/kwdb@sha256:0123", None, "kwdb"), ("kwdb/kwdb:3.1.0@sha256:0123", (3, 1, 0), "kwdb"), ("bini:release2.0", (2, 0), "bini"),
 ])  # fmt: skip
-def test_version_and_profile_follow_from_the_image(image: str, version: tuple[int, ...] | None, profile: str) -> None:
+def test_version_and_profile_follow_from_the_image(image, version, profile):
     assert profiles.parse_image_version(image) == version
     assert profiles.choose_profile(image).name == profile
 
 
-def test_version_is_parsed_from_a_build_tag() -> None:
+def test_version_is_parsed_from_a_build_tag():
     assert profiles.parse_version("V3.2.1-28-ga5c90efc1") == (3, 2, 1)
     assert profiles.parse_version("20.1-3") == (20, 1)
     assert profiles.parse_version("unknown") is None and profiles.parse_version(None) is None
@@ -50,20 +48,13 @@ SYNC = (("ts.raft_log.sync_period", "0s", 300),)
         (None, (3, 2, 1), True, False, ()), ((3, 2, 1), None, True, False, ()), (None, None, True, False, ()),
     ],
 )  # fmt: skip
-def test_version_change_is_allowed_refused_or_needs_a_setting(
-    profile: str,
-    source: tuple[int, ...] | None,
-    target: tuple[int, ...] | None,
-    allowed: bool,
-    downgrade: bool,
-    needs: tuple[object, ...],
-) -> None:
+def test_version_change_is_allowed_refused_or_needs_a_setting(profile, source, target, allowed, downgrade, needs):
     verdict = profiles.check_version_change(PROFILES[profile], source, target)
     assert (verdict.allowed, verdict.downgrade, verdict.needs) == (allowed, downgrade, needs)
     assert verdict.why
 
 
-def test_upgrade_rules_apply_only_to_their_own_product() -> None:
+def test_upgrade_rules_apply_only_to_their_own_product():
     """The older product has its own version numbers: its 2.0 is not KWDB's 2.0."""
     for source, target in (((2, 0), (3, 2, 1)), ((2, 0), (2, 1)), ((3, 1), (3, 2)), ((2, 1), (2, 0))):
         verdict = profiles.check_version_change(PROFILES["bini"], source, target)
@@ -77,9 +68,7 @@ def test_upgrade_rules_apply_only_to_their_own_product() -> None:
         ((3, 2), (3, 3, 0), False), ((2,), (2, 0, 4), True), ((2, 0), (2, 0), True),
     ],
 )  # fmt: skip
-def test_versions_are_the_same_release_if_the_numbers_that_both_have_are_equal(
-    one: tuple[int, ...], other: tuple[int, ...], same: bool
-) -> None:
+def test_versions_are_the_same_release_if_the_numbers_that_both_have_are_equal(one, other, same):
     assert profiles.is_same_release(one, other) is same
 
 
@@ -92,13 +81,11 @@ def test_versions_are_the_same_release_if_the_numbers_that_both_have_are_equal(
         ("kwdb", (1, 9), ""), ("kwdb", None, ""), ("bini", (2, 0), ""), ("bini", (3, 2, 1), ""), ("bini", None, ""),
     ],
 )  # fmt: skip
-def test_newest_cluster_version_of_a_release_is_taken_from_its_engine_profile(
-    profile: str, version: tuple[int, ...] | None, known: str
-) -> None:
+def test_newest_cluster_version_of_a_release_is_taken_from_its_engine_profile(profile, version, known):
     assert profiles.find_newest_cluster_version(PROFILES[profile], version) == known
 
 
-def test_cluster_versions_increase_with_releases() -> None:
+def test_cluster_versions_increase_with_releases():
     for profile in PROFILES.values():
         least = [version for version, _name in profile.cluster_versions]
         names = [name for _version, name in profile.cluster_versions if name]
@@ -114,7 +101,7 @@ def test_cluster_versions_increase_with_releases() -> None:
         ("20.1-9", "20.1-10", True), ("20.1-10", "20.1-9", False), ("19.2-14", "20.1", True), ("20.2", "20.1-3", False), ("20.1-3", "", False),
     ],
 )  # fmt: skip
-def test_engine_profiles_compare_cluster_versions_by_number(one: str, other: str, older: bool) -> None:
+def test_engine_profiles_compare_cluster_versions_by_number(one, other, older):
     assert profiles.is_older_cluster_version(one, other) is older
 
 
@@ -126,14 +113,10 @@ def test_engine_profiles_compare_cluster_versions_by_number(one: str, other: str
         ((3, 2, 2), (3, 2, 1), []), ((3, 2, 1), (3, 2, 1), []), ((3, 1, 0), (3, 2, 1), []), (None, (3, 1, 0), []), ((3, 2, 1), None, []),
     ],
 )  # fmt: skip
-def test_engine_profile_lists_the_time_series_formats_that_are_unreadable_after_a_downgrade(
-    source: tuple[int, ...] | None, target: tuple[int, ...] | None, since: list[tuple[int, ...]]
-) -> None:
+def test_engine_profile_lists_the_time_series_formats_that_are_unreadable_after_a_downgrade(source, target, since):
     assert [each.since for each in profiles.list_unreadable_series_formats(PROFILES["kwdb"], source, target)] == since
 
 
 @pytest.mark.parametrize(("source", "target", "allowed"), [((3, 0), (2, 2, 2), False), ((3, 1), (3, 0), True)])
-def test_release_3_0_is_the_oldest_to_which_3_x_can_return(
-    source: profiles.Version, target: profiles.Version, allowed: bool
-) -> None:
+def test_release_3_0_is_the_oldest_to_which_3_x_can_return(source, target, allowed):
     assert profiles.check_version_change(profiles.PROFILES["kwdb"], source, target).allowed is allowed

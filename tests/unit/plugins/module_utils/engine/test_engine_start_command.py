@@ -2,13 +2,9 @@
 # Copyright (c) 2026, kaiwudb.kubernetes contributors
 """The database's start command: writing it, the script around it that deletes old logs, and reading it from a pod."""
 
-from __future__ import annotations
-
 import os
 import signal
 import subprocess
-from pathlib import Path
-from typing import Any
 
 import pytest
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._engine.profiles import PROFILES
@@ -25,7 +21,7 @@ JOIN = [f"kw-{i}.kw.db.svc.cluster.local:26257" for i in range(3)]
 ADVERTISE = "$(POD_NAME).kw.db.svc.cluster.local:26257"
 
 
-def test_start_command_of_kwdb_has_all_flags() -> None:
+def test_start_command_of_kwdb_has_all_flags():
     assert build_start_command(PROFILES["kwdb"], advertise=ADVERTISE, join=JOIN, cache="256MiB") == [
         "/kaiwudb/bin/kwbase",
         "start",
@@ -43,17 +39,17 @@ def test_start_command_of_kwdb_has_all_flags() -> None:
 
 
 @pytest.mark.parametrize("profile", ["kwdb2", "bini"])
-def test_start_command_of_older_engines_has_no_brpc(profile: str) -> None:
+def test_start_command_of_older_engines_has_no_brpc(profile):
     assert "brpc" not in " ".join(build_start_command(PROFILES[profile], advertise=ADVERTISE, join=JOIN))
 
 
-def test_start_command_of_a_single_node_has_no_join_and_no_brpc() -> None:
+def test_start_command_of_a_single_node_has_no_join_and_no_brpc():
     command = " ".join(build_start_command(PROFILES["kwdb"], advertise=ADVERTISE, single_node=True))
     assert " start-single-node " in command and "--join" not in command and "brpc" not in command
 
 
-def test_start_command_has_chosen_ports_certificates_and_extra_arguments() -> None:
-    ports: dict[str, Any] = {"sql_port": 1, "http_port": 2, "brpc_port": 3}
+def test_start_command_has_chosen_ports_certificates_and_extra_arguments():
+    ports = {"sql_port": 1, "http_port": 2, "brpc_port": 3}
     words = build_start_command(PROFILES["kwdb"], advertise="kw-0.kw", certs_dir="/certs", extra=["--x=y"], **ports)
     assert {"--certs-dir=/certs", "--advertise-addr=kw-0.kw:1", "--http-addr=0.0.0.0:2", "--brpc-addr=0.0.0.0:3"} < {
         *words
@@ -68,9 +64,7 @@ def test_start_command_has_chosen_ports_certificates_and_extra_arguments() -> No
 @pytest.mark.parametrize("zoned", [False, True])
 @pytest.mark.parametrize("single_node", [False, True])
 @pytest.mark.parametrize("profile", PROFILES)
-def test_binary_and_tls_settings_are_parsed_from_a_generated_start_command(
-    profile: str, single_node: bool, zoned: bool, binary: str | None
-) -> None:
+def test_binary_and_tls_settings_are_parsed_from_a_generated_start_command(profile, single_node, zoned, binary):
     """If a pod must know its zone, the command begins with a shell."""
     for certs_dir in (None, "/certs"):
         command = build_start_command(
@@ -89,7 +83,7 @@ def test_binary_and_tls_settings_are_parsed_from_a_generated_start_command(
         )
 
 
-def test_script_around_the_start_command_deletes_old_log_files_of_time_series(tmp_path: Path) -> None:
+def test_script_around_the_start_command_deletes_old_log_files_of_time_series(tmp_path):
     logs = tmp_path / "logs"
     logs.mkdir()
     for age, size in enumerate((30, 60, 20, 1)):
@@ -116,7 +110,7 @@ def test_script_around_the_start_command_deletes_old_log_files_of_time_series(tm
 
 @pytest.mark.parametrize("lead", ["", "exec ", "ulimit -n 65536 && exec "])
 @pytest.mark.parametrize("profile", PROFILES)
-def test_start_command_inside_a_shell_script_is_read(profile: str, lead: str) -> None:
+def test_start_command_inside_a_shell_script_is_read(profile, lead):
     text = lead + " ".join(build_start_command(PROFILES[profile], advertise=ADVERTISE, join=JOIN))
     for container in ({"command": ["/bin/bash", "-c", text]}, {"command": ["sh"], "args": ["-ec", text]}):
         assert parse_start_settings(container) == StartSettings(PROFILES[profile].binary, True, None)
@@ -130,7 +124,7 @@ def test_start_command_inside_a_shell_script_is_read(profile: str, lead: str) ->
         {"command": ["/entrypoint", "--certs-dir=/certs"]},
     ],
 )
-def test_binary_is_unknown_if_the_command_does_not_name_it(container: dict[str, list[str]]) -> None:
+def test_binary_is_unknown_if_the_command_does_not_name_it(container):
     assert parse_start_settings(container) == StartSettings(None, False, "/certs")
     apart = {"command": ["/bin/sh", "-c", "exec /x/kwbase start --certs-dir /certs --join a"]}
     assert parse_start_settings(apart) == StartSettings("/x/kwbase", False, "/certs")
@@ -146,7 +140,7 @@ def test_binary_is_unknown_if_the_command_does_not_name_it(container: dict[str, 
         ('exec "/x/kwbase" start --certs-dir "/x"', StartSettings("/x/kwbase", False, "/x")),
     ],
 )
-def test_flags_and_quotes_of_a_start_command_are_read_as_by_a_shell(text: str, started: StartSettings) -> None:
+def test_flags_and_quotes_of_a_start_command_are_read_as_by_a_shell(text, started):
     assert parse_start_settings({"command": ["/bin/sh", "-c", text]}) == started
 
 
@@ -167,7 +161,7 @@ def test_flags_and_quotes_of_a_start_command_are_read_as_by_a_shell(text: str, s
         {"args": ["start", "--insecure", '--advertise-host="$(hostname -f)"', "--cache=25%", "--join=a,b"]},
     ],
 )
-def test_flags_are_parsed_from_a_start_command_that_another_tool_wrote(container: dict[str, list[str]]) -> None:
+def test_flags_are_parsed_from_a_start_command_that_another_tool_wrote(container):
     read_back = parse_start_command(container)
     assert read_back is not None and read_back.subcommand == "start"
     assert read_back.flags == (
@@ -175,5 +169,5 @@ def test_flags_are_parsed_from_a_start_command_that_another_tool_wrote(container
     )  # fmt: skip
 
 
-def test_unknown_start_script_is_not_parsed() -> None:
+def test_unknown_start_script_is_not_parsed():
     assert parse_start_command({"command": ["/opt/entrypoint.sh"]}) is None and parse_start_command({}) is None

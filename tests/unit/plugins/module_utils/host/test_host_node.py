@@ -2,15 +2,11 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Whole preparations of a node's disk, with recorded answers of the commands, and the module's options."""
 
-from __future__ import annotations
-
 import ctypes
 import os
 import stat
 import struct
-from pathlib import Path
 from types import SimpleNamespace
-from typing import Any
 
 import pytest
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._common.errors import TaskError
@@ -29,12 +25,12 @@ LSBLK = '{"blockdevices": [{"name": "sdz", "maj:min": "8:400", "type": "disk", "
 class Machine:
     """A machine with one disk, /dev/sdz. It answers like the real commands and records them."""
 
-    def __init__(self, tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+    def __init__(self, tmp_path, monkeypatch):
         self.path = tmp_path / "data" / "kaiwudb"
         self.fstab = tmp_path / "fstab"
         self.fstab.write_text("UUID=SYS / ext4 defaults 0 1\n")
         self.fstab.chmod(0o640)
-        self.commands: list[list[str]] = []
+        self.commands = []
         self.uuid = ""
         self.mounted = False
         self.killed_at = ""
@@ -43,7 +39,7 @@ class Machine:
         self.maps.parent.mkdir()
         self.maps.write_text("65530\n")
         read, is_block = node._read_file_or_empty, node._is_block_device
-        replacements: dict[str, Any] = {
+        replacements = {
             "FSTAB": str(self.fstab),
             "LOCK": str(tmp_path / "lock"),
             "SYSTEMD": str(tmp_path / "systemd"),
@@ -59,11 +55,11 @@ class Machine:
             monkeypatch.setattr(node, name, value)
         self.node = Node(self.run, os.replace)
 
-    def mountinfo(self) -> str:
+    def mountinfo(self):
         lines = "1 0 254:0 / / rw - ext4 /dev/vda rw\n"
         return lines + (f"2 1 8:400 / {self.path} rw - ext4 /dev/sdz rw\n" if self.mounted else "")
 
-    def run(self, args: list[str], **_options: Any) -> tuple[int, str, str]:
+    def run(self, args, **_options):
         self.commands.append(args)
         if args[0] == self.killed_at:
             raise KeyboardInterrupt
@@ -92,23 +88,23 @@ class Machine:
             return 0, "", ""
         raise AssertionError(args)
 
-    def prepare_disk(self, check_mode: bool = False, **options: Any) -> dict[str, Any]:
+    def prepare_disk(self, check_mode=False, **options):
         spec = StorageSpec(str(self.path), device="/dev/sdz", huge_pages="ignore", **options)
         try:
             return module.prepare_disk(self.node, spec, check_mode)
         except TaskError as error:
             return {**error.result(), "failed": True}
 
-    def list_programs_run(self, *names: str) -> list[str]:
+    def list_programs_run(self, *names):
         return [args[0] for args in self.commands if args[0] in names]
 
 
 @pytest.fixture
-def machine(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Machine:
+def machine(tmp_path, monkeypatch):
     return Machine(tmp_path, monkeypatch)
 
 
-def test_empty_disk_is_prepared_and_a_second_run_changes_nothing(machine: Machine) -> None:
+def test_empty_disk_is_prepared_and_a_second_run_changes_nothing(machine):
     result = machine.prepare_disk(directories=("db.kw-0",))
     steps = ["directory", "intent", "filesystem", "fstab", "mount", "directory/db.kw-0"]
     assert result["steps"] == steps and result["changed"]
@@ -123,13 +119,13 @@ def test_empty_disk_is_prepared_and_a_second_run_changes_nothing(machine: Machin
     assert machine.list_programs_run("mkfs.ext4", "mount", "findmnt") == []
 
 
-def test_systemd_is_reloaded_after_a_change_of_fstab(machine: Machine, tmp_path: Path) -> None:
+def test_systemd_is_reloaded_after_a_change_of_fstab(machine, tmp_path):
     (tmp_path / "systemd").mkdir()
     machine.prepare_disk()
     assert machine.list_programs_run("systemctl", "mkfs.ext4", "mount") == ["systemctl", "mkfs.ext4", "systemctl", "mount"]
 
 
-def test_check_mode_changes_nothing_on_the_node(machine: Machine) -> None:
+def test_check_mode_changes_nothing_on_the_node(machine):
     before = machine.fstab.read_text()
     result = machine.prepare_disk(check_mode=True)
     assert result["steps"] == ["directory", "intent", "filesystem", "fstab", "mount"] and result["changed"]
@@ -139,7 +135,7 @@ def test_check_mode_changes_nothing_on_the_node(machine: Machine) -> None:
 
 
 @pytest.mark.parametrize("moment", ["findmnt", "mkfs.ext4", "mount"])
-def test_next_run_completes_a_killed_node_preparation(machine: Machine, moment: str) -> None:
+def test_next_run_completes_a_killed_node_preparation(machine, moment):
     machine.killed_at = moment
     with pytest.raises(KeyboardInterrupt):
         machine.prepare_disk()
@@ -153,7 +149,7 @@ def test_next_run_completes_a_killed_node_preparation(machine: Machine, moment: 
     assert machine.prepare_disk()["changed"] is False
 
 
-def test_filesystem_created_by_a_killed_run_is_mounted_without_formatting_again(machine: Machine) -> None:
+def test_filesystem_created_by_a_killed_run_is_mounted_without_formatting_again(machine):
     machine.prepare_disk()
     uuid, machine.mounted = machine.uuid, False
     text = machine.fstab.read_text()
@@ -162,7 +158,7 @@ def test_filesystem_created_by_a_killed_run_is_mounted_without_formatting_again(
     assert machine.fstab.read_text() == text
 
 
-def test_uuid_that_a_killed_run_noted_in_fstab_is_resolved_to_its_device(machine: Machine) -> None:
+def test_uuid_that_a_killed_run_noted_in_fstab_is_resolved_to_its_device(machine):
     intended = parse.FstabEntry(f"UUID={UUID}", str(machine.path), "ext4", ("noatime", "nofail"), 0, 2)
     machine.fstab.write_text(parse.replace_fstab_entry(machine.fstab.read_text(), intended, as_comment=True))
     spec = StorageSpec(str(machine.path), device="/dev/sdz")
@@ -171,9 +167,7 @@ def test_uuid_that_a_killed_run_noted_in_fstab_is_resolved_to_its_device(machine
     assert machine.node.read_state(spec).sources[f"UUID={UUID}"] == "/dev/sdz"
 
 
-def test_node_state_records_missing_mkfs_unresolved_uuids_and_ambiguous_signatures(
-    machine: Machine, monkeypatch: pytest.MonkeyPatch
-) -> None:
+def test_node_state_records_missing_mkfs_unresolved_uuids_and_ambiguous_signatures(machine, monkeypatch):
     monkeypatch.setattr(node, "_find_program", lambda name: None if name == "mkfs.xfs" else name)
     codes = {"blkid": 8, "findfs": 2}
     run = machine.node._run_command
@@ -185,12 +179,12 @@ def test_node_state_records_missing_mkfs_unresolved_uuids_and_ambiguous_signatur
     assert state.device is not None and state.device.ambiguous
 
 
-def test_free_space_is_that_of_the_nearest_existing_directory(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+def test_free_space_is_that_of_the_nearest_existing_directory(tmp_path, monkeypatch):
     monkeypatch.setattr("shutil.disk_usage", lambda path: SimpleNamespace(free={str(tmp_path): 7}[path]))
     assert node._read_free_bytes(str(tmp_path / "a" / "b")) == node._read_free_bytes(str(tmp_path)) == 7
 
 
-def test_preparation_of_a_disk_makes_directories_and_fstab_readable_whatever_the_umask_is(machine: Machine) -> None:
+def test_preparation_of_a_disk_makes_directories_and_fstab_readable_whatever_the_umask_is(machine):
     before = os.umask(0o077)
     try:
         assert machine.prepare_disk(directories=("db.kw-0",))["changed"]
@@ -202,23 +196,19 @@ def test_preparation_of_a_disk_makes_directories_and_fstab_readable_whatever_the
     assert modes == [0o755, 0o755, 0o644]
 
 
-def test_ownership_step_calls_chown_only_with_the_owner_or_group_that_is_given(
-    machine: Machine, monkeypatch: pytest.MonkeyPatch
-) -> None:
-    changed: list[tuple[str, int, int]] = []
+def test_ownership_step_calls_chown_only_with_the_owner_or_group_that_is_given(machine, monkeypatch):
+    changed = []
     monkeypatch.setattr(os, "chown", lambda *how: changed.append(how))
     for options in ({"owner": 7}, {"group": 0}):
         machine.node.apply_host_step(HostStep("ownership", "/x", "", ""), StorageSpec("/x", **options))
     assert changed == [("/x", 7, -1), ("/x", -1, 0)]
 
 
-def test_disk_that_gets_a_filesystem_after_planning_is_not_formatted(
-    machine: Machine, monkeypatch: pytest.MonkeyPatch
-) -> None:
+def test_disk_that_gets_a_filesystem_after_planning_is_not_formatted(machine, monkeypatch):
     """mkfs.ext4 overwrites existing data if there is no terminal to ask."""
     write = machine.node._write_fstab
 
-    def write_while_somebody_formats(text: str) -> None:
+    def write_while_somebody_formats(text):
         machine.uuid = "SOMEBODY"
         write(text)
 
@@ -229,7 +219,7 @@ def test_disk_that_gets_a_filesystem_after_planning_is_not_formatted(
 
 
 @pytest.mark.parametrize("has_fstab", [True, False])
-def test_invalid_fstab_is_not_written(machine: Machine, has_fstab: bool) -> None:
+def test_invalid_fstab_is_not_written(machine, has_fstab):
     machine.parse_errors = 1
     if not has_fstab:
         machine.fstab.unlink()
@@ -240,22 +230,20 @@ def test_invalid_fstab_is_not_written(machine: Machine, has_fstab: bool) -> None
     assert machine.list_programs_run("mkfs.ext4") == [] and not list(machine.fstab.parent.glob(".fstab*"))
 
 
-def test_new_fstab_is_synced_to_disk_before_it_replaces_the_old_one(
-    machine: Machine, monkeypatch: pytest.MonkeyPatch
-) -> None:
-    synced: list[tuple[int, str]] = []
+def test_new_fstab_is_synced_to_disk_before_it_replaces_the_old_one(machine, monkeypatch):
+    synced = []
     before = machine.fstab.read_text()
     monkeypatch.setattr(os, "fsync", lambda file: synced.append((os.fstat(file).st_size, machine.fstab.read_text())))
     machine.node._write_fstab("# new\n")
     assert synced == [(6, before)]
 
 
-def test_warnings_of_the_node_preparation_are_in_the_result(machine: Machine, monkeypatch: pytest.MonkeyPatch) -> None:
+def test_warnings_of_the_node_preparation_are_in_the_result(machine, monkeypatch):
     monkeypatch.setattr(node, "is_clock_synchronised", lambda: False)
     assert [line.partition(":")[0] for line in machine.prepare_disk(clock="warn")["warnings"]] == ["clock"]
 
 
-def test_max_map_count_is_raised_in_the_kernel_and_in_the_sysctl_file(machine: Machine) -> None:
+def test_max_map_count_is_raised_in_the_kernel_and_in_the_sysctl_file(machine):
     assert machine.prepare_disk()["host"]["max_map_count"] == 65530 and not machine.sysctl.exists()
     assert machine.prepare_disk(max_map_count=10_000_000)["steps"] == ["max_map_count"]
     assert (machine.maps.read_text(), machine.sysctl.read_text()) == ("10000000", "vm.max_map_count = 10000000\n")
@@ -266,7 +254,7 @@ def test_max_map_count_is_raised_in_the_kernel_and_in_the_sysctl_file(machine: M
 
 
 @pytest.mark.parametrize("encoding", ["utf-16", "utf-16-le"])
-def test_fstab_in_utf_16_is_not_changed(machine: Machine, encoding: str) -> None:
+def test_fstab_in_utf_16_is_not_changed(machine, encoding):
     before = machine.fstab.read_text().encode(encoding)
     machine.fstab.write_bytes(before)
     result = machine.prepare_disk()
@@ -275,16 +263,16 @@ def test_fstab_in_utf_16_is_not_changed(machine: Machine, encoding: str) -> None
     assert machine.fstab.read_bytes() == before
 
 
-def test_node_preparation_keeps_windows_line_ends_in_fstab(machine: Machine) -> None:
+def test_node_preparation_keeps_windows_line_ends_in_fstab(machine):
     before = machine.fstab.read_bytes().replace(b"\n", b"\r\n")
     machine.fstab.write_bytes(before)
     assert machine.prepare_disk()["steps"][-1] == "mount" and machine.fstab.read_bytes().startswith(before)
 
 
-def test_mount_by_systemd_in_the_meantime_is_no_error(machine: Machine, monkeypatch: pytest.MonkeyPatch) -> None:
+def test_mount_by_systemd_in_the_meantime_is_no_error(machine, monkeypatch):
     run = machine.run
 
-    def mount_after_systemd(args: list[str], **options: Any) -> tuple[int, str, str]:
+    def mount_after_systemd(args, **options):
         if args[0] == "mount":
             machine.mounted = True
             return 32, "", "already mounted"
@@ -305,7 +293,7 @@ def test_mount_by_systemd_in_the_meantime_is_no_error(machine: Machine, monkeypa
     assert result["failed"] and result["reason"] == "command_failed" and "wrong fs type" in result["msg"]
 
 
-def test_preparation_of_a_disk_changes_the_ownership_after_the_mount(machine: Machine) -> None:
+def test_preparation_of_a_disk_changes_the_ownership_after_the_mount(machine):
     machine.prepare_disk()
     machine.mounted = False
     owner, group = os.getuid(), os.getgid()
@@ -313,20 +301,20 @@ def test_preparation_of_a_disk_changes_the_ownership_after_the_mount(machine: Ma
     assert stat.S_IMODE(machine.path.stat().st_mode) == 0o700
 
 
-def test_node_preparation_fails_if_a_step_has_no_effect(machine: Machine, monkeypatch: pytest.MonkeyPatch) -> None:
+def test_node_preparation_fails_if_a_step_has_no_effect(machine, monkeypatch):
     monkeypatch.setattr(os, "chmod", lambda *_args, **_more: None)
     result = machine.prepare_disk(mode=0o711)
     assert result["failed"] and result["reason"] == "not_settled"
 
 
-def test_second_preparation_of_a_node_at_the_same_time_is_refused(machine: Machine) -> None:
+def test_second_preparation_of_a_node_at_the_same_time_is_refused(machine):
     with machine.node.hold_node_lock(), fails_with("locked"), machine.node.hold_node_lock():
         pass
     with machine.node.hold_node_lock():
         pass
 
 
-def test_reading_the_state_of_a_nodes_disk_refuses_a_file_as_the_device(machine: Machine, tmp_path: Path) -> None:
+def test_reading_the_state_of_a_nodes_disk_refuses_a_file_as_the_device(machine, tmp_path):
     with fails_with("device_kind"):
         machine.node.read_state(StorageSpec(str(machine.path), device=str(machine.fstab)))
     assert machine.node.read_state(StorageSpec(str(machine.path), device=str(tmp_path / "none"))).device is None
@@ -342,15 +330,13 @@ def test_reading_the_state_of_a_nodes_disk_refuses_a_file_as_the_device(machine:
         (".hidden", False, ""),
     ],
 )
-def test_directory_on_the_host_with_only_lost_and_found_is_read_as_empty(
-    tmp_path: Path, name: str, empty: bool, aside: str
-) -> None:
+def test_directory_on_the_host_with_only_lost_and_found_is_read_as_empty(tmp_path, name, empty, aside):
     (tmp_path / name).mkdir()
     state = node._read_path_state(str(tmp_path), aside)
     assert state is not None and (state.kind, state.empty) == ("directory", empty)
 
 
-def test_missing_path_file_and_link_are_distinguished(tmp_path: Path) -> None:
+def test_missing_path_file_and_link_are_distinguished(tmp_path):
     (tmp_path / "f").write_text("")
     (tmp_path / "l").symlink_to("d")
     states = [node._read_path_state(str(tmp_path / name)) for name in ("none", "f/x", "f", "l")]
@@ -360,12 +346,10 @@ def test_missing_path_file_and_link_are_distinguished(tmp_path: Path) -> None:
 @pytest.mark.parametrize(
     ("state", "status", "expected"), [(0, 0x2001, True), (5, 0x2041, False), (-1, 0, None), (None, 0, None)]
 )
-def test_synchronisation_of_the_clock_is_read_from_the_kernel(
-    monkeypatch: pytest.MonkeyPatch, state: int | None, status: int, expected: bool | None
-) -> None:
+def test_synchronisation_of_the_clock_is_read_from_the_kernel(monkeypatch, state, status, expected):
     assert node.is_clock_synchronised() in (True, False, None)
 
-    def adjtimex(buffer: Any) -> int | None:
+    def adjtimex(buffer):
         assert not any(buffer.raw)  # otherwise the kernel would set the clock
         struct.pack_into("i", buffer, 5 * ctypes.sizeof(ctypes.c_long), status)
         return state
@@ -375,7 +359,7 @@ def test_synchronisation_of_the_clock_is_read_from_the_kernel(
     assert node.is_clock_synchronised() is expected
 
 
-def test_options_for_the_preparation_of_a_disk_accept_owner_and_group_by_name_or_number() -> None:
+def test_options_for_the_preparation_of_a_disk_accept_owner_and_group_by_name_or_number():
     params = {name: option.get("default") for name, option in module.ARGUMENTS.items()}
     given = {"owner": "root", "group": "0", "device": "/dev/sdz", "mount_options": [" noatime"], "min_free": "1Ki"}
     assert module.parse_storage_spec(params | given) == StorageSpec(

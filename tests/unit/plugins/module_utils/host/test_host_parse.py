@@ -2,8 +2,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Parsing of recorded output of Linux tools (Debian 12, util-linux 2.38.1), and editing the text of fstab."""
 
-from __future__ import annotations
-
 import pytest
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._host_storage import parse
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._host_storage.parse import (
@@ -54,12 +52,12 @@ broken
 """
 
 
-def test_device_and_its_partitions_are_read_from_lsblk() -> None:
+def test_device_and_its_partitions_are_read_from_lsblk():
     assert parse.parse_lsblk(LSBLK_GPT) == BlockDevice("7:0", "loop", 67108864, False, ("loop0p1 (part)",))
     assert parse.parse_lsblk(LSBLK_GPT.replace("false", "true")).read_only
 
 
-def test_output_of_old_lsblk_with_numbers_as_strings_is_parsed() -> None:
+def test_output_of_old_lsblk_with_numbers_as_strings_is_parsed():
     text = (
         '{"blockdevices": [{"name": "sdb", "maj:min": "8:16 ", "type": "disk", "size": "64", "ro": "1", '
         '"children": [{"name": "a", "type": "lvm", "children": [{"name": "b", "type": "crypt"}]}]}]}'
@@ -69,12 +67,12 @@ def test_output_of_old_lsblk_with_numbers_as_strings_is_parsed() -> None:
 
 
 @pytest.mark.parametrize("text", ["{}", '{"blockdevices": []}', ""])
-def test_output_of_lsblk_without_a_device_is_refused(text: str) -> None:
+def test_output_of_lsblk_without_a_device_is_refused(text):
     with pytest.raises(ValueError):
         parse.parse_lsblk(text)
 
 
-def test_type_uuid_and_label_are_read_from_blkid() -> None:
+def test_type_uuid_and_label_are_read_from_blkid():
     found = parse.parse_blkid(BLKID_EXT4)
     assert (found["TYPE"], found["UUID"][:8], found["LABEL"]) == ("ext4", "84e2f152", "my, data")
     assert parse.parse_blkid("") == {}
@@ -93,11 +91,11 @@ def test_type_uuid_and_label_are_read_from_blkid() -> None:
         ("", []),
     ],
 )
-def test_signatures_are_read_from_wipefs(text: str, found: list[str]) -> None:
+def test_signatures_are_read_from_wipefs(text, found):
     assert [str(signature) for signature in parse.parse_wipefs(text)] == found
 
 
-def test_mounts_are_read_from_mountinfo() -> None:
+def test_mounts_are_read_from_mountinfo():
     assert parse.parse_mountinfo(MOUNTINFO) == (
         Mount("/", "/dev/vda", "ext4", "254:0", ("rw", "relatime")),
         Mount("/mnt/a b", "/dev/loop1", "ext4", "7:1", ("rw", "relatime")),
@@ -107,12 +105,12 @@ def test_mounts_are_read_from_mountinfo() -> None:
     assert parse.parse_mountinfo("1 0 254:0 / / rw - ext4 /dev/vda") == (Mount("/", "/dev/vda", "ext4", "254:0", ("rw",)),)
 
 
-def test_swap_devices_are_read_from_proc_swaps() -> None:
+def test_swap_devices_are_read_from_proc_swaps():
     text = "Filename\t\t\t\tType\t\tSize\tUsed\tPriority\n/dev/sdc2                               partition\t1048572\t0\t-2\n\n"
     assert parse.parse_swaps(text) == ("/dev/sdc2",) and parse.parse_swaps("") == ()
 
 
-def test_valid_lines_of_fstab_are_read() -> None:
+def test_valid_lines_of_fstab_are_read():
     assert parse.parse_fstab(FSTAB) == (
         FstabEntry("UUID=1111", "/", "ext4", ("errors=remount-ro",), 0, 1),
         FstabEntry("UUID=2222", "/data/a b", "xfs", ("noatime",), 0, 0),
@@ -120,7 +118,7 @@ def test_valid_lines_of_fstab_are_read() -> None:
     )
 
 
-def test_fstab_text_keeps_all_other_lines_when_an_entry_is_added_or_replaced() -> None:
+def test_fstab_text_keeps_all_other_lines_when_an_entry_is_added_or_replaced():
     entry = FstabEntry("UUID=3", "/data/new one", "ext4", ("noatime", "nofail"), 0, 2)
     line = "UUID=3 /data/new\\040one ext4 noatime,nofail 0 2\n"
     assert parse.replace_fstab_entry(FSTAB, entry) == FSTAB + line
@@ -133,7 +131,7 @@ def test_fstab_text_keeps_all_other_lines_when_an_entry_is_added_or_replaced() -
     )
 
 
-def test_fstab_is_parsed_only_at_spaces_tabs_and_line_feeds_and_its_other_lines_are_kept() -> None:
+def test_fstab_is_parsed_only_at_spaces_tabs_and_line_feeds_and_its_other_lines_are_kept():
     """Like mount, the parser separates only at spaces, tabs and line feeds. All other lines stay the same, byte for byte."""
     text = "# disks\x0cof the team\r\nUUID=1 / ext4 defaults 0 1\r\nUUID=2 /data/a\u00a0b ext4 defaults 0 2\r\n"
     assert [(entry.target, entry.passno) for entry in parse.parse_fstab(text)] == [("/", 1), ("/data/a\u00a0b", 2)]
@@ -142,7 +140,7 @@ def test_fstab_is_parsed_only_at_spaces_tabs_and_line_feeds_and_its_other_lines_
     assert parse.parse_mountinfo("2 1 7:1 / /data/a\u00a0b rw - ext4 /dev/loop1 rw\n")[0].target == "/data/a\u00a0b"
 
 
-def test_planned_fstab_entry_is_a_comment_that_is_parsed_back_and_later_replaced() -> None:
+def test_planned_fstab_entry_is_a_comment_that_is_parsed_back_and_later_replaced():
     entry = FstabEntry("UUID=3", "/data", "ext4", ("nofail",), 0, 2)
     with_intent = parse.replace_fstab_entry(FSTAB, entry, as_comment=True)
     assert with_intent == FSTAB + "# kaiwudb_host_storage makes: UUID=3 /data ext4 nofail 0 2\n"
@@ -153,11 +151,11 @@ def test_planned_fstab_entry_is_a_comment_that_is_parsed_back_and_later_replaced
     assert parse.replace_fstab_entry(with_intent, entry) == FSTAB + entry.format_line() + "\n"
 
 
-def test_current_setting_of_huge_pages_is_read() -> None:
+def test_current_setting_of_huge_pages_is_read():
     assert [parse.parse_huge_pages_setting(text) for text in ("always [madvise] never\n", "")] == ["madvise", ""]
 
 
-def test_parse_errors_of_findmnt_are_counted() -> None:
+def test_parse_errors_of_findmnt_are_counted():
     text = (
         "findmnt: /tmp/fstab: parse error at line 2 -- ignored\n/data\n   [E] unreachable on boot required source: UUID=1\n\n"
         "1 parse error, 1 error, 0 warnings\n"

@@ -5,10 +5,7 @@
 No disk is needed.
 """
 
-from __future__ import annotations
-
 from dataclasses import replace
-from typing import Any
 
 import pytest
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._host_storage.options import (
@@ -39,16 +36,16 @@ SYSTEM = "UUID=SYS / ext4 defaults 0 1\n"
 EMPTY = PathState("directory")
 
 
-def disk_spec(**options: Any) -> StorageSpec:
+def disk_spec(**options):
     return StorageSpec(**{"path": PATH, "device": NAME, **options})
 
 
-def directory_spec(**options: Any) -> StorageSpec:
+def directory_spec(**options):
     """Return options without a device."""
     return disk_spec(device=None, **options)
 
 
-def host_state(**facts: Any) -> HostState:
+def host_state(**facts):
     usual = {
         "mounts": (ROOT,),
         "fstab": SYSTEM,
@@ -66,7 +63,7 @@ def host_state(**facts: Any) -> HostState:
     return HostState(**{**usual, **facts})
 
 
-def prepared_state(**facts: Any) -> HostState:
+def prepared_state(**facts):
     """Return the state of a node after a run."""
     usual = {
         "mounts": (ROOT, MOUNTED),
@@ -78,15 +75,15 @@ def prepared_state(**facts: Any) -> HostState:
     return host_state(**{**usual, **facts})
 
 
-def unmounted_state(**facts: Any) -> HostState:
+def unmounted_state(**facts):
     return prepared_state(mounts=(ROOT,), **{"device": EXT4, **facts})
 
 
-def step_ids(wanted: StorageSpec, found: HostState) -> list[str]:
+def step_ids(wanted, found):
     return [step.id for step in plan_storage(wanted, found, "NEW").steps]
 
 
-def check_refusal(wanted: StorageSpec, found: HostState, reason: str, option: str, value: str = "") -> None:
+def check_refusal(wanted, found, reason, option, value=""):
     """Check that the plan is refused because of an option, and that the message has a value."""
     with fails_with(reason, value, option=option, resumable=False) as error:
         plan_storage(wanted, found, "NEW")
@@ -96,7 +93,7 @@ def check_refusal(wanted: StorageSpec, found: HostState, reason: str, option: st
 # ---- a device of its own
 
 
-def test_empty_device_is_formatted_and_mounted() -> None:
+def test_empty_device_is_formatted_and_mounted():
     plan = plan_storage(disk_spec(), host_state(), "NEW")
     assert [step.id for step in plan.steps] == ["directory", "intent", "filesystem", "fstab", "mount"]
     entries = {step.kind: step.entry for step in plan.steps if step.entry}
@@ -104,13 +101,13 @@ def test_empty_device_is_formatted_and_mounted() -> None:
     assert plan.steps[2].device == BLANK and plan.warnings == () and plan.mount is None
 
 
-def test_filesystem_and_mount_options_are_respected() -> None:
+def test_filesystem_and_mount_options_are_respected():
     plan = plan_storage(disk_spec(fstype="xfs", mount_options=("defaults", "discard")), host_state(path=EMPTY), "NEW")
     assert [step.id for step in plan.steps] == ["intent", "filesystem", "fstab", "mount"]
     assert plan.steps[1].entry.format_line() == f"UUID=NEW {PATH} xfs discard,nofail 0 0"
 
 
-def test_ownership_of_a_new_filesystem_is_changed_if_requested() -> None:
+def test_ownership_of_a_new_filesystem_is_changed_if_requested():
     found = step_ids(disk_spec(owner=1000, mode=0o750, new_directories=("db.kw-0",)), host_state())
     assert found[5:] == ["ownership", "directory/db.kw-0", "ownership/db.kw-0"]
     assert step_ids(disk_spec(owner=0, group=0, mode=0o755), host_state())[5:] == []
@@ -119,12 +116,12 @@ def test_ownership_of_a_new_filesystem_is_changed_if_requested() -> None:
     assert found[4:] == ["ownership", "directory/a", "ownership/a"]
 
 
-def test_prepared_node_needs_no_step() -> None:
+def test_prepared_node_needs_no_step():
     plan = plan_storage(disk_spec(), prepared_state(), "NEW")
     assert plan.steps == () and plan.warnings == () and plan.mount == MOUNTED
 
 
-def test_plan_for_a_disk_has_no_step_while_its_volumes_are_in_use() -> None:
+def test_plan_for_a_disk_has_no_step_while_its_volumes_are_in_use():
     """While pods run, the kubelet mounts directories of the device elsewhere, and the path is not empty."""
     bound = Mount("/var/lib/kubelet/pods/1/volumes/kubernetes.io~local-volume/db.kw-0", "/dev/sdb", "ext4", "8:16")
     state = prepared_state(
@@ -143,15 +140,13 @@ def test_plan_for_a_disk_has_no_step_while_its_volumes_are_in_use() -> None:
     ],
     ids=["killed before the filesystem", "killed before anything"],
 )
-def test_disk_plan_has_the_remaining_steps_of_a_run_killed_before_it_created_the_filesystem(
-    fstab: str, left: list[str]
-) -> None:
+def test_disk_plan_has_the_remaining_steps_of_a_run_killed_before_it_created_the_filesystem(fstab, left):
     plan = plan_storage(disk_spec(), host_state(fstab=fstab, path=EMPTY), "NEW")
     assert [step.id for step in plan.steps] == left
     assert plan.steps[-2].entry.source == ("UUID=NOTED" if "NOTED" in fstab else "UUID=NEW")
 
 
-def test_recorded_uuid_is_not_reused_if_another_device_has_it() -> None:
+def test_recorded_uuid_is_not_reused_if_another_device_has_it():
     """A run was killed before it wrote fstab, and now another device is wanted. With the same UUID, either could be mounted."""
     fstab_with_intent = SYSTEM + INTENT.replace("OLD", "NOTED")
     for holder, left, uuid in (("/dev/sdc", ["intent", "filesystem", "fstab", "mount"], "NEW"),
@@ -163,7 +158,7 @@ def test_recorded_uuid_is_not_reused_if_another_device_has_it() -> None:
         assert {step.entry.source for step in plan.steps if step.entry} == {f"UUID={uuid}"}
 
 
-def test_plan_for_a_disk_with_a_new_filesystem_has_only_the_steps_that_a_killed_run_left() -> None:
+def test_plan_for_a_disk_with_a_new_filesystem_has_only_the_steps_that_a_killed_run_left():
     assert step_ids(disk_spec(), unmounted_state(fstab=SYSTEM + INTENT)) == ["fstab", "mount"]
     assert step_ids(disk_spec(), unmounted_state()) == ["mount"]
     assert step_ids(disk_spec(owner=7, directories=("a",)), unmounted_state()) == ["mount"]
@@ -173,7 +168,7 @@ def test_plan_for_a_disk_with_a_new_filesystem_has_only_the_steps_that_a_killed_
     assert step_ids(disk_spec(), labelled) == ["mount"]
 
 
-def test_mounted_device_without_a_line_in_fstab_gets_one() -> None:
+def test_mounted_device_without_a_line_in_fstab_gets_one():
     plan = plan_storage(disk_spec(), prepared_state(fstab=SYSTEM), "NEW")
     assert [step.entry.format_line() for step in plan.steps] == [LINE.strip()]
 
@@ -189,9 +184,7 @@ def test_mounted_device_without_a_line_in_fstab_gets_one() -> None:
         (f"UUID=OLD {PATH} ext4 discard,nofail 0 2", ("noatime",), LINE.strip()),
     ],
 )
-def test_existing_line_of_fstab_is_kept_or_corrected(
-    line: str, options: tuple[str, ...] | None, wanted: str | None
-) -> None:
+def test_existing_line_of_fstab_is_kept_or_corrected(line, options, wanted):
     names = dict.fromkeys(("/dev/sdb", "LABEL=orders", "/dev/disk/by-id/nvme-1", "UUID=OLD"), "/dev/sdb")
     plan = plan_storage(disk_spec(mount_options=options), prepared_state(fstab=f"{line}\n", sources=names), "NEW")
     assert [step.entry.format_line() for step in plan.steps] == ([wanted] if wanted else [])
@@ -216,16 +209,16 @@ def test_existing_line_of_fstab_is_kept_or_corrected(
         (replace(BLANK, block=BlockDevice("8:16", "disk", 1024**2, False)), "device_too_small", "16.0 MiB"),
     ],
 )  # fmt: skip
-def test_missing_or_used_device_is_refused_with_the_cause(device: Device | None, reason: str, cause: str) -> None:
+def test_missing_or_used_device_is_refused_with_the_cause(device, reason, cause):
     check_refusal(disk_spec(), host_state(device=device), reason, "device", cause)
 
 
-def test_device_of_the_minimum_size_is_formatted() -> None:
+def test_device_of_the_minimum_size_is_formatted():
     smallest = replace(BLANK, block=BlockDevice("8:16", "disk", 16 * 1024**2, False))
     assert "filesystem" in step_ids(disk_spec(), host_state(device=smallest))
 
 
-def test_unknown_filesystem_on_the_device_is_refused() -> None:
+def test_unknown_filesystem_on_the_device_is_refused():
     others = (INTENT.replace("OLD", "OTHER"), INTENT.replace(PATH, "/data/other"), LINE.replace("OLD", "OTHER"))
     for fstab in ("", *others):
         check_refusal(disk_spec(), unmounted_state(fstab=fstab), "device_signature", "device")
@@ -234,20 +227,20 @@ def test_unknown_filesystem_on_the_device_is_refused() -> None:
     check_refusal(disk_spec(), unmounted_state(device=replace(EXT4, ambiguous=True)), "device_signature", "device")
 
 
-def test_device_mounted_elsewhere_is_refused() -> None:
+def test_device_mounted_elsewhere_is_refused():
     elsewhere = (ROOT, replace(MOUNTED, target="/mnt"))
     for state in (prepared_state(mounts=elsewhere), host_state(mounts=elsewhere)):
         check_refusal(disk_spec(), state, "device_mounted", "device", "/mnt")
 
 
-def test_device_that_fstab_mounts_elsewhere_is_refused() -> None:
+def test_device_that_fstab_mounts_elsewhere_is_refused():
     for source in ("UUID=OLD", "LABEL=orders"):
         elsewhere = unmounted_state(fstab=f"{source} /mnt ext4 defaults 0 0\n", sources={source: "/dev/sdb"})
         check_refusal(disk_spec(), elsewhere, "fstab", "device")
         check_refusal(disk_spec(), replace(elsewhere, mounts=(ROOT, MOUNTED)), "fstab", "device")
 
 
-def test_plan_for_a_disk_is_refused_with_the_package_of_a_missing_mkfs_program() -> None:
+def test_plan_for_a_disk_is_refused_with_the_package_of_a_missing_mkfs_program():
     check_refusal(disk_spec(fstype="xfs"), host_state(tools=("mkfs.ext4",)), "no_tool", "fstype", "xfsprogs")
     assert step_ids(disk_spec(), unmounted_state(tools=())) == ["mount"]
 
@@ -255,13 +248,13 @@ def test_plan_for_a_disk_is_refused_with_the_package_of_a_missing_mkfs_program()
 # ---- refusals about the path
 
 
-def test_path_with_another_mounted_device_is_refused() -> None:
+def test_path_with_another_mounted_device_is_refused():
     other = replace(MOUNTED, source="/dev/sdc", number="8:32")
     for mounts in ((ROOT, other), (ROOT, MOUNTED, other)):
         check_refusal(disk_spec(), prepared_state(mounts=mounts), "other_mount", "path", "/dev/sdc")
 
 
-def test_path_for_which_fstab_lists_another_device_is_refused() -> None:
+def test_path_for_which_fstab_lists_another_device_is_refused():
     state = host_state(fstab=LINE, sources={"UUID=OLD": "/dev/sdc"})
     check_refusal(disk_spec(), state, "fstab", "path", "UUID=OLD (/dev/sdc)")
     gone = host_state(fstab=LINE, sources={"UUID=OLD": None})
@@ -271,26 +264,26 @@ def test_path_for_which_fstab_lists_another_device_is_refused() -> None:
     check_refusal(disk_spec(), prepared_state(fstab=LINE + LINE), "fstab", "path")
 
 
-def test_existing_filesystem_of_another_type_is_refused() -> None:
+def test_existing_filesystem_of_another_type_is_refused():
     for state in (prepared_state(), unmounted_state(), unmounted_state(fstab=INTENT)):
         check_refusal(disk_spec(fstype="xfs"), state, "other_filesystem", "fstype")
 
 
-def test_mount_over_a_directory_with_files_is_refused() -> None:
+def test_mount_over_a_directory_with_files_is_refused():
     for state in (host_state(path=replace(EMPTY, empty=False)), unmounted_state(path=replace(EMPTY, empty=False))):
         check_refusal(disk_spec(), state, "path_not_empty", "path")
 
 
-def test_host_storage_plan_refuses_a_path_that_is_no_directory() -> None:
+def test_host_storage_plan_refuses_a_path_that_is_no_directory():
     check_refusal(disk_spec(), host_state(path=PathState("file")), "path_kind", "path")
     check_refusal(directory_spec(), host_state(real_path="/mnt/big"), "path_kind", "path", "/mnt/big")
 
 
-def test_disk_plan_refuses_a_path_whose_disk_is_in_fstab_but_not_mounted() -> None:
+def test_disk_plan_refuses_a_path_whose_disk_is_in_fstab_but_not_mounted():
     check_refusal(directory_spec(), host_state(fstab=LINE, path=EMPTY), "not_mounted", "path", "UUID=OLD")
 
 
-def test_path_below_an_unmounted_disk_is_refused() -> None:
+def test_path_below_an_unmounted_disk_is_refused():
     """With nofail a node starts without the disk, and new directories would be on the system disk."""
     above = "UUID=BIG /data/ ext4 noatime,nofail 0 2\n"
     big = Mount("/data", "/dev/sdc", "ext4", "8:32")
@@ -313,7 +306,7 @@ def test_path_below_an_unmounted_disk_is_refused() -> None:
 # ---- without a device
 
 
-def test_path_without_a_device_is_created_and_gets_its_owner_and_mode() -> None:
+def test_path_without_a_device_is_created_and_gets_its_owner_and_mode():
     assert step_ids(directory_spec(), host_state()) == ["directory"]
     steps = ["directory", "ownership", "directory/a", "ownership/a"]
     assert step_ids(directory_spec(mode=0o700, directories=("a",)), host_state()) == steps
@@ -323,7 +316,7 @@ def test_path_without_a_device_is_created_and_gets_its_owner_and_mode() -> None:
     assert step_ids(directory_spec(owner=0, group=0, mode=0o755), host_state(path=EMPTY)) == []
 
 
-def test_host_storage_plan_warns_of_a_path_on_nfs_and_refuses_one_on_tmpfs() -> None:
+def test_host_storage_plan_warns_of_a_path_on_nfs_and_refuses_one_on_tmpfs():
     nfs = Mount("/data", "nas:/x", "nfs4", "0:60")
     (warning,) = plan_storage(directory_spec(), host_state(mounts=(ROOT, nfs)), "NEW").warnings
     assert warning.startswith("path: ") and "nfs4" in warning
@@ -338,7 +331,7 @@ def test_host_storage_plan_warns_of_a_path_on_nfs_and_refuses_one_on_tmpfs() -> 
 # ---- directories of volumes, space, the node
 
 
-def test_disk_preparation_is_refused_if_a_new_directory_is_not_empty_or_a_directory_is_a_link() -> None:
+def test_disk_preparation_is_refused_if_a_new_directory_is_not_empty_or_a_directory_is_a_link():
     full = prepared_state(children={"a": replace(EMPTY, empty=False)})
     check_refusal(disk_spec(new_directories=("a",)), full, "directory_not_empty", "new_directories")
     assert step_ids(disk_spec(directories=("a",)), full) == []
@@ -348,7 +341,7 @@ def test_disk_preparation_is_refused_if_a_new_directory_is_not_empty_or_a_direct
     check_refusal(disk_spec(directories=("a",)), linked, "path_kind", "directories")
 
 
-def test_disk_plan_refuses_too_little_space_for_new_directories_and_otherwise_only_warns() -> None:
+def test_disk_plan_refuses_too_little_space_for_new_directories_and_otherwise_only_warns():
     check_refusal(disk_spec(min_free=200 * GIB), host_state(), "too_small", "min_free", "100.0 GiB free")
     assert step_ids(disk_spec(min_free=100 * GIB), host_state())[0] == "directory"
     check_refusal(disk_spec(min_free=60 * GIB, new_directories=("a",)), prepared_state(), "too_small", "min_free")
@@ -367,9 +360,7 @@ def test_disk_plan_refuses_too_little_space_for_new_directories_and_otherwise_on
         ("clock", {"synchronised": None}, "clock", "does not report"),
     ],
 )
-def test_plan_for_a_disk_warns_of_huge_pages_and_clock_or_refuses_as_requested(
-    reason: str, facts: dict[str, Any], name: str, finding: str
-) -> None:
+def test_plan_for_a_disk_warns_of_huge_pages_and_clock_or_refuses_as_requested(reason, facts, name, finding):
     (warning,) = plan_storage(disk_spec(), prepared_state(**facts), "NEW").warnings
     assert warning.startswith(f"{name}: ") and finding in warning
     assert plan_storage(disk_spec(**{reason: "ignore"}), prepared_state(**facts), "NEW").warnings == ()
@@ -391,19 +382,19 @@ def test_plan_for_a_disk_warns_of_huge_pages_and_clock_or_refuses_as_requested(
         *(({"mount_options": (word,)}, "mount_options") for word in ("", "a b", "noauto", "ro", "a#b")),
     ],
 )  # fmt: skip
-def test_invalid_host_storage_option_is_refused_by_name(options: dict[str, Any], option: str) -> None:
+def test_invalid_host_storage_option_is_refused_by_name(options, option):
     with refuses_option(option):
         refuse_invalid_spec(disk_spec(**options))
 
 
-def test_valid_host_storage_options_are_accepted() -> None:
+def test_valid_host_storage_options_are_accepted():
     options = ("noatime", "x-systemd.device-timeout=5s")
     for path in ("/data", "/var/lib/kaiwudb", "/mnt/disk1", "/tmpfs"):
         refuse_invalid_spec(disk_spec(path=path, directories=("db.kw-0", "a_b"), mount_options=options))
     refuse_invalid_spec(disk_spec(max_map_count=65530))
 
 
-def test_options_min_free_and_mode_of_a_disk_preparation_are_parsed_or_refused() -> None:
+def test_options_min_free_and_mode_of_a_disk_preparation_are_parsed_or_refused():
     assert [parse_bytes("min_free", size) for size in ("1.5Gi", "0", "")] == [3 * GIB // 2, 0, None]
     assert parse_optional_file_mode("0750") == 0o750 and parse_optional_file_mode(None) is None
     for bad in ("750", "488", "0800", "u=rwx", "00750"):

@@ -17,10 +17,8 @@ import ssl
 import threading
 import time
 import warnings
-from collections.abc import Iterator
 from datetime import datetime, timezone
 from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
-from pathlib import Path
 from types import SimpleNamespace
 from typing import Any, NamedTuple
 from unittest.mock import Mock, call
@@ -45,7 +43,7 @@ POD = {"apiVersion": "v1", "kind": "Pod", "metadata": {"name": "a", "namespace":
 CUT = "cut"
 
 
-def error_status(code: int, reason: str, message: str = "said the server") -> tuple[int, dict[str, Any]]:
+def error_status(code, reason, message="said the server"):
     return code, {"kind": "Status", "code": code, "reason": reason, "message": message}
 
 
@@ -63,15 +61,15 @@ class Api:
     An answer is CUT, a tuple of status, body and headers, or a list with the frames of a WebSocket.
     """
 
-    def __init__(self) -> None:
-        self.answers: list[Any] = [(200, {})]
-        self.requests: list[Request] = []
+    def __init__(self):
+        self.answers = [(200, {})]
+        self.requests = []
         api = self
 
         class Handler(BaseHTTPRequestHandler):
             protocol_version = "HTTP/1.1"
 
-            def answer(self) -> None:
+            def answer(self):
                 size = int(self.headers.get("Content-Length") or 0)
                 body = json.loads(self.rfile.read(size)) if size else None
                 path, _mark, query = self.path.partition("?")
@@ -93,7 +91,7 @@ class Api:
                 self.end_headers()
                 self.wfile.write(raw)
 
-            def send_frames(self, frames: list[bytes | None]) -> None:
+            def send_frames(self, frames):
                 """Accept a WebSocket (RFC 6455) and send binary frames. None is the frame that closes it."""
                 key = hashlib.sha1(f"{self.headers['Sec-WebSocket-Key']}258EAFA5-E914-47DA-95CA-C5AB0DC85B11".encode())
                 self.wfile.write(
@@ -104,7 +102,7 @@ class Api:
 
             do_GET = do_POST = do_PUT = do_PATCH = do_DELETE = do_CONNECT = answer
 
-            def log_message(self, *_args: Any) -> None:
+            def log_message(self, *_args):
                 pass
 
         self.server = ThreadingHTTPServer(("127.0.0.1", 0), Handler)
@@ -112,17 +110,17 @@ class Api:
         threading.Thread(target=self.server.serve_forever, args=(0.01,), daemon=True).start()
         self.url = f"http://127.0.0.1:{self.server.server_address[1]}"
 
-    def client(self, **options: Any) -> Client:
+    def client(self, **options):
         patience = {"retry_seconds": 2, "first_retry_seconds": 2} | options
         return Client({"host": self.url, "api_key": "s3cr3t"}, **patience)
 
 
-def exec_in_pod(client: Client) -> None:
+def exec_in_pod(client):
     client.exec("db", "a", "kaiwudb", ["true"], timeout=5)
 
 
 @pytest.fixture
-def api() -> Iterator[Api]:
+def api():
     made = Api()
     yield made
     made.server.shutdown()
@@ -130,9 +128,9 @@ def api() -> Iterator[Api]:
 
 
 @pytest.fixture(autouse=True)
-def pauses(monkeypatch: pytest.MonkeyPatch) -> list[float]:
+def pauses(monkeypatch):
     """Return the pauses between retries. They take no real time, and no proxy of this machine is used."""
-    slept: list[float] = []
+    slept = []
     began = time.monotonic()
     monkeypatch.setattr(retries, "time", SimpleNamespace(monotonic=lambda: began + sum(slept), sleep=slept.append))
     for name in ("http_proxy", "https_proxy", "no_proxy"):
@@ -142,14 +140,14 @@ def pauses(monkeypatch: pytest.MonkeyPatch) -> list[float]:
 
 
 @pytest.fixture
-def refusing_url() -> Iterator[str]:
+def refusing_url():
     """Return the URL of a port that refuses connections. It is bound, so that no other program can listen there."""
     with socket.socket() as reserved:
         reserved.bind(("127.0.0.1", 0))
         yield f"http://127.0.0.1:{reserved.getsockname()[1]}"
 
 
-def test_get_sends_the_token_and_counts_a_read(api: Api) -> None:
+def test_get_sends_the_token_and_counts_a_read(api):
     api.answers = [(200, POD)]
     client = api.client()
     assert client.get("Pod", "a", "db") == POD
@@ -160,7 +158,7 @@ def test_get_sends_the_token_and_counts_a_read(api: Api) -> None:
     assert client.server == api.url and client.context is None
 
 
-def test_paged_list_starts_again_if_its_continue_token_expires(api: Api) -> None:
+def test_paged_list_starts_again_if_its_continue_token_expires(api):
     first = {"metadata": {"continue": "c", "resourceVersion": "7"}, "items": [{"metadata": {"name": "a"}}]}
     last = {"metadata": {"resourceVersion": "8"}, "items": [{"metadata": {"name": "b"}}]}
     api.answers = [(200, first), error_status(410, "Expired"), (200, first), (200, last)]
@@ -177,7 +175,7 @@ def test_paged_list_starts_again_if_its_continue_token_expires(api: Api) -> None
     assert api.client().list("Pod") == ([], "")
 
 
-def test_missing_object_is_no_error_for_get_delete_and_logs(api: Api) -> None:
+def test_missing_object_is_no_error_for_get_delete_and_logs(api):
     client = api.client()
     api.answers = [error_status(404, "NotFound")]
     assert client.get("Pod", "a", "db") is None and client.delete("Pod", "a", "db") is False
@@ -187,7 +185,7 @@ def test_missing_object_is_no_error_for_get_delete_and_logs(api: Api) -> None:
     assert [sent.body for sent in api.requests] == [None, {"apiVersion": "v1", "kind": "DeleteOptions"}, None, POD]
 
 
-def test_changes_are_sent_with_field_manager_and_patch_type(api: Api) -> None:
+def test_changes_are_sent_with_field_manager_and_patch_type(api):
     client = api.client()
     api.answers = [(200, POD)]
     manager = {"fieldManager": ["kaiwudb.kubernetes"]}
@@ -209,7 +207,7 @@ def test_changes_are_sent_with_field_manager_and_patch_type(api: Api) -> None:
     assert dict(client.counts) == {"reads": 0, "writes": 4, "execs": 0, "dry_runs": 3}
 
 
-def test_can_i_server_version_and_create_token_send_their_requests_and_parse_the_answers(api: Api) -> None:
+def test_can_i_server_version_and_create_token_send_their_requests_and_parse_the_answers(api):
     client = api.client()
     api.answers = [(201, {"status": {"allowed": True}}), (201, {"status": {}})]
     api.answers += [(200, {"major": "1"}), (201, {"status": {"token": "t"}})]
@@ -230,7 +228,7 @@ def test_can_i_server_version_and_create_token_send_their_requests_and_parse_the
     assert (client.counts["reads"], client.counts["writes"]) == (3, 1)
 
 
-def test_failed_precondition_of_a_patch_is_a_conflict(api: Api) -> None:
+def test_failed_precondition_of_a_patch_is_a_conflict(api):
     """For a failed test in a patch, the server only says that the request is invalid."""
     api.answers = [error_status(422, "Invalid")]
     test = {"op": "test", "path": "/metadata/generation", "value": 3}
@@ -241,7 +239,7 @@ def test_failed_precondition_of_a_patch_is_a_conflict(api: Api) -> None:
             api.client().patch("StatefulSet", "kw", "db", body, type=how)  # type: ignore[arg-type]
 
 
-def test_client_sends_grace_period_propagation_and_uid_with_a_delete(api: Api) -> None:
+def test_client_sends_grace_period_propagation_and_uid_with_a_delete(api):
     assert api.client().delete("Pod", "a", "db", grace=1, propagation="Orphan", uid="u") is True
     assert api.requests[0].body == {
         "apiVersion": "v1",
@@ -253,7 +251,7 @@ def test_client_sends_grace_period_propagation_and_uid_with_a_delete(api: Api) -
 
 
 @pytest.mark.parametrize("trouble", [CUT, error_status(503, "Unavailable"), error_status(429, "TooManyRequests"), (502, b"x")])
-def test_reads_applies_and_deletes_of_one_object_are_retried_after_a_temporary_error(api: Api, trouble: Any) -> None:
+def test_reads_applies_and_deletes_of_one_object_are_retried_after_a_temporary_error(api, trouble):
     client = api.client()
     for send in (
         lambda: client.get("Pod", "a", "db"),
@@ -268,7 +266,7 @@ def test_reads_applies_and_deletes_of_one_object_are_retried_after_a_temporary_e
 @pytest.mark.parametrize(
     ("trouble", "reason"), [(CUT, "ConnectionFailed"), (error_status(503, "ServiceUnavailable"), "ServiceUnavailable")]
 )
-def test_creates_and_patches_that_may_have_taken_effect_are_not_retried(api: Api, trouble: Any, reason: str) -> None:
+def test_creates_and_patches_that_may_have_taken_effect_are_not_retried(api, trouble, reason):
     api.answers = [trouble]
     client = api.client()
     for write in (
@@ -285,14 +283,12 @@ def test_creates_and_patches_that_may_have_taken_effect_are_not_retried(api: Api
 
 
 @pytest.mark.parametrize(("asked", "pause"), [("0", 0.2), ("2", 2.0), ("3600", 10.0), ("tomorrow", 0.2)])
-def test_create_is_retried_after_status_429_and_the_pause_that_the_server_asks_for(
-    api: Api, pauses: list[float], asked: str, pause: float
-) -> None:
+def test_create_is_retried_after_status_429_and_the_pause_that_the_server_asks_for(api, pauses, asked, pause):
     api.answers = [(*error_status(429, "TooManyRequests"), {"Retry-After": asked}), (201, POD)]
     assert api.client(first_retry_seconds=10).create(POD) == POD and pauses == [pause]
 
 
-def test_eviction_is_limited_to_the_uid_of_the_pod(api: Api) -> None:
+def test_eviction_is_limited_to_the_uid_of_the_pod(api):
     api.answers = [(201, {"kind": "Status", "status": "Success"})]
     client = api.client()
     client.evict("a", "db", uid="u")
@@ -302,7 +298,7 @@ def test_eviction_is_limited_to_the_uid_of_the_pod(api: Api) -> None:
     assert body == {"apiVersion": "policy/v1", "kind": "Eviction", "metadata": POD["metadata"], **options}
 
 
-def test_client_does_not_retry_an_eviction_that_a_disruption_budget_refuses(api: Api) -> None:
+def test_client_does_not_retry_an_eviction_that_a_disruption_budget_refuses(api):
     why = "Cannot evict pod as it would violate the pod's disruption budget."
     api.answers = [error_status(429, "TooManyRequests", why)]
     with fails_with("TooManyRequests", status=429):
@@ -318,7 +314,7 @@ def test_client_does_not_retry_an_eviction_that_a_disruption_budget_refuses(api:
         "failed to convert new object: quantities",
     ],
 )
-def test_client_does_not_retry_a_permanent_error_of_the_api_server(api: Api, message: str) -> None:
+def test_client_does_not_retry_a_permanent_error_of_the_api_server(api, message):
     """Its status is 500, as if the server had a temporary problem."""
     api.answers = [error_status(500, "Unknown", message)]
     with pytest.raises(KubeError, match=message):
@@ -327,9 +323,7 @@ def test_client_does_not_retry_a_permanent_error_of_the_api_server(api: Api, mes
 
 
 @pytest.mark.parametrize("first_answer", [(200, POD), error_status(404, "NotFound")])
-def test_retries_back_off_and_last_longer_once_the_server_has_answered(
-    api: Api, pauses: list[float], first_answer: Any
-) -> None:
+def test_retries_back_off_and_last_longer_once_the_server_has_answered(api, pauses, first_answer):
     client = api.client(retry_seconds=10, first_retry_seconds=0)
     api.answers = [CUT, CUT, first_answer, error_status(503, "ServiceUnavailable")]
     for _attempt in range(2):
@@ -341,7 +335,7 @@ def test_retries_back_off_and_last_longer_once_the_server_has_answered(
     assert pauses == [0.2, 0.4, 0.8, 1.6, 3.0, 3.0]
 
 
-def test_silent_server_times_out_after_answer_seconds() -> None:
+def test_silent_server_times_out_after_answer_seconds():
     with socket.create_server(("127.0.0.1", 0)) as silent:
         client = Client({"host": f"http://127.0.0.1:{silent.getsockname()[1]}"}, answer_seconds=0.02)
         began = time.monotonic()
@@ -350,7 +344,7 @@ def test_silent_server_times_out_after_answer_seconds() -> None:
     assert time.monotonic() - began < 1
 
 
-def test_unreachable_server_is_reported_after_retries(refusing_url: str) -> None:
+def test_unreachable_server_is_reported_after_retries(refusing_url):
     """This holds for requests and streams."""
     client = Client({"host": refusing_url}, first_retry_seconds=0.5)
     for ask in (lambda: client.get("Pod", "a", "db"), lambda: exec_in_pod(client)):
@@ -369,7 +363,7 @@ def test_unreachable_server_is_reported_after_retries(refusing_url: str) -> None
         ((307, b"", {"Location": "/take"}), "Temporary Redirect", "HTTP 307"),  # a redirect is not followed
     ],
 )
-def test_error_has_status_reason_and_message_of_the_server(api: Api, answer: Any, reason: str, message: str) -> None:
+def test_error_has_status_reason_and_message_of_the_server(api, answer, reason, message):
     api.answers = [answer]
     with fails_with(reason) as caught:
         api.client().create(POD)
@@ -391,9 +385,7 @@ BOUND = "a ClusterRole with a ClusterRoleBinding needs verb 'list' on resource"
         ('User "system:anonymous" cannot list', "Pod", "db", "without credentials, and none were sent"),
     ],
 )
-def test_forbidden_request_is_reported_with_the_missing_right(
-    api: Api, message: str, kind: str, namespace: str | None, words: str
-) -> None:
+def test_forbidden_request_is_reported_with_the_missing_right(api, message, kind, namespace, words):
     api.answers = [error_status(403, "Forbidden", message)]
     with pytest.raises(KubeError) as caught:
         api.client().list(kind, namespace)
@@ -412,14 +404,12 @@ def test_forbidden_request_is_reported_with_the_missing_right(
         (ValueError("cause"), "ConnectionFailed", False),  # it may quote a header with a token
     ],
 )
-def test_failed_request_to_the_api_server_gets_a_reason_and_quotes_its_cause_if_that_is_safe(
-    error: Exception, reason: str, is_quoted: bool
-) -> None:
+def test_failed_request_to_the_api_server_gets_a_reason_and_quotes_its_cause_if_that_is_safe(error, reason, is_quoted):
     found_reason, message, unsent = answers.classify_connection_error(error, "https://k", 30)
     assert (found_reason, "cause" in message, unsent) == (reason, is_quoted, False)
 
 
-def test_connections_to_the_api_server_are_closed_when_the_client_certificate_changes(api: Api) -> None:
+def test_connections_to_the_api_server_are_closed_when_the_client_certificate_changes(api):
     ca = create_ca("ca", days=1, now=datetime.now(timezone.utc))
     login = Identity(lambda: Credentials(certificate=ca.certificate + ca.key))
     transport = Transport(Connection(api.url, login, TlsSettings()))
@@ -429,7 +419,7 @@ def test_connections_to_the_api_server_are_closed_when_the_client_certificate_ch
     assert pools.mock_calls == [call.clear()]
 
 
-def test_tls_verifies_the_server_and_sends_the_client_certificate(api: Api, tmp_path: Path) -> None:
+def test_tls_verifies_the_server_and_sends_the_client_certificate(api, tmp_path):
     now, pem = datetime.now(timezone.utc), tmp_path / "server.pem"
     ca, other_ca = create_ca("ca", days=1, now=now), create_ca("other", days=1, now=now)
     issued = issue_certificate(ca, "api", dns=["api.test"], server=True, client=True, days=1, now=now)
@@ -440,7 +430,7 @@ def test_tls_verifies_the_server_and_sends_the_client_certificate(api: Api, tmp_
     api.server.socket = context.wrap_socket(api.server.socket, server_side=True)
     anonymous, login = Identity(Credentials), Identity(lambda: Credentials(certificate=pem.read_text()))
 
-    def send_request(user: Identity, **tls: Any) -> None:
+    def send_request(user, **tls):
         connection = Connection(api.url.replace("http", "https"), user, TlsSettings(**tls))
         retries.RequestSender(connection, 0, 0, None).send("/version", ("get", "version", None, None))
 
@@ -456,9 +446,7 @@ def test_tls_verifies_the_server_and_sends_the_client_certificate(api: Api, tmp_
 
 
 @pytest.mark.parametrize(("login", "header"), [("", None), ("me@", "Basic bWU6"), ("me:a%40b@", "Basic bWU6YUBi")])
-def test_client_sends_plain_requests_whole_to_a_proxy_and_tunnels_tls(
-    api: Api, refusing_url: str, login: str, header: Any
-) -> None:
+def test_client_sends_plain_requests_whole_to_a_proxy_and_tunnels_tls(api, refusing_url, login, header):
     proxy, address = api.url.replace("//", f"//{login}"), refusing_url.removeprefix("http://")
     api.answers = [(200, {}), (403, b"")]
     Client({"host": refusing_url, "proxy": proxy}).server_version()
@@ -471,10 +459,10 @@ def test_client_sends_plain_requests_whole_to_a_proxy_and_tunnels_tls(
     ]
 
 
-def test_client_reports_a_cut_tls_handshake_of_exec_as_a_failed_connection_and_not_as_a_certificate_error() -> None:
+def test_client_reports_a_cut_tls_handshake_of_exec_as_a_failed_connection_and_not_as_a_certificate_error():
     with socket.create_server(("127.0.0.1", 0)) as server:
 
-        def cut() -> None:
+        def cut():
             peer = server.accept()[0]
             peer.recv(65536)  # with this unread the end would be a reset
             peer.close()
@@ -491,7 +479,7 @@ SUCCESS = b'\3{"status":"Success"}'
 
 
 @pytest.mark.parametrize("end", [[None], []], ids=["closed", "cut after the exit code"])
-def test_exec_returns_exit_code_and_output_of_both_channels(api: Api, end: list[None]) -> None:
+def test_exec_returns_exit_code_and_output_of_both_channels(api, end):
     api.answers = [[b"\1gr\xc3", b"", b"\2oops", b"\7unknown channel", b"\1\xbc", SUCCESS, *end]]
     assert api.client().exec("db", "a", "kaiwudb", ["ls", "-l"], timeout=5) == ExecResult(0, "gr\u00fc", "oops")
     [(_method, path, query, _body, headers)] = api.requests
@@ -503,9 +491,7 @@ def test_exec_returns_exit_code_and_output_of_both_channels(api: Api, end: list[
 @pytest.mark.parametrize(
     ("frames", "seconds", "reason"), [([b"\1x"], 5, "ExecCut"), ([None], 5, "ExecCut"), ([SUCCESS], 0, "ExecTimeout")]
 )
-def test_client_fails_an_exec_whose_exit_code_does_not_arrive_in_time(
-    api: Api, frames: list[Any], seconds: float, reason: str
-) -> None:
+def test_client_fails_an_exec_whose_exit_code_does_not_arrive_in_time(api, frames, seconds, reason):
     api.answers = [frames]
     with fails_with(reason, "pod a in namespace db", status=0, unsent=False):
         api.client().exec("db", "a", "kaiwudb", ["true"], timeout=seconds)
@@ -513,8 +499,8 @@ def test_client_fails_an_exec_whose_exit_code_does_not_arrive_in_time(
 
 @pytest.mark.parametrize(("seconds", "connect_seconds"), [(5, 5), (3600, CONNECT_TIMEOUT)])
 def test_client_waits_for_the_connection_of_an_exec_no_longer_than_for_its_command(
-    api: Api, monkeypatch: pytest.MonkeyPatch, seconds: float, connect_seconds: float
-) -> None:
+    api, monkeypatch, seconds, connect_seconds
+):
     """A command that may take an hour must not wait that long for a server that does not answer."""
     limits, open_socket = [], Transport.open_socket
     monkeypatch.setattr(Transport, "open_socket", lambda self, limit: limits.append(limit) or open_socket(self, limit))
@@ -523,13 +509,13 @@ def test_client_waits_for_the_connection_of_an_exec_no_longer_than_for_its_comma
     assert limits == [connect_seconds]
 
 
-def test_client_retries_an_exec_request_a_second_after_status_429(api: Api, pauses: list[float]) -> None:
+def test_client_retries_an_exec_request_a_second_after_status_429(api, pauses):
     api.answers = [error_status(429, "TooManyRequests"), [SUCCESS]]
     exec_in_pod(api.client())
     assert pauses == [1.0]
 
 
-def test_client_does_not_retry_an_exec_that_may_have_started(api: Api) -> None:
+def test_client_does_not_retry_an_exec_that_may_have_started(api):
     api.answers = [CUT]
     client = api.client()
     with pytest.raises(KubeError) as caught:
@@ -537,7 +523,7 @@ def test_client_does_not_retry_an_exec_that_may_have_started(api: Api) -> None:
     assert not caught.value.unsent and caught.value.is_outcome_unknown and client.counts["execs"] == 1
 
 
-def test_exec_does_not_follow_redirects(api: Api) -> None:
+def test_exec_does_not_follow_redirects(api):
     """It would send the credentials to the other server."""
     api.answers = [(302, {}, {"Location": f"{api.url}/take"})]
     with pytest.raises(KubeError):
@@ -545,7 +531,7 @@ def test_exec_does_not_follow_redirects(api: Api) -> None:
     assert len(api.requests) == 1
 
 
-def test_credentials_are_renewed_once_after_401(api: Api, monkeypatch: pytest.MonkeyPatch) -> None:
+def test_credentials_are_renewed_once_after_401(api, monkeypatch):
     """Writes are retried, too, because 401 means that nothing was done."""
     tokens = iter(["old", "new", "newer", "newest"])
     user = Identity(lambda: Credentials(f"Bearer {next(tokens)}"))
@@ -565,7 +551,7 @@ def test_credentials_are_renewed_once_after_401(api: Api, monkeypatch: pytest.Mo
 
 
 @pytest.mark.parametrize("verb", ["get", "create"])
-def test_client_reports_a_forbidden_exec_with_the_missing_verb(api: Api, verb: str) -> None:
+def test_client_reports_a_forbidden_exec_with_the_missing_verb(api, verb):
     why = f'pods "a" is forbidden: User "ci" cannot {verb} resource "pods/exec" in API group ""'
     api.answers = [error_status(403, "Forbidden", why)]
     with fails_with("Forbidden", f"verb '{verb}' on resource 'pods/exec'", status=403) as caught:
@@ -573,7 +559,7 @@ def test_client_reports_a_forbidden_exec_with_the_missing_verb(api: Api, verb: s
     assert f"{verb} pods/exec a in namespace db" in str(caught.value)
 
 
-def test_watch_yields_complete_events_and_fails_if_its_resource_version_has_expired(api: Api) -> None:
+def test_watch_yields_complete_events_and_fails_if_its_resource_version_has_expired(api):
     api.answers = [(200, json.dumps({"type": "ERROR", "object": error_status(410, "Expired")[1]}).encode() + b"\n")]
     with fails_with("Expired", status=410):
         list(api.client().watch("Pod", "db", resource_version="1", timeout=1))
@@ -588,11 +574,9 @@ def test_watch_yields_complete_events_and_fails_if_its_resource_version_has_expi
     ]
 
 
-def test_watch_request_to_the_api_server_waits_for_data_only_until_its_deadline(
-    monkeypatch: pytest.MonkeyPatch
-) -> None:
+def test_watch_request_to_the_api_server_waits_for_data_only_until_its_deadline(monkeypatch):
     monkeypatch.setattr(answers, "time", SimpleNamespace(monotonic=iter([100.0, 109.5, 110.0]).__next__))
-    timeouts: list[float] = []
+    timeouts = []
     response = SimpleNamespace(
         connection=SimpleNamespace(sock=SimpleNamespace(settimeout=timeouts.append)),
         stream=lambda *_size, **_how: iter([b"one\nt", b"wo\n", b"late\n"]),
@@ -600,7 +584,7 @@ def test_watch_request_to_the_api_server_waits_for_data_only_until_its_deadline(
     assert list(answers.read_response_lines(response, 110.0)) == [b"one", b"two"] and timeouts == [10.0, 0.5]
 
 
-def test_watch_that_is_left_early_closes_its_connection(api: Api, monkeypatch: pytest.MonkeyPatch) -> None:
+def test_watch_that_is_left_early_closes_its_connection(api, monkeypatch):
     """Otherwise the next request would read the rest of the stream as its answer."""
     client, response = api.client(), Mock(stream=lambda *_size, **_how: iter([b'{"type": "ADDED", "object": {}}\n']))
     monkeypatch.setattr(client._sender, "send", lambda *_request, **_how: response)
@@ -608,7 +592,7 @@ def test_watch_that_is_left_early_closes_its_connection(api: Api, monkeypatch: p
     assert response.method_calls[-2:] == [call.close(), call.release_conn()]
 
 
-def test_client_returns_empty_logs_for_a_container_that_never_ran(api: Api) -> None:
+def test_client_returns_empty_logs_for_a_container_that_never_ran(api):
     api.answers = [(200, "gr\u00fc\u00df\n".encode())]
     assert api.client().logs("db", "a", "kaiwudb", tail=5) == "gr\u00fc\u00df\n"
     api.answers = [error_status(400, "BadRequest", "previous terminated container not found")]
@@ -619,7 +603,7 @@ def test_client_returns_empty_logs_for_a_container_that_never_ran(api: Api) -> N
     ]
 
 
-def test_client_returns_the_events_of_an_object_sorted_by_time(api: Api) -> None:
+def test_client_returns_the_events_of_an_object_sorted_by_time(api):
     newer = {"metadata": {"name": "2"}, "lastTimestamp": "2026-01-02T00:00:00Z"}
     older = {"metadata": {"name": "1"}, "eventTime": "2026-01-01T00:00:00Z"}
     api.answers = [(200, {"metadata": {}, "items": [newer, older]})]
@@ -627,13 +611,11 @@ def test_client_returns_the_events_of_an_object_sorted_by_time(api: Api) -> None
     assert api.requests[0].query["fieldSelector"] == ["involvedObject.name=a"]
 
 
-def test_signal_interrupts_a_get_request_of_the_client_at_once_but_lets_a_post_finish(
-    api: Api, monkeypatch: pytest.MonkeyPatch
-) -> None:
+def test_signal_interrupts_a_get_request_of_the_client_at_once_but_lets_a_post_finish(api, monkeypatch):
     client = api.client()
     request = client._sender.transport.request
 
-    def request_after_sigterm(*what: Any, **how: Any) -> Any:
+    def request_after_sigterm(*what, **how):
         signal.raise_signal(signal.SIGTERM)
         return request(*what, **how)
 
@@ -645,9 +627,7 @@ def test_signal_interrupts_a_get_request_of_the_client_at_once_but_lets_a_post_f
     assert [method for method, *_more in api.requests] == ["POST"]
 
 
-def test_run_interrupted_by_a_signal_stops_retrying_an_unreachable_server(
-    refusing_url: str, pauses: list[float]
-) -> None:
+def test_run_interrupted_by_a_signal_stops_retrying_an_unreachable_server(refusing_url, pauses):
     """It could not release its lock anyway."""
     client = Client({"host": refusing_url}, retry_seconds=60, first_retry_seconds=60)
     with interruption.interrupt_on_signal():
@@ -658,7 +638,7 @@ def test_run_interrupted_by_a_signal_stops_retrying_an_unreachable_server(
     assert sum(pauses) < interruption.CLEANUP_SECONDS + 1
 
 
-def test_api_paths_are_built_for_each_kind() -> None:
+def test_api_paths_are_built_for_each_kind():
     assert resources.build_rest_path("Pod", "a", "db", "exec") == "/api/v1/namespaces/db/pods/a/exec"
     assert resources.build_rest_path("StatefulSet") == "/apis/apps/v1/statefulsets"
     assert resources.build_rest_path("CronJob", None, "db") == "/apis/batch/v1/namespaces/db/cronjobs"
@@ -668,7 +648,7 @@ def test_api_paths_are_built_for_each_kind() -> None:
         resources.build_rest_path("Pod", "a")
 
 
-def test_only_cluster_wide_kinds_have_paths_without_a_namespace() -> None:
+def test_only_cluster_wide_kinds_have_paths_without_a_namespace():
     assert {kind for kind in resources.KINDS if "/db/" not in resources.build_rest_path(kind, "a", "db")} == {
         "Namespace", "Node", "PersistentVolume", "StorageClass", "ClusterRole", "ClusterRoleBinding", "SelfSubjectAccessReview",
     }  # fmt: skip

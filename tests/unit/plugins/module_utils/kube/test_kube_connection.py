@@ -8,8 +8,6 @@ Nothing here sends a request.
 A comparison with kubectl: tests/integration/test_like_kubectl.py.
 """
 
-from __future__ import annotations
-
 import base64
 import copy
 import json
@@ -19,7 +17,6 @@ import re
 from datetime import datetime, timezone
 from pathlib import Path
 from types import SimpleNamespace
-from typing import Any
 
 import pytest
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._kube import (
@@ -39,7 +36,7 @@ pytest.importorskip("cryptography")
 
 
 @pytest.fixture(autouse=True)
-def isolate_from_this_machine(monkeypatch: pytest.MonkeyPatch, tmp_path: Path) -> None:
+def isolate_from_this_machine(monkeypatch, tmp_path):
     for name in list(os.environ):
         if name.lower().endswith("_proxy") or name == "KUBECONFIG":
             monkeypatch.delenv(name)
@@ -47,7 +44,7 @@ def isolate_from_this_machine(monkeypatch: pytest.MonkeyPatch, tmp_path: Path) -
     monkeypatch.setattr("ssl.SSLContext.load_default_certs", lambda _context: None)  # 50 ms for each client
 
 
-def kubeconfig(name: str = "a", user: dict[str, Any] | None = None, **cluster: Any) -> dict[str, Any]:
+def kubeconfig(name="a", user=None, **cluster):
     return {
         "current-context": name,
         "contexts": [{"name": name, "context": {"cluster": name, "user": name}}],
@@ -62,35 +59,33 @@ BOTH = {key: ONE[key] + TWO[key] for key in ("contexts", "clusters", "users")} |
 
 
 @pytest.fixture
-def file(tmp_path: Path) -> str:
+def file(tmp_path):
     path = tmp_path / "kubeconfig"
     path.write_text(json.dumps(BOTH))
     return str(path)
 
 
-def authorization(client: Client) -> str:
+def authorization(client):
     return client.connection.identity.get_or_fetch_credentials().authorization
 
 
 # ---- server and proxy
 
 
-def test_client_connects_to_the_named_context() -> None:
+def test_client_connects_to_the_named_context():
     client = Client({"kubeconfig": copy.deepcopy(BOTH), "context": "two"})
     assert (client.server, client.context, authorization(client)) == ("https://two.example", "two", "Bearer hunter2")
     assert client.contexts == ("one", "two")
 
 
-def test_host_option_ignores_the_default_kubeconfig(file: str, monkeypatch: pytest.MonkeyPatch) -> None:
+def test_host_option_ignores_the_default_kubeconfig(file, monkeypatch):
     monkeypatch.setenv("KUBECONFIG", file)
     client = Client({"host": "https://c.example"})
     assert client.context is None and authorization(client) == ""
 
 
 @pytest.mark.parametrize("missing", ["", "KUBERNETES_SERVICE_HOST", "KUBERNETES_SERVICE_PORT", "token"])
-def test_service_account_of_the_pod_is_used_only_with_in_cluster_and_only_in_a_pod(
-    tmp_path: Path, monkeypatch: pytest.MonkeyPatch, missing: str
-) -> None:
+def test_service_account_of_the_pod_is_used_only_with_in_cluster_and_only_in_a_pod(tmp_path, monkeypatch, missing):
     monkeypatch.setattr(connection, "_SERVICE_ACCOUNT_DIRECTORY", str(tmp_path))
     for name, value in (("KUBERNETES_SERVICE_HOST", "fd00::1"), ("KUBERNETES_SERVICE_PORT", "443")):
         monkeypatch.setenv(name, "" if name == missing else value)
@@ -104,18 +99,18 @@ def test_service_account_of_the_pod_is_used_only_with_in_cluster_and_only_in_a_p
         assert found.identity.get_or_fetch_credentials().authorization == "Bearer my-token"
 
 
-def test_default_kubeconfig_may_begin_with_a_tilde(file: str, monkeypatch: pytest.MonkeyPatch) -> None:
+def test_default_kubeconfig_may_begin_with_a_tilde(file, monkeypatch):
     monkeypatch.setenv("KUBECONFIG", "~/kubeconfig")
     assert Client({}).context == "one"
 
 
-def test_expect_server_refuses_any_other_server(file: str) -> None:
+def test_expect_server_refuses_any_other_server(file):
     assert Client({"kubeconfig": file, "expect_server": "HTTPS://one.example:443/"}).context == "one"
     with fails_with("WrongServer", "https://one.example (context one)"):
         Client({"kubeconfig": file, "expect_server": "https://two.example"})
 
 
-def test_server_urls_are_normalized() -> None:
+def test_server_urls_are_normalized():
     urls = {
         "https://A.example:443/": "https://a.example",
         "a.example": "https://a.example",
@@ -124,7 +119,7 @@ def test_server_urls_are_normalized() -> None:
     assert {url: connection.normalize_url(url) for url in urls} == urls
 
 
-def test_proxy_option_wins_over_kubeconfig_and_environment(monkeypatch: pytest.MonkeyPatch) -> None:
+def test_proxy_option_wins_over_kubeconfig_and_environment(monkeypatch):
     monkeypatch.setenv("https_proxy", "environment.example")
     named = {"kubeconfig": kubeconfig(**{"proxy-url": "http://file.example"})}
     given = {**named, "proxy": "http://me:x@option.example"}
@@ -142,9 +137,7 @@ def test_proxy_option_wins_over_kubeconfig_and_environment(monkeypatch: pytest.M
         ("0.0.0.1", []), ("fd00::1", "ef"), ("[fd00::1]:80", "f"), ("fd00::/16", "ef"), ("10.0.0.1:80", []),
     ],
 )  # fmt: skip
-def test_no_proxy_exempts_servers_by_name_address_network_and_port(
-    monkeypatch: pytest.MonkeyPatch, no_proxy: str, exempt: str
-) -> None:
+def test_no_proxy_exempts_servers_by_name_address_network_and_port(monkeypatch, no_proxy, exempt):
     servers = {
         "a": "https://API.test:6443",
         "b": "https://api.test",
@@ -163,7 +156,7 @@ def test_no_proxy_exempts_servers_by_name_address_network_and_port(
     assert given == dict.fromkeys(servers, "http://p.test") | dict.fromkeys(exempt, "")
 
 
-def test_servers_on_this_machine_need_no_proxy(monkeypatch: pytest.MonkeyPatch) -> None:
+def test_servers_on_this_machine_need_no_proxy(monkeypatch):
     monkeypatch.setenv("HTTPS_PROXY", "p.test")
     for host, proxy in (("localhost", ""), ("127.0.0.2", ""), ("[::1]", ""), ("localhost.test", "http://p.test")):
         assert proxies.find_environment_proxy(f"https://{host}:6443") == proxy
@@ -174,9 +167,9 @@ def test_servers_on_this_machine_need_no_proxy(monkeypatch: pytest.MonkeyPatch) 
 
 
 @pytest.mark.parametrize("verify", [True, False])
-def test_system_certificates_are_loaded_only_for_verification(monkeypatch: pytest.MonkeyPatch, verify: bool) -> None:
+def test_system_certificates_are_loaded_only_for_verification(monkeypatch, verify):
     """Loading takes 50 ms, and the page of a hundred clusters creates as many clients."""
-    read: list[object] = []
+    read = []
     monkeypatch.setattr("ssl.SSLContext.load_default_certs", lambda context: read.append(context))  # pylint: disable=unnecessary-lambda
     Client({"host": "https://127.0.0.1:1", "api_key": "token", "validate_certs": verify})
     assert len(read) == verify
@@ -185,7 +178,7 @@ def test_system_certificates_are_loaded_only_for_verification(monkeypatch: pytes
 # ---- invalid options
 
 
-def kubeconfig_with_certificate(data: str) -> dict[str, Any]:
+def kubeconfig_with_certificate(data):
     return kubeconfig(user={"client-certificate-data": data, "client-key-data": data})
 
 
@@ -222,13 +215,13 @@ def kubeconfig_with_certificate(data: str) -> dict[str, Any]:
         ({"kubeconfig": kubeconfig(user={**TOKEN, "username": "ann"}, server="http://a")}, "password"),
     ],
 )
-def test_invalid_connection_options_are_refused_without_their_secrets(options: dict[str, Any], cause: str) -> None:
+def test_invalid_connection_options_are_refused_without_their_secrets(options, cause):
     with fails_with("ConfigInvalid", cause, status=0) as error:
         Client(options)
     assert not re.search("hunter2|1234567|aHVudGVyMg", str(error.value))
 
 
-def test_invalid_kubeconfig_is_refused_with_its_path(file: str, monkeypatch: pytest.MonkeyPatch) -> None:
+def test_invalid_kubeconfig_is_refused_with_its_path(file, monkeypatch):
     monkeypatch.setenv("KUBECONFIG", file)
     for options in ({"kubeconfig": file}, {}):
         with fails_with("ConfigInvalid", f"'prod' in {file}"):
@@ -241,7 +234,7 @@ def test_invalid_kubeconfig_is_refused_with_its_path(file: str, monkeypatch: pyt
     assert "hunter2" not in str(error.value)
 
 
-def test_exported_kubeconfig_entry_has_the_tls_settings_of_the_connection() -> None:
+def test_exported_kubeconfig_entry_has_the_tls_settings_of_the_connection():
     entries = [
         Client({"host": "https://a.example", "validate_certs": verify}).build_kubeconfig_cluster_entry()
         for verify in (True, False)
@@ -249,7 +242,7 @@ def test_exported_kubeconfig_entry_has_the_tls_settings_of_the_connection() -> N
     assert entries == [{"server": "https://a.example"}, {"server": "https://a.example", "insecure-skip-tls-verify": True}]
 
 
-def test_client_certificate_and_key_may_be_in_one_file(tmp_path: Path) -> None:
+def test_client_certificate_and_key_may_be_in_one_file(tmp_path):
     made, both = create_ca("me", days=1, now=datetime.now(timezone.utc)), tmp_path / "both.pem"
     both.write_text(made.certificate + made.key)
     assert Client({"host": "HTTPS://a.example", "client_cert": str(both)}).server == "https://a.example"
@@ -268,13 +261,13 @@ FULL = kubeconfig(
     },
     **{"tls-server-name": "x", "proxy-url": "http://p.example", "extensions": [{"name": "x", "extension": {}}]},
 )  # fmt: skip
-WRONG: tuple[Any, ...] = (
+WRONG = (
     None, 7, 1.5, True, "", "x", "a://b", "[", "http://[", "https://", "@", "\0",
     [], [7], ["x"], {}, {"x": 7}, [{}], [None],
 )  # fmt: skip
 
 
-def damage_randomly(value: Any, chance: random.Random) -> Any:
+def damage_randomly(value, chance):
     """Return a copy of a kubeconfig in which some random parts are wrong or missing."""
     if chance.random() < 0.04:
         return copy.deepcopy(chance.choice(WRONG))
@@ -284,7 +277,7 @@ def damage_randomly(value: Any, chance: random.Random) -> Any:
 
 
 @pytest.mark.parametrize("seed", range(4))
-def test_randomly_damaged_kubeconfig_proxy_or_host_is_refused_without_a_crash(seed: int) -> None:
+def test_randomly_damaged_kubeconfig_proxy_or_host_is_refused_without_a_crash(seed):
     """The message of an unexpected Python exception could contain secrets."""
     chance = random.Random(seed)
     usable = 0
@@ -304,20 +297,20 @@ def test_randomly_damaged_kubeconfig_proxy_or_host_is_refused_without_a_crash(se
 
 
 @pytest.mark.parametrize("typed", ["t0ken\n", "t0ken\r\n", "  t0ken", "\ufefft0ken", "Bearer t0ken", "bearer  t0ken\n"])
-def test_token_is_accepted_with_blanks_and_prefix(typed: str) -> None:
+def test_token_is_accepted_with_blanks_and_prefix(typed):
     assert authorization(Client({"host": "https://a.example", "api_key": typed})) == "Bearer t0ken"
 
 
 @pytest.mark.parametrize(
     ("typed", "what"), [("t0ken\nmore", "a line end"), ("t0ken more", "a blank"), ("t0ken王", "U+738B")]
 )
-def test_invalid_token_is_refused_without_showing_it(typed: str, what: str) -> None:
+def test_invalid_token_is_refused_without_showing_it(typed, what):
     with fails_with("ConfigInvalid", what) as caught:
         Client({"host": "https://a.example", "api_key": typed})
     assert str(caught.value).startswith("api_key: character 6 of") and "t0ken" not in str(caught.value)
 
 
-def test_credentials_of_a_kubeconfig_are_not_sent_without_tls_but_impersonation_is() -> None:
+def test_credentials_of_a_kubeconfig_are_not_sent_without_tls_but_impersonation_is():
     user = {**TOKEN, "as": "Ann Lee", "as-uid": 7, "as-groups": ["a", "b"], "as-user-extra": {"x/y": ["z"], "no": None}}
     options = {"kubeconfig": kubeconfig(user=user, server="http://a.example")}
     identity = Client(options).connection.identity
@@ -331,7 +324,7 @@ def test_credentials_of_a_kubeconfig_are_not_sent_without_tls_but_impersonation_
     assert authorization(Client({**options, "api_key": "given"})) == "Bearer given"
 
 
-def test_token_file_is_read_again_after_a_minute(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+def test_token_file_is_read_again_after_a_minute(tmp_path, monkeypatch):
     now = SimpleNamespace(time=lambda: now.seconds, seconds=0.0)
     monkeypatch.setattr(credentials, "time", now)
     file = tmp_path / "token"
@@ -342,7 +335,7 @@ def test_token_file_is_read_again_after_a_minute(tmp_path: Path, monkeypatch: py
         assert user.get_or_fetch_credentials().authorization == f"Bearer {token}"
 
 
-def write_login_program(folder: Path, script: str) -> dict[str, Any]:
+def write_login_program(folder, script):
     """Return the C(exec) entry of a kubeconfig that runs this script."""
     file = folder / "login"
     file.write_text(f"#!/bin/sh\n{script}; exit 7\n")
@@ -358,14 +351,14 @@ def write_login_program(folder: Path, script: str) -> dict[str, Any]:
         ({"apiVersion": ""}, "without command or apiVersion"),
     ],
 )
-def test_failed_login_program_is_reported_without_its_secrets(tmp_path: Path, changes: Any, cause: str) -> None:
+def test_failed_login_program_is_reported_without_its_secrets(tmp_path, changes, cause):
     user = {"exec": write_login_program(tmp_path, 'echo "no session; password=hunter2" >&2') | changes}
     with fails_with("ConfigInvalid", cause) as error:
         authorization(Client({"kubeconfig": kubeconfig(user=user)}))
     assert "hunter2" not in str(error.value)
 
 
-def fetch_credentials_from_program(folder: Path, status: dict[str, str]) -> credentials.Credentials:
+def fetch_credentials_from_program(folder, status):
     """Return the credentials that result from a login program that prints this status."""
     script = f"echo '{json.dumps({'apiVersion': 'v1', 'status': status})}'; exit 0"
     user = {"exec": write_login_program(folder, script) | {"apiVersion": "v1"}}
@@ -374,17 +367,17 @@ def fetch_credentials_from_program(folder: Path, status: dict[str, str]) -> cred
 
 
 @pytest.mark.parametrize(("key", "certificate"), [("key", "crt\nkey"), ("", "")])
-def test_certificate_from_a_login_program_is_used_only_with_its_key(tmp_path: Path, key: str, certificate: str) -> None:
+def test_certificate_from_a_login_program_is_used_only_with_its_key(tmp_path, key, certificate):
     status = {"clientCertificateData": "crt", "clientKeyData": key}
     assert fetch_credentials_from_program(tmp_path, status).certificate == certificate
 
 
-def test_login_program_that_prints_no_credentials_is_reported(tmp_path: Path) -> None:
+def test_login_program_that_prints_no_credentials_is_reported(tmp_path):
     with fails_with("ConfigInvalid", "neither a token"):
         fetch_credentials_from_program(tmp_path, {})
 
 
-def test_login_program_beside_the_kubeconfig_gives_the_token_unless_the_user_has_a_certificate(tmp_path: Path) -> None:
+def test_login_program_beside_the_kubeconfig_gives_the_token_unless_the_user_has_a_certificate(tmp_path):
     script = """printf '{"apiVersion": "v1", "status": {"token": "%s"}}' "$MINE"; exit 0"""
     plugin = write_login_program(tmp_path, script) | {"command": "./login", "apiVersion": "v1"}
     plugin["env"] = [{"name": "MINE", "value": "t0ken"}]
@@ -399,7 +392,7 @@ def test_login_program_beside_the_kubeconfig_gives_the_token_unless_the_user_has
     ("server", "sent"),
     [("HTTPS://A.example:6443/k?x=1", "https://A.example:6443/k"), ("HTTPS://A.example/", "HTTPS://A.example/")],
 )
-def test_login_program_gets_the_same_cluster_info_as_from_kubectl(tmp_path: Path, server: str, sent: str) -> None:
+def test_login_program_gets_the_same_cluster_info_as_from_kubectl(tmp_path, server, sent):
     (tmp_path / "ca").write_text("CA")
     extensions = [{"name": "client.authentication.k8s.io/exec", "extension": {"a": 1}}, {"name": "other"}]
     cluster = {"server": server, "certificate-authority": str(tmp_path / "ca"), "extensions": extensions}
@@ -410,7 +403,7 @@ def test_login_program_gets_the_same_cluster_info_as_from_kubectl(tmp_path: Path
     assert json.loads((tmp_path / "info").read_text())["spec"] == {"interactive": False, "cluster": info}
 
 
-def test_token_of_an_openid_auth_provider_is_used() -> None:
+def test_token_of_an_openid_auth_provider_is_used():
     parts = ({"alg": "none"}, {"exp": 4102444800})
     token = ".".join(base64.urlsafe_b64encode(json.dumps(part).encode()).decode().rstrip("=") for part in parts) + ".x"
     given = {"name": "oidc", "config": {"id-token": token}}
@@ -421,7 +414,7 @@ def test_token_of_an_openid_auth_provider_is_used() -> None:
         authorization(Client({"kubeconfig": kubeconfig(user={"auth-provider": {"name": "azure"}})}))
 
 
-def test_connection_options_hide_only_the_secrets_of_a_kubeconfig_and_not_its_other_values() -> None:
+def test_connection_options_hide_only_the_secrets_of_a_kubeconfig_and_not_its_other_values():
     """Otherwise texts such as v1 and default would be hidden in the whole result."""
     program = {"command": "login", "args": ["get-token", "--client-secret", "s1", "--password=s2"]}
     given = kubeconfig(user={**TOKEN, "exec": program}, **{"proxy-url": "http://me:s3@proxy.example"})
@@ -431,6 +424,6 @@ def test_connection_options_hide_only_the_secrets_of_a_kubeconfig_and_not_its_ot
     assert options == {**dict.fromkeys(connection_options.AUTH_ARGS), **params}
     assert hidden == {"hunter2", "s1", "--password=s2", "me:s3", "me:s4", "password-of-sql"}
     for text, still_hidden in (("/home/me/.kube/config", set()), ("token: x\n", {"token: x\n"})):
-        module: Any = SimpleNamespace(params={"kubeconfig": text}, no_log_values={text})
+        module = SimpleNamespace(params={"kubeconfig": text}, no_log_values={text})
         connection_options.read_connection_options(module)
         assert module.no_log_values == still_hidden

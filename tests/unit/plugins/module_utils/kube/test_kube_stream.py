@@ -4,16 +4,12 @@
 of exec.
 """
 
-from __future__ import annotations
-
 import json
 import os
 import socket
 import stat
 import threading
-from pathlib import Path
 from types import SimpleNamespace
-from typing import Any
 
 import pytest
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._kube import stream
@@ -26,7 +22,7 @@ POD = ("kw-0", "db")
 FAILED = {"status": "Failure", "details": {"causes": [{"reason": "ExitCode", "message": "7"}]}}
 
 
-def test_exit_code_is_read_from_the_exec_status() -> None:
+def test_exit_code_is_read_from_the_exec_status():
     assert stream.parse_exit_code(b'{"metadata":{},"status":"Success"}', POD) == 0
     assert stream.parse_exit_code(json.dumps(FAILED).encode(), POD) == 7
 
@@ -39,36 +35,36 @@ def test_exit_code_is_read_from_the_exec_status() -> None:
         (b'{"status":"Failure","message":"executable file not found"}', "ExecFailed", "executable file not found"),
     ],
 )
-def test_status_without_an_exit_code_is_an_error(status: bytes, reason: str, cause: str) -> None:
+def test_status_without_an_exit_code_is_an_error(status, reason, cause):
     with fails_with(reason, message=f"pod kw-0 in namespace db: {cause}"):
         stream.parse_exit_code(status, POD)
 
 
 class Frame:
-    def __init__(self, data: bytes) -> None:
+    def __init__(self, data):
         self.data = data
 
 
 class EchoSocket:
     """A WebSocket to a pod that sends back what it receives, over a pair of sockets."""
 
-    def __init__(self) -> None:
+    def __init__(self):
         self.sock, self.far = socket.socketpair()
         threading.Thread(target=self._echo, daemon=True).start()
         self.closed = False
 
-    def _echo(self) -> None:
+    def _echo(self):
         while data := self.far.recv(65536):
             self.far.sendall(data)
 
-    def send_binary(self, data: bytes) -> None:
+    def send_binary(self, data):
         self.sock.sendall(len(data).to_bytes(4, "big") + data)
 
-    def recv_data_frame(self, _control: bool) -> tuple[int, Frame]:
+    def recv_data_frame(self, _control):
         size = int.from_bytes(self._receive_exactly(4), "big")
         return websocket.ABNF.OPCODE_BINARY, Frame(self._receive_exactly(size))
 
-    def _receive_exactly(self, count: int) -> bytes:
+    def _receive_exactly(self, count):
         data = b""
         while len(data) < count:
             piece = self.sock.recv(count - len(data))
@@ -77,12 +73,12 @@ class EchoSocket:
             data += piece
         return data
 
-    def close(self, **_options: Any) -> None:
+    def close(self, **_options):
         self.closed = True
         self.sock.close()
 
 
-def echo(connection: socket.socket, data: bytes) -> bytes:
+def echo(connection, data):
     threading.Thread(target=connection.sendall, args=(data,), daemon=True).start()
     got = b""
     while len(got) < len(data) and (piece := connection.recv(65536)):
@@ -90,10 +86,10 @@ def echo(connection: socket.socket, data: bytes) -> bytes:
     return got
 
 
-def test_port_forward_over_a_unix_socket_passes_data_and_removes_the_socket() -> None:
-    dialled: list[EchoSocket] = []
+def test_port_forward_over_a_unix_socket_passes_data_and_removes_the_socket():
+    dialled = []
 
-    def dial() -> EchoSocket:
+    def dial():
         dialled.append(EchoSocket())
         return dialled[-1]
 
@@ -109,9 +105,7 @@ def test_port_forward_over_a_unix_socket_passes_data_and_removes_the_socket() ->
     assert not os.path.exists(directory)
 
 
-def test_port_forward_works_if_the_directory_for_temporary_files_has_a_long_path(
-    tmp_path: Path, monkeypatch: pytest.MonkeyPatch
-) -> None:
+def test_port_forward_works_if_the_directory_for_temporary_files_has_a_long_path(tmp_path, monkeypatch):
     """The path of a Unix socket has at most 107 bytes."""
     long = tmp_path / "x".ljust(100 - len(str(tmp_path)), "x")
     long.mkdir()
@@ -122,7 +116,7 @@ def test_port_forward_works_if_the_directory_for_temporary_files_has_a_long_path
 
 
 @pytest.mark.parametrize("is_closed_early", [True, False])
-def test_closing_a_port_forward_ends_its_connections_threads_and_sockets(is_closed_early: bool) -> None:
+def test_closing_a_port_forward_ends_its_connections_threads_and_sockets(is_closed_early):
     relay = stream.PortForwarder(EchoSocket, 1, ("127.0.0.1", 0))
     with socket.socket() as connection:
         connection.settimeout(5)
@@ -137,7 +131,7 @@ def test_closing_a_port_forward_ends_its_connections_threads_and_sockets(is_clos
     assert {each.fileno() for each in vars(relay).values() if isinstance(each, socket.socket)} == {-1}
 
 
-def test_client_that_does_not_read_cannot_block_the_end_of_a_port_forward() -> None:
+def test_client_that_does_not_read_cannot_block_the_end_of_a_port_forward():
     """Nor can the pod fill this machine's memory meanwhile."""
     (local, client), (stop, stopped), pod = socket.socketpair(), socket.socketpair(), EchoSocket()
     frames = [Frame(b"\0" + bytes(600_000))] * 5
@@ -152,7 +146,7 @@ def test_client_that_does_not_read_cannot_block_the_end_of_a_port_forward() -> N
         assert not relay.is_alive() and frames and pod.sock.gettimeout() == stream.IDLE_TIMEOUT
 
 
-def test_data_that_tls_has_buffered_is_forwarded_although_the_socket_is_silent(monkeypatch: pytest.MonkeyPatch) -> None:
+def test_data_that_tls_has_buffered_is_forwarded_although_the_socket_is_silent(monkeypatch):
     (local, client), (stop, stopped), pod = socket.socketpair(), socket.socketpair(), EchoSocket()
     frames = [(websocket.ABNF.OPCODE_CLOSE, Frame(b"")), (websocket.ABNF.OPCODE_BINARY, Frame(b"\0abc"))]
     monkeypatch.setattr(pod, "recv_data_frame", lambda _control: frames.pop())
@@ -165,12 +159,12 @@ def test_data_that_tls_has_buffered_is_forwarded_although_the_socket_is_silent(m
 
 
 @pytest.mark.parametrize(("decrypted", "encrypted", "expected"), [(0, 0, False), (1, 0, True), (0, 1, True)])
-def test_data_buffered_by_tls_through_a_proxy_is_noticed(decrypted: int, encrypted: int, expected: bool) -> None:
+def test_data_buffered_by_tls_through_a_proxy_is_noticed(decrypted, encrypted, expected):
     tls, incoming = SimpleNamespace(pending=lambda: decrypted), SimpleNamespace(pending=encrypted)
     assert stream._has_buffered_data(SimpleNamespace(sslobj=tls, incoming=incoming)) is expected
 
 
-def test_relay_of_a_port_forward_ends_without_an_error_when_it_is_stopped() -> None:
+def test_relay_of_a_port_forward_ends_without_an_error_when_it_is_stopped():
     local, client = socket.socketpair()
     stop, stopped = socket.socketpair()
     stop.close()
@@ -179,15 +173,15 @@ def test_relay_of_a_port_forward_ends_without_an_error_when_it_is_stopped() -> N
         assert stream.relay_until_closed(local, EchoSocket(), stopped) is None
 
 
-def test_refused_port_forward_is_reported_at_once() -> None:
-    def dial() -> Any:
+def test_refused_port_forward_is_reported_at_once():
+    def dial():
         raise KubeError(403, "Forbidden", "no", "create", "pods/portforward", "kw-0", "db")
 
     with pytest.raises(KubeError, match="pods/portforward"), stream.PortForwarder(dial, 1, None):
         pass
 
 
-def test_message_on_the_error_channel_ends_the_connection_and_becomes_the_error_of_the_port_forward() -> None:
+def test_message_on_the_error_channel_ends_the_connection_and_becomes_the_error_of_the_port_forward():
     pod = EchoSocket()
     relay = stream.PortForwarder(lambda: pod, 1, ("127.0.0.1", 0))
     with relay as address, socket.create_connection(address, timeout=5) as connection:
@@ -198,7 +192,7 @@ def test_message_on_the_error_channel_ends_the_connection_and_becomes_the_error_
     assert relay.error and (relay.error.status, relay.error.reason, relay.error.message) == (0, "ConnectionFailed", "!")
 
 
-def test_exec_error_of_an_unreachable_kubelet_does_not_repeat_the_command_line() -> None:
+def test_exec_error_of_an_unreachable_kubelet_does_not_repeat_the_command_line():
     message = (
         'error sending request: Post "https://172.18.0.4:10250/exec/db/kw-1/kaiwudb?command=timeout&command=%2Fbin%2Fsh&error=1": '
         "dial tcp 172.18.0.4:10250: connect: connection refused"
@@ -220,6 +214,6 @@ def test_exec_error_of_an_unreachable_kubelet_does_not_repeat_the_command_line()
         (502, None, "Unknown", "HTTP 502"),
     ],
 )
-def test_refused_exec_has_reason_and_message_of_the_answer(status: int, body: Any, reason: str, message: str) -> None:
+def test_refused_exec_has_reason_and_message_of_the_answer(status, body, reason, message):
     error = stream._build_handshake_error(status, body, "exec", POD)
     assert (error.reason, error.message, error.pause) == (reason, message, 0)

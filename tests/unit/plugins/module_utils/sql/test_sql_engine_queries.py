@@ -2,9 +2,6 @@
 # Copyright (c) 2026, kaiwudb.kubernetes contributors
 """Queries over one SQL session: when it is opened, reopened at another pod, and given up."""
 
-from __future__ import annotations
-
-from typing import Any
 
 import pytest
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._engine.errors import NoSession
@@ -12,10 +9,10 @@ from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._kube.errors im
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._sql import engine_queries
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._sql.engine_queries import QueryRunner
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._sql.errors import SqlError
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._sql.pods import DatabasePod
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._sql.session import Login, Outcome
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._sql.session import Outcome
 from ansible_collections.kaiwudb.kubernetes.tests.unit.failures import fails_with
-from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.sql.pods import pod
+
+from .pods import pod
 
 LOST = SqlError("connection", "the connection to kw-0 was lost")
 
@@ -23,22 +20,20 @@ LOST = SqlError("connection", "the connection to kw-0 was lost")
 class Server:
     """A stand-in for sessions. `opening` and `answers` have the answers of each pod in order; the last one repeats, and errors are raised."""
 
-    def __init__(self) -> None:
-        self.opening: dict[str, list[Exception | None]] = {}
-        self.answers: dict[str, list[list[dict[str, Any]] | Exception]] = {}
-        self.log: list[str] = []
-        self.logins: list[tuple[str, int]] = []  # TLS mode and statement timeout of each session
+    def __init__(self):
+        self.opening = {}
+        self.answers = {}
+        self.log = []
+        self.logins = []  # TLS mode and statement timeout of each session
 
-    def take_next_answer(self, script: dict[str, list[Any]], pod: str, default: Any) -> Any:
+    def take_next_answer(self, script, pod, default):
         turns = script.get(pod, [default])
         answer = turns.pop(0) if len(turns) > 1 else turns[0]
         if isinstance(answer, Exception):
             raise answer
         return answer
 
-    def open_session(
-        self, _client: Any, namespace: str, target: DatabasePod, login: Login, *, statement_timeout: int
-    ) -> Session:
+    def open_session(self, _client, namespace, target, login, *, statement_timeout):
         assert (namespace, login.database, login.user) == ("db", "system", "root")
         self.log.append(f"open {target.pod}")
         self.logins.append((login.tls_mode, statement_timeout))
@@ -47,34 +42,34 @@ class Server:
 
 
 class Session:
-    def __init__(self, server: Server, pod: str) -> None:
+    def __init__(self, server, pod):
         self.server, self.pod = server, pod
 
-    def __enter__(self) -> Session:
+    def __enter__(self):
         return self
 
-    def __exit__(self, *_exc: object) -> None:
+    def __exit__(self, *_exc):
         self.server.log.append(f"close {self.pod}")
 
-    def run_internal_sql(self, text: str, _arguments: object) -> Outcome:
+    def run_internal_sql(self, text, _arguments):
         self.server.log.append(f"{self.pod} {text}")
         rows = self.server.take_next_answer(self.server.answers, self.pod, [{"a": 1}])
         return Outcome(0, "SELECT", len(rows), [], rows)
 
 
 @pytest.fixture
-def server(monkeypatch: pytest.MonkeyPatch) -> Server:
+def server(monkeypatch):
     made = Server()
     monkeypatch.setattr(engine_queries, "WireSession", made.open_session)
     return made
 
 
-def build_runner(pods: int, **container: Any) -> QueryRunner:
+def build_runner(pods, **container):
     """Return a QueryRunner for this number of pods. `container` overrides fields of their containers."""
     return QueryRunner(None, "db", lambda: [pod(f"kw-{ordinal}", **container) for ordinal in range(pods)])  # type: ignore[arg-type]
 
 
-def test_all_queries_use_one_session(server: Server) -> None:
+def test_all_queries_use_one_session(server):
     query = build_runner(2)
     assert server.log == []
     assert query("SELECT 1") == query("SELECT 2") == [{"a": "1"}]
@@ -84,19 +79,19 @@ def test_all_queries_use_one_session(server: Server) -> None:
 
 
 @pytest.mark.parametrize("reason", ["connection", "draining", "timeout", "statement_timeout"])
-def test_lost_session_is_reopened_at_another_pod(server: Server, reason: str) -> None:
+def test_lost_session_is_reopened_at_another_pod(server, reason):
     server.answers["kw-0"] = [SqlError(reason, "no")]
     query = build_runner(2)
     assert query("SELECT 1") == [{"a": "1"}]
     assert server.log == ["open kw-0", "kw-0 SELECT 1", "close kw-0", "open kw-1", "kw-1 SELECT 1"]
 
 
-def test_lost_session_is_reopened_at_the_only_pod(server: Server) -> None:
+def test_lost_session_is_reopened_at_the_only_pod(server):
     server.answers["kw-0"] = [LOST, [{"a": 2}]]
     assert build_runner(1)("SELECT 1") == [{"a": "2"}]
 
 
-def test_statement_timeout_doubles_after_a_timeout_and_resets_after_a_quick_answer(server: Server) -> None:
+def test_statement_timeout_doubles_after_a_timeout_and_resets_after_a_quick_answer(server):
     server.answers = {"kw-0": [SqlError("statement_timeout", "too long"), []], "kw-1": [[], LOST]}
     query = build_runner(2)
     assert query("SELECT 1") == query("SELECT 2") == []
@@ -104,7 +99,7 @@ def test_statement_timeout_doubles_after_a_timeout_and_resets_after_a_quick_answ
     assert [timeout for _mode, timeout in server.logins] == [first, 2 * first, first]
 
 
-def test_session_for_engine_queries_verifies_the_server_of_a_secure_cluster(server: Server) -> None:
+def test_session_for_engine_queries_verifies_the_server_of_a_secure_cluster(server):
     secure = pod("kw-0", command=["kwbase", "start", "--certs-dir=/certs"])
     query = QueryRunner(None, "db", lambda: [secure], lambda: {"ca.crt": "CA"})  # type: ignore[arg-type]
     assert query("SELECT 1") and server.logins == [("verify-full", engine_queries.STATEMENT_TIMEOUT)]
@@ -113,15 +108,13 @@ def test_session_for_engine_queries_verifies_the_server_of_a_secure_cluster(serv
 @pytest.mark.parametrize(
     ("failure", "reason"), [(LOST, "cut"), (SqlError("statement_timeout", "too long", sqlstate="57014"), "timeout")]
 )
-def test_query_over_the_sql_session_that_fails_at_two_pods_raises_an_engine_error(
-    server: Server, failure: SqlError, reason: str
-) -> None:
+def test_query_over_the_sql_session_that_fails_at_two_pods_raises_an_engine_error(server, failure, reason):
     server.answers = {"kw-0": [failure], "kw-1": [failure]}
     with fails_with(reason, pod="kw-1", command="sql"):
         build_runner(3)("SELECT 1")
 
 
-def test_query_with_a_syntax_error_keeps_its_session_and_is_not_sent_to_another_pod(server: Server) -> None:
+def test_query_with_a_syntax_error_keeps_its_session_and_is_not_sent_to_another_pod(server):
     server.answers["kw-0"] = [SqlError("syntax", "at or near", sqlstate="42601"), [{"a": 1}]]
     query = build_runner(2)
     with fails_with("sql", sqlstate="42601"):
@@ -130,12 +123,12 @@ def test_query_with_a_syntax_error_keeps_its_session_and_is_not_sent_to_another_
 
 
 @pytest.mark.parametrize("failure", [SqlError("login", "no"), KubeError(404, "NotFound", "gone")])
-def test_query_session_is_opened_at_the_next_pod_if_the_first_one_refuses(server: Server, failure: Exception) -> None:
+def test_query_session_is_opened_at_the_next_pod_if_the_first_one_refuses(server, failure):
     server.opening["kw-0"] = [failure]
     assert build_runner(2)("SELECT 1") and server.log[:2] == ["open kw-0", "open kw-1"]
 
 
-def test_no_session_is_raised_without_pods_or_certificates_or_if_two_pods_refuse(server: Server) -> None:
+def test_no_session_is_raised_without_pods_or_certificates_or_if_two_pods_refuse(server):
     with pytest.raises(NoSession, match="no pod serves"):
         build_runner(0)("SELECT 1")
     with pytest.raises(NoSession, match="certificate"):

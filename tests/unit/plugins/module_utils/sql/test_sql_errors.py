@@ -2,9 +2,6 @@
 # Copyright (c) 2026, kaiwudb.kubernetes contributors
 """Reason codes and messages of SQL errors."""
 
-from __future__ import annotations
-
-from typing import Any
 
 import pytest
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._sql import errors
@@ -24,7 +21,7 @@ from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._sql import err
         (None, "x", "sql"),
     ],
 )
-def test_reason_code_follows_from_sqlstate_or_message(sqlstate: str | None, message: str, reason: str) -> None:
+def test_reason_code_follows_from_sqlstate_or_message(sqlstate, message, reason):
     assert errors.classify_sql_error(sqlstate, message) == reason
 
 
@@ -33,5 +30,5 @@ def test_reason_code_follows_from_sqlstate_or_message(sqlstate: str | None, mess
     ({"statement": 3, "line": 1}, "statement 3: no"),
     ({"line": 2, "may_have_run": True}, "no. The answer was lost, so the statement may have taken effect"),
 ])  # fmt: skip
-def test_error_message_has_statement_line_and_sqlstate(facts: dict[str, Any], message: str) -> None:
+def test_error_message_has_statement_line_and_sqlstate(facts, message):
     assert str(errors.SqlError("syntax", "no", **facts)) == message

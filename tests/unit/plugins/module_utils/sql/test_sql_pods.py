@@ -2,14 +2,13 @@
 # Copyright (c) 2026, kaiwudb.kubernetes contributors
 """Which pods get SQL connections, and what is read from them."""
 
-from __future__ import annotations
-
 import pytest
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._sql.pods import list_database_pods
-from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.sql.pods import pod
+
+from .pods import pod
 
 
-def test_ready_pods_get_sql_connections_first() -> None:
+def test_ready_pods_get_sql_connections_first():
     leaving = pod("kw-3")
     leaving["metadata"]["deletionTimestamp"] = "now"
     new = {"metadata": {"name": "kw-4"}, "spec": {"containers": []}}
@@ -20,11 +19,11 @@ def test_ready_pods_get_sql_connections_first() -> None:
 
 
 @pytest.mark.parametrize(("chosen", "found"), [("1", ["kw-1"]), ("kw-0", ["kw-0"]), ("7", [])])
-def test_only_the_chosen_pod_gets_sql_statements(chosen: str, found: list[str]) -> None:
+def test_only_the_chosen_pod_gets_sql_statements(chosen, found):
     assert [item.pod for item in list_database_pods([pod("kw-0"), pod("kw-1")], chosen)] == found
 
 
-def test_binary_port_and_certificates_for_sql_connections_are_read_from_the_pod() -> None:
+def test_binary_port_and_certificates_for_sql_connections_are_read_from_the_pod():
     command = ["/x/kwbase", "start", "--certs-dir=/certs"]
     found = list_database_pods([pod("kw-0", command=command, ports=[{"name": "sql", "containerPort": 5}])])[0]
     assert (found.binary, found.insecure, found.certs_dir, found.port) == ("/x/kwbase", False, "/certs", 5)

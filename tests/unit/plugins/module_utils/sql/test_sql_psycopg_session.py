@@ -2,17 +2,13 @@
 # Copyright (c) 2026, kaiwudb.kubernetes contributors
 """Logins and results with psycopg. The server is a stand-in on the loopback interface."""
 
-from __future__ import annotations
-
 import contextlib
 import socket
 import ssl
 import struct
 import threading
 from datetime import datetime, timezone
-from pathlib import Path
 from types import SimpleNamespace
-from typing import Any
 from unittest.mock import Mock
 
 import pytest
@@ -22,10 +18,7 @@ from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._sql.pods impor
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._sql.psycopg_session import WireSession
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._sql.session import Login, Outcome
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._sql.statements import Statement
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._tls.certificates import (
-    create_ca,
-    issue_certificate,
-)
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._tls.certificates import create_ca, issue_certificate
 from ansible_collections.kaiwudb.kubernetes.tests.unit.failures import fails_with
 
 pytest.importorskip("psycopg")
@@ -36,13 +29,13 @@ NOW = datetime.now(timezone.utc)
 CA = create_ca("ours", days=2, now=NOW)
 
 
-def encode_message(kind: bytes, *parts: bytes) -> bytes:
+def encode_message(kind, *parts):
     """Return a message of PostgreSQL's protocol."""
     content = b"".join(parts)
     return kind + (len(content) + 4).to_bytes(4, "big") + content
 
 
-def encode_result(columns: dict[str, int], *rows: list[str], tag: str = "SELECT") -> bytes:
+def encode_result(columns, *rows, tag="SELECT"):
     """Return the messages of a result. `columns` has the OID of each column's type."""
     fields = [name.encode() + b"\0" + struct.pack(">IHIhih", 0, 0, oid, -1, -1, 0) for name, oid in columns.items()]
     count = struct.pack(">H", len(columns))
@@ -53,7 +46,7 @@ def encode_result(columns: dict[str, int], *rows: list[str], tag: str = "SELECT"
     return encode_message(b"T", count, *fields) + b"".join(data) + end
 
 
-def encode_error(sqlstate: str, text: str, detail: str = "", hint: str = "") -> bytes:
+def encode_error(sqlstate, text, detail="", hint=""):
     fields = {"S": "ERROR", "C": sqlstate, "M": text, "D": detail, "H": hint}
     return encode_message(b"E", *(f"{key}{value}\0".encode() for key, value in fields.items() if value), b"\0")
 
@@ -68,14 +61,14 @@ WELCOME = encode_message(b"R", b"\0\0\0\0") + encode_message(b"K", b"\0\0\0\1\0\
 class Server:
     """A database server with TLS, and also the client and relay that lead to it."""
 
-    def __init__(self, folder: Path) -> None:
+    def __init__(self, folder):
         self.greeting = WELCOME  # the answer to the login
-        self.answers: list[bytes] = []  # to the statements, in their order
-        self.logins: list[tuple[Any, bytes]] = []  # the client's certificate and startup message
+        self.answers = []  # to the statements, in their order
+        self.logins = []  # the client's certificate and startup message
         self.received = b""  # after the login
         self.disconnected = threading.Event()
-        self.relay_events: list[Any] = []
-        self.error: Any = None  # of the relay
+        self.relay_events = []
+        self.error = None  # of the relay
         made = issue_certificate(CA, "node", dns=["kw-0.db"], server=True, client=False, days=1, now=NOW)
         (folder / "server.pem").write_text(made.certificate + made.key)
         (folder / "ca.pem").write_text(CA.certificate)
@@ -86,7 +79,7 @@ class Server:
         self._listener = socket.create_server(("127.0.0.1", 0))
         threading.Thread(target=self._serve, daemon=True).start()
 
-    def _serve(self) -> None:
+    def _serve(self):
         while True:
             connection, _peer = self._listener.accept()
             with contextlib.suppress(OSError), connection:
@@ -102,44 +95,42 @@ class Server:
                         answer = self.answers.pop(0) + READY if request and self.answers else HANG_UP
             self.disconnected.set()
 
-    def port_forward(self, *_where: object, bind: object) -> Server:
+    def port_forward(self, *_where, bind):
         self.relay_events.append(bind)
         return self
 
-    def __enter__(self) -> Any:
+    def __enter__(self):
         return self._listener.getsockname()
 
-    def __exit__(self, *_exc: object) -> None:
+    def __exit__(self, *_exc):
         self.relay_events.append("closed")
 
-    def close_all_connections(self) -> None:
+    def close_all_connections(self):
         self.relay_events.append("cut")
 
 
 @pytest.fixture
-def server(tmp_path: Path) -> Server:
+def server(tmp_path):
     return Server(tmp_path)
 
 
-def build_session(server: Server, statement_timeout: int = 0, **login: Any) -> WireSession:
+def build_session(server, statement_timeout=0, **login):
     return WireSession(server, "db", TARGET, Login(**login), statement_timeout=statement_timeout)  # type: ignore[arg-type]
 
 
-def run_statement(server: Server, text: str, *answers: bytes) -> Outcome:
+def run_statement(server, text, *answers):
     server.answers = list(answers)
     with build_session(server) as session:
         return session.run(Statement(1, text), None)
 
 
-def catch_login_error(server: Server, **login: Any) -> SqlError:
+def catch_login_error(server, **login):
     with pytest.raises(SqlError) as caught, build_session(server, **login):
         pass
     return caught.value
 
 
-def test_connection_ignores_libpq_files_and_variables_of_the_machine(
-    server: Server, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
-) -> None:
+def test_connection_ignores_libpq_files_and_variables_of_the_machine(server, tmp_path, monkeypatch):
     """If ~/.postgresql/root.crt exists, libpq verifies the server, and sends it the certificate in the same directory."""
     home = tmp_path / "home" / ".postgresql"
     home.mkdir(parents=True)
@@ -161,7 +152,7 @@ def test_connection_ignores_libpq_files_and_variables_of_the_machine(
     assert not certificate and b"user\0root\0" in startup_message and b"elsewhere" not in startup_message
 
 
-def test_session_presents_its_certificate_and_verifies_the_name_of_the_server(server: Server, tmp_path: Path) -> None:
+def test_session_presents_its_certificate_and_verifies_the_name_of_the_server(server, tmp_path):
     root = issue_certificate(CA, "root", server=False, client=True, days=1, now=NOW)
     file = tmp_path / "root.pem"
     file.write_text(root.certificate + root.key)
@@ -172,7 +163,7 @@ def test_session_presents_its_certificate_and_verifies_the_name_of_the_server(se
     assert catch_login_error(server, **login, tls_name="kw-1.db").reason == "connection"
 
 
-def test_session_whose_login_failed_can_still_be_closed(server: Server) -> None:
+def test_session_whose_login_failed_can_still_be_closed(server):
     session = build_session(server, password="\0")
     with pytest.raises(SqlError):
         session.__enter__()
@@ -180,13 +171,13 @@ def test_session_whose_login_failed_can_still_be_closed(server: Server) -> None:
     assert server.relay_events.count("closed") == 1
 
 
-def test_end_of_a_psycopg_session_closes_connection_and_relay(server: Server) -> None:
+def test_end_of_a_psycopg_session_closes_connection_and_relay(server):
     with build_session(server) as _session:
         assert server.relay_events == [("127.0.0.1", 0)]
     assert server.relay_events[1:] == ["closed"] and server.disconnected.wait(2)
 
 
-def test_psycopg_session_closes_its_relay_if_the_connection_is_lost_right_after_the_login(server: Server) -> None:
+def test_psycopg_session_closes_its_relay_if_the_connection_is_lost_right_after_the_login(server):
     assert catch_login_error(server, statement_timeout=9).reason == "connection"
     assert server.relay_events[1:] == ["closed"]
 
@@ -199,9 +190,7 @@ def test_psycopg_session_closes_its_relay_if_the_connection_is_lost_right_after_
     (HANG_UP, "dial tcp: connection refused", "connection", "port 26257"),
     (HANG_UP, "the pod is gone", "connection", "the pod is gone"),
 ])  # fmt: skip
-def test_failed_login_has_its_reason(
-    server: Server, greeting: bytes, relay_error: str, reason: str, cause: str
-) -> None:
+def test_failed_login_has_its_reason(server, greeting, relay_error, reason, cause):
     server.greeting, server.error = greeting, SimpleNamespace(message=relay_error)
     with fails_with(reason, cause, pod="kw-0"), build_session(server):
         pass
@@ -209,9 +198,7 @@ def test_failed_login_has_its_reason(
 
 
 @pytest.mark.parametrize(("password", "reason"), [("hunter2\0x", "login"), ("hunter2\udcff", "connection")])
-def test_psycopg_login_neither_sends_nor_shows_a_password_with_invalid_characters(
-    server: Server, password: str, reason: str
-) -> None:
+def test_psycopg_login_neither_sends_nor_shows_a_password_with_invalid_characters(server, password, reason):
     error = catch_login_error(server, password=password)
     assert (error.reason, server.logins) == (reason, []) and "hunter2" not in str(error)
 
@@ -225,9 +212,7 @@ def test_psycopg_login_neither_sends_nor_shows_a_password_with_invalid_character
         ("SELEC 'hunter2'", "selec", "selec"),
     ],
 )
-def test_psycopg_session_masks_a_password_in_a_syntax_error(
-    server: Server, statement: str, near: str, shown: str
-) -> None:
+def test_psycopg_session_masks_a_password_in_a_syntax_error(server, statement, near, shown):
     error = encode_error("42601", f'at or near "{near}": syntax error', f"source SQL:\n{statement}\n   ^", "try again")
     facts = {"message": f'at or near "{shown}": syntax error', "detail": "source SQL:\n(masked)", "hint": "try again"}
     with fails_with("syntax", sqlstate="42601", statement=1, **facts):
@@ -235,9 +220,7 @@ def test_psycopg_session_masks_a_password_in_a_syntax_error(
 
 
 @pytest.mark.parametrize(("text", "may_have_run"), [("INSERT INTO t VALUES (1)", True), ("SELECT 1", False)])
-def test_psycopg_session_reports_only_a_write_as_possibly_run_after_a_lost_connection(
-    server: Server, text: str, may_have_run: bool
-) -> None:
+def test_psycopg_session_reports_only_a_write_as_possibly_run_after_a_lost_connection(server, text, may_have_run):
     """Otherwise the write would be repeated at another pod."""
     with fails_with("connection", may_have_run=may_have_run):
         run_statement(server, text)
@@ -245,11 +228,11 @@ def test_psycopg_session_reports_only_a_write_as_possibly_run_after_a_lost_conne
 
 @pytest.mark.parametrize(("text", "may_have_run"), [("INSERT INTO t VALUES (1)", True), ("SELECT 1", False)])
 def test_connection_is_cut_if_the_server_is_silent_beyond_the_statement_timeout(
-    server: Server, text: str, may_have_run: bool, monkeypatch: pytest.MonkeyPatch
-) -> None:
-    timers: list[Any] = []
+    server, text, may_have_run, monkeypatch
+):
+    timers = []
 
-    def build_timer(seconds: float, cut_connection: Any) -> Any:
+    def build_timer(seconds, cut_connection):
         timers.append(Mock(seconds=seconds, start=cut_connection if timers else Mock()))  # the second one runs out
         return timers[-1]
 
@@ -261,7 +244,7 @@ def test_connection_is_cut_if_the_server_is_silent_beyond_the_statement_timeout(
     assert all(timer.seconds > 9 and timer.daemon is True and timer.cancel.called for timer in timers)
 
 
-def test_psycopg_result_has_json_values_and_the_names_of_their_types(server: Server) -> None:
+def test_psycopg_result_has_json_values_and_the_names_of_their_types(server):
     answer = encode_result(
         {"a": INT4, "b": 1700, "c": 1114, "d": 1007, "e": 99999}, ["1", "1.50", "0044-03-15 12:00:00 BC", "{2}", "x"]
     )
@@ -270,16 +253,14 @@ def test_psycopg_result_has_json_values_and_the_names_of_their_types(server: Ser
     assert run_statement(server, "SELECT *", answer) == Outcome(1, "SELECT", 1, columns, [row])
 
 
-def test_procedure_returns_several_results(server: Server) -> None:
+def test_procedure_returns_several_results(server):
     """KWDB 3.2.1 sends an empty result first."""
     answer = encode_result({}, tag="") + encode_result({"a": INT4}, ["1"], tag="CALL PROCEDURE result1 0")
     found = run_statement(server, "CALL p()", answer + encode_result({"b": INT4}, ["2"], ["3"], tag="CALL PROCEDURE"))
     assert [found.rows, *(each.rows for each in found.further)] == [[{"a": 1}], [{"b": 2}, {"b": 3}]]
 
 
-def test_streamed_rows_are_text_and_an_error_among_them_sends_no_cancel_request(
-    server: Server, tmp_path: Path, caplog: pytest.LogCaptureFixture
-) -> None:
+def test_streamed_rows_are_text_and_an_error_among_them_sends_no_cancel_request(server, tmp_path, caplog):
     """The engine does not support it, and the certificate files for another connection are deleted."""
     error = encode_error("XXUUU", "division by zero")
     server.answers = [
@@ -293,7 +274,7 @@ def test_streamed_rows_are_text_and_an_error_among_them_sends_no_cancel_request(
     assert (caplog.messages, len(server.logins)) == ([], 1)
 
 
-def test_psycopg_session_adds_limit_all_only_to_queries_of_the_collection(server: Server) -> None:
+def test_psycopg_session_adds_limit_all_only_to_queries_of_the_collection(server):
     server.answers = [encode_result({"a": INT4}, ["1"])] * 2
     with build_session(server) as session:
         assert session.read_text_rows("SELECT a FROM own") == [{"a": "1"}]
@@ -301,11 +282,11 @@ def test_psycopg_session_adds_limit_all_only_to_queries_of_the_collection(server
     assert b"FROM own LIMIT ALL\0" in server.received and b"FROM users\0" in server.received
 
 
-def test_psycopg_error_for_a_missing_argument_is_not_mistaken_for_a_lost_connection(server: Server) -> None:
+def test_psycopg_error_for_a_missing_argument_is_not_mistaken_for_a_lost_connection(server):
     with build_session(server) as session, fails_with("sql", "placeholders", may_have_run=False):
         session.run(Statement(1, "INSERT INTO t VALUES (%s, %s)"), [1])
 
 
 @pytest.mark.parametrize(("tag", "row_count"), [("UPDATE 3", 3), ("CREATE TABLE", 0)])
-def test_psycopg_result_of_a_write_has_the_number_of_changed_rows(server: Server, tag: str, row_count: int) -> None:
+def test_psycopg_result_of_a_write_has_the_number_of_changed_rows(server, tag, row_count):
     assert run_statement(server, tag, encode_message(b"C", tag.encode(), b"\0")) == Outcome(1, tag, row_count)

@@ -2,68 +2,60 @@
 # Copyright (c) 2026, kaiwudb.kubernetes contributors
 """Execution of statements over a scripted session: check mode, unless, transactions, retries and the choice of pods."""
 
-from __future__ import annotations
-
-from collections.abc import Sequence
-from typing import Any
 
 import pytest
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._kube.errors import KubeError
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._sql.errors import SqlError, classify_sql_error
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._sql.pods import DatabasePod
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._sql.run import (
-    StatementReport,
-    StatementRequest,
-    run_statements,
-)
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._sql.run import StatementRequest, run_statements
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._sql.session import Outcome
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._sql.statements import Statement, split_statements
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._sql.statements import split_statements
 from ansible_collections.kaiwudb.kubernetes.tests.unit.failures import fails_with
 
 READ_ONLY = SqlError("read_only", "cannot execute INSERT in a read-only transaction", sqlstate="25006")
 
 
-def build_target(name: str) -> DatabasePod:
+def build_target(name):
     return DatabasePod(name, 26257, True, True, "kaiwudb", None, None, name)
 
 
 class Server:
     """A stand-in for sessions that records statements. `answers` has one or more answers for each keyword; the last one repeats."""
 
-    def __init__(self, **answers: Any) -> None:
+    def __init__(self, **answers):
         self.answers = answers
-        self.log: list[str] = []
+        self.log = []
 
-    def __call__(self, where: DatabasePod) -> Server:
+    def __call__(self, where):
         self.take_next_answer(where.pod.replace("-", "_"))
         self.log.append(where.pod)
         return self
 
-    def __enter__(self) -> Server:
+    def __enter__(self):
         return self
 
-    def __exit__(self, *_exc: object) -> None:
+    def __exit__(self, *_exc):
         self.log.append("closed")
 
-    def run(self, statement: Statement, _arguments: Any) -> Outcome:
+    def run(self, statement, _arguments):
         self.log.append(statement.text)
         return self.build_outcome(statement)
 
-    def run_read_only(self, statement: Statement, _arguments: Any) -> Outcome:
+    def run_read_only(self, statement, _arguments):
         self.log.append(f"read-only {statement.text}")
         return self.build_outcome(statement)
 
-    def begin(self) -> None:
+    def begin(self):
         self.log.append("BEGIN")
 
-    def commit(self) -> None:
+    def commit(self):
         self.log.append("COMMIT")
         self.take_next_answer("COMMIT")
 
-    def rollback(self) -> None:
+    def rollback(self):
         self.log.append("ROLLBACK")
 
-    def take_next_answer(self, key: str) -> Any:
+    def take_next_answer(self, key):
         answer = self.answers.get(key)
         if isinstance(answer, list):
             answer = answer.pop(0) if len(answer) > 1 else answer[0]
@@ -71,27 +63,27 @@ class Server:
             raise answer
         return answer
 
-    def build_outcome(self, statement: Statement) -> Outcome:
+    def build_outcome(self, statement):
         answer = self.take_next_answer(statement.keyword)
         if isinstance(answer, list):
             return Outcome(statement.number, f"SELECT {len(answer)}", len(answer), [("a", "int8")], answer)
         return Outcome(statement.number, answer or statement.keyword, 1)
 
 
-def run_script(server: Server, text: str, pods: Sequence[str] = ("kw-0", "kw-1"), **options: Any) -> StatementReport:
+def run_script(server, text, pods=("kw-0", "kw-1"), **options):
     return run_statements(
         server, [build_target(pod) for pod in pods], StatementRequest(split_statements(text), **options)
     )
 
 
-def test_statements_run_in_order_on_one_pod() -> None:
+def test_statements_run_in_order_on_one_pod():
     server = Server(INSERT="INSERT 0 1")
     report = run_script(server, "CREATE TABLE t (a int); INSERT INTO t VALUES (1)")
     assert server.log == ["kw-0", "CREATE TABLE t (a int)", "INSERT INTO t VALUES (1)", "closed"]
     assert report.changed and report.pod == "kw-0" and [item.number for item in report.outcomes] == [1, 2]
 
 
-def test_statements_that_read_or_match_no_row_report_no_change() -> None:
+def test_statements_that_read_or_match_no_row_report_no_change():
     for single_transaction in (False, True):
         server = Server(SELECT=[[{"a": 1}]], UPDATE="UPDATE 0")
         report = run_script(server, "SELECT 1; UPDATE t SET a = 1", single_transaction=single_transaction)
@@ -101,7 +93,7 @@ def test_statements_that_read_or_match_no_row_report_no_change() -> None:
 @pytest.mark.parametrize(
     "failure", [SqlError("connection", "refused"), SqlError("draining", "no"), KubeError(404, "NotFound", "gone")]
 )
-def test_script_runs_at_the_next_pod_if_no_statement_ran(failure: Exception) -> None:
+def test_script_runs_at_the_next_pod_if_no_statement_ran(failure):
     server = Server(kw_0=failure)
     assert run_script(server, "INSERT INTO t VALUES (1)").pod == "kw-1"
     assert server.log[0] == "kw-1"
@@ -110,7 +102,7 @@ def test_script_runs_at_the_next_pod_if_no_statement_ran(failure: Exception) -> 
 @pytest.mark.parametrize(
     "failure", [SqlError("login", "no"), KubeError(401, "Unauthorized", "no"), KubeError(403, "Forbidden", "no")]
 )
-def test_script_is_not_run_at_another_pod_after_a_login_or_permission_error(failure: Exception) -> None:
+def test_script_is_not_run_at_another_pod_after_a_login_or_permission_error(failure):
     server = Server(kw_0=failure)
     with pytest.raises(type(failure)):
         run_script(server, "SELECT 1")
@@ -124,32 +116,32 @@ def test_script_is_not_run_at_another_pod_after_a_login_or_permission_error(fail
         (SqlError(classify_sql_error("40003"), "result is ambiguous", sqlstate="40003"), "outcome_unknown"),
     ],
 )
-def test_statement_that_may_have_run_is_not_repeated(failure: SqlError, reason: str) -> None:
+def test_statement_that_may_have_run_is_not_repeated(failure, reason):
     server = Server(INSERT=failure)
     with fails_with(reason, may_have_run=True, pod="kw-0"):
         run_script(server, "INSERT INTO t VALUES (1)")
     assert server.log == ["kw-0", "INSERT INTO t VALUES (1)", "closed"]
 
 
-def test_no_other_pod_is_tried_after_a_statement_succeeded() -> None:
+def test_no_other_pod_is_tried_after_a_statement_succeeded():
     server = Server(INSERT=["INSERT 0 1", SqlError("draining", "server is shutting down")])
     with pytest.raises(SqlError):
         run_script(server, "INSERT INTO t VALUES (1); INSERT INTO t VALUES (2)")
     assert "kw-1" not in server.log
 
 
-def test_script_is_tried_on_at_most_three_pods() -> None:
+def test_script_is_tried_on_at_most_three_pods():
     gone = {f"kw_{i}": SqlError("connection", "refused", pod=f"kw-{i}") for i in range(5)}
     with fails_with("connection", pod="kw-2"):
         run_script(Server(**gone), "SELECT 1", [f"kw-{i}" for i in range(5)])
 
 
-def test_execution_of_a_script_without_a_running_pod_fails() -> None:
+def test_execution_of_a_script_without_a_running_pod_fails():
     with fails_with("no_pod"):
         run_script(Server(), "SELECT 1", [])
 
 
-def test_statement_is_repeated_after_a_serialization_failure() -> None:
+def test_statement_is_repeated_after_a_serialization_failure():
     busy = SqlError("serialization", "restart transaction", sqlstate="40001")
     server = Server(UPDATE=[busy, busy, "UPDATE 1"])
     assert run_script(server, "UPDATE t SET a = 1").changed
@@ -158,11 +150,11 @@ def test_statement_is_repeated_after_a_serialization_failure() -> None:
         run_script(Server(UPDATE=[busy]), "UPDATE t SET a = 1")
 
 
-def parse_query(text: str = "SELECT 1") -> Statement:
+def parse_query(text="SELECT 1"):
     return split_statements(text, 0)[0]
 
 
-def test_statements_are_skipped_if_unless_returns_a_row() -> None:
+def test_statements_are_skipped_if_unless_returns_a_row():
     server = Server(SELECT=[[{"a": 1}]])
     report = run_script(server, "INSERT INTO t VALUES (1)", unless=parse_query())
     assert report.skipped and not report.changed and server.log == ["kw-0", "read-only SELECT 1", "closed"]
@@ -170,62 +162,62 @@ def test_statements_are_skipped_if_unless_returns_a_row() -> None:
     assert not report.skipped and report.changed
 
 
-def test_unless_query_that_writes_is_refused() -> None:
+def test_unless_query_that_writes_is_refused():
     with fails_with("unless"):
         run_script(Server(DELETE=READ_ONLY), "SELECT 1", unless=parse_query("DELETE FROM t RETURNING a"))
 
 
-def test_single_transaction_commits_all_statements_together() -> None:
+def test_single_transaction_commits_all_statements_together():
     server = Server(INSERT="INSERT 0 1")
     assert run_script(server, "INSERT INTO t VALUES (1); INSERT INTO t VALUES (2)", single_transaction=True).changed
     assert server.log == ["kw-0", "BEGIN", "INSERT INTO t VALUES (1)", "INSERT INTO t VALUES (2)", "COMMIT", "closed"]
 
 
-def test_single_transaction_rolls_back_after_an_error() -> None:
+def test_single_transaction_rolls_back_after_an_error():
     server = Server(INSERT=["INSERT 0 1", SqlError("constraint", "duplicate")])
     with pytest.raises(SqlError):
         run_script(server, "INSERT INTO t VALUES (1); INSERT INTO t VALUES (1)", single_transaction=True)
     assert server.log[-2:] == ["ROLLBACK", "closed"] and "COMMIT" not in server.log
 
 
-def test_single_transaction_is_repeated_whole_after_a_serialization_failure() -> None:
+def test_single_transaction_is_repeated_whole_after_a_serialization_failure():
     server = Server(INSERT=["INSERT 0 1"], COMMIT=[SqlError("serialization", "again"), None])
     report = run_script(server, "INSERT INTO t VALUES (1)", single_transaction=True)
     assert len(report.outcomes) == 1 and server.log.count("BEGIN") == 2
 
 
-def test_single_transaction_runs_at_the_next_pod_if_the_connection_is_lost_before_commit() -> None:
+def test_single_transaction_runs_at_the_next_pod_if_the_connection_is_lost_before_commit():
     server = Server(INSERT=[SqlError("connection", "lost", may_have_run=True), "INSERT 0 1"])
     assert run_script(server, "DELETE FROM t; INSERT INTO t VALUES (1)", single_transaction=True).pod == "kw-1"
 
 
-def test_single_transaction_may_have_run_if_its_commit_was_lost() -> None:
+def test_single_transaction_may_have_run_if_its_commit_was_lost():
     server = Server(INSERT="INSERT 0 1", COMMIT=SqlError("connection", "lost", may_have_run=True))
     with fails_with("connection", may_have_run=True):
         run_script(server, "INSERT INTO t VALUES (1)", single_transaction=True)
     assert "kw-1" not in server.log
 
 
-def test_check_mode_runs_statements_in_a_read_only_transaction() -> None:
+def test_check_mode_runs_statements_in_a_read_only_transaction():
     server = Server(INSERT=READ_ONLY, SELECT=[[{"a": 1}]])
     report = run_script(server, "BEGIN; INSERT INTO t VALUES (1); SELECT 1; COMMIT", check=True)
     assert report.changed and report.unjudged == [] and [item.rows for item in report.outcomes] == [[{"a": 1}]]
     assert server.log == ["kw-0", "read-only INSERT INTO t VALUES (1)", "read-only SELECT 1", "closed"]
 
 
-def test_check_mode_reports_whether_statements_would_change_something() -> None:
+def test_check_mode_reports_whether_statements_would_change_something():
     assert not run_script(Server(SELECT=[[{"a": 1}]]), "SELECT 1", check=True).changed
     # The engine makes users in a transaction that only reads.
     assert run_script(Server(CREATE="CREATE ROLE"), "CREATE USER a", check=True).changed
 
 
-def test_check_mode_does_not_send_statements_that_cannot_be_rolled_back() -> None:
+def test_check_mode_does_not_send_statements_that_cannot_be_rolled_back():
     server = Server()
     report = run_script(server, "SET CLUSTER SETTING a = 1; CANCEL JOB 1", check=True)
     assert report.changed and report.unjudged == [1, 2] and server.log == ["kw-0", "closed"]
 
 
-def test_check_mode_lists_statements_that_depend_on_earlier_ones() -> None:
+def test_check_mode_lists_statements_that_depend_on_earlier_ones():
     missing = SqlError("not_found", "relation does not exist", sqlstate="42P01")
     server = Server(CREATE=READ_ONLY, INSERT=missing)
     report = run_script(server, "CREATE TABLE t (a int); INSERT INTO t VALUES (1)", check=True)

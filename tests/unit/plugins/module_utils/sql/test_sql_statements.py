@@ -2,14 +2,11 @@
 # Copyright (c) 2026, kaiwudb.kubernetes contributors
 """Splitting of scripts into statements, and the kinds of statements."""
 
-from __future__ import annotations
-
 import tracemalloc
 
 import pytest
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._sql.statements import (
     SplitError,
-    Statement,
     add_limit_all,
     is_changing_command,
     refuse_client_commands_and_lookalikes,
@@ -31,7 +28,7 @@ from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._sql.statements
         ("select $1xE$$; select 2", ["select $1xE$$", "select 2"]),
     ],
 )
-def test_script_is_split_at_semicolons_outside_of_quotes(text: str, statements: list[str]) -> None:
+def test_script_is_split_at_semicolons_outside_of_quotes(text, statements):
     """These are cases that tests/lab/local/test_statements.py cannot compare with a real scanner."""
     assert [statement.text for statement in split_statements(text)] == statements
 
@@ -67,11 +64,11 @@ end test"""
         ),
     ],
 )
-def test_script_with_procedures_and_delimiters_is_split_as_in_the_engine(text: str, statements: list[str]) -> None:
+def test_script_with_procedures_and_delimiters_is_split_as_in_the_engine(text, statements):
     assert [statement.text for statement in split_statements(text)] == statements
 
 
-def test_splitting_a_long_script_needs_little_memory() -> None:
+def test_splitting_a_long_script_needs_little_memory():
     """Memory is measured instead of time, so that the test does not fail on a busy machine."""
     tracemalloc.start()
     try:
@@ -94,20 +91,18 @@ def test_splitting_a_long_script_needs_little_memory() -> None:
         ("select 1;\n\\dt", "line 2", "\\dt"),
     ],
 )
-def test_lookalike_character_or_client_command_is_refused_with_its_position(
-    text: str, position: str, character: str
-) -> None:
+def test_lookalike_character_or_client_command_is_refused_with_its_position(text, position, character):
     with pytest.raises(SplitError) as error:
         for statement in split_statements(text):
             refuse_client_commands_and_lookalikes(statement)
     assert position in str(error.value) and character in str(error.value)
 
 
-def test_full_width_characters_in_quotes_are_allowed() -> None:
+def test_full_width_characters_in_quotes_are_allowed():
     refuse_client_commands_and_lookalikes(split_statements("select 'a；\xa0b', \"价格　元\", 价格（元） -- ；\xa0")[0])
 
 
-def test_split_statements_know_their_number_and_first_line() -> None:
+def test_split_statements_know_their_number_and_first_line():
     found = split_statements("\n-- first\nselect 1;\n\nselect\n2; select 3", first_number=4)
     assert [(item.number, item.line) for item in found] == [(4, 2), (5, 5), (6, 6)]
 
@@ -121,16 +116,16 @@ def test_split_statements_know_their_number_and_first_line() -> None:
         ("\n\n/* a /* b */", 3, "comment"),
     ],
 )
-def test_unclosed_quote_or_comment_is_refused_with_its_line(text: str, line: int, what: str) -> None:
+def test_unclosed_quote_or_comment_is_refused_with_its_line(text, line, what):
     with pytest.raises(SplitError, match=f"^line {line}: this {what}"):
         split_statements(text)
 
 
-def parse_statement(text: str) -> Statement:
+def parse_statement(text):
     return split_statements(text)[0]
 
 
-def test_statement_is_classified_by_its_keywords() -> None:
+def test_statement_is_classified_by_its_keywords():
     assert parse_statement("-- c\n(select 1 from t)").words == ("SELECT",)
     assert parse_statement("begin").is_transaction_control and parse_statement("Rollback to x").is_transaction_control
     assert (
@@ -156,7 +151,7 @@ def test_statement_is_classified_by_its_keywords() -> None:
     ("INSERT 3", True), ("INSERT 0 0", False), ("UPDATE 0", False), ("DELETE 1", True), ("UPSERT 1", True), ("CREATE TABLE", True),
     ("SET CLUSTER SETTING 1", True), ("CONFIGURE ZONE 1", True), ("GRANT", True), (None, False),
 ])  # fmt: skip
-def test_command_tag_shows_whether_a_statement_changed_data(tag: str | None, changed: bool) -> None:
+def test_command_tag_shows_whether_a_statement_changed_data(tag, changed):
     assert is_changing_command(tag) is changed
 
 
@@ -171,5 +166,5 @@ def test_command_tag_shows_whether_a_statement_changed_data(tag: str | None, cha
         ("INSERT INTO t SELECT 1", "INSERT INTO t SELECT 1"),
     ],
 )
-def test_sql_statement_that_is_a_query_without_limit_gets_limit_all_appended(query: str, sent: str) -> None:
+def test_sql_statement_that_is_a_query_without_limit_gets_limit_all_appended(query, sent):
     assert add_limit_all(query) == sent

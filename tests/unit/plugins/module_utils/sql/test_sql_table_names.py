@@ -2,19 +2,13 @@
 # Copyright (c) 2026, kaiwudb.kubernetes contributors
 """Changes of table names in SQL text."""
 
-from __future__ import annotations
-
 import random
 
 import pytest
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._sql.table_names import (
-    TableName,
-    list_table_names,
-    rename_tables,
-)
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._sql.table_names import list_table_names, rename_tables
 
 
-def rename_shop_to_old(name: TableName) -> TableName:
+def rename_shop_to_old(name):
     return ("old", *name[1:]) if len(name) > 1 and name[0] == "shop" else name
 
 
@@ -42,11 +36,11 @@ def rename_shop_to_old(name: TableName) -> TableName:
         "SELECT 1) FROM {}.items, x.",
     ],
 )
-def test_names_of_tables_change_but_strings_and_comments_stay(text: str) -> None:
+def test_names_of_tables_change_but_strings_and_comments_stay(text):
     assert rename_tables(text.replace("{}", "shop"), rename_shop_to_old) == text.replace("{}", '"old"')
 
 
-def test_renaming_of_tables_in_sql_text_compares_unquoted_names_in_lower_case() -> None:
+def test_renaming_of_tables_in_sql_text_compares_unquoted_names_in_lower_case():
     assert (
         rename_tables('SELECT 1 FROM SHOP.a, "SHOP".a, "shop".a', rename_shop_to_old)
         == 'SELECT 1 FROM "old".a, "SHOP".a, "old".a'
@@ -65,11 +59,11 @@ def test_renaming_of_tables_in_sql_text_compares_unquoted_names_in_lower_case() 
     ("SELECT 1 FROM a.b.1", ["a.b"]),
     ("SELECT items.from, a FROM parts", ["parts"]),
 ])  # fmt: skip
-def test_table_names_are_listed_without_columns_and_keywords(text: str, names: list[str]) -> None:
+def test_table_names_are_listed_without_columns_and_keywords(text, names):
     assert [".".join(name) for name in list_table_names(text)] == names
 
 
-def test_strings_that_contain_table_names_stay_unchanged() -> None:
+def test_strings_that_contain_table_names_stay_unchanged():
     """The strings contain parts that look like names, quotes and ends of strings."""
     chance = random.Random(28)
     parts = ["shop.public.x", "''", '"', " FROM shop.a", "--", "/*", ";", "$$", "\n", "nextval(", ")"]

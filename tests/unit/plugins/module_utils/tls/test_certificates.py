@@ -2,11 +2,8 @@
 # Copyright (c) 2026, kaiwudb.kubernetes contributors
 """Creation of certificates that openssl and the engine accept."""
 
-from __future__ import annotations
-
 import importlib.util
 import sys
-from datetime import datetime
 from functools import partial
 from itertools import product
 from types import ModuleType
@@ -22,17 +19,13 @@ from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._tls.certificat
 )
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._tls.checks import find_certificate_faults
 from ansible_collections.kaiwudb.kubernetes.tests.unit.failures import fails_with
-from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.tls.certificate_files import (
-    DAY,
-    NOW,
-    create_ca_with,
-    pair_to_files,
-)
+
+from .certificate_files import DAY, NOW, create_ca_with, pair_to_files
 
 CA = create_ca("kw", days=100, now=NOW)
 
 
-def issue_node(ca: CertificateAndKey = CA, *, days: int = 10, now: datetime = NOW) -> CertificateAndKey:
+def issue_node(ca=CA, *, days=10, now=NOW):
     return issue_certificate(ca, "node", dns=["localhost"], ips=["::1"], server=True, client=True, days=days, now=now)
 
 
@@ -40,9 +33,7 @@ def issue_node(ca: CertificateAndKey = CA, *, days: int = 10, now: datetime = NO
     ("dns", "ips", "days", "later"),
     list(product([[], ["localhost", "*.kw.db.svc"]], [[], ["::1", "10.0.0.1"]], [1, 5000], [0, 99])),
 )
-def test_newly_created_certificates_are_valid_and_have_the_requested_names(
-    dns: list[str], ips: list[str], days: int, later: int
-) -> None:
+def test_newly_created_certificates_are_valid_and_have_the_requested_names(dns, ips, days, later):
     now = NOW + later * DAY
     node = issue_certificate(CA, "node", dns=dns, ips=ips, server=True, client=True, days=days, now=now)
     client = issue_certificate(CA, "root", server=False, client=True, days=days, now=now)
@@ -54,7 +45,7 @@ def test_newly_created_certificates_are_valid_and_have_the_requested_names(
     assert facts.names == (*dns, *ips)
 
 
-def test_ca_may_only_sign_leaves_and_constraints_are_critical() -> None:
+def test_ca_may_only_sign_leaves_and_constraints_are_critical():
     ca, node = parse_certificates(create_ca("kw", days=1, now=NOW).certificate + issue_node().certificate)
     assert (ca.is_ca, ca.path_length, node.is_ca) == (True, 0, False)
     for facts in (ca, node):
@@ -62,7 +53,7 @@ def test_ca_may_only_sign_leaves_and_constraints_are_critical() -> None:
         assert critical == ["BasicConstraints", "KeyUsage"]
 
 
-def test_certificate_does_not_outlive_its_ca() -> None:
+def test_certificate_does_not_outlive_its_ca():
     [facts] = parse_certificates(issue_node(days=5000).certificate)
     assert facts.not_after == NOW + 100 * DAY
     assert facts.not_before == NOW - DAY
@@ -70,7 +61,7 @@ def test_certificate_does_not_outlive_its_ca() -> None:
         issue_node(now=NOW + 100 * DAY)
 
 
-def test_creation_of_a_certificate_refuses_a_ca_with_a_foreign_key_or_without_the_right_to_sign() -> None:
+def test_creation_of_a_certificate_refuses_a_ca_with_a_foreign_key_or_without_the_right_to_sign():
     other = issue_node()
     with fails_with("certificates_invalid", fault="key_mismatch"):
         issue_node(CertificateAndKey(CA.certificate, other.key))
@@ -80,7 +71,7 @@ def test_creation_of_a_certificate_refuses_a_ca_with_a_foreign_key_or_without_th
         issue_node(create_ca_with(None, "ca", certificates._build_key_usage("digital_signature")))
 
 
-def test_joined_certificates_have_no_duplicates() -> None:
+def test_joined_certificates_have_no_duplicates():
     other = create_ca("kw", days=1, now=NOW)
     joined = join_certificates(
         CA.certificate.strip(), f"a comment\n{other.certificate}", CA.certificate + other.certificate
@@ -90,18 +81,16 @@ def test_joined_certificates_have_no_duplicates() -> None:
         join_certificates(CA.certificate, "")
 
 
-def test_long_name_of_a_ca_is_shortened() -> None:
+def test_long_name_of_a_ca_is_shortened():
     [facts] = parse_certificates(create_ca("n" * 63 + "/orders", days=1, now=NOW).certificate)
     assert facts.subject == f"CN={'n' * 63}/"
 
 
-def test_private_key_is_not_in_the_repr_of_a_created_ca() -> None:
+def test_private_key_is_not_in_the_repr_of_a_created_ca():
     assert "PRIVATE" not in repr(CA)
 
 
-def test_missing_cryptography_library_is_reported_with_the_command_to_install_it(
-    monkeypatch: pytest.MonkeyPatch,
-) -> None:
+def test_missing_cryptography_library_is_reported_with_the_command_to_install_it(monkeypatch):
     monkeypatch.setattr(certificates, "_IMPORT_ERROR", ImportError("No module named 'cryptography'"))
     for use_library in (
         partial(create_ca, "kw", days=1, now=NOW),
@@ -117,11 +106,11 @@ class PanicException(BaseException):
 
 
 class BrokenModule(ModuleType):
-    def __getattr__(self, name: str) -> None:
+    def __getattr__(self, name):
         raise PanicException("Python API call failed")
 
 
-def test_broken_cryptography_library_is_reported_on_use_and_not_on_import(monkeypatch: pytest.MonkeyPatch) -> None:
+def test_broken_cryptography_library_is_reported_on_use_and_not_on_import(monkeypatch):
     monkeypatch.setitem(sys.modules, "cryptography", BrokenModule("cryptography"))
     spec = importlib.util.spec_from_file_location(certificates.__name__, certificates.__file__)
     assert spec is not None and spec.loader is not None

@@ -2,9 +2,6 @@
 # Copyright (c) 2026, kaiwudb.kubernetes contributors
 """Each mistake in a certificate has its own reason, and valid certificates have none."""
 
-from __future__ import annotations
-
-from collections.abc import Callable
 from datetime import timedelta
 from ipaddress import ip_network
 
@@ -16,7 +13,11 @@ from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._tls.certificat
 )
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._tls.checks import find_certificate_faults
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._tls.expiry import find_expiry_time_by_file
-from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.tls.certificate_files import (
+from cryptography import x509
+from cryptography.hazmat.primitives.asymmetric import ec, ed25519, rsa
+from cryptography.hazmat.primitives.serialization import PrivateFormat, load_pem_private_key
+
+from .certificate_files import (
     BOTH,
     CA,
     DAY,
@@ -27,7 +28,6 @@ from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.tls.
     OTHER_CA,
     SANS,
     VALID,
-    Files,
     create_ca_with,
     encode_key,
     issue_files,
@@ -35,12 +35,6 @@ from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.tls.
     issue_root,
     pair_to_files,
     sign_unchecked,
-)
-from cryptography import x509
-from cryptography.hazmat.primitives.asymmetric import ec, ed25519, rsa
-from cryptography.hazmat.primitives.serialization import (
-    PrivateFormat,
-    load_pem_private_key,
 )
 
 OPENSSL_ROOT = """\
@@ -65,11 +59,11 @@ tR5DnkELMHxMDvd++wsbH4/TsVhCcA==
 """
 
 
-def list_faults(files: Files) -> list[tuple[str, str]]:
+def list_faults(files):
     return [(fault.key, fault.reason) for fault in find_certificate_faults(files, NAMES, NOW)]
 
 
-def encrypt_node_key(form: PrivateFormat) -> str:
+def encrypt_node_key(form):
     return encode_key(load_pem_private_key(VALID["node.key"].encode(), None), form, b"secret")
 
 
@@ -98,7 +92,7 @@ def encrypt_node_key(form: PrivateFormat) -> str:
     ],
     ids=lambda value: value[:15],
 )
-def test_missing_or_damaged_certificate_file_is_reported_with_its_reason(key: str, reason: str, text: str) -> None:
+def test_missing_or_damaged_certificate_file_is_reported_with_its_reason(key, reason, text):
     assert list_faults(VALID | {key: text}) == [(key, reason)]
 
 
@@ -124,9 +118,7 @@ def test_missing_or_damaged_certificate_file_is_reported_with_its_reason(key: st
         ("node.crt", "key_type", lambda: sign_unchecked(CA, key=ec.generate_private_key(ec.SECP256K1()))),
     ],
 )
-def test_unsuitable_leaf_certificate_is_reported_with_its_reason(
-    key: str, reason: str, certificate: Callable[[], CertificateAndKey]
-) -> None:
+def test_unsuitable_leaf_certificate_is_reported_with_its_reason(key, reason, certificate):
     assert list_faults(VALID | pair_to_files(key.removesuffix(".crt"), certificate())) == [(key, reason)]
 
 
@@ -145,12 +137,12 @@ def test_unsuitable_leaf_certificate_is_reported_with_its_reason(
         ("key_type", lambda: create_ca_with(None, "ca", key=ed25519.Ed25519PrivateKey.generate())),
     ],
 )
-def test_unsuitable_ca_is_reported_with_its_reason(reason: str, ca: Callable[[], CertificateAndKey]) -> None:
+def test_unsuitable_ca_is_reported_with_its_reason(reason, ca):
     made = ca()
     assert list_faults(issue_files(made, made.certificate)) == [("ca.crt", reason)]
 
 
-def test_certificate_chain_must_end_at_a_root() -> None:
+def test_certificate_chain_must_end_at_a_root():
     top = create_ca_with(None, "corporation", length=2)
     middle = create_ca_with(top, "databases", length=0)
     low = create_ca_with(middle, "too deep")
@@ -164,7 +156,7 @@ def test_certificate_chain_must_end_at_a_root() -> None:
     assert list_faults(issue_files(low, both)) == [("ca.crt", "ca_limits")]
 
 
-def test_ca_with_name_constraints_may_sign_for_names_within_any_of_them() -> None:
+def test_ca_with_name_constraints_may_sign_for_names_within_any_of_them():
     permitted = [*map(x509.DNSName, ("localhost", "svc", ".cluster.local"))]
     networks = [x509.IPAddress(ip_network(network)) for network in ("127.0.0.0/8", "::1/128")]
     ca = create_ca_with(
@@ -173,7 +165,7 @@ def test_ca_with_name_constraints_may_sign_for_names_within_any_of_them() -> Non
     assert list_faults(issue_files(ca, ca.certificate)) == []
 
 
-def test_search_for_a_chain_ends_at_a_root_that_is_not_trusted() -> None:
+def test_search_for_a_chain_ends_at_a_root_that_is_not_trusted():
     node = issue_node(OTHER_CA)
     files = VALID | {"node.crt": node.certificate + OTHER_CA.certificate, "node.key": node.key}
     assert list_faults(files) == [("node.crt", "unknown_ca")]
@@ -185,11 +177,11 @@ def test_search_for_a_chain_ends_at_a_root_that_is_not_trusted() -> None:
     (pair_to_files("node", issue_node(CA, "kw-0")), "issued to kw-0"),
     (pair_to_files("node", sign_unchecked(CA, key=ed25519.Ed25519PrivateKey.generate())), "Ed25519"),
 ], ids=["base64", "order", "user", "key"])  # fmt: skip
-def test_fault_message_names_the_cause(files: Files, cause: str) -> None:
+def test_fault_message_names_the_cause(files, cause):
     assert any(cause in fault.text for fault in find_certificate_faults(VALID | files, NAMES, NOW))
 
 
-def test_signing_ca_may_come_before_or_after_its_root_in_the_file() -> None:
+def test_signing_ca_may_come_before_or_after_its_root_in_the_file():
     top = create_ca_with(None, "top")
     below = create_ca_with(top, "below")
     for text in (top.certificate + below.certificate, below.certificate + top.certificate):
@@ -198,7 +190,7 @@ def test_signing_ca_may_come_before_or_after_its_root_in_the_file() -> None:
         assert list_faults(files | pair_to_files("client.root", issue_root(ca))) == []
 
 
-def test_certificates_of_old_and_new_ca_are_valid_during_a_rotation() -> None:
+def test_certificates_of_old_and_new_ca_are_valid_during_a_rotation():
     """This also holds if the old CA has expired."""
     old = create_ca_with(None, "kw", end=NOW - DAY)
     files = VALID | {
@@ -216,7 +208,7 @@ def test_certificates_of_old_and_new_ca_are_valid_during_a_rotation() -> None:
         lambda: sign_unchecked(CA, key=ec.generate_private_key(ec.SECP384R1())),
     ],
 )
-def test_valid_certificates_have_no_faults(pair: Callable[[], CertificateAndKey]) -> None:
+def test_valid_certificates_have_no_faults(pair):
     made = pair()
     assert list_faults(VALID | pair_to_files("node", made)) == []
     old_form = encode_key(load_pem_private_key(made.key.encode(), None), PrivateFormat.TraditionalOpenSSL)
@@ -224,7 +216,7 @@ def test_valid_certificates_have_no_faults(pair: Callable[[], CertificateAndKey]
     assert list_faults({key: f"said by openssl\n{text}".replace("\n", "\r\n") for key, text in files.items()}) == []
 
 
-def test_faults_of_openssl_version_1_certificates_are_reported() -> None:
+def test_faults_of_openssl_version_1_certificates_are_reported():
     """`openssl x509 -req -sha1` makes certificates of version 1 without names. This is allowed for a root only."""
     files = VALID | {"ca.crt": OPENSSL_ROOT, "node.crt": OPENSSL_LEAF}
     found = [fault for fault in find_certificate_faults(files, NAMES, NOW + DAY) if fault.key != "client.root.crt"]
@@ -246,13 +238,13 @@ def test_faults_of_openssl_version_1_certificates_are_reported() -> None:
         VALID["node.key"].replace("M", "\N{SNOWMAN}"),
     ],
 )
-def test_malformed_certificate_is_reported_without_a_crash(text: str) -> None:
+def test_malformed_certificate_is_reported_without_a_crash(text):
     for key in VALID:
         assert key in {fault.key for fault in find_certificate_faults(VALID | {key: text}, NAMES, NOW)}
     assert find_expiry_time_by_file({"node.crt": text}) == {}
 
 
-def test_fault_messages_name_the_file_and_contain_no_private_key() -> None:
+def test_fault_messages_name_the_file_and_contain_no_private_key():
     swapped = {
         "ca.crt": VALID["node.key"],
         "node.crt": VALID["client.root.key"],

@@ -7,14 +7,8 @@ from __future__ import annotations
 from collections.abc import Mapping
 from typing import Any
 
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._sql.objects import (
-    databases,
-    declared,
-)
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._sql.objects.change import (
-    Change,
-    Row,
-)
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._sql.objects import databases, declared
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._sql.objects.change import Change, Row
 
 GRANT = {"roles": "app", "database": "shop", "privs": "SELECT"}
 # Of "correct horse", as ALTER USER stored it.

@@ -2,30 +2,21 @@
 # Copyright (c) 2026, kaiwudb.kubernetes contributors
 """Changes of databases and of their retention."""
 
-from __future__ import annotations
-
 from contextlib import nullcontext
-from typing import Any
 
 import pytest
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._common.errors import Refusal
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._sql.objects import (
-    databases,
-)
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._sql.objects import databases
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._sql.objects.change import (
-    Change,
     format_diff,
     refuse_unconfirmed_deletion,
 )
 from ansible_collections.kaiwudb.kubernetes.tests.unit.failures import fails_with, refuses_option
-from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.sql.objects.recorded_database import (
-    Answers,
-    plan_changes,
-    plan_statements,
-)
+
+from .recorded_database import plan_changes, plan_statements
 
 
-def test_databases_are_created_altered_and_dropped() -> None:
+def test_databases_are_created_altered_and_dropped():
     given = [
         {"name": "meters", "engine": "time_series", "retentions": "30d", "partition_interval": "1w", "comment": "it's"},
         {"name": "plant", "engine": "time_series", "retentions": "0"},
@@ -42,7 +33,7 @@ def test_databases_are_created_altered_and_dropped() -> None:
     ]
 
 
-def test_diff_of_declared_databases_says_which_are_created_and_how_many_tables_are_dropped() -> None:
+def test_diff_of_declared_databases_says_which_are_created_and_how_many_tables_are_dropped():
     given = [
         {"name": "new"},
         {"name": "defaultdb", "state": "absent"},
@@ -58,15 +49,15 @@ def test_diff_of_declared_databases_says_which_are_created_and_how_many_tables_a
     }
 
 
-def plan_retention(retentions: str, name: str = "plant", answers: Answers | None = None) -> list[Change]:
+def plan_retention(retentions, name="plant", answers=None):
     return plan_changes(answers, databases=[{"name": name, "engine": "time_series", "retentions": retentions}])
 
 
-def plan_retention_titles(retentions: str, name: str = "plant") -> list[str]:
+def plan_retention_titles(retentions, name="plant"):
     return [change.title for change in plan_retention(retentions, name)]
 
 
-def test_title_of_a_retention_change_has_the_old_and_the_new_duration() -> None:
+def test_title_of_a_retention_change_has_the_old_and_the_new_duration():
     assert plan_retention_titles("30d")[-1] == "database plant: values older than 30 days are deleted, was 10 days"
     assert plan_retention_titles("1y", "new") == [
         "create database new for time series: values older than 1 year are deleted"
@@ -86,7 +77,7 @@ def test_title_of_a_retention_change_has_the_old_and_the_new_duration() -> None:
     ("retentions", "needs_confirmation"),
     [("61s", True), ("12m", True), ("9d", True), ("10d", False), ("1y", False), ("0", False)],
 )
-def test_only_a_shorter_retention_needs_confirmation(retentions: str, needs_confirmation: bool) -> None:
+def test_only_a_shorter_retention_needs_confirmation(retentions, needs_confirmation):
     changes = plan_retention(retentions)
     for confirm in ("plant", "orders"):
         refuse_unconfirmed_deletion(changes, confirm, "orders")
@@ -96,7 +87,7 @@ def test_only_a_shorter_retention_needs_confirmation(retentions: str, needs_conf
         assert not error or "'plant' or 'orders'" in error.value.msg
 
 
-def test_refusal_of_a_shorter_retention_explains_minutes_and_months() -> None:
+def test_refusal_of_a_shorter_retention_explains_minutes_and_months():
     with refuses_option("confirm", "12 months are 12mon"):
         refuse_unconfirmed_deletion(plan_retention("12m"), None, "orders")
 
@@ -105,9 +96,7 @@ def test_refusal_of_a_shorter_retention_explains_minutes_and_months() -> None:
     ("lifetime", "own", "follows"),
     [("2592000", None, True), ("2592000", "30d", False), ("0", None, False), (None, None, False)],
 )
-def test_table_without_own_retention_is_extended_to_that_of_its_database(
-    lifetime: str | None, own: str | None, follows: bool
-) -> None:
+def test_table_without_own_retention_is_extended_to_that_of_its_database(lifetime, own, follows):
     """Earlier releases changed only the database. Values that a table keeps longer must not be deleted."""
     row = {"database_name": "plant", "schema_name": "public", "name": "meters", "lifetime": lifetime, "retentions": own}
     created = [{"create_statement": "CREATE TS DATABASE plant\n\t retentions 31536000s"}]
@@ -116,7 +105,7 @@ def test_table_without_own_retention_is_extended_to_that_of_its_database(
     assert [change.statement for change in plan_retention("365d", answers=answers)] == expected
 
 
-def test_limiting_an_unlimited_retention_needs_confirmation() -> None:
+def test_limiting_an_unlimited_retention_needs_confirmation():
     answers = {'SHOW CREATE DATABASE "plant"': [{"create_statement": "CREATE TS DATABASE plant"}]}
     with refuses_option("confirm"):
         refuse_unconfirmed_deletion(plan_retention("1y", answers=answers), None, "orders")
@@ -130,12 +119,12 @@ def test_limiting_an_unlimited_retention_needs_confirmation() -> None:
         ({"name": "plant", "engine": "time_series", "partition_interval": "1d"}, "database_fixed", "10d"),
     ],
 )
-def test_impossible_change_of_a_database_is_refused(given: dict[str, Any], reason: str, cause: str) -> None:
+def test_impossible_change_of_a_database_is_refused(given, reason, cause):
     with fails_with(reason, cause):
         plan_changes(databases=[given])
 
 
-def test_change_of_a_database_comment_shows_the_old_and_the_new_one_in_the_diff() -> None:
+def test_change_of_a_database_comment_shows_the_old_and_the_new_one_in_the_diff():
     row = {"database_name": "shop", "engine_type": "RELATIONAL", "comment": "old"}
     [change] = plan_changes({"SHOW DATABASES WITH COMMENT": [row]}, databases=[{"name": "shop", "comment": "new"}])
     assert change.diff == {"database/shop comment": ("old", "new")}

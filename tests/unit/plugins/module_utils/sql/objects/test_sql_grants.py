@@ -2,16 +2,10 @@
 # Copyright (c) 2026, kaiwudb.kubernetes contributors
 """Changes of privileges."""
 
-from __future__ import annotations
-
-from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.sql.objects.recorded_database import (
-    GRANT,
-    plan_changes,
-    plan_statements,
-)
+from .recorded_database import GRANT, plan_changes, plan_statements
 
 
-def test_grant_is_added_only_to_tables_that_lack_it() -> None:
+def test_grant_is_added_only_to_tables_that_lack_it():
     assert plan_statements(grants=[{"roles": ["app"], "database": "shop", "privs": ["SELECT", "insert"]}]) == [
         'GRANT INSERT ON DATABASE "shop" TO "app"',
         'GRANT SELECT, INSERT ON TABLE "shop"."public"."orders" TO "app"',
@@ -19,11 +13,11 @@ def test_grant_is_added_only_to_tables_that_lack_it() -> None:
     ]
 
 
-def test_revoking_privileges_on_an_unknown_table_changes_nothing() -> None:
+def test_revoking_privileges_on_an_unknown_table_changes_nothing():
     assert not plan_changes(grants=[{**GRANT, "objs": "gone", "state": "absent"}])
 
 
-def test_privilege_all_is_compared_as_all_single_privileges() -> None:
+def test_privilege_all_is_compared_as_all_single_privileges():
     assert plan_statements(
         grants=[{"roles": "boss", "database": "shop", "privs": "SELECT", "exclusive": True, "type": "database"}]
     ) == ['REVOKE CREATE, DROP, GRANT, INSERT, DELETE, UPDATE, ZONECONFIG, EXECUTE ON DATABASE "shop" FROM "boss"']
@@ -32,7 +26,7 @@ def test_privilege_all_is_compared_as_all_single_privileges() -> None:
     ) == ['REVOKE ALL ON TABLE "shop"."public"."orders", "shop"."public"."wares" FROM "boss"']
 
 
-def test_grants_on_a_database_that_will_be_created_are_planned() -> None:
+def test_grants_on_a_database_that_will_be_created_are_planned():
     given = {
         "databases": [{"name": "new"}],
         "users": [{"name": "bob"}],
@@ -45,14 +39,14 @@ def test_grants_on_a_database_that_will_be_created_are_planned() -> None:
     ]
 
 
-def test_grant_keeps_existing_privileges_and_those_of_earlier_grants() -> None:
+def test_grant_keeps_existing_privileges_and_those_of_earlier_grants():
     on_database = {**GRANT, "type": "database"}
     grants = [{**on_database, "privs": "INSERT"}, {**on_database, "privs": "INSERT, DELETE"}]
     diffs = [{f"grant/app {privilege} on database shop": (None, "granted")} for privilege in ("INSERT", "DELETE")]
     assert [change.diff for change in plan_changes(grants=grants)] == diffs
 
 
-def test_tables_are_read_only_for_databases_with_grants_on_tables() -> None:
+def test_tables_are_read_only_for_databases_with_grants_on_tables():
     """There is no recorded answer about the tables of plant."""
     grants = [{**GRANT, "database": "plant", "type": "database"}, {**GRANT, "privs": "DROP", "type": "table"}]
     changes = plan_changes({'SHOW GRANTS ON DATABASE "plant"': []}, grants=grants)

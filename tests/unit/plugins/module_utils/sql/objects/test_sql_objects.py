@@ -4,28 +4,17 @@
 references between objects.
 """
 
-from __future__ import annotations
-
-from typing import Any
 
 import pytest
 import yaml
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._sql.objects import (
-    declared,
-    missing,
-    password_hashes,
-)
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._sql.objects import declared, missing, password_hashes
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._sql.statements import split_statements
 from ansible_collections.kaiwudb.kubernetes.tests.unit.failures import fails_with, refuses_option
-from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.sql.objects.recorded_database import (
-    GRANT,
-    LIVE,
-    parse_table,
-    plan_changes,
-)
+
+from .recorded_database import GRANT, LIVE, parse_table, plan_changes
 
 
-def test_objects_that_already_match_their_declaration_need_no_change() -> None:
+def test_objects_that_already_match_their_declaration_need_no_change():
     assert not plan_changes(
         users=[
             {
@@ -64,7 +53,7 @@ def test_objects_that_already_match_their_declaration_need_no_change() -> None:
     )
 
 
-def test_empty_declaration_sends_no_query() -> None:
+def test_empty_declaration_sends_no_query():
     assert not declared.parse_declared_objects({}).plan_changes(pytest.fail)
 
 
@@ -87,15 +76,13 @@ def test_empty_declaration_sends_no_query() -> None:
         ),
     ],
 )
-def test_unknown_role_database_or_setting_is_refused_with_similar_existing_names(
-    given: dict[str, Any], location: str, name: str, similar: str
-) -> None:
+def test_unknown_role_database_or_setting_is_refused_with_similar_existing_names(given, location, name, similar):
     with fails_with("not_found", f": {similar}", resumable=False) as error:
         plan_changes(**given)
     assert error.value.args[0].startswith(f"{location}: ") and f" {name} " in error.value.args[0]
 
 
-def test_references_between_declared_objects_may_name_a_user_to_be_created_or_revoke_from_a_missing_one() -> None:
+def test_references_between_declared_objects_may_name_a_user_to_be_created_or_revoke_from_a_missing_one():
     given = {"users": [{"name": "bob"}], "databases": [{"name": "new"}]}
     grants = [{**GRANT, "roles": "bob, public", "database": "new"}, {**GRANT, "roles": "gone", "state": "absent"}]
     assert plan_changes(**given, grants=grants)
@@ -109,7 +96,7 @@ INVALID_NAMES = ["", " ", "a\nb", "a\0b", "x" * 64, "a\u2028b", "\ud800"]
 
 
 @pytest.mark.parametrize("text", NAMES_WITH_SQL)
-def test_name_with_sql_in_it_is_quoted_as_one_name(text: str) -> None:
+def test_name_with_sql_in_it_is_quoted_as_one_name(text):
     """The function that splits scripts follows the engine's rules, so it must find one statement."""
     given = {
         "databases": [{"name": text, "comment": text}],
@@ -133,16 +120,14 @@ def test_name_with_sql_in_it_is_quoted_as_one_name(text: str) -> None:
         ("databases: [{name: on}]", "databases[0].name"),
     ],
 )
-def test_declared_object_with_an_unquoted_number_as_new_name_or_password_is_refused(typed: str, option: str) -> None:
+def test_declared_object_with_an_unquoted_number_as_new_name_or_password_is_refused(typed, option):
     """YAML may have changed it: 0123 would be 83."""
     with refuses_option(option, "in quotes") as error:
         plan_changes(**yaml.safe_load(typed))
     assert "654321" not in str(error.value) and "42798" not in str(error.value)
 
 
-def test_unquoted_number_stays_valid_as_name_or_password_of_a_declared_object_that_exists(
-    monkeypatch: pytest.MonkeyPatch
-) -> None:
+def test_unquoted_number_stays_valid_as_name_or_password_of_a_declared_object_that_exists(monkeypatch):
     monkeypatch.setattr(password_hashes, "is_hash_of_password", lambda password, _hash: password == "123456")
     answers = {
         "SHOW DATABASES WITH COMMENT": parse_table("database_name | engine_type | comment\n2024 | RELATIONAL | -")
@@ -151,7 +136,7 @@ def test_unquoted_number_stays_valid_as_name_or_password_of_a_declared_object_th
 
 
 @pytest.mark.parametrize("text", INVALID_NAMES)
-def test_invalid_name_of_a_declared_database_or_user_is_refused(text: str) -> None:
+def test_invalid_name_of_a_declared_database_or_user_is_refused(text):
     for option in ("databases", "users"):
         with refuses_option(f"{option}[0].name"):
             plan_changes(**{option: [{"name": text}]})
@@ -187,18 +172,18 @@ def test_invalid_name_of_a_declared_database_or_user_is_refused(text: str) -> No
         ({"settings": {"a" * 201: 1}}, "settings"),
     ],
 )
-def test_invalid_value_in_a_declaration_is_refused_with_its_option(given: dict[str, Any], option: str) -> None:
+def test_invalid_value_in_a_declaration_is_refused_with_its_option(given, option):
     with refuses_option(option):
         declared.parse_declared_objects(given)
 
 
-def test_declared_objects_with_the_longest_names_and_password_are_accepted() -> None:
+def test_declared_objects_with_the_longest_names_and_password_are_accepted():
     users = [{"name": "a" * 63, "password": "x" * 72}]
     declared.parse_declared_objects({"users": users, "databases": [{"name": "a" * 63}], "settings": {"a" * 200: 1}})
 
 
 @pytest.mark.parametrize(("count", "end"), [(10, "i, j."), (11, "i, j and 1 more.")])
-def test_refusal_of_an_unknown_name_in_a_declared_object_lists_at_most_ten_existing_ones(count: int, end: str) -> None:
+def test_refusal_of_an_unknown_name_in_a_declared_object_lists_at_most_ten_existing_ones(count, end):
     with fails_with("not_found", end):
         missing.refuse_unknown_name("table", "z", list("abcdefghijk"[:count]), "grants")
 
@@ -207,8 +192,6 @@ def test_refusal_of_an_unknown_name_in_a_declared_object_lists_at_most_ten_exist
     ({"users": [{"name": "root"}]}, "without TLS"), ({"grants": [{**GRANT, "privs": "usage"}]}, "USAGE"),
     ({"databases": [{"name": "a", "engine": "time_series", "retentions": "1.5s"}]}, "0 for ever"),
 ])  # fmt: skip
-def test_refused_option_of_a_declared_user_grant_or_database_explains_its_special_case(
-    given: dict[str, Any], advice: str
-) -> None:
+def test_refused_option_of_a_declared_user_grant_or_database_explains_its_special_case(given, advice):
     with fails_with("invalid_option", advice):
         declared.parse_declared_objects(given)

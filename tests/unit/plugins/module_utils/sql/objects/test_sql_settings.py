@@ -2,15 +2,12 @@
 # Copyright (c) 2026, kaiwudb.kubernetes contributors
 """Changes of cluster settings."""
 
-from __future__ import annotations
-
 import pytest
-from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.sql.objects.recorded_database import (
-    plan_changes,
-)
+
+from .recorded_database import plan_changes
 
 
-def test_only_settings_that_differ_are_written() -> None:
+def test_only_settings_that_differ_are_written():
     given = {
         "server.time_until_store_dead": "5m",
         "cluster.secret": "new",
@@ -34,9 +31,7 @@ def test_only_settings_that_differ_are_written() -> None:
     ("z", "-16000000", "16 MB", False), ("z", "16000000", "16 MB", True),
     ("d", "300ms", "100ms200ms", True), ("d", "1ns", "2ns", False),
 ])  # fmt: skip
-def test_values_of_cluster_settings_are_compared_by_their_meaning(
-    kind: str, stored: str, declared: str, is_same: bool
-) -> None:
+def test_values_of_cluster_settings_are_compared_by_their_meaning(kind, stored, declared, is_same):
     rows = [{"name": "new.one", "value": stored, "valueType": kind}]
     changes = plan_changes(
         {'SELECT name, value, "valueType" FROM system.settings': rows}, settings={"new.one": declared}
@@ -46,7 +41,7 @@ def test_values_of_cluster_settings_are_compared_by_their_meaning(
 
 @pytest.mark.parametrize("stored", ["true", "false"])
 @pytest.mark.parametrize(("typed", "meaning"), [("on", "true"), ("off", "false")])
-def test_boolean_setting_changes_only_if_its_meaning_differs(stored: str, typed: str, meaning: str) -> None:
+def test_boolean_setting_changes_only_if_its_meaning_differs(stored, typed, meaning):
     rows = [{"name": "new.one", "value": stored, "valueType": "b"}]
     changes = plan_changes({'SELECT name, value, "valueType" FROM system.settings': rows}, settings={"new.one": typed})
     assert bool(changes) is (stored != meaning)

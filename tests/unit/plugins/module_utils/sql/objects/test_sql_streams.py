@@ -2,14 +2,10 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Declared streams, compared with recorded answers of KWDB 3.2.1."""
 
-from __future__ import annotations
-
 import json
-from typing import Any
 
 import pytest
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._sql.objects import declared, streams
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._sql.objects.change import Row
 from ansible_collections.kaiwudb.kubernetes.tests.unit.failures import fails_with, refuses_option
 
 QUERY = "select FIRST(ts) as ts, last(ts) as until, avg(power) as power, device as device from plant.m group by device, time_bucket(ts, '1h')"
@@ -21,19 +17,17 @@ HOURLY = {"name": "hourly", "table": "history.hourly", "query": QUERY}
 TABLES = [("plant", "m"), ("history", "hourly"), ("history", "daily")]
 
 
-def build_stream_row(
-    query: str = STORED, table: str = "history.public.hourly", status: str = "Enable", **options: str
-) -> Row:
+def build_stream_row(query=STORED, table="history.public.hourly", status="Enable", **options):
     stored = json.dumps({**OPTIONS, **options})
     return {"name": "hourly", "target_table_name": table, "options": stored, "query": query, "status": status}
 
 
 def plan_statements(  # pylint: disable=dangerous-default-value
-    given: Any = None, *live: Row, tables: Any = TABLES, syntax: str = SYNTAX, error: str = ""
-) -> list[str]:
+    given=None, *live, tables=TABLES, syntax=SYNTAX, error=""
+):
     """Return the statements that change the existing streams to the declared one."""
 
-    def run_query(statement: str) -> list[Row]:
+    def run_query(statement):
         if "kwdb_streams" in statement:
             return list(live)
         if statement.startswith("SHOW SYNTAX"):
@@ -47,14 +41,14 @@ def plan_statements(  # pylint: disable=dangerous-default-value
 START = "ALTER STREAM \"hourly\" SET OPTIONS (enable = 'on')"
 
 
-def test_new_stream_also_processes_existing_rows() -> None:
+def test_new_stream_also_processes_existing_rows():
     create, history, start = plan_statements()
     assert create.startswith('CREATE STREAM "hourly" INTO "history"."public"."hourly" WITH OPTIONS (')
     assert "process_history = 'off'" in create and "enable = 'off'" in create and create.endswith(f") AS {QUERY}")
     assert (history, start) == ("ALTER STREAM \"hourly\" SET OPTIONS (process_history = 'on')", START)
 
 
-def test_equivalent_stream_query_and_options_change_nothing() -> None:
+def test_equivalent_stream_query_and_options_change_nothing():
     assert plan_statements(None, build_stream_row()) == []
     assert plan_statements({"options": {"sync_time": "1M", "enable": True}}, build_stream_row()) == []
 
@@ -62,13 +56,13 @@ def test_equivalent_stream_query_and_options_change_nothing() -> None:
 @pytest.mark.parametrize(
     "given", [{"table": "history.daily"}, {"options": {"sync_time": "5m"}}, {"query": QUERY.replace("avg", "max")}]
 )
-def test_changed_stream_is_dropped_and_created_again(given: dict[str, Any]) -> None:
+def test_changed_stream_is_dropped_and_created_again(given):
     syntax = SYNTAX.replace("avg", "max") if "query" in given else SYNTAX
     drop, create, *_more, start = plan_statements(given, build_stream_row(), syntax=syntax)
     assert (drop, start) == ('DROP STREAM "hourly"', START) and create.startswith("CREATE STREAM")
 
 
-def test_stream_that_failed_or_was_left_by_a_killed_run_is_enabled_again() -> None:
+def test_stream_that_failed_or_was_left_by_a_killed_run_is_enabled_again():
     """After max_retries the engine stops a stream: its status says so, its options do not."""
     assert plan_statements(None, build_stream_row(status="Disable")) == [START]
     assert plan_statements(None, build_stream_row(status="Disable", process_history="off", enable="off")) == [
@@ -78,17 +72,17 @@ def test_stream_that_failed_or_was_left_by_a_killed_run_is_enabled_again() -> No
     ]
 
 
-def test_only_an_existing_stream_is_dropped() -> None:
+def test_only_an_existing_stream_is_dropped():
     gone = {"state": "absent", "table": None, "query": None}
     assert plan_statements(gone, build_stream_row()) == ['DROP STREAM "hourly"'] and plan_statements(gone) == []
 
 
-def test_stream_with_a_missing_table_is_refused() -> None:
+def test_stream_with_a_missing_table_is_refused():
     with fails_with("not_found", "history.hourly", resumable=False):
         plan_statements(tables=TABLES[:1])
 
 
-def test_declared_streams_whose_tables_are_missing_are_left_out() -> None:
+def test_declared_streams_whose_tables_are_missing_are_left_out():
     wanted = declared.parse_declared_objects({"streams": [HOURLY]})
     assert streams.find_missing_tables_by_stream(wanted.streams, declared.answer_query_as_new_cluster) == {
         "hourly": "history.hourly, plant.m"
@@ -100,11 +94,11 @@ def test_declared_streams_whose_tables_are_missing_are_left_out() -> None:
     ({"query": "DROP TABLE a.b"}, "query"), ({"query": "SELECT 1 FROM m"}, "query"), ({"query": "SELECT 1 FROM a.b, c.d"}, "query"),
     ({"table": "hourly"}, "table"), ({"options": {"synctime": "1m"}}, "options"), ({"options": ["enable"]}, "options"), ({"every": "1h"}, "every"),
 ])  # fmt: skip
-def test_invalid_stream_option_is_refused(given: dict[str, Any], option: str) -> None:
+def test_invalid_stream_option_is_refused(given, option):
     with refuses_option(f"streams[0].{option}"):
         declared.parse_declared_objects({"streams": [{**HOURLY, **given}]})
 
 
-def test_syntax_error_in_a_stream_query_is_found_before_any_change() -> None:
+def test_syntax_error_in_a_stream_query_is_found_before_any_change():
     with refuses_option("query", "syntax error"):
         plan_statements(error='at or near "from": syntax error')

@@ -2,23 +2,14 @@
 # Copyright (c) 2026, kaiwudb.kubernetes contributors
 """Changes of users and roles, with their passwords and memberships."""
 
-from __future__ import annotations
-
 from base64 import b64encode
 
-import pytest
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._sql.objects import (
-    declared,
-    password_hashes,
-)
-from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.sql.objects.recorded_database import (
-    HASH,
-    plan_changes,
-    plan_statements,
-)
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._sql.objects import declared, password_hashes
+
+from .recorded_database import HASH, plan_changes, plan_statements
 
 
-def test_password_matches_its_stored_hash() -> None:
+def test_password_matches_its_stored_hash():
     forms = (HASH, "\\x" + HASH.encode().hex(), b64encode(HASH.encode()).decode())
     assert [password_hashes.decode_password_hash(form) for form in (*forms, None)] == [HASH, HASH, HASH, ""]
     assert password_hashes.is_hash_of_password("correct horse", HASH)
@@ -26,9 +17,7 @@ def test_password_matches_its_stored_hash() -> None:
     assert not password_hashes.is_hash_of_password("x", "")
 
 
-def test_final_newline_of_a_password_is_removed_unless_the_stored_hash_has_it(
-    monkeypatch: pytest.MonkeyPatch,
-) -> None:
+def test_final_newline_of_a_password_is_removed_unless_the_stored_hash_has_it(monkeypatch):
     app = {"name": "app", "password": "correct horse\n"}
     assert not plan_changes(users=[app])
     assert plan_changes(users=[{"name": "new", "password": " a b \r\n"}])[0].arguments == ("new", " a b ")
@@ -36,7 +25,7 @@ def test_final_newline_of_a_password_is_removed_unless_the_stored_hash_has_it(
     assert not plan_changes(users=[app])
 
 
-def test_password_appears_only_in_the_arguments_of_a_change() -> None:
+def test_password_appears_only_in_the_arguments_of_a_change():
     made, changed = plan_changes(
         users=[
             {"name": "new", "password": "s3cret'--", "role_attr_flags": "CREATEROLE"},
@@ -56,7 +45,7 @@ def test_password_appears_only_in_the_arguments_of_a_change() -> None:
     )
 
 
-def test_changes_of_users_create_roles_before_members_and_revoke_privileges_before_a_drop() -> None:
+def test_changes_of_users_create_roles_before_members_and_revoke_privileges_before_a_drop():
     given = [
         {"name": "bob", "member_of": "writers"},
         {"name": "writers", "role": True},
@@ -72,18 +61,18 @@ def test_changes_of_users_create_roles_before_members_and_revoke_privileges_befo
     ]
 
 
-def test_title_says_on_how_many_tables_a_dropped_user_loses_its_privileges() -> None:
+def test_title_says_on_how_many_tables_a_dropped_user_loses_its_privileges():
     assert (
         plan_changes(users=[{"name": "app", "state": "absent"}])[1].title == "revoke the privileges of app on 1 table"
     )
 
 
-def test_database_of_a_declared_user_is_defaultdb_unless_one_is_given() -> None:
+def test_database_of_a_declared_user_is_defaultdb_unless_one_is_given():
     users = [{"name": "a"}, {"name": "b", "database": "shop"}]
     assert [user.database for user in declared.parse_declared_objects({"users": users}).users] == ["defaultdb", "shop"]
 
 
-def test_only_exclusive_membership_removes_other_roles() -> None:
+def test_only_exclusive_membership_removes_other_roles():
     (change,) = plan_changes(users=[{"name": "app", "member_of": "boss"}])
     assert change.statement == 'GRANT "boss" TO "app"'
     assert change.diff == {"user/app member_of": ("readers", "boss, readers")}
@@ -92,13 +81,13 @@ def test_only_exclusive_membership_removes_other_roles() -> None:
     ]
 
 
-def test_expiry_of_a_password_is_passed_as_an_argument() -> None:
+def test_expiry_of_a_password_is_passed_as_an_argument():
     (change,) = plan_changes(users=[{"name": "app", "expires": "2031-01-01"}])
     assert change.statement == "ALTER USER %s WITH VALID UNTIL %s"
     assert change.arguments == ("app", "2031-01-01 00:00:00+00:00")
 
 
-def test_all_options_of_a_user_change_in_one_statement() -> None:
+def test_all_options_of_a_user_change_in_one_statement():
     (change,) = plan_changes(users=[{"name": "app", "role_attr_flags": "NOLOGIN,NOCREATEROLE", "expires": "infinity"}])
     assert (change.statement, change.arguments) == (
         "ALTER USER %s WITH NOLOGIN NOCREATEROLE VALID UNTIL NULL",

@@ -2,19 +2,14 @@
 # Copyright (c) 2026, kaiwudb.kubernetes contributors
 """Changes of zone configurations."""
 
-from __future__ import annotations
-
-from typing import Any
 
 import pytest
 from ansible_collections.kaiwudb.kubernetes.tests.unit.failures import refuses_option
-from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.sql.objects.recorded_database import (
-    plan_changes,
-    plan_statements,
-)
+
+from .recorded_database import plan_changes, plan_statements
 
 
-def test_only_values_that_differ_from_the_own_zone_configuration_are_set() -> None:
+def test_only_values_that_differ_from_the_own_zone_configuration_are_set():
     given = [
         {"range": "default", "num_replicas": 5, "gc_ttlseconds": 90000},
         {"database": "shop", "constraints": {"+region=east": 2, "+region=west": 1}, "num_replicas": 3},
@@ -33,14 +28,14 @@ def test_only_values_that_differ_from_the_own_zone_configuration_are_set() -> No
     "typed",
     ["-region=east,+disk=ssd", " -region=east, +disk=ssd ", ["-region=east", "+disk=ssd"], ["-region=east,+disk=ssd"]],
 )
-def test_constraints_of_a_zone_may_be_typed_as_text(typed: Any) -> None:
+def test_constraints_of_a_zone_may_be_typed_as_text(typed):
     """The engine refuses a constraint with a comma in it."""
     assert plan_statements(zones=[{"database": "shop", "constraints": typed}]) == [
         'ALTER DATABASE "shop" CONFIGURE ZONE = \'{"constraints": ["-region=east", "+disk=ssd"]}\''
     ]
 
 
-def test_diff_of_a_zone_has_its_old_and_new_values() -> None:
+def test_diff_of_a_zone_has_its_old_and_new_values():
     rows = [{"target": "TABLE shop.own.t", "raw_config_yaml": "num_replicas: 5\nconstraints: [+region=东]"}]
     zone = {"table": "shop.own.t", "num_replicas": 1, "gc_ttlseconds": "1m", "constraints": ["+region=西"]}
     changes = plan_changes({"SELECT target, raw_config_yaml FROM kwdb_internal.zones": rows}, zones=[zone])
@@ -57,6 +52,6 @@ def test_diff_of_a_zone_has_its_old_and_new_values() -> None:
     ({"range_min_bytes": "64Mi", "range_max_bytes": "64Mi"}, "range_min_bytes"),
     ({"constraints": ["+ssd", "region=x"]}, "constraints"), ({"constraints": {"+ssd": 0}}, "constraints"),
 ])  # fmt: skip
-def test_invalid_zone_option_is_refused(given: dict[str, Any], option: str) -> None:
+def test_invalid_zone_option_is_refused(given, option):
     with refuses_option(f"zones[0].{option}"):
         plan_changes(zones=[{"database": "shop", "num_replicas": 3, **given}])
