@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-# Forbids changes to clusters. kaiwudb_pause=false allows them again.
+# Forbids changes to clusters. -e kaiwudb_pause=false or -e kaiwudb_paused=false allows them again.
 ---
 - name: Pause KaiwuDB clusters
   hosts: "{{ query('kaiwudb.kubernetes.clusters', kaiwudb_hosts | default('')) }}"
@@ -8,6 +8,7 @@
   serial: "{{ kaiwudb_serial | default('100%', true) }}"
   max_fail_percentage: "{{ 100 if kaiwudb_max_fail_percentage | default('') in ['', none] else kaiwudb_max_fail_percentage }}"
   vars:
+    kaiwudb_paused: "" # hides the inventory's value, so that only -e can set it
     ansible_python_interpreter: "{{ kaiwudb_python | default(ansible_playbook_python, true) }}"
     ansible_become: "{{ ansible_connection | default('local') != 'local' and hostvars[inventory_hostname].ansible_become | default(false) }}"
   tasks:
@@ -20,5 +21,5 @@
           ansible.builtin.import_tasks: tasks/summary.yml
           vars:
             kaiwudb_asked: >-
-              {{ 'pause' if kaiwudb_pause | default(true) | string | trim | lower in ['', 'none', 'true', 'yes', 'on', '1', 'y', 't']
-              else 'resume' }}
+              {{ 'pause' if [kaiwudb_pause | default(''), kaiwudb_paused, 'true'] | reject('in', ['', none]) | first | string | trim | lower
+              in ['true', 'yes', 'on', '1', 'y', 't'] else 'resume' }}

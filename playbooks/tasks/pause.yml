@@ -4,7 +4,7 @@
   kaiwudb.kubernetes.kaiwudb_cluster:
     name: "{{ kaiwudb_name | default(inventory_hostname, true) }}"
     namespace: "{{ kaiwudb_namespace | default('') }}"
-    paused: "{{ 'true' if kaiwudb_pause | default('') in ['', none] else kaiwudb_pause }}"
+    paused: "{{ [kaiwudb_pause | default(''), kaiwudb_paused, 'true'] | reject('in', ['', none]) | first }}"
     operations: reconfigure
     state: present
   vars:

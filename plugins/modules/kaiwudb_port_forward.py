@@ -26,7 +26,7 @@ options:
     default: http
   address:
     description:
-      - Address to listen on. V(0.0.0.0) opens the port to the network.
+      - IPv4 or IPv6 address to listen on. V(0.0.0.0) opens the port to the network.
     type: str
     default: 127.0.0.1
   local_port:

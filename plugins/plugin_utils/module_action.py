@@ -122,9 +122,10 @@ class ModuleAction(ActionBase):  # type: ignore[misc]  # Ansible ships no types
         """Raise Refusal for invalid values. Warn of unknown variables, or refuse them with C(kaiwudb_strict)."""
         problems = mistyped_variables.explain_values_cut_at_a_space(context.CLIARGS.get("extra_vars") or ())
         problems += typed_arguments.explain_invalid_values(self.MODULE.arguments, self._task.args, self._variable_names)
-        if "paused" in self.MODULE.arguments and "paused" in self._variable_names:
-            extra_vars = load_extra_vars(self._loader)
-            problems += mistyped_variables.explain_wrong_pause_variable(extra_vars, self._variable_names["paused"])
+        name = self._variable_names.get("paused") if "paused" in self.MODULE.arguments else None
+        # Playbook pause reads kaiwudb_paused, too, unless kaiwudb_pause is set.
+        if name and (name != "kaiwudb_pause" or name in self._variables):
+            problems += mistyped_variables.explain_wrong_pause_variable(load_extra_vars(self._loader), name)
         for name in mistyped_variables.OUTPUT_FILES:
             if path := self._templar.template(self._variables.get(name) or ""):
                 try:

@@ -15,6 +15,7 @@ from .as_of import parse_past_moment
 from .backup_files import Backup
 from .destination import Destination
 from .items import normalize_table_name
+from .moving_ranges import wait_for_settled_ranges
 from .reconnecting_session import OpenSession, RetryingSession
 
 # Values of options that are not set.
@@ -36,7 +37,7 @@ class BackupResult(t.NamedTuple):
     backup: Backup  # in check mode the one that would be made
     continued: bool  # whether it completes the backup of an interrupted run
     removed: list[str]  # names of removed older backups
-    warnings: list[str]  # about damaged older backups
+    warnings: list[str]  # about damaged older backups, and ranges that moved
 
 
 def parse_backup_request(params: t.Mapping[str, t.Any]) -> take.BackupRequest:
@@ -93,8 +94,9 @@ def make_backup(
     if is_begun:
         say(f"continuing the interrupted backup of {backup.formatted_time}")
     warnings: list[str] = []
-    backup = take.save_planned_backup(
-        open_session, destination, backup, is_begun, params["parallel"], say, warnings.append
-    )
+    with wait_for_settled_ranges(open_session, backup, say, warnings.append):
+        backup = take.save_planned_backup(
+            open_session, destination, backup, is_begun, params["parallel"], say, warnings.append
+        )
     removed = retention.remove_old_backups(destination, backup, params["keep"], keep_seconds, warnings.append)
     return BackupResult(backup, is_begun, removed, warnings)

@@ -250,8 +250,8 @@ class PortForwarder:
         # All threads select() on _stopped. It becomes readable when cut() closes _stop.
         self._stop, self._stopped = socket.socketpair()
         if self.bind is not None:
-            self._listener = socket.create_server(self.bind)
-            host, port = self._listener.getsockname()
+            self._listener = socket.create_server(self.bind, family=choose_address_family(self.bind[0]))
+            host, port = self._listener.getsockname()[:2]
             return str(host), int(port)
         self._directory = tempfile.mkdtemp(prefix="kaiwudb-")  # mode 0700: only this user may connect
         if len(self._directory) > 80:  # the path of a Unix socket must not be longer than 107 bytes
@@ -293,6 +293,10 @@ class PortForwarder:
             local.close()
             if ws is not None:
                 _close_websocket(ws)
+
+
+def choose_address_family(address: str) -> socket.AddressFamily:
+    return socket.AF_INET6 if ":" in address else socket.AF_INET
 
 
 def relay_until_closed(local: socket.socket, ws: Any, stopped: socket.socket) -> str | None:

@@ -17,6 +17,7 @@ from .._common.call import ModuleCall
 from .._common.errors import TaskError
 from .._kube.client import Client
 from .._kube.connection_options import AUTH_ARGS, read_connection_options
+from .._kube.stream import choose_address_family
 from .._sql.pods import list_database_pods
 from .module import CLUSTER_ARGUMENTS, ArgumentSpec, Module, Result
 
@@ -41,7 +42,7 @@ def choose_local_port(address: str, port: int) -> int:
     """Return the port to listen on. If it is the default port and in use, return 0, which means any free port."""
     if port != DEFAULT_PORT:
         return port
-    with socket.socket() as probe:
+    with socket.socket(choose_address_family(address)) as probe:
         probe.setsockopt(socket.SOL_SOCKET, socket.SO_REUSEADDR, 1)
         try:
             probe.bind((address, port))
@@ -67,8 +68,8 @@ def run_module(module: AnsibleModule, call: ModuleCall) -> Result:
     bind = (address, choose_local_port(address, params["local_port"]))
     scheme = "http://" if params["port"] == "http" else ""
     try:
-        with client.port_forward(names.namespace, pod, number, bind=bind) as local_address:
-            shown = f"{local_address[0]}:{local_address[1]}"
+        with client.port_forward(names.namespace, pod, number, bind=bind) as (host, port):
+            shown = f"[{host}]:{port}" if ":" in host else f"{host}:{port}"
             call.show(f"{scheme}{shown} leads to {pod} for {seconds} s")
             time.sleep(seconds)
     except OSError as error:
