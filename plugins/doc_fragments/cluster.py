@@ -617,7 +617,7 @@ options:
     description:
       - V(true) forbids changes by all later runs until a run sets V(false). Repairs wait, too.
       - The mark is the annotation C(kaiwudb.kubernetes/paused) of the StatefulSet. You can also set it by hand.
-      - Playbook C(pause) has the variable C(kaiwudb_pause) for this.
+      - Playbook C(pause) changes only this mark. It ignores the value in the inventory.
     type: str
 """
 

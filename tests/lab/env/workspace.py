@@ -4,6 +4,8 @@
 
 from __future__ import annotations
 
+import atexit
+import contextlib
 import functools
 import json
 import os
@@ -11,11 +13,11 @@ import re
 import shutil
 import signal
 import subprocess
+import threading
 import time
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass
 from pathlib import Path
-from typing import Any
 
 import database
 
@@ -34,9 +36,9 @@ _OUTSIDE = ("tests/lab/", "tests/bench/", ".ci/")  # not part of the collection
 _THEIRS = (COLLECTION / ".git", COLLECTION / "tests" / "output")
 _BYTECODE = "__pycache__"  # kept, so that the next run of the unit tests is faster
 
-_INSTALLED = (
-    "KAIWUDB_LAB_INSTALLED"  # environment variable that tells child processes where the collection is installed
-)
+_INSTALLED = "KAIWUDB_LAB_INSTALLED"  # environment variable that tells child processes that it is installed
+_running: set[subprocess.Popen[bytes]] = set()
+_tree_lock = threading.Lock()
 deadline = float("inf")  # end of the whole run, as a time.monotonic() value
 
 
@@ -52,116 +54,82 @@ class Python:
     python: str
     core: str
 
+    @property
+    def bin(self) -> Path:
+        return self.venv / "bin"
+
     def __str__(self) -> str:
         return f"Python {self.python}, ansible-core {self.core}"
 
 
 @functools.cache
 def python(which: str = "first") -> Python | None:
-    """Return the environment ``first`` or ``newer``, and create it if it is missing.
-
-    Return None if there is no newer Python.
-
-    Raise StageError if it cannot be created.
-    """
-    done = subprocess.run(
-        [HERE / "venv", which], stdout=subprocess.PIPE, text=True, stdin=subprocess.DEVNULL, check=False
-    )
+    """Return the environment ``first`` or ``newer``, and create it if it is missing; None if there is no newer Python."""
+    done = subprocess.run([HERE / "venv", which], stdout=subprocess.PIPE, stdin=subprocess.DEVNULL, check=False)
     if done.returncode == 3:
         return None
     if done.returncode:
         raise StageError(f"the {which} Python environment could not be made (see above)")
-    venv = Path(done.stdout.strip())
-    ask = "import platform; from importlib.metadata import version; print(platform.python_version(), version('ansible-core'))"
-    versions = subprocess.run(
-        [venv / "bin" / "python", "-c", ask], capture_output=True, text=True, check=True
-    ).stdout.split()
-    return Python(venv, versions[0], versions[1])
+    venv = Path(done.stdout.decode().strip())
+    ask = "import platform, importlib.metadata as m; print(platform.python_version(), m.version('ansible-core'))"
+    return Python(venv, *subprocess.check_output([venv / "bin" / "python", "-c", ask], text=True).split())
 
 
-class Command:
-    """A running command. Its output goes to ``log``, and also to the terminal with ``echo``.
+def first() -> Python:
+    environment = python("first")
+    assert environment  # if it is missing, python() raises an error
+    return environment
 
-    It has a process group of its own and no stdin. Call ``wait`` or ``end`` for each command.
+
+def run(
+    argv: Sequence[object],
+    log: Path,
+    *,
+    cwd: Path = REPO,
+    env: Mapping[str, object] | None = None,
+    echo: bool = False,
+    seconds: float = 1800,
+) -> int:
+    """Run a command and return its exit code; 124 if it took longer than ``seconds`` or the deadline has passed.
+
+    Its output goes to ``log``, and also to the terminal with ``echo``. Processes that it leaves behind are ended.
     """
-
-    def __init__(
-        self,
-        argv: Sequence[object],
-        log: Path,
-        *,
-        cwd: Path = REPO,
-        env: Mapping[str, object] | None = None,
-        echo: bool = False,
-    ) -> None:
-        log.parent.mkdir(parents=True, exist_ok=True)
-        words = [str(word) for word in argv]
-        self.log = log
-        with log.open("ab") as file:
-            file.write(f"\n$ {' '.join(words)}\n".encode())
-            file.flush()
-            start = file.tell()
-            self._process = subprocess.Popen(
-                words,
-                cwd=cwd,
-                env={**os.environ, **{name: str(value) for name, value in (env or {}).items()}},
-                stdin=subprocess.DEVNULL,
-                stdout=file,
-                stderr=subprocess.STDOUT,
-                start_new_session=True,
-            )
-        # `tail` shows the log until the command ends.
-        tail = ["tail", f"--pid={self._process.pid}", "--sleep-interval=0.2", "-c", f"+{start + 1}", "-f", str(log)]
-        self._watcher = subprocess.Popen(tail) if echo else None
-
-    def wait(self, seconds: float) -> int:
-        """Wait for the end and return the exit code.
-
-        After ``seconds``, or at the deadline of the whole run, kill the process group and return 124.
-        """
-        seconds = min(seconds, max(1.0, deadline - time.monotonic()))
-        try:
-            return self._process.wait(timeout=seconds)
-        except subprocess.TimeoutExpired:
-            with self.log.open("a", encoding="utf-8") as file:
-                file.write(f"\nended after {seconds:g} s: it took too long\n")
-            return 124
-        finally:
-            self.end()
-
-    def end(self) -> None:
-        """Kill what is left of the process group, and wait until the output has been shown."""
-        _end_group(self._process)
-        if self._watcher:
-            self._watcher.wait()
+    if time.monotonic() > deadline:
+        return 124
+    log.parent.mkdir(parents=True, exist_ok=True)
+    words, variables = list(map(str, argv)), {name: str(value) for name, value in {**os.environ, **(env or {})}.items()}
+    with log.open("ab", buffering=0) as file:
+        file.write(f"\n$ {' '.join(words)}\n".encode())
+        follow = ["tail", "--sleep-interval=0.2", "-c", f"+{file.tell() + 1}", "-f", log]
+        process = subprocess.Popen(
+            words, cwd=cwd, env=variables, stdin=subprocess.DEVNULL, stdout=file, stderr=file, start_new_session=True
+        )
+        _running.add(process)
+        with subprocess.Popen([*follow, f"--pid={process.pid}"]) if echo else contextlib.nullcontext():
+            try:
+                return process.wait(min(seconds, deadline - time.monotonic()))
+            except subprocess.TimeoutExpired:
+                file.write(b"\nended: it took too long\n")
+                return 124
+            finally:
+                _end_process_group(process)
 
 
-def run(argv: Sequence[object], log: Path, *, seconds: float = 1800, **options: Any) -> int:
-    """Run a command and return its exit code; 124 if it took longer than ``seconds``."""
-    return Command(argv, log, **options).wait(seconds)
-
-
-def _end_group(process: subprocess.Popen[bytes]) -> None:
-    """End a process group by SIGTERM, and then by SIGKILL."""
+def _end_process_group(process: subprocess.Popen[bytes]) -> None:
     for number in (signal.SIGTERM, signal.SIGKILL):
-        try:
+        with contextlib.suppress(ProcessLookupError, subprocess.TimeoutExpired):
             os.killpg(process.pid, number)
-        except ProcessLookupError:
-            return
-        try:
-            process.wait(timeout=20)
-        except subprocess.TimeoutExpired:
-            continue
-        if number == signal.SIGTERM and not _group_lives(process.pid):
-            return
+            process.wait(20)
+    _running.discard(process)
 
 
-def _group_lives(group: int) -> bool:
-    try:
-        os.killpg(group, 0)
-    except ProcessLookupError:
-        return False
-    return True
+@atexit.register
+def _end_all_commands() -> None:
+    """End the commands of all threads, and let them start no others."""
+    global deadline
+    deadline = 0
+    for process in list(_running):
+        _end_process_group(process)
 
 
 def tail_of(log: Path, lines: int = 40) -> str:
@@ -174,7 +142,7 @@ def ansible_env(environment: Python, collections: Path = COLLECTIONS) -> dict[st
     user's home.
     """
     return {
-        "PATH": f"{environment.venv / 'bin'}:{BIN}:{os.environ['PATH']}",
+        "PATH": f"{environment.bin}:{BIN}:{os.environ['PATH']}",
         "ANSIBLE_COLLECTIONS_PATH": str(collections),
         "ANSIBLE_HOME": str(LAB / "ansible"),
         "ANSIBLE_NOCOLOR": "1",
@@ -198,47 +166,41 @@ def cluster_env() -> dict[str, str]:
 
 
 def kubernetes_version() -> str:
-    """Return the version of the test cluster as text, or that there is no cluster."""
+    """Return the version of the test cluster, such as v1.34.4; "" if there is no cluster."""
     kubectl = BIN / "kubectl" if (BIN / "kubectl").exists() else "kubectl"
     argv = [kubectl, f"--kubeconfig={LAB / 'kubeconfig'}", "--request-timeout=10s", "get", "--raw=/version"]
     try:
-        answer = subprocess.run(argv, capture_output=True, text=True, timeout=20, check=True).stdout
+        return json.loads(subprocess.check_output(argv, stderr=subprocess.DEVNULL, timeout=20))["gitVersion"]
     except (OSError, subprocess.SubprocessError):
-        return "no Kubernetes cluster"
-    return f"Kubernetes {json.loads(answer)['gitVersion']}"
+        return ""
 
 
 def sync_tree() -> Path:
     """Update the copy of the collection in .lab/tree and return its directory. Only changed files are written."""
-    if not shutil.which("git"):
-        raise StageError("git is needed: apt-get install git")
-    listed = subprocess.run(
-        ["git", "ls-files", "-coz", "--exclude-standard"], cwd=REPO, capture_output=True, text=True, check=True
-    ).stdout.split("\0")
+    listed = subprocess.check_output(["git", "ls-files", "-coz", "--exclude-standard"], cwd=REPO, text=True).split("\0")
     wanted = {name for name in listed if name and not name.startswith(_OUTSIDE) and (REPO / name).is_file()}
-    COLLECTION.mkdir(parents=True, exist_ok=True)
-    if not (
-        COLLECTION / ".git"
-    ).exists():  # ansible-test lists the files with git. The outer repository ignores this directory.
-        subprocess.run(["git", "init", "-q", COLLECTION], check=True)
-    for name in sorted(wanted):
-        source, target = REPO / name, COLLECTION / name
-        if target.is_file() and _stamp(source) == _stamp(target):
-            continue
-        target.parent.mkdir(parents=True, exist_ok=True)
-        shutil.copy2(source, target)
-    visited = []
-    for directory, folders, names in os.walk(COLLECTION, topdown=True):
-        here = Path(directory)
-        visited.append(here)
-        folders[:] = [folder for folder in folders if here / folder not in _THEIRS and folder != _BYTECODE]
-        for name in names:
-            if (here / name).relative_to(COLLECTION).as_posix() not in wanted:
-                (here / name).unlink()
-    for here in reversed(visited):
-        if set(os.listdir(here)) <= {_BYTECODE}:
-            shutil.rmtree(here)
+    with _tree_lock:
+        if not (COLLECTION / ".git").exists():  # ansible-test lists the files with git
+            subprocess.run(["git", "init", "-q", COLLECTION], check=True)
+        for name in wanted:
+            source, target = REPO / name, COLLECTION / name
+            if not target.is_file() or _stamp(source) != _stamp(target):
+                target.parent.mkdir(parents=True, exist_ok=True)
+                shutil.copy2(source, target)
+        _delete_other_files(COLLECTION, wanted)
     return COLLECTION
+
+
+def _delete_other_files(folder: Path, wanted: set[str]) -> None:
+    for path in list(folder.iterdir()):
+        if path in _THEIRS or path.name == _BYTECODE:
+            continue
+        if path.is_dir():
+            _delete_other_files(path, wanted)
+        elif path.relative_to(COLLECTION).as_posix() not in wanted:
+            path.unlink()
+    if set(os.listdir(folder)) <= {_BYTECODE}:
+        shutil.rmtree(folder)
 
 
 def _stamp(path: Path) -> tuple[int, int, int]:
@@ -248,17 +210,8 @@ def _stamp(path: Path) -> tuple[int, int, int]:
 
 def build(environment: Python, log: Path, dist: Path = LAB / "dist") -> Path:
     """Build the collection's tarball in an empty directory and return its path. Raise StageError if that fails."""
-    sync_tree()
     shutil.rmtree(dist, ignore_errors=True)
-    argv = [
-        environment.venv / "bin" / "ansible-galaxy",
-        "collection",
-        "build",
-        COLLECTION,
-        "--output-path",
-        dist,
-        "--force",
-    ]
+    argv = [environment.bin / "ansible-galaxy", "collection", "build", sync_tree(), "--output-path", dist, "--force"]
     if run(argv, log, env=ansible_env(environment, TREE), seconds=120):
         raise StageError(f"ansible-galaxy collection build failed: {tail_of(log, 5)}")
     return next(dist.glob("*.tar.gz"))
@@ -273,12 +226,12 @@ def install(environment: Python, log: Path) -> Path:
     if os.environ.get(_INSTALLED) == str(COLLECTIONS) and place.is_dir():
         return place
     tarball = build(environment, log)
-    galaxy = environment.venv / "bin" / "ansible-galaxy"
+    galaxy = environment.bin / "ansible-galaxy"
     argv = [galaxy, "collection", "install", tarball, "-p", COLLECTIONS, "--force", "--no-deps", "--offline"]
     if run(argv, log, env=ansible_env(environment), seconds=120):
         raise StageError(f"ansible-galaxy collection install failed: {tail_of(log, 5)}")
     # Compile once, because the tests start Ansible hundreds of times and do not write bytecode themselves.
-    run([environment.venv / "bin" / "python", "-m", "compileall", "-q", "-j", "2", place], log, seconds=120)
+    run([environment.bin / "python", "-m", "compileall", "-q", "-j", "2", place], log, seconds=120)
     os.environ[_INSTALLED] = str(COLLECTIONS)
     return place
 
@@ -296,15 +249,13 @@ def ansible_test_env(environment: Python) -> dict[str, str]:
     source = next(environment.venv.glob("lib/python3.*/site-packages/ansible_test/_internal/python_requirements.py"))
     for version in re.findall(r"pip='([\d.]+)'", source.read_text(encoding="utf-8")):
         shutil.copy2(HERE / "get-pip.py", cache / f"get_pip_{version.replace('.', '_')}.py")
-    pip = environment.venv / "bin" / "pip"
-    listed = subprocess.run([pip, "config", "list"], capture_output=True, text=True, check=True).stdout
+    pip = environment.bin / "pip"
+    listed = subprocess.check_output([pip, "config", "list"], text=True)
     settings = {}
     for line in listed.splitlines():  # such as global.index-url='https://…' or :env:.cert='…'; the last one counts
         key, _, value = line.partition("=")
         settings[key.rpartition(".")[2]] = value.strip("'\"")
-    settings.setdefault(
-        "cache-dir", subprocess.run([pip, "cache", "dir"], capture_output=True, text=True, check=True).stdout.strip()
-    )
+    settings.setdefault("cache-dir", subprocess.check_output([pip, "cache", "dir"], text=True).strip())
     config = home / ".config" / "pip" / "pip.conf"
     config.parent.mkdir(parents=True, exist_ok=True)
     config.write_text("[global]\n" + "".join(f"{key} = {value}\n" for key, value in settings.items()), encoding="utf-8")
