@@ -28,7 +28,8 @@ def build_part(last: str | None, rows: int = 5, file: str = "data/54/000001.csv.
 
 
 def build_unfinished_backup(directory: Directory, hour: float, *tables: Item) -> Backup:
-    """Return a backup of that hour without parts."""
+    """Return a backup of that hour without parts, by default of TABLE."""
+    tables = tables or (TABLE,)
     cluster = {"name": "orders", "namespace": "shop", "id": "0a1b2c3d-1", "version": "3.2.1"}
     catalogue = Catalogue((SavedDatabase(tables[0].database),), tables)
     asked = {"databases": None, "tables": None}
@@ -38,7 +39,7 @@ def build_unfinished_backup(directory: Directory, hour: float, *tables: Item) ->
 
 def create_backup(directory: Directory, hour: int, *parts: Part, follows: str = "", **fields: Any) -> Backup:
     """Create a finished backup of that hour, whose own files have one byte each."""
-    backup = replace(build_unfinished_backup(directory, hour, TABLE), follows=follows, **fields)
+    backup = replace(build_unfinished_backup(directory, hour), follows=follows, **fields)
     backup_files.mark_as_begun(directory, backup)
     for part in parts:
         if not part.backup:
@@ -50,10 +51,6 @@ def read_all_backups(directory: Destination, cluster: str = "") -> list[Backup]:
     """Load all readable backups, the newest first."""
     summaries = backup_files.list_backups(directory, cluster).backups
     return [backup for summary in summaries if (backup := backup_files.read_backup(directory, summary.folder))]
-
-
-def has_all_needed_files(directory: Directory, backup: Backup) -> bool:
-    return backup.paths_of_needed_files <= set(directory.list_files())
 
 
 def create_backup_chain(directory: Directory) -> list[Backup]:
@@ -73,7 +70,9 @@ class Killed(BaseException):
 class KilledDirectory(Directory):
     """A directory whose user is killed at one of its writes or deletions."""
 
-    writes_left = 10**9
+    def __init__(self, directory: Directory, writes_left: int) -> None:
+        super().__init__(directory.url)
+        self.writes_left = writes_left
 
     def write_file(self, name: str, content: Any) -> None:
         self._count_write()
@@ -90,11 +89,9 @@ class KilledDirectory(Directory):
             raise Killed
 
 
-def build_table(name: str = "orders", **more: Any) -> Item:
+def build_table(name: str = "orders", **fields: Any) -> Item:
     columns = (Column("id", "INT8"), Column("text", "STRING"))
-    return Item(
-        "shop", "public", name, "table", 54, f"CREATE TABLE {name} (id INT8)", columns=columns, key=("id",), **more
-    )
+    return replace(TABLE, name=name, create=f"CREATE TABLE {name} (id INT8)", columns=columns, **fields)
 
 
 def build_backup(*items: Item, parts_of: dict[int, tuple[Part, ...]] | None = None) -> Backup:

@@ -4,11 +4,7 @@
 from datetime import datetime, timedelta, timezone
 
 import pytest
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup.as_of import (
-    explain_assumed_time_zone,
-    format_in_typed_time_zone,
-    parse_past_moment,
-)
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup import as_of
 from ansible_collections.kaiwudb.kubernetes.tests.unit.failures import refuses_option
 
 NOW = datetime(2026, 12, 21, 12, 0, tzinfo=timezone.utc).timestamp()
@@ -33,7 +29,7 @@ CHINA = timezone(timedelta(hours=8))
     ],
 )
 def test_as_of_is_converted_to_the_form_that_the_database_accepts(typed, converted):
-    assert parse_past_moment("as_of", typed, NOW) == converted
+    assert as_of.parse_past_moment("as_of", typed, NOW) == converted
 
 
 @pytest.mark.parametrize(
@@ -48,20 +44,17 @@ def test_as_of_is_converted_to_the_form_that_the_database_accepts(typed, convert
 )
 def test_as_of_that_is_not_a_past_moment_is_refused(typed, advice):
     with refuses_option("as_of", advice):
-        parse_past_moment("as_of", typed, NOW)
+        as_of.parse_past_moment("as_of", typed, NOW)
 
 
 def test_as_of_without_a_time_zone_gives_a_hint_if_the_machine_does_not_use_utc():
-    hint = explain_assumed_time_zone("2026-12-21 14:30", CHINA)
+    hint = as_of.explain_assumed_time_zone("2026-12-21 14:30", CHINA)
     assert hint and "2026-12-21 22:30" in hint and hint.endswith("2026-12-21T14:30+08:00")
-    for typed, zone in (
-        ("2026-12-21 14:30", timezone.utc),
-        ("2026-12-21 14:30+08:00", CHINA),
-        ("-2h", CHINA),
-        (None, CHINA),
-    ):
-        assert explain_assumed_time_zone(typed, zone) is None
+    assert as_of.explain_assumed_time_zone("2026-12-21 14:30", timezone.utc) is None
+    for typed in ("2026-12-21 14:30+08:00", "-2h", None):
+        assert as_of.explain_assumed_time_zone(typed, CHINA) is None
 
 
 def test_time_is_shown_in_local_time_if_as_of_is_relative():
-    assert datetime.fromisoformat(format_in_typed_time_zone("-2h", NOW).replace("Z", "+00:00")).timestamp() == NOW
+    shown = as_of.format_in_typed_time_zone("-2h", NOW)
+    assert datetime.fromisoformat(shown.replace("Z", "+00:00")).timestamp() == NOW

@@ -12,14 +12,12 @@ import socket
 import ssl
 import tempfile
 import threading
-import xml.sax.saxutils
 from datetime import datetime, timezone
 from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
 from unittest.mock import Mock
 from urllib.parse import parse_qs, unquote, urlsplit
 
 import pytest
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup import bucket
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup.bucket import Bucket, parse_endpoint_options
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._tls import certificates
 from ansible_collections.kaiwudb.kubernetes.tests.unit.failures import fails_with, refuses_option
@@ -29,6 +27,8 @@ pytest.importorskip("boto3")
 HOST = "s3.oss-cn-hangzhou.aliyuncs.com"
 ERROR_CODES = {"unknown-key": "InvalidAccessKeyId", "expired": "ExpiredToken", "denied": "AccessDenied"}  # by bucket
 KEYS = {"s3_access_key": "LTAI-lab", "s3_secret_key": "lab-secret"}
+NO_KEYS = dict.fromkeys(KEYS, "")
+ROLE = "arn:aws:iam::1:role/backups"
 
 
 @pytest.mark.parametrize(
@@ -38,7 +38,11 @@ KEYS = {"s3_access_key": "LTAI-lab", "s3_secret_key": "lab-secret"}
         ("lab.example.com", "us-east-1", "path"),
         (HOST, "cn-hangzhou", "virtual"),
         ("cos.ap-beijing.myqcloud.com", "ap-beijing", "virtual"),
+        ("obs.cn-north-4.myhuaweicloud.com", "cn-north-4", "virtual"),
+        ("tos-s3-cn-beijing.volces.com", "cn-beijing", "virtual"),
+        ("oss-cn-beijing.aliyuncs.com", "cn-beijing", "virtual"),
         ("s3.us-west-004.backblazeb2.com", "us-west-004", "path"),
+        ("s3.eu-west-1.amazonaws.com", "eu-west-1", "path"),
         ("s3.cn-north-1.amazonaws.com.cn", "cn-north-1", "path"),
     ],
 )
@@ -90,12 +94,13 @@ class Oss(BaseHTTPRequestHandler):
 
     def log_message(self, *_more): ...
 
-    def answer(self, status, content=b"", **headers):
+    def answer(self, status, content=b"", cut=None):
         self.send_response(status)
-        for name, value in {"Content-Length": str(len(content)), "ETag": '"0"', **headers}.items():
-            self.send_header(name.replace("_", "-"), value)
+        self.send_header("Content-Length", str(len(content)))
+        self.send_header("ETag", '"0"')
         self.end_headers()
-        self.wfile.write(content)
+        self.wfile.write(content[:cut])
+        self.close_connection |= cut is not None
 
     def refuse(self, status, code, message):
         self.answer(status, f"<Error><Code>{code}</Code><Message>{message}</Message></Error>".encode())
@@ -130,9 +135,7 @@ class Oss(BaseHTTPRequestHandler):
     def do_POST(self):
         """Give keys of a role for the token of a ServiceAccount, as AWS does."""
         requested = parse_qs(self.rfile.read(int(self.headers["Content-Length"])).decode())
-        assert requested["WebIdentityToken"] == ["of-the-pod"] and requested["RoleArn"] == [
-            "arn:aws:iam::1:role/backups"
-        ]
+        assert (requested["WebIdentityToken"], requested["RoleArn"]) == (["of-the-pod"], [ROLE])
         keys = "<AccessKeyId>ASIA1</AccessKeyId><SecretAccessKey>x</SecretAccessKey><SessionToken>of-the-role</SessionToken>"
         credentials = f"<Credentials>{keys}<Expiration>2100-01-01T00:00:00Z</Expiration></Credentials>"
         result = f"<AssumeRoleWithWebIdentityResult>{credentials}</AssumeRoleWithWebIdentityResult>"
@@ -142,42 +145,20 @@ class Oss(BaseHTTPRequestHandler):
         name = self.requested_file()
         if name and "list-type" in self.path:
             prefix = parse_qs(urlsplit(self.path).query).get("prefix", [""])[0]
-            keys = (file.partition("/")[2] for file in sorted(self.files))
-            found = "".join(
-                f"<Contents><Key>{xml.sax.saxutils.escape(key)}</Key><Size>1</Size></Contents>"
-                for key in keys
-                if key.startswith(prefix)
-            )
+            keys = [file.removeprefix("lab/") for file in self.files if file.startswith(f"lab/{prefix}")]
+            found = "".join(f"<Contents><Key>{key}</Key><Size>1</Size></Contents>" for key in keys)
             self.answer(200, f"<ListBucketResult><IsTruncated>false</IsTruncated>{found}</ListBucketResult>".encode())
         elif name and name not in self.files:
             self.refuse(404, "NoSuchKey", "The specified key does not exist.")
         elif name:
             requested = self.headers.get("Range", "") if self.supports_ranges else ""
             content = self.files[name][int(requested.removeprefix("bytes=").rstrip("-") or 0) :]
-            if self.cuts:
-                self.send_response(206 if requested else 200)
-                self.send_header("Content-Length", str(len(content)))
-                self.end_headers()
-                self.wfile.write(content[: self.cuts.pop(0)])
-                self.close_connection = True
-            else:
-                self.answer(206 if requested else 200, content)
+            self.answer(206 if requested else 200, content, self.cuts.pop(0) if self.cuts else None)
 
     def do_DELETE(self):
         if name := self.requested_file():
             self.files.pop(name, None)
             self.answer(204)
-
-
-def create_certificate_files(folder):
-    """Create two files: one with a key and a certificate for HOST and its buckets, and one with the certificate of its CA."""
-    now = datetime.now(timezone.utc)
-    ca = certificates.create_ca("lab", days=1, now=now)
-    pair = certificates.issue_certificate(ca, HOST, dns=[HOST, f"*.{HOST}"], server=True, client=False, days=1, now=now)
-    own, trusted = folder / "store.pem", folder / "ca.pem"
-    own.write_text(pair.key + pair.certificate)
-    trusted.write_text(ca.certificate)
-    return own, trusted
 
 
 @pytest.fixture
@@ -189,22 +170,20 @@ def oss(tmp_path, monkeypatch):
     monkeypatch.setenv("AWS_CONFIG_FILE", str(tmp_path / "none"))
     monkeypatch.setenv("AWS_SHARED_CREDENTIALS_FILE", str(tmp_path / "none"))
     resolve = socket.getaddrinfo
-    monkeypatch.setattr(
-        socket, "getaddrinfo", lambda _host, port, *more, **others: resolve("127.0.0.1", port, *more, **others)
-    )
+    monkeypatch.setattr(socket, "getaddrinfo", lambda _host, *more, **others: resolve("127.0.0.1", *more, **others))
     Oss.files, Oss.cuts = {}, []
-    own, trusted = create_certificate_files(tmp_path)
+    now, own, trusted = datetime.now(timezone.utc), tmp_path / "store.pem", tmp_path / "ca.pem"
+    ca = certificates.create_ca("lab", days=1, now=now)
+    pair = certificates.issue_certificate(ca, HOST, dns=[HOST, f"*.{HOST}"], server=True, client=False, days=1, now=now)
+    own.write_text(pair.key + pair.certificate)
+    trusted.write_text(ca.certificate)
     with ThreadingHTTPServer(("127.0.0.1", 0), Oss) as server:
         context = ssl.create_default_context(ssl.Purpose.CLIENT_AUTH)
         context.load_cert_chain(own)
         server.socket = context.wrap_socket(server.socket, server_side=True)
-        thread = threading.Thread(target=server.serve_forever, args=(0.005,))
-        thread.start()
-        try:
-            yield {"s3_endpoint": f"https://{HOST}:{server.server_port}", "s3_ca_cert": str(trusted), **KEYS}
-        finally:
-            server.shutdown()
-            thread.join()
+        threading.Thread(target=server.serve_forever, args=(0.005,)).start()
+        yield {"s3_endpoint": f"https://{HOST}:{server.server_port}", "s3_ca_cert": str(trusted), **KEYS}
+        server.shutdown()
 
 
 def test_bucket_in_aliyun_oss_can_be_written_read_listed_and_emptied(oss):
@@ -212,22 +191,17 @@ def test_bucket_in_aliyun_oss_can_be_written_read_listed_and_emptied(oss):
     content = os.urandom(100_000)
     bucket.write_file("a/one", io.BytesIO(content))
     assert Oss.files == {"lab/kaiwudb/a/one": content}
-    found = bucket.open_file("a/one")
-    assert found is not None and found.read() == content
+    assert bucket.open_file("a/one").read() == content
     assert bucket.open_file("a/two") is None
     assert bucket.list_files("a/") == ["a/one"]
     bucket.delete_files(["a/one"])
     assert bucket.list_files() == []
 
 
-def test_html_file_is_uploaded_with_its_content_type(oss):
-    Bucket("lab", "", oss).write_file("report.html", io.BytesIO(b"1"))
-    assert Oss.upload_headers["content-type"] == "text/html; charset=utf-8"
-
-
-def test_upload_has_headers_for_token_encryption_and_storage_class(oss):
+def test_upload_has_headers_for_content_type_token_encryption_and_storage_class(oss):
     options = {"s3_session_token": "short", "s3_kms_key": "alias/backups", "s3_storage_class": "standard_ia"}
-    Bucket("lab", "", oss | options).write_file("one", io.BytesIO(b"1"))
+    Bucket("lab", "", oss | options).write_file("report.html", io.BytesIO(b"1"))
+    assert Oss.upload_headers["content-type"] == "text/html; charset=utf-8"
     assert {name: value for name, value in Oss.upload_headers.items() if name.startswith("x-amz-s")} == {
         "x-amz-security-token": "short",
         "x-amz-server-side-encryption": "aws:kms",
@@ -248,11 +222,11 @@ def test_bucket_without_keys_uses_the_role_of_the_service_account(oss, tmp_path,
     """Amazon EKS sets these variables in a pod whose ServiceAccount has the annotation."""
     token = tmp_path / "token"
     token.write_text("of-the-pod")
-    monkeypatch.setenv("AWS_ROLE_ARN", "arn:aws:iam::1:role/backups")
+    monkeypatch.setenv("AWS_ROLE_ARN", ROLE)
     monkeypatch.setenv("AWS_WEB_IDENTITY_TOKEN_FILE", str(token))
     monkeypatch.setenv("AWS_ENDPOINT_URL_STS", oss["s3_endpoint"])
     monkeypatch.setenv("AWS_CA_BUNDLE", oss["s3_ca_cert"])
-    Bucket("lab", "", oss | {"s3_access_key": "", "s3_secret_key": ""}).write_file("one", io.BytesIO(b"1"))
+    Bucket("lab", "", oss | NO_KEYS).write_file("one", io.BytesIO(b"1"))
     assert Oss.upload_headers["x-amz-security-token"] == "of-the-role"
 
 
@@ -265,7 +239,7 @@ def test_bucket_without_keys_uses_the_role_of_the_service_account(oss, tmp_path,
         ("expired", {}, "new session token"),
         ("denied", {}, "s3_encryption"),
         ("lab", {"s3_addressing_style": "path"}, "s3_addressing_style"),
-        ("lab", {"s3_access_key": "", "s3_secret_key": ""}, "s3_access_key and s3_secret_key"),
+        ("lab", NO_KEYS, "s3_access_key and s3_secret_key"),
     ],
 )
 def test_request_that_the_s3_store_refuses_is_reported_with_the_option_to_change(oss, bucket, options, remedy):
@@ -296,8 +270,7 @@ def test_interrupted_download_from_a_bucket_is_continued(oss, monkeypatch, suppo
     monkeypatch.setattr(Oss, "supports_ranges", supports_ranges)
     content = Oss.files["lab/one"] = os.urandom(500_000)
     Oss.cuts = list(cuts)
-    file = Bucket("lab", "", oss).open_file("one")
-    assert file is not None and file.read() == content and not Oss.cuts
+    assert Bucket("lab", "", oss).open_file("one").read() == content and not Oss.cuts
 
 
 def test_download_from_a_bucket_fails_after_several_interruptions_without_progress(oss):
@@ -323,22 +296,8 @@ def test_error_of_the_s3_library_is_reported_without_the_secret_key(oss, monkeyp
     assert "lab-secret" not in str(error.value) and error.value.__cause__ is None
 
 
-@pytest.mark.parametrize(
-    ("options", "url"),
-    [
-        ({}, "https://s3.cn-north-1.amazonaws.com.cn"),  # from the environment
-        ({"s3_region": "eu-central-1"}, "https://s3.eu-central-1.amazonaws.com"),
-    ],
-)
-def test_aws_endpoint_is_chosen_by_region_if_none_is_given(oss, options, url, monkeypatch):
+def test_aws_endpoint_is_chosen_by_the_region_in_options_or_environment_if_none_is_given(oss, monkeypatch):
     monkeypatch.setenv("AWS_DEFAULT_REGION", "cn-north-1")
-    assert Bucket("lab", "", oss | {"s3_endpoint": ""} | options)._client.meta.endpoint_url == url
-
-
-@pytest.mark.parametrize(("host", "region", "style"), [
-    ("s3.eu-west-1.amazonaws.com", "eu-west-1", "path"), ("oss-cn-beijing.aliyuncs.com", "cn-beijing", "virtual"),
-    ("obs.cn-north-4.myhuaweicloud.com", "cn-north-4", "virtual"), ("tos-s3-cn-beijing.volces.com", "cn-beijing", "virtual"),
-])  # fmt: skip
-def test_endpoint_of_a_known_provider_decides_region_and_addressing_style(host, region, style):
-    store = bucket.parse_endpoint_options("backups", {"s3_endpoint": f"https://{host}"})
-    assert (store.region, store.style) == (region, style)
+    for region, host in ((None, "cn-north-1.amazonaws.com.cn"), ("eu-central-1", "eu-central-1.amazonaws.com")):
+        bucket = Bucket("lab", "", oss | {"s3_endpoint": "", "s3_region": region})
+        assert bucket._client.meta.endpoint_url == f"https://s3.{host}"

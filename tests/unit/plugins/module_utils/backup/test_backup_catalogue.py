@@ -40,13 +40,9 @@ def test_misprinted_column_defaults_are_corrected_in_the_create_statement_read_f
 
 def test_materialized_view_is_created_without_its_hidden_columns():
     columns = (Column("id", "INT8"), Column("a, b) AS ", "INT8"), Column("rowid", "INT8", hidden=True))
-    row = {
-        "create_nofks": 'CREATE MATERIALIZED VIEW small (id, "a, b) AS ", rowid) AS SELECT id, (b) AS b FROM d.public.t'
-    }
-    assert (
-        catalogue.correct_create_statement(row, columns, {})
-        == 'CREATE MATERIALIZED VIEW small ("id", "a, b) AS ") AS SELECT id, (b) AS b FROM d.public.t'
-    )
+    view = "CREATE MATERIALIZED VIEW small ({}) AS SELECT id, (b) AS b FROM d.public.t"
+    row = {"create_nofks": view.format('id, "a, b) AS ", rowid')}
+    assert catalogue.correct_create_statement(row, columns, {}) == view.format('"id", "a, b) AS "')
 
 
 def test_catalogue_of_an_earlier_release_lists_functions_and_triggers_as_left_out():

@@ -15,13 +15,13 @@ from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup.items i
 
 from .factories import TABLE
 
+LOWEST, HIGHEST = -(1 << 63), (1 << 63) - 1
+
 
 def test_checksums_of_row_groups_are_read_back_unchanged():
     generator = random.Random(5)
     for _turn in range(50):
-        numbers = sorted(
-            {generator.randint(-(1 << 63), (1 << 63) - 1) >> generator.choice((0, 4, 40)) for _each in range(30)}
-        )
+        numbers = sorted({generator.randint(LOWEST, HIGHEST) >> generator.choice((0, 4, 40)) for _each in range(30)})
         checksums = {number: generator.getrandbits(128) for number in numbers}
         assert changed_rows.decode_group_checksums(changed_rows.encode_group_checksums(checksums)) == checksums
         assert changed_rows.decode_group_numbers(changed_rows.encode_group_numbers(numbers)) == numbers
@@ -40,10 +40,9 @@ def test_only_row_groups_with_changed_checksums_are_read_again():
 
 def test_groups_of_rows_that_are_compared_for_changes_span_more_bits_of_sparse_keys_but_at_most_63():
     """KWDB 3.2.1 refuses to shift a number by more than 63 bits."""
-    low, high = -(1 << 63), (1 << 63) - 1
-    keys = ((1, 100, 100_000), (1, 7, 16), (1, 8, 16), (1, 100_000, 100_000), (0, 10**12, 100_000), (low, high, 3))
+    keys = ((1, 100, 10**5), (1, 7, 16), (1, 8, 16), (1, 10**5, 10**5), (0, 10**12, 10**5), (LOWEST, HIGHEST, 3))
     assert [changed_rows.choose_shift_for_row_groups(*each) for each in keys] == [0, 2, 3, 4, 27, 63]
-    assert changed_rows.list_key_ranges_of_groups([-1, 0], 63) == [(low, high)]
+    assert changed_rows.list_key_ranges_of_groups([-1, 0], 63) == [(LOWEST, HIGHEST)]
 
 
 @pytest.mark.parametrize(

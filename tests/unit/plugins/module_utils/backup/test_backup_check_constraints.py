@@ -21,15 +21,12 @@ class DatabaseWithConstraint:
         killed_at: The keyword of the statement at which the run is killed.
     """
 
-    def __init__(self, killed_at=""):
+    def __init__(self, killed_at):
         self.constraints, self.killed_at = {"positive": True}, killed_at
 
     def run_sql(self, statement):
-        match = re.fullmatch(
-            r'ALTER TABLE "shop"."public"."prices x" (ADD|DROP|VALIDATE) CONSTRAINT (?:IF EXISTS )?(\w+).*', statement
-        )
-        assert match, statement
-        keyword, name = match.groups()
+        pattern = r'ALTER TABLE "shop"."public"."prices x" (ADD|DROP|VALIDATE) CONSTRAINT (?:IF EXISTS )?(\w+)'
+        keyword, name = re.match(pattern, statement).groups()
         if keyword == self.killed_at:
             raise KeyboardInterrupt
         if keyword == "ADD" and name in self.constraints:
@@ -38,17 +35,15 @@ class DatabaseWithConstraint:
             self.constraints.pop(name, None)
         else:
             self.constraints[name] = keyword == "VALIDATE"
-        return []
 
 
 @pytest.mark.parametrize("killed_at", ["ADD", "VALIDATE"])
 def test_check_constraint_is_restored_and_validated_after_a_killed_run(killed_at):
     database = DatabaseWithConstraint(killed_at)
-    session = database
-    check_constraints.drop_check_constraints(session, TABLE)
+    check_constraints.drop_check_constraints(database, TABLE)
     assert database.constraints == {}
     with pytest.raises(KeyboardInterrupt):
-        check_constraints.restore_check_constraints(session, TABLE)
+        check_constraints.restore_check_constraints(database, TABLE)
     database.killed_at = ""
-    check_constraints.restore_check_constraints(session, TABLE)
+    check_constraints.restore_check_constraints(database, TABLE)
     assert database.constraints == {"positive": True}

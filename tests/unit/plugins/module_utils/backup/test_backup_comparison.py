@@ -8,11 +8,8 @@ import pytest
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup.comparison import Differences, compare_rows
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup.items import Column, Item
 
-KINDS = Item(
-    *("shop", "public", "kinds", "table", 54, ""),
-    columns=(Column("id", "INT8"), Column("x", "FLOAT4"), Column("y", "FLOAT8"), Column("z", "FLOAT4[]")),
-    key=("id",),
-)
+COLUMNS = (Column("id", "INT8"), Column("x", "FLOAT4"), Column("y", "FLOAT8"), Column("z", "FLOAT4[]"))
+KINDS = Item("shop", "public", "kinds", "table", 54, "", columns=COLUMNS, key=("id",))
 SAVED = [["1", "1.1", "1.1", "ARRAY[0.1,NULL]"], ["2", None, None, None], ["3", "NaN", "Infinity", None]]
 
 
@@ -29,9 +26,8 @@ def test_changed_float8_value_is_a_difference(now):
 
 
 def test_differences_from_a_backup_are_described_with_examples_of_rows():
-    differences = compare_rows(
-        KINDS, SAVED, [["1", "1.2", "1.1", "ARRAY[0.1,NULL]"], SAVED[1], ["4", None, None, None]]
-    )
+    now = [["1", "1.2", "1.1", "ARRAY[0.1,NULL]"], SAVED[1], ["4", None, None, None]]
+    differences = compare_rows(KINDS, SAVED, now)
     assert differences == Differences(1, 1, 1, ("id 1", "id 3")) and not differences.has_all_saved_rows
     assert differences.description.endswith("(such as id 1; id 3)")
     assert compare_rows(KINDS, SAVED, [*SAVED, ["5", None, None, None]]).has_all_saved_rows

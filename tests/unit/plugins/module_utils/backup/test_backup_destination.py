@@ -7,10 +7,6 @@ import stat
 
 import pytest
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup import destination
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup.destination import (
-    open_destination,
-    split_off_backup_folder,
-)
 from ansible_collections.kaiwudb.kubernetes.tests.unit.failures import refuses_option
 
 ONE = "orders-1c2d3e4f/20261219T080000Z-5a2b"
@@ -29,13 +25,13 @@ ONE = "orders-1c2d3e4f/20261219T080000Z-5a2b"
     ],
 )
 def test_location_is_split_into_destination_and_backup_folder(typed, url, folder):
-    assert split_off_backup_folder(typed) == (url, folder)
+    assert destination.split_off_backup_folder(typed) == (url, folder)
 
 
 @pytest.mark.parametrize(("location", "prefix"), [("s3://lab", ""), (f"s3://lab/kaiwudb/a/{ONE}", "kaiwudb/a")])
 def test_s3_location_is_opened_as_bucket_and_prefix(monkeypatch, location, prefix):
     monkeypatch.setattr(destination, "Bucket", lambda *arguments: arguments[:2])
-    assert open_destination({"location": location}) == ("lab", prefix)
+    assert destination.open_destination({"location": location}) == ("lab", prefix)
 
 
 @pytest.mark.parametrize(
@@ -44,7 +40,7 @@ def test_s3_location_is_opened_as_bucket_and_prefix(monkeypatch, location, prefi
 def test_invalid_location_is_refused_and_creates_no_directory(typed, tmp_path, monkeypatch):
     monkeypatch.chdir(tmp_path)
     with refuses_option("location"):
-        open_destination({"location": typed})
+        destination.open_destination({"location": typed})
     assert not list(tmp_path.iterdir())
 
 

@@ -20,7 +20,6 @@ from ansible_collections.kaiwudb.kubernetes.tests.unit.failures import fails_wit
 
 from .factories import (
     HOUR,
-    TABLE,
     Killed,
     KilledDirectory,
     build_backup,
@@ -35,10 +34,8 @@ from .factories import (
 
 def test_summary_that_does_not_match_its_manifest_is_ignored(directory):
     *_older, four = create_backup_chain(directory)
-    killed = KilledDirectory(directory.url)
-    killed.writes_left = 1
     with suppress(Killed):
-        backup_files.save_verification_result(killed, four, {"good": True})
+        backup_files.save_verification_result(KilledDirectory(directory, writes_left=1), four, {"good": True})
     assert backup_files.list_backups(directory).backups[0].verified is None
     backup_files.save_verification_result(directory, four, {"good": True})
     assert backup_files.list_backups(directory).backups[0].verified == {"good": True}
@@ -71,18 +68,15 @@ def test_backup_in_a_newer_format_is_refused_and_an_older_one_is_converted(direc
 
 def test_backups_of_the_same_moment_have_different_folders(directory):
     """For example, two databases are saved as of the same time."""
-    cluster = {"name": "orders", "id": "0a1b2c3d-1"}
-    asked = [{"databases": ["shop"]}, {"databases": ["crm"]}]
-    begun_at_once = {backup_files.choose_new_folder(directory, cluster, HOUR, one) for one in asked}
-    assert len(begun_at_once) == 2
-    folders = set[str]()
+
+    def choose_folder(database):
+        cluster = {"name": "orders", "id": "0a1b2c3d-1"}
+        return backup_files.choose_new_folder(directory, cluster, HOUR, {"databases": [database]})
+
+    assert choose_folder("shop") != choose_folder("crm")
     for _turn in range(3):
-        folder = backup_files.choose_new_folder(directory, cluster, HOUR, asked[0])
-        directory.write_file(f"{folder}/removed.json", io.BytesIO(b"{}"))
-        folders.add(folder)
-    assert len(folders) == 3 and all(
-        re.fullmatch(r"orders-0a1b2c3d/19700101T010000Z-[0-9a-f]{4}", one) for one in folders
-    )
+        directory.write_file(f"{choose_folder('shop')}/removed.json", io.BytesIO(b"{}"))
+    assert len(re.findall(r"orders-0a1b2c3d/19700101T010000Z-[0-9a-f]{4}/", str(directory.list_files()))) == 3
 
 
 def test_finished_backup_is_read_as_it_was_written_until_it_is_removed(directory):
@@ -126,11 +120,9 @@ def test_damaged_file_of_an_older_backup_is_named_with_that_backup(directory):
 @pytest.mark.parametrize(
     ("is_series", "checksum", "is_used"), [(False, "", True), (True, "1", True), (True, "", False)]
 )
-def test_metadata_file_of_an_interrupted_backup_is_read_unless_it_has_time_series_in_an_old_format(
-    directory, is_series, checksum, is_used
-):
-    backup, part = build_unfinished_backup(directory, 1, TABLE), replace(build_part(None), mark=checksum)
-    slice = Slice(replace(TABLE, series=is_series), after=("5",))
+def test_interrupted_part_is_used_unless_it_has_time_series_of_an_old_format(directory, is_series, checksum, is_used):
+    backup, part = build_unfinished_backup(directory, 1), replace(build_part(None), mark=checksum)
+    slice = Slice(build_table(series=is_series), after=("5",))
     backup_files.write_part_metadata(directory, backup, slice, part, {})
     assert backup_files.read_part_of_interrupted_run(directory, backup, slice) == (part if is_used else None)
     # Release 1.0 did not save where a part begins. That is known only for a relational table.

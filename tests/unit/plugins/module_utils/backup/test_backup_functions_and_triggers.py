@@ -22,6 +22,7 @@ FUNCTION = {
 }
 STREAM = {"name": "cpu", "target": 7, "query": "SELECT 1 FROM raw.public.cpu, loads"}
 TRIGGER = "CREATE TRIGGER first BEFORE INSERT ON shop.public.orders FOR EACH ROW {}\nBEGIN\nDELETE FROM seen;\nEND;"
+TRIGGER_NAMES = {"schema_name": "public", "table_name": "orders", "trigger_name": "first"}
 ORDERS = Item("shop", "public", "orders", "table", 7, "CREATE TABLE orders (id INT8)")
 ANSWERS = {
     "information_schema.tables": [{"table_name": "kwdb_procedures"}],
@@ -34,14 +35,7 @@ ANSWERS = {
     "kwdb_internal.kwdb_procedures": [
         {"procedure_id": 9, "schema_name": "crm", "procedure_name": "pay", "procedure_body": "CREATE PROCEDURE pay"}
     ],
-    "kwdb_internal.kwdb_triggers": [
-        {
-            "schema_name": "public",
-            "table_name": "orders",
-            "trigger_name": "first",
-            "create_statement": TRIGGER.format('PRECEDES "my trigger"'),
-        }
-    ],
+    "kwdb_internal.kwdb_triggers": [TRIGGER_NAMES | {"create_statement": TRIGGER.format('PRECEDES "my trigger"')}],
     "kwdb_internal.kwdb_streams": [STREAM | {"options": '{"enable":"off","max_delay":"24h"}'}],
     "kwdb_internal.audit_policies": [
         dict(zip(AUDIT_COLUMNS, values, strict=True))
@@ -106,9 +100,8 @@ def test_backup_of_a_running_stream_creates_it_stopped_and_starts_it_afterwards(
     running = STREAM | {"options": '{"enable":"on","process_history":"on","sync_time":"1m"}'}
     stream = read_programs(ANSWERS | {"kwdb_internal.kwdb_streams": [running]})[0]["stream shop.cpu"]
     assert "WITH OPTIONS (enable = 'off', process_history = 'off', sync_time = '1m')" in stream.create
-    assert stream.then == tuple(
-        f"ALTER STREAM \"cpu\" SET OPTIONS ({option} = 'on')" for option in ("process_history", "enable")
-    )
+    switch_on = "ALTER STREAM \"cpu\" SET OPTIONS ({} = 'on')"
+    assert stream.then == (switch_on.format("process_history"), switch_on.format("enable"))
 
 
 @pytest.mark.parametrize("view", ["kwdb_functions", "kwdb_procedures"])

@@ -37,11 +37,9 @@ class StrictDatabase:
 
     def insert(self, row_count):
         """Insert rows with the keys from 0 on, and return the errors of refused rows."""
-        unused = None
-        session = self
-        loader = loading.TableLoader(unused, unused, unused, [], 1, print)
+        loader = loading.TableLoader(None, None, None, [], 1, print)
         for statement, rows in table_csv.build_insert_statements(TABLE, "t", ([str(key)] for key in range(row_count))):
-            loader._insert_rows_skipping_refused(session, ORDERS, statement, rows)
+            loader._insert_rows_skipping_refused(self, ORDERS, statement, rows)
         return loader.refused.get(TABLE.id, [])
 
 

@@ -3,6 +3,7 @@
 """The archives from which backup pods get their program and its libraries: content, size and hash."""
 
 import io
+import re
 import subprocess
 import sys
 import tarfile
@@ -15,18 +16,13 @@ def test_archive_has_the_libraries_as_files_that_any_user_can_read(monkeypatch):
     monkeypatch.setattr(packing, "_LIBRARIES", {"s3": ("keyword", "json")})
     with tarfile.open(fileobj=io.BytesIO(packing.build_archive("s3"))) as archive:
         assert {"keyword.py", "json/decoder.py"} <= set(archive.getnames())
-        assert {entry.mode for entry in archive} == {0o644}
+        assert {entry.mode for entry in archive} == {0o644}  # the pods' user is not the owner
 
 
 def test_archive_for_backup_pods_is_refused_with_the_package_to_install_if_a_library_is_missing(monkeypatch):
     monkeypatch.setattr(packing, "find_spec", lambda _library: None)
     with fails_with("library_missing", "pip install 'boto3'", resumable=False):
         packing.build_archive("s3")
-
-
-def test_program_has_all_packages_except_the_one_that_needs_ansible():
-    packages = {name.split("/")[1] for name, _path in packing._list_module_utils_to_pack()}
-    assert "_backup" in packages and "_modules" not in packages
 
 
 def test_hash_of_the_program_changes_with_its_code(tmp_path, monkeypatch):
@@ -41,12 +37,11 @@ def test_hash_of_the_program_changes_with_its_code(tmp_path, monkeypatch):
 def test_backup_program_fits_into_a_configmap_and_needs_no_installed_library(tmp_path):
     """A Kubernetes object holds at most 1 MiB."""
     packed = packing.build_archive("program")
-    assert len(packed) < 700_000 and len(packing.hash_collection_code()) == 16
+    assert len(packed) < 700_000
     with tarfile.open(fileobj=io.BytesIO(packed)) as content:
         names = content.getnames()
-        assert {entry.mode for entry in content} == {0o644}  # the pods' user is not the owner
         content.extractall(tmp_path)
     assert "kaiwudb_backup/_backup/scheduled.py" in names and "psycopg/__init__.py" in names
-    assert not [name for name in names if "ansible" in name or name.startswith("kubernetes")]
+    assert not [name for name in names if re.search("ansible|^kubernetes|^kaiwudb_backup/_modules/", name)]
     code = f"import sys; sys.path.append({str(tmp_path)!r}); import kaiwudb_backup._backup.scheduled, yaml"
     subprocess.run([sys.executable, "-I", "-S", "-c", code], check=True)

@@ -6,11 +6,8 @@ import re
 from datetime import datetime, timezone
 
 import pytest
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup import readable_period
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup.as_of import parse_past_moment
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup.readable_period import (
-    add_readable_period_to_error,
-    find_readable_period,
-)
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._common.errors import TaskError
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._sql.errors import SqlError
 
@@ -27,10 +24,10 @@ def test_latest_readable_period_of_a_table_is_found_to_the_second(created, dropp
         ages.append(NOW - moment)
         return dropped <= ages[-1] <= created or ages[-1] > 2.1 * created
 
-    period = find_readable_period(is_readable, NOW, DAY)
+    period = readable_period.find_readable_period(is_readable, NOW, DAY)
     assert period == pytest.approx((NOW - min(created, DAY), NOW - dropped), abs=0.9)
     assert 0 <= min(ages) <= max(ages) <= DAY and len(ages) < 80
-    assert find_readable_period(lambda _moment: False, NOW, DAY) is None
+    assert readable_period.find_readable_period(lambda _moment: False, NOW, DAY) is None
 
 
 class Cluster:
@@ -41,15 +38,13 @@ class Cluster:
 
     def run(self, statement, _arguments):
         query = re.search(r'FROM "(\w+)"\."(\w+)" AS OF SYSTEM TIME \'(?:(\d+)\.0|-(\d+)s)\'', statement.text)
-        assert query
         ago = int(query[4]) if query[4] else NOW - int(query[3]) / 1e9
         if ago > 840 or query[2] == "nosuch" or (query[2] == "items" and ago < 60):
             raise SqlError("sql", "batch timestamp must be after replica GC threshold")
 
 
 def add_period_to_error(error, moment, typed, *tables):
-    cluster = Cluster()
-    return add_readable_period_to_error(error, cluster, tables, moment, typed, NOW, DAY)
+    return readable_period.add_readable_period_to_error(error, Cluster(), tables, moment, typed, NOW, DAY)
 
 
 def parse_utc(text):
@@ -89,7 +84,5 @@ def test_as_of_before_the_cluster_existed_is_refused_with_the_first_possible_tim
 
 
 def test_error_for_several_tables_names_the_one_that_is_unreadable():
-    assert (
-        "shop.items"
-        in add_period_to_error(TaskError("x", "not_found"), "-30s", "-30s", "shop.orders", "shop.items").msg
-    )
+    error = add_period_to_error(TaskError("x", "not_found"), "-30s", "-30s", "shop.orders", "shop.items")
+    assert "shop.items" in error.msg

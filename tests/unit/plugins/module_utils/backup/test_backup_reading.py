@@ -2,8 +2,6 @@
 # Copyright (c) 2026, kaiwudb.kubernetes contributors
 """Which rows of a relational table a backup reads, and how it divides them into files."""
 
-from __future__ import annotations
-
 import gzip
 import json
 import random
@@ -15,7 +13,6 @@ from pathlib import Path
 
 import pytest
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup import (
-    backup_files,
     changed_rows,
     reading,
     saved_rows,
@@ -23,7 +20,6 @@ from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup import 
     table_csv,
 )
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup.items import Column
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup.parts import Part
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup.reconnecting_session import (
     RetryingSession,
     run_in_parallel_sessions,
@@ -39,15 +35,13 @@ ORDERS = replace(TABLE, columns=(Column("id", "INT8"), Column("code", "STRING"),
 class Shop(FakeDatabase):
     """A database with one table, and its hourly backups. Only a table with the key C(id) can have several slices."""
 
-    backup: backup_files.Backup  # the last one
-    older: list[Part]  # the parts that it may reuse
-
     def __init__(self, directory):
         super().__init__()
         self.directory, self.hour = directory, 0
         self.table = ORDERS
         self.values = dict.fromkeys(range(16), "new")  # by id
-        self.parts = []  # of the last backup
+        self.backup, self.parts = None, []  # the last backup, and its parts
+        self.older = []  # the parts that it may reuse
 
     def answer(self, sql):
         if sql.startswith("EXPLAIN"):
@@ -87,13 +81,12 @@ class Shop(FakeDatabase):
         reader = reading.SliceReader(self.directory, self.backup, queue, {"1": "db-0"})
         run_in_parallel_sessions(self.open_session, queue, 1, reader.save_slice, lambda: None)
         self.parts = [part for _number, part in sorted(reader.parts[self.table.id].items())]
-        saved = [
-            tuple(row)
-            for part in self.parts
-            for row in saved_rows.read_rows_of_part(self.directory, self.backup, self.table, part)
-        ]
+        saved = [tuple(row) for part in self.parts for row in self.read_saved_rows(self.table, part)]
         assert Counter(saved) == Counter(self.list_rows()) and sum(part.rows for part in self.parts) == len(saved)
         return reader
+
+    def read_saved_rows(self, table, part):
+        return saved_rows.read_rows_of_part(self.directory, self.backup, table, part)
 
     @property
     def has_compared_checksums(self):
@@ -120,7 +113,7 @@ def test_first_backup_saves_all_rows_as_csv_with_their_checksum(shop):
 def test_saved_rows_can_be_read_after_a_column_was_renamed(shop):
     shop.back_up()
     renamed = replace(ORDERS, columns=(*ORDERS.columns[:2], Column("state", "STRING")))
-    assert next(saved_rows.read_rows_of_part(shop.directory, shop.backup, renamed, shop.parts[0])) == ["0", "c0", "new"]
+    assert next(shop.read_saved_rows(renamed, shop.parts[0])) == ["0", "c0", "new"]
 
 
 @pytest.mark.parametrize("key", [("id",), ("code",), ("id", "code")])
@@ -182,21 +175,14 @@ def test_slice_is_read_completely_if_its_checksum_file_is_unusable(shop, content
 
 @pytest.mark.parametrize(
     ("is_busy", "added", "sizes"),
-    [
-        (False, range(1, 6), [10, 5, 2]),
-        (False, range(1, 7), [5, 6, 5, 2]),
-        (True, range(1, 5), [9, 5, 2]),
-        (True, range(1, 7), [5, 6, 5, 2]),
-    ],
+    [(False, 5, [10, 5, 2]), (False, 6, [5, 6, 5, 2]), (True, 4, [9, 5, 2]), (True, 6, [5, 6, 5, 2])],
 )
-def test_backup_reads_a_slice_into_several_files_if_it_has_more_than_twice_the_usual_rows(
-    shop, monkeypatch, is_busy, added, sizes
-):
+def test_slice_with_more_than_twice_the_usual_rows_is_read_into_several_files(shop, monkeypatch, is_busy, added, sizes):
     monkeypatch.setattr(table_csv, "ROWS_PER_SLICE", 5)
     shop.values = dict.fromkeys(range(0, 120, 10), "new")
     shop.back_up()
     shop.parts = [replace(part, busy=is_busy) for part in shop.parts]
-    shop.values |= dict.fromkeys([0, 20, *added], "changed")
+    shop.values |= dict.fromkeys([0, 20, *range(1, added + 1)], "changed")
     shop.back_up()
     assert [part.rows for part in shop.parts] == sizes
 

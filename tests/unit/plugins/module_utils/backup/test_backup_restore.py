@@ -11,16 +11,13 @@ from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup.items i
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup.restore_plan import RestoredItem, RestorePlan
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._common.errors import TaskError
 
-from .factories import build_backup
+from .factories import build_backup, build_table
 
 
 def test_restore_omits_grants_and_zones_only_of_the_missing_one_of_two_tables_with_the_same_name():
-    missing, restored = (
-        RestoredItem(Item("shop", schema, "items", "table", 5, ""), "shop", "items", "") for schema in ("crm", "public")
-    )
-    grants = [
-        {"grantee": "ann", "database": "shop", "schema": schema, "table": "items"} for schema in ("crm", "public")
-    ]
+    schemas = ("crm", "public")
+    missing, restored = (RestoredItem(build_table("items", schema=schema), "shop", "items", "") for schema in schemas)
+    grants = [{"grantee": "ann", "database": "shop", "schema": schema, "table": "items"} for schema in schemas]
     zones = [{"target": "TABLE shop.public.items", "sql": ""}, {"target": "INDEX shop.public.items@x", "sql": ""}]
     backup = replace(build_backup(), catalogue=Catalogue(grants=grants, zones=zones))
     plan = RestorePlan(backup, {"shop": "shop"}, (missing, restored), {})

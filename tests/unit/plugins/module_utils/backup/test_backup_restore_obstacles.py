@@ -7,13 +7,8 @@ from dataclasses import replace
 from types import SimpleNamespace
 
 import pytest
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup import restore_obstacles
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup import restore_obstacles, restore_plan
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup.restore_obstacles import Leftovers
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup.restore_plan import (
-    LOADING_COMMENT,
-    RENAMING_COMMENT,
-    plan_restore,
-)
 from ansible_collections.kaiwudb.kubernetes.tests.unit.failures import fails_with
 
 from .factories import TABLE, build_backup
@@ -21,7 +16,7 @@ from .factories import TABLE, build_backup
 NAME, OTHER_NAME = "20261219T080000Z-5a2b", "20261218T080000Z-0001"
 ITEMS, VIEW = replace(TABLE, name="items", id=55), replace(TABLE, name="recent", id=56, kind="view")
 BACKUP = replace(build_backup(TABLE, ITEMS, VIEW, parts_of={54: (), 55: ()}), folder=f"kw-1/{NAME}")
-LOADING, RENAMING = (prefix + BACKUP.folder for prefix in (LOADING_COMMENT, RENAMING_COMMENT))
+LOADING, RENAMING = restore_plan.LOADING_COMMENT + BACKUP.folder, restore_plan.RENAMING_COMMENT + BACKUP.folder
 
 
 def check_database_copy(comment, existing, tables=None):
@@ -31,30 +26,27 @@ def check_database_copy(comment, existing, tables=None):
         "SELECT": [{"table_schema": "public", "table_name": name} for name in existing],
     }
     session = SimpleNamespace(run_sql=lambda statement: answers[statement.split()[0]])
-    return restore_obstacles.check_target_and_find_leftovers(
-        session, plan_restore(BACKUP, {"shop": "copy"}, tables, ())
-    )
+    plan = restore_plan.plan_restore(BACKUP, {"shop": "copy"}, tables, ())
+    return restore_obstacles.check_target_and_find_leftovers(session, plan)
 
 
 @pytest.mark.parametrize(
-    ("comment", "existing", "partly_loaded", "completed"),
+    ("comment", "existing", "leftovers"),
     [
-        (None, [], set(), set()),
-        (LOADING, [f"orders {NAME}", f"orders {OTHER_NAME}"], {54}, set()),
-        (RENAMING, ["orders", f"items {NAME}", "recent"], {55}, {54, 56}),
+        (None, [], Leftovers()),
+        (LOADING, [f"orders {NAME}", f"orders {OTHER_NAME}"], Leftovers(partly_loaded={54})),
+        (RENAMING, ["orders", f"items {NAME}", "recent"], Leftovers(partly_loaded={55}, completed={54, 56})),
     ],
 )
-def test_restore_continues_in_a_database_that_is_empty_or_from_its_interrupted_run(
-    comment, existing, partly_loaded, completed
-):
-    assert check_database_copy(comment, existing) == Leftovers(frozenset(partly_loaded), frozenset(completed))
+def test_restore_continues_in_a_database_that_is_empty_or_from_its_interrupted_run(comment, existing, leftovers):
+    assert check_database_copy(comment, existing) == leftovers
 
 
 @pytest.mark.parametrize(
     ("comment", "existing", "named"),
     [
         (None, [f"orders {NAME}"], "shop=shop_restored"),
-        (f"{LOADING_COMMENT}kw-1/{OTHER_NAME}", ["orders"], f"backup={OTHER_NAME}"),
+        (f"{restore_plan.LOADING_COMMENT}kw-1/{OTHER_NAME}", ["orders"], f"backup={OTHER_NAME}"),
         (LOADING, ["orders"], "drop database copy"),
         (RENAMING, ["orders", f"orders {NAME}"], "copy.orders"),
     ],
@@ -67,7 +59,7 @@ def test_restore_is_refused_in_a_database_with_tables_that_it_has_not_created(co
 def test_restore_of_single_tables_continues_and_lists_temporary_tables_of_other_backups():
     existing = ["orders", f"items {NAME}", f"items {OTHER_NAME}", f"people {OTHER_NAME}"]
     leftovers = check_database_copy(None, existing, {"shop.orders": "copy.orders", "shop.items": "copy.items"})
-    assert leftovers == Leftovers(frozenset({55}), frozenset({54}), (f'"copy"."public"."items {OTHER_NAME}"',))
+    assert leftovers == Leftovers({55}, {54}, (f'"copy"."public"."items {OTHER_NAME}"',))
 
 
 @pytest.mark.parametrize(

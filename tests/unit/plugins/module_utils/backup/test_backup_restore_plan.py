@@ -62,7 +62,7 @@ def test_restore_plan_for_a_single_table_lists_its_foreign_keys_and_triggers_as_
 
 @pytest.mark.parametrize(("databases", "new_name"), [(None, "shop"), ({"shop": "copy"}, "copy")])
 def test_sequences_are_restored_first_and_only_tables_get_temporary_names(databases, new_name):
-    view, sequence = (replace(build_table(kind), kind=kind) for kind in ("view", "sequence"))
+    view, sequence = (build_table(kind, kind=kind) for kind in ("view", "sequence"))
     backup = build_backup(view, build_table("x" * 98), build_table("y" * 99), sequence)
     targets = restore_plan.plan_restore(backup, databases, None, ()).targets
     assert [target.temporary_name for target in targets] == ["sequence", "x" * 98 + " a", "54 a", "view"]
@@ -83,9 +83,7 @@ def test_sequences_are_restored_first_and_only_tables_get_temporary_names(databa
 )
 def test_new_table_name_may_include_a_schema(schema, old, new, title):
     """The schema must not become a part of the table's own name, as in C(shop.crm."crm.orders")."""
-    [restored] = restore_plan.plan_restore(
-        build_backup(replace(build_table(), schema=schema)), None, {old: new}, ()
-    ).targets
+    [restored] = restore_plan.plan_restore(build_backup(build_table(schema=schema)), None, {old: new}, ()).targets
     assert restored.display_name == title
 
 
@@ -105,7 +103,7 @@ def test_restore_plan_accepts_a_dot_in_the_new_name_of_a_table_that_has_one():
 def test_restored_statements_do_not_confuse_tables_with_the_same_name_in_two_schemas(owner, referenced, restored):
     """Only the first one has its final name already."""
     tables = tuple(
-        restore_plan.RestoredItem(replace(build_table("items"), schema=schema, id=id), "copy", name, f"{name} 2026")
+        restore_plan.RestoredItem(build_table("items", schema=schema, id=id), "copy", name, f"{name} 2026")
         for schema, id, name in (("crm", 54, "a"), ("public", 55, "b"))
     )
     plan = restore_plan.RestorePlan(build_backup(), {"shop": "copy"}, tables, {})
@@ -114,14 +112,11 @@ def test_restored_statements_do_not_confuse_tables_with_the_same_name_in_two_sch
 
 
 def test_tables_of_the_same_name_that_are_restored_into_one_schema_get_different_temporary_names():
-    """They need different temporary names. Otherwise, one of them would have no table for its rows."""
-    both = build_backup(build_table(), replace(build_table(), schema="crm", id=55))
+    """Otherwise, one of them would have no table for its rows."""
+    both = build_backup(build_table(), build_table(schema="crm", id=55))
     plan = restore_plan.plan_restore(both, None, {"shop.orders": "before", "shop.crm.orders": "shop.public.old"}, ())
     statements = [plan.replace_database_and_table_names(target.item.create, target, ()) for target in plan.targets]
-    assert (
-        statements == [f'CREATE TABLE "{target.temporary_name}" (id INT8)' for target in plan.targets]
-        and len(set(statements)) == 2
-    )
+    assert statements == ['CREATE TABLE "before a" (id INT8)', 'CREATE TABLE "old a" (id INT8)']
 
 
 @pytest.mark.parametrize(("databases", "tables"), [({"nosuch": "x"}, None), (None, {"shop.nosuch": "x"})])

@@ -5,45 +5,43 @@
 Tests with a database: tests/lab/backup/test_hourly.py.
 """
 
-import threading
 import time
+from concurrent.futures import ThreadPoolExecutor
 from contextlib import suppress
 from dataclasses import replace
 from pathlib import Path
+from unittest.mock import Mock
 
 import pytest
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup import backup_files, retention
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup.destination import Directory
 
 from .factories import (
     HOUR,
-    TABLE,
     Killed,
     KilledDirectory,
     build_part,
     build_unfinished_backup,
     create_backup,
     create_backup_chain,
-    has_all_needed_files,
     read_all_backups,
 )
+
+
+def has_all_needed_files(directory, *backups):
+    return all(backup.paths_of_needed_files <= set(directory.list_files()) for backup in backups)
 
 
 @pytest.mark.parametrize("writes", range(12))
 def test_killed_cleanup_keeps_files_that_other_backups_need(directory, writes):
     *_old, three, four = create_backup_chain(directory)
-    killed = KilledDirectory(directory.url)
-    killed.writes_left = writes
     try:
-        retention.remove_old_backups(killed, four, 2, None)
+        retention.remove_old_backups(KilledDirectory(directory, writes), four, 2, None)
     except Killed:
-        assert all(has_all_needed_files(directory, backup) for backup in read_all_backups(directory))
+        assert has_all_needed_files(directory, *read_all_backups(directory))
         retention.remove_old_backups(directory, four, 2, None)
     assert [backup.name for backup in read_all_backups(directory)] == [four.name, three.name]
-    assert has_all_needed_files(directory, three) and has_all_needed_files(directory, four)
-    needed = three.paths_of_needed_files | four.paths_of_needed_files
     files = {name for name in directory.list_files() if name.endswith(".csv.gz")}
-    assert files == needed
+    assert files == three.paths_of_needed_files | four.paths_of_needed_files
 
 
 def test_shared_files_are_deleted_with_the_last_backup_that_needs_them(directory):
@@ -63,7 +61,7 @@ def test_cleanup_keeps_the_newest_verified_backup(directory):
 
 def test_unfinished_backup_is_removed_after_a_week(directory):
     now = time.time() / HOUR
-    too_old, recent = (build_unfinished_backup(directory, now - hours, TABLE) for hours in (7 * 24 + 1, 7 * 24 - 1))
+    too_old, recent = (build_unfinished_backup(directory, now - hours) for hours in (7 * 24 + 1, 7 * 24 - 1))
     for backup in (too_old, recent):
         backup_files.mark_as_begun(directory, backup)
     assert retention.remove_old_backups(directory, create_backup(directory, int(now)), None, None) == [too_old.name]
@@ -85,25 +83,20 @@ def test_cleanup_keeps_a_backup_that_is_being_restored(directory):
 
 def test_concurrent_cleanups_keep_all_files_that_are_needed(directory):
     *_old, three, four = create_backup_chain(directory)
-    both = [
-        threading.Thread(target=retention.remove_old_backups, args=(directory, four, keep, None)) for keep in (3, 2)
-    ]
-    for thread in both:
-        thread.start()
-    for thread in both:
-        thread.join(30)
-    assert has_all_needed_files(directory, three) and has_all_needed_files(directory, four)
+    with ThreadPoolExecutor() as threads:
+        for keep in (3, 2):
+            threads.submit(retention.remove_old_backups, directory, four, keep, None)
+    assert has_all_needed_files(directory, three, four)
 
 
 def test_cleanup_keeps_files_that_an_unfinished_backup_may_reuse(directory):
-    one, two, *_rest = create_backup_chain(directory)
+    one, two, three, four = create_backup_chain(directory)
     reusable = tuple(backup.copy_for_reuse(two.name) for backup in two.parts[54])
     begun = replace(two, folder=f"{two.folder}9", finished=None, parts={}, follows=two.name, before={54: reusable})
     backup_files.mark_as_begun(directory, begun)
-    for backup in read_all_backups(directory):
-        if backup.finished:
-            backup_files.mark_as_removed(directory, backup)
-    retention.delete_unneeded_files(directory, one.folder.partition("/")[0])
+    for backup in (one, two, three, four):
+        backup_files.mark_as_removed(directory, backup)
+    retention.delete_unneeded_files(directory, one.cluster_folder)
     assert has_all_needed_files(directory, begun)
 
 
@@ -121,26 +114,13 @@ def test_damaged_manifest_is_reported_and_the_cleanup_continues(directory, conte
     assert has_all_needed_files(directory, two)
 
 
-class RecordingDirectory(Directory):
-    """A directory that records which manifests were read."""
-
-    def __init__(self, path):
-        super().__init__(path)
-        self.read = []
-
-    def open_file(self, name):
-        if name.endswith("manifest.json"):
-            self.read.append(name.split("/")[1])
-        return super().open_file(name)
-
-
-def test_cleanup_of_one_backup_reads_only_one_manifest(directory):
-    one, two, *_between, four = create_backup_chain(directory)
-    counting = RecordingDirectory(directory.url)
-    assert backup_files.list_backups(counting).backups == [backup.summary for backup in read_all_backups(directory)]
-    assert counting.read == []
-    assert retention.remove_old_backups(counting, four, 3, None) == [one.name]
-    assert counting.read == [two.name]
+def test_listing_reads_no_manifest_and_the_cleanup_of_one_backup_only_one(directory):
+    one, two, three, four = create_backup_chain(directory)
+    directory.open_file = Mock(wraps=directory.open_file)
+    assert backup_files.list_backups(directory).backups == [backup.summary for backup in (four, three, two, one)]
+    assert retention.remove_old_backups(directory, four, 3, None) == [one.name]
+    opened = [call.args[0] for call in directory.open_file.call_args_list]
+    assert [name for name in opened if name.endswith("manifest.json")] == [f"{two.folder}/manifest.json"]
 
 
 def test_partial_backup_does_not_replace_a_full_one(directory):

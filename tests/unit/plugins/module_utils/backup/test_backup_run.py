@@ -24,9 +24,7 @@ OPTIONS = {**run.DEFAULTS, "name": "orders", "namespace": "shop"}
         ({}, True, 0),
     ],
 )
-def test_backups_beyond_keep_or_keep_for_are_deleted_after_the_new_one(
-    directory, monkeypatch, options, is_begun, removed
-):
+def test_new_backup_deletes_those_beyond_keep_or_keep_for(directory, monkeypatch, options, is_begun, removed):
     *older, new = (create_backup(directory, int(time.time() / HOUR) - 24 * days) for days in (30, 1, 0))
     monkeypatch.setattr(take, "plan_backup", Mock(return_value=(new, is_begun)))
     monkeypatch.setattr(take, "save_planned_backup", Mock(return_value=new))

@@ -17,6 +17,8 @@ from ansible_collections.kaiwudb.kubernetes.tests.unit.failures import fails_wit
 
 from .factories import HOUR, create_backup
 
+SETTINGS = {"name": "orders", "namespace": "shop", "domain": "lab", "options": {}}
+
 
 @pytest.mark.parametrize(("hours", "backup_count"), [(24, 2), (0, 1)])
 def test_scheduled_run_that_completes_an_old_backup_also_makes_a_new_one(directory, monkeypatch, hours, backup_count):
@@ -24,9 +26,8 @@ def test_scheduled_run_that_completes_an_old_backup_also_makes_a_new_one(directo
     results = [run.BackupResult(continued, True, ["a"], ["damaged"]), run.BackupResult(new, False, ["b"], [])]
     monkeypatch.setattr(run, "make_backup", make_backup := Mock(side_effect=results))
     monkeypatch.setattr(scheduled, "CA_FILE", Path(__file__))
-    settings = {"name": "orders", "namespace": "shop", "domain": "lab", "options": {"location": directory.url}}
     lines = list[str]()
-    report = scheduled.make_scheduled_backup(settings, lines.append)
+    report = scheduled.make_scheduled_backup(SETTINGS | {"options": {"location": directory.url}}, lines.append)
     name = results[backup_count - 1].backup.name
     assert {"name": name, "removed": backup_count, "databases": 0, "tables": 0}.items() <= report.items()
     assert len(lines) == backup_count and lines[-1] == "damaged"
@@ -37,9 +38,8 @@ def test_program_of_a_scheduled_backup_names_the_claim_if_it_cannot_write_to_its
     """The pod does not know the variable in which the user named the claim."""
     monkeypatch.setattr(scheduled, "CLAIM", tmp_path)
     monkeypatch.setattr(scheduled.os, "access", lambda *_what: False)
-    settings = {"name": "orders", "namespace": "shop", "domain": "lab", "options": {}, "claim": "night"}
     with fails_with("destination", "PersistentVolumeClaim night"):
-        scheduled.make_scheduled_backup(settings, print)
+        scheduled.make_scheduled_backup(SETTINGS | {"claim": "night"}, print)
 
 
 @pytest.mark.parametrize(
@@ -67,8 +67,6 @@ def test_service_mesh_proxy_is_stopped_after_the_backup(status):
             requested.append(self.path)
             self.send_response(status)
             self.end_headers()
-
-        def log_message(self, *_args): ...
 
     with HTTPServer(("127.0.0.1", 0), Proxy) as proxy:
         Thread(target=proxy.handle_request, daemon=True).start()

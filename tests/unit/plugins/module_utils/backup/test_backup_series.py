@@ -24,10 +24,7 @@ from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup import 
     take,
     unchanged_slices,
 )
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup.backup_files import Backup
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup.catalogue import Catalogue
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup.items import Column, Item
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup.parts import Part
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup.reading import SliceReader
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup.reconnecting_session import (
     RetryingSession,
@@ -37,7 +34,7 @@ from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._common import 
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._common.parallel import TaskQueue
 from ansible_collections.kaiwudb.kubernetes.tests.unit.failures import fails_with
 
-from .factories import FakeDatabase, build_part, build_unfinished_backup
+from .factories import FakeDatabase, build_backup, build_part, build_unfinished_backup
 
 HOUR = 3600
 format_utc = functools.cache(times.format_utc)  # called for each row of each query
@@ -49,15 +46,13 @@ CREATE = """CREATE TABLE meters (
 \tplace VARCHAR(30) NOT NULL,
 \t"max, kw" FLOAT8 ) PRIMARY TAGS(device)
 \tretentions 0s"""
-COLUMNS = (
-    Column("ts", "TIMESTAMPTZ(3)"),
-    Column("v", "INT8"),
-    Column("device", "INT4"),
-    Column("place", "VARCHAR(30)"),
-    Column("max, kw", "FLOAT8"),
-)
+DEVICE, PLACE, MAX_KW = Column("device", "INT4"), Column("place", "VARCHAR(30)"), Column("max, kw", "FLOAT8")
+COLUMNS = (Column("ts", "TIMESTAMPTZ(3)"), Column("v", "INT8"), DEVICE, PLACE, MAX_KW)
 READ_ROWS = 'SELECT "ts", "v", "device" FROM'
 METERS = Item("plant", "public", "meters", "table", 80, CREATE, columns=COLUMNS, key=("ts",), series=True)
+MEASUREMENTS = tags.remove_secondary_tags(METERS)
+DENSE_THEN_SPARSE = [*range(1000, 1030), *range(1030, 4000, 100)]  # seconds at which rows arrive
+SPARSE_THEN_DENSE = [*range(1000, 4000, 100), *range(4000, 4060)]
 
 
 class Database(FakeDatabase):
@@ -125,7 +120,7 @@ def read_saved_rows(directory, backup):
         ((by_text[str(row[0]).replace("+00:00", "")], int(row[2] or 0)), int(row[1] or 0))
         for part in backup.parts[80]
         if part.devices is None
-        for row in saved_rows.read_rows_of_part(directory, backup, tags.remove_secondary_tags(METERS), part)
+        for row in saved_rows.read_rows_of_part(directory, backup, MEASUREMENTS, part)
     ]
     assert len(dict(rows)) == len(rows) == backup.row_count
     return dict(rows)
@@ -191,7 +186,7 @@ def test_time_series_backup_resumed_after_a_killed_run_has_all_rows(directory, d
     backup = build_unfinished_backup(directory, 48, METERS)
 
     def save_parts():
-        reader = SliceReader(directory, backup, TaskQueue([slices.Slice(tags.remove_secondary_tags(METERS))]), {})
+        reader = SliceReader(directory, backup, TaskQueue([slices.Slice(MEASUREMENTS)]), {})
         run_in_parallel_sessions(database.open_session, reader.queue, 1, reader.save_slice, lambda: None)
         return [part for _number, part in sorted(reader.parts[80].items())]
 
@@ -206,7 +201,7 @@ def test_time_series_backup_resumed_after_a_killed_run_has_all_rows(directory, d
 
 def list_window_sizes(database, until=None, now=10**6):
     """Return the number of rows in each time window into which a backup divides the rows before a second."""
-    table, last = tags.remove_secondary_tags(METERS), (format_utc(until),) if until else None
+    table, last = MEASUREMENTS, (format_utc(until),) if until else None
     after, estimate, sizes = None, None, list[int]()
     with RetryingSession(database.open_session) as session:
         while len(sizes) < 200:
@@ -225,15 +220,8 @@ def list_window_sizes(database, until=None, now=10**6):
         pytest.param(range(1000, 1020), 2000, [20], id="an existing window may double"),
         pytest.param(range(1000, 1021), 2000, [10, 11], id="then it is divided"),
         pytest.param(range(1000, 1500, 20), None, [9, 10, 6], id="the last five minutes are separate"),
-        pytest.param(
-            [*range(1000, 1030), *range(1030, 4000, 100)], None, [16, 10, 5, 10, 10, 5, 4], id="dense, then sparse"
-        ),
-        pytest.param(
-            [*range(1000, 4000, 100), *range(4000, 4060)],
-            None,
-            [4, 8, 11, 5, 1, 11, 19, 10, 10, 10, 1],
-            id="sparse, then dense",
-        ),
+        pytest.param(DENSE_THEN_SPARSE, None, [16, 10, 5, 10, 10, 5, 4], id="dense, then sparse"),
+        pytest.param(SPARSE_THEN_DENSE, None, [4, 8, 11, 5, 1, 11, 19, 10, 10, 10, 1], id="sparse, then dense"),
         pytest.param([*range(1000, 1040), *range(9000, 9060)], 10_000, [13, 10, 10, 7, 10, 10, 10, 10, 20], id="a gap"),
         pytest.param([1000] * 30 + [1001] * 30 + [1002] * 30, None, [30, 30, 30, 0], id="a second is not divided"),
     ],
@@ -276,31 +264,19 @@ def test_only_adjacent_slices_of_one_time_series_are_compared_together(monkeypat
 
 
 def test_backup_of_an_earlier_release_returns_the_newest_tags_of_each_device(directory):
-    """Earlier releases created such backups. A device that was moved has rows with different tags there."""
-    lines = {
-        "b": '"ts","v","device","place","max, kw"\n2,1,1,"new",\n3,1,1,"new",\n',
-        "a": '"ts","v","device","place","max, kw"\n1,1,1,"old",\n',
-    }
-    for name, text in lines.items():
-        directory.write_file(f"orders-1/{name}/1.csv.gz", io.BytesIO(gzip.compress(text.encode())))
-    parts = (Part("1.csv.gz", 2, 0, 1, ""), Part("1.csv.gz", 1, 0, 1, "", backup="a"))
-    backup = Backup("orders-1/b", {}, "1", 1.0, 1, {}, Catalogue(items=(METERS,)), parts={80: parts})
+    """In such a backup, a device that was moved has rows with different tags."""
+    for name, lines in (("b", b'2,1,1,"new",\n3,1,1,"new",\n'), ("a", b'1,1,1,"old",\n')):
+        content = gzip.compress(b'"ts","v","device","place","max, kw"\n' + lines)
+        directory.write_file(f"orders-1/{name}/1.csv.gz", io.BytesIO(content))
+    parts = (build_part(None, 2, "1.csv.gz"), build_part(None, 1, "1.csv.gz", backup="a"))
+    backup = replace(build_backup(METERS, parts_of={80: parts}), folder="orders-1/b")
     assert list(saved_rows.read_device_tags(directory, backup, METERS)) == [["1", "new", None]]
-    rows = [
-        row
-        for part in parts
-        for row in saved_rows.read_rows_of_part(directory, backup, tags.remove_secondary_tags(METERS), part)
-    ]
+    rows = [row for part in parts for row in saved_rows.read_rows_of_part(directory, backup, MEASUREMENTS, part)]
     assert rows == [["2", "1", "1"], ["3", "1", "1"], ["1", "1", "1"]]
 
 
-def test_tags_are_read_from_the_create_statement_of_the_table():
-    primary, others, required = tags.parse_tag_columns(METERS)
-    assert [[column.name for column in columns] for columns in (primary, others, required)] == [
-        ["device"],
-        ["place", "max, kw"],
-        ["place"],
-    ]
+def test_primary_secondary_and_required_tags_are_read_from_the_create_statement_of_the_table():
+    assert tags.parse_tag_columns(METERS) == ((DEVICE,), (PLACE, MAX_KW), (PLACE,))
 
 
 @pytest.mark.parametrize(
@@ -316,14 +292,12 @@ def test_tags_are_read_from_the_create_statement_of_the_table():
         ("min", 1, [None, None], False),
     ],
 )
-def test_saved_aggregates_of_time_series_slices_are_combined_and_compared_with_the_current_one(
-    function, current, saved, matches
-):
+def test_saved_aggregates_of_slices_are_combined_and_compared_with_the_current_one(function, current, saved, matches):
     assert series._matches_saved_aggregates(function, current, saved) is matches
 
 
 def test_aggregates_query_of_time_series_weights_sums_by_device_but_not_minimum_and_maximum():
-    query = table_csv.build_aggregates_query(tags.remove_secondary_tags(METERS), None, None)
+    query = table_csv.build_aggregates_query(MEASUREMENTS, None, None)
     assert query.startswith(
         "SELECT COALESCE(sum(a0), 0)::INT8 AS a0, min(a1) AS a1, max(a2) AS a2, sum(a3 * factor) AS a3, min(a4) AS a4,"
     )
@@ -334,15 +308,13 @@ def test_size_of_a_time_series_is_estimated_from_the_rows_read_so_far(directory,
     reader = SliceReader(directory, build_unfinished_backup(directory, 48, METERS), TaskQueue([]), {})
     assert reader.estimate_series_size(300) == 0
     with RetryingSession(database.open_session) as session:
-        reader.save_slice(session, slices.Slice(tags.remove_secondary_tags(METERS)))
+        reader.save_slice(session, slices.Slice(MEASUREMENTS))
     size = len("1970-01-01T00:16:40Z+00:00,0,1")
     assert (reader.rows, reader.size, reader.estimate_series_size(300)) == (100, 100 * size, 300 * size)
 
 
 @pytest.mark.parametrize("reason", ["differs", "damaged"])
-def test_time_series_backup_fails_if_row_counts_differ_or_a_reused_file_disappears(
-    directory, database, monkeypatch, reason
-):
+def test_backup_fails_if_row_counts_differ_or_a_reused_file_disappears(directory, database, monkeypatch, reason):
     first = back_up(directory, database, 48)
 
     def count_rows(*_how):
@@ -364,9 +336,8 @@ def test_time_series_are_read_again_if_their_file_in_an_older_backup_is_damaged_
     warnings = list[str]()
     second = back_up(directory, database, 49, first, warn=warnings.append)
     assert [bool(part.backup) for part in second.parts[80][:3]] == [True, False, True]
-    assert (
-        read_saved_rows(directory, second) == database.rows and first.name in "".join(warnings) and len(warnings) == 1
-    )
+    assert read_saved_rows(directory, second) == database.rows
+    assert len(warnings) == 1 and first.name in warnings[0]
     backup_files.mark_as_removed(directory, second)
     third = back_up(directory, database, 50, second)
     assert not any(part.backup for part in third.parts[80]) and read_saved_rows(directory, third) == database.rows

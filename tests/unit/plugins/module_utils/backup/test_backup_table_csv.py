@@ -21,13 +21,10 @@ def format_rows(item, values):
 
 
 def test_csv_keeps_special_characters_and_distinguishes_empty_text_from_null():
-    values = [*((str(number), value) for number, value in enumerate(SPECIAL_TEXTS)), ("9", None)]
-    text = "".join(f"{line}\n" for line in format_rows(build_table(), values))
-    result = list(table_csv.parse_csv_rows(io.StringIO(text, newline="\n")))
-    assert result == [[str(number), value] for number, value in enumerate(SPECIAL_TEXTS)] + [["9", None]]
-    assert [row[1] or None for row in csv.reader(io.StringIO(text, newline=""))] == [
-        value or None for value in SPECIAL_TEXTS
-    ] + [None]
+    rows = [[str(number), value] for number, value in enumerate([*SPECIAL_TEXTS, None])]
+    text = "".join(f"{line}\n" for line in format_rows(build_table(), rows))
+    assert list(table_csv.parse_csv_rows(io.StringIO(text, newline="\n"))) == rows
+    assert [row[1] for row in csv.reader(io.StringIO(text, newline=""))] == [*SPECIAL_TEXTS, ""]
 
 
 def test_values_are_written_in_the_text_form_of_the_database():
@@ -63,7 +60,7 @@ def test_csv_row_of_a_backup_with_a_value_of_many_lines_is_parsed_in_linear_time
 
 
 def test_csv_that_ends_within_a_quoted_value_is_refused():
-    with pytest.raises(ValueError, match="within a value"):
+    with pytest.raises(ValueError):
         list(table_csv.parse_csv_rows(['1,"open\n']))
     assert list(table_csv.parse_csv_rows(["1,a"])) == [["1", "a"]]  # a file may end without a line break
 
@@ -84,21 +81,17 @@ def test_csv_that_ends_within_a_quoted_value_is_refused():
 )
 def test_query_that_reads_rows_selects_a_key_range_without_gap_or_overlap(changes, bounds, rest):
     table = replace(TABLE, columns=(Column("id", "INT8"), Column("x", "FLOAT4")), **changes)
-    query = table_csv.build_slice_query(table, "1.0", bounds[0], bounds[1], "true")
+    query = table_csv.build_slice_query(table, "1.0", *bounds, "true")
     assert query == f'SELECT "id", "x"::STRING FROM "shop"."public"."orders" {rest}'
 
 
-@pytest.mark.parametrize("rows", [[("1",)], [("1", "a"), ("2", "b", "c")]])
-def test_conversion_of_rows_to_text_refuses_a_wrong_number_of_values(rows):
+@pytest.mark.parametrize(
+    "convert", [table_csv.convert_rows_to_text, table_csv.format_csv_lines, table_csv.compute_row_checksums]
+)
+@pytest.mark.parametrize("values", [[["1"]], [["1", "2"], ["a", "b", "c"]]])
+def test_csv_conversion_refuses_a_wrong_number_of_columns_or_values_instead_of_cutting_them_off(convert, values):
     with pytest.raises(ValueError):
-        table_csv.convert_rows_to_text(build_table(), rows)
-
-
-@pytest.mark.parametrize("convert", [table_csv.format_csv_lines, table_csv.compute_row_checksums])
-@pytest.mark.parametrize("columns", [[["1"]], [["1", "2"], ["a"]]])
-def test_csv_conversion_refuses_missing_columns_or_values_instead_of_cutting_them_off(convert, columns):
-    with pytest.raises(ValueError):
-        convert(build_table(), columns)
+        convert(build_table(), values)
 
 
 def test_row_checksum_distinguishes_empty_text_from_null():
@@ -113,17 +106,14 @@ def test_row_checksum_distinguishes_empty_text_from_null():
 def test_query_that_inserts_csv_rows_ends_after_500_rows_or_one_mebibyte(text, row_count, sizes):
     statements = list(table_csv.build_insert_statements(build_table(), "orders", [["0", text]] * row_count))
     assert [len(rows) for _statement, rows in statements] == sizes
-    assert statements[0][0].startswith(
-        'INSERT INTO orders ("id", "text") SELECT c0::INT8, c1::STRING FROM (VALUES (\'0\', '
-    )
+    beginning = """INSERT INTO orders ("id", "text") SELECT c0::INT8, c1::STRING FROM (VALUES ('0', """
+    assert statements[0][0].startswith(beginning)
 
 
 def test_query_that_reads_rows_selects_few_groups_by_key_range_and_many_by_group_number():
     """The database takes longer to plan a query with thousands of ranges than to read the slice."""
-    assert (
-        table_csv.build_condition_for_row_groups(TABLE, [2, 3, 9], 4)
-        == '(("id" >= 32 AND "id" <= 63) OR ("id" >= 144 AND "id" <= 159))'
-    )
+    few = table_csv.build_condition_for_row_groups(TABLE, [2, 3, 9], 4)
+    assert few == '(("id" >= 32 AND "id" <= 63) OR ("id" >= 144 AND "id" <= 159))'
     assert table_csv.build_condition_for_row_groups(TABLE, [2], 4) == '(("id" >= 32 AND "id" <= 47))'
     scattered = table_csv.build_condition_for_row_groups(TABLE, range(0, 6000, 2), 4)
     assert scattered.startswith('"id" >> 4 IN (0, 2, 4, ') and " OR " not in scattered

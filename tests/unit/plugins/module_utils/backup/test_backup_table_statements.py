@@ -2,7 +2,6 @@
 # Copyright (c) 2026, kaiwudb.kubernetes contributors
 """CREATE TABLE statements of several releases of the database, and their conversion for other releases."""
 
-
 import pytest
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup.table_statements import (
     add_missing_quotes,
@@ -13,8 +12,9 @@ from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._sql.statements
 
 # As show_create.go of each release writes it (KWDB/KWDB).
 METERS = "CREATE TABLE meters (\n\tts TIMESTAMPTZ(3) NOT NULL,\n\tv FLOAT8 NULL{}\n) TAGS (\n\tid INT4 NOT NULL ) PRIMARY TAGS(id)\n\tretentions 0s"
-OF_3_0 = METERS.format("") + "\n\tactivetime 1d DICT ENCODING\n\tpartition interval 10d"
-OF_3_1 = METERS.format("") + "\n\tactivetime 2h\n\t"
+PLAIN = METERS.format("")
+OF_3_0 = PLAIN + "\n\tactivetime 1d DICT ENCODING\n\tpartition interval 10d"
+OF_3_1 = PLAIN + "\n\tactivetime 2h\n\t"
 OF_3_2 = METERS.format(" ENCODE CHIMP COMPRESS ZSTD LEVEL LOW") + " WITH HASH(30)"
 
 
@@ -26,9 +26,9 @@ def build_descriptor(**more):
 
 @pytest.mark.parametrize(("written", "release", "accepted"), [
     (OF_3_0, (3, 0, 0), OF_3_0), (OF_3_0, (3, 1, 0), OF_3_0.replace("\tpartition interval 10d", "")),
-    (OF_3_0, (3, 2, 1), METERS.format("") + "\n\n"), (OF_3_1, (3, 1, 0), OF_3_1), (OF_3_1, (3, 2, 1), METERS.format("") + "\n\n\t"),
-    (OF_3_1, None, METERS.format("") + "\n\n\t"), (OF_3_2, (3, 2, 0), OF_3_2), (OF_3_2, (3, 1, 0), METERS.format("") + " WITH HASH(30)"),
-    (OF_3_2, (2, 2, 2), METERS.format("")), (OF_3_2, (3, 2), OF_3_2),
+    (OF_3_0, (3, 2, 1), PLAIN + "\n\n"), (OF_3_1, (3, 1, 0), OF_3_1), (OF_3_1, (3, 2, 1), PLAIN + "\n\n\t"),
+    (OF_3_1, None, PLAIN + "\n\n\t"), (OF_3_2, (3, 2, 0), OF_3_2), (OF_3_2, (3, 1, 0), PLAIN + " WITH HASH(30)"),
+    (OF_3_2, (2, 2, 2), PLAIN), (OF_3_2, (3, 2), OF_3_2),
 ])  # fmt: skip
 def test_create_statement_has_only_clauses_that_the_target_release_accepts(written, release, accepted):
     assert remove_unsupported_clauses(written, release) == accepted
@@ -40,7 +40,7 @@ def test_time_series_of_an_earlier_release_keeps_its_number_of_hash_points(writt
     whole = complete_series_create_statement(written + comment, build_descriptor())
     for release in ((3, 2, 1), None):
         text = remove_unsupported_clauses(whole, release)
-        assert " ".join(text.split()) == " ".join((METERS.format("") + " WITH HASH(30)" + comment).split())
+        assert " ".join(text.split()) == " ".join((PLAIN + " WITH HASH(30)" + comment).split())
     assert "HASH(" not in remove_unsupported_clauses(whole, (2, 2, 2))
 
 
@@ -52,28 +52,23 @@ def test_time_series_keeps_its_hash_points_tag_indexes_and_partitions():
         indexes=[{"name": "by_place", "columnNames": ["place", "Hall"]}],
         primaryIndex={"partitioning": {"hashPoint": partitions}},
     )
-    assert [
-        each.text
-        for each in split_statements(complete_series_create_statement(f"{METERS.format('')};\n{comment}", described))
-    ] == [
-        METERS.format("") + " WITH HASH(30)",
+    completed = complete_series_create_statement(f"{PLAIN};\n{comment}", described)
+    assert [each.text for each in split_statements(completed)] == [
+        PLAIN + " WITH HASH(30)",
         'CREATE INDEX IF NOT EXISTS "by_place" ON "meters" ("place", "Hall")',
         'ALTER TABLE "meters" PARTITION BY HASHPOINT (PARTITION p_low VALUES IN [0, 3], PARTITION "p-high" VALUES FROM (4) TO (30))',
         comment,
     ]
-    assert complete_series_create_statement(METERS.format(""), build_descriptor(tsTable={})).endswith(
-        " WITH HASH(2000)"
-    ), "before 3.0"
+    before_3_0 = build_descriptor(tsTable={})
+    assert complete_series_create_statement(PLAIN, before_3_0).endswith(" WITH HASH(2000)")
 
 
 def test_column_names_that_became_reserved_words_are_quoted():
     """BIT-PACKING is quoted too, because the database prints it without quotes and then refuses it."""
     written = "CREATE TABLE tanks (\n\tfill FLOAT8 NULL DEFAULT 1,\n\tcomment STRING NULL DEFAULT 'no fill',\n\ton_off BOOL NULL{}\n)"
     expected = written.replace("\tfill", '\t"fill"').replace("\tcomment", '\t"comment"')
-    encoding = " ENCODE BIT-PACKING COMPRESS LZ4"
-    assert add_missing_quotes(written.format(encoding)) == expected.format(" ENCODE 'BIT-PACKING' COMPRESS LZ4")
-    written = written.format(encoding)
-    assert add_missing_quotes(add_missing_quotes(written)) == add_missing_quotes(written)
+    quoted = add_missing_quotes(written.format(" ENCODE BIT-PACKING COMPRESS LZ4"))
+    assert quoted == add_missing_quotes(quoted) == expected.format(" ENCODE 'BIT-PACKING' COMPRESS LZ4")
     query = "CREATE VIEW v (a) AS SELECT last(v) FROM plant.public.meters FILL(PREVIOUS)"
     assert add_missing_quotes(query) == query
 

@@ -19,16 +19,15 @@ from .factories import (
     build_unfinished_backup,
     create_backup,
     create_backup_chain,
-    read_all_backups,
 )
 
 
 def test_backup_as_of_a_past_moment_reuses_only_files_of_older_backups(directory):
     """The cleanup relies on this if a manifest is damaged."""
-    _one, two, _three, four = create_backup_chain(directory)
+    one, two, three, four = create_backup_chain(directory)
     past = replace(four, seconds=2.5 * HOUR, finished=None, parts={})
-    assert take._find_backup_to_reuse(directory, past, read_all_backups(directory)) == two
-    assert take._find_backup_to_reuse(directory, two, read_all_backups(directory)) == two
+    assert take._find_backup_to_reuse(directory, past, [four, three, two, one]) == two
+    assert take._find_backup_to_reuse(directory, two, [four, three, two, one]) == two
 
 
 def test_backup_reuses_the_last_one_with_the_same_databases(directory):

@@ -32,10 +32,8 @@ def test_slice_without_writes_since_the_last_backup_is_not_read():
     )
     assert find_spans(*ranges) == [(100, 200), (900, math.inf)] and find_spans(*ranges, table_id=53) == []
     written = unchanged_slices.WrittenKeyRanges({54: 5}, {54: find_spans(*ranges)})
-    all_slices = [
-        slices.Slice(TABLE, after=after, until=until)
-        for after, until in pairwise([None, ("99",), ("200",), ("300",), ("800",), None])
-    ]
+    bounds = pairwise([None, ("99",), ("200",), ("300",), ("800",), None])
+    all_slices = [slices.Slice(TABLE, after=after, until=until) for after, until in bounds]
     assert [written.is_unchanged(each) for each in all_slices] == [True, False, False, True, False]
     assert not written.is_unchanged(slices.Slice(replace(TABLE, id=7)))
     assert find_spans(("/Table/53", "/Table/54/1")) == []

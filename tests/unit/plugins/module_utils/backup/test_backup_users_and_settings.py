@@ -8,30 +8,21 @@ from types import SimpleNamespace
 from unittest.mock import Mock
 
 import pytest
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup import (
-    functions_and_triggers,
-    users_and_settings,
-)
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup import users_and_settings
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup.catalogue import Catalogue
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup.functions_and_triggers import StoredProgram
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._common.errors import TaskError
 
 from .factories import Killed
 
-GROUP = {"name": "a", "role": True, "options": {}, "member_of": ["z"], "admin_of": ["z"], "hash": "\\x"}
-PEOPLE = [
-    {"name": "ann", "role": False, "options": {}, "member_of": ["a", "z"], "admin_of": ["z"], "hash": "$2a$10$x"},
-    {
-        "name": "ben",
-        "role": False,
-        "options": {"CREATEROLE": None},
-        "member_of": [],
-        "admin_of": [],
-        "hash": "$2a$10$y",
-    },
-    GROUP,
-    {**GROUP, "name": "z", "member_of": [], "admin_of": []},
-]
+
+def saved_user(name, password_hash, **fields):
+    return {"name": name, "role": False, "options": {}, "member_of": [], "admin_of": [], "hash": password_hash} | fields
+
+
+ANN = saved_user("ann", "$2a$10$x", member_of=["a", "z"], admin_of=["z"])
+BEN = saved_user("ben", "$2a$10$y", options={"CREATEROLE": None})
+ROLES = [saved_user("a", "\\x", role=True, member_of=["z"], admin_of=["z"]), saved_user("z", "\\x", role=True)]
 
 
 class Database:
@@ -83,36 +74,29 @@ def build_plan(*include, databases=None, **catalogue):
 @pytest.mark.parametrize("statements", range(10))
 def test_restore_after_a_killed_run_creates_all_users_with_password_and_roles(statements):
     """The next run does not change existing users, and creates the others."""
-    plan = build_plan("users", users=PEOPLE)
+    plan = build_plan("users", users=[ANN, BEN, *ROLES])
     uninterrupted, killed = Database(), Database()
-    users_and_settings.restore_users_and_settings(uninterrupted, plan)  # type: ignore[arg-type]
+    users_and_settings.restore_users_and_settings(uninterrupted, plan)
     assert len(uninterrupted.committed) == 10
     killed.statements_left = statements
     with pytest.raises(Killed):
-        users_and_settings.restore_users_and_settings(killed, plan)  # type: ignore[arg-type]
+        users_and_settings.restore_users_and_settings(killed, plan)
     killed.statements_left = 10**6
-    assert users_and_settings.restore_users_and_settings(killed, plan) == {}  # type: ignore[arg-type]
+    assert users_and_settings.restore_users_and_settings(killed, plan) == {}
     assert sorted(killed.committed) == sorted(uninterrupted.committed)
 
 
 def test_existing_user_without_the_saved_password_is_reported():
     """A run may have been killed between creating the user and setting the password. Existing users are not changed."""
-    stored = {"root": None, "ann": "$2a$10$x", "ben": None, "reader": None}
-
-    def run_query(statement):
-        return (
-            [{"username": name, "hashedPassword": kept} for name, kept in stored.items()]
-            if "system.users" in statement
-            else []
-        )
-
-    people = [
-        {"name": name, "role": name == "reader", "options": {}, "member_of": [], "admin_of": [], "hash": kept}
-        for name, kept in (("ann", "$2a$10$x"), ("ben", "$2a$10$y"), ("reader", "\\x"))
-    ]
-    session = SimpleNamespace(query_as_text=run_query, run_sql=run_query, apply_change=None)
-    plan = build_plan("users", users=people)
+    hashes = {"root": None, "ann": "$2a$10$x", "ben": None, "z": None}
+    rows = [{"username": name, "hashedPassword": kept} for name, kept in hashes.items()]
+    session = SimpleNamespace(query_as_text=lambda statement: rows if "system.users" in statement else [])
+    plan = build_plan("users", users=[ANN, BEN, ROLES[1]])
     assert list(users_and_settings.restore_users_and_settings(session, plan)) == ["password of ben"]
+
+
+def saved_zone(target, *values):
+    return {"target": target, "sql": f"ALTER {target} CONFIGURE ZONE USING\n\t" + ",\n\t".join(values)}
 
 
 @pytest.mark.parametrize("unknown", [[], ["ts.count_recalc.cycle"]])
@@ -136,20 +120,13 @@ def test_refused_settings_and_zones_are_reported_and_the_restore_continues(unkno
         return []
 
     values = {**dict.fromkeys(unknown, 5), "ts.rows_per_block.max_limit": 400, "ts.rows_per_block.min_limit": 100}
-    using = "ALTER {} CONFIGURE ZONE USING\n\t{}"
-    plan = build_plan(
-        *("settings", "zones"),
-        databases={"plant": "copy"},
-        settings=[{"name": name, "value": str(value)} for name, value in values.items()],
-        zones=[
-            {"target": target, "sql": using.format(target, value)}
-            for target, value in (
-                ("TABLE plant.public.meters", "constraints = '[+region=NODE1]'"),
-                ("DATABASE plant", "ts_merge.days = 5m0s,\n\tconstraints = '[]'"),
-                ("RANGE meta", "num_replicas = 5"),  # belongs to no restored database
-            )
-        ],
-    )
+    settings = [{"name": name, "value": str(value)} for name, value in values.items()]
+    saved_zones = [
+        saved_zone("TABLE plant.public.meters", "constraints = '[+region=NODE1]'"),
+        saved_zone("DATABASE plant", "ts_merge.days = 5m0s", "constraints = '[]'"),
+        saved_zone("RANGE meta", "num_replicas = 5"),  # belongs to no restored database
+    ]
+    plan = build_plan("settings", "zones", databases={"plant": "copy"}, settings=settings, zones=saved_zones)
     session = SimpleNamespace(query_as_text=lambda _statement: [], run_sql=run_sql, apply_change=apply_change)
     assert users_and_settings.restore_users_and_settings(session, plan) == {
         **{f"cluster setting {name}": f"unknown cluster setting '{name}'" for name in unknown},
@@ -159,21 +136,12 @@ def test_refused_settings_and_zones_are_reported_and_the_restore_continues(unkno
     assert zones == ["ALTER DATABASE \"copy\" CONFIGURE ZONE USING\n\tts_merge.days = '5m0s'"]
 
 
-@pytest.mark.parametrize(
-    ("written", "taken"),
-    [
-        (
-            "ALTER RANGE default CONFIGURE ZONE USING\n\tnum_replicas = 3,\n\tts_merge.days = 240h0m0s,\n\tconstraints = '[]',\n\tlease_preferences = '[]'",
-            "ALTER RANGE default CONFIGURE ZONE USING\n\tnum_replicas = 3,\n\tts_merge.days = '240h0m0s'",
-        ),
-        (
-            "ALTER PARTITION a OF INDEX d.public.t@primary CONFIGURE ZONE USING\n\tconstraints = '[+region=NODE1, -ssd]'",
-            "ALTER PARTITION a OF INDEX d.public.t@primary CONFIGURE ZONE USING\n\tconstraints = '[+region=NODE1, -ssd]'",
-        ),
-    ],
-)
-def test_zone_statement_is_converted_to_a_form_that_the_database_accepts(written, taken):
-    assert users_and_settings.correct_zone_statement(written) == taken
+def test_zone_statement_gets_quotes_around_durations_and_loses_only_empty_lists():
+    values = ("num_replicas = 3", "ts_merge.days = 240h0m0s", "constraints = '[]'", "lease_preferences = '[]'")
+    corrected = users_and_settings.correct_zone_statement(saved_zone("RANGE default", *values)["sql"])
+    assert corrected == "ALTER RANGE default CONFIGURE ZONE USING\n\tnum_replicas = 3,\n\tts_merge.days = '240h0m0s'"
+    correct = saved_zone("PARTITION a OF INDEX d.public.t@primary", "constraints = '[+region=NODE1, -ssd]'")["sql"]
+    assert users_and_settings.correct_zone_statement(correct) == correct
 
 
 def test_restore_grants_privileges_and_creates_programs_only_in_restored_databases():
@@ -182,26 +150,20 @@ def test_restore_grants_privileges_and_creates_programs_only_in_restored_databas
     def grant(database, grantee, schema="", table=""):
         return {"database": database, "schema": schema, "table": table, "grantee": grantee, "privileges": ["SELECT"]}
 
-    grants = [
-        *(grant("shop", "ben"), grant("shop", "nobody"), grant("bank", "ben"), grant("shop", "public", "public", "t")),
-        grant("shop", "ben", "archive"),
-    ]
+    grants = [grant("shop", "ben"), grant("shop", "nobody"), grant("bank", "ben")]
+    grants += [grant("shop", "public", "public", "t"), grant("shop", "ben", "archive")]
+    may_execute = (("ben", "EXECUTE"), ("x", "EXECUTE"))
     programs = (
         StoredProgram("function", "shout", (), "CREATE FUNCTION shout"),
-        StoredProgram(
-            "procedure", "pay", ("shop",), "CREATE PROCEDURE pay", grants=(("ben", "EXECUTE"), ("x", "EXECUTE"))
-        ),
+        StoredProgram("procedure", "pay", ("shop",), "CREATE PROCEDURE pay", grants=may_execute),
         StoredProgram("trigger", "t.first", ("bank",), "CREATE TRIGGER first"),
         StoredProgram("audit", "all", (), "CREATE AUDIT all"),
         StoredProgram("stream", "cpu", ("shop", "bank"), "CREATE STREAM cpu"),
-        StoredProgram(
-            "schedule", "s1", ("shop",), "DELETE FROM t", rest="RECURRING '@hourly'", then=("PAUSE SCHEDULE s1",)
-        ),
+        StoredProgram("schedule", "s1", ("shop",), "DELETE FROM t", "RECURRING '@hourly'", ("PAUSE SCHEDULE s1",)),
     )
-    catalogue = {"users": PEOPLE[1:2], "grants": grants, "programs": programs}
-    database, plan = Database(), build_plan("users", "grants", databases={"shop": "copy"}, **catalogue)
-    left_out = users_and_settings.restore_users_and_settings(database, plan)  # type: ignore[arg-type]
-    assert list(left_out) == ["stream shop.cpu"]
+    plan = build_plan("users", "grants", databases={"shop": "copy"}, users=[BEN], grants=grants, programs=programs)
+    database = Database()
+    assert list(users_and_settings.restore_users_and_settings(database, plan)) == ["stream shop.cpu"]
     assert database.committed == [
         'CREATE USER "ben" WITH CREATEROLE',
         "UPDATE system.users SET \"hashedPassword\" = '$2a$10$y'::BYTES WHERE username = 'ben'",
@@ -232,16 +194,12 @@ STREAM = StoredProgram("stream", "s", ("shop",), "CREATE STREAM s", then=("ENABL
     ],
 )
 def test_existing_program_is_completed_if_the_restore_created_it_and_reported_if_it_differs(
-    monkeypatch,
-    saved,
-    existing,
-    follow_up,
-    is_left_out,
+    monkeypatch, saved, existing, follow_up, is_left_out
 ):
     exists = TaskError("it already exists", "sql") if existing else None
     session = Mock(run_sql=Mock(return_value=[]), run_in_database=Mock(side_effect=[exists, None]))
     in_cluster = [replace(AUDIT, name="another"), existing]
-    monkeypatch.setattr(functions_and_triggers, "read_stored_programs", Mock(return_value=in_cluster))
+    monkeypatch.setattr(users_and_settings.functions_and_triggers, "read_stored_programs", lambda *_what: in_cluster)
     plan = build_plan(*["settings"] * (saved.kind == "audit"), databases={"shop": "shop"}, programs=(saved,))
     assert bool(users_and_settings.create_stored_programs(session, plan, [saved.kind])) is is_left_out
     assert [call.args[2] for call in session.run_in_database.call_args_list] == [saved.create, *follow_up]
