@@ -11,7 +11,6 @@ from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.page i
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.page.model import (
     ClusterData,
     CurrentOperation,
-    Insight,
     MetricLines,
     PageData,
 )
@@ -39,7 +38,7 @@ def info(
     Args:
         down: The ordinal of a pod that is down.
         away: Whether it is down because its Kubernetes node is.
-        old: How page_of_many_clusters nodes run the previous release.
+        old: How many nodes run the previous release.
     """
     gib = 1024**3
     rows = [
@@ -136,7 +135,7 @@ def metric_lines(level: float = 2100.0, *, points: int = 120, gap: range = range
     }
 
 
-def insight(mark: str = "", *, lacking: int = 0, **chart_options: Any) -> Insight:
+def insight(mark: str = "", *, lacking: int = 0, **chart_options: Any) -> Any:
     """Return figures about tables, statements and jobs.
 
     Args:
@@ -162,7 +161,7 @@ def insight(mark: str = "", *, lacking: int = 0, **chart_options: Any) -> Insigh
     ]  # fmt: skip
     job = {"id": 7, "type": "IMPORT", "description": f"shop.customers from nodelocal{mark}", "state": "running"}
     job |= {"done": 0.64, "since": ago(300)}
-    data: Any = {
+    return {
         "lines": metric_lines(**chart_options),
         "tables": tables,
         "more_tables": 34,
@@ -170,7 +169,6 @@ def insight(mark: str = "", *, lacking: int = 0, **chart_options: Any) -> Insigh
         "jobs": [job],
         "causes": [("42703", 441), (f"XX000{mark}", 2)],
     }
-    return data  # type: ignore[no-any-return]
 
 
 def running_upgrade(*, stopped: bool = False) -> CurrentOperation:
@@ -206,12 +204,10 @@ def build_report(cluster_info: Object | None, name: str = "orders", **objects: A
     )
 
 
-def cluster(host: str, cluster_info: Object | None = None, **fields: Any) -> ClusterData:
+def cluster(host: str, cluster_info: Object | None = None, **fields: Any) -> Any:
     """Return a cluster on the page. By default it is healthy."""
-    data: Any = {
-        "host": host, "seen": ago(1), "trouble": "", "report": build_report(cluster_info or info()), "work": None, "insight": insight(), **fields
-    }  # fmt: skip
-    return data  # type: ignore[no-any-return]
+    data = {"host": host, "seen": ago(1), "trouble": "", "work": None, "insight": insight()}
+    return data | {"report": build_report(cluster_info or info())} | fields
 
 
 def upgrading_cluster(host: str) -> ClusterData:
@@ -240,10 +236,10 @@ def page_of_four_clusters(*, live: bool = True) -> PageData:
     return page([cluster("orders-asia"), upgrading_cluster("orders-eu"), away, with_markup], live=live)
 
 
-def page_of_many_clusters(count: int = 100, *, live: bool = True) -> PageData:
-    clusters = [cluster(f"shop-{number:03}", insight=insight(level=37.0 * number)) for number in range(1, count + 1)]
-    clusters[16:17] = [upgrading_cluster("shop-017")]
+def page_of_many_clusters() -> PageData:
+    clusters = [cluster(f"shop-{number:03}", insight=insight(level=37.0 * number)) for number in range(1, 101)]
+    clusters[16] = upgrading_cluster("shop-017")
     clusters[41] = cluster("shop-042", seen=ago(290), trouble="https://us-1:6443 cannot be reached: no route to host")
     clusters[57] = cluster("shop-058", work=running_upgrade())
     clusters[77] = cluster("shop-078", seen="", report=None, insight=None, trouble="")
-    return page(clusters, live=live)
+    return page(clusters)

@@ -2,12 +2,8 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """What needs attention in a cluster, and the playbook that the page suggests for it."""
 
-
 import pytest
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.page.attention import (
-    find_problems_and_hints,
-    suggest_playbook_to_continue,
-)
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.page import attention
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.state.journal import Operation
 
 from . import pages
@@ -40,9 +36,8 @@ END_MAINTENANCE = "maintain_node -e kaiwudb_kubernetes_node=w1 -e kaiwudb_mainte
     ],
 )  # fmt: skip
 def test_each_concern_has_a_severity_and_a_playbook(cluster_info, concerns):
-    assert [
-        (item["state"], item["code"], item["remedy"]) for item in find_problems_and_hints(cluster_info, [])
-    ] == concerns
+    found = attention.find_problems_and_hints(cluster_info, [])
+    assert [(item["state"], item["code"], item["remedy"]) for item in found] == concerns
 
 
 @pytest.mark.parametrize(
@@ -63,14 +58,14 @@ def test_node_with_a_problem_gets_a_playbook_only_if_it_may_be_lost(changes, cod
 
 def test_attention_items_have_the_number_of_further_silent_tables_and_the_day_when_disks_are_full():
     info = {"time_series": [SILENT] * 7, "disks": {"days_left": 9, "full_at": "2026-12-30T10:00:00Z"}}
-    figures = {item["code"]: item["figures"] for item in find_problems_and_hints(info, [])}
+    figures = {item["code"]: item["figures"] for item in attention.find_problems_and_hints(info, [])}
     assert (figures["tables_silent"], figures["disks_fill"]) == ({"tables": 2}, {"days": 9, "day": "2026-12-30"})
 
 
 @pytest.mark.parametrize(("tables", "listed"), [("abcde", "a, b, c, d, e"), ("abcdef", "a, b, c, d, e …")])
 def test_attention_item_for_stuck_ranges_lists_at_most_five_tables(tables, listed):
     stuck = {"tables": list(tables), "cause": "disks_full", "setting": "", "value": "", "remedy": ""}
-    assert find_problems_and_hints({"ranges": {"stuck": [stuck]}}, [])[0]["figures"]["tables"] == listed
+    assert attention.find_problems_and_hints({"ranges": {"stuck": [stuck]}}, [])[0]["figures"]["tables"] == listed
 
 
 @pytest.mark.parametrize(
@@ -87,4 +82,4 @@ def test_attention_item_for_stuck_ranges_lists_at_most_five_tables(tables, liste
 )
 def test_suggested_playbook_for_an_interrupted_operation_has_the_options_of_its_journal_entry(operation, playbook):
     """The cluster has five pods at present."""
-    assert suggest_playbook_to_continue(operation, 5) == playbook
+    assert attention.suggest_playbook_to_continue(operation, 5) == playbook

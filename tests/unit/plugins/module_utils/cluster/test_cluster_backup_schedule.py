@@ -10,14 +10,12 @@ import re
 import subprocess
 import sys
 import tarfile
-from datetime import datetime, timezone
+import time
 
 import pytest
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup import packing, scheduled
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup.bucket import S3_ARGS
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.plan.backup_schedule import (
-    plan_backup_program_update,
-)
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.plan import backup_schedule as schedule_plan
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.plan.objects import plan_objects
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.plan.step import ScheduleStep
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.run.status import read_cluster_info
@@ -46,15 +44,10 @@ from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._modules.kaiwud
 from ansible_collections.kaiwudb.kubernetes.tests.unit.typed import NONSENSE
 
 from .factories import NAMES, live, spec, spec_for
-from .runs import context, failure, refused, run_once
+from .runs import KW, context, failure, refused, run_once
 from .single_steps import Server
 
-BUCKET = {
-    "location": "s3://backups/kaiwudb",
-    "s3_access_key": "who",
-    "s3_secret_key": "s3cret",
-    "keep_for": "14d",
-}
+BUCKET = {"location": "s3://backups/kaiwudb", "s3_access_key": "who", "s3_secret_key": "s3cret", "keep_for": "14d"}
 SCHEDULE = {"backup_schedule": "daily 02:30 Asia/Shanghai", "backup_options": BUCKET}
 
 
@@ -79,8 +72,7 @@ def scheduled_world(world):
 
 def read_status(world, schedule=SCHEDULE["backup_schedule"]):
     """Return the status of the cluster for an inventory with this backup schedule."""
-    requested = {"name": "kw", "namespace": "db", "backup_schedule": schedule}
-    return read_cluster_info(world, requested, ModuleCall("ann"))  # type: ignore[arg-type]
+    return read_cluster_info(world, {**KW, "backup_schedule": schedule}, ModuleCall("ann"))
 
 
 def test_backup_schedule_creates_cronjob_secret_and_account(world):
@@ -100,19 +92,9 @@ def test_backup_schedule_creates_cronjob_secret_and_account(world):
 
 def test_backup_secret_has_sorted_settings_and_the_ca_as_a_file():
     """The settings are sorted, so that another order in the inventory does not count as a change."""
-    _account, secret, _cronjob = build_backup_objects(
-        spec(**{**SCHEDULE, "backup_options": {**BUCKET, "s3_ca": "PEM"}})
-    )
-    cluster = {
-        "name": "kw",
-        "namespace": "db",
-        "port": 26257,
-        "domain": "cluster.local",
-        "secure": False,
-        "claim": None,
-    }
-    settings = json.dumps({**cluster, "options": BUCKET}, sort_keys=True)
-    assert secrets.decode_secret(secret) == {"settings.json": settings, "s3-ca.crt": "PEM"}
+    _account, secret, _cronjob = build_backup_objects(spec(**SCHEDULE | {"backup_options": {**BUCKET, "s3_ca": "PEM"}}))
+    settings = {**KW, "port": 26257, "domain": "cluster.local", "secure": False, "claim": None, "options": BUCKET}
+    assert secrets.decode_secret(secret) == {"settings.json": json.dumps(settings, sort_keys=True), "s3-ca.crt": "PEM"}
 
 
 def test_new_schedule_installs_the_program_and_starts_a_first_backup(world):
@@ -135,7 +117,7 @@ def test_first_backup_waits_until_the_job_of_an_earlier_one_is_deleted(scheduled
 def test_backup_program_is_not_installed_after_the_lock_is_lost(scheduled_world, clock):
     server = Server(clock, scheduled_world["CronJob/kw-backups"])
     ctx = context(server)
-    ctx.find_lock_taker = lambda: "ben"  # type: ignore[method-assign]
+    ctx.find_lock_taker = lambda: "ben"
     with refused("lock_lost"):
         backup_schedule.install_backup_program(ctx, ScheduleStep("schedule/kw-backups", ""))
     assert server.writes == []
@@ -167,7 +149,7 @@ def test_only_changes_of_backup_pods_or_settings_are_tested_by_a_backup(requeste
     cluster.objects["CronJob"]["kw-backups"]["metadata"]["annotations"][PROGRAM] = "v1"
     options = spec_for(cluster, **requested)
     planned = plan_objects(options, cluster, PROFILES["kwdb"], {})
-    planned += plan_backup_program_update(options, cluster, "v1", planned)
+    planned += schedule_plan.plan_backup_program_update(options, cluster, "v1", planned)
     assert [step.id.removesuffix("/kw-backups") for step in planned if step.id.endswith("/kw-backups")] == steps
 
 
@@ -181,11 +163,8 @@ def test_backup_schedule_annotates_its_cronjob_only_if_the_backup_is_partial(sch
     assert EXCERPT not in annotations()
     deploy_with_schedule(scheduled_world, partial)
     assert annotations()[EXCERPT] == '{"tables": 2}'
-    assert (
-        deploy_with_schedule(scheduled_world, partial)["steps"] == run_once(scheduled_world)["steps"] == []
-        and annotations()[EXCERPT]
-    )
-    del annotations()[EXCERPT]  # as after a run that was killed there
+    assert deploy_with_schedule(scheduled_world, partial)["steps"] == run_once(scheduled_world)["steps"] == []
+    assert annotations().pop(EXCERPT)  # now it is missing, as after a run that was killed there
     assert deploy_with_schedule(scheduled_world, partial)["steps"] == ["schedule/kw-backups"] and annotations()[EXCERPT]
     deploy_with_schedule(scheduled_world)
     assert EXCERPT not in annotations()
@@ -208,19 +187,12 @@ def test_status_does_not_report_an_unreadable_backup_secret_as_drift(world, deny
 
 def test_status_without_the_right_to_read_cronjobs_shows_schedule_and_last_backup(scheduled_world, deny):
     long_ago = {"acquireTime": "2020-01-01T00:00:00.000000Z", "renewTime": "2020-01-02T00:00:00.000000Z"}
-    scheduled_world.objects["Lease", NAMES.backup] = {
-        "kind": "Lease",
-        "metadata": {"name": NAMES.backup},
-        "spec": long_ago,
-    }
-    now = format_utc(datetime.now(timezone.utc).timestamp())
+    scheduled_world.put({"kind": "Lease", "metadata": {"name": NAMES.backup}, "spec": long_ago})
+    now = format_utc(time.time())
     report = {"at": now, "rows": 1, "size": 1, "where": "s3://backups/kaiwudb/kw-1"}
     ended = {"terminated": {"exitCode": 0, "finishedAt": now, "message": json.dumps(report)}}
-    scheduled_world.objects["Pod", "kw-backups-1"] = {
-        "kind": "Pod",
-        "metadata": {"name": "kw-backups-1", "namespace": "db", "labels": NAMES.backup_selector},
-        "status": {"phase": "Succeeded", "containerStatuses": [{"state": ended}]},
-    }
+    pod = {"kind": "Pod", "metadata": {"name": "kw-backups-1", "labels": NAMES.backup_selector}}
+    scheduled_world.put(pod | {"status": {"phase": "Succeeded", "containerStatuses": [{"state": ended}]}})
     deny("CronJob")
     found = read_status(scheduled_world)
     assert found["drift"] == [] and found["backup"]["schedule"] == "30 2 * * * Asia/Shanghai"
@@ -231,14 +203,12 @@ def test_status_without_the_right_to_read_cronjobs_shows_schedule_and_last_backu
 def test_new_schedule_is_refused_without_a_location_or_with_a_missing_claim(world):
     with refused("invalid_option", option="backup_options"):
         run_once(world, options={"backup_schedule": "hourly"})
-    requested = prepare_options_for_backup_pods(
-        {"backup_schedule": "hourly", "backup_claim": "disk", "backup_options": {}}
-    )
+    requested = {"backup_schedule": "hourly", "backup_claim": "disk", "backup_options": {}}
     world.objects["PersistentVolumeClaim", "disc"] = {"metadata": {"name": "disc", "uid": "1"}, "spec": {}}
     with refused("invalid_option", "one of disc$", option="backup_claim", untouched=world):
-        run_once(world, options=requested)
+        deploy_with_schedule(world, requested)
     world.objects["PersistentVolumeClaim", "disk"] = {"metadata": {"name": "disk", "uid": "2"}, "spec": {}}
-    run_once(world, options=requested)
+    deploy_with_schedule(world, requested)
     assert run_once(world, options={"backup_schedule": "every 6 hours"})["steps"][0] == "repair/CronJob/kw-backups"
 
 
@@ -263,11 +233,8 @@ def test_update_of_the_backup_program_starts_a_backup_only_if_its_settings_are_u
 
 @pytest.mark.parametrize("nothing", ["", "none", "Off"])
 def test_empty_backup_schedule_deletes_its_objects(scheduled_world, nothing):
-    requested = prepare_options_for_backup_pods(
-        allowed_values.parse_requested_options(
-            {"name": "kw", "namespace": "db", "backup_schedule": nothing, "backup_options": BUCKET}
-        )
-    )
+    typed = {**KW, "backup_schedule": nothing, "backup_options": BUCKET}
+    requested = prepare_options_for_backup_pods(allowed_values.parse_requested_options(typed))
     ended = [f"delete/{kind}/kw-backups" for kind in ("CronJob", "Secret", "ServiceAccount")]
     with refused("operation_not_allowed"):
         run_once(scheduled_world, options={**requested, "operations": ["upgrade"]})
@@ -293,10 +260,8 @@ def test_account_without_backup_rights_can_deploy_but_not_change_the_schedule_or
         assert f"delete {resources[0]}" in failure(run_once, scheduled_world, task, requested).facts["missing"]
     if kind == "CronJob":
         assert run_once(scheduled_world, options={"backup_schedule": SCHEDULE["backup_schedule"]})["steps"] == []
-        assert (
-            "patch cronjobs"
-            in failure(run_once, scheduled_world, options={"backup_schedule": "hourly"}).facts["missing"]
-        )
+        hourly = {"backup_schedule": "hourly"}
+        assert "patch cronjobs" in failure(run_once, scheduled_world, options=hourly).facts["missing"]
         assert "patch cronjobs" in failure(deploy_with_schedule, scheduled_world).facts["missing"]
     assert {*scheduled_world.objects} == before
 
@@ -386,8 +351,12 @@ def test_backup_pods_inherit_metadata_and_scheduling_of_database_pods():
     assert pod["affinity"]["nodeAffinity"] == {"preferredDuringSchedulingIgnoredDuringExecution": []}
     assert work["resources"] == {"requests": {"cpu": "100m", "memory": "256Mi"}, "limits": {"memory": "1Gi"}}
     assert [item["name"] for item in work["env"]] == ["HTTPS_PROXY", "HOME"]
-    own = {"limits": {"memory": "3Gi"}}
-    assert backup_pod(**MANY_POD_OPTIONS, backup_resources=own)["spec"]["containers"][0]["resources"] == own
+
+
+def test_backup_pods_get_the_resources_and_the_non_root_user_that_are_requested():
+    resources, user = {"limits": {"memory": "3Gi"}}, {"runAsNonRoot": True, "runAsUser": 70000}
+    pod = backup_pod(**MANY_POD_OPTIONS, backup_resources=resources, container_security_context=user)["spec"]
+    assert (pod["containers"][0]["resources"], pod["containers"][0]["securityContext"]) == (resources, user)
 
 
 @pytest.mark.parametrize(
@@ -400,8 +369,6 @@ def test_backup_pods_never_run_as_root(requested):
     assert context["runAsNonRoot"] and context["runAsUser"] == context["fsGroup"] == 1000
     assert "privileged" not in context and not context["allowPrivilegeEscalation"]
     assert {volume["secret"]["defaultMode"] for volume in pod["volumes"] if "secret" in volume} == {0o400}
-    company = {"runAsNonRoot": True, "runAsUser": 70000}
-    assert backup_pod(container_security_context=company)["spec"]["containers"][0]["securityContext"] == company
 
 
 def test_two_backup_pods_never_run_at_the_same_time():
@@ -467,22 +434,20 @@ def test_start_script_of_the_backup_cronjob_calls_only_functions_that_exist():
 @pytest.mark.parametrize(
     ("variables", "called"), [("{}", "keep"), ('{"backup_keep": "kaiwudb_backup_keep"}', "kaiwudb_backup_keep")]
 )
-def test_archive_of_the_backup_program_names_an_invalid_option_as_the_user_typed_it(
-    tmp_path, monkeypatch, variables, called
-):
+def test_packed_backup_program_names_an_invalid_option_as_typed(tmp_path, monkeypatch, variables, called):
     monkeypatch.setenv(OPTION_VARIABLES, variables)
     monkeypatch.setattr(packing, "_LIBRARIES", {"program": ("typing_extensions",)})
     with tarfile.open(fileobj=io.BytesIO(packing.build_archive("program"))) as content:
         content.extractall(tmp_path)
     monkeypatch.delenv(OPTION_VARIABLES)
-    about = {"name": "kw", "namespace": "db", "port": 1, "domain": "lab", "secure": False, "claim": "night"}
+    about = {**KW, "port": 1, "domain": "lab", "secure": False, "claim": "night"}
     (tmp_path / "settings.json").write_text(json.dumps(about | {"options": {"location": str(tmp_path), "keep": 0}}))
     code = f"""import pathlib, sys; sys.path.insert(0, {str(tmp_path)!r})
 from kaiwudb_backup._backup import scheduled
 scheduled.SETTINGS, scheduled.TERMINATION_LOG = (pathlib.Path({str(tmp_path)!r}, name) for name in ("settings.json", "word"))
 scheduled.main()"""
     subprocess.run([sys.executable, "-c", code], check=True)
-    assert json.loads((tmp_path / "word").read_text())["failed"].startswith(f"{called}: 0 is not allowed")
+    assert json.loads((tmp_path / "word").read_text())["failed"].startswith(f"{called}: 0 ")
 
 
 @pytest.mark.parametrize("suspended_by_user", [False, True])

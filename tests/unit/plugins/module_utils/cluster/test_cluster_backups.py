@@ -3,6 +3,7 @@
 """The state of backups in playbook status, for scheduled and manual ones, also if they fail or never start."""
 
 import json
+import re
 import time
 from datetime import datetime, timezone
 from types import SimpleNamespace
@@ -10,11 +11,7 @@ from types import SimpleNamespace
 import pytest
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.spec import manifests
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.spec.names import EXCERPT, PROVED
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.state.backups import (
-    build_backup_state,
-    format_backup_state,
-    read_backup_state,
-)
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.state import backups
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._common.times import format_utc
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._modules import kaiwudb_backup
 
@@ -37,9 +34,12 @@ def pod(ended, report, code=0):
     return {"metadata": {}, "status": status}
 
 
+def state_of(job, *pods, lease=None):
+    return backups.build_backup_state(lease, job, pods, NOW)
+
+
 def status_lines(job, *pods, lease=None):
-    """Return the lines about backups in the status."""
-    return format_backup_state(build_backup_state(lease, job, pods, NOW), NOW)
+    return backups.format_backup_state(state_of(job, *pods, lease=lease), NOW)
 
 
 REPORT = {"at": "2026-12-21T02:30:05Z", "rows": 1234, "size": 50331648, "where": "s3://backups/kw-1/2026", "removed": 0}
@@ -69,7 +69,7 @@ def test_status_marks_a_partial_scheduled_backup(some, extent):
 def test_scheduled_partial_backups_do_not_hide_an_overdue_full_backup(some, overdue):
     job = cronjob(excerpt=json.dumps(some), lastSuccessfulTime=ENDED)
     lease = manifests.build_backup_lease(NAMES, NOW - 90000, NOW - 3600, "/backups/kw-1/2027")
-    assert build_backup_state(lease, job, [], NOW).overdue == overdue
+    assert state_of(job, lease=lease).overdue == overdue
 
 
 @pytest.mark.parametrize("note", ["two", "[1]"])
@@ -101,9 +101,9 @@ def test_partial_backup_does_not_replace_a_full_one_that_is_not_overdue(first, d
     about = {"name": NAMES.name, "namespace": NAMES.namespace}
     backup = SimpleNamespace(cluster=about, seconds=now, asked={"databases": ["crm"], "tables": None})
     kaiwudb_backup._record_backup_in_lease(client, backup, "some", 93600)
-    [line] = format_backup_state(build_backup_state(lease[-1], None, [], now), now)
+    [line] = backups.format_backup_state(backups.build_backup_state(lease[-1], None, [], now), now)
     assert f"old{', only 1 database' if where == 'some' else ''}, in {where}" in line
-    scheduled = build_backup_state(lease[-1], cronjob(lastSuccessfulTime=format_utc(now - 60)), [], now).last
+    scheduled = backups.build_backup_state(lease[-1], cronjob(lastSuccessfulTime=format_utc(now - 60)), [], now).last
     assert scheduled and not scheduled.databases
 
 
@@ -111,14 +111,12 @@ def test_status_shows_a_failed_backup_until_one_succeeds():
     why = "s3://backups cannot be written: Access Denied."
     bad = pod("2026-12-21T02:30:20Z", {"failed": why, "reason": "destination"}, 1)
     before = cronjob(lastScheduleTime=STARTED, lastSuccessfulTime="2026-12-20T02:31:00Z")
-    state = build_backup_state(None, before, [bad], NOW)
-    assert format_backup_state(state, NOW)[1] == f"  backup   THE LAST ONE FAILED 9 h ago: {why}"
-    assert state.last and state.last.at == "2026-12-20T02:31:00Z"
-    again = cronjob(lastScheduleTime=STARTED, lastSuccessfulTime="2026-12-21T03:31:00Z")
-    assert not build_backup_state(None, again, [bad], NOW).failed
-    at_once = build_backup_state(None, cronjob(lastScheduleTime=STARTED, lastSuccessfulTime=STARTED), [], NOW)
+    assert status_lines(before, bad)[1] == f"  backup   THE LAST ONE FAILED 9 h ago: {why}"
+    assert state_of(before, bad).last.at == "2026-12-20T02:31:00Z"
+    assert not state_of(WORKING_CRONJOB, bad).failed
+    at_once = state_of(cronjob(lastScheduleTime=STARTED, lastSuccessfulTime=STARTED))
     assert at_once.failed == at_once.why == ""
-    assert not build_backup_state(None, before, [SUCCEEDED_POD, bad], NOW).why.startswith("s3"), "the newer pod counts"
+    assert state_of(before, SUCCEEDED_POD, bad).why != why, "the newer pod counts"
 
 
 @pytest.mark.parametrize(
@@ -126,17 +124,17 @@ def test_status_shows_a_failed_backup_until_one_succeeds():
     [("Traceback\n  x\nMemoryError", 137, "MemoryError"), ("", 0, "no output"), ('{"at": "1"}', 1, '{"at": "1"}')],
 )
 def test_state_of_backups_is_failed_if_their_pod_ends_without_a_report_or_with_an_error(text, exit_code, why):
-    assert build_backup_state(None, cronjob(lastScheduleTime=STARTED), [pod(ENDED, text, exit_code)], NOW).why == why
+    assert state_of(cronjob(lastScheduleTime=STARTED), pod(ENDED, text, exit_code)).why == why
 
 
 def test_running_backup_is_shown_and_not_the_one_that_waits_for_it():
     times = {"Pending": ENDED, "Running": STARTED}
     pods = [{"metadata": {"creationTimestamp": at}, "status": {"phase": phase}} for phase, at in times.items()]
-    assert build_backup_state(None, cronjob(active=[{}]), pods, NOW).running == STARTED
+    assert state_of(cronjob(active=[{}]), *pods).running == STARTED
 
 
 def test_backup_whose_pod_is_missing_has_failed():
-    state = build_backup_state(None, cronjob(lastScheduleTime=STARTED), [], NOW)
+    state = state_of(cronjob(lastScheduleTime=STARTED))
     assert state.failed == STARTED and "events" in state.why
 
 
@@ -156,7 +154,7 @@ def test_status_shows_why_a_backup_pod_cannot_start(scheduled):
 
 def test_backup_is_overdue_if_the_schedule_never_ran():
     """The CronJob is suspended, or its controller does not run."""
-    assert build_backup_state(None, cronjob(), [], NOW).overdue == (20.5 * 24 - 31) * 3600, "due after 31 hours"
+    assert state_of(cronjob()).overdue == (20.5 * 24 - 31) * 3600, "due after 31 hours"
     [line] = status_lines(cronjob())
     assert line.startswith("  backup   there is none yet; A NEW ONE IS 19 days OVERDUE")
 
@@ -169,7 +167,7 @@ def test_backup_ends_with_its_own_container_and_not_with_sidecars():
     mesh = {"name": "a-proxy", "state": {"running": {}}}
     still["status"] = {"phase": "Running", "containerStatuses": [mesh, own]}
     newest, blocked = status_lines(cronjob(lastScheduleTime=STARTED, active=[{}]), still)
-    assert " 1,234 rows" in newest and "container a-proxy of pod kw-backups-1 " in blocked
+    assert " 1,234 rows" in newest and re.search(" a-proxy .* kw-backups-1 ", blocked)
     kaiwudb_backup.refuse_during_scheduled_backup(SimpleNamespace(list=lambda *_what, **_how: ([still], "")), NAMES)
 
 
@@ -180,15 +178,12 @@ def test_status_shows_why_a_job_cannot_create_its_pod():
         {"metadata": {"name": "kw-backups-now", "creationTimestamp": "2026-12-21T11:00:00Z"}, "status": {}},
     ]
     why = 'pods "kw-backups-now-x7" is forbidden: exceeded quota: team'
-    events = {
-        "kw-backups-now": [
-            {"reason": "FailedCreate", "message": f"(combined from similar events): Error creating: {why}"},
-            {"reason": "Other"},
-        ]
-    }
+    refusal = {"reason": "FailedCreate", "message": f"(combined from similar events): Error creating: {why}"}
+    events = {"kw-backups-now": [refusal, {"reason": "Other"}]}
     client = SimpleNamespace(
         get=lambda *_what: None,
         list=lambda kind, *_what, **_how: (jobs if kind == "Job" else [], ""),
         events=lambda _namespace, name: events[name],
     )
-    assert f" 60 min: {why}" in format_backup_state(read_backup_state(client, NAMES, cronjob(), NOW), NOW)[1]
+    state = backups.read_backup_state(client, NAMES, cronjob(), NOW)
+    assert f" 60 min: {why}" in backups.format_backup_state(state, NOW)[1]

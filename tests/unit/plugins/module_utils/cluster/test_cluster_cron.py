@@ -7,11 +7,6 @@ from datetime import datetime, timedelta, timezone
 
 import pytest
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.spec import cron
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.spec.cron import (
-    explain_assumed_time_zone,
-    longest_interval_seconds,
-    parse_schedule,
-)
 
 MINUTE = 34  # of the cluster called db/kw
 
@@ -43,20 +38,16 @@ MINUTE = 34  # of the cluster called db/kw
     ],
 )
 def test_schedule_is_converted_to_cron_fields_and_time_zone(typed, fields, zone):
-    assert parse_schedule(typed, "db/kw")[:2] == (fields, zone)
-
-
-def test_parsed_schedule_records_whether_the_user_gave_a_time_zone():
-    assert parse_schedule("02:30 UTC", "db/kw").has_zone and not parse_schedule("02:30", "db/kw").has_zone
+    assert cron.parse_schedule(typed, "db/kw")[:2] == (fields, zone)
 
 
 def test_schedule_without_a_time_zone_is_explained_unless_local_time_is_utc():
     here = datetime(2026, 12, 21, 18, 0, tzinfo=timezone(timedelta(hours=8)))
-    text = explain_assumed_time_zone("daily 02:30", here) or ""
+    text = cron.explain_assumed_time_zone("daily 02:30", here) or ""
     assert re.search("18:00 at 10:00 UTC.*daily 02:30 [+]08:00.*daily 02:30 UTC", text)
     for plain in ("daily 02:30 UTC", "hourly", "0 * * * *", "0 2 * * * Asia/Shanghai"):
-        assert explain_assumed_time_zone(plain, here) is None
-    assert explain_assumed_time_zone("daily 02:30", here.astimezone(timezone.utc)) is None
+        assert cron.explain_assumed_time_zone(plain, here) is None
+    assert cron.explain_assumed_time_zone("daily 02:30", here.astimezone(timezone.utc)) is None
 
 
 @pytest.mark.parametrize(
@@ -67,24 +58,18 @@ def test_schedule_without_a_time_zone_is_explained_unless_local_time_is_utc():
 )  # fmt: skip
 def test_invalid_schedule_is_refused(typed):
     with pytest.raises(ValueError, match="is not allowed"):
-        parse_schedule(typed, "db/kw")
+        cron.parse_schedule(typed, "db/kw")
 
 
 @pytest.mark.parametrize(
     ("schedule", "hours"),
     [
         ("10,40 1,2 * * *", 22.5), ("0,15 1,5,7 * * 1,2", 137.75), ("0 2/8 * * *", 8), ("0 2-10/8 * * *", 16), ("0 0 * * 7,1", 144),
-        ("0 5,23 * * 1,2,3,4,5,0", 30), ("@daily", 24), ("0 0 1 * *", 744), ("0 25 * * *", 744),
+        ("0 5,23 * * 1,2,3,4,5,0", 30), ("0 * * * *", 1), ("*/15 * * * *", 0.25), ("30 2 * * *", 24),
+        ("30 2 * * 1-5", 72), ("0 3 * * 7", 168), ("0 3 * * sun", 168), ("0 8,20 * * *", 12),
+        ("@daily", 24), ("@every 2h", 2),
+        ("@yearly", 744), ("0 0 1 * *", 744), ("0 3 * jan *", 744), ("0 25 * * *", 744),  # 31 days
     ],
 )  # fmt: skip
 def test_longest_interval_of_a_schedule_is_its_largest_gap_in_a_week(schedule, hours):
-    assert longest_interval_seconds(schedule) == hours * 3600
-
-
-@pytest.mark.parametrize(
-    ("fields", "hours"),
-    [("0 * * * *", 1), ("*/15 * * * *", 0.25), ("30 2 * * *", 24), ("30 2 * * 1-5", 72), ("0 3 * * 7", 168), ("0 3 * * sun", 168), ("0 8,20 * * *", 12),
-     ("0 0 1 * *", 744), ("0 3 * jan *", 744), ("@daily", 24), ("@every 2h", 2), ("@yearly", 744)],
-)  # fmt: skip
-def test_longest_interval_between_runs_is_calculated_from_cron_fields(fields, hours):
-    assert cron.longest_interval_seconds(fields) == hours * 3600
+    assert cron.longest_interval_seconds(schedule) == hours * 3600

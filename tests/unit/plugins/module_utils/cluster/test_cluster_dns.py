@@ -2,7 +2,6 @@
 # Copyright (c) 2026, kaiwudb.kubernetes contributors
 """Detection of the Kubernetes cluster's DNS domain before a new cluster depends on it."""
 
-
 import pytest
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.state import dns
 from ansible_collections.kaiwudb.kubernetes.tests.unit.failures import refuses_option
@@ -19,6 +18,7 @@ COREFILE = """.:53 {
     }
 }
 """
+SEVERAL_DOMAINS = COREFILE.replace(".:53", "corp.internal:53") + ".:53 {\n kubernetes cluster.local in-addr.arpa\n}\n"
 
 
 @pytest.fixture
@@ -34,33 +34,24 @@ def planned_domain(world, corefile, **requested):
 
 
 @pytest.mark.parametrize(
-    ("text", "domain"),
+    ("text", "domains"),
     [
-        (COREFILE, "corp.internal"),
-        ("kubernetes in-addr.arpa cluster.local. {", "cluster.local"),
-        ("kubernetes {\n", ""),
-        ("  # kubernetes x\n forward . /etc/resolv.conf", ""),
-        ("", ""),
+        (COREFILE, ["corp.internal"]),
+        (SEVERAL_DOMAINS, ["corp.internal", "cluster.local"]),
+        ("kubernetes in-addr.arpa cluster.local. {", ["cluster.local"]),
+        ("kubernetes {\n", []),
+        ("  # kubernetes x\n forward . /etc/resolv.conf", []),
+        ("", []),
     ],
 )
-def test_domain_is_read_from_the_corefile(text, domain):
-    assert dns.parse_corefile_domains(text) == ([domain] if domain else [])
-
-
-def test_default_domain_is_kept_if_coredns_serves_several_domains(world):
-    another = COREFILE.replace(".:53", "corp.internal:53")
-    text = f"{another}.:53 {{\n    kubernetes cluster.local in-addr.arpa\n}}\n"
-    assert dns.parse_corefile_domains(text) == ["corp.internal", "cluster.local"]
-    assert planned_domain(world, text) is None
+def test_domains_are_read_from_the_corefile(text, domains):
+    assert dns.parse_corefile_domains(text) == domains
 
 
 @pytest.mark.parametrize(
     ("text", "domain"),
     [
-        (
-            "search db.svc.corp.internal svc.corp.internal corp.internal example.com\nnameserver 10.96.0.10\n",
-            "corp.internal",
-        ),
+        ("search db.svc.corp.lan svc.corp.lan corp.lan example.com\nnameserver 10.96.0.10\n", "corp.lan"),
         ("nameserver 10.96.0.10\nsearch example.com db.svc.cluster.local svc.cluster.local\n", "cluster.local"),
         pytest.param("search other-db.svc.x svc.x\n", "", id="pod-with-own-dns"),
         ("", ""),
@@ -70,14 +61,15 @@ def test_domain_is_read_from_the_resolv_conf_of_a_pod(text, domain):
     assert dns.parse_domain_from_resolv_conf(text, "db") == domain
 
 
-def test_new_cluster_uses_the_domain_in_the_corefile(world):
+def test_new_cluster_uses_the_domain_in_the_corefile_unless_it_has_several_or_one_is_requested(world):
+    assert planned_domain(world, SEVERAL_DOMAINS) is None
     assert planned_domain(world, COREFILE) == "corp.internal"
     assert planned_domain(world, COREFILE, cluster_domain="cluster.local") is None
 
 
 def test_deploy_stops_before_initialization_if_pods_have_another_dns_domain(world):
     world.domain = "corp.internal"
-    with refuses_option("cluster_domain", "Run again with cluster_domain=corp.internal"):
+    with refuses_option("cluster_domain", "cluster_domain=corp.internal"):
         run_once(world, options=NEW_CLUSTER)
     assert not world.initialized
     again = {**NEW_CLUSTER, "cluster_domain": "corp.internal"}

@@ -26,27 +26,24 @@ METERS = SeriesTable("plant", "meters", 0, NOW - 1, rate=3000.0, rows=30_000_000
 # ---- disks
 
 
-def stores(*free):
-    return [Store(number, 500 * GIB, left * GIB, 10 * GIB) for number, left in enumerate(free, 1)]
+def forecast_for(free, *tables):
+    """Return the forecast for disks of 500 GiB, of which so many GiB are free."""
+    stores = [Store(number, 500 * GIB, left * GIB, 10 * GIB) for number, left in enumerate(free, 1)]
+    return growth.forecast_disk_usage(stores, {1, 2, 3}, tables)
 
 
 def test_fullest_disk_determines_when_space_runs_out():
     """3,000 rows a second of 45 bytes on three disks: 3.6 GiB a day on each."""
-    forecast = growth.forecast_disk_usage(stores(400, 300, 400), {1, 2, 3}, [METERS])
-    assert forecast is not None and forecast.used_percent == 40 and forecast.growth_per_day == 3000 * 45 * DAY
-    assert (
-        forecast.seconds_until_full == pytest.approx(300 * GIB / (3000 * 45 / 3))
-        and forecast.seconds_until_stable is None
-    )
+    forecast = forecast_for([400, 300, 400], METERS)
+    assert (forecast.used_percent, forecast.growth_per_day) == (40, 3000 * 45 * DAY)
+    assert forecast.seconds_until_full == pytest.approx(300 * GIB / (3000 * 45 / 3))
+    assert forecast.seconds_until_stable is None
 
 
 def test_disks_stop_growing_when_retention_deletes_as_much_as_arrives():
-    month = replace(METERS, kept=30 * DAY)
-    forecast = growth.forecast_disk_usage(stores(400, 400, 400), {1, 2, 3}, [month])
-    assert forecast is not None and forecast.seconds_until_full is None
-    assert (
-        forecast.seconds_until_stable == pytest.approx(30 * DAY - 10_000) and forecast.stable_percent == 42
-    )  # from 20 %
+    forecast = forecast_for([400] * 3, replace(METERS, kept=30 * DAY))
+    assert (forecast.seconds_until_full, forecast.stable_percent) == (None, 42)  # from 20 %
+    assert forecast.seconds_until_stable == pytest.approx(30 * DAY - 10_000)
     assert forecast.to_dict(NOW)["levels_at"] == "2027-01-21T21:33:20Z"
 
 
@@ -75,25 +72,23 @@ def test_disk_fills_more_slowly_after_one_table_has_stopped_growing(free, until_
     ],
 )
 def test_disk_forecast_knows_the_growth_only_if_a_table_was_measured(tables, per_day):
-    forecast = growth.forecast_disk_usage(stores(400, 400, 400), {1, 2, 3}, tables)
-    assert forecast is not None and forecast.growth_per_day == per_day
+    assert forecast_for([400] * 3, *tables).growth_per_day == per_day
 
 
 def test_disks_of_nodes_that_left_or_have_not_reported_are_ignored():
-    assert growth.forecast_disk_usage([Store(1, 0, 0, 0), *stores(400, 300)[1:]], {1}, []) is None
+    assert growth.forecast_disk_usage([Store(1, 0, 0, 0), Store(2, 500, 300, 10)], {1}, []) is None
 
 
 # ---- statements that fail
 
 
+def error_rows(counts):
+    return [{"feature_name": f"errorcodes.{code}", "usage_count": count} for code, count in counts.items()]
+
+
 def test_failed_statements_are_counted_by_error_code_over_all_nodes():
     """The metric sql_failure_count does not include the 441 writes with a wrong column."""
-    rows = [
-        {"feature_name": "errorcodes.42703", "usage_count": "441"},
-        {"feature_name": "errorcodes.23502", "usage_count": "2"},
-        {"feature_name": "errorcodes.57014", "usage_count": None},
-    ]
-    node = failed_statements.parse_error_counts(rows)
+    node = failed_statements.parse_error_counts(error_rows({"42703": "441", "23502": "2", "57014": None}))
     total = failed_statements.sum_error_counts({"kw-0": node, "kw-1": {"23502": 1, "22001": 3}})
     assert total == (("42703", 441), ("22001", 3), ("23502", 3))
     before = {"kw-0": {"42703": 191}, "kw-1": {"42703": 9000}, "kw-2": {}}
@@ -107,10 +102,7 @@ def test_failed_statements_are_counted_by_error_code_over_all_nodes():
 @pytest.mark.parametrize(("query_seconds", "rate"), [(0.25, 10.0), (2.0, 5.0)])
 def test_rate_of_failed_statements_is_measured_over_at_least_a_second(monkeypatch, clock, query_seconds, rate):
     counts = iter(("5", "15"))
-    row = {"feature_name": "errorcodes.42703"}
-    monkeypatch.setattr(
-        NodeSessions, "query_each_node", lambda *_query: {"kw-0": [row | {"usage_count": next(counts)}]}
-    )
+    monkeypatch.setattr(NodeSessions, "query_each_node", lambda *_query: {"kw-0": error_rows({"42703": next(counts)})})
     monkeypatch.setattr(series, "query_series_tables", lambda *_engine: clock.sleep(query_seconds) or "report")
     statistics = figures.read_series_and_error_statistics(context(Client(clock)), engine_health(), {"*": 60})
     assert statistics == figures.Figures("report", (("42703", 15),), rate, {"*": 60})
@@ -130,7 +122,7 @@ def test_statistics_are_not_queried_unless_all_ranges_are_known_to_have_a_majori
 def test_status_shows_disks_time_series_and_errors():
     states = SeriesTable("plant", "states", 30 * DAY, NOW - 2 * HOUR, rate=0.0, rows=450, size=42086, steady=True)
     statistics = figures.Figures(series.SeriesReport(NOW, (METERS, states)), (("42703", 441), ("XX000", 2)), 17.6)
-    disks = growth.forecast_disk_usage(stores(400, 300, 400), {1, 2, 3}, [METERS, states])
+    disks = forecast_for([400, 300, 400], METERS, states)
     assert figures.format_statistics_lines(statistics, disks, NOW) == [
         "  disks    40 % used, time series add 10.9 GiB a day: full on 2027-03-15 at this pace",
         "  time series   newest value  rows/s        rows  on all disks  kept",
@@ -158,7 +150,5 @@ def test_status_lists_time_series_by_rate_and_then_by_their_newest_value():
 
 
 def test_status_of_a_cluster_without_time_series_omits_them():
-    assert figures.format_statistics_lines(
-        figures.Figures(), growth.forecast_disk_usage(stores(400), {1}, []), NOW
-    ) == ["  disks    20 % used"]
+    assert figures.format_statistics_lines(figures.Figures(), forecast_for([400]), NOW) == ["  disks    20 % used"]
     assert figures.format_statistics_lines(figures.Figures(), None, NOW) == []

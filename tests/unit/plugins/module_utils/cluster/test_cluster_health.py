@@ -16,6 +16,5 @@ def test_ready_pod_does_not_count_as_serving_while_its_database_node_is_not_live
 
 
 def test_ready_pod_does_not_count_as_serving_while_its_node_is_dead():
-    assert are_all_pods_serving(live()) and not are_all_pods_serving(
-        live(nodes=[row(1, 0), row(2, 1), row(3, 2, is_live=False)])
-    )
+    assert are_all_pods_serving(live())
+    assert not are_all_pods_serving(live(nodes=[row(1, 0), row(2, 1), row(3, 2, is_live=False)]))

@@ -6,7 +6,7 @@ of the admin UI, and lines at the terminal.
 
 import http.client
 import socket
-from dataclasses import replace
+from contextlib import closing, suppress
 from functools import partial
 from itertools import pairwise
 from math import inf
@@ -24,8 +24,6 @@ from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.live.f
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.live.node_answers import NodeStatistics
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.live.polling import QuerySchedule
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.run.figures import Figures
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.state.engine_health import EngineHealth
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.state.ranges import Range
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.state.series import SeriesReport, SeriesTable
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._common.times import format_utc
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._engine.errors import NoSession
@@ -34,7 +32,7 @@ from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._kube.masking i
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._sql.engine_queries import QueryRunner
 
 from . import pages
-from .factories import NAMES, index_by_name, live, observed, pod, row, spec, statefulset
+from .factories import NAMES, engine_health, index_by_name, live, observed, pod, ranges, row, spec, statefulset
 from .fakes import Client, Clock
 
 AT = 1797985200.0
@@ -99,12 +97,9 @@ def test_rate_restarts_from_zero_after_a_node_restart_and_has_a_gap_without_answ
 
 def latency_between(before, now, uptime=6, statements=6):
     """Return the latency between two histograms of a node, which first reports 5 seconds and 5 statements."""
-
-    def node(at, uptime, statements, histogram):
-        return metrics.Sample(at, uptime, statements, latency={ms * 1e6: count for ms, count in histogram.items()})
-
-    rounds = (1.0, {"kw-0": node(1, 5, 5, before)}), (2.0, {"kw-0": node(2, uptime, statements, now)})
-    return metrics.compute_chart_point(*rounds).latency
+    before, now = ({ms * 1e6: count for ms, count in histogram.items()} for histogram in (before, now))
+    first, second = sample(1, 5, uptime=5, latency=before), sample(2, statements, uptime, latency=now)
+    return metrics.compute_chart_point((1.0, {"kw-0": first}), (2.0, {"kw-0": second})).latency
 
 
 @pytest.mark.parametrize(
@@ -129,7 +124,7 @@ def test_latency_ignores_the_previous_histogram_of_a_node_that_restarted(uptime,
 
 def test_latency_in_the_live_metrics_is_that_of_the_slowest_node():
     before = {pod: sample(1, 1) for pod in ("kw-0", "kw-1")}
-    now = {pod: replace(sample(2, 2), latency={bound: 1}) for pod, bound in (("kw-0", 1e6), ("kw-1", 5e6))}
+    now = {pod: sample(2, 2, latency={bound: 1}) for pod, bound in (("kw-0", 1e6), ("kw-1", 5e6))}
     assert metrics.compute_chart_point((1.0, before), (2.0, now)).latency == 5
 
 
@@ -154,12 +149,10 @@ def test_query_schedule_for_the_data_of_the_live_page_slows_down_for_a_slow_data
 
 
 def test_live_page_lists_tables_largest_first_without_system_tables():
-    sizes = [
-        {"database_name": "shop", "table_name": name, "size": size}
-        for name, size in (("empty", None), ("tiny", "1"), ("a.b", "900"))
-    ]
+    by_table = {"empty": None, "tiny": "1", "a.b": "900"}
+    sizes = [{"database_name": "shop", "table_name": name, "size": size} for name, size in by_table.items()]
     names = ("shop.a.b", "system.jobs", "/Meta2", "shop.system")
-    health = EngineHealth(tuple(Range(1, name, frozenset({1, 2, 3}), 3) for name in names), (), ())
+    health = engine_health([ranges(name=name)[0] for name in names])
     tables, left_out = database.build_table_summaries(sizes, health, observed(), Figures())
     assert [(item["name"], item["size"], item["ranges"], item["unavailable"]) for item in tables] == [
         ("a.b", 900, 1, 0), ("tiny", 1, 0, 0), ("empty", 0, 0, 0), ("system", None, 1, 0),
@@ -173,7 +166,7 @@ def test_live_page_lists_tables_largest_first_without_system_tables():
 def test_table_data_of_the_live_page_counts_the_ranges_that_lack_replicas(replicas, unavailable, underreplicated):
     """Nodes 3 and 5 are dead."""
     rows = [row(number, number - 1, is_live=number not in (3, 5)) for number in range(1, 6)]
-    health = EngineHealth((Range(1, "shop.orders", frozenset(replicas), 3),), (), ())
+    health = engine_health(ranges(replicas, count=1))
     (table,) = database.build_table_summaries(None, health, live(5, nodes=rows), Figures())[0]
     assert (table["ranges"], table["unavailable"], table["underreplicated"]) == (1, unavailable, underreplicated)
 
@@ -182,14 +175,14 @@ def test_tables_omit_dropped_ones_and_have_the_compressed_size_of_time_series():
     """The database lists the ranges of a dropped table for another day, and reports their size before compression."""
     names = ("orders", "dropped", "meters", "states")
     sizes = [{"database_name": "plant", "table_name": name, "size": "45800000"} for name in names]
-    ranges = tuple(Range(number, f"plant.{name}", frozenset({1, 2, 3}), 3) for number, name in enumerate(names))
+    health = engine_health([ranges(name=f"plant.{name}")[0] for name in names])
     series = (
         SeriesTable("plant", "meters", newest=AT + 1, rate=3000.0, rows=1_000_000, size=17_000_000),
         SeriesTable("plant", "states", newest=AT - 7200, rate=0.0, steady=True),
         SeriesTable("plant", "new", empty=True, size=900),
     )
     report = SeriesReport(AT, series, frozenset(("plant", name) for name in ("orders", "meters", "states", "new")))
-    tables, _left_out = database.build_table_summaries(sizes, EngineHealth(ranges, (), ()), observed(), Figures(report))
+    tables, _left_out = database.build_table_summaries(sizes, health, observed(), Figures(report))
     assert [tuple(item[key] for key in ("name", "size", "newest", "age", "rate", "silent")) for item in tables] == [
         ("states", 45800000, format_utc(AT - 7200), 7200, 0.0, True),
         ("orders", 45800000, None, None, None, False),
@@ -201,18 +194,11 @@ def test_tables_omit_dropped_ones_and_have_the_compressed_size_of_time_series():
 def test_error_rate_counts_the_errors_that_clients_received():
     """The metric of the database includes none of 441 failed writes to time series."""
 
-    def node(at, client_errors):
-        return replace(sample(at, at, errors=1), client_errors=client_errors)
+    def errors(at, *by_node):
+        return at, {f"kw-{n}": sample(at, at, errors=1, client_errors=count) for n, count in enumerate(by_node)}
 
-    before, now = (
-        (10.0, {"kw-0": node(10, 9), "kw-1": node(10, 0)}),
-        (35.0, {"kw-0": node(35, 450), "kw-1": node(35, 0)}),
-    )
-    assert metric_lines([before, now])["errors"] == [17.64]
-    assert metric_lines([now, (45.0, {"kw-0": node(45, 4), "kw-1": node(45, 0)})])["errors"] == [0.4]
-    assert metric_lines([before, (35.0, {"kw-0": node(35, 450), "kw-1": node(35, None)})])["errors"] == [
-        0.0
-    ]  # kw-1 did not answer
+    assert metric_lines([errors(10, 9, 0), errors(35, 450, 0), errors(45, 4, 0)])["errors"] == [17.64, 0.4]
+    assert metric_lines([errors(10, 9, 0), errors(35, 450, None)])["errors"] == [0.0], "kw-1 did not answer"
 
 
 @pytest.fixture
@@ -339,13 +325,10 @@ def page():
 
 
 def request(page, path, method="GET", **headers):
-    connection = http.client.HTTPConnection(server.ADDRESS, page.server_port, timeout=10)
-    try:
+    with closing(http.client.HTTPConnection(server.ADDRESS, page.server_port, timeout=10)) as connection:
         connection.request(method, path, headers={name.replace("_", "-"): value for name, value in headers.items()})
         answer = connection.getresponse()
         return answer.status, answer.read().decode(), dict(answer.getheaders())
-    finally:
-        connection.close()
 
 
 def test_page_is_served_at_its_secret_address(page):
@@ -355,8 +338,6 @@ def test_page_is_served_at_its_secret_address(page):
     assert "default-src 'none'" in headers["Content-Security-Policy"] and headers["Referrer-Policy"] == "no-referrer"
     assert request(page, f"/{page.secret}/a%2Fb?part=main&lang=zh")[1] == "zh a/b part"
     assert request(page, f"/{page.secret}/", Accept_Language="zh-CN,zh;q=0.9")[1] == "zh all whole"
-    assert request(page, f"/{page.secret}/", "HEAD")[:2] == (200, "")
-    assert request(page, f"/{page.secret}/", If_None_Match=headers["ETag"])[:2] == (304, "")
     assert request(page, f"/{page.secret}/nobody")[:2] == (404, "Not Found\n")
     assert headers["Content-Type"] == "text/html; charset=utf-8" and "Allow" not in headers
 
@@ -364,11 +345,9 @@ def test_page_is_served_at_its_secret_address(page):
 def test_answers_to_head_and_to_unchanged_pages_have_no_body(page):
     """A browser would take a body for the beginning of the next answer. A refused method ends the connection."""
     etag, host = request(page, f"/{page.secret}/")[2]["ETag"], f"{server.ADDRESS}:{page.server_port}"
-    requests = (("HEAD", "other"), ("GET", etag), ("POST", etag), ("GET", "other"))
+    sent = (("HEAD", "other"), ("GET", etag), ("POST", etag), ("GET", "other"))
+    texts = (f"{verb} /{page.secret}/ HTTP/1.1\r\nHost: {host}\r\nIf-None-Match: {tag}\r\n\r\n" for verb, tag in sent)
     with socket.create_connection((server.ADDRESS, page.server_port), timeout=5) as connection:
-        texts = (
-            f"{verb} /{page.secret}/ HTTP/1.1\r\nHost: {host}\r\nIf-None-Match: {tag}\r\n\r\n" for verb, tag in requests
-        )
         connection.sendall("".join(texts).encode())
         answers = connection.makefile(newline="").read().split("HTTP/1.1 ")[1:]
     bodies = [(answer[:3], answer.partition("\r\n\r\n")[2]) for answer in answers]
@@ -393,12 +372,8 @@ def test_server_listens_only_on_loopback_and_avoids_a_port_in_use(page):
         server.create_page_server(lambda _asked: "", page.server_port)
     with socket.socket() as other:
         other.setsockopt(socket.SOL_SOCKET, socket.SO_REUSEADDR, 1)
-        try:
+        with suppress(OSError):  # another program uses the port, which is what the test needs
             other.bind((server.ADDRESS, server.DEFAULT_PORT))
-        except OSError:
-            pass  # another program uses the port, which is what the test needs
-        else:
             other.listen()
-        found = server.create_page_server(lambda _asked: "", None)
-        assert found.server_port != server.DEFAULT_PORT and found.server_port > 1023
-        found.server_close()
+        with server.create_page_server(lambda _asked: "", None) as found:
+            assert found.server_port != server.DEFAULT_PORT and found.server_port > 1023

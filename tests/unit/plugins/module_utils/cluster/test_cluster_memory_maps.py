@@ -11,18 +11,16 @@ from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._common.call im
 
 from .factories import spec
 from .fakes import Client, Clock
-from .runs import context
+from .runs import KW, context
 
 
-@pytest.mark.parametrize(("maps", "warns"), [(611, False), (32764, False), (32765, True)])
-def test_status_warns_when_half_of_the_memory_maps_are_used(world, maps, warns):
+@pytest.mark.parametrize(("maps", "warnings"), [(611, 0), (32764, 0), (32765, 1)])
+def test_status_warns_when_half_of_the_memory_maps_are_used(world, maps, warnings):
     world.maps = maps
-    lines = read_cluster_info(world, {"name": "kw", "namespace": "db"}, ModuleCall("ann"))["status"]  # type: ignore[arg-type]
-    [line] = [line for line in lines if "memory maps" in line] or [""]
-    assert bool(line) is warns
-    if warns:
-        assert re.search("kw-0 .*32,765 .*65,530 .* w1 ", line)
-        assert line.endswith("sysctl -w vm.max_map_count=10000000")
+    lines = [line for line in read_cluster_info(world, KW, ModuleCall("ann"))["status"] if "memory maps" in line]
+    assert len(lines) == warnings
+    for line in lines:
+        assert re.search(r"kw-0 .*32,765 .*65,530 .* w1 .*sysctl -w vm\.max_map_count=10000000$", line)
 
 
 def test_memory_maps_are_not_read_on_an_engine_without_mapped_files():

@@ -6,6 +6,7 @@ tests/lab/monitoring checks the queries and alerts themselves.
 """
 
 import json
+from unittest.mock import Mock
 
 import pytest
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.plan.remove import plan_removal
@@ -22,15 +23,9 @@ OBJECTS = ["ConfigMap/kw-dashboard", "PodMonitor/kw", "PrometheusRule/kw"]
 
 
 class WorldWithPrometheus(World):
-    """A world with the Prometheus Operator.
-
-    C(operator) says whether its kinds exist. C(listed) has the kinds that were listed.
-    """
-
-    operator = True
+    operator = True  # whether the kinds of the Prometheus Operator exist
 
     def list(self, kind, *args, **how):
-        self.listed = [*getattr(self, "listed", []), kind]
         if kind in monitoring.MONITORS and not self.operator:
             raise KubeError(404, "NotFound", "404 page not found")
         return super().list(kind, *args, **how)
@@ -63,9 +58,9 @@ def test_monitoring_is_switched_on_and_off_without_pod_restart(world):
 
 
 def test_deploy_sends_no_request_for_pod_monitors_if_monitoring_is_off(world):
-    world.listed = []
+    world.list = Mock(wraps=world.list)
     run_once(world, options=OFF)
-    assert not set(monitoring.MONITORS) & set(world.listed)
+    assert not set(monitoring.MONITORS) & {call.args[0] for call in world.list.call_args_list}
 
 
 def test_deploy_repairs_edited_monitoring_objects_and_shows_the_difference(world):

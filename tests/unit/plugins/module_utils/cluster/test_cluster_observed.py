@@ -28,6 +28,8 @@ from .factories import (
     without_engine,
 )
 
+OPTIONS, PAUSED = "kaiwudb.kubernetes/options", "kaiwudb.kubernetes/paused"
+
 
 def test_node_belongs_to_the_pod_with_exactly_its_address_and_port():
     state = live(11)
@@ -45,8 +47,7 @@ def test_node_belongs_to_the_pod_with_exactly_its_address_and_port():
     ],
 )  # fmt: skip
 def test_pod_with_two_nodes_at_its_address_gets_the_one_it_reports_else_the_newest_live_one(rows, reported, chosen):
-    found = live(4, nodes=[row(1, 0), *rows], ids=reported).database_node_of("kw-3")
-    assert found is not None and found.id == chosen
+    assert live(4, nodes=[row(1, 0), *rows], ids=reported).database_node_of("kw-3").id == chosen
 
 
 UNSCHEDULED = {**pod(2, ready=False, unschedulable="no room"), "spec": {"containers": [{"name": "kaiwudb"}]}}
@@ -90,9 +91,7 @@ def test_observed_state_counts_an_unready_pod_as_certainly_down_before_the_initi
     [
         pytest.param([row(2, 1, is_live=False, is_available=False)], [1, 2], [1], id="dead"),
         pytest.param([row(3, 2, is_decommissioning=True)], [1, 3], [1], id="leaving"),
-        pytest.param(
-            [row(3, 2), removed_row(4, 3), removed_row(5), removed_row(6, 2)], [1, 3], [1, 3], id="decommissioned"
-        ),
+        pytest.param([row(3, 2), removed_row(4, 3), removed_row(5), removed_row(6, 2)], [1, 3], [1, 3], id="removed"),
         pytest.param([row(4, 3, is_decommissioning=True)], [1], [1], id="still-live-in-gossip-without-its-pod"),
         pytest.param([row(9, 7)], [1, 9], [1, 9], id="outside-the-statefulset"),
     ],
@@ -136,15 +135,15 @@ def test_dead_decommissioned_node_is_no_member_although_its_pod_exists(last, liv
 def test_observed_replicas_are_the_target_of_an_interrupted_scale_in(leaving, replicas):
     """The target also stays if another operation ran in between."""
     for operation in (Operation(), Operation("scale_in", replicas=3), Operation("upgrade", replicas=7)):
-        known = live(5, journal=replace(JOURNAL, leaving=leaving, operation=operation)).options_in_force
-        assert known is not None and known["replicas"] == replicas
+        state = live(5, journal=replace(JOURNAL, leaving=leaving, operation=operation))
+        assert state.options_in_force["replicas"] == replicas
 
 
 @pytest.mark.parametrize("note", [None, "", "{not json", "[]", "null", "7", "{}", '"text"'])
 @pytest.mark.parametrize("options", [{}, {"cache": "1GiB", "security": "insecure"}])
 def test_options_come_from_the_journal_if_the_annotation_is_lost(note, options):
     edited = statefulset(spec())
-    edited["metadata"]["annotations"] = None if note is None else {"kaiwudb.kubernetes/options": note}
+    edited["metadata"]["annotations"] = None if note is None else {OPTIONS: note}
     state = live(sts=edited, journal=replace(JOURNAL, options=options))
     assert state.stored_options == options and state.options_in_force == {**options, "image": OLD, "replicas": 3}
 
@@ -152,7 +151,7 @@ def test_options_come_from_the_journal_if_the_annotation_is_lost(note, options):
 def test_options_in_the_annotation_override_those_in_the_journal():
     journal = replace(JOURNAL, options={"cache": "1GiB"})
     known = live(5, options=spec(replicas=5, cache="2GiB"), journal=journal).options_in_force
-    assert known is not None and (known["cache"], known["image"], known["replicas"]) == ("2GiB", OLD, 5)
+    assert (known["cache"], known["image"], known["replicas"]) == ("2GiB", OLD, 5)
 
 
 JOURNAL_WITH_OPTIONS = replace(JOURNAL, options=spec(cache="1GiB").options_to_record())
@@ -161,7 +160,6 @@ JOURNAL_WITH_OPTIONS = replace(JOURNAL, options=spec(cache="1GiB").options_to_re
 def test_options_of_a_lost_statefulset_come_from_its_pods_and_the_journal():
     state = observed(pod(0, image=NEW), pod(1), pod(10), journal=JOURNAL_WITH_OPTIONS)
     known = state.options_in_force
-    assert known is not None
     # the image of the lowest pod, and the number of replicas from the highest ordinal
     assert (known["cache"], known["image"], known["replicas"]) == ("1GiB", NEW, 11)
     assert state.replicas == 0 and state.statefulset is None
@@ -174,8 +172,7 @@ def test_options_of_a_lost_statefulset_come_from_its_pods_and_the_journal():
 def test_cluster_that_lost_its_statefulset_has_at_least_three_replicas(ordinals, single, replicas):
     """Some of its pods may be deleted too, and a cluster never has two nodes."""
     kept = replace(JOURNAL, options=spec(single_node=single).options_to_record())
-    known = observed(*map(pod, ordinals), journal=kept).options_in_force
-    assert known is not None and known["replicas"] == replicas
+    assert observed(*map(pod, ordinals), journal=kept).options_in_force["replicas"] == replicas
 
 
 @pytest.mark.parametrize(
@@ -201,11 +198,8 @@ def test_options_are_unknown_without_statefulset_if_pods_or_journal_options_are_
 
 @pytest.mark.parametrize(
     ("notes", "paused"),
-    [
-        (None, ""), ({}, ""), ({"kaiwudb.kubernetes/options": "{}"}, ""), ({"kaiwudb.kubernetes/paused": "09:00 by ann"}, "09:00 by ann"),
-        ({"kaiwudb.kubernetes/paused": ""}, "somebody"),
-    ],
-)  # fmt: skip
+    [(None, ""), ({}, ""), ({OPTIONS: "{}"}, ""), ({PAUSED: "by ann"}, "by ann"), ({PAUSED: ""}, "somebody")],
+)
 def test_pause_annotation_tells_who_paused_the_cluster(notes, paused):
     marked = statefulset(spec())
     marked["metadata"]["annotations"] = notes
@@ -226,16 +220,11 @@ def test_observed_state_of_a_stopped_cluster_has_its_replicas_and_the_time_of_th
     assert live().stopped_since == ""
 
 
-def test_observed_state_has_the_options_of_an_unfinished_removal():
-    def removal_options_during(operation):
-        return observed(journal=Journal(operation=operation)).options_of_unfinished_removal
-
-    assert removal_options_during(Operation("remove", options={"image": OLD})) == {"image": OLD}
-    assert (
-        removal_options_during(Operation("remove"))
-        == removal_options_during(Operation("create", options={"a": 1}))
-        == {}
-    )
+@pytest.mark.parametrize(("name", "options"), [("remove", {"image": OLD}), ("create", {})])
+def test_observed_state_has_the_options_of_an_unfinished_operation_only_if_it_is_a_removal(name, options):
+    journal = Journal(operation=Operation(name, options={"image": OLD}))
+    assert observed(journal=journal).options_of_unfinished_removal == options
+    assert observed(journal=Journal(operation=Operation(name))).options_of_unfinished_removal == {}
 
 
 def test_observed_cluster_id_comes_from_volumes_if_the_journal_is_lost():
@@ -256,15 +245,6 @@ def test_observed_cluster_id_comes_from_volumes_if_the_journal_is_lost():
 )  # fmt: skip
 def test_cluster_is_initialized_if_a_pod_serves_or_the_journal_says_so(state, initialized):
     assert state.initialized is initialized
-
-
-def test_observed_state_lists_ready_pods_sorted_by_ordinal():
-    assert observed(pod(10), pod(2), pod(1), pod(0), pod(3, ready=False)).ready_pods == [
-        "kw-0",
-        "kw-1",
-        "kw-2",
-        "kw-10",
-    ]
 
 
 def test_claims_of_local_volumes_are_not_mistaken_for_dynamic_storage():

@@ -135,10 +135,7 @@ def test_overview_and_cluster_view_equal_the_stored_page(monkeypatch):
         fields = [f"{{{name}:{how}}}" for _before, name, how, _conversion in string.Formatter().parse(english) if name]
         monkeypatch.setitem(words.WORDS, code, (" ".join((code, *fields)), chinese))
     monkeypatch.setattr(Translator, "describe_step", lambda _self, step, node=None: f"{step} {node}")
-    upgrading = {
-        **pages.upgrading_cluster("orders-eu"),
-        "insight": pages.insight(lacking=41, points=4, gap=range(2, 3)),
-    }
+    upgrading = pages.upgrading_cluster("orders-eu") | {"insight": pages.insight(lacking=41, points=4, gap=range(2, 3))}
     unreachable = pages.cluster("orders-us", report=None, insight=None, trouble="no route to host")
     page = pages.page([upgrading, unreachable, pages.cluster("orders-asia", pages.info(nodes=1), insight=None)])
     parts = [document.render_main_element_content(page, language="en", cluster=host) for host in ("", "orders-eu")]
@@ -161,8 +158,10 @@ def test_markup_in_names_is_escaped(live, language):
 def test_saved_page_loads_nothing_and_served_page_only_from_its_server():
     saved, served = (document.render_document(pages.page_of_four_clusters(live=live)) for live in (False, True))
     assert all(link == "data:," or link.startswith("#") for link in Parsed(saved).links)
-    assert "url(" not in saved and "default-src &#x27;none&#x27;" in saved and "script-src" not in saved
-    assert all(link.startswith(("./", "?", "#", "data:,")) for link in Parsed(served).links) and "script-src" in served
+    assert "url(" not in saved and "default-src &#x27;none&#x27;" in saved
+    assert all(link.startswith(("./", "?", "#", "data:,")) for link in Parsed(served).links)
+    for permission in ("script-src", "connect-src"):
+        assert permission in served and permission not in saved
 
 
 @pytest.mark.parametrize(
@@ -174,10 +173,9 @@ def test_saved_page_has_each_cluster_in_both_languages_and_an_overview_if_there_
     assert re.findall(r'<div lang="(\w+)"', html) == ["zh", "en"] * len(views)
     assert re.findall(r'name="language" value="(\w+)"( checked)?', html) == [("en", ""), ("zh", " checked")]
     assert html.count('href="#all"') == 2 * (len(views) - 1) and html.count("<footer>") == 2 * len(views)
-    assert html.count("https://eu-1:6443") == html.count(' open="open"') == 2 * len(hosts), (
-        "the newest operation is open"
-    )
-    assert html.index(' open="open"') < html.index("awx-job-4702") and "Placement" in html and "分布" in html
+    assert html.count("https://eu-1:6443") == html.count(' open="open"') == 2 * len(hosts)
+    assert html.index(' open="open"') < html.index("awx-job-4702"), "the newest operation is open"
+    assert "Placement" in html and "分布" in html
 
 
 @pytest.mark.parametrize(
@@ -207,12 +205,9 @@ def test_chart_scales_its_values_and_leaves_a_gap_where_no_node_answered():
     values, moments = [0.0, 10.0, None, 5.0], [100.0, 110.0, 120.0, 140.0]
     assert 'd="M0.0 47.0h.1L60.0 5.3M240.0 26.2h.1"' in charts.render_sparkline(values, moments)
     assert 'd="M0.0 47.0h.1"' in charts.render_sparkline([0.0], [100.0])
-    for points, places in (
-        (1, [("-120.0", "240.0")]),
-        (3, [("-60.0", "120.0"), ("60.0", "120.0"), ("180.0", "120.0")]),
-    ):
+    for points, width, starts in ((1, "240.0", ["-120.0"]), (3, "120.0", ["-60.0", "60.0", "180.0"])):
         html = charts.render_all_charts(pages.metric_lines(points=points), Translator("en"), with_tooltips=True)
-        assert re.findall(r'<rect x="(\S+)" width="(\S+)"', html) == places * 5
+        assert re.findall(r'<rect x="(\S+)" width="(\S+)"', html) == [(start, width) for start in starts] * 5
 
 
 @pytest.mark.parametrize("host", ["", "orders-eu", "orders-us"])
@@ -267,9 +262,7 @@ def test_page_shows_the_image_as_version_if_no_node_reports_one():
     ("down", "is_kube_node_down", "restarted_together", "problems"),
     [(2, False, "", []), (4, False, "", ["orders-4"]), (2, True, "", ["orders-2"]), (4, False, "orders-2, orders-4", [])],
 )  # fmt: skip
-def test_page_shows_a_pod_stopped_by_the_current_step_as_work_and_not_as_a_warning(
-    down, is_kube_node_down, restarted_together, problems
-):
+def test_pod_stopped_by_the_current_step_is_work_and_no_warning(down, is_kube_node_down, restarted_together, problems):
     """The current step upgrades pod 2."""
     work = {**pages.running_upgrade(), "pods": restarted_together}
     cluster = pages.cluster("eu", pages.info(down=down, away=is_kube_node_down), work=work)
@@ -321,9 +314,7 @@ def test_tables_that_lack_replicas_are_never_folded_and_plain_tables_have_no_col
     ],
 )
 def test_timeline_places_steps_by_their_start_and_duration(steps, bars):
-    entries = [
-        {"step": "prepull", "at": "?" if at is None else pages.ago(99 - at), "seconds": took} for at, took in steps
-    ]
+    entries = [{"step": "stop", "at": "?" if at is None else pages.ago(99 - at), "seconds": took} for at, took in steps]
     history = [{**pages.past_upgrade(), "since": entries[0]["at"], "steps": entries}]
     assert re.findall(r'"left:(\S+)%;width:(\S+)%"', page_html(pages.info(journal={"history": history}))) == bars
 
@@ -382,8 +373,3 @@ def test_header_without_a_report_says_whether_reading_has_failed(trouble, code):
     page = pages.page([pages.cluster("eu", report=None, insight=None, trouble=trouble)])
     header = document.render_main_element_content(page, language="en", cluster="eu").partition("</header>")[0]
     assert Parsed(f"{header}</header>").text.endswith(words.WORDS[code][0])
-
-
-@pytest.mark.parametrize("live", [True, False])
-def test_html_of_the_page_allows_connections_to_its_server_only_if_it_is_live(live):
-    assert ("connect-src" in document.render_document(pages.page([pages.cluster("eu")], live=live))) is live

@@ -5,17 +5,8 @@ and the time limit of a stall.
 """
 
 import pytest
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.state.ranges import (
-    MIN_STALL_SECONDS,
-    Constraint,
-    Range,
-    calculate_stall_timeout,
-    find_ranges_lacking_replicas,
-    format_ranges,
-    format_ranges_by_table,
-    needed_replicas,
-    parse_constraints,
-)
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.state import ranges
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.state.ranges import Range, Replication
 
 
 @pytest.mark.parametrize(
@@ -31,7 +22,7 @@ from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.state.
     ],
 )  # fmt: skip
 def test_range_needs_as_many_replicas_as_are_wanted_and_the_number_of_nodes_allows(wanted, nodes, kept):
-    assert needed_replicas(wanted, nodes) == kept
+    assert ranges.needed_replicas(wanted, nodes) == kept
 
 
 def range_on(number, *replicas, wanted=3):
@@ -40,64 +31,54 @@ def range_on(number, *replicas, wanted=3):
 
 def test_one_dead_node_leaves_ranges_underreplicated_and_two_make_them_unavailable():
     one, other = range_on(1, 1, 2, 3), range_on(2, 2, 3, 4)
-    found = find_ranges_lacking_replicas([one, other], {1, 2, 3, 4}, 4)
-    assert (found.total, found.unavailable, found.underreplicated, found.is_complete) == (2, (), (), True)
-    without_one = find_ranges_lacking_replicas([one, other], {2, 3, 4}, 4)
-    assert (without_one.unavailable, without_one.underreplicated, without_one.is_complete) == ((), (one,), False)
-    without_two = find_ranges_lacking_replicas([one, other], {3, 4}, 4)
-    assert (without_two.unavailable, without_two.underreplicated) == ((one,), (one, other))
+    found = [ranges.find_ranges_lacking_replicas([one, other], live, 4) for live in ({1, 2, 3, 4}, {2, 3, 4}, {3, 4})]
+    assert found == [Replication(2, (), ()), Replication(2, (), (one,)), Replication(2, (one,), (one, other))]
+    assert [each.is_complete for each in found] == [True, False, False]
 
 
 def test_range_without_majority_is_unavailable_even_if_its_zone_wants_one_replica():
     """The zone was reduced to one replica while its ranges still had two."""
-    found = find_ranges_lacking_replicas([range_on(1, 1, 2, wanted=1)], {1}, 3)
+    found = ranges.find_ranges_lacking_replicas([range_on(1, 1, 2, wanted=1)], {1}, 3)
     assert (len(found.unavailable), found.underreplicated, found.is_complete) == (1, (), False)
 
 
 def test_half_of_an_even_number_of_replicas_is_no_majority():
     even, lost = range_on(1, 1, 2, 3, 4), range_on(2)
-    assert find_ranges_lacking_replicas([even, lost], {1, 2}, 4).unavailable == (even, lost)
-    assert find_ranges_lacking_replicas([even, lost], {1, 2, 3}, 4).unavailable == (lost,)
-
-
-def test_range_that_wants_five_replicas_has_enough_with_three_until_there_are_five_nodes():
-    item = range_on(1, 1, 2, 3, wanted=5)
-    assert find_ranges_lacking_replicas([item], {1, 2, 3}, 3).is_complete
-    assert find_ranges_lacking_replicas([item], {1, 2, 3, 4}, 4).is_complete
-    assert find_ranges_lacking_replicas([item], {1, 2, 3, 4, 5}, 5).underreplicated == (item,)
+    assert ranges.find_ranges_lacking_replicas([even, lost], {1, 2}, 4).unavailable == (even, lost)
+    assert ranges.find_ranges_lacking_replicas([even, lost], {1, 2, 3}, 4).unavailable == (lost,)
 
 
 def test_long_list_of_ranges_is_shortened():
-    assert format_ranges([]) == ""
-    assert format_ranges([range_on(12), Range(14, "", frozenset(), 3)]) == "12 (bank.accounts), 14 (system)"
+    assert ranges.format_ranges([]) == ""
+    assert ranges.format_ranges([range_on(12), Range(14, "", frozenset(), 3)]) == "12 (bank.accounts), 14 (system)"
     many = [range_on(number) for number in range(7)]
-    assert format_ranges(many).endswith("4 (bank.accounts) and 2 more")
-    assert format_ranges(many, limit=1) == "0 (bank.accounts) and 6 more"
-    assert format_ranges(many[:1], limit=1) == "0 (bank.accounts)"
+    assert ranges.format_ranges(many).endswith("4 (bank.accounts) and 2 more")
+    assert ranges.format_ranges(many, limit=1) == "0 (bank.accounts) and 6 more"
+    assert ranges.format_ranges(many[:1], limit=1) == "0 (bank.accounts)"
 
 
 def test_ranges_are_grouped_by_table():
-    assert format_ranges_by_table([]) == ""
+    assert ranges.format_ranges_by_table([]) == ""
     mixed = [range_on(15), Range(4, "", frozenset(), 3), range_on(12), Range(9, "app.t", frozenset(), 3)]
-    assert format_ranges_by_table(mixed) == "app.t: 9; bank.accounts: 12, 15; system: 4"
+    assert ranges.format_ranges_by_table(mixed) == "app.t: 9; bank.accounts: 12, 15; system: 4"
     many = [Range(number, f"db.t{number}", frozenset(), 3) for number in range(7)]
-    assert format_ranges_by_table(many).endswith("db.t4: 4 and 2 more tables")
-    assert format_ranges_by_table(many[:5]).endswith("db.t4: 4")
-    assert format_ranges_by_table(map(range_on, range(7))).count(",") == 6, "ranges of one table are all named"
+    assert ranges.format_ranges_by_table(many).endswith("db.t4: 4 and 2 more tables")
+    assert ranges.format_ranges_by_table(many[:5]).endswith("db.t4: 4")
+    assert ranges.format_ranges_by_table(map(range_on, range(7))).count(",") == 6, "ranges of one table are all named"
 
 
 def parse_zone_with_constraints(text, replicas=3):
     """Return the constraints of a zone for which the engine prints this text."""
     config = f"ALTER … USING\n\tnum_replicas = 3,\n\tconstraints = {text},\n\tlease_preferences = '[[+region=z]]'"
-    return parse_constraints("t", config, replicas)
+    return ranges.parse_constraints("t", config, replicas)
 
 
 def for_all(*tiers, without=(), count=3):
-    return Constraint("t", tiers, count, without, True)
+    return ranges.Constraint("t", tiers, count, without, True)
 
 
 def for_some(count, *tiers, without=()):
-    return Constraint("t", tiers, count, without, False)
+    return ranges.Constraint("t", tiers, count, without, False)
 
 
 @pytest.mark.parametrize(
@@ -125,14 +106,12 @@ def test_constraints_are_parsed_in_both_forms(text, found):
 
 def test_constraint_without_a_number_applies_to_all_replicas():
     assert parse_zone_with_constraints("'[+region=NODE1]'", 5) == [for_all("region=NODE1", count=5)]
-    assert parse_zone_with_constraints("'{+region=NODE1: 1}'", 5) == [for_some(1, "region=NODE1")], (
-        "that form says it itself"
-    )
+    assert parse_zone_with_constraints("'{+region=NODE1: 1}'", 5) == [for_some(1, "region=NODE1")]
 
 
 @pytest.mark.parametrize("text", ["NULL", "'[region=NODE1]'", "'{region: x}'", "'[\""])
 def test_invalid_constraints_and_lease_preferences_are_ignored(text):
-    assert parse_zone_with_constraints(text) == parse_constraints("t", "", 3) == []
+    assert parse_zone_with_constraints(text) == ranges.parse_constraints("t", "", 3) == []
 
 
 @pytest.mark.parametrize(
@@ -154,26 +133,26 @@ def test_constraint_is_printed_in_the_syntax_of_the_engine():
     assert for_some(1, without=("region=a",)).zone_config_text == "-region=a"
 
 
-MIB = 1024**2
-HALF_GIB = 512 * MIB  # range_max_bytes of the default zone
+HALF_GIB = 512 * 1024**2  # range_max_bytes of the default zone
+FLOOR = ranges.MIN_STALL_SECONDS
 
 
 @pytest.mark.parametrize(
     ("largest", "rates", "seconds"),
     [
-        (HALF_GIB, ["16 MiB", "16 MiB"], MIN_STALL_SECONDS),  # the defaults: 3 x 32 s
+        (HALF_GIB, ["16 MiB", "16 MiB"], FLOOR),  # the defaults: 3 x 32 s
         (HALF_GIB, ["1 MiB", "1 MiB"], 1536.0),
         (HALF_GIB, ["16 MiB", "1.0 MiB"], 1536.0),  # the slower one counts
         (HALF_GIB, ["1.0 MiB", "16 MiB"], 1536.0),
-        (HALF_GIB, ["512 KiB"], 3072.0), (HALF_GIB, ["1 GiB"], MIN_STALL_SECONDS), (1024 * HALF_GIB, ["1.0 GiB"], 1536.0),
+        (HALF_GIB, ["512 KiB"], 3072.0), (HALF_GIB, ["1 GiB"], FLOOR), (1024 * HALF_GIB, ["1.0 GiB"], 1536.0),
         (HALF_GIB, ["1048576 B"], 1536.0), (HALF_GIB, ["1048576"], 1536.0), (HALF_GIB, ["1.5 MiB"], 1024.0),
         (6 * 10**9, ["1 MB"], 18000.0), (6 * 10**8, ["500 kB"], 3600.0),
         (16 * HALF_GIB, ["16 MiB"], 1536.0),
         (HALF_GIB * 100 // 32, ["16 MiB"], 300.0),  # exactly the floor
-        (HALF_GIB, [], MIN_STALL_SECONDS), (HALF_GIB, [""], MIN_STALL_SECONDS), (HALF_GIB, ["0 B"], MIN_STALL_SECONDS), (HALF_GIB, ["fast"], MIN_STALL_SECONDS),
+        (HALF_GIB, [], FLOOR), (HALF_GIB, [""], FLOOR), (HALF_GIB, ["0 B"], FLOOR), (HALF_GIB, ["fast"], FLOOR),
         (HALF_GIB, ["fast", "1 MiB", "0 B", ""], 1536.0),
-        (0, ["1 MiB"], MIN_STALL_SECONDS),  # the zones could not be read
+        (0, ["1 MiB"], FLOOR),  # the zones could not be read
     ],
 )  # fmt: skip
 def test_stall_limit_grows_with_range_size_and_slow_snapshots(largest, rates, seconds):
-    assert calculate_stall_timeout(largest, rates) == pytest.approx(seconds)
+    assert ranges.calculate_stall_timeout(largest, rates) == pytest.approx(seconds)

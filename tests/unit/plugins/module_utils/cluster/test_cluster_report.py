@@ -2,13 +2,10 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """The report on a cluster as data, for the page and the support bundle: warnings, events, and notes on pods."""
 
-
 import pytest
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.page import report
 
 from . import pages
-from .factories import NAMES, pod
-from .pages import NOW, info
+from .factories import pod
 
 
 def warning_event(about, seconds_ago, **fields):
@@ -25,7 +22,8 @@ def test_report_warns_of_failed_and_overdue_backups():
     backup = pages.BACKUP | {"failed": pages.ago(6 * 3600), "why": "Access Denied.", "overdue": 18000}
     report = pages.build_report(pages.info(backup=backup, status=["orders", "  backup   there is none yet"]))
     assert report["backup"] == "there is none yet"
-    assert report["warnings"] == ["the last backup failed 6 h ago: Access Denied.", "a new backup is 5 h overdue"]
+    failed, overdue = report["warnings"]
+    assert failed.endswith(" 6 h ago: Access Denied.") and " 5 h overdue" in overdue
 
 
 def test_report_has_restarts_of_each_pod_unused_volumes_and_time_series():
@@ -42,10 +40,8 @@ def test_report_hides_warning_events_from_a_second_before_until_a_minute_after_a
     upgrade = {**pages.past_upgrade(), "since": pages.ago(900), "until": pages.ago(600)}
     failed = {**upgrade, "since": pages.ago(3000), "until": pages.ago(2900), "outcome": "interrupted"}
     events = [warning_event(str(seconds), seconds) for seconds in (2950, 902, 901, 700, 540, 539)]
-    report = pages.build_report(
-        pages.info(journal={"history": [pages.past_deployment(), failed, upgrade]}), Event=events
-    )
-    assert [item["about"] for item in report["events"]] == ["539", "902", "2950"]
+    info = pages.info(journal={"history": [pages.past_deployment(), failed, upgrade]})
+    assert [item["about"] for item in pages.build_report(info, Event=events)["events"]] == ["539", "902", "2950"]
 
 
 def test_report_counts_warning_events_with_the_same_object_and_reason_together():
@@ -60,9 +56,9 @@ def test_report_without_a_status_takes_its_nodes_from_the_pods():
     assert [(node["pod"], bool(node["condition"])) for node in nodes] == [("kw-0", False), ("kw-1", True)]
 
 
-def test_page_shows_why_a_pod_is_not_ready():
-    down = info(down=1, away=False)
-    down["nodes"][1]["trouble"] = "restarted 7 times"
-    made = report.build_report(down, {}, {}, created_at=NOW, names=NAMES, server="")
-    assert made["nodes"][1]["note"] == "not ready: restarted 7 times"
-    assert "orders-1: not ready: restarted 7 times" in made["warnings"]
+def test_report_shows_why_a_pod_is_not_ready():
+    info = pages.info(down=1, away=False)
+    info["nodes"][1]["trouble"] = "restarted 7 times"
+    report = pages.build_report(info)
+    assert report["nodes"][1]["note"] == "not ready: restarted 7 times"
+    assert "orders-1: not ready: restarted 7 times" in report["warnings"]

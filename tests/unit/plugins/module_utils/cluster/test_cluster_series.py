@@ -38,11 +38,8 @@ class Database:
         self.clock.now += self.seconds
         if "kwdb_retention" in query:
             relational = {"database_name": "shop", "name": "orders", "column_name": "id", "lifetime": None}
-            tables = [
-                {"database_name": "plant", "name": name, "column_name": "ts", "lifetime": "86400"}
-                for name in self.silence
-            ]
-            return [[relational, *tables]]
+            table = {"database_name": "plant", "column_name": "ts", "lifetime": "86400"}
+            return [[relational, *(table | {"name": name} for name in self.silence)]]
         table = re.findall(r'"plant"."public"."(\w+)"', query)[0]
         silence = self.silence[table]
         if table == "dropped":
@@ -149,11 +146,8 @@ def test_table_is_silent_beyond_the_limit_of_its_longest_matching_pattern():
     lab = SeriesTable("lab", "probes", empty=True)
     given = series.parse_silence_limits({"plant.*": "10m", "plant.history": "1s", "lab.*": "never"})
     assert series.find_silent_tables([history, bills, lab], given, NOW) == [bills, history]
-    assert (
-        series.find_silent_tables([history], {"*": 5}, NOW)
-        == series.find_silent_tables([history], {}, NOW + 3595)
-        == []
-    )
+    assert series.find_silent_tables([history], {"*": 5}, NOW) == []
+    assert series.find_silent_tables([history], {}, NOW + 3595) == []
     assert series.find_silent_tables([bills, lab], series.parse_silence_limits("45d"), NOW) == [lab]
     assert series.parse_silence_limits(None) == series.parse_silence_limits("") == {}
     with refuses_option("max_silence", "'soon'"):

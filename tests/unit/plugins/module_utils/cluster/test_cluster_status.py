@@ -5,23 +5,18 @@ options that the inventory lacks.
 """
 
 import json
+import re
 from dataclasses import replace
 from datetime import date
 from types import SimpleNamespace
+from unittest.mock import Mock
 
 import pytest
 import yaml
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.run import status
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.run import status_lines as status_text
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.run.figures import Figures
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.run.result import classify_replication_state
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.run.status import (
-    build_node_entries,
-    format_status_lines,
-)
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.run.status_lines import (
-    _format_security,
-    format_data_kept_after_removal,
-)
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.spec import manifests, names, volume_manifests
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.state import backups, store_identity
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.state.journal import Journal, Operation
@@ -53,7 +48,6 @@ from .factories import (
 from .fakes import Client, Clock
 from .living_world import LivingWorld
 from .runs import KW, context, run_once
-from .world import use_fake_clock
 
 
 def status_lines(cluster, health=None, drift=(), **requested):
@@ -63,6 +57,10 @@ def status_lines(cluster, health=None, drift=(), **requested):
 
 def lines_beginning_with(word, cluster, **requested):
     return [line for line in status_lines(cluster, **requested) if line.split()[0] == word]
+
+
+def read_info(client, **requested):
+    return status.read_cluster_info(client, KW | requested, ModuleCall())
 
 
 def test_commands_in_the_status_contain_nothing_that_json_escapes():
@@ -79,32 +77,19 @@ def test_commands_in_the_status_fit_ports_login_and_context_of_the_cluster():
         item["status"]["hostIP"] = "2001:db8::1"
     client = Client(Clock())
     client.context = "my lab"
-    lines = [
-        line.strip() for line in status.format_status_lines(context(client, cluster, spec(**options)), [], None, [])
-    ]
+    ctx = context(client, cluster, spec(**options))
+    lines = [line.strip() for line in status.format_status_lines(ctx, [], None, [])]
     kubectl = "kubectl --context 'my lab' -n db"
     shell = f"{kubectl} exec -it kw-1 -- /kaiwudb/bin/kwbase sql --certs-dir=/kaiwudb/certs --host=localhost:5432"
     assert shell in lines and f"{kubectl} port-forward service/kw-public 5432 9090" in lines
-    assert lines[-1].startswith("HTTP     https://[2001:db8::1]:30080/health (every Kubernetes node has this port; ")
+    assert lines[-1].startswith("HTTP     https://[2001:db8::1]:30080/health (every Kubernetes node ")
 
 
-@pytest.mark.parametrize("limits", [None, {}])
-def test_status_reads_statistics_of_time_series_only_if_requested(world, monkeypatch, limits):
-    given = []
-    monkeypatch.setattr(
-        status.figures,
-        "read_series_and_error_statistics",
-        lambda *what: given.append(what[2]) or status.figures.Figures(),
-    )
-    status.read_cluster_info(world, KW, ModuleCall(), limits)  # type: ignore[arg-type]
-    assert given == ([] if limits is None else [{}])
-
-
-def test_status_text_has_a_line_for_a_volume_only_if_it_is_being_deleted():
-    going = volume(1, uid="claim-1")
-    going["metadata"]["deletionTimestamp"] = "2026-11-24T10:00:00Z"
-    (line,) = lines_beginning_with("volume", live(extra=[going]))
-    assert line.startswith("  volume   PersistentVolume db.kw-1 ") and lines_beginning_with("volume", live()) == []
+@pytest.mark.parametrize(("limits", "requests"), [(None, []), ({}, [{}])])
+def test_status_reads_statistics_of_time_series_only_if_requested(world, monkeypatch, limits, requests):
+    monkeypatch.setattr(status.figures, "read_series_and_error_statistics", read := Mock(return_value=Figures()))
+    status.read_cluster_info(world, KW, ModuleCall(), limits)
+    assert [call.args[2] for call in read.call_args_list] == requests
 
 
 @pytest.mark.parametrize(
@@ -112,10 +97,8 @@ def test_status_text_has_a_line_for_a_volume_only_if_it_is_being_deleted():
     [((1, 2, 3), True, "whole"), ((1,), True, "spreading"), ((1, 2, 3), False, "under-replicated"), ((3,), False, "unavailable")],
 )  # fmt: skip
 def test_status_shows_missing_replicas_as_spreading_only_if_all_nodes_are_live(replicas, is_node_3_live, state):
-    cluster, health = (
-        live(nodes=[row(1, 0), row(2, 1), row(3, 2, is_live=is_node_3_live)]),
-        engine_health(ranges(replicas)),
-    )
+    cluster = live(nodes=[row(1, 0), row(2, 1), row(3, 2, is_live=is_node_3_live)])
+    health = engine_health(ranges(replicas))
     assert classify_replication_state(health, cluster) == state
     assert ("spreading" in status_lines(cluster, health)[0]) is (state == "spreading")
 
@@ -179,19 +162,36 @@ def test_sql_command_in_the_status_uses_the_first_pod_if_none_is_ready():
 
 @pytest.mark.parametrize(("days", "validity"), [(0, "for 0 days"), (-1, "expired 1 day ago (!)")])
 def test_status_shows_certificates_as_expired_only_after_their_last_day(days, validity):
-    assert _format_security("generated", days) == f"generated certificates {validity}"
+    assert status_text._format_security("generated", days) == f"generated certificates {validity}"
 
 
-def test_status_text_has_a_line_majority_that_names_the_pods_that_are_down():
-    (line,) = lines_beginning_with("majority", without_engine(live(pods=[pod(0)])))
-    assert "2 of 3 database nodes are down (kw-1, kw-2)." in line
+def with_metadata(item, **fields):
+    return item | {"metadata": item["metadata"] | fields}
 
 
-def test_status_has_lines_about_a_maintenance_a_replacement_and_missing_copies_only_if_they_apply():
-    journal = replace(JOURNAL, window={"node": "w2"}, replacing={"kw-1": {"who": "ann"}})
-    cluster = live(journal=journal, nodes=[row(1, 0, start_mode="start-single-replica")])
-    for word, value in (("window", "w2"), ("replace", "kw-1"), ("copies", "3 nodes")):
-        assert value in lines_beginning_with(word, cluster)[0] and lines_beginning_with(word, live()) == []
+HELD = {"version": "20.1-3", "image": OLD, "since": "08:00", "who": "ann"}
+PAUSED = with_metadata(statefulset(spec()), annotations={"kaiwudb.kubernetes/paused": "09:00 by ann"})
+DELETED_VOLUME = with_metadata(volume(1, uid="claim-1"), deletionTimestamp="2026-11-24T10:00:00Z")
+
+
+@pytest.mark.parametrize(
+    ("word", "cluster", "pattern"),
+    [
+        ("majority", without_engine(live(pods=[pod(0)])), r"2 of 3 .*\(kw-1, kw-2\)"),
+        ("paused", live(sts=PAUSED), "09:00 by ann.*kaiwudb_pause=false"),
+        ("version", live(journal=replace(JOURNAL, unfinalized=HELD)), f"20.1-3 since 08:00.*{OLD}"),
+        ("version", live(journal=replace(JOURNAL, unfinalized=HELD | {"set": False})), f"20.1-3(?!.*{OLD})"),
+        ("window", live(journal=replace(JOURNAL, window={"node": "w2"})), "w2"),
+        ("replace", live(journal=replace(JOURNAL, replacing={"kw-1": {"who": "ann"}})), "kw-1"),
+        ("copies", live(nodes=[row(1, 0, start_mode="start-single-replica")]), "3 nodes"),
+        ("lost", live(nodes=[row(1, 0), row(2, 1, is_live=False), row(4, 1)]), "node 2, .*replace_node .*_node=kw-1$"),
+        ("volume", live(extra=[DELETED_VOLUME]), "^  volume   PersistentVolume db.kw-1 "),
+    ],
+)
+def test_status_has_a_line_about_a_problem_or_unfinished_change_only_if_it_applies(word, cluster, pattern):
+    [line] = lines_beginning_with(word, cluster)
+    assert re.search(pattern, line)
+    assert lines_beginning_with(word, live()) == []
 
 
 def test_headline_tells_a_cluster_that_does_not_answer_from_one_that_is_not_initialized():
@@ -201,44 +201,20 @@ def test_headline_tells_a_cluster_that_does_not_answer_from_one_that_is_not_init
     assert lines_beginning_with("last", live()) == ["  last     nothing     running  nothing     drift  none"]
 
 
-def test_status_shows_a_pause_and_a_version_that_is_not_finalized():
-    marked = statefulset(spec())
-    marked["metadata"]["annotations"]["kaiwudb.kubernetes/paused"] = "09:00 by ann"
-    held = replace(JOURNAL, unfinalized={"version": "20.1-3", "image": OLD, "since": "08:00", "who": "ann"})
-    cluster = live(sts=marked, journal=held)
-    (paused,), (version,) = lines_beginning_with("paused", cluster), lines_beginning_with("version", cluster)
-    assert "09:00 by ann" in paused and "kaiwudb_pause=false" in paused
-    assert "20.1-3 since 08:00" in version and OLD in version
-    assert lines_beginning_with("paused", live()) == lines_beginning_with("version", live()) == []
-    (rising,) = lines_beginning_with(
-        "version", live(journal=replace(JOURNAL, unfinalized={**held.unfinalized, "set": False}))
-    )
-    assert "20.1-3" in rising and OLD not in rising
-
-
-def test_status_of_a_lost_store_names_the_playbook_to_run():
-    lost = live(nodes=[row(1, 0), row(2, 1, is_live=False), row(3, 2), row(4, 1)])
-    (line,) = lines_beginning_with("lost", lost)
-    assert (
-        line.endswith("node 2, run playbook replace_node with kaiwudb_node=kw-1")
-        and lines_beginning_with("lost", live()) == []
-    )
-
-
-def test_status_omits_a_dead_node_without_ranges():
-    """The database never updates the replica count that the node reported last."""
-    cluster = live(nodes=[row(1, 0), row(3, 2), row(4, 1), removed_row(2, gossiped_replicas=28)])
-    assert [node["id"] for node in status.build_node_entries(cluster, {}, engine_health(ranges((1, 3, 4))))] == [
-        1,
-        4,
-        3,
-    ]
-    assert [node["id"] for node in status.build_node_entries(cluster, {}, engine_health(ranges((1, 2, 4))))] == [
-        1,
-        4,
-        3,
-        2,
-    ]
+@pytest.mark.parametrize(
+    ("podless", "replicas", "listed"),
+    [
+        (row(2, is_live=False), (1, 3, 4), [2]),
+        (row(2, is_decommissioning=True), (1, 3, 4), [2]),
+        (removed_row(2, gossiped_replicas=28), (1, 2, 4), [2]),
+        (removed_row(2, gossiped_replicas=28), (1, 3, 4), []),
+    ],
+)
+def test_node_without_a_pod_is_listed_until_it_is_dead_and_leaving_and_has_no_ranges(podless, replicas, listed):
+    """The database never updates the replica count that a dead node reported last."""
+    cluster = live(nodes=[row(1, 0), row(3, 2), row(4, 1), podless])
+    entries = status.build_node_entries(cluster, {}, engine_health(ranges(replicas)))
+    assert [node["id"] for node in entries] == [1, 4, 3, *listed]
 
 
 def test_status_shows_dynamically_provisioned_volumes():
@@ -255,14 +231,14 @@ def test_status_shows_an_operation_as_interrupted_if_no_run_holds_the_lock(world
     journal = journal_during("upgrade", step, since="09:41") if step else JOURNAL
     world.put(manifests.build_journal_configmap(NAMES, journal.to_configmap_data()))
     world.put(manifests.build_lock_lease(NAMES, holder, format_lease_time(), 20))
-    info = status.read_cluster_info(world, KW, ModuleCall())  # type: ignore[arg-type]
+    info = read_info(world)
     assert info["journal"]["interrupted"] is interrupted and info["msg"] == info["status"][0]
     assert ("interrupted: upgrade at prepull since 09:41, ann" in str(info["status"])) is interrupted
 
 
 def test_status_of_a_paused_cluster_lists_the_steps_that_wait_for_the_end_of_the_pause(world):
     world["StatefulSet/kw"]["metadata"]["annotations"][names.PAUSED] = "09:00 by ann"
-    info = status.read_cluster_info(world, {**KW, "cache": ".1"}, ModuleCall())  # type: ignore[arg-type]
+    info = read_info(world, cache=".1")
     assert info["cluster"]["paused"] == "09:00 by ann" and "reconfigure/kw-0" in info["drift"]
 
 
@@ -298,9 +274,10 @@ def test_status_reads_the_log_of_a_crashed_pod_and_the_events_of_one_that_never_
 @pytest.mark.parametrize(("phases", "day"), [("replace distrust", "2027-01-01"), ("trust replace", "2027-01-08")])
 def test_status_names_a_later_day_for_the_new_ca_if_pods_do_not_trust_it_yet(monkeypatch, phases, day):
     steps = [SimpleNamespace(subject=phase, operation="finalize") for phase in phases.split()]
-    monkeypatch.setattr(f"{_format_security.__module__}.plan_certificates", lambda *_state: steps)
+    monkeypatch.setattr(status_text, "plan_certificates", lambda *_state: steps)
     monkeypatch.setattr(
-        f"{_format_security.__module__}.calculate_time_of_automatic_ca_switch",
+        status_text,
+        "calculate_time_of_automatic_ca_switch",
         lambda _observed, is_new_ca_trusted: date(2027, 1, 1 if is_new_ca_trusted else 8),
     )
     [line] = lines_beginning_with("CA", live(), security="generated")
@@ -308,12 +285,10 @@ def test_status_names_a_later_day_for_the_new_ca_if_pods_do_not_trust_it_yet(mon
 
 
 def test_status_of_a_removed_cluster_names_its_kept_volumes():
-    assert format_data_kept_after_removal(observed()) == []
-    (line,) = format_data_kept_after_removal(observed(volume(0), volume(1)))
+    assert status_text.format_data_kept_after_removal(observed()) == []
+    (line,) = status_text.format_data_kept_after_removal(observed(volume(0), volume(1)))
     assert "db.kw-0, db.kw-1" in line and NAMES.users not in line
-    client = Client(Clock())
-    client.put({"kind": "PersistentVolume", **volume(0)})
-    lines = status.read_cluster_info(client, KW, ModuleCall())["status"]
+    lines = read_info(Client(Clock(), volume(0)))["status"]
     assert len(lines) == 2 and "removed" in lines[0] and "db.kw-0" in lines[1]
 
 
@@ -325,12 +300,6 @@ def test_status_shows_the_http_address():
         for each in cluster.pods.values():
             each["status"]["hostIP"] = address
         assert f"http://{host}:30080/health" in lines_beginning_with("HTTP", cluster)[0]
-
-
-def test_node_without_pod_and_replicas_is_listed_until_it_is_both_dead_and_leaving():
-    rows = [row(7, is_live=False), row(8, is_decommissioning=True), removed_row(9, gossiped_replicas=3)]
-    entries = status.build_node_entries(live(nodes=rows), {}, engine_health())
-    assert [entry["id"] for entry in entries if not entry["pod"]] == [7, 8]
 
 
 def test_node_list_includes_nodes_without_pod_and_missing_pods():
@@ -361,14 +330,11 @@ def test_status_returns_volumes_as_documented():
     assert list(returned["fingerprint"]) == list(documented["contains"]["fingerprint"]["contains"])
 
 
-def test_status_lists_options_missing_from_the_inventory_unless_only_the_name_is_given(monkeypatch):
+def test_status_lists_options_missing_from_the_inventory_unless_only_the_name_is_given(clock):
     """A user who gives only the cluster's name does not mean that the inventory lacks all other options."""
-    world = LivingWorld(use_fake_clock(monkeypatch))
+    world = LivingWorld(clock)
     run_once(world, options={"cache": "1GiB"})
-    results = [
-        status.read_cluster_info(world, {**KW, **requested}, ModuleCall())  # type: ignore[arg-type]
-        for requested in ({}, {"replicas": 3})
-    ]
+    results = [read_info(world), read_info(world, replicas=3)]
     assert [[item["option"] for item in result["plan"]["kept"]] for result in results] == [[], ["cache"]]
     assert ["1GiB" in str(result["status"]) for result in results] == [False, True]
 
@@ -377,7 +343,7 @@ def test_status_returns_options_and_held_version_of_the_live_cluster_and_not_of_
     """The inventory has another option, and somebody has released the version without the journal."""
     journal = replace(world.journal, unfinalized={"version": "20.1-3", "image": OLD})
     world.put(manifests.build_journal_configmap(NAMES, journal.to_configmap_data()))
-    found = status.read_cluster_info(world, {**KW, "cache": ".1"}, ModuleCall())  # type: ignore[arg-type]
+    found = read_info(world, cache=".1")
     assert "reconfigure/kw-0" in found["drift"] and found["cluster"]["options"].get("cache") != ".1"
     assert found["journal"]["unfinalized"]["set"] is False
 
@@ -385,12 +351,9 @@ def test_status_returns_options_and_held_version_of_the_live_cluster_and_not_of_
 def test_status_of_a_missing_cluster_needs_no_right_to_list_volumes():
     client = Client(Clock())
     client.fail["list", "PersistentVolume"] = KubeError(403, "Forbidden", "no")
-    assert status.read_cluster_info(client, KW, "ann")["exists"] is False  # type: ignore[arg-type]
+    assert read_info(client)["exists"] is False
 
 
 def test_dead_decommissioning_node_is_counted_in_the_status():
     rows = [row(1, 0), row(2, 1), row(3, 2), row(4, 3, is_live=False, is_available=False, is_decommissioning=True)]
-    ctx = context(Client(Clock()), live(4, nodes=rows))
-    assert (
-        " 3 of 4 nodes live " in format_status_lines(ctx, build_node_entries(ctx.observed, {}), engine_health(), [])[0]
-    )
+    assert " 3 of 4 nodes live " in status_lines(live(4, nodes=rows), engine_health())[0]

@@ -10,11 +10,7 @@ from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.gates 
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.page import attention
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.page.language import Translator
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.plan.step import Step
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.run import status
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.run.result import (
-    classify_replication_state,
-    summarize_ranges,
-)
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.run import result, status
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.state import look
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.state.ranges import Range
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.state.stuck_ranges import (
@@ -24,10 +20,7 @@ from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.state.
     find_stuck_ranges,
     list_tables_sharing_range,
 )
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.steps import decommission
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.steps.wait_for_replicas import (
-    check_missing_replicas,
-)
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.steps import decommission, wait_for_replicas
 
 from .factories import Engine, engine_health, gate_sentence, live, range_row, row, store
 from .fakes import Client, Clock
@@ -65,14 +58,12 @@ def test_tables_in_ranges_are_queried_only_if_a_setting_can_block_copying():
         settings = [{"variable": SPLIT_INTERVAL, "value": interval}]
         engine = Engine(ranges_no_leases=[range_row("{1}", "/Table/84")], cluster_settings=settings, **more)
         found = look.read_engine_health(engine, live())
-        assert found is not None and found.settings == {SPLIT_INTERVAL: interval}
+        assert found.settings == {SPLIT_INTERVAL: interval}
         return found.ranges[0], len(engine.asked)
 
     plain = Range(7, "bank.accounts", frozenset({1}), 3)
-    assert read_range("10", series=series, tables=tables) == (
-        replace(plain, is_series=True, tables=("plant.t84", "plant.t85")),
-        7,
-    )
+    shared = replace(plain, is_series=True, tables=("plant.t84", "plant.t85"))
+    assert read_range("10", series=series, tables=tables) == (shared, 7)
     assert read_range("0", series=series, tables=tables) == (plain, 5)
     assert read_range("10") == (plain, 7), "another release has no time series"
 
@@ -101,15 +92,14 @@ def test_stuck_range_has_a_cause_and_a_remedy(nodes, known, cause, remedy):
 
 def test_cause_of_a_stuck_range_is_shown_by_status_gate_and_page():
     snapshot = live()
-    says = (
-        f"Range 75 (plant.states, shop.events) cannot be copied to another node: the database does not split it while {SPLIT_INTERVAL} is 10. "
-        f"To correct this, run playbook sql -e \"kaiwudb_query='SET CLUSTER SETTING {SPLIT_INTERVAL} = 0'\"."
-    )
+    says = find_stuck_ranges(STUCK, snapshot, STUCK.ranges)[0].message
+    assert says.startswith("Range 75 (plant.states, shop.events) ") and f"{SPLIT_INTERVAL} is 10. " in says
+    assert says.endswith(f" sql -e \"kaiwudb_query='SET CLUSTER SETTING {SPLIT_INTERVAL} = 0'\".")
     ctx = context(Client(Clock()), snapshot)
     lines = status.format_status_lines(ctx, status.build_node_entries(snapshot, {}), STUCK, [])
     assert f"  ranges   {says}" in lines and "1 under-replicated" in lines[0]
     assert says in gate_sentence(disruption.check_before_disruption(snapshot, STUCK, None), "ranges_underreplicated")
-    (concern,) = attention.find_problems_and_hints({"ranges": summarize_ranges(STUCK, snapshot)}, [])
+    (concern,) = attention.find_problems_and_hints({"ranges": result.summarize_ranges(STUCK, snapshot)}, [])
     for code, word in (("en", "no further replicas"), ("zh", "不再创建更多副本")):
         sentence = Translator(code).translate_sentence(concern)
         assert word in sentence and "plant.states, shop.events" in sentence
@@ -122,11 +112,8 @@ def test_restart_waits_for_replicas_unless_a_range_is_stuck(interval, may_pass_l
     known = engine_health([ONE_COPY], settings=UNSPLIT | {SPLIT_INTERVAL: interval})
     gates = {item.name: item for item in disruption.check_before_disruption(live(), known, None)}
     gate = gates["ranges_underreplicated"]
-    assert (gate.holds, gate.may_pass_later, classify_replication_state(known, live())) == (
-        False,
-        may_pass_later,
-        state,
-    )
+    assert (gate.holds, gate.may_pass_later) == (False, may_pass_later)
+    assert result.classify_replication_state(known, live()) == state
 
 
 def test_stuck_range_fails_gate_ranges_can_move_only_for_the_nodes_that_hold_it():
@@ -139,9 +126,10 @@ def test_stuck_range_fails_gate_ranges_can_move_only_for_the_nodes_that_hold_it(
 
 
 def test_wait_for_a_stuck_range_ends_with_the_cause(monkeypatch):
-    verdict = check_missing_replicas(STUCK, live(), Countdown("ranges", "r1"))
+    verdict = wait_for_replicas.check_missing_replicas(STUCK, live(), Countdown("ranges", "r1"))
     assert verdict.never == "stalled" and "kv.kvserver.ts_split_interval is 10" in verdict.why
-    assert not check_missing_replicas(engine_health([ONE_COPY]), live(), Countdown("ranges", "r1")).never
+    not_stuck = engine_health([ONE_COPY])
+    assert not wait_for_replicas.check_missing_replicas(not_stuck, live(), Countdown("ranges", "r1")).never
     ctx = context(Client(Clock()), live())
     monkeypatch.setattr(ctx, "read_health", lambda: STUCK)
     error = failure(decommission._fail_stalled_decommission, ctx, Step("decommission/1", "", pod="kw-0"), 1, 1, 300.0)

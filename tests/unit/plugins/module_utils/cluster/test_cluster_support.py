@@ -9,11 +9,11 @@ import re
 import tarfile
 from dataclasses import replace
 from types import SimpleNamespace
-from typing import Any
+from unittest.mock import Mock
 
 import pytest
 from ansible.module_utils.common.arg_spec import ArgumentSpecValidator
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.page import report
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.page.words import WORDS
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.spec.names import AT_WORK, Names
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.state.journal import Journal, Operation
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.state.look import NAMESPACED_KINDS
@@ -29,8 +29,7 @@ from ansible_collections.kaiwudb.kubernetes.tests.unit.failures import fails_wit
 from .factories import NAMES, index_by_name, kube_node, volume
 from .world import World
 
-Object = dict[str, Any]
-CREATED_AT = "2026-11-23T10:00:00Z"
+NOW = "2026-11-23T10:00:00Z"
 KEY = "".join(f"{line * 64}\n" for line in "QRST")
 PEM = f"-----BEGIN EC PRIVATE KEY-----\n{KEY}-----END EC PRIVATE KEY-----\n"
 PLANTED = "Pl4nted-"
@@ -44,9 +43,6 @@ class WorldWithSecrets(World):
         super().__init__(clock)
         self.count = 0
         self.refuses = {}  # by kind of object
-        self.log_text = lambda pod: (
-            f"I start\nopen postgres://root:{self.secret()}@{pod}\n{PEM}token={self.secret()}\n"
-        )
         for (kind, name), item in list(self.objects.items()):
             notes = item["metadata"].setdefault("annotations", {})
             notes["example.com/api-token"] = self.secret()
@@ -60,9 +56,8 @@ class WorldWithSecrets(World):
         text = f"[db]\npassword = {self.secret()}\nkey: |\n{PEM}"
         self._plant("ConfigMap", "kw-extra", labels, data={"app.ini": text, "tls.key": PEM})
         self.known = f"{PLANTED}only-the-Secret-tells"
-        self._plant(
-            "Secret", "kw-app", labels, type="Opaque", data=encode_secret({"password": self.known, "tls.key": PEM})
-        )
+        data = encode_secret({"password": self.known, "tls.key": PEM})
+        self._plant("Secret", "kw-app", labels, type="Opaque", data=data)
         message = f"cannot log in with {self.known} at https://ann:{self.secret()}@registry"
         self._plant("Event", "e1", involvedObject={"kind": "Pod", "name": "kw-1"}, type="Warning", message=message)
         self._plant("Event", "e2", involvedObject={"name": "other-0"}, type="Warning", message="not ours")
@@ -90,7 +85,7 @@ class WorldWithSecrets(World):
 
     def logs(self, _namespace, pod, _container, *, tail, previous):
         self._authorize("get", "log")
-        return f"{'before ' if previous else ''}{self.known}\n{self.log_text(pod)}"
+        return f"{self.known}\nI start\nopen postgres://root:{self.secret()}@{pod}\n{PEM}token={self.secret()}\n"
 
 
 @pytest.fixture
@@ -98,10 +93,8 @@ def world(clock):
     return WorldWithSecrets(clock)
 
 
-def create_bundle(world, names=NAMES, **more):
-    return collect_support_bundle(
-        world, names, ModuleCall(), **{"created_at": CREATED_AT, "time_limit": 300, "log_lines": 100, **more}
-    )
+def create_bundle(world, names=NAMES, time_limit=300):
+    return collect_support_bundle(world, names, ModuleCall(), created_at=NOW, time_limit=time_limit, log_lines=100)
 
 
 def test_support_archive_contains_no_secret(world):
@@ -196,7 +189,7 @@ def test_support_bundle_lists_objects_that_cannot_be_read(world):
 def test_support_bundle_does_not_report_an_unreadable_cluster_as_missing(world):
     world.refuses = {"StatefulSet": KubeError(500, "InternalError", "etcd is slow")}
     bundle = create_bundle(world)
-    assert bundle.headline == "The cluster's state could not be read" and "logs/kw-0/kaiwudb.log" in bundle.files
+    assert bundle.headline == WORDS["unread"][0] and "logs/kw-0/kaiwudb.log" in bundle.files
 
 
 def test_support_bundle_is_created_if_nodes_are_down(world):
@@ -204,11 +197,11 @@ def test_support_bundle_is_created_if_nodes_are_down(world):
     world.node_dies("w2", gone=True)
     bundle = create_bundle(world)
     data = json.loads(bundle.files["report.json"])
-    assert data["state"] == report.BAD and "kw-0" in str(data["warnings"])
+    assert data["state"] == "bad" and "kw-0" in str(data["warnings"])
     for name in ("w3", "w4"):
         world.node_dies(name)
     bundle = create_bundle(world)
-    assert bundle.headline == "No database node answers" and "state of the database itself" in bundle.missing
+    assert bundle.headline == WORDS["silent"][0] and "state of the database itself" in bundle.missing
 
 
 def test_support_bundle_stops_reading_at_max_runtime(world):
@@ -228,15 +221,12 @@ def test_support_bundle_fails_at_once_if_the_api_server_is_unreachable_or_reject
 
 
 def test_support_bundle_is_created_even_if_every_request_is_forbidden(world):
-    def refuse(*_request):
-        raise FORBIDDEN
-
-    world._authorize = refuse
+    world._authorize = Mock(side_effect=FORBIDDEN)
     assert {"Namespace", "StatefulSet", "Lease"} <= set(create_bundle(world).missing)
 
 
 def test_client_of_the_support_bundle_returns_nothing_on_errors_except_for_leases_and_unknown_kinds(world):
-    client = TolerantClient(world, 60)  # type: ignore[arg-type]
+    client = TolerantClient(world, 60)
     world.refuses = dict.fromkeys(("Namespace", "Service", "Lease"), KubeError(500, "InternalError", "etcd is slow"))
     world.refuses["Certificate"] = KubeError(404, "NotFound", "no such kind")
     assert (client.get("Namespace", "db"), client.get("Service", "kw"), client.list("Service")[0]) == ({}, None, [])
@@ -269,37 +259,35 @@ def test_support_bundle_module_applies_its_limits_and_refuses_negative_ones(worl
 
 def test_support_bundle_has_a_report_even_if_the_cluster_is_missing(world):
     bundle = create_bundle(world, Names("other", "db"))
-    assert bundle.headline == "There is no such cluster" and "report.html" in bundle.files
+    assert bundle.headline == WORDS["absent"][0] and "report.html" in bundle.files
 
 
 def test_support_bundle_goes_to_a_file_or_an_existing_directory(tmp_path):
     def destination(dest):
-        return kaiwudb_support_bundle.choose_path_and_writer({"dest": dest, "content": "bundle"}, NAMES, CREATED_AT)[0]
+        return kaiwudb_support_bundle.choose_path_and_writer({"dest": dest, "content": "bundle"}, NAMES, NOW)[0]
 
     assert destination(str(tmp_path)) == f"{tmp_path}/db.kw-support-20261123T100000Z.tar.gz"
     assert destination(f"{tmp_path}/x.tar.gz") == f"{tmp_path}/x.tar.gz"
-    with refuses_option("dest", "there is no directory"):
+    with refuses_option("dest", "no directory"):
         destination(f"{tmp_path}/gone/")
 
 
-def test_report_of_the_support_bundle_can_be_written_to_an_s3_bucket(monkeypatch):
+@pytest.mark.parametrize(
+    ("dest", "url"),
+    [
+        ("s3://backups/support/", "s3://backups/support/db.kw-report-20261123T100000Z.html"),
+        (" s3://backups", "s3://backups/db.kw-report-20261123T100000Z.html"),
+        ("s3://backups/today/kw.json", "s3://backups/today/kw.json"),
+    ],
+)
+def test_report_of_the_support_bundle_can_be_written_to_an_s3_bucket(monkeypatch, dest, url):
     stored = {}
 
-    class Store:
-        def __init__(self, options):
-            self.url = options["dest"].rstrip("/")
+    def open_bucket(options, _option):
+        folder = options["dest"].rstrip("/")
+        return Mock(url=folder, write_file=lambda name, content: stored.update({f"{folder}/{name}": content.read()}))
 
-        def write_file(self, name, content):
-            stored[f"{self.url}/{name}"] = content.read()
-
-    monkeypatch.setattr(kaiwudb_support_bundle, "open_destination", lambda options, _option: Store(options))
-    for dest, destination in {
-        "s3://backups/support/": "s3://backups/support/db.kw-report-20261123T100000Z.html",
-        " s3://backups": "s3://backups/db.kw-report-20261123T100000Z.html",
-        "s3://backups/today/kw.json": "s3://backups/today/kw.json",
-    }.items():
-        url, write = kaiwudb_support_bundle.choose_path_and_writer(
-            {"dest": dest, "content": "report"}, NAMES, CREATED_AT
-        )
-        write(b"all well")
-        assert url == destination and stored.pop(destination) == b"all well"
+    monkeypatch.setattr(kaiwudb_support_bundle, "open_destination", open_bucket)
+    chosen, write = kaiwudb_support_bundle.choose_path_and_writer({"dest": dest, "content": "report"}, NAMES, NOW)
+    write(b"all well")
+    assert (chosen, stored) == (url, {url: b"all well"})

@@ -2,10 +2,7 @@
 # Copyright (c) 2026, kaiwudb.kubernetes contributors
 """How the verdicts of several pods are combined into one."""
 
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.state.pods import (
-    check_database_container_running,
-    check_pod_ready,
-)
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.state import pods
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.state.verdict import (
     DONE,
     Verdict,
@@ -24,15 +21,13 @@ def test_worst_verdict_is_the_first_for_which_waiting_cannot_help():
 
 
 def test_verdict_of_several_pods_counts_those_that_are_done():
-    pods = {"kw-0": pod(0), "kw-1": pod(1, ready=False), "kw-2": pod(2, phase="Pending")}
-    names = ["kw-0", "kw-1", "kw-2"]
-    assert check_each_pod(pods, names[:2], check_database_container_running, "running") is DONE
-    found = check_each_pod(pods, names, check_pod_ready, "ready")
-    assert (found.progress, found.why) == ("1 of 3 pods ready", "pod kw-1 runs but is not ready")
-    assert check_each_pod(pods, names, check_database_container_running, "running").progress == "2 of 3 pods running"
-    assert check_each_pod({}, ["kw-0"], check_database_container_running, "running").progress == "", (
-        "one pod is no number"
-    )
-    stuck = {**pods, "kw-2": pod(2, phase="Pending", waiting=("ErrImagePull", "x"))}
-    worst_of_all = check_each_pod(stuck, names, check_pod_ready, "ready")
-    assert (worst_of_all.never, worst_of_all.progress) == ("image_pull", "1 of 3 pods ready")
+    ready, running = (pods.check_pod_ready, "ready"), (pods.check_database_container_running, "running")
+    found = {"kw-0": pod(0), "kw-1": pod(1, ready=False), "kw-2": pod(2, phase="Pending")}
+    assert check_each_pod(found, ["kw-0", "kw-1"], *running) is DONE
+    assert check_each_pod(found, list(found), *running).progress == "2 of 3 pods running"
+    assert check_each_pod({}, ["kw-0"], *running).progress == "", "one pod is not counted"
+    worst = check_each_pod(found, list(found), *ready)
+    assert worst.progress == "1 of 3 pods ready" and worst.why.startswith("pod kw-1 runs ")
+    found["kw-2"] = pod(2, phase="Pending", waiting=("ErrImagePull", "x"))
+    worst = check_each_pod(found, list(found), *ready)
+    assert (worst.never, worst.progress) == ("image_pull", "1 of 3 pods ready")

@@ -3,6 +3,7 @@
 """A cluster is watched until it has been healthy for long enough after its last operation."""
 
 import copy
+from functools import partial
 
 import pytest
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.run import status, watch
@@ -53,10 +54,8 @@ def test_problem_that_is_gone_three_seconds_later_does_not_end_the_watch(clock):
 
 
 def test_watch_of_a_cluster_does_not_count_dead_nodes_without_a_pod_as_restarted(clock):
-    before, after = (
-        [{"pod": None, "started_at": time} for time in times] for times in (("07:00", "08:00"), ("07:00",))
-    )
-    read, _calls = results_in_turn(clock, *(HEALTHY | {"nodes": HEALTHY["nodes"] + dead} for dead in (before, after)))
+    nodes = [*HEALTHY["nodes"], {"pod": None, "started_at": "07:00"}, {"pod": None, "started_at": "08:00"}]
+    read, _calls = results_in_turn(clock, HEALTHY | {"nodes": nodes}, HEALTHY | {"nodes": nodes[:-1]})
     watch.ensure_stays_healthy(read, 20, print)
 
 
@@ -77,9 +76,7 @@ def test_unhealthy_cluster_ends_the_watch_with_the_cause(clock, result, cause):
 
 
 def test_watch_fails_if_the_cluster_status_shows_a_dead_node(world):
-    def read():
-        return status.read_cluster_info(world, {"name": "kw", "namespace": "db"}, ModuleCall())
-
+    read = partial(status.read_cluster_info, world, {"name": "kw", "namespace": "db"}, ModuleCall())
     assert watch.ensure_stays_healthy(read, 0, print)["cluster"]["nodes_live"] == 3
     world.node_dies("w2")
     with fails_with("unhealthy", "kw-1"):

@@ -80,7 +80,7 @@ def test_watcher_shows_a_cluster_only_when_its_database_was_queried_too(eu):
     eu._poll_kubernetes()
     assert eu.build_cluster_data()["report"] is None and not eu.is_ready_to_show and eu._poll_metrics() == 0.5
     snapshots, data = record_snapshots(eu), read_everything(eu)
-    assert data["report"]["headline"] == "All 3 nodes live, all data fully replicated" and eu.is_ready_to_show
+    assert data["report"]["verdict"] == [{"code": "all_whole", "figures": {"nodes": 3}}] and eu.is_ready_to_show
     assert all(item.engine.health for item in snapshots), "nodes without ranges would look like a problem"
     assert (data["trouble"], data["work"], data["insight"]["jobs"]) == ("", None, None)
     assert eu.build_cluster_data() is data, "it is built again only after a change"
@@ -150,7 +150,7 @@ def test_removed_cluster_is_shown_as_missing_and_its_data_is_forgotten(world, eu
     read_everything(eu)
     eu._update_snapshot(points=(metrics.Point(1.0, 2.0, 0.0, 1.0, 3.0, 0.0),))
     world.objects = {key: item for key, item in world.objects.items() if key[0] == "Node"}
-    assert read_everything(eu)["report"]["headline"] == "There is no such cluster"
+    assert read_everything(eu)["report"]["verdict"][0]["code"] == "absent"
     assert (eu._snapshot.engine, eu._snapshot.points, eu.is_ready_to_show) == (None, (), True)
 
 
@@ -177,27 +177,26 @@ def test_watcher_opens_a_new_client_after_its_token_was_refused(world, eu, monke
 # ---- the database
 
 
-def record_queries(eu, clock, seconds, each_second):
-    """Let the watcher query the database for so many seconds, and return the seconds at which each query ran."""
-    began, queries, run_query = clock.now, defaultdict(list), eu._run_query
-
-    def wait(pause):
-        clock.now += pause
-        return eu.stop() if clock.now - began >= seconds else each_second(int(clock.now - began))
-
-    eu._run_query = lambda ctx, engine, name: queries[name].append(clock.now - began) or run_query(ctx, engine, name)
-    eu._has_changed.wait = wait
-    eu._poll_kubernetes()
-    assert eu._poll_database() == 0
-    return queries
-
-
 @pytest.fixture
-def sql_session(monkeypatch):
+def record_queries(eu, clock, monkeypatch):
+    """Return a function that lets the watcher query for so many seconds, and returns when each query ran."""
     monkeypatch.setattr(Engine, "uses_sql_session", True)
+    began, queries, run_query = clock.now, defaultdict(list), eu._run_query
+    eu._run_query = lambda ctx, engine, name: queries[name].append(clock.now - began) or run_query(ctx, engine, name)
+
+    def record(seconds, each_second):
+        def wait(pause):
+            clock.now += pause
+            return eu.stop() if clock.now - began >= seconds else each_second(int(clock.now - began))
+
+        eu._has_changed.wait = wait
+        eu._poll_kubernetes()
+        assert eu._poll_database() == 0
+        return queries
+
+    return record
 
 
-@pytest.mark.usefixtures("sql_session")
 @pytest.mark.parametrize(
     ("page", "others"),
     [
@@ -205,42 +204,36 @@ def sql_session(monkeypatch):
         (OWN_PAGE, {"ranges": [0, 30], "plan": [1, 31], "series": [1, 31], "sizes": [1], "jobs": [1, 16, 31]}),
     ],
 )
-def test_database_is_queried_only_for_what_the_open_page_shows(fleet, eu, clock, page, others):
-    queries = record_queries(eu, clock, 40, lambda _second: fleet.render_page(page))
+def test_database_is_queried_only_for_what_the_open_page_shows(fleet, record_queries, page, others):
+    queries = record_queries(40, lambda _second: fleet.render_page(page))
     assert queries == {"nodes": [*range(31), 33, 36, 39], **others}
 
 
-@pytest.mark.usefixtures("sql_session")
-def test_closed_page_queries_the_database_only_for_30_seconds_after_a_change(world, eu):
+def test_closed_page_queries_the_database_only_for_30_seconds_after_a_change(world, eu, record_queries):
     def change_a_pod(second):
         if second == 50:
             world.put(world["Pod/kw-0"])
             eu._poll_kubernetes()
 
-    assert record_queries(eu, world.clock, 90, change_a_pod) == {"nodes": [*range(30), *range(50, 80)], "ranges": [0]}
+    assert record_queries(90, change_a_pod) == {"nodes": [*range(30), *range(50, 80)], "ranges": [0]}
 
 
-@pytest.mark.usefixtures("sql_session")
-def test_watcher_queries_ranges_soon_after_a_change(fleet, eu, clock):
-    queries = record_queries(
-        eu, clock, 45, lambda at: fleet.render_page(OVERVIEW) and at == 34 and eu._has_changed.set()
-    )
+def test_watcher_queries_ranges_soon_after_a_change(fleet, eu, record_queries):
+    queries = record_queries(45, lambda at: fleet.render_page(OVERVIEW) and at == 34 and eu._has_changed.set())
     assert queries["ranges"] == [0, 30, 36] and queries["nodes"][31:34] == [33, 35, 36]
 
 
-@pytest.mark.usefixtures("sql_session")
 @pytest.mark.parametrize(("rate", "query_count"), [(None, 2), (1.0, 1)])
 def test_live_page_repeats_a_slow_query_of_time_series_sooner_if_rates_are_missing(
-    fleet, eu, clock, monkeypatch, rate, query_count
+    fleet, clock, record_queries, monkeypatch, rate, query_count
 ):
     report = SeriesReport(1.0, (SeriesTable("plant", "meters", rate=rate),))
     monkeypatch.setattr(watcher.series, "query_series_tables", lambda *_engine, **_previous: clock.sleep(20) or report)
-    queries = record_queries(eu, clock, 100, lambda _second: fleet._last_requests.update(eu=clock.now))
+    queries = record_queries(100, lambda _second: fleet._last_requests.update(eu=clock.now))
     assert len(queries["series"]) == query_count
 
 
-@pytest.mark.usefixtures("sql_session")
-def test_live_page_does_not_read_a_view_again_that_the_engine_lacks(fleet, eu, clock, monkeypatch):
+def test_live_page_does_not_read_a_view_again_that_the_engine_lacks(fleet, eu, clock, record_queries, monkeypatch):
     run_queries = Engine.run_queries
 
     def refuse_jobs(engine, *queries, **options):
@@ -249,7 +242,7 @@ def test_live_page_does_not_read_a_view_again_that_the_engine_lacks(fleet, eu, c
         return run_queries(engine, *queries, **options)
 
     monkeypatch.setattr(Engine, "run_queries", refuse_jobs)
-    queries = record_queries(eu, clock, 20, lambda _second: fleet._last_requests.update(eu=clock.now))
+    queries = record_queries(20, lambda _second: fleet._last_requests.update(eu=clock.now))
     assert (queries["jobs"], list(eu._snapshot.missing)) == ([1], ["jobs"])
 
 
@@ -281,19 +274,15 @@ def test_live_page_reads_the_state_as_unknown_and_not_bad_without_the_right_to_q
 
 @pytest.mark.parametrize(("queried_at", "tables"), [(0.0, None), (1.0, [])])
 def test_live_page_lists_tables_only_after_it_has_read_which_were_dropped(queried_at, tables):
-    snapshot, report = (
-        view.ClusterSnapshot(engine=view.EngineAnswers(health=engine_health())),
-        SeriesReport(queried_at, (), frozenset()),
-    )
+    snapshot = view.ClusterSnapshot(engine=view.EngineAnswers(health=engine_health()))
+    report = SeriesReport(queried_at, (), frozenset())
     insight = view._build_database_statistics(snapshot, observed(), Figures(report), Masker(()))
     assert (insight["tables"], insight["more_tables"]) == (tables, 0)
 
 
 @pytest.mark.parametrize(("connections", "has_charts"), [((None, None), False), ((None, 3), True)])
 def test_watcher_snapshot_gives_charts_without_sql_if_a_node_has_sent_metrics(connections, has_charts):
-    snapshot = view.ClusterSnapshot(
-        points=tuple(metrics.Point(1, None, None, None, count, None) for count in connections)
-    )
+    snapshot = view.ClusterSnapshot(points=[metrics.Point(1, None, None, None, count, None) for count in connections])
     assert bool(view._build_database_statistics(snapshot, observed(), Figures(), Masker(()))) is has_charts
 
 
