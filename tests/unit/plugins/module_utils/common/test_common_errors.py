@@ -2,7 +2,6 @@
 # Copyright (c) 2026, kaiwudb.kubernetes contributors
 """The message and the result fields of failures."""
 
-
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._common.errors import InputError, Refusal, TaskError
 
 
@@ -27,8 +26,5 @@ def test_every_error_result_has_the_same_fields():
     assert TaskError("no", "because").result() == {"msg": "no", "reason": "because", **usual}
     facts = {"step": "upgrade/kw-2", "node": "kw-2", "waited": 3, "resumable": False}
     assert TaskError("no", "because", **facts).result() == {"msg": "no", "reason": "because", **facts}
-    wrong = InputError("replicas", "2 is not allowed")
-    assert str(wrong) == "replicas: 2 is not allowed"
-    assert wrong.result() == {
-        "msg": "replicas: 2 is not allowed", "reason": "invalid_option", "option": "replicas", "step": None, "node": None, "resumable": False,
-    }  # fmt: skip
+    invalid = {"msg": "replicas: too few", "reason": "invalid_option", "option": "replicas", "resumable": False}
+    assert InputError("replicas", "too few").result() == usual | invalid

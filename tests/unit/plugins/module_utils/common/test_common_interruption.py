@@ -13,14 +13,13 @@ from unittest.mock import Mock
 import pytest
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._common import interruption
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._common.interruption import (
-    SIGNALS,
     Interrupted,
     delay_signals,
     interrupt_on_signal,
 )
 
 
-@pytest.mark.parametrize("number", SIGNALS)
+@pytest.mark.parametrize("number", interruption.SIGNALS)
 def test_signal_interrupts_the_run(number):
     before = signal.getsignal(number)
     with pytest.raises(Interrupted) as ended, interrupt_on_signal():
@@ -115,7 +114,7 @@ def test_module_process_ends_when_its_parent_is_killed():
     command = ["sh", "-c", '"$0" -c "$1"; :', sys.executable, SCRIPT]
     environment = os.environ | {"PYTHONPATH": os.pathsep.join(path for path in sys.path if path)}
     with subprocess.Popen(command, stdout=subprocess.PIPE, text=True, env=environment) as shell:
-        assert shell.stdout is not None and shell.stdout.readline() == "begun\n"
+        assert shell.stdout.readline() == "begun\n"
         shell.kill()
         killed = time.monotonic()
         assert shell.stdout.read() == "ended by SIGTERM\n"

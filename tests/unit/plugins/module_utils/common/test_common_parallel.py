@@ -9,23 +9,22 @@ import pytest
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._common.parallel import TaskQueue, run_parallel
 
 
+def run_queue(queue, thread_count, run_task, report_progress=lambda: None):
+    queue.run(thread_count, lambda _number: nullcontext(run_task), report_progress)
+
+
 def test_task_queue_runs_added_tasks_and_stops_at_the_first_failure():
-    done = []
-    queue = TaskQueue([3])
+    done, queue = [], TaskQueue([3])
 
     def count_down(number):
         done.append(number)
         if number:
             queue.add_first(number - 1)
 
-    queue.run(4, lambda _number: nullcontext(count_down), lambda: None)
+    run_queue(queue, 4, count_down)
     assert done == [3, 2, 1, 0] and queue.ended.is_set()
-
-    def fail(number):
-        raise ValueError(number)
-
-    with pytest.raises(ValueError, match="1"):
-        TaskQueue([1, 2, 3]).run(1, lambda _number: nullcontext(fail), lambda: None)
+    with pytest.raises(ValueError, match="first"):
+        run_queue(TaskQueue(["first", "second"]), 1, int)
 
 
 def test_run_parallel_starts_all_calls_together_and_keeps_their_order():
@@ -35,14 +34,12 @@ def test_run_parallel_starts_all_calls_together_and_keeps_their_order():
         both.wait()
         return number * 10
 
-    assert (
-        list(run_parallel(wait_for_other_thread, [2, 1]).items()) == [(2, 20), (1, 10)]
-        and run_parallel(wait_for_other_thread, []) == {}
-    )
+    assert list(run_parallel(wait_for_other_thread, [2, 1]).items()) == [(2, 20), (1, 10)]
+    assert run_parallel(wait_for_other_thread, []) == {}
 
 
 def test_task_queue_reports_progress_while_tasks_run_in_daemon_threads():
-    reported, daemons = threading.Event(), list[bool]()
+    reported, daemons = threading.Event(), []
 
     def repeat_until_reported(attempts_left):
         daemons.append(threading.current_thread().daemon)
@@ -50,7 +47,7 @@ def test_task_queue_reports_progress_while_tasks_run_in_daemon_threads():
             queue.add_first(attempts_left - 1)
 
     queue = TaskQueue([2000])
-    queue.run(1, lambda _number: nullcontext(repeat_until_reported), reported.set)
+    run_queue(queue, 1, repeat_until_reported, reported.set)
     assert reported.is_set() and all(daemons)
 
 
@@ -64,7 +61,7 @@ def test_failure_of_a_task_tells_running_tasks_to_end():
 
     queue = TaskQueue([False, True])
     with pytest.raises(ValueError):
-        queue.run(2, lambda _number: nullcontext(wait_or_fail), lambda: None)
+        run_queue(queue, 2, wait_or_fail)
     assert were_told == [True]
 
 
@@ -78,4 +75,4 @@ def test_added_task_starts_in_an_idle_thread_while_its_parent_runs():
         both.wait()
 
     queue = TaskQueue([True])
-    queue.run(2, lambda _number: nullcontext(meet_added_task), lambda: None)
+    run_queue(queue, 2, meet_added_task)

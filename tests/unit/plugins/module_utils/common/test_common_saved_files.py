@@ -38,12 +38,8 @@ BACKUP = {
 
 def read_connection(**options):
     found = connection.build_connection_from_options(options)
-    return (
-        found.server,
-        found.context,
-        found.identity.get_or_fetch_credentials(),
-        [parse_certificates(found.tls.authorities)] if found.tls.authorities else [],
-    )
+    authorities = found.tls.authorities and parse_certificates(found.tls.authorities)
+    return found.server, found.context, found.identity.get_or_fetch_credentials(), authorities
 
 
 def read_backup_manifest(file):
@@ -125,32 +121,21 @@ def test_every_kind_of_file_is_refused_without_a_known_encoding(kind, tmp_path):
             write_and_read_as(kind, content, tmp_path)
 
 
-def check_damaged_files_cause_no_crash(kind, seeds, folder):
-    """Read files with a missing end, a changed byte or a repeated line. They must be accepted, or refused with a message."""
+@pytest.mark.parametrize("seeds", [range(40), pytest.param(range(40, 4_000), marks=pytest.mark.thorough)])
+@pytest.mark.parametrize("kind", KINDS)
+def test_damaged_file_of_every_kind_is_read_or_refused_without_a_crash(kind, seeds, tmp_path):
+    """The files have a missing end, a changed byte or a repeated line."""
     forms = list(saved_forms(KINDS[kind][0]).values())
     for seed in seeds:
         draw = random.Random(seed)
         content = bytearray(draw.choice(forms))
         for _turn in range(draw.randrange(1, 4)):
             place = draw.randrange(len(content) + 1)
-            change = draw.choice(
-                (b"", b"\0", b"\xff", b"\n", b"'", b'"', b"{", b"-", b"\xc2\xa0", bytes(content[:place]))
-            )
+            change = draw.choice((b"", b"\0", b"\xff", b"\n", b"'", b'"', b"{", b"-", b"\xc2\xa0", content[:place]))
             content[place : place + draw.choice((0, 1, 1, 40, 10**6))] = change
         try:
-            write_and_read_as(kind, bytes(content), folder)
+            write_and_read_as(kind, content, tmp_path)
         except REFUSALS:
             pass
         except ValueError as error:
-            assert "is no" in str(error), (kind, seed, error)
-
-
-@pytest.mark.parametrize("kind", KINDS)
-def test_damaged_file_of_every_kind_is_refused_without_a_crash(kind, tmp_path):
-    check_damaged_files_cause_no_crash(kind, range(40), tmp_path)
-
-
-@pytest.mark.thorough
-@pytest.mark.parametrize("kind", KINDS)
-def test_saved_files_of_every_kind_cause_no_crash_with_thousands_of_random_damages(kind, tmp_path):
-    check_damaged_files_cause_no_crash(kind, range(40, 4_000), tmp_path)
+            assert "is no" in str(error), (seed, error)

@@ -6,16 +6,7 @@ import re
 from datetime import date, datetime, timedelta, timezone
 
 import pytest
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._common.times import (
-    find_time_zone,
-    format_duration,
-    format_exact_duration,
-    format_rounded_duration,
-    parse_duration,
-    parse_time,
-)
-
-MEANT = "2026-12-21T06:30:00+00:00"
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._common import times
 
 
 @pytest.mark.parametrize("typed", [
@@ -24,15 +15,16 @@ MEANT = "2026-12-21T06:30:00+00:00"
     datetime(2026, 12, 21, 6, 30), datetime(2026, 12, 21, 14, 30, tzinfo=timezone(timedelta(hours=8))),
 ])  # fmt: skip
 def test_time_is_parsed_in_all_usual_forms(typed):
-    assert parse_time(typed).isoformat() == MEANT
+    assert times.parse_time(typed).isoformat() == "2026-12-21T06:30:00+00:00"
 
 
 def test_time_with_a_fraction_of_a_second_is_parsed():
-    assert parse_time("2026-12-21 06:30:00.5").microsecond == 500_000
+    assert times.parse_time("2026-12-21 06:30:00.5").microsecond == 500_000
 
 
 def test_date_without_a_time_means_midnight_utc():
-    assert parse_time("2026-12-21") == parse_time(date(2026, 12, 21)) == datetime(2026, 12, 21, tzinfo=timezone.utc)
+    for typed in ("2026-12-21", date(2026, 12, 21)):
+        assert times.parse_time(typed) == datetime(2026, 12, 21, tzinfo=timezone.utc)
 
 
 @pytest.mark.parametrize(
@@ -51,7 +43,7 @@ def test_date_without_a_time_means_midnight_utc():
 )
 def test_invalid_or_ambiguous_time_is_refused(typed):
     with pytest.raises(ValueError, match=f"^{re.escape(repr(typed))} is not a time"):
-        parse_time(typed)
+        times.parse_time(typed)
 
 
 def test_random_times_are_parsed_in_all_time_zones():
@@ -60,18 +52,14 @@ def test_random_times_are_parsed_in_all_time_zones():
         meant = datetime.fromtimestamp(chance.randrange(0, 4_000_000_000), timezone.utc)
         there = meant.astimezone(timezone(timedelta(minutes=15 * chance.randrange(-48, 57))))
         for text in (there.isoformat(), there.isoformat(" "), there.strftime("%Y-%m-%d %H:%M:%S %z")):
-            assert parse_time(text) == meant, text
+            assert times.parse_time(text) == meant, text
 
 
 def test_time_zone_is_none_if_it_is_not_given():
-    assert (
-        find_time_zone("2026-12-21") is find_time_zone(date(2026, 12, 21)) is find_time_zone("2026-12-21 14:30") is None
-    )
-    assert (
-        find_time_zone("2026-12-21 14:30Z")
-        == find_time_zone(datetime(2026, 12, 21, tzinfo=timezone.utc))
-        == timezone.utc
-    )
+    for typed in ("2026-12-21", date(2026, 12, 21), "2026-12-21 14:30"):
+        assert times.find_time_zone(typed) is None
+    for typed in ("2026-12-21 14:30Z", datetime(2026, 12, 21, tzinfo=timezone.utc)):
+        assert times.find_time_zone(typed) == timezone.utc
 
 
 @pytest.mark.parametrize(
@@ -85,32 +73,31 @@ def test_time_zone_is_none_if_it_is_not_given():
     ],
 )  # fmt: skip
 def test_duration_is_parsed_in_the_forms_of_users_and_of_the_engine(text, seconds):
-    assert parse_duration(text) == (None if seconds is None else pytest.approx(seconds))
+    assert times.parse_duration(text) == (None if seconds is None else pytest.approx(seconds))
 
 
-def test_duration_is_formatted_in_a_suitable_unit():
-    rounded = {0: "1 s", 89: "89 s", 90: "2 min", 5400: "2 h", 3 * 86400 - 1: "72 h", 3 * 86400: "3 days"}
-    assert {seconds: format_rounded_duration(seconds) for seconds in rounded} == rounded
+def test_exact_duration_is_formatted_in_the_largest_unit_that_needs_no_rounding():
     exact = {0: "0 seconds", 61: "61 seconds", 5400: "90 minutes", 3600: "1 hour", 86400: "1 day"}
-    assert {seconds: format_exact_duration(seconds) for seconds in exact} == exact
+    assert {seconds: times.format_exact_duration(seconds) for seconds in exact} == exact
 
 
 @pytest.mark.parametrize(
     ("seconds", "text"), [(0.4, "0 s"), (59.4, "59 s"), (59.6, "1 min 0 s"), (192, "3 min 12 s"), (3725, "62 min 5 s")]
 )
 def test_duration_is_formatted_in_minutes_and_seconds(seconds, text):
-    assert format_duration(seconds) == text
+    assert times.format_duration(seconds) == text
 
 
 @pytest.mark.parametrize(
     ("seconds", "text"),
     [
-        (0, "1 s"), (0.4, "1 s"), (1.6, "2 s"), (40, "40 s"), (89.4, "89 s"), (90, "2 min"), (100, "2 min"), (239, "4 min"), (3600, "60 min"),
-        (5399, "90 min"), (5400, "2 h"), (7200, "2 h"), (90000, "25 h"),
+        (0, "1 s"), (0.4, "1 s"), (1.6, "2 s"), (40, "40 s"), (89, "89 s"), (89.4, "89 s"), (90, "2 min"),
+        (100, "2 min"), (239, "4 min"), (3600, "60 min"), (5399, "90 min"), (5400, "2 h"), (7200, "2 h"),
+        (90000, "25 h"), (3 * 86400 - 1, "72 h"), (3 * 86400, "3 days"),
     ],
 )  # fmt: skip
-def test_duration_is_rounded_to_seconds_minutes_or_hours(seconds, text):
-    assert format_rounded_duration(seconds) == text
+def test_duration_is_rounded_to_seconds_minutes_hours_or_days(seconds, text):
+    assert times.format_rounded_duration(seconds) == text
 
 
 @pytest.mark.parametrize(("text", "same"), [
@@ -118,4 +105,4 @@ def test_duration_is_rounded_to_seconds_minutes_or_hours(seconds, text):
     ("7d", "1w"), ("30d", "1mon"), ("365d", "1y"),
 ])  # fmt: skip
 def test_units_of_durations_agree_with_each_other(text, same):
-    assert parse_duration(text) == pytest.approx(parse_duration(same), abs=0, rel=1e-9)
+    assert times.parse_duration(text) == pytest.approx(times.parse_duration(same), abs=0, rel=1e-9)

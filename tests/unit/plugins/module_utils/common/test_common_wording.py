@@ -25,9 +25,5 @@ def test_user_option_name_is_never_called_at_import_time():
         tree = ast.parse(path.read_text(encoding="utf-8"))
         functions = (node for node in ast.walk(tree) if isinstance(node, (ast.FunctionDef, ast.Lambda)))
         within = {id(node) for function in functions for node in ast.walk(function)}
-        early = [
-            node
-            for node in ast.walk(tree)
-            if isinstance(node, ast.Name) and node.id == wording.user_option_name.__name__
-        ]
-        assert all(id(node) in within for node in early), path
+        outside = {node.id for node in ast.walk(tree) if isinstance(node, ast.Name) and id(node) not in within}
+        assert wording.user_option_name.__name__ not in outside, path

@@ -3,6 +3,7 @@
 """Calls of the engine's command line: time limits, retries and the choice of pods."""
 
 from types import SimpleNamespace
+from unittest.mock import Mock
 
 import pytest
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._engine import engine as engine_module
@@ -18,64 +19,50 @@ CUT = KubeError(0, "ExecCut", "the stream was cut")
 KILLED = ExecResult(137, "", "")
 STATUS = "id,address,is_available,is_live\n1,kw-0:26257,true,true\n"
 TABLE = "id,is_live,replicas,is_decommissioning,is_draining\n4,true,7,true,false\n"
-DIAL = "ERROR: cannot dial server.\nIs the server running?\n\ndial tcp: connection refused\nFailed running\n"
-
-Answer = "ExecResult | KubeError"
+UNREACHABLE = ExecResult(
+    1, "", "ERROR: cannot dial server.\nIs the server running?\n\ndial tcp: connection refused\nFailed running\n"
+)
 
 
 class FakePods:
-    """Pods with one or more answers each; the last one repeats. All calls are recorded."""
+    """Pods with one or more answers each; the last one repeats. A text is the output of a successful command."""
 
-    def __init__(self, **answers):
-        self.answers = {
-            name.replace("_", "-"): answer if isinstance(answer, list) else [answer] for name, answer in answers.items()
-        }
-        self.calls = []
+    def __init__(self, *answers):
+        self.answers = {f"kw-{n}": answer if isinstance(answer, list) else [answer] for n, answer in enumerate(answers)}
+        self.called_pods, self.commands = [], []
 
     def __call__(self, pod, argv, timeout):
-        self.calls.append((pod, list(argv), timeout))
+        assert timeout > int(argv[3])  # the stream must outlast the command's time limit
+        self.called_pods.append(pod)
+        self.commands.append(list(argv))
         answers = self.answers[pod]
         answer = answers.pop(0) if len(answers) > 1 else answers[0]
         if isinstance(answer, KubeError):
             raise answer
-        return answer
-
-    @property
-    def called_pods(self):
-        return [pod for pod, _argv, _timeout in self.calls]
+        return ExecResult(0, answer, "") if isinstance(answer, str) else answer
 
 
 def build_engine(pods, **options):
-    return Engine(PROFILES["kwdb"], pods, list(pods.answers), **options)  # type: ignore[arg-type]
+    return Engine(PROFILES["kwdb"], pods, list(pods.answers), **options)
 
 
-def succeed_with(stdout):
-    return ExecResult(0, stdout, "")
-
-
-def test_engine_command_has_a_time_limit_inside_the_container():
-    pods = FakePods(kw_0=succeed_with(STATUS))
-    assert build_engine(pods, timeout=7).read_node_status()[0].id == 1
-    _pod, argv, timeout = pods.calls[0]
-    assert argv == [
-        *("timeout", "-s", "KILL", "7", "/kaiwudb/bin/kwbase", "node", "status", "--decommission", "--format=csv"),
-        *("--insecure", "--host=localhost:26257"),
-    ]
-    assert timeout > 7
-
-
-def test_engine_command_uses_certificates_binary_and_port_of_the_pod():
-    pods = FakePods(kw_0=succeed_with(STATUS))
-    build_engine(pods, certs_dir="/certs", binary="/opt/bini", sql_port=1).read_node_status()
-    argv = pods.calls[0][1]
-    assert argv[4] == "/opt/bini" and "--certs-dir=/certs" in argv and "--host=localhost:1" in argv
-    assert "--insecure" not in argv
+@pytest.mark.parametrize(
+    ("options", "binary", "connection"),
+    [
+        ({}, "/kaiwudb/bin/kwbase", "--insecure --host=localhost:26257"),
+        ({"certs_dir": "/certs", "binary": "/bini", "sql_port": 1}, "/bini", "--certs-dir=/certs --host=localhost:1"),
+    ],
+)
+def test_engine_command_has_a_time_limit_and_the_binary_certificates_and_port_of_the_pod(options, binary, connection):
+    pods = FakePods(STATUS)
+    build_engine(pods, timeout=7, **options).read_node_status()
+    assert pods.commands == [f"timeout -s KILL 7 {binary} node status --decommission --format=csv {connection}".split()]
 
 
 @pytest.mark.parametrize(
     "failure",
     [
-        ExecResult(1, "", DIAL),
+        UNREACHABLE,
         KILLED,
         ExecResult(1, "", "ERROR: server is shutting down\nSQLSTATE: 57P01\n"),
         *(KubeError(status, "Failure", "the pod does not run") for status in (400, 404, 409, 500)),
@@ -84,7 +71,7 @@ def test_engine_command_uses_certificates_binary_and_port_of_the_pod():
     ],
 )
 def test_call_of_the_engine_tries_the_next_pod_if_the_first_fails(failure):
-    pods = FakePods(kw_0=failure, kw_1=succeed_with(STATUS))
+    pods = FakePods(failure, STATUS)
     run = build_engine(pods)
     assert run.read_node_status()[0].id == 1
     assert pods.called_pods == ["kw-0", "kw-1"]
@@ -96,39 +83,39 @@ def test_call_of_the_engine_tries_the_next_pod_if_the_first_fails(failure):
     "failure", [KubeError(403, "Forbidden", "no"), KubeError(0, "ConnectionFailed", "refused", unsent=True)]
 )
 def test_engine_command_is_not_retried_after_an_api_error_that_affects_every_pod(failure):
-    pods = FakePods(kw_0=failure, kw_1=succeed_with(STATUS))
+    pods = FakePods(failure, STATUS)
     with pytest.raises(KubeError):
         build_engine(pods).read_node_status()
     assert pods.called_pods == ["kw-0"]
 
 
 def test_refused_engine_command_is_not_retried():
-    pods = FakePods(kw_0=ExecResult(1, "", "ERROR: node 9 doesn't exist\nFailed running\n"), kw_1=succeed_with(STATUS))
+    pods = FakePods(ExecResult(1, "", "ERROR: node 9 doesn't exist\nFailed running\n"), STATUS)
     with fails_with("unknown_node", pod="kw-0", command="node decommission"):
         build_engine(pods).decommission([9])
     assert pods.called_pods == ["kw-0"]
 
 
 def test_time_limit_of_engine_commands_doubles_while_the_database_is_slow():
-    pods = FakePods(kw_0=[KILLED, KILLED, KILLED, succeed_with(STATUS)])
+    pods = FakePods([KILLED, KILLED, KILLED, STATUS])
     busy = build_engine(pods, timeout=8.0)
     for seconds in (8, 16, 30):
         with fails_with("timeout", f"({seconds} s)"):
             busy.read_node_status()
     busy.read_node_status()
     busy.read_node_status()
-    assert [argv[3] for _pod, argv, _timeout in pods.calls] == ["8", "16", "30", "30", "8"]
+    assert [argv[3] for argv in pods.commands] == ["8", "16", "30", "30", "8"]
 
 
 def test_engine_timeout_does_not_grow_after_other_failures_or_an_explicit_limit():
-    pods = FakePods(kw_0=[KILLED, ExecResult(1, "", DIAL), succeed_with(STATUS)])
+    pods = FakePods([KILLED, UNREACHABLE, STATUS])
     engine = build_engine(pods, timeout=8.0)
     with fails_with("timeout"):
         engine.run_sql_in_pod("SELECT 1", timeout=0.1)
     with fails_with("unreachable", pod="kw-0", command="sql"):
         engine.run_sql_in_pod("SELECT 1")
     engine.read_node_status()
-    assert [argv[3] for _pod, argv, _timeout in pods.calls] == ["1", "8", "8"]
+    assert [argv[3] for argv in pods.commands] == ["1", "8", "8"]
 
 
 @pytest.mark.parametrize(("seconds", "timeout"), [(3.9, 8), (4.0, 16)])
@@ -140,41 +127,34 @@ def test_engine_timeout_is_reset_only_by_an_answer_within_half_of_its_first_valu
 
 
 def test_no_further_pod_is_tried_after_the_total_timeout(monkeypatch):
-    pods = FakePods(kw_0=KILLED, kw_1=KILLED, kw_2=KILLED)
-    monkeypatch.setattr(engine_module, "time", SimpleNamespace(monotonic=lambda: 8.0 * len(pods.calls)))
+    pods = FakePods(KILLED, KILLED, KILLED)
+    monkeypatch.setattr(engine_module, "time", SimpleNamespace(monotonic=lambda: 8.0 * len(pods.commands)))
     with fails_with("timeout", pod="kw-1"):
         build_engine(pods, timeout=8.0, total_timeout=16.0).read_node_status()
 
 
 @pytest.mark.parametrize(("failure", "reason"), [(KILLED, "timeout"), (CUT, "cut")])
 def test_engine_command_with_a_write_that_may_have_run_is_not_repeated(failure, reason):
-    pods = FakePods(kw_0=failure, kw_1=succeed_with("INSERT 1\n"))
+    pods = FakePods(failure, "INSERT 1\n")
     with fails_with(reason):
         build_engine(pods).run_sql_in_pod("INSERT INTO t VALUES (1)")
     assert pods.called_pods == ["kw-0"]
     assert build_engine(pods).run_sql_in_pod("SET CLUSTER SETTING a = 1", repeatable=True) == "INSERT 1\n"
 
 
-@pytest.mark.parametrize(
-    ("pods", "called_pods"),
-    [
-        (FakePods(kw_0=[CUT, succeed_with(STATUS)]), ["kw-0", "kw-0"]),
-        (FakePods(kw_0=[CUT, succeed_with(STATUS)], kw_1=CUT), ["kw-0", "kw-1", "kw-0"]),
-    ],
-)
-def test_engine_command_that_reads_is_repeated_once_if_the_connection_to_every_pod_was_lost(pods, called_pods):
-    assert build_engine(pods).read_node_status()[0].id == 1 and pods.called_pods == called_pods
+@pytest.mark.parametrize("others", [[], [CUT]])
+def test_engine_command_that_reads_is_repeated_once_if_the_connection_to_every_pod_was_lost(others):
+    pods = FakePods([CUT, STATUS], *others)
+    assert build_engine(pods).read_node_status()[0].id == 1
+    assert pods.called_pods == [*pods.answers, "kw-0"]
 
 
-@pytest.mark.parametrize(
-    ("failure", "called_pods"),
-    [(CUT, ["kw-0", "kw-1", "kw-0", "kw-1"]), (ExecResult(1, "", DIAL), ["kw-0", "kw-1"]), (KILLED, ["kw-0", "kw-1"])],
-)
-def test_engine_command_that_fails_in_every_pod_ends_with_an_engine_error(failure, called_pods):
-    pods = FakePods(kw_0=failure, kw_1=failure)
+@pytest.mark.parametrize(("failure", "rounds"), [(CUT, 2), (UNREACHABLE, 1), (KILLED, 1)])
+def test_engine_command_that_fails_in_every_pod_ends_with_an_engine_error(failure, rounds):
+    pods = FakePods(failure, failure)
     with pytest.raises(EngineError):
         build_engine(pods).read_node_status()
-    assert pods.called_pods == called_pods
+    assert pods.called_pods == ["kw-0", "kw-1"] * rounds
 
 
 @pytest.mark.parametrize(
@@ -188,7 +168,7 @@ def test_engine_command_that_fails_in_every_pod_ends_with_an_engine_error(failur
     ],
 )
 def test_engine_command_init_with_unknown_outcome_is_not_sent_to_another_pod(failure):
-    pods = FakePods(kw_0=failure, kw_1=succeed_with(""))
+    pods = FakePods(failure, "")
     assert build_engine(pods).initialize_cluster("kw-0")[0] == "not_ready" and pods.called_pods == ["kw-0"]
 
 
@@ -201,13 +181,13 @@ def test_engine_command_init_with_unknown_outcome_is_not_sent_to_another_pod(fai
 )
 def test_engine_command_init_fails_if_exec_is_forbidden_or_the_binary_is_missing(failure, reason):
     with fails_with(reason):
-        build_engine(FakePods(kw_0=failure)).initialize_cluster("kw-0")
+        build_engine(FakePods(failure)).initialize_cluster("kw-0")
 
 
 def test_engine_command_that_writes_goes_to_the_next_pod_if_the_first_refused_the_connection():
-    pods = FakePods(kw_0=ExecResult(1, "", DIAL), kw_1=succeed_with("INSERT 1\n"))
+    pods = FakePods(UNREACHABLE, "INSERT 1\n")
     assert build_engine(pods).run_sql_in_pod("INSERT INTO t VALUES (1)") == "INSERT 1\n"
-    assert pods.calls[1][1][-1] == "--execute=INSERT INTO t VALUES (1)"
+    assert pods.commands[1][-1] == "--execute=INSERT INTO t VALUES (1)"
 
 
 def test_engine_command_without_a_running_pod_fails():
@@ -216,29 +196,27 @@ def test_engine_command_without_a_running_pod_fails():
 
 
 def test_decommission_does_not_wait_and_reports_remaining_replicas():
-    pods = FakePods(kw_0=succeed_with(TABLE))
-    report = build_engine(pods).decommission([4])
-    assert report.replicas == 7 and not report.done
-    assert pods.calls[0][1][5:9] == ["node", "decommission", "4", "--wait=none"]
+    pods = FakePods(TABLE)
+    assert build_engine(pods).decommission([4]) == parse.DecommissionReport(replicas=7, done=False)
+    assert pods.commands[0][5:9] == ["node", "decommission", "4", "--wait=none"]
 
 
 def test_engine_command_decommission_is_refused_without_a_node_id():
     with pytest.raises(ValueError, match="no node id"):
-        build_engine(FakePods(kw_0=succeed_with(TABLE))).decommission([])
+        build_engine(FakePods(TABLE)).decommission([])
 
 
 @pytest.mark.parametrize(
     ("query", "stdout", "answer"),
     [
-        (lambda e: e.read_node_id("kw-0"), "node_id\n3\n", 3),
         (lambda e: e.read_cluster_id(), "value\n5ab2-x\n", "5ab2-x"),
         (lambda e: e.run_query("SELECT 1"), "a,b\n1,NULL\n", [{"a": "1", "b": None}]),
         (lambda e: e.read_setting("version"), "version\n20.2\n", "20.2"),
         (lambda e: e.read_setting("version"), "version\n", ""),
     ],
 )
-def test_engine_calls_return_node_id_cluster_id_setting_and_rows(query, stdout, answer):
-    assert query(build_engine(FakePods(kw_0=succeed_with(stdout)))) == answer
+def test_engine_calls_return_cluster_id_setting_and_rows(query, stdout, answer):
+    assert query(build_engine(FakePods(stdout))) == answer
 
 
 @pytest.mark.parametrize(
@@ -246,67 +224,48 @@ def test_engine_calls_return_node_id_cluster_id_setting_and_rows(query, stdout, 
 )
 def test_call_of_the_engine_with_unreadable_output_fails_and_names_the_pod(query):
     with fails_with("output", pod="kw-0"):
-        query(build_engine(FakePods(kw_0=succeed_with("x\ny\n"))))
+        query(build_engine(FakePods("x\ny\n")))
 
 
 def test_engine_command_whose_output_was_lost_is_repeated_once():
     """A busy machine can lose the output of a command in a pod, although the command succeeds."""
-    assert build_engine(FakePods(kw_0=[succeed_with(""), succeed_with("node_id\n3\n")])).read_node_id("kw-0") == 3
-    assert build_engine(FakePods(kw_0=[succeed_with(""), succeed_with("a\n1\n")])).run_queries("SELECT a") == [
-        [{"a": "1"}]
-    ]
-    status = FakePods(kw_0=[succeed_with("id,address\n1"), succeed_with(STATUS)])
-    assert build_engine(status).read_node_status()[0].id == 1 and len(status.calls) == 2
+    assert build_engine(FakePods(["", "node_id\n3\n"])).read_node_id("kw-0") == 3
+    assert build_engine(FakePods(["", "a\n1\n"])).run_queries("SELECT a") == [[{"a": "1"}]]
+    assert build_engine(FakePods(["id,address\n1", STATUS])).read_node_status()[0].id == 1
 
 
 # ---- several queries at once, and over a SQL session
 
 
 def test_several_queries_are_sent_in_one_call():
-    pods = FakePods(kw_0=succeed_with("a\n1\n2\nkaiwudb_kubernetes_next\n1\nb\n"))
+    pods = FakePods("a\n1\n2\nkaiwudb_kubernetes_next\n1\nb\n")
     assert build_engine(pods).run_queries("SELECT a", "SELECT b") == [[{"a": "1"}, {"a": "2"}], []]
-    (call,) = pods.calls
+    [command] = pods.commands
     whole = ["--execute=SELECT a LIMIT ALL", f"--execute={parse.NEXT}", "--execute=SELECT b LIMIT ALL"]
-    assert call[1][-3:] == whole
-
-
-class FakeSession:
-    """SQL queries with one answer for each table. Without answers, no session is possible."""
-
-    def __init__(self, **answers):
-        self.answers, self.queries = answers, 0
-
-    def __call__(self, statement):
-        self.queries += 1
-        if not self.answers:
-            raise NoSession("no pod serves")
-        return next(rows for word, rows in self.answers.items() if word in statement)
+    assert command[-3:] == whole
 
 
 def test_engine_calls_no_command_line_in_a_pod_if_it_has_an_sql_session():
-    pods = FakePods(kw_0=succeed_with(""))
-    session = FakeSession(
-        gossip_liveness=[{"node_id": "4", "expiration": "9.5,0", "now": "9.1", "decommissioning": "true"}],
-        gossip_nodes=[{"node_id": "4", "is_live": "true", "ranges": "7"}],
-        ranges_no_leases=[{"range_id": "1"}, {"range_id": "2"}],
-    )
-    run = build_engine(pods, query_session=session)
+    tables = {
+        "gossip_liveness": [{"node_id": "4", "expiration": "9.5,0", "now": "9.1", "decommissioning": "true"}],
+        "gossip_nodes": [{"node_id": "4", "is_live": "true", "ranges": "7"}],
+        "ranges_no_leases": [{"range_id": "1"}, {"range_id": "2"}],
+    }
+    run = build_engine(FakePods(), query_session=lambda query: next(tables[name] for name in tables if name in query))
     (node,) = run.read_node_status()
     assert (node.id, node.is_available, node.gossiped_replicas, node.is_decommissioning) == (4, True, 7, True)
     assert run.read_decommission_state(4) == (True, 2)
-    assert run.run_query("SELECT range_id FROM ranges_no_leases")[0] == {"range_id": "1"}
-    assert pods.calls == []
+    assert run.run_query("SELECT range_id FROM ranges_no_leases") == tables["ranges_no_leases"]
 
 
 def test_engine_is_called_by_its_command_line_if_no_sql_session_is_possible():
-    session = FakeSession()
-    run = build_engine(FakePods(kw_0=succeed_with(STATUS)), query_session=session)
-    assert [run.read_node_status()[0].id, run.read_node_status()[0].id] == [1, 1] and session.queries == 1
+    session = Mock(side_effect=NoSession)
+    run = build_engine(FakePods(STATUS), query_session=session)
+    assert [run.read_node_status()[0].id, run.read_node_status()[0].id] == [1, 1] and session.call_count == 1
 
 
 def test_engine_reads_the_node_id_of_a_pod_by_its_command_line_and_not_over_the_session():
-    pods, session = FakePods(kw_0=succeed_with("node_id\n3\n")), FakeSession(node_id=[{"node_id": "1"}])
-    assert build_engine(pods, query_session=session).read_node_id("kw-0") == 3 and session.queries == 0
+    assert build_engine(FakePods("node_id\n3\n"), query_session=pytest.fail).read_node_id("kw-0") == 3
 
 
 @pytest.mark.parametrize(
@@ -318,4 +277,4 @@ def test_engine_reads_the_node_id_of_a_pod_by_its_command_line_and_not_over_the_
     ],
 )
 def test_engine_call_for_the_decommission_state_counts_the_replicas_of_the_node(stdout, state):
-    assert build_engine(FakePods(kw_0=succeed_with(stdout))).read_decommission_state(4) == state
+    assert build_engine(FakePods(stdout)).read_decommission_state(4) == state

@@ -29,14 +29,14 @@ from .recordings import read_recorded_result
 )
 def test_error_output_is_converted_to_a_reason_code(name, reason, text):
     error = errors.find_command_error(read_recorded_result(name))
-    assert error is not None and error.reason == reason and text in error.text
+    assert error.reason == reason and text in error.text
 
 
 def test_sqlstate_detail_and_hint_are_parsed_from_the_error_output_of_an_engine_command():
     error = errors.find_command_error(read_recorded_result("sql_syntax"))
-    assert error is not None and (error.sqlstate, error.detail) == ("42601", "source SQL:")
+    assert (error.sqlstate, error.detail) == ("42601", "source SQL:")
     error = errors.find_command_error(read_recorded_result("init_already"))
-    assert error is not None and error.hint == "Please ensure all your start commands are using --join."
+    assert error.hint == "Please ensure all your start commands are using --join."
 
 
 def test_output_of_a_successful_engine_command_has_no_error():

@@ -40,9 +40,8 @@ NODES = """node_id,address,sql_address,locality,start_mode,build_tag,started_at,
 
 def build_rows_from_gossip(**liveness):
     """Return the nodes from the gossip tables, with changed values in the liveness of all nodes."""
-    return parse.build_node_rows(
-        [{**row, **liveness} for row in parse.parse_csv_rows(LIVENESS)], parse.parse_csv_rows(NODES)
-    )
+    rows = [row | liveness for row in parse.parse_csv_rows(LIVENESS)]
+    return parse.build_node_rows(rows, parse.parse_csv_rows(NODES))
 
 
 def test_node_status_parsed_from_gossip_rows_equals_that_from_the_output_of_the_command():
@@ -66,8 +65,7 @@ def test_availability_of_a_node_follows_from_its_liveness(liveness, available):
 
 def test_node_missing_in_gossip_nodes_is_listed_without_address_and_replicas():
     (gone,) = parse.build_node_rows(parse.parse_csv_rows(LIVENESS)[:1], [])
-    assert (gone.id, gone.address, gone.is_live, gone.gossiped_replicas) == (4, None, False, None)
-    assert gone.is_decommissioning and gone.is_available
+    assert gone == parse.NodeRow(4, is_available=True, is_live=False, is_decommissioning=True, is_draining=False)
 
 
 # ---- several results
@@ -138,8 +136,6 @@ def test_version_and_command_tag_are_parsed():
     assert parse.parse_version_output(read_recorded_result("version").stdout) == "V3.2.1-28-ga5c90efc1"
     assert parse.parse_version_output("Build Tag:    v19.1.2\n") == "v19.1.2"
     assert parse.parse_version_output("") is None
-    assert (
-        parse.find_command_tag("INSERT 3\n") == "INSERT 3"
-        and parse.find_command_tag("CREATE TABLE\n") == "CREATE TABLE"
-    )
+    assert parse.find_command_tag("INSERT 3\n") == "INSERT 3"
+    assert parse.find_command_tag("CREATE TABLE\n") == "CREATE TABLE"
     assert parse.find_command_tag("a\n1\n") is None

@@ -45,6 +45,7 @@ SYNC = (("ts.raft_log.sync_period", "0s", 300),)
         ((3, 2, 2), (3, 2, 1), True, True, ()), ((3, 3, 0), (3, 2, 2), True, True, ()), ((2, 2, 2), (2, 1, 0), True, True, ()),
         ((3, 2), (3, 2, 1), True, False, ()), ((3, 2, 1), (3, 2), True, False, ()),  # a tag of two parts says no more
         ((3, 0), (3, 1), True, False, ()), ((2, 1), (2, 2, 2), True, False, ()), ((3, 0), (3, 2), True, False, SYNC),  # each bound itself
+        ((3, 0), (2, 2, 2), False, False, ()), ((3, 1), (3, 0), True, True, ()),  # 3.x returns no further than to 3.0
         (None, (3, 2, 1), True, False, ()), ((3, 2, 1), None, True, False, ()), (None, None, True, False, ()),
     ],
 )  # fmt: skip
@@ -89,9 +90,8 @@ def test_cluster_versions_increase_with_releases():
     for profile in PROFILES.values():
         least = [version for version, _name in profile.cluster_versions]
         names = [name for _version, name in profile.cluster_versions if name]
-        assert least == sorted(least) and all(
-            profiles.is_older_cluster_version(*pair) for pair in itertools.pairwise(names)
-        )
+        assert least == sorted(least)
+        assert all(profiles.is_older_cluster_version(*pair) for pair in itertools.pairwise(names))
 
 
 @pytest.mark.parametrize(
@@ -115,8 +115,3 @@ def test_engine_profiles_compare_cluster_versions_by_number(one, other, older):
 )  # fmt: skip
 def test_engine_profile_lists_the_time_series_formats_that_are_unreadable_after_a_downgrade(source, target, since):
     assert [each.since for each in profiles.list_unreadable_series_formats(PROFILES["kwdb"], source, target)] == since
-
-
-@pytest.mark.parametrize(("source", "target", "allowed"), [((3, 0), (2, 2, 2), False), ((3, 1), (3, 0), True)])
-def test_release_3_0_is_the_oldest_to_which_3_x_can_return(source, target, allowed):
-    assert profiles.check_version_change(profiles.PROFILES["kwdb"], source, target).allowed is allowed

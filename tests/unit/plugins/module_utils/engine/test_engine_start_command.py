@@ -9,7 +9,6 @@ import subprocess
 import pytest
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._engine.profiles import PROFILES
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._engine.start_command import (
-    Flag,
     StartSettings,
     build_start_command,
     parse_start_command,
@@ -18,11 +17,14 @@ from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._engine.start_c
 )
 
 JOIN = [f"kw-{i}.kw.db.svc.cluster.local:26257" for i in range(3)]
-ADVERTISE = "$(POD_NAME).kw.db.svc.cluster.local:26257"
+
+
+def build_command(profile="kwdb", advertise="$(POD_NAME).kw.db.svc.cluster.local:26257", **options):
+    return build_start_command(PROFILES[profile], advertise=advertise, join=JOIN, **options)
 
 
 def test_start_command_of_kwdb_has_all_flags():
-    assert build_start_command(PROFILES["kwdb"], advertise=ADVERTISE, join=JOIN, cache="256MiB") == [
+    assert build_command(cache="256MiB") == [
         "/kaiwudb/bin/kwbase",
         "start",
         "--logtostderr",
@@ -40,20 +42,18 @@ def test_start_command_of_kwdb_has_all_flags():
 
 @pytest.mark.parametrize("profile", ["kwdb2", "bini"])
 def test_start_command_of_older_engines_has_no_brpc(profile):
-    assert "brpc" not in " ".join(build_start_command(PROFILES[profile], advertise=ADVERTISE, join=JOIN))
+    assert "brpc" not in " ".join(build_command(profile))
 
 
 def test_start_command_of_a_single_node_has_no_join_and_no_brpc():
-    command = " ".join(build_start_command(PROFILES["kwdb"], advertise=ADVERTISE, single_node=True))
+    command = " ".join(build_command(single_node=True))
     assert " start-single-node " in command and "--join" not in command and "brpc" not in command
 
 
 def test_start_command_has_chosen_ports_certificates_and_extra_arguments():
-    ports = {"sql_port": 1, "http_port": 2, "brpc_port": 3}
-    words = build_start_command(PROFILES["kwdb"], advertise="kw-0.kw", certs_dir="/certs", extra=["--x=y"], **ports)
-    assert {"--certs-dir=/certs", "--advertise-addr=kw-0.kw:1", "--http-addr=0.0.0.0:2", "--brpc-addr=0.0.0.0:3"} < {
-        *words
-    }
+    words = build_command(advertise="kw-0", certs_dir="/certs", extra=["--x=y"], sql_port=1, http_port=2, brpc_port=3)
+    chosen = {"--certs-dir=/certs", "--advertise-addr=kw-0:1", "--http-addr=0.0.0.0:2", "--brpc-addr=0.0.0.0:3"}
+    assert chosen < set(words)
     assert "--insecure" not in words and words[-1] == "--x=y"
 
 
@@ -67,20 +67,10 @@ def test_start_command_has_chosen_ports_certificates_and_extra_arguments():
 def test_binary_and_tls_settings_are_parsed_from_a_generated_start_command(profile, single_node, zoned, binary):
     """If a pod must know its zone, the command begins with a shell."""
     for certs_dir in (None, "/certs"):
-        command = build_start_command(
-            PROFILES[profile],
-            advertise=ADVERTISE,
-            join=JOIN,
-            single_node=single_node,
-            certs_dir=certs_dir,
-            binary=binary,
-        )
-        container = {
-            "command": wrap_in_preparation_script(command, add_locality=zoned, copy_certificates=bool(certs_dir))
-        }
-        assert parse_start_settings(container) == StartSettings(
-            binary or PROFILES[profile].binary, certs_dir is None, certs_dir
-        )
+        command = build_command(profile, single_node=single_node, certs_dir=certs_dir, binary=binary)
+        wrapped = wrap_in_preparation_script(command, add_locality=zoned, copy_certificates=bool(certs_dir))
+        expected = StartSettings(binary or PROFILES[profile].binary, certs_dir is None, certs_dir)
+        assert parse_start_settings({"command": wrapped}) == expected
 
 
 def test_script_around_the_start_command_deletes_old_log_files_of_time_series(tmp_path):
@@ -92,26 +82,22 @@ def test_script_around_the_start_command_deletes_old_log_files_of_time_series(tm
                 file.truncate(size * 10**6)
             os.utime(logs / name, (10**9 - age, 10**9 - age))
     (logs / "TsEngine.log").symlink_to("TsEngine.2026-12-00.log")
-    command = wrap_in_preparation_script(
-        ["sh", "-c", "sleep 2", f"--store={tmp_path}"], add_locality=True, copy_certificates=False
-    )
+    database = ["sh", "-c", "sleep 2", f"--store={tmp_path}"]
+    command = wrap_in_preparation_script(database, add_locality=True, copy_certificates=False)
     words = [word.replace("sleep 3600", "sleep 0.2") for word in command]
     with subprocess.Popen(words, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, start_new_session=True) as process:
         output, _errors = process.communicate()
     os.killpg(process.pid, signal.SIGKILL)  # the loop that deletes them
     assert (process.returncode, output) == (0, b"")
-    assert sorted(path.name for path in logs.glob("TsEngine.*")) == [
-        "TsEngine.2026-12-00.log",
-        "TsEngine.2026-12-01.log",
-        "TsEngine.log",
-    ]
+    kept = sorted(path.name for path in logs.glob("TsEngine.*"))
+    assert kept == ["TsEngine.2026-12-00.log", "TsEngine.2026-12-01.log", "TsEngine.log"]
     assert len(list(logs.glob("kwbase*"))) == 4
 
 
 @pytest.mark.parametrize("lead", ["", "exec ", "ulimit -n 65536 && exec "])
 @pytest.mark.parametrize("profile", PROFILES)
 def test_start_command_inside_a_shell_script_is_read(profile, lead):
-    text = lead + " ".join(build_start_command(PROFILES[profile], advertise=ADVERTISE, join=JOIN))
+    text = lead + " ".join(build_command(profile))
     for container in ({"command": ["/bin/bash", "-c", text]}, {"command": ["sh"], "args": ["-ec", text]}):
         assert parse_start_settings(container) == StartSettings(PROFILES[profile].binary, True, None)
 
@@ -126,8 +112,6 @@ def test_start_command_inside_a_shell_script_is_read(profile, lead):
 )
 def test_binary_is_unknown_if_the_command_does_not_name_it(container):
     assert parse_start_settings(container) == StartSettings(None, False, "/certs")
-    apart = {"command": ["/bin/sh", "-c", "exec /x/kwbase start --certs-dir /certs --join a"]}
-    assert parse_start_settings(apart) == StartSettings("/x/kwbase", False, "/certs")
     assert parse_start_settings({}) == StartSettings(None, False, None)
 
 
@@ -138,35 +122,28 @@ def test_binary_is_unknown_if_the_command_does_not_name_it(container):
         ("/x/kwbase start --join=a --insecure; echo over", StartSettings("/x/kwbase", True, None)),
         ("/x/kwbase start --insecure=false --certs-dir='/x'", StartSettings("/x/kwbase", False, "/x")),
         ('exec "/x/kwbase" start --certs-dir "/x"', StartSettings("/x/kwbase", False, "/x")),
+        ("exec /x/kwbase start --certs-dir /x --join a", StartSettings("/x/kwbase", False, "/x")),
     ],
 )
 def test_flags_and_quotes_of_a_start_command_are_read_as_by_a_shell(text, started):
     assert parse_start_settings({"command": ["/bin/sh", "-c", text]}) == started
 
 
+SCRIPT = "exec /x/kwbase start --insecure --advertise-host $(hostname -f) \\\n --cache=25% --join 'a,b' && echo --not"
+ARGUMENTS = ["--insecure", "--advertise-host=$(hostname -f)", "--cache", "25%", "--join=a,b"]
+
+
 @pytest.mark.parametrize(
     "container",
     [
-        {
-            "command": [
-                "/bin/bash",
-                "-ecx",
-                "exec /x/kwbase start --insecure --advertise-host $(hostname -f) \\\n --cache=25% --join 'a,b' && echo done --not",
-            ]
-        },
-        {
-            "command": ["/x/kwbase", "start"],
-            "args": ["--insecure", "--advertise-host=$(hostname -f)", "--cache", "25%", "--join=a,b"],
-        },
+        {"command": ["/bin/bash", "-ecx", SCRIPT]},
+        {"command": ["/x/kwbase", "start"], "args": ARGUMENTS},
         {"args": ["start", "--insecure", '--advertise-host="$(hostname -f)"', "--cache=25%", "--join=a,b"]},
     ],
 )
 def test_flags_are_parsed_from_a_start_command_that_another_tool_wrote(container):
-    read_back = parse_start_command(container)
-    assert read_back is not None and read_back.subcommand == "start"
-    assert read_back.flags == (
-        Flag("insecure", ""), Flag("advertise-host", "$(hostname -f)"), Flag("cache", "25%"), Flag("join", "a,b")
-    )  # fmt: skip
+    flags = (("insecure", ""), ("advertise-host", "$(hostname -f)"), ("cache", "25%"), ("join", "a,b"))
+    assert parse_start_command(container) == ("start", flags)
 
 
 def test_unknown_start_script_is_not_parsed():

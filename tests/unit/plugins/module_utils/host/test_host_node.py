@@ -33,8 +33,10 @@ class Machine:
         self.commands = []
         self.uuid = ""
         self.mounted = False
+        self.mounted_device = "8:400"
         self.killed_at = ""
         self.parse_errors = 0
+        self.exit_codes = {}  # of programs that fail
         self.maps, self.sysctl = tmp_path / "data" / "max_map_count", tmp_path / "sysctl.d" / "kaiwudb.conf"
         self.maps.parent.mkdir()
         self.maps.write_text("65530\n")
@@ -57,43 +59,45 @@ class Machine:
 
     def mountinfo(self):
         lines = "1 0 254:0 / / rw - ext4 /dev/vda rw\n"
-        return lines + (f"2 1 8:400 / {self.path} rw - ext4 /dev/sdz rw\n" if self.mounted else "")
+        return lines + (f"2 1 {self.mounted_device} / {self.path} rw - ext4 /dev/sdz rw\n" if self.mounted else "")
 
     def run(self, args, **_options):
         self.commands.append(args)
         if args[0] == self.killed_at:
             raise KeyboardInterrupt
-        if args[0] == "lsblk":
-            return 0, LSBLK, ""
-        if args[0] == "blkid":
-            return (0, f"TYPE=ext4\nUUID={self.uuid}\n", "") if self.uuid else (2, "", "")
-        if args[0] == "wipefs":
-            return 0, f"0x438,{self.uuid},,ext4\n" if self.uuid else "", ""
-        if args[0] == "findfs":
-            known = self.uuid and args[1] == f"UUID={self.uuid}"
-            return (0, "/dev/sdz\n", "") if known else (1, "", "unable to resolve")
-        if args[0] == "findmnt":
-            wrong = self.parse_errors if args[-1] != str(self.fstab) else 0
-            return 1, f"{wrong} parse errors, 1 error, 0 warnings\n", ""
-        if args[0] == "mkfs.ext4":
-            self.uuid = args[args.index("-U") + 1]
-            return 0, "", ""
-        if args[0] == "mount":
-            lines = [entry for entry in parse.parse_fstab(self.fstab.read_text()) if entry.target == args[1]]
-            if [entry.source for entry in lines] != [f"UUID={self.uuid}"]:
-                return 32, "", "mount: can't find it in /etc/fstab"
-            self.mounted = True
-            return 0, "", ""
-        if args == ["systemctl", "daemon-reload"]:
-            return 0, "", ""
-        raise AssertionError(args)
+        if args[0] in self.exit_codes:
+            return self.exit_codes[args[0]], "", f"error of {args[0]}"
+        match args:
+            case ["lsblk", *_more]:
+                return 0, LSBLK, ""
+            case ["blkid", *_more]:
+                return (0, f"TYPE=ext4\nUUID={self.uuid}\n", "") if self.uuid else (2, "", "")
+            case ["wipefs", *_more]:
+                return 0, f"0x438,{self.uuid},,ext4\n" if self.uuid else "", ""
+            case ["findfs", source]:
+                return (0, "/dev/sdz\n", "") if source == f"UUID={self.uuid}" else (1, "", "unable to resolve")
+            case ["findmnt", *_more, file]:
+                wrong = 0 if file == str(self.fstab) else self.parse_errors
+                return 1, f"{wrong} parse errors, 1 error, 0 warnings\n", ""
+            case ["mkfs.ext4", *_more, "-U", uuid, "/dev/sdz"]:
+                self.uuid = uuid
+            case ["mount", path]:
+                sources = [entry.source for entry in parse.parse_fstab(self.fstab.read_text()) if entry.target == path]
+                assert sources == [f"UUID={self.uuid}"]
+                self.mounted = True
+            case _other:
+                assert args == ["systemctl", "daemon-reload"]
+        return 0, "", ""
 
     def prepare_disk(self, check_mode=False, **options):
         spec = StorageSpec(str(self.path), device="/dev/sdz", huge_pages="ignore", **options)
         try:
             return module.prepare_disk(self.node, spec, check_mode)
         except TaskError as error:
-            return {**error.result(), "failed": True}
+            return error.result()
+
+    def read_state(self, device="/dev/sdz"):
+        return self.node.read_state(StorageSpec(str(self.path), device=str(device)))
 
     def list_programs_run(self, *names):
         return [args[0] for args in self.commands if args[0] in names]
@@ -122,7 +126,8 @@ def test_empty_disk_is_prepared_and_a_second_run_changes_nothing(machine):
 def test_systemd_is_reloaded_after_a_change_of_fstab(machine, tmp_path):
     (tmp_path / "systemd").mkdir()
     machine.prepare_disk()
-    assert machine.list_programs_run("systemctl", "mkfs.ext4", "mount") == ["systemctl", "mkfs.ext4", "systemctl", "mount"]
+    programs = machine.list_programs_run("systemctl", "mkfs.ext4", "mount")
+    assert programs == ["systemctl", "mkfs.ext4", "systemctl", "mount"]
 
 
 def test_check_mode_changes_nothing_on_the_node(machine):
@@ -143,9 +148,9 @@ def test_next_run_completes_a_killed_node_preparation(machine, moment):
     machine.killed_at = ""
     intended = parse.find_planned_fstab_entry(machine.fstab.read_text(), str(machine.path))
     result = machine.prepare_disk()
-    assert not result.get("failed") and result["steps"][-1] == "mount"
+    assert "reason" not in result and result["steps"][-1] == "mount"
     if moment == "mkfs.ext4":
-        assert intended is not None and intended.source == f"UUID={machine.uuid}"
+        assert intended.source == f"UUID={machine.uuid}"
     assert machine.prepare_disk()["changed"] is False
 
 
@@ -161,22 +166,16 @@ def test_filesystem_created_by_a_killed_run_is_mounted_without_formatting_again(
 def test_uuid_that_a_killed_run_noted_in_fstab_is_resolved_to_its_device(machine):
     intended = parse.FstabEntry(f"UUID={UUID}", str(machine.path), "ext4", ("noatime", "nofail"), 0, 2)
     machine.fstab.write_text(parse.replace_fstab_entry(machine.fstab.read_text(), intended, as_comment=True))
-    spec = StorageSpec(str(machine.path), device="/dev/sdz")
-    assert machine.node.read_state(spec).sources == {"UUID=SYS": None, f"UUID={UUID}": None}
+    assert machine.read_state().sources == {"UUID=SYS": None, f"UUID={UUID}": None}
     machine.uuid = UUID
-    assert machine.node.read_state(spec).sources[f"UUID={UUID}"] == "/dev/sdz"
+    assert machine.read_state().sources[f"UUID={UUID}"] == "/dev/sdz"
 
 
 def test_node_state_records_missing_mkfs_unresolved_uuids_and_ambiguous_signatures(machine, monkeypatch):
     monkeypatch.setattr(node, "_find_program", lambda name: None if name == "mkfs.xfs" else name)
-    codes = {"blkid": 8, "findfs": 2}
-    run = machine.node._run_command
-    machine.node._run_command = lambda args, **how: (
-        (codes[args[0]], "", "") if args[0] in codes else run(args, **how)
-    )
-    state = machine.node.read_state(StorageSpec(str(machine.path), device="/dev/sdz"))
-    assert (state.tools, state.sources) == (("mkfs.ext4",), {"UUID=SYS": None})
-    assert state.device is not None and state.device.ambiguous
+    machine.exit_codes = {"blkid": 8, "findfs": 2}
+    state = machine.read_state()
+    assert (state.tools, state.sources, state.device.ambiguous) == (("mkfs.ext4",), {"UUID=SYS": None}, True)
 
 
 def test_free_space_is_that_of_the_nearest_existing_directory(tmp_path, monkeypatch):
@@ -214,8 +213,8 @@ def test_disk_that_gets_a_filesystem_after_planning_is_not_formatted(machine, mo
 
     monkeypatch.setattr(machine.node, "_write_fstab", write_while_somebody_formats)
     result = machine.prepare_disk()
-    assert result["failed"] and result["reason"] == "device_changed" and machine.list_programs_run("mkfs.ext4") == []
-    assert result["steps"] == ["directory", "intent"]
+    assert (result["reason"], result["steps"]) == ("device_changed", ["directory", "intent"])
+    assert machine.list_programs_run("mkfs.ext4") == []
 
 
 @pytest.mark.parametrize("has_fstab", [True, False])
@@ -269,28 +268,18 @@ def test_node_preparation_keeps_windows_line_ends_in_fstab(machine):
     assert machine.prepare_disk()["steps"][-1] == "mount" and machine.fstab.read_bytes().startswith(before)
 
 
-def test_mount_by_systemd_in_the_meantime_is_no_error(machine, monkeypatch):
-    run = machine.run
+def test_failed_mount_is_no_error_only_if_systemd_has_mounted_the_same_disk_meanwhile(machine):
+    def run_after_systemd(args, **_options):
+        machine.mounted |= args[0] == "mount"
+        return machine.run(args)
 
-    def mount_after_systemd(args, **options):
-        if args[0] == "mount":
-            machine.mounted = True
-            return 32, "", "already mounted"
-        return run(args, **options)
-
-    machine.node._run_command = mount_after_systemd
-    assert machine.prepare_disk()["steps"][-1] == "mount"
-    machine.mounted = False
-    mountinfo = machine.mountinfo
-    monkeypatch.setattr(machine, "mountinfo", lambda: mountinfo().replace("8:400", "8:999"))  # another disk was faster
-    assert machine.prepare_disk()["reason"] == "command_failed"
-    monkeypatch.setattr(machine, "mountinfo", mountinfo)
-    machine.mounted = False
-    machine.node._run_command = lambda args, **options: (
-        (32, "", "wrong fs type") if args[0] == "mount" else run(args, **options)
-    )
+    machine.exit_codes = {"mount": 32}
     result = machine.prepare_disk()
-    assert result["failed"] and result["reason"] == "command_failed" and "wrong fs type" in result["msg"]
+    assert result["reason"] == "command_failed" and "error of mount" in result["msg"]
+    machine.node._run_command = run_after_systemd
+    assert machine.prepare_disk()["steps"] == ["mount"]
+    machine.mounted, machine.mounted_device = False, "8:999"
+    assert machine.prepare_disk()["reason"] == "command_failed"
 
 
 def test_preparation_of_a_disk_changes_the_ownership_after_the_mount(machine):
@@ -303,8 +292,7 @@ def test_preparation_of_a_disk_changes_the_ownership_after_the_mount(machine):
 
 def test_node_preparation_fails_if_a_step_has_no_effect(machine, monkeypatch):
     monkeypatch.setattr(os, "chmod", lambda *_args, **_more: None)
-    result = machine.prepare_disk(mode=0o711)
-    assert result["failed"] and result["reason"] == "not_settled"
+    assert machine.prepare_disk(mode=0o711)["reason"] == "not_settled"
 
 
 def test_second_preparation_of_a_node_at_the_same_time_is_refused(machine):
@@ -316,8 +304,8 @@ def test_second_preparation_of_a_node_at_the_same_time_is_refused(machine):
 
 def test_reading_the_state_of_a_nodes_disk_refuses_a_file_as_the_device(machine, tmp_path):
     with fails_with("device_kind"):
-        machine.node.read_state(StorageSpec(str(machine.path), device=str(machine.fstab)))
-    assert machine.node.read_state(StorageSpec(str(machine.path), device=str(tmp_path / "none"))).device is None
+        machine.read_state(machine.fstab)
+    assert machine.read_state(tmp_path / "none").device is None
 
 
 @pytest.mark.parametrize(
@@ -333,7 +321,7 @@ def test_reading_the_state_of_a_nodes_disk_refuses_a_file_as_the_device(machine,
 def test_directory_on_the_host_with_only_lost_and_found_is_read_as_empty(tmp_path, name, empty, aside):
     (tmp_path / name).mkdir()
     state = node._read_path_state(str(tmp_path), aside)
-    assert state is not None and (state.kind, state.empty) == ("directory", empty)
+    assert (state.kind, state.empty) == ("directory", empty)
 
 
 def test_missing_path_file_and_link_are_distinguished(tmp_path):

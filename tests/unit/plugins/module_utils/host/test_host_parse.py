@@ -102,7 +102,7 @@ def test_mounts_are_read_from_mountinfo():
         Mount("/mnt/x", "tmpfs", "tmpfs", "0:52", ("rw", "nosuid")),
     )
     assert parse.parse_mountinfo("nonsense\n1 0 254:0 / / rw\n") == ()
-    assert parse.parse_mountinfo("1 0 254:0 / / rw - ext4 /dev/vda") == (Mount("/", "/dev/vda", "ext4", "254:0", ("rw",)),)
+    assert parse.parse_mountinfo("1 0 254:0 / / rw - ext4 vda") == (Mount("/", "vda", "ext4", "254:0", ("rw",)),)
 
 
 def test_swap_devices_are_read_from_proc_swaps():
@@ -126,9 +126,8 @@ def test_fstab_text_keeps_all_other_lines_when_an_entry_is_added_or_replaced():
     assert parse.replace_fstab_entry("", entry) == line
     assert parse.replace_fstab_entry(FSTAB + line, entry) == FSTAB + line
     other = FstabEntry("UUID=4", "/data/a b", "xfs", ("nofail",))
-    assert parse.replace_fstab_entry(FSTAB, other) == FSTAB.replace(
-        "UUID=2222\t/data/a\\040b/\txfs\tnoatime", "UUID=4 /data/a\\040b xfs nofail 0 0"
-    )
+    replaced = FSTAB.replace("UUID=2222\t/data/a\\040b/\txfs\tnoatime", "UUID=4 /data/a\\040b xfs nofail 0 0")
+    assert parse.replace_fstab_entry(FSTAB, other) == replaced
 
 
 def test_fstab_is_parsed_only_at_spaces_tabs_and_line_feeds_and_its_other_lines_are_kept():

@@ -33,16 +33,12 @@ EXT4 = replace(BLANK, signatures=(DiskSignature("ext4", "0x438", "OLD", "orders"
 LINE = f"UUID=OLD {PATH} ext4 noatime,nofail 0 2\n"
 INTENT = f"# kaiwudb_host_storage makes: {LINE}"
 SYSTEM = "UUID=SYS / ext4 defaults 0 1\n"
-EMPTY = PathState("directory")
+EMPTY, FULL = PathState("directory"), PathState("directory", empty=False)
+FORMAT_AND_MOUNT = ["filesystem", "fstab", "mount"]
 
 
 def disk_spec(**options):
     return StorageSpec(**{"path": PATH, "device": NAME, **options})
-
-
-def directory_spec(**options):
-    """Return options without a device."""
-    return disk_spec(device=None, **options)
 
 
 def host_state(**facts):
@@ -79,14 +75,18 @@ def unmounted_state(**facts):
     return prepared_state(mounts=(ROOT,), **{"device": EXT4, **facts})
 
 
-def step_ids(wanted, found):
-    return [step.id for step in plan_storage(wanted, found, "NEW").steps]
+def plan_disk(state, **options):
+    return plan_storage(disk_spec(**options), state, "NEW")
 
 
-def check_refusal(wanted, found, reason, option, value=""):
+def step_ids(state, **options):
+    return [step.id for step in plan_disk(state, **options).steps]
+
+
+def check_refusal(state, reason, option, value="", **options):
     """Check that the plan is refused because of an option, and that the message has a value."""
     with fails_with(reason, value, option=option, resumable=False) as error:
-        plan_storage(wanted, found, "NEW")
+        plan_disk(state, **options)
     assert str(error.value).startswith(f"{option}: ")
 
 
@@ -94,88 +94,67 @@ def check_refusal(wanted, found, reason, option, value=""):
 
 
 def test_empty_device_is_formatted_and_mounted():
-    plan = plan_storage(disk_spec(), host_state(), "NEW")
-    assert [step.id for step in plan.steps] == ["directory", "intent", "filesystem", "fstab", "mount"]
-    entries = {step.kind: step.entry for step in plan.steps if step.entry}
-    assert {entry.format_line() for entry in entries.values()} == {f"UUID=NEW {PATH} ext4 noatime,nofail 0 2"}
+    plan = plan_disk(host_state())
+    assert [step.id for step in plan.steps] == ["directory", "intent", *FORMAT_AND_MOUNT]
+    assert {step.entry.format_line() for step in plan.steps if step.entry} == {LINE.replace("OLD", "NEW").strip()}
     assert plan.steps[2].device == BLANK and plan.warnings == () and plan.mount is None
 
 
 def test_filesystem_and_mount_options_are_respected():
-    plan = plan_storage(disk_spec(fstype="xfs", mount_options=("defaults", "discard")), host_state(path=EMPTY), "NEW")
-    assert [step.id for step in plan.steps] == ["intent", "filesystem", "fstab", "mount"]
+    plan = plan_disk(host_state(path=EMPTY), fstype="xfs", mount_options=("defaults", "discard"))
+    assert [step.id for step in plan.steps] == ["intent", *FORMAT_AND_MOUNT]
     assert plan.steps[1].entry.format_line() == f"UUID=NEW {PATH} xfs discard,nofail 0 0"
 
 
 def test_ownership_of_a_new_filesystem_is_changed_if_requested():
-    found = step_ids(disk_spec(owner=1000, mode=0o750, new_directories=("db.kw-0",)), host_state())
+    found = step_ids(host_state(), owner=1000, mode=0o750, new_directories=("db.kw-0",))
     assert found[5:] == ["ownership", "directory/db.kw-0", "ownership/db.kw-0"]
-    assert step_ids(disk_spec(owner=0, group=0, mode=0o755), host_state())[5:] == []
+    assert step_ids(host_state(), owner=0, group=0, mode=0o755)[5:] == []
     hidden = host_state(path=replace(EMPTY, uid=1000), children={"a": EMPTY})  # the mount hides the old directory
-    found = step_ids(disk_spec(owner=1000, new_directories=("a",)), hidden)
+    found = step_ids(hidden, owner=1000, new_directories=("a",))
     assert found[4:] == ["ownership", "directory/a", "ownership/a"]
 
 
 def test_prepared_node_needs_no_step():
-    plan = plan_storage(disk_spec(), prepared_state(), "NEW")
+    plan = plan_disk(prepared_state())
     assert plan.steps == () and plan.warnings == () and plan.mount == MOUNTED
 
 
 def test_plan_for_a_disk_has_no_step_while_its_volumes_are_in_use():
     """While pods run, the kubelet mounts directories of the device elsewhere, and the path is not empty."""
-    bound = Mount("/var/lib/kubelet/pods/1/volumes/kubernetes.io~local-volume/db.kw-0", "/dev/sdb", "ext4", "8:16")
-    state = prepared_state(
-        mounts=(ROOT, MOUNTED, bound),
-        path=replace(EMPTY, empty=False),
-        children={"db.kw-0": replace(EMPTY, empty=False)},
-    )
-    assert step_ids(disk_spec(directories=("db.kw-0",)), state) == []
+    bound = replace(MOUNTED, target="/var/lib/kubelet/pods/1/volumes/kubernetes.io~local-volume/db.kw-0")
+    state = prepared_state(mounts=(ROOT, MOUNTED, bound), path=FULL, children={"db.kw-0": FULL})
+    assert step_ids(state, directories=("db.kw-0",)) == []
 
 
 @pytest.mark.parametrize(
-    ("fstab", "left"),
+    ("sources", "steps", "uuid"),
     [
-        (SYSTEM + INTENT.replace("OLD", "NOTED"), ["filesystem", "fstab", "mount"]),
-        (SYSTEM, ["intent", "filesystem", "fstab", "mount"]),
+        ({}, FORMAT_AND_MOUNT, "OLD"),
+        ({"UUID=OLD": "/dev/sdb"}, FORMAT_AND_MOUNT, "OLD"),
+        ({"UUID=OLD": "/dev/sdc"}, ["intent", *FORMAT_AND_MOUNT], "NEW"),  # with one UUID, either could be mounted
     ],
-    ids=["killed before the filesystem", "killed before anything"],
 )
-def test_disk_plan_has_the_remaining_steps_of_a_run_killed_before_it_created_the_filesystem(fstab, left):
-    plan = plan_storage(disk_spec(), host_state(fstab=fstab, path=EMPTY), "NEW")
-    assert [step.id for step in plan.steps] == left
-    assert plan.steps[-2].entry.source == ("UUID=NOTED" if "NOTED" in fstab else "UUID=NEW")
-
-
-def test_recorded_uuid_is_not_reused_if_another_device_has_it():
-    """A run was killed before it wrote fstab, and now another device is wanted. With the same UUID, either could be mounted."""
-    fstab_with_intent = SYSTEM + INTENT.replace("OLD", "NOTED")
-    for holder, left, uuid in (("/dev/sdc", ["intent", "filesystem", "fstab", "mount"], "NEW"),
-                               ("/dev/sdb", ["filesystem", "fstab", "mount"], "NOTED")):  # fmt: skip
-        plan = plan_storage(
-            disk_spec(), host_state(fstab=fstab_with_intent, path=EMPTY, sources={"UUID=NOTED": holder}), "NEW"
-        )
-        assert [step.id for step in plan.steps] == left
-        assert {step.entry.source for step in plan.steps if step.entry} == {f"UUID={uuid}"}
+def test_uuid_that_a_killed_run_recorded_is_reused_unless_another_device_has_it(sources, steps, uuid):
+    plan = plan_disk(host_state(fstab=SYSTEM + INTENT, path=EMPTY, sources=sources))
+    assert [step.id for step in plan.steps] == steps
+    assert {step.entry.source for step in plan.steps if step.entry} == {f"UUID={uuid}"}
 
 
 def test_plan_for_a_disk_with_a_new_filesystem_has_only_the_steps_that_a_killed_run_left():
-    assert step_ids(disk_spec(), unmounted_state(fstab=SYSTEM + INTENT)) == ["fstab", "mount"]
-    assert step_ids(disk_spec(), unmounted_state()) == ["mount"]
-    assert step_ids(disk_spec(owner=7, directories=("a",)), unmounted_state()) == ["mount"]
-    assert step_ids(disk_spec(), unmounted_state(path=None)) == ["directory", "mount"]
-    assert step_ids(disk_spec(), unmounted_state(sources={})) == ["mount"]
+    assert step_ids(unmounted_state(fstab=SYSTEM + INTENT)) == ["fstab", "mount"]
+    assert step_ids(unmounted_state()) == ["mount"]
+    assert step_ids(unmounted_state(), owner=7, directories=("a",)) == ["mount"]
+    assert step_ids(unmounted_state(path=None)) == ["directory", "mount"]
+    assert step_ids(unmounted_state(sources={})) == ["mount"]
     labelled = unmounted_state(fstab=LINE.replace("UUID=OLD", "LABEL=orders"), sources={"LABEL=orders": "/dev/sdb"})
-    assert step_ids(disk_spec(), labelled) == ["mount"]
-
-
-def test_mounted_device_without_a_line_in_fstab_gets_one():
-    plan = plan_storage(disk_spec(), prepared_state(fstab=SYSTEM), "NEW")
-    assert [step.entry.format_line() for step in plan.steps] == [LINE.strip()]
+    assert step_ids(labelled) == ["mount"]
 
 
 @pytest.mark.parametrize(
     ("line", "options", "wanted"),
     [
+        ("", None, LINE.strip()),
         (f"/dev/sdb {PATH} ext4 noatime,nofail 0 2", None, LINE.strip()),
         (f"LABEL=orders {PATH} ext4 noatime,nofail 0 2", None, None),
         (f"/dev/disk/by-id/nvme-1 {PATH} auto nofail,discard 0 0", None, None),
@@ -184,9 +163,9 @@ def test_mounted_device_without_a_line_in_fstab_gets_one():
         (f"UUID=OLD {PATH} ext4 discard,nofail 0 2", ("noatime",), LINE.strip()),
     ],
 )
-def test_existing_line_of_fstab_is_kept_or_corrected(line, options, wanted):
+def test_fstab_line_of_a_mounted_device_is_added_kept_or_corrected(line, options, wanted):
     names = dict.fromkeys(("/dev/sdb", "LABEL=orders", "/dev/disk/by-id/nvme-1", "UUID=OLD"), "/dev/sdb")
-    plan = plan_storage(disk_spec(mount_options=options), prepared_state(fstab=f"{line}\n", sources=names), "NEW")
+    plan = plan_disk(prepared_state(fstab=f"{line}\n", sources=names), mount_options=options)
     assert [step.entry.format_line() for step in plan.steps] == ([wanted] if wanted else [])
 
 
@@ -210,39 +189,39 @@ def test_existing_line_of_fstab_is_kept_or_corrected(line, options, wanted):
     ],
 )  # fmt: skip
 def test_missing_or_used_device_is_refused_with_the_cause(device, reason, cause):
-    check_refusal(disk_spec(), host_state(device=device), reason, "device", cause)
+    check_refusal(host_state(device=device), reason, "device", cause)
 
 
 def test_device_of_the_minimum_size_is_formatted():
     smallest = replace(BLANK, block=BlockDevice("8:16", "disk", 16 * 1024**2, False))
-    assert "filesystem" in step_ids(disk_spec(), host_state(device=smallest))
+    assert "filesystem" in step_ids(host_state(device=smallest))
 
 
 def test_unknown_filesystem_on_the_device_is_refused():
     others = (INTENT.replace("OLD", "OTHER"), INTENT.replace(PATH, "/data/other"), LINE.replace("OLD", "OTHER"))
     for fstab in ("", *others):
-        check_refusal(disk_spec(), unmounted_state(fstab=fstab), "device_signature", "device")
+        check_refusal(unmounted_state(fstab=fstab), "device_signature", "device")
     twice = replace(EXT4, signatures=(*EXT4.signatures, DiskSignature("LVM2_member", "0x218")))
-    check_refusal(disk_spec(), unmounted_state(device=twice), "device_signature", "device")
-    check_refusal(disk_spec(), unmounted_state(device=replace(EXT4, ambiguous=True)), "device_signature", "device")
+    check_refusal(unmounted_state(device=twice), "device_signature", "device")
+    check_refusal(unmounted_state(device=replace(EXT4, ambiguous=True)), "device_signature", "device")
 
 
 def test_device_mounted_elsewhere_is_refused():
     elsewhere = (ROOT, replace(MOUNTED, target="/mnt"))
     for state in (prepared_state(mounts=elsewhere), host_state(mounts=elsewhere)):
-        check_refusal(disk_spec(), state, "device_mounted", "device", "/mnt")
+        check_refusal(state, "device_mounted", "device", "/mnt")
 
 
 def test_device_that_fstab_mounts_elsewhere_is_refused():
     for source in ("UUID=OLD", "LABEL=orders"):
         elsewhere = unmounted_state(fstab=f"{source} /mnt ext4 defaults 0 0\n", sources={source: "/dev/sdb"})
-        check_refusal(disk_spec(), elsewhere, "fstab", "device")
-        check_refusal(disk_spec(), replace(elsewhere, mounts=(ROOT, MOUNTED)), "fstab", "device")
+        check_refusal(elsewhere, "fstab", "device")
+        check_refusal(replace(elsewhere, mounts=(ROOT, MOUNTED)), "fstab", "device")
 
 
 def test_plan_for_a_disk_is_refused_with_the_package_of_a_missing_mkfs_program():
-    check_refusal(disk_spec(fstype="xfs"), host_state(tools=("mkfs.ext4",)), "no_tool", "fstype", "xfsprogs")
-    assert step_ids(disk_spec(), unmounted_state(tools=())) == ["mount"]
+    check_refusal(host_state(tools=("mkfs.ext4",)), "no_tool", "fstype", "xfsprogs", fstype="xfs")
+    assert step_ids(unmounted_state(tools=())) == ["mount"]
 
 
 # ---- refusals about the path
@@ -251,121 +230,121 @@ def test_plan_for_a_disk_is_refused_with_the_package_of_a_missing_mkfs_program()
 def test_path_with_another_mounted_device_is_refused():
     other = replace(MOUNTED, source="/dev/sdc", number="8:32")
     for mounts in ((ROOT, other), (ROOT, MOUNTED, other)):
-        check_refusal(disk_spec(), prepared_state(mounts=mounts), "other_mount", "path", "/dev/sdc")
+        check_refusal(prepared_state(mounts=mounts), "other_mount", "path", "/dev/sdc")
 
 
 def test_path_for_which_fstab_lists_another_device_is_refused():
     state = host_state(fstab=LINE, sources={"UUID=OLD": "/dev/sdc"})
-    check_refusal(disk_spec(), state, "fstab", "path", "UUID=OLD (/dev/sdc)")
+    check_refusal(state, "fstab", "path", "UUID=OLD (/dev/sdc)")
     gone = host_state(fstab=LINE, sources={"UUID=OLD": None})
-    check_refusal(disk_spec(), gone, "fstab", "path", "another disk")
+    check_refusal(gone, "fstab", "path", "another disk")
     mounted = prepared_state(fstab=LINE.replace("OLD", "GONE"), sources={"UUID=GONE": None})
-    check_refusal(disk_spec(), mounted, "fstab", "path")
-    check_refusal(disk_spec(), prepared_state(fstab=LINE + LINE), "fstab", "path")
+    check_refusal(mounted, "fstab", "path")
+    check_refusal(prepared_state(fstab=LINE + LINE), "fstab", "path")
 
 
 def test_existing_filesystem_of_another_type_is_refused():
     for state in (prepared_state(), unmounted_state(), unmounted_state(fstab=INTENT)):
-        check_refusal(disk_spec(fstype="xfs"), state, "other_filesystem", "fstype")
+        check_refusal(state, "other_filesystem", "fstype", fstype="xfs")
 
 
 def test_mount_over_a_directory_with_files_is_refused():
-    for state in (host_state(path=replace(EMPTY, empty=False)), unmounted_state(path=replace(EMPTY, empty=False))):
-        check_refusal(disk_spec(), state, "path_not_empty", "path")
+    for state in (host_state(path=FULL), unmounted_state(path=FULL)):
+        check_refusal(state, "path_not_empty", "path")
 
 
 def test_host_storage_plan_refuses_a_path_that_is_no_directory():
-    check_refusal(disk_spec(), host_state(path=PathState("file")), "path_kind", "path")
-    check_refusal(directory_spec(), host_state(real_path="/mnt/big"), "path_kind", "path", "/mnt/big")
+    check_refusal(host_state(path=PathState("file")), "path_kind", "path")
+    check_refusal(host_state(real_path="/mnt/big"), "path_kind", "path", "/mnt/big", device=None)
 
 
 def test_disk_plan_refuses_a_path_whose_disk_is_in_fstab_but_not_mounted():
-    check_refusal(directory_spec(), host_state(fstab=LINE, path=EMPTY), "not_mounted", "path", "UUID=OLD")
+    check_refusal(host_state(fstab=LINE, path=EMPTY), "not_mounted", "path", "UUID=OLD", device=None)
 
 
-def test_path_below_an_unmounted_disk_is_refused():
+@pytest.mark.parametrize(
+    ("state", "options"),
+    [(host_state(), {"device": None, "new_directories": ("db.kw-0",)}), (host_state(), {}), (prepared_state(), {})],
+)
+def test_path_below_an_unmounted_disk_is_refused(state, options):
     """With nofail a node starts without the disk, and new directories would be on the system disk."""
     above = "UUID=BIG /data/ ext4 noatime,nofail 0 2\n"
-    big = Mount("/data", "/dev/sdc", "ext4", "8:32")
-    for wanted, state in (
-        (directory_spec(new_directories=("db.kw-0",)), host_state()),
-        (disk_spec(), host_state()),
-        (disk_spec(), prepared_state()),
-    ):
-        away = replace(state, fstab=state.fstab + above)
-        check_refusal(wanted, away, "not_mounted", "path", "UUID=BIG")
-        back = replace(away, mounts=(state.mounts[0], big, *state.mounts[1:]))
-        assert step_ids(wanted, back) == step_ids(wanted, state)
-        unasked = replace(state, fstab=state.fstab + above.replace("nofail", "noauto"))
-        assert step_ids(wanted, unasked) == step_ids(wanted, state)
-    for other in ("/data/kaiwudb/db.kw-0", "/data/kai", "none", "/"):
-        fstab = SYSTEM.replace("SYS / ", f"SYS {other} ")
-        assert step_ids(directory_spec(), host_state(fstab=fstab, mounts=())) == ["directory"]
+    away = replace(state, fstab=state.fstab + above)
+    check_refusal(away, "not_mounted", "path", "UUID=BIG", **options)
+    back = replace(away, mounts=(ROOT, Mount("/data", "/dev/sdc", "ext4", "8:32"), *state.mounts[1:]))
+    unasked = replace(state, fstab=state.fstab + above.replace("nofail", "noauto"))
+    assert step_ids(back, **options) == step_ids(unasked, **options) == step_ids(state, **options)
+
+
+def test_unmounted_disk_that_is_not_above_the_path_does_not_matter():
+    for target in ("/data/kaiwudb/db.kw-0", "/data/kai", "none", "/"):
+        state = host_state(fstab=f"UUID=SYS {target} ext4 defaults 0 1\n", mounts=())
+        assert step_ids(state, device=None) == ["directory"]
 
 
 # ---- without a device
 
 
 def test_path_without_a_device_is_created_and_gets_its_owner_and_mode():
-    assert step_ids(directory_spec(), host_state()) == ["directory"]
+    assert step_ids(host_state(), device=None) == ["directory"]
     steps = ["directory", "ownership", "directory/a", "ownership/a"]
-    assert step_ids(directory_spec(mode=0o700, directories=("a",)), host_state()) == steps
-    state = host_state(path=replace(EMPTY, uid=5, empty=False), children={"a": EMPTY})
-    assert step_ids(directory_spec(directories=("a",)), state) == []
-    assert step_ids(directory_spec(owner=0, directories=("a",)), state) == ["ownership"]
-    assert step_ids(directory_spec(owner=0, group=0, mode=0o755), host_state(path=EMPTY)) == []
+    assert step_ids(host_state(), device=None, mode=0o700, directories=("a",)) == steps
+    state = host_state(path=replace(FULL, uid=5), children={"a": EMPTY})
+    assert step_ids(state, device=None, directories=("a",)) == []
+    assert step_ids(state, device=None, owner=0, directories=("a",)) == ["ownership"]
+    assert step_ids(host_state(path=EMPTY), device=None, owner=0, group=0, mode=0o755) == []
 
 
 def test_host_storage_plan_warns_of_a_path_on_nfs_and_refuses_one_on_tmpfs():
     nfs = Mount("/data", "nas:/x", "nfs4", "0:60")
-    (warning,) = plan_storage(directory_spec(), host_state(mounts=(ROOT, nfs)), "NEW").warnings
+    (warning,) = plan_disk(host_state(mounts=(ROOT, nfs)), device=None).warnings
     assert warning.startswith("path: ") and "nfs4" in warning
     in_memory = host_state(mounts=(ROOT, replace(nfs, fstype="tmpfs")))
-    check_refusal(directory_spec(), in_memory, "volatile", "path")
-    check_refusal(directory_spec(fstype="xfs"), host_state(), "other_filesystem", "fstype")
-    assert step_ids(directory_spec(fstype="ext4"), host_state()) == ["directory"]
+    check_refusal(in_memory, "volatile", "path", device=None)
+    check_refusal(host_state(), "other_filesystem", "fstype", device=None, fstype="xfs")
+    assert step_ids(host_state(), device=None, fstype="ext4") == ["directory"]
     beside = Mount("/data/kaiwudb-old", "tmpfs", "tmpfs", "0:61")
-    assert step_ids(directory_spec(), host_state(mounts=(ROOT, beside))) == ["directory"]
+    assert step_ids(host_state(mounts=(ROOT, beside)), device=None) == ["directory"]
 
 
 # ---- directories of volumes, space, the node
 
 
 def test_disk_preparation_is_refused_if_a_new_directory_is_not_empty_or_a_directory_is_a_link():
-    full = prepared_state(children={"a": replace(EMPTY, empty=False)})
-    check_refusal(disk_spec(new_directories=("a",)), full, "directory_not_empty", "new_directories")
-    assert step_ids(disk_spec(directories=("a",)), full) == []
-    check_refusal(disk_spec(directories=("a",), new_directories=("a",)), full, "directory_not_empty", "new_directories")
-    assert step_ids(disk_spec(new_directories=("a",)), prepared_state(children={"a": EMPTY})) == []
+    full = prepared_state(children={"a": FULL})
+    check_refusal(full, "directory_not_empty", "new_directories", new_directories=("a",))
+    assert step_ids(full, directories=("a",)) == []
+    check_refusal(full, "directory_not_empty", "new_directories", directories=("a",), new_directories=("a",))
+    assert step_ids(prepared_state(children={"a": EMPTY}), new_directories=("a",)) == []
     linked = prepared_state(children={"a": PathState("link")})
-    check_refusal(disk_spec(directories=("a",)), linked, "path_kind", "directories")
+    check_refusal(linked, "path_kind", "directories", directories=("a",))
 
 
 def test_disk_plan_refuses_too_little_space_for_new_directories_and_otherwise_only_warns():
-    check_refusal(disk_spec(min_free=200 * GIB), host_state(), "too_small", "min_free", "100.0 GiB free")
-    assert step_ids(disk_spec(min_free=100 * GIB), host_state())[0] == "directory"
-    check_refusal(disk_spec(min_free=60 * GIB, new_directories=("a",)), prepared_state(), "too_small", "min_free")
-    plan = plan_storage(disk_spec(min_free=60 * GIB, owner=3), prepared_state(), "NEW")
+    check_refusal(host_state(), "too_small", "min_free", "100.0 GiB free", min_free=200 * GIB)
+    assert step_ids(host_state(), min_free=100 * GIB)[0] == "directory"
+    check_refusal(prepared_state(), "too_small", "min_free", min_free=60 * GIB, new_directories=("a",))
+    plan = plan_disk(prepared_state(), min_free=60 * GIB, owner=3)
     assert [step.id for step in plan.steps] == ["ownership"]
     assert plan.warnings[0].startswith("min_free: ") and "50.0 GiB" in plan.warnings[0]
-    check_refusal(directory_spec(min_free=60 * GIB), host_state(), "too_small", "min_free")
-    assert step_ids(disk_spec(min_free=60 * GIB), unmounted_state()) == ["mount"]
+    check_refusal(host_state(), "too_small", "min_free", device=None, min_free=60 * GIB)
+    assert step_ids(unmounted_state(), min_free=60 * GIB) == ["mount"]
 
 
 @pytest.mark.parametrize(
     ("reason", "facts", "name", "finding"),
     [
         ("huge_pages", {"huge_pages": "always"}, "transparent_hugepages", "'always'"),
-        ("clock", {"synchronised": False}, "clock", "is not synchronised"),
+        ("clock", {"synchronised": False}, "clock", "not synchronised"),
         ("clock", {"synchronised": None}, "clock", "does not report"),
     ],
 )
 def test_plan_for_a_disk_warns_of_huge_pages_and_clock_or_refuses_as_requested(reason, facts, name, finding):
-    (warning,) = plan_storage(disk_spec(), prepared_state(**facts), "NEW").warnings
+    (warning,) = plan_disk(prepared_state(**facts)).warnings
     assert warning.startswith(f"{name}: ") and finding in warning
-    assert plan_storage(disk_spec(**{reason: "ignore"}), prepared_state(**facts), "NEW").warnings == ()
-    check_refusal(disk_spec(**{reason: "fail"}), prepared_state(**facts), reason, name)
-    assert plan_storage(disk_spec(**{reason: "fail"}), prepared_state(), "NEW").steps == ()
+    assert plan_disk(prepared_state(**facts), **{reason: "ignore"}).warnings == ()
+    check_refusal(prepared_state(**facts), reason, name, **{reason: "fail"})
+    assert plan_disk(prepared_state(), **{reason: "fail"}).steps == ()
 
 
 # ---- input

@@ -24,15 +24,13 @@ from cryptography.hazmat.primitives.serialization import (
     PrivateFormat,
     load_pem_private_key,
 )
-from cryptography.x509.oid import ExtendedKeyUsageOID, NameOID
+from cryptography.x509.oid import NameOID
 
 NOW = datetime(2026, 12, 17, 12, tzinfo=timezone.utc)
 DAY = timedelta(days=1)
 DNS = ("localhost", "*.kw.db.svc.cluster.local", "kw-public.db.svc")
 IPS = ("127.0.0.1", "::1")
-ADVERTISED = "kw-0.kw.db.svc.cluster.local"
-NAMES = (*DNS, *IPS, ADVERTISED)
-BOTH = (ExtendedKeyUsageOID.SERVER_AUTH, ExtendedKeyUsageOID.CLIENT_AUTH)
+NAMES = (*DNS, *IPS, "kw-0.kw.db.svc.cluster.local")
 SANS = x509.SubjectAlternativeName([*map(x509.DNSName, DNS), *(x509.IPAddress(ip_address(ip)) for ip in IPS)])
 Files = dict[str, str]
 
@@ -93,9 +91,6 @@ def create_ca_with(
 def issue_files(ca: CertificateAndKey, trusted: str) -> Files:
     """Return files with certificates of any CA, even of one that `issue_certificate` refuses."""
     intermediate = "" if ca.certificate in trusted else ca.certificate
-    leaves = {"node": sign_unchecked(ca), "client.root": sign_unchecked(ca, "root", extensions=())}
-    return {"ca.crt": trusted} | {
-        key: text + intermediate * key.endswith(".crt")
-        for name, pair in leaves.items()
-        for key, text in pair_to_files(name, pair).items()
-    }
+    files = pair_to_files("node", sign_unchecked(ca))
+    files |= pair_to_files("client.root", sign_unchecked(ca, "root", extensions=()))
+    return files | {"ca.crt": trusted} | {name: files[name] + intermediate for name in ("node.crt", "client.root.crt")}

@@ -10,23 +10,12 @@ from types import ModuleType
 
 import pytest
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._tls import certificates
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._tls.certificates import (
-    CertificateAndKey,
-    create_ca,
-    issue_certificate,
-    join_certificates,
-    parse_certificates,
-)
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._tls.checks import find_certificate_faults
 from ansible_collections.kaiwudb.kubernetes.tests.unit.failures import fails_with
 
-from .certificate_files import DAY, NOW, create_ca_with, pair_to_files
+from .certificate_files import DAY, NOW, create_ca_with, issue_node, issue_root, pair_to_files
 
-CA = create_ca("kw", days=100, now=NOW)
-
-
-def issue_node(ca=CA, *, days=10, now=NOW):
-    return issue_certificate(ca, "node", dns=["localhost"], ips=["::1"], server=True, client=True, days=days, now=now)
+CA = certificates.create_ca("kw", days=100, now=NOW)
 
 
 @pytest.mark.parametrize(
@@ -35,18 +24,19 @@ def issue_node(ca=CA, *, days=10, now=NOW):
 )
 def test_newly_created_certificates_are_valid_and_have_the_requested_names(dns, ips, days, later):
     now = NOW + later * DAY
-    node = issue_certificate(CA, "node", dns=dns, ips=ips, server=True, client=True, days=days, now=now)
-    client = issue_certificate(CA, "root", server=False, client=True, days=days, now=now)
+    node, client = issue_node(CA, dns=dns, ips=ips, days=days, now=now), issue_root(CA, days=days, now=now)
     files = {"ca.crt": CA.certificate, **pair_to_files("node", node), **pair_to_files("client.root", client)}
     for moment in (now - DAY, now, min(now + days * DAY, NOW + 100 * DAY)):
         assert find_certificate_faults(files, [*dns, *ips], moment) == []
-    [facts] = parse_certificates(node.certificate)
+    [facts] = certificates.parse_certificates(node.certificate)
     assert facts.users == ("node", *dns)  # each DNS name is a user's
     assert facts.names == (*dns, *ips)
 
 
 def test_ca_may_only_sign_leaves_and_constraints_are_critical():
-    ca, node = parse_certificates(create_ca("kw", days=1, now=NOW).certificate + issue_node().certificate)
+    ca, node = certificates.parse_certificates(
+        certificates.create_ca("kw", days=1, now=NOW).certificate + issue_node(CA).certificate
+    )
     assert (ca.is_ca, ca.path_length, node.is_ca) == (True, 0, False)
     for facts in (ca, node):
         critical = [type(extension.value).__name__ for extension in facts.x509.extensions if extension.critical]
@@ -54,17 +44,16 @@ def test_ca_may_only_sign_leaves_and_constraints_are_critical():
 
 
 def test_certificate_does_not_outlive_its_ca():
-    [facts] = parse_certificates(issue_node(days=5000).certificate)
-    assert facts.not_after == NOW + 100 * DAY
-    assert facts.not_before == NOW - DAY
+    [facts] = certificates.parse_certificates(issue_node(CA, days=5000).certificate)
+    assert (facts.not_before, facts.not_after) == (NOW - DAY, NOW + 100 * DAY)
     with fails_with("certificates_invalid", "2027-03-27T12:00:00Z", fault="expired"):
-        issue_node(now=NOW + 100 * DAY)
+        issue_node(CA, now=NOW + 100 * DAY)
 
 
 def test_creation_of_a_certificate_refuses_a_ca_with_a_foreign_key_or_without_the_right_to_sign():
-    other = issue_node()
+    other = issue_node(CA)
     with fails_with("certificates_invalid", fault="key_mismatch"):
-        issue_node(CertificateAndKey(CA.certificate, other.key))
+        issue_node(certificates.CertificateAndKey(CA.certificate, other.key))
     with fails_with("certificates_invalid", "CN=node", fault="not_a_ca"):
         issue_node(other)
     with fails_with("certificates_invalid", fault="not_a_ca"):
@@ -72,17 +61,15 @@ def test_creation_of_a_certificate_refuses_a_ca_with_a_foreign_key_or_without_th
 
 
 def test_joined_certificates_have_no_duplicates():
-    other = create_ca("kw", days=1, now=NOW)
-    joined = join_certificates(
-        CA.certificate.strip(), f"a comment\n{other.certificate}", CA.certificate + other.certificate
-    )
-    assert joined == CA.certificate + other.certificate
+    other = certificates.create_ca("kw", days=1, now=NOW)
+    both = CA.certificate + other.certificate
+    assert certificates.join_certificates(CA.certificate.strip(), f"a comment\n{other.certificate}", both) == both
     with fails_with("certificates_invalid", fault="missing"):
-        join_certificates(CA.certificate, "")
+        certificates.join_certificates(CA.certificate, "")
 
 
 def test_long_name_of_a_ca_is_shortened():
-    [facts] = parse_certificates(create_ca("n" * 63 + "/orders", days=1, now=NOW).certificate)
+    [facts] = certificates.parse_certificates(certificates.create_ca("n" * 63 + "/orders", days=1, now=NOW).certificate)
     assert facts.subject == f"CN={'n' * 63}/"
 
 
@@ -93,8 +80,8 @@ def test_private_key_is_not_in_the_repr_of_a_created_ca():
 def test_missing_cryptography_library_is_reported_with_the_command_to_install_it(monkeypatch):
     monkeypatch.setattr(certificates, "_IMPORT_ERROR", ImportError("No module named 'cryptography'"))
     for use_library in (
-        partial(create_ca, "kw", days=1, now=NOW),
-        partial(parse_certificates, CA.certificate),
+        partial(certificates.create_ca, "kw", days=1, now=NOW),
+        partial(certificates.parse_certificates, CA.certificate),
         partial(certificates.parse_private_key, CA.key, "key"),
     ):
         with fails_with("library_missing", certificates.INSTALL_HINT):
@@ -113,7 +100,6 @@ class BrokenModule(ModuleType):
 def test_broken_cryptography_library_is_reported_on_use_and_not_on_import(monkeypatch):
     monkeypatch.setitem(sys.modules, "cryptography", BrokenModule("cryptography"))
     spec = importlib.util.spec_from_file_location(certificates.__name__, certificates.__file__)
-    assert spec is not None and spec.loader is not None
     again = importlib.util.module_from_spec(spec)
     spec.loader.exec_module(again)  # as every run does
     with fails_with("library_missing", "Python API call failed"):

@@ -18,7 +18,6 @@ from cryptography.hazmat.primitives.asymmetric import ec, ed25519, rsa
 from cryptography.hazmat.primitives.serialization import PrivateFormat, load_pem_private_key
 
 from .certificate_files import (
-    BOTH,
     CA,
     DAY,
     DNS,
@@ -57,10 +56,11 @@ MEQCIAYI3JHTlsSndcfGxbw/iD5JAjun5Cc/RUtN9B9IJFbnAiA4a2IK1WbsUi7K
 tR5DnkELMHxMDvd++wsbH4/TsVhCcA==
 -----END CERTIFICATE-----
 """
+SHORT_KEY, ED25519_KEY = rsa.generate_private_key(65537, 1024), ed25519.Ed25519PrivateKey.generate()
 
 
-def list_faults(files):
-    return [(fault.key, fault.reason) for fault in find_certificate_faults(files, NAMES, NOW)]
+def list_faults(files, now=NOW):
+    return [(fault.key, fault.reason) for fault in find_certificate_faults(files, NAMES, now)]
 
 
 def encrypt_node_key(form):
@@ -113,8 +113,8 @@ def test_missing_or_damaged_certificate_file_is_reported_with_its_reason(key, re
         ("node.crt", "unknown_ca", lambda: issue_node(OTHER_CA)),
         ("client.root.crt", "unknown_ca", lambda: issue_root(OTHER_CA)),
         ("node.crt", "unknown_ca", sign_unchecked),
-        ("node.crt", "short_key", lambda: sign_unchecked(CA, key=rsa.generate_private_key(65537, 1024))),
-        ("node.crt", "key_type", lambda: sign_unchecked(CA, key=ed25519.Ed25519PrivateKey.generate())),
+        ("node.crt", "short_key", lambda: sign_unchecked(CA, key=SHORT_KEY)),
+        ("node.crt", "key_type", lambda: sign_unchecked(CA, key=ED25519_KEY)),
         ("node.crt", "key_type", lambda: sign_unchecked(CA, key=ec.generate_private_key(ec.SECP256K1()))),
     ],
 )
@@ -123,23 +123,20 @@ def test_unsuitable_leaf_certificate_is_reported_with_its_reason(key, reason, ce
 
 
 @pytest.mark.parametrize(
-    ("reason", "ca"),
+    ("reason", "extensions", "options"),
     [
-        ("expired", lambda: create_ca_with(None, "ca", end=NOW - timedelta(seconds=1))),
-        ("not_a_ca", lambda: create_ca_with(None, "ca", _build_key_usage("digital_signature"))),
-        ("ca_limits", lambda: create_ca_with(None, "ca", x509.ExtendedKeyUsage(BOTH[1:]))),
-        ("ca_limits", lambda: create_ca_with(None, "ca", x509.NameConstraints([x509.DNSName("corp.example")], None))),
-        (
-            "ca_limits",
-            lambda: create_ca_with(None, "ca", x509.NameConstraints(None, [x509.IPAddress(ip_network("127.0.0.0/8"))])),
-        ),
-        ("short_key", lambda: create_ca_with(None, "ca", key=rsa.generate_private_key(65537, 1024))),
-        ("key_type", lambda: create_ca_with(None, "ca", key=ed25519.Ed25519PrivateKey.generate())),
+        ("expired", [], {"end": NOW - timedelta(seconds=1)}),
+        ("not_a_ca", [_build_key_usage("digital_signature")], {}),
+        ("ca_limits", [x509.ExtendedKeyUsage([x509.ExtendedKeyUsageOID.CLIENT_AUTH])], {}),
+        ("ca_limits", [x509.NameConstraints([x509.DNSName("corp.example")], None)], {}),
+        ("ca_limits", [x509.NameConstraints(None, [x509.IPAddress(ip_network("127.0.0.0/8"))])], {}),
+        ("short_key", [], {"key": SHORT_KEY}),
+        ("key_type", [], {"key": ED25519_KEY}),
     ],
 )
-def test_unsuitable_ca_is_reported_with_its_reason(reason, ca):
-    made = ca()
-    assert list_faults(issue_files(made, made.certificate)) == [("ca.crt", reason)]
+def test_unsuitable_ca_is_reported_with_its_reason(reason, extensions, options):
+    ca = create_ca_with(None, "ca", *extensions, **options)
+    assert list_faults(issue_files(ca, ca.certificate)) == [("ca.crt", reason)]
 
 
 def test_certificate_chain_must_end_at_a_root():
@@ -159,9 +156,8 @@ def test_certificate_chain_must_end_at_a_root():
 def test_ca_with_name_constraints_may_sign_for_names_within_any_of_them():
     permitted = [*map(x509.DNSName, ("localhost", "svc", ".cluster.local"))]
     networks = [x509.IPAddress(ip_network(network)) for network in ("127.0.0.0/8", "::1/128")]
-    ca = create_ca_with(
-        None, "ca", x509.NameConstraints([*permitted, *networks], [x509.IPAddress(ip_network("10.0.0.0/8"))]), length=0
-    )
+    constraints = x509.NameConstraints([*permitted, *networks], [x509.IPAddress(ip_network("10.0.0.0/8"))])
+    ca = create_ca_with(None, "ca", constraints, length=0)
     assert list_faults(issue_files(ca, ca.certificate)) == []
 
 
@@ -175,7 +171,7 @@ def test_search_for_a_chain_ends_at_a_root_that_is_not_trusted():
     ({"node.crt": "LS0tLS1CRUdJTiBD"}, "base64"),
     ({"node.crt": CA.certificate + VALID["node.crt"]}, "must come first"),
     (pair_to_files("node", issue_node(CA, "kw-0")), "issued to kw-0"),
-    (pair_to_files("node", sign_unchecked(CA, key=ed25519.Ed25519PrivateKey.generate())), "Ed25519"),
+    (pair_to_files("node", sign_unchecked(CA, key=ED25519_KEY)), "Ed25519"),
 ], ids=["base64", "order", "user", "key"])  # fmt: skip
 def test_fault_message_names_the_cause(files, cause):
     assert any(cause in fault.text for fault in find_certificate_faults(VALID | files, NAMES, NOW))
@@ -193,9 +189,8 @@ def test_signing_ca_may_come_before_or_after_its_root_in_the_file():
 def test_certificates_of_old_and_new_ca_are_valid_during_a_rotation():
     """This also holds if the old CA has expired."""
     old = create_ca_with(None, "kw", end=NOW - DAY)
-    files = VALID | {
-        "ca.crt": join_certificates(old.certificate, CA.certificate, OTHER_CA.certificate, VALID["node.crt"])
-    }
+    trusted = join_certificates(old.certificate, CA.certificate, OTHER_CA.certificate, VALID["node.crt"])
+    files = VALID | {"ca.crt": trusted}
     assert list_faults(files) == list_faults(files | pair_to_files("node", issue_node(OTHER_CA))) == []
 
 
@@ -219,12 +214,8 @@ def test_valid_certificates_have_no_faults(pair):
 def test_faults_of_openssl_version_1_certificates_are_reported():
     """`openssl x509 -req -sha1` makes certificates of version 1 without names. This is allowed for a root only."""
     files = VALID | {"ca.crt": OPENSSL_ROOT, "node.crt": OPENSSL_LEAF}
-    found = [fault for fault in find_certificate_faults(files, NAMES, NOW + DAY) if fault.key != "client.root.crt"]
-    assert [(fault.key, fault.reason) for fault in found] == [
-        ("node.crt", "weak_signature"),
-        ("node.key", "key_mismatch"),
-        ("node.crt", "no_names"),
-    ]
+    faults = [fault for fault in list_faults(files, NOW + DAY) if fault[0] != "client.root.crt"]
+    assert faults == [("node.crt", "weak_signature"), ("node.key", "key_mismatch"), ("node.crt", "no_names")]
 
 
 @pytest.mark.parametrize(
@@ -245,11 +236,8 @@ def test_malformed_certificate_is_reported_without_a_crash(text):
 
 
 def test_fault_messages_name_the_file_and_contain_no_private_key():
-    swapped = {
-        "ca.crt": VALID["node.key"],
-        "node.crt": VALID["client.root.key"],
-        "node.key": encrypt_node_key(PrivateFormat.PKCS8),
-    }
+    encrypted_key = encrypt_node_key(PrivateFormat.PKCS8)
+    swapped = {"ca.crt": VALID["node.key"], "node.crt": VALID["client.root.key"], "node.key": encrypted_key}
     for fault in find_certificate_faults(VALID | swapped, NAMES, NOW):
         assert fault.text.startswith(fault.key)
         assert fault.text.endswith(".")

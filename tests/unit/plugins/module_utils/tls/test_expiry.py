@@ -20,21 +20,15 @@ def test_each_file_expires_with_its_earliest_certificate():
         "node.crt": NOW + 365 * DAY,
         "client.root.crt": NOW + 365 * DAY,
     }
-    assert (
-        expiry.count_days_until_expiry(files, NOW),
-        expiry.count_days_until_expiry(VALID, NOW),
-        expiry.count_days_until_expiry({}, NOW),
-    ) == (-1, 365, None)
+    assert [expiry.count_days_until_expiry(each, NOW) for each in (files, VALID, {})] == [-1, 365, None]
 
 
-def test_renewal_is_due_after_two_thirds_of_a_certificates_lifetime_and_four_fifths_of_a_cas():
+@pytest.mark.parametrize("is_late", [False, True])
+def test_renewal_is_due_after_two_thirds_of_a_certificates_lifetime_and_four_fifths_of_a_cas(is_late):
     """Both lifetimes include the day by which they are backdated."""
-    second, ca = timedelta(seconds=1), create_ca("kw", days=99, now=NOW).certificate
-    assert [bool(expiry.explain_why_renewal_is_due(VALID, NOW + 243 * DAY + late * second)) for late in (0, 1)] == [
-        False,
-        True,
-    ]
-    assert [expiry.needs_new_ca(ca, NOW + 79 * DAY + late * second) for late in (0, 1)] == [False, True]
+    start = NOW + timedelta(seconds=1 if is_late else 0)
+    assert bool(expiry.explain_why_renewal_is_due(VALID, start + 243 * DAY)) is is_late
+    assert expiry.needs_new_ca(create_ca("kw", days=99, now=NOW).certificate, start + 79 * DAY) is is_late
 
 
 def test_switch_to_a_new_ca_is_due_with_the_first_certificate_that_must_be_renewed():
