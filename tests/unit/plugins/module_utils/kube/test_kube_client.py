@@ -6,8 +6,6 @@ with TLS or through a proxy.
 Tests with a real API server: tests/integration/test_kube_client.py.
 """
 
-from __future__ import annotations
-
 import base64
 import hashlib
 import json
@@ -17,10 +15,10 @@ import ssl
 import threading
 import time
 import warnings
+from collections import namedtuple
 from datetime import datetime, timezone
 from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
 from types import SimpleNamespace
-from typing import Any, NamedTuple
 from unittest.mock import Mock, call
 from urllib.parse import parse_qs
 
@@ -47,12 +45,7 @@ def error_status(code, reason, message="said the server"):
     return code, {"kind": "Status", "code": code, "reason": reason, "message": message}
 
 
-class Request(NamedTuple):
-    method: str
-    path: str  # a proxy gets the whole URL
-    query: dict[str, list[str]]
-    body: Any
-    headers: dict[str, str]
+Request = namedtuple("Request", "method path query body headers")  # a proxy gets the whole URL as the path
 
 
 class Api:
@@ -106,17 +99,22 @@ class Api:
                 pass
 
         self.server = ThreadingHTTPServer(("127.0.0.1", 0), Handler)
-        self.server.handle_error = lambda *_client: None  # type: ignore[method-assign]  # it has hung up
+        self.server.handle_error = lambda *_client: None  # it has hung up
         threading.Thread(target=self.server.serve_forever, args=(0.01,), daemon=True).start()
         self.url = f"http://127.0.0.1:{self.server.server_address[1]}"
 
-    def client(self, **options):
+    def build_client(self, *answers, **options):
+        self.answers = list(answers) or self.answers
         patience = {"retry_seconds": 2, "first_retry_seconds": 2} | options
         return Client({"host": self.url, "api_key": "s3cr3t"}, **patience)
 
 
-def exec_in_pod(client):
-    client.exec("db", "a", "kaiwudb", ["true"], timeout=5)
+def get_pod(client):
+    return client.get("Pod", "a", "db")
+
+
+def exec_in_pod(client, timeout=5):
+    client.exec("db", "a", "kaiwudb", ["true"], timeout=timeout)
 
 
 @pytest.fixture
@@ -148,9 +146,8 @@ def refusing_url():
 
 
 def test_get_sends_the_token_and_counts_a_read(api):
-    api.answers = [(200, POD)]
-    client = api.client()
-    assert client.get("Pod", "a", "db") == POD
+    client = api.build_client((200, POD))
+    assert get_pod(client) == POD
     [(method, path, _query, _body, headers)] = api.requests
     assert (method, path) == ("GET", "/api/v1/namespaces/db/pods/a")
     assert headers["authorization"] == "Bearer s3cr3t" and "content-type" not in headers
@@ -161,24 +158,19 @@ def test_get_sends_the_token_and_counts_a_read(api):
 def test_paged_list_starts_again_if_its_continue_token_expires(api):
     first = {"metadata": {"continue": "c", "resourceVersion": "7"}, "items": [{"metadata": {"name": "a"}}]}
     last = {"metadata": {"resourceVersion": "8"}, "items": [{"metadata": {"name": "b"}}]}
-    api.answers = [(200, first), error_status(410, "Expired"), (200, first), (200, last)]
-    items, version = api.client().list("Pod", "db", {"a": "1", "b": "2"}, {"x": "y"})
-    named = [{"apiVersion": "v1", "kind": "Pod", "metadata": {"name": name}} for name in "ab"]
-    assert (items, version) == (named, "8")
+    client = api.build_client((200, first), error_status(410, "Expired"), (200, first), (200, last))
+    items = [POD | {"metadata": {"name": name}} for name in "ab"]
+    assert client.list("Pod", "db", {"a": "1", "b": "2"}, {"x": "y"}) == (items, "8")
     start = {"limit": ["500"], "labelSelector": ["a=1,b=2"], "fieldSelector": ["x=y"]}
-    more = start | {"continue": ["c"]}
-    assert [sent.query for sent in api.requests] == [start, more, start, more]
-    api.answers = [error_status(410, "Expired")]
+    assert [sent.query for sent in api.requests] == [start, start | {"continue": ["c"]}] * 2
     with fails_with("Expired", status=410):
-        api.client().list("Pod", "db")
-    api.answers = [(200, {"items": None})]
-    assert api.client().list("Pod") == ([], "")
+        api.build_client(error_status(410, "Expired")).list("Pod", "db")
+    assert api.build_client((200, {"items": None})).list("Pod") == ([], "")
 
 
 def test_missing_object_is_no_error_for_get_delete_and_logs(api):
-    client = api.client()
-    api.answers = [error_status(404, "NotFound")]
-    assert client.get("Pod", "a", "db") is None and client.delete("Pod", "a", "db") is False
+    client = api.build_client(error_status(404, "NotFound"))
+    assert get_pod(client) is None and client.delete("Pod", "a", "db") is False
     assert client.logs("db", "a", "kaiwudb") == ""
     with fails_with("NotFound", kind="Pod", name="a", namespace="db", verb="update"):
         client.replace(POD)
@@ -186,8 +178,7 @@ def test_missing_object_is_no_error_for_get_delete_and_logs(api):
 
 
 def test_changes_are_sent_with_field_manager_and_patch_type(api):
-    client = api.client()
-    api.answers = [(200, POD)]
+    client = api.build_client((200, POD))
     manager = {"fieldManager": ["kaiwudb.kubernetes"]}
     trial = manager | {"dryRun": ["All"]}
     pods, pod = "/api/v1/namespaces/db/pods", "/api/v1/namespaces/db/pods/a"
@@ -207,59 +198,50 @@ def test_changes_are_sent_with_field_manager_and_patch_type(api):
     assert dict(client.counts) == {"reads": 0, "writes": 4, "execs": 0, "dry_runs": 3}
 
 
-def test_can_i_server_version_and_create_token_send_their_requests_and_parse_the_answers(api):
-    client = api.client()
-    api.answers = [(201, {"status": {"allowed": True}}), (201, {"status": {}})]
-    api.answers += [(200, {"major": "1"}), (201, {"status": {"token": "t"}})]
+def test_can_i_sends_an_access_review_and_counts_as_a_read(api):
+    client = api.build_client((201, {"status": {"allowed": True}}), (201, {"status": {}}))
     assert client.can_i("create", "pods/exec", namespace="db") is True
     assert client.can_i("get", "leases", "coordination.k8s.io") is False
-    assert client.server_version() == {"major": "1"} and client.create_token("ci", "db", 600) == "t"
-    reviews = [body["spec"] for *_rest, body, _headers in api.requests[:2]]
-    assert reviews == [
+    assert [sent.body["spec"] for sent in api.requests] == [
         {"resourceAttributes": {"verb": "create", "resource": "pods", "subresource": "exec", "namespace": "db"}},
         {"resourceAttributes": {"verb": "get", "group": "coordination.k8s.io", "resource": "leases"}},
     ]
-    assert [(method, path) for method, path, *_rest in api.requests] == [  # pylint: disable=unnecessary-comprehension
-        *[("POST", "/apis/authorization.k8s.io/v1/selfsubjectaccessreviews")] * 2,
-        ("GET", "/version"),
-        ("POST", "/api/v1/namespaces/db/serviceaccounts/ci/token"),
-    ]
-    assert api.requests[3].body["spec"] == {"expirationSeconds": 600}
-    assert (client.counts["reads"], client.counts["writes"]) == (3, 1)
+    assert api.requests[0][:2] == ("POST", "/apis/authorization.k8s.io/v1/selfsubjectaccessreviews")
+    assert client.counts["reads"] == 2
+
+
+def test_token_is_created_with_the_requested_lifetime(api):
+    client = api.build_client((201, {"status": {"token": "t"}}))
+    assert client.create_token("ci", "db", 600) == "t" and client.counts["writes"] == 1
+    [sent] = api.requests
+    assert sent[:2] == ("POST", "/api/v1/namespaces/db/serviceaccounts/ci/token")
+    assert sent.body["spec"] == {"expirationSeconds": 600}
 
 
 def test_failed_precondition_of_a_patch_is_a_conflict(api):
     """For a failed test in a patch, the server only says that the request is invalid."""
-    api.answers = [error_status(422, "Invalid")]
-    test = {"op": "test", "path": "/metadata/generation", "value": 3}
-    with fails_with("Conflict", "somebody else has changed", status=409):
-        api.client().patch("StatefulSet", "kw", "db", [test, {"op": "remove", "path": "/spec"}], type="json")
-    for body, how in (([{"op": "remove", "path": "/spec"}], "json"), ({"spec": {}}, "merge")):
+    client = api.build_client(error_status(422, "Invalid"))
+    test, remove = {"op": "test", "path": "/metadata/generation", "value": 3}, {"op": "remove", "path": "/spec"}
+    with fails_with("Conflict", "StatefulSet kw", status=409):
+        client.patch("StatefulSet", "kw", "db", [test, remove], type="json")
+    for body, how in (([remove], "json"), ({"spec": {}}, "merge")):
         with fails_with("Invalid", status=422):
-            api.client().patch("StatefulSet", "kw", "db", body, type=how)  # type: ignore[arg-type]
+            client.patch("StatefulSet", "kw", "db", body, type=how)
 
 
 def test_client_sends_grace_period_propagation_and_uid_with_a_delete(api):
-    assert api.client().delete("Pod", "a", "db", grace=1, propagation="Orphan", uid="u") is True
-    assert api.requests[0].body == {
-        "apiVersion": "v1",
-        "kind": "DeleteOptions",
-        "gracePeriodSeconds": 1,
-        "propagationPolicy": "Orphan",
-        "preconditions": {"uid": "u"},
-    }
+    assert api.build_client().delete("Pod", "a", "db", grace=1, propagation="Orphan", uid="u") is True
+    options = {"gracePeriodSeconds": 1, "propagationPolicy": "Orphan", "preconditions": {"uid": "u"}}
+    assert api.requests[0].body == {"apiVersion": "v1", "kind": "DeleteOptions", **options}
 
 
-@pytest.mark.parametrize("trouble", [CUT, error_status(503, "Unavailable"), error_status(429, "TooManyRequests"), (502, b"x")])
+@pytest.mark.parametrize(
+    "trouble", [CUT, error_status(503, "Unavailable"), error_status(429, "TooManyRequests"), (502, b"x")]
+)
 def test_reads_applies_and_deletes_of_one_object_are_retried_after_a_temporary_error(api, trouble):
-    client = api.client()
-    for send in (
-        lambda: client.get("Pod", "a", "db"),
-        lambda: client.apply(POD),
-        lambda: client.delete("Pod", "a", "db", uid="u"),
-    ):
-        api.answers = [trouble, (200, POD)]
-        assert send()
+    client = api.build_client(*[trouble, (200, POD)] * 3)
+    assert get_pod(client) == client.apply(POD) == POD
+    assert client.delete("Pod", "a", "db", uid="u")
     assert len(api.requests) == 6 and client.counts["reads"] == 2
 
 
@@ -267,30 +249,27 @@ def test_reads_applies_and_deletes_of_one_object_are_retried_after_a_temporary_e
     ("trouble", "reason"), [(CUT, "ConnectionFailed"), (error_status(503, "ServiceUnavailable"), "ServiceUnavailable")]
 )
 def test_creates_and_patches_that_may_have_taken_effect_are_not_retried(api, trouble, reason):
-    api.answers = [trouble]
-    client = api.client()
+    client = api.build_client(trouble)
     for write in (
         lambda: client.create(POD),
         lambda: client.patch("Pod", "a", "db", {}),
         lambda: client.replace(POD),
         lambda: client.delete("Pod", "a", "db"),
     ):
-        seen = len(api.requests)
         with fails_with(reason) as caught:
             write()
         assert caught.value.is_outcome_unknown is (trouble == CUT)
-        assert len(api.requests) == seen + 1
+    assert len(api.requests) == 4
 
 
 @pytest.mark.parametrize(("asked", "pause"), [("0", 0.2), ("2", 2.0), ("3600", 10.0), ("tomorrow", 0.2)])
 def test_create_is_retried_after_status_429_and_the_pause_that_the_server_asks_for(api, pauses, asked, pause):
-    api.answers = [(*error_status(429, "TooManyRequests"), {"Retry-After": asked}), (201, POD)]
-    assert api.client(first_retry_seconds=10).create(POD) == POD and pauses == [pause]
+    busy = (*error_status(429, "TooManyRequests"), {"Retry-After": asked})
+    assert api.build_client(busy, (201, POD), first_retry_seconds=10).create(POD) == POD and pauses == [pause]
 
 
 def test_eviction_is_limited_to_the_uid_of_the_pod(api):
-    api.answers = [(201, {"kind": "Status", "status": "Success"})]
-    client = api.client()
+    client = api.build_client((201, {"kind": "Status", "status": "Success"}))
     client.evict("a", "db", uid="u")
     method, path, _query, body, _headers = api.requests[0]
     assert (method, path) == ("POST", "/api/v1/namespaces/db/pods/a/eviction") and client.counts["writes"] == 1
@@ -300,38 +279,31 @@ def test_eviction_is_limited_to_the_uid_of_the_pod(api):
 
 def test_client_does_not_retry_an_eviction_that_a_disruption_budget_refuses(api):
     why = "Cannot evict pod as it would violate the pod's disruption budget."
-    api.answers = [error_status(429, "TooManyRequests", why)]
     with fails_with("TooManyRequests", status=429):
-        api.client().evict("a", "db", uid="u")
+        api.build_client(error_status(429, "TooManyRequests", why)).evict("a", "db", uid="u")
     assert len(api.requests) == 1
 
 
 @pytest.mark.parametrize(
-    "message",
-    [
-        "failed calling webhook",
-        "failed to create typed patch object: .spec.x",
-        "failed to convert new object: quantities",
-    ],
+    "message", ["failed calling webhook", "failed to create typed patch object: .x", "failed to convert new object"]
 )
 def test_client_does_not_retry_a_permanent_error_of_the_api_server(api, message):
     """Its status is 500, as if the server had a temporary problem."""
-    api.answers = [error_status(500, "Unknown", message)]
     with pytest.raises(KubeError, match=message):
-        api.client().apply(POD, dry_run=True)
+        api.build_client(error_status(500, "Unknown", message)).apply(POD, dry_run=True)
     assert len(api.requests) == 1
 
 
 @pytest.mark.parametrize("first_answer", [(200, POD), error_status(404, "NotFound")])
 def test_retries_back_off_and_last_longer_once_the_server_has_answered(api, pauses, first_answer):
-    client = api.client(retry_seconds=10, first_retry_seconds=0)
-    api.answers = [CUT, CUT, first_answer, error_status(503, "ServiceUnavailable")]
+    overloaded = error_status(503, "ServiceUnavailable")
+    client = api.build_client(CUT, CUT, first_answer, overloaded, retry_seconds=10, first_retry_seconds=0)
     for _attempt in range(2):
         with fails_with("ConnectionFailed"):
-            client.get("Pod", "a", "db")
-    client.get("Pod", "a", "db")
+            get_pod(client)
+    get_pod(client)
     with fails_with("ServiceUnavailable", status=503):
-        client.get("Pod", "a", "db")
+        get_pod(client)
     assert pauses == [0.2, 0.4, 0.8, 1.6, 3.0, 3.0]
 
 
@@ -344,13 +316,12 @@ def test_silent_server_times_out_after_answer_seconds():
     assert time.monotonic() - began < 1
 
 
-def test_unreachable_server_is_reported_after_retries(refusing_url):
-    """This holds for requests and streams."""
+def test_request_or_exec_to_an_unreachable_server_fails_after_retries(refusing_url):
     client = Client({"host": refusing_url}, first_retry_seconds=0.5)
-    for ask in (lambda: client.get("Pod", "a", "db"), lambda: exec_in_pod(client)):
+    for ask in (get_pod, exec_in_pod):
         with fails_with("ConnectionFailed", "Connection refused", unsent=True) as caught:
-            ask()
-        assert "object at 0x" not in str(caught.value) and not caught.value.is_outcome_unknown  # type: ignore[attr-defined]
+            ask(client)
+        assert "object at 0x" not in str(caught.value) and not caught.value.is_outcome_unknown
     assert client.counts["reads"] > 1 and client.counts["execs"] > 1
 
 
@@ -364,9 +335,8 @@ def test_unreachable_server_is_reported_after_retries(refusing_url):
     ],
 )
 def test_error_has_status_reason_and_message_of_the_server(api, answer, reason, message):
-    api.answers = [answer]
     with fails_with(reason) as caught:
-        api.client().create(POD)
+        api.build_client(answer).create(POD)
     assert str(caught.value) == f"create Pod a in namespace db: {message} (HTTP {answer[0]}, {reason})"
     assert len(api.requests) == 1
 
@@ -386,9 +356,8 @@ BOUND = "a ClusterRole with a ClusterRoleBinding needs verb 'list' on resource"
     ],
 )
 def test_forbidden_request_is_reported_with_the_missing_right(api, message, kind, namespace, words):
-    api.answers = [error_status(403, "Forbidden", message)]
     with pytest.raises(KubeError) as caught:
-        api.client().list(kind, namespace)
+        api.build_client(error_status(403, "Forbidden", message)).list(kind, namespace)
     assert words in str(caught.value) and "s3cr3t" not in str(caught.value)
     assert ("Role" in str(caught.value)) is (message == DENIED)
 
@@ -448,8 +417,8 @@ def test_tls_verifies_the_server_and_sends_the_client_certificate(api, tmp_path)
 @pytest.mark.parametrize(("login", "header"), [("", None), ("me@", "Basic bWU6"), ("me:a%40b@", "Basic bWU6YUBi")])
 def test_client_sends_plain_requests_whole_to_a_proxy_and_tunnels_tls(api, refusing_url, login, header):
     proxy, address = api.url.replace("//", f"//{login}"), refusing_url.removeprefix("http://")
-    api.answers = [(200, {}), (403, b"")]
-    Client({"host": refusing_url, "proxy": proxy}).server_version()
+    api.answers = [(200, {"major": "1"}), (403, b"")]
+    assert Client({"host": refusing_url, "proxy": proxy}).server_version() == {"major": "1"}
     secure = Client({"host": f"https://{address}", "proxy": proxy, "validate_certs": False}, first_retry_seconds=0)
     with fails_with("ConnectionFailed", f"(through the proxy {api.url.removeprefix('http://')})", unsent=True):
         secure.server_version()
@@ -468,11 +437,9 @@ def test_client_reports_a_cut_tls_handshake_of_exec_as_a_failed_connection_and_n
             peer.close()
 
         threading.Thread(target=cut, daemon=True).start()
-        client = Client(
-            {"host": f"https://127.0.0.1:{server.getsockname()[1]}", "validate_certs": False}, first_retry_seconds=0
-        )
+        options = {"host": f"https://127.0.0.1:{server.getsockname()[1]}", "validate_certs": False}
         with fails_with("ConnectionFailed"):
-            exec_in_pod(client)
+            exec_in_pod(Client(options, first_retry_seconds=0))
 
 
 SUCCESS = b'\3{"status":"Success"}'
@@ -480,8 +447,8 @@ SUCCESS = b'\3{"status":"Success"}'
 
 @pytest.mark.parametrize("end", [[None], []], ids=["closed", "cut after the exit code"])
 def test_exec_returns_exit_code_and_output_of_both_channels(api, end):
-    api.answers = [[b"\1gr\xc3", b"", b"\2oops", b"\7unknown channel", b"\1\xbc", SUCCESS, *end]]
-    assert api.client().exec("db", "a", "kaiwudb", ["ls", "-l"], timeout=5) == ExecResult(0, "gr\u00fc", "oops")
+    client = api.build_client([b"\1gr\xc3", b"", b"\2oops", b"\7unknown channel", b"\1\xbc", SUCCESS, *end])
+    assert client.exec("db", "a", "kaiwudb", ["ls", "-l"], timeout=5) == ExecResult(0, "gr\u00fc", "oops")
     [(_method, path, query, _body, headers)] = api.requests
     assert path == "/api/v1/namespaces/db/pods/a/exec"
     assert query == {"container": ["kaiwudb"], "stdout": ["true"], "stderr": ["true"], "command": ["ls", "-l"]}
@@ -492,32 +459,26 @@ def test_exec_returns_exit_code_and_output_of_both_channels(api, end):
     ("frames", "seconds", "reason"), [([b"\1x"], 5, "ExecCut"), ([None], 5, "ExecCut"), ([SUCCESS], 0, "ExecTimeout")]
 )
 def test_client_fails_an_exec_whose_exit_code_does_not_arrive_in_time(api, frames, seconds, reason):
-    api.answers = [frames]
     with fails_with(reason, "pod a in namespace db", status=0, unsent=False):
-        api.client().exec("db", "a", "kaiwudb", ["true"], timeout=seconds)
+        exec_in_pod(api.build_client(frames), seconds)
 
 
 @pytest.mark.parametrize(("seconds", "connect_seconds"), [(5, 5), (3600, CONNECT_TIMEOUT)])
-def test_client_waits_for_the_connection_of_an_exec_no_longer_than_for_its_command(
-    api, monkeypatch, seconds, connect_seconds
-):
+def test_exec_waits_for_its_connection_no_longer_than_for_its_command(api, monkeypatch, seconds, connect_seconds):
     """A command that may take an hour must not wait that long for a server that does not answer."""
     limits, open_socket = [], Transport.open_socket
     monkeypatch.setattr(Transport, "open_socket", lambda self, limit: limits.append(limit) or open_socket(self, limit))
-    api.answers = [[SUCCESS]]
-    api.client().exec("db", "a", "kaiwudb", ["true"], timeout=seconds)
+    exec_in_pod(api.build_client([SUCCESS]), seconds)
     assert limits == [connect_seconds]
 
 
 def test_client_retries_an_exec_request_a_second_after_status_429(api, pauses):
-    api.answers = [error_status(429, "TooManyRequests"), [SUCCESS]]
-    exec_in_pod(api.client())
+    exec_in_pod(api.build_client(error_status(429, "TooManyRequests"), [SUCCESS]))
     assert pauses == [1.0]
 
 
 def test_client_does_not_retry_an_exec_that_may_have_started(api):
-    api.answers = [CUT]
-    client = api.client()
+    client = api.build_client(CUT)
     with pytest.raises(KubeError) as caught:
         exec_in_pod(client)
     assert not caught.value.unsent and caught.value.is_outcome_unknown and client.counts["execs"] == 1
@@ -525,9 +486,8 @@ def test_client_does_not_retry_an_exec_that_may_have_started(api):
 
 def test_exec_does_not_follow_redirects(api):
     """It would send the credentials to the other server."""
-    api.answers = [(302, {}, {"Location": f"{api.url}/take"})]
     with pytest.raises(KubeError):
-        exec_in_pod(api.client())
+        exec_in_pod(api.build_client((302, {}, {"Location": f"{api.url}/take"})))
     assert len(api.requests) == 1
 
 
@@ -535,38 +495,34 @@ def test_credentials_are_renewed_once_after_401(api, monkeypatch):
     """Writes are retried, too, because 401 means that nothing was done."""
     tokens = iter(["old", "new", "newer", "newest"])
     user = Identity(lambda: Credentials(f"Bearer {next(tokens)}"))
-    monkeypatch.setattr(
-        f"{Client.__module__}.build_connection_from_options", lambda _options: Connection(api.url, user, TlsSettings())
-    )
-    client = Client({})
+    connection = Connection(api.url, user, TlsSettings())
+    monkeypatch.setattr(f"{Client.__module__}.build_connection_from_options", lambda _options: connection)
     refused = error_status(401, "Unauthorized")
-    api.answers = [refused, (201, {}), refused, error_status(403, "Forbidden"), refused]
+    client = api.build_client(refused, (201, {}), refused, error_status(403, "Forbidden"), refused)
     client.create(POD)
     with fails_with("Forbidden"):
         exec_in_pod(client)
-    assert [headers["authorization"][7:] for *_rest, headers in api.requests] == ["old", "new", "new", "newer"]
+    assert [sent.headers["authorization"][7:] for sent in api.requests] == ["old", "new", "new", "newer"]
     with fails_with("Unauthorized", "(HTTP 401): get Pod a in namespace db"):
-        client.get("Pod", "a", "db")
+        get_pod(client)
     assert len(api.requests) == 6
 
 
 @pytest.mark.parametrize("verb", ["get", "create"])
 def test_client_reports_a_forbidden_exec_with_the_missing_verb(api, verb):
     why = f'pods "a" is forbidden: User "ci" cannot {verb} resource "pods/exec" in API group ""'
-    api.answers = [error_status(403, "Forbidden", why)]
     with fails_with("Forbidden", f"verb '{verb}' on resource 'pods/exec'", status=403) as caught:
-        exec_in_pod(api.client())
+        exec_in_pod(api.build_client(error_status(403, "Forbidden", why)))
     assert f"{verb} pods/exec a in namespace db" in str(caught.value)
 
 
 def test_watch_yields_complete_events_and_fails_if_its_resource_version_has_expired(api):
-    api.answers = [(200, json.dumps({"type": "ERROR", "object": error_status(410, "Expired")[1]}).encode() + b"\n")]
+    expired = json.dumps({"type": "ERROR", "object": error_status(410, "Expired")[1]})
+    changes = json.dumps({"type": "ADDED", "object": POD}) + '\n{"type": "BOOKMARK", "object": {}}\n{"cut'
+    client = api.build_client((200, f"{expired}\n".encode()), (200, changes.encode()))
     with fails_with("Expired", status=410):
-        list(api.client().watch("Pod", "db", resource_version="1", timeout=1))
-    changes = [{"type": "ADDED", "object": POD}, {"type": "BOOKMARK", "object": {}}]
-    api.answers = [(200, b"\n".join([*(json.dumps(change).encode() for change in changes), b'{"cut']))]
-    found = list(api.client().watch("Pod", "db", {"a": "1"}, {"b": "2"}, timeout=2.5))
-    assert found == [("ADDED", POD), ("BOOKMARK", {})]
+        list(client.watch("Pod", "db", resource_version="1", timeout=1))
+    assert list(client.watch("Pod", "db", {"a": "1"}, {"b": "2"}, timeout=2.5)) == [("ADDED", POD), ("BOOKMARK", {})]
     always = {"watch": ["1"], "allowWatchBookmarks": ["true"]}
     assert [sent.query for sent in api.requests] == [
         always | {"timeoutSeconds": ["1"], "resourceVersion": ["1"]},
@@ -586,17 +542,17 @@ def test_watch_request_to_the_api_server_waits_for_data_only_until_its_deadline(
 
 def test_watch_that_is_left_early_closes_its_connection(api, monkeypatch):
     """Otherwise the next request would read the rest of the stream as its answer."""
-    client, response = api.client(), Mock(stream=lambda *_size, **_how: iter([b'{"type": "ADDED", "object": {}}\n']))
+    client = api.build_client()
+    response = Mock(stream=lambda *_size, **_how: iter([b'{"type": "ADDED", "object": {}}\n']))
     monkeypatch.setattr(client._sender, "send", lambda *_request, **_how: response)
     assert next(client.watch("Pod", "db", timeout=5)) == ("ADDED", {})
     assert response.method_calls[-2:] == [call.close(), call.release_conn()]
 
 
 def test_client_returns_empty_logs_for_a_container_that_never_ran(api):
-    api.answers = [(200, "gr\u00fc\u00df\n".encode())]
-    assert api.client().logs("db", "a", "kaiwudb", tail=5) == "gr\u00fc\u00df\n"
-    api.answers = [error_status(400, "BadRequest", "previous terminated container not found")]
-    assert api.client().logs("db", "a", "kaiwudb", previous=True) == ""
+    client = api.build_client((200, "grüß\n".encode()), error_status(400, "BadRequest", "container not found"))
+    assert client.logs("db", "a", "kaiwudb", tail=5) == "grüß\n"
+    assert client.logs("db", "a", "kaiwudb", previous=True) == ""
     assert [sent.query for sent in api.requests] == [
         {"container": ["kaiwudb"], "tailLines": ["5"]},
         {"container": ["kaiwudb"], "tailLines": ["50"], "previous": ["true"]},
@@ -606,13 +562,13 @@ def test_client_returns_empty_logs_for_a_container_that_never_ran(api):
 def test_client_returns_the_events_of_an_object_sorted_by_time(api):
     newer = {"metadata": {"name": "2"}, "lastTimestamp": "2026-01-02T00:00:00Z"}
     older = {"metadata": {"name": "1"}, "eventTime": "2026-01-01T00:00:00Z"}
-    api.answers = [(200, {"metadata": {}, "items": [newer, older]})]
-    assert [event["metadata"]["name"] for event in api.client().events("db", "a")] == ["1", "2"]
+    client = api.build_client((200, {"metadata": {}, "items": [newer, older]}))
+    assert [event["metadata"]["name"] for event in client.events("db", "a")] == ["1", "2"]
     assert api.requests[0].query["fieldSelector"] == ["involvedObject.name=a"]
 
 
 def test_signal_interrupts_a_get_request_of_the_client_at_once_but_lets_a_post_finish(api, monkeypatch):
-    client = api.client()
+    client = api.build_client()
     request = client._sender.transport.request
 
     def request_after_sigterm(*what, **how):
@@ -623,8 +579,8 @@ def test_signal_interrupts_a_get_request_of_the_client_at_once_but_lets_a_post_f
     with pytest.raises(interruption.Interrupted), interruption.interrupt_on_signal():
         client.create(POD)
     with pytest.raises(interruption.Interrupted), interruption.interrupt_on_signal():
-        client.get("Pod", "a", "db")
-    assert [method for method, *_more in api.requests] == ["POST"]
+        get_pod(client)
+    assert [sent.method for sent in api.requests] == ["POST"]
 
 
 def test_run_interrupted_by_a_signal_stops_retrying_an_unreachable_server(refusing_url, pauses):

@@ -17,6 +17,7 @@ import re
 from datetime import datetime, timezone
 from pathlib import Path
 from types import SimpleNamespace
+from unittest.mock import Mock
 
 import pytest
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._kube import (
@@ -53,7 +54,7 @@ def kubeconfig(name="a", user=None, **cluster):
     }
 
 
-TOKEN = {"token": "hunter2"}
+HOST, TOKEN = {"host": "https://a.example"}, {"token": "hunter2"}
 ONE, TWO = kubeconfig("one", TOKEN), kubeconfig("two", TOKEN)
 BOTH = {key: ONE[key] + TWO[key] for key in ("contexts", "clusters", "users")} | {"current-context": "one"}
 
@@ -65,23 +66,27 @@ def file(tmp_path):
     return str(path)
 
 
-def authorization(client):
-    return client.connection.identity.get_or_fetch_credentials().authorization
+def fetch_credentials(options):
+    return connection.build_connection_from_options(options).identity.get_or_fetch_credentials()
+
+
+def authorization(options):
+    return Client(options).connection.identity.get_or_fetch_credentials().authorization
 
 
 # ---- server and proxy
 
 
 def test_client_connects_to_the_named_context():
-    client = Client({"kubeconfig": copy.deepcopy(BOTH), "context": "two"})
-    assert (client.server, client.context, authorization(client)) == ("https://two.example", "two", "Bearer hunter2")
-    assert client.contexts == ("one", "two")
+    options = {"kubeconfig": BOTH, "context": "two"}
+    client = Client(options)
+    assert (client.server, client.context, client.contexts) == ("https://two.example", "two", ("one", "two"))
+    assert authorization(options) == "Bearer hunter2"
 
 
 def test_host_option_ignores_the_default_kubeconfig(file, monkeypatch):
     monkeypatch.setenv("KUBECONFIG", file)
-    client = Client({"host": "https://c.example"})
-    assert client.context is None and authorization(client) == ""
+    assert Client(HOST).context is None and authorization(HOST) == ""
 
 
 @pytest.mark.parametrize("missing", ["", "KUBERNETES_SERVICE_HOST", "KUBERNETES_SERVICE_PORT", "token"])
@@ -111,12 +116,8 @@ def test_expect_server_refuses_any_other_server(file):
 
 
 def test_server_urls_are_normalized():
-    urls = {
-        "https://A.example:443/": "https://a.example",
-        "a.example": "https://a.example",
-        "http://a:8080": "http://a:8080",
-    }
-    assert {url: connection.normalize_url(url) for url in urls} == urls
+    urls = ("https://A.example:443/", "a.example", "http://a:8080")
+    assert list(map(connection.normalize_url, urls)) == ["https://a.example", "https://a.example", "http://a:8080"]
 
 
 def test_proxy_option_wins_over_kubeconfig_and_environment(monkeypatch):
@@ -169,10 +170,9 @@ def test_servers_on_this_machine_need_no_proxy(monkeypatch):
 @pytest.mark.parametrize("verify", [True, False])
 def test_system_certificates_are_loaded_only_for_verification(monkeypatch, verify):
     """Loading takes 50 ms, and the page of a hundred clusters creates as many clients."""
-    read = []
-    monkeypatch.setattr("ssl.SSLContext.load_default_certs", lambda context: read.append(context))  # pylint: disable=unnecessary-lambda
-    Client({"host": "https://127.0.0.1:1", "api_key": "token", "validate_certs": verify})
-    assert len(read) == verify
+    monkeypatch.setattr("ssl.SSLContext.load_default_certs", load := Mock())
+    Client(HOST | {"validate_certs": verify})
+    assert load.call_count == verify
 
 
 # ---- invalid options
@@ -194,7 +194,7 @@ def kubeconfig_with_certificate(data):
         ({"kubeconfig": "token: hunter2\n"}, "must be a path"),
         ({"kubeconfig": '{"token": "hunter2"}'}, "must be a path"),
         ({"host": "https://a.example:0"}, "URL"),
-        ({"host": "https://a.example", "api_key": "\n"}, "api_key: the token is empty"),
+        (HOST | {"api_key": "\n"}, "api_key: the token is empty"),
         ({"kubeconfig": kubeconfig_with_certificate("/w==")}, "client-certificate-data is not"),
         ({"kubeconfig": kubeconfig(user={"as": "ann", "as-groups": "admins"})}, "as-groups"),
         ({"kubeconfig": kubeconfig(user={"as-groups": ["admins"]})}, "'as'"),
@@ -202,8 +202,8 @@ def kubeconfig_with_certificate(data):
         ({"kubeconfig": BOTH, "ca_cert": "/nonexistent"}, "ca_cert"),
         ({"in_cluster": True}, "in_cluster"),
         ({"in_cluster": True, "host": "https://x"}, "host"),
-        ({"host": "https://a.example", "proxy": "http://me:hunter2 x@proxy.example"}, "proxy"),
-        ({"host": "https://a.example", "proxy": "http://me:hunter2@proxy.example:port"}, "proxy"),
+        (HOST | {"proxy": "http://me:hunter2 x@proxy.example"}, "proxy"),
+        (HOST | {"proxy": "http://me:hunter2@proxy.example:port"}, "proxy"),
         ({"host": "https://me:hunter2@a.example"}, "user or password"),
         ({"host": "https://me:hunter2/x@a.example"}, "URL"),
         ({"host": "me:hunter2/x@a.example"}, "URL"),
@@ -235,23 +235,20 @@ def test_invalid_kubeconfig_is_refused_with_its_path(file, monkeypatch):
 
 
 def test_exported_kubeconfig_entry_has_the_tls_settings_of_the_connection():
-    entries = [
-        Client({"host": "https://a.example", "validate_certs": verify}).build_kubeconfig_cluster_entry()
-        for verify in (True, False)
-    ]
-    assert entries == [{"server": "https://a.example"}, {"server": "https://a.example", "insecure-skip-tls-verify": True}]
+    for verify, tls in ((True, {}), (False, {"insecure-skip-tls-verify": True})):
+        entry = Client(HOST | {"validate_certs": verify}).build_kubeconfig_cluster_entry()
+        assert entry == {"server": "https://a.example", **tls}
 
 
 def test_client_certificate_and_key_may_be_in_one_file(tmp_path):
-    made, both = create_ca("me", days=1, now=datetime.now(timezone.utc)), tmp_path / "both.pem"
-    both.write_text(made.certificate + made.key)
+    mine, other = (create_ca(name, days=1, now=datetime.now(timezone.utc)) for name in ("me", "other"))
+    both = tmp_path / "both.pem"
+    both.write_text(mine.certificate + mine.key)
     assert Client({"host": "HTTPS://a.example", "client_cert": str(both)}).server == "https://a.example"
-    both.write_text(made.certificate + create_ca("me", days=1, now=datetime.now(timezone.utc)).key)
-    with fails_with("ConfigInvalid", "MISMATCH"):
-        Client({"host": "https://a.example", "client_cert": str(both)})
-    both.write_text(made.certificate)
-    with fails_with("ConfigInvalid", "no key"):
-        Client({"host": "https://a.example", "client_cert": str(both)})
+    for key, cause in ((other.key, "MISMATCH"), ("", "no key")):
+        both.write_text(mine.certificate + key)
+        with fails_with("ConfigInvalid", cause):
+            Client(HOST | {"client_cert": str(both)})
 
 
 FULL = kubeconfig(
@@ -284,9 +281,7 @@ def test_randomly_damaged_kubeconfig_proxy_or_host_is_refused_without_a_crash(se
     for _turn in range(500):
         more = {name: chance.choice(WRONG) for name in ("proxy", "host") if chance.random() < 0.1}
         try:
-            connection.build_connection_from_options(
-                {"kubeconfig": damage_randomly(FULL, chance), **more}
-            ).identity.get_or_fetch_credentials()
+            fetch_credentials({"kubeconfig": damage_randomly(FULL, chance), **more})
             usable += 1
         except KubeError as error:
             assert error.reason == "ConfigInvalid"
@@ -298,7 +293,7 @@ def test_randomly_damaged_kubeconfig_proxy_or_host_is_refused_without_a_crash(se
 
 @pytest.mark.parametrize("typed", ["t0ken\n", "t0ken\r\n", "  t0ken", "\ufefft0ken", "Bearer t0ken", "bearer  t0ken\n"])
 def test_token_is_accepted_with_blanks_and_prefix(typed):
-    assert authorization(Client({"host": "https://a.example", "api_key": typed})) == "Bearer t0ken"
+    assert authorization(HOST | {"api_key": typed}) == "Bearer t0ken"
 
 
 @pytest.mark.parametrize(
@@ -306,7 +301,7 @@ def test_token_is_accepted_with_blanks_and_prefix(typed):
 )
 def test_invalid_token_is_refused_without_showing_it(typed, what):
     with fails_with("ConfigInvalid", what) as caught:
-        Client({"host": "https://a.example", "api_key": typed})
+        Client(HOST | {"api_key": typed})
     assert str(caught.value).startswith("api_key: character 6 of") and "t0ken" not in str(caught.value)
 
 
@@ -321,7 +316,7 @@ def test_credentials_of_a_kubeconfig_are_not_sent_without_tls_but_impersonation_
         ("Impersonate-Group", "b"),
         ("Impersonate-Extra-x%2Fy", "z"),
     )
-    assert authorization(Client({**options, "api_key": "given"})) == "Bearer given"
+    assert authorization({**options, "api_key": "given"}) == "Bearer given"
 
 
 def test_token_file_is_read_again_after_a_minute(tmp_path, monkeypatch):
@@ -354,7 +349,7 @@ def write_login_program(folder, script):
 def test_failed_login_program_is_reported_without_its_secrets(tmp_path, changes, cause):
     user = {"exec": write_login_program(tmp_path, 'echo "no session; password=hunter2" >&2') | changes}
     with fails_with("ConfigInvalid", cause) as error:
-        authorization(Client({"kubeconfig": kubeconfig(user=user)}))
+        authorization({"kubeconfig": kubeconfig(user=user)})
     assert "hunter2" not in str(error.value)
 
 
@@ -362,8 +357,7 @@ def fetch_credentials_from_program(folder, status):
     """Return the credentials that result from a login program that prints this status."""
     script = f"echo '{json.dumps({'apiVersion': 'v1', 'status': status})}'; exit 0"
     user = {"exec": write_login_program(folder, script) | {"apiVersion": "v1"}}
-    found = connection.build_connection_from_options({"kubeconfig": kubeconfig(user=user)})
-    return found.identity.get_or_fetch_credentials()
+    return fetch_credentials({"kubeconfig": kubeconfig(user=user)})
 
 
 @pytest.mark.parametrize(("key", "certificate"), [("key", "crt\nkey"), ("", "")])
@@ -384,8 +378,7 @@ def test_login_program_beside_the_kubeconfig_gives_the_token_unless_the_user_has
     certificate = {"client-certificate-data": base64.b64encode(b"PRIVATE KEY").decode()}
     for more, expected in (({}, "Bearer t0ken"), (certificate, "")):
         (tmp_path / "config").write_text(json.dumps(kubeconfig(user={"exec": plugin, **more})))
-        identity = connection.build_connection_from_options({"kubeconfig": str(tmp_path / "config")}).identity
-        assert identity.get_or_fetch_credentials().authorization == expected
+        assert fetch_credentials({"kubeconfig": str(tmp_path / "config")}).authorization == expected
 
 
 @pytest.mark.parametrize(
@@ -411,7 +404,7 @@ def test_token_of_an_openid_auth_provider_is_used():
     first = identity.get_or_fetch_credentials()
     assert first.authorization == f"Bearer {token}" and identity.get_or_fetch_credentials() is first
     with fails_with("ConfigInvalid", "auth-provider"):
-        authorization(Client({"kubeconfig": kubeconfig(user={"auth-provider": {"name": "azure"}})}))
+        authorization({"kubeconfig": kubeconfig(user={"auth-provider": {"name": "azure"}})})
 
 
 def test_connection_options_hide_only_the_secrets_of_a_kubeconfig_and_not_its_other_values():
@@ -420,7 +413,7 @@ def test_connection_options_hide_only_the_secrets_of_a_kubeconfig_and_not_its_ot
     given = kubeconfig(user={**TOKEN, "exec": program}, **{"proxy-url": "http://me:s3@proxy.example"})
     params = {"kubeconfig": given, "proxy": "http://me:s4@proxy.example", "host": "https://a.example", "context": "a"}
     hidden = {*connection_options.iterate_nested_texts(given), "password-of-sql"}
-    options = connection_options.read_connection_options(SimpleNamespace(params=params, no_log_values=hidden))  # type: ignore[arg-type]
+    options = connection_options.read_connection_options(SimpleNamespace(params=params, no_log_values=hidden))
     assert options == {**dict.fromkeys(connection_options.AUTH_ARGS), **params}
     assert hidden == {"hunter2", "s1", "--password=s2", "me:s3", "me:s4", "password-of-sql"}
     for text, still_hidden in (("/home/me/.kube/config", set()), ("token: x\n", {"token: x\n"})):

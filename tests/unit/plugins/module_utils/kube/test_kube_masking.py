@@ -84,13 +84,8 @@ def test_masking_of_environment_variables_is_reversed_for_known_secrets_and_drop
 def test_values_to_mask_are_the_long_values_of_a_secret_and_their_secret_parts():
     key, registry = f"{'k' * 40}\n{'e' * 39}", '{"auths": {"r": {"password": "inner1"}, "s": {"user": "nobody"}}}'
     texts = {"username": "postgres", "pin": "12345", "password": "123456\n", "key": key, "config": registry}
-    assert masking.list_secret_values_to_mask({"data": encode_secret(texts)}) == {
-        "123456",
-        key,
-        "k" * 40,
-        registry,
-        "inner1",
-    }
+    found = masking.list_secret_values_to_mask({"data": encode_secret(texts)})
+    assert found == {"123456", key, "k" * 40, registry, "inner1"}
 
 
 @pytest.mark.parametrize("written", ['a"/ü', 'a\\"/ü', 'a\\"/\\u00fc', "YSIvw7w=", "a%22/%C3%BC", "a%22%2F%C3%BC"])

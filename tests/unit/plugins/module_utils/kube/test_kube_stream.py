@@ -10,6 +10,7 @@ import socket
 import stat
 import threading
 from types import SimpleNamespace
+from unittest.mock import Mock
 
 import pytest
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._kube import stream
@@ -40,38 +41,20 @@ def test_status_without_an_exit_code_is_an_error(status, reason, cause):
         stream.parse_exit_code(status, POD)
 
 
-class Frame:
-    def __init__(self, data):
-        self.data = data
-
-
 class EchoSocket:
-    """A WebSocket to a pod that sends back what it receives, over a pair of sockets."""
+    """A WebSocket to a pod that sends back what it receives. Its socket has one byte for each waiting frame."""
 
     def __init__(self):
         self.sock, self.far = socket.socketpair()
-        threading.Thread(target=self._echo, daemon=True).start()
-        self.closed = False
-
-    def _echo(self):
-        while data := self.far.recv(65536):
-            self.far.sendall(data)
+        self.frames, self.closed = [], False
 
     def send_binary(self, data):
-        self.sock.sendall(len(data).to_bytes(4, "big") + data)
+        self.frames.append(data)
+        self.far.send(b".")
 
     def recv_data_frame(self, _control):
-        size = int.from_bytes(self._receive_exactly(4), "big")
-        return websocket.ABNF.OPCODE_BINARY, Frame(self._receive_exactly(size))
-
-    def _receive_exactly(self, count):
-        data = b""
-        while len(data) < count:
-            piece = self.sock.recv(count - len(data))
-            if not piece:
-                raise websocket.WebSocketConnectionClosedException("gone")
-            data += piece
-        return data
+        self.sock.recv(1)
+        return websocket.ABNF.OPCODE_BINARY, SimpleNamespace(data=self.frames.pop(0))
 
     def close(self, **_options):
         self.closed = True
@@ -87,21 +70,16 @@ def echo(connection, data):
 
 
 def test_port_forward_over_a_unix_socket_passes_data_and_removes_the_socket():
-    dialled = []
-
-    def dial():
-        dialled.append(EchoSocket())
-        return dialled[-1]
-
-    with stream.PortForwarder(dial, 26257, None) as (directory, port):
+    streams = [EchoSocket(), EchoSocket()]
+    with stream.PortForwarder(dial := Mock(side_effect=streams), 26257, None) as (directory, port):
         assert stat.S_IMODE(os.stat(directory).st_mode) == 0o700
         for _turn in range(2):
             with socket.socket(socket.AF_UNIX) as connection:
                 connection.connect(f"{directory}/.s.PGSQL.{port}")
                 blob = os.urandom(300_000)
                 assert echo(connection, blob) == blob
-    assert len(dialled) == 2  # the first stream, opened in advance, served the first connection
-    assert all(ws.closed for ws in dialled)
+    assert dial.call_count == 2  # the first stream, opened in advance, served the first connection
+    assert all(ws.closed for ws in streams)
     assert not os.path.exists(directory)
 
 
@@ -134,22 +112,21 @@ def test_closing_a_port_forward_ends_its_connections_threads_and_sockets(is_clos
 def test_client_that_does_not_read_cannot_block_the_end_of_a_port_forward():
     """Nor can the pod fill this machine's memory meanwhile."""
     (local, client), (stop, stopped), pod = socket.socketpair(), socket.socketpair(), EchoSocket()
-    frames = [Frame(b"\0" + bytes(600_000))] * 5
-    pod.send_binary(b"\0")  # keeps its socket readable
-    pod.recv_data_frame = lambda _control: (websocket.ABNF.OPCODE_BINARY, frames.pop())  # type: ignore[method-assign]
+    for _frame in range(5):
+        pod.send_binary(b"\0" + bytes(600_000))
     relay = threading.Thread(target=stream.relay_until_closed, args=(local, pod, stopped), daemon=True)
     with local, client, stop, stopped:
         relay.start()
         relay.join(0.1)
         stop.close()
         relay.join(5)
-        assert not relay.is_alive() and frames and pod.sock.gettimeout() == stream.IDLE_TIMEOUT
+        assert not relay.is_alive() and pod.frames and pod.sock.gettimeout() == stream.IDLE_TIMEOUT
 
 
 def test_data_that_tls_has_buffered_is_forwarded_although_the_socket_is_silent(monkeypatch):
     (local, client), (stop, stopped), pod = socket.socketpair(), socket.socketpair(), EchoSocket()
-    frames = [(websocket.ABNF.OPCODE_CLOSE, Frame(b"")), (websocket.ABNF.OPCODE_BINARY, Frame(b"\0abc"))]
-    monkeypatch.setattr(pod, "recv_data_frame", lambda _control: frames.pop())
+    frames = [(websocket.ABNF.OPCODE_BINARY, Mock(data=b"\0abc")), (websocket.ABNF.OPCODE_CLOSE, Mock(data=b""))]
+    pod.recv_data_frame = Mock(side_effect=frames)
     monkeypatch.setattr(stream, "_has_buffered_data", lambda _sock: True)
     relay = threading.Thread(target=stream.relay_until_closed, args=(local, pod, stopped), daemon=True)
     with local, client, stop, stopped:
@@ -165,8 +142,7 @@ def test_data_buffered_by_tls_through_a_proxy_is_noticed(decrypted, encrypted, e
 
 
 def test_relay_of_a_port_forward_ends_without_an_error_when_it_is_stopped():
-    local, client = socket.socketpair()
-    stop, stopped = socket.socketpair()
+    (local, client), (stop, stopped) = socket.socketpair(), socket.socketpair()
     stop.close()
     stopped.close()
     with local, client:
@@ -174,9 +150,7 @@ def test_relay_of_a_port_forward_ends_without_an_error_when_it_is_stopped():
 
 
 def test_refused_port_forward_is_reported_at_once():
-    def dial():
-        raise KubeError(403, "Forbidden", "no", "create", "pods/portforward", "kw-0", "db")
-
+    dial = Mock(side_effect=KubeError(403, "Forbidden", "no", "create", "pods/portforward", "kw-0", "db"))
     with pytest.raises(KubeError, match="pods/portforward"), stream.PortForwarder(dial, 1, None):
         pass
 
@@ -192,15 +166,12 @@ def test_message_on_the_error_channel_ends_the_connection_and_becomes_the_error_
     assert relay.error and (relay.error.status, relay.error.reason, relay.error.message) == (0, "ConnectionFailed", "!")
 
 
+KUBELET = 'error sending request: Post "https://172.18.0.4:10250/exec/db/kw-1/kaiwudb{}": dial tcp 172.18.0.4:10250'
+
+
 def test_exec_error_of_an_unreachable_kubelet_does_not_repeat_the_command_line():
-    message = (
-        'error sending request: Post "https://172.18.0.4:10250/exec/db/kw-1/kaiwudb?command=timeout&command=%2Fbin%2Fsh&error=1": '
-        "dial tcp 172.18.0.4:10250: connect: connection refused"
-    )
-    error = stream._build_handshake_error(500, json.dumps({"message": message}).encode(), "exec", ("kw-1", "db"))
-    assert error.message == (
-        'error sending request: Post "https://172.18.0.4:10250/exec/db/kw-1/kaiwudb": dial tcp 172.18.0.4:10250: connect: connection refused'
-    )
+    body = json.dumps({"message": KUBELET.format("?command=timeout&command=%2Fbin%2Fsh&error=1")})
+    assert stream._build_handshake_error(500, body.encode(), "exec", POD).message == KUBELET.format("")
 
 
 @pytest.mark.parametrize(

@@ -2,6 +2,7 @@
 # Copyright (c) 2026, kaiwudb.kubernetes contributors
 """SQL over the engine's command line in a pod (transport exec)."""
 
+from unittest.mock import Mock
 
 import pytest
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._engine.errors import EngineError
@@ -10,41 +11,29 @@ from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._sql.session im
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._sql.statements import Statement
 from ansible_collections.kaiwudb.kubernetes.tests.unit.failures import fails_with
 
-
-class FakeEngine:
-    def __init__(self, answer):
-        self.answer = answer
-        self.sent = []
-
-    def run_sql_in_pod(self, text, **options):
-        self.sent.append((text, options))
-        if isinstance(self.answer, EngineError):
-            raise self.answer
-        return self.answer
+INSERT = Statement(1, "INSERT INTO t VALUES (1)")
+OPTIONS = {"database": "bank", "user": "root", "timeout": 9, "repeatable": True}
 
 
-def build_session(engine):
-    return CommandLineSession(engine, Login(database="bank"), statement_timeout=9)  # type: ignore[arg-type]
+def build_session(answer):
+    """Return a session whose engine returns this output, or raises this error."""
+    engine = Mock(run_sql_in_pod=Mock(side_effect=[answer]))
+    return CommandLineSession(engine, Login(database="bank"), statement_timeout=9)
 
 
 def test_sql_over_exec_returns_rows_and_counts():
-    engine = FakeEngine("a,b\n1,NULL\n")
-    found = build_session(engine).run(Statement(1, "SELECT 1"), None)
-    assert found.rows == [{"a": "1", "b": None}] and found.columns == [("a", "text"), ("b", "text")]
-    assert engine.sent[0][1] == {"database": "bank", "user": "root", "timeout": 9.0, "repeatable": True}
-    empty = build_session(FakeEngine("a,b\n")).run(Statement(1, "SELECT a, b FROM t"), None)
-    assert empty.rows == [] and empty.columns == found.columns
-    changed = [
-        build_session(FakeEngine(tag)).run(Statement(1, "INSERT INTO t VALUES (1)"), None).count
-        for tag in ("INSERT 3\n", "OK\n")
-    ]
-    assert changed == [3, 0]
+    for output, rows in (("a,b\n1,NULL\n", [{"a": "1", "b": None}]), ("a,b\n", [])):
+        session = build_session(output)
+        found = session.run(Statement(1, "SELECT 1"), None)
+        assert (found.rows, found.columns) == (rows, [("a", "text"), ("b", "text")])
+        session.engine.run_sql_in_pod.assert_called_with("SELECT 1", **OPTIONS)
+    assert [build_session(tag).run(INSERT, None).count for tag in ("INSERT 3\n", "OK\n")] == [3, 0]
 
 
 def test_sql_over_exec_checks_a_statement_in_a_read_only_transaction():
-    engine = FakeEngine("a\n1\n")
-    build_session(engine).run_read_only(Statement(1, "SELECT 1 -- one"), None)
-    assert engine.sent[0][0] == "BEGIN READ ONLY; SELECT 1 -- one\n; ROLLBACK" and engine.sent[0][1]["repeatable"]
+    session = build_session("a\n1\n")
+    session.run_read_only(Statement(1, "SELECT 1 -- one"), None)
+    session.engine.run_sql_in_pod.assert_called_with("BEGIN READ ONLY; SELECT 1 -- one\n; ROLLBACK", **OPTIONS)
 
 
 @pytest.mark.parametrize(
@@ -58,13 +47,12 @@ def test_sql_over_exec_checks_a_statement_in_a_read_only_transaction():
 )
 def test_sql_over_exec_has_the_reasons_of_sql_errors(error, reason, may_have_run):
     with fails_with(reason, may_have_run=may_have_run, pod="kw-0", statement=1):
-        build_session(FakeEngine(error)).run(Statement(1, "INSERT INTO t VALUES (1)"), None)
+        build_session(error).run(INSERT, None)
 
 
 @pytest.mark.parametrize(
-    "use_session",
-    [lambda s: s.begin(), lambda s: s.commit(), lambda s: s.rollback(), lambda s: s.run(Statement(1, "SELECT 1"), [1])],
+    "use_session", [lambda s: s.begin(), lambda s: s.commit(), lambda s: s.rollback(), lambda s: s.run(INSERT, [1])]
 )
 def test_sql_over_exec_refuses_transactions_and_arguments(use_session):
     with fails_with("unsupported"):
-        use_session(build_session(FakeEngine("")))
+        use_session(build_session(""))

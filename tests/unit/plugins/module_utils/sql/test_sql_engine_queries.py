@@ -2,7 +2,6 @@
 # Copyright (c) 2026, kaiwudb.kubernetes contributors
 """Queries over one SQL session: when it is opened, reopened at another pod, and given up."""
 
-
 import pytest
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._engine.errors import NoSession
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._kube.errors import KubeError
@@ -21,9 +20,8 @@ class Server:
     """A stand-in for sessions. `opening` and `answers` have the answers of each pod in order; the last one repeats, and errors are raised."""
 
     def __init__(self):
-        self.opening = {}
-        self.answers = {}
-        self.log = []
+        self.opening, self.answers = {}, {}
+        self.log, self.pod = [], ""
         self.logins = []  # TLS mode and statement timeout of each session
 
     def take_next_answer(self, script, pod, default):
@@ -38,22 +36,18 @@ class Server:
         self.log.append(f"open {target.pod}")
         self.logins.append((login.tls_mode, statement_timeout))
         self.take_next_answer(self.opening, target.pod, None)
-        return Session(self, target.pod)
-
-
-class Session:
-    def __init__(self, server, pod):
-        self.server, self.pod = server, pod
+        self.pod = target.pod
+        return self
 
     def __enter__(self):
         return self
 
     def __exit__(self, *_exc):
-        self.server.log.append(f"close {self.pod}")
+        self.log.append(f"close {self.pod}")
 
     def run_internal_sql(self, text, _arguments):
-        self.server.log.append(f"{self.pod} {text}")
-        rows = self.server.take_next_answer(self.server.answers, self.pod, [{"a": 1}])
+        self.log.append(f"{self.pod} {text}")
+        rows = self.take_next_answer(self.answers, self.pod, [{"a": 1}])
         return Outcome(0, "SELECT", len(rows), [], rows)
 
 
@@ -66,7 +60,7 @@ def server(monkeypatch):
 
 def build_runner(pods, **container):
     """Return a QueryRunner for this number of pods. `container` overrides fields of their containers."""
-    return QueryRunner(None, "db", lambda: [pod(f"kw-{ordinal}", **container) for ordinal in range(pods)])  # type: ignore[arg-type]
+    return QueryRunner(None, "db", lambda: [pod(f"kw-{ordinal}", **container) for ordinal in range(pods)])
 
 
 def test_all_queries_use_one_session(server):
@@ -81,8 +75,7 @@ def test_all_queries_use_one_session(server):
 @pytest.mark.parametrize("reason", ["connection", "draining", "timeout", "statement_timeout"])
 def test_lost_session_is_reopened_at_another_pod(server, reason):
     server.answers["kw-0"] = [SqlError(reason, "no")]
-    query = build_runner(2)
-    assert query("SELECT 1") == [{"a": "1"}]
+    assert build_runner(2)("SELECT 1") == [{"a": "1"}]
     assert server.log == ["open kw-0", "kw-0 SELECT 1", "close kw-0", "open kw-1", "kw-1 SELECT 1"]
 
 
@@ -101,7 +94,7 @@ def test_statement_timeout_doubles_after_a_timeout_and_resets_after_a_quick_answ
 
 def test_session_for_engine_queries_verifies_the_server_of_a_secure_cluster(server):
     secure = pod("kw-0", command=["kwbase", "start", "--certs-dir=/certs"])
-    query = QueryRunner(None, "db", lambda: [secure], lambda: {"ca.crt": "CA"})  # type: ignore[arg-type]
+    query = QueryRunner(None, "db", lambda: [secure], lambda: {"ca.crt": "CA"})
     assert query("SELECT 1") and server.logins == [("verify-full", engine_queries.STATEMENT_TIMEOUT)]
 
 

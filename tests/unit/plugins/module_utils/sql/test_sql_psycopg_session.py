@@ -40,7 +40,7 @@ def encode_result(columns, *rows, tag="SELECT"):
     fields = [name.encode() + b"\0" + struct.pack(">IHIhih", 0, 0, oid, -1, -1, 0) for name, oid in columns.items()]
     count = struct.pack(">H", len(columns))
     data = [
-        encode_message(b"D", count, *(struct.pack(">I", len(text)) + text.encode() for text in row)) for row in rows
+        encode_message(b"D", count, *(struct.pack(">I", len(cell)) + cell.encode() for cell in row)) for row in rows
     ]
     end = encode_message(b"C", tag.encode(), b"\0") if tag else b""
     return encode_message(b"T", count, *fields) + b"".join(data) + end
@@ -115,7 +115,7 @@ def server(tmp_path):
 
 
 def build_session(server, statement_timeout=0, **login):
-    return WireSession(server, "db", TARGET, Login(**login), statement_timeout=statement_timeout)  # type: ignore[arg-type]
+    return WireSession(server, "db", TARGET, Login(**login), statement_timeout=statement_timeout)
 
 
 def run_statement(server, text, *answers):
@@ -136,11 +136,8 @@ def test_connection_ignores_libpq_files_and_variables_of_the_machine(server, tmp
     home.mkdir(parents=True)
     other = create_ca("of another database", days=2, now=NOW)
     mine = issue_certificate(other, "me", server=False, client=True, days=1, now=NOW)
-    for name, text in (
-        ("root.crt", other.certificate),
-        ("postgresql.crt", mine.certificate),
-        ("postgresql.key", mine.key),
-    ):
+    files = {"root.crt": other.certificate, "postgresql.crt": mine.certificate, "postgresql.key": mine.key}
+    for name, text in files.items():
         (home / name).write_text(text)
         (home / name).chmod(0o600)
     monkeypatch.setenv("HOME", str(home.parent))
@@ -227,9 +224,7 @@ def test_psycopg_session_reports_only_a_write_as_possibly_run_after_a_lost_conne
 
 
 @pytest.mark.parametrize(("text", "may_have_run"), [("INSERT INTO t VALUES (1)", True), ("SELECT 1", False)])
-def test_connection_is_cut_if_the_server_is_silent_beyond_the_statement_timeout(
-    server, text, may_have_run, monkeypatch
-):
+def test_connection_is_cut_after_silence_beyond_the_statement_timeout(server, text, may_have_run, monkeypatch):
     timers = []
 
     def build_timer(seconds, cut_connection):
@@ -245,9 +240,8 @@ def test_connection_is_cut_if_the_server_is_silent_beyond_the_statement_timeout(
 
 
 def test_psycopg_result_has_json_values_and_the_names_of_their_types(server):
-    answer = encode_result(
-        {"a": INT4, "b": 1700, "c": 1114, "d": 1007, "e": 99999}, ["1", "1.50", "0044-03-15 12:00:00 BC", "{2}", "x"]
-    )
+    oids = {"a": INT4, "b": 1700, "c": 1114, "d": 1007, "e": 99999}
+    answer = encode_result(oids, ["1", "1.50", "0044-03-15 12:00:00 BC", "{2}", "x"])
     row = {"a": 1, "b": "1.50", "c": "0044-03-15T12:00:00 BC", "d": [2], "e": "x"}
     columns = [("a", "int4"), ("b", "numeric"), ("c", "timestamp"), ("d", "int4[]"), ("e", "99999")]
     assert run_statement(server, "SELECT *", answer) == Outcome(1, "SELECT", 1, columns, [row])
@@ -262,10 +256,8 @@ def test_procedure_returns_several_results(server):
 
 def test_streamed_rows_are_text_and_an_error_among_them_sends_no_cancel_request(server, tmp_path, caplog):
     """The engine does not support it, and the certificate files for another connection are deleted."""
-    error = encode_error("XXUUU", "division by zero")
-    server.answers = [
-        PREPARED + encode_result({"a": INT4}, ["1"], tag=tag) + end for tag, end in (("SELECT", b""), ("", error))
-    ]
+    server.answers = [PREPARED + encode_result({"a": INT4}, ["1"], tag=tag) for tag in ("SELECT", "")]
+    server.answers[1] += encode_error("XXUUU", "division by zero")
     with build_session(server, tls_ca=str(tmp_path / "ca.pem")) as session:
         (tmp_path / "ca.pem").unlink()
         assert list(session.stream_text_rows(Statement(1, "SELECT a FROM t"))) == [("1",)]

@@ -2,28 +2,24 @@
 # Copyright (c) 2026, kaiwudb.kubernetes contributors
 """Execution of statements over a scripted session: check mode, unless, transactions, retries and the choice of pods."""
 
-
 import pytest
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._kube.errors import KubeError
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._sql.errors import SqlError, classify_sql_error
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._sql.pods import DatabasePod
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._sql.run import StatementRequest, run_statements
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._sql.session import Outcome
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._sql.statements import split_statements
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._sql.statements import Statement, split_statements
 from ansible_collections.kaiwudb.kubernetes.tests.unit.failures import fails_with
 
+INSERT = "INSERT INTO t VALUES (1)"
 READ_ONLY = SqlError("read_only", "cannot execute INSERT in a read-only transaction", sqlstate="25006")
-
-
-def build_target(name):
-    return DatabasePod(name, 26257, True, True, "kaiwudb", None, None, name)
 
 
 class Server:
     """A stand-in for sessions that records statements. `answers` has one or more answers for each keyword; the last one repeats."""
 
     def __init__(self, **answers):
-        self.answers = answers
+        self.answers = {"INSERT": "INSERT 0 1"} | answers
         self.log = []
 
     def __call__(self, where):
@@ -37,13 +33,15 @@ class Server:
     def __exit__(self, *_exc):
         self.log.append("closed")
 
-    def run(self, statement, _arguments):
-        self.log.append(statement.text)
-        return self.build_outcome(statement)
+    def run(self, statement, _arguments, mode=""):
+        self.log.append(mode + statement.text)
+        answer = self.take_next_answer(statement.keyword)
+        if isinstance(answer, list):
+            return Outcome(statement.number, f"SELECT {len(answer)}", len(answer), [("a", "int8")], answer)
+        return Outcome(statement.number, answer or statement.keyword, 1)
 
-    def run_read_only(self, statement, _arguments):
-        self.log.append(f"read-only {statement.text}")
-        return self.build_outcome(statement)
+    def run_read_only(self, statement, arguments):
+        return self.run(statement, arguments, "read-only ")
 
     def begin(self):
         self.log.append("BEGIN")
@@ -63,23 +61,16 @@ class Server:
             raise answer
         return answer
 
-    def build_outcome(self, statement):
-        answer = self.take_next_answer(statement.keyword)
-        if isinstance(answer, list):
-            return Outcome(statement.number, f"SELECT {len(answer)}", len(answer), [("a", "int8")], answer)
-        return Outcome(statement.number, answer or statement.keyword, 1)
 
-
-def run_script(server, text, pods=("kw-0", "kw-1"), **options):
-    return run_statements(
-        server, [build_target(pod) for pod in pods], StatementRequest(split_statements(text), **options)
-    )
+def run_script(server, text=INSERT, pod_count=2, **options):
+    targets = [DatabasePod(f"kw-{n}", 26257, True, True, "kaiwudb", None, None, "") for n in range(pod_count)]
+    return run_statements(server, targets, StatementRequest(split_statements(text), **options))
 
 
 def test_statements_run_in_order_on_one_pod():
-    server = Server(INSERT="INSERT 0 1")
+    server = Server()
     report = run_script(server, "CREATE TABLE t (a int); INSERT INTO t VALUES (1)")
-    assert server.log == ["kw-0", "CREATE TABLE t (a int)", "INSERT INTO t VALUES (1)", "closed"]
+    assert server.log == ["kw-0", "CREATE TABLE t (a int)", INSERT, "closed"]
     assert report.changed and report.pod == "kw-0" and [item.number for item in report.outcomes] == [1, 2]
 
 
@@ -95,7 +86,7 @@ def test_statements_that_read_or_match_no_row_report_no_change():
 )
 def test_script_runs_at_the_next_pod_if_no_statement_ran(failure):
     server = Server(kw_0=failure)
-    assert run_script(server, "INSERT INTO t VALUES (1)").pod == "kw-1"
+    assert run_script(server).pod == "kw-1"
     assert server.log[0] == "kw-1"
 
 
@@ -119,8 +110,8 @@ def test_script_is_not_run_at_another_pod_after_a_login_or_permission_error(fail
 def test_statement_that_may_have_run_is_not_repeated(failure, reason):
     server = Server(INSERT=failure)
     with fails_with(reason, may_have_run=True, pod="kw-0"):
-        run_script(server, "INSERT INTO t VALUES (1)")
-    assert server.log == ["kw-0", "INSERT INTO t VALUES (1)", "closed"]
+        run_script(server)
+    assert server.log == ["kw-0", INSERT, "closed"]
 
 
 def test_no_other_pod_is_tried_after_a_statement_succeeded():
@@ -133,12 +124,12 @@ def test_no_other_pod_is_tried_after_a_statement_succeeded():
 def test_script_is_tried_on_at_most_three_pods():
     gone = {f"kw_{i}": SqlError("connection", "refused", pod=f"kw-{i}") for i in range(5)}
     with fails_with("connection", pod="kw-2"):
-        run_script(Server(**gone), "SELECT 1", [f"kw-{i}" for i in range(5)])
+        run_script(Server(**gone), "SELECT 1", pod_count=5)
 
 
 def test_execution_of_a_script_without_a_running_pod_fails():
     with fails_with("no_pod"):
-        run_script(Server(), "SELECT 1", [])
+        run_script(Server(), pod_count=0)
 
 
 def test_statement_is_repeated_after_a_serialization_failure():
@@ -150,27 +141,23 @@ def test_statement_is_repeated_after_a_serialization_failure():
         run_script(Server(UPDATE=[busy]), "UPDATE t SET a = 1")
 
 
-def parse_query(text="SELECT 1"):
-    return split_statements(text, 0)[0]
-
-
 def test_statements_are_skipped_if_unless_returns_a_row():
     server = Server(SELECT=[[{"a": 1}]])
-    report = run_script(server, "INSERT INTO t VALUES (1)", unless=parse_query())
+    report = run_script(server, unless=Statement(0, "SELECT 1"))
     assert report.skipped and not report.changed and server.log == ["kw-0", "read-only SELECT 1", "closed"]
-    report = run_script(Server(SELECT=[[]], INSERT="INSERT 0 1"), "INSERT INTO t VALUES (1)", unless=parse_query())
+    report = run_script(Server(SELECT=[[]]), unless=Statement(0, "SELECT 1"))
     assert not report.skipped and report.changed
 
 
 def test_unless_query_that_writes_is_refused():
     with fails_with("unless"):
-        run_script(Server(DELETE=READ_ONLY), "SELECT 1", unless=parse_query("DELETE FROM t RETURNING a"))
+        run_script(Server(DELETE=READ_ONLY), "SELECT 1", unless=Statement(0, "DELETE FROM t RETURNING a"))
 
 
 def test_single_transaction_commits_all_statements_together():
-    server = Server(INSERT="INSERT 0 1")
+    server = Server()
     assert run_script(server, "INSERT INTO t VALUES (1); INSERT INTO t VALUES (2)", single_transaction=True).changed
-    assert server.log == ["kw-0", "BEGIN", "INSERT INTO t VALUES (1)", "INSERT INTO t VALUES (2)", "COMMIT", "closed"]
+    assert server.log == ["kw-0", "BEGIN", INSERT, "INSERT INTO t VALUES (2)", "COMMIT", "closed"]
 
 
 def test_single_transaction_rolls_back_after_an_error():
@@ -181,8 +168,8 @@ def test_single_transaction_rolls_back_after_an_error():
 
 
 def test_single_transaction_is_repeated_whole_after_a_serialization_failure():
-    server = Server(INSERT=["INSERT 0 1"], COMMIT=[SqlError("serialization", "again"), None])
-    report = run_script(server, "INSERT INTO t VALUES (1)", single_transaction=True)
+    server = Server(COMMIT=[SqlError("serialization", "again"), None])
+    report = run_script(server, single_transaction=True)
     assert len(report.outcomes) == 1 and server.log.count("BEGIN") == 2
 
 
@@ -192,9 +179,9 @@ def test_single_transaction_runs_at_the_next_pod_if_the_connection_is_lost_befor
 
 
 def test_single_transaction_may_have_run_if_its_commit_was_lost():
-    server = Server(INSERT="INSERT 0 1", COMMIT=SqlError("connection", "lost", may_have_run=True))
+    server = Server(COMMIT=SqlError("connection", "lost", may_have_run=True))
     with fails_with("connection", may_have_run=True):
-        run_script(server, "INSERT INTO t VALUES (1)", single_transaction=True)
+        run_script(server, single_transaction=True)
     assert "kw-1" not in server.log
 
 
@@ -223,4 +210,4 @@ def test_check_mode_lists_statements_that_depend_on_earlier_ones():
     report = run_script(server, "CREATE TABLE t (a int); INSERT INTO t VALUES (1)", check=True)
     assert report.changed and report.unjudged == [2]
     with pytest.raises(SqlError):
-        run_script(Server(INSERT=missing), "INSERT INTO t VALUES (1)", check=True)
+        run_script(Server(INSERT=missing), check=True)

@@ -5,17 +5,12 @@
 import tracemalloc
 
 import pytest
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._sql.statements import (
-    SplitError,
-    add_limit_all,
-    is_changing_command,
-    refuse_client_commands_and_lookalikes,
-    split_statements,
-)
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._sql import statements
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._sql.statements import SplitError, split_statements
 
 
 @pytest.mark.parametrize(
-    ("text", "statements"),
+    ("text", "expected"),
     [
         ("select name'x;y'; select 2", ["select name'x;y'", "select 2"]),
         (r"select B'1', b'\';'; select 2", [r"select B'1', b'\';'", "select 2"]),
@@ -28,9 +23,9 @@ from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._sql.statements
         ("select $1xE$$; select 2", ["select $1xE$$", "select 2"]),
     ],
 )
-def test_script_is_split_at_semicolons_outside_of_quotes(text, statements):
+def test_script_is_split_at_semicolons_outside_of_quotes(text, expected):
     """These are cases that tests/lab/local/test_statements.py cannot compare with a real scanner."""
-    assert [statement.text for statement in split_statements(text)] == statements
+    assert [statement.text for statement in split_statements(text)] == expected
 
 
 PROCEDURE = """CREATE PROCEDURE p(a int)
@@ -42,7 +37,7 @@ end test"""
 
 
 @pytest.mark.parametrize(
-    ("text", "statements"),
+    ("text", "expected"),
     [
         (f"{PROCEDURE}; call p(1); begin; select 2; end;", [PROCEDURE, "call p(1)", "begin", "select 2", "end"]),
         (f"-- as documented\nDELIMITER \\\\\n{PROCEDURE} \\\\\nDelimiter ;\r\ncall p(1);", [PROCEDURE, "call p(1)"]),
@@ -64,8 +59,8 @@ end test"""
         ),
     ],
 )
-def test_script_with_procedures_and_delimiters_is_split_as_in_the_engine(text, statements):
-    assert [statement.text for statement in split_statements(text)] == statements
+def test_script_with_procedures_and_delimiters_is_split_as_in_the_engine(text, expected):
+    assert [statement.text for statement in split_statements(text)] == expected
 
 
 def test_splitting_a_long_script_needs_little_memory():
@@ -94,17 +89,19 @@ def test_splitting_a_long_script_needs_little_memory():
 def test_lookalike_character_or_client_command_is_refused_with_its_position(text, position, character):
     with pytest.raises(SplitError) as error:
         for statement in split_statements(text):
-            refuse_client_commands_and_lookalikes(statement)
+            statements.refuse_client_commands_and_lookalikes(statement)
     assert position in str(error.value) and character in str(error.value)
 
 
 def test_full_width_characters_in_quotes_are_allowed():
-    refuse_client_commands_and_lookalikes(split_statements("select 'a；\xa0b', \"价格　元\", 价格（元） -- ；\xa0")[0])
+    [statement] = split_statements("select 'a；\xa0b', \"价格　元\", 价格（元） -- ；\xa0")
+    statements.refuse_client_commands_and_lookalikes(statement)
 
 
-def test_split_statements_know_their_number_and_first_line():
-    found = split_statements("\n-- first\nselect 1;\n\nselect\n2; select 3", first_number=4)
+def test_split_statements_know_their_number_first_line_and_leading_words():
+    found = split_statements("\n-- first\n(select 1 from t);\n\nselect\n2; select 3", first_number=4)
     assert [(item.number, item.line) for item in found] == [(4, 2), (5, 5), (6, 6)]
+    assert found[0].words == ("SELECT",)
 
 
 @pytest.mark.parametrize(
@@ -121,29 +118,24 @@ def test_unclosed_quote_or_comment_is_refused_with_its_line(text, line, what):
         split_statements(text)
 
 
-def parse_statement(text):
-    return split_statements(text)[0]
-
-
-def test_statement_is_classified_by_its_keywords():
-    assert parse_statement("-- c\n(select 1 from t)").words == ("SELECT",)
-    assert parse_statement("begin").is_transaction_control and parse_statement("Rollback to x").is_transaction_control
-    assert (
-        parse_statement("set cluster setting a to on").sets_cluster_setting
-        and parse_statement("reset cluster setting a").sets_cluster_setting
-    )
-    assert not parse_statement("set statement_timeout = 1").sets_cluster_setting
-    assert (
-        parse_statement("cancel job 1").has_side_effects
-        and not parse_statement("insert into t values (1)").has_side_effects
-    )
-    assert (
-        parse_statement("select 1").is_read_only
-        and not parse_statement("with x as (insert into t values (1)) select 1").is_read_only
-    )
-    assert not parse_statement("insert into t values (1) returning a").is_read_only
-    assert parse_statement("insert into t values (1) Returning a").returns_rows
-    assert not parse_statement("insert into t values (1)").returns_rows
+@pytest.mark.parametrize(
+    ("text", "kinds"),
+    [
+        ("-- c\n(select 1 from t)", {"is_read_only", "returns_rows"}),
+        ("with x as (insert into t values (1)) select 1", {"returns_rows"}),
+        ("insert into t values (1) Returning a", {"returns_rows"}),
+        ("insert into t values (1)", set()),
+        ("begin", {"is_transaction_control"}),
+        ("Rollback to x", {"is_transaction_control"}),
+        ("set cluster setting a to on", {"sets_cluster_setting", "has_side_effects"}),
+        ("reset cluster setting a", {"sets_cluster_setting", "has_side_effects"}),
+        ("set statement_timeout = 1", set()),
+        ("cancel job 1", {"has_side_effects"}),
+    ],
+)
+def test_statement_is_classified_by_its_keywords(text, kinds):
+    known = ("is_read_only", "returns_rows", "is_transaction_control", "sets_cluster_setting", "has_side_effects")
+    assert {kind for kind in known if getattr(statements.Statement(1, text), kind)} == kinds
 
 
 @pytest.mark.parametrize(("tag", "changed"), [
@@ -152,7 +144,7 @@ def test_statement_is_classified_by_its_keywords():
     ("SET CLUSTER SETTING 1", True), ("CONFIGURE ZONE 1", True), ("GRANT", True), (None, False),
 ])  # fmt: skip
 def test_command_tag_shows_whether_a_statement_changed_data(tag, changed):
-    assert is_changing_command(tag) is changed
+    assert statements.is_changing_command(tag) is changed
 
 
 @pytest.mark.parametrize(
@@ -167,4 +159,4 @@ def test_command_tag_shows_whether_a_statement_changed_data(tag, changed):
     ],
 )
 def test_sql_statement_that_is_a_query_without_limit_gets_limit_all_appended(query, sent):
-    assert add_limit_all(query) == sent
+    assert statements.add_limit_all(query) == sent

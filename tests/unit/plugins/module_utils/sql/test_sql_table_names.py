@@ -41,13 +41,10 @@ def test_names_of_tables_change_but_strings_and_comments_stay(text):
 
 
 def test_renaming_of_tables_in_sql_text_compares_unquoted_names_in_lower_case():
-    assert (
-        rename_tables('SELECT 1 FROM SHOP.a, "SHOP".a, "shop".a', rename_shop_to_old)
-        == 'SELECT 1 FROM "old".a, "SHOP".a, "old".a'
-    )
-    assert (
-        rename_tables("""SELECT nextval('"it''s".a')""", lambda name: ("x", *name[1:])) == """SELECT nextval('"x".a')"""
-    )
+    renamed = rename_tables('SELECT 1 FROM SHOP.a, "SHOP".a, "shop".a', rename_shop_to_old)
+    assert renamed == 'SELECT 1 FROM "old".a, "SHOP".a, "old".a'
+    renamed = rename_tables("""SELECT nextval('"it''s".a')""", lambda name: ("x", *name[1:]))
+    assert renamed == """SELECT nextval('"x".a')"""
 
 
 @pytest.mark.parametrize(("text", "names"), [

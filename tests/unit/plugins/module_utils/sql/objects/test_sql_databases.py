@@ -39,11 +39,9 @@ def test_diff_of_declared_databases_says_which_are_created_and_how_many_tables_a
         {"name": "defaultdb", "state": "absent"},
         {"name": "shop", "state": "absent", "drop_tables": True},
     ]
-    assert [change.title for change in plan_changes(databases=given)[1:]] == [
-        "drop database defaultdb",
-        "drop database shop with 2 tables",
-    ]
-    assert format_diff(plan_changes(databases=given)) == {
+    changes = plan_changes(databases=given)
+    assert [change.title for change in changes[1:]] == ["drop database defaultdb", "drop database shop with 2 tables"]
+    assert format_diff(changes) == {
         "before": "database/defaultdb: present\ndatabase/shop: present, 2 tables\n",
         "after": "database/new: created\n",
     }
@@ -53,24 +51,24 @@ def plan_retention(retentions, name="plant", answers=None):
     return plan_changes(answers, databases=[{"name": name, "engine": "time_series", "retentions": retentions}])
 
 
-def plan_retention_titles(retentions, name="plant"):
-    return [change.title for change in plan_retention(retentions, name)]
-
-
 def test_title_of_a_retention_change_has_the_old_and_the_new_duration():
-    assert plan_retention_titles("30d")[-1] == "database plant: values older than 30 days are deleted, was 10 days"
-    assert plan_retention_titles("1y", "new") == [
-        "create database new for time series: values older than 1 year are deleted"
-    ]
-    assert plan_retention_titles("0", "new") == ["create database new for time series: values are kept for ever"]
-    assert plan_retention_titles("12M", "new") == [
-        "create database new for time series: values older than 12 minutes are deleted (m means minutes; 12 months are 12mon)"
-    ]
-    assert plan_retention_titles("1y") == [
+    assert [change.title for change in plan_retention("1y")] == [
         "table plant.meters: values older than 1 year are deleted, was 10 days",
         "table plant.alarms: values older than 1 year are deleted, was 10 days",
         "database plant: values older than 1 year are deleted, was 10 days; tables with a value of their own keep it: states (30 days)",
     ]
+    assert plan_retention("30d")[-1].title.endswith("30 days are deleted, was 10 days")
+
+
+def test_title_of_a_new_database_has_its_retention():
+    ends = {
+        "1y": "1 year are deleted",
+        "0": "for ever",
+        "12M": "12 minutes are deleted (m means minutes; 12 months are 12mon)",
+    }
+    for retentions, end in ends.items():
+        [change] = plan_retention(retentions, "new")
+        assert change.title.startswith("create database new for time series: ") and change.title.endswith(end)
 
 
 @pytest.mark.parametrize(

@@ -18,25 +18,19 @@ def test_revoking_privileges_on_an_unknown_table_changes_nothing():
 
 
 def test_privilege_all_is_compared_as_all_single_privileges():
-    assert plan_statements(
-        grants=[{"roles": "boss", "database": "shop", "privs": "SELECT", "exclusive": True, "type": "database"}]
-    ) == ['REVOKE CREATE, DROP, GRANT, INSERT, DELETE, UPDATE, ZONECONFIG, EXECUTE ON DATABASE "shop" FROM "boss"']
-    assert plan_statements(
-        grants=[{"roles": "boss", "database": "shop", "privs": "ALL", "state": "absent", "type": "table"}]
-    ) == ['REVOKE ALL ON TABLE "shop"."public"."orders", "shop"."public"."wares" FROM "boss"']
+    boss = GRANT | {"roles": "boss"}
+    assert plan_statements(grants=[boss | {"exclusive": True, "type": "database"}]) == [
+        'REVOKE CREATE, DROP, GRANT, INSERT, DELETE, UPDATE, ZONECONFIG, EXECUTE ON DATABASE "shop" FROM "boss"'
+    ]
+    assert plan_statements(grants=[boss | {"privs": "ALL", "state": "absent", "type": "table"}]) == [
+        'REVOKE ALL ON TABLE "shop"."public"."orders", "shop"."public"."wares" FROM "boss"'
+    ]
 
 
 def test_grants_on_a_database_that_will_be_created_are_planned():
-    given = {
-        "databases": [{"name": "new"}],
-        "users": [{"name": "bob"}],
-        "grants": [{"roles": "bob", "database": "new", "privs": "ALL"}],
-    }
-    assert plan_statements(**given) == [
-        'CREATE DATABASE "new"',
-        "CREATE USER %s",
-        'GRANT ALL ON DATABASE "new" TO "bob"',
-    ]
+    grants = [{"roles": "bob", "database": "new", "privs": "ALL"}]
+    statements = plan_statements(databases=[{"name": "new"}], users=[{"name": "bob"}], grants=grants)
+    assert statements == ['CREATE DATABASE "new"', "CREATE USER %s", 'GRANT ALL ON DATABASE "new" TO "bob"']
 
 
 def test_grant_keeps_existing_privileges_and_those_of_earlier_grants():
@@ -49,8 +43,5 @@ def test_grant_keeps_existing_privileges_and_those_of_earlier_grants():
 def test_tables_are_read_only_for_databases_with_grants_on_tables():
     """There is no recorded answer about the tables of plant."""
     grants = [{**GRANT, "database": "plant", "type": "database"}, {**GRANT, "privs": "DROP", "type": "table"}]
-    changes = plan_changes({'SHOW GRANTS ON DATABASE "plant"': []}, grants=grants)
-    assert [change.title for change in changes] == [
-        "app gets SELECT on database plant",
-        "app gets DROP on 2 tables of shop",
-    ]
+    titles = [change.title for change in plan_changes({'SHOW GRANTS ON DATABASE "plant"': []}, grants=grants)]
+    assert titles == ["app gets SELECT on database plant", "app gets DROP on 2 tables of shop"]

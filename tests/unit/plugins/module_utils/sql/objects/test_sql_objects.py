@@ -4,14 +4,13 @@
 references between objects.
 """
 
-
 import pytest
 import yaml
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._sql.objects import declared, missing, password_hashes
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._sql.statements import split_statements
 from ansible_collections.kaiwudb.kubernetes.tests.unit.failures import fails_with, refuses_option
 
-from .recorded_database import GRANT, LIVE, parse_table, plan_changes
+from .recorded_database import GRANT, LIVE, plan_changes
 
 
 def test_objects_that_already_match_their_declaration_need_no_change():
@@ -86,13 +85,13 @@ def test_references_between_declared_objects_may_name_a_user_to_be_created_or_re
     given = {"users": [{"name": "bob"}], "databases": [{"name": "new"}]}
     grants = [{**GRANT, "roles": "bob, public", "database": "new"}, {**GRANT, "roles": "gone", "state": "absent"}]
     assert plan_changes(**given, grants=grants)
-    assert declared.parse_declared_objects({"grants": [{**GRANT, "roles": "later"}]}).plan_changes(
-        LIVE.__getitem__, ["later"]
-    )
+    wanted = declared.parse_declared_objects({"grants": [{**GRANT, "roles": "later"}]})
+    assert wanted.plan_changes(LIVE.__getitem__, ["later"])
 
 
 NAMES_WITH_SQL = ['x"; DROP DATABASE shop; --', "x'; DROP DATABASE shop; --", "$$x$$", "é/*", "%s", "名字", "a\\'b"]
 INVALID_NAMES = ["", " ", "a\nb", "a\0b", "x" * 64, "a\u2028b", "\ud800"]
+SERIES = {"name": "a", "engine": "time_series"}
 
 
 @pytest.mark.parametrize("text", NAMES_WITH_SQL)
@@ -129,9 +128,7 @@ def test_declared_object_with_an_unquoted_number_as_new_name_or_password_is_refu
 
 def test_unquoted_number_stays_valid_as_name_or_password_of_a_declared_object_that_exists(monkeypatch):
     monkeypatch.setattr(password_hashes, "is_hash_of_password", lambda password, _hash: password == "123456")
-    answers = {
-        "SHOW DATABASES WITH COMMENT": parse_table("database_name | engine_type | comment\n2024 | RELATIONAL | -")
-    }
+    answers = {"SHOW DATABASES WITH COMMENT": [{"database_name": "2024", "engine_type": "RELATIONAL", "comment": None}]}
     assert not plan_changes(answers, users=[{"name": "app", "password": 123456}], databases=[{"name": 2024}])
 
 
@@ -157,13 +154,10 @@ def test_invalid_name_of_a_declared_database_or_user_is_refused(text):
         ({"databases": [{"name": "a"}, {"name": "a"}]}, "databases"),
         ({"streams": [{"name": "s", "table": "a.b", "query": "SELECT 1 FROM a.c"}] * 2}, "streams"),
         ({"zones": [{"database": "a", "num_replicas": 3}, {"database": "a", "num_replicas": 5}]}, "zones"),
-        ({"databases": [{"name": "a", "engine": "time_series", "retentions": "soon"}]}, "databases[0].retentions"),
-        ({"databases": [{"name": "a", "engine": "time_series", "retentions": "1001y"}]}, "databases[0].retentions"),
+        ({"databases": [SERIES | {"retentions": "soon"}]}, "databases[0].retentions"),
+        ({"databases": [SERIES | {"retentions": "1001y"}]}, "databases[0].retentions"),
         ({"databases": [{"name": "a", "retentions": "1d"}]}, "databases[0].retentions"),
-        (
-            {"databases": [{"name": "a", "engine": "time_series", "partition_interval": "36h"}]},
-            "databases[0].partition_interval",
-        ),
+        ({"databases": [SERIES | {"partition_interval": "36h"}]}, "databases[0].partition_interval"),
         ({"grants": [{"roles": "a", "database": "b", "privs": "USAGE"}]}, "grants[0].privs"),
         ({"grants": [{"database": "b", "privs": "ALL"}]}, "grants[0].roles"),
         ({"settings": {"a; DROP": 1}}, "settings"),
@@ -190,7 +184,7 @@ def test_refusal_of_an_unknown_name_in_a_declared_object_lists_at_most_ten_exist
 
 @pytest.mark.parametrize(("given", "advice"), [
     ({"users": [{"name": "root"}]}, "without TLS"), ({"grants": [{**GRANT, "privs": "usage"}]}, "USAGE"),
-    ({"databases": [{"name": "a", "engine": "time_series", "retentions": "1.5s"}]}, "0 for ever"),
+    ({"databases": [SERIES | {"retentions": "1.5s"}]}, "0 for ever"),
 ])  # fmt: skip
 def test_refused_option_of_a_declared_user_grant_or_database_explains_its_special_case(given, advice):
     with fails_with("invalid_option", advice):

@@ -27,21 +27,19 @@ def test_only_settings_that_differ_are_written():
     assert changes[1].diff == {"setting/cluster.secret": ("(set)", "(another one)")}
 
 
-@pytest.mark.parametrize(("kind", "stored", "declared", "is_same"), [
-    ("z", "-16000000", "16 MB", False), ("z", "16000000", "16 MB", True),
-    ("d", "300ms", "100ms200ms", True), ("d", "1ns", "2ns", False),
-])  # fmt: skip
-def test_values_of_cluster_settings_are_compared_by_their_meaning(kind, stored, declared, is_same):
-    rows = [{"name": "new.one", "value": stored, "valueType": kind}]
-    changes = plan_changes(
-        {'SELECT name, value, "valueType" FROM system.settings': rows}, settings={"new.one": declared}
-    )
-    assert (changes == []) is is_same
-
-
-@pytest.mark.parametrize("stored", ["true", "false"])
-@pytest.mark.parametrize(("typed", "meaning"), [("on", "true"), ("off", "false")])
-def test_boolean_setting_changes_only_if_its_meaning_differs(stored, typed, meaning):
-    rows = [{"name": "new.one", "value": stored, "valueType": "b"}]
-    changes = plan_changes({'SELECT name, value, "valueType" FROM system.settings': rows}, settings={"new.one": typed})
-    assert bool(changes) is (stored != meaning)
+@pytest.mark.parametrize(
+    ("kind", "stored", "same", "other"),
+    [
+        ("z", "16000000", "16 MB", "-16 MB"),
+        ("z", "-16000000", "-16 MB", "16 MB"),
+        ("d", "300ms", "100ms200ms", "200ms"),
+        ("d", "1ns", "1ns", "2ns"),
+        ("b", "true", "on", "off"),
+        ("b", "false", "off", "on"),
+    ],
+)
+def test_values_of_cluster_settings_are_compared_by_their_meaning(kind, stored, same, other):
+    row = {"name": "new.one", "value": stored, "valueType": kind}
+    answers = {'SELECT name, value, "valueType" FROM system.settings': [row]}
+    assert not plan_changes(answers, settings={"new.one": same})
+    assert plan_changes(answers, settings={"new.one": other})

@@ -14,7 +14,7 @@ SYNTAX = "SELECT first(ts) AS ts, last(ts) AS until, avg(power) AS power, device
 STORED = SYNTAX.replace("plant.m ", "plant.public.m WHERE 1 = 1 ")
 OPTIONS = {"enable": "on", "sync_time": "1m", "process_history": "on", "ignore_expired": "off", "max_delay": "24h"}
 HOURLY = {"name": "hourly", "table": "history.hourly", "query": QUERY}
-TABLES = [("plant", "m"), ("history", "hourly"), ("history", "daily")]
+TABLES = (("plant", "m"), ("history", "hourly"), ("history", "daily"))
 
 
 def build_stream_row(query=STORED, table="history.public.hourly", status="Enable", **options):
@@ -22,9 +22,7 @@ def build_stream_row(query=STORED, table="history.public.hourly", status="Enable
     return {"name": "hourly", "target_table_name": table, "options": stored, "query": query, "status": status}
 
 
-def plan_statements(  # pylint: disable=dangerous-default-value
-    given=None, *live, tables=TABLES, syntax=SYNTAX, error=""
-):
+def plan_statements(given=None, *live, tables=TABLES, syntax=SYNTAX, error=""):
     """Return the statements that change the existing streams to the declared one."""
 
     def run_query(statement):
@@ -39,13 +37,14 @@ def plan_statements(  # pylint: disable=dangerous-default-value
 
 
 START = "ALTER STREAM \"hourly\" SET OPTIONS (enable = 'on')"
+PROCESS_HISTORY = "ALTER STREAM \"hourly\" SET OPTIONS (process_history = 'on')"
 
 
 def test_new_stream_also_processes_existing_rows():
     create, history, start = plan_statements()
     assert create.startswith('CREATE STREAM "hourly" INTO "history"."public"."hourly" WITH OPTIONS (')
     assert "process_history = 'off'" in create and "enable = 'off'" in create and create.endswith(f") AS {QUERY}")
-    assert (history, start) == ("ALTER STREAM \"hourly\" SET OPTIONS (process_history = 'on')", START)
+    assert (history, start) == (PROCESS_HISTORY, START)
 
 
 def test_equivalent_stream_query_and_options_change_nothing():
@@ -65,11 +64,9 @@ def test_changed_stream_is_dropped_and_created_again(given):
 def test_stream_that_failed_or_was_left_by_a_killed_run_is_enabled_again():
     """After max_retries the engine stops a stream: its status says so, its options do not."""
     assert plan_statements(None, build_stream_row(status="Disable")) == [START]
-    assert plan_statements(None, build_stream_row(status="Disable", process_history="off", enable="off")) == [
-        "ALTER STREAM \"hourly\" SET OPTIONS (process_history = 'on')", START]  # fmt: skip
-    assert plan_statements({"options": {"enable": False}}, build_stream_row()) == [
-        "ALTER STREAM \"hourly\" SET OPTIONS (enable = 'off')"
-    ]
+    half_created = build_stream_row(status="Disable", process_history="off", enable="off")
+    assert plan_statements(None, half_created) == [PROCESS_HISTORY, START]
+    assert plan_statements({"options": {"enable": False}}, build_stream_row()) == [START.replace("'on'", "'off'")]
 
 
 def test_only_an_existing_stream_is_dropped():
@@ -84,9 +81,8 @@ def test_stream_with_a_missing_table_is_refused():
 
 def test_declared_streams_whose_tables_are_missing_are_left_out():
     wanted = declared.parse_declared_objects({"streams": [HOURLY]})
-    assert streams.find_missing_tables_by_stream(wanted.streams, declared.answer_query_as_new_cluster) == {
-        "hourly": "history.hourly, plant.m"
-    }
+    missing = streams.find_missing_tables_by_stream(wanted.streams, declared.answer_query_as_new_cluster)
+    assert missing == {"hourly": "history.hourly, plant.m"}
     assert wanted.without_streams_that_lack_tables(declared.answer_query_as_new_cluster).streams == ()
 
 

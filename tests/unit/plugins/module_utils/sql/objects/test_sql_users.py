@@ -26,12 +26,8 @@ def test_final_newline_of_a_password_is_removed_unless_the_stored_hash_has_it(mo
 
 
 def test_password_appears_only_in_the_arguments_of_a_change():
-    made, changed = plan_changes(
-        users=[
-            {"name": "new", "password": "s3cret'--", "role_attr_flags": "CREATEROLE"},
-            {"name": "app", "password": "s3cret'--"},
-        ]
-    )
+    new = {"name": "new", "password": "s3cret'--", "role_attr_flags": "CREATEROLE"}
+    made, changed = plan_changes(users=[new, {"name": "app", "password": "s3cret'--"}])
     assert (made.statement, made.arguments) == ("CREATE USER %s WITH PASSWORD %s CREATEROLE", ("new", "s3cret'--"))
     assert (changed.statement, changed.arguments) == ("ALTER USER %s WITH PASSWORD %s", ("app", "s3cret'--"))
     assert made.diff == {
@@ -40,9 +36,7 @@ def test_password_appears_only_in_the_arguments_of_a_change():
         "user/new createrole": (None, "true"),
     }
     assert changed.diff == {"user/app password": ("(set)", "(another one)")}
-    assert "s3cret" not in repr([made, changed]) + repr(
-        declared.parse_declared_objects({"users": [{"name": "a", "password": "s3cret"}]})
-    )
+    assert "s3cret" not in repr([made, changed, declared.parse_declared_objects({"users": [new]})])
 
 
 def test_changes_of_users_create_roles_before_members_and_revoke_privileges_before_a_drop():
@@ -62,9 +56,7 @@ def test_changes_of_users_create_roles_before_members_and_revoke_privileges_befo
 
 
 def test_title_says_on_how_many_tables_a_dropped_user_loses_its_privileges():
-    assert (
-        plan_changes(users=[{"name": "app", "state": "absent"}])[1].title == "revoke the privileges of app on 1 table"
-    )
+    assert plan_changes(users=[{"name": "app", "state": "absent"}])[1].title.endswith("app on 1 table")
 
 
 def test_database_of_a_declared_user_is_defaultdb_unless_one_is_given():
@@ -76,9 +68,8 @@ def test_only_exclusive_membership_removes_other_roles():
     (change,) = plan_changes(users=[{"name": "app", "member_of": "boss"}])
     assert change.statement == 'GRANT "boss" TO "app"'
     assert change.diff == {"user/app member_of": ("readers", "boss, readers")}
-    assert plan_statements(users=[{"name": "app", "member_of": [], "exclusive": True}]) == [
-        'REVOKE "readers" FROM "app"'
-    ]
+    statements = plan_statements(users=[{"name": "app", "member_of": [], "exclusive": True}])
+    assert statements == ['REVOKE "readers" FROM "app"']
 
 
 def test_expiry_of_a_password_is_passed_as_an_argument():
@@ -89,10 +80,8 @@ def test_expiry_of_a_password_is_passed_as_an_argument():
 
 def test_all_options_of_a_user_change_in_one_statement():
     (change,) = plan_changes(users=[{"name": "app", "role_attr_flags": "NOLOGIN,NOCREATEROLE", "expires": "infinity"}])
-    assert (change.statement, change.arguments) == (
-        "ALTER USER %s WITH NOLOGIN NOCREATEROLE VALID UNTIL NULL",
-        ("app",),
-    )
+    assert change.statement == "ALTER USER %s WITH NOLOGIN NOCREATEROLE VALID UNTIL NULL"
+    assert change.arguments == ("app",)
     assert change.diff == {
         "user/app login": ("true", "false"),
         "user/app createrole": ("true", "false"),
