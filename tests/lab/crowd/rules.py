@@ -40,35 +40,21 @@ def build_namespace_restrictions(namespace: str) -> list[Object]:
 
 def build_cluster_restrictions(namespace: str, webhook: Mapping[str, str], *, policies: bool) -> list[Object]:
     """Return the webhook and, if the API server supports policies (since Kubernetes 1.30), the image policy."""
-    group = "admissionregistration.k8s.io/v1"
+    common = {"apiVersion": "admissionregistration.k8s.io/v1", "metadata": {"name": namespace}}
     only = {"matchLabels": {"kubernetes.io/metadata.name": namespace}}
     pods = {"apiGroups": [""], "apiVersions": ["v1"], "resources": ["pods"], "operations": ["CREATE"]}
-    sets = {
-        "apiGroups": ["apps"],
-        "apiVersions": ["v1"],
-        "resources": ["statefulsets"],
-        "operations": ["CREATE", "UPDATE"],
-    }
+    sets = {**pods, "apiGroups": ["apps"], "resources": ["statefulsets"], "operations": ["CREATE", "UPDATE"]}
     mesh = {
         "name": "mesh.crowd.test", "clientConfig": dict(webhook), "rules": [pods, sets], "namespaceSelector": only, "failurePolicy": "Ignore",
         "sideEffects": "None", "admissionReviewVersions": ["v1"], "timeoutSeconds": 10,
     }  # fmt: skip
-    found: list[Object] = [
-        {
-            "apiVersion": group,
-            "kind": "MutatingWebhookConfiguration",
-            "metadata": {"name": namespace},
-            "webhooks": [mesh],
-        }
-    ]
+    found: list[Object] = [{**common, "kind": "MutatingWebhookConfiguration", "webhooks": [mesh]}]
     if policies:
         asked = {
             "failurePolicy": "Ignore", "matchConstraints": {"namespaceSelector": only, "resourceRules": [pods]},
             "validations": [{"expression": _IMAGES, "message": f"images come from {REGISTRY}"}],
         }  # fmt: skip
         bound = {"policyName": namespace, "validationActions": ["Deny"]}
-        found += [
-            {"apiVersion": group, "kind": "ValidatingAdmissionPolicy", "metadata": {"name": namespace}, "spec": asked},
-            {"apiVersion": group, "kind": "ValidatingAdmissionPolicyBinding", "metadata": {"name": namespace}, "spec": bound},
-        ]  # fmt: skip
+        found.append({**common, "kind": "ValidatingAdmissionPolicy", "spec": asked})
+        found.append({**common, "kind": "ValidatingAdmissionPolicyBinding", "spec": bound})
     return found

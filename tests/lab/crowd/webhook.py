@@ -30,24 +30,19 @@ def mutate_spec(kind: str, made: dict[str, Any]) -> dict[str, Any]:
     if kind == "StatefulSet":
         return spec | {"template": made["spec"]["template"] | {"spec": _add_registry(spec["template"]["spec"])}}
     image = spec["containers"][0]["image"]
-    others = [
-        {"name": name, "image": image, "command": _WAITS, "resources": _LITTLE} for name in ("mesh-proxy", "logs")
-    ]
+    sidecar = {"image": image, "command": _WAITS, "resources": _LITTLE}
     first = {"name": "mesh-init", "image": image, "command": ["/bin/true"], "resources": _LITTLE}
     mount = {"name": VOLUME, "mountPath": "/var/run/mesh"}
     own = [item | {"volumeMounts": [*item.get("volumeMounts", []), mount]} for item in spec["containers"]]
-    return _add_registry(
-        spec
-        | {
-            "initContainers": [first, others[0] | {"restartPolicy": "Always"}, *spec.get("initContainers", [])],
-            "containers": [others[1], *own],  # the database's container is no longer the first one
-            "volumes": [
-                *spec.get("volumes", []),
-                {"name": VOLUME, "emptyDir": {"medium": "Memory", "sizeLimit": "1Mi"}},
-            ],
-            "tolerations": [*spec.get("tolerations", []), {"key": "team", "operator": "Equal", "value": "data"}],
-        }
-    )
+    proxy = {"name": "mesh-proxy", **sidecar, "restartPolicy": "Always"}
+    volume = {"name": VOLUME, "emptyDir": {"medium": "Memory", "sizeLimit": "1Mi"}}
+    changes = {
+        "initContainers": [first, proxy, *spec.get("initContainers", [])],
+        "containers": [{"name": "logs", **sidecar}, *own],  # the database's container is no longer the first one
+        "volumes": [*spec.get("volumes", []), volume],
+        "tolerations": [*spec.get("tolerations", []), {"key": "team", "operator": "Equal", "value": "data"}],
+    }
+    return _add_registry(spec | changes)
 
 
 def _add_registry(spec: dict[str, Any]) -> dict[str, Any]:

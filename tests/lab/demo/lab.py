@@ -1,6 +1,6 @@
 # Copyright (c) 2026, kaiwudb.kubernetes contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Checks the demo's results with kubectl, the engine's command line, the nodes' directories and a workload.
+"""Checks the demo's results with kubectl, the engine's command line and the nodes' directories.
 
 Nothing here uses the collection, so that errors in the playbooks are found.
 """
@@ -10,6 +10,7 @@ from __future__ import annotations
 import csv
 import json
 import subprocess
+import sys
 import time
 import urllib.error
 import urllib.request
@@ -19,6 +20,7 @@ from pathlib import Path
 from typing import Any
 
 REPO = Path(__file__).resolve().parents[3]
+sys.path.append(str(REPO / "tests" / "lab"))  # for the workload
 LAB = REPO / ".lab"
 CONTAINER = "kaiwudb"
 # Timeout in seconds. It is long, because a demo must not fail on a busy machine.
@@ -191,83 +193,3 @@ def fetch(url: str) -> tuple[int, str]:
             return answer.status, answer.read().decode("utf-8", "replace")
     except urllib.error.HTTPError as error:
         return error.code, error.read().decode("utf-8", "replace")
-
-
-class Devices:
-    """Runs devices.py in the background. C(name) is used for its log."""
-
-    def __init__(self, address: str, table: str, name: str) -> None:
-        self.table = table
-        self._log = (LAB / "log" / f"{name}-devices.log").open("w", encoding="utf-8")
-        argv = ["python", str(Path(__file__).with_name("devices.py")), address, table]
-        self._process = subprocess.Popen(argv, stdout=subprocess.PIPE, stderr=self._log, text=True)
-
-    def finish(self) -> int:
-        """Stop the devices and return the last reading of each, which is also how many it has sent."""
-        self._process.terminate()
-        said, _ = self._process.communicate(timeout=PATIENCE)
-        check(self._process.returncode == 0, f"the devices ended early; see {self._log.name}")
-        return int(said)
-
-    def end(self) -> None:
-        """Kill the process."""
-        self._process.kill()
-        self._process.wait()
-        self._log.close()
-
-
-class Workload:
-    """Runs the workload in the background against the public Service. C(name) is used for its files in .lab."""
-
-    def __init__(self, address: str, name: str) -> None:
-        self._socket, self._summary = LAB / f"{name}.sock", LAB / f"{name}-workload.json"
-        self._command = ["python", str(REPO / "tests" / "lab" / "workload")]
-        self._summary.unlink(missing_ok=True)
-        argv = [
-            *self._command,
-            "run",
-            address,
-            "--phase=before",
-            f"--control={self._socket}",
-            f"--summary={self._summary}",
-            f"--setup-seconds={PATIENCE}",
-            f"--verify-seconds={PATIENCE}",
-            "--max-seconds=36000",
-        ]
-        self._log = (LAB / "log" / f"{name}-workload.log").open("w", encoding="utf-8")
-        self._process = subprocess.Popen(argv, stdout=self._log, stderr=self._log)
-
-    def _ask(self, *words: str) -> dict[str, Any]:
-        argv = [*self._command, *words, f"--control={self._socket}"]
-        done = subprocess.run(argv, capture_output=True, text=True, timeout=PATIENCE, check=False)
-        check(done.returncode == 0, f"workload {words[0]}: {done.stderr.strip() or done.stdout.strip()}")
-        return dict(json.loads(done.stdout))
-
-    def enough(self) -> None:
-        """Wait until the phase has 300 acknowledged rows."""
-        wait_for(self._has_enough, "300 acknowledged rows")
-
-    def _has_enough(self) -> bool:
-        if self._process.poll() is not None:
-            # wait_for() does not retry after a LookupError.
-            raise LookupError(f"the workload has ended; see {self._log.name}")
-        return bool(self._ask("status")["running"]["acknowledged"] >= 300)
-
-    def phase(self, name: str) -> None:
-        """Begin a new phase after the current one has enough rows."""
-        self.enough()
-        self._ask("phase", name)
-
-    def finish(self) -> dict[str, Any]:
-        """Stop the workload and return its summary, which includes the search for every acknowledged row."""
-        self.enough()
-        self._ask("stop")
-        self._process.wait(timeout=2 * PATIENCE)
-        return dict(json.loads(self._summary.read_text(encoding="utf-8")))
-
-    def end(self) -> None:
-        """Kill the process."""
-        if self._process.poll() is None:
-            self._process.kill()
-            self._process.wait()
-        self._log.close()

@@ -12,20 +12,25 @@ import time
 from collections.abc import Callable
 from dataclasses import dataclass, field
 
+import psycopg
 from lab import (
+    PATIENCE,
     REPO,
-    Devices,
     Engine,
     Failed,
     Kubernetes,
     Place,
-    Workload,
     check,
     database_container_status,
     fetch,
     find_database_container,
     wait_for,
 )
+
+from devices import Devices
+from workload import Options, Workload
+
+SQL = "kaiwudb.kubernetes.sql"
 
 
 @dataclass
@@ -71,6 +76,11 @@ class Walk:
             code = process.returncode
         check(code == 0, f"{playbook} ended with exit code {code}")
 
+    def play_remove(self) -> None:
+        """Remove the cluster with its data."""
+        with_data = ("kaiwudb_deletion_protection=false", "kaiwudb_volumes=wipe")
+        self.play("kaiwudb.kubernetes.remove", f"kaiwudb_confirm={self.name}", *with_data)
+
     # ---- the steps, in the order in which they run
 
     def volumes(self) -> None:
@@ -79,14 +89,12 @@ class Walk:
         self.kubernetes.show("get", "persistentvolumes", f"--selector={self.volumes_of}")
         found = self.kubernetes.items("persistentvolumes", self.volumes_of)
         pinned = {item["spec"]["claimRef"]["name"]: item["metadata"]["name"] for item in found}
-        check(
-            pinned == {f"datadir-{self.name}-{i}": f"{self.place.namespace}.{self.name}-{i}" for i in range(3)}, pinned
-        )
+        check(pinned == self.expected_volumes(), pinned)
 
     def pods(self) -> None:
         """Create the StatefulSet: three pods run and wait for the initialisation"""
         self.play("examples/steps/statefulset.yml", "kaiwudb_service_type=NodePort")
-        self.kubernetes.show("get", "pods", f"--selector={self.pods_of}")
+        self.show_pods()
         self.kubernetes.show("get", "persistentvolumeclaims")
         states = [
             (pod["status"]["phase"], database_container_status(pod)["ready"])
@@ -97,24 +105,21 @@ class Walk:
             claim["metadata"]["name"]: (claim["spec"].get("volumeName"), claim["status"]["phase"])
             for claim in self.kubernetes.items("persistentvolumeclaims")
         }
-        wanted = {f"datadir-{self.name}-{i}": (f"{self.place.namespace}.{self.name}-{i}", "Bound") for i in range(3)}
-        check(claims == wanted, claims)
+        check(claims == {claim: (volume, "Bound") for claim, volume in self.expected_volumes().items()}, claims)
 
     def init(self) -> None:
         """Initialise the cluster: three pods become ready"""
         self.play("examples/steps/init.yml")
-        self.kubernetes.show("get", "pods", f"--selector={self.pods_of}")
+        self.show_pods()
         self.ready(3)
 
     def bank(self) -> None:
         """Create a database with three accounts by SQL"""
-        self.play("kaiwudb.kubernetes.sql", "kaiwudb_query='CREATE DATABASE bank'")
-        self.play(
-            "kaiwudb.kubernetes.sql", "kaiwudb_query='CREATE TABLE bank.accounts (name VARCHAR(255), balance DECIMAL)'"
-        )
+        self.play(SQL, "kaiwudb_query='CREATE DATABASE bank'")
+        self.play(SQL, "kaiwudb_query='CREATE TABLE bank.accounts (name VARCHAR(255), balance DECIMAL)'")
         insert = "INSERT INTO bank.accounts VALUES ('Andy',100),('Bob',200),('Chris',300)"
-        self.play("kaiwudb.kubernetes.sql", f'kaiwudb_query="{insert}"')
-        self.play("kaiwudb.kubernetes.sql", "kaiwudb_query='SELECT * FROM bank.accounts'")
+        self.play(SQL, f'kaiwudb_query="{insert}"')
+        self.play(SQL, "kaiwudb_query='SELECT * FROM bank.accounts'")
         self.accounts()
 
     def accounts(self) -> None:
@@ -124,10 +129,11 @@ class Walk:
 
     def measurements(self) -> None:
         """Create a time series table; ten devices write to it until the end"""
-        self.play("kaiwudb.kubernetes.sql", "kaiwudb_query='CREATE TS DATABASE plant RETENTIONS 90d'")
+        self.play(SQL, "kaiwudb_query='CREATE TS DATABASE plant RETENTIONS 90d'")
         table = "plant.meters (ts TIMESTAMPTZ NOT NULL, reading FLOAT8) TAGS (device INT NOT NULL) PRIMARY TAGS (device) WITH HASH(10)"
-        self.play("kaiwudb.kubernetes.sql", f"kaiwudb_query='CREATE TABLE {table}'")
-        self.devices = Devices(self.address(), "plant.meters", self.place.namespace)
+        self.play(SQL, f"kaiwudb_query='CREATE TABLE {table}'")
+        self.devices = Devices(self.address(), "plant.meters")
+        self.devices.start()
         wait_for(lambda: len(self.measured()) == 10, "measurements of ten devices")
 
     def measured(self) -> list[tuple[int, float]]:
@@ -172,10 +178,12 @@ class Walk:
 
     def four(self) -> None:
         """Scale out to four nodes, under a workload that runs until the end"""
-        self.workload = Workload(self.address(), self.place.namespace)
-        self.workload.phase("scale out")
+        options = Options([self.address()], setup_seconds=PATIENCE, verify_seconds=PATIENCE, max_seconds=36000)
+        self.workload = Workload(options)
+        self.workload.start()
+        self.begin_phase("scale out")
         self.play("kaiwudb.kubernetes.scale", "kaiwudb_replicas=4")
-        self.kubernetes.show("get", "pods", f"--selector={self.pods_of}")
+        self.show_pods()
         self.ready(4)
 
     def status(self) -> None:
@@ -185,10 +193,8 @@ class Walk:
             held = int(self.engine.live()[f"{self.name}-3"]["gossiped_replicas"] or 0)
             return held if held >= 5 else 0
 
-        print(
-            f"{self.name}-3 holds {wait_for(count_moved_replicas, 'five replicas on the new node')} replicas",
-            flush=True,
-        )
+        held = wait_for(count_moved_replicas, "five replicas on the new node")
+        print(f"{self.name}-3 holds {held} replicas", flush=True)
         self.play("kaiwudb.kubernetes.status")
         live = self.engine.live()
         check(sorted(live) == [f"{self.name}-{i}" for i in range(4)], live)
@@ -196,15 +202,12 @@ class Walk:
 
     def decommission(self) -> None:
         """Decommission the node with the highest ordinal until it has no replicas"""
-        assert self.workload
-        self.workload.phase("decommission")
+        self.begin_phase("decommission")
         self.play("kaiwudb.kubernetes.decommission", f"kaiwudb_node={self.name}-3")
         # The engine updates this table only every few seconds.
         row = wait_for(self.left, f"node {self.first_id} with 0 replicas in the engine's own table")
-        print(
-            f"node {self.first_id} in the engine's own table: {', '.join(f'{key} {row[key]}' for key in row)}",
-            flush=True,
-        )
+        cells = ", ".join(f"{key} {value}" for key, value in row.items())
+        print(f"node {self.first_id} in the engine's own table: {cells}", flush=True)
 
     def left(self) -> dict[str, str] | None:
         """Return the engine's row of the decommissioned node; None as long as it has replicas."""
@@ -214,18 +217,16 @@ class Walk:
 
     def three(self) -> None:
         """Scale in to three nodes and wipe the volume of the removed one"""
-        assert self.workload
-        self.workload.phase("scale in")
+        self.begin_phase("scale in")
         self.play("kaiwudb.kubernetes.scale", "kaiwudb_replicas=3", "kaiwudb_confirm=1", "kaiwudb_volumes=wipe")
-        self.kubernetes.show("get", "pods", f"--selector={self.pods_of}")
+        self.show_pods()
         self.ready(3)
         volumes = [item["metadata"]["name"] for item in self.kubernetes.items("persistentvolumes", self.volumes_of)]
-        check(volumes == [f"{self.place.namespace}.{self.name}-{i}" for i in range(3)], volumes)
+        check(volumes == list(self.expected_volumes().values()), volumes)
 
     def four_again(self) -> None:
         """Scale out to four nodes again: the new one has an empty store and a new node id"""
-        assert self.workload
-        self.workload.phase("scale out again")
+        self.begin_phase("scale out again")
         self.play("kaiwudb.kubernetes.scale", "kaiwudb_replicas=4")
         self.ready(4)
         new = self.engine.live()[f"{self.name}-3"]["id"]
@@ -234,8 +235,7 @@ class Walk:
 
     def upgrade(self) -> None:
         """Upgrade the nodes one by one under the workload"""
-        assert self.workload
-        self.workload.phase("upgrade")
+        self.begin_phase("upgrade")
         self.play("kaiwudb.kubernetes.upgrade", f"kaiwudb_image={self.new}")
         self.ready(4)
         images = {find_database_container(pod)["image"] for pod in self.kubernetes.items("pods", self.pods_of)}
@@ -245,45 +245,38 @@ class Walk:
 
     def no_row_lost(self) -> None:
         """Check that no acknowledged row and no measurement is lost"""
-        assert self.workload
-        assert self.devices
-        self.workload.phase("after")
+        assert self.workload and self.devices
+        self.begin_phase("after")
+        self.await_rows()
         summary = self.workload.finish()
         print("phase             acknowledged  longest gap  first attempts failed  retries failed")
-        for p in summary["phases"]:
-            print(
-                f"{p['name']:<17} {p['acknowledged']:>12} {p['longest_gap_s']:>10.2f} s {p['first_attempts_failed']:>22} {p['retries_failed']:>15}"
-            )
-        rows = summary["rows"]
+        for p in summary.phases:
+            failed = f"{p.first_attempts_failed:>22} {p.retries_failed:>15}"
+            print(f"{p.name:<17} {p.acknowledged:>12} {p.longest_gap:>10.2f} s {failed}")
         sent, found = self.devices.finish(), self.measured()
         self.account = (
-            f"rows: {rows['acknowledged']} acknowledged, {rows['lost']} lost\n"
+            f"rows: {summary.rows.acknowledged} acknowledged, {summary.rows.lost} lost\n"
             f"measurements of {len(found)} devices: {10 * sent} acknowledged, {10 * sent - sum(number for number, _total in found)} lost"
         )
         print(self.account, flush=True)
-        check(summary["exit_code"] == 0, summary)
+        check(summary.exit_code == 0, summary.lines())
         check(found == [(sent, sent * (sent + 1) / 2)] * 10, f"each device has sent 1 to {sent}; found: {found}")
         self.accounts()
 
     def second_run(self) -> None:
         """Repeat the deployment: nothing changes"""
-        versions = {item["metadata"]["uid"]: item["metadata"]["resourceVersion"] for item in self.objects()}
+        before = self.read_resource_versions()
         self.play("kaiwudb.kubernetes.deploy", f"kaiwudb_image={self.new}", "kaiwudb_ui=nodeport")
-        after = {item["metadata"]["uid"]: item["metadata"]["resourceVersion"] for item in self.objects()}
-        check(versions == after, "an object was written")
+        check(self.read_resource_versions() == before, "an object was written")
 
-    def objects(self) -> list[dict]:
+    def read_resource_versions(self) -> dict[str, str]:
         kinds = "statefulsets,services,poddisruptionbudgets,serviceaccounts,persistentvolumeclaims"
-        return self.kubernetes.items(kinds, self.pods_of) + self.kubernetes.items("persistentvolumes", self.volumes_of)
+        items = self.kubernetes.items(kinds, self.pods_of) + self.kubernetes.items("persistentvolumes", self.volumes_of)
+        return {item["metadata"]["uid"]: item["metadata"]["resourceVersion"] for item in items}
 
     def remove(self) -> None:
         """Remove the cluster and check that nothing is left"""
-        self.play(
-            "kaiwudb.kubernetes.remove",
-            f"kaiwudb_confirm={self.name}",
-            "kaiwudb_deletion_protection=false",
-            "kaiwudb_volumes=wipe",
-        )
+        self.play_remove()
         left = [item for item in self.kubernetes.left_over(self.name) if item not in self.others]
         check(not left, f"left: {', '.join(left)}")
         files = self.kubernetes.on_nodes("find", self.place.directory, "-mindepth", "1")
@@ -291,6 +284,25 @@ class Walk:
         print(f"nothing is left of any API kind{'' if files is None else ', nor in the directories of the nodes'}")
 
     # ---- helpers of the steps
+
+    def expected_volumes(self) -> dict[str, str]:
+        """Return the names of the volumes of three pods, by claim."""
+        return {f"datadir-{self.name}-{i}": f"{self.place.namespace}.{self.name}-{i}" for i in range(3)}
+
+    def await_rows(self) -> None:
+        """Wait until the workload's current phase has 300 acknowledged rows."""
+        assert self.workload
+        check(
+            self.workload.await_rows(300, PATIENCE), f"the workload has written too few rows: {self.workload.status()}"
+        )
+
+    def begin_phase(self, name: str) -> None:
+        assert self.workload
+        self.await_rows()
+        self.workload.phase(name)
+
+    def show_pods(self) -> None:
+        self.kubernetes.show("get", "pods", f"--selector={self.pods_of}")
 
     def ready(self, count: int) -> None:
         states = [
@@ -306,23 +318,15 @@ class Walk:
         self.kubernetes("delete", "statefulsets", "--all", "--cascade=orphan", "--ignore-not-found")
         self.kubernetes("delete", "pods", "--all", "--grace-period=1", "--ignore-not-found")
         self.kubernetes("delete", "namespace", self.place.namespace, "--ignore-not-found")
-        for volume in self.kubernetes.items(
-            "persistentvolumes", f"kaiwudb.kubernetes/namespace={self.place.namespace}"
-        ):
-            self.kubernetes("delete", "persistentvolume", volume["metadata"]["name"], "--ignore-not-found")
+        self.kubernetes(
+            "delete", "persistentvolumes", f"--selector=kaiwudb.kubernetes/namespace={self.place.namespace}"
+        )
         self.kubernetes.on_nodes("rm", "-rf", self.place.directory)
         # The demo's cluster uses a namespace that exists before it.
         self.kubernetes("create", "namespace", self.place.namespace)
 
     def whole(self) -> bool:
         """Run all steps. Return whether every check succeeded."""
-        try:
-            return self.steps()
-        finally:
-            for writing in filter(None, (self.workload, self.devices)):
-                writing.end()
-
-    def steps(self) -> bool:
         steps = (
             self.volumes, self.pods, self.init, self.bank, self.measurements, self.node_port, self.port_forward, self.four, self.status,
             self.decommission, self.three, self.four_again, self.upgrade, self.no_row_lost, self.second_run, self.remove,
@@ -333,7 +337,7 @@ class Walk:
             began, outcome = time.monotonic(), "ok"
             try:
                 step()
-            except (Failed, subprocess.SubprocessError, OSError, LookupError) as error:
+            except (Failed, subprocess.SubprocessError, OSError, LookupError, psycopg.Error) as error:
                 outcome = f"FAILED: {error}"
             seconds = time.monotonic() - began
             self.rows.append((title, seconds, outcome))

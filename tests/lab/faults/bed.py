@@ -93,10 +93,6 @@ class Bed:
         self.cluster_id = ""
         self.network = Network()
 
-    def close(self) -> None:
-        """Delete everything without using the collection."""
-        self.place.clean()
-
     # ---- reading the state
 
     def pod(self, ordinal: int) -> str:
@@ -117,31 +113,21 @@ class Bed:
         if operation.name == "scale_out":
             older = {self._kube_node_of(ordinal) for ordinal in range(operation.before)}
             return next(name for name in workers() if name not in older)
-        found: str = until(
-            f"{self.pod(operation.ordinal)} has its node", lambda: self._kube_node_of(operation.ordinal), 60, 0.1
-        )
-        return found
+        ordinal = operation.ordinal
+        return until(f"{self.pod(ordinal)} has its node", lambda: self._kube_node_of(ordinal), 60, 0.1)
 
     def _kube_node_of(self, ordinal: int) -> str:
         return str((self.place.get("pod", self.pod(ordinal)) or {"spec": {}})["spec"].get("nodeName", ""))
 
     def complaints(self) -> list[str]:
         """Return all differences from the desired state."""
-        wanted = Wanted(self.replicas, self.image)
-        try:
-            found = state.read_state(self.place, NAME, wanted, all_ids=not self.cluster_id)
-        except (AssertionError, IndexError) as error:  # from kubectl, or because the engine does not answer
-            return [f"the state cannot be seen: {error}"]
-        said = state.list_differences(found, wanted, self.cluster_id)
-        self.cluster_id = self.cluster_id or next(iter(found.ids.values()), "")
+        said, self.cluster_id = state.compare(self.place, NAME, Wanted(self.replicas, self.image), self.cluster_id)
         return said
 
     # ---- running
 
     def run(self, network: Network | None = None, clock: str = "", direct: bool = False, **options: Any) -> Answer:
-        """Run the module with the desired state. ``direct`` uses no proxy, which would hide that the API server is
-        away.
-        """
+        """Run the module with the desired state. ``direct`` omits the proxy, which would hide a missing API server."""
 
         def start(place: Place, arguments: dict[str, Any]) -> ModuleRun:
             if direct:
@@ -187,9 +173,8 @@ class Bed:
             said.append("the workload wrote nothing more afterwards")
         summary = load.finish()
         retries = sum(phase.retries_failed for phase in summary.phases)
-        wrong = sum(len(phase.wrong_reads) for phase in summary.phases)
-        if summary.rows.lost or wrong:
-            said.append(f"rows: {summary.rows.as_dict()}, read wrong: {wrong}")
+        if summary.exit_code:
+            said.append(f"rows: {summary.rows.as_dict()}, read wrong: {summary.wrong_reads}")
         if retries and not kind.disturbs:
             said.append(f"{retries} retries failed: {[dict(phase.errors) for phase in summary.phases]}")
         missed = [text for text in told if text.startswith("never: ")]
@@ -216,9 +201,8 @@ class Bed:
             for turn in range(1 + AGAIN):
                 clock = kind.clocks[min(turn, len(kind.clocks) - 1)] if kind.clocks else ""
                 self.network.resting = turn == AGAIN
-                running = pool.submit(
-                    self.run, self.network, clock, kind.whole and not turn, **(kind.first if not turn else {})
-                )
+                options = {} if turn else kind.first
+                running = pool.submit(self.run, self.network, clock, kind.whole and not turn, **options)
                 if turn < len(kind.injectors):
                     try:
                         told.append(kind.injectors[turn](self, operation, lambda run=running: not run.done()))  # type: ignore[misc]
@@ -255,19 +239,13 @@ class Bed:
             for _turn in range(AGAIN if kind.spoils else 0):
                 if second.writes and (second.good or is_resumable(second)):
                     second = self.run()
-            if second.writes or not second.good:
-                said.append(
-                    f"one more run: {second.why}, did {second.data.get('steps')}, wrote {[str(item) for item in second.writes]}"
-                )
+            if second.changes:
+                said.append(f"one more run: {second.changes}")
         return said, humans
 
     def _save_details(self, kind: Kind, operation: Operation, answers: list[Answer], told: list[str]) -> None:
         """Save the details of a test for its analysis."""
-        kept = {
-            "told": told, "injected": self.network.injected,
-            "runs": [{"why": item.why, "seconds": item.seconds, "answer": item.data, "text": item.text[-3000:],
-                      "requests": [f"{one} {one.query.get('command', '')} {one.status}" for one in item.counted]} for item in answers],
-        }  # fmt: skip
+        kept = {"told": told, "injected": self.network.injected, "runs": [answer.details() for answer in answers]}
         file = self.home / f"{kind.name}-{operation.name}.json"
         file.write_text(json.dumps(kept, indent=1, default=str), encoding="utf-8")
 

@@ -17,24 +17,12 @@ def pytest_addoption(parser: pytest.Parser) -> None:
     """Add the options --every K and --start N."""
     parser.addoption("--every", type=int, default=1, metavar="K", help="take each K-th point of the kill matrix only")
     parser.addoption(
-        "--start", type=int, default=1, metavar="N", help="begin the kill matrix at the N-th request of each operation"
+        "--start", type=int, default=1, metavar="N", help="begin to kill at the N-th request of each operation"
     )
 
 
 def pytest_configure(config: pytest.Config) -> None:
     config.addinivalue_line("markers", "quick: the part of the fault matrices for continuous integration")
-
-
-@pytest.fixture(scope="session")
-def every(request: pytest.FixtureRequest) -> int:
-    """Return K: only every K-th point of the kill matrix is tested."""
-    return int(request.config.getoption("--every"))
-
-
-@pytest.fixture(scope="session")
-def start(request: pytest.FixtureRequest) -> int:
-    """Return the number of the first request at which a run is killed."""
-    return int(request.config.getoption("--start"))
 
 
 @pytest.fixture(scope="session")

@@ -15,6 +15,7 @@ from dataclasses import asdict, dataclass
 from pathlib import Path
 
 REPO = Path(__file__).resolve().parents[3]
+RECORD = Path(os.environ.get("KAIWUDB_FAULTS_RECORD") or REPO / ".lab" / "results" / "faults.jsonl")
 MATRICES = ("kill", "misoperation", "fault", "control")
 
 
@@ -53,28 +54,23 @@ class Row:
     does: str = ""
 
 
-def record_file() -> Path:
-    return Path(os.environ.get("KAIWUDB_FAULTS_RECORD") or REPO / ".lab" / "results" / "faults.jsonl")
-
-
 def record(row: Row) -> None:
     """Append a row to the file in a single write, so that rows of several workers do not mix."""
     assert row.matrix in MATRICES, row.matrix
-    file = record_file()
-    file.parent.mkdir(parents=True, exist_ok=True)
-    with file.open("a", encoding="utf-8") as lines:
+    RECORD.parent.mkdir(parents=True, exist_ok=True)
+    with RECORD.open("a", encoding="utf-8") as lines:
         lines.write(json.dumps(asdict(row)) + "\n")
 
 
-def read(file: Path | None = None) -> list[Row]:
+def read(file: Path) -> list[Row]:
     """Return all rows of the file."""
-    file = file or record_file()
     return [Row(**json.loads(line)) for line in file.read_text(encoding="utf-8").splitlines()] if file.exists() else []
 
 
 def figures(rows: Iterable[Row]) -> dict[str, int]:
     """Return the totals. The matrix "control" is left out, because it is meant to lose data."""
     counted = [row for row in rows if row.matrix != "control"]
+    disturbed = sum(row.retries_failed for row in counted if row.disturbs_nodes)
     return {
         "rows of the matrices": len(counted),
         "rows not as expected": sum(not row.held for row in counted),
@@ -82,11 +78,7 @@ def figures(rows: Iterable[Row]) -> dict[str, int]:
         "faults injected": sum(row.faults for row in counted),
         "acknowledged rows": sum(row.acknowledged for row in counted),
         "acknowledged rows lost": sum(row.lost for row in counted),
-        "retries that failed, database nodes undisturbed": sum(
-            row.retries_failed for row in counted if not row.disturbs_nodes
-        ),
-        "retries that failed where the fault took database nodes": sum(
-            row.retries_failed for row in counted if row.disturbs_nodes
-        ),
+        "retries that failed, database nodes undisturbed": sum(row.retries_failed for row in counted) - disturbed,
+        "retries that failed where the fault took database nodes": disturbed,
         "runs that needed a human": sum(row.humans for row in counted),
     }

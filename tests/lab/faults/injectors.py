@@ -116,9 +116,7 @@ def stall_decommission(bed: Bed, operation: Operation, running: Running) -> str:
 
 
 def resume_decommission(bed: Bed, operation: Operation, running: Running) -> str:
-    """Let the decommissioning continue after the run has read its progress, which happens after the write to the
-    journal.
-    """
+    """Let the decommissioning continue after the run has written the journal, and then read its progress."""
     if operation.name == "scale_in":
 
         def has_written_journal() -> bool:
@@ -136,13 +134,6 @@ def resume_decommission(bed: Bed, operation: Operation, running: Running) -> str
 # ---- Kubernetes itself
 
 
-def docker(*words: str) -> str:
-    """Run a Docker command and return its output."""
-    done = subprocess.run(["docker", *words], capture_output=True, text=True, timeout=120, check=False)
-    assert done.returncode == 0, f"docker {' '.join(words)}: {done.stderr}"
-    return done.stdout.strip()
-
-
 def restart_api_server(bed: Bed, operation: Operation, running: Running) -> str:
     """Kill the API server. The kubelet restarts it after a pause."""
     await_operation(bed, operation, running)
@@ -154,10 +145,7 @@ def restart_api_server(bed: Bed, operation: Operation, running: Running) -> str:
 
 
 def stop_kubelet(bed: Bed, operation: Operation, running: Running) -> str:
-    """Stop a worker's kubelet until its node is NotReady.
-
-    Its containers continue, but none can be started, stopped or entered.
-    """
+    """Stop a worker's kubelet until its node is NotReady. Containers continue, but cannot be controlled."""
     await_operation(bed, operation, running)
     worker = bed.victim(operation)
     on_node(worker, "systemctl", "stop", "kubelet")
@@ -174,7 +162,7 @@ def stop_worker(bed: Bed, operation: Operation, running: Running) -> str:
     """Stop a worker with everything on it, and start it again after its node is NotReady."""
     await_operation(bed, operation, running)
     worker = bed.victim(operation)
-    docker("stop", "-t", "3", worker)
+    subprocess.run(["docker", "stop", "-t", "3", worker], timeout=120, check=True)
     try:
         gone = _await_not_ready(worker, running)
     finally:
@@ -195,13 +183,9 @@ def _await_not_ready(worker: str, running: Running) -> str:
     """Wait until the node is NotReady or the run has ended. Return which of them happened."""
     with suppress(AssertionError):
         until("noticed", lambda: not running() or not _is_node_ready(worker), AWAY, 1)
-    return (
-        "the run ended meanwhile"
-        if not running()
-        else "NotReady"
-        if not _is_node_ready(worker)
-        else "still called Ready"
-    )
+    if not running():
+        return "the run ended meanwhile"
+    return "still called Ready" if _is_node_ready(worker) else "NotReady"
 
 
 def _is_api_server_ready() -> bool:

@@ -15,9 +15,7 @@ from faults.runner import Kill
 
 @dataclass(frozen=True)
 class Every:
-    """A rule for the ``first`` request of a sort and every ``step``-th one after it.
-
-    With step 0 it is only the first.
+    """A rule for the ``first`` request of a sort and every ``step``-th one after it; with step 0 only for the first.
 
     The ``actions`` are used in turn.
     """

@@ -45,7 +45,6 @@ class Request:
     method: str
     path: str
     query: dict[str, list[str]]
-    namespace: str
     resource: str
     name: str
     sort: Sort
@@ -62,7 +61,6 @@ class Reply:
 
     status: int
     reason: str
-    message: str = "injected by the test"
     headers: tuple[tuple[str, str], ...] = ()
 
 
@@ -100,24 +98,15 @@ class Proxy:
     Args:
         on_request: called before a request is forwarded. It returns an action or None.
         on_answer: called when the whole answer has arrived, but before it is relayed. Watches, port-forwards and
-            streams with
-            CutStream are relayed immediately; for them it is called when the server has ended the stream.
+            streams with CutStream are relayed immediately; for them it is called when the server has ended the stream.
         on_relayed: called after the client has got the answer.
     """
 
     def __init__(self, kubeconfig: Path) -> None:
-        content = yaml.safe_load(kubeconfig.read_text(encoding="utf-8"))
-        contexts = {item["name"]: item["context"] for item in content["contexts"]}
-        name = contexts[content["current-context"]]["cluster"]
-        cluster = next(item["cluster"] for item in content["clusters"] if item["name"] == name)
+        [cluster] = [item["cluster"] for item in yaml.safe_load(kubeconfig.read_text(encoding="utf-8"))["clusters"]]
         self._upstream = urlsplit(cluster["server"])
-        self._tls: ssl.SSLContext | None = None
-        if self._upstream.scheme == "https":
-            data = cluster.get("certificate-authority-data")
-            text = base64.b64decode(data).decode() if data else None
-            self._tls = ssl.create_default_context(cafile=cluster.get("certificate-authority"), cadata=text)
-            if cluster.get("insecure-skip-tls-verify"):
-                self._tls.check_hostname, self._tls.verify_mode = False, ssl.CERT_NONE
+        authority = base64.b64decode(cluster.get("certificate-authority-data", "")).decode()
+        self._tls = ssl.create_default_context(cadata=authority) if self._upstream.scheme == "https" else None
         self.requests: list[Request] = []
         self.on_request: Callable[[Request], Action | None] = lambda _request: None
         self.on_answer: Callable[[Request], None] = lambda _request: None
@@ -167,10 +156,8 @@ class Proxy:
                 upstream = self._exchange(request, head, client, upstream)
                 if upstream is not None and upstream.done:
                     return
-        except _Cut:
+        except (_Cut, OSError):  # OSError: one side has closed its connection, so reset the other one
             client.reset()
-        except OSError:
-            client.reset()  # one side has closed its connection, so reset the other one
         except BaseException as error:
             self._failures.append(error)
             client.reset()
@@ -207,10 +194,7 @@ class Proxy:
     # ---- one request
 
     def _exchange(self, request: Request, head: bytes, client: _Wire, upstream: _Wire | None) -> _Wire | None:
-        """Forward a request and relay its answer.
-
-        Return the connection to the server for the next request, if there is one.
-        """
+        """Forward a request and relay its answer. Return the connection to the server, if there is one."""
         action = self.on_request(request)
         if isinstance(action, Reply):
             request.status = action.status
@@ -255,9 +239,7 @@ class Proxy:
             lines.insert(1, b"Connection: close")
         return b"\r\n".join([lines[0], b"Host: " + self._upstream.netloc.encode(), *lines[1:]])
 
-    def _stream(
-        self, request: Request, client: _Wire, upstream: _Wire, action: Action | None, whole: bool
-    ) -> bytes:  # fmt: skip
+    def _stream(self, request: Request, client: _Wire, upstream: _Wire, action: Action | None, whole: bool) -> bytes:
         """Copy data in both directions until the server ends the stream.
 
         With ``whole`` keep the server's data and return it at the end. All this is done in one thread, because two
@@ -428,9 +410,8 @@ def parse_request(number: int, method: str, target: str, body: bytes = b"") -> R
     query = parse_qs(url.query)
     parts = [part for part in url.path.split("/") if part]
     parts = parts[2:] if parts[:1] == ["api"] else parts[3:] if parts[:1] == ["apis"] else parts
-    namespace = ""
     if parts[:1] == ["namespaces"] and len(parts) > 2:
-        namespace, parts = parts[1], parts[2:]
+        parts = parts[2:]
     plural, name, *sub = [*parts, "", ""][: max(2, len(parts))]
     sort: Sort = "write"
     if sub and sub[0] in ("exec", "attach"):
@@ -441,13 +422,13 @@ def parse_request(number: int, method: str, target: str, body: bytes = b"") -> R
         sort = "watch"
     elif method in ("GET", "HEAD") or plural.endswith("reviews") or query.get("dryRun"):
         sort = "read"
-    return Request(number, method, url.path, query, namespace, "/".join([plural, *sub]), name, sort, body)
+    return Request(number, method, url.path, query, "/".join([plural, *sub]), name, sort, body)
 
 
 def _encode_status_reply(reply: Reply) -> bytes:
     content = json.dumps({
         "kind": "Status", "apiVersion": "v1", "metadata": {}, "status": "Failure", "code": reply.status, "reason": reply.reason,
-        "message": reply.message,
+        "message": "injected by the test",
     }).encode()  # fmt: skip
     fields = [("Content-Type", "application/json"), ("Content-Length", str(len(content))), *reply.headers]
     lines = [f"HTTP/1.1 {reply.status} {reply.reason}", *(f"{key}: {value}" for key, value in fields)]

@@ -2,9 +2,9 @@
 # Copyright (c) 2026, kaiwudb.kubernetes contributors
 """Writes tables of all fault tests, and prints their totals.
 
-    python tests/lab/faults/report.py PAGE.md RECORD... [--retries]
+    python tests/lab/faults/report.py PAGE.md RECORD [--retries]
 
-If several records have the same row, the last one counts. The exit code is 1 if there are no rows, if an acknowledged
+If the record has a row several times, the last one counts. The exit code is 1 if there are no rows, if an acknowledged
 row was lost, or if a cluster needed a human. With --retries it is also 1 if a retry failed although no database node
 was stopped. That is only useful on an idle machine.
 """
@@ -14,7 +14,7 @@ from __future__ import annotations
 import argparse
 import re
 import sys
-from collections.abc import Iterable, Sequence
+from collections.abc import Sequence
 from pathlib import Path
 
 sys.path.insert(0, str(Path(__file__).resolve().parents[1]))
@@ -22,11 +22,6 @@ sys.path.insert(0, str(Path(__file__).resolve().parents[1]))
 from faults.figures import MATRICES, Row, figures, read
 
 POINT = re.compile(r"(.+): killed (before|after) answer (\d+)$")
-
-
-def keep_newest_rows(rows: Iterable[Row]) -> list[Row]:
-    """Return the last record of each row, in the order of the first ones."""
-    return list({(row.matrix, row.row): row for row in rows}.values())
 
 
 def _format_row(*cells: object) -> str:
@@ -91,14 +86,14 @@ def format_report(rows: Sequence[Row]) -> str:
     return "\n".join([*lines, "## Figures", "", *_format_header("what", "count"), *sums, ""])
 
 
-def main(arguments: Sequence[str]) -> int:
+def main() -> int:
     """Write the tables, print the totals, and return the exit code."""
     parser = argparse.ArgumentParser(description="Tables and figures of the fault tests.")
     parser.add_argument("page", type=Path, help="Markdown file for the tables")
-    parser.add_argument("records", type=Path, nargs="+", help="files of rows, the oldest first")
+    parser.add_argument("record", type=Path, help="file of rows")
     parser.add_argument("--retries", action="store_true", help="a failed retry that no fault explains fails too")
-    asked = parser.parse_args(arguments)
-    rows = keep_newest_rows(row for record in asked.records for row in read(record))
+    asked = parser.parse_args()
+    rows = list({(row.matrix, row.row): row for row in read(asked.record)}.values())
     asked.page.write_text(format_report(rows), encoding="utf-8")
     for name, count in (sums := figures(rows)).items():
         print(f"{count:>8}  {name}")
@@ -112,4 +107,4 @@ def main(arguments: Sequence[str]) -> int:
 
 
 if __name__ == "__main__":
-    sys.exit(main(sys.argv[1:]))
+    sys.exit(main())

@@ -19,7 +19,7 @@ from contextlib import suppress
 from dataclasses import dataclass, field
 from functools import cache
 from pathlib import Path
-from typing import Any, Literal, Protocol
+from typing import Any, Literal
 
 import kindlab
 import yaml
@@ -36,18 +36,7 @@ SECONDS = 240.0  # longer than any operation of these tests on a busy machine
 
 _serial = itertools.count(1)
 
-
-class Running(Protocol):
-    """A running module or play."""
-
-    def kill(self) -> None:
-        """Kill all its processes and wait for their end."""
-
-    def wait(self, seconds: float) -> tuple[int, str]:
-        """Return the exit code and the output. Raise TimeoutExpired if it takes longer."""
-
-
-Start = Callable[[Place, dict[str, Any]], Running]
+Start = Callable[[Place, dict[str, Any]], "ModuleRun | AnsibleRun"]
 
 
 @dataclass
@@ -82,6 +71,18 @@ class Answer:
             return f"killed at {self.victim}"
         said = self.data.get("msg") or self.text.strip()[-600:]
         return f"exit code {self.code}, {self.data.get('reason') or 'no reason'} at {self.data.get('step')}: {said}"
+
+    @property
+    def changes(self) -> str:
+        """What a run that should have had nothing to do has done; "" if it succeeded without a write."""
+        if self.good and not self.writes:
+            return ""
+        return f"{self.why}, steps {self.data.get('steps')}, wrote {[str(item) for item in self.writes]}"
+
+    def details(self) -> dict[str, Any]:
+        """Return what is needed to analyse the run afterwards."""
+        requests = [f"{item} {item.query.get('command', '')} {item.status}" for item in self.counted]
+        return {"why": self.why, "seconds": self.seconds, "answer": self.data, "text": self.text, "requests": requests}
 
 
 class Kill:
@@ -167,16 +168,14 @@ def run(
         except subprocess.TimeoutExpired:
             running.kill()
             code, text = -1, f"did not end within {seconds:g} s; the last requests: {proxy.requests[-3:]}"
-        return Answer(
-            code, _parse_result(text), text, time.monotonic() - began, list(proxy.requests), kill and kill.victim
-        )
+        seconds = time.monotonic() - began
+        return Answer(code, _parse_result(text), text, seconds, list(proxy.requests), kill and kill.victim)
 
 
 @cache
 def read_token(kubeconfig: Path) -> str:
     """Return the bearer token of a kubeconfig with only one user."""
-    found: str = yaml.safe_load(kubeconfig.read_text(encoding="utf-8"))["users"][0]["user"]["token"]
-    return found
+    return yaml.safe_load(kubeconfig.read_text(encoding="utf-8"))["users"][0]["user"]["token"]
 
 
 class ModuleRun:
@@ -194,12 +193,13 @@ class ModuleRun:
         )  # fmt: skip
 
     def kill(self) -> None:
-        """Kill its process group."""
+        """Kill its process group and wait for its end."""
         with suppress(ProcessLookupError):
             os.killpg(self._process.pid, signal.SIGKILL)
         self._process.wait(10)
 
     def wait(self, seconds: float) -> tuple[int, str]:
+        """Return the exit code and the output. Raise TimeoutExpired if it takes longer."""
         text, _none = self._process.communicate(timeout=seconds)
         return self._process.returncode, text
 
@@ -228,8 +228,7 @@ def _parse_result(text: str) -> dict[str, Any]:
     for line in reversed(text.splitlines()):
         if line.startswith("{"):
             with suppress(ValueError):
-                found: dict[str, Any] = json.loads(line)
-                return found
+                return json.loads(line)
     with suppress(AssertionError, ValueError):
         return dict(parse_task_result(text))
     return {}

@@ -10,31 +10,24 @@ import pytest
 from faults.control.patches import PATCHES, copy_without_guards
 from faults.control.rows import ROWS, assess_damage
 from faults.figures import REPO, Row, record
-from faults.misoperations import Stage, explain_unusable_cluster
+from faults.misoperations import Stage
 
+INSTALLED = Path(os.environ.get("KAIWUDB_COLLECTIONS") or REPO / ".lab" / "collections").resolve()
 BAD = {}  # rows that lost data or got stuck without their guards
 pytestmark = pytest.mark.xdist_group("control")
-
-
-def find_collections_path():
-    """Return the directory in which the tested collection is installed."""
-    return Path(os.environ.get("KAIWUDB_COLLECTIONS") or REPO / ".lab" / "collections").resolve()
 
 
 @pytest.mark.quick
 @pytest.mark.parametrize("name", PATCHES)
 def test_every_patch_that_disables_a_safety_check_still_applies(name, tmp_path):
-    copy_without_guards([name], find_collections_path(), tmp_path)
+    copy_without_guards([name], INSTALLED, tmp_path)
 
 
 @pytest.mark.parametrize("row", ROWS, ids=lambda row: row.row)
-def test_operator_mistake_loses_nothing_with_safety_checks_and_is_recorded_without_them(row, tmp_path):
+def test_operator_mistake_loses_nothing_with_safety_checks_and_is_recorded_without_them(row, kind_cluster, tmp_path):
     """With its guards the collection loses nothing. What happens without them is only recorded."""
-    why = explain_unusable_cluster()
-    if why:
-        pytest.skip(why)
-    bare = copy_without_guards(row.guards, find_collections_path(), tmp_path / "bare")
-    stage = Stage(row.row, row.shape, tmp_path / "stage", find_collections_path())
+    bare = copy_without_guards(row.guards, INSTALLED, tmp_path / "bare")
+    stage = Stage(row.shape, tmp_path / "stage", INSTALLED)
     try:
         stage.ready()
         row.prepare(stage)
@@ -67,7 +60,5 @@ def test_operator_mistake_loses_nothing_with_safety_checks_and_is_recorded_witho
     ))  # fmt: skip
 
 
-def test_at_least_five_operator_mistakes_cause_damage_without_safety_checks():
-    if explain_unusable_cluster():
-        pytest.skip("no cluster")
+def test_at_least_five_operator_mistakes_cause_damage_without_safety_checks(kind_cluster):
     assert len(BAD) >= 5, BAD

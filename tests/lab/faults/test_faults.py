@@ -6,8 +6,6 @@ The ids of faults that disturb the whole Kubernetes cluster begin with ``whole``
 time.
 """
 
-from contextlib import ExitStack
-
 import pytest
 
 from faults import injectors, network
@@ -40,26 +38,12 @@ QUICK = {("reset", "deploy"), ("pod-0-deleted", "scale_out"), ("far", "scale_in"
 
 
 @pytest.fixture(scope="session")
-def beds(kind_cluster, tmp_path_factory):
-    """Reuse the cluster of the previous test if it is healthy."""
-    with ExitStack() as stack:
-        yield Beds(stack, tmp_path_factory)
-
-
-class Beds:
-    """Creates one cluster at a time."""
-
-    def __init__(self, stack, homes):
-        self._stack, self._homes = stack, homes
-        self._bed = None
-
-    def bed(self, fresh):
-        """Return a healthy cluster, or with ``fresh`` a namespace without a cluster."""
-        if self._bed is None or self._bed.broken or fresh:
-            self._stack.close()
-            self._bed = Bed(self._homes.mktemp("bed"))
-            self._stack.callback(self._bed.close)
-        return self._bed
+def beds(kind_cluster):
+    """Keep the cluster of the previous test, as the only item of a list."""
+    kept = []
+    yield kept
+    for bed in kept:
+        bed.place.clean()
 
 
 def list_cases():
@@ -72,7 +56,10 @@ def list_cases():
 
 
 @pytest.mark.parametrize(("kind", "operation"), list(list_cases()))
-def test_requested_state_is_reached_despite_a_fault(beds, kind, operation):
-    bed = beds.bed(fresh=operation == "deploy")
-    complaints = bed.cell(kind, OPERATIONS[operation])
+def test_requested_state_is_reached_despite_a_fault(beds, kind, operation, tmp_path):
+    if beds and (beds[0].broken or operation == "deploy"):
+        beds.pop().place.clean()
+    if not beds:
+        beds.append(Bed(tmp_path))
+    complaints = beds[0].cell(kind, OPERATIONS[operation])
     assert not complaints, "\n".join(complaints)

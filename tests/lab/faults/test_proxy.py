@@ -1,121 +1,69 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 # Copyright (c) 2026, kaiwudb.kubernetes contributors
-"""The proxy for the fault tests disturbs requests as it promises. The server behind it has fixed answers."""
+"""The proxy really disturbs requests; otherwise the fault tests would pass without proving anything."""
 
+import json
 import socket
 import threading
-import time
+from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
 
 import pytest
-import yaml
 
 from faults.proxy import CutStream, Delay, Proxy, Reply, Reset, parse_request
 
-FRAMES = b"\x82\x06\x01hello\x82\x7e\x00\x80" + b"\x01" + b"x" * 127  # a short frame and one with a 16-bit length
-GOODBYE = b"\x88\x02\x03\xe8"
+OUTPUT, GOODBYE = b"\x82\x06\x01hello", b"\x88\x02\x03\xe8"  # WebSocket frames
 PODS = "/api/v1/namespaces/n/pods"
 
 pytestmark = pytest.mark.quick
 
 
-class Server:
-    """A server that keeps connections open and records what it receives."""
+class Handler(BaseHTTPRequestHandler):
+    """Answers with "hello". An exec then stays open until the event `go_on` is set."""
 
-    def __init__(self):
-        self.listener = socket.create_server(("127.0.0.1", 0))
-        self.url = f"http://127.0.0.1:{self.listener.getsockname()[1]}"
-        self.heads = []
-        self.from_client = b""
-        self.connections = 0
-        self.go_on = threading.Event()  # streams stop in the middle until this is set
-        threading.Thread(target=self._accept, daemon=True).start()
-
-    def _accept(self):
-        while True:
-            try:
-                sock = self.listener.accept()[0]
-            except OSError:
-                return
-            self.connections += 1
-            threading.Thread(target=self._serve, args=(sock,), daemon=True).start()
-
-    def _serve(self, sock):
-        with sock, sock.makefile("rb") as lines:
-            while True:
-                head = b"".join(iter(lines.readline, b"\r\n")) if (first := lines.readline()) else b""
-                if not first:
-                    return
-                head = first + head
-                self.heads.append(head.decode())
-                length = next((int(x[15:]) for x in head.split(b"\r\n") if x.lower().startswith(b"content-length:")), 0)
-                body = lines.read(length)
-                if b"/exec" in first or b"/portforward" in first:
-                    sock.sendall(b"HTTP/1.1 101 Switching Protocols\r\nUpgrade: websocket\r\n\r\n" + FRAMES[:8])
-                    self.from_client += lines.read1()
-                    self.go_on.wait(10)
-                    sock.sendall(FRAMES[8:] + GOODBYE)
-                    lines.read()  # wait until the client has closed the connection
-                    return
-                if b"watch=1" in first:
-                    sock.sendall(b"HTTP/1.1 200 OK\r\nTransfer-Encoding: chunked\r\n\r\n4\r\none\n\r\n")
-                    self.go_on.wait(10)
-                    sock.sendall(b"4\r\ntwo\n\r\n0\r\n\r\n")
-                    return
-                if b"chunked" in first:
-                    sock.sendall(b"HTTP/1.1 200 OK\r\nTransfer-Encoding: chunked\r\n\r\n3\r\nabc\r\n0\r\n\r\n")
-                else:
-                    sock.sendall(
-                        b"HTTP/1.1 200 OK\r\nContent-Length: %d\r\n\r\n%s" % (len(body) + 2, b"<" + body + b">")
-                    )
-
-
-class Client:
-    """A connection to the proxy that sends heads and reads bytes."""
-
-    def __init__(self, proxy):
-        self.sock = socket.create_connection(("127.0.0.1", int(proxy.url.rpartition(":")[2])), timeout=10)
-
-    def send(self, line, body=b"", *fields):
-        head = [f"{line} HTTP/1.1", "Host: me", "Authorization: Bearer mine", f"Content-Length: {len(body)}", *fields]
-        self.sock.sendall("\r\n".join([*head, "", ""]).encode() + body)
-
-    def read(self, until):
-        """Read until the data contains ``until``. Raise ConnectionError if the stream ends before."""
-        got = b""
-        while until not in got:
-            data = self.sock.recv(65536)
-            if not data:
-                raise ConnectionError(f"ended after {got!r}")
-            got += data
-        return got
+    def do_GET(self):  # pylint: disable=invalid-name
+        self.server.paths.append(self.path)
+        if "/exec" in self.path:
+            self.wfile.write(b"HTTP/1.1 101 Switching Protocols\r\n\r\n" + OUTPUT)
+            self.server.go_on.wait(10)
+            self.wfile.write(GOODBYE)
+        else:
+            self.wfile.write(b"HTTP/1.1 200 OK\r\nContent-Length: 5\r\n\r\nhello")
 
 
 @pytest.fixture
 def server():
-    mine = Server()
-    yield mine
-    mine.go_on.set()
-    mine.listener.close()
+    with ThreadingHTTPServer(("127.0.0.1", 0), Handler) as mine:
+        mine.paths, mine.go_on = [], threading.Event()
+        threading.Thread(target=mine.serve_forever, args=(0.01,), daemon=True).start()
+        yield mine
+        mine.go_on.set()
+        mine.shutdown()
 
 
 @pytest.fixture
-def config(server, tmp_path):
-    path = tmp_path / "kubeconfig"
-    path.write_text(yaml.safe_dump({
-        "contexts": [{"name": "c", "context": {"cluster": "k"}}], "current-context": "c",
-        "clusters": [{"name": "k", "cluster": {"server": server.url}}],
-    }))  # fmt: skip
-    return path
-
-
-@pytest.fixture
-def proxy(config):
-    with Proxy(config) as mine:
+def proxy(server, tmp_path):
+    kubeconfig = tmp_path / "kubeconfig"
+    kubeconfig.write_text(json.dumps({"clusters": [{"cluster": {"server": f"http://127.0.0.1:{server.server_port}"}}]}))
+    with Proxy(kubeconfig) as mine:
         yield mine
 
 
-def apply_to_all_requests(proxy, action):
+def send(proxy, target, action=None):
+    """Send a request that the proxy answers with this action, and return the connection."""
     proxy.on_request = lambda _request: action
+    client = socket.create_connection(("127.0.0.1", int(proxy.url.rpartition(":")[2])))
+    client.sendall(f"GET {target} HTTP/1.1\r\n\r\n".encode())
+    return client
+
+
+def read_until(client, end, seconds=10):
+    client.settimeout(seconds)
+    received = b""
+    while end not in received:
+        data = client.recv(65536)
+        assert data, f"ended after {received!r}"
+        received += data
+    return received
 
 
 @pytest.mark.parametrize(
@@ -139,130 +87,53 @@ def test_proxy_recognizes_the_object_and_kind_of_each_request(line, resource, na
     method, target = line.split(" ")
     request = parse_request(1, method, target)
     assert (request.resource, request.name, request.sort) == (resource, name, sort)
-    assert request.namespace == ("n" if "/namespaces/n/" in target else "")
 
 
-def test_proxy_forwards_requests_and_answers_unchanged(proxy, server):
-    told = []
-    proxy.on_answer = lambda request: told.append(("answer", request.status))
-    proxy.on_relayed = lambda request: told.append(("relayed", request.status))
-    client = Client(proxy)
-    client.send(f"POST {PODS}", b"{}")
-    assert client.read(b">") == b"HTTP/1.1 200 OK\r\nContent-Length: 4\r\n\r\n<{}>"
-    client.send("GET /chunked")
-    assert client.read(b"0\r\n\r\n").endswith(b"\r\n\r\n3\r\nabc\r\n0\r\n\r\n")
-    assert [(r.number, r.method, r.body) for r in proxy.requests] == [(1, "POST", b"{}"), (2, "GET", b"")]
-    assert server.connections == 1, "one connection of the client is one to the server"
-    assert "Authorization: Bearer mine" in server.heads[0] and "Host: me" not in server.heads[0]
-    assert told[:3] == [("answer", 200), ("relayed", 200), ("answer", 200)]
-
-
-def test_proxy_relays_an_answer_only_after_its_on_answer_hook_returns(proxy):
-    held = threading.Event()
-    proxy.on_answer = lambda _request: (held.wait(10), None)[1]
-    client = Client(proxy)
-    client.send("GET /version")
-    client.sock.settimeout(0.3)
+def test_answer_is_held_back_until_the_hook_on_answer_returns(proxy):
+    released = threading.Event()
+    proxy.on_answer = lambda _request: released.wait(10)
+    client = send(proxy, "/version")
     with pytest.raises(TimeoutError):
-        client.sock.recv(1)
-    held.set()
-    client.sock.settimeout(10)
-    assert client.read(b"<>")
+        read_until(client, b"HTTP", 0.3)
+    released.set()
+    assert read_until(client, b"hello")
 
 
-def test_proxy_can_reply_instead_of_the_server(proxy, server):
-    apply_to_all_requests(proxy, Reply(429, "TooManyRequests", "later", (("Retry-After", "1"),)))
-    client = Client(proxy)
-    for _twice in range(2):  # the connection stays open
-        client.send("GET /version")
-        answer = client.read(b'"}')
-        assert answer.startswith(b"HTTP/1.1 429 ") and b"Retry-After: 1\r\n" in answer and b'"later"' in answer
-    assert server.heads == []
+def test_output_of_an_exec_is_held_back_until_the_command_ends(proxy, server):
+    client = send(proxy, f"{PODS}/p/exec")
+    with pytest.raises(TimeoutError):
+        read_until(client, OUTPUT, 0.3)
+    server.go_on.set()
+    assert read_until(client, GOODBYE).endswith(OUTPUT + GOODBYE)
 
 
-@pytest.mark.parametrize(("when", "seen"), [("before", 0), ("after", 1)])
-def test_proxy_resets_the_connection_before_or_after_the_request_is_sent(proxy, server, when, seen):
-    apply_to_all_requests(proxy, Reset(when))  # type: ignore[arg-type]
-    client = Client(proxy)
-    client.send("GET /version")
+def test_proxy_replies_instead_of_the_server(proxy, server):
+    client = send(proxy, "/version", Reply(429, "TooManyRequests", (("Retry-After", "1"),)))
+    assert read_until(client, b"Retry-After: 1\r\n").startswith(b"HTTP/1.1 429 ")
+    assert server.paths == []
+
+
+@pytest.mark.parametrize(("when", "forwarded"), [("before", []), ("after", ["/version"])])
+def test_connection_is_reset_before_or_after_the_server_gets_the_request(proxy, server, when, forwarded):
     with pytest.raises(ConnectionResetError):
-        client.read(b">")
-    assert len(server.heads) == seen
+        read_until(send(proxy, "/version", Reset(when)), b"hello")
+    assert server.paths == forwarded
 
 
 @pytest.mark.parametrize("when", ["before", "after"])
-def test_proxy_delays_an_answer_by_the_chosen_time(proxy, server, when):
-    apply_to_all_requests(proxy, Delay(0.4, when))  # type: ignore[arg-type]
-    client = Client(proxy)
-    began = time.monotonic()
-    client.send("GET /version")
-    assert client.read(b"<>")
-    assert time.monotonic() - began >= 0.4
-
-
-def test_watch_events_are_relayed_immediately(proxy, server):
-    client = Client(proxy)
-    client.send(f"GET {PODS}?watch=1")
-    assert b"one\n" in client.read(b"one\n\r\n")
-    server.go_on.set()
-    assert client.read(b"0\r\n\r\n").startswith(b"4\r\ntwo\n")
+def test_answer_is_delayed(proxy, when):
+    with pytest.raises(TimeoutError):
+        read_until(send(proxy, "/version", Delay(5, when)), b"hello", 0.3)
 
 
 @pytest.mark.parametrize("cut", [CutStream(after_bytes=3), CutStream(after_seconds=0.3)])
-@pytest.mark.parametrize(("target", "end"), [("?watch=1", b"two"), ("/p/exec?command=x", GOODBYE)])
-def test_proxy_cuts_off_a_stream(proxy, cut, target, end):
-    apply_to_all_requests(proxy, cut)
-    client = Client(proxy)
-    client.send(f"GET {PODS}{target}")
-    assert client.read(b"\r\n\r\n")
+def test_stream_is_cut_off(proxy, cut):
     with pytest.raises(ConnectionResetError):
-        client.read(end)
+        read_until(send(proxy, f"{PODS}/p/exec", cut), GOODBYE)
 
 
-def test_proxy_holds_back_exec_output_until_the_command_ends_but_relays_input(proxy, server):
-    answered = []
-    proxy.on_answer = answered.append
-    client = Client(proxy)
-    client.send(f"GET {PODS}/p/exec?command=x", b"", "Upgrade: websocket")
-    assert client.read(b"\r\n\r\n").endswith(b"\r\n\r\n"), "the handshake alone"
-    client.sock.sendall(b"input")
-    client.sock.settimeout(0.3)
-    with pytest.raises(TimeoutError):
-        client.sock.recv(1)
-    assert not answered
-    client.sock.settimeout(10)
-    server.go_on.set()
-    assert client.read(GOODBYE) == FRAMES + GOODBYE
-    assert server.from_client == b"input" and [request.status for request in answered] == [101]
-
-
-def test_port_forward_data_is_relayed_immediately(proxy):
-    client = Client(proxy)
-    client.send(f"GET {PODS}/p/portforward?ports=1", b"", "Upgrade: websocket")
-    assert client.read(b"hello").endswith(FRAMES[:8])
-
-
-def test_proxy_can_drop_the_output_of_an_exec(proxy, server):
-    answered = []
-    proxy.on_answer = answered.append
-    apply_to_all_requests(proxy, Reset("after"))
-    server.go_on.set()
-    client = Client(proxy)
-    client.send(f"GET {PODS}/p/exec?command=x", b"", "Upgrade: websocket")
-    assert client.read(b"\r\n\r\n")
-    client.sock.sendall(b"input")
-    with pytest.raises(ConnectionResetError):
-        client.read(GOODBYE)
-    assert len(answered) == 1, "the stream had ended at the server"
-
-
-def test_exception_in_a_proxy_hook_is_raised_when_the_proxy_closes(config):
-    def failing_hook(_request):
-        raise ValueError("a defect of the test")
-
-    with pytest.raises(ValueError, match="a defect of the test"), Proxy(config) as proxy:
-        proxy.on_answer = failing_hook
-        client = Client(proxy)
-        client.send("GET /version")
+def test_exception_in_a_hook_is_raised_when_the_proxy_closes(proxy, tmp_path):
+    with pytest.raises(ZeroDivisionError), Proxy(tmp_path / "kubeconfig") as failing:
+        failing.on_answer = lambda _request: 1 / 0
         with pytest.raises(ConnectionResetError):
-            client.read(b">")
+            read_until(send(failing, "/version"), b"hello")

@@ -3,21 +3,22 @@
 
 from __future__ import annotations
 
-import json
 import random
 import secrets
 import threading
 import time
 from collections.abc import Callable, Iterable, Sequence
 from dataclasses import dataclass, field
-from pathlib import Path
-from typing import IO
+from functools import partial
+from typing import Any
 
 import psycopg
 
 from workload import rows
-from workload.client import Rows, Session, Watchdog, describe_error
+from workload.client import Rows, Session, describe_error
 from workload.stats import Phase, Recorder
+
+READ_SHARE = 0.2
 
 
 @dataclass(frozen=True)
@@ -35,9 +36,6 @@ class Options:
     setup_seconds: float = 30.0
     verify_seconds: float = 30.0
     max_seconds: float = 1800.0
-    read_share: float = 0.2
-    phase: str = "start"
-    ledger: Path | None = None
 
 
 @dataclass
@@ -45,7 +43,6 @@ class Found:
     """The result of the final search. `lost` counts missing and wrong rows, and all rows of tables that cannot be read."""
 
     acknowledged: int = 0
-    sound: int = 0
     missing: list[str] = field(default_factory=list)
     wrong: list[str] = field(default_factory=list)
     unreadable: dict[str, str] = field(default_factory=dict)
@@ -58,7 +55,6 @@ class Found:
     def as_dict(self) -> dict[str, object]:
         return {
             "acknowledged": self.acknowledged,
-            "sound": self.sound,
             "lost": self.lost,
             "missing": len(self.missing),
             "wrong": len(self.wrong),
@@ -72,26 +68,21 @@ class Found:
 class Summary:
     """The result of a run."""
 
-    run: str
     phases: list[Phase]
     rows: Found
 
     @property
+    def wrong_reads(self) -> int:
+        return sum(len(phase.wrong_reads) for phase in self.phases)
+
+    @property
     def exit_code(self) -> int:
         """1 if rows were lost or wrong, otherwise 0."""
-        return int(bool(self.rows.lost or any(phase.wrong_reads for phase in self.phases)))
-
-    def as_dict(self) -> dict[str, object]:
-        return {
-            "run": self.run,
-            "phases": [phase.as_dict(phase.ended or 0) for phase in self.phases],
-            "rows": self.rows.as_dict(),
-            "exit_code": self.exit_code,
-        }
+        return int(bool(self.rows.lost or self.wrong_reads))
 
     def lines(self) -> list[str]:
         """Return the summary as text: one line for each phase, and one for the rows."""
-        return [*map(format_phase, self.phases), format_search_result(self.rows)]
+        return [*map(str, self.phases), str(self.rows.as_dict())]
 
 
 class Workload:
@@ -99,13 +90,10 @@ class Workload:
 
     def __init__(self, options: Options, session: Callable[..., Session] = Session) -> None:
         self.options = options
-        self._session = session
+        self._connect = partial(session, options.addresses, options.statement_seconds)
         self.run = f"{int(time.time()):x}{secrets.token_hex(3)}"
         self.stopped = threading.Event()
-        self._watchdog = Watchdog()
-        self._recorder = Recorder(options.phase, time.monotonic())
-        self._ledger: IO[str] | None = None
-        self._lock = threading.Lock()
+        self._recorder = Recorder(time.monotonic())
         self._acknowledged: list[rows.Row] = []
         self._threads: list[threading.Thread] = []
         self._deadline = float("inf")
@@ -113,36 +101,26 @@ class Workload:
 
     def start(self) -> None:
         """Create the tables and start the threads. Raise psycopg.Error if that takes longer than setup_seconds."""
-        execute_with_retries(
-            self._session(self.options.addresses, self.options.statement_seconds, self._watchdog),
-            rows.schema(self.options.tables),
-            self.options.setup_seconds,
-        )
-        if self.options.ledger:
-            self._ledger = self.options.ledger.open("a", encoding="utf-8")
-        self._recorder = Recorder(self.options.phase, time.monotonic())
+        execute_with_retries(self._connect(), rows.schema(self.options.tables), self.options.setup_seconds)
+        self._recorder = Recorder(time.monotonic())
         self._deadline = time.monotonic() + self.options.max_seconds
         for worker in range(self.options.connections):
             thread = threading.Thread(target=self._work, args=(worker,), name=f"worker-{worker}", daemon=True)
             self._threads.append(thread)
             thread.start()
 
-    def phase(self, name: str) -> dict[str, object]:
+    def phase(self, name: str) -> dict[str, Any]:
         """Begin a new phase and return the figures of the previous one."""
-        now = time.monotonic()
-        return self._recorder.switch(name, now).as_dict(now)
+        return self._recorder.switch(name, time.monotonic())
 
-    def status(self) -> dict[str, object]:
+    def status(self) -> dict[str, Any]:
         """Return the figures of the current phase."""
-        return self._recorder.current(time.monotonic())
+        return self._recorder.current()
 
     def await_rows(self, count: int, seconds: float) -> bool:
-        """Wait until the current phase has `count` acknowledged rows.
-
-        Return False if it takes longer than `seconds`.
-        """
+        """Wait until the current phase has `count` acknowledged rows. Return False after `seconds`."""
         end = time.monotonic() + seconds
-        while int(str(self.status()["acknowledged"])) < count:
+        while self.status()["acknowledged"] < count:
             if time.monotonic() > end or self.stopped.wait(0.1):
                 return False
         return True
@@ -154,16 +132,11 @@ class Workload:
             thread.join(4 * self.options.statement_seconds + 5)
         if self._crash:
             raise self._crash
-        phases = self._recorder.finish(time.monotonic())
-        if self._ledger:
-            self._ledger.close()
-        with self._lock:
-            expected = list(self._acknowledged)
-        session = self._session(self.options.addresses, self.options.statement_seconds, self._watchdog)
-        triples = ((row.table, row.key, row.checksum) for row in expected)
-        found = search_rows(triples, session, self.options.verify_seconds)
-        self._watchdog.close()
-        return Summary(self.run, phases, found)
+        return Summary(self._recorder.finish(time.monotonic()), self.search(self.options.verify_seconds))
+
+    def search(self, seconds: float) -> Found:
+        """Look for every row that was acknowledged so far. The threads may continue meanwhile."""
+        return search_rows(list(self._acknowledged), self._connect(), seconds)
 
     def _work(self, worker: int) -> None:
         try:
@@ -174,7 +147,7 @@ class Workload:
 
     def _loop(self, worker: int) -> None:
         source = random.Random(f"{self.run}-{worker}")
-        session = self._session(self.options.addresses, self.options.statement_seconds, self._watchdog, worker)
+        session = self._connect(worker)
         mine: list[rows.Row] = []
         pause = self.options.connections / self.options.rate
         due = time.monotonic() + pause * worker / self.options.connections
@@ -184,25 +157,16 @@ class Workload:
                 self.stopped.set()
                 break
             due = max(due + pause, time.monotonic() - 1)
-            if mine and source.random() < self.options.read_share:
+            if mine and source.random() < READ_SHARE:
                 self._read(session, source.choice(mine))
                 continue
             row = rows.make_row(self.run, worker, number, self.options.tables, source)
             number += 1
-            if self._write(session, row):
+            if self._execute_with_one_retry(session, *rows.upsert(row)) is not None:
                 mine.append(row)
+                self._acknowledged.append(row)
+                self._recorder.acknowledged(time.monotonic())
         session.drop()
-
-    def _write(self, session: Session, row: rows.Row) -> bool:
-        if self._execute_with_one_retry(session, *rows.upsert(row)) is None:
-            return False
-        now = time.monotonic()
-        with self._lock:
-            self._acknowledged.append(row)
-            if self._ledger:
-                print(json.dumps([row.table, row.key, row.checksum]), file=self._ledger, flush=True)
-        self._recorder.acknowledged(now)
-        return True
 
     def _read(self, session: Session, row: rows.Row) -> None:
         answer = self._execute_with_one_retry(session, *rows.select_one(row))
@@ -234,14 +198,14 @@ def execute_with_retries(session: Session, statements: Iterable[str], seconds: f
                 time.sleep(0.5)
 
 
-def search_rows(expected: Iterable[tuple[int, str, str]], session: Session, seconds: float) -> Found:
-    """Read all tables that have acknowledged rows, and compare them with the expected (table, key, checksum).
+def search_rows(expected: Iterable[rows.Row], session: Session, seconds: float) -> Found:
+    """Read all tables that have acknowledged rows, and compare them with the expected ones.
 
     Tables that cannot be read are retried until `seconds` are over. Each is tried at least once.
     """
     pending: dict[int, dict[str, str]] = {}
-    for table, key, checksum in expected:
-        pending.setdefault(table, {})[key] = checksum
+    for row in expected:
+        pending.setdefault(row.table, {})[row.key] = row.checksum
     found = Found(acknowledged=sum(map(len, pending.values())))
     end = time.monotonic() + seconds
     while pending:
@@ -262,41 +226,10 @@ def search_rows(expected: Iterable[tuple[int, str, str]], session: Session, seco
 
 
 def compare_rows(wanted: dict[str, str], answer: Rows, found: Found) -> None:
-    """Count the rows of a table that are correct, wrong or missing. `wanted` has the checksums by key."""
+    """Record the rows of a table that are wrong or missing. `wanted` has the checksums by key."""
     there = {str(row[0]): row for row in answer}
     for key, checksum in wanted.items():
         if key not in there:
             found.missing.append(key)
-        elif rows.is_intact(there[key], checksum):  # type: ignore[arg-type]
-            found.sound += 1
-        else:
+        elif not rows.is_intact(there[key], checksum):  # type: ignore[arg-type]
             found.wrong.append(key)
-
-
-def verify_ledger(ledger: Path, options: Options) -> Found:
-    """Look for the rows in a ledger file after the process that wrote them has ended."""
-    watchdog = Watchdog()
-    try:
-        with ledger.open(encoding="utf-8") as lines:
-            session = Session(options.addresses, options.statement_seconds, watchdog)
-            return search_rows((tuple(json.loads(text)) for text in lines), session, options.verify_seconds)
-    finally:
-        watchdog.close()
-
-
-def format_phase(phase: Phase) -> str:
-    """Format a phase as one line."""
-    figures = phase.as_dict(phase.ended or phase.began)
-    return (
-        f"{phase.name:<16} {phase.acknowledged:>7} rows acknowledged in {figures['seconds']:.1f} s   longest gap "
-        f"{phase.longest_gap:.2f} s   first attempts failed {phase.first_attempts_failed}   retries failed "
-        f"{phase.retries_failed}   reads {phase.reads}, wrong {len(phase.wrong_reads)}"
-    )
-
-
-def format_search_result(found: Found) -> str:
-    """Format the result of the final search as one line."""
-    return (
-        f"rows acknowledged {found.acknowledged}   found sound {found.sound}   lost {found.lost} (missing "
-        f"{len(found.missing)}, wrong {len(found.wrong)}, in unreadable tables {found.unreadable_rows})"
-    )

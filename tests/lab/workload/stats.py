@@ -6,6 +6,7 @@ from __future__ import annotations
 import threading
 from collections import Counter
 from dataclasses import dataclass, field
+from typing import Any
 
 
 @dataclass
@@ -13,8 +14,6 @@ class Phase:
     """The figures of a phase. Times are in seconds."""
 
     name: str
-    began: float
-    ended: float | None = None
     acknowledged: int = 0
     reads: int = 0
     wrong_reads: list[str] = field(default_factory=list)
@@ -23,19 +22,6 @@ class Phase:
     longest_gap: float = 0.0
     errors: Counter[str] = field(default_factory=Counter)
 
-    def as_dict(self, now: float) -> dict[str, object]:
-        return {
-            "name": self.name,
-            "seconds": round((self.ended or now) - self.began, 3),
-            "acknowledged": self.acknowledged,
-            "reads": self.reads,
-            "wrong_reads": self.wrong_reads[:20],
-            "first_attempts_failed": self.first_attempts_failed,
-            "retries_failed": self.retries_failed,
-            "longest_gap_s": round(self.longest_gap, 3),
-            "errors": dict(self.errors.most_common(10)),
-        }
-
 
 class Recorder:
     """Counts for several threads.
@@ -43,37 +29,32 @@ class Recorder:
     A gap between two acknowledgements that begins in one phase and ends in the next counts in both.
     """
 
-    def __init__(self, phase: str, now: float) -> None:
+    def __init__(self, now: float) -> None:
         self._lock = threading.Lock()
-        self._phases = [Phase(phase, now)]
+        self._phases = [Phase("before")]
         self._last = now
 
-    def switch(self, name: str, now: float) -> Phase:
-        """Begin a new phase and return the previous one."""
+    def switch(self, name: str, now: float) -> dict[str, Any]:
+        """Begin a new phase and return the figures of the previous one."""
         with self._lock:
-            ended = self._close(now)
-            self._phases.append(Phase(name, now))
-            return ended
+            ended = self._extend_gap(now)
+            self._phases.append(Phase(name))
+            return vars(ended)
 
     def finish(self, now: float) -> list[Phase]:
         """End the last phase and return all phases."""
         with self._lock:
-            self._close(now)
+            self._extend_gap(now)
             return self._phases
 
-    def current(self, now: float) -> dict[str, object]:
+    def current(self) -> dict[str, Any]:
         """Return the figures of the current phase."""
-        with self._lock:
-            phase = self._phases[-1]
-            phase.longest_gap = max(phase.longest_gap, now - self._last)
-            return phase.as_dict(now)
+        return dict(vars(self._phases[-1]))
 
     def acknowledged(self, now: float) -> None:
         """Count an acknowledged row."""
         with self._lock:
-            phase = self._phases[-1]
-            phase.acknowledged += 1
-            phase.longest_gap = max(phase.longest_gap, now - self._last)
+            self._extend_gap(now).acknowledged += 1
             self._last = now
 
     def read(self, wrong: str | None = None) -> None:
@@ -94,8 +75,8 @@ class Recorder:
             else:
                 phase.first_attempts_failed += 1
 
-    def _close(self, now: float) -> Phase:
+    def _extend_gap(self, now: float) -> Phase:
+        """Count the time since the last acknowledgement in the current phase, and return that phase."""
         phase = self._phases[-1]
-        phase.ended = now
         phase.longest_gap = max(phase.longest_gap, now - self._last)
         return phase

@@ -13,11 +13,6 @@ from kindlab import CRASH_IMAGE, UPGRADE_IMAGE, Result, kubectl, until
 
 from faults.misoperations.destroying import THREE, read_pod_phase, restart_with_empty_store
 from faults.misoperations.stage import NAME, Shape, Stage
-from workload.run import verify_ledger
-
-
-def _do_nothing(stage: Stage) -> None:
-    """Leave the cluster as it is."""
 
 
 @dataclass(frozen=True)
@@ -40,7 +35,7 @@ class Control:
     expected: tuple[str, ...]
     asked: str
     asks: Callable[[Stage], Result]
-    prepare: Callable[[Stage], None] = _do_nothing
+    prepare: Callable[[Stage], None] = lambda _stage: None
     shape: Shape = THREE
     again: bool = False
     silent: bool = False
@@ -108,8 +103,7 @@ ROWS = (
 
 def assess_damage(stage: Stage, row: Control, result: str) -> tuple[str, int]:
     """Return what has happened to the rows and to the desired state without the guards, and the number of lost rows."""
-    options = stage.workload_options(verify_seconds=45.0)
-    found = verify_ledger(stage.ledger, options)
+    found = stage.workload.search(45)
     if found.missing or found.wrong:
         return f"{len(found.missing) + len(found.wrong)} of {found.acknowledged} acknowledged rows lost", found.lost
     if found.unreadable:

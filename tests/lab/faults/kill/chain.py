@@ -110,13 +110,14 @@ class Chain:
     def deploy(self, image: str) -> None:
         """Create the cluster and start a workload."""
         answer = self.run("deploy", image=image)
-        wanted = Wanted(3, image)
-        if not answer.good or self._complaints(wanted):
-            self._record_failure("deploy", f"undisturbed: {answer.why} {self._complaints(wanted)}")
+        complaints = self._complaints(Wanted(3, image))
+        if not answer.good or complaints:
+            self._record_failure("deploy", f"undisturbed: {answer.why} {complaints}")
             raise Broken
-        self.workload = Workload(Options(
-            self.place.addresses(f"{NAME}-public"), connections=2, tables=4, rate=10, max_seconds=7200, verify_seconds=60, phase="deploy",
-        ))  # fmt: skip
+        addresses = self.place.addresses(f"{NAME}-public")
+        self.workload = Workload(
+            Options(addresses, connections=2, tables=4, rate=10, max_seconds=7200, verify_seconds=60)
+        )
         self.workload.start()
 
     def check_acknowledged_rows(self) -> None:
@@ -124,14 +125,15 @@ class Chain:
         if self.workload is None:
             return
         summary, self.workload = self.workload.finish(), None
-        wrong = sum(len(phase.wrong_reads) for phase in summary.phases)
-        outcome = f"{summary.rows.acknowledged} acknowledged, {summary.rows.lost} lost, {wrong} read wrong"
-        if summary.rows.lost or wrong:
+        outcome = (
+            f"{summary.rows.acknowledged} acknowledged, {summary.rows.lost} lost, {summary.wrong_reads} read wrong"
+        )
+        if summary.exit_code:
             self.failures.append(f"{self.label} {self.mode}: {outcome}: {summary.rows.as_dict()}")
         last = summary.phases[-1]
         figures.record(figures.Row(
             "kill", f"{self.label} {self.mode}: the workload's rows, {self.place.namespace}", "none lost", outcome,
-            held=not summary.rows.lost and not wrong, acknowledged=last.acknowledged, lost=summary.rows.lost,
+            held=not summary.exit_code, acknowledged=last.acknowledged, lost=summary.rows.lost,
             retries_failed=last.retries_failed, disturbs_nodes=self.disturbs_nodes,
         ))  # fmt: skip
 
@@ -157,9 +159,8 @@ class Chain:
         if not walk.counted and not partial:
             plain = self.run(operation, **options)
             walk.counted = len(plain.counted)
-            self._check_recovery(
-                f"{operation}: undisturbed", plain, wanted, options, f"{walk.counted} writes and execs"
-            )
+            outcome = f"{walk.counted} writes and execs"
+            self._check_recovery(f"{operation}: undisturbed", plain, wanted, options, outcome)
             return
         if walk.over:
             self._check_recovery("", self.run(operation, **options), wanted, options)
@@ -199,7 +200,7 @@ class Chain:
             self.place.release_lock(NAME)  # nothing was left to do, so the run did not need the lock
         elif holder and takeover and plain.good:
             outcome += ", the lock taken over"
-            if not any("took over the lock of" in line for line in plain.data["progress"]):
+            if not any(holder in line for line in plain.data["progress"]):
                 self._record_failure(row, f"{holder} held the lock, and no takeover was said: {plain.data['progress']}")
         self._check_recovery(row, plain, wanted, options, outcome, start)
         return killed, plain
@@ -218,17 +219,10 @@ class Chain:
             said.append("the run after it " + ("reached it" if third.good else f"failed too: {third.why}"))
         wrong = self._complaints(wanted)
         said += wrong
-        if not humans and wanted.replicas:
-            second = self.run("second", start=start, **options)
-            if second.writes or not second.good:
-                said.append(
-                    f"the second run: {second.why}, steps {second.data.get('steps')}, wrote {[str(item) for item in second.writes]}"
-                )
-        unbounded = [
-            str(item)
-            for item in plain.requests
-            if item.sort == "exec" and item.query.get("command", [])[:3] != ["timeout", "-s", "KILL"]
-        ]
+        if not humans and wanted.replicas and (changes := self.run("second", start=start, **options).changes):
+            said.append(f"the second run: {changes}")
+        execs = (item for item in plain.requests if item.sort == "exec")
+        unbounded = [str(item) for item in execs if item.query.get("command", [])[:3] != ["timeout", "-s", "KILL"]]
         said += [f"engine calls without a bound in the container: {unbounded}"] if unbounded else []
         for text in said:
             self._record_failure(row or "no kill", text)
@@ -237,7 +231,7 @@ class Chain:
             figures.record(figures.Row(
                 "kill", f"{self.label} {row}", "the next plain run reaches what was asked for; a second one writes nothing",
                 "; ".join([outcome, *said]), held=not said, operations=3, faults=int("killed" in row), humans=humans,
-                acknowledged=int(str(phase.get("acknowledged", 0))), retries_failed=int(str(phase.get("retries_failed", 0))),
+                acknowledged=phase.get("acknowledged", 0), retries_failed=phase.get("retries_failed", 0),
                 disturbs_nodes=self.disturbs_nodes,
             ))  # fmt: skip
         if humans or wrong:
@@ -245,15 +239,7 @@ class Chain:
 
     def _complaints(self, wanted: Wanted) -> list[str]:
         """Return all differences from the desired state."""
-        try:
-            found = state.read_state(self.place, NAME, wanted, all_ids=not self.cluster_id)
-        except AssertionError as error:  # from kubectl
-            return [f"the state cannot be seen: {error}"]
-        said = state.list_differences(found, wanted, self.cluster_id)
-        if found.ids:
-            self.cluster_id = next(iter(found.ids.values()))
-        if not wanted.replicas:
-            self.cluster_id = ""
+        said, self.cluster_id = state.compare(self.place, NAME, wanted, self.cluster_id)
         return said
 
     def plain(self, **options: Any) -> Answer:
@@ -266,13 +252,8 @@ class Chain:
         """Run the module and save its requests and its result in a file."""
         answer = runner.run(self.place, NAME, kill=kill, start=start, **options)
         self._runs += 1
-        kept = {
-            "what": what, "options": options, "why": answer.why, "answer": answer.data, "text": answer.text, "seconds": answer.seconds,
-            "requests": [f"{item} {item.query.get('command', '')} {item.status}" for item in answer.counted],
-        }  # fmt: skip
-        (self.home / f"{self._runs:04}-{what}.json").write_text(
-            json.dumps(kept, indent=1, default=str), encoding="utf-8"
-        )
+        details = json.dumps({"options": options, **answer.details()}, indent=1, default=str)
+        (self.home / f"{self._runs:04}-{what}.json").write_text(details, encoding="utf-8")
         return answer
 
     def _record_failure(self, row: str, text: str) -> None:

@@ -11,7 +11,7 @@ from dataclasses import dataclass, field
 from typing import Any
 
 import kindlab
-from kindlab import Place, kubectl
+from kindlab import Place, is_ready, kubectl
 
 Object = dict[str, Any]
 KINDS = "statefulsets,pods,persistentvolumeclaims,services,poddisruptionbudgets,configmaps,leases,serviceaccounts"
@@ -54,6 +54,24 @@ class Found:
     directories: list[str] | None = None
     holders: set[str] = field(default_factory=set)
 
+    @property
+    def journal(self) -> Object | None:
+        kept = self.objects.get("ConfigMap", {}).get(f"{self.name}-journal")
+        return json.loads(kept["data"]["journal"]) if kept else None
+
+
+def compare(place: Place, name: str, wanted: Wanted, cluster_id: str) -> tuple[list[str], str]:
+    """Return all differences from the desired state, and the id that the cluster must keep from now on.
+
+    ``cluster_id`` is the id that it had before; "" for a new cluster.
+    """
+    try:
+        found = read_state(place, name, wanted, all_ids=not cluster_id)
+    except (AssertionError, IndexError) as error:  # from kubectl, or because the engine does not answer
+        return [f"the state cannot be seen: {error}"], cluster_id
+    lasting_id = cluster_id or next(iter(found.ids.values()), "")
+    return list_differences(found, wanted, cluster_id), lasting_id if wanted.replicas else ""
+
 
 def read_state(place: Place, name: str, wanted: Wanted, *, all_ids: bool = False) -> Found:
     """Read the state. With ``all_ids`` ask every pod for the cluster id, not only the first."""
@@ -76,17 +94,11 @@ def read_state(place: Place, name: str, wanted: Wanted, *, all_ids: bool = False
 
 
 def list_differences(found: Found, wanted: Wanted, cluster_id: str = "") -> list[str]:
-    """Return a sentence for each difference from the desired state. ``cluster_id`` is the id that the cluster had
-    before.
-    """
+    """Return a sentence for each difference from the desired state."""
     if not wanted.replicas:
         return _list_leftovers(found)
-    said = (
-        _compare_statefulset(found, wanted)
-        + _compare_pods(found, wanted)
-        + _compare_volumes(found, wanted)
-        + _compare_lock_and_journal(found, wanted)
-    )
+    comparisons = (_compare_statefulset, _compare_pods, _compare_volumes, _compare_lock_and_journal)
+    said = [text for comparison in comparisons for text in comparison(found, wanted)]
     return said + (_compare_database(found, wanted, cluster_id) if wanted.initialized and wanted.pods else [])
 
 
@@ -132,15 +144,14 @@ def _compare_pods(found: Found, wanted: Wanted) -> list[str]:
         pod = pods.get(name)
         if pod is None:
             continue
-        conditions = {item["type"]: item["status"] for item in pod["status"].get("conditions", ())}
         if pod["spec"]["containers"][0]["image"] != wanted.image:
             said.append(f"pod {name} runs {pod['spec']['containers'][0]['image']}, not {wanted.image}")
         if pod["metadata"]["labels"].get("controller-revision-hash") != revision:
             said.append(f"pod {name} is not of the newest template")
         if pod["metadata"].get("deletionTimestamp"):
             said.append(f"pod {name} is being deleted")
-        if pod["status"]["phase"] != "Running" or (wanted.initialized and conditions.get("Ready") != "True"):
-            said.append(f"pod {name} is {pod['status']['phase']}, Ready {conditions.get('Ready')}")
+        if pod["status"]["phase"] != "Running" or (wanted.initialized and not is_ready(pod)):
+            said.append(f"pod {name} is {pod['status']['phase']}, Ready {is_ready(pod)}")
     return said
 
 
@@ -168,9 +179,8 @@ def _compare_lock_and_journal(found: Found, wanted: Wanted) -> list[str]:
     lease = found.objects.get("Lease", {}).get(f"{found.name}-lock")
     if lease is None or lease["spec"].get("holderIdentity"):
         said.append(f"the lock is {'missing' if lease is None else 'held by ' + lease['spec']['holderIdentity']}")
-    kept = found.objects.get("ConfigMap", {}).get(f"{found.name}-journal")
-    journal = json.loads(kept["data"]["journal"]) if kept else {}
-    if kept is None:
+    journal = found.journal
+    if journal is None:
         said.append("there is no journal")
     elif journal.get("operation"):
         said.append(f"the journal says that {journal['operation'].get('name')} is under way")
@@ -184,8 +194,7 @@ def _compare_lock_and_journal(found: Found, wanted: Wanted) -> list[str]:
 def _compare_database(found: Found, wanted: Wanted, cluster_id: str) -> list[str]:
     said = []
     ids = set(found.ids.values())
-    kept = found.objects.get("ConfigMap", {}).get(f"{found.name}-journal")
-    noted = json.loads(kept["data"]["journal"]).get("cluster_id") if kept else None
+    noted = (found.journal or {}).get("cluster_id")
     if ids != {noted}:
         said.append(f"the pods say cluster {sorted(ids)}, the journal says {noted}")
     if cluster_id and ids != {cluster_id}:

@@ -15,14 +15,10 @@ from faults.kill.state import Wanted
 from faults.runner import KillInside
 
 # Replace the engine's program by one that hangs. The server continues, because it is already running.
-HANG = (
-    """cd /kaiwudb/bin && mv kwbase kwbase.aside && printf '#!/bin/sh\\nexec sleep 999\\n' >kwbase && chmod +x kwbase"""
-)
+HANG = "cd /kaiwudb/bin && mv kwbase kwbase.aside && printf '#!/bin/sh\\nexec sleep 999\\n' >kwbase && chmod +x kwbase"
 ANSWER = "cd /kaiwudb/bin && mv kwbase.aside kwbase"
 STUCK = "/kaiwudb/lab/stuck-decommission"
-SLACK = (
-    15.0  # seconds by which a command may exceed its timeout on a busy machine; without it the command would take 999 s
-)
+SLACK = 15.0  # seconds by which a command may exceed its timeout on a busy machine
 
 
 def list_extra_processes(chain, pod):
@@ -74,9 +70,8 @@ def kill_during_command(chain, operation, words, wanted, **options):
         if words == "init":  # an old command must not initialise the cluster while the next run does it
             assert chain.place.ready_count(NAME) == 0, "initialised by a call that nobody waits for"
 
-    chain.kill_and_repeat(
-        f"{operation}: killed inside {words}", hanging.kill, wanted, mend=await_command_end, **options
-    )
+    row = f"{operation}: killed inside {words}"
+    chain.kill_and_repeat(row, hanging.kill, wanted, mend=await_command_end, **options)
 
 
 # Let the same worker run this and test_whole.py. Together they take as long as each other test.

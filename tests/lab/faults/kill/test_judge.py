@@ -36,21 +36,8 @@ def build_healthy_state():
         "Lease": {"kw-lock": {"spec": {"holderIdentity": ""}}},
         "ConfigMap": {"kw-journal": {"data": {"journal": json.dumps(journal)}}},
     }  # fmt: skip
-    row = {
-        "build": "V3.2.2",
-        "is_live": "true",
-        "is_available": "true",
-        "gossiped_replicas": "16",
-        "is_decommissioning": "false",
-    }
-    gone = {
-        **row,
-        "id": "4",
-        "address": "NULL",
-        "is_live": "false",
-        "gossiped_replicas": "0",
-        "is_decommissioning": "true",
-    }
+    row = {"build": "V3.2.2", "is_live": "true", "is_available": "true", "is_decommissioning": "false"}
+    gone = {**row, "id": "4", "address": "NULL", "is_live": "false", "is_decommissioning": "true"}
     rows = [{**row, "id": str(at), "address": f"{name}.kw.ns:26257"} for at, name in enumerate(names, 1)]
     volumes = {f"ns.{name}": {"metadata": NOTES, "status": {"phase": "Bound"}} for name in names}
     ids = dict.fromkeys(names, "the-id")
@@ -62,33 +49,30 @@ def _change_journal(found, **change):
     kept["journal"] = json.dumps({**json.loads(kept["journal"]), **change})
 
 
+def _pod(found):
+    return found.objects["Pod"]["kw-2"]
+
+
+def _volume(found):
+    return found.volumes["ns.kw-0"]
+
+
+UNBOUND = {"metadata": {}, "status": {}}
 DEFECTS = {
     "no StatefulSet": (lambda f: f.objects.pop("StatefulSet"), "no StatefulSet"),
     "replicas": (lambda f: f.objects["StatefulSet"]["kw"]["spec"].update(replicas=4), "4 replicas"),
     "pod missing": (lambda f: f.objects["Pod"].pop("kw-1"), "pods are"),
     "preparer left": (lambda f: f.objects["Pod"].update({"kw.volume-1": {}}), "pods are"),
-    "old image": (
-        lambda f: f.objects["Pod"]["kw-2"]["spec"].update(containers=[{"image": "old:1"}]),
-        "kw-2 runs old:1",
-    ),
-    "old template": (
-        lambda f: f.objects["Pod"]["kw-2"]["metadata"]["labels"].update({"controller-revision-hash": "r1"}),
-        "newest",
-    ),
-    "not ready": (lambda f: f.objects["Pod"]["kw-0"]["status"].update(conditions=[]), "kw-0 is Running"),
-    "being deleted": (lambda f: f.objects["Pod"]["kw-0"]["metadata"].update(deletionTimestamp="now"), "being deleted"),
-    "claim left": (
-        lambda f: f.objects["PersistentVolumeClaim"].update({"datadir-kw-3": {"metadata": {}, "status": {}}}),
-        "claims are",
-    ),
-    "volume left": (lambda f: f.volumes.update({"ns.kw-3": {"metadata": {}, "status": {}}}), "volumes are"),
-    "directory left": (lambda f: f.directories and f.directories.append("ns.kw-3"), "directories"),
-    "volume released": (lambda f: f.volumes["ns.kw-0"]["status"].update(phase="Released"), "is Released"),
-    "volume retired": (
-        lambda f: f.volumes["ns.kw-0"]["metadata"]["annotations"].update({RETIRED: "then"}),
-        "left by a node",
-    ),
-    "volume of another": (lambda f: f.volumes["ns.kw-0"]["metadata"]["annotations"].update({ID: "another"}), "stamped"),
+    "old image": (lambda f: _pod(f)["spec"].update(containers=[{"image": "old:1"}]), "kw-2 runs old:1"),
+    "old template": (lambda f: _pod(f)["metadata"]["labels"].update({"controller-revision-hash": "r1"}), "newest"),
+    "not ready": (lambda f: _pod(f)["status"].update(conditions=[]), "kw-2 is Running"),
+    "being deleted": (lambda f: _pod(f)["metadata"].update(deletionTimestamp="now"), "being deleted"),
+    "claim left": (lambda f: f.objects["PersistentVolumeClaim"].update({"datadir-kw-3": UNBOUND}), "claims are"),
+    "volume left": (lambda f: f.volumes.update({"ns.kw-3": UNBOUND}), "volumes are"),
+    "directory left": (lambda f: f.directories.append("ns.kw-3"), "directories"),
+    "volume released": (lambda f: _volume(f)["status"].update(phase="Released"), "is Released"),
+    "volume retired": (lambda f: _volume(f)["metadata"]["annotations"].update({RETIRED: "then"}), "left by a node"),
+    "volume of another": (lambda f: _volume(f)["metadata"]["annotations"].update({ID: "another"}), "stamped"),
     "lock held": (lambda f: f.objects["Lease"]["kw-lock"]["spec"].update(holderIdentity="dead"), "held by dead"),
     "no lock": (lambda f: f.objects.pop("Lease"), "lock is missing"),
     "no journal": (lambda f: f.objects.pop("ConfigMap"), "no journal"),
@@ -98,10 +82,7 @@ DEFECTS = {
     "other id": (lambda f: _change_journal(f, cluster_id="another"), "journal says another"),
     "two clusters": (lambda f: f.ids.update({"kw-2": "another"}), "another"),
     "node missing": (lambda f: f.rows.pop(1), "nodes that stay"),
-    "one node more": (
-        lambda f: f.rows[3].update(is_decommissioning="false", address="kw-3.kw.ns:26257"),
-        "nodes that stay",
-    ),
+    "one node more": (lambda f: f.rows[3].update(is_decommissioning="false", address="kw-3.kw"), "nodes that stay"),
     "node leaving": (lambda f: f.rows[2].update(is_decommissioning="true"), "nodes that stay"),
     "node silent": (lambda f: f.rows[0].update(is_available="false"), "not live"),
     "old build": (lambda f: f.rows[0].update(build="V3.2.1"), "V3.2.1"),
@@ -118,40 +99,35 @@ def test_state_comparison_reports_each_kind_of_defect(defect):
     found = build_healthy_state()
     spoil, word = DEFECTS[defect]
     spoil(found)
-    assert any(word in text for text in list_differences(found, Wanted(3, IMAGE), "the-id")), list_differences(
-        found, Wanted(3, IMAGE)
-    )
+    assert word in " ".join(list_differences(found, Wanted(3, IMAGE), "the-id"))
 
 
 def test_state_comparison_reports_a_changed_cluster_id():
     assert "it was the-first" in " ".join(list_differences(build_healthy_state(), Wanted(3, IMAGE), "the-first"))
 
 
-def test_state_comparison_reports_objects_left_after_a_removal():
-    found = Found("kw", "ns", {}, directories=[])
-    assert list_differences(found, Wanted(0)) == []
-    for kind, name in (("Lease", "kw-lock"), ("Pod", "kw.volume-0"), ("PersistentVolumeClaim", "datadir-kw-0")):
-        left = Found("kw", "ns", {kind: {name: {"metadata": {}}}})
-        assert list_differences(left, Wanted(0)) == [f"left behind: {kind} {name}"]
-    service = {"metadata": {"labels": {"app.kubernetes.io/instance": "kw"}}}
-    assert list_differences(Found("kw", "ns", {"Service": {"kw": service}}), Wanted(0)) == ["left behind: Service kw"]
-    assert list_differences(Found("kw", "ns", {}, directories=["ns.kw-0"]), Wanted(0)) == [
-        "left behind: directory ns.kw-0"
-    ]
+@pytest.mark.parametrize(
+    ("kind", "labels"),
+    [("Lease", {}), ("Pod", {}), ("PersistentVolumeClaim", {}), ("Service", {"app.kubernetes.io/instance": "kw"})],
+)
+def test_state_comparison_reports_an_object_left_after_a_removal(kind, labels):
+    found = Found("kw", "ns", {kind: {"one": {"metadata": {"labels": labels}}}})
+    assert list_differences(found, Wanted(0)) == [f"left behind: {kind} one"]
+
+
+@pytest.mark.parametrize(("left", "differences"), [([], []), (["ns.kw-0"], ["left behind: directory ns.kw-0"])])
+def test_state_comparison_reports_directories_left_after_a_removal(left, differences):
+    assert list_differences(Found("kw", "ns", {}, directories=left), Wanted(0)) == differences
 
 
 class Traffic:
-    """Reports requests to a kill like the proxy does. ``dead_with`` are the requests that were answered before the run
-    was killed.
-    """
+    """Reports requests to a kill like the proxy. ``dead_with`` are those that were answered before the kill."""
 
     def __init__(self, number, mode):
-        self.on_request = lambda _request: None
-        self.on_answer = self.on_relayed = self.on_request
         self.relayed = []
         self.dead_with = None
         self.kill = Kill(number, mode)
-        self.kill.arm(self, self._die)  # type: ignore[arg-type]  # all that arm() asks of a proxy
+        self.kill.arm(self, self._die)  # sets on_request, on_answer and on_relayed
 
     def _die(self):
         self.dead_with = list(self.relayed)
@@ -176,14 +152,13 @@ def test_no_request_reaches_the_server_after_the_kill_point(mode):
     traffic.send("PATCH", one)
     assert traffic.dead_with is None
     traffic.send("GET", two)
-    assert traffic.kill.victim is not None and traffic.kill.victim.sort == "exec"
-    assert (traffic.dead_with or [])[-1] == (one if mode == "before" else two)
+    assert traffic.kill.victim.sort == "exec"
+    assert traffic.dead_with[-1] == (one if mode == "before" else two)
     assert not traffic.send("PATCH", one)
 
 
 def test_each_kill_point_is_tried_once_although_request_counts_vary():
-    walk = Walk(1, 1)
-    walk.counted = 3
+    walk = Walk(1, 1, counted=3)
     taken = []
     requests = iter([3, 3, 2, 4, 4, 4])  # number of requests of each run; it varies because runs poll
     while not walk.over:

@@ -74,11 +74,11 @@ POINTS = [
 
 
 @pytest.mark.parametrize(("operations", "mode"), POINTS)
-def test_run_killed_at_any_request_is_completed_by_the_next_run(operations, mode, every, start, kind_cluster, tmp_path):
+def test_run_killed_at_any_request_is_completed_by_the_next_run(operations, mode, pytestconfig, kind_cluster, tmp_path):
     """After a failure the remaining points are tested on a new cluster."""
     # Send clients to other nodes before a pod stops. Otherwise normal restarts would make statements fail, too.
     defaults = {} if operations is lifecycle else {"pre_stop_seconds": "2"}
-    chain = Chain(operations.__name__, mode, every, tmp_path, defaults, start)
+    chain = Chain(operations.__name__, mode, pytestconfig.option.every, tmp_path, defaults, pytestconfig.option.start)
     for _cluster in range(CLUSTERS):
         with chain.living():
             try:

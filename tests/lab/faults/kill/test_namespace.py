@@ -34,7 +34,10 @@ def prepare_missing_namespace(home):
     return there
 
 
-def test_namespace_created_with_the_cluster_is_removed_with_it_despite_killed_runs(kind_cluster, every, tmp_path):
+def test_namespace_created_with_the_cluster_is_removed_with_it_despite_killed_runs(
+    kind_cluster, pytestconfig, tmp_path
+):
+    every = pytestconfig.option.every
     chain = Chain("namespace", "before", every, tmp_path)
     with chain.living():
         home = chain.place

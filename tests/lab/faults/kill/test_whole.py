@@ -2,7 +2,6 @@
 # Copyright (c) 2026, kaiwudb.kubernetes contributors
 """Kills whole plays instead of only the module. The next play must reach the desired state."""
 
-
 import pytest
 from kindlab import IMAGE, UPGRADE_IMAGE
 

@@ -4,13 +4,20 @@
 
 from __future__ import annotations
 
+import shutil
+
 import pytest
 from kindlab import IMAGE, Place, on_node, until, workers
 
-from .stage import KWBASE, NAME, Shape, Stage, has_docker, misoperation
+from .stage import DECOMMISSION, KWBASE, NAME, Shape, Stage, misoperation
 
 THREE = Shape(3)
 MEBIBYTES = 192  # size of the small file systems in the row too_little_room
+
+
+def require_docker() -> None:
+    if not shutil.which("docker"):
+        pytest.skip("looks into the Kubernetes nodes through Docker, which is not here")
 
 
 def wipe(stage: Stage, ordinal: int) -> None:
@@ -24,8 +31,7 @@ def restart_with_empty_store(stage: Stage, ordinal: int, others: tuple[int, ...]
 
     The nodes in ``others`` are stopped before.
     """
-    if not has_docker():
-        pytest.skip("looks into the Kubernetes nodes through Docker, which is not here")
+    require_docker()
     old = stage.node(ordinal)["id"]  # ask now, because without a majority there is no answer
     for other in others:
         stage.stop_node(other)
@@ -47,17 +53,13 @@ def is_live_under_new_id(stage: Stage, ordinal: int, old: str) -> bool:
 @misoperation("one cluster; the old node is decommissioned; 3 nodes of 3.2.1", shape=THREE, disturbs=True)
 def pod_0_lost_its_store_others_live(stage: Stage) -> None:
     """Empty the disk of pod 0 while the others live; initialise again, then decommission the old node."""
-    known = stage.place.journal(NAME)["cluster_id"]
     old = restart_with_empty_store(stage, 0)
-    stage.asks(operations=["initialize"])
-    stage.seen.pop()  # this outcome may vary, because the run may have to wait
+    stage.run(operations=["initialize"])  # this outcome may vary, because the run may have to wait
     until("pod 0 lives as a new node", lambda: is_live_under_new_id(stage, 0, old), 90, 1)
-    stage.sees("one cluster", lambda: read_cluster_ids(stage) == {known})
-    result = stage.place.run(NAME, module="kaiwudb.kubernetes.kaiwudb_node_decommission", node=f"id={old}")
-    stage.operations += 1
+    stage.sees("one cluster", lambda: read_cluster_ids(stage) == {stage.cluster_id})
+    result = stage.run(module=DECOMMISSION, node=f"id={old}")
     stage.note("the old node is decommissioned" if not result.failed else result.msg)
-    stage.asks()
-    stage.seen.pop()
+    stage.run()
     stage.note_state()
 
 
@@ -79,18 +81,15 @@ def pod_0_lost_its_store_none_lives(stage: Stage) -> None:
 
     When they are back, decommission the old node.
     """
-    known = stage.place.journal(NAME)["cluster_id"]
     old = restart_with_empty_store(stage, 0, others=(2, 1))
     until("pod 0 runs on its empty store", lambda: "Running" in read_pod_phase(stage, 0), 60)
     stage.asks(operations=["create", "initialize"], wait_timeout="20")
     stage.sees("nobody initialised", lambda: not stage.look().ready)
     stage.mends()
-    stage.asks()
-    stage.seen.pop()
+    stage.run()
     until("pod 0 lives as a new node", lambda: is_live_under_new_id(stage, 0, old), 120, 1)
-    stage.sees("one cluster", lambda: read_cluster_ids(stage) == {known})
-    stage.decommission(f"id={old}")
-    stage.seen.pop()
+    stage.sees("one cluster", lambda: read_cluster_ids(stage) == {stage.cluster_id})
+    stage.run(module=DECOMMISSION, node=f"id={old}", waive=stage.place.defaults["waive"])
     stage.note_state()
 
 
@@ -125,17 +124,15 @@ def is_claim_replaced(stage: Stage, claim: str, old: str) -> bool:
 )
 def all_pods_killed_at_once(stage: Stage) -> None:
     """Force-delete every pod at once."""
-    known = stage.place.journal(NAME)["cluster_id"]
     stage.run_kubectl("delete", "pods", "--all", "--force", "--grace-period=0")
     stage.asks()
-    stage.sees("the same cluster id", lambda: stage.place.journal(NAME)["cluster_id"] == known)
+    stage.sees_same_cluster_id()
     stage.note_state()
 
 
 @misoperation("done; the same cluster; 3 nodes of 3.2.1", shape=THREE, disturbs=True)
 def every_memory_removed(stage: Stage) -> None:
     """Delete the journal, the annotations of claims and volumes, and all pods at once; the stores are complete."""
-    known = stage.place.journal(NAME)["cluster_id"]
     stage.run_kubectl("delete", "configmap", f"{NAME}-journal")
     notes = [f"kaiwudb.kubernetes/{note}-" for note in ("cluster-id", "fingerprint")]
     for ordinal in range(3):
@@ -144,14 +141,13 @@ def every_memory_removed(stage: Stage) -> None:
     stage.run_kubectl("delete", "pods", "--all", "--force", "--grace-period=0")
     stage.asks()
     until("the pods serve again", lambda: len(stage.look().ready) == 3, 120, 1)
-    stage.sees("the same cluster", lambda: read_cluster_ids(stage) == {known})
+    stage.sees("the same cluster", lambda: read_cluster_ids(stage) == {stage.cluster_id})
     stage.note_state()
 
 
 def _mount_small_disks(place: Place) -> None:
     """Mount a small file system for each volume on every worker."""
-    if not has_docker():
-        pytest.skip("looks into the Kubernetes nodes through Docker, which is not here")
+    require_docker()
     for node in workers():
         for ordinal in range(4):
             path = place.directory(NAME, ordinal)
@@ -165,35 +161,25 @@ def _unmount_small_disks(place: Place) -> None:
             on_node(node, "umount", "-l", place.directory(NAME, ordinal), check=False)
 
 
-@misoperation("refused: space; 4 nodes of 3.2.1; done; 3 nodes of 3.2.1", disturbs=False,
+@misoperation("refused: space; 4 nodes of 3.2.1; done; 3 nodes of 3.2.1",
               shape=Shape(4, {"local_pv_prepare": "none", "volumes": "wipe"}, rate=15, prepare=_mount_small_disks, undo=_unmount_small_disks))  # fmt: skip
 def too_little_room(stage: Stage) -> None:
     """Ask for three nodes while their disks are nearly full; then free space and ask again."""
     for number in range(6):  # more data than the free space of the other nodes
-        stage.lab(f"CREATE TABLE defaultdb.bulk{number} (k INT8 PRIMARY KEY, v STRING)")
-        stage.lab(
-            f"INSERT INTO defaultdb.bulk{number} SELECT i, repeat('x', 10000) FROM generate_series(1, 600) AS g(i)"
-        )
+        stage.query(f"CREATE TABLE defaultdb.bulk{number} (k INT8 PRIMARY KEY, v STRING)")
+        rows = "SELECT i, repeat('x', 10000) FROM generate_series(1, 600) AS g(i)"
+        stage.query(f"INSERT INTO defaultdb.bulk{number} {rows}")
     until("the new tables are whole", stage.whole, 60, 1)
-    filler = {}
-    for ordinal in range(3):
-        filler[ordinal] = (
-            stage.place.kube_node_of_volume(NAME, ordinal),
-            f"{stage.place.directory(NAME, ordinal)}/filler",
-        )
-        node, path = filler[ordinal]
-        free = int(on_node(node, "df", "--output=avail", "-B1M", path.rsplit("/", 1)[0]).split()[-1])
-        on_node(node, "fallocate", "-l", f"{free - 6}M", path)  # leave some space for the workload
-    until(
-        "the engine knows", lambda: _read_free_bytes(stage) < 7 << 20 and _read_used_bytes(stage, 3) > 18 << 20, 60, 1
-    )
-    stage.asks(replicas="3")
-    stage.note_state()
-    for node, path in filler.values():
-        on_node(node, "rm", path)
+    disks = [(stage.place.kube_node_of_volume(NAME, each), stage.place.directory(NAME, each)) for each in range(3)]
+    for node, path in disks:
+        free = int(on_node(node, "df", "--output=avail", "-B1M", path).split()[-1])
+        on_node(node, "fallocate", "-l", f"{free - 6}M", f"{path}/filler")  # leave some space for the workload
+    until("the engine knows", lambda: _read_free_bytes(stage) < 7 << 20 and _read_used_bytes(stage) > 18 << 20, 60, 1)
+    stage.asks_and_looks(replicas="3")
+    for node, path in disks:
+        on_node(node, "rm", f"{path}/filler")
     until("the engine knows", lambda: _read_free_bytes(stage) > 7 << 20, 60, 1)
-    stage.asks(replicas="3")
-    stage.note_state()
+    stage.asks_and_looks(replicas="3")
 
 
 def _read_free_bytes(stage: Stage) -> int:
@@ -203,17 +189,17 @@ def _read_free_bytes(stage: Stage) -> int:
     return max(int(row[1]) for row in rows if row[0] in mine)
 
 
-def _read_used_bytes(stage: Stage, ordinal: int) -> int:
-    """Return how many bytes a node uses."""
+def _read_used_bytes(stage: Stage) -> int:
+    """Return how many bytes the fourth node uses."""
     rows = stage.query("SELECT node_id, used FROM kwdb_internal.kv_store_status")
-    return sum(int(row[1]) for row in rows if row[0] == stage.node(ordinal)["id"])
+    return sum(int(row[1]) for row in rows if row[0] == stage.node(3)["id"])
 
 
 @misoperation("done; the other cluster is another one and as it was; 3 nodes of 3.2.1", shape=THREE)
 def the_same_name_in_two_namespaces(stage: Stage) -> None:
     """Create a second cluster with the same name in another namespace, and remove it with its volumes."""
     first = stage.place
-    known, pods = first.journal(NAME)["cluster_id"], first.uids(NAME)
+    known, pods = stage.cluster_id, first.uids(NAME)
     second = Place(stage.home, {"anti_affinity": "preferred", "volumes": "wipe"})
     second.collections = first.collections
     try:

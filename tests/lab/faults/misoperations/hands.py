@@ -7,8 +7,6 @@ The next run repairs them without a restart. The cluster has three nodes.
 
 from __future__ import annotations
 
-from collections.abc import Callable
-
 from kindlab import until
 
 from .stage import NAME, SHAPES, Shape, Stage, misoperation
@@ -16,7 +14,6 @@ from .stage import NAME, SHAPES, Shape, Stage, misoperation
 SHAPES["hands"] = Shape(3)
 OPTIONS = "kaiwudb.kubernetes/options"
 INSTANCE = "app.kubernetes.io/instance"
-RESTARTED_NOTHING = "no pod was restarted"
 NOTHING_DOES = "done; no pod was restarted; 3 nodes of 3.2.1"
 
 
@@ -24,21 +21,13 @@ def repair_and_note_restarts(stage: Stage, **options: object) -> None:
     """Run the collection, and note whether the pods are still the same."""
     before = stage.place.uids(NAME)
     stage.asks(**options)
-    stage.sees(RESTARTED_NOTHING, lambda: stage.place.uids(NAME) == before)
+    stage.sees("no pod was restarted", lambda: stage.place.uids(NAME) == before)
     stage.note_state()
 
 
-def repair_and_note(stage: Stage, what: str, holds: Callable[[], object]) -> None:
-    """Do the same as `repair_and_note_restarts`, and note whether the damage is repaired."""
-    repair_and_note_restarts(stage)
-    stage.sees(what, holds)
-
-
-def can_workload_write(stage: Stage) -> bool:
-    """Return whether the workload can write."""
-    assert stage.workload is not None
-    before = int(str(stage.workload.status()["acknowledged"]))
-    return stage.workload.await_rows(before + 20, 10)
+def note_whether_sql_answers(stage: Stage) -> None:
+    load = stage.workload
+    stage.sees("SQL answers outside", lambda: load.await_rows(load.status()["acknowledged"] + 20, 10))
 
 
 @misoperation(f"{NOTHING_DOES}; SQL answers outside", stage="hands", disturbs=True)
@@ -46,25 +35,25 @@ def services_budget_and_account_deleted(stage: Stage) -> None:
     """Delete both Services, the PodDisruptionBudget and the pods' ServiceAccount."""
     gone = (f"service/{NAME}", f"service/{NAME}-public", f"poddisruptionbudget/{NAME}-budget", f"serviceaccount/{NAME}")
     stage.run_kubectl("delete", *gone)
-    repair_and_note(stage, "SQL answers outside", lambda: can_workload_write(stage))
+    repair_and_note_restarts(stage)
+    note_whether_sql_answers(stage)
 
 
 @misoperation(f"{NOTHING_DOES}; the same cluster id", stage="hands")
 def the_journal_deleted(stage: Stage) -> None:
     """Delete the ConfigMap with the journal."""
-    known = stage.place.journal(NAME)["cluster_id"]
     stage.run_kubectl("delete", "configmap", f"{NAME}-journal")
-    repair_and_note(stage, "the same cluster id", lambda: stage.place.journal(NAME)["cluster_id"] == known)
+    repair_and_note_restarts(stage)
+    stage.sees_same_cluster_id()
 
 
 @misoperation(f"{NOTHING_DOES}; the same cluster id", stage="hands")
 def nonsense_in_the_journal(stage: Stage) -> None:
     """Write invalid data into the journal."""
-    known = stage.place.journal(NAME)["cluster_id"]
-    stage.run_kubectl(
-        "patch", "configmap", f"{NAME}-journal", "--type=merge", '--patch={"data": {"journal": "}{ nonsense"}}'
-    )
-    repair_and_note(stage, "the same cluster id", lambda: stage.place.journal(NAME)["cluster_id"] == known)
+    nonsense = '--patch={"data": {"journal": "}{ nonsense"}}'
+    stage.run_kubectl("patch", "configmap", f"{NAME}-journal", "--type=merge", nonsense)
+    repair_and_note_restarts(stage)
+    stage.sees_same_cluster_id()
 
 
 @misoperation(
@@ -90,7 +79,7 @@ def nonsense_in_the_options_and_nothing_said(stage: Stage) -> None:
     stage.run_kubectl("annotate", "statefulset", NAME, f"{OPTIONS}=nonsense", "--overwrite")
     nothing = dict.fromkeys(set(stage.place.defaults) - {"namespace", "waive"})
     repair_and_note_restarts(stage, **nothing)
-    stage.sees("SQL answers outside", lambda: can_workload_write(stage))
+    note_whether_sql_answers(stage)
 
 
 @misoperation("nothing to do; no pod was restarted; 3 nodes of 3.2.1", stage="hands")
@@ -110,37 +99,29 @@ def the_statefulset_deleted_pods_left(stage: Stage) -> None:
 @misoperation("done; the same cluster id; 3 nodes of 3.2.1", stage="hands", disturbs=True)
 def the_statefulset_deleted(stage: Stage) -> None:
     """Delete the StatefulSet with its pods."""
-    known = stage.place.journal(NAME)["cluster_id"]
     stage.run_kubectl("delete", "statefulset", NAME)
     until("the pods are gone", lambda: not stage.place.pods(NAME), 90)
     stage.asks()
-    stage.sees("the same cluster id", lambda: stage.place.journal(NAME)["cluster_id"] == known)
+    stage.sees_same_cluster_id()
     stage.note_state()
 
 
 @misoperation("done; 4 nodes of 3.2.1; done; 3 nodes of 3.2.1", stage="hands")
 def labels_of_claims_and_volumes_removed(stage: Stage) -> None:
     """Remove the labels of claims and volumes; then add a node and remove it."""
-    space = stage.place.namespace
+    labels = (f"{INSTANCE}-", "app.kubernetes.io/name-")
     for ordinal in range(3):
-        stage.run_kubectl(
-            "label", "persistentvolumeclaim", f"datadir-{NAME}-{ordinal}", f"{INSTANCE}-", "app.kubernetes.io/name-"
-        )
-        stage.run_kubectl(
-            "label", "persistentvolume", f"{space}.{NAME}-{ordinal}", f"{INSTANCE}-", "app.kubernetes.io/name-"
-        )
-    stage.asks(replicas="4")
-    stage.note_state()
-    stage.asks(replicas="3")
-    stage.note_state()
+        stage.run_kubectl("label", "persistentvolumeclaim", f"datadir-{NAME}-{ordinal}", *labels)
+        stage.run_kubectl("label", "persistentvolume", f"{stage.place.namespace}.{NAME}-{ordinal}", *labels)
+    stage.asks_and_looks(replicas="4")
+    stage.asks_and_looks(replicas="3")
 
 
 @misoperation("done; 3 nodes of 3.2.1", stage="hands", disturbs=True)
 def a_pod_s_labels_edited(stage: Stage) -> None:
     """Change a pod's label, so that Services and the StatefulSet ignore the pod while its name is in use."""
     stage.run_kubectl("label", "pod", f"{NAME}-1", f"{INSTANCE}=somebody", "--overwrite")
-    stage.asks()
-    stage.note_state()
+    stage.asks_and_looks()
 
 
 @misoperation(
@@ -151,27 +132,22 @@ def a_pod_s_labels_edited(stage: Stage) -> None:
 def a_service_s_labels_edited(stage: Stage) -> None:
     """Label the public Service as that of another cluster."""
     stage.run_kubectl("label", "service", f"{NAME}-public", f"{INSTANCE}=somebody", "--overwrite")
-    stage.asks()
-    stage.note_state()
-    stage.run_kubectl(
-        "label", "service", f"{NAME}-public", f"{INSTANCE}={NAME}", "--overwrite"
-    )  # what the human would do
+    stage.asks_and_looks()
+    stage.run_kubectl("label", "service", f"{NAME}-public", f"{INSTANCE}={NAME}", "--overwrite")  # as a person would
 
 
 @misoperation("done; 3 nodes of 3.2.1", "nothing to do; 3 nodes of 3.2.1", stage="hands", disturbs=True)
 def two_pods_killed(stage: Stage) -> None:
     """Force-delete two of three pods at once."""
     stage.run_kubectl("delete", "pod", f"{NAME}-1", f"{NAME}-2", "--force", "--grace-period=0")
-    stage.asks()
-    stage.note_state()
+    stage.asks_and_looks()
 
 
 @misoperation("done; 3 nodes of 3.2.1", "nothing to do; 3 nodes of 3.2.1", stage="hands")
 def a_volume_deleted(stage: Stage) -> None:
     """Delete a volume in use: it stays, Terminating, as long as its claim does."""
     stage.run_kubectl("delete", "persistentvolume", f"{stage.place.namespace}.{NAME}-2", "--wait=false")
-    stage.asks()
-    stage.note_state()
+    stage.asks_and_looks()
 
 
 @misoperation("already initialised; nothing to do", stage="hands")

@@ -6,41 +6,37 @@ from __future__ import annotations
 
 from kindlab import KWBASE, UPGRADE_IMAGE, store_identity_of, until
 
-from .stage import NAME, SHAPES, Shape, Stage, misoperation
+from .stage import DECOMMISSION, NAME, SHAPES, Shape, Stage, misoperation
 
-SHAPES["scaling"] = Shape(
-    5, {"locality": "none"}
-)  # each node has its own region, so that a zone can require a certain node
+SHAPES["scaling"] = Shape(5, {"locality": "none"})  # each node has its own region, which a zone can require
 IN_A_MOMENT = "15"  # time limit of a run that must end in the middle
 
 
-def begin_decommission(stage: Stage, replicas: int) -> None:
-    """Begin to decommission a node and end the run before the node is empty."""
+def is_fifth_node_leaving(stage: Stage) -> bool:
+    return stage.node(4).get("is_decommissioning") == "true"
+
+
+def begin_decommission(stage: Stage) -> None:
+    """Begin to decommission the fifth node and end the run before the node is empty."""
     stage.stuck(True)
-    already = list(stage.seen)
-
-    def try_to_begin() -> bool:
-        stage.seen = list(already)
-        stage.asks(replicas=str(replicas), max_runtime=IN_A_MOMENT)
-        return stage.node(replicas).get("is_decommissioning") == "true"
-
-    until("the node is leaving", try_to_begin, 120)
+    stage.asks_until(
+        "the node is leaving", lambda: is_fifth_node_leaving(stage), 120, replicas="4", max_runtime=IN_A_MOMENT
+    )
 
 
 @misoperation("unfinished; done; 3 nodes of 3.2.1", stage="scaling")
 def further_down_while_one_leaves(stage: Stage) -> None:
     """While the fifth node leaves, ask for three."""
-    begin_decommission(stage, 4)
+    begin_decommission(stage)
     stage.stuck(False)
-    stage.asks(replicas="3")
-    stage.note_state()
+    stage.asks_and_looks(replicas="3")
 
 
 @misoperation("unfinished; done; node 5 as before; 5 nodes of 3.2.1", stage="scaling")
 def back_up_while_one_leaves(stage: Stage) -> None:
     """While the fifth node leaves, ask for five again."""
     before = stage.node(4)["id"]
-    begin_decommission(stage, 4)
+    begin_decommission(stage)
     stage.asks(replicas="5")
     stage.sees("node 5 as before", lambda: stage.node(4).get("id") == before)
     stage.note_state()
@@ -49,9 +45,8 @@ def back_up_while_one_leaves(stage: Stage) -> None:
 @misoperation("unfinished; done; 6 nodes of 3.2.1", stage="scaling")
 def further_up_while_one_leaves(stage: Stage) -> None:
     """While the fifth node leaves, ask for six."""
-    begin_decommission(stage, 4)
-    stage.asks(replicas="6")
-    stage.note_state()
+    begin_decommission(stage)
+    stage.asks_and_looks(replicas="6")
 
 
 @misoperation(
@@ -62,27 +57,25 @@ def further_up_while_one_leaves(stage: Stage) -> None:
 )
 def upgrade_job_while_one_leaves(stage: Stage) -> None:
     """While the fifth node leaves, start the job that may only upgrade."""
-    begin_decommission(stage, 4)
+    begin_decommission(stage)
     stage.asks(image=UPGRADE_IMAGE, operations=["upgrade"])
 
 
 @misoperation("unfinished; done; 4 nodes of 3.2.2", stage="scaling")
 def upgrade_while_one_leaves(stage: Stage) -> None:
     """While the fifth node leaves, ask for another image without giving the number of nodes."""
-    begin_decommission(stage, 4)
+    begin_decommission(stage)
     stage.stuck(False)
-    stage.asks(image=UPGRADE_IMAGE)
-    stage.note_state()
+    stage.asks_and_looks(image=UPGRADE_IMAGE)
 
 
 @misoperation("unfinished; unfinished; done; 4 nodes of 3.2.1", stage="scaling")
 def stop_and_go_on(stage: Stage) -> None:
     """Stop a scale-in by its time limit twice, and let the third run complete it."""
-    begin_decommission(stage, 4)
+    begin_decommission(stage)
     stage.asks(replicas="4", max_runtime=IN_A_MOMENT)
     stage.stuck(False)
-    stage.asks(replicas="4")
-    stage.note_state()
+    stage.asks_and_looks(replicas="4")
 
 
 @misoperation("stopped: locked; unfinished; done; 5 nodes of 3.2.1", stage="scaling")
@@ -90,24 +83,19 @@ def decommission_beside_a_scale_in(stage: Stage) -> None:
     """While a run scales in, decommission another node with kaiwudb_node_decommission."""
     stage.stuck(True)
     working = stage.begins(replicas="4", max_runtime="40")
-    until("the node is leaving", lambda: stage.node(4).get("is_decommissioning") == "true", 40)
-    other = stage.place.start(NAME, module="kaiwudb.kubernetes.kaiwudb_node_decommission", node="1")
-    stage.operations += 1
-    stage.ends(other)
+    until("the node is leaving", lambda: is_fifth_node_leaving(stage), 40)
+    stage.ends(stage.begins(module=DECOMMISSION, node="1"))
     stage.ends(working)
-    stage.asks(replicas="5")
-    stage.note_state()
+    stage.asks_and_looks(replicas="5")
 
 
 @misoperation("stalled after it began; done; 5 nodes of 3.2.1", stage="scaling")
 def a_decommission_that_stalls(stage: Stage) -> None:
     """Scale in, but no data moves off the node and the run gives up; then ask for the old number."""
     stage.stuck(True)
-    result = stage.place.run(NAME, replicas="4", stall_timeout="15")
-    stage.operations += 1
+    result = stage.run(replicas="4", stall_timeout="15")
     stage.note("stalled after it began" if result.data.get("reason") == "stalled" else result.msg)
-    stage.asks(replicas="5")
-    stage.note_state()
+    stage.asks_and_looks(replicas="5")
 
 
 @misoperation("refused: nodes_live; 5 asked, 5 pods", stage="scaling", disturbs=True)
@@ -137,8 +125,7 @@ def decommission_on_a_paused_cluster(stage: Stage) -> None:
     """Mark the cluster as paused and decommission a node with kaiwudb_node_decommission."""
     stage.asks(paused="true")
     stage.decommission("4")
-    stage.asks(paused="false")
-    stage.note_state()
+    stage.asks_and_looks(paused="false")
 
 
 @misoperation("refused: ranges_underreplicated; 5 nodes of 3.2.1", stage="scaling")
@@ -146,18 +133,16 @@ def scale_in_with_a_range_that_lacks_a_replica(stage: Stage) -> None:
     """Ask for four nodes while a range has only two replicas and gets no third."""
     found = stage.query("SELECT range_id, replicas FROM kwdb_internal.ranges_no_leases WHERE table_name = 't00'")
     holder = found[0][1].strip('"{}').split(",")[0]
-    stage.lab(f"SET CLUSTER SETTING lab.replica_away = '{found[0][0]}:{holder}'")
+    stage.query(f"SET CLUSTER SETTING lab.replica_away = '{found[0][0]}:{holder}'")
     until("the range lacks a replica", lambda: any(len(ids) < 3 for ids in stage.look().ranges), 60)
-    stage.asks(replicas="4")
-    stage.note_state()
+    stage.asks_and_looks(replicas="4")
 
 
 @misoperation("refused: jobs_running; 5 nodes of 3.2.1", stage="scaling")
 def scale_in_during_a_schema_change(stage: Stage) -> None:
     """Ask for four nodes during a schema change."""
-    stage.lab("SET CLUSTER SETTING lab.running_job = 'SCHEMA CHANGE'")
-    stage.asks(replicas="4")
-    stage.note_state()
+    stage.query("SET CLUSTER SETTING lab.running_job = 'SCHEMA CHANGE'")
+    stage.asks_and_looks(replicas="4")
 
 
 @misoperation("refused: zone_constraints; 5 nodes of 3.2.1; done; 4 nodes of 3.2.1", stage="scaling")
@@ -166,12 +151,10 @@ def scale_in_a_node_that_a_zone_needs(stage: Stage) -> None:
     region = f"[+region=NODE{stage.node(4)['id']}]"
     stage.query(f"ALTER TABLE workload.t00 CONFIGURE ZONE USING constraints = '{region}'")
     try:
-        stage.asks(replicas="4")
-        stage.note_state()
+        stage.asks_and_looks(replicas="4")
     finally:
         stage.query("ALTER TABLE workload.t00 CONFIGURE ZONE DISCARD")
-    stage.asks(replicas="4")
-    stage.note_state()
+    stage.asks_and_looks(replicas="4")
 
 
 @misoperation("done; done; 5 nodes of 3.2.1; 5 replicas again", stage="scaling")
@@ -180,8 +163,7 @@ def scale_in_with_a_zone_as_wide_as_the_cluster(stage: Stage) -> None:
     stage.query("ALTER TABLE workload.t00 CONFIGURE ZONE USING num_replicas = 5")
     try:
         stage.asks(replicas="4")
-        stage.asks(replicas="5")
-        stage.note_state()
+        stage.asks_and_looks(replicas="5")
         stage.sees("5 replicas again", lambda: max(map(len, stage.look().ranges)) == 5, 60)
     finally:
         stage.query("ALTER TABLE workload.t00 CONFIGURE ZONE DISCARD")
@@ -225,7 +207,7 @@ def decommission_by_hand(stage: Stage) -> None:
     row = stage.node(4)
     stage.faults += 1
     stage.place.exec(f"{NAME}-0", *KWBASE, "node", "decommission", row["id"], "--wait=none", "--insecure")
-    stage.sees("leaving", lambda: stage.node(4).get("is_decommissioning") == "true")
+    stage.sees("leaving", lambda: is_fifth_node_leaving(stage))
     stage.asks(replicas="5")
     stage.decommission("4", state="active")
     stage.note_state()
@@ -236,8 +218,7 @@ def grown_by_kubectl(stage: Stage) -> None:
     """Scale to six with kubectl; the next run still asks for five."""
     stage.run_kubectl("scale", "statefulset", NAME, "--replicas=6")
     until("the sixth pod exists", lambda: f"{NAME}-5" in stage.place.pods(NAME))
-    stage.asks(replicas="5")
-    stage.note_state()
+    stage.asks_and_looks(replicas="5")
 
 
 @misoperation("done; whose store it is, is noted; nothing to do; 6 nodes of 3.2.1", stage="scaling")
@@ -248,8 +229,7 @@ def grown_by_kubectl_and_wanted(stage: Stage) -> None:
     stage.asks(replicas="6")
     noted = store_identity_of(stage.place.volume(NAME, 5)).get("node_id")
     stage.sees("whose store it is, is noted", lambda: str(noted) == stage.node(5)["id"])
-    stage.asks(replicas="6")
-    stage.note_state()
+    stage.asks_and_looks(replicas="6")
 
 
 def _shrink_with_kubectl(stage: Stage, replicas: int) -> None:
@@ -281,16 +261,14 @@ def shrunk_by_kubectl_and_wanted(stage: Stage) -> None:
 def shrunk_to_two_by_kubectl(stage: Stage) -> None:
     """Scale from five to two with kubectl; the next run asks for five."""
     _shrink_with_kubectl(stage, 2)
-    stage.asks(replicas="5")
-    stage.note_state()
+    stage.asks_and_looks(replicas="5")
 
 
 @misoperation("done; 5 nodes of 3.2.1", stage="scaling", disturbs=True)
 def shrunk_to_none_by_kubectl(stage: Stage) -> None:
     """Scale to 0 with kubectl; the next run asks for five."""
     _shrink_with_kubectl(stage, 0)
-    stage.asks(replicas="5")
-    stage.note_state()
+    stage.asks_and_looks(replicas="5")
 
 
 @misoperation("stopped: lock_lost; done; 4 nodes of 3.2.1", "done; nothing to do; 4 nodes of 3.2.1", stage="scaling")
@@ -298,10 +276,9 @@ def the_lock_deleted_under_a_run(stage: Stage) -> None:
     """Delete the Lease of a run that is scaling in."""
     stage.stuck(True)
     working = stage.begins(replicas="4")
-    until("the node is leaving", lambda: stage.node(4).get("is_decommissioning") == "true", 60)
+    until("the node is leaving", lambda: is_fifth_node_leaving(stage), 60)
     stage.run_kubectl("delete", "lease", f"{NAME}-lock")
     until("the lock is found missing", lambda: not working.running or stage.place.get("lease", f"{NAME}-lock"), 60)
     stage.stuck(False)
     stage.ends(working)
-    stage.asks(replicas="4")
-    stage.note_state()
+    stage.asks_and_looks(replicas="4")

@@ -6,7 +6,6 @@ from __future__ import annotations
 
 import json
 import random
-import shutil
 import subprocess
 from collections.abc import Callable, Iterator
 from contextlib import contextmanager, suppress
@@ -15,17 +14,15 @@ from pathlib import Path
 from typing import Any
 
 import psycopg
-from kindlab import IMAGE, MODULE, Place, Process, Result, explain_unusable_cluster, is_ready, kubectl, until, workers
+from kindlab import IMAGE, Place, Process, Result, is_ready, kubectl, until, workers
 
 from faults.figures import Row
-from workload.run import Options, Workload, verify_ledger
+from workload import Options, Workload
 
 NAME = "kw"
 BACK = 2  # maximum number of runs to restore the cluster
-BOOKS = (
-    "leases",
-    "configmaps",
-)  # the run's own lock and journal; writes to them do not count as changes of the cluster
+BOOKS = ("leases", "configmaps")  # the run's own lock and journal; writes to them do not change the cluster
+DECOMMISSION = "kaiwudb.kubernetes.kaiwudb_node_decommission"
 FAULTS = ("decommission.stuck", "replica_away", "running_job")  # settings of the stand-in database that inject faults
 KWBASE = "timeout -s KILL 15 /kaiwudb/bin/kwbase"
 RANGES = "SELECT replicas FROM kwdb_internal.ranges_no_leases"
@@ -163,8 +160,8 @@ class View:
 class Stage:
     """A cluster. It is replaced after a row that has broken it. All actions of the operator are methods."""
 
-    def __init__(self, name: str, shape: Shape, home: Path, collections: Path | None = None) -> None:
-        self.name, self.shape, self.home, self.collections = name, shape, home, collections
+    def __init__(self, shape: Shape, home: Path, collections: Path | None = None) -> None:
+        self.shape, self.home, self.collections = shape, home, collections
         self.broken = True
         self.place: Place = None  # type: ignore[assignment]  # made by ready()
         self.workload: Workload | None = None
@@ -199,22 +196,16 @@ class Stage:
             self.shape.prepare(self.place)
         self.place.good(NAME, **self.base)
         until("the new cluster is whole", self.whole, 120, 1)
-        for row in self.nodes():
+        for row in self.look().rows:
             if row["address"] == "NULL":  # a node id without a node, because the answer to its join was lost
-                self.place.exec(
-                    f"{NAME}-0", "sh", "-c", f"{KWBASE} node decommission {row['id']} --wait=none --insecure"
-                )
-        self.ledger = self.home / f"{self.place.namespace}.ledger"
-        self.workload = Workload(self.workload_options(ledger=self.ledger))
+                decommission = f"{KWBASE} node decommission {row['id']} --wait=none --insecure"
+                self.place.exec(f"{NAME}-0", "sh", "-c", decommission)
+        self.cluster_id = self.place.journal(NAME)["cluster_id"]
+        addresses = [f"{address}:{self.place.defaults['sql_node_port']}" for address in workers().values()]
+        self.workload = Workload(Options(addresses, connections=3, rate=self.shape.rate, max_seconds=7200))
         self.workload.start()
         until("tables are whole", self.whole, 120, 1)
         self._lost, self.broken = 0, False
-
-    def workload_options(self, **more: Any) -> Options:
-        """Return the options of this cluster's workload, which the search for its rows uses, too."""
-        port = self.place.defaults["sql_node_port"]
-        addresses = [f"{address}:{port}" for address in workers().values()]
-        return Options(addresses, connections=3, rate=self.shape.rate, max_seconds=7200, **more)
 
     def close(self) -> None:
         """Delete everything."""
@@ -257,10 +248,6 @@ class Stage:
         words = ("timeout", "-s", "KILL", "15", "/kaiwudb/bin/kwbase", "sql", "--insecure", "--format=tsv", "-e")
         return [line.split("\t") for line in self.place.exec(ready[0], *words, statement).splitlines()[1:]]
 
-    def nodes(self) -> list[dict[str, str]]:
-        """Return the rows of `node status --decommission`."""
-        return self.look().rows
-
     def node(self, ordinal: int) -> dict[str, str]:
         """Return the newest row of an ordinal; {} if the engine does not know it."""
         return self.look().node(ordinal)
@@ -285,27 +272,45 @@ class Stage:
 
     # ---- actions of an operator, and their outcomes
 
-    def asks(self, cluster: str = NAME, *, module: str = MODULE, seconds: float = 300, **options: Any) -> Result:
-        """Run the collection to its end and note the outcome."""
+    def run(self, cluster: str = NAME, **options: Any) -> Result:
+        """Run the collection to its end, without noting the outcome."""
         self.operations += 1
-        result = self.place.run(cluster, module=module, seconds=seconds, **options)
-        self.note(describe_outcome(result))
+        result = self.place.run(cluster, **options)
         self.sent.append(f"{result.msg} {result.steps}")
         return result
 
+    def asks(self, cluster: str = NAME, **options: Any) -> Result:
+        """Run the collection to its end and note the outcome."""
+        result = self.run(cluster, **options)
+        self.note(describe_outcome(result))
+        return result
+
+    def asks_and_looks(self, **options: Any) -> None:
+        """Run the collection to its end, and note the outcome and the state of the cluster."""
+        self.asks(**options)
+        self.note_state()
+
+    def asks_until(self, what: str, holds: Callable[[], Any], seconds: float, **options: Any) -> None:
+        """Repeat a run until a condition is true after it, and note only the last outcome."""
+
+        def try_once() -> Result | None:
+            result = self.run(**options)
+            return result if holds() else None
+
+        self.note(describe_outcome(until(what, try_once, seconds)))
+
     def decommission(self, node: str, **options: Any) -> Result:
         """Run the module `kaiwudb_node_decommission`."""
-        options = {"waive": self.place.defaults["waive"], **options}
-        return self.asks(module="kaiwudb.kubernetes.kaiwudb_node_decommission", node=node, **options)
+        return self.asks(module=DECOMMISSION, node=node, waive=self.place.defaults["waive"], **options)
 
     def begins(self, **options: Any) -> Process:
         """Start a run in the background."""
         self.operations += 1
         return self.place.start(NAME, **options)
 
-    def ends(self, process: Process, seconds: float = 300) -> Result:
+    def ends(self, process: Process) -> Result:
         """Wait for a run in the background and note its outcome."""
-        result = process.wait(seconds)
+        result = process.wait()
         self.note(f"stopped: {result.data.get('reason')}" if result.failed else describe_outcome(result))
         self.sent.append(result.msg)
         return result
@@ -349,17 +354,13 @@ class Stage:
         dead = not row or (row["is_live"], row["is_available"]) == ("false", "false")
         return dead and f"{NAME}-{ordinal}" not in view.ready
 
-    def lab(self, statement: str) -> None:
-        """Inject a fault into the stand-in database by SQL."""
-        self.query(statement)
-
     def stuck(self, on: bool) -> None:
         """Stall all decommissionings, or let them continue."""
-        self.lab(f"SET CLUSTER SETTING lab.decommission.stuck = '{str(on).lower()}'")
+        self.query(f"SET CLUSTER SETTING lab.decommission.stuck = '{str(on).lower()}'")
 
     def remove_faults(self) -> None:
         """Remove all faults from the stand-in database."""
-        self.lab("; ".join(f"RESET CLUSTER SETTING lab.{name}" for name in FAULTS))
+        self.query("; ".join(f"RESET CLUSTER SETTING lab.{name}" for name in FAULTS))
 
     def note(self, text: str) -> None:
         """Add a text to the outcome."""
@@ -372,6 +373,9 @@ class Stage:
             self.note(what)
             return
         self.note(f"not: {what}")
+
+    def sees_same_cluster_id(self) -> None:
+        self.sees("the same cluster id", lambda: self.place.journal(NAME)["cluster_id"] == self.cluster_id)
 
     def note_state(self) -> None:
         """Wait until the pods have settled, and note the state of the cluster."""
@@ -387,17 +391,16 @@ class Stage:
         self.ready()
         assert self.workload is not None
         self.workload.phase(row.row)
-        problem = ""
         try:
             row.act(self)
         except (AssertionError, KeyError, subprocess.SubprocessError, psycopg.Error) as error:
             problem = f"{type(error).__name__}: {error}".strip()
             self.note(f"failed: {problem.splitlines()[0][:200]}")
-        humans = self._restore_cluster(row)
+        humans = self._restore_cluster()
         figures = self.workload.phase("between")
         lost, unreadable = self.search()
         outcome = "; ".join(self.seen)
-        held = any(outcome == text for text in row.expected)
+        held = outcome in row.expected
         if humans:
             outcome += "; needs a person" + (f" ({row.human})" if row.human else "")
         if lost:
@@ -407,12 +410,12 @@ class Stage:
         self.broken = bool(humans or lost or unreadable)
         return Row(
             "misoperation", row.row, " or ".join(row.expected), outcome, held and not lost and bool(row.human) >= humans,
-            operations=self.operations, faults=self.faults, acknowledged=int(str(figures["acknowledged"])), lost=lost,
-            retries_failed=int(str(figures["retries_failed"])), humans=int(humans), disturbs_nodes=row.disturbs,
+            operations=self.operations, faults=self.faults, acknowledged=figures["acknowledged"], lost=lost,
+            retries_failed=figures["retries_failed"], humans=int(humans), disturbs_nodes=row.disturbs,
             does=row.does,
         )  # fmt: skip
 
-    def _restore_cluster(self, row: Misoperation) -> bool:
+    def _restore_cluster(self) -> bool:
         """Restore the cluster by plain runs. Return whether a human would be needed."""
         with suppress(AssertionError, subprocess.TimeoutExpired):
             self.mends()
@@ -425,16 +428,15 @@ class Stage:
                     until("the cluster is as before", self.sound, 60 if turn else 30, 2)
                     return False
             if turn < BACK:
-                self.operations += 1
+                self.sent.append("back:")
                 with suppress(AssertionError, subprocess.TimeoutExpired):
-                    result = self.place.run(NAME, **self.base)
-                    self.sent.append(f"back: {describe_outcome(result)}: {result.msg}")
+                    self.run(**self.base)
         self.sent.append(f"not back: {self.state()}")
         return True
 
     def search(self) -> tuple[int, list[str]]:
         """Return how many rows were lost since the last search, and the tables that cannot be read."""
-        found = verify_ledger(self.ledger, self.workload_options(verify_seconds=30.0))
+        found = self.workload.search(30)
         new = found.lost - self._lost
         self._lost = found.lost
         return max(0, new), sorted(found.unreadable)
@@ -450,20 +452,3 @@ def describe_outcome(result: Result) -> str:
     if result.data.get("in_progress"):
         return "unfinished"
     return "done" if result.steps else "nothing to do"
-
-
-def has_docker() -> bool:
-    """Return whether files on the Kubernetes nodes can be read and changed."""
-    return bool(shutil.which("docker"))
-
-
-__all__ = [
-    "ROWS",
-    "SHAPES",
-    "Misoperation",
-    "Shape",
-    "Stage",
-    "describe_outcome",
-    "explain_unusable_cluster",
-    "misoperation",
-]

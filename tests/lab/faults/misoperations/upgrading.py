@@ -9,6 +9,7 @@ from kindlab import CRASH_IMAGE, IMAGE, UPGRADE_IMAGE, until
 from .stage import NAME, NONE, SHAPES, Shape, Stage, misoperation
 
 SHAPES["upgrading"] = Shape(4)
+ENDS_AFTER_ONE_POD = {"image": UPGRADE_IMAGE, "soak": "600", "max_runtime": "30"}
 
 
 def image_of(stage: Stage, ordinal: int) -> str:
@@ -19,14 +20,9 @@ def image_of(stage: Stage, ordinal: int) -> str:
 
 def upgrade_first_pod(stage: Stage) -> None:
     """Begin an upgrade and end the run after the highest pod has the new image."""
-    already = list(stage.seen)
-
-    def try_first_pod() -> bool:
-        stage.seen = list(already)
-        stage.asks(image=UPGRADE_IMAGE, soak="600", max_runtime="30")
-        return image_of(stage, stage.shape.nodes - 1) == UPGRADE_IMAGE
-
-    until("the highest pod is upgraded", try_first_pod, 180)
+    stage.asks_until(
+        "the highest pod is upgraded", lambda: image_of(stage, 3) == UPGRADE_IMAGE, 180, **ENDS_AFTER_ONE_POD
+    )
     assert [image_of(stage, ordinal) for ordinal in range(3)] == [IMAGE] * 3
 
 
@@ -34,8 +30,7 @@ def upgrade_first_pod(stage: Stage) -> None:
 def the_old_image_in_the_middle(stage: Stage) -> None:
     """Half-way through an upgrade, ask for the old image."""
     upgrade_first_pod(stage)
-    stage.asks(image=IMAGE)
-    stage.note_state()
+    stage.asks_and_looks(image=IMAGE)
 
 
 @misoperation(
@@ -48,8 +43,7 @@ def another_image_in_the_middle(stage: Stage) -> None:
     """Half-way through an upgrade, ask for a third release, which does not start; then for the old one."""
     upgrade_first_pod(stage)
     stage.asks(image=CRASH_IMAGE)
-    stage.asks(image=IMAGE)
-    stage.note_state()
+    stage.asks_and_looks(image=IMAGE)
 
 
 @misoperation("unfinished; stopped: image_pull; done; 4 nodes of 3.2.2", stage="upgrading")
@@ -57,30 +51,26 @@ def an_image_that_is_nowhere_in_the_middle(stage: Stage) -> None:
     """Half-way through an upgrade, ask for an image that does not exist; then for the first one again."""
     upgrade_first_pod(stage)
     stage.asks(image=NONE)
-    stage.asks(image=UPGRADE_IMAGE)
-    stage.note_state()
+    stage.asks_and_looks(image=UPGRADE_IMAGE)
 
 
 @misoperation("stopped: image_pull; done; 4 nodes of 3.2.1", stage="upgrading", disturbs=True)
 def an_image_that_is_nowhere_unproven(stage: Stage) -> None:
     """Ask for an image that does not exist, without the test pull before the upgrade; then for the old one."""
     stage.asks(image=NONE, pre_pull="false")
-    stage.asks(image=IMAGE)
-    stage.note_state()
+    stage.asks_and_looks(image=IMAGE)
 
 
 @misoperation("done; 5 nodes of 3.2.2", stage="upgrading")
 def image_and_more_nodes_together(stage: Stage) -> None:
     """Ask for another image and one more node in the same run."""
-    stage.asks(image=UPGRADE_IMAGE, replicas="5")
-    stage.note_state()
+    stage.asks_and_looks(image=UPGRADE_IMAGE, replicas="5")
 
 
 @misoperation("done; 3 nodes of 3.2.2", stage="upgrading")
 def image_and_fewer_nodes_together(stage: Stage) -> None:
     """Ask for another image and one node fewer in the same run."""
-    stage.asks(image=UPGRADE_IMAGE, replicas="3")
-    stage.note_state()
+    stage.asks_and_looks(image=UPGRADE_IMAGE, replicas="3")
 
 
 @misoperation(
@@ -107,16 +97,14 @@ def scale_in_in_the_middle(stage: Stage) -> None:
 def more_nodes_in_the_middle(stage: Stage) -> None:
     """Half-way through an upgrade, ask for a fifth node and name no image."""
     upgrade_first_pod(stage)
-    stage.asks(image=None, replicas="5")
-    stage.note_state()
+    stage.asks_and_looks(image=None, replicas="5")
 
 
 @misoperation("unfinished; done; 4 nodes of 3.2.2", stage="upgrading")
 def the_image_forgotten_in_the_middle(stage: Stage) -> None:
     """Half-way through an upgrade, run again and name no image."""
     upgrade_first_pod(stage)
-    stage.asks(image=None)
-    stage.note_state()
+    stage.asks_and_looks(image=None)
 
 
 @misoperation("held; done; every pod is new; 4 nodes of 3.2.2", stage="upgrading")
@@ -135,7 +123,7 @@ def restart_in_the_middle(stage: Stage) -> None:
 def upgrade_during_a_schema_change(stage: Stage) -> None:
     """Ask for another image during a schema change."""
     before = stage.place.uids(NAME)
-    stage.lab("SET CLUSTER SETTING lab.running_job = 'SCHEMA CHANGE'")
+    stage.query("SET CLUSTER SETTING lab.running_job = 'SCHEMA CHANGE'")
     stage.asks(image=UPGRADE_IMAGE)
     stage.sees("no pod was touched", lambda: stage.place.uids(NAME) == before)
 
@@ -154,8 +142,7 @@ def the_image_of_one_pod_edited(stage: Stage) -> None:
     """Set the image of one pod with kubectl to one that does not exist; the next run asks for the old one."""
     stage.run_kubectl("set", "image", f"pod/{NAME}-1", f"kaiwudb={NONE}")
     until("the pod is down", lambda: stage.down(1), 90, 1)
-    stage.asks(image=IMAGE)
-    stage.note_state()
+    stage.asks_and_looks(image=IMAGE)
 
 
 @misoperation("done; 4 nodes of 3.2.1", stage="upgrading", disturbs=True)
@@ -163,8 +150,7 @@ def upgraded_by_kubectl(stage: Stage) -> None:
     """Set the StatefulSet's image with kubectl; the next run asks for the old one."""
     stage.run_kubectl("set", "image", f"statefulset/{NAME}", f"kaiwudb={UPGRADE_IMAGE}")
     until("the controller replaces a pod", lambda: image_of(stage, 3) == UPGRADE_IMAGE, 60)
-    stage.asks(image=IMAGE)
-    stage.note_state()
+    stage.asks_and_looks(image=IMAGE)
 
 
 @misoperation("done; 4 nodes of 3.2.1", "nothing to do; 4 nodes of 3.2.1", stage="upgrading", disturbs=True)
@@ -173,8 +159,7 @@ def restarted_by_kubectl(stage: Stage) -> None:
     before = stage.place.uids(NAME)
     stage.run_kubectl("rollout", "restart", f"statefulset/{NAME}")
     until("the controller replaces a pod", lambda: stage.place.uids(NAME) != before, 60)
-    stage.asks(image=IMAGE)
-    stage.note_state()
+    stage.asks_and_looks(image=IMAGE)
 
 
 @misoperation("done; 4 nodes of 3.2.2", stage="upgrading", disturbs=True)
@@ -192,5 +177,4 @@ def update_strategy_edited(stage: Stage) -> None:
     """Set the StatefulSet's update strategy to OnDelete with kubectl; then ask for another image."""
     patch = '--patch={"spec": {"updateStrategy": {"type": "OnDelete", "rollingUpdate": null}}}'
     stage.run_kubectl("patch", "statefulset", NAME, "--type=merge", patch)
-    stage.asks(image=UPGRADE_IMAGE)
-    stage.note_state()
+    stage.asks_and_looks(image=UPGRADE_IMAGE)
