@@ -16,6 +16,7 @@ import sys
 import time
 from collections.abc import Callable
 from pathlib import Path
+from typing import Any
 
 import workspace as ws
 from bench import Bench
@@ -31,36 +32,57 @@ VALUES = (
 )
 
 
-def backup(bench: Bench) -> list[Figure]:
-    """Compare a backup of one table with the database's EXPORT, and measure how much it slows down an application."""
-    program = os.environ.get("KAIWUDB_KWBASE")
-    if not program:
+def require_product() -> Path:
+    """Return the real database's program, and make the collection importable."""
+    if not os.environ.get("KAIWUDB_KWBASE"):
         raise Unmeasured("needs the product: KAIWUDB_KWBASE=PATH names its binary")
     ws.sync_tree()
     sys.path.insert(0, str(ws.TREE))
+    return Path(os.environ["KAIWUDB_KWBASE"])
+
+
+def connect(cluster: Cluster) -> Any:
+    """Return the backup tests' shortcuts for a cluster. They can be imported only after `require_product`."""
+    from backup.conftest import ClusterUnderTest
+
+    return ClusterUnderTest(cluster)
+
+
+def back_up(side: Any, folder: Path) -> int:
+    """Back up the database `big`, and return the bytes that this has added to the folder."""
     from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup.destination import Directory
 
-    from backup.conftest import ClusterUnderTest
+    return side.back_up(Directory(str(folder)), databases=("big",)).size_of_new_files
+
+
+def insert_rows(side: Any, first: int, count: int) -> None:
+    side.run(f"INSERT INTO big.rows SELECT {VALUES} FROM generate_series({first}, {first + count - 1}) AS g(i)")
+
+
+def create_table(side: Any, rows: int) -> None:
+    side.run("CREATE DATABASE big", f"CREATE TABLE big.rows ({COLUMNS})")
+    for first in range(1, rows, 20_000):
+        insert_rows(side, first, 20_000)
+
+
+def backup(bench: Bench) -> list[Figure]:
+    """Compare a backup of one table with the database's EXPORT, and measure how much it slows down an application."""
+    program = require_product()
     from backup.test_backup import Traffic, bank
 
     processors = sorted(os.sched_getaffinity(0))
     half = len(processors) // 2
-    with Cluster(Path(program), bench.home / "backup") as cluster, contextlib.ExitStack() as after:
+    with Cluster(program, bench.home / "backup") as cluster, contextlib.ExitStack() as after:
         # A backup normally runs on another machine than the nodes, so each side gets half of the processors.
         after.callback(os.sched_setaffinity, 0, processors)
         os.sched_setaffinity(0, processors[half:])  # the nodes inherit this
         cluster.form(1, 2, 3)
         os.sched_setaffinity(0, processors[:half] or processors)
-        side = ClusterUnderTest(cluster)
-        side.run("CREATE DATABASE big", f"CREATE TABLE big.rows ({COLUMNS})")
-        for first in range(1, ROWS_OF_TABLE, 20_000):
-            series = f"generate_series({first}, {first + 19_999}) AS g(i)"
-            side.run(f"INSERT INTO big.rows SELECT {VALUES} FROM {series}")
-
-        turns = itertools.count()
+        side, turns = connect(cluster), itertools.count()
+        create_table(side, ROWS_OF_TABLE)
 
         def run_backup() -> None:
-            side.back_up(Directory(str(bench.home / f"backup-{next(turns)}")), databases=("big",))
+            back_up(side, bench.home / f"backup-{next(turns)}")
 
         def run_export() -> None:
             place = f"nodelocal://1/{next(turns)}"
@@ -103,6 +125,10 @@ def time_of(work: Callable[[], None]) -> float:
     return time.monotonic() - began
 
 
+def size_of(folder: Path) -> int:
+    return sum(file.stat().st_size for file in folder.rglob("*") if file.is_file())
+
+
 ROWS_OF_HOUR = int(os.environ.get("BENCH_ROWS", "1000000"))  # 10,000,000 rows take half an hour on two processors
 # Scheduled backups run in the official Python image, where psycopg has no compiled part.
 SCHEDULED, COMPILED = "as scheduled pods do it", "with psycopg[binary]"
@@ -111,49 +137,34 @@ _IMPLEMENTATION = {SCHEDULED: "python", COMPILED: "binary"}
 
 def hourly(bench: Bench) -> list[Figure]:
     """Compare an incremental backup with a full one, after 0.1 % of the rows were appended, and after 0.1 % were updated."""
-    program = os.environ.get("KAIWUDB_KWBASE")
-    if not program:
-        raise Unmeasured("needs the product: KAIWUDB_KWBASE=PATH names its binary")
-    ws.sync_tree()
-    sys.path.insert(0, str(ws.TREE))
-    from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup.destination import Directory
-
-    from backup.conftest import ClusterUnderTest
-
+    program = require_product()
     figures = []
-    with Cluster(Path(program), bench.home / "hourly") as cluster:
+    with Cluster(program, bench.home / "hourly") as cluster:
         cluster.form(1)
-        side, some = ClusterUnderTest(cluster), ROWS_OF_HOUR // 1000
-        side.run("CREATE DATABASE big", f"CREATE TABLE big.rows ({COLUMNS})")
-
-        def insert(first: int, rows: int) -> None:
-            side.run(f"INSERT INTO big.rows SELECT {VALUES} FROM generate_series({first}, {first + rows - 1}) AS g(i)")
-
-        for first in range(1, ROWS_OF_HOUR, 20_000):
-            insert(first, 20_000)
+        side = connect(cluster)
+        create_table(side, ROWS_OF_HOUR)
         # Split the table into seven ranges, as it would have with ten million rows.
         ends = ", ".join(f"({ROWS_OF_HOUR * number // 7})" for number in range(1, 7))
         side.run(f"ALTER TABLE big.rows SPLIT AT VALUES {ends}")
 
-        def back_up(how: str) -> tuple[int, float]:
+        def measure_backup(how: str) -> tuple[int, float]:
             """Return the bytes that a backup adds, and its duration in seconds."""
             folder = bench.home / _IMPLEMENTATION[how]
-            before = sum(Directory(str(folder)).list_file_sizes("").values()) if folder.exists() else 0
+            before = size_of(folder)
             command = [sys.executable, __file__, cluster.nodes[1].sql, str(folder)]
             environment = {**os.environ, "PSYCOPG_IMPL": _IMPLEMENTATION[how], "PYTHONPATH": os.pathsep.join(sys.path)}
-            began = time.monotonic()
-            subprocess.run(command, env=environment, check=True)
-            return sum(Directory(str(folder)).list_file_sizes("").values()) - before, time.monotonic() - began
+            seconds = time_of(lambda: subprocess.run(command, env=environment, check=True))
+            return size_of(folder) - before, seconds
 
         time.sleep(70)  # a backup treats rows of the last minute as written after it
-        whole = {how: back_up(how) for how in _IMPLEMENTATION}
+        whole = {how: measure_backup(how) for how in _IMPLEMENTATION}
         for what, change in {
-            "new at its end": lambda: insert(ROWS_OF_HOUR + 1, some),
+            "new at its end": lambda: insert_rows(side, ROWS_OF_HOUR + 1, ROWS_OF_HOUR // 1000),
             "scattered": lambda: side.run("UPDATE big.rows SET number = number + 1 WHERE id % 1000 = 7"),
         }.items():
             change()
             for how, (size, took) in whole.items():
-                added, lasted = back_up(how)
+                added, lasted = measure_backup(how)
                 told, times = f"hourly backup of {ROWS_OF_HOUR} rows, 0.1 % {what}", {"whole": took, "hourly": lasted}
                 if how == SCHEDULED:
                     figures.append(Figure("hourly", f"{told}: bytes, × a whole one", added / size, "≤", 0.05))
@@ -175,19 +186,11 @@ def format_minute(minute: int) -> str:
 
 def series(bench: Bench) -> list[Figure]:
     """Compare a full backup of a time series with the database's EXPORT, and with an incremental backup of one hour."""
-    program = os.environ.get("KAIWUDB_KWBASE")
-    if not program:
-        raise Unmeasured("needs the product with its time series engine: KAIWUDB_KWBASE=PATH names its binary")
-    ws.sync_tree()
-    sys.path.insert(0, str(ws.TREE))
-    from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup.destination import Directory
-
-    from backup.conftest import ClusterUnderTest
-
+    program = require_product()
     minutes = VALUES_OF_SERIES // _COLUMNS // _DEVICES
-    with Cluster(Path(program), bench.home / "series") as cluster:
+    with Cluster(program, bench.home / "series") as cluster:
         cluster.form(1)
-        side, start = ClusterUnderTest(cluster), int(time.time()) // 60 - minutes - 60
+        side, start = connect(cluster), int(time.time()) // 60 - minutes - 60
         side.run(
             "CREATE TS DATABASE big",
             "CREATE TABLE big.rows (ts TIMESTAMPTZ(3) NOT NULL, a FLOAT8, b FLOAT8, c INT8, d INT4, e BOOL) TAGS (device INT4 NOT NULL, place VARCHAR(30))"
@@ -217,16 +220,16 @@ def series(bench: Bench) -> list[Figure]:
         turns = itertools.count()
 
         def run_backup() -> None:
-            side.back_up(Directory(str(bench.home / f"series-{next(turns)}")), databases=("big",))
+            back_up(side, bench.home / f"series-{next(turns)}")
 
         def run_export() -> None:
             cluster.sql(f"EXPORT INTO CSV 'nodelocal://1/{next(turns)}' FROM SELECT * FROM big.rows", seconds=_LONG)
 
-        times, place = measure_both(run_backup, run_export), Directory(str(bench.home / "series-hourly"))
-        whole_size, whole_time = side.back_up(place, databases=("big",)).size_of_new_files, times["backup"]
+        times, place = measure_both(run_backup, run_export), bench.home / "series-hourly"
+        whole_size, whole_time = back_up(side, place), times["backup"]
         import_minutes(minutes, minutes + 60)
         began = time.monotonic()
-        added = side.back_up(place, databases=("big",)).size_of_new_files
+        added = back_up(side, place)
         hour = time.monotonic() - began
     what = f"{VALUES_OF_SERIES} values of time series"
     raw, most = {"whole": whole_time, "hourly": hour}, 0.05 if VALUES_OF_SERIES >= 10**8 else 0.3
@@ -240,13 +243,9 @@ def series(bench: Bench) -> list[Figure]:
 
 def back_up_in_subprocess(address: str, folder: str) -> None:
     """Make one backup. The benchmark starts this file as a program to call it."""
-    from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup.destination import Directory
-
-    from backup.conftest import ClusterUnderTest
-
     cluster = Cluster(Path("/bin/true"), Path(folder))
     cluster.nodes[1] = Node(1, address, "", "", Path(folder))
-    ClusterUnderTest(cluster).back_up(Directory(folder), databases=("big",))
+    back_up(connect(cluster), Path(folder))
 
 
 ROWS = {"backup": backup, "hourly": hourly, "series": series}

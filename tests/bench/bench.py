@@ -20,37 +20,24 @@ from life import Life
 from measure import Cost, Unmeasured, measure
 
 
-class Bench:
+class Bench(ExitStack):
     """The resources that the benchmarks share. Each one is created at its first use. Use as a context manager."""
 
     def __init__(self) -> None:
-        self._stack = ExitStack()
-        self.home = Path(
-            self._stack.enter_context(TemporaryDirectory(prefix="kaiwudb-bench-", ignore_cleanup_errors=True))
-        )
-
-    def __enter__(self) -> Bench:
-        return self
-
-    def __exit__(self, *_exc: object) -> None:
-        self._stack.close()
+        super().__init__()
+        self.home = Path(self.enter_context(TemporaryDirectory(prefix="kaiwudb-bench-", ignore_cleanup_errors=True)))
 
     @cached_property
     def environment(self) -> ws.Python:
-        found = ws.python("first")
-        assert found is not None
-        return found
+        return ws.python("first")
 
     @cached_property
     def env(self) -> dict[str, str]:
         """Return the environment of a user who has installed the collection, in which Python may keep compiled files."""
         ws.sync_tree()
         collections = self.home / "collections"
-        shutil.copytree(
-            ws.TREE / "ansible_collections",
-            collections / "ansible_collections",
-            ignore=shutil.ignore_patterns(".git", "tests"),
-        )
+        unneeded = shutil.ignore_patterns(".git", "tests")
+        shutil.copytree(ws.TREE / "ansible_collections", collections / "ansible_collections", ignore=unneeded)
         env = {**os.environ, **ws.ansible_env(self.environment, collections), "ANSIBLE_FORKS": "10"}
         del env["PYTHONDONTWRITEBYTECODE"]
         return env
@@ -58,11 +45,11 @@ class Bench:
     @cached_property
     def fleet(self) -> Fleet:
         print("  a settled cluster is made …", flush=True)
-        return self._stack.enter_context(Fleet(self.home, self.env))
+        return self.enter_context(Fleet(self.home, self.env))
 
     @cached_property
     def life(self) -> Life:
-        return self._stack.enter_context(Life(self.home, self.env))
+        return self.enter_context(Life(self.home, self.env))
 
     @cached_property
     def kubernetes_core(self) -> Path:
@@ -70,15 +57,13 @@ class Bench:
 
         It comes from the PyPI package that contains all collections, because Galaxy is not reachable everywhere.
         """
-        pip = self.environment.venv / "bin" / "pip"
-        command = [pip, "download", "ansible", "--no-deps", "-q", "-d", ws.LAB / "kubernetes.core"]
         place = ws.LAB / "kubernetes.core"
+        command = [self.environment.venv / "bin" / "pip", "download", "ansible", "--no-deps", "-q", "-d", place]
         if not list(place.glob("*.whl")) and subprocess.run(command, check=False).returncode:
             raise Unmeasured("kubernetes.core cannot be had: pip download ansible failed")
         wheel = zipfile.ZipFile(next(place.glob("*.whl")))
-        wheel.extractall(
-            self.home / "core", [n for n in wheel.namelist() if n.startswith("ansible_collections/kubernetes/")]
-        )
+        names = [name for name in wheel.namelist() if name.startswith("ansible_collections/kubernetes/")]
+        wheel.extractall(self.home / "core", names)
         return self.home / "core"
 
     def play(self, name: str, tasks: list[object]) -> Path:

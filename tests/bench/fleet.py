@@ -99,11 +99,8 @@ class Fleet:
 
     def worker(self, name: str) -> None:
         """Create a Kubernetes node that the API server considers ready."""
-        node = {
-            "apiVersion": "v1",
-            "kind": "Node",
-            "metadata": {"name": name, "labels": {"kubernetes.io/hostname": name}},
-        }
+        metadata = {"name": name, "labels": {"kubernetes.io/hostname": name}}
+        node = {"apiVersion": "v1", "kind": "Node", "metadata": metadata}
         kubectl(self.api.kubeconfig, "create", "-f", "-", stdin=node)
         self._patch("node", name, {"spec": {"taints": None}})  # the API server taints a node without a kubelet
         status = {
@@ -164,24 +161,12 @@ class Fleet:
                 name, ordinal = pod["metadata"]["name"], int(pod["metadata"]["name"].rpartition("-")[2])
                 if not pod["spec"].get("nodeName"):
                     target = {"apiVersion": "v1", "kind": "Node", "name": WORKERS[ordinal]}
-                    self.api.ask(
-                        f"{here}/{name}/binding",
-                        {"apiVersion": "v1", "kind": "Binding", "metadata": {"name": name}, "target": target},
-                    )
+                    binding = {"apiVersion": "v1", "kind": "Binding", "metadata": {"name": name}, "target": target}
+                    self.api.ask(f"{here}/{name}/binding", binding)
                 ready = self.nodes.get(ordinal, "/health?ready=1")[0] == 200
-                container = pod["spec"]["containers"][0]
-                if (
-                    not pod["status"].get("containerStatuses")
-                    or pod["status"]["containerStatuses"][0]["ready"] is not ready
-                ):
-                    self._patch(
-                        "pod",
-                        name,
-                        {"status": _build_pod_status(container, ready)},
-                        "-n",
-                        namespace(0),
-                        "--subresource=status",
-                    )
+                if [each["ready"] for each in pod["status"].get("containerStatuses", ())] != [ready]:
+                    status = _build_pod_status(pod["spec"]["containers"][0], ready)
+                    self._patch("pod", name, {"status": status}, "-n", namespace(0), "--subresource=status")
 
     # ---- copies of the first cluster
 
@@ -244,16 +229,8 @@ def without_server_fields(item: dict[str, Any]) -> dict[str, Any]:
 
 def _build_pod_status(container: Mapping[str, Any], ready: bool) -> dict[str, Any]:
     now = time.strftime("%Y-%m-%dT%H:%M:%SZ", time.gmtime())
-    said = "True" if ready else "False"
-    conditions = [
-        {"type": kind, "status": status, "lastTransitionTime": now}
-        for kind, status in (
-            ("PodScheduled", "True"),
-            ("Initialized", "True"),
-            ("ContainersReady", said),
-            ("Ready", said),
-        )
-    ]
+    statuses = {"PodScheduled": "True", "Initialized": "True", "ContainersReady": str(ready), "Ready": str(ready)}
+    conditions = [{"type": kind, "status": status, "lastTransitionTime": now} for kind, status in statuses.items()]
     state = {
         "name": container["name"], "image": container["image"], "imageID": "", "ready": ready, "started": True,
         "restartCount": 0, "state": {"running": {"startedAt": now}}, "containerID": "none://bench",

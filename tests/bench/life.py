@@ -92,8 +92,3 @@ class Life:
     def deployed(self) -> float:
         """Deploy the cluster, and return the seconds until the first SQL answer."""
         return self.play("deploy", "sql", image=IMAGE, replicas=3, query="SELECT 1").wall
-
-    @cached_property
-    def removed(self) -> float:
-        """Remove the cluster, and return the seconds until nothing was left."""
-        return self.play("remove", confirm=NAME, deletion_protection=False, volumes="wipe").wall

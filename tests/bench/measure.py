@@ -41,9 +41,7 @@ def measure(command: Sequence[object], env: Mapping[str, str], log: Path, *, chi
     """
     with log.open("wb") as file:
         began = time.monotonic()
-        process = subprocess.Popen(
-            [str(word) for word in command], env=dict(env), stdin=subprocess.DEVNULL, stdout=file, stderr=file
-        )
+        process = subprocess.Popen(list(map(str, command)), env=env, stdin=subprocess.DEVNULL, stdout=file, stderr=file)
         own = 0.0
         while children and process.poll() is None:
             own = max(own, *(read_private_memory(pid) for pid in children_of(process.pid)), 0.0)

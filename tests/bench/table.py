@@ -39,12 +39,8 @@ class Figure:
         if self.value is None:
             return (self.what, "–", "", self.why.splitlines()[0][:120] if self.why else "")
         target = f"{self.reach} {_format_number(self.target, self.unit)}" if self.reach else ""
-        return (
-            self.what,
-            _format_number(self.value, self.unit),
-            target,
-            {True: "yes", False: "NO", None: ""}[self.reached],
-        )
+        reached = {True: "yes", False: "NO", None: ""}[self.reached]
+        return (self.what, _format_number(self.value, self.unit), target, reached)
 
 
 def _format_number(value: float, unit: str) -> str:

@@ -157,7 +157,8 @@ def together(bench: Bench) -> list[Figure]:
 def remove(bench: Bench) -> list[Figure]:
     """Measure the removal of a cluster of three nodes with their data."""
     assert bench.life.deployed
-    return [Figure("remove", "removal of three nodes and their data", bench.life.removed, "≤", 15, "s")]
+    cost = bench.life.play("remove", confirm=NAME, deletion_protection=False, volumes="wipe")
+    return [Figure("remove", "removal of three nodes and their data", cost.wall, "≤", 15, "s")]
 
 
 # The order matters: the last row removes the cluster.

@@ -6,6 +6,7 @@ from __future__ import annotations
 
 import json
 from statistics import median
+from unittest import mock
 
 from bench import Bench
 from fleet import NAME, namespace, without_server_fields
@@ -86,13 +87,9 @@ def _compare_with_kubernetes_core(bench: Bench, clusters: int, target: float) ->
             text = json.dumps(wanted).replace(namespace(0), "{{ kaiwudb_namespace }}")
             tasks.append({"kubernetes.core.k8s": {"state": "present", "definition": json.loads(text)}})
     play = bench.play("objects", tasks)
-    env = bench.fleet.env
-    both = f"{env['ANSIBLE_COLLECTIONS_PATH']}:{bench.kubernetes_core}"
-    bench.fleet.env = {**env, "ANSIBLE_COLLECTIONS_PATH": both}
-    try:
+    both = f"{bench.fleet.env['ANSIBLE_COLLECTIONS_PATH']}:{bench.kubernetes_core}"
+    with mock.patch.dict(bench.fleet.env, ANSIBLE_COLLECTIONS_PATH=both):
         theirs = bench.run(play, clusters)
-    finally:
-        bench.fleet.env = env
     where = f"{clusters} settled clusters" if clusters > 1 else "one settled cluster"
     raw = {"kubernetes.core": theirs.cpu, "deploy": ours.cpu, "tasks": len(tasks)}
     what = f"{where}, CPU: kubernetes.core with a task for each of {len(tasks)} objects × ours"
@@ -114,15 +111,8 @@ def sql(bench: Bench) -> list[Figure]:
         for name, task in tasks.items()
     }
     return [
-        Figure(
-            "sql",
-            "SQL, CPU: a task with 1,000 statements × one with one",
-            cpu["statements"] / cpu["one"],
-            "≤",
-            2,
-            raw=cpu,
-        ),
-        Figure("sql", "SQL, CPU: a task with 100,000 rows × one with one", cpu["rows"] / cpu["one"], "≤", 2, raw=cpu),
+        Figure("sql", f"SQL, CPU: a task with {what} × one with one", cpu[name] / cpu["one"], "≤", 2, raw=cpu)
+        for name, what in (("statements", "1,000 statements"), ("rows", "100,000 rows"))
     ]
 
 

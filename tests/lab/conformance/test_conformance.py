@@ -7,11 +7,12 @@ engine/internal/sql/recordings_test.go compares its answers to SQL.
 import re
 import shlex
 import subprocess
+import time
 from pathlib import Path
 
 import pytest
 
-from local.cluster import Cluster, ClusterError, until
+from local.cluster import Cluster, until
 
 FIXTURES = Path(__file__).resolve().parents[2] / "unit" / "fixtures"
 NOBODY = 9  # number of a node that is never started
@@ -31,9 +32,7 @@ def run_recorded_command(cluster, command):
     arguments = [word for word in shlex.split(words) if not word.startswith(("--host", "--certs-dir"))]
     argv = [str(cluster.binary), *arguments, f"--host={cluster.declare(number).sql}"]
     argv += [f"--certs-dir={cluster.root}"] if "--certs-dir" in words else []
-    argv += (
-        ["-e", statement[1:-1]] if statement else []
-    )  # the recorded command was not run by a shell, so the statement is used as it is
+    argv += ["-e", statement[1:-1]] if statement else []  # as it is, because no shell ran the recorded command
     command_line = argv if arguments[0] != "version" else argv[:2]
     try:
         done = subprocess.run(
@@ -61,23 +60,21 @@ def normalize_output(text, command):
     return list(dict.fromkeys(line.strip() for line in text.splitlines() if line.strip(". ")))
 
 
+def normalize(command, code, stdout, stderr):
+    return int(code), normalize_output(stdout, command), normalize_output(stderr, command)
+
+
 def assert_recorded_outputs(cluster, *names):
     """Repeat recorded commands until their output equals the recorded one, for at most 25 seconds each."""
     for name in names:
         command, _, rest = (FIXTURES / f"{name}.txt").read_text(encoding="utf-8").partition("\n# exit code ")
-        code, stdout, stderr = re.split(r"\n# stdout\n|# stderr\n", rest)
-        expected = (int(code), normalize_output(stdout, command), normalize_output(stderr, command))
-        answers = []
-
-        def matches_recording(command=command, expected=expected, answers=answers):
-            code, stdout, stderr = run_recorded_command(cluster, command)
-            answers.append((code, normalize_output(stdout, command), normalize_output(stderr, command)))
-            return answers[-1] == expected
-
-        try:
-            until(name, matches_recording, 25, 1)
-        except ClusterError:
-            assert answers[-1] == expected, name
+        expected = normalize(command, *re.split(r"\n# stdout\n|# stderr\n", rest))
+        end = time.monotonic() + 25
+        while (found := normalize(command, *run_recorded_command(cluster, command))) != expected:
+            if time.monotonic() > end:
+                break
+            time.sleep(1)
+        assert found == expected, name
 
 
 def test_simulated_database_prints_the_same_as_the_real_one_before_init(cluster):

@@ -9,8 +9,6 @@ import pytest
 
 from local.cluster import Cluster, ClusterError, until
 
-CREATE = "create table if not exists {0} (id int primary key, text varchar(64))"
-
 
 @pytest.fixture(scope="module")
 def formed(kwbase, tmp_path_factory):
@@ -21,7 +19,7 @@ def formed(kwbase, tmp_path_factory):
     root = tmp_path_factory.mktemp("formed")
     with Cluster(kwbase, root) as three:
         three.form(1, 2, 3)
-        three.sql(CREATE.format("t"))
+        three.sql("create table t (id int primary key, text varchar(64))")
         until("every range is whole", three.whole, 60, 0.3)
         three.kill(1, 2, 3)
         for node in three.nodes.values():
@@ -38,7 +36,7 @@ def cluster(formed):
     formed.start(1, 2, 3)
     try:
         formed.await_ready(1, 2, 3)
-        until("the cluster serves", lambda: can_query(formed), 40, 0.3)
+        await_query(formed)
         yield formed
     finally:
         formed.kill(1, 2, 3)
@@ -49,13 +47,10 @@ def read_keys(cluster, at=1, seconds=30):
     return [int(row[0]) for row in cluster.sql("select id from t order by id", at=at, seconds=seconds)]
 
 
-def can_query(cluster, at=1):
-    """Return whether a node answers a query on the table."""
-    try:
-        read_keys(cluster, at, 5)
-    except ClusterError:
-        return False
-    return True
+def await_query(cluster, at=1):
+    """Wait until a node answers a query on the table."""
+    query = ("sql", "-e", "select id from t")
+    until(f"node {at} serves", lambda: cluster.cli(*query, at=at, seconds=5).returncode == 0, 40, 0.3)
 
 
 def test_database_without_a_majority_acknowledges_no_write(cluster):
@@ -67,7 +62,7 @@ def test_database_without_a_majority_acknowledges_no_write(cluster):
             cluster.sql(statement, seconds=6)
     cluster.start(2, 3)
     cluster.await_ready(2, 3)
-    until("the cluster serves", lambda: can_query(cluster), 40, 0.5)
+    await_query(cluster)
     assert 1 in read_keys(cluster)
     cluster.sql("insert into t values (3, 'after')")
     assert {1, 3} <= set(read_keys(cluster, at=2))
@@ -94,7 +89,7 @@ def test_queries_fail_if_the_majority_of_stores_is_empty(cluster):
 def test_node_that_missed_a_write_answers_no_query_without_a_majority(cluster):
     cluster.sql("insert into t values (1, 'old')")
     cluster.kill(3)
-    until("nodes 1 and 2 serve", lambda: can_query(cluster), 30, 0.5)
+    await_query(cluster)
     cluster.sql("update t set text = 'new' where id = 1")
     cluster.kill(1, 2)
     cluster.start(3)
@@ -102,7 +97,7 @@ def test_node_that_missed_a_write_answers_no_query_without_a_majority(cluster):
         cluster.sql("select text from t", at=3, seconds=6)
     cluster.start(1, 2)
     cluster.await_ready(1, 2)
-    until("the cluster serves", lambda: can_query(cluster, 3), 40, 0.5)
+    await_query(cluster, at=3)
     assert cluster.sql("select text from t", at=3) == [["new"]]
 
 
@@ -113,11 +108,11 @@ def test_leader_returns_no_stale_values_after_it_was_suspended(cluster):
     assert paused is not None
     paused.send_signal(signal.SIGSTOP)
     try:
-        until("nodes 2 and 3 serve", lambda: can_query(cluster, 2), 40, 0.5)
+        await_query(cluster, at=2)
         cluster.sql("update t set text = 'new' where id = 1", at=2)
     finally:
         paused.send_signal(signal.SIGCONT)
-    until("node 1 serves again", lambda: can_query(cluster, 1), 40, 0.2)
+    await_query(cluster)
     assert cluster.sql("select text from t", at=1) == [["new"]]
 
 
@@ -137,7 +132,7 @@ def test_node_that_was_down_for_long_receives_all_rows(cluster):
     Then it becomes the leader.
     """
     cluster.kill(3)
-    until("nodes 1 and 2 serve", lambda: can_query(cluster), 40, 0.5)
+    await_query(cluster)
     cluster.sql("; ".join(f"insert into t values ({key}, 'missed')" for key in range(1, 1501)), seconds=120)
     cluster.start(3)
     cluster.await_ready(3)

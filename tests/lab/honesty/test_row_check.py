@@ -1,7 +1,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """The workload notices lost rows: emptying two stores carelessly loses some, doing it carefully loses none."""
 
-
 import pytest
 
 from local.cluster import Cluster, until

@@ -3,7 +3,6 @@
 copied.
 """
 
-
 from local.cluster import Cluster, until
 
 SERIES = "create table plant.{} (ts timestamptz not null, v int) tags (device int not null) primary tags (device)"

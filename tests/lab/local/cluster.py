@@ -77,10 +77,7 @@ def die_with_parent() -> None:
 
 
 def until(what: str, predicate: Callable[[], Any], seconds: float = 60, pause: float = 0.2) -> Any:
-    """Call ``predicate`` until its result is true, and return that.
-
-    Raise ClusterError with ``what`` after ``seconds``.
-    """
+    """Call ``predicate`` until its result is true, and return that. Raise ClusterError after ``seconds``."""
     end = time.monotonic() + seconds
     while not (answer := predicate()):
         if time.monotonic() > end:
@@ -119,31 +116,26 @@ class Cluster:
     join: tuple[int, ...] = (1, 2, 3)
     env: dict[str, str] = field(default_factory=dict)
     nodes: dict[int, Node] = field(default_factory=dict)
-    held: dict[int, socket.socket] = field(default_factory=dict)
+    held: list[socket.socket] = field(default_factory=list)
 
     def __enter__(self) -> Cluster:
         self.root.mkdir(parents=True, exist_ok=True)
         return self
 
     def __exit__(self, *exc: object) -> None:
-        for node in self.nodes.values():
-            if node.process is not None and node.process.poll() is None:
-                node.process.kill()
-                node.process.wait()
-        for held in self.held.values():
+        self.kill(*self.nodes)
+        for held in self.held:
             held.close()
 
-    def port(self) -> int:
+    def _reserve_address(self) -> str:
         """Reserve a port until the end of this cluster."""
-        held = reserve_port()
-        number: int = held.getsockname()[1]
-        self.held[number] = held
-        return number
+        self.held.append(reserve_port())
+        return f"127.0.0.1:{self.held[-1].getsockname()[1]}"
 
     def declare(self, number: int) -> Node:
         """Return the node with this number. Create it with its own ports if it does not exist."""
         if number not in self.nodes:
-            sql, http, brpc = (f"127.0.0.1:{self.port()}" for _ in range(3))
+            sql, http, brpc = (self._reserve_address() for _ in range(3))
             self.nodes[number] = Node(number, sql, http, brpc, self.root / f"node{number}")
         return self.nodes[number]
 
@@ -166,30 +158,13 @@ class Cluster:
                     preexec_fn=die_with_parent,
                 )  # fmt: skip
 
-    def signal(self, number: int, name: str, seconds: float = 30) -> int:
-        """Send a signal such as C(TERM) to a node, wait for its end, and return the exit code like a shell (128 +
-        signal).
-        """
-        process = self.declare(number).process
-        if process is None:
-            raise ClusterError(f"node {number} was never started")
-        process.send_signal(getattr(signal, f"SIG{name}"))
-        try:
-            code = process.wait(seconds)
-        except subprocess.TimeoutExpired:
-            raise ClusterError(f"node {number} did not end within {seconds:g} s of SIG{name}") from None
-        return code if code >= 0 else 128 - code
-
     def kill(self, *numbers: int) -> None:
         """Kill several nodes at the same time and wait for their ends."""
-        for number in numbers:
-            process = self.nodes[number].process
-            if process is not None:
-                process.kill()
-        for number in numbers:
-            process = self.nodes[number].process
-            if process is not None:
-                process.wait()
+        processes = [process for number in numbers if (process := self.nodes[number].process)]
+        for process in processes:
+            process.kill()
+        for process in processes:
+            process.wait()
 
     def wipe(self, number: int) -> None:
         """Delete the store of a stopped node."""
@@ -208,13 +183,10 @@ class Cluster:
         except OSError:
             return 0, ""
 
-    def await_http(self, number: int, path: str, status: int = 200, seconds: float = 30) -> None:
-        """Wait until a GET request to C(path) is answered with C(status).
-
-        If that does not happen, the error shows the node's state.
-        """
+    def await_http(self, number: int, path: str, seconds: float = 30) -> None:
+        """Wait until a GET request to C(path) succeeds. If that does not happen, the error shows the node's state."""
         try:
-            until(f"node {number} {path} answers {status}", lambda: self.get(number, path)[0] == status, seconds)
+            until(f"node {number} {path} answers 200", lambda: self.get(number, path)[0] == 200, seconds)
         except ClusterError as error:
             raise ClusterError(f"{error}; {self.told(number)}") from None
 
@@ -232,7 +204,7 @@ class Cluster:
     def await_ready(self, *numbers: int, seconds: float = 30) -> None:
         """Wait until all these nodes are ready."""
         for number in numbers:
-            self.await_http(number, "/health?ready=1", 200, seconds)
+            self.await_http(number, "/health?ready=1", seconds)
 
     def cli(self, *arguments: str, at: int = 1, seconds: float = 30) -> subprocess.CompletedProcess[str]:
         """Run the database's command line against the node C(at). The exit code is 124 after a timeout."""
@@ -242,7 +214,7 @@ class Cluster:
                 command, capture_output=True, text=True, timeout=seconds, check=False, env={**os.environ, **self.env}
             )
         except subprocess.TimeoutExpired as cut:
-            return subprocess.CompletedProcess(command, 124, _decode(cut.stdout), _decode(cut.stderr))
+            return subprocess.CompletedProcess(command, 124, (cut.stdout or b"").decode(), (cut.stderr or b"").decode())
 
     def sql(self, statement: str, at: int = 1, seconds: float = 30) -> list[list[str]]:
         """Run a query by the command line and return its rows as texts. Raise ClusterError if it fails."""
@@ -278,7 +250,3 @@ class Cluster:
         live = {row[0] for row in self.sql("select node_id from kwdb_internal.gossip_nodes where is_live", at=at)}
         rows = self.sql("select range_id, replicas from kwdb_internal.ranges_no_leases", at=at)
         return bool(rows) and all(len(live & set(row[1].strip('"{}').split(","))) >= 3 for row in rows)
-
-
-def _decode(data: bytes | str | None) -> str:
-    return data.decode() if isinstance(data, bytes) else data or ""
