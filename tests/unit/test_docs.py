@@ -11,6 +11,7 @@ from pathlib import Path
 
 import pytest
 import yaml
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.plan.step_kinds import STEP_KINDS
 from ansible_collections.kaiwudb.kubernetes.tests.tools import interface
 from ansible_collections.kaiwudb.kubernetes.tests.unit.ansible_playbook import run_playbook
 
@@ -92,13 +93,8 @@ def test_every_documented_command_is_valid(tmp_path):
 
 
 def test_every_documented_variable_exists():
-    sources = [
-        *(ROOT / "playbooks").rglob("*.yml"),
-        *(ROOT / "roles").rglob("*.yml"),
-        *(ROOT / "plugins/modules").glob("*.py"),
-        *(ROOT / "examples").rglob("*.yml"),
-        ROOT / "plugins/plugin_utils/known_variables.py",
-    ]
+    patterns = ("playbooks/**/*.yml", "roles/**/*.yml", "examples/**/*.yml", "plugins/modules/*.py")
+    sources = [path for pattern in (*patterns, "plugins/*/known_variables.py") for path in ROOT.glob(pattern)]
     known = {name for path in sources for name in re.findall(r"kaiwudb_\w+", read(path))}
     known |= {path.stem for path in (ROOT / "plugins/modules").glob("*.py")}
     for path in TEXTS:
@@ -113,8 +109,6 @@ def test_playbooks_page_lists_every_playbook(language):
 
 @pytest.mark.parametrize("language", DOCS)
 def test_steps_page_lists_every_kind_of_step(language):
-    from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.plan.step_kinds import STEP_KINDS
-
     cells = first_cells(language, "steps.md")
     marked = {word: bool(mark) for cell in cells for word, mark in re.findall(r"`(\w+)`( ●)?", cell)}
     assert marked == {kind.name: kind.disruptive for kind in STEP_KINDS.values()}

@@ -21,6 +21,10 @@ OF_ONE_CLUSTER = sorted(
 )
 
 
+def read(path):
+    return (ROOT / path).read_text(encoding="utf-8")
+
+
 def documented(module):
     """Return the documented options of a module, including those of this collection's fragments."""
     data = generate.read_documentation(module)
@@ -36,7 +40,7 @@ def _tasks():
     """Return the tasks of roles and playbooks that read variables: path -> module, its arguments, the whole task."""
     found = {}
     for path in sorted([*(ROOT / "roles").rglob("tasks/*.yml"), *(ROOT / "playbooks/tasks").rglob("*.yml")]):
-        for task in yaml.safe_load(path.read_text(encoding="utf-8")):
+        for task in yaml.safe_load(read(path)):
             for key in task:
                 if key.startswith("kaiwudb.kubernetes.") and not key.endswith("_show"):
                     found[str(path.relative_to(ROOT))] = (key.rpartition(".")[2], task[key], task)
@@ -51,15 +55,9 @@ def test_generated_files_are_up_to_date():
 
 
 def test_generated_tables_of_alerts_are_the_same_in_both_languages():
-    rows = [
-        re.findall(
-            r"^\| (\**`KaiwuDB\w+`\**) \| (\w+) \|",
-            (ROOT / f"docs/{language}/monitoring.md").read_text(encoding="utf-8"),
-            re.MULTILINE,
-        )
-        for language in ("en", "zh")
-    ]
-    assert rows[0] == rows[1] and len(rows[0]) == len(generate.MONITORING.ALERTS)
+    row = re.compile(r"^\| (\**`KaiwuDB\w+`\**) \| (\w+) \|", re.MULTILINE)
+    english, chinese = (row.findall(read(f"docs/{language}/monitoring.md")) for language in ("en", "zh"))
+    assert english == chinese and len(english) == len(generate.MONITORING.ALERTS)
 
 
 def test_generated_rbac_rules_have_every_right_that_the_code_uses():
@@ -68,28 +66,19 @@ def test_generated_rbac_rules_have_every_right_that_the_code_uses():
     Tests on a cluster run with these rights and find the rest.
     """
     rights = generate.RIGHTS
-    granted = {
-        (resource, verb)
-        for rule in (*rights.build_role_rules(rights.IN_NAMESPACE), *rights.build_role_rules(rights.CLUSTER_WIDE))
-        for resource in rule.resources
-        for verb in rule.verbs
-    }
-    used = {
-        (resource, verb) for verb, resource, _group, _namespaced in rights.missing_rights.list_rights_of_all_steps()
-    }
+    rules = (*rights.build_role_rules(rights.IN_NAMESPACE), *rights.build_role_rules(rights.CLUSTER_WIDE))
+    granted = {(resource, verb) for rule in rules for resource in rule.resources for verb in rule.verbs}
+    used = {(resource, verb) for verb, resource, *_scope in rights.missing_rights.list_rights_of_all_steps()}
     for path in (ROOT / "plugins/module_utils").rglob("*.py"):
         if path.stem != "kaiwudb_account":  # runs with the rights of an administrator
-            for verb, kind in re.findall(
-                r'client\.(get|list|watch|create|patch|delete)\(\s*"(\w+)"', path.read_text(encoding="utf-8")
-            ):
+            for verb, kind in re.findall(r'client\.(get|list|watch|create|patch|delete)\(\s*"(\w+)"', read(path)):
                 used.add((rights.KINDS[kind].plural, verb))
     assert used - granted == set() and len(used) > 40
 
 
 def test_changed_option_makes_generated_files_outdated(monkeypatch):
-    name = "replicas"
-    changed = generate.OPTIONS.Option(name, "replicas", ("Something else.",), default=5, scope="object")
-    monkeypatch.setitem(generate.OPTIONS.BY_NAME, name, changed)
+    changed = generate.OPTIONS.Option("replicas", "replicas", ("Something else.",), default=5, scope="object")
+    monkeypatch.setitem(generate.OPTIONS.BY_NAME, "replicas", changed)
     found = generate.find_outdated_files(generate.build_all_files())
     assert Path("plugins/doc_fragments/cluster.py") in found
     assert Path("roles/scale/README.md") in found
@@ -106,13 +95,11 @@ def test_task_of_a_role_has_only_options_of_its_module_and_all_required_ones(pat
 @pytest.mark.parametrize("role", ["cluster", "remove", "replace_node", "maintain_node", "local_pv"])
 def test_role_documents_the_variables_that_its_task_reads(role):
     module, given, task = TASKS[f"roles/{role}/tasks/main.yml"]
-    read = option_variables.find_variables_to_read(
-        compiled.import_module_code(module).arguments, task["vars"]["__kaiwudb_reads"], given
-    )
-    read.pop("backup_options", None)  # its variables are those of the playbook backup
-    assert {*re.findall(r"\bkaiwudb_\w+", str(given)), *read.values()} == {
-        *generate.describe_variables(generate.ROLES[role])
-    }
+    arguments = compiled.import_module_code(module).arguments
+    variables = option_variables.find_variables_to_read(arguments, task["vars"]["__kaiwudb_reads"], given)
+    variables.pop("backup_options", None)  # its variables are those of the playbook backup
+    written = re.findall(r"\bkaiwudb_\w+", str(given))
+    assert {*written, *variables.values()} == set(generate.describe_variables(generate.ROLES[role]))
 
 
 def test_playbook_task_of_the_live_page_passes_every_generated_connection_option_to_its_module():
@@ -121,21 +108,19 @@ def test_playbook_task_of_the_live_page_passes_every_generated_connection_option
 
 
 def test_action_group_has_every_module_for_one_cluster():
-    runtime = yaml.safe_load((ROOT / "meta/runtime.yml").read_text(encoding="utf-8"))
+    runtime = yaml.safe_load(read("meta/runtime.yml"))
     assert sorted(runtime["action_groups"]["kaiwudb"]) == OF_ONE_CLUSTER
 
 
 @pytest.mark.parametrize("module", OF_ONE_CLUSTER)
 def test_module_for_one_cluster_documents_its_action_group(module):
-    text = (ROOT / f"plugins/modules/{module}.py").read_text(encoding="utf-8")
-    assert "kaiwudb.kubernetes.attributes.actiongroup_kaiwudb" in text
+    assert "kaiwudb.kubernetes.attributes.actiongroup_kaiwudb" in read(f"plugins/modules/{module}.py")
 
 
 @pytest.mark.parametrize("role", sorted(generate.ROLES))
 def test_role_has_no_default_values(role):
     """A default would count as a value that the user has given, and change an existing cluster."""
-    text = (ROOT / f"roles/{role}/defaults/main.yml").read_text(encoding="utf-8")
-    assert yaml.safe_load(text) is None
+    assert yaml.safe_load(read(f"roles/{role}/defaults/main.yml")) is None
 
 
 @pytest.mark.parametrize("path", sorted((ROOT / "plugins/filter").glob("*.py")), ids=lambda path: path.stem)

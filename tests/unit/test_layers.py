@@ -45,29 +45,20 @@ def layer_of(parts):
 def test_no_file_imports_a_higher_layer():
     files = {path: path.relative_to(UTILS) for path in UTILS.rglob("*.py")}
     assert {layer_of(file.parts) for file in files.values()} >= {*range(len(LAYERS))}
-    assert [
-        f"{file}: {'.'.join(name)}"
-        for path, file in files.items()
-        for name in imported(path)
-        if layer_of(name) > layer_of(file.parts)
-    ] == []
+    for path, file in files.items():
+        assert [name for name in imported(path) if layer_of(name) > layer_of(file.parts)] == [], file
 
 
 def test_pure_file_imports_no_library_for_network_or_processes():
     pure = [path for path in UTILS.rglob("*.py") if " Pure" in (ast.get_docstring(parse(path)) or "")]
     assert len(pure) > 50
-    assert [
-        f"{path.relative_to(UTILS)}: {name[0]}" for path in pure for name in imported(path) if name[0] in TALKERS
-    ] == []
+    assert [(path, name) for path in pure for name in imported(path) if name[0] in TALKERS] == []
 
 
 def test_dataclasses_are_frozen_except_in_files_that_do_input_and_output():
     """Check mode and the real run could disagree if options, observations or plans were changed in place."""
-    mutable = {
-        path.name
-        for path in UTILS.parent.rglob("*.py")
-        if re.search(r"(?m)^@dataclass(?!.*frozen=True)", path.read_text(encoding="utf-8"))
-    }
+    not_frozen = re.compile(r"(?m)^@dataclass(?!.*frozen=True)")
+    mutable = {path.name for path in UTILS.parent.rglob("*.py") if not_frozen.search(path.read_text(encoding="utf-8"))}
     assert mutable <= {
         "call.py", "command_line_session.py", "engine.py", "errors.py", "reading.py", "run.py", "stream.py",
         "unchanged_slices.py",

@@ -7,9 +7,7 @@ from pathlib import Path
 
 import pytest
 import yaml
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.spec.allowed_values import (
-    parse_requested_options,
-)
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.spec import allowed_values
 from jinja2 import Environment
 
 PLAYBOOK = Path(__file__).parents[2] / "playbooks/verify_backup.yml"
@@ -27,13 +25,11 @@ def render_temporary_cluster_name(name):
 def test_temporary_cluster_has_a_valid_name_for_any_length_of_the_original(length):
     name = "a" * length
     temporary_name = render_temporary_cluster_name(name)
-    assert parse_requested_options({"name": temporary_name, "namespace": "shop"})[
-        "name"
-    ] == temporary_name and temporary_name.endswith("-verify")
+    assert allowed_values.parse_requested_options({"name": temporary_name, "namespace": "db"})["name"] == temporary_name
+    assert temporary_name.endswith("-verify")
     assert temporary_name.startswith(name if length < 34 else name[:26])
 
 
 def test_temporary_clusters_of_two_long_names_have_different_names():
-    assert render_temporary_cluster_name("orders-of-the-european-warehouses-1") != render_temporary_cluster_name(
-        "orders-of-the-european-warehouses-2"
-    )
+    long = "orders-of-the-european-warehouses"
+    assert render_temporary_cluster_name(f"{long}-1") != render_temporary_cluster_name(f"{long}-2")

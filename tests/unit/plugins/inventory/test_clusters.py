@@ -69,34 +69,29 @@ def live_state(statefulset, *maps):
 
 
 def test_inventory_entry_of_a_healthy_cluster_has_its_whole_state():
-    assert cluster_list.build_cluster_entries([STATEFULSET], [journal_configmap()], NOW) == [
-        {
-            "uid": "5d1c6c4e-7c0f-4f0e-8d0b-0c1f5a1f2b3c",
-            "name": "orders",
-            "namespace": "db",
-            "live": {
-                "health": "ready",
-                "replicas": 3,
-                "ready": 3,
-                "image": "kwdb/kwdb:3.2.1",
-                "version": "3.2.1",
-                "operation": None,
-                "paused": None,
-                "stopped": None,
-                "storage_size": "500Gi",
-                "security": "generated",
-                "certificate_days": 67,
-                "labels": {"team": "sales", "tier": "gold"},
-            },
-        }
-    ]
+    [entry] = cluster_list.build_cluster_entries([STATEFULSET], [journal_configmap()], NOW)
+    assert entry.pop("live") == {
+        "health": "ready",
+        "replicas": 3,
+        "ready": 3,
+        "image": "kwdb/kwdb:3.2.1",
+        "version": "3.2.1",
+        "operation": None,
+        "paused": None,
+        "stopped": None,
+        "storage_size": "500Gi",
+        "security": "generated",
+        "certificate_days": 67,
+        "labels": {"team": "sales", "tier": "gold"},
+    }
+    assert entry == {"uid": STATEFULSET["metadata"]["uid"], "name": "orders", "namespace": "db"}
 
 
 @pytest.mark.parametrize(
-    ("ready", "maps", "health"),
-    [(3, [journal_configmap()], "ready"), (1, [journal_configmap()], "degraded"), (None, [journal_configmap()], "down"), (None, [], "new")],
+    ("ready", "journals", "health"), [(3, 1, "ready"), (1, 1, "degraded"), (None, 1, "down"), (None, 0, "new")]
 )
-def test_health_of_an_inventory_entry_follows_from_the_number_of_ready_pods(ready, maps, health):
+def test_health_of_an_inventory_entry_follows_from_the_number_of_ready_pods(ready, journals, health):
+    maps = [journal_configmap()] * journals
     assert live_state(build_statefulset(ready), *maps)["health"] == health and health in cluster_list.HEALTH_STATES
 
 

@@ -14,31 +14,28 @@ from ansible_collections.kaiwudb.kubernetes.plugins.plugin_utils.backups_table i
 NOW = datetime(2026, 12, 21, 23, 0, tzinfo=timezone.utc)
 
 
-def build_backup(name, at, **more):
+def build_backup(name, cluster=None, finished="then", verified=None, tables=None):
+    """Return a backup as the module does. Its name begins with its time."""
+    at = datetime.strptime(name[:16], "%Y%m%dT%H%M%S%z").timestamp()
     parts = {7: (Part("data/7/1.csv.gz", 1234567, 0, 50331648, ""),)}
-    cluster = {"name": "orders", "id": "1"}
-    empty = Catalogue((), (), {})
-    backup = Backup(f"orders-1/{name}", cluster, "1.0", at.timestamp(), 90000, {}, empty, "then", parts)
-    return replace(backup, **more)
+    cluster = cluster or {"name": "orders", "id": "1"}
+    asked = {"databases": None, "tables": tables} if tables else {}
+    backup = Backup(f"orders-1/{name}", cluster, "1.0", at, 90000, asked, Catalogue((), (), {}), finished, parts)
+    return backup_to_dict(replace(backup, verified=verified).summary)
 
 
 VERIFICATION = {"good": True, "at": "2026-12-21T03:10:00Z", "cluster": "orders-verify in orders", "tables": []}
-FIVE_TABLES = {"databases": None, "tables": [f"shop.t{number}" for number in range(5)]}
+FIVE_TABLES = [f"shop.t{number}" for number in range(5)]
 BACKUPS = [
-    build_backup("20261221T220000Z-5a2b", NOW.replace(hour=22)),
-    build_backup("20261221T020000Z-77c1", NOW.replace(hour=2), verified=VERIFICATION),
-    build_backup("20261219T020000Z-0001", NOW.replace(day=19, hour=2), finished=None, verified=None),
-    build_backup(
-        "20261211T020000Z-0002",
-        NOW.replace(day=11, hour=2),
-        verified={**VERIFICATION, "good": False},
-        asked=FIVE_TABLES,
-    ),
+    build_backup("20261221T220000Z-5a2b"),
+    build_backup("20261221T020000Z-77c1", verified=VERIFICATION),
+    build_backup("20261219T020000Z-0001", finished=None),
+    build_backup("20261211T020000Z-0002", verified=VERIFICATION | {"good": False}, tables=FIVE_TABLES),
 ]
 
 
 def test_table_of_backups_shows_time_size_and_verification():
-    assert format_backups_table([backup_to_dict(each.summary) for each in BACKUPS], NOW) == [
+    assert format_backups_table(BACKUPS, NOW) == [
         "backup                 moment (UTC)      age      rows       size      verified",
         "20261221T220000Z-5a2b  2026-12-21 22:00  60 min   1,234,567  48.0 MiB  -",
         "20261221T020000Z-77c1  2026-12-21 02:00  21 h     1,234,567  48.0 MiB  2026-12-21 03:10",
@@ -50,12 +47,11 @@ def test_table_of_backups_shows_time_size_and_verification():
 
 
 def test_table_of_backups_names_clusters_if_there_are_several():
-    other = replace(BACKUPS[0], cluster={"name": "billing", "id": "2"})
-    table = format_backups_table([backup_to_dict(BACKUPS[1].summary), backup_to_dict(other.summary)], NOW)
-    assert [line.split()[0] for line in table] == ["cluster", "orders", "billing"]
-    namesake = replace(BACKUPS[0], cluster={"name": "orders", "id": "1c2d3e4f-5a6b"})
-    table = format_backups_table([backup_to_dict(BACKUPS[1].summary), backup_to_dict(namesake.summary)], NOW)
-    assert [line.split()[0] for line in table] == ["cluster", "orders-1", "orders-1c2d3e4f"]
-    assert format_backups_table([backup_to_dict(namesake.summary)], NOW, has_namesakes=True)[1].startswith(
-        "orders-1c2d3e4f "
-    )
+    def first_column(*backups, **options):
+        return [line.split()[0] for line in format_backups_table(backups, NOW, **options)]
+
+    other = build_backup("20261221T220000Z-5a2b", {"name": "billing", "id": "2"})
+    namesake = build_backup("20261221T220000Z-5a2b", {"name": "orders", "id": "1c2d3e4f-5a6b"})
+    assert first_column(BACKUPS[1], other) == ["cluster", "orders", "billing"]
+    assert first_column(BACKUPS[1], namesake) == ["cluster", "orders-1", "orders-1c2d3e4f"]
+    assert first_column(namesake, has_namesakes=True) == ["cluster", "orders-1c2d3e4f"]

@@ -15,12 +15,10 @@ from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.clus
 from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.runs import run_once
 from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.world import World, use_fake_clock
 
-ASKED = {
-    "image": OLD,
-    "security": "insecure",
-    "operations": ["create", "initialize", "reconfigure", "scale_out", "scale_in", "upgrade"],
-}
+OPERATIONS = ["create", "initialize", "reconfigure", "scale_out", "scale_in", "upgrade"]
+ASKED = {"image": OLD, "security": "insecure", "operations": OPERATIONS}
 OURS = {"manager": "kaiwudb.kubernetes", "operation": "Update", "time": "2026-12-01T10:00:00Z"}
+EDIT = OURS | {"manager": "kubectl-edit"}
 
 
 @pytest.fixture
@@ -28,28 +26,33 @@ def world(monkeypatch):
     return World(use_fake_clock(monkeypatch))
 
 
+def check(world, **asked):
+    """Return the result of check mode for an inventory with these options."""
+    return run_once(world, options=ASKED | asked, check=True)
+
+
 def compare(world, **asked):
-    """Return how the cluster differs from the inventory with these options."""
-    result = run_once(world, options=ASKED | asked, check=True)
-    return dict(build_drift_report({"kw": result})["clusters"]["kw"])
+    return build_drift_report({"kw": check(world, **asked)})["clusters"]["kw"]
+
+
+def edit_container(world, fields):
+    """Record that kubectl edit has changed these fields of the container, and return the container."""
+    live, containers = world["StatefulSet/kw"], {"f:containers": {'k:{"name":"kaiwudb"}': fields}}
+    live["metadata"]["managedFields"] = [OURS, EDIT | {"fieldsV1": {"f:spec": {"f:template": {"f:spec": containers}}}}]
+    return live["spec"]["template"]["spec"]["containers"][0]
 
 
 def test_cluster_that_matches_the_inventory_has_no_drift(world):
-    found = build_drift_report({"kw": run_once(world, options=ASKED, check=True)})
+    found = build_drift_report({"kw": check(world)})
     assert found["lines"] == ["1 of 1 clusters are as the inventory says"]
     assert found["differ"] == found["unknown"] == []
 
 
 def test_drift_shows_whole_differences_if_diff_is_enabled(world):
-    result = run_once(world, options=ASKED | {"image": "kwdb/kwdb:3.2.2"}, check=True)
+    result = check(world, image="kwdb/kwdb:3.2.2")
     lines = build_drift_report({"kw": result})["lines"]
-    assert lines[:5] == [
-        "--- kw, live",
-        "+++ kw, inventory",
-        f"-StatefulSet/kw image: {OLD}",
-        "+StatefulSet/kw image: kwdb/kwdb:3.2.2",
-        "",
-    ]
+    difference = [f"-StatefulSet/kw image: {OLD}", "+StatefulSet/kw image: kwdb/kwdb:3.2.2"]
+    assert lines[:5] == ["--- kw, live", "+++ kw, inventory", *difference, ""]
     del result["diff"]  # as the module does it without --diff
     assert build_drift_report({"kw": result})["lines"] == lines[5:]
 
@@ -68,18 +71,12 @@ def test_changed_option_is_drift_of_its_kind(world, asked, kind):
 
 
 def test_drift_names_who_changed_the_cluster_by_hand(world):
-    edit = {"manager": "kubectl-edit", "operation": "Update", "time": "2026-12-01T10:00:00Z"}
     status = {"manager": "kube-controller-manager", "subresource": "status", "time": "2026-12-02T10:00:00Z"}
-    for name, entries in (("Service/kw-public", [OURS, edit, status]), ("Service/kw", [edit | {"time": "2026"}, OURS])):
+    for name, entries in (("Service/kw-public", [OURS, EDIT, status]), ("Service/kw", [EDIT | {"time": "2026"}, OURS])):
         world[name]["spec"]["selector"] = {"wrong": "label"}
         world[name]["metadata"]["managedFields"] = entries
     world["Pod/kw-1"]["spec"]["containers"][0]["image"] = "elsewhere/kwdb:3.2.1"
-    found = build_drift_report(
-        {
-            "kw": run_once(world, options=ASKED, check=True),
-            "other": run_once(World(world.clock), options=ASKED, check=True),
-        }
-    )
+    found = build_drift_report({"kw": check(world), "other": check(World(world.clock))})
     rows = {(row["kind"], row["what"]): row.get("by") for row in found["clusters"]["kw"]["differences"]}
     assert rows == {
         ("service", "Service/kw"): None,
@@ -102,14 +99,9 @@ def test_drift_is_not_blamed_on_somebody_who_edited_another_field(world):
 
 def test_pod_template_that_was_edited_by_hand_is_drift(world):
     """The plan does not contain it. It is found by the owner of the field in the API server."""
-    live = world["StatefulSet/kw"]
-    live["spec"]["template"]["spec"]["terminationGracePeriodSeconds"] = 7
-    (container,) = live["spec"]["template"]["spec"]["containers"]
+    world["StatefulSet/kw"]["spec"]["template"]["spec"]["terminationGracePeriodSeconds"] = 7
+    container = edit_container(world, {".": {}, "f:livenessProbe": {"f:periodSeconds": {}, "f:failureThreshold": {}}})
     container["livenessProbe"]["periodSeconds"] = 77
-    probe = {'k:{"name":"kaiwudb"}': {".": {}, "f:livenessProbe": {"f:periodSeconds": {}, "f:failureThreshold": {}}}}
-    fields = {"f:spec": {"f:template": {"f:spec": {"f:containers": probe}}}}
-    edit = {"manager": "kubectl-edit", "operation": "Update", "time": "2026-12-01T10:00:00Z", "fieldsV1": fields}
-    live["metadata"]["managedFields"] = [OURS, edit]
     [row] = compare(world)["differences"]
     assert (row["kind"], row["live"], row["by"]) == ("template", 77, "kubectl-edit")
     assert row["field"] == "template.spec.containers.kaiwudb.livenessProbe.periodSeconds"
@@ -142,15 +134,10 @@ def test_fields_that_were_added_by_hand_are_drift(world):
 
 
 def test_changed_password_is_reported_as_drift_without_showing_it(world):
-    asked = ASKED | {"env": {"DB_PASSWORD": "hunter1x"}}
-    run_once(world, options=asked)
-    (container,) = world["StatefulSet/kw"]["spec"]["template"]["spec"]["containers"]
+    run_once(world, options=ASKED | {"env": {"DB_PASSWORD": "hunter1x"}})
+    container = edit_container(world, {"f:env": {'k:{"name":"DB_PASSWORD"}': {".": {}, "f:value": {}}}})
     next(item for item in container["env"] if item["name"] == "DB_PASSWORD")["value"] = "hunter2x"
-    variable = {'k:{"name":"kaiwudb"}': {"f:env": {'k:{"name":"DB_PASSWORD"}': {".": {}, "f:value": {}}}}}
-    edit = {"manager": "kubectl-edit", "fieldsV1": {"f:spec": {"f:template": {"f:spec": {"f:containers": variable}}}}}
-    world["StatefulSet/kw"]["metadata"]["managedFields"] = [OURS, edit]
-    by_hand = run_once(world, options=asked, check=True)
-    other = run_once(world, options=ASKED | {"env": {"DB_PASSWORD": "hunter3x"}}, check=True)
+    by_hand, other = check(world, env={"DB_PASSWORD": "hunter1x"}), check(world, env={"DB_PASSWORD": "hunter3x"})
     assert "containers.kaiwudb.env.DB_PASSWORD" in str(by_hand["differences"]) and "env: " in other["diff"]["after"]
     assert "another one" in other["diff"]["after"]
     assert not re.search(r"hunter\dx", str([by_hand, other]))
@@ -208,6 +195,6 @@ def test_missing_or_edited_object_is_drift_of_the_feature_that_it_belongs_to(ver
         "ServiceAccount/kw-backups": "backups", "ServiceAccount/kw": "service",
         "ConfigMap/kw-dashboard": "monitoring", "ConfigMap/kw-backups": "topology",
     }  # fmt: skip
-    steps = [{"id": f"{verb}/{what}", "title": ""} for what in kinds]
-    found = [build_drift_report({"a": {"plan": {"steps": [step], "remaining": []}}}) for step in steps]
-    assert [each["clusters"]["a"]["kinds"] for each in found] == [[kind] for kind in kinds.values()]
+    for what, kind in kinds.items():
+        plan = {"steps": [{"id": f"{verb}/{what}", "title": ""}], "remaining": []}
+        assert build_drift_report({"a": {"plan": plan}})["clusters"]["a"]["kinds"] == [kind]

@@ -7,10 +7,12 @@ import json
 import os
 import subprocess
 import sys
+from contextlib import nullcontext
 from pathlib import Path
 from types import SimpleNamespace
 
 import pytest
+from ansible.utils.display import Display
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._modules.module import Module
 from ansible_collections.kaiwudb.kubernetes.plugins.plugin_utils import in_process
 from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.plugin_utils import trial
@@ -19,15 +21,11 @@ BASE = {"count": "7", "password": "hunter2-hunter2"}
 
 
 def run_in_own_process(arguments):
-    done = subprocess.run(  # pylint: disable=subprocess-run-check
-        [sys.executable, trial.__file__],
-        input=json.dumps({"ANSIBLE_MODULE_ARGS": arguments}),
-        capture_output=True,
-        text=True,
-        env=os.environ | {"PYTHONPATH": os.pathsep.join(path for path in sys.path if path)},
-    )
+    command, given = [sys.executable, trial.__file__], json.dumps({"ANSIBLE_MODULE_ARGS": arguments})
+    environment = os.environ | {"PYTHONPATH": os.pathsep.join(path for path in sys.path if path)}
+    done = subprocess.run(command, input=given, capture_output=True, text=True, env=environment, check=False)
     assert done.stdout, done.stderr
-    result = dict(json.loads(done.stdout))
+    result = json.loads(done.stdout)
     assert done.returncode == int(bool(result.get("failed")))
     return result
 
@@ -35,8 +33,6 @@ def run_in_own_process(arguments):
 @pytest.fixture
 def warned(monkeypatch):
     """Return the warnings that were printed. Since ansible-core 2.19 they are printed at once and missing in the result."""
-    from ansible.utils.display import Display
-
     messages = []
     monkeypatch.setattr(Display, "warning", lambda _self, msg, *_args, **_more: messages.append(msg))
     return messages
@@ -96,22 +92,18 @@ def test_temporary_files_of_a_module_in_ansibles_process_are_deleted():
 # ---- what the process has in common with other tasks
 
 
-def test_environment_and_directory_are_restored_after_the_task(tmp_path, monkeypatch):
+@pytest.mark.parametrize("failure", [None, RuntimeError, SystemExit])
+def test_environment_and_directory_are_restored_after_the_task(tmp_path, monkeypatch, failure):
     monkeypatch.setenv("KEPT", "before")
-    monkeypatch.delenv("NEW", raising=False)
-    directory = os.getcwd()
-    for failure in (None, RuntimeError("no"), SystemExit(1)):
-        try:
-            with in_process.use_temporary_environment({"KEPT": "now", "NEW": 1}):
-                assert (os.environ["KEPT"], os.environ["NEW"]) == ("now", "1")
-                os.environ["MORE"] = "left by the module"
-                os.chdir(tmp_path)
-                if failure:
-                    raise failure
-        except (RuntimeError, SystemExit) as error:
-            assert error is failure
-        assert (os.environ["KEPT"], os.environ.get("NEW"), os.environ.get("MORE")) == ("before", None, None)
-        assert os.getcwd() == directory
+    before = dict(os.environ), os.getcwd()
+    expectation = pytest.raises(failure) if failure else nullcontext()
+    with expectation, in_process.use_temporary_environment({"KEPT": "now", "NEW": 1}):
+        assert (os.environ["KEPT"], os.environ["NEW"]) == ("now", "1")
+        os.environ["MORE"] = "left by the module"
+        os.chdir(tmp_path)
+        if failure:
+            raise failure
+    assert (dict(os.environ), os.getcwd()) == before
 
 
 class Text(str):

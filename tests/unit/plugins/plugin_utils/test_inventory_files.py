@@ -5,10 +5,11 @@
 import re
 
 import pytest
-from ansible_collections.kaiwudb.kubernetes.plugins.plugin_utils.inventory_files import (
-    explain_ignored_variable_files,
-    explain_unreadable_inventories,
-)
+from ansible_collections.kaiwudb.kubernetes.plugins.plugin_utils import inventory_files
+
+
+def explain_ignored_files(sources, groups=(), hosts=()):
+    return inventory_files.explain_ignored_variable_files(list(map(str, sources)), "/playbooks", groups, hosts)
 
 
 @pytest.mark.parametrize(
@@ -35,15 +36,11 @@ def test_misplaced_or_misnamed_file_of_variables_is_reported(tmp_path, monkeypat
     (tmp_path / "inventories").mkdir(exist_ok=True)
     (tmp_path / "inventories/prod.yml").touch()
     (tmp_path / "inventories/test.yml").write_text("kaiwudb: {hosts: {orders2: }}")
-
-    def explain():
-        return explain_ignored_variable_files(
-            [str(tmp_path / "inventories/prod.yml")], "/collection/playbooks", ["all", "kaiwudb"], ["orders"]
-        )
-
-    assert [line for line in explain() if hint in line] == explain() and bool(explain()) is bool(hint)
+    inventory = ([tmp_path / "inventories/prod.yml"], ["all", "kaiwudb"], ["orders"])
+    lines = explain_ignored_files(*inventory)
+    assert bool(lines) is bool(hint) and all(hint in line for line in lines)
     (tmp_path / file).write_text("http_port: 80\n")
-    assert not explain()
+    assert not explain_ignored_files(*inventory)
 
 
 def test_unreadable_inventory_files_do_not_fail_the_run(tmp_path):
@@ -52,10 +49,8 @@ def test_unreadable_inventory_files_do_not_fail_the_run(tmp_path):
     (tmp_path / "prod.yml").touch()
     (tmp_path / "group_vars/.#kaiwudb.yml").symlink_to("somebody@machine.1234:1")
     hosts = ",".join(f"orders-{number}.example.com" for number in range(50))
-    assert not explain_ignored_variable_files(
-        [str(tmp_path / "prod.yml"), hosts], "/collection/playbooks", ["kaiwudb"], []
-    )
-    assert not explain_unreadable_inventories([hosts])
+    assert not explain_ignored_files([tmp_path / "prod.yml", hosts], ["kaiwudb"])
+    assert not inventory_files.explain_unreadable_inventories([hosts])
 
 
 def test_host_vars_files_are_not_reported_as_typos_if_many_match_no_host(tmp_path):
@@ -67,7 +62,7 @@ def test_host_vars_files_are_not_reported_as_typos_if_many_match_no_host(tmp_pat
         for number in range(files):
             (tmp_path / f"host_vars/orders-{number}-test.yml").write_text("kaiwudb_cache: .1\n")
         hosts = [f"orders-{number}-prod" for number in range(files)] + ["orders-0-tests"]
-        return len(explain_ignored_variable_files([str(tmp_path / "prod.yml")], "/collection/playbooks", [], hosts))
+        return len(explain_ignored_files([tmp_path / "prod.yml"], hosts=hosts))
 
     assert (count_hints(5), count_hints(6)) == (5, 0)
 
@@ -93,5 +88,5 @@ def test_host_vars_files_are_not_reported_as_typos_if_many_match_no_host(tmp_pat
 def test_unreadable_inventory_is_reported_with_line_and_character(tmp_path, monkeypatch, name, text, hint):
     monkeypatch.chdir(tmp_path)
     (tmp_path / name).write_text(text)
-    found = explain_unreadable_inventories([str(tmp_path / name)])
+    found = inventory_files.explain_unreadable_inventories([str(tmp_path / name)])
     assert bool(found) is bool(hint) and all(re.match(hint, line) for line in found), found

@@ -52,6 +52,5 @@ def test_mix_up_of_kaiwudb_pause_and_kaiwudb_paused_is_reported():
     for typed, read in (("kaiwudb_paused", "kaiwudb_pause"), ("kaiwudb_pause", "kaiwudb_paused")):
         [message] = explain_wrong_pause_variable({typed: "true"}, read)
         assert message.startswith(f"{typed}: ") and message.endswith(f"-e {read}=…")
-    assert explain_wrong_pause_variable({"kaiwudb_paused": 1, "kaiwudb_pause": 1}, "kaiwudb_pause") == []
-    assert explain_wrong_pause_variable({}, "kaiwudb_pause") == []
-    assert explain_wrong_pause_variable({"kaiwudb_paused": ""}, "kaiwudb_pause") == []
+    for harmless in ({"kaiwudb_paused": 1, "kaiwudb_pause": 1}, {}, {"kaiwudb_paused": ""}):
+        assert explain_wrong_pause_variable(harmless, "kaiwudb_pause") == []

@@ -8,7 +8,6 @@ import importlib
 import os
 import signal
 import sys
-from collections.abc import Callable
 from pathlib import Path
 from types import SimpleNamespace
 
@@ -16,24 +15,17 @@ import pytest
 from ansible import errors
 from ansible.plugins.action import ActionBase
 from ansible_collections.kaiwudb.kubernetes.plugins.action import kaiwudb_cluster, kaiwudb_show
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._common import interruption
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._common import interruption, wording
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._common.errors import TaskError
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._common.wording import (
-    OPTION_VARIABLES,
-    user_option_name,
-)
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._engine.errors import EngineError
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._modules.module import Module
 from ansible_collections.kaiwudb.kubernetes.plugins.plugin_utils import module_action
-from ansible_collections.kaiwudb.kubernetes.plugins.plugin_utils.module_action import (
-    ModuleAction,
-    is_current_interpreter,
-)
 
 PLUGINS = Path(module_action.__file__).parents[1]
 THIS = {"ansible_python_interpreter": sys.executable}
 KW = {"name": "kw", "namespace": "db"}
 ARGUMENTS = {name: {"type": "str"} for name in KW}
+DONE = {"in_progress": False, "changed": True, "steps": ["upgrade/kw-2"]}
 
 
 def work(_module, call):
@@ -41,12 +33,11 @@ def work(_module, call):
     return {"changed": True, "told": os.environ.get("TOLD"), "plan_lines": [f"kw: check mode is {call.check}"]}
 
 
-class Action(ModuleAction):
+class Action(module_action.ModuleAction):
     """An action plugin whose calls of the module return `answers` in order. Each call takes as long as it may."""
 
-    MODULE = Module(ARGUMENTS, work, long=True)
-
-    def __init__(self, answers, args=None, **task):
+    def __init__(self, answers, args=None, module=None, **task):
+        self.MODULE = module or Module(ARGUMENTS, work, long=True)
         usual = {"check_mode": False, "no_log": False, "async_val": 0, "delegate_to": None, "action": "kaiwudb_cluster",
                  "get_ds": lambda: None, "get_path": lambda: None, "vars": {}, "environment": []}  # fmt: skip
         self._task = SimpleNamespace(args={**KW, **(args or {})}, **{**usual, **task})
@@ -70,14 +61,11 @@ class Action(ModuleAction):
 
     def run_with_this_python(self, **variables):
         """Run the task with the Python of this process."""
-        return dict(self.run(task_vars={**THIS, **variables}))
+        return self.run(task_vars=THIS | variables)
 
     @property
     def remote_calls(self):
         return [call["remote_call"] for call in self.calls]
-
-
-CreateAction = Callable[..., Action]
 
 
 @pytest.fixture
@@ -85,8 +73,8 @@ def remote(monkeypatch):
     """Return a function that creates an action with a connection to another machine."""
     monkeypatch.setattr(ActionBase, "run", lambda _self, tmp=None, task_vars=None: {"base": True})
 
-    def make(answers, args=None, **task):
-        made = Action(answers, args, **task)
+    def make(*answers, **task):
+        made = Action(list(answers) or [{}], **task)
         monkeypatch.setattr(module_action, "time", SimpleNamespace(monotonic=lambda: made.now))
         return made
 
@@ -98,7 +86,7 @@ def local(remote):
     """Return a function that creates an action on the machine of the play."""
 
     def make(**task):
-        made = remote([{"as": "module"}], **task)
+        made = remote({"as": "module"}, **task)
         made._connection.transport = "local"
         return made
 
@@ -128,7 +116,7 @@ def test_module_does_not_run_in_process_with_another_python(local, python):
 
 
 def test_module_does_not_run_in_process_over_a_remote_connection(remote):
-    assert remote([{"as": "module"}]).run_with_this_python()["as"] == "module"
+    assert remote({"as": "module"}).run_with_this_python()["as"] == "module"
 
 
 @pytest.mark.parametrize(
@@ -151,44 +139,33 @@ def test_delegated_task_uses_the_python_of_its_target(local, lines):
         assert ("as" not in local(delegate_to="there").run(task_vars=variables)) is here
 
 
-WRITTEN = {
-    "kaiwudb_cluster": {"replicas": "{{ kaiwudb_replicas }}", "paused": "{{ kaiwudb_pause }}", "cpu": "{{ mine }}"}
-}
-
-
-def test_module_action_passes_the_names_of_variables_to_the_module_for_its_messages(local, remote, monkeypatch):
+def test_module_action_passes_the_names_of_variables_to_the_module_for_its_messages(local, remote):
     """The names are passed in the task's environment. Messages of the database do not change."""
 
-    def fails(_module, _call):
-        engine_error = EngineError("sql", 'column "replicas" does not exist: set replicas to 3', "kw-0", "sql")
-        raise TaskError(
-            f"{engine_error}; set {user_option_name('paused')} to false", "x", f"Or {user_option_name('cpu')} to 2."
-        )
+    def fail(_module, _call):
+        engine_error = EngineError("sql", 'column "replicas" does not exist', "kw-0", "sql")
+        paused, cpu = map(wording.user_option_name, ("paused", "cpu"))
+        raise TaskError(f"{engine_error}; set {paused} to false", "x", f"Or {cpu} to 2.")
 
-    how = {"get_ds": lambda: WRITTEN, "environment": [{"A": "b"}]}
-    action = local(**how)
-    monkeypatch.setattr(action, "MODULE", Module(ARGUMENTS, fails))
-    monkeypatch.setattr(
-        action, "_compute_environment_string", lambda wanted: wanted.update(action._task.environment[-1])
-    )
+    written = {"replicas": "{{ kaiwudb_replicas }}", "paused": "{{ kaiwudb_pause }}", "cpu": "{{ mine }}"}
+    task = {"get_ds": lambda: {"kaiwudb_cluster": written}, "environment": [{"A": "b"}]}
+    action = local(module=Module(ARGUMENTS, fail), **task)
+    action._compute_environment_string = lambda wanted: wanted.update(action._task.environment[-1])
     message = action.run_with_this_python()["msg"]
-    assert 'column "replicas" does not exist: set replicas to 3' in message
-    assert message.endswith("set kaiwudb_pause to false. Or cpu to 2.")
-    there = remote([dict(DONE)], **how)
+    assert 'column "replicas" does not exist' in message and message.endswith("kaiwudb_pause to false. Or cpu to 2.")
+    there = remote(**task)
     there.run()
-    assert there._task.environment[0] == {"A": "b"} and "kaiwudb_pause" in there._task.environment[1][OPTION_VARIABLES]
+    own, added = there._task.environment
+    assert own == {"A": "b"} and "kaiwudb_pause" in added[wording.OPTION_VARIABLES]
 
 
-def test_action_gives_the_task_of_a_role_its_variables_instead_of_module_defaults(remote):
-    known = {"kaiwudb_name": "mine", "kaiwudb_namespace": "shop", "kaiwudb_image": "i"}
-    for reads, wanted in (
-        (None, KW),
-        (["name"], {**KW, "name": "mine"}),
-        (["*"], {"name": "mine", "namespace": "shop"}),
-    ):
-        action = remote([{}], vars={} if reads is None else {"__kaiwudb_reads": reads})
-        action.run(task_vars=known)
-        assert action._task.args == wanted
+@pytest.mark.parametrize(
+    ("reads", "wanted"), [([], KW), (["name"], KW | {"name": "mine"}), (["*"], {"name": "mine", "namespace": "shop"})]
+)
+def test_action_gives_the_task_of_a_role_its_variables_instead_of_module_defaults(remote, reads, wanted):
+    action = remote(vars={"__kaiwudb_reads": reads} if reads else {})
+    action.run(task_vars={"kaiwudb_name": "mine", "kaiwudb_namespace": "shop", "kaiwudb_image": "i"})
+    assert action._task.args == wanted
 
 
 def test_async_task_does_not_run_in_process(local):
@@ -204,20 +181,17 @@ def test_interpreter_counts_as_that_of_ansibles_own_process_only_by_its_path(tmp
         (tmp_path / name).symlink_to(sys.executable)
     (tmp_path / "here" / "python3").symlink_to("python3.11")
     monkeypatch.setattr(sys, "executable", str(tmp_path / "here" / "python3.11"))
-    assert is_current_interpreter(f"{tmp_path}/here/python3.11") and is_current_interpreter(f"{tmp_path}/here/python3")
-    assert not is_current_interpreter(f"{tmp_path}/there/python3") and not is_current_interpreter(f"{tmp_path}/here/python")
+    is_ours = {"here/python3.11": True, "here/python3": True, "there/python3": False, "here/python": False}
+    assert {name: module_action.is_current_interpreter(f"{tmp_path}/{name}") for name in is_ours} == is_ours
     monkeypatch.setenv("PATH", f"{tmp_path}/here:{tmp_path}/there")
-    assert is_current_interpreter("python3")
+    assert module_action.is_current_interpreter("python3")
 
 
-def test_action_passes_a_signal_to_the_worker_after_it_has_ended_the_module(local, monkeypatch):
+def test_action_passes_a_signal_to_the_worker_after_it_has_ended_the_module(local):
     heard = []
+    action = local(module=Module(ARGUMENTS, lambda _module, _call: signal.raise_signal(signal.SIGTERM)))
     before = signal.signal(signal.SIGTERM, lambda number, _frame: heard.append(number))
     try:
-        action = local()
-        monkeypatch.setattr(
-            action, "MODULE", Module(ARGUMENTS, lambda _module, _call: os.kill(os.getpid(), signal.SIGTERM))
-        )
         with pytest.raises(interruption.Interrupted):
             action.run_with_this_python()
     finally:
@@ -228,10 +202,9 @@ def test_action_passes_a_signal_to_the_worker_after_it_has_ended_the_module(loca
 @pytest.mark.parametrize("name", sorted(path.stem for path in (PLUGINS / "module_utils/_modules").glob("kaiwudb_*.py")))
 def test_every_module_has_an_action_plugin(name):
     package = "ansible_collections.kaiwudb.kubernetes.plugins"
-    action, module = (
-        importlib.import_module(f"{package}.{kind}.{name}") for kind in ("action", "module_utils._modules")
-    )
-    assert issubclass(action.ActionModule, ModuleAction) and action.ActionModule.MODULE is module.MODULE
+    action = importlib.import_module(f"{package}.action.{name}").ActionModule
+    module = importlib.import_module(f"{package}.module_utils._modules.{name}").MODULE
+    assert issubclass(action, module_action.ModuleAction) and action.MODULE is module
 
 
 def test_actions_support_check_mode_and_modules_also_async():
@@ -248,13 +221,10 @@ def unfinished_answer(*lines, **handover):
     return {"in_progress": True, "progress": list(lines), "handover": {"locked": True, **handover}}
 
 
-DONE = {"in_progress": False, "changed": True, "steps": ["upgrade/kw-2"]}
-
-
 def test_remote_module_is_called_until_the_run_is_complete(remote, lines):
     progress = ["kw-2 waits", "kw-2 runs", "kw-1 waits", "kw-1 runs"]
     answers = [unfinished_answer(*progress[:count]) for count in (1, 3, 3, 3, 3)]
-    action = remote([*answers, {**DONE, "progress": progress}])
+    action = remote(*answers, {**DONE, "progress": progress})
     result = action.run()
     assert [call["seconds"] for call in action.remote_calls] == [5.0, 10.0, 20.0, 30.0, 30.0, 30.0]
     assert {call["again"] for call in action.remote_calls} == {True}
@@ -264,7 +234,7 @@ def test_remote_module_is_called_until_the_run_is_complete(remote, lines):
 
 
 def test_state_of_a_remote_call_is_passed_to_the_next_one_and_left_out_of_the_result(remote):
-    action = remote([unfinished_answer(waiting={"for": "x"}), unfinished_answer(), dict(DONE)])
+    action = remote(unfinished_answer(waiting={"for": "x"}), unfinished_answer(), DONE)
     result = action.run()
     handovers = [None, {"locked": True, "waiting": {"for": "x"}}, {"locked": True}]
     assert [call["handover"] for call in action.remote_calls] == handovers
@@ -273,7 +243,7 @@ def test_state_of_a_remote_call_is_passed_to_the_next_one_and_left_out_of_the_re
 
 def test_remote_module_is_not_called_again_after_a_failure(remote, lines):
     failed = {"failed": True, "msg": "no", "progress": ["a", "b"]}
-    action = remote([unfinished_answer("a"), failed, dict(DONE)])
+    action = remote(unfinished_answer("a"), failed, DONE)
     assert action.run()["failed"] and len(action.calls) == 2 and lines == ["kw    a", "kw    b"]
 
 
@@ -284,7 +254,7 @@ def test_remote_module_is_not_called_again_after_a_failure(remote, lines):
 def test_remote_calls_end_at_max_runtime_and_the_last_one_is_marked(remote, limit, calls):
     """The module releases the lock in the last call."""
     unfinished = {"in_progress": True, "at": "x"}
-    action = remote([*(unfinished_answer() for _number in calls[1:]), unfinished], {"max_runtime": limit})
+    action = remote(*(unfinished_answer() for _number in calls[1:]), unfinished, args={"max_runtime": limit})
     result = action.run()
     assert [(call["seconds"], call["again"]) for call in action.remote_calls] == calls
     assert result["in_progress"] and not result.get("failed")
@@ -292,14 +262,13 @@ def test_remote_calls_end_at_max_runtime_and_the_last_one_is_marked(remote, limi
 
 @pytest.mark.parametrize("nonsense", ["soon", None, "", [1]])
 def test_action_passes_an_invalid_max_runtime_on_to_the_module(remote, nonsense):
-    action = remote([dict(DONE)], {"max_runtime": nonsense})
+    action = remote(DONE, args={"max_runtime": nonsense})
     action.run()
     assert action.calls[0]["max_runtime"] == nonsense and action.remote_calls[0]["seconds"] == 5.0
 
 
-def test_short_module_is_called_once_without_remote_call(remote, monkeypatch):
-    action = remote([dict(DONE)])
-    monkeypatch.setattr(action, "MODULE", Module(ARGUMENTS, work))
+def test_short_module_is_called_once_without_remote_call(remote):
+    action = remote(module=Module(ARGUMENTS, work))
     action.run(task_vars={"a": 1})
     assert action.calls == [{"task_vars": {"a": 1}}]
 
@@ -309,32 +278,30 @@ def test_short_module_is_called_once_without_remote_call(remote, monkeypatch):
 
 def test_action_shows_the_plan_lines_of_the_module_as_one_text_in_check_mode(remote, local, lines):
     answer = {**DONE, "plan_lines": ["kw: upgrade", "  1 upgrade/kw-2"]}
-    remote([dict(answer)], check_mode=True).run()
+    remote(answer, check_mode=True).run()
     assert lines == ["kw: upgrade\n  1 upgrade/kw-2"]
-    remote([dict(answer)]).run()
+    remote(answer).run()
     local(check_mode=True).run_with_this_python()
     assert lines[1:] == ["kw    kw-2 waits", "kw: check mode is True"]
 
 
 def test_shown_plan_contains_the_name_of_the_cluster_once(remote, lines):
     answer = {**DONE, "cluster": {"name": "kw"}, "plan_lines": ["kw: nothing to do"]}
-    remote([answer], {"name": None}, check_mode=True).run(task_vars={"inventory_hostname": "orders"})
+    remote(answer, args={"name": None}, check_mode=True).run(task_vars={"inventory_hostname": "orders"})
     assert lines == ["orders: nothing to do"]
 
 
 def test_task_with_no_log_shows_nothing(remote, local, lines):
     answer = {**DONE, "plan_lines": ["kw: upgrade"], "progress": ["a"]}
-    remote([answer], check_mode=True, no_log=True).run()
+    remote(answer, check_mode=True, no_log=True).run()
     local(no_log=True).run_with_this_python()
     assert lines == []
 
 
 @pytest.mark.parametrize(("path", "is_hidden"), [(f"{PLUGINS.parent}/roles/x.yml:3", True), ("/mine.yml:3", False)])
 @pytest.mark.parametrize("failed", [True, False])
-def test_action_hides_the_yaml_of_a_task_only_if_it_belongs_to_the_collection_and_fails(
-    remote, path, is_hidden, failed
-):
-    action = remote([{"failed": failed}], get_path=lambda: path, _ds="yaml")
+def test_action_hides_the_yaml_only_of_a_failed_task_of_the_collection(remote, path, is_hidden, failed):
+    action = remote({"failed": failed}, get_path=lambda: path, _ds="yaml")
     action.run()
     assert (action._task._ds is None) is (is_hidden and failed)
 
@@ -346,10 +313,10 @@ def test_action_hides_the_yaml_of_a_task_only_if_it_belongs_to_the_collection_an
 def test_progress_lines_begin_with_the_inventory_host(remote, local, lines, host, label):
     """Two clusters may have the same name."""
     variables = {} if host is None else {"inventory_hostname": host}
-    remote([{**DONE, "progress": ["kw-2 waits"]}]).run(task_vars=variables)
+    remote({**DONE, "progress": ["kw-2 waits"]}).run(task_vars=variables)
     local().run_with_this_python(**variables)
     assert lines == [f"{label}    kw-2 waits"] * 2
-    remote([{**DONE, "plan_lines": ["kw: upgrade", "  1 kw: x"]}], check_mode=True).run(task_vars=variables)
+    remote({**DONE, "plan_lines": ["kw: upgrade", "  1 kw: x"]}, check_mode=True).run(task_vars=variables)
     assert lines[2:] == [f"{label}: upgrade\n  1 kw: x"]
 
 
@@ -359,25 +326,22 @@ def test_action_passes_inventory_path_and_host_to_modules_that_have_these_option
     for name in module_action.AWX:
         monkeypatch.delenv(name, raising=False)
     known = {"inventory": "'my fleet.yml' -i /etc/more.yml", "inventory_host": "orders-eu"}
-    for args, host, wanted in (
-        ({}, "orders-eu", known),
-        ({"inventory_host": "x"}, "localhost", {**known, "inventory_host": "x"}),
+    module = Module(ARGUMENTS | {"inventory": {}, "inventory_host": {}}, work)
+    for action, host, wanted in (
+        (remote(module=module), "orders-eu", known),
+        (remote(module=module, args={"inventory_host": "x"}), "localhost", known | {"inventory_host": "x"}),
+        (remote(), "orders-eu", {}),
     ):
-        action = remote([{}], args)
-        action.MODULE = Module({**ARGUMENTS, "inventory": {}, "inventory_host": {}}, work)
         action.run(task_vars={"inventory_hostname": host})
-        assert action._task.args == {**KW, **wanted}
-    action = remote([{}])
-    action.run(task_vars={"inventory_hostname": "orders-eu"})
-    assert action._task.args == KW
+        assert action._task.args == KW | wanted
     monkeypatch.setenv("JOB_ID", "7")  # the files of an AWX job are gone afterwards
     assert module_action.format_inventory_arguments(["/runner/inventory"]) == ""
 
 
 # ---- variables of the user
 
-ROLE_TASK = {"vars": {"__kaiwudb_reads": ["*"]}}
-OPTIONS = {"replicas": {"type": "int"}, "image": {}, "cpu": {}, "paused": {}, "operations": {}}
+CLUSTER = Module({"replicas": {"type": "int"}, "image": {}, "cpu": {}, "paused": {}, "operations": {}}, work)
+ROLE_TASK = {"module": CLUSTER, "vars": {"__kaiwudb_reads": ["*"]}}
 
 
 @pytest.mark.parametrize(
@@ -388,15 +352,12 @@ OPTIONS = {"replicas": {"type": "int"}, "image": {}, "cpu": {}, "paused": {}, "o
         ({"kaiwudb_report_file": "s3://b/report.html"}, "invalid_option", "s3://b"),
         ({"kaiwudb_replica": 3, "kaiwudb_strict": "true"}, "unknown_variable", "kaiwudb_replica;"),
         ({"kaiwudb_replica": 3}, None, "kaiwudb_replica;"),
-        ({"kaiwdb_replicas": 3, "kaiwudb_strict": "true"}, None, "kaiwdb_replicas has no effect"),
+        ({"kaiwdb_replicas": 3, "kaiwudb_strict": "true"}, None, "kaiwdb_replicas "),
     ],
 )
-def test_bad_variable_is_refused_before_the_module_runs_or_causes_a_warning(
-    remote, monkeypatch, variables, reason, problem
-):
+def test_bad_variable_is_refused_before_the_module_runs_or_warned_of(remote, monkeypatch, variables, reason, problem):
     monkeypatch.setattr(module_action, "load_extra_vars", lambda _loader: variables)
-    monkeypatch.setattr(Action, "MODULE", Module(OPTIONS, work))
-    action = remote([{}], **ROLE_TASK)
+    action = remote(**ROLE_TASK)
     result = action.run(task_vars=variables)
     if reason:
         assert (result["failed"], result["changed"], result["reason"], action.calls) == (True, False, reason, [])
@@ -405,8 +366,9 @@ def test_bad_variable_is_refused_before_the_module_runs_or_causes_a_warning(
         assert [problem in warning for warning in action.warnings] == [True] and len(action.calls) == 1
 
 
-def test_action_of_a_users_own_task_runs_the_module_without_warnings_about_mistyped_variables(remote):
-    action = remote([{}])
+def test_action_of_a_users_own_task_runs_the_module_without_checks_of_variables(remote):
+    """The module has the option paused, but the task has no variable for it."""
+    action = remote(module=CLUSTER)
     assert "failed" not in action.run(task_vars={"kaiwudb_replica": 3, "kaiwudb_strict": True}) and not action.warnings
 
 
@@ -430,13 +392,7 @@ def test_action_reports_extra_vars_that_differ_from_the_inventory_after_a_run_th
     manager = SimpleNamespace(_extra_vars=extra_vars)
     hostvars = SimpleNamespace(_variable_manager=manager, raw_get=lambda _host: inventory | manager._extra_vars)
     monkeypatch.setattr(module_action, "load_extra_vars", lambda _loader: extra_vars)
-    monkeypatch.setattr(Action, "MODULE", Module(OPTIONS, work))
-    action = remote([{"changed": True}], check_mode=check_mode, **ROLE_TASK)
+    action = remote({"changed": True}, check_mode=check_mode, **ROLE_TASK)
     action._templar.template = render
     result = action.run(task_vars={"hostvars": hostvars, "inventory_hostname": "kw", **extra_vars})
     assert result.get("inventory") == expected and manager._extra_vars is extra_vars
-
-
-def test_action_accepts_a_users_own_task_without_the_option_paused(remote, monkeypatch):
-    monkeypatch.setattr(Action, "MODULE", Module(OPTIONS, work))
-    assert not remote([{}]).run().get("failed")

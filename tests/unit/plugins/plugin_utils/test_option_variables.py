@@ -2,7 +2,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Which variables set the options of a task, and how their values are read."""
 
-
 import pytest
 from ansible import errors
 from ansible.parsing.dataloader import DataLoader
@@ -55,9 +54,8 @@ def trusted(value):
 def read(variables, reads=("*",), written=()):
     """Return the options of kaiwudb_cluster that a task reads from these variables."""
     known = trusted(variables) | OMIT
-    return read_options_from_variables(
-        find_variables_to_read(CLUSTER, reads, written), known, Templar(loader=DataLoader(), variables=known)
-    )
+    templar = Templar(loader=DataLoader(), variables=known)
+    return read_options_from_variables(find_variables_to_read(CLUSTER, reads, written), known, templar)
 
 
 def test_variable_in_the_template_of_an_argument_is_found():
@@ -87,10 +85,8 @@ def test_task_that_reads_all_options_reads_every_documented_variable_and_no_othe
 def test_former_name_of_an_option_is_read(monkeypatch):
     """Ansible then warns that it is deprecated."""
     monkeypatch.setattr(f"{find_variables_to_read.__module__}.KNOWN", KNOWN | {"kaiwudb_rest"})
-    assert find_variables_to_read({"soak": {"aliases": ["rest"]}}, ["*"], {}) == {
-        "soak": "kaiwudb_soak",
-        "rest": "kaiwudb_rest",
-    }
+    found = find_variables_to_read({"soak": {"aliases": ["rest"]}}, ["*"], {})
+    assert found == {"soak": "kaiwudb_soak", "rest": "kaiwudb_rest"}
 
 
 def test_values_keep_their_type_and_templates_are_evaluated():
@@ -100,9 +96,8 @@ def test_values_keep_their_type_and_templates_are_evaluated():
 
 
 def test_omitted_and_undefined_variables_set_no_option():
-    assert read({"kaiwudb_image": "{{ omit }}", "kaiwudb_cpu": "{{ nowhere }}", "kaiwudb_memory": "1Gi"}) == {
-        "memory": "1Gi"
-    }
+    variables = {"kaiwudb_image": "{{ omit }}", "kaiwudb_cpu": "{{ nowhere }}", "kaiwudb_memory": "1Gi"}
+    assert read(variables) == {"memory": "1Gi"}
     assert read({"kaiwudb_env": {"A": "{{ omit }}", "B": "b"}}) == {"env": {"B": "b"}}
 
 
@@ -122,10 +117,8 @@ def test_empty_answer_of_a_survey_gives_no_connection_option(empty):
 
 
 def test_false_is_passed_on_only_for_boolean_connection_options():
-    assert read({f"kaiwudb_{name}": False for name in ("validate_certs", "in_cluster", "proxy", "expect_server")}) == {
-        "validate_certs": False,
-        "in_cluster": False,
-    }
+    variables = {f"kaiwudb_{name}": False for name in ("validate_certs", "in_cluster", "proxy", "expect_server")}
+    assert read(variables) == {"validate_certs": False, "in_cluster": False}
 
 
 def test_backup_variables_become_backup_options_only_with_a_schedule():

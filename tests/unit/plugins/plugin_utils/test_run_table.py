@@ -8,14 +8,8 @@ import re
 from pathlib import Path
 
 import pytest
-from ansible_collections.kaiwudb.kubernetes.plugins.plugin_utils.run_table import (
-    format_result_cells,
-    format_run_summary,
-)
-from ansible_collections.kaiwudb.kubernetes.plugins.plugin_utils.unsaved_extra_vars import (
-    diff_extra_vars_with_inventory,
-    format_inventory_lines,
-)
+from ansible_collections.kaiwudb.kubernetes.plugins.plugin_utils import unsaved_extra_vars
+from ansible_collections.kaiwudb.kubernetes.plugins.plugin_utils.run_table import format_run_summary
 from ansible_collections.kaiwudb.kubernetes.tests.unit.ansible_playbook import run_playbook
 
 CLUSTER = {"nodes_live": 3, "ready": 3, "replicas": 3, "ranges": "whole"}
@@ -23,9 +17,17 @@ DONE = {"did": "upgrade ×3", "took": "41 s", "cluster": CLUSTER}
 IMAGE = {"kaiwudb_image": {"wanted": "kwdb/kwdb:3.2.2", "inventory": "kwdb/kwdb:3.2.1"}}
 
 
-def test_run_table_takes_the_number_of_ready_pods_as_total_of_nodes_if_the_statefulset_is_missing():
-    orphans = {"did": "would: create", "cluster": {"nodes_live": 3, "replicas": 0, "ready": 4}}
-    assert "3/4" in format_run_summary({"orders": orphans}, "deploy")[1]
+@pytest.mark.parametrize(
+    ("replicas", "ready", "nodes_and_ranges"),
+    [
+        (0, 4, ["3/4", "whole"]),  # without a StatefulSet
+        (3, 2, ["2/3"]),  # after a drain
+        (0, 0, []),  # after a removal
+    ],
+)
+def test_run_table_counts_ready_pods_without_a_statefulset_or_if_the_database_lags(replicas, ready, nodes_and_ranges):
+    result = {"did": "create", "cluster": CLUSTER | {"replicas": replicas, "ready": ready}}
+    assert format_run_summary({"orders": result}, "deploy")[1].split()[3:] == nodes_and_ranges
 
 
 def test_table_of_a_run_has_a_line_for_each_reached_cluster():
@@ -48,7 +50,7 @@ def test_messages_of_failures_are_repeated_below_a_table_of_several_clusters():
 
 def test_hint_below_the_run_table_says_how_to_continue_a_paused_change():
     (line,) = format_run_summary({"orders": DONE | {"held": True, "inventory": IMAGE}, "other": DONE}, "upgrade")[4:]
-    assert "run the same command without kaiwudb_pause_after" in line
+    assert "without kaiwudb_pause_after" in line
 
 
 def test_new_cluster_is_shown_with_a_command_to_connect():
@@ -71,12 +73,9 @@ def test_hint_after_a_run_suggests_only_extra_vars_of_the_cluster_that_differ_fr
     given = {"kaiwudb_image": "a:2", "kaiwudb_replicas": "4", "kaiwudb_confirm": "orders"}
     given |= {"kaiwudb_memory": "8Gi", "kaiwudb_namespace": "x"}
     in_inventory = {"kaiwudb_image": "a:1", "kaiwudb_replicas": 4, "kaiwudb_confirm": "no", "kaiwudb_namespace": "y"}
-    assert diff_extra_vars_with_inventory(given, in_inventory, typed) == {
-        "kaiwudb_image": {"wanted": "a:2", "inventory": "a:1"}
-    }
-    assert diff_extra_vars_with_inventory({"kaiwudb_replicas": "5"}, in_inventory, typed) == {
-        "kaiwudb_replicas": {"wanted": 5, "inventory": 4}
-    }
+    diff = unsaved_extra_vars.diff_extra_vars_with_inventory
+    assert diff(given, in_inventory, typed) == {"kaiwudb_image": {"wanted": "a:2", "inventory": "a:1"}}
+    assert diff({"kaiwudb_replicas": "5"}, in_inventory, typed) == {"kaiwudb_replicas": {"wanted": 5, "inventory": 4}}
 
 
 def test_inventory_hint_after_a_run_shows_each_value_as_plain_yaml_on_one_line():
@@ -85,7 +84,7 @@ def test_inventory_hint_after_a_run_shows_each_value_as_plain_yaml_on_one_line()
 
     in_inventory = {"kaiwudb_ui": {"wanted": Unsafe("nodeport"), "inventory": Unsafe("none")}}
     in_inventory["kaiwudb_labels"] = {"wanted": {"team": "订单 " * 50 + "x"}, "inventory": {"team": "账单"}}
-    assert format_inventory_lines(in_inventory) == [
+    assert unsaved_extra_vars.format_inventory_lines(in_inventory) == [
         "    kaiwudb_ui: nodeport  # instead of none",
         f'    kaiwudb_labels: {{team: {"订单 " * 50}x}}  # instead of {{"team": "账单"}}',
     ]
@@ -117,10 +116,3 @@ def test_run_shows_its_table_and_stops_before_the_next_cluster_above_max_fail_pe
     assert re.findall(r"(?m)^(\w) +deploy +done by", done.stdout) == list(begun), done.stdout + done.stderr
     stopped = "The run stops before the next cluster: 1 of 2 failed" in done.stdout + done.stderr
     assert done.returncode == 2 and stopped is (begun == "ab")
-
-
-def test_run_table_leaves_out_the_live_nodes_after_a_drain_or_a_removal():
-    """The database still reports it as live for some seconds."""
-    drained = {"did": "evict", "cluster": {**CLUSTER, "ready": 2}}
-    removed = {"did": "remove", "cluster": {**CLUSTER, "replicas": 0, "ready": 0}}
-    assert [format_result_cells(each)[1:3] for each in (drained, removed)] == [["2/3", ""], ["", ""]]

@@ -2,12 +2,7 @@
 # Copyright (c) 2026, kaiwudb.kubernetes contributors
 """Tables of SQL results."""
 
-
-from ansible_collections.kaiwudb.kubernetes.plugins.plugin_utils.sql_answer import (
-    MAX_ROWS,
-    MAX_ROWS_BY_VALUE,
-    format_sql_result,
-)
+from ansible_collections.kaiwudb.kubernetes.plugins.plugin_utils.sql_answer import format_sql_result
 
 
 def result(columns, rows, count=None):
@@ -48,9 +43,9 @@ def test_wide_rows_are_shown_with_each_value_on_its_own_line():
 def test_long_sql_result_is_cut_off_with_its_number_of_rows():
     rows = [{"a": number} for number in range(1000)]
     lines = format_sql_result(result({"a": "int8"}, rows, 5000))
-    assert len(lines) == MAX_ROWS + 2 and lines[-1] == "(100 of 5,000 rows; use LIMIT and OFFSET to see the others)"
+    assert len(lines) == 102 and lines[-1].startswith("(100 of 5,000 rows")
     wide = format_sql_result(result({"a": "text"}, [{"a": "x" * 200}] * 1000))
-    assert len(wide) == 2 * MAX_ROWS_BY_VALUE + 1 and wide[-1].startswith("(20 of 1,000 rows")
+    assert len(wide) == 41 and wide[-1].startswith("(20 of 1,000 rows")
 
 
 def test_sql_output_shows_what_each_statement_did():

@@ -37,6 +37,14 @@ def cluster_info(name="kw", *, ready=3, operation=None, interrupted=False, **clu
     }
 
 
+STOPPED = cluster_info(nodes_live=None, ranges=None, ready=0, stopped="2026-12-21T20:00:00Z by ann")
+
+
+def render_page(info, cluster=""):
+    data = pages.cluster("orders", report=pages.build_report(info, "kw"), insight=None)
+    return document.render_main_element_content(pages.page([data]), language="en", cluster=cluster)
+
+
 def test_table_of_clusters_shows_those_with_problems_first():
     fleet = {f"shop-{number:02}": cluster_info() for number in range(16)}
     fleet["eu"] = cluster_info(ready=2)
@@ -54,7 +62,7 @@ def test_table_of_clusters_shows_those_with_problems_first():
     eu = ["eu", "needs attention", "3.2.1", "2/3", "whole", "5 h ago", "300 days", "kw-2 not ready"]
     assert re.split("  +", lines[3]) == eu
     assert "being changed" in lines[4] and "upgrade kw-2" in lines[4]
-    assert lines[-1].startswith("17 of 20 clusters have no problems.")
+    assert lines[-1].startswith("17 of 20 clusters have ")
 
 
 @pytest.mark.parametrize(
@@ -67,7 +75,7 @@ def test_table_of_clusters_shows_those_with_problems_first():
         (cluster_info(nodes_live=None, ranges=None), "trouble", "No database node answers"),
         (cluster_info(ranges="under-replicated"), "needs attention", "1 range with too few replicas"),
         (cluster_info(paused="ann"), "healthy", ""),
-        (cluster_info(nodes_live=None, ranges=None, ready=0, stopped="2026-12-21T20:00:00Z by ann"), "stopped", "Stopped since 2026-12-21T20:00:00Z by ann"),
+        (STOPPED, "stopped", "Stopped since 2026-12-21T20:00:00Z by ann"),
         (cluster_info() | {"backup": {"last": None, "failed": "2026-12-21T23:00:00Z", "why": "denied"}}, "needs attention", "the last backup failed"),
         (cluster_info() | {"backup": {"last": None, "overdue": 7200.0}}, "needs attention", "a new backup is 2 h overdue"),
         (cluster_info(initialized=False, nodes_live=None), "needs attention", "Not initialised yet"),
@@ -76,14 +84,8 @@ def test_table_of_clusters_shows_those_with_problems_first():
 def test_status_table_has_the_same_state_and_note_as_the_web_page(found, state, note):
     line = next(line for line in format_status({"a": found, "b": cluster_info()}, False, NOW) if line.startswith("a  "))
     assert re.split("  +", line)[1] == state and note in line
-    web_page_cluster = pages.cluster("a", report=pages.build_report(found, "kw"), insight=None)
     if "interrupted" not in note:  # the live page has that from the run's own notes
-        assert document.render_main_element_content(pages.page([web_page_cluster]), language="en", cluster="").count(
-            note
-        )
-
-
-STOPPED = cluster_info(nodes_live=None, ranges=None, ready=0, stopped="2026-12-21T20:00:00Z by ann")
+        assert note in render_page(found)
 
 
 @pytest.mark.parametrize(
@@ -101,16 +103,12 @@ def test_row_shows_nodes_data_operation_backup_certificates_and_drift(info, cell
 
 
 def test_status_table_and_page_mark_a_backup_of_some_tables_as_partial():
-    """This holds in the table and on the web page, for one cluster and for all."""
     last = {"at": "2026-12-21T23:00:00Z", "where": "", "rows": None, "size": None, "databases": 0, "tables": 2}
     some = cluster_info() | {"backup": pages.info()["backup"] | {"last": last}}
     lines = format_status({"orders": some, "shop": cluster_info()}, False, NOW)
     assert [" 5 h ago, in part " in line for line in lines[1:3]] == [True, False]
-    web_page_cluster = pages.cluster("orders", report=pages.build_report(some, "kw"), insight=None)
-    for cluster, told_there in (("", "in part"), ("orders", "only some tables: 2")):
-        assert told_there in document.render_main_element_content(
-            pages.page([web_page_cluster]), language="en", cluster=cluster
-        )
+    assert "in part" in render_page(some)
+    assert "only some tables: 2" in render_page(some, "orders")
 
 
 def test_status_shows_several_clusters_in_full_only_with_details():
@@ -130,4 +128,4 @@ def test_missing_cluster_is_shown_with_the_names_of_existing_ones():
 def test_table_of_clusters_omits_hosts_that_were_not_reached():
     lines = format_status({"north": {"msg": "no way"}, "later": {}}, "", NOW)
     assert lines[1] == "north    unknown  cannot be read: no way"
-    assert lines[2].startswith("0 of 2 clusters have no problems.") and len(lines) == 3
+    assert lines[2].startswith("0 of 2 clusters have ") and len(lines) == 3

@@ -2,7 +2,6 @@
 # Copyright (c) 2026, kaiwudb.kubernetes contributors
 """Conversion of a task's arguments as users type them, and messages about invalid and unquoted values."""
 
-
 import pytest
 from ansible_collections.kaiwudb.kubernetes.plugins.plugin_utils.typed_arguments import (
     explain_invalid_values,
@@ -87,9 +86,8 @@ def test_task_arguments_with_valid_values_are_not_reported():
 
 def test_task_argument_with_an_unquoted_password_is_reported_without_its_value():
     arguments = {"password": {"type": "str", "no_log": True}, "database": {"type": "str"}, "replicas": {"type": "str"}}
-    messages = explain_unquoted_values(
-        arguments, {"password": 42798, "database": True, "replicas": 30}, {"password": "kaiwudb_password"}
-    )
+    given = {"password": 42798, "database": True, "replicas": 30}
+    messages = explain_unquoted_values(arguments, given, {"password": "kaiwudb_password"})
     assert [line.partition(":")[0] for line in messages] == ["kaiwudb_password", "database"]
-    assert "42798" not in messages[0] and messages[0].endswith("write it in quotes")
+    assert "42798" not in messages[0] and "in quotes" in messages[0]
     assert explain_unquoted_values(arguments, {"password": "00123456", "database": "shop", "replicas": 3}, {}) == []

@@ -10,12 +10,13 @@ from types import ModuleType
 
 import pytest
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._tls import certificates
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._tls.certificates import create_ca, parse_certificates
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._tls.checks import find_certificate_faults
 from ansible_collections.kaiwudb.kubernetes.tests.unit.failures import fails_with
 
 from .certificate_files import DAY, NOW, create_ca_with, issue_node, issue_root, pair_to_files
 
-CA = certificates.create_ca("kw", days=100, now=NOW)
+CA = create_ca("kw", days=100, now=NOW)
 
 
 @pytest.mark.parametrize(
@@ -28,15 +29,13 @@ def test_newly_created_certificates_are_valid_and_have_the_requested_names(dns, 
     files = {"ca.crt": CA.certificate, **pair_to_files("node", node), **pair_to_files("client.root", client)}
     for moment in (now - DAY, now, min(now + days * DAY, NOW + 100 * DAY)):
         assert find_certificate_faults(files, [*dns, *ips], moment) == []
-    [facts] = certificates.parse_certificates(node.certificate)
+    [facts] = parse_certificates(node.certificate)
     assert facts.users == ("node", *dns)  # each DNS name is a user's
     assert facts.names == (*dns, *ips)
 
 
 def test_ca_may_only_sign_leaves_and_constraints_are_critical():
-    ca, node = certificates.parse_certificates(
-        certificates.create_ca("kw", days=1, now=NOW).certificate + issue_node(CA).certificate
-    )
+    ca, node = parse_certificates(create_ca("kw", days=1, now=NOW).certificate + issue_node(CA).certificate)
     assert (ca.is_ca, ca.path_length, node.is_ca) == (True, 0, False)
     for facts in (ca, node):
         critical = [type(extension.value).__name__ for extension in facts.x509.extensions if extension.critical]
@@ -44,7 +43,7 @@ def test_ca_may_only_sign_leaves_and_constraints_are_critical():
 
 
 def test_certificate_does_not_outlive_its_ca():
-    [facts] = certificates.parse_certificates(issue_node(CA, days=5000).certificate)
+    [facts] = parse_certificates(issue_node(CA, days=5000).certificate)
     assert (facts.not_before, facts.not_after) == (NOW - DAY, NOW + 100 * DAY)
     with fails_with("certificates_invalid", "2027-03-27T12:00:00Z", fault="expired"):
         issue_node(CA, now=NOW + 100 * DAY)
@@ -61,7 +60,7 @@ def test_creation_of_a_certificate_refuses_a_ca_with_a_foreign_key_or_without_th
 
 
 def test_joined_certificates_have_no_duplicates():
-    other = certificates.create_ca("kw", days=1, now=NOW)
+    other = create_ca("kw", days=1, now=NOW)
     both = CA.certificate + other.certificate
     assert certificates.join_certificates(CA.certificate.strip(), f"a comment\n{other.certificate}", both) == both
     with fails_with("certificates_invalid", fault="missing"):
@@ -69,7 +68,7 @@ def test_joined_certificates_have_no_duplicates():
 
 
 def test_long_name_of_a_ca_is_shortened():
-    [facts] = certificates.parse_certificates(certificates.create_ca("n" * 63 + "/orders", days=1, now=NOW).certificate)
+    [facts] = parse_certificates(create_ca("n" * 63 + "/orders", days=1, now=NOW).certificate)
     assert facts.subject == f"CN={'n' * 63}/"
 
 
@@ -80,8 +79,8 @@ def test_private_key_is_not_in_the_repr_of_a_created_ca():
 def test_missing_cryptography_library_is_reported_with_the_command_to_install_it(monkeypatch):
     monkeypatch.setattr(certificates, "_IMPORT_ERROR", ImportError("No module named 'cryptography'"))
     for use_library in (
-        partial(certificates.create_ca, "kw", days=1, now=NOW),
-        partial(certificates.parse_certificates, CA.certificate),
+        partial(create_ca, "kw", days=1, now=NOW),
+        partial(parse_certificates, CA.certificate),
         partial(certificates.parse_private_key, CA.key, "key"),
     ):
         with fails_with("library_missing", certificates.INSTALL_HINT):

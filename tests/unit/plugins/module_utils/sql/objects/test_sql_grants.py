@@ -13,10 +13,6 @@ def test_grant_is_added_only_to_tables_that_lack_it():
     ]
 
 
-def test_revoking_privileges_on_an_unknown_table_changes_nothing():
-    assert not plan_changes(grants=[{**GRANT, "objs": "gone", "state": "absent"}])
-
-
 def test_privilege_all_is_compared_as_all_single_privileges():
     boss = GRANT | {"roles": "boss"}
     assert plan_statements(grants=[boss | {"exclusive": True, "type": "database"}]) == [

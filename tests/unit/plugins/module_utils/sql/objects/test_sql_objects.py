@@ -33,7 +33,8 @@ def test_objects_that_already_match_their_declaration_need_no_change():
         ],
         grants=[
             {"roles": "boss", "database": "shop", "privs": "all", "exclusive": True},
-            {"roles": "app", "database": "shop", "privs": "SELECT", "objs": "wares"},
+            GRANT | {"objs": "wares"},
+            GRANT | {"objs": "gone", "state": "absent"},
         ],
         settings={
             "server.time_until_store_dead": "2700s",

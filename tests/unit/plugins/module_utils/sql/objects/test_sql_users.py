@@ -53,10 +53,7 @@ def test_changes_of_users_create_roles_before_members_and_revoke_privileges_befo
         'REVOKE ALL ON TABLE "shop"."public"."wares" FROM "app"',
         "DROP USER %s",
     ]
-
-
-def test_title_says_on_how_many_tables_a_dropped_user_loses_its_privileges():
-    assert plan_changes(users=[{"name": "app", "state": "absent"}])[1].title.endswith("app on 1 table")
+    assert plan_changes(users=given)[-2].title.endswith("app on 1 table")
 
 
 def test_database_of_a_declared_user_is_defaultdb_unless_one_is_given():
