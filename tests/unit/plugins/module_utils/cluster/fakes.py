@@ -13,6 +13,7 @@ import pytest
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._kube.errors import ExecResult, KubeError
 
 Object = dict[str, Any]
+NAMESPACE = {"kind": "Namespace", "metadata": {"name": "db"}}
 
 
 def copied(obj: Any) -> Any:
@@ -96,9 +97,8 @@ class Client:
         labels = (selectors.get("labels") or {}).items()
         found = [item for (item_kind, _name), item in self.objects.items() if item_kind == kind]
         found = [item for item in found if labels <= (item["metadata"].get("labels") or {}).items()]
-        return [copied(item) for item in found if node_name is None or item["spec"].get("nodeName") == node_name], str(
-            self.version
-        )
+        found = [item for item in found if node_name is None or item["spec"].get("nodeName") == node_name]
+        return copied(found), str(self.version)
 
     def watch(self, kind: str, namespace: str | None = None, *, timeout: float, **_options: Any) -> Iterator[Any]:
         self._record_request("watch", kind, "")

@@ -237,9 +237,8 @@ def as_if_connected(run_query: Callable[..., Any]) -> Callable[..., Any]:
     """
 
     def answer(self: Any, statement: str, arguments: Any = None) -> Any:
-        return (
-            [] if statement.split()[0] in ("CREATE", "ALTER", "GRANT", "SET") else run_query(self, statement, arguments)
-        )
+        only_changes = statement.split()[0] in ("CREATE", "ALTER", "GRANT", "SET")
+        return [] if only_changes else run_query(self, statement, arguments)
 
     return answer
 

@@ -37,6 +37,10 @@ def do_step(ctx: Context, step: Step) -> None:
     run_step_parts(ctx, [step])
 
 
+def plan_of_steps(*ids: str) -> Plan:
+    return Plan("", tuple(Step(step_id, "") for step_id in ids))
+
+
 class FixedPlanTask(Task):
     """A task with a plan, or an error, that the test provides."""
 

@@ -36,6 +36,8 @@ from .fakes import Clock, apply_patch, copied, finished_status, merge, use_clock
 Object = dict[str, Any]
 STORE_DEAD = "server.time_until_store_dead"
 DELETED_AT = "2026-11-23T10:00:00Z"
+UNSCHEDULABLE = {"type": "PodScheduled", "status": "False", "reason": "Unschedulable"}
+ALL_MOVED = "\nNo more data reported on target nodes. Please verify cluster health before removing the nodes.\n"
 
 
 class Killed(BaseException):
@@ -162,9 +164,8 @@ class World:
 
     def node_id_on(self, ordinal: int) -> int | None:
         """Return the id of the engine node that serves on that pod; None if there is none."""
-        return next(
-            (node_id for node_id, row in self.engine.items() if row["ordinal"] == ordinal and row["live"]), None
-        )
+        serving = (node_id for node_id, row in self.engine.items() if row["ordinal"] == ordinal and row["live"])
+        return next(serving, None)
 
     def forget_settings(self) -> None:
         """Write the journal like a release that did not change any settings of the database."""
@@ -172,8 +173,10 @@ class World:
 
     def ranges_whole(self) -> bool:
         """Return whether every range has three replicas, all on live nodes that are not leaving."""
-        healthy = {node_id for node_id, row in self.engine.items() if row["live"] and not row["leaving"]}
-        return all(len(ids & healthy) == len(ids) == 3 for ids in self.ranges.values())
+        return all(len(ids & self._healthy_nodes()) == len(ids) == 3 for ids in self.ranges.values())
+
+    def _healthy_nodes(self) -> set[int]:
+        return {node_id for node_id, row in self.engine.items() if row["live"] and not row["leaving"]}
 
     @property
     def journal(self) -> Journal:
@@ -225,10 +228,8 @@ class World:
     def _run_kubelets(self) -> None:
         for pod in self._database_pods():
             node_name = pod["spec"].get("nodeName")
-            can_terminate = not node_name or (
-                self._is_node_ready(node_name) and pod["metadata"]["name"] not in self.stuck
-            )
-            if pod["metadata"].get("deletionTimestamp") and can_terminate:
+            is_stuck = not self._is_node_ready(node_name) or pod["metadata"]["name"] in self.stuck
+            if pod["metadata"].get("deletionTimestamp") and not (node_name and is_stuck):
                 self._remove("Pod", pod["metadata"]["name"])
             elif node_name and not self._is_node_ready(node_name):
                 pod["status"]["conditions"] = [{"type": "Ready", "status": "False"}]
@@ -280,12 +281,7 @@ class World:
             if ("Pod", name) not in self.objects:
                 pod = copied(blueprints["Pod"][name])
                 del pod["spec"]["nodeName"]
-                condition = {
-                    "type": "PodScheduled",
-                    "status": "False",
-                    "reason": "Unschedulable",
-                    "message": "its PersistentVolumeClaim",
-                }
+                condition = {**UNSCHEDULABLE, "message": "its PersistentVolumeClaim"}
                 pod["status"] = {"phase": "Pending", "conditions": [condition]}
                 self.put(pod)
 
@@ -345,9 +341,7 @@ class World:
         if len(alive) * 2 <= len(ids):
             return
         leaving = sorted(node for node in ids if self.engine[node]["leaving"])
-        free = sorted(
-            node for node, row in self.engine.items() if row["live"] and not row["leaving"] and node not in ids
-        )
+        free = sorted(self._healthy_nodes() - ids)
         if leaving and free:
             ids.remove(leaving[0])
             ids.add(free[range_id % len(free)])
@@ -562,11 +556,10 @@ class World:
             if words[3:5] == ["start", "/kaiwudb/deploy/kaiwudb-container/kwbase.start_mode"]:
                 self.modeless.pop(directory, None)
             return ExecResult(0, "", "")
-        text = (
-            self._answer_node_command(words)
-            if words[0] == "node"
-            else "".join(self._answer_sql(text, node_id) for text in statements)
-        )
+        if words[0] == "node":
+            text = self._answer_node_status() if words[1] == "status" else self._set_leaving(words)
+        else:
+            text = "".join(self._answer_sql(statement, node_id) for statement in statements)
         self._finish_request(changed=bool(changes))
         return ExecResult(0, text, "")
 
@@ -575,42 +568,28 @@ class World:
         self._begin_request("reads")
         raise KubeError(403, "Forbidden", "may not forward ports")
 
-    def _answer_node_command(self, words: Sequence[str]) -> str:
-        if words[1] == "status":
-            rows: list[Sequence[Any]] = []
-            for node_id, row in self.engine.items():
-                live, build, leaving = row["live"], self._build_version(row["ordinal"]), self._is_reported_leaving(row)
-                has_address = live or node_id not in self.forgotten
-                address = NAMES.pod_address(row["ordinal"], 26257) if has_address else "NULL"
-                rows.append(
-                    (node_id, address, build, "start", live, live, self._count_replicas(node_id), leaving, False)
-                )
-            columns = (
-                "id address build start_mode is_available is_live gossiped_replicas is_decommissioning is_draining"
-            )
-            if self.zones:
-                columns += " locality"
-                rows = [(*item, f"region=eu,zone=z{self.engine[item[0]]['ordinal'] % self.zones}") for item in rows]
-            return csv_of(columns, rows)
-        ids = [int(word) for word in words[2:] if word.isdigit()]
+    def _answer_node_status(self) -> str:
+        rows: list[Sequence[Any]] = []
+        for node_id, row in self.engine.items():
+            live, build, leaving = row["live"], self._build_version(row["ordinal"]), self._is_reported_leaving(row)
+            address = NAMES.pod_address(row["ordinal"], 26257) if live or node_id not in self.forgotten else "NULL"
+            rows.append((node_id, address, build, "start", live, live, self._count_replicas(node_id), leaving, False))
+        columns = "id address build start_mode is_available is_live gossiped_replicas is_decommissioning is_draining"
+        if self.zones:
+            columns += " locality"
+            rows = [(*item, f"region=eu,zone=z{self.engine[item[0]]['ordinal'] % self.zones}") for item in rows]
+        return csv_of(columns, rows)
+
+    def _set_leaving(self, words: Sequence[str]) -> str:
+        """Do the command C(node decommission) or C(node recommission), and return its output."""
+        ids, rows = [int(word) for word in words[2:] if word.isdigit()], []
         for node_id in ids:
-            self.engine[node_id]["leaving"] = words[1] == "decommission"
-            self.engine[node_id].setdefault("told", self.clock.now)
-        rows = [
-            (
-                node_id,
-                self.engine[node_id]["live"],
-                self._count_replicas(node_id),
-                self.engine[node_id]["leaving"],
-                False,
-            )
-            for node_id in ids
-        ]
-        all_moved_notice = (
-            "\nNo more data reported on target nodes. Please verify cluster health before removing the nodes.\n"
-        )
+            row = self.engine[node_id]
+            row["leaving"] = words[1] == "decommission"
+            row.setdefault("told", self.clock.now)
+            rows.append((node_id, row["live"], self._count_replicas(node_id), row["leaving"], False))
         text = csv_of("id is_live replicas is_decommissioning is_draining", rows)
-        return text + ("" if any(self._count_replicas(node_id) for node_id in ids) else all_moved_notice)
+        return text if any(map(self._count_replicas, ids)) else text + ALL_MOVED
 
     def _is_reported_leaving(self, row: Mapping[str, Any]) -> bool:
         """Return whether gossip reports that the node is leaving."""
@@ -668,11 +647,8 @@ def _status_in_mesh(state: Object) -> Object:
     """
     init = {"name": "mesh-init", "state": {"terminated": {"exitCode": 0, "message": "routes are set"}}}
     proxy = {"name": "mesh-proxy", "state": {"running": {}}}
-    return {
-        "phase": "Running",
-        "initContainerStatuses": [init],
-        "containerStatuses": [proxy, {"name": "volume", "state": state}],
-    }
+    containers = [proxy, {"name": "volume", "state": state}]
+    return {"phase": "Running", "initContainerStatuses": [init], "containerStatuses": containers}
 
 
 def csv_of(columns: str, rows: Sequence[Sequence[Any]]) -> str:
