@@ -7,22 +7,21 @@ from dataclasses import replace
 import pytest
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.plan.step import CloseOperationStep, Step
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.state.journal import Operation
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.steps.close import (
-    close_operation_left_open_in_journal,
-)
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.steps import close
 
-from .factories import NEW, OLD, ids, journal_during, live, plan, row, spec, without_engine
+from .factories import NEW, OLD, ids, journal_during, live, plan, row, spec
 from .fakes import Client, Clock
 from .runs import context, run_once
 from .single_steps import FIVE_TO_THREE, THREE_ROWS
 
 FOUR_TO_THREE = replace(journal_during("scale_in", "scale_in/kw-3"), leaving={"pods": ["kw-3"], "replicas": 3})
+STILL_LEAVING = [*THREE_ROWS, row(4, 3, is_decommissioning=True)]
 
 
 def journal_after_close(state, replicas):
     """Return the journal after the closing step of a run that asks for this number of nodes."""
     ctx = context(Client(Clock()), state, spec(replicas=replicas))
-    close_operation_left_open_in_journal(ctx, Step("close", ""))
+    close.close_operation_left_open_in_journal(ctx, Step("close", ""))
     return ctx.observed.journal
 
 
@@ -32,11 +31,7 @@ def journal_after_close(state, replicas):
 )
 def test_close_step_forgets_leaving_nodes_that_are_gone_or_stay(replicas, requested, still):
     """Otherwise, the next run would remove a node that this one was told to keep."""
-    leaving = {"pods": ["kw-3", "kw-4"], "replicas": 3}
-    state = live(
-        replicas, options=spec(replicas=replicas), journal=replace(journal_during("scale_in"), leaving=leaving)
-    )
-    journal = journal_after_close(state, requested)
+    journal = journal_after_close(live(replicas, journal=FIVE_TO_THREE), requested)
     assert journal.leaving == ({"pods": still, "replicas": requested} if still else {})
     assert journal.operation == Operation() and journal.history[-1].outcome == "done"
 
@@ -49,35 +44,21 @@ def test_step_close_ends_an_upgrade_as_undone_if_its_image_was_never_applied(wor
     assert world.journal.history[-1].outcome == "undone"
 
 
-@pytest.mark.parametrize(
-    "state",
-    [
-        without_engine(live(4, journal=FOUR_TO_THREE)),
-        live(4, journal=FOUR_TO_THREE, nodes=[*THREE_ROWS, row(4, 3, is_decommissioning=True)]),
-        live(4, journal=FOUR_TO_THREE, nodes=THREE_ROWS),
-    ],
-)
-def test_close_step_keeps_a_cancelled_scale_in_in_the_journal_until_the_node_can_be_recommissioned(state):
-    """The journal keeps the node until then, otherwise it would stay decommissioning.
-
-    The next run without options uses the replicas that were requested last.
-    """
-    known = journal_after_close(state, 4)
+@pytest.mark.parametrize("nodes", [None, STILL_LEAVING, THREE_ROWS], ids=["no answer", "leaving", "unknown"])
+def test_close_step_keeps_a_cancelled_scale_in_in_the_journal_until_the_node_can_be_recommissioned(nodes):
+    """Otherwise the node would stay decommissioning. The next run uses the replicas that were requested last."""
+    known = journal_after_close(replace(live(4, journal=FOUR_TO_THREE), nodes=nodes), 4)
     assert known.leaving == {"pods": ["kw-3"], "replicas": 4} and known.operation == Operation()
-    answering = live(4, journal=known, nodes=[*THREE_ROWS, row(4, 3, is_decommissioning=True)])
-    assert ids(plan(answering)) == ["recommission/kw-3"]
+    assert ids(plan(live(4, journal=known, nodes=STILL_LEAVING))) == ["recommission/kw-3"]
+
+
+@pytest.mark.parametrize(("operation", "image"), [("upgrade", OLD), ("scale_out", NEW)])
+def test_close_step_ends_a_completed_upgrade_or_any_other_operation_as_done(operation, image):
+    assert journal_after_close(live(journal=journal_during(operation, image=image)), 3).history[-1].outcome == "done"
 
 
 @pytest.mark.parametrize(
-    ("operation", "outcome"),
-    [(journal_during("upgrade", image=NEW), "undone"), (journal_during("upgrade", image=OLD), "done"), (journal_during("scale_out", image=NEW), "done")],
-)  # fmt: skip
-def test_closed_upgrade_counts_as_undone_if_its_image_is_not_in_use(operation, outcome):
-    assert journal_after_close(live(journal=operation), 3).history[-1].outcome == outcome
-
-
-@pytest.mark.parametrize(
-    ("operation", "pod_name", "stays", "leaving", "current"),
+    ("operation", "pod", "stays", "leaving", "current"),
     [
         ("scale_in", "kw-4", True, [], ""),
         ("scale_in", "kw-3", True, ["kw-4"], "scale_in"),
@@ -85,9 +66,7 @@ def test_closed_upgrade_counts_as_undone_if_its_image_is_not_in_use(operation, o
         ("upgrade", "kw-4", True, [], "upgrade"),
     ],
 )
-def test_closing_a_recommission_ends_the_scale_in_only_if_no_pod_leaves_any_more(
-    operation, pod_name, stays, leaving, current
-):
+def test_closing_a_recommission_ends_the_scale_in_only_if_no_pod_is_leaving(operation, pod, stays, leaving, current):
     ctx = context(Client(Clock()), live(5, journal=replace(FIVE_TO_THREE, operation=Operation(operation))))
-    close_operation_left_open_in_journal(ctx, CloseOperationStep("close", "", pod=pod_name, pod_stays=stays))
+    close.close_operation_left_open_in_journal(ctx, CloseOperationStep("close", "", pod=pod, pod_stays=stays))
     assert (ctx.observed.journal.leaving_pods, ctx.observed.journal.operation.name) == (leaving, current)

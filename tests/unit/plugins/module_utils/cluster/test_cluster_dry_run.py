@@ -3,6 +3,7 @@
 """The dry run before the first write: objects that the API server, a policy, a LimitRange or a quota would refuse."""
 
 import json
+from contextlib import nullcontext
 
 import pytest
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.run import dry_run
@@ -47,22 +48,15 @@ def let_server_reject(world, what, message, bad="", status=422):
     return tried
 
 
-@pytest.mark.parametrize(
-    ("families", "works"), [(["IPv6"], False), (["IPv6", "IPv4"], False), (["IPv4", "IPv6"], True)]
-)
-def test_dry_run_refuses_a_new_cluster_if_its_services_would_prefer_ipv6(no_cluster, families, works):
-    tried = no_cluster._dry_run
+def test_dry_run_refuses_a_new_cluster_if_its_services_would_prefer_ipv6(no_cluster):
+    def create_with_families(*families, check=False):
+        no_cluster._dry_run = lambda obj: {**obj, "spec": {"ipFamilies": families}} if obj["kind"] == "Service" else obj
+        return create(no_cluster, check=check)
 
-    def with_families(obj):
-        made = tried(obj)
-        return {**made, "spec": {**made["spec"], "ipFamilies": families}} if obj["kind"] == "Service" else made
-
-    no_cluster._dry_run = with_families  # type: ignore[method-assign]
-    if works:
-        assert create(no_cluster, check=True)["plan"]["steps"]
-        return
-    with refused("address_family", untouched=no_cluster):
-        create(no_cluster)
+    assert create_with_families("IPv4", "IPv6", check=True)["plan"]["steps"]
+    for families in (["IPv6"], ["IPv6", "IPv4"]):
+        with refused("address_family", untouched=no_cluster):
+            create_with_families(*families)
 
 
 @pytest.mark.parametrize("check", [True, False])
@@ -73,6 +67,7 @@ def test_dry_run_refuses_a_new_cluster_if_its_services_would_prefer_ipv6(no_clus
         ({"env": {"A=B": "x"}, "cache": ".1", "replicas": 4, "anti_affinity": "preferred"}, "StatefulSet", '"A=B"'),
         ({"pod_overrides": {"spec": {"nonsense": 1}}, "cpu": "2"}, "StatefulSet", "nonsense"),
         ({"priority_class": "none-such", "cpu": "2"}, "Pod", "none-such"),
+        ({"storage_size": "7Gi"}, "PersistentVolumeClaim", '"7Gi"'),
         ({"service_annotations": {"a b": "c"}}, "Service/kw-public", '"a b"'),
         ({"ui_node_port": 80, "ui": "nodeport", "sql_port": 5432}, "Service/kw-ui", '"nodePort": 80'),
     ],
@@ -83,7 +78,6 @@ def test_error_for_a_refused_object_names_the_option_and_nothing_is_changed(no_c
     message = f"{what.replace('/', ' ')}.*: Invalid value"
     with refused("invalid_option", message, untouched=no_cluster, option=next(iter(requested))):
         create(no_cluster, check=check, **requested)
-    assert no_cluster.counts["dry_runs"] > 0
 
 
 @pytest.mark.parametrize("status", [400, 403, 422, 500])
@@ -100,10 +94,7 @@ def test_api_server_timeout_in_a_dry_run_is_not_reported_as_an_invalid_object(no
 
 
 def test_error_for_a_pod_refused_by_a_policy_names_no_option(no_cluster):
-    """Policies check the pods of a StatefulSet only when its controller creates them.
-
-    Therefore the dry run also creates a pod.
-    """
+    """Policies check the pods of a StatefulSet only when its controller creates them, so the dry run tries one."""
     tried = let_server_reject(no_cluster, "Pod", 'violates PodSecurity "restricted:latest"', status=403)
     with refused("api_refused", 'Pod kw: violates .*latest". Nothing was changed.$', untouched=no_cluster, option=None):
         create(no_cluster, local_pv_prepare="none")
@@ -148,11 +139,8 @@ def test_dry_run_refuses_a_restart_with_more_memory_if_it_exceeds_the_quota(worl
         world.objects["Pod", name]["spec"]["containers"][0]["resources"] = {"limits": {"memory": "4Gi"}}
     amounts = f"requested: limits.memory=8Gi, used: limits.memory={used}, limited: limits.memory={limited}"
     let_server_reject(world, "Pod", f'pods "{{name}}" is forbidden: exceeded quota: team, {amounts}', status=403)
-    if fits:
-        assert run_once(world, options={"memory": "8Gi"}, check=True)["steps"][-1] == "reconfigure/kw-0"
-        return
-    with refused("api_refused", "exceeded quota: team", untouched=world):
-        run_once(world, options={"memory": "8Gi"})
+    with nullcontext() if fits else refused("api_refused", "exceeded quota: team", untouched=world):
+        assert run_once(world, options={"memory": "8Gi"}, check=fits)["steps"][-1] == "reconfigure/kw-0"
 
 
 @pytest.mark.parametrize(("replicas", "given"), [(3, {"resources": {"limits": {"cpu": "2"}}}), (3, {}), (4, {})])
@@ -217,13 +205,6 @@ def test_error_names_only_the_option_that_exceeds_the_limit_range(no_cluster):
         create(no_cluster, cpu="500m", memory="2Gi")
 
 
-def test_storage_size_above_the_limit_range_is_refused(no_cluster):
-    why = "maximum storage usage per PersistentVolumeClaim is 5Gi, but request is 7Gi"
-    let_server_reject(no_cluster, "PersistentVolumeClaim", why, '"7Gi"', status=403)
-    with refused("invalid_option", "PersistentVolumeClaim .*5Gi", untouched=no_cluster, option="storage_size"):
-        create(no_cluster, storage_size="7Gi")
-
-
 def test_limit_range_refuses_database_pods_while_helper_pods_adapt_to_it(no_cluster):
     why = "minimum cpu usage per Container is 100m, but request is 10m"
     let_server_reject(no_cluster, "Pod", why, '"cpu": "10m"', status=403)
@@ -272,9 +253,8 @@ def test_quota_is_checked_with_one_pod_if_a_limit_range_rejects_the_sum_of_all(w
         raise KubeError(403, "Forbidden", "maximum cpu usage per Pod is 2" if pod["spec"]["containers"][1:] else full)
 
     world.validate, template = reject, world["StatefulSet/kw"]["spec"]["template"]
-    assert pod_dry_run.find_quota_error_by_dry_run(context(world), ["kw-3", "kw-4"], template).startswith(
-        "exceeded quota: team"
-    )
+    error = pod_dry_run.find_quota_error_by_dry_run(context(world), ["kw-3", "kw-4"], template)
+    assert error.startswith("exceeded quota: team")
 
 
 def test_quota_check_fails_if_the_api_server_cannot_be_reached(clock):

@@ -23,6 +23,8 @@ from .world import use_fake_clock
 RELEASED = Path(__file__).resolve().parents[3] / "fixtures/released"
 # Stories that restart or delete pods.
 RESTARTING_STORIES = ("upgrade", "canary", "upgrade_that_fails", "options", "lost_node", "lost_disk", "drain", "remove")
+# Stories after whose end the cluster needs no further change.
+SETTLING_STORIES = ("create", "create_secure", "scale_out", "scale_in", "upgrade", "options")
 
 
 def read_recorded_states():
@@ -51,18 +53,14 @@ def restore_world(release, objects, state, monkeypatch):
     return world
 
 
-def read_settled_states():
-    """Yield the states of clusters that need no further change."""
-    for item in read_recorded_states():
-        _release, _objects, state = item.values
-        if state["story"] == "settled" or (
-            state["ended"] == "done"
-            and state["story"] in ("create", "create_secure", "scale_out", "scale_in", "upgrade", "options")
-        ):
-            yield item
+def is_settled(_release, _objects, state):
+    return state["story"] == "settled" or (state["ended"] == "done" and state["story"] in SETTLING_STORIES)
 
 
-@pytest.mark.parametrize(("release", "objects", "state"), list(read_settled_states()))
+STATES = list(read_recorded_states())
+
+
+@pytest.mark.parametrize(("release", "objects", "state"), [item for item in STATES if is_settled(*item.values)])
 def test_settled_cluster_of_an_earlier_release_needs_no_restart(release, objects, state, monkeypatch):
     """The first run only adds what the earlier release did not have.
 
@@ -86,12 +84,9 @@ def assert_rolled_back(world, story):
     assert world.images() == {IMAGE}
 
 
-@pytest.mark.parametrize(("release", "objects", "state"), list(read_recorded_states()))
+@pytest.mark.parametrize(("release", "objects", "state"), STATES)
 def test_run_of_an_earlier_release_is_completed(release, objects, state, monkeypatch):
-    """A second run of the same command writes nothing.
-
-    Pods restart only if the earlier release had not restarted them.
-    """
+    """A second run writes nothing. Pods restart only if the earlier release had not restarted them."""
     world, story = restore_world(release, objects, state, monkeypatch), STORY_BY_NAME[state["story"]]
     if story.fails:
         assert_rolled_back(world, story)

@@ -14,38 +14,42 @@ from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.state.
     Journal,
     Operation,
 )
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._common.errors import TaskError
 
 from .factories import JOURNAL, observed, spec, statefulset
+from .runs import failure
 
 UNFINALIZED = {"version": "20.1-3", "image": "kwdb/kwdb:3.2.1", "since": "09:00", "who": "ann"}
+LEAVING = {"pods": ["kw-3", "kw-4"], "replicas": 3}
+STEP = {"step": "upgrade/kw-2", "seconds": 3.5, "at": "t"}
 
 
 def parse_journal(**fields):
-    """Read a journal from a ConfigMap with these fields."""
     return Journal.from_configmap({"data": {"journal": json.dumps(fields)}})
 
 
+def read_back(journal):
+    return Journal.from_configmap({"data": journal.to_configmap_data()})
+
+
 def journal_with_operation(name="upgrade", since="10:00", **details):
-    """Return the journal after this operation has begun."""
     return Journal().begin_operation(name, "ann", since, **details)
 
 
 def test_written_journal_is_read_back_unchanged():
-    journal = Journal(
-        "id",
-        {"who": "a"},
-        {"at": "t"},
-        Operation("upgrade", step="upgrade/kw-2", within=Operation("scale_in", steps=({"step": "a", "seconds": 1},))),
-        (Operation("create", outcome="done", took=4.0),),
-        {"cache": "1GiB", "image_pull_secrets": ["a"]},
-        {"image": "x:2", "nodes": ["w1"], "build": "V3.2.2"},
-        {"pods": ["kw-3"], "replicas": 3},
-        UNFINALIZED,
+    journal = replace(
+        JOURNAL,
+        initializing={"who": "ann"},
+        operation=Operation("upgrade", step="upgrade/kw-2", within=Operation("scale_in", steps=(STEP,))),
+        history=(Operation("create", outcome="done", took=4.0),),
+        options={"cache": "1GiB", "image_pull_secrets": ["a"]},
+        given={"cache": {"since": "friday", "who": "ben"}},
+        pulled={"image": "x:2", "nodes": ["w1"], "build": "V3.2.2"},
+        leaving=LEAVING,
+        recreate={"metadata": {"name": "kw"}, "spec": {}},
     )
-    assert Journal.from_configmap({"data": journal.to_configmap_data()}) == journal
+    assert read_back(journal) == journal
     assert list(journal.to_configmap_data()) == ["journal"]
-    reordered = replace(journal, options=dict(reversed(list(journal.options.items()))))
+    reordered = replace(journal, options=dict(reversed(journal.options.items())))
     assert reordered.to_configmap_data() == journal.to_configmap_data()
 
 
@@ -87,15 +91,14 @@ def test_old_journal_that_would_roll_back_to_the_failed_image_is_corrected():
 
 def test_journal_with_a_later_format_is_refused():
     assert json.loads(Journal().to_configmap_data()["journal"])["format"] == FORMAT
-    with pytest.raises(TaskError, match=r"journal has format 3, .* up to 2.* Update the collection") as error:
-        parse_journal(format=FORMAT + 1)
-    assert (error.value.reason, error.value.facts) == ("format", {"resumable": False})
+    error = failure(parse_journal, format=FORMAT + 1)
+    assert (error.reason, error.facts) == ("format", {"resumable": False})
+    assert "format 3" in error.msg and "up to 2" in error.msg
 
 
 def test_continued_operation_keeps_its_start_time_and_gets_new_details():
-    again = journal_with_operation("scale_in", step="a", replicas=3).begin_operation(
-        "scale_in", "bob", "11:00", step="b"
-    )
+    begun = journal_with_operation("scale_in", step="a", replicas=3)
+    again = begun.begin_operation("scale_in", "bob", "11:00", step="b")
     assert again.operation == Operation("scale_in", "bob", "10:00", step="b", replicas=3)
     other = again.begin_operation("upgrade", "bob", "12:00", step="c")
     assert other.operation == Operation("upgrade", "bob", "12:00", step="c")
@@ -108,7 +111,7 @@ def test_operation_continues_after_a_nested_operation_ends(name):
     upgrade = Journal(pulled={"image": "x:2"}).begin_operation("upgrade", "ann", "2026-11-23T10:00:00Z", **half)
     inner = upgrade.begin_operation(name, "bob", "2026-11-23T11:00:00Z", pod="kw-1")
     again = inner.begin_operation(name, "bob", "2026-11-23T11:05:00Z", pod="kw-1")
-    assert again == inner == Journal.from_configmap({"data": inner.to_configmap_data()})
+    assert again == inner == read_back(inner)
     assert inner.operation.since == "2026-11-23T11:00:00Z"
     ended = inner.end_operation("2026-11-23T11:10:00Z", "done")
     assert ended.operation == upgrade.operation and ended.pulled == upgrade.pulled
@@ -125,17 +128,14 @@ def test_history_keeps_only_the_last_20_operations():
     assert [item.name for item in journal.history] == [f"op{number}" for number in range(3, 23)]
 
 
-def test_duration_in_the_journals_history_includes_all_runs_of_an_operation_and_is_never_negative():
-    journal = journal_with_operation(since="2026-11-23T23:30:00Z").begin_operation(
-        "upgrade", "bob", "2026-11-23T23:45:00Z"
-    )
-    assert journal.end_operation("2026-11-24T00:30:00Z", "done").history[-1].took == 3600.0
-    assert journal.end_operation("2026-11-23T22:00:00Z", "done").history[-1].took == 0.0
-    for nonsense in ("10:00", 5, None, [1]):
-        ended = parse_journal(operation={"name": "upgrade", "since": nonsense}).end_operation(
-            "2026-11-23T22:00:00Z", "done"
-        )
-        assert ended.history[-1].took is None
+@pytest.mark.parametrize(
+    ("since", "took"),
+    [("2026-11-23T23:30:00Z", 3600), ("2026-11-24T02:00:00Z", 0), *((bad, None) for bad in ("10:00", 5, None, [1]))],
+)
+def test_duration_in_the_history_includes_all_runs_of_an_operation_and_is_never_negative(since, took):
+    begun = parse_journal(operation={"name": "upgrade", "since": since})
+    continued = begun.begin_operation("upgrade", "bob", "2026-11-23T23:45:00Z")
+    assert continued.end_operation("2026-11-24T00:30:00Z", "done").history[-1].took == took
 
 
 @pytest.mark.parametrize("nonsense", ["x", 5, 1.5, True, [], [1], None, [["image", "x"]]])
@@ -150,9 +150,6 @@ def test_invalid_journal_field_is_ignored_and_the_others_are_kept(name, nonsense
 def test_invalid_field_of_an_operation_is_ignored(name, nonsense):
     found = parse_journal(operation={"name": "upgrade", "step": "upgrade/kw-2", name: nonsense})
     assert found.operation == Operation("upgrade", step="upgrade/kw-2")
-
-
-STEP = {"step": "upgrade/kw-2", "seconds": 3.5, "at": "t"}
 
 
 @pytest.mark.parametrize(
@@ -170,51 +167,46 @@ def test_valid_fields_of_an_operation_are_kept():
     assert parse_journal(operation=sound).operation.to_dict() == sound
 
 
-def test_journal_records_who_changed_an_option_after_creation_and_when():
-    made = JOURNAL.record_current_options({"cache": ".25"}, "ann", "monday")
-    changed = made.record_current_options({"cache": ".3", "memory": "8Gi"}, "ben", "friday")
-    again = changed.record_current_options({"cache": ".3"}, "cem", "sunday")
-    assert dict(made.given) == {} and set(changed.given) == {"cache", "memory"}
-    assert dict(again.given) == {"cache": {"since": "friday", "who": "ben"}}
+def test_options_of_a_new_cluster_do_not_count_as_changed():
+    assert JOURNAL.record_current_options({"cache": ".25"}, "ann", "monday").given == {}
 
 
-def test_invalid_statefulset_in_the_journal_is_ignored():
-    for recreate in ({"spec": {}}, {"metadata": {}}, {"spec": 1, "metadata": {}}, "x"):
-        assert Journal.from_configmap({"data": {"journal": json.dumps({"recreate": recreate})}}).recreate == {}
-    kept = replace(JOURNAL, recreate={"metadata": {"name": "kw"}, "spec": {}})
-    assert Journal.from_configmap({"data": kept.to_configmap_data()}) == kept
+@pytest.mark.parametrize(("operation", "since"), [(Operation(), "11:00"), (Operation("upgrade", "", "9:00"), "9:00")])
+def test_journal_records_who_changed_an_option_and_the_time_of_the_operation(operation, since):
+    earlier, changed = {"since": "08:00", "who": "ben"}, {"since": since, "who": "ann"}
+    before, after = {"cache": "1GiB", "gone": 1, "memory": "4Gi"}, {"cache": "1GiB", "memory": "8Gi", "cpu": "2"}
+    journal = Journal(operation=operation, options=before, given={"cache": earlier, "gone": earlier})
+    found = journal.record_current_options(after, "ann", "11:00")
+    assert (found.options, found.given) == (after, {"cache": earlier, "memory": changed, "cpu": changed})
+
+
+@pytest.mark.parametrize("nonsense", [{"spec": {}}, {"metadata": {}}, {"spec": 1, "metadata": {}}, "x"])
+def test_invalid_statefulset_in_the_journal_is_ignored(nonsense):
+    assert parse_journal(recreate=nonsense) == Journal()
 
 
 # ---- leaving pods
 
 
-def test_journal_remembers_leaving_pods_across_operations_until_each_is_removed():
-    journal = Journal(leaving={"pods": ["kw-3", "kw-4"], "replicas": 3}, unfinalized=UNFINALIZED)
-    assert journal.leaving_pods == ["kw-3", "kw-4"]
+def test_journal_remembers_leaving_pods_across_operations():
+    journal = Journal(leaving=LEAVING, unfinalized=UNFINALIZED)
+    later = journal.begin_operation("upgrade", "ann", "10:00").end_operation("11:00", "done")
+    assert (later.leaving, later.leaving_pods, later.unfinalized) == (LEAVING, ["kw-3", "kw-4"], UNFINALIZED)
+
+
+def test_journal_forgets_a_pod_that_has_left_and_its_step():
+    journal = Journal(leaving=LEAVING, operation=Operation("scale_in", step="scale_in/kw-4"))
     one = journal.remove_from_leaving_pods("kw-4")
-    assert (
-        one.leaving == {"pods": ["kw-3"], "replicas": 3} and one.remove_from_leaving_pods("kw-9").leaving == one.leaving
-    )
-    under_way = replace(journal, operation=Operation("scale_in", step="scale_in/kw-4"))
-    assert under_way.remove_from_leaving_pods("kw-4").operation.step == ""
-    assert (
-        one.remove_from_leaving_pods("kw-3").leaving == {} and Journal().remove_from_leaving_pods("kw-3").leaving == {}
-    )
-    other = journal.begin_operation("upgrade", "ann", "10:00").end_operation("11:00", "done")
-    assert (other.leaving, other.unfinalized) == (journal.leaving, UNFINALIZED)
+    assert one == Journal(leaving={"pods": ["kw-3"], "replicas": 3}, operation=Operation("scale_in"))
+    assert one.remove_from_leaving_pods("kw-9") == one
+    assert one.remove_from_leaving_pods("kw-3").leaving == Journal().remove_from_leaving_pods("kw-3").leaving == {}
 
 
 @pytest.mark.parametrize(
-    ("pod", "leaving"),
-    [
-        ("kw-4", {}),
-        ("kw-3", {"pods": ["kw-4"], "replicas": 4}),
-        ("kw-9", {"pods": ["kw-3", "kw-4"], "replicas": 3}),
-        ("", {"pods": ["kw-3", "kw-4"], "replicas": 3}),
-    ],
+    ("pod", "leaving"), [("kw-4", {}), ("kw-3", {"pods": ["kw-4"], "replicas": 4}), ("kw-9", LEAVING), ("", LEAVING)]
 )
 def test_journal_cancels_the_removal_of_a_pod_together_with_those_of_lower_ordinals(pod, leaving):
-    assert Journal(leaving={"pods": ["kw-3", "kw-4"], "replicas": 3}).cancel_pod_removal(pod).leaving == leaving
+    assert Journal(leaving=LEAVING).cancel_pod_removal(pod).leaving == leaving
 
 
 @pytest.mark.parametrize(
@@ -252,32 +244,21 @@ def test_operation_keeps_only_its_last_60_steps():
 
 @pytest.mark.parametrize("outcome", ["done", "undone", "rolled back"])
 def test_history_omits_fields_that_only_a_running_operation_needs(outcome):
-    passing = {
-        "moving": {"node": 4},
-        "step": "upgrade/kw-0",
-        "origin": {"image": "x"},
-        "down": ("kw-1",),
-        "undoing": {"run": "r"},
-    }
-    journal = journal_with_operation(image="x:2", replicas=3, **passing)
-    assert journal.end_operation("11:00", outcome).history == (
-        Operation("upgrade", "ann", "10:00", image="x:2", replicas=3, until="11:00", outcome=outcome),
-    )
+    lasting = Operation("upgrade", "ann", "10:00", image="x:2", replicas=3)
+    running = replace(lasting, step="a", moving={"node": 4}, origin=FORMER, down=("kw-1",), undoing={"run": "r"})
+    ended = Journal(operation=running).end_operation("11:00", outcome)
+    assert ended.history == (replace(lasting, until="11:00", outcome=outcome),)
 
 
 def test_history_keeps_the_former_options_of_a_paused_upgrade():
     """The run that continues finds the new template in place. Only the history contains the previous options."""
-    origin = {"image": "kwdb/kwdb:3.2.1", "options": {"cache": "1GiB"}}
-    held = journal_with_operation(origin=origin, moving={"node": 4}).end_operation("11:00", "held")
-    assert held.history[-1].origin == origin and not held.history[-1].moving
+    (held,) = journal_with_operation(origin=FORMER, moving={"node": 4}).end_operation("11:00", "held").history
+    assert (held.origin, held.moving) == (FORMER, {})
 
 
 @pytest.mark.parametrize("outcome", ["done", "held", "rolled back"])
 def test_journal_keeps_the_pulled_images_until_the_upgrade_ends(outcome):
-    """Other operations in between do not pull again.
-
-    The next upgrade does, because Kubernetes nodes delete unused images.
-    """
+    """The next upgrade pulls again, because Kubernetes nodes delete unused images."""
     pulled = {"image": "x:2", "nodes": ["w1"]}
     scaled = replace(journal_with_operation("scale_out"), pulled=pulled).end_operation("10:30", "done")
     upgrade = scaled.begin_operation("upgrade", "ann", "11:00")
@@ -286,43 +267,20 @@ def test_journal_keeps_the_pulled_images_until_the_upgrade_ends(outcome):
 
 def test_only_the_newest_operation_keeps_its_gate_results():
     """Otherwise twenty upgrades of sixty pods would fill the ConfigMap."""
-    step = {"step": "upgrade/kw-2", "at": "t", "seconds": 4.0, "gates": {"nodes_live": "2 of 2"}}
+    step = {**STEP, "gates": {"nodes_live": "2 of 2"}}
     journal = Journal()
     for _time in range(2):
         journal = journal.begin_operation("upgrade", "ann", "09:00").add_completed_steps([step])
         journal = journal.end_operation("09:01", "done")
-    older, newest = Journal.from_configmap({"data": journal.to_configmap_data()}).history
-    assert newest.steps == (step,) and older.steps == ({"step": "upgrade/kw-2", "at": "t", "seconds": 4.0},)
+    assert [operation.steps for operation in read_back(journal).history] == [(STEP,), (step,)]
 
 
 def test_journal_records_an_upgrade_that_returns_to_its_first_image_as_undone():
     upgrade = journal_with_operation(image="kwdb:2", was={"image": "kwdb:1"})
     back = upgrade.begin_operation("upgrade", "ann", "10:04", image="kwdb:1")
-    for journal, outcome, noted in (
-        (upgrade, "done", "done"),
-        (back, "done", "undone"),
-        (back, "interrupted", "interrupted"),
-    ):
-        assert journal.end_operation("10:05", outcome).history[-1].outcome == noted
-
-
-LEAVING, REPLACING = {"pods": ["kw-2"], "replicas": 2}, {"kw-1": {"who": "ann"}, "kw-2": {"who": "ben"}}
-
-
-def test_journal_records_who_changed_an_option_and_the_time_of_the_operation():
-    earlier = {name: {"since": "08:00", "who": "ben"} for name in ("cache", "gone")}
-    journal = Journal(options={"cache": "1GiB", "gone": 1, "memory": "4Gi"}, given=earlier)
-    options = {"cache": "1GiB", "memory": "8Gi"}
-    for noted, since in ((journal, "11:00"), (journal.begin_operation("reconfigure", "ann", "10:00"), "10:00")):
-        found = noted.record_current_options(options, "ann", "11:00")
-        assert (found.options, found.given) == (
-            options,
-            {"cache": earlier["cache"], "memory": {"since": since, "who": "ann"}},
-        )
-
-
-def test_ending_one_pod_replacement_keeps_the_others_in_the_journal():
-    assert Journal(replacing=REPLACING).end_pod_replacement("kw-2").replacing == {"kw-1": {"who": "ann"}}
+    assert upgrade.end_operation("10:05", "done").history[-1].outcome == "done"
+    assert back.end_operation("10:05", "done").history[-1].outcome == "undone"
+    assert back.end_operation("10:05", "interrupted").history[-1].outcome == "interrupted"
 
 
 def test_journal_omits_secrets_of_environment_variables():

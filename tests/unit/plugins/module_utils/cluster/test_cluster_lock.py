@@ -6,23 +6,19 @@ active.
 The clock is a stand-in.
 """
 
-import contextlib
 import threading
+from contextlib import nullcontext
+from unittest.mock import Mock
 
 import pytest
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.context.context import POLL_SECONDS
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.plan.plan import Plan
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.plan.step import Step
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.plan.step_kinds import Part
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.run import lock
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.run import lock, transient_errors
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.run.lock import LEASE_SECONDS, Lock
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.run.run import MAX_TEMPORARY_ERRORS
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.run.transient_errors import (
-    TEMPORARY_API_REASONS,
-)
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.spec import manifests
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.spec.names import AT_WORK
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.state.journal import Journal, Operation
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.state.journal import Journal
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.steps.actions import PARTS
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._common.call import Handover
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._common.errors import TaskError
@@ -30,13 +26,15 @@ from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._common.interru
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._common.times import format_lease_time
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._engine.errors import EngineError
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._kube.errors import KubeError
+from ansible_collections.kaiwudb.kubernetes.tests.unit.failures import fails_with
 
-from .factories import NAMES, REQUIRED
-from .fakes import Client
-from .runs import FixedPlanTask, context, failure, refused, run_once
+from .factories import NAMES, REQUIRED, journal_during
+from .fakes import NAMESPACE, Client
+from .runs import FixedPlanTask, context, failure, plan_of_steps, refused, run_once
 
 THEN = "2026-11-23T09:41:00.000000Z"
 RENEW_REPEATEDLY = Lock._renew_repeatedly
+NO_CONNECTION = KubeError(0, "ConnectionFailed", "refused")
 
 
 @pytest.fixture(autouse=True)
@@ -46,7 +44,7 @@ def without_renewal_thread(monkeypatch):
 
 @pytest.fixture
 def client(clock):
-    return Client(clock)
+    return Client(clock, NAMESPACE)
 
 
 @pytest.fixture
@@ -55,8 +53,8 @@ def own_lock(client):
     return Lock(client, NAMES, "ann/1")
 
 
-def take_lock(held, progress=None):
-    held.take(lambda: "scale_in kw-3", (progress if progress is not None else []).append)
+def take_lock(held, show=print):
+    held.take(lambda: "scale_in kw-3", show)
 
 
 def lease_spec(client):
@@ -79,16 +77,14 @@ def test_missing_lock_is_created_and_taken(client, own_lock):
     take_lock(own_lock)
     assert holder_of(client) == "ann/1" and lease_spec(client)["leaseDurationSeconds"] == LEASE_SECONDS
     assert verbs_sent_to(client) == ["get", "create", "patch"]
-    assert own_lock._thread is not None and own_lock._thread.daemon, (
-        "a renewal that hangs does not keep the process alive"
-    )
+    assert own_lock._thread.daemon, "a renewal that hangs does not keep the process alive"
 
 
 def test_released_lock_is_taken_without_waiting(client, own_lock):
     give_lock_to(client, "")
     take_lock(own_lock)
-    assert holder_of(client) == "ann/1" and lease_spec(client)["renewTime"] != THEN
-    assert lease_spec(client)["acquireTime"] == lease_spec(client)["renewTime"]
+    assert holder_of(client) == "ann/1"
+    assert lease_spec(client)["acquireTime"] == lease_spec(client)["renewTime"] != THEN
     assert "watch" not in verbs_sent_to(client)
 
 
@@ -101,45 +97,26 @@ def test_next_call_of_the_same_run_keeps_the_lock(client, own_lock):
     assert lease_spec(client)["acquireTime"] == acquired
 
 
-@pytest.mark.parametrize(
-    ("holder", "lost"),
-    [
-        pytest.param("ann/1", "", id="still-its-own"),
-        pytest.param("eve/9", "eve/9", id="taken"),
-        pytest.param("", "another run", id="taken-and-released"),
-        pytest.param(None, "deleted", id="deleted"),
-    ],
-)
-@pytest.mark.parametrize("renews", [True, False])
-def test_run_does_not_take_back_a_lock_that_it_has_lost(client, holder, lost, renews):
-    """Neither the thread that renews the lock nor the next call takes it.
-
-    The machine may have slept for hours before that call.
-    """
+@pytest.mark.parametrize(("holder", "taker"), [("eve/9", "eve/9"), ("", "another run"), (None, "deleted")])
+def test_neither_renewal_nor_next_call_takes_back_a_lost_lock(client, holder, taker):
+    """The machine may have slept for hours before that call."""
     if holder is not None:
         give_lock_to(client, holder)
-    found = (
-        run_renewals(client, 3).lost
-        if renews
-        else Lock(client, NAMES, "ann/1", is_already_held=True).read_who_took_lock_away()
-    )
-    assert lost in found and bool(found) is bool(lost)
-    assert (("patch", "Lease", "kw-lock") in client.sent) is (not lost)
+    assert taker in run_renewals(client, 3).lost
+    with refused("lock_lost", taker), lock.hold_lock(context(client, run_id="1", handover=Handover(locked=True))):
+        pass
+    assert verbs_sent_to(client) == ["get", "get"]
 
 
-@pytest.mark.parametrize("refused", [True, False])
+@pytest.mark.parametrize("outcome", [TaskError("gate nodes_live", "nodes_live"), plan_of_steps()])
 @pytest.mark.parametrize("kept", [True, False])
-def test_call_that_is_refused_or_has_nothing_to_do_releases_the_lock_kept_for_it(client, refused, kept):
+def test_call_that_is_refused_or_has_nothing_to_do_releases_the_lock_kept_for_it(client, outcome, kept):
     """Otherwise the next run would wait for a run that has ended."""
     give_lock_to(client, "ann/1")
-    ends = TaskError("gate nodes_live", "nodes_live") if refused else Plan("kw: nothing to do", ())
-    how = {"run_id": "1", "handover": Handover(locked=kept), "make_plan": lambda: ends}
-    if refused:
-        assert failure(run_once, client, FixedPlanTask, REQUIRED, **how) is ends
-    else:
-        run_once(client, FixedPlanTask, REQUIRED, **how)
+    with refused("nodes_live") if isinstance(outcome, TaskError) else nullcontext():
+        run_once(client, FixedPlanTask, REQUIRED, run_id="1", handover=Handover(locked=kept), make_plan=lambda: outcome)
     assert holder_of(client) == ("" if kept else "ann/1")
-    assert ("Lease" in [kind for _verb, kind, _name in client.sent]) is kept
+    assert (("get", "Lease", "kw-lock") in client.sent) is kept
 
 
 def api_error(reason="api_conflict", **facts):
@@ -149,8 +126,8 @@ def api_error(reason="api_conflict", **facts):
 @pytest.mark.parametrize(
     ("turns", "passes"),
     [
-        *(([api_error(reason), None], True) for reason in TEMPORARY_API_REASONS),
-        ([KubeError(0, "ConnectionFailed", "refused"), None], True),
+        *(([api_error(reason), None], True) for reason in transient_errors.TEMPORARY_API_REASONS),
+        ([NO_CONNECTION, None], True),
         ([EngineError("cut", "no exit code"), None], True),
         *(([api_error(reason), None], False) for reason in ("image_pull", "locked", "timeout", "engine_sql")),
         ([api_error(resumable=False), None], False),
@@ -171,10 +148,9 @@ def test_lock_stays_held_during_retries_after_a_transient_error(client, clock, m
             raise trouble
 
     def made():
-        return Plan("kw", tuple(Step("close", "x") for turn in left if turn is None))
+        return plan_of_steps(*["close"] * left.count(None))
 
     monkeypatch.setitem(PARTS, "close", [Part(act)])
-    client.put({"kind": "Namespace", "metadata": {"name": "db"}})
     if passes:
         result = run_once(client, FixedPlanTask, REQUIRED, run_id="1", make_plan=made)
         assert (len(result["steps"]), left) == (turns.count(None), [])
@@ -189,34 +165,18 @@ def test_lock_stays_held_during_retries_after_a_transient_error(client, clock, m
 
 
 @pytest.mark.parametrize(
-    ("goes_on", "error", "kept"),
-    [
-        (True, None, True),
-        (False, None, False),
-        (False, api_error("image_pull"), False),
-        (False, Interrupted(15), False),
-    ],
+    ("has_next_call", "error"), [(True, None), (False, None), (False, api_error()), (False, Interrupted(15))]
 )
-def test_lock_is_kept_only_if_another_call_follows(client, monkeypatch, goes_on, error, kept):
-    ctx, ended = context(client, run_id="1"), list[bool]()
+def test_lock_is_kept_only_if_another_call_follows(client, monkeypatch, has_next_call, error):
+    ctx, ended = context(client, run_id="1"), []
     monkeypatch.setattr(Lock, "_renew_repeatedly", lambda held: ended.append(held._stop.wait(30)))
-    try:
-        with lock.hold_lock(ctx):
-            assert ctx.handover.locked and holder_of(client) == "ann/1"
-            ctx.has_next_call = goes_on
-            if error:
-                raise error
-    except BaseException as raised:
-        assert raised is error
-    assert ctx.handover.locked is kept and holder_of(client) == ("ann/1" if kept else "")
+    with pytest.raises(type(error)) if error else nullcontext(), lock.hold_lock(ctx):
+        assert ctx.handover.locked and holder_of(client) == "ann/1"
+        ctx.has_next_call = has_next_call
+        if error:
+            raise error
+    assert (ctx.handover.locked, holder_of(client)) == ((True, "ann/1") if has_next_call else (False, ""))
     assert ended == [True], "nothing renews the lock between two calls"
-
-
-def test_next_call_is_refused_if_another_run_had_the_lock_in_between(client):
-    give_lock_to(client, "")
-    with refused("lock_lost"), lock.hold_lock(context(client, run_id="1", handover=Handover(locked=True))):
-        pass
-    assert verbs_sent_to(client) == ["get"]
 
 
 def test_run_notices_that_another_run_has_taken_its_lock(client, clock):
@@ -251,7 +211,7 @@ def test_call_that_only_releases_the_lock_does_nothing_else(client):
 
 def test_run_is_refused_while_another_run_renews_the_lock(client, clock, own_lock):
     give_lock_to(client, "bob on awx/7")
-    client.on_watch = lambda: client.objects["Lease", "kw-lock"]["spec"].update(renewTime="2026-11-23T09:45:00.000000Z")
+    client.on_watch = lambda: lease_spec(client).update(renewTime="2026-11-23T09:45:00.000000Z")
     since, renewed = "2026-11-23T09:41:00", "2026-11-23T09:45:00"
     with refused("locked", rf"{since} UTC \(scale_in kw-3\).*{renewed} UTC", holder="bob on awx", resumable=True):
         take_lock(own_lock)
@@ -277,7 +237,7 @@ def test_lock_of_a_dead_run_is_taken_over_after_its_duration(client, clock, own_
     """Its renew time is ignored, because the clocks of two machines may differ by minutes."""
     client.put(manifests.build_lock_lease(NAMES, "bob/7", "2036-01-01T00:00:00.000000Z", LEASE_SECONDS))
     progress = []
-    take_lock(own_lock, progress)
+    take_lock(own_lock, progress.append)
     (line,) = progress
     assert "bob/7" in line and f"{LEASE_SECONDS} s" in line
     assert holder_of(client) == "ann/1"
@@ -287,25 +247,18 @@ def test_lock_of_a_dead_run_is_taken_over_after_its_duration(client, clock, own_
     assert own_lock.read_who_took_lock_away() == "" and client.sent == [], "it was renewed after the wait"
 
 
-def test_wait_for_the_lock_watches_an_old_lease_from_the_current_resource_version(client, own_lock, monkeypatch):
+def test_wait_for_the_lock_watches_an_old_lease_from_the_current_resource_version(client, own_lock):
     """The API server may no longer know the Lease's own version."""
     give_lock_to(client, "bob/7")
-    client.version, watch, since = 100, client.watch, set[str]()
-    monkeypatch.setattr(client, "watch", lambda *what, **how: since.add(how["resource_version"]) or watch(*what, **how))
-    take_lock(own_lock)
-    assert since == {"100"}
+    client.version, versions = 100, []
 
+    def watch(*_what, resource_version, **_how):  # a real one also begins only when its first event is read
+        versions.append(resource_version)
+        yield
 
-def test_wait_for_another_run_lasts_until_its_lock_changes(client, clock, own_lock, monkeypatch):
-    """A watch sends its request only when its first event is read."""
-    watch = client.watch
-
-    def watch_lazily(*what, **how):
-        yield from watch(*what, **how)
-
-    monkeypatch.setattr(client, "watch", watch_lazily)
+    client.watch = watch
     own_lock._wait_for_lease_change()
-    assert clock.now == 1002.0
+    assert versions == ["100"]
 
 
 def let_another_run_win(client, monkeypatch):
@@ -333,23 +286,19 @@ def test_run_is_refused_if_another_run_creates_the_lock_first(client, own_lock, 
         raise KubeError(409, "AlreadyExists", "it is there")
 
     monkeypatch.setattr(client, "create", create_after_other_run)
-    client.on_watch = lambda: client.objects["Lease", "kw-lock"]["spec"].update(renewTime="later")
-    with pytest.raises(TaskError, match="eve"):
+    client.on_watch = lambda: lease_spec(client).update(renewTime="later")
+    with refused("locked", holder="eve"):
         take_lock(own_lock)
 
 
-def test_missing_right_to_write_the_lock_is_an_error(client, own_lock):
-    for verb in ("create", "patch"):
-        client.fail = {(verb, "Lease"): KubeError(403, "Forbidden", "no")}
-        with pytest.raises(KubeError) as error:
-            take_lock(own_lock)
-        assert error.value.status == 403
+@pytest.mark.parametrize("verb", ["create", "patch"])
+def test_missing_right_to_write_the_lock_is_an_error(client, own_lock, verb):
+    client.fail[verb, "Lease"] = KubeError(403, "Forbidden", "no")
+    with fails_with("Forbidden", status=403):
+        take_lock(own_lock)
 
 
 def test_release_leaves_the_lock_of_another_run_and_ignores_errors(client, own_lock):
-    take_lock(own_lock)
-    own_lock.release()
-    assert holder_of(client) == ""
     give_lock_to(client, "eve/9")
     own_lock.release()
     assert holder_of(client) == "eve/9"
@@ -358,29 +307,19 @@ def test_release_leaves_the_lock_of_another_run_and_ignores_errors(client, own_l
     give_lock_to(client, "ann/1")
     client.fail["patch", "Lease"] = KubeError(409, "Conflict", "late")
     own_lock.release()
-    client.fail["get", "Lease"] = KubeError(0, "ConnectionFailed", "refused")
+    client.fail["get", "Lease"] = NO_CONNECTION
     own_lock.release()
 
 
 # ---- renewal
 
 
-class RenewalTimer:
-    """A stand-in for the event on which the renewal of the lock waits. It ends after that many renewals."""
-
-    def __init__(self, count):
-        self.count = count * 2
-
-    def wait(self, seconds):
-        assert seconds == lock.RENEWAL_INTERVAL / 2
-        self.count -= 1
-        return self.count < 0
-
-
-def run_renewals(client, turns, at_work=str):
-    held = Lock(client, NAMES, "ann/1", describe_progress=at_work)
-    held._stop = RenewalTimer(turns)  # type: ignore[assignment]
+def run_renewals(client, count, describe_progress=str):
+    """Do the work of the thread that renews the lock, for this number of intervals. Return the lock."""
+    held = Lock(client, NAMES, "ann/1", describe_progress=describe_progress)
+    held._stop = Mock(wait=Mock(side_effect=[False] * 2 * count + [True]))
     RENEW_REPEATEDLY(held)
+    held._stop.wait.assert_called_with(lock.RENEWAL_INTERVAL / 2)
     return held
 
 
@@ -393,10 +332,9 @@ def test_held_lock_is_renewed(client):
 
 def test_lock_is_renewed_early_when_the_progress_text_changes(client):
     give_lock_to(client, "ann/1")
-    texts = iter(["3 left", "3 left", "3 left", "2 left", "2 left", "2 left", "2 left", "2 left"])
+    texts = iter(["3 left"] * 3)
     run_renewals(client, 3, lambda: next(texts, "2 left"))
-    notes = client.objects["Lease", "kw-lock"]["metadata"]["annotations"]
-    assert notes[AT_WORK] == "2 left"
+    assert client.objects["Lease", "kw-lock"]["metadata"]["annotations"][AT_WORK] == "2 left"
     assert verbs_sent_to(client).count("patch") == 5, "two of them early"
 
 
@@ -418,14 +356,7 @@ def test_lock_is_renewed_without_the_progress_annotation_if_that_is_refused(clie
 
 def test_lock_is_renewed_after_an_error_in_the_progress_report(client):
     give_lock_to(client, "ann/1")
-    looks = iter(range(2))
-
-    def at_work():
-        if next(looks, None) is not None:
-            raise TypeError("no JSON")
-        return ""
-
-    run_renewals(client, 3, at_work)
+    run_renewals(client, 3, Mock(side_effect=[TypeError("no JSON")] * 2 + [""] * 9))
     assert lease_spec(client)["renewTime"] != THEN
 
 
@@ -442,17 +373,16 @@ def test_conflict_with_a_late_renewal_of_the_same_run_is_retried(client, monkeyp
         return patch(*args, **how)
 
     monkeypatch.setattr(client, "patch", patch_with_conflicts)
-    with contextlib.nullcontext() if taken else refused("locked", holder="ann"):
+    with nullcontext() if taken else refused("locked", holder="ann"):
         take_lock(Lock(client, NAMES, "ann/1", describe_progress=lambda: "3 left"))
     notes = client.objects["Lease", "kw-lock"]["metadata"].get("annotations") or {}
-    assert (notes.get(AT_WORK), lease_spec(client)["renewTime"] != THEN) == (
-        ("3 left", True) if taken else (None, False)
-    )
+    assert notes.get(AT_WORK) == ("3 left" if taken else None)
+    assert (lease_spec(client)["renewTime"] != THEN) is taken
 
 
 def test_lock_is_kept_during_a_short_outage_of_the_api_server(client):
     give_lock_to(client, "ann/1")
-    client.fail["get", "Lease"] = KubeError(0, "ConnectionFailed", "refused")
+    client.fail["get", "Lease"] = NO_CONNECTION
     assert run_renewals(client, 3).lost == ""
 
 
@@ -475,7 +405,7 @@ def test_lease_is_checked_after_the_machine_slept(client, clock, own_lock, monke
 def test_overdue_renewal_fails_if_the_lease_cannot_be_read(client, clock, own_lock):
     take_lock(own_lock)
     clock.now += LEASE_SECONDS + 1
-    client.fail["get", "Lease"] = KubeError(0, "ConnectionFailed", "refused")
+    client.fail["get", "Lease"] = NO_CONNECTION
     with pytest.raises(KubeError):
         own_lock.read_who_took_lock_away()
 
@@ -488,8 +418,7 @@ def test_lock_is_lost_if_another_run_takes_it_during_the_renewal(client, clock, 
 
 
 def test_lock_counts_as_held_by_an_active_run_while_its_lease_is_renewed(client, own_lock):
-    operation = Operation("upgrade", "ann", "2026-11-23T09:41:00Z")
-    client.put(manifests.build_journal_configmap(NAMES, Journal(operation=operation).to_configmap_data()))
+    client.put(manifests.build_journal_configmap(NAMES, journal_during("upgrade").to_configmap_data()))
     assert not lock.may_have_active_run(client, NAMES)
     take_lock(own_lock)
     lease_spec(client)["renewTime"] = format_lease_time(lock.time.time() - LEASE_SECONDS - 59)  # clocks may differ

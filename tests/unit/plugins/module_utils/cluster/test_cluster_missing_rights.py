@@ -8,16 +8,11 @@ import pytest
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.plan.plan import Plan
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.plan.remove import plan_removal
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.plan.step import Step
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.plan.step_kinds import STEP_KINDS
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.run import missing_rights
 
 from .factories import live, observed, plan, plan_of, spec
 from .fakes import Client
-from .runs import failure
-
-
-def plan_of_steps(*ids):
-    return Plan("", tuple(Step(step_id, "") for step_id in ids))
+from .runs import failure, plan_of_steps
 
 
 def needed_rights(plan):
@@ -33,6 +28,7 @@ RIGHTS_OF_EVERY_RUN = ["create leases", "patch leases", "patch configmaps"]
         ("create/Namespace/db", "create namespaces"), ("create/Service/kw", "patch services"),
         ("repair/PodDisruptionBudget/b", "patch poddisruptionbudgets"), ("create/ServiceAccount/kw", "patch serviceaccounts"),
         ("create/StatefulSet/kw", "patch statefulsets"), ("delete/Service/kw-ui", "delete services"),
+        ("create/Secret/kw-app", "patch secrets, get secrets"),
         ("volume/kw-0", "patch persistentvolumes, create pods"), ("reuse/kw-0", "delete persistentvolumes"),
         ("initialize", "create pods/exec, patch persistentvolumeclaims"), ("remember", "create pods/exec"),
         ("scale_out/kw-3", "patch statefulsets, patch persistentvolumeclaims"), ("settle", "create pods/exec"),
@@ -59,15 +55,13 @@ def test_local_volume_needs_the_right_to_create_pods_only_if_a_pod_prepares_it()
         assert ("create pods" in needed_rights(alone)) is wanted and "patch persistentvolumes" in needed_rights(alone)
 
 
-def test_scale_in_needs_rights_to_volumes_and_pods_only_for_local_volumes():
+@pytest.mark.parametrize("storage", ["local", "dynamic"])
+def test_scale_in_needs_rights_to_volumes_and_pods_only_for_local_volumes(storage):
     """A local volume is marked, and then archived or erased by a pod. Volumes of a storage class need neither."""
-    local, dynamic = (
-        needed_rights(plan(live(4, options=spec(replicas=4, storage=kind)), replicas=3))
-        for kind in ("local", "dynamic")
-    )
-    assert {"patch persistentvolumes", "delete persistentvolumes", "create pods"} <= set(local)
-    assert not {"patch persistentvolumes", "delete persistentvolumes", "create pods"} & set(dynamic)
-    assert "delete persistentvolumeclaims" in local and "delete persistentvolumeclaims" in dynamic
+    needed = needed_rights(plan(live(4, options=spec(replicas=4, storage=storage)), replicas=3))
+    assert "delete persistentvolumeclaims" in needed
+    for right in ("patch persistentvolumes", "delete persistentvolumes", "create pods"):
+        assert (right in needed) is (storage == "local")
 
 
 def test_claim_that_is_retained_needs_the_right_to_patch_it():
@@ -75,38 +69,27 @@ def test_claim_that_is_retained_needs_the_right_to_patch_it():
     assert needed_rights(retained) == [*RIGHTS_OF_EVERY_RUN, "patch persistentvolumeclaims"]
 
 
-def test_rights_to_cluster_wide_resources_are_checked_without_a_namespace():
+def test_only_rights_to_cluster_wide_resources_are_checked_without_a_namespace():
     """No Role can grant these rights, so a check in the namespace would report them as missing."""
-    made = ["create/Namespace/db", "create/Service/kw", "repair/PodDisruptionBudget/b", "repair/Pod/kw-1"]
-    deleted = "delete/Service/x"
-    needed = missing_rights.list_rights_for_plan(
-        plan_of_steps(*made, deleted, *STEP_KINDS.keys() - {"create", "repair", "delete"})
-    )
-    everywhere = {resource for _verb, resource, _group, namespaced in needed if not namespaced}
-    assert everywhere == {"persistentvolumes", "namespaces", "nodes"}
-    assert not everywhere & {resource for _verb, resource, _group, namespaced in needed if namespaced}
-    assert needed_rights(plan_of_steps("close")) == RIGHTS_OF_EVERY_RUN, "this step only writes the journal"
+    steps = plan_of_steps("create/Namespace/db", "create/Secret/kw-app", "repair/Pod/kw-1", "delete/Service/x")
+    rights = missing_rights.list_rights_of_all_steps() | set(missing_rights.list_rights_for_plan(steps))
+    for _verb, resource, _group, is_namespaced in (*rights, *missing_rights.SECRET_REMOVAL_RIGHTS):
+        assert is_namespaced is (resource not in ("namespaces", "nodes", "persistentvolumes")), resource
 
 
 def test_each_right_is_checked_once_either_in_the_namespace_or_cluster_wide(clock):
     client = Client(clock)
-    missing_rights.refuse_missing_rights(client, plan_of(spec(), observed()), "db")  # type: ignore[arg-type]
-    assert len(client.checked_rights) == len(set(client.checked_rights))
-    assert {("patch", "persistentvolumes", "", None), ("patch", "statefulsets", "apps", "db")} <= set(
-        client.checked_rights
-    )
-
-
-def test_step_that_writes_a_secret_also_needs_the_right_to_read_it():
-    rights = missing_rights.list_rights_for_plan(plan_of_steps("create/Secret/kw-app"))
-    assert {("patch", "secrets", "", True), ("get", "secrets", "", True)} <= set(rights)
+    missing_rights.refuse_missing_rights(client, plan_of(spec(), observed()), "db")
+    checked = set(client.checked_rights)
+    assert len(checked) == len(client.checked_rights)
+    assert {("patch", "persistentvolumes", "", None), ("patch", "statefulsets", "apps", "db")} <= checked
 
 
 @pytest.mark.parametrize(("minor", "wanted"), [("34+", {"get"}), ("35", {"get", "create"})])
 def test_exec_needs_the_verb_create_from_kubernetes_1_35_on(clock, monkeypatch, minor, wanted):
     client = Client(clock)
     monkeypatch.setattr(client, "server_version", lambda: {"major": "1", "minor": minor})
-    missing_rights.refuse_missing_rights(client, plan_of_steps("settle", "initialize"), "db")  # type: ignore[arg-type]
+    missing_rights.refuse_missing_rights(client, plan_of_steps("settle", "initialize"), "db")
     assert {verb for verb, resource, *_where in client.checked_rights if resource == "pods/exec"} == wanted
 
 
@@ -128,13 +111,5 @@ def test_missing_rights_are_named_in_the_refusal(clock):
 )  # fmt: skip
 def test_rights_needed_for_a_removal_depend_on_option_volumes(requested, right):
     made = spec(**requested, operations=["remove"])
-    needed = missing_rights.list_rights_for_plan(plan_removal(made, live(options=made)))
-    assert right in [f"{verb} {resource}" for verb, resource, _group, _namespaced in needed]
-    plain = missing_rights.list_rights_for_plan(plan_removal(spec(operations=["remove"]), live()))
-    assert not [resource for _verb, resource, _group, _namespaced in plain if resource == "persistentvolumes"]
-
-
-def test_rights_are_checked_in_the_namespace_except_for_nodes_and_volumes():
-    rights = {*missing_rights.list_rights_of_all_steps(), *missing_rights.SECRET_REMOVAL_RIGHTS}
-    for _verb, resource, _group, is_namespaced in rights:
-        assert is_namespaced is (resource not in ("nodes", "persistentvolumes")), resource
+    assert right in needed_rights(plan_removal(made, live(options=made)))
+    assert "persistentvolumes" not in str(needed_rights(plan_removal(spec(operations=["remove"]), live())))

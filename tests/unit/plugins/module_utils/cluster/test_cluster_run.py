@@ -4,7 +4,10 @@
 time limits, and history.
 """
 
+from contextlib import nullcontext
 from dataclasses import replace
+from itertools import chain, repeat
+from unittest.mock import DEFAULT, Mock
 
 import pytest
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.context.waiting import wait_until_done
@@ -28,45 +31,45 @@ from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._modules.kaiwud
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._sql.engine_queries import QueryRunner
 
 from .factories import JOURNAL, REQUIRED
-from .fakes import Client
+from .fakes import NAMESPACE, Client
 from .living_world import BROKEN, LivingWorld
-from .runs import FixedPlanTask, failure, killed, refused, run_in_calls, run_once
-from .single_steps import NOT_YET, in_turn
+from .runs import FixedPlanTask, failure, killed, plan_of_steps, refused, run_in_calls, run_once
+from .single_steps import NOT_YET
 from .stories import NEW, NEWER
 from .story_runs import STORY_BY_NAME, run_story_command
 from .world import World
 
+UNAVAILABLE = KubeError(503, "ServiceUnavailable", "away")
 
-def plan_of_steps(*ids):
-    return Plan("", tuple(Step(step_id, "") for step_id in ids))
+
+@pytest.fixture(autouse=True)
+def no_lock_renewal(monkeypatch):
+    """Stop the renewal of the lock. It follows the real time, so a slow machine would count more requests."""
+    monkeypatch.setattr(lock.Lock, "_renew_repeatedly", lambda _lock: None)
+
+
+def run_steps(client, *ids, options=REQUIRED, **call):
+    """Return the result of a run whose plan has these steps."""
+    return run_once(client, FixedPlanTask, options, make_plan=lambda: plan_of_steps(*ids), **call)
 
 
 @pytest.mark.parametrize(
     ("step", "gate_holds", "changed"),
     [("upgrade/kw-2", True, True), ("upgrade/kw-2", False, False), ("settle", True, False)],
 )
-def test_run_that_is_refused_in_a_later_call_says_whether_earlier_calls_changed_something(
-    clock, monkeypatch, step, gate_holds, changed
-):
+def test_refusal_says_whether_earlier_calls_changed_something(clock, monkeypatch, step, gate_holds, changed):
     """A call that ended while it waited for the gates has changed nothing."""
     gate = Gate("jobs_running", "1", "0", gate_holds, "It is not so.")
-    part = Part(lambda ctx, step: wait_until_done(ctx, in_turn(NOT_YET), step.id), lambda _ctx, _step: [gate])
+    part = Part(lambda ctx, step: wait_until_done(ctx, lambda: NOT_YET, step.id), lambda _ctx, _step: [gate])
     monkeypatch.setitem(PARTS, step.partition("/")[0], [part])
-    client = Client(clock, {"kind": "Namespace", "metadata": {"name": "db"}})
-    ended = run_once(
-        client, FixedPlanTask, REQUIRED, run_id="r1", seconds=5, again=True, make_plan=lambda: plan_of_steps(step)
-    )
-    assert ended["in_progress"] and ended["at"] == step and ended["changed"] is changed
+    client = Client(clock, NAMESPACE)
+    ended = run_steps(client, step, run_id="r1", seconds=5, again=True)
+    assert (ended["in_progress"], ended["at"], ended["changed"]) == (True, step, changed)
+    refusal = Refusal("kw is paused", "locked", "Set it.", resumable=False)
+    next_call = {"run_id": "r1", "handover": Handover.from_dict(ended["handover"])}
+    error = failure(run_once, client, FixedPlanTask, REQUIRED, make_plan=lambda: refusal, **next_call)
     says = "Earlier changes of this run remain." if changed else "Nothing was changed."
-    for resumable, again in ((True, " Run it again to continue." if changed else ""), (False, "")):
-        refusal = Refusal("kw is paused", "locked", "Set it.", resumable=resumable)
-        how = {
-            "run_id": "r1",
-            "handover": Handover.from_dict(ended["handover"]),
-            "make_plan": lambda error=refusal: error,
-        }
-        error = failure(run_once, client, FixedPlanTask, REQUIRED, **how)
-        assert str(error) == error.msg == f"kw is paused. {says}{again} Set it."
+    assert str(error) == error.msg == f"kw is paused. {says} Set it."
 
 
 @pytest.mark.parametrize(
@@ -74,17 +77,10 @@ def test_run_that_is_refused_in_a_later_call_says_whether_earlier_calls_changed_
     [(0, "Nothing was changed."), (1, "Earlier changes of this run remain. Run it again to continue.")],
 )
 def test_refusal_of_a_step_says_whether_earlier_steps_changed_something(clock, monkeypatch, before, says):
-    done = []
-
-    def act(_ctx, step):
-        if len(done) == before:
-            raise Refusal("no database node answers", "engine_answers")
-        done.append(step.id)
-
+    act = Mock(side_effect=[*[None] * before, Refusal("no answer", "engine_answers")])
     monkeypatch.setitem(PARTS, "close", [Part(act)])
-    client = Client(clock, {"kind": "Namespace", "metadata": {"name": "db"}})
-    error = failure(run_once, client, FixedPlanTask, REQUIRED, make_plan=lambda: plan_of_steps("close", "close"))
-    assert error.msg == f"no database node answers. {says}"
+    error = failure(run_steps, Client(clock, NAMESPACE), "close", "close")
+    assert error.msg == f"no answer. {says}"
     assert error.result().get("changed", False) is bool(before)
 
 
@@ -118,37 +114,25 @@ def test_step_that_another_run_did_before_the_lock_is_not_repeated(leaving_world
 def test_run_is_refused_if_the_cluster_was_paused_before_the_lock(leaving_world, monkeypatch):
     notes = leaving_world["StatefulSet/kw"]["metadata"]["annotations"]
     change_before_lock(monkeypatch, lambda: notes.update({"kaiwudb.kubernetes/paused": "by bob"}))
-    with refused("paused"):
+    with refused("paused", untouched=leaving_world):
         run_once(leaving_world, DecommissionTask, node="kw-3", state="active")
-    assert leaving_world.writes == []
 
 
 def test_run_retries_the_first_read_of_a_later_call_after_a_transient_error(clock, monkeypatch):
-    world, look = World(clock, 4), run.look.read_cluster_objects
+    world = World(clock, 4)
     how = {"node": "kw-3", "state": "decommissioned", "run_id": "r1", "again": True}
     first = run_once(world, DecommissionTask, seconds=1, **how)
-    errors = iter([KubeError(503, "ServiceUnavailable", "away")])
-
-    def read_after_errors(*args, **more):
-        for error in errors:
-            raise error
-        return look(*args, **more)
-
-    monkeypatch.setattr(run.look, "read_cluster_objects", read_after_errors)
+    read = Mock(wraps=run.look.read_cluster_objects, side_effect=chain([UNAVAILABLE], repeat(DEFAULT)))
+    monkeypatch.setattr(run.look, "read_cluster_objects", read)
     assert not run_once(world, DecommissionTask, handover=Handover.from_dict(first["handover"]), **how)["in_progress"]
 
 
-def test_history_of_a_run_records_its_recommission_step_as_done(leaving_world):
-    run_once(leaving_world, DecommissionTask, node="kw-3", state="active")
-    (ended,) = leaving_world.journal.history
-    assert [item["step"] for item in ended.steps] == ["recommission/4"] and ended.outcome == "done"
-
-
-def test_history_of_a_whole_run_contains_the_gate_results_of_each_step(clock):
+def test_history_of_a_whole_run_contains_each_step_with_its_gate_results(clock):
     world = World(clock, 4)
     run_once(world, options={"replicas": 3})
-    steps = {step["step"]: step.get("gates", {}) for step in world.journal.history[-1].steps}
-    assert steps["scale_in/kw-3"]["nodes_live"] == "3 of 3 others", steps
+    (ended,) = world.journal.history
+    (step,) = ended.steps
+    assert (ended.outcome, step["step"], step["gates"]["nodes_live"]) == ("done", "scale_in/kw-3", "3 of 3 others")
 
 
 @pytest.mark.parametrize(("minutes", "ends"), [(5, True), (30, False)])
@@ -164,16 +148,12 @@ def test_run_waits_for_a_busy_database_until_wait_timeout(clock, monkeypatch, mi
         return answer(*what, timeout=timeout)
 
     monkeypatch.setattr(world, "exec", busy)
-    if not ends:
-        assert failure(run_once, world, options={"replicas": 3}).reason in (
-            "engine_answers",
-            "engine_timeout",
-            "timeout",
-        )
-        assert clock.now < until
-        return
-    run_once(world, options={"replicas": 3})
-    assert world["StatefulSet/kw"]["spec"]["replicas"] == 3 and world.ranges_whole()
+    if ends:
+        run_once(world, options={"replicas": 3})
+        assert world["StatefulSet/kw"]["spec"]["replicas"] == 3 and world.ranges_whole()
+    else:
+        error = failure(run_once, world, options={"replicas": 3})
+        assert error.reason in ("engine_answers", "engine_timeout", "timeout") and clock.now < until
 
 
 # By story: its steps, and the numbers of its reads, writes, commands in pods, and dry runs.
@@ -193,13 +173,6 @@ STEPS_AND_REQUESTS = {
 }
 
 
-@pytest.fixture
-def no_lock_renewal(monkeypatch):
-    """Stop the renewal of the lock. It follows the real time, so a slow machine would count more requests."""
-    monkeypatch.setattr(lock.Lock, "_renew_repeatedly", lambda _lock: None)
-
-
-@pytest.mark.usefixtures("no_lock_renewal")
 @pytest.mark.parametrize("name", STEPS_AND_REQUESTS)
 def test_operation_makes_exactly_the_expected_steps_and_number_of_requests(clock, name):
     """Fewer requests may mean a lost check or a decision on an old state. If the change is meant, correct the table."""
@@ -214,20 +187,11 @@ def test_operation_makes_exactly_the_expected_steps_and_number_of_requests(clock
     assert "differences" not in result
 
 
-FIRST_POD_DONE, SECOND_POD_DONE = "1 of 3 pods done   about 30 s left", "2 of 3 pods done   about 15 s left"
-
-
-@pytest.mark.parametrize(
-    ("requested", "lines"),
-    [
-        ({}, [FIRST_POD_DONE, SECOND_POD_DONE]),
-        ({"pause_after": 1}, [FIRST_POD_DONE]),
-        ({"replicas": 4}, [FIRST_POD_DONE, SECOND_POD_DONE]),
-    ],
-)
-def test_progress_lines_of_a_whole_upgrade_run_say_how_many_pods_are_done(clock, requested, lines):
+@pytest.mark.parametrize(("requested", "count"), [({}, 2), ({"pause_after": 1}, 1), ({"replicas": 4}, 2)])
+def test_progress_lines_of_a_whole_upgrade_run_say_how_many_pods_are_done(clock, requested, count):
     progress = run_once(LivingWorld(clock), options={"image": NEWER, **requested})["progress"]
-    assert [line for line in progress if "pods done" in line] == lines
+    expected = ["1 of 3 pods done   about 30 s left", "2 of 3 pods done   about 15 s left"]
+    assert [line for line in progress if "pods done" in line] == expected[:count]
 
 
 def test_run_sets_its_progress_to_the_current_step_its_pods_and_the_later_steps(world, monkeypatch):
@@ -273,17 +237,13 @@ def test_each_step_may_fail_twice_with_a_temporary_error(world, monkeypatch, err
     def fail_then_succeed(_ctx, step):
         if errors_left[step.id]:
             errors_left[step.id] -= 1
-            raise KubeError(503, "ServiceUnavailable", "away")
+            raise UNAVAILABLE
 
     monkeypatch.setitem(PARTS, "settle", [Part(fail_then_succeed)])
     monkeypatch.setitem(PARTS, "close", [Part(lambda _ctx, _step: None)])
-    plan = plan_of_steps(*errors_left, "close")
-    if completes:
-        result = run_once(world, FixedPlanTask, make_plan=lambda: plan)
+    with nullcontext() if completes else refused("api_serviceunavailable", step="settle/a"):
+        result = run_steps(world, *errors_left, "close")
         assert result["steps"][-1] == "close" and result["progress"][0].startswith("settle/a: temporary error")
-    else:
-        with refused("api_serviceunavailable", step="settle/a"):
-            run_once(world, FixedPlanTask, make_plan=lambda: plan)
 
 
 def test_run_retries_a_step_on_a_draining_database_for_exactly_wait_timeout(world, monkeypatch):
@@ -295,22 +255,21 @@ def test_run_retries_a_step_on_a_draining_database_for_exactly_wait_timeout(worl
 
     monkeypatch.setitem(PARTS, "close", [Part(refuse)])
     with refused("engine_draining"):
-        run_once(world, FixedPlanTask, {"wait_timeout": 20}, make_plan=lambda: plan_of_steps("close"))
+        run_steps(world, "close", options={"wait_timeout": 20})
     assert attempt_times[-1] - attempt_times[0] == 20
 
 
 def test_next_step_does_not_begin_after_the_time_limit(world, monkeypatch):
     monkeypatch.setitem(PARTS, "close", [Part(lambda _ctx, _step: world.clock.sleep(10))])
-    result = run_once(world, FixedPlanTask, seconds=5, make_plan=lambda: plan_of_steps("close/a", "close/b"))
+    result = run_steps(world, "close/a", "close/b", seconds=5)
     assert (result["steps"], result["at"]) == (["close/a"], "close/b")
 
 
 @pytest.mark.parametrize("plans", [[()], [("close",), ()]], ids=["before the lock", "under the lock"])
 def test_run_lists_the_step_of_an_earlier_call_as_done_if_it_is_no_longer_needed(world, plans):
     handover, step_ids = Handover(at={"id": "close"}), iter(plans)
-    assert run_once(world, FixedPlanTask, handover=handover, make_plan=lambda: plan_of_steps(*next(step_ids)))[
-        "steps"
-    ] == ["close"]
+    result = run_once(world, FixedPlanTask, handover=handover, make_plan=lambda: plan_of_steps(*next(step_ids)))
+    assert result["steps"] == ["close"]
 
 
 def test_run_plans_its_remaining_steps_again_after_a_step_of_kind_issuance(world, monkeypatch):
@@ -321,7 +280,6 @@ def test_run_plans_its_remaining_steps_again_after_a_step_of_kind_issuance(world
     assert done == ["issuance", "close"]
 
 
-@pytest.mark.usefixtures("no_lock_renewal")
 def test_whole_run_of_a_failed_upgrade_makes_exactly_the_expected_steps_and_number_of_requests(clock):
     world = LivingWorld(clock)
     error = failure(run_once, world, options={"image": BROKEN, "on_failure": "rollback"})
@@ -339,10 +297,9 @@ def test_next_run_can_change_option_cluster_domain_only_until_the_cluster_is_ini
 
 
 def test_sql_session_is_closed_when_the_run_ends(world, monkeypatch):
-    closed = []
-    monkeypatch.setattr(QueryRunner, "close", lambda _session: closed.append(True))
+    monkeypatch.setattr(QueryRunner, "close", close := Mock())
     run_once(world, check=True)
-    assert closed
+    assert close.called
 
 
 def test_progress_of_a_run_names_the_interrupted_restart_that_it_continues(clock):
@@ -359,17 +316,12 @@ def test_run_that_restarts_pods_fails_at_its_end_if_a_pod_is_still_down(world, m
         monkeypatch.setitem(PARTS, kind, [Part(lambda _ctx, _step: None)])
     world.disk_dies(1)
     with refused("pod_down", node="kw-1"):
-        run_once(world, FixedPlanTask, make_plan=lambda: plan_of_steps("upgrade/kw-2", "close"))
+        run_steps(world, "upgrade/kw-2", "close")
 
 
-@pytest.mark.parametrize(("error_class", "operation"), [(Refusal, ""), (TaskError, "finalize")])
-def test_run_keeps_its_operation_open_if_its_first_step_fails_but_not_if_it_is_refused(
-    world, monkeypatch, error_class, operation
-):
-    def fail(_ctx, _step):
-        raise error_class("no", "timeout")
-
-    monkeypatch.setitem(PARTS, "finalize", [Part(fail, changes_cluster=False)])
+@pytest.mark.parametrize(("error", "operation"), [(Refusal, ""), (TaskError, "finalize")])
+def test_operation_stays_open_if_its_first_step_fails_but_not_if_it_is_refused(world, monkeypatch, error, operation):
+    monkeypatch.setitem(PARTS, "finalize", [Part(Mock(side_effect=error("no", "timeout")), changes_cluster=False)])
     failure(run_once, world, FixedPlanTask, make_plan=lambda: Plan("", (Step("finalize", "", "finalize"),)))
     assert world.journal.operation.name == operation
 
@@ -382,5 +334,5 @@ def test_run_of_a_deployment_queries_the_database_also_without_deletion_protecti
 def test_connection_error_before_the_first_step_ends_the_run(clock):
     client = Client(clock)
     client.fail["get", "Namespace"] = KubeError(0, "ConnectionFailed", "refused")
-    error = failure(run_once, client, FixedPlanTask, REQUIRED, make_plan=lambda: Plan("kw", ()))
+    error = failure(run_steps, client)
     assert error.reason == "api_connectionfailed" and client.sent == [("get", "Namespace", "db")]

@@ -2,12 +2,8 @@
 # Copyright (c) 2026, kaiwudb.kubernetes contributors
 """Each failure of a run has a reason, and names the step and the pod where it happened."""
 
-
 import pytest
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.run.transient_errors import (
-    convert_client_errors,
-    convert_to_task_error,
-)
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.run import transient_errors
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._common.errors import TaskError
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._engine.errors import EngineError
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._kube.errors import KubeError
@@ -26,10 +22,10 @@ BUSY = KubeError(503, "ServiceUnavailable", "busy")
     ],
 )
 def test_failure_in_a_step_has_a_reason_the_step_and_the_node(error, reason, facts):
-    with pytest.raises(TaskError) as caught, convert_client_errors("upgrade/kw-2", "kw-2"):
+    with pytest.raises(TaskError) as caught, transient_errors.convert_client_errors("upgrade/kw-2", "kw-2"):
         raise error
     assert (caught.value.reason, caught.value.facts) == (reason, facts)
 
 
 def test_failure_outside_a_step_names_no_step():
-    assert convert_to_task_error(BUSY).facts == {"step": None, "node": None, "status": 503}
+    assert transient_errors.convert_to_task_error(BUSY).facts == {"step": None, "node": None, "status": 503}
