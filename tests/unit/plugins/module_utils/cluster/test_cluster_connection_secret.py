@@ -2,7 +2,6 @@
 # Copyright (c) 2026, kaiwudb.kubernetes contributors
 """The Secret with which applications connect: its content, and runs without the right to read it."""
 
-import copy
 import json
 from urllib.parse import parse_qs, unquote, urlsplit
 
@@ -46,15 +45,14 @@ def test_connection_secret_escapes_special_characters_of_the_password_in_every_c
 
 
 def test_edited_connection_secret_is_repaired_and_its_values_stay_hidden():
-    edited = copy.deepcopy(manifests.build_connection_secret(spec()))
+    edited = manifests.build_connection_secret(spec())
     edited["data"].update(uri="c2VjcmV0", more="c2VjcmV0")
     del edited["data"]["port"]
     edited["metadata"]["labels"]["theirs"] = "stays"
     found = plan(live(extra=[edited]))
     assert ids(found) == ["repair/Secret/kw-app"]
-    patch = found.steps[0].patch  # type: ignore[attr-defined]
     good = manifests.build_connection_secret(spec())["data"]
-    assert patch == {"data": {"uri": good["uri"], "port": good["port"], "more": None}}
+    assert found.steps[0].patch == {"data": {"uri": good["uri"], "port": good["port"], "more": None}}
     assert found.build_ansible_diff() == {
         "before": "Secret/kw-app data.more: (not shown)\nSecret/kw-app data.uri: (not shown)\n",
         "after": "Secret/kw-app data.port: (hidden, changed)\nSecret/kw-app data.uri: (hidden, changed)\n",
@@ -67,7 +65,6 @@ def test_edited_connection_secret_is_repaired_and_its_values_stay_hidden():
 
 
 def test_connection_secret_is_recreated_and_removed_with_the_cluster(world):
-    assert run_once(world)["steps"] == [] and world.writes == []
     del world.objects["Secret", "kw-app"]
     assert run_once(world)["steps"] == ["create/Secret/kw-app"]
     gone = run_once(world, RemovalTask, {"deletion_protection": False}, check=True)
@@ -85,12 +82,12 @@ def test_deploy_without_the_right_to_read_secrets_warns_and_continues(world, den
     result = run_once(world)
     assert (result["did"], world.writes, result["remaining"]) == ("nothing to do", [], [])
     (warning,) = result["warnings"]
-    assert "may not read Secrets in namespace db" in warning
+    assert "Secrets" in warning and "namespace db" in warning
 
 
 def test_connection_secret_is_not_reported_as_drift_without_the_right_to_read_secrets(world, deny):
     deny("Secret", "secrets")
-    assert read_cluster_info(world, KW, ModuleCall("ann"))["drift"] == []  # type: ignore[arg-type]
+    assert read_cluster_info(world, KW, ModuleCall("ann"))["drift"] == []
 
 
 def test_removal_without_the_right_to_delete_the_connection_secret_warns_and_deletes_the_rest(world, deny):

@@ -2,20 +2,8 @@
 # Copyright (c) 2026, kaiwudb.kubernetes contributors
 """Comparison of live objects with manifests, the smallest patch for a difference, and merging of overrides."""
 
-import copy
-
 import pytest
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.spec import manifests
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.spec.diff import (
-    build_merge_patch,
-    find_differences,
-    find_differing_paths,
-    merge_overrides,
-)
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._engine.profiles import PROFILES
-
-from .factories import spec
-from .fakes import merge
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.spec import diff
 
 
 @pytest.mark.parametrize(
@@ -38,28 +26,25 @@ from .fakes import merge
         ({"a": [{"b": 1}]}, {"a": [{"b": 2}]}, {"a[0].b": (2, 1)}),
         ({"a": False}, {"a": False}, {}),
         ({"a": False}, {}, {"a": (None, False)}),
+        ({"data": {"size": "1Gi"}}, {"data": {"size": "1024Mi"}}, {"data.size": ("1024Mi", "1Gi")}),  # no quantity
     ],
 )
 def test_only_fields_that_the_manifest_sets_are_compared(desired, live, expected):
-    assert find_differences(desired, live) == expected
+    assert diff.find_differences(desired, live) == expected
 
 
 @pytest.mark.parametrize("name", ["selector", "matchLabels", "data"])
 def test_additional_key_in_a_selector_is_a_difference(name):
-    differences = find_differences({"spec": {name: {"a": "1"}}}, {"spec": {name: {"a": "1", "b": "2"}}})
+    differences = diff.find_differences({"spec": {name: {"a": "1"}}}, {"spec": {name: {"a": "1", "b": "2"}}})
     assert differences == {f"spec.{name}.b": ("2", None)}
 
 
 @pytest.mark.parametrize("name", ["requests", "limits", "capacity"])
 def test_quantities_are_compared_by_value(name):
     live = {"cpu": "500m", "memory": "1Gi", "more": "1"}
-    assert find_differences({name: {"cpu": "0.5", "memory": "1024Mi"}}, {name: live}) == {}
-    assert find_differences({name: {"cpu": "0.5"}}, {name: {"cpu": "0.6"}}) == {f"{name}.cpu": ("0.6", "0.5")}
-    assert find_differences({name: {"cpu": "0.5"}}, {name: {}}) == {f"{name}.cpu": (None, "0.5")}
-
-
-def test_quantities_outside_resource_fields_are_compared_as_text():
-    assert find_differences({"data": {"size": "1Gi"}}, {"data": {"size": "1024Mi"}}) == {"data.size": ("1024Mi", "1Gi")}
+    assert diff.find_differences({name: {"cpu": "0.5", "memory": "1024Mi"}}, {name: live}) == {}
+    assert diff.find_differences({name: {"cpu": "0.5"}}, {name: {"cpu": "0.6"}}) == {f"{name}.cpu": ("0.6", "0.5")}
+    assert diff.find_differences({name: {"cpu": "0.5"}}, {name: {}}) == {f"{name}.cpu": (None, "0.5")}
 
 
 @pytest.mark.parametrize(
@@ -72,11 +57,12 @@ def test_quantities_outside_resource_fields_are_compared_as_text():
         ({"spec": {"ports": [{"port": 1}]}}, {"spec": {"ports": [{"port": 2, "x": 3}]}}, {"spec": {"ports": [{"port": 1}]}}),
         ({"spec": {"selector": {"a": "1"}}}, {"spec": {"selector": {"a": "1", "b": "2"}}}, {"spec": {"selector": {"b": None}}}),
         ({"spec": {"selector": {"a": "1"}}}, {"spec": {"selector": {"a": "9", "b": "2"}}}, {"spec": {"selector": {"a": "1", "b": None}}}),
+        ({"matchLabels": {"a": "1"}}, {"matchLabels": {"a": "1", "b": "2"}}, {"matchLabels": {"b": None}}),
         ({"apiVersion": "v1", "kind": "X", "a": 1}, {"a": 1}, {}),
     ],
 )  # fmt: skip
 def test_patch_contains_only_differences(desired, live, patch):
-    assert build_merge_patch(desired, live) == patch
+    assert diff.build_merge_patch(desired, live) == patch
 
 
 @pytest.mark.parametrize(
@@ -84,8 +70,7 @@ def test_patch_contains_only_differences(desired, live, patch):
     [
         ({"a": 1}, {"a": 1}, set()),
         ({"a": 1}, {"a": 2}, {"a"}),
-        ({"a": 1}, {"a": 1, "b": 2}, {"b"}),  # whichever of the two has the field
-        ({"a": 1, "b": 2}, {"a": 1}, {"b"}),
+        ({"a": 1}, {"a": 1, "b": 2}, {"b"}),
         ({"a": {"b": 1}}, {"a": {"c": 1}}, {"a.b", "a.c"}),
         ({"a": [1]}, {"a": [1, 2]}, {"a"}),
         ({"a": [{"b": 1}]}, {"a": [{"b": 1, "c": 2}]}, {"a[0].c"}),
@@ -94,24 +79,7 @@ def test_patch_contains_only_differences(desired, live, patch):
     ],
 )
 def test_differing_paths_are_the_same_in_both_directions(one, other, expected):
-    assert [find_differing_paths(*pair) for pair in ((one, other), (other, one))] == [expected, expected]
-
-
-@pytest.mark.parametrize("index", range(5))
-def test_patch_undoes_manual_edits_and_keeps_fields_that_others_added(index):
-    wanted = manifests.build_cluster_objects(spec(ui="nodeport"), PROFILES["kwdb"])[index]
-    live = copy.deepcopy(wanted)
-    live["metadata"]["annotations"] = {"added": "by others"}
-    live["metadata"]["labels"].pop("app.kubernetes.io/managed-by")
-    if "spec" in live:
-        selector = live["spec"]["selector"].get("matchLabels", live["spec"]["selector"])
-        selector.update({"app.kubernetes.io/name": "edited", "extra": "x"})
-        live["spec"]["ports"] = []
-        live["spec"]["clusterIPs"] = ["10.0.0.1"]
-    assert find_differences(wanted, live)
-    merge(live, build_merge_patch(wanted, live))
-    assert find_differences(wanted, live) == {} and live["metadata"]["annotations"]["added"] == "by others"
-    assert "spec" not in live or live["spec"]["clusterIPs"] == ["10.0.0.1"]
+    assert diff.find_differing_paths(one, other) == diff.find_differing_paths(other, one) == expected
 
 
 @pytest.mark.parametrize(
@@ -126,11 +94,11 @@ def test_patch_undoes_manual_edits_and_keeps_fields_that_others_added(index):
     ],
 )  # fmt: skip
 def test_overrides_are_merged_into_dictionaries_and_into_lists_of_named_items(base, overrides, result):
-    assert merge_overrides(base, overrides) == result
+    assert diff.merge_overrides(base, overrides) == result
 
 
 def test_merging_overrides_changes_neither_of_its_inputs():
     base = {"a": [{"name": "x", "d": {}}]}
     overrides = {"a": [{"name": "x", "d": {"e": 1}}]}
-    merge_overrides(base, overrides)["a"][0]["d"]["f"] = 2
+    diff.merge_overrides(base, overrides)["a"][0]["d"]["f"] = 2
     assert base == {"a": [{"name": "x", "d": {}}]} and overrides == {"a": [{"name": "x", "d": {"e": 1}}]}

@@ -2,7 +2,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Which editor is read from the managed fields of an object that differs from its manifest."""
 
-
 import pytest
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.plan.plan import Plan
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.run.differences import (

@@ -2,7 +2,6 @@
 # Copyright (c) 2026, kaiwudb.kubernetes contributors
 """The examples in the module's documentation result in a plan."""
 
-
 import pytest
 import yaml
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.plan.remove import plan_removal
@@ -21,13 +20,9 @@ def test_documented_example_can_be_planned(example):
     """The name and namespace are replaced by those of the cluster in C(factories.py)."""
     requested = {**example, "name": "kw", "namespace": "db"}
     state = requested.pop("state", "present")
+    cluster = observed(has_namespace=False) if "create_namespace" in requested else live(4)
     if state == "absent":
-        snapshot = live()
-        made = plan_removal(spec_for(snapshot, **{**requested, "confirm": "kw", "operations": ["remove"]}), snapshot)
-    elif state == "stopped":
-        snapshot = live()
-        made = plan_cluster_stop(spec_for(snapshot, **requested), snapshot)
-    else:
-        snapshot = observed(has_namespace=False) if "create_namespace" in requested else live(4)
-        made = plan_of(spec_for(snapshot, **requested), snapshot)
+        requested |= {"confirm": "kw", "operations": ["remove"]}
+    make_plan = {"stopped": plan_cluster_stop, "absent": plan_removal}.get(state, plan_of)
+    made = make_plan(spec_for(cluster, **requested), cluster)
     assert made.steps or "finalize" in requested.get("operations", ())  # finalize may have no steps

@@ -10,7 +10,7 @@ from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.steps 
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._kube.secrets import decode_secret
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._sql.objects.declared import parse_declared_objects
 
-from .factories import live, spec
+from .factories import spec
 from .fakes import Client, Clock
 from .runs import context, failure, refused, run_once
 from .world import World, csv_of
@@ -54,22 +54,18 @@ def test_login_secret_is_created_only_once(world):
 
 
 def test_login_secret_does_not_overwrite_a_foreign_secret(world):
-    theirs = {"apiVersion": "v1", "kind": "Secret", "metadata": {"name": "plant-writer", "namespace": "devices"}}
-    world.apply(theirs)
+    world.put({"kind": "Secret", "metadata": {"name": "plant-writer", "namespace": "devices"}})
     error = failure(run_once, world, options={"users": [WRITER]})
     assert (error.reason, world.users) == ("foreign_object", ("root",))
 
 
-def build_secure_context_and_users(password):
-    of = spec(security="generated")
+def build_secure_context_and_users(**passwords):
     wanted = parse_declared_objects({"users": [{**WRITER, "secret": "plant-writer"}]})
-    return context(Client(Clock()), live(options=of), of), wanted.with_passwords(
-        {"writer": password} if password else {}
-    )
+    return context(Client(Clock()), options=spec(security="generated")), wanted.with_passwords(passwords)
 
 
 def test_login_secret_of_a_secure_cluster_requires_tls_and_has_the_ca(monkeypatch):
-    ctx, wanted = build_secure_context_and_users("p@ss")
+    ctx, wanted = build_secure_context_and_users(writer="p@ss")
     monkeypatch.setattr(ctx, "get_certificate_files", lambda: {"ca.crt": "CA"})
     login_secrets.update_login_secrets(ctx, wanted)
     made = ctx.client.get("Secret", "plant-writer", "db")
@@ -80,7 +76,7 @@ def test_login_secret_of_a_secure_cluster_requires_tls_and_has_the_ca(monkeypatc
 
 def test_login_secret_is_refused_if_the_password_is_unknown():
     with refused("invalid_option", "writer", option="users"):
-        login_secrets.list_login_secret_changes(*build_secure_context_and_users(None))
+        login_secrets.list_login_secret_changes(*build_secure_context_and_users())
 
 
 @pytest.mark.parametrize("name", ["a/b/c", "Upper", "a b", "/x"])

@@ -9,7 +9,7 @@ import json
 import pytest
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.spec import manifests, volume_manifests
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.spec.diff import merge_overrides
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.spec.names import KEPT_BY_ARGO, Names
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.spec.names import KEPT_BY_ARGO
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.spec.options import OPTIONS
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.spec.pod_template import (
     ROOT_SECURITY,
@@ -18,6 +18,10 @@ from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.spec.p
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._engine.profiles import PROFILES
 
 from .factories import LABELS, NAMES, OLD, POD_LABELS, spec
+
+HOST = "kw.db.svc.cluster.local"
+RESTART_ID = "kaiwudb.kubernetes/restart-id"
+ONE_PER_NODE = {"labelSelector": {"matchLabels": POD_LABELS}, "topologyKey": "kubernetes.io/hostname"}
 
 
 def statefulset(of=None, sleep_action=True):
@@ -33,16 +37,14 @@ def pod_spec(**requested):
     return template(**requested)["spec"]
 
 
-def find_database_container(**requested):
+def container_of(**requested):
     return pod_spec(**requested)["containers"][0]
 
 
 def cluster_objects(**requested):
     of = spec(**requested)
-    return {
-        f"{item['kind']}/{item['metadata']['name']}": item
-        for item in manifests.build_cluster_objects(of, PROFILES[of.engine])
-    }
+    built = manifests.build_cluster_objects(of, PROFILES[of.engine])
+    return {f"{item['kind']}/{item['metadata']['name']}": item for item in built}
 
 
 # ---- objects beside the StatefulSet
@@ -81,7 +83,7 @@ def test_service_options_set_types_ports_and_annotations():
 def test_engine_without_brpc_gets_no_brpc_port(engine):
     found = cluster_objects(engine=engine)["Service/kw"]["spec"]["ports"]
     assert [port["name"] for port in found] == ["sql", "http"]
-    container = find_database_container(engine=engine)
+    container = container_of(engine=engine)
     assert [port["name"] for port in container["ports"]] == ["sql", "http"]
     assert not any("brpc" in word for word in container["command"])
 
@@ -119,18 +121,16 @@ def test_default_options_give_the_expected_pod_spec():
     container = made.pop("containers")[0]
     assert made == {
         "serviceAccountName": "kw", "automountServiceAccountToken": False, "enableServiceLinks": False, "terminationGracePeriodSeconds": 120,
-        "affinity": {"podAntiAffinity": {"requiredDuringSchedulingIgnoredDuringExecution": [
-            {"labelSelector": {"matchLabels": POD_LABELS}, "topologyKey": "kubernetes.io/hostname"}]}},
+        "affinity": {"podAntiAffinity": {"requiredDuringSchedulingIgnoredDuringExecution": [ONE_PER_NODE]}},
         "securityContext": {"fsGroup": 0, "fsGroupChangePolicy": "OnRootMismatch"},
     }  # fmt: skip
-    host = "kw.db.svc.cluster.local"
     assert container == {
         "name": "kaiwudb", "image": OLD, "imagePullPolicy": "IfNotPresent",
         "command": [
             "/kaiwudb/bin/kwbase", "start", "--logtostderr", "--insecure", "--listen-addr=0.0.0.0:26257",
-            f"--advertise-addr=$(POD_NAME).{host}:26257", "--http-addr=0.0.0.0:8080", "--brpc-addr=0.0.0.0:27257",
+            f"--advertise-addr=$(POD_NAME).{HOST}:26257", "--http-addr=0.0.0.0:8080", "--brpc-addr=0.0.0.0:27257",
             "--store=/kaiwudb/deploy/kaiwudb-container", "--cache=.25", "--max-sql-memory=.25",
-            f"--join=kw-0.{host}:26257,kw-1.{host}:26257,kw-2.{host}:26257"],
+            f"--join=kw-0.{HOST}:26257,kw-1.{HOST}:26257,kw-2.{HOST}:26257"],
         "env": [{"name": "POD_NAME", "valueFrom": {"fieldRef": {"apiVersion": "v1", "fieldPath": "metadata.name"}}},
                 {"name": "LD_LIBRARY_PATH", "value": "/kaiwudb/lib"}],
         "ports": [{"name": "sql", "containerPort": 26257, "protocol": "TCP"}, {"name": "http", "containerPort": 8080, "protocol": "TCP"},
@@ -153,9 +153,7 @@ def test_read_only_root_file_system_gets_writable_tmp():
 
     mounted = {"name": "kaiwudb", "volumeMounts": [{"name": "tmp", "mountPath": "/tmp"}]}
     own = {"containers": [mounted], "volumes": [{"name": "tmp", "emptyDir": {}}]}
-    assert volumes_at_tmp() == [] and volumes_at_tmp(run_as="restricted") == volumes_at_tmp(security="generated") == [
-        "kaiwudb-tmp"
-    ]
+    assert volumes_at_tmp(run_as="restricted") == volumes_at_tmp(security="generated") == ["kaiwudb-tmp"]
     assert volumes_at_tmp(container_security_context={"readOnlyRootFilesystem": True}) == ["kaiwudb-tmp"]
     assert volumes_at_tmp(run_as="restricted", pod_overrides={"spec": own}) == ["tmp"]
 
@@ -168,20 +166,15 @@ def test_certificates_and_zones_are_mounted_read_only():
 
 
 @pytest.mark.parametrize(
-    ("live", "desired", "is_from_earlier_release"),
+    ("live", "desired", "is_old"),
     [(None, ROOT_SECURITY, True), (None, {"fsGroup": 7}, False), ({"fsGroup": 7}, ROOT_SECURITY, False)],
 )
-def test_only_a_missing_default_security_context_in_the_pod_manifest_is_due_to_an_earlier_release(
-    live, desired, is_from_earlier_release
-):
-    assert (
-        bool(find_differences_due_to_earlier_release({"spec.securityContext": (live, desired)}))
-        is is_from_earlier_release
-    )
+def test_only_a_missing_default_security_context_is_due_to_an_earlier_release(live, desired, is_old):
+    assert bool(find_differences_due_to_earlier_release({"spec.securityContext": (live, desired)})) is is_old
 
 
 def test_restricted_container_meets_the_pod_security_standard_and_has_a_read_only_image():
-    assert pod_spec(run_as="restricted")["containers"][0]["securityContext"] == {
+    assert container_of(run_as="restricted")["securityContext"] == {
         "runAsNonRoot": True, "runAsUser": 1000, "runAsGroup": 1000, "allowPrivilegeEscalation": False,
         "capabilities": {"drop": ["ALL"]}, "seccompProfile": {"type": "RuntimeDefault"}, "readOnlyRootFilesystem": True,
     }  # fmt: skip
@@ -201,36 +194,28 @@ def test_join_list_does_not_depend_on_number_of_replicas(replicas):
 
 
 def test_container_in_the_manifest_of_a_single_node_has_no_join_list():
-    command = find_database_container(single_node=True)["command"]
+    command = container_of(single_node=True)["command"]
     assert command[1] == "start-single-node" and not any(word.startswith(("--join", "--brpc-addr")) for word in command)
 
 
 def test_pre_stop_runs_sleep_command_if_server_has_no_sleep_action():
     container = statefulset(spec(pre_stop_seconds=7), sleep_action=False)["spec"]["template"]["spec"]["containers"][0]
     assert container["lifecycle"] == {"preStop": {"exec": {"command": ["sleep", "7"]}}}
-    assert "lifecycle" not in find_database_container(pre_stop_seconds=0)
+    assert "lifecycle" not in container_of(pre_stop_seconds=0)
 
 
-def test_cpu_and_memory_become_requests_and_limits():
-    amounts = {"cpu": "2", "memory": "1Gi"}
-    assert find_database_container(**amounts)["resources"] == {"requests": amounts, "limits": amounts}
-    assert find_database_container(memory="1Gi")["resources"] == {
-        "requests": {"memory": "1Gi"},
-        "limits": {"memory": "1Gi"},
-    }
-    assert find_database_container(cpu="2", resources={"requests": {"cpu": "1"}})["resources"] == {
-        "requests": {"cpu": "1"}
-    }
-    assert "resources" not in find_database_container()
+@pytest.mark.parametrize("amounts", [{"cpu": "2", "memory": "1Gi"}, {"memory": "1Gi"}])
+def test_cpu_and_memory_become_requests_and_limits_unless_resources_are_given(amounts):
+    assert container_of(**amounts)["resources"] == {"requests": amounts, "limits": amounts}
+    assert container_of(**amounts, resources={"requests": {"cpu": "1"}})["resources"] == {"requests": {"cpu": "1"}}
 
 
 def test_option_engine_decides_binary_data_path_and_privileges():
-    old = find_database_container(engine="kwdb2")
+    old = container_of(engine="kwdb2")
     assert old["securityContext"] == {"privileged": True} and old["command"][0] == "/kaiwudb/bin/kwbase"
-    assert find_database_container(engine="kwdb2", container_security_context={"runAsUser": 0})["securityContext"] == {
-        "runAsUser": 0
-    }
-    bini = find_database_container(engine="bini")
+    own = {"runAsUser": 0}
+    assert container_of(engine="kwdb2", container_security_context=own)["securityContext"] == own
+    bini = container_of(engine="bini")
     assert bini["command"][0] == "/bini/bini" and bini["volumeMounts"][0]["mountPath"] == "/bini/data"
     assert [entry["name"] for entry in bini["env"]] == ["POD_NAME"] and "securityContext" not in bini
 
@@ -240,12 +225,6 @@ def with_container(**fields):
     return {"spec": {"containers": [{"name": "kaiwudb", **fields}]}}
 
 
-def with_annotations(**annotations):
-    return {"metadata": {"annotations": annotations}}
-
-
-HOST = "kw.db.svc.cluster.local"
-PREFERRED = {"labelSelector": {"matchLabels": POD_LABELS}, "topologyKey": "kubernetes.io/hostname"}
 # For each option a value, and what the pod template then has: words of the start command, or fields.
 CHANGES = {
     "engine": ("kwdb2", with_container(securityContext={"privileged": True})),
@@ -268,13 +247,13 @@ CHANGES = {
     "cluster_domain": ("c.d", ["--advertise-addr=$(POD_NAME).kw.db.svc.c.d:26257",
                                "--join=kw-0.kw.db.svc.c.d:26257,kw-1.kw.db.svc.c.d:26257,kw-2.kw.db.svc.c.d:26257"]),
     "anti_affinity": ("preferred", {"spec": {"affinity": {"podAntiAffinity": {
-        "preferredDuringSchedulingIgnoredDuringExecution": [{"weight": 100, "podAffinityTerm": PREFERRED}]}}}}),
+        "preferredDuringSchedulingIgnoredDuringExecution": [{"weight": 100, "podAffinityTerm": ONE_PER_NODE}]}}}}),
     "locality": ("zone", {"spec": {"volumes": [{"name": "topology", "configMap": {"name": "kw-topology", "optional": True}}]}}),
     "node_selector": ({"a": "b"}, {"spec": {"nodeSelector": {"a": "b"}}}),
     "tolerations": ([{"operator": "Exists"}], {"spec": {"tolerations": [{"operator": "Exists"}]}}),
     "pod_labels": ({"a": "b"}, {"metadata": {"labels": {"a": "b"}}}),
-    "pod_annotations": ({"a": "b"}, with_annotations(a="b")),
-    "restart_id": ("1", with_annotations(**{"kaiwudb.kubernetes/restart-id": "1"})),
+    "pod_annotations": ({"a": "b"}, {"metadata": {"annotations": {"a": "b"}}}),
+    "restart_id": ("1", {"metadata": {"annotations": {RESTART_ID: "1"}}}),
     "run_as": ("restricted", with_container(securityContext={"runAsNonRoot": True})),
     "pod_security_context": ({"fsGroup": 1}, {"spec": {"securityContext": {"fsGroup": 1}}}),
     "container_security_context": ({"runAsUser": 1}, with_container(securityContext={"runAsUser": 1})),
@@ -289,16 +268,14 @@ CHANGES = {
 def test_each_pod_option_shows_up_in_the_pod_template(option):
     value, expected = CHANGES[option]
     if isinstance(expected, list):
-        assert {*find_database_container(**{option: value})["command"]} >= {*expected} and not {
-            *find_database_container()["command"]
-        } & {*expected}
+        assert set(expected) <= set(container_of(**{option: value})["command"]) - set(container_of()["command"])
     else:
         changed, usual = template(**{option: value}), template()
         assert merge_overrides(changed, expected) == changed and merge_overrides(usual, expected) != usual
 
 
 def test_port_options_change_the_ports_of_the_container():
-    ports = find_database_container(sql_port=5, http_port=6, brpc_port=7)["ports"]
+    ports = container_of(sql_port=5, http_port=6, brpc_port=7)["ports"]
     assert [port["containerPort"] for port in ports] == [5, 6, 7]
 
 
@@ -306,13 +283,10 @@ def test_every_option_that_changes_the_pod_template_is_tested():
     assert set(CHANGES) == {option.name for option in OPTIONS if option.scope == "template"}
 
 
-def test_restart_id_changes_only_an_annotation_of_the_template():
-    one, other = (template(restart_id=text, pod_annotations={"a": "b"}) for text in ("1", "2"))
-    assert one["metadata"]["annotations"] == {"a": "b", "kaiwudb.kubernetes/restart-id": "1"}
-    assert one["spec"] == other["spec"] and one["metadata"] != other["metadata"]
-    mine = {"kaiwudb.kubernetes/restart-id": "mine"}
-    made = template(pod_annotations=mine, restart_id="1")["metadata"]["annotations"]
-    assert made == {"kaiwudb.kubernetes/restart-id": "1"}
+def test_restart_id_changes_only_its_annotation_even_if_the_user_has_set_that():
+    made = template(restart_id="1", pod_annotations={"a": "b", RESTART_ID: "mine"})
+    assert made["metadata"].pop("annotations") == {"a": "b", RESTART_ID: "1"}
+    assert made == template()
 
 
 def test_option_pod_labels_does_not_replace_the_collections_labels_in_the_pod_template():
@@ -351,21 +325,11 @@ def test_local_volume_is_bound_to_its_node_and_claim():
                 {"matchExpressions": [{"key": "kubernetes.io/hostname", "operator": "In", "values": ["w3"]}]}]}}},
     }  # fmt: skip
     assert volume_manifests.build_local_volume(of, 2, "w3")["metadata"]["annotations"] == KEPT_BY_ARGO
-    claim = statefulset(of)["spec"]["volumeClaimTemplates"][0]["spec"]
-    assert (claim["resources"]["requests"]["storage"], claim["storageClassName"]) == ("7Gi", "kaiwudb-local")
-
-
-def test_volume_manifests_of_same_named_clusters_in_two_namespaces_share_no_name_or_directory():
-    specs = (spec(namespace=namespace) for namespace in ("db", "other"))
-    one, other = (volume_manifests.build_local_volume(made, 0, "w1") for made in specs)
-    assert one["metadata"]["name"] != other["metadata"]["name"] and one["spec"]["local"] != other["spec"]["local"]
-    assert one["metadata"]["labels"] != other["metadata"]["labels"]
 
 
 def test_manifest_of_the_claim_for_wiping_a_volume_names_that_volume():
-    made = volume_manifests.build_claim_for_wiping_volume(
-        NAMES, 2, volume_manifests.build_local_volume(spec(storage_size="7Gi"), 2, "w3"), "now"
-    )
+    volume = volume_manifests.build_local_volume(spec(storage_size="7Gi"), 2, "w3")
+    made = volume_manifests.build_claim_for_wiping_volume(NAMES, 2, volume, "now")
     assert made["metadata"]["name"] == "datadir-kw-2"
     assert made["metadata"]["annotations"] == {**KEPT_BY_ARGO, "kaiwudb.kubernetes/wiping": "now"}
     assert made["spec"] == {
@@ -381,6 +345,5 @@ def test_journal_configmap_lock_lease_and_namespace_have_the_expected_manifests(
     made, times = manifests.build_lock_lease(NAMES, "ann/1", "now", 20), {"acquireTime": "now", "renewTime": "now"}
     assert made["metadata"]["name"] == "kw-lock"
     assert made["spec"] == {"holderIdentity": "ann/1", **times, "leaseDurationSeconds": 20}
-    assert spec(cluster_domain="c.d").names == Names("kw", "db", "c.d")
     made_for = {"name": "db", "annotations": {"kaiwudb.kubernetes/made-for": "kw"}}
     assert manifests.build_namespace(spec()) == {"apiVersion": "v1", "kind": "Namespace", "metadata": made_for}

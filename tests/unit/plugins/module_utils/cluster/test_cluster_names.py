@@ -16,13 +16,8 @@ KW = Names("kw", "db")
 
 def test_names_of_objects_are_derived_from_the_cluster():
     assert (KW.public, KW.backup, KW.scheduled_backups) == ("kw-public", "kw-kaiwudb-backup", "kw-backups")
-    assert (KW.pod_name(3), KW.claim_name(3), KW.volume_name(3), KW.volume_preparer_pod_name(3)) == (
-        "kw-3",
-        "datadir-kw-3",
-        "db.kw-3",
-        "kw.volume-3",
-    )
-    assert KW.image_puller_pod_name(3) == "kw.pull-3"
+    assert (KW.pod_name(3), KW.claim_name(3), KW.volume_name(3)) == ("kw-3", "datadir-kw-3", "db.kw-3")
+    assert (KW.volume_preparer_pod_name(3), KW.image_puller_pod_name(3)) == ("kw.volume-3", "kw.pull-3")
     assert KW.pod_dns_name(10) == "kw-10.kw.db.svc.cluster.local"
     assert Names("kw", "db", "corp.example").pod_address(1, 26258) == "kw-1.kw.db.svc.corp.example:26258"
 
@@ -55,7 +50,5 @@ def test_ordinal_is_read_from_the_end_of_a_name(name, ordinal):
     + [({**LABELS, "app.kubernetes.io/instance": "other"}, False)],
 )
 def test_object_belongs_to_the_cluster_only_with_all_three_labels(labels, ours):
-    assert (
-        has_cluster_labels({"metadata": {"name": "x", **({"labels": labels} if labels is not None else {})}}, KW)
-        is ours
-    )
+    metadata = {} if labels is None else {"labels": labels}
+    assert has_cluster_labels({"metadata": metadata}, KW) is ours

@@ -4,6 +4,7 @@
 the same name in another namespace, and options restored from running pods.
 """
 
+from unittest.mock import Mock
 
 import pytest
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.plan.new_cluster import (
@@ -21,25 +22,9 @@ from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.state.
 )
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._kube.errors import KubeError
 
-from .factories import (
-    LABELS,
-    NAMES,
-    REQUIRED,
-    WORKERS,
-    ZONED,
-    claim,
-    kube_node,
-    observed,
-    pod,
-    spec,
-    statefulset,
-    volume,
-)
-from .fakes import Client, Clock
+from .factories import NAMES, REQUIRED, WORKERS, ZONED, claim, kube_node, observed, pod, spec, statefulset, volume
+from .fakes import NAMESPACE, Client, Clock
 from .runs import failure, refused, run_once
-
-NAMESPACE = {"kind": "Namespace", "metadata": {"name": "db"}}
-DENIED = KubeError(403, "Forbidden", "no", "list", "PersistentVolume")
 
 
 def storage_class(name, provisioner="example.com/disk", *, default=False):
@@ -62,6 +47,11 @@ def plan_new_cluster(client, **requested):
     return run_once(client, options={**REQUIRED, **requested}, check=True)
 
 
+def choose_storage(classes, *objects, read_nodes=lambda: pytest.fail("asked"), **requested):
+    """Return the spec of a new cluster in a Kubernetes cluster with these storage classes and objects."""
+    return choose_local_or_dynamic_storage(spec(**requested), observed(*objects), lambda: classes, read_nodes)
+
+
 STANDARD, FAST = storage_class("standard", default=True), storage_class("fast")
 WITHOUT_PROVISIONER = storage_class("by-hand", "kubernetes.io/no-provisioner", default=True)
 
@@ -82,7 +72,7 @@ WITHOUT_PROVISIONER = storage_class("by-hand", "kubernetes.io/no-provisioner", d
     ],
 )  # fmt: skip
 def test_storage_default_depends_on_storage_class_and_local_options(requested, classes, storage, own_class, why):
-    made = choose_local_or_dynamic_storage(spec(**requested), observed(), lambda: classes, lambda: pytest.fail("asked"))
+    made = choose_storage(classes, **requested)
     assert (made.storage, made.storage_class) == (storage, own_class)
     assert why in made.decided["storage"] and "storage" not in made.requested
     assert choose_local_or_dynamic_storage(made, observed(), list, list) is made
@@ -98,8 +88,7 @@ def test_storage_default_depends_on_storage_class_and_local_options(requested, c
     ],
 )
 def test_minikube_storage_class_is_used_only_with_one_node(provisioner, nodes, storage):
-    classes = [storage_class("standard", provisioner, default=True)]
-    made = choose_local_or_dynamic_storage(spec(), observed(), lambda: classes, lambda: nodes)
+    made = choose_storage([storage_class("standard", provisioner, default=True)], read_nodes=lambda: nodes)
     assert made.storage == storage
     assert storage == "dynamic" or "do not stay" in made.decided["storage"]
 
@@ -122,22 +111,21 @@ def test_explicit_storage_option_is_kept_without_reading_storage_classes(storage
     assert choose_local_or_dynamic_storage(requested, observed(), lambda: pytest.fail("asked"), list) is requested
 
 
-def test_default_of_local_or_dynamic_storage_for_a_new_cluster_follows_the_kind_of_existing_volumes():
-    found = choose_local_or_dynamic_storage(spec(), observed(volume(0)), lambda: [STANDARD], list)
-    assert found.storage == "local"
-    claim_ = {**claim(0), "spec": {"volumeName": "pvc-1"}}
-    assert choose_local_or_dynamic_storage(spec(), observed(claim_), lambda: None, list).storage == "dynamic"
+def test_storage_default_follows_the_kind_of_existing_volumes():
+    assert choose_storage([STANDARD], volume(0)).storage == "local"
+    assert choose_storage(None, {**claim(0), "spec": {"volumeName": "pvc-1"}}).storage == "dynamic"
 
 
 def test_plan_shows_the_chosen_storage_and_the_reason():
-    client = server(STANDARD)
-    found = plan_new_cluster(client)
+    found = plan_new_cluster(server(STANDARD))
     (decision,) = found["plan"]["decided"]
     assert (decision["option"], decision["value"]) == ("storage", "dynamic")
     assert f"  storage dynamic: {decision['why']}" in found["plan_lines"]
     assert not [step for step in found["steps"] if step.startswith("volume/")]
-    only = run_once(client, options=REQUIRED, check=True, volumes_only=True)
-    # Only local volumes are created in advance, so this run chooses them.
+
+
+def test_run_that_only_creates_volumes_chooses_local_storage():
+    only = run_once(server(STANDARD), options=REQUIRED, check=True, volumes_only=True)
     assert only["steps"] == ["volume/kw-0", "volume/kw-1", "volume/kw-2"]
     assert "create 3 volumes" in only["plan_lines"][0]
     assert {line.partition("/")[0] for line in only["diff"]["after"].splitlines()} == {"PersistentVolume"}
@@ -145,7 +133,7 @@ def test_plan_shows_the_chosen_storage_and_the_reason():
 
 def test_new_cluster_chooses_dynamic_storage_without_the_right_to_list_volumes():
     client = server(STANDARD)
-    client.fail["list", "PersistentVolume"] = DENIED
+    client.fail["list", "PersistentVolume"] = KubeError(403, "Forbidden", "no", "list", "PersistentVolume")
     assert plan_new_cluster(client)["plan"]["decided"][0]["value"] == "dynamic"
     client.fail["list", "StorageClass"] = KubeError(403, "Forbidden", "no", "list", "StorageClass")
     with refused("api_forbidden", "storage to dynamic"):
@@ -202,8 +190,8 @@ def test_new_cluster_with_more_replicas_than_kubernetes_nodes_is_refused_with_ad
 LARGE = [sized_node(f"w{number}", "8", "32Gi") for number in range(3)]
 
 
-def list_no_pods(_names):
-    return []
+def choose_requests(wanted, nodes, other_pods=()):
+    return choose_default_resource_requests(wanted, nodes, lambda _names: other_pods)
 
 
 @pytest.mark.parametrize(
@@ -212,32 +200,25 @@ def list_no_pods(_names):
 )  # fmt: skip
 def test_lost_locality_start_mode_and_resources_are_restored_from_a_running_pod(requested):
     """Otherwise the new StatefulSet would restart them without zones or replicas."""
-    wanted = spec(**requested)
-    made = statefulset(wanted)["spec"]["template"]
-    found = restore_options_from_pods(spec(), observed({**pod(0), "spec": made["spec"]}))
+    running = observed({**pod(0), "spec": statefulset(spec(**requested))["spec"]["template"]["spec"]})
+    found = restore_options_from_pods(spec(), running)
     assert {name: found.values[name] for name in found.decided} == requested
     given = spec(locality="node", resources={"limits": {"cpu": "2"}})
-    kept = restore_options_from_pods(given, observed({**pod(0), "spec": made["spec"]}))
+    kept = restore_options_from_pods(given, running)
     assert (kept.locality, kept.resources) == (given.locality, given.resources)
 
 
-def test_plan_of_a_new_cluster_lists_pods_per_kubernetes_node_only_if_there_are_few_nodes():
-    requested = []
-
-    class RecordingClient(Client):
-        def list(self, kind, namespace=None, **how):
-            requested.extend([how.get("fields")] if kind == "Pod" and namespace is None else [])
-            return super().list(kind, namespace, **how)
-
-    for count, lists in ((3, [{"spec.nodeName": f"w{number}"} for number in range(3)]), (11, [None])):
-        requested.clear()
-        nodes = [{"kind": "Node", **sized_node(f"w{number}", "8", "32Gi")} for number in range(count)]
-        plan_new_cluster(RecordingClient(Clock(), NAMESPACE, *nodes), storage="dynamic")
-        assert requested == lists
+@pytest.mark.parametrize(("count", "fields"), [(3, [{"spec.nodeName": f"w{i}"} for i in range(3)]), (11, [None])])
+def test_plan_of_a_new_cluster_lists_pods_per_kubernetes_node_only_if_there_are_few_nodes(count, fields):
+    client = server(nodes=[sized_node(f"w{number}", "8", "32Gi") for number in range(count)])
+    client.list = Mock(wraps=client.list)
+    plan_new_cluster(client, storage="dynamic")
+    in_all_namespaces = [call for call in client.list.mock_calls if call.args in [("Pod",), ("Pod", None)]]
+    assert [call.kwargs.get("fields") for call in in_all_namespaces] == fields
 
 
 def test_recommended_resources_are_requested_if_nodes_have_room():
-    made = choose_default_resource_requests(spec(), LARGE, list_no_pods)
+    made = choose_requests(spec(), LARGE)
     assert made.resources == {"requests": {"cpu": "4", "memory": "8Gi"}} and made.decided["resources"]
     assert warn_of_small_nodes(made, LARGE) == ()
     found = plan_new_cluster(server(nodes=LARGE), storage="dynamic")
@@ -251,25 +232,23 @@ def pod_on(node, phase="Running", **requests):
 
 def test_recommended_resources_are_not_requested_on_busy_nodes():
     busy, over = pod_on("w1", cpu="4500m"), pod_on("w1", "Succeeded", cpu="4", memory="16Gi")
-    made = choose_default_resource_requests(spec(), LARGE, lambda _names: [busy, pod_on("w2", memory="1Gi")])
-    assert made.resources == {} and made.decided["resources"].startswith("w1 does not have 4 cores and 8Gi free")
-    assert choose_default_resource_requests(spec(), LARGE, lambda _names: [over, {**busy, "spec": {}}]).resources
-    unseen = choose_default_resource_requests(spec(), LARGE, lambda _names: None)
+    made = choose_requests(spec(), LARGE, [busy, pod_on("w2", memory="1Gi")])
+    assert made.resources == {} and made.decided["resources"].startswith("w1 does not have 4 cores and 8Gi")
+    assert choose_requests(spec(), LARGE, [over, {**busy, "spec": {}}]).resources
+    unseen = choose_requests(spec(), LARGE, None)
     assert unseen.resources == {} and "may not see" in unseen.decided["resources"]
 
 
 @pytest.mark.parametrize("requested", [{"cpu": "1"}, {"memory": "1Gi"}, {"resources": {}}, {"profile": "trial"}])
 def test_explicit_resources_are_neither_changed_nor_warned_about(requested):
     wanted, small = spec(**requested), [*LARGE, sized_node("w9", "2", "4Gi")]
-    assert (
-        choose_default_resource_requests(wanted, LARGE, list_no_pods) is wanted
-        and warn_of_small_nodes(wanted, small) == ()
-    )
+    assert choose_requests(wanted, LARGE) is wanted
+    assert warn_of_small_nodes(wanted, small) == ()
 
 
 def test_small_kubernetes_nodes_give_a_warning_and_pods_request_nothing():
     nodes = [*LARGE, sized_node("small", "2", "4Gi")]
-    assert choose_default_resource_requests(spec(), nodes, list_no_pods).resources is None
+    assert choose_requests(spec(), nodes).resources is None
     (warning,) = warn_of_small_nodes(spec(), nodes)
     assert "4 cores and 8 GB" in warning and "small has 2 cores and 4.3 GB." in warning
     (of_two,) = warn_of_small_nodes(spec(), [sized_node("medium", "3", "4Gi"), *nodes])
@@ -278,7 +257,7 @@ def test_small_kubernetes_nodes_give_a_warning_and_pods_request_nothing():
 
 
 def test_nodes_of_unknown_size_give_no_warning_and_pods_request_nothing():
-    assert choose_default_resource_requests(spec(), None, list_no_pods).resources is None
+    assert choose_requests(spec(), None).resources is None
     assert warn_of_small_nodes(spec(), None) == ()
 
 
@@ -286,16 +265,16 @@ def test_plan_says_why_pods_request_nothing_on_nodes_of_exactly_the_advised_size
     nodes = [*LARGE, sized_node("exact", "4", "7900Mi")]
     found = plan_new_cluster(server(nodes=nodes), storage="dynamic")
     (row,) = found["plan"]["decided"]
-    assert (row["option"], row["value"]) == ("resources", {}) and row["why"].endswith("system pods on exact")
+    assert (row["option"], row["value"]) == ("resources", {}) and row["why"].endswith(" on exact")
     assert not found.get("warnings")
-    assert statefulset(choose_default_resource_requests(spec(), nodes, list_no_pods)) == statefulset(spec())
+    assert statefulset(choose_requests(spec(), nodes)) == statefulset(spec())
 
 
 def test_unusable_nodes_do_not_influence_default_requests():
     small = sized_node("small", "1", "1Gi")
     away = {**small, "spec": {"unschedulable": True}}
     for wanted, node in ((spec(), away), (spec(local_nodes="w0,w1,w2"), small)):
-        assert choose_default_resource_requests(wanted, [*LARGE, node], list_no_pods).resources
+        assert choose_requests(wanted, [*LARGE, node]).resources
         assert warn_of_small_nodes(wanted, [*LARGE, node]) == ()
 
 
@@ -303,30 +282,23 @@ def test_unusable_nodes_do_not_influence_default_requests():
 
 
 def test_new_cluster_warns_if_its_name_exists_in_another_namespace():
-    other = {"kind": "StatefulSet", "metadata": {"name": "kw", "namespace": "orders", "labels": LABELS}}
+    other = {"kind": "StatefulSet", "metadata": {"name": "kw", "namespace": "orders", "labels": NAMES.labels}}
     (warning,) = warn_of_same_name_in_other_namespace(Client(Clock(), other), NAMES)
-    assert "kw in namespace orders" in warning and "namespace db" in warning
+    assert "namespace orders" in warning and "namespace db" in warning
     other["metadata"]["namespace"] = "db"
     assert warn_of_same_name_in_other_namespace(Client(Clock(), other), NAMES) == ()
 
 
-def test_new_cluster_refuses_a_misspelt_storage_class_and_warns_of_an_unknown_one():
-    def decide_for_class(name):
-        return choose_local_or_dynamic_storage(
-            spec(storage_class=name), observed(), lambda: [STANDARD, FAST], lambda: WORKERS
-        )
-
+def test_new_cluster_refuses_a_misspelt_storage_class_but_not_an_existing_one():
     with refused("invalid_option", "'fats'.*'fast'", option="storage_class"):
-        decide_for_class("fats")
-    (line,) = warn_of_ignored_storage_class(decide_for_class("ceph"))
-    assert "own disks, in /" in line
-    unused_classes = [WITHOUT_PROVISIONER, storage_class("by-hands")]  # the name exists, so it is no typo
-    assert (
-        choose_local_or_dynamic_storage(spec(storage_class="by-hand"), observed(), lambda: unused_classes, list).storage
-        == "local"
-    )
-    for name in ("fast", "kaiwudb-local"):
-        assert warn_of_ignored_storage_class(decide_for_class(name)) == ()
+        choose_storage([STANDARD, FAST], storage_class="fats")
+    assert choose_storage([WITHOUT_PROVISIONER, storage_class("by-hands")], storage_class="by-hand").storage == "local"
+
+
+@pytest.mark.parametrize(("name", "count"), [("ceph", 1), ("fast", 0), ("kaiwudb-local", 0)])
+def test_new_cluster_warns_of_an_unknown_storage_class(name, count):
+    warnings = warn_of_ignored_storage_class(choose_storage([STANDARD, FAST], storage_class=name))
+    assert len(warnings) == count and all("/var/lib/kaiwudb" in warning for warning in warnings)
 
 
 @pytest.mark.parametrize(

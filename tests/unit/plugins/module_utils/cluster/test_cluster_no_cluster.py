@@ -2,11 +2,8 @@
 # Copyright (c) 2026, kaiwudb.kubernetes contributors
 """The error for a cluster that does not exist, with the other clusters and contexts that it names."""
 
-
 import pytest
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.state.no_cluster import (
-    build_missing_cluster_error,
-)
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.state import no_cluster
 
 from .factories import NAMES
 from .fakes import Client, Clock
@@ -17,7 +14,7 @@ from .runs import failure, run_once
 def test_error_for_a_missing_cluster_lists_at_most_ten_other_contexts(count, ending):
     client = Client(Clock())
     client.contexts = [f"c{number}" for number in range(count)]
-    error = build_missing_cluster_error(client, NAMES)
+    error = no_cluster.build_missing_cluster_error(client, NAMES)
     assert (error.reason, error.facts) == ("no_cluster", {"resumable": False}) and ending in error.msg
 
 

@@ -5,10 +5,7 @@
 from dataclasses import replace
 
 import pytest
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.page.operation_data import (
-    build_current_operation,
-    duration_of_step,
-)
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.page import operation_data
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.state.journal import Operation
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.state.run_progress import RunProgress
 
@@ -21,9 +18,8 @@ PROGRESS = RunProgress("upgrade/kw-1", "2026-12-21T10:00:21Z", "3 ranges", (GATE
 
 def build(operation, progress, *, interrupted=False):
     nodes = [{"pod": f"kw-{ordinal}", "id": ordinal + 1} for ordinal in range(3)]
-    return build_current_operation(
-        {"operation": operation.to_dict(), "interrupted": interrupted}, nodes, progress, now=NOW
-    )
+    status = {"operation": operation.to_dict(), "interrupted": interrupted}
+    return operation_data.build_current_operation(status, nodes, progress, now=NOW)
 
 
 def test_operation_lists_its_finished_current_and_next_steps():
@@ -34,7 +30,7 @@ def test_operation_lists_its_finished_current_and_next_steps():
         ("upgrade/kw-1", 2, "now", 9.0, "3 ranges", [GATE]),
         ("upgrade/kw-0", 1, "next", None, "", []),
     ]
-    assert build(Operation(), PROGRESS) is None and build_current_operation(None, (), now=NOW) is None
+    assert build(Operation(), PROGRESS) is None and operation_data.build_current_operation(None, (), now=NOW) is None
 
 
 def test_journal_decides_the_current_step_if_the_reported_progress_is_older():
@@ -51,4 +47,4 @@ def test_step_that_began_in_the_future_has_taken_no_time():
 
 @pytest.mark.parametrize("seconds", [None, "long", -3])
 def test_operation_under_way_shows_zero_seconds_for_a_step_with_an_invalid_duration(seconds):
-    assert duration_of_step({"seconds": seconds}) == 0
+    assert operation_data.duration_of_step({"seconds": seconds}) == 0

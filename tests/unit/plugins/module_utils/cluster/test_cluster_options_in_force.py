@@ -78,10 +78,8 @@ def test_values_that_the_collection_chose_itself_do_not_count_as_kept_options(op
 
 @pytest.mark.parametrize(("value", "shown"), [(["订单"], '["订单"]'), ("x" * 80, "x" * 80), ("x" * 81, "x" * 79 + "…")])
 def test_value_of_a_kept_option_is_shown_as_typed_unless_it_is_long(value, shown):
-    assert (
-        kept_options.format_options_kept_from_earlier_runs([{"option": "cache", "value": value}])[1]
-        == f"  cache={shown}"
-    )
+    lines = kept_options.format_options_kept_from_earlier_runs([{"option": "cache", "value": value}])
+    assert lines[1] == f"  cache={shown}"
 
 
 def test_forgotten_option_returns_to_its_default():

@@ -2,25 +2,14 @@
 # Copyright (c) 2026, kaiwudb.kubernetes contributors
 """SQL for clients outside of Kubernetes: a separate Service, and its address in playbook status."""
 
-
 import pytest
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.run.connection_commands import (
-    find_outside_address,
-    format_connection_commands,
-)
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.spec import manifests
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._engine.profiles import PROFILES
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.run import connection_commands
 
 from .factories import ids, live, plan, spec
 from .fakes import Client, Clock
 from .runs import context
 
 HOSTS = ["db.example.com", "203.0.113.7", "2001:db8::7"]
-
-
-def outside_service(**requested):
-    made = manifests.build_cluster_objects(spec(**requested), PROFILES["kwdb"])
-    return next(item for item in made if item["metadata"]["name"] == "kw-outside")
 
 
 @pytest.mark.parametrize(
@@ -32,16 +21,10 @@ def outside_service(**requested):
         ({"outside": "loadbalancer", "outside_port": 5432}, "LoadBalancer", {"port": 5432}),
     ],
 )
-def test_outside_service_opens_only_the_sql_port(requested, kind, port):
-    body = outside_service(**requested)["spec"]
-    assert body["type"] == kind
-    assert body["ports"] == [{"name": "sql", "targetPort": 26257, "protocol": "TCP", **port}]
-
-
-def test_outside_service_has_the_given_annotations():
-    wanted = {"example.com/internal": "true"}
-    found = outside_service(outside="loadbalancer", outside_annotations=wanted)["metadata"]["annotations"]
-    assert found.items() >= wanted.items()
+def test_outside_service_opens_only_the_sql_port_and_has_the_given_annotations(requested, kind, port):
+    service = live(options=spec(**requested, outside_annotations={"a": "b"})).objects["Service"]["kw-outside"]
+    assert (service["spec"]["type"], service["metadata"]["annotations"]["a"]) == (kind, "b")
+    assert service["spec"]["ports"] == [{"name": "sql", "targetPort": 26257, "protocol": "TCP", **port}]
 
 
 def test_outside_service_is_created_and_deleted_without_a_restart():
@@ -53,15 +36,15 @@ def test_outside_service_is_created_and_deleted_without_a_restart():
 
 def test_outside_address_is_the_given_name_or_the_load_balancer_or_a_node():
     balanced = live(options=spec(outside="loadbalancer"))
-    assert find_outside_address(spec(), balanced) is None
+    assert connection_commands.find_outside_address(spec(), balanced) is None
     balanced.objects["Service"]["kw-outside"]["status"] = {"loadBalancer": {"ingress": [{"ip": "203.0.113.9"}]}}
-    assert find_outside_address(spec(), balanced) == ("203.0.113.9", 26257)
-    assert find_outside_address(spec(outside_hosts=HOSTS), balanced) == ("db.example.com", 26257)
+    assert connection_commands.find_outside_address(spec(), balanced) == ("203.0.113.9", 26257)
+    assert connection_commands.find_outside_address(spec(outside_hosts=HOSTS), balanced) == ("db.example.com", 26257)
     opened = live(options=spec(outside="nodeport", outside_port=30257))
     for pod in opened.pods.values():
         pod["status"]["hostIP"] = "192.0.2.1"
-    assert find_outside_address(spec(), opened) == ("192.0.2.1", 30257)
-    assert find_outside_address(spec(), live()) is None
+    assert connection_commands.find_outside_address(spec(), opened) == ("192.0.2.1", 30257)
+    assert connection_commands.find_outside_address(spec(), live()) is None
 
 
 @pytest.mark.parametrize(
@@ -80,5 +63,5 @@ def test_status_advises_sslmode_verify_full_only_if_the_certificate_has_the_outs
     state = live(options=options)
     for pod in state.pods.values():
         pod["status"]["hostIP"] = "2001:db8::1"
-    lines = format_connection_commands(context(Client(Clock()), state, options))
+    lines = connection_commands.format_connection_commands(context(Client(Clock()), state, options))
     assert lines[lines.index("  from outside Kubernetes") + 1].startswith(f"    {address}")

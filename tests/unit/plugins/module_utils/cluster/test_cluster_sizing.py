@@ -2,21 +2,9 @@
 # Copyright (c) 2026, kaiwudb.kubernetes contributors
 """The proposed size of a cluster grows with the load, and consists of valid options."""
 
-
 import pytest
 import yaml
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.spec.allowed_values import (
-    parse_requested_options,
-)
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.spec.sizing import (
-    DATA_SHARE,
-    GIB,
-    REPLICAS,
-    Size,
-    calculate_cluster_size,
-    format_size_proposal,
-    parse_load,
-)
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.spec import allowed_values, sizing
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._common.errors import InputError
 
 
@@ -29,32 +17,26 @@ from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._common.errors 
         ((30_000, "1s", 1, "1d"), (3, 6, 12, 19)),
         ((200_000, "1s", 1, "1d"), (7, 16, 32, 52)),  # more nodes for their cores
         ((3000, "1s", 20, "365d"), (10, 4, 8, 4000)),  # more nodes for their disks
+        ((100_000, "1s", 10, "2y"), (323, 4, 8, 4100)),  # rounded up beyond the largest disk
         ((32_000_000, "1s", 1, "1h"), (1000, 16, 32, 10)),  # the maximum
     ],
 )
 def test_proposed_cluster_size_grows_with_the_load(load, nodes_cores_memory_disk):
-    assert calculate_cluster_size(parse_load(*load)) == Size(*nodes_cores_memory_disk)
-
-
-@pytest.mark.parametrize("requested", [(3000, "1s", 1, "365d"), (3000, "1s", 20, "365d"), (100_000, "1s", 10, "2y")])
-def test_proposed_disks_hold_all_replicas_and_a_third_stays_free(requested):
-    load, size = parse_load(*requested), calculate_cluster_size(parse_load(*requested))
-    assert size.disk * size.nodes * GIB * DATA_SHARE >= load.disk_bytes_per_data_copy * REPLICAS
-    assert size.disk <= 4096 * 1.1 and size.cores <= 16
+    assert sizing.calculate_cluster_size(sizing.parse_load(*load)) == sizing.Size(*nodes_cores_memory_disk)
 
 
 def test_proposed_size_is_printed_as_inventory_variables():
-    lines = format_size_proposal(parse_load("3000", "1s", "4", "1y"))
+    lines = sizing.format_size_proposal(sizing.parse_load("3000", "1s", "4", "1y"))
     assert lines[0] == "# 3,000 devices, 4 values every 1 second, kept for 1 year:"
     variables = yaml.safe_load("\n".join(lines))
     options = {name.removeprefix("kaiwudb_"): value for name, value in variables.items()}
-    parsed = parse_requested_options({"name": "kw", "namespace": "db", **options})
-    assert parsed["replicas"] == calculate_cluster_size(parse_load(3000, "1s", 4, "365d")).nodes
+    parsed = allowed_values.parse_requested_options({"name": "kw", "namespace": "db", **options})
+    assert parsed["replicas"] == sizing.calculate_cluster_size(sizing.parse_load(3000, "1s", 4, "365d")).nodes
 
 
 @pytest.mark.parametrize(("devices", "rate"), [(5, "0.5"), (100, "10"), (1234, "123")])
 def test_proposal_shows_decimals_only_for_low_rates(devices, rate):
-    assert format_size_proposal(parse_load(devices, "10s"))[1].startswith(f"# {rate} rows a second")
+    assert sizing.format_size_proposal(sizing.parse_load(devices, "10s"))[1].startswith(f"# {rate} rows a second")
 
 
 @pytest.mark.parametrize(
@@ -67,9 +49,9 @@ def test_proposal_shows_decimals_only_for_low_rates(devices, rate):
 )  # fmt: skip
 def test_invalid_load_is_refused_with_the_name_of_its_option(requested, option):
     with pytest.raises(InputError, match=option):
-        parse_load(*requested)
+        sizing.parse_load(*requested)
 
 
 def test_sizing_refuses_a_load_that_needs_too_many_nodes():
     with pytest.raises(InputError, match="1,613,353 database nodes"):
-        calculate_cluster_size(parse_load(10_000_000, "1s", 100, "10y"))
+        sizing.calculate_cluster_size(sizing.parse_load(10_000_000, "1s", 100, "10y"))

@@ -24,8 +24,8 @@ from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._common.errors 
 from ansible_collections.kaiwudb.kubernetes.tests.unit.failures import refuses_option
 
 from .factories import DEFAULT, OLD, REQUIRED, spec
+from .runs import KW
 
-KW = {"name": "kw", "namespace": "db"}
 DIGEST = "sha256:" + "a" * 64
 GOOD = [
     ("name", " kw\n", "kw"), ("name", "k" * 40, "k" * 40), ("name", "k-1", "k-1"), ("namespace", "kwbase", "kwbase"), ("namespace", "7" * 63, "7" * 63),
@@ -129,10 +129,9 @@ LEAST = [("storage_size", 10, "640Mi"), ("storage_size", "639Mi", "640Mi"), ("me
 
 @pytest.mark.parametrize(("option", "given", "least"), LEAST)
 def test_too_small_quantity_is_refused_unless_the_cluster_already_has_it(option, given, least):
-    words = f"{str(given)!r} is too small for a database node .* Use {least} or more"
     requested = parse_requested_options({**REQUIRED, option: given})
     for known in (None, {"security": "insecure", option: "700Mi"}):
-        with pytest.raises(InputError, match=f"{option}: {words}"):
+        with pytest.raises(InputError, match=f"{option}: '{given}' .* {least} "):
             resolve_spec(requested, known)
     assert resolve_spec(requested, {"security": "insecure", option: str(given)}).values[option] == str(given)
 
@@ -146,7 +145,7 @@ def test_empty_value_of_a_cluster_option_as_from_an_awx_survey_counts_as_not_giv
 
 @pytest.mark.parametrize("option", ["name", "namespace"])
 def test_empty_option_name_or_namespace_is_refused(option):
-    with pytest.raises(InputError, match=f"^{option}: must be given"):
+    with refuses_option(option):
         parse_requested_options({**KW, option: ""})
 
 
@@ -216,14 +215,13 @@ def test_spec_drops_remembered_resources_if_option_memory_is_given():
 
 @pytest.mark.parametrize("option", ["image", "security"])
 def test_options_image_and_security_have_no_default_and_are_refused_if_missing(option):
-    with pytest.raises(InputError) as error:
+    with refuses_option(option, ", ".join(BY_NAME[option].choices)):
         resolve_spec({name: value for name, value in REQUIRED.items() if name != option}, None)
-    assert error.value.facts["option"] == option and ", ".join(BY_NAME[option].choices) in error.value.msg
 
 
 def test_caller_can_override_which_options_a_spec_requires():
     assert resolve_spec(KW, None, required=()).image is None
-    with pytest.raises(InputError, match=r"^image: "):
+    with refuses_option("image"):
         resolve_spec(KW, None, required=("image",))
 
 
@@ -266,9 +264,8 @@ def test_other_value_for_a_fixed_option_is_refused_with_the_old_and_the_new_valu
     made = spec(storage_class="mine")
     now = made.values[option]
     assert resolve_spec({**KW, option: now}, remembered(made)).values[option] == now
-    with pytest.raises(InputError) as error:
+    with refuses_option(option, f"{now!r}, not {other!r}") as error:
         resolve_spec({**KW, option: other}, remembered(made))
-    assert error.value.facts["option"] == option and f"{now!r}, not {other!r}" in error.value.msg
     assert ("restore a backup" in error.value.msg) is (option in ("single_node", "single_replica"))
 
 
@@ -341,7 +338,7 @@ def test_value_of_option_env_is_escaped_so_that_kubernetes_does_not_expand_it(ty
 @pytest.mark.parametrize("value", [True, 23, 1.1])
 def test_option_env_refuses_an_unquoted_value_unless_the_cluster_already_has_it(value):
     requested = {**REQUIRED, "env": {"UMASK": value}}
-    with pytest.raises(InputError, match=r"env\.UMASK: .* in quotes"):
+    with refuses_option("env.UMASK", "quotes"):
         resolve_spec(requested, None)
     for before in (value, str(value)):  # the text comes from an adopted StatefulSet
         known = {"security": "insecure", "env": {"UMASK": before, "OLD": "$(POD_NAME)", "NONE": None}}

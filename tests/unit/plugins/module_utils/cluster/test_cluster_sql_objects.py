@@ -4,7 +4,6 @@
 showing passwords.
 """
 
-import base64
 import re
 import sys
 from contextlib import nullcontext
@@ -17,7 +16,7 @@ from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.contex
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.state.journal import Journal
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.steps import sql_objects
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._common.errors import InputError, Refusal, TaskError
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._kube.secrets import decode_secret
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._kube.secrets import decode_secret, encode_secret
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._sql.errors import SqlError
 from ansible_collections.kaiwudb.kubernetes.tests.unit.failures import fails_with, refuses_option
 
@@ -34,9 +33,9 @@ class SqlObjectsWorld(World):
 
     def __init__(self, clock):
         super().__init__(clock)
-        self.databases, self.stored, self.statements = ["defaultdb"], dict[str, str](), list[str]()
-        self.retentions = dict[str, int]()  # retention times of time series databases
-        self.passwords = dict[str, str]()
+        self.databases, self.stored, self.statements = ["defaultdb"], {}, []
+        self.retentions = {}  # retention times of time series databases
+        self.passwords = {}
 
     def read_text_rows(self, statement):
         if statement.startswith("SHOW DATABASES"):
@@ -107,11 +106,7 @@ def test_failed_run_names_the_declared_sql_object_whose_change_failed(world, mon
         run_once(world, options=ASKED)
 
 
-SHORTER = {
-    **ASKED,
-    "databases": [{"name": "plant", "engine": "time_series", "retentions": "12m"}],
-    "confirm": None,
-}
+SHORTER = {**ASKED, "databases": [{"name": "plant", "engine": "time_series", "retentions": "12m"}], "confirm": None}
 
 
 def test_whole_run_is_refused_if_a_declared_database_gets_a_shorter_retention_without_confirmation(world):
@@ -128,10 +123,8 @@ def test_whole_run_is_refused_if_a_declared_database_gets_a_shorter_retention_wi
 def test_run_that_may_only_scale_out_leaves_sql_changes_undone_and_needs_no_confirmation(world):
     world.retentions = {"plant": 31536000}
     result = run_once(world, options={**SHORTER, "operations": ("scale_out",)})
-    assert (result["steps"], result["remaining"]) == (
-        [],
-        ["sql/setting/audit.enabled", "sql/database/plant/retentions"],
-    )
+    assert result["steps"] == []
+    assert result["remaining"] == ["sql/setting/audit.enabled", "sql/database/plant/retentions"]
 
 
 def test_insecure_cluster_refuses_a_user_with_a_password(world):
@@ -146,8 +139,7 @@ def test_password_of_a_user_declared_in_the_inventory_is_read_from_its_secret_an
     requested = {"security": "generated", "users": [{"name": "plant", "password_secret": "logins/password"}]}
     client = Client(clock)
     if password is not None:
-        data = {"password": base64.b64encode(password.encode()).decode()}
-        client.put({"kind": "Secret", "metadata": {"name": "logins"}, "data": data})
+        client.put({"kind": "Secret", "metadata": {"name": "logins"}, "data": encode_secret({"password": password})})
     ctx = context(client, observed(), spec(**requested))
     if problem:
         assert problem in failure(sql_objects.list_sql_changes, ctx).msg
@@ -195,7 +187,7 @@ def test_grant_may_name_the_user_app_only_in_a_secure_cluster():
 def apply_declared_objects(world, *secrets, **options):
     """Do the step for SQL objects without a plan before it, and return its context."""
     ctx = context(world, observed(*secrets), spec(**options))
-    sql_objects.apply_sql_changes(ctx, [SimpleNamespace(id="sql/first")])  # type: ignore[list-item]
+    sql_objects.apply_sql_changes(ctx, [SimpleNamespace(id="sql/first")])
     return ctx
 
 

@@ -6,9 +6,7 @@ import json
 import random
 
 import pytest
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.spec.allowed_values import (
-    parse_requested_options,
-)
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.spec import allowed_values
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.spec.options import OPTIONS
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.spec.spec import resolve_spec
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._common.errors import InputError
@@ -48,9 +46,8 @@ def equivalent_forms(option, value):
 @pytest.mark.parametrize("option", OPTIONS, ids=lambda option: option.name)
 def test_all_forms_of_an_option_value_have_the_same_meaning(option):
     good = option.choices[0] if option.choices else GOOD.get(option.name, GOOD[option.kind])
-    found = [
-        parse_requested_options({**REQUIRED, option.name: form})[option.name] for form in equivalent_forms(option, good)
-    ]
+    forms = equivalent_forms(option, good)
+    found = [allowed_values.parse_requested_options({**REQUIRED, option.name: form})[option.name] for form in forms]
     assert found == [found[0]] * len(found)
 
 
@@ -60,7 +57,7 @@ def test_random_option_value_is_either_refused_or_survives_saving_and_loading(se
         generator = random.Random(seed)
         given = {option.name: generator.choice(NONSENSE) for option in generator.sample(OPTIONS, 2)}
         try:
-            requested = parse_requested_options({**REQUIRED, **given})
+            requested = allowed_values.parse_requested_options({**REQUIRED, **given})
             spec = resolve_spec(requested, None)
         except InputError as error:
             option = str(error.facts["option"]).partition("[")[0].partition(".")[0]
