@@ -10,14 +10,9 @@ from unittest.mock import Mock
 import pytest
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup.backup_files import Backup
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup.catalogue import Catalogue
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.spec.names import Names
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.state.journal import Journal
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._common.errors import TaskError
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._modules import backups
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._modules.backups import (
-    prepare_options_for_backup_pods,
-    record_verification_in_lease,
-)
 from ansible_collections.kaiwudb.kubernetes.tests.unit.failures import fails_with, refuses_option
 from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.backup.factories import build_backup
 from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.fakes import Client, Clock
@@ -40,9 +35,7 @@ def test_session_for_backups_does_not_suggest_deploy_if_the_cluster_was_removed_
 @pytest.mark.parametrize(
     ("parallel", "reason"), [(0, "invalid_option"), (33, "invalid_option"), (32, "library_missing")]
 )
-def test_backup_modules_report_an_invalid_session_count_or_missing_driver_before_any_request(
-    monkeypatch, parallel, reason
-):
+def test_invalid_session_count_or_missing_driver_is_reported_before_any_request(monkeypatch, parallel, reason):
     monkeypatch.setattr(backups, "import_psycopg", Mock(side_effect=TaskError("no psycopg", "library_missing")))
     with fails_with(reason):
         backups.build_session_opener(Mock(spec=[]), OPTIONS | {"parallel": parallel})
@@ -71,21 +64,16 @@ def test_options_of_backup_pods_are_refused_without_a_valid_bucket(options, opti
 def test_private_ca_file_is_read_into_the_backup_options(tmp_path):
     (tmp_path / "ca.crt").write_text("-----BEGIN CERTIFICATE-----")
     options = {"location": "s3://backups/kaiwudb", "s3_ca_cert": str(tmp_path / "ca.crt")}
-    found = prepare_options_for_backup_pods({"backup_schedule": "daily 02:30", "backup_options": options})
+    found = backups.prepare_options_for_backup_pods({"backup_schedule": "daily 02:30", "backup_options": options})
     assert found["backup_options"]["s3_ca"].startswith("-----BEGIN")
 
 
 @pytest.mark.parametrize(("tables", "proved"), [(None, True), (["shop.orders"], False)])
 def test_recovery_of_one_table_does_not_mark_backups_as_verified(tables, proved):
     """The recovery restores a backup of this table only, which proves nothing about the other backups."""
-    names = Names("kw", "db")
-    about = {"name": names.name, "namespace": names.namespace, "id": "1c2d"}
-    journal = {
-        "kind": "ConfigMap",
-        "metadata": {"name": names.journal},
-        "data": Journal(cluster_id="1c2d").to_configmap_data(),
-    }
-    client = Client(Clock(), journal)
-    known = Backup("kw-1c2d/x", about, "1.0", 1.0, 90000, {"databases": None, "tables": tables}, Catalogue())
-    record_verification_in_lease(client, known)
-    assert (("Lease", names.backup) in client.objects) == proved
+    journal = Journal(cluster_id="1c2d").to_configmap_data()
+    client = Client(Clock(), {"kind": "ConfigMap", "metadata": {"name": "kw-journal"}, "data": journal})
+    cluster = {"name": "kw", "namespace": "db", "id": "1c2d"}
+    backup = Backup("kw-1c2d/x", cluster, "1.0", 1.0, 90000, {"databases": None, "tables": tables}, Catalogue())
+    backups.record_verification_in_lease(client, backup)
+    assert (("Lease", "kw-kaiwudb-backup") in client.objects) == proved

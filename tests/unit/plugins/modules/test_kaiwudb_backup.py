@@ -33,13 +33,10 @@ def test_backup_module_records_in_the_lease_when_the_next_backup_is_due(max_age,
 
 
 def test_manual_backup_is_refused_while_a_scheduled_one_runs():
-    pods = [
-        {"metadata": {"creationTimestamp": "2026-12-21T02:30:00Z"}, "status": {"phase": phase}}
-        for phase in ("Succeeded", "Running")
-    ]
-    client = Mock()
-    client.list.return_value = (pods[:1], "")
+    metadata = {"creationTimestamp": "2026-12-21T02:30:00Z"}
+    pods = [{"metadata": metadata, "status": {"phase": "Succeeded"}}]
+    client = Mock(list=Mock(return_value=(pods, "")))
     kaiwudb_backup.refuse_during_scheduled_backup(client, NAMES)
-    client.list.return_value = (pods, "")
+    pods.append({"metadata": metadata, "status": {"phase": "Running"}})
     with refused("backup_running", "2026-12-21T02:30:00Z"):
         kaiwudb_backup.refuse_during_scheduled_backup(client, NAMES)

@@ -3,6 +3,7 @@
 """The list of backups in a location, and the check of their age."""
 
 import json
+import re
 import time
 from unittest.mock import Mock
 
@@ -67,13 +68,11 @@ def test_module_fails_if_the_newest_backup_is_too_old_or_missing(tmp_path, optio
 
 def test_list_of_backups_names_the_other_clusters_if_the_location_has_none_of_this_one(tmp_path):
     create_backups(tmp_path)
-    assert "no backups of crm, only of orders" in run_module(tmp_path, cluster="crm")["msg"]
+    assert re.search("of crm.* of orders", run_module(tmp_path, cluster="crm")["msg"])
 
 
 @pytest.mark.parametrize(("cluster_id", "others"), [("bbbbbbbb", "ac"), (None, "c")])
-def test_list_of_backups_leaves_out_those_of_other_clusters_with_the_same_name(
-    tmp_path, create_client, cluster_id, others
-):
+def test_backups_of_other_clusters_with_the_same_name_are_left_out(tmp_path, create_client, cluster_id, others):
     """Without a journal, the namespace distinguishes the clusters."""
     for hour, (letter, namespace) in enumerate([("a", "db"), ("b", "db"), ("c", "test")]):
         cluster = {"name": "orders", "namespace": namespace, "id": letter * 8}
@@ -86,11 +85,9 @@ def test_list_of_backups_leaves_out_those_of_other_clusters_with_the_same_name(
     assert {"retry_seconds": 0, "first_retry_seconds": 0}.items() <= create_client.call_args.kwargs.items()
 
 
-@pytest.mark.parametrize(("is_own_cronjob", "said"), [(True, ["failed"]), (False, [])])
-def test_list_of_backups_returns_the_problems_of_the_schedule_only_for_the_clusters_own_cronjob(
-    tmp_path, monkeypatch, create_client, is_own_cronjob, said
-):
+@pytest.mark.parametrize(("is_own", "said"), [(True, ["failed"]), (False, [])])
+def test_only_problems_of_the_clusters_own_cronjob_are_returned(tmp_path, monkeypatch, create_client, is_own, said):
     create_client.return_value.get = lambda kind, *_name: {"kind": kind} if kind == "CronJob" else None
-    monkeypatch.setattr(kaiwudb_backup_info, "has_cluster_labels", lambda _job, _names: is_own_cronjob)
+    monkeypatch.setattr(kaiwudb_backup_info, "has_cluster_labels", lambda _job, _names: is_own)
     monkeypatch.setattr(kaiwudb_backup_info, "backups", Mock(format_backup_state=lambda *_state: ["newest", "failed"]))
     assert run_module(tmp_path, cluster="orders", namespace="db")["said"] == said

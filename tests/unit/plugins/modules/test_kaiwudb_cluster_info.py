@@ -12,9 +12,7 @@ from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.clus
 
 
 @pytest.mark.parametrize(("healthy_for", "problems"), [(None, []), (0, None)])
-def test_module_returns_problems_only_without_healthy_for_and_hides_only_secret_variables(
-    monkeypatch, healthy_for, problems
-):
+def test_module_returns_problems_only_without_healthy_for_and_hides_only_secrets(monkeypatch, healthy_for, problems):
     world, env = World(use_fake_clock(monkeypatch)), {"TZ": "UTC", "DB_PASSWORD": "s3cret-enough"}
     monkeypatch.setattr(kaiwudb_cluster_info, "Client", lambda _connection: world)
     options = {"name": "kw", "namespace": "db", "env": env, "healthy_for": healthy_for}

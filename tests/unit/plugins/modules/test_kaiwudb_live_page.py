@@ -19,9 +19,8 @@ def only_bini_has_an_admin_ui(monkeypatch):
 
 
 def module_in_check_mode(*clusters, **options):
-    checked = ArgumentSpecValidator(kaiwudb_live_page.MODULE.arguments).validate(
-        {"clusters": list(clusters), **options}
-    )
+    given = {"clusters": list(clusters), **options}
+    checked = ArgumentSpecValidator(kaiwudb_live_page.MODULE.arguments).validate(given)
     return SimpleNamespace(params=checked.validated_parameters, no_log_values=checked._no_log_values, check_mode=True)
 
 
@@ -64,9 +63,5 @@ def test_connection_of_a_cluster_overrides_that_of_the_module_and_only_its_token
     own = {"connection": {"context": "eu-1", "api_key": "t0ken"}}
     module = module_in_check_mode(ORDERS | own, context="default", host="https://k8s.example")
     [cluster] = kaiwudb_live_page.parse_watched_clusters(module)
-    assert [cluster.connection[key] for key in ("context", "api_key", "host")] == [
-        "eu-1",
-        "t0ken",
-        "https://k8s.example",
-    ]
+    assert cluster.connection.items() >= {"context": "eu-1", "api_key": "t0ken", "host": "https://k8s.example"}.items()
     assert module.no_log_values == {"t0ken"}

@@ -12,12 +12,6 @@ from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup import 
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup.catalogue import Catalogue
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup.destination import Directory
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._modules import kaiwudb_restore
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._modules.kaiwudb_restore import (
-    choose_cluster_and_backup,
-    parse_old_and_new_names,
-    select_backups_of_cluster,
-    wrap_show_with_lock_check,
-)
 from ansible_collections.kaiwudb.kubernetes.tests.unit.failures import fails_with, refuses_option
 from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.backup.factories import (
     TABLE,
@@ -25,8 +19,6 @@ from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.back
     build_unfinished_backup,
     create_backup,
 )
-
-ONE = "orders-1c2d3e4f/20261219T080000Z-5a2b"
 
 
 @pytest.fixture
@@ -36,7 +28,7 @@ def directory(tmp_path):
 
 def load_backup(directory, name="latest", cluster="orders"):
     """Return the backup that a restore chooses, and the warnings."""
-    warnings = list[str]()
+    warnings = []
     return kaiwudb_restore.read_chosen_backup(directory, cluster, name, warnings.append, ""), warnings
 
 
@@ -75,9 +67,7 @@ def test_restore_refuses_a_damaged_or_unfinished_backup_by_name_and_skips_it_as_
 
 
 @pytest.mark.parametrize(("cluster", "existing"), [("crm", "only of orders."), ("orders-2", "of orders-0a1b2c3d.")])
-def test_restore_from_a_cluster_without_backups_is_refused_and_names_the_clusters_that_have_some(
-    directory, cluster, existing
-):
+def test_restore_from_a_cluster_without_backups_is_refused_and_names_the_others(directory, cluster, existing):
     create_backup(directory, 1)
     with fails_with("not_found", existing, resumable=False):
         load_backup(directory, cluster=cluster)
@@ -107,22 +97,24 @@ NEW, LOST, OTHER = build_summary("a", 3), build_summary("b", 2), build_summary("
     ],
 )
 def test_restore_uses_the_backups_of_one_cluster_and_mentions_others(backups, own, chosen, mentioned):
-    warnings = list[str]()
-    assert select_backups_of_cluster(backups, "orders", own, warnings.append) == chosen
+    warnings = []
+    assert kaiwudb_restore.select_backups_of_cluster(backups, "orders", own, warnings.append) == chosen
     assert len(warnings) == bool(mentioned) and all(str(mentioned) in warning for warning in warnings)
 
 
 def test_restore_is_refused_if_several_other_clusters_have_the_same_name():
     with refuses_option("cluster", "orders-bbbbbbbb") as error:
-        select_backups_of_cluster([LOST, OTHER], "orders", "a" * 8, print)
+        kaiwudb_restore.select_backups_of_cluster([LOST, OTHER], "orders", "a" * 8, print)
     assert "orders-cccccccc" in str(error.value)
 
 
 def test_backup_to_restore_is_chosen_by_a_location_that_ends_with_its_folder():
-    asked = {"location": f"/backup/{ONE}", "name": "orders-new", "cluster": None, "backup": "latest"}
-    assert choose_cluster_and_backup(asked) == ("orders-1c2d3e4f", "20261219T080000Z-5a2b")
-    assert choose_cluster_and_backup(asked | {"backup": "another", "cluster": "orders"}) == ("orders", "another")
-    assert choose_cluster_and_backup(asked | {"location": "/backup"}) == ("orders-new", "latest")
+    location = "/backup/orders-1c2d3e4f/20261219T080000Z-5a2b"
+    asked = {"location": location, "name": "orders-new", "cluster": None, "backup": "latest"}
+    choose = kaiwudb_restore.choose_cluster_and_backup
+    assert choose(asked) == ("orders-1c2d3e4f", "20261219T080000Z-5a2b")
+    assert choose(asked | {"backup": "another", "cluster": "orders"}) == ("orders", "another")
+    assert choose(asked | {"location": "/backup"}) == ("orders-new", "latest")
 
 
 @pytest.mark.parametrize(
@@ -137,7 +129,7 @@ def test_backup_to_restore_is_chosen_by_a_location_that_ends_with_its_folder():
     ],
 )
 def test_new_names_can_be_a_dictionary_json_or_plain_text(typed, names):
-    assert parse_old_and_new_names("databases", typed) == names
+    assert kaiwudb_restore.parse_old_and_new_names("databases", typed) == names
 
 
 @pytest.mark.parametrize(
@@ -153,13 +145,13 @@ def test_new_names_can_be_a_dictionary_json_or_plain_text(typed, names):
 )
 def test_new_names_that_are_equal_or_that_yaml_has_converted_are_refused(typed, option):
     with refuses_option(option):
-        parse_old_and_new_names("databases", yaml.safe_load(typed))
+        kaiwudb_restore.parse_old_and_new_names("databases", yaml.safe_load(typed))
 
 
 def test_restore_stops_if_another_run_has_taken_the_lock():
-    takers, reported = ["", "ben/2"], list[str]()
+    takers, reported = ["", "ben/2"], []
     lock = SimpleNamespace(read_who_took_lock_away=lambda: takers.pop(0))
-    say = wrap_show_with_lock_check(lock, "orders", reported.append)
+    say = kaiwudb_restore.wrap_show_with_lock_check(lock, "orders", reported.append)
     say("half loaded")
     with fails_with("lock_lost", "ben/2"):
         say("more")

@@ -120,8 +120,9 @@ def test_sql_module_refuses_a_password_if_any_pod_is_insecure():
 
 
 def test_no_statement_runs_if_the_result_file_cannot_be_written(commands, tmp_path):
-    assert run_module("INSERT", result_file=str(tmp_path / "missing" / "rows"))["option"] == "result_file"
-    assert commands == []
+    result = run_module("INSERT", result_file=str(tmp_path / "missing" / "rows"))
+    assert (result["reason"], result["option"], commands) == ("invalid_option", "result_file", [])
+    assert "/missing" in result["msg"]
 
 
 @pytest.mark.parametrize(("query", "options", "expected"), [

@@ -2,6 +2,7 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Calls and failures that all modules share."""
 
+from unittest.mock import Mock
 
 import pytest
 from ansible.module_utils.basic import AnsibleModule
@@ -14,15 +15,10 @@ from ansible_collections.kaiwudb.kubernetes.plugins.plugin_utils import in_proce
 
 
 def capture_module_call(**arguments):
-    """Return the Call that a long module gets with these arguments."""
-    calls = []
-
-    def work(_module, call):
-        calls.append(call)
-        return {}
-
+    """Return the ModuleCall that a long module gets with these arguments."""
+    work = Mock(return_value={})
     in_process.run_in_process(Module({"max_runtime": {"type": "str"}}, work, long=True), arguments, print)
-    return calls[0]
+    return work.call_args.args[1]
 
 
 def test_max_runtime_becomes_the_time_limit_of_the_call():
@@ -49,10 +45,7 @@ def test_module_reads_run_id_time_limit_and_previous_state_from_its_argument_rem
 )
 def test_failure_of_a_module_has_the_same_fields_for_any_kind_of_error(error, reason):
     """Only a long module adds that nothing was changed."""
-
-    def fails(_module, _call):
-        raise error
-
+    fails = Mock(side_effect=error)
     short, long = (in_process.run_in_process(Module({}, fails, long=long), {}, print) for long in (False, True))
     for found in (short, long):
         assert found["failed"] and found["reason"] == reason and {"step", "node", "resumable"} <= set(found)
@@ -78,24 +71,15 @@ def test_every_module_refuses_an_empty_required_option():
 
 
 def test_every_module_hides_a_private_key_that_is_given_in_an_option_for_a_path():
-    hidden = []
-
-    def work(module, _call):
-        hidden.extend(module.no_log_values)
-        return {}
-
-    key = "-----BEGIN PRIVATE KEY-----\nabc"
+    work, key = Mock(return_value={}), "-----BEGIN PRIVATE KEY-----\nabc"
     in_process.run_in_process(Module({"ca_cert": {"type": "str"}}, work), {"ca_cert": key}, print)
-    assert hidden == [key]
+    assert work.call_args.args[0].no_log_values == {key}
 
 
 def test_every_module_shows_its_warnings_after_success_or_failure_and_does_not_return_them(monkeypatch):
     shown = []
     monkeypatch.setattr(AnsibleModule, "warn", lambda _self, text: shown.append(text))
-
-    def fails(_module, _call):
-        raise TaskError("It cannot be.", "impossible", warnings=["failed"])
-
+    fails = Mock(side_effect=TaskError("It cannot be.", "impossible", warnings=["failed"]))
     for work in (fails, lambda _module, _call: {"warnings": ["succeeded"]}):
         assert "warnings" not in in_process.run_in_process(Module({}, work), {}, print)
     assert shown == ["failed", "succeeded"]

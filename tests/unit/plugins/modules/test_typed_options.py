@@ -79,9 +79,3 @@ def test_every_module_names_the_option_when_it_refuses_a_random_value(given):
         if found.get("failed") and found.get("reason") not in UNRELATED_REASONS:
             named = option in found["msg"] or (name, option) in NOT_NAMED_IN_MESSAGE
             assert named or hidden, (name, option, value, found["msg"][:500])
-
-
-def test_unwritable_result_file_is_refused_before_any_statement_runs():
-    asked = {"name": "kw", "namespace": "db", "query": "DELETE FROM t RETURNING id", "result_file": "/missing/rows"}
-    found = in_process.run_in_process(MODULES["kaiwudb_sql"], asked, print)
-    assert (found["reason"], found["option"]) == ("invalid_option", "result_file") and "/missing" in found["msg"]
